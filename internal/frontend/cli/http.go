@@ -26,19 +26,20 @@ const (
 
 // clientServer is the port of a client: the bank over HTTP, metrics, and the session's figures.
 type clientServer struct {
-	listener net.Listener
-	addr     string
-	recorder *Recorder
-	registry *prometheus.Registry
-	results  *prometheus.CounterVec
-	latency  *prometheus.HistogramVec
-	console  *console.Console
-	api      *httpapi.API
-	server   *httpapi.Server
-	tls      *tls.Config                               // nil: the port speaks plain HTTP
-	verify   func(token string) (client.Holder, error) // nil: the bank is open
-	ready    func() error                              // why requests cannot be served
-	done     chan struct{}
+	listener  net.Listener
+	addr      string
+	recorder  *Recorder
+	registry  *prometheus.Registry
+	results   *prometheus.CounterVec
+	throttled *prometheus.CounterVec
+	latency   *prometheus.HistogramVec
+	console   *console.Console
+	api       *httpapi.API
+	server    *httpapi.Server
+	tls       *tls.Config                               // nil: the port speaks plain HTTP
+	verify    func(token string) (client.Holder, error) // nil: the bank is open
+	ready     func() error                              // why requests cannot be served
+	done      chan struct{}
 	// memoryLog gets the reports of the memory limit. nil: the process has no limit.
 	memoryLog io.Writer
 	requests  *requestlog.Log // may be nil
@@ -58,11 +59,15 @@ func newClientServer(recorder *Recorder) *clientServer {
 			Help:    "Latency of answered transfers, from the client's request to the response.",
 			Buckets: prometheus.ExponentialBuckets(0.0001, 2, 16),
 		}, []string{"kind"}),
+		throttled: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "raftbank_client_throttled_total",
+			Help: "HTTP requests that were delayed or refused because a quota, or their token's share of it, was used up.",
+		}, []string{"quota"}),
 		console: console.New(time.Now),
 		ready:   func() error { return nil },
 		done:    make(chan struct{}),
 	}
-	s.registry.MustRegister(s.results, s.latency)
+	s.registry.MustRegister(s.results, s.latency, s.throttled)
 	recorder.Also = s.observe
 	return s
 }
@@ -86,7 +91,7 @@ func (s *clientServer) observe(r client.Result) {
 // handler serves the bank, and beside it this process's figures.
 func (s *clientServer) handler(bank httpapi.Bank) *httpapi.API {
 	api := httpapi.New(httpapi.Options{Bank: bank, Version: version, Listen: s.listener.Addr(), Verify: s.verify, Ready: s.ready, Observe: s.recorder.Observe,
-		Requests: s.requests})
+		Requests: s.requests, Throttled: func(quota string) func() { return s.throttled.WithLabelValues(quota).Inc }})
 	api.HandleFunc("GET /metrics", metricsOf(s.registry).ServeHTTP)
 	api.HandleFunc("GET /performance", func(w http.ResponseWriter, _ *http.Request) {
 		p := s.recorder.Performance()

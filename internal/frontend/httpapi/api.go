@@ -44,6 +44,9 @@ type Options struct {
 	Verify func(token string) (client.Holder, error)
 	// Observe is told every transfer's result; nil: nobody is. It is called by many goroutines.
 	Observe func(client.Result)
+	// Throttled returns the function that counts the requests which a quota delays or refuses. Many
+	// goroutines call that function. nil: they are not counted.
+	Throttled func(quota string) func()
 	// Ready returns why this client server cannot serve although others might. nil: it always can.
 	Ready func() error
 	// Requests gets a line for every changing request. nil: there is no request log.
@@ -70,6 +73,9 @@ func New(o Options) *API {
 	speakOurWay()
 	a := &API{bank: o.Bank, payments: bank.New(o.Bank, o.Observe), verify: o.Verify, mux: http.NewServeMux(), origins: http.NewCrossOriginProtection(),
 		limits: newLimiters(), drain: newDrain(), requests: o.Requests}
+	if o.Throttled != nil {
+		a.limits.countThrottled(o.Throttled)
+	}
 	if tcp, ok := o.Listen.(*net.TCPAddr); ok {
 		a.local = tcp.IP.IsLoopback()
 	}

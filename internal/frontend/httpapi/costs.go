@@ -46,6 +46,26 @@ func newLimiters() limiters {
 	}
 }
 
+// countThrottled gives each limiter the counter for its name.
+func (l *limiters) countThrottled(counter func(quota string) func()) {
+	for name, limiter := range map[string]*limiter{
+		"anonymous_requests": l.anonymous,
+		"requests":           l.requests,
+		"reads":              l.reads,
+		"event_readers":      l.readers,
+		"audits":             l.audits,
+		"reports":            l.reports,
+		"lists":              l.lists,
+		"batch_uploads":      l.uploads,
+		"batches":            l.running,
+		"ordered_batches":    l.ordered,
+		"batch_responses":    l.responses,
+		"exports":            l.exports,
+	} {
+		limiter.throttled = counter(name)
+	}
+}
+
 // Costs in bytes. The minimums also bound the number of batches.
 const (
 	minUploadBytes  = 2 << 20    // 64 uploads at a time

@@ -15,8 +15,9 @@ import (
 
 // limiter admits concurrent requests to a quota. Those that do not fit wait in order of arrival.
 type limiter struct {
-	refusal string        // names the limit
-	wait    time.Duration // after which a request is refused
+	refusal   string        // names the limit
+	wait      time.Duration // after which a request is refused
+	throttled func()        // counts a request that has to wait or is refused
 
 	mu sync.Mutex
 	// guarded by mu
@@ -38,11 +39,12 @@ type waiter struct {
 }
 
 func countLimiter(what string, count int) *limiter {
-	return &limiter{quota: quota.New(count), refusal: fmt.Sprintf("too many concurrent %s: the limit is %d", what, count)}
+	return &limiter{quota: quota.New(count), throttled: func() {},
+		refusal: fmt.Sprintf("too many concurrent %s: the limit is %d", what, count)}
 }
 
 func memoryLimiter(what string, bytes int, wait time.Duration) *limiter {
-	return &limiter{quota: quota.New(bytes), wait: wait,
+	return &limiter{quota: quota.New(bytes), wait: wait, throttled: func() {},
 		refusal: fmt.Sprintf("too much memory is in use for %s: the limit is %d MiB", what, bytes>>20)}
 }
 
@@ -54,6 +56,9 @@ func (l *limiter) take(ctx context.Context, token string, cost int) (grant, *Pro
 	defer l.mu.Unlock()
 	if len(l.waiting) == 0 && l.quota.Take(g.holder, cost) || l.wait > 0 && l.await(ctx, g) {
 		return g, nil
+	}
+	if l.wait == 0 { // otherwise await has counted it
+		l.throttled()
 	}
 	if token != "" && cost <= l.quota.Free() {
 		return grant{}, newProblem(codeBusy, "%s, and token %s has used its share of it; retry later", l.refusal, token)
@@ -67,6 +72,9 @@ func (l *limiter) await(ctx context.Context, g grant) bool {
 	w := waiter{g, make(chan struct{})}
 	l.waiting = append(l.waiting, w)
 	l.admit()
+	if slices.Contains(l.waiting, w) {
+		l.throttled()
+	}
 	l.mu.Unlock()
 	select {
 	case <-w.admitted:

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -24,6 +25,8 @@ const (
 type inbox struct {
 	// ready has a token while the inbox may hold something.
 	ready chan struct{}
+	// refused counts the requests that exceeded their quota.
+	refused atomic.Uint64
 
 	mu sync.Mutex
 	// space is signalled, under mu, when the inbox is emptied or closed; resumed when connections are no longer paused, or it is
@@ -62,6 +65,7 @@ func (b *inbox) putClient(conn uint64, token string, m wire.Message) bool {
 		b.space.Wait()
 	}
 	if !b.clients.Take(quota.HolderOf(token, conn), bytes) {
+		b.refused.Add(1)
 		return false
 	}
 	b.windows[conn] += window

@@ -32,6 +32,7 @@ type loop struct {
 	worked    chan workResult // has room for every running job
 	working   int             // jobs whose results have not been taken
 	pace      scanPace
+	turns     turnTimer
 	busy      chan struct{} // closed
 	disk      vfs.DiskUsage // at the last look
 	envelopes []transport.Envelope
@@ -109,13 +110,16 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 		work = l.busy
 	}
 	in := l.node.front.inbox
+	l.turns.end(time.Now())
 	select {
 	case <-*done:
+		l.turns.begin(time.Now())
 		*done = nil
 		l.node.net.StopAccepting()
 		l.node.o.Logger.Info("stopping", EventKey, EventStopping)
 		l.server.Stop()
 	case <-ticks:
+		l.turns.begin(time.Now())
 		if err := l.server.Tick(); err != nil {
 			return err
 		}
@@ -135,17 +139,20 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 		l.node.search.tick(l.server.Replica())
 		l.node.o.Monitor.tick(l.figures)
 	case err := <-l.saved:
+		l.turns.begin(time.Now())
 		l.saving = false
 		if err := l.server.Saved(err); err != nil {
 			return err
 		}
 	case r := <-l.worked:
+		l.turns.begin(time.Now())
 		l.working--
 		if r.err != nil {
 			return r.err
 		}
 		l.server.Worked(r.job)
 	case seen := <-l.watch.results():
+		l.turns.begin(time.Now())
 		if err := l.watch.judge(seen.lost); err != nil {
 			return err
 		}
@@ -154,9 +161,11 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 			l.server.Replica().Group.SetDisk(l.disk.AvailBytes, l.disk.TotalBytes)
 		}
 	case <-in.ready:
+		l.turns.begin(time.Now())
 		// Other connections that have something to read go first: one write to the log then covers theirs too.
 		runtime.Gosched()
 	case <-work:
+		l.turns.begin(time.Now())
 	}
 	l.server.Take(in.take())
 	return nil

@@ -32,6 +32,7 @@ type figures struct {
 	checkpoint       uint64        // index
 	unindexed        uint64        // rows that the search index lacks
 	dataBytes        uint64
+	longestTurn      time.Duration
 	oldClients       int
 	learner          bool
 	unreached        []transport.Unreached
@@ -106,6 +107,8 @@ func (l *loop) figures() *figures {
 		f.Figures, f.written, f.checkpoint = r.Figures(), l.server.Log().Written().Bytes, l.server.Store().Last().Index
 		f.unindexed = n.search.behind(r)
 		n.addNetworkCounters(f.Counters)
+		f.Throttled["waiting_requests"] = n.front.inbox.refused.Load()
+		f.longestTurn = l.turns.longest(time.Now())
 	}
 	f.learner = n.isLearner(f.Figures)
 	return f
@@ -156,6 +159,10 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 	s.gauge("last_backup_timestamp_seconds", "Unix time of the bank's last backup, or 0 if there is none.", float64(f.Marks.Backup.TimeNs)/1e9)
 	s.gauge("format_level", "Format level of the cluster's log. It is raised by raftbank upgrade finish.", float64(f.Marks.Level))
 	s.counter("log_written_bytes_total", "Bytes written to the log.", float64(f.written))
+	s.gauge("longest_turn_seconds", "Longest turn of the event loop in the last two minutes, including its write to the log. All requests wait during a turn.", f.longestTurn.Seconds())
+	for name, n := range f.Throttled {
+		s.counter("throttled_total", "Requests that were delayed or refused because a quota, or their token's share of it, was used up.", float64(n), "quota", name)
+	}
 	for name, raised := range f.Alarms {
 		s.gauge("alarm", "1 if the alarm is raised. Run raftbank status for recovery steps.", flag(raised), "alarm", name)
 	}

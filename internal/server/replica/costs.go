@@ -8,25 +8,47 @@ const (
 	turnWork = 500
 	// cheapWork is the most that a cheap query costs. Cheap queries have no limit per tick.
 	cheapWork = 40
-	// expensiveWork is available to expensive queries in each tick, which is 2% of the time. When
-	// the log has not advanced for quietTicks, they cannot delay any payment and get quietWork.
-	expensiveWork = 1_000
-	quietWork     = 25_000
-	quietTicks    = 20
+	// Reads get spare time: quietWork in each tick of an idle replica, which is half of the time.
+	// Each log entry and each row written takes some of it away, down to busyWork. That is reached at
+	// about 200 entries or 50,000 rows a second.
+	quietWork      = 25_000
+	busyWork       = 5_000
+	entryWork      = 2_000
+	writtenRowWork = 8
+	// followers is how many token holders can read all new events, or all new rows, at any load.
+	followers = 4
 	// poisonWork is available to poison in each tick. Poison writes permanent rows, so it has its
 	// own allowance. After an outage, clients poison everything that they had in flight, so enough
 	// for 32,768 transfers can be saved up.
 	poisonWork  = 2_000
 	poisonSaved = 32_768 * poisonedWork
-	// idWork is available to the lookups of the id check in each tick, which is a quarter of the time,
-	// or 500,000 unknown ids a second. Payments wait for them, so they cannot count as expensive.
+	// idWork is available to one holder's lookups of the id check in each tick, which is a quarter of
+	// the time, or 500,000 unknown ids a second.
 	idWork = 12_500
-	// nameWork is available to lookups of names in each tick, which is a tenth of the time. Payments
-	// wait for those too, so each one that the leader takes adds paymentNameWork to the next tick,
-	// up to quietWork. That covers its payer and its payee, however fast the machine is.
-	nameWork        = 5_000
+	// Payments wait for lookups of names, so each one that the leader takes adds paymentNameWork to
+	// the next tick, up to quietWork. That covers its payer and its payee.
 	paymentNameWork = 2 * identityWork
 )
+
+// grants returns the work that each class gets in the next tick.
+func (l *load) grants() [queryClasses]grant {
+	spare := max(quietWork-l.entries.times(entryWork)-l.rows.times(writtenRowWork), busyWork)
+	names := min(spare+paymentNameWork*l.taken, quietWork)
+	// A reader of the history gets what the new rows take, however fast the machine writes them, and
+	// spare time to catch up.
+	following := func(newWork int) grant {
+		catchUp := min(spare, quietWork/2)
+		return grant{total: followers*newWork + 2*catchUp, share: newWork + catchUp}
+	}
+	return [queryClasses]grant{
+		poisonQuery:    {total: poisonWork, share: poisonSaved, saved: poisonSaved},
+		idQuery:        {total: 2 * idWork, share: idWork},
+		nameQuery:      {total: names + busyWork, share: names},
+		eventQuery:     following(l.rows.times(rowsWork)),
+		rowQuery:       following(l.rows.times(1) / rawRowsWork),
+		expensiveQuery: {total: spare, share: spare},
+	}
+}
 
 // Quotas, which package quota divides among the token holders.
 const (
@@ -40,7 +62,8 @@ const (
 
 // Flow control of one connection.
 const (
-	// maxExpensive is how many of its expensive queries can wait. Further ones get BUSY.
+	// maxExpensive is how many of its expensive queries can wait, and how many for events or for
+	// rows. Further ones get BUSY.
 	maxExpensive = 64
 	// maxUnsentBytes of replies can stay unread before its queries have to wait.
 	maxUnsentBytes = 256 << 10
@@ -57,8 +80,15 @@ func (r *Replica) classOf(m wire.Message) queryClass {
 	if r.workOf(m) <= cheapWork {
 		return cheapQuery
 	}
-	if q, ok := m.(*wire.QueryRequest); ok && isNameLookup(q) {
-		return nameQuery
+	if q, ok := m.(*wire.QueryRequest); ok {
+		switch {
+		case isNameLookup(q):
+			return nameQuery
+		case q.Kind == wire.QueryEvents:
+			return eventQuery
+		case q.Kind == wire.QueryRows:
+			return rowQuery
+		}
 	}
 	return expensiveQuery
 }

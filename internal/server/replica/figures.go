@@ -21,6 +21,7 @@ type Figures struct {
 	DueHolds   int   // whose time is over, and that have not ended; maxExpiring at most
 	Ends       []Ends
 	Counters   map[string]uint64
+	Throttled  map[string]uint64 // requests that were delayed or refused, by quota
 	Marks      ledger.Marks
 	Placement  PlacementFigures
 	// These are as in api.ServerStatus.
@@ -47,6 +48,7 @@ func (r *Replica) Figures() *Figures {
 		TimeAheadNs: r.timeAheadNs(), ClockJumpNs: r.jumpNs, Placement: r.placementFigures(),
 	}
 	f.StateBytes, f.StateLimitBytes = r.state.Footprint().Total(), r.options.Limits.StateBytes
+	f.Throttled = maps.Clone(r.queries.throttles.counts)
 	f.Applied, _ = r.state.Applied()
 	f.Queued, f.Bytes = r.queue.size()
 	f.OldestMs = r.OldestPreparedMs()

@@ -131,7 +131,7 @@ func (r *Replica) answerStatus(c call, item uint32, id ledger.TransferID, lookup
 	res := wire.Result{Item: item, Code: ledger.ResultState}
 	if known {
 		if lookup {
-			r.queries.classes[idQuery].allowance -= foundIDWork
+			r.queries.classes[idQuery].allowance.charge(r.queries.holder(c.conn), foundIDWork)
 		}
 		res = wireResult(item, stateOf(&o))
 		res.Content = wire.ContentOf(&o)

@@ -69,6 +69,7 @@ func (r *Replica) Background(run func(*ledger.Archive), done func()) {
 func (r *Replica) scan(c call, kind wire.QueryKind, s *view.Scan) {
 	holder := r.queries.holder(c.conn)
 	if !r.jobs.scans.Take(holder, 1) {
+		r.throttled(c.conn, scansQuota)
 		r.busy(c, fmt.Sprintf("too many scans of the history are queued: one caller can have at most %d", maxQueuedScans/2))
 		return
 	}

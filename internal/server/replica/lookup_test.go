@@ -48,7 +48,7 @@ func TestLookupLeavesUnknownIDsOut(t *testing.T) {
 func TestLookupsHaveTheirOwnAllowance(t *testing.T) {
 	askOften := func(m *wire.StatusRequest) (b *bank, requests []uint64) {
 		b = newBank(t).boot()
-		b.rows(10) // the log has advanced, so expensive queries get their small allowance
+		b.makeBusy()
 		for range maxExpensive + 30 {
 			requests = append(requests, b.call(b.leader(1), b.copied(m)))
 		}
@@ -56,7 +56,7 @@ func TestLookupsHaveTheirOwnAllowance(t *testing.T) {
 		return b, requests
 	}
 	b, plain := askOften(&wire.StatusRequest{IDs: fullLookup().IDs[1:]})
-	if ok, busy := b.answered(plain); ok > 1 || busy == 0 {
+	if ok, busy := b.answered(plain); ok > 3 || busy == 0 {
 		t.Fatalf("%d expensive queries were answered and %d refused", ok, busy)
 	}
 	b, lookups := askOften(fullLookup())
@@ -107,6 +107,12 @@ func testFlood(t *testing.T, n uint64, lookup func() wire.Message) {
 	}
 }
 
+// makeBusy leaves the first shard's leader the least spare time, for a few seconds.
+func (b *bank) makeBusy() {
+	b.replicas[b.leader(1)].queries.load.entries.add(10_000)
+	b.tick(1)
+}
+
 // answered counts the requests that were answered with OK, and with BUSY.
 func (b *bank) answered(requests []uint64) (ok, busy int) {
 	for _, n := range requests {
@@ -135,7 +141,7 @@ func TestNameLookupsGrowWithPayments(t *testing.T) {
 	for _, x := range []struct{ payments, want int }{{1, 5}, {4000, 13}, {16_000, 25}} {
 		b := newBank(t).boot()
 		lead := b.leader(1)
-		b.rows(1) // the log has advanced, so the shard is not quiet
+		b.makeBusy()
 		var lookups []uint64
 		for range 40 {
 			lookups = append(lookups, b.call(lead, fullNameLookup()))

@@ -16,7 +16,7 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 	}
 	items := cmd.Items()
 	r.Group.Counters[cmd.Kind.String()+"s"] += uint64(items)
-	r.queries.payments += items
+	r.queries.load.taken += items
 	records, digests := cmd.Records[:0], cmd.Digests[:0] // that go into the log
 	var ws []waiter
 	var grows growth

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/support/invariant"
 	"raftbank/internal/support/quota"
@@ -17,30 +18,31 @@ const (
 	poisonQuery
 	idQuery
 	nameQuery
+	eventQuery // this class and the following ones have long replies
+	rowQuery
 	expensiveQuery
 	queryClasses
 )
 
 // queries holds the clients' queries until a turn has time for them. A few bytes can ask for
-// thousands of rows, so queries are charged by their estimated work (costs.go), not by their number.
-// Transfers, PREPAREs and FINISHes never wait here.
+// thousands of rows, so queries are charged by their estimated work (estimates.go), not by their
+// number. Transfers, PREPAREs and FINISHes never wait here.
 type queries struct {
-	classes [queryClasses]rotation
-	memory  *quota.Quota      // bytes of the waiting queries
-	tokens  map[uint64]string // token name by connection; empty in an open bank
-	// applied is the applied index at the last tick, and moved the tick at which it last changed.
-	applied, moved uint64
-	payments       int // that the leader has taken since the last tick
+	classes   [queryClasses]rotation
+	memory    *quota.Quota      // bytes of the waiting queries
+	tokens    map[uint64]string // token name by connection; empty in an open bank
+	load      load
+	throttles throttles
 }
 
 // rotation serves the connections that have queries of one class in round-robin order.
 type rotation struct {
 	all   map[uint64]*backlog
 	order []*backlog // those that are not empty; the first is served next
-	// allowance is the work that the class may still do. If it is negative, later ticks repay it.
-	allowance int
-	// unread is set, until the next tick, when no connection in order is reading its replies.
-	unread bool
+	// allowance is nil for cheap queries, which have no limit per tick.
+	allowance *allowance
+	// stalled is set, until the next tick, when no connection in order can be served.
+	stalled bool
 }
 
 // backlog holds one connection's queries of one class.
@@ -48,15 +50,22 @@ type backlog struct {
 	conn    uint64
 	holder  quota.Holder
 	queries []wire.Message
+	delayed int // how many of the first queries have been counted as throttled
 }
 
-func (q *queries) init() {
+func (q *queries) init(state *ledger.State) {
 	q.memory, q.tokens = quota.New(queuedBytes), map[uint64]string{}
-	for i := range q.classes {
-		q.classes[i].all = map[uint64]*backlog{}
+	q.throttles = newThrottles()
+	q.load.applied, _ = state.Applied()
+	q.load.rowCount = state.RowCount()
+	for i, g := range q.load.grants() {
+		c := &q.classes[i]
+		c.all = map[uint64]*backlog{}
+		if queryClass(i) != cheapQuery {
+			c.allowance = &allowance{left: g.saved, used: map[quota.Holder]int{}}
+			c.allowance.renew(g)
+		}
 	}
-	q.classes[expensiveQuery].allowance, q.classes[poisonQuery].allowance = expensiveWork, poisonSaved
-	q.classes[idQuery].allowance, q.classes[nameQuery].allowance = idWork, nameWork
 }
 
 // Identify records the name of a connection's token, so that all connections with that name share
@@ -68,33 +77,32 @@ func (q *queries) holder(conn uint64) quota.Holder { return quota.HolderOf(q.tok
 // ready reports whether a turn would answer a query.
 func (q *queries) ready() bool {
 	for i := range q.classes {
-		if c := &q.classes[i]; len(c.order) > 0 && !c.unread && (queryClass(i) == cheapQuery || c.allowance > 0) {
+		if c := &q.classes[i]; len(c.order) > 0 && !c.stalled {
 			return true
 		}
 	}
 	return false
 }
 
-// tick gives each class its next allowance.
-func (q *queries) tick(now, applied uint64) {
-	if applied != q.applied {
-		q.applied, q.moved = applied, now
+// renewAllowances starts a tick for each class.
+func (r *Replica) renewAllowances() {
+	q := &r.queries
+	for i, g := range q.load.grants() {
+		c := &q.classes[i]
+		c.stalled = false
+		if c.allowance == nil {
+			continue
+		}
+		for _, b := range c.order {
+			for ; b.delayed < len(b.queries) && !c.allowance.permits(b.holder); b.delayed++ {
+				r.throttled(b.conn, queryClass(i).quota())
+			}
+		}
+		c.allowance.renew(g)
 	}
-	expensive, names := expensiveWork, min(nameWork+paymentNameWork*q.payments, quietWork)
-	if q.payments = 0; now-q.moved >= quietTicks {
-		expensive, names = quietWork, quietWork
-	}
-	q.classes[expensiveQuery].grant(expensive, expensive)
-	q.classes[poisonQuery].grant(poisonWork, poisonSaved)
-	q.classes[idQuery].grant(idWork, idWork)
-	q.classes[nameQuery].grant(names, names)
-	for i := range q.classes {
-		q.classes[i].unread = false
-	}
+	applied, _ := r.state.Applied()
+	q.load.tick(applied, r.state.RowCount())
 }
-
-// grant adds work to the allowance, up to a limit.
-func (c *rotation) grant(work, limit int) { c.allowance = min(c.allowance+work, limit) }
 
 // conns returns the connections that are waiting for a reply.
 func (q *queries) conns() (conns []uint64) {
@@ -136,25 +144,31 @@ func (c *rotation) add(conn uint64, holder quota.Holder, m wire.Message) {
 		c.order = slices.Insert(c.order, position, b)
 	}
 	b.queries = append(b.queries, m)
-	c.unread = false
+	c.stalled = false
 }
 
-// next removes a query of the first connection that is reading its replies. It returns nil if there
-// is none. unsent may be nil.
+// next removes a query of the first connection that has time left and is reading its replies. It
+// returns nil if there is none. unsent may be nil.
 func (c *rotation) next(unsent func(conn uint64) int) (b *backlog, m wire.Message) {
+	if c.allowance != nil && c.allowance.left <= 0 {
+		c.stalled = true
+		return nil, nil
+	}
 	for range c.order {
 		b, c.order = c.order[0], c.order[1:]
-		if unsent != nil && unsent(b.conn) > maxUnsentBytes {
+		spent := c.allowance != nil && !c.allowance.permits(b.holder)
+		if spent || unsent != nil && unsent(b.conn) > maxUnsentBytes {
 			c.order = append(c.order, b)
 			continue
 		}
 		m, b.queries = b.queries[0], b.queries[1:]
+		b.delayed = max(b.delayed-1, 0)
 		if len(b.queries) > 0 {
 			c.order = append(c.order, b)
 		}
 		return b, m
 	}
-	c.unread = true
+	c.stalled = true
 	return nil, nil
 }
 
@@ -186,10 +200,10 @@ func (r *Replica) enqueue(conn uint64, m wire.Message) {
 	}
 	class, holder := r.classOf(m), q.holder(conn)
 	switch b := q.classes[class].all[conn]; {
-	case class == expensiveQuery && b != nil && len(b.queries) >= maxExpensive:
-		r.refuse(c, fmt.Sprintf("too many expensive queries from this connection: %d are queued", maxExpensive))
+	case class >= eventQuery && b != nil && len(b.queries) >= maxExpensive:
+		r.refuse(c, class.quota(), fmt.Sprintf("too many expensive queries from this connection: %d are queued", maxExpensive))
 	case !q.memory.Take(holder, wire.MemoryOf(m)):
-		r.refuse(c, "too many queries are queued")
+		r.refuse(c, queuedQuota, "too many queries are queued")
 	default:
 		q.classes[class].add(conn, holder, m)
 	}
@@ -197,7 +211,8 @@ func (r *Replica) enqueue(conn uint64, m wire.Message) {
 
 // refuse replies BUSY and pauses the connection until the next tick, because a client that does not
 // back off would only cause more refusals.
-func (r *Replica) refuse(c call, why string) {
+func (r *Replica) refuse(c call, quota, why string) {
+	r.throttled(c.conn, quota)
 	invariant.Sometimes("replica: refused one question too many")
 	r.busy(c, why)
 	r.out.Pause = append(r.out.Pause, c.conn)
@@ -206,19 +221,19 @@ func (r *Replica) refuse(c call, why string) {
 // answerQueries answers queries until this turn's allowances are used up.
 func (r *Replica) answerQueries() {
 	q := &r.queries
-	q.classes[cheapQuery].allowance = turnWork
 	for i := range q.classes {
 		c := &q.classes[i]
-		for left := turnWork; left > 0 && c.allowance > 0; {
+		for left := turnWork; left > 0; {
 			b, m := c.next(r.options.Unsent)
 			if m == nil {
 				break
 			}
 			work := r.workOf(m)
-			if queryClass(i) != cheapQuery { // a round of cheap queries takes only a few turns
-				c.yield(b.holder)
+			left -= work
+			if c.allowance != nil {
+				c.allowance.charge(b.holder, work)
+				c.yield(b.holder) // cheap queries do not need this: their round takes only a few turns
 			}
-			left, c.allowance = left-work, c.allowance-work
 			q.memory.Release(b.holder, wire.MemoryOf(m))
 			r.serve(b.conn, m)
 		}

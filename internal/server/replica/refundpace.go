@@ -26,6 +26,7 @@ func (r *Replica) mayRefund(c call, payment ledger.TransferID) bool {
 	earlier := r.state.RefundCount(payment) + min(p.accepted[payment], ledger.MaxPartialRefunds)
 	if !p.reads.Take(r.queries.holder(c.conn), 1+min(earlier, refundReads/8)) {
 		r.Group.Counters["busy"]++
+		r.throttled(c.conn, refundsQuota)
 		return false
 	}
 	p.accepted[payment]++

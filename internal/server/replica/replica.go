@@ -138,7 +138,7 @@ func New(o Options) (*Replica, error) {
 	}
 	r.loadPlacement()
 	r.tellPlacement()
-	r.queries.init()
+	r.queries.init(r.state)
 	r.jobs.scans = quota.New(maxQueuedScans)
 	r.answers.init()
 	r.settling.init()
@@ -163,8 +163,7 @@ func New(o Options) (*Replica, error) {
 // Tick advances all timers by one tick.
 func (r *Replica) Tick() {
 	r.Group.Tick()
-	applied, _ := r.state.Applied()
-	r.queries.tick(r.Group.Now(), applied)
+	r.renewAllowances()
 	if r.Group.Alarm() != "" {
 		r.followLeadership()
 		return
@@ -250,6 +249,7 @@ func (r *Replica) Retire() Output {
 // Succeed takes over what a retired replica of the same process remembers of the others.
 func (r *Replica) Succeed(old *Replica) {
 	r.Group.Succeed(old.Group)
+	old.queries.load = r.queries.load // the rows of the checkpoint are not load
 	r.timeNs, r.guess, r.queries, r.audits, r.ends = old.timeNs, maps.Clone(old.guess), old.queries, old.audits, old.ends
 	r.withheld = old.withheld // they leave once the state behind the checkpoint knows the end of the audit
 }

@@ -1,0 +1,53 @@
+package daemon
+
+import "time"
+
+// turnSeconds is how long a turn is remembered. It is twice the default interval of Prometheus.
+const turnSeconds = 120
+
+// turnTimer finds the longest recent turn of the event loop. Reading it resets nothing, so any number
+// of scrapers see the same value. It belongs to the loop.
+type turnTimer struct {
+	origin  time.Time // of the first turn
+	began   time.Time // of the current one
+	seconds [turnSeconds]longestTurn
+}
+
+// longestTurn is the longest turn that ended in one second since the origin.
+type longestTurn struct {
+	second int64
+	took   time.Duration
+}
+
+// begin notes that the loop has stopped waiting.
+func (t *turnTimer) begin(now time.Time) {
+	if t.origin.IsZero() {
+		t.origin = now
+	}
+	t.began = now
+}
+
+// end notes that the loop is ready for input again. The start of the server is not a turn.
+func (t *turnTimer) end(now time.Time) {
+	if t.origin.IsZero() {
+		return
+	}
+	second := t.second(now)
+	slot := &t.seconds[second%turnSeconds]
+	if slot.second != second {
+		*slot = longestTurn{second: second}
+	}
+	slot.took = max(slot.took, now.Sub(t.began))
+}
+
+// longest returns the longest turn that ended in the last turnSeconds.
+func (t *turnTimer) longest(now time.Time) (took time.Duration) {
+	for _, slot := range &t.seconds {
+		if t.second(now)-slot.second < turnSeconds {
+			took = max(took, slot.took)
+		}
+	}
+	return took
+}
+
+func (t *turnTimer) second(now time.Time) int64 { return int64(now.Sub(t.origin) / time.Second) }
