@@ -397,7 +397,16 @@ func (b *Bank) admin(to shard.ServerID, s shard.ID, m *wire.AdminRequest, reply 
 		b.grow(s, m, reply)
 		return
 	}
-	answer(reply)(v.Admin(m))
+	body, err := v.Admin(m)
+	answer(reply)(counted(v, body), err)
+}
+
+// counted gives an answer the sum of all accounts, if it waits for that.
+func counted(v *view.View, body any) any {
+	if after, ok := body.(view.AfterCount); ok {
+		return after(v, v.State.Count())
+	}
+	return body
 }
 
 // answer puts what was answered into a reply.
@@ -451,6 +460,7 @@ func (b *Bank) query(to shard.ServerID, s shard.ID, m *wire.QueryRequest, reply 
 		v.ScanBudget = b.ScanBudget
 	}
 	body, err := v.Query(m)
+	body = counted(v, body)
 	if scan, ok := body.(*view.Scan); ok && err == nil {
 		scan.Run(v.State.Archive())
 		body, err = scan.Answer(v)

@@ -20,21 +20,18 @@ func (t *Table) BeginWalk(visit func(*Account)) *Walk {
 	return t.walk
 }
 
-// Step passes up to n more slots and returns how many it passed.
-func (w *Walk) Step(n int) int {
-	n = min(n, w.end-w.next)
-	for slot := w.next; slot < w.next+n; slot++ {
+// Step passes up to n more slots and reports whether the walk is complete.
+func (w *Walk) Step(n int) bool {
+	to := w.next + min(n, w.end-w.next)
+	for slot := w.next; slot < to; slot++ {
 		w.visitOnce(uint(slot))
 	}
-	w.next += n
-	if w.Done() && w.table.walk == w {
+	w.next = to
+	if to == w.end && w.table.walk == w {
 		w.table.walk = nil
 	}
-	return n
+	return to == w.end
 }
-
-// Done reports whether every account has been visited.
-func (w *Walk) Done() bool { return w.next == w.end }
 
 // beforeEdit must be called before a slot changes.
 func (w *Walk) beforeEdit(slot int) {

@@ -291,7 +291,7 @@ func TestClosingIsBounded(t *testing.T) {
 	m.do(Command{Kind: CmdAllocate, Numbers: []uint32{0}})
 	m.do(Command{Kind: CmdBarrier, Numbers: []uint32{1}})
 	m.do(Command{Kind: CmdRelease, Numbers: []uint32{1}})
-	for id := uint64(1); m.RowCount() <= maxClosingRows+1; {
+	for id := uint64(1); m.RowCount() <= MaxClosingRows+1; {
 		records := make([]Record, 4096)
 		for i := range records {
 			records[i] = testRecord(id, 9+shard.Account(id%2), 10-shard.Account(id%2), 1)

@@ -3,11 +3,9 @@ package ledger
 import (
 	"cmp"
 	"encoding/binary"
-	"maps"
 	"math/big"
 	"slices"
 
-	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/support/codec"
 	"raftbank/internal/support/invariant"
@@ -209,6 +207,14 @@ func (s *State) PreparedBefore(number uint32) []TransferID {
 	return ids
 }
 
+// HasPreparedBefore reports whether PreparedBefore would return a transfer.
+func (s *State) HasPreparedBefore(number uint32) bool {
+	for n := range s.prepared.all {
+		return n.epoch < number
+	}
+	return false
+}
+
 // Snapshot is this shard's part of a snapshot, which contains exactly the transfers with a commit
 // epoch below the number.
 type Snapshot struct {
@@ -259,55 +265,57 @@ func (t totals) of(c shard.Currency) *[3]sums {
 // class is 1 for the bank's own accounts, else 0.
 func class(bank bool) int { return int(flag(bank)) }
 
-// Snapshot works out this shard's part of a number's snapshot: the accounts as they are, less what
-// came after the cut. It is complete once no contained transfer is in P (PreparedBefore). It reads
-// every account and every row since the cut.
+// Snapshot is Archive.Snapshot for a number, with a count of all accounts at once.
 func (s *State) Snapshot(number uint32) (Snapshot, bool) {
 	c := s.collectable(number)
 	if c == nil {
 		return Snapshot{}, false
 	}
-	now, later := s.sums(), totals{}
-	n := Snapshot{Cut: *c, Accounts: uint64(s.accounts.Customers())}
-	n.AccountsByCurrency = map[shard.Currency]uint64{}
-	for _, a := range s.accounts.All {
-		if !a.Bank {
-			n.AccountsByCurrency[a.Currency]++
-		}
-	}
+	return s.Archive().Snapshot(*c, s.Count()), true
+}
+
+// Snapshot works out this shard's part of a snapshot: the counted accounts, less what came between
+// the cut and the count. It reads those rows. No contained transfer may have been in P when the count
+// began (PreparedBefore), and the placement table must not have changed since the cut.
+func (a *Archive) Snapshot(c Cut, count *Count) Snapshot {
+	n := Snapshot{Cut: c, AccountsByCurrency: map[shard.Currency]uint64{}}
+	later := totals{}
 	var r Row
-	for i := c.Rows; i < s.history.Len(); i++ {
-		s.history.Read(i, &r)
+	for i := c.Rows; i < count.Rows; i++ {
+		a.Read(i, &r)
 		if r.State != Committed || r.Kind != RowIntra && r.Kind != RowCommit || r.Record.kind() == KindText || r.Record.IsRefundLink() {
 			continue
 		}
-		contained := r.Kind == RowCommit && r.Epoch < number
+		contained := r.Kind == RowCommit && r.Epoch < c.Number
 		if contained && !r.Later {
 			n.Unfinished++
 		}
 		sums := later.of(r.Record.currency())
-		for side, a := range r.Record.Accounts() {
-			switch here := s.sideHere(&r, side == 0); {
+		for side, account := range r.Record.Accounts() {
+			switch here := a.sideHere(&r, side == 0); {
 			case !here:
 			case !contained:
-				sums[class(a.OfBank())].add(side == 0, r.Record.amount())
-			case !a.OfBank():
+				sums[class(account.OfBank())].add(side == 0, r.Record.amount())
+			case !account.OfBank():
 				sums[2].add(side == 0, r.Record.amount())
 			}
 		}
 	}
-	for _, currency := range slices.Sorted(maps.Keys(now)) {
-		t, after := now[currency], later.of(currency)
-		total := Total{Currency: currency, Customers: t[0].big(), Bank: t[1].big(), In: after[2].in.big(), Out: after[2].out.big()}
+	for _, total := range count.Totals() {
+		customers := count.currencies[total.Currency].accounts
+		n.Accounts += customers
+		n.AccountsByCurrency[total.Currency] = customers
+		after := later.of(total.Currency)
+		total.In, total.Out = after[2].in.big(), after[2].out.big()
 		total.Customers.Sub(total.Customers, after[0].big())
 		total.Bank.Sub(total.Bank, after[1].big())
 		n.Totals = append(n.Totals, total)
 	}
-	return n, true
+	return n
 }
 
-// maxClosingRows bounds the rows that a page of Closing reads: the server does nothing else meanwhile.
-const maxClosingRows = 1 << 18
+// MaxClosingRows bounds the rows that a page of Closing reads: the server does nothing else meanwhile.
+const MaxClosingRows = 1 << 13
 
 // ClosingPlace says where Closing goes on.
 type ClosingPlace struct {
@@ -352,7 +360,7 @@ func (s *State) Closing(number uint32, from ClosingPlace, n int) (list []Named, 
 			before, a.Sums, used = rest.Row, rest.Sums, true
 		}
 		for r := (Row{}); before > c.Rows; read++ {
-			if read == maxClosingRows {
+			if read == MaxClosingRows {
 				return list, &ClosingPlace{i, &Cursor{Account: a.Number, Currency: a.Currency, Row: before, Sums: a.Sums}, from.BankOnly}, true
 			}
 			at, fits := s.rowOf(a.Number, before, &r)
@@ -379,40 +387,21 @@ func (s *State) Closing(number uint32, from ClosingPlace, n int) (list []Named, 
 }
 
 // sideHere reports whether a side of a row's record happened on this shard.
-func (s *State) sideHere(r *Row, debit bool) bool {
-	a := r.Record.Debit()
+func (a *Archive) sideHere(r *Row, debit bool) bool {
+	account := r.Record.Debit()
 	if !debit {
-		a = r.Record.Credit()
+		account = r.Record.Credit()
 	}
-	if !a.OfBank() {
-		return s.accounts.Find(a, 0) != accounts.NoSlot
+	if !account.OfBank() {
+		return a.Has(account)
 	}
-	op, part := s.operationOf(r)
-	route, _ := s.Route(op)
-	return route.Side(part, debit) == s.shard
+	op, part := a.rows.operationOf(r)
+	route, _ := a.Route(op)
+	return route.Side(part, debit) == a.Shard()
 }
 
-// Totals returns what all accounts of this shard hold together now, by currency.
-func (s *State) Totals() []Total {
-	var all []Total
-	now := s.sums()
-	for _, currency := range slices.Sorted(maps.Keys(now)) {
-		t := now[currency]
-		all = append(all, Total{Currency: currency, Customers: t[0].big(), Bank: t[1].big()})
-	}
-	return all
-}
-
-// sums adds up all accounts as they are.
-func (s *State) sums() totals {
-	t := totals{}
-	for _, a := range s.accounts.All {
-		sums := &t.of(a.Currency)[class(a.Bank)]
-		sums.in.add(a.CreditsPosted)
-		sums.out.add(a.DebitsPosted)
-	}
-	return t
-}
+// Totals returns what all accounts of this shard hold together now, by currency. It calls Count.
+func (s *State) Totals() []Total { return s.Count().Totals() }
 
 // cutSize is the size in bytes of an encoded cut.
 const cutSize = 4 + 1 + 8 + 8 + 4 + 8

@@ -10,7 +10,7 @@ import (
 )
 
 // Tally is a term of a shard's totals at a past time. The totals are the current sums, from
-// State.Tally, minus the rows that are dated later. Archive.Subtract takes those out one range at a
+// Count.Tally, minus the rows that are dated later. Archive.Subtract takes those out one range at a
 // time, so that a caller can add up the tallies of many bounded requests.
 type Tally struct {
 	sums     totals
@@ -38,18 +38,6 @@ const maxUntimed = 1 << 14
 
 // NewTally returns a tally of nothing.
 func NewTally() *Tally { return &Tally{sums: totals{}, accounts: map[shard.Currency]int64{}} }
-
-// Tally adds up all accounts as they are now.
-func (s *State) Tally() *Tally {
-	t := NewTally()
-	t.sums = s.sums()
-	for _, a := range s.accounts.All {
-		if !a.Bank {
-			t.accounts[a.Currency]++
-		}
-	}
-	return t
-}
 
 // Totals returns the tally by currency.
 func (t *Tally) Totals() (all []PastTotal) {

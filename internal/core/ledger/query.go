@@ -92,9 +92,15 @@ func (s *State) Customers() int { return s.accounts.Customers() }
 func (s *State) PreparedCount() int { return s.prepared.byID.Len() }
 
 // Prepared returns the transfers in P in vote order.
-func (s *State) Prepared() []TransferID {
-	ids := make([]TransferID, 0, s.PreparedCount())
+func (s *State) Prepared() []TransferID { return s.FirstPrepared(s.PreparedCount()) }
+
+// FirstPrepared returns the oldest transfers in P in vote order, up to a limit.
+func (s *State) FirstPrepared(limit int) []TransferID {
+	ids := make([]TransferID, 0, min(limit, s.PreparedCount()))
 	for n := range s.prepared.all {
+		if len(ids) == limit {
+			break
+		}
 		ids = append(ids, n.record.ID())
 	}
 	return ids
@@ -123,6 +129,16 @@ func (s *State) PreparedOn(a shard.Account) (ids []TransferID) {
 		ids = append(ids, s.prepared.ids(s.accounts.At(slot).Prepared)...)
 	}
 	return ids
+}
+
+// HasPreparedOn reports whether PreparedOn would return a transfer.
+func (s *State) HasPreparedOn(a shard.Account) bool {
+	for slot := range s.accounts.FindAll(a) {
+		if s.accounts.At(slot).Prepared.Head != 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // RowCount returns the number of rows of history.
@@ -182,7 +198,7 @@ func (s *State) Total() *big.Int {
 	if s.genesis == nil {
 		return new(big.Int)
 	}
-	return s.sums().of(s.genesis.Currency)[0].big()
+	return s.Count().Tally().sums.of(s.genesis.Currency)[0].big()
 }
 
 // Negative returns how many accounts are below their floor though no credit line was lowered: 0, or the ledger is wrong.

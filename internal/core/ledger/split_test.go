@@ -214,7 +214,7 @@ func (w *world) closingBalance(s *State, a shard.Account, atNs int64) *big.Int {
 func (w *world) pastTotals(atNs int64) (sum [3]int64) {
 	for _, id := range w.table.Shards() {
 		s := w.shard(id)
-		tally := s.Tally()
+		tally := s.Count().Tally()
 		s.Archive().Subtract(tally, atNs, RowRange{To: s.RowCount()}, math.MaxInt)
 		for _, t := range tally.Totals() {
 			sum = [3]int64{sum[0] + t.Accounts, sum[1] + t.Customers.Int64(), sum[2] + t.Bank.Int64()}

@@ -67,6 +67,14 @@ func (r *Replica) admin(c call, m *wire.AdminRequest) {
 	default:
 		v, err = r.view().Admin(m)
 	}
+	if answer, ok := v.(view.AfterCount); ok {
+		r.recount(c, func(count *ledger.Count) { r.answerAdmin(c, m, answer(r.view(), count), nil) })
+		return
+	}
+	r.answerAdmin(c, m, v, err)
+}
+
+func (r *Replica) answerAdmin(c call, m *wire.AdminRequest, v any, err error) {
 	r.tell(c, v, err)
 	if err == nil && m.Placement < r.smap.Version() { // so that an idle client finds a new cluster
 		r.answers.ok(c).Table = r.table
@@ -114,12 +122,16 @@ func (r *Replica) query(c call, m *wire.QueryRequest) {
 			return
 		}
 		if m.Kind == wire.QueryDecimals {
-			r.tell(c, r.decimals(m), nil)
+			r.answerDecimals(c, m)
 			return
 		}
 		now := r.view()
 		now.Unsettled = unsettled
 		v, err := now.Query(m)
+		if after, ok := v.(view.AfterCount); ok {
+			r.answerAfterCount(c, m.Kind, after)
+			return
+		}
 		if s, ok := v.(*view.Scan); ok && err == nil {
 			r.scan(c, m.Kind, s)
 			return

@@ -16,8 +16,9 @@ const auditPatienceTicks = 10
 // maxCollects bounds the audits whose transfers a leader settles at a time.
 const maxCollects = 16
 
-// maxCutRows bounds the rows that one answer about a cut reads: more, and the cut is too old.
-const maxCutRows = 1 << 18
+// auditScan is the kind of the scans for COLLECT. No query has it, so they do not queue up behind
+// their caller's other scans.
+const auditScan wire.QueryKind = 0
 
 // patience is a leader's clock on the number for which its shard withholds.
 type patience struct {
@@ -105,7 +106,7 @@ func (r *Replica) readAuditStep(c call, m *wire.AuditRequest) {
 // usable reports whether a cut is recent enough to collect, and was made under the applied table.
 func (r *Replica) usable(cut *ledger.Cut) bool {
 	row, split := r.state.SplitRow(r.smap.Version())
-	return r.state.RowCount()-cut.Rows <= maxCutRows && (!split || cut.Rows > row)
+	return r.state.RowCount()-cut.Rows <= r.options.Limits.CutRows && (!split || cut.Rows > row)
 }
 
 // collect answers with this shard's part of a snapshot, after it has settled the transfers that voted before
@@ -125,15 +126,24 @@ func (r *Replica) collect(c call, number uint32) {
 	}
 }
 
+// answerSnapshot counts the accounts, and then takes back the rows since the cut outside the event
+// loop. The cut's age is not judged again, so the payments made meanwhile cannot void the audit.
 func (r *Replica) answerSnapshot(c call, number uint32) {
 	cut, known := r.state.Cut(number)
 	if !known || !r.usable(&cut) { // settling may have taken long
 		r.answers.audit(c, &ledger.Result{Code: ledger.ResultVoid, Epoch: number})
 		return
 	}
-	n, _ := r.state.Snapshot(number)
-	r.answers.audit(c, &ledger.Result{Code: ledger.ResultReleased, Epoch: number, Index: n.Cut.Index})
-	r.answers.ok(c).Body = view.Encode(r.view().Audit(&n))
+	r.answerAfterCount(c, auditScan, func(_ *view.View, count *ledger.Count) any {
+		var n ledger.Snapshot
+		return &view.Scan{
+			Run: func(a *ledger.Archive) { n = a.Snapshot(cut, count) },
+			Answer: func(v *view.View) (any, error) {
+				r.answers.audit(c, &ledger.Result{Code: ledger.ResultReleased, Epoch: number, Index: cut.Index})
+				return v.Audit(&n), nil
+			},
+		}
+	})
 }
 
 // losePatience logs VOID if this leader's shard has withheld for too long. Nothing is disclosed before it is

@@ -481,9 +481,11 @@ func TestWithheldRepliesHaveABound(t *testing.T) {
 	b.wantSilence("a client that has gone", first)
 }
 
-// TestCollectThatWaitedForLong: while a transfer was settled, the cut became too old to be read in one turn.
+// TestCollectThatWaitedForLong: while a transfer was settled, the cut became too old.
 func TestCollectThatWaitedForLong(t *testing.T) {
-	b := newBank(t).boot()
+	b := newBank(t)
+	b.limits.CutRows = 100
+	b.boot()
 	b.prepare(1, record(1, 3, 1003, 1))
 	number := b.barrier(1, 2, 3)
 	for s := shard.ID(1); s <= 3; s++ {
@@ -493,9 +495,7 @@ func TestCollectThatWaitedForLong(t *testing.T) {
 	n := b.call(b.leader(1), &wire.AuditRequest{Step: wire.AuditCollect, Number: number})
 	b.settle()
 	b.wantSilence("a part that is being settled", n)
-	for i := 0; i <= maxCutRows/8000; i++ { // refused: rows all the same
-		b.ask(b.leader(1), &wire.TransferRequest{Records: many(1<<20+8000*i, 8000, 1, 2, 100)})
-	}
+	b.ask(b.leader(1), &wire.TransferRequest{Records: many(1<<20, 101, 1, 2, 100)}) // refusals are rows too
 	b.drop = nil
 	b.tick(6)
 	b.wantAudit(b.one(n), ledger.ResultVoid)

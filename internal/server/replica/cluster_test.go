@@ -159,6 +159,7 @@ func (b *bank) settle() {
 					}
 				}
 				b.take(s, r.Persisted())
+				runAuditScans(r)
 				r = b.replicas[s]
 			}
 		}

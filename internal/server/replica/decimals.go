@@ -8,6 +8,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/server/view"
 )
 
 // foundingChanges returns what follows GENESIS: the format level and the decimal places.
@@ -27,24 +28,28 @@ func (r *Replica) foundingChanges() []ledger.Change {
 	return append(changes, ledger.ConfirmDecimals(table)...)
 }
 
-// decimals answers wire.QueryDecimals.
-func (r *Replica) decimals(m *wire.QueryRequest) *api.Decimals {
-	recorded, confirmed := r.state.Decimals()
-	out := &api.Decimals{Confirmed: confirmed, Recorded: shard.DigitsByCode(recorded), Configured: shard.DigitsByCode(r.options.Topology.AllDecimals())}
-	if m.Limit > 0 {
-		for _, t := range r.state.Totals() {
+// answerDecimals answers wire.QueryDecimals.
+func (r *Replica) answerDecimals(c call, m *wire.QueryRequest) {
+	if m.Limit == 0 {
+		r.tell(c, r.decimals(), nil)
+		return
+	}
+	r.answerAfterCount(c, m.Kind, func(_ *view.View, count *ledger.Count) any {
+		out := r.decimals()
+		for _, t := range count.Totals() {
 			out.InUse = append(out.InUse, t.Currency.String())
 		}
-	}
-	return out
+		return out
+	})
+}
+
+func (r *Replica) decimals() *api.Decimals {
+	recorded, confirmed := r.state.Decimals()
+	return &api.Decimals{Confirmed: confirmed, Recorded: shard.DigitsByCode(recorded), Configured: shard.DigitsByCode(r.options.Topology.AllDecimals())}
 }
 
 // decimalsWork estimates what answering wire.QueryDecimals costs.
-func (r *Replica) decimalsWork(m *wire.QueryRequest) int {
+func (r *Replica) decimalsWork() int {
 	recorded, _ := r.state.Decimals()
-	work := jsonWork + (len(recorded)+len(r.options.Topology.Decimals))/4
-	if m.Limit > 0 {
-		work += r.state.Customers() / accountsWork
-	}
-	return work
+	return jsonWork + (len(recorded)+len(r.options.Topology.Decimals))/4
 }

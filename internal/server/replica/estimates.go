@@ -19,7 +19,6 @@ const (
 	identityWork = 1   // an account's number, name and currency, with their JSON
 	lineWork     = 1   // of a statement
 	cutRowsWork  = 10  // rows of an audit's cut that are scanned in a microsecond
-	accountsWork = 50  // accounts that are summed in a microsecond
 	filterWork   = 20  // accounts that are checked against a filter in a microsecond
 	placesWork   = 5   // accounts whose metadata is located, and later confirmed, in a microsecond
 	rawRowsWork  = 3   // raw rows that are returned in a microsecond
@@ -35,7 +34,6 @@ const (
 
 // workOf estimates what a query costs.
 func (r *Replica) workOf(m wire.Message) int {
-	sum := r.state.Customers() / accountsWork // for adding up all accounts
 	switch m := m.(type) {
 	case *wire.InquireRequest:
 		if m.Poison {
@@ -52,9 +50,6 @@ func (r *Replica) workOf(m wire.Message) int {
 		if m.Kind == wire.QueryPastAccounts { // the scans themselves run outside the loop
 			return jsonWork + rowsWork*wire.Items(m)
 		}
-		if m.Kind == wire.QueryPastTotals && m.Cursor == "" {
-			return jsonWork + 2*sum
-		}
 		if m.Kind == wire.QueryStatement || m.Kind == wire.QueryPeriod {
 			return jsonWork + lineWork*view.Lines(m)
 		}
@@ -65,7 +60,7 @@ func (r *Replica) workOf(m wire.Message) int {
 			return jsonWork + 4*lookupWork + rowsWork*r.state.RefundCount(m.ID)
 		}
 		if m.Kind == wire.QueryDecimals {
-			return r.decimalsWork(m)
+			return r.decimalsWork()
 		}
 		if m.Kind == wire.QuerySearch { // the search itself runs outside the loop
 			return jsonWork + len(m.Text)/jsonBytesWork + lookupWork*view.Lines(m)
@@ -93,7 +88,7 @@ func (r *Replica) workOf(m wire.Message) int {
 		if list := m.Kind == wire.QueryAccounts || m.Kind == wire.QueryHolds || m.Kind == wire.QueryHoldsFor || m.Kind == wire.QueryClosing; list {
 			rows := 0
 			if cut, known := r.state.Cut(view.CutOf(m)); known && m.Kind == wire.QueryClosing {
-				rows = int(min(r.state.RowCount()-cut.Rows, maxCutRows)) / cutRowsWork
+				rows = int(min(r.state.RowCount()-cut.Rows, ledger.MaxClosingRows)) / cutRowsWork
 			}
 			named := len(m.Names) + len(m.Accounts)
 			if named == 0 && m.ID.IsZero() {
@@ -106,8 +101,8 @@ func (r *Replica) workOf(m wire.Message) int {
 		}
 		return jsonWork + 4*lookupWork
 	case *wire.AuditRequest:
-		if cut, known := r.state.Cut(m.Number); known && m.Step == wire.AuditCollect {
-			return askWork + int(min(r.state.RowCount()-cut.Rows, maxCutRows))/cutRowsWork + sum
+		if m.Step == wire.AuditCollect { // counts have their own pace (recount.go)
+			return jsonWork
 		}
 		return askWork
 	case *wire.AdminRequest:
@@ -117,7 +112,7 @@ func (r *Replica) workOf(m wire.Message) int {
 		case wire.AdminInDoubt:
 			return jsonWork + rowsWork*min(r.state.PreparedCount(), view.MaxUnfinished)
 		case wire.AdminCheck:
-			return checkWork + sum
+			return checkWork
 		case wire.AdminStatus:
 			return statusWork
 		}

@@ -31,6 +31,7 @@ func (r *Replica) showLife() {
 		}
 	}
 	calls = append(append(calls, r.settling.calls()...), slices.Collect(maps.Keys(r.withheld.calls))...) // order does not show: conns are sorted
+	calls = append(calls, r.recounts.calls()...)
 	conns := r.queries.conns()
 	for _, c := range calls {
 		if c.server == 0 {

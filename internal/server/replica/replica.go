@@ -22,12 +22,17 @@ type Limits struct {
 	Deferred      int // deferred transfers, default 100,000
 	WithheldBytes int // replies withheld for an audit, default 32 MiB; the leader gives the audit up, too
 	ScanBudget    int // as in view.View
+	CountSlice    int // accounts that a count adds up in one turn, default 262,144
+	LoadPerTick   int // as in txn.ParticipantOptions
 	PartBytes     int // as in raftgroup.Options, with the next two
 	PartsPerTick  int
 	SilentTicks   int
 	// StateBytes limits the ledger.Footprint: the leader proposes no new accounts or holds beyond it.
 	// 0: there is no limit.
 	StateBytes uint64
+	// CutRows is how many rows may follow an audit's cut before it is too old to collect. The
+	// default is 1,048,576.
+	CutRows uint64
 }
 
 // Limits that nobody sets.
@@ -46,6 +51,8 @@ func (l *Limits) setDefaults() {
 	l.InflightBytes = cmp.Or(l.InflightBytes, 16<<20)
 	l.Deferred = cmp.Or(l.Deferred, 100_000)
 	l.WithheldBytes = cmp.Or(l.WithheldBytes, 32<<20)
+	l.CountSlice = cmp.Or(l.CountSlice, countSlice)
+	l.CutRows = cmp.Or(l.CutRows, 1<<20)
 }
 
 // Options configure a Replica.
@@ -107,6 +114,7 @@ type Replica struct {
 	queue    queue
 	queries  queries
 	jobs     jobs
+	recounts recounts
 	reads    reads
 	answers  answers
 	withheld withheld
@@ -140,6 +148,7 @@ func New(o Options) (*Replica, error) {
 	r.tellPlacement()
 	r.queries.init(r.state)
 	r.jobs.scans = quota.New(maxQueuedScans)
+	r.recounts.quota = quota.New(maxCountWaiters)
 	r.answers.init()
 	r.settling.init()
 	if g := r.state.Genesis(); g != nil {
@@ -193,7 +202,7 @@ func (r *Replica) State() *ledger.State { return r.state }
 func (r *Replica) HasWork() bool {
 	return r.Group.HasWork() || r.leadershipChanged() || r.queue.waitingToPropose() || r.queries.ready() ||
 		len(r.answers.order) > 0 || (len(r.reads.fresh) > 0 && (r.lead.part == nil || r.Group.OwnTermApplied())) ||
-		(r.lead.part != nil && r.lead.part.HasEffects())
+		(r.lead.part != nil && r.lead.part.HasEffects()) || r.recounts.ready(r.Group.Now())
 }
 
 // Turn coalesces everything stepped since the last one. nowNs is the server's time in Unix
@@ -219,6 +228,7 @@ func (r *Replica) Persisted() Output {
 	r.found()
 	r.serveFinalWaits()
 	r.serveReads()
+	r.recounts.step(r.state, r.Group.Now(), r.options.Limits.CountSlice)
 	return r.gather()
 }
 
@@ -233,6 +243,7 @@ func (r *Replica) gather() Output {
 func (r *Replica) CloseConn(conn uint64) {
 	r.queries.close(conn)
 	r.jobs.close(conn)
+	r.recounts.close(conn)
 	r.audits.close(conn)
 	r.answers.closed[conn] = true
 	r.withheld.close(conn)
@@ -243,6 +254,9 @@ func (r *Replica) CloseConn(conn uint64) {
 func (r *Replica) Retire() Output {
 	r.stepDown()
 	r.dropJobs()
+	for _, c := range r.recounts.calls() {
+		r.busy(c, "the server is installing a checkpoint")
+	}
 	return r.gather()
 }
 

@@ -61,7 +61,7 @@ func (v *View) Closing(m *wire.QueryRequest) (*api.Accounts, error) {
 		return nil, fmt.Errorf("invalid audit cursor %q", m.Cursor)
 	}
 	list, next, ok := v.State.Closing(number, from, Lines(m))
-	if !ok || len(v.State.PreparedBefore(number)) > 0 {
+	if !ok || v.State.HasPreparedBefore(number) {
 		return nil, fmt.Errorf("%s has no completed audit %d: run a new audit", v.State.Shard(), number)
 	}
 	out := &api.Accounts{Accounts: []api.Account{}}

@@ -113,9 +113,9 @@ func (v *View) PastAccounts(m *wire.QueryRequest) (*Scan, error) {
 	}}, nil
 }
 
-// PastTotals returns a scan for a page of the shard's totals at a final time. The first page has
-// the current totals, and every page subtracts a range of the rows that existed at the first.
-func (v *View) PastTotals(m *wire.QueryRequest) (*Scan, error) {
+// PastTotals returns a page of the shard's totals at a final time, as an AfterCount or a *Scan. The
+// first page has the counted totals, and every page subtracts a range of the rows before that count.
+func (v *View) PastTotals(m *wire.QueryRequest) (any, error) {
 	atNs, err := parseNs(m.Text)
 	if err != nil {
 		return nil, err
@@ -123,12 +123,20 @@ func (v *View) PastTotals(m *wire.QueryRequest) (*Scan, error) {
 	if !v.State.Final(atNs) {
 		return nil, fmt.Errorf("time %d is not final on %s: wait until it is", atNs, v.State.Shard())
 	}
-	tally, rows := ledger.NewTally(), ledger.RowRange{To: v.State.RowCount()}
 	if m.Cursor == "" {
-		tally = v.State.Tally()
-	} else if _, err := fmt.Sscanf(m.Cursor, "%d-%d", &rows.From, &rows.To); err != nil || rows.To > v.State.RowCount() {
+		return AfterCount(func(v *View, count *ledger.Count) any {
+			return v.subtract(count.Tally(), atNs, ledger.RowRange{To: count.Rows})
+		}), nil
+	}
+	var rows ledger.RowRange
+	if _, err := fmt.Sscanf(m.Cursor, "%d-%d", &rows.From, &rows.To); err != nil || rows.To > v.State.RowCount() {
 		return nil, fmt.Errorf("%w: %.100q is not a range of the %d rows of %s", ledger.ErrCursor, m.Cursor, v.State.RowCount(), v.State.Shard())
 	}
+	return v.subtract(ledger.NewTally(), atNs, rows), nil
+}
+
+// subtract returns the scan for a page of PastTotals.
+func (v *View) subtract(tally *ledger.Tally, atNs int64, rows ledger.RowRange) *Scan {
 	out := &api.PastTotals{Totals: []api.PastTotal{}}
 	run := func(a *ledger.Archive) {
 		if next := a.Subtract(tally, atNs, rows, v.budget()); next < rows.To {
@@ -146,7 +154,7 @@ func (v *View) PastTotals(m *wire.QueryRequest) (*Scan, error) {
 			}
 		}
 	}
-	return &Scan{Run: run, Answer: func(*View) (any, error) { return out, nil }}, nil
+	return &Scan{Run: run, Answer: func(*View) (any, error) { return out, nil }}
 }
 
 // Period returns a scan for a page of the statement of a period.

@@ -150,5 +150,5 @@ func (v *View) hasPrepared(q *api.TotalsQuery) bool {
 	if len(oldest) == 0 || oldest[0].TimeNs >= q.Bounds[len(q.Bounds)-1] {
 		return false
 	}
-	return len(q.Accounts) == 0 || slices.ContainsFunc(q.Accounts, func(a uint64) bool { return len(v.State.PreparedOn(shard.Account(a))) > 0 })
+	return len(q.Accounts) == 0 || slices.ContainsFunc(q.Accounts, func(a uint64) bool { return v.State.HasPreparedOn(shard.Account(a)) })
 }

@@ -76,7 +76,7 @@ func (v *View) Admin(m *wire.AdminRequest) (any, error) {
 	case wire.AdminInDoubt:
 		return v.InDoubt(), nil
 	case wire.AdminCheck:
-		return v.Check(), nil
+		return AfterCount((*View).Check), nil
 	}
 	return nil, fmt.Errorf("server %s does not support requests of kind %q", v.Server, m.Kind)
 }
@@ -178,9 +178,9 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
 
 // InDoubt lists what is prepared and not finished.
 func (v *View) InDoubt() *api.ServerInDoubt {
-	s, ids := v.State.Shard(), v.State.Prepared()
-	d := &api.ServerInDoubt{Server: int(v.Server), Shard: int(s), Leader: v.AgeMs != nil, Transfers: []api.InDoubtTransfer{}, Total: len(ids)}
-	for _, id := range ids[:min(len(ids), MaxUnfinished)] {
+	s, ids := v.State.Shard(), v.State.FirstPrepared(MaxUnfinished)
+	d := &api.ServerInDoubt{Server: int(v.Server), Shard: int(s), Leader: v.AgeMs != nil, Transfers: []api.InDoubtTransfer{}, Total: v.State.PreparedCount()}
+	for _, id := range ids {
 		o, _ := v.State.Lookup(id)
 		content := ledger.TransferOf(&o.Record)
 		t := api.InDoubtTransfer{
@@ -199,14 +199,13 @@ func (v *View) InDoubt() *api.ServerInDoubt {
 	return d
 }
 
-// Check says what the conservation check compares.
-func (v *View) Check() *api.ServerCheck {
-	_, chain := v.State.Chain()
+// Check returns the api.ServerCheck that the conservation check compares, as of the count's entry.
+func (v *View) Check(count *ledger.Count) any {
 	c := &api.ServerCheck{
 		Server: int(v.Server), Shard: int(v.State.Shard()), Up: true, Leader: v.AgeMs != nil,
-		Term: v.Term, Applied: v.applied(), Commit: v.Commit, Prepared: v.State.PreparedCount(),
-		Totals: totalsOf(v.State.Totals()), Negative: v.State.Negative(),
-		Hash: hashAt(ledger.HashPoint{Index: v.applied(), State: v.State.Hash(), Chain: chain}), Hashes: []api.HashAt{},
+		Term: v.Term, Applied: count.At.Index, Commit: v.Commit, Prepared: count.Prepared,
+		Totals: totalsOf(count.Totals()), Negative: count.Negative,
+		Hash: hashAt(count.At), Hashes: []api.HashAt{},
 	}
 	points := v.State.Hashes()
 	for _, p := range points[max(0, len(points)-maxHashes):] {

@@ -1,0 +1,57 @@
+package ledger
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"testing"
+
+	"raftbank/internal/core/shard"
+)
+
+// A count in slices equals the whole count at its first entry, whatever is applied meanwhile:
+// payments, votes, holds, refunds, new accounts, checkpoints and splits.
+func TestSlicedCountEqualsWholeCount(t *testing.T) {
+	for seed := range uint64(30) {
+		b := &twins{t: t, rng: rand.New(rand.NewPCG(seed, 56)), whole: newWorld(t), grown: newWorld(t), metadata: map[shard.Account]string{}}
+		b.customers = []shard.Account{1, 2, 4, 5, 6, 8, 9, 10, 11, 15, 16, 20}
+		b.both(func(w *world) { w.everywhere(RaiseLevel(LevelFacts)) })
+		for number := uint32(1); number <= 6; number++ {
+			b.both(func(w *world) { w.cut(number) })
+			for range 10 {
+				b.step()
+			}
+			id := pickFrom(b.rng, b.grown.table.Shards())
+			s := b.grown.shard(id).State
+			want := s.Count()
+			wantSnapshot, _ := s.Snapshot(number)
+			got, walk := s.BeginCount()
+			splits := number%3 == 0
+			for step := 0; !walk.Step(b.rng.IntN(2)); step++ {
+				b.step()
+				if step == 2 {
+					again(t, s)
+				}
+				if step == 4 && splits {
+					b.grown.split(id)
+				}
+			}
+			got.last, want.last = nil, nil
+			if !reflect.DeepEqual(got, want) {
+				t.Fatalf("seed %d: counted %v, want %v", seed, got.Totals(), want.Totals())
+			}
+			snapshot := s.Archive().Snapshot(wantSnapshot.Cut, got) // a server discards it after a split
+			if !splits && fmt.Sprint(snapshot) != fmt.Sprint(wantSnapshot) {
+				t.Fatalf("seed %d: snapshot %v, want %v", seed, snapshot, wantSnapshot)
+			}
+		}
+	}
+}
+
+func TestCountFindsOverdrawnAccount(t *testing.T) {
+	m := open(1, 10)
+	m.accounts.At(3).DebitsPosted = Units(11)
+	if n := m.Count().Negative; n != 1 {
+		t.Errorf("%d accounts are below their floor, want 1", n)
+	}
+}
