@@ -37,6 +37,11 @@ var sections = []section{
 	{"shop", (*sitting).shop}, {"disk", (*sitting).disk}, {"plain", (*sitting).plain}, {"summary", (*sitting).summary},
 	{"latency", (*sitting).latency}, {"idle", (*sitting).idle}, {"failover", (*sitting).failover}, {"clusters", (*sitting).clusters},
 	{"ids", (*sitting).ids}, {"search", (*sitting).search}, {"books", (*sitting).books}, {"peers", (*sitting).peers},
+	{"large", largeSection((*largeBench).busy)},
+	{"large-costs", largeSection((*largeBench).costs)},
+	{"large-reads", largeSection((*largeBench).reads)},
+	{"large-statement", largeSection((*largeBench).statements)},
+	{"large-audits", largeSection((*largeBench).audits)},
 }
 
 // sitting is one invocation of the report. Its exported fields are the JSON output.
@@ -49,6 +54,7 @@ type sitting struct {
 
 	o        *options
 	payments int // of a run that has a fixed size
+	large    largeOptions
 	dir      string
 	out, log io.Writer
 	releases map[string]string // programs, by commit
@@ -64,11 +70,16 @@ func reportFlags(o *options) func(context.Context, *options) error {
 	}
 	only := flag.String("sections", "", "only these sections, separated by commas: "+strings.Join(names, ", "))
 	payments := flag.Int("payments", 200_000, "payments of a run in the section disk; ids, search and books use multiples of it")
-	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the section shop; disk and clusters have a tenth of them")
+	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the sections shop and large; disk and clusters have a tenth of them")
 	flag.IntVar(&o.runs, "runs", 5, "alternating runs behind each ratio")
 	flag.DurationVar(&o.duration, "duration", 3*time.Second, "measured window in the sections shop and idle; the others use a part of it")
 	flag.DurationVar(&o.warmup, "warmup", 500*time.Millisecond, "load before it")
 	flag.StringVar(&o.json, "json", "", "write the tables and all runs to this file")
+	var large largeOptions
+	flag.IntVar(&large.earlier, "earlier", 10_000_000, "payments that the large bank has behind it")
+	flag.Uint64Var(&large.numbered, "audited-accounts", 10_000_000, "numbered accounts in the section large-audits")
+	flag.DurationVar(&large.interval, "interval", time.Minute, "time between the large bank's backups and reports; the section large lasts --runs of them")
+	flag.StringVar(&large.keep, "keep-aged", "", "keep the large bank's earlier payments in this directory, and reuse them")
 	return func(ctx context.Context, o *options) error {
 		for name := range strings.SplitSeq(*only, ",") {
 			if *only != "" && !slices.Contains(names, name) {
@@ -78,7 +89,10 @@ func reportFlags(o *options) func(context.Context, *options) error {
 		if *payments < 1 || o.duration < 10*time.Millisecond || o.warmup < 0 {
 			return errors.New("--payments must be positive, --duration at least 10ms, and --warmup at least 0")
 		}
-		s := &sitting{Started: time.Now(), Machine: loadtest.Machine(), o: o, payments: *payments, out: os.Stdout, log: os.Stderr, releases: map[string]string{}}
+		if large.earlier < 1000 || large.numbered < 2 || large.interval < time.Second {
+			return errors.New("--earlier must be at least 1000, --audited-accounts at least 2, and --interval at least 1s")
+		}
+		s := &sitting{Started: time.Now(), Machine: loadtest.Machine(), o: o, payments: *payments, large: large, out: os.Stdout, log: os.Stderr, releases: map[string]string{}}
 		var err error
 		s.dir, err = o.prepare()
 		defer os.RemoveAll(s.dir)

@@ -78,6 +78,9 @@ type result struct {
 	IdlePercent float64 `json:"idle_percent,omitempty"`
 	// FailoverMs is set by the section on failover.
 	FailoverMs float64 `json:"failover_ms,omitempty"`
+	// The sections on a large bank set Busy for payments, and Figure for a time or rate of reading.
+	Busy   *busyRun `json:"busy,omitempty"`
+	Figure float64  `json:"figure,omitempty"`
 }
 
 // loadSeconds is the length of the load, whose warm-up has deferred work too.

@@ -1,0 +1,196 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"raftbank/internal/frontend/loadtest"
+)
+
+// The sections in this file measure payments on a large bank while other applications use it.
+
+// load returns the shop workload at the top rate for a number of intervals.
+func (l *largeBench) load(intervals int) loadtest.Options {
+	load := l.size.load()
+	load.Duration = time.Duration(intervals) * l.interval
+	return load
+}
+
+// contender returns payments beside some readers.
+func (l *largeBench) contender(name string, b *protectedBank, load loadtest.Options, beside ...reader) *contender {
+	return &contender{Name: name, system: &b.system, run: func(ctx context.Context, seed uint64) (*result, error) {
+		load.Seed = seed
+		return b.payDuring(ctx, load, func(ctx context.Context, run *busyRun) error {
+			group, ctx := errgroup.WithContext(ctx)
+			for _, read := range beside {
+				group.Go(func() error { return read(&readers{b, l.interval, run}, ctx) })
+			}
+			<-ctx.Done()
+			return group.Wait()
+		})
+	}}
+}
+
+// busy runs each version at its top rate beside all readers.
+func (l *largeBench) busy(ctx context.Context) error {
+	return l.compareBusy(ctx, "A large bank at its top rate", l.load(l.s.o.runs))
+}
+
+// compareBusy makes one run of each version beside all readers, and checks the bank afterwards.
+func (l *largeBench) compareBusy(ctx context.Context, title string, load loadtest.Options) error {
+	var pair []*contender
+	defer func() { l.s.print(busyTable(title, pair)) }()
+	for _, v := range l.versions() {
+		b, err := l.startAged(ctx, v)
+		if err != nil {
+			return err
+		}
+		c := l.contender(v.name, b, load, (*readers).follow, (*readers).backUp, (*readers).search, (*readers).report)
+		l.s.alternate(ctx, 1, c)
+		pair = append(pair, c)
+		if err := b.check(ctx); err != nil {
+			return err
+		}
+		l.s.cleanUp()
+	}
+	return nil
+}
+
+// costs measures what age, backups and reports cost. It then runs both versions at a third of the
+// rate that the aged bank has without readers.
+func (l *largeBench) costs(ctx context.Context) error {
+	aged, err := l.startAged(ctx, l.own)
+	if err != nil {
+		return err
+	}
+	young := &contender{Name: "new bank", run: func(ctx context.Context, seed uint64) (*result, error) {
+		b, err := l.startNew(ctx, l.own, l.size)
+		if err != nil {
+			return nil, err
+		}
+		r, err := l.contender("", b, l.load(1)).turn(ctx, seed)
+		return r, errors.Join(err, b.discard())
+	}}
+	alone := l.contender("aged bank", aged, l.load(1))
+	pay := alone.run
+	// Both readers catch up first. Their next run then has one interval's payments to read, as in a
+	// steady state.
+	alone.run = func(ctx context.Context, seed uint64) (*result, error) {
+		_, err := aged.trialBalance(ctx, 0)
+		if err := errors.Join(err, aged.backUp(ctx)); err != nil {
+			return nil, err
+		}
+		return pay(ctx, seed)
+	}
+	read := l.contender("aged bank with backups and reports", aged, l.load(1), (*readers).backUp, (*readers).report)
+	l.s.alternate(ctx, l.rounds(), young, alone, read)
+	l.s.cleanUp()
+
+	t := newTable("The cost of age, backups and reports", "Throughput", ">Ratio: median (range)")
+	t.add("Aged bank, against a new one", ratio(alone, young, (*result).rate))
+	t.add("With backups and reports, against without", ratio(read, alone, (*result).rate))
+	l.s.print(t, rateTable("The cost of age, backups and reports: rates", young, alone, read))
+	if len(alone.Runs) == 0 {
+		return errors.New("the top rate is unknown")
+	}
+	third := l.load(l.rounds())
+	third.Rate = math.Round(alone.rate() / 3)
+	return l.compareBusy(ctx, "A large bank at a third of its top rate", third)
+}
+
+// audits counts the elections while audits and backups alternate under full load. The release makes
+// fewer of them, because its backups cannot keep up, so that each takes longer than the one before.
+func (l *largeBench) audits(ctx context.Context) error {
+	size := bankSize{numbered: l.numbered, customers: max(l.size.customers/100, 1)}
+	load := size.load()
+	load.Duration = time.Hour
+	t := newTable(fmt.Sprintf("Audits and backups with %s numbered accounts", number(float64(l.numbered))),
+		"Version", ">Audits, and as many backups", ">Failed", ">Elections", ">Median audit, s", ">Payments/s", ">Longest pause, ms", ">Peak memory of a server, MiB")
+	defer l.s.print(t)
+	counts := map[build]int{l.own: 4 * l.s.o.runs, l.release: min(l.s.o.runs, 2)}
+	for _, v := range l.versions() {
+		b, err := l.startNew(ctx, v, size)
+		if err != nil {
+			return err
+		}
+		c := &contender{Name: "audits, " + v.name, system: &b.system, run: func(ctx context.Context, _ uint64) (*result, error) {
+			return b.payDuring(ctx, load, func(ctx context.Context, run *busyRun) error {
+				for range counts[v] {
+					run.Reports.time(ctx, func() error {
+						_, err := b.run(ctx, operatorHolder, "audit")
+						return err
+					})
+					run.Backups.time(ctx, func() error { return b.backUp(ctx) })
+				}
+				return ctx.Err()
+			})
+		}}
+		l.s.alternate(ctx, 1, c)
+		l.s.cleanUp()
+		for _, r := range c.Runs {
+			t.add(v.name, fmt.Sprint(counts[v]), fmt.Sprint(r.Busy.failures()), fmt.Sprint(r.Busy.Elections),
+				number(r.Busy.Reports.percentile(50)), number(r.rate()), number(1000*r.Busy.PauseSeconds), number(float64(r.PeakBytes>>20)))
+		}
+	}
+	return nil
+}
+
+// percentile returns a percentile of the finished requests; NaN without any.
+func (t *timings) percentile(p int) float64 {
+	if len(t.Seconds) == 0 {
+		return math.NaN()
+	}
+	return slices.Sorted(slices.Values(t.Seconds))[(len(t.Seconds)-1)*p/100]
+}
+
+// longest includes the request that had not finished.
+func (t *timings) longest() float64 {
+	return slices.Max(append([]float64{t.Unfinished}, t.Seconds...))
+}
+
+func (r *busyRun) failures() int {
+	return len(r.FeedLag.Failures) + len(r.Backups.Failures) + len(r.Searches.Failures) + len(r.Reports.Failures)
+}
+
+var busyRows = []struct {
+	name string
+	figure
+}{
+	{"Payments per second", (*result).rate},
+	{"p99 of a payment, ms", func(r *result) float64 { return float64(r.Bench.LatencyUs.P99) / 1000 }},
+	{"Longest pause of payments, ms", func(r *result) float64 { return 1000 * r.Busy.PauseSeconds }},
+	{"Payments without an answer", func(r *result) float64 { return float64(r.Bench.Unavailable + r.Bench.Unknown) }},
+	{"Elections", func(r *result) float64 { return float64(r.Busy.Elections) }},
+	{"Events read per second", func(r *result) float64 { return float64(r.Busy.Events) / r.Bench.Seconds }},
+	{"Median lag of the feed, s", func(r *result) float64 { return r.Busy.FeedLag.percentile(50) }},
+	{"Longest lag of the feed, s", func(r *result) float64 { return r.Busy.FeedLag.longest() }},
+	{"Backups finished", func(r *result) float64 { return float64(len(r.Busy.Backups.Seconds)) }},
+	{"Longest backup, s", func(r *result) float64 { return r.Busy.Backups.longest() }},
+	{"Median trial balance, s", func(r *result) float64 { return r.Busy.Reports.percentile(50) }},
+	{"Longest trial balance, s", func(r *result) float64 { return r.Busy.Reports.longest() }},
+	{"Median search, ms", func(r *result) float64 { return 1000 * r.Busy.Searches.percentile(50) }},
+	{"Failed or incomplete reads", func(r *result) float64 { return float64(r.Busy.failures()) }},
+	{"Peak memory of a server, MiB", func(r *result) float64 { return float64(r.PeakBytes >> 20) }},
+}
+
+// busyTable has a column for each contender.
+func busyTable(title string, contenders []*contender) *table {
+	t := newTable(title, "Measure")
+	for _, c := range contenders {
+		t.Header = append(t.Header, ">"+c.Name)
+	}
+	for _, row := range busyRows {
+		cells := []string{row.name}
+		for _, c := range contenders {
+			cells = append(cells, number(c.median(row.figure)))
+		}
+		t.add(cells...)
+	}
+	return t
+}
