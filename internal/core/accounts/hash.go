@@ -11,10 +11,27 @@ import (
 // hashAhead is how many accounts Hash loads at a time.
 const hashAhead = 128
 
+// maxStale is how many accounts LimitStale leaves for Hash, which needs a few milliseconds for them.
+const maxStale = 1 << 16
+
 // Hash returns the sum modulo 2^64 of the hashes of all accounts. Only the accounts that were edited
 // since the last call are hashed again: a busy account changes many times between two calls.
 func (t *Table) Hash() uint64 {
-	for slots := range slices.Chunk(t.stale, hashAhead) {
+	t.rehash(0)
+	return t.hash
+}
+
+// LimitStale bounds the work of the next Hash. It hashes the most recently edited accounts beyond
+// maxStale now, while they are still in the cache.
+func (t *Table) LimitStale() {
+	if len(t.stale) > maxStale {
+		t.rehash(maxStale)
+	}
+}
+
+// rehash updates the hashes of all stale accounts but the first keep.
+func (t *Table) rehash(keep int) {
+	for slots := range slices.Chunk(t.stale[keep:], hashAhead) {
 		// Most of these accounts have left the cache. Short loops load them first, with their misses overlapping.
 		var numbers [hashAhead]shard.Account
 		for i, slot := range slots {
@@ -29,8 +46,7 @@ func (t *Table) Hash() uint64 {
 			c.hashes[at], c.stale[at] = h, 0
 		}
 	}
-	t.stale = t.stale[:0]
-	return t.hash
+	t.stale = t.stale[:keep]
 }
 
 // hashAccount maps an account and its number to 64 bits.

@@ -19,7 +19,7 @@ type Identity struct {
 
 // index finds the slots of the accounts that were added after the founding ones.
 type index struct {
-	identities []Identity // in the order of their slots
+	identities identityList // in the order of their slots
 	byName     btree.Map[string, int32]
 	bySeries   []seriesRuns
 	bank       map[uint64]int32 // by bankKey
@@ -54,7 +54,8 @@ func (x *index) add(slot int, id Identity, c shard.Currency) {
 
 // addNumber is add without the index of names.
 func (x *index) addNumber(slot int, id Identity, c shard.Currency) {
-	x.identities, x.nameBytes = append(x.identities, id), x.nameBytes+len(id.Name)
+	x.identities.add(id)
+	x.nameBytes += len(id.Name)
 	if id.Name == "" {
 		if x.bank == nil {
 			x.bank = map[uint64]int32{}
@@ -79,7 +80,7 @@ func (x *index) addNumber(slot int, id Identity, c shard.Currency) {
 // Sizes returns how many accounts were added after the founding ones, the total length of their
 // names, and how many accounts have metadata.
 func (t *Table) Sizes() (added, nameBytes, withMetadata int) {
-	return len(t.index.identities), t.index.nameBytes, len(t.metadata)
+	return t.index.identities.len(), t.index.nameBytes, len(t.metadata)
 }
 
 func (x *index) find(a shard.Account, c shard.Currency) int {
@@ -182,7 +183,7 @@ func (t *Table) Identity(slot int) Identity {
 	if slot < t.founding {
 		return Identity{Number: t.first + shard.Account(slot)}
 	}
-	return t.index.identities[slot-t.founding]
+	return *t.index.identities.at(slot - t.founding)
 }
 
 // Number returns the number of the account in a slot.

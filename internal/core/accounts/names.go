@@ -22,15 +22,15 @@ func (t *Table) Names() *Names {
 // Of returns the name of an account, or "" if it has none.
 func (n *Names) Of(a shard.Account) string {
 	if slot := n.index.opened(a); slot != nil {
-		return n.index.identities[int(*slot)-n.founding].Name
+		return n.index.identities.at(int(*slot) - n.founding).Name
 	}
 	return ""
 }
 
 // All yields the names in the order in which their accounts were opened.
 func (n *Names) All(yield func(string) bool) {
-	for i := range n.index.identities {
-		if name := n.index.identities[i].Name; name != "" && !yield(name) {
+	for i := range n.index.identities.len() {
+		if name := n.index.identities.at(i).Name; name != "" && !yield(name) {
 			return
 		}
 	}

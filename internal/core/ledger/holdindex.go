@@ -3,9 +3,20 @@ package ledger
 // holdIndex finds holds by a hash of what stands in them, so that a slot is a third of an IDTable's. No result depends on its order. The zero value is
 // not ready: newHoldIndex.
 type holdIndex struct {
-	slots []holdSlot // open addressing; the length is a power of two
+	slots holdSlots
 	used  int
+	// old is the table from before the last doubling, until put has moved all its holds. Its slots
+	// below moved are free.
+	old   holdSlots
+	moved uint32
 }
+
+// holdSlots is a hash table with open addressing. Its length is a power of two.
+type holdSlots []holdSlot
+
+// holdMoves is how many steps each put takes to empty the old table. Three would be enough to finish
+// before the next doubling.
+const holdMoves = 32
 
 // holdSlot names a hold; at 0: the slot is free.
 type holdSlot struct {
@@ -17,45 +28,74 @@ func newHoldIndex() holdIndex { return holdIndex{slots: make([]holdSlot, minIDSl
 
 // find returns the hold with a hash that is the one; 0: there is none.
 func (x *holdIndex) find(hash uint32, is func(holdRef) bool) holdRef {
-	mask := uint32(len(x.slots) - 1)
-	for i := hash & mask; x.slots[i].at != 0; i = (i + 1) & mask {
-		if s := x.slots[i]; s.hash == hash && is(s.at) {
+	at := x.slots.find(hash, is)
+	if at == 0 && x.old != nil {
+		return x.old.find(hash, is)
+	}
+	return at
+}
+
+// put adds a hold. Its work does not depend on how many there are.
+func (x *holdIndex) put(hash uint32, at holdRef) {
+	if x.used >= len(x.slots)/2 {
+		x.old, x.moved = x.slots, 0
+		x.slots = make(holdSlots, 2*len(x.old))
+	}
+	for n := 0; n < holdMoves && x.old != nil; n++ {
+		x.move()
+	}
+	x.slots.insert(holdSlot{hash, at})
+	x.used++
+}
+
+// move takes one hold out of the old table, or passes one free slot.
+func (x *holdIndex) move() {
+	if s := x.old[x.moved]; s.at != 0 {
+		x.old.remove(s.hash, s.at)
+		x.slots.insert(s)
+		return
+	}
+	x.moved++
+	if int(x.moved) == len(x.old) {
+		x.old = nil
+	}
+}
+
+// remove takes a hold out that is there.
+func (x *holdIndex) remove(hash uint32, at holdRef) {
+	if !x.slots.remove(hash, at) {
+		x.old.remove(hash, at)
+	}
+	x.used--
+}
+
+func (slots holdSlots) find(hash uint32, is func(holdRef) bool) holdRef {
+	mask := uint32(len(slots) - 1)
+	for i := hash & mask; slots[i].at != 0; i = (i + 1) & mask {
+		if s := slots[i]; s.hash == hash && is(s.at) {
 			return s.at
 		}
 	}
 	return 0
 }
 
-// put adds a hold.
-func (x *holdIndex) put(hash uint32, at holdRef) {
-	if x.used >= len(x.slots)/2 {
-		old := x.slots
-		x.slots = make([]holdSlot, 2*len(old))
-		for _, s := range old {
-			if s.at != 0 {
-				x.insert(s)
-			}
-		}
-	}
-	x.insert(holdSlot{hash, at})
-	x.used++
-}
-
-func (x *holdIndex) insert(s holdSlot) {
-	mask := uint32(len(x.slots) - 1)
+func (slots holdSlots) insert(s holdSlot) {
+	mask := uint32(len(slots) - 1)
 	i := s.hash & mask
-	for x.slots[i].at != 0 {
+	for slots[i].at != 0 {
 		i = (i + 1) & mask
 	}
-	x.slots[i] = s
+	slots[i] = s
 }
 
-// remove takes a hold out that is there.
-func (x *holdIndex) remove(hash uint32, at holdRef) {
-	slots, mask := x.slots, uint32(len(x.slots)-1)
+// remove takes a hold out, and reports whether it was there.
+func (slots holdSlots) remove(hash uint32, at holdRef) bool {
+	mask := uint32(len(slots) - 1)
 	i := hash & mask
-	for slots[i].at != at {
-		i = (i + 1) & mask
+	for ; slots[i].at != at; i = (i + 1) & mask {
+		if slots[i].at == 0 {
+			return false
+		}
 	}
 	// What follows without a gap moves up, unless it would come before the place where a search for it begins.
 	for next := (i + 1) & mask; slots[next].at != 0; next = (next + 1) & mask {
@@ -65,7 +105,7 @@ func (x *holdIndex) remove(hash uint32, at holdRef) {
 		}
 	}
 	slots[i] = holdSlot{}
-	x.used--
+	return true
 }
 
 // first returns the slot at which a search begins.

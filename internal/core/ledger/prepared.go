@@ -60,6 +60,7 @@ type preparedSet struct {
 	free  []ref
 	votes []vote // by position
 	left  int    // how many of votes have left P
+	first int    // all votes before this one have left P
 
 	postings    []keptPosting // postings[0] is unused
 	freePosting ref
@@ -98,7 +99,7 @@ func (p *preparedSet) add(n *node, postings []posting, x *accounts.Table) {
 	}
 	if p.left > len(p.votes)/2 {
 		p.votes = slices.DeleteFunc(p.votes, func(v vote) bool { return v.at == 0 })
-		p.left = 0
+		p.left, p.first = 0, 0
 	}
 	p.votes = append(p.votes, vote{position: n.position, at: at})
 }
@@ -186,6 +187,9 @@ func (p *preparedSet) remove(at ref, vote int, x *accounts.Table) {
 	}
 	p.votes[vote].at = 0
 	p.left++
+	for p.first < len(p.votes) && p.votes[p.first].at == 0 {
+		p.first++
+	}
 }
 
 func (p *preparedSet) link(at ref, l *accounts.List) {
@@ -214,7 +218,7 @@ func (p *preparedSet) unlink(at ref, l *accounts.List) {
 
 // all yields the nodes in vote order.
 func (p *preparedSet) all(yield func(*node) bool) {
-	for _, v := range p.votes {
+	for _, v := range p.votes[p.first:] {
 		if v.at != 0 && !yield(&p.nodes[v.at]) {
 			return
 		}

@@ -124,6 +124,7 @@ func (s *State) begin(index, term uint64) {
 
 func (s *State) end(data []byte, results []Result) {
 	s.chain.extend(s.index, s.term, data, results)
+	s.accounts.LimitStale()
 	if s.index%pointEvery == 0 {
 		s.chain.note(s.index, s.Hash())
 	}
