@@ -1,6 +1,7 @@
 package txn
 
 import (
+	"cmp"
 	"slices"
 
 	"raftbank/internal/core/ledger"
@@ -77,9 +78,10 @@ type Participant struct {
 	greeted   func(shard.ID) bool
 	placement Placement
 
-	now     uint64
-	pending pendingSet
-	lists   [16][]shard.ID // see sharedList
+	now      uint64
+	pending  pendingSet
+	takeover takeover
+	lists    [16][]shard.ID // see sharedList
 	// due holds every pending id once, by the tick of its next inquiry: a queue, since the wait is always the
 	// same. Finished ones are dropped when their turn comes.
 	due dueQueue
@@ -138,29 +140,22 @@ type ParticipantOptions struct {
 	// transfer with it. nil: all have.
 	Greeted   func(shard.ID) bool
 	Placement Placement
+	// LoadPerTick is how many prepared transfers a new leader reads in one tick; 0: the default.
+	LoadPerTick int
 }
 
-// NewParticipant returns the participant of a new leader, which knows every transfer that is
-// prepared in the applied state. Timers start now. The term makes its inquiry numbers unlike those
+// NewParticipant returns the participant of a new leader, which takes over the transfers that are
+// prepared in the applied state (takeover.go). The term makes its inquiry numbers unlike those
 // of every earlier leadership, so that a late answer to one of those is not taken for an answer.
 func NewParticipant(o ParticipantOptions) *Participant {
 	p := &Participant{
 		self: o.Shard, keys: o.Keys, state: o.State, timing: o.Timing,
 		nextSeq: o.Term<<32 | 1, now: 1, greeted: o.Greeted, placement: o.Placement,
 	}
-	p.load()
+	p.takeover.perTick = cmp.Or(o.LoadPerTick, maxAskPerTick)
+	p.beginTakeover()
+	p.loadNext(p.takeover.perTick)
 	return p
-}
-
-// load reads the prepared transfers from the applied state, and returns their ids.
-func (p *Participant) load() []ledger.TransferID {
-	p.pending, p.sent, p.growing = newPendingSet(), map[uint64]*sentInquiry{}, map[askKind]int{}
-	ids := p.state.Prepared()
-	for _, id := range ids {
-		o, _ := p.state.Lookup(id)
-		p.Voted(o.Operation(), &o.Digest, o.VotePos)
-	}
-	return ids
 }
 
 // Voted tells that a transfer is prepared, maybe for long, and where in history its vote stands.
@@ -404,6 +399,7 @@ func (p *Participant) Withdrawn(id ledger.TransferID) {
 func (p *Participant) Tick() {
 	p.now++
 	p.forgetSent()
+	p.loadNext(p.takeover.perTick)
 	budget := maxAskPerTick
 	again := p.again
 	p.again = nil

@@ -80,7 +80,9 @@ func (p *Participant) Reroute(to Placement) {
 		self: p.self, keys: p.keys, state: p.state, timing: p.timing, greeted: p.greeted, placement: to,
 		now: p.now, nextSeq: p.nextSeq, settlements: p.settlements, suspects: p.suspects, Ignored: p.Ignored,
 	}
-	for _, id := range p.load() {
+	ids := p.beginTakeover()
+	p.loadNext(len(ids))
+	for _, id := range ids {
 		if t := old.pending.get(id); t != nil {
 			p.pending.get(id).since = t.since
 		}

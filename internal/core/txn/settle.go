@@ -25,6 +25,9 @@ func (p *Participant) Settle(ids []ledger.TransferID) *Settlement {
 	p.settlements++
 	s := &Settlement{Transfers: ids, Seq: p.settlements, asks: p.nextSeq}
 	for _, id := range ids {
+		if len(p.takeover.unread) > 0 {
+			p.load(id)
+		}
 		t := p.pending.get(id)
 		if t == nil {
 			continue

@@ -52,6 +52,7 @@ func (r *Replica) becomeLeader() {
 		part: txn.NewParticipant(txn.ParticipantOptions{
 			Shard: r.options.Shard, Term: r.Group.Term(), Keys: r.options.Keys, State: r.state, Timing: r.options.Timing,
 			Greeted: func(id shard.ID) bool { return r.mayPoison(id) }, Placement: r.participantPlacement(),
+			LoadPerTick: r.options.Limits.LoadPerTick,
 		}),
 		ungreeted: map[shard.ID]bool{},
 	}
