@@ -18,6 +18,9 @@ import (
 // SurveyTicks is how long a server may take to answer a question that is put to every server.
 const SurveyTicks = 100
 
+// checkTicks replaces SurveyTicks for the conservation check, for which a server adds up all accounts.
+const checkTicks = 300
+
 // AskServer puts an administrative question to one server. Errors: ErrClosed, *Error.
 func AskServer[T any](ctx context.Context, v *View, s shard.ServerID, kind string, body any) (T, error) {
 	a := answerOf[T](ctx, v, shard.Server{ID: s}, kind, body)
@@ -30,7 +33,11 @@ func answerOf[T any](ctx context.Context, v *View, s shard.Server, kind string, 
 	if body != nil {
 		encoded, _ = json.Marshal(body) // requests have only strings, numbers and booleans
 	}
-	r, err := v.Ask(ctx, session.Call{Server: s.ID, Ticks: SurveyTicks, Build: func(h wire.Header) wire.Message {
+	ticks := uint64(SurveyTicks)
+	if kind == wire.AdminCheck {
+		ticks = checkTicks
+	}
+	r, err := v.Ask(ctx, session.Call{Server: s.ID, Ticks: ticks, Build: func(h wire.Header) wire.Message {
 		return &wire.AdminRequest{Header: h, Kind: kind, Body: encoded}
 	}}, kind)
 	a := Answer[T]{Server: s, Err: err}
