@@ -112,7 +112,7 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 		wait = c.o.Deadline
 	}
 	told, errs := conn.QueryAll(ctx, c.view, wait, func(i int) *wire.QueryRequest {
-		return &wire.QueryRequest{Kind: wire.QueryEvents, Cursor: p.rows[i], Names: types}
+		return &wire.QueryRequest{Kind: wire.QueryEvents, Cursor: p.rows[i], Names: types, Limit: q.clusterLimit(len(clusters))}
 	}, func(*api.Events) bool { return after != Now })
 	for i := range clusters {
 		name := clusters[i].Shard.String()

@@ -37,6 +37,18 @@ func AllEventTypes() []EventType { return append(EventTypes(), EventTextErased) 
 type EventQuery struct {
 	After string      // "" for the bank's first event, Now, or a position that an earlier call returned
 	Types []EventType // empty: EventCommitted
+	// PageSize is about how many events to read if that many are waiting; 0: 1,000, which is also the
+	// most. It saves work for a caller that needs only a few. It is not a limit: a call can return more.
+	PageSize int
+}
+
+// clusterLimit returns how many events to request from each of some clusters.
+func (q *EventQuery) clusterLimit(clusters int) uint32 {
+	size := api.PageEvents
+	if q.PageSize > 0 {
+		size = min(q.PageSize, size)
+	}
+	return uint32(size / clusters)
 }
 
 // ChangedAccount is an account with the version that an event created.

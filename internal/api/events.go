@@ -18,6 +18,9 @@ const (
 	EventTextErased     = "text_erased"
 )
 
+// PageEvents is the most events that a server returns at once.
+const PageEvents = 1000
+
 // Events are the transfers that one shard tells, from a row of its history on. A transfer between shards is told by the first
 // of them alone.
 type Events struct {

@@ -44,6 +44,7 @@ type Client interface {
 type Bank struct {
 	client  Client
 	observe func(client.Result)
+	reads   eventReads
 }
 
 // New returns a Bank. Unless observe is nil, it is called, concurrently, with the result of every

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/api"
 )
 
 const (
@@ -73,7 +74,7 @@ func (b *Bank) AwaitEvents(ctx context.Context, who Caller, q EventQuery) (page 
 		return Events{}, err
 	}
 	for end := time.Now().Add(q.Wait); ; q.After = page.Next {
-		e, err := b.client.EventsOf(ctx, q.EventQuery)
+		e, err := b.readEvents(ctx, who, q)
 		if err != nil {
 			return Events{Resume: e.Resume}, err
 		}
@@ -102,6 +103,17 @@ func (b *Bank) AwaitEvents(ctx context.Context, who Caller, q EventQuery) (page 
 	}
 }
 
+// readEvents reads about as many events as a query needs.
+func (b *Bank) readEvents(ctx context.Context, who Caller, q EventQuery) (client.Events, error) {
+	size := api.PageEvents
+	if q.Limit > 0 {
+		size = min(q.Limit, size)
+	}
+	q.PageSize = max(size/b.reads.begin(who.Name), 1)
+	defer b.reads.end(who.Name)
+	return b.client.EventsOf(ctx, q.EventQuery)
+}
+
 // storedEvents wraps at most limit events, or all if that is 0.
 func storedEvents(events []client.Event, limit int) []Event {
 	list := make([]Event, min(len(events), cmp.Or(limit, len(events))))
@@ -118,7 +130,7 @@ func (b *Bank) visibleEvents(ctx context.Context, who Caller, events []client.Ev
 	for i := range events {
 		all = append(all, involved(&events[i])...)
 	}
-	b.names(ctx, all) // fills the client's cache in one request per cluster
+	names := b.names(ctx, all) // in one request per cluster
 	for i := range events {
 		x := &events[i]
 		parts, err := b.gateway(who).VisibleParts(ctx, involved(x))
@@ -128,7 +140,7 @@ func (b *Bank) visibleEvents(ctx context.Context, who Caller, events []client.Ev
 		case len(parts) == 0 && who.Owner != "":
 			continue
 		}
-		if list = append(list, b.eventOf(ctx, who, x, parts)); len(list) == limit {
+		if list = append(list, b.eventOf(ctx, who, x, parts, names)); len(list) == limit {
 			break
 		}
 	}
@@ -156,7 +168,7 @@ func involved(x *client.Event) []client.Part {
 }
 
 // eventOf converts an event of which the caller may see some parts.
-func (b *Bank) eventOf(ctx context.Context, who Caller, x *client.Event, parts []client.Part) Event {
+func (b *Bank) eventOf(ctx context.Context, who Caller, x *client.Event, parts []client.Part, names map[client.Account]string) Event {
 	out := Event{ID: x.EventID, Type: string(cmp.Or(x.Type, client.EventCommitted)), Time: x.Time, After: x.After, Account: x.Account, Erased: x.Erased}
 	switch {
 	case x.HoldInfo != nil:
@@ -164,7 +176,7 @@ func (b *Bank) eventOf(ctx context.Context, who Caller, x *client.Event, parts [
 		out.Hold.EndedBy = x.EndedBy
 	case x.Account == nil && x.Erased == nil:
 		t := client.FoundTransfer{Key: x.ID, Outcome: client.Committed, CommittedAt: x.Time, Parts: parts, Note: x.Note, Hold: x.Hold, RefundOf: x.RefundOf}
-		out.Transfer = seenAs(who, &t, EventDetails(x), b.names(ctx, parts))
+		out.Transfer = seenAs(who, &t, EventDetails(x), names)
 	}
 	return out
 }

@@ -23,7 +23,7 @@ import (
 
 // idScan reads every cluster's events, which report each committed payment once, and looks their ids
 // up on all clusters. It keeps one page per cluster and the ids that it has found, whatever the size
-// of the history. The servers ration the events as expensive queries, and that paces the lookups.
+// of the history. The servers ration the events, and that paces the lookups.
 type idScan struct {
 	view  *conn.View
 	limit int // of the ids to list
@@ -58,7 +58,7 @@ func (s *idScan) run(ctx context.Context) (api.IDCheck, error) {
 // scan checks the payments that one cluster reports, up to the end that its history has at the start.
 func (s *idScan) scan(ctx context.Context, c shard.Cluster) (none struct{}, err error) {
 	events := func(cursor string) (coreapi.Events, error) {
-		return conn.Query[coreapi.Events](ctx, s.view, c.Shard, 0, &wire.QueryRequest{Kind: wire.QueryEvents, Cursor: cursor})
+		return conn.Query[coreapi.Events](ctx, s.view, c.Shard, 0, &wire.QueryRequest{Kind: wire.QueryEvents, Cursor: cursor, Limit: coreapi.PageEvents})
 	}
 	end, err := events("")
 	if err != nil {

@@ -25,6 +25,8 @@ func used(l *limiter) int { return l.quota.Size() - l.quota.Free() }
 func TestLimiter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := memoryLimiter("tests", 4<<20, time.Second)
+		throttled := 0
+		l.throttled = func() { throttled++ }
 		take := func(token string, mib int) (grant, *Problem) { return l.take(t.Context(), token, mib<<20) }
 		results := make(chan *Problem, 1)
 		wait := func(token string, mib int) {
@@ -56,7 +58,23 @@ func TestLimiter(t *testing.T) {
 		if p := <-results; p != nil || used(l) != 3<<20 || len(l.waiting) != 0 {
 			t.Errorf("after a release: %v, %d bytes are in use", p, used(l))
 		}
+		if throttled != 4 {
+			t.Errorf("%d requests count as throttled, want the 4 that waited", throttled)
+		}
 	})
+}
+
+func TestRefusalsAreCountedByQuota(t *testing.T) {
+	counts := map[string]int{}
+	api := New(Options{Bank: instant{}, Listen: loopback, Throttled: func(quota string) func() {
+		return func() { counts[quota]++ }
+	}})
+	for range 35 {
+		_, _ = api.limits.readers.take(t.Context(), "greedy", 1)
+	}
+	if len(counts) != 1 || counts["event_readers"] != 3 {
+		t.Errorf("got %v, want 3 for event_readers", counts)
+	}
 }
 
 // TestTokenAtItsShareDoesNotStopOthers checks each quota that payments depend on.

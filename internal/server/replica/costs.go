@@ -1,6 +1,9 @@
 package replica
 
-import "raftbank/internal/core/wire"
+import (
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/view"
+)
 
 // Time for queries. Work is measured in estimated microseconds of the event loop.
 const (
@@ -40,11 +43,13 @@ func (l *load) grants() [queryClasses]grant {
 		catchUp := min(spare, quietWork/2)
 		return grant{total: followers*newWork + 2*catchUp, share: newWork + catchUp}
 	}
+	// A page of events is charged for view.RowsPerEvent rows each, even if its payments have fewer.
+	newEvents := max(l.rows.times(eventRowWork), l.payments.times(view.RowsPerEvent*eventRowWork))
 	return [queryClasses]grant{
 		poisonQuery:    {total: poisonWork, share: poisonSaved, saved: poisonSaved},
 		idQuery:        {total: 2 * idWork, share: idWork},
 		nameQuery:      {total: names + busyWork, share: names},
-		eventQuery:     following(l.rows.times(rowsWork)),
+		eventQuery:     following(newEvents),
 		rowQuery:       following(l.rows.times(1) / rawRowsWork),
 		expensiveQuery: {total: spare, share: spare},
 	}

@@ -16,6 +16,7 @@ const (
 	checkWork    = 60
 	reportWork   = 100 // a snapshot of the names for a page of a report
 	rowsWork     = 4   // of the datastore, with its JSON
+	eventRowWork = 2   // a row that is searched for events, with its part of their JSON
 	identityWork = 1   // an account's number, name and currency, with their JSON
 	lineWork     = 1   // of a statement
 	cutRowsWork  = 10  // rows of an audit's cut that are scanned in a microsecond
@@ -83,7 +84,7 @@ func (r *Replica) workOf(m wire.Message) int {
 		}
 		if m.Kind == wire.QueryEvents {
 			_, rows, _ := view.EventRows(r.state, m)
-			return jsonWork + rowsWork*rows
+			return jsonWork + eventRowWork*rows
 		}
 		if list := m.Kind == wire.QueryAccounts || m.Kind == wire.QueryHolds || m.Kind == wire.QueryHoldsFor || m.Kind == wire.QueryClosing; list {
 			rows := 0

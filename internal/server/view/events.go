@@ -13,6 +13,14 @@ import (
 	"raftbank/internal/core/wire"
 )
 
+// RowsPerEvent is how many rows a page covers for each event in its limit. A payment with a fee and
+// a reference has that many.
+const RowsPerEvent = 4
+
+// eventLimit returns the number of events at which a page ends, once it has covered MaxRows rows.
+// Clients up to version 0.3.0 send no limit, and get just those rows.
+func eventLimit(m *wire.QueryRequest) int { return int(min(m.Limit, api.PageEvents)) }
+
 // EventRows returns the rows that a question for events looks at: n from first on. ok is false if there is no such first row.
 // A child skips the rows that it inherited, because its parent reports those.
 func EventRows(s *ledger.State, m *wire.QueryRequest) (first uint64, n int, ok bool) {
@@ -25,7 +33,8 @@ func EventRows(s *ledger.State, m *wire.QueryRequest) (first uint64, n int, ok b
 		return 0, 0, false
 	}
 	first = max(first, s.FirstOwnRow())
-	return first, int(min(count-first, MaxRows)), true
+	rows := max(RowsPerEvent*eventLimit(m), MaxRows)
+	return first, int(min(count-first, uint64(rows))), true
 }
 
 // Events returns the events of the requested types in some rows, oldest first.
@@ -48,6 +57,10 @@ func (v *View) Events(m *wire.QueryRequest) (*api.Events, error) {
 	rows := v.State.Rows(first, n)
 	for i := range rows {
 		row := &rows[i]
+		if i >= MaxRows && len(page.Entries) >= eventLimit(m) {
+			page.Next = row.Position
+			break
+		}
 		kind := eventTypes[row.Kind]
 		if row.Later || row.State != ledger.Committed || kind == "" || !slices.Contains(types, kind) {
 			continue

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -40,6 +41,9 @@ func Escape(text string) string {
 
 // JSON escapes the control characters that encoding/json leaves in strings. The value is unchanged.
 func JSON(encoded []byte) []byte {
+	if !slices.ContainsFunc(encoded, func(b byte) bool { return b >= 0x7f }) {
+		return encoded
+	}
 	missed := func(r rune) bool { return r >= 0x7f && isControl(r) }
 	var out []byte
 	for {

@@ -1,0 +1,138 @@
+package replica
+
+import (
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/support/quota"
+)
+
+const ticksPerSecond = 1000 / tickMs
+
+// workload is a steady stream of payments.
+type workload struct {
+	perSecond, batch, rowsEach int
+}
+
+// rates returns how often per second each of some tokens gets an answer to a query. They all ask as
+// fast as they can, and in every tick the earlier ones ask first.
+func (w workload) rates(r *Replica, m wire.Message, tokens int) []float64 {
+	const warmUp, seconds = 5 * ticksPerSecond, 20
+	var l load
+	a := allowance{used: map[quota.Holder]int{}}
+	class, work := r.classOf(m), r.workOf(m)
+	rates := make([]float64, tokens)
+	for tick := range warmUp + seconds*ticksPerSecond {
+		entries := tick * w.perSecond / ticksPerSecond / w.batch
+		l.taken = (entries - int(l.applied)) * w.batch
+		a.renew(l.grants()[class])
+		l.tick(uint64(entries), uint64(entries*w.batch*w.rowsEach))
+		for i := range rates {
+			for h := quota.HolderOf("", uint64(i+1)); a.permits(h); a.charge(h, work) {
+				if tick >= warmUp {
+					rates[i] += 1.0 / seconds
+				}
+			}
+		}
+	}
+	return rates
+}
+
+func eventPage(cursor string) *wire.QueryRequest {
+	return &wire.QueryRequest{Kind: wire.QueryEvents, Strong: true, Cursor: cursor, Limit: 1000}
+}
+
+func rowPage(cursor string) *wire.QueryRequest {
+	return &wire.QueryRequest{Kind: wire.QueryRows, Cursor: cursor, Limit: maxRawRows}
+}
+
+// Events and backups outrun the payments on a machine of any speed, also beside a greedy token.
+func TestReadersOfTheHistoryOutrunAnyLoad(t *testing.T) {
+	b := newBank(t).boot()
+	b.rows(4000)
+	r := b.replicas[b.leader(1)]
+	for _, w := range []workload{{5, 1, 4}, {1000, 1, 4}, {12_000, 8000, 4}, {35_000, 1000, 4}, {35_000, 100, 20}, {2_000_000, 8000, 1}} {
+		for _, x := range []struct {
+			name    string
+			query   wire.Message
+			rows    int // of a page
+			catchUp int // pages a second
+		}{
+			{"events", eventPage("0"), min(1000*w.rowsEach, 4000), 8},
+			{"rows", rowPage("0"), maxRawRows, 60},
+		} {
+			written := float64(w.perSecond*w.rowsEach) / float64(x.rows)
+			for token, got := range w.rates(r, x.query, 2) {
+				if got < written+float64(x.catchUp) || got > written+4*float64(x.catchUp) {
+					t.Errorf("%+v: token %d reads %.0f pages of %s a second while %.0f are written", w, token, got, x.name, written)
+				}
+			}
+		}
+	}
+}
+
+// Each kind of read keeps its idle rate beside a few payments, and a useful one at any load.
+func TestRatesOfReads(t *testing.T) {
+	b := newBank(t).boot()
+	b.rows(4000)
+	r := b.replicas[b.leader(1)]
+	for _, x := range []struct {
+		name  string
+		query wire.Message
+		busy  float64 // queries a second
+	}{
+		{"events", eventPage("0"), 45},
+		{"backup", rowPage("0"), 100},
+		{"statement", &wire.QueryRequest{Kind: wire.QueryStatement, Limit: 50}, 1500},
+		{"period", &wire.QueryRequest{Kind: wire.QueryPeriod}, 350},
+		{"accounts", &wire.QueryRequest{Kind: wire.QueryAccounts}, 90},
+		{"holds", &wire.QueryRequest{Kind: wire.QueryHolds}, 90},
+		{"balances", &wire.BalanceRequest{Accounts: make([]shard.Account, 1000)}, 45},
+		{"search", &wire.QueryRequest{Kind: wire.QuerySearch, Limit: 50}, 800},
+		{"account search", &wire.QueryRequest{Kind: wire.QueryAccountSearch, Limit: 100}, 150},
+		{"report", &wire.QueryRequest{Kind: wire.QueryTrialBalance}, 900},
+		{"ids", fullLookup(), 450},
+		{"names", fullNameLookup(), 150},
+		{"aborts", &wire.InquireRequest{Poison: true, Items: make([]wire.Inquiry, 100)}, 45},
+	} {
+		total := func(w workload) float64 {
+			rates := w.rates(r, x.query, 3)
+			return rates[0] + rates[1] + rates[2]
+		}
+		idle, trickle := total(workload{0, 1, 4}), total(workload{5, 1, 4})
+		if trickle < 0.95*idle {
+			t.Errorf("%s: %.0f a second at five payments a second, and %.0f without", x.name, trickle, idle)
+		}
+		if got := (workload{35_000, 1000, 4}).rates(r, x.query, 1)[0]; got < x.busy || got > 1.5*x.busy {
+			t.Errorf("%s: %.0f a second under load, want about %.0f", x.name, got, x.busy)
+		}
+	}
+}
+
+// Holds that are due together end in entries of bounded size, at 32,768 a second.
+func TestRateOfExpiry(t *testing.T) {
+	const holds = 9000
+	b := newBank(t).boot()
+	r := b.replicas[b.leader(1)]
+	for batch := range holds / 1000 {
+		m := &wire.TransferRequest{}
+		for payer := range shard.Account(1000) {
+			hold := ledger.Transfer{Kind: ledger.KindHold, Debit: payer + 1, Credit: 1001, Amount: ledger.Units(1), UserData: 1}
+			hold.ID = ledger.TransferID{5, byte(batch), byte(payer >> 8), byte(payer)}
+			m.Records = append(m.Records, hold.Record())
+		}
+		b.ask(b.leader(1), m)
+	}
+	placed := r.state.RowCount()
+	b.clockNs += 3e9
+	for i := 0; r.state.RowCount() == placed && i < 100; i++ {
+		b.tick(1)
+	}
+	first := r.state.RowCount() - placed
+	b.tick(ticksPerSecond / 4)
+	if all := r.state.RowCount() - placed; first != 8192 || all != holds {
+		t.Errorf("%d holds ended at once and %d within a quarter of a second, want 8192 and %d", first, all, holds)
+	}
+}
