@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -95,8 +96,9 @@ func (d *delivery) sendPage(ctx context.Context) (*retry, error) {
 		}
 		return &retry{message: "cannot read the event feed", attributes: []any{"err", err}, maxBackoff: maxFeedBackoff}, nil
 	}
+	oldest := oldestFrom(page.Events)
 	for i, event := range page.Events {
-		d.noteWaiting(page.Events[i:])
+		d.noteWaiting(oldest[i])
 		if err := d.post(ctx, event); err != nil {
 			d.failed.Add(1)
 			again := &retry{message: "cannot deliver an event", attributes: []any{"event", event.ID, "after", event.After, "err", err}, maxBackoff: maxBackoff}
@@ -111,7 +113,7 @@ func (d *delivery) sendPage(ctx context.Context) (*retry, error) {
 		d.delivered.Add(1)
 		d.log.Debug("delivered an event", "event", event.ID)
 	}
-	d.noteWaiting(nil)
+	d.noteWaiting(time.Time{})
 	return nil, d.advance(page.Next)
 }
 
@@ -135,15 +137,29 @@ func (d *delivery) noteCompleteness(complete bool) {
 	}
 }
 
-// noteWaiting dates the lag from the oldest event that is waiting. A cluster that does not answer
-// may have had such an event ever since it fell silent.
-func (d *delivery) noteWaiting(events []FeedEvent) {
-	oldest := d.incompleteSince
-	for _, event := range events {
-		if oldest.IsZero() || event.Time.Before(oldest) {
-			oldest = event.Time
-		}
+// oldestFrom returns, for each event, the earliest time of it and those that follow.
+func oldestFrom(events []FeedEvent) []time.Time {
+	times := make([]time.Time, len(events))
+	var oldest time.Time
+	for i, event := range slices.Backward(events) {
+		oldest = earlier(oldest, event.Time)
+		times[i] = oldest
 	}
+	return times
+}
+
+// earlier returns the earlier of two times, ignoring one that is zero.
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}
+
+// noteWaiting dates the lag from the oldest event that is waiting, whose time is zero if there is
+// none. A cluster that does not answer may have had such an event ever since it fell silent.
+func (d *delivery) noteWaiting(oldest time.Time) {
+	oldest = earlier(oldest, d.incompleteSince)
 	if oldest.IsZero() {
 		d.behindSinceNs.Store(0)
 	} else {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -14,31 +13,39 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
+// sectorBytes is how much a disk writes either completely or not at all.
+const sectorBytes = 512
+
 // positions is a locked directory with one file per endpoint, NAME.position. The file is one line
 // of text, the 'after' of the event feed, so that an operator can change it.
 type positions struct {
+	fs   vfs.FS
 	dir  string
 	lock io.Closer
 }
 
-func openPositions(dir string) (*positions, error) {
-	if err := datadir.MakeDir(vfs.Default, dir); err != nil {
+func openPositions(fsys vfs.FS, dir string) (*positions, error) {
+	if err := datadir.MakeDir(fsys, dir); err != nil {
 		return nil, fmt.Errorf("cannot create the directory for the positions: %w", err)
 	}
-	lock, err := datadir.Lock(vfs.Default, dir)
+	lock, err := datadir.Lock(fsys, dir)
 	if errors.Is(err, datadir.ErrLocked) {
 		return nil, fmt.Errorf("%s is in use by another process; stop that process, or use another directory", dir)
 	} else if err != nil {
 		return nil, err
 	}
-	return &positions{dir, lock}, nil
+	// A killed process or an editor may have renamed a file, and save relies on durable names.
+	if err := datadir.SyncDir(fsys, dir); err != nil {
+		return nil, errors.Join(err, lock.Close())
+	}
+	return &positions{fsys, dir, lock}, nil
 }
 
 func (p *positions) file(endpoint string) string { return filepath.Join(p.dir, endpoint+".position") }
 
 // load returns an endpoint's position, or "" if none was saved.
 func (p *positions) load(endpoint string) (string, error) {
-	content, err := os.ReadFile(p.file(endpoint))
+	content, err := p.read(p.file(endpoint))
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	} else if err != nil {
@@ -51,10 +58,37 @@ func (p *positions) load(endpoint string) (string, error) {
 	return position, nil
 }
 
+func (p *positions) read(name string) ([]byte, error) {
+	f, err := p.fs.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }() // it was only read
+	return io.ReadAll(f)
+}
+
 // save replaces an endpoint's position atomically, and returns once it is durable.
 func (p *positions) save(endpoint, position string) error {
-	if err := datadir.WriteAtomic(vfs.Default, p.file(endpoint), []byte(position+"\n")); err != nil {
+	if err := p.write(p.file(endpoint), []byte(position+"\n")); err != nil {
 		return fmt.Errorf("cannot save the position of endpoint %s: %w", endpoint, err)
 	}
 	return nil
+}
+
+// write overwrites a file in place if that is atomic: within one sector, and without a change of
+// size. Every event waits for it, and replacing the file takes several times as long.
+func (p *positions) write(name string, line []byte) error {
+	info, err := p.fs.Stat(name)
+	if err != nil || info.Size() != int64(len(line)) || len(line) > sectorBytes {
+		return datadir.WriteAtomic(p.fs, name, line)
+	}
+	f, err := p.fs.OpenReadWrite(name, vfs.WriteCategoryUnspecified)
+	if err != nil { // it may belong to the operator who edited it
+		return datadir.WriteAtomic(p.fs, name, line)
+	}
+	_, err = f.WriteAt(line, 0)
+	if err == nil {
+		err = f.SyncData()
+	}
+	return errors.Join(err, f.Close())
 }

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"sync"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
 )
 
@@ -26,7 +27,7 @@ type Sender struct {
 
 // Open locks the directory until Close, and reads the saved positions.
 func Open(o Options) (*Sender, error) {
-	positions, err := openPositions(o.Dir)
+	positions, err := openPositions(vfs.Default, o.Dir)
 	if err != nil {
 		return nil, err
 	}

@@ -308,7 +308,7 @@ func TestResumesAfterARestore(t *testing.T) {
 			h, r := newHarness(t), &receiver{}
 			h.feed.add(3)
 			h.feed.resume = map[string]string{"old": resume}
-			if err := (&positions{dir: h.dir}).save("a", "old"); err != nil {
+			if err := os.WriteFile(h.dir+"/a.position", []byte("old\n"), 0o600); err != nil {
 				t.Fatal(err)
 			}
 			h.start(endpointText("a", unusedURL, ""), r)
@@ -319,4 +319,22 @@ func TestResumesAfterARestore(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestLagIsThatOfTheOldestWaitingEvent has a page whose events are not in the order of their times,
+// as with several clusters.
+func TestLagIsThatOfTheOldestWaitingEvent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHarness(t)
+		for _, age := range []time.Duration{9, 2, 5, 1} {
+			h.feed.times = append(h.feed.times, time.Now().Add(-age))
+		}
+		var lags []time.Duration
+		r := &receiver{answer: func(int, *http.Request, http.ResponseWriter) { lags = append(lags, h.deliveries[0].lag()) }}
+		h.start(endpointText("a", unusedURL, fromBeginning), r)
+		pass(0)
+		if !slices.Equal(lags, []time.Duration{9, 5, 5, 1}) {
+			t.Errorf("the lags were %v", lags)
+		}
+	})
 }
