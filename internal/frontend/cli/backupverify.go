@@ -24,7 +24,7 @@ func newVerifyCmd(a *App) *cobra.Command {
 	var point string
 	cmd := a.newCommand("verify DIR", "Check that a backup is complete and consistent",
 		"Recomputes every balance from the rows of the backup, and compares the totals with those of the audit "+
-			"that was recorded with it. No running bank is needed.\n\n"+
+			"that was recorded with it. No running bank is needed. Temporary files in TMPDIR take about 50 bytes per payment.\n\n"+
 			"With --checkpoints, it also proves that no row covered by those signed checkpoints has changed since, and "+
 			"shows how many rows they do not cover.\n\n"+
 			"Exit code 7 means that the backup is damaged, that a file is missing, or that it does not match a checkpoint.",
@@ -97,6 +97,8 @@ func verifyError(store backup.Store, p *backup.Point, err error) error {
 		return err
 	case denied != nil:
 		return denied
+	case errors.Is(err, restore.ErrTemporaryFiles): // no finding about the backup
+		return exit.Errorf(client.CodeInternal, "%v", err)
 	case errors.Is(err, proof.ErrNoCheckpoints):
 		return exit.Usagef("--checkpoints: %v", err).Hint("ask the operator for the checkpoints of all clusters")
 	}

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"raftbank/internal/config"
@@ -117,16 +118,51 @@ func TestWarningsStopNothing(t *testing.T) {
 		!strings.Contains(got.List[0].Message, "paid 3 minor units, and 5") || got.List[1].Kind != ReusedID || got.List[1].ID != (ledger.TransferID{15: 4}).String() {
 		t.Fatalf("%v, %+v", err, got)
 	}
-	books, err := verify(t.Context(), store, p, nil)
-	if err != nil {
+	verifying, verified := openCounting(t, store, p)
+	if err := verifying.work(); err != nil {
 		t.Fatal(err)
 	}
-	if inRounds, err := books.warnings(10); err != nil || !slices.Equal(inRounds.List, got.List) {
-		t.Errorf("in several rounds: %v, %+v", err, inRounds)
+	for _, rowsPerPartition := range []uint64{1, 10, partitionRows} {
+		inspecting, read := openCounting(t, store, p)
+		w, err := inspecting.inspect(t.Context(), rowsPerPartition)
+		if err != nil || !slices.Equal(w.List, got.List) {
+			t.Errorf("with %d rows per partition: %v, %+v", rowsPerPartition, err, w)
+		}
+		if read.Load() != verified.Load() {
+			t.Errorf("with %d rows per partition, %d rows were read; the replay needs %d", rowsPerPartition, read.Load(), verified.Load())
+		}
 	}
 	if _, err := Restore(t.Context(), Options{From: store, Point: p, To: filepath.Join(t.TempDir(), "new")}); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestReusedIDOfATransferThatAnEndingCommits(t *testing.T) {
+	b := newGrownBank(t)
+	b.vote(1, 2, pay(8, 10, 1010, 1))
+	b.vote(2, 2, pay(8, 10, 1010, 1))
+	b.transfer(3, pay(8, 910, 911, 1))
+	store, p := b.forge(nil)
+	w, err := Inspect(t.Context(), store, p, nil)
+	want := fmt.Sprintf("2 transfers: C1 row %d, C3 row", p.Shards[0].Rows)
+	if err != nil || w.Count != 1 || !strings.Contains(w.List[0].Message, want) {
+		t.Errorf("%v, %+v", err, w)
+	}
+}
+
+// openCounting opens a backup, and counts the rows that are read from it.
+func openCounting(t *testing.T, store backup.Store, p *backup.Point) (*books, *atomic.Uint64) {
+	b, err := open(t.Context(), store, p, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var read atomic.Uint64
+	rows := b.rows
+	b.rows = func(shard int, from, to uint64, each func([]byte) error) error {
+		read.Add(to - from)
+		return rows(shard, from, to, each)
+	}
+	return b, &read
 }
 
 // wantSound checks the histories of a restored bank as if they were a backup of it.
@@ -142,10 +178,7 @@ func wantSound(t *testing.T, dir string, r Restored) {
 	}
 	defer l.Close()
 	l.books.rows, l.books.ofBackup = l.rows, true
-	if err := l.books.work(); err != nil {
-		t.Fatalf("a backup of the restored bank would fail: %v", err)
-	}
-	if w, err := l.books.warnings(roundRows); err != nil || w.Count > 0 {
-		t.Errorf("%v, %+v", err, w)
+	if w, err := l.books.inspect(t.Context(), partitionRows); err != nil || w.Count > 0 {
+		t.Errorf("a backup of the restored bank would not be sound: %v, %+v", err, w)
 	}
 }

@@ -6,7 +6,8 @@
 // its ancestor, so event positions go on too.
 //
 // The writer of a backup is not trusted: each transfer must be committed on all of its clusters or on
-// none (onesided.go). Inspect also lists what is suspicious but can be honest (warnings.go).
+// none (onesided.go). Inspect also lists what is suspicious but can be honest (warnings.go), from
+// facts that the replay writes to temporary files (spill.go).
 //
 // Read first: Verify, then Restore.
 package restore

@@ -59,6 +59,10 @@ type books struct {
 	chosen     Choices
 	decimals   []shard.Decimals // that the new bank records
 
+	// onCommit, unless it is nil, gets each committed transfer of the bank once. The clusters call it
+	// concurrently.
+	onCommit func(*commit)
+
 	progress Progress
 	done     atomic.Uint64
 	of       uint64
@@ -69,25 +73,21 @@ type books struct {
 // clusters or on none.
 // Errors: say what is damaged, missing or wrong; the end of ctx.
 func Verify(ctx context.Context, store backup.Store, p *backup.Point, progress Progress) error {
-	_, err := verify(ctx, store, p, progress)
-	return err
+	b, err := open(ctx, store, p, progress)
+	if err != nil {
+		return err
+	}
+	return b.work()
 }
 
-// Inspect is Verify, and then reads the rows again to look for warnings. Progress restarts with each pass.
+// Inspect is Verify, and looks for warnings in the same pass over the rows.
+// Errors: those of Verify; ErrTemporaryFiles.
 func Inspect(ctx context.Context, store backup.Store, p *backup.Point, progress Progress) (Warnings, error) {
-	b, err := verify(ctx, store, p, progress)
+	b, err := open(ctx, store, p, progress)
 	if err != nil {
 		return Warnings{}, err
 	}
-	return b.warnings(roundRows)
-}
-
-func verify(ctx context.Context, store backup.Store, p *backup.Point, progress Progress) (*books, error) {
-	b, err := open(ctx, store, p, progress)
-	if err != nil {
-		return nil, err
-	}
-	return b, b.work()
+	return b.inspect(ctx, partitionRows)
 }
 
 func open(ctx context.Context, store backup.Store, p *backup.Point, progress Progress) (*books, error) {
@@ -124,7 +124,7 @@ func (b *books) work() error {
 	if err := each(len(p.Shards), func(i int) (err error) {
 		replays[i] = ledger.NewReplay(nil, b.genesis(&p.Shards[i], [16]byte{}, nil))
 		committedBy[i] = newSides(seed)
-		return b.replay(replays[i], &p.Shards[i], b.filter(&p.Shards[i], committedBy[i].add))
+		return b.replay(replays[i], &p.Shards[i], b.recorder(&p.Shards[i], committedBy[i]))
 	}); err != nil {
 		return err
 	}
@@ -205,6 +205,17 @@ func (b *books) replay(r *ledger.Replay, s *backup.Shard, commits *commitFilter)
 	})
 }
 
+// recorder returns a filter that adds a cluster's commits to its sides, and passes to onCommit those
+// of which it is the first cluster.
+func (b *books) recorder(s *backup.Shard, own *sides) *commitFilter {
+	return b.filter(s, func(c *commit) {
+		own.add(c)
+		if b.onCommit != nil && c.route.Shards()[0] == c.shard {
+			b.onCommit(c)
+		}
+	})
+}
+
 // checkSides adds what the endings commit to the sides of each cluster, and compares them.
 func (b *books) checkSides(replays []*ledger.Replay, all []*sides) error {
 	b.ended = map[shard.ID][]ledger.Operation{}
@@ -216,7 +227,7 @@ func (b *books) checkSides(replays []*ledger.Replay, all []*sides) error {
 				b.ended[id] = append(b.ended[id], replays[i].Prepared(e.ID))
 			}
 		}
-		b.filter(s, all[i].add).ended(b.ended[id], s.Rows)
+		b.recorder(s, all[i]).ended(b.ended[id], s.Rows)
 	}
 	return b.compareSides(all)
 }

@@ -2,13 +2,13 @@ package restore
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"hash/maphash"
 	"slices"
 	"strings"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/shard"
 )
 
 // WarningKind says what a Warning is about.
@@ -34,27 +34,39 @@ type Warnings struct {
 	Count int       // including those that are not listed
 }
 
-const (
-	maxWarnings = 1000
-	// roundRows is how many rows' ids are compared in one round, at 8 bytes for each transfer. A longer
-	// history is read in several rounds, each for a share of the ids.
-	roundRows = 1 << 26
-)
+const maxWarnings = 1000
 
-// warnings looks for reused ids and excess refunds. The histories must have been replayed.
-func (b *books) warnings(rowsPerRound uint64) (w Warnings, err error) {
-	rounds, seed := b.point.Rows()/rowsPerRound+1, maphash.MakeSeed()
-	for n := range rounds {
-		r := round{seed: seed, n: n, of: rounds, uses: map[uint64]map[ledger.TransferID][]string{}, legs: map[leg]legSums{}}
-		if err := b.eachOnce(r.collect); err != nil {
+// inspect is work, and also looks for reused ids and excess refunds without reading the rows again.
+func (b *books) inspect(ctx context.Context, rowsPerPartition uint64) (Warnings, error) {
+	facts := newSpill(b.point.Rows()/rowsPerPartition + 1)
+	defer facts.close()
+	spilling, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	b.rows = until(spilling, b.rows)
+	b.onCommit = func(c *commit) {
+		if err := facts.add(c); err != nil {
+			fail(err)
+		}
+	}
+	err := b.work()
+	if err := cmp.Or(ctx.Err(), context.Cause(spilling), err); err != nil {
+		return Warnings{}, err
+	}
+	return findWarnings(ctx, facts)
+}
+
+func findWarnings(ctx context.Context, facts *spill) (w Warnings, err error) {
+	for partition := range facts.partitions {
+		s := suspects{seed: maphash.MakeSeed(), uses: map[uint64]map[ledger.TransferID][]place{}, legs: map[paymentLeg]legSums{}}
+		if err := facts.read(ctx, partition, s.collect); err != nil {
 			return w, err
 		}
-		if r.findSuspects() {
-			if err := b.eachOnce(r.examine); err != nil {
+		if s.narrow() {
+			if err := facts.read(ctx, partition, s.examine); err != nil {
 				return w, err
 			}
 		}
-		found := r.warnings()
+		found := s.warnings()
 		w.List, w.Count = append(w.List, found...), w.Count+len(found)
 		slices.SortFunc(w.List, func(x, y Warning) int {
 			return cmp.Or(cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.ID, y.ID), cmp.Compare(x.Message, y.Message))
@@ -64,114 +76,86 @@ func (b *books) warnings(rowsPerRound uint64) (w Warnings, err error) {
 	return w, nil
 }
 
-// eachOnce passes on every committed transfer of the bank, from the first of its clusters.
-func (b *books) eachOnce(each func(*commit)) error {
-	b.done.Store(0)
-	for i := range b.point.Shards {
-		if err := b.commits(&b.point.Shards[i], func(c *commit) {
-			if c.route.Shards()[0] == c.shard {
-				each(c)
-			}
-		}); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// round examines the ids whose hashes leave the remainder n.
-type round struct {
+// suspects finds the warnings in one partition of a spill.
+type suspects struct {
 	seed   maphash.Seed
-	n, of  uint64
 	hashes []uint64
 	// uses says, for each hash that occurs more than once, where its ids are committed.
-	uses map[uint64]map[ledger.TransferID][]string
-	legs map[leg]legSums // that have refunds
+	uses map[uint64]map[ledger.TransferID][]place
+	legs map[paymentLeg]legSums // that have refunds
 }
 
-// leg is a part of a payment. The accounts tell apart payments that share an id.
-type leg struct {
-	payment      ledger.TransferID
-	part         int
-	payer, payee shard.Account
-	currency     shard.Currency
+type paymentLeg struct {
+	payment ledger.TransferID
+	leg
 }
 
 type legSums struct{ paid, refunded ledger.Amount }
 
-func (r *round) hash(id ledger.TransferID) (hash uint64, mine bool) {
-	hash = maphash.Comparable(r.seed, id)
-	return hash, hash%r.of == r.n
-}
-
 // collect is the first pass: it notes the ids, and adds up the refunds.
-func (r *round) collect(c *commit) {
-	if hash, mine := r.hash(c.op.ID()); mine {
-		r.hashes = append(r.hashes, hash)
-	}
-	payment, isRefund := c.op.RefundOf()
-	if !isRefund {
+func (s *suspects) collect(f *fact) {
+	if !f.refunded {
+		s.hashes = append(s.hashes, maphash.Comparable(s.seed, f.id))
 		return
 	}
-	if _, mine := r.hash(payment); !mine {
-		return
-	}
-	parts, legs := c.op.Parts(), c.op.RefundedLegs()
-	for i := range min(len(parts), len(legs)) { // they differ only in a forged refund
-		t := ledger.TransferOf(&parts[i])
-		key := leg{payment, legs[i], t.Credit, t.Debit, t.Currency}
-		r.legs[key] = legSums{refunded: r.legs[key].refunded.WideAdd(t.Amount)}
+	for _, a := range f.amounts {
+		key := paymentLeg{f.id, a.leg}
+		s.legs[key] = legSums{refunded: s.legs[key].refunded.WideAdd(a.amount)}
 	}
 }
 
-// findSuspects keeps the hashes that occur more than once, and reports whether a second pass is needed.
-func (r *round) findSuspects() bool {
-	slices.Sort(r.hashes)
-	for i := 1; i < len(r.hashes); i++ {
-		if r.hashes[i] == r.hashes[i-1] {
-			r.uses[r.hashes[i]] = map[ledger.TransferID][]string{}
+// narrow keeps the hashes that occur more than once, and reports whether a second pass is needed.
+func (s *suspects) narrow() bool {
+	slices.Sort(s.hashes)
+	for i := 1; i < len(s.hashes); i++ {
+		if s.hashes[i] == s.hashes[i-1] {
+			s.uses[s.hashes[i]] = map[ledger.TransferID][]place{}
 		}
 	}
-	r.hashes = nil
-	return len(r.uses) > 0 || len(r.legs) > 0
+	s.hashes = nil
+	return len(s.uses) > 0 || len(s.legs) > 0
 }
 
 // examine is the second pass: it locates the suspected ids, and adds up the refunded payments.
-func (r *round) examine(c *commit) {
-	id := c.op.ID()
-	hash, mine := r.hash(id)
-	if !mine {
+func (s *suspects) examine(f *fact) {
+	if f.refunded {
 		return
 	}
-	if uses := r.uses[hash]; uses != nil {
-		uses[id] = append(uses[id], fmt.Sprintf("%s row %d", c.shard, c.row))
+	if uses := s.uses[maphash.Comparable(s.seed, f.id)]; uses != nil {
+		uses[f.id] = append(uses[f.id], f.place)
 	}
-	if _, isRefund := c.op.RefundOf(); isRefund {
-		return
-	}
-	for i := range c.op.Parts() {
-		t := ledger.TransferOf(&c.op[i])
-		key := leg{id, i, t.Debit, t.Credit, t.Currency}
-		if sums, ok := r.legs[key]; ok {
-			r.legs[key] = legSums{sums.paid.WideAdd(t.Amount), sums.refunded}
+	for _, a := range f.amounts {
+		key := paymentLeg{f.id, a.leg}
+		if sums, ok := s.legs[key]; ok {
+			s.legs[key] = legSums{sums.paid.WideAdd(a.amount), sums.refunded}
 		}
 	}
 }
 
-// warnings returns what the round has found, in no order.
-func (r *round) warnings() (list []Warning) {
-	for _, ids := range r.uses { // order does not show: the caller sorts
+// warnings returns what was found, in no order.
+func (s *suspects) warnings() (list []Warning) {
+	for _, ids := range s.uses { // order does not show: the caller sorts
 		for id, at := range ids { // order does not show: likewise
 			if len(at) > 1 {
-				list = append(list, Warning{ReusedID, id.String(), fmt.Sprintf("id %s is used by %d transfers: %s", id, len(at), strings.Join(at, ", "))})
+				list = append(list, Warning{ReusedID, id.String(), fmt.Sprintf("id %s is used by %d transfers: %s", id, len(at), listPlaces(at))})
 			}
 		}
 	}
-	for l, sums := range r.legs { // order does not show: likewise
+	for l, sums := range s.legs { // order does not show: likewise
 		if sums.refunded.Cmp(sums.paid) > 0 {
 			list = append(list, Warning{ExcessRefund, l.payment.String(), fmt.Sprintf(
 				"the refunds of payment %s exceed it: part %d paid %s minor units, and %s were refunded", l.payment, l.part+1, sums.paid, sums.refunded)})
 		}
 	}
 	return list
+}
+
+// listPlaces sorts the places, because the clusters are replayed concurrently, and names them.
+func listPlaces(places []place) string {
+	slices.SortFunc(places, func(x, y place) int { return cmp.Or(cmp.Compare(x.shard, y.shard), cmp.Compare(x.row, y.row)) })
+	names := make([]string, len(places))
+	for i, p := range places {
+		names[i] = fmt.Sprintf("%s row %d", p.shard, p.row)
+	}
+	return strings.Join(names, ", ")
 }
