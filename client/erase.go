@@ -19,7 +19,7 @@ import (
 // erasedAtOnce is how many texts a cluster erases in one entry of its log.
 const erasedAtOnce = 64
 
-// Erasure says what Client.Erase erases. Set IDs, Account or both.
+// Erasure says what Client.Erase erases. Set any of IDs, Account and Accounts.
 type Erasure struct {
 	// IDs are transfers and holds. The erasure includes the refunds and reversals of a payment, and the
 	// captures of a hold with their refunds, also those that were refused.
@@ -27,40 +27,48 @@ type Erasure struct {
 	// Account is a customer's account. The erasure includes its metadata, and every transfer and hold
 	// that names it, as if IDs had them all.
 	Account Account
-	// StatementOnly limits Account to its metadata and to what its statement shows, which is faster in a
-	// large bank. That leaves out most refused transfers, and the holds in its favour.
+	// StatementOnly limits each account to its metadata and to what its statement shows, which is faster
+	// in a large bank. That leaves out most refused transfers, and the holds in its favour.
 	StatementOnly bool
+	// Accounts are further accounts, each erased like Account. One pass over the history looks for up to
+	// 1,024 of them, so this is much faster than a call for each.
+	Accounts []Account
 }
 
 // Erased says what an erasure has covered. It counts operations whether or not they had text.
 type Erased struct {
 	Unknown         []ID // those of Erasure.IDs that no cluster knows
-	Operations      int  // the others of Erasure.IDs, and the operations that name Erasure.Account
+	Operations      int  // the others of Erasure.IDs, and the operations that name any of the accounts
 	Related         int  // further captures and refunds of those
-	AccountMetadata bool // the account had metadata
+	AccountMetadata bool // any of the accounts had metadata
+
+	WithMetadata []Account // the accounts that had metadata, in order
 }
 
 // Erase permanently erases the Note of transfers and holds on every cluster, including Note.ID, the
 // text of the sender's id. Amounts, accounts and the ID are kept. The text remains in the clusters'
 // logs until they are truncated, and in earlier backups.
 //
-// It reads the history that follows a payment or hold, and the whole history for an account, so only
+// It reads the history that follows a payment or hold, and the whole history for accounts, so only
 // ctx bounds its time. If the error is nil, everything that existed when the call began is erased.
 // Otherwise some of it may be: repeat the call.
 // Errors: ErrClosed, ErrNoAccount; ErrUnavailable, which names a cluster that may still have text;
-// *Error, usage, for a company account.
+// *Error, usage, for a company account. Nothing is erased if an account is found to be missing or
+// the company's.
 func (c *Client) Erase(ctx context.Context, q Erasure) (done Erased, err error) {
-	if q.Account.OfBank() {
-		return done, &Error{Code: CodeUsage, Phase: "change", Message: c.NameOf(ctx, q.Account) + " is a company account: erase its transfers by id"}
+	accounts := q.accounts()
+	if i := slices.IndexFunc(accounts, Account.OfBank); i >= 0 {
+		return done, &Error{Code: CodeUsage, Phase: "change", Message: c.NameOf(ctx, accounts[i]) + " is a company account: erase its transfers by id"}
 	}
 	var failed error // does not keep the rest from being erased
-	if q.Account != 0 {
-		if done.AccountMetadata, failed = c.EraseMetadata(ctx, q.Account); errors.Is(failed, ErrNoAccount) {
-			return done, failed
-		}
+	if len(accounts) > 0 {
+		done.WithMetadata, failed = eraseAllMetadata(ctx, c, accounts)
+	}
+	if errors.Is(failed, ErrNoAccount) {
+		return done, failed
 	}
 	err = c.following(func(c *Client) error {
-		done = Erased{AccountMetadata: done.AccountMetadata}
+		done = Erased{AccountMetadata: len(done.WithMetadata) > 0, WithMetadata: done.WithMetadata}
 		return newEraser(c).run(ctx, &q, &done)
 	})
 	return done, cmp.Or(failed, err)
@@ -81,12 +89,13 @@ func (e *eraser) run(ctx context.Context, q *Erasure, done *Erased) (err error) 
 		return err
 	}
 	known := slices.Collect(maps.Keys(e.found))
-	if q.Account != 0 && q.StatementOnly {
-		err = e.eraseStatement(ctx, q.Account)
-	} else if q.Account != 0 {
-		err = e.searchAccount(ctx, q.Account)
-	}
-	if err != nil {
+	if q.StatementOnly {
+		for _, a := range q.accounts() {
+			if err := e.eraseStatement(ctx, a); err != nil {
+				return err
+			}
+		}
+	} else if err := e.searchAccounts(ctx, q.accounts()); err != nil {
 		return err
 	}
 	done.Operations = len(e.found)

@@ -22,6 +22,8 @@ import (
 )
 
 const (
+	// accountsPerPass is how many accounts one pass over the history looks for.
+	accountsPerPass = 1024
 	// leadsAtOnce is how many payments and holds one pass over the history looks for.
 	leadsAtOnce = 1024
 	// clockMargin is how far a cluster's time may be behind that of a hold's cluster. It matters only
@@ -102,12 +104,19 @@ func (e *eraser) lookUp(ctx context.Context, ids []ID) error {
 	return context.Cause(ctx)
 }
 
-// searchAccount erases the operations that name an account. Every cluster is searched, because a hold
-// is only on its payer's, and a refused transfer may not have reached the payee's.
-func (e *eraser) searchAccount(ctx context.Context, a Account) error {
-	return e.onAllClusters(ctx, func(shard.ID) historySearch {
-		return historySearch{Subjects: ledger.Subjects{Account: shard.Account(a)}}
-	})
+// searchAccounts erases the operations that name some accounts. Every cluster is searched, because a
+// hold is only on its payer's, and a refused transfer may not have reached the payee's.
+func (e *eraser) searchAccounts(ctx context.Context, accounts []Account) error {
+	for some := range slices.Chunk(accounts, accountsPerPass) {
+		q := historySearch{Subjects: ledger.Subjects{Accounts: map[shard.Account]bool{}}}
+		for _, a := range some {
+			q.Accounts[shard.Account(a)] = true
+		}
+		if err := e.onAllClusters(ctx, func(shard.ID) historySearch { return q }); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // followLeads erases captures and refunds until no lead is left. Holds lead to captures, and payments
@@ -178,6 +187,9 @@ func (e *eraser) search(ctx context.Context, cluster shard.ID, q historySearch) 
 		if err != nil {
 			return unsearched(cluster, err)
 		}
+		if page.ignoredAccounts {
+			return e.searchEachAccount(ctx, cluster, q)
+		}
 		for some := range slices.Chunk(e.take(cluster, page.found), erasedAtOnce) {
 			if _, err := e.c.eraseSome(ctx, some); err != nil {
 				return err
@@ -187,6 +199,18 @@ func (e *eraser) search(ctx context.Context, cluster shard.ID, q historySearch) 
 			return nil
 		}
 	}
+}
+
+// searchEachAccount continues a search on a leader that can look for only one account in a pass.
+func (e *eraser) searchEachAccount(ctx context.Context, cluster shard.ID, q historySearch) error {
+	for _, a := range slices.Sorted(maps.Keys(q.Accounts)) {
+		one := q
+		one.Accounts = map[shard.Account]bool{a: true}
+		if err := e.search(ctx, cluster, one); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // take notes what a cluster has found, and returns the ids that must be erased now.
@@ -209,10 +233,19 @@ func (e *eraser) take(cluster shard.ID, found []ledger.Related) (erase []ID) {
 type relatedPage struct {
 	found     []ledger.Related
 	next, end uint64
+	// ignoredAccounts says that the page is incomplete, because the leader does not know lists of accounts.
+	ignoredAccounts bool
 }
 
 func (c *Client) relatedPage(ctx context.Context, cluster shard.ID, q *historySearch) (relatedPage, error) {
-	query := api.RelatedQuery{From: q.from, SinceNs: q.sinceNs, Account: uint64(q.Account)}
+	query := api.RelatedQuery{From: q.from, SinceNs: q.sinceNs}
+	for a := range q.Accounts {
+		if len(q.Accounts) == 1 {
+			query.Account = uint64(a)
+		} else {
+			query.Accounts = append(query.Accounts, uint64(a))
+		}
+	}
 	for id := range q.Payments {
 		query.Payments = append(query.Payments, id.String())
 	}
@@ -221,7 +254,7 @@ func (c *Client) relatedPage(ctx context.Context, cluster shard.ID, q *historySe
 	}
 	text, _ := json.Marshal(query) // it has only strings and numbers
 	got, err := conn.Query[api.RelatedPage](ctx, c.view, cluster, 0, &wire.QueryRequest{Kind: wire.QueryRelated, Text: string(text)})
-	page := relatedPage{next: got.Next, end: got.Rows}
+	page := relatedPage{next: got.Next, end: got.Rows, ignoredAccounts: got.Accounts < len(query.Accounts)}
 	for _, r := range got.Found {
 		id, invalid := ledger.ParseTransferID(r.ID)
 		err = cmp.Or(err, invalid)

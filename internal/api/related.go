@@ -10,6 +10,7 @@ type RelatedQuery struct {
 	SinceNs int64  `json:"since_ns,omitempty"`
 
 	Account  uint64      `json:"account,omitempty"`  // the operations that name it
+	Accounts []uint64    `json:"accounts,omitempty"` // likewise; see RelatedPage.Accounts
 	Payments []string    `json:"payments,omitempty"` // the refunds of these ids
 	Holds    [][2]uint64 `json:"holds,omitempty"`    // the captures of these holds, each a payer and a row
 }
@@ -19,6 +20,8 @@ type RelatedPage struct {
 	Found []Related `json:"found"`
 	Next  uint64    `json:"next"` // the From of the next page
 	Rows  uint64    `json:"rows"` // of the whole history
+	// Accounts is how many of the query's Accounts were searched for. Servers of 0.3.0 ignore them all.
+	Accounts int `json:"accounts,omitempty"`
 }
 
 // Related is ledger.Related.

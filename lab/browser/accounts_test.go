@@ -65,6 +65,11 @@ func testAccount(p *page, b *proxiedBank) {
 	p.press("Erase permanently")
 	p.shows("All text is erased.")
 	equal(p.t, "the refund's reference", b.get(p.t, "transfers/gil-1:r").Reference, "")
+	p.visit("#/accounts")
+	p.press("Erase text")
+	p.fill("accounts", "gil:chf\ngym:chf\n")
+	p.press("Erase permanently")
+	p.shows("All text about these accounts is erased.")
 
 	p.visit("#/accounts/@world")
 	p.shows("−50.00 CHF")

@@ -17,9 +17,9 @@ type HoldPlace struct {
 
 // Subjects selects operations, whatever their outcome.
 type Subjects struct {
-	Account  shard.Account       // those that name it, unless it is 0
-	Payments map[TransferID]bool // their refunds
-	Holds    map[HoldPlace]bool  // their captures
+	Accounts map[shard.Account]bool // those that name any of them
+	Payments map[TransferID]bool    // their refunds
+	Holds    map[HoldPlace]bool     // their captures
 }
 
 // Related is an operation that Subjects selects.
@@ -71,13 +71,13 @@ func (q *Subjects) selects(op Operation) (selected, leads bool) {
 			return true, true
 		}
 	}
-	names := func(p Record) bool { return p.Touches(q.Account) }
+	names := func(p Record) bool { return q.Accounts[p.Debit()] || q.Accounts[p.Credit()] }
 	switch {
-	case q.Account == 0 || !slices.ContainsFunc(parts, names):
+	case len(q.Accounts) == 0 || !slices.ContainsFunc(parts, names):
 		return false, false
 	case op.PlacesHold(): // a capture always names the payer, but may name another payee
-		return true, op[0].Debit() != q.Account
+		return true, !q.Accounts[op[0].Debit()]
 	}
-	// A refund can leave out the parts that name the account.
+	// A refund can leave out the parts that name the accounts.
 	return true, !refund && slices.ContainsFunc(parts, func(p Record) bool { return !names(p) })
 }

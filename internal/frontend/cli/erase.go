@@ -16,7 +16,7 @@ import (
 )
 
 func newEraseCmd(a *App) *cobra.Command {
-	var account string
+	var accounts []string
 	var statementOnly bool
 	cmd := a.newCommand("erase [ID]...", "Permanently erase the text of transfers, holds and accounts",
 		"This erases the reference, value date and metadata, and the text of your own id, which can be personal "+
@@ -25,21 +25,25 @@ func newEraseCmd(a *App) *cobra.Command {
 			"Specify either ids or --account. An id includes the refunds and reversals of a payment, and the captures of a hold "+
 			"with their refunds. --account includes the account's metadata, and every transfer and hold that names the account, with "+
 			"their captures and refunds. Refused attempts are included too. To find all this, the clusters read their history since "+
-			"the payment or hold, or their whole history for an account, which takes long in a large bank. If the command fails or "+
+			"the payment or hold, or their whole history for an account, which takes long in a large bank. Repeat --account "+
+			"to search for many accounts at once. If the command fails or "+
 			"is interrupted, run it again.\n\n"+
 			"The text remains in the Raft logs until they are truncated, which takes up to about 128 MiB of new "+
 			"entries (512 MiB with a million accounts). It also remains in backups. To remove it there, take a new "+
 			"backup, and then run \"raftbank backup prune\". If you restore a backup from before the erasure, erase the text again.",
-		func(ctx context.Context, args []string) error { return a.erase(ctx, args, account, statementOnly) })
+		func(ctx context.Context, args []string) error { return a.erase(ctx, args, accounts, statementOnly) })
 	cmd.Args = cobra.ArbitraryArgs
-	cmd.Example = "  raftbank erase order-4711:1 booking-12\n  raftbank erase --account user-42:eur"
-	cmd.Flags().StringVar(&account, "account", "", "erase the metadata of `ACCOUNT` and the text of its transfers and holds")
+	cmd.Example = "  raftbank erase order-4711:1 booking-12\n  raftbank erase --account user-42:eur --account user-57:eur"
+	cmd.Flags().StringArrayVar(&accounts, "account", nil, "erase the metadata of `ACCOUNT` and the text of its transfers and holds; may be repeated")
 	cmd.Flags().BoolVar(&statementOnly, "statement-only", false, "with --account, erase only the metadata and what the statement shows: not the holds in its favour, nor most refused transfers")
 	return cmd
 }
 
-func (a *App) erase(ctx context.Context, words []string, account string, statementOnly bool) error {
-	if (len(words) == 0) == (account == "") {
+func (a *App) erase(ctx context.Context, words, accounts []string, statementOnly bool) error {
+	if slices.Equal(accounts, []string{""}) { // an empty value means that the flag is not set
+		accounts = nil
+	}
+	if (len(words) == 0) == (len(accounts) == 0) {
 		return exit.Usagef("specify either the ids to erase or --account ACCOUNT")
 	}
 	ids := make([][2]client.ID, len(words)) // a text names a transfer, or a hold
@@ -52,20 +56,24 @@ func (a *App) erase(ctx context.Context, words []string, account string, stateme
 		}
 	}
 	var v report.Erased
-	done, err := ask(ctx, a, func(c backend) (_ client.Erased, err error) {
+	names := map[client.Account]string{}
+	done, err := ask(ctx, a, func(c backend) (client.Erased, error) {
 		q := client.Erasure{StatementOnly: statementOnly}
 		for _, pair := range ids {
 			q.IDs = append(q.IDs, slices.Compact([]client.ID{pair[0], pair[1]})...)
 		}
-		if account != "" {
-			if q.Account, err = find(ctx, c, account); err != nil {
+		for _, name := range accounts {
+			account, err := find(ctx, c, name)
+			if err != nil {
 				return client.Erased{}, err
 			}
+			q.Accounts = append(q.Accounts, account)
+			names[account] = name
 		}
 		return accountsOf(c).Erase(ctx, q)
 	})
 	v.Related, v.AccountMetadata = done.Related, done.AccountMetadata
-	if account != "" {
+	if len(accounts) > 0 {
 		v.Erased = done.Operations
 	} else if err == nil {
 		for i, pair := range ids {
@@ -87,8 +95,8 @@ func (a *App) erase(ctx context.Context, words []string, account string, stateme
 		if v.Related > 0 {
 			_, _ = fmt.Fprintf(w, "erased the text of %s (captures and refunds)\n", human.Plural(v.Related, "related operation"))
 		}
-		if v.AccountMetadata {
-			_, _ = fmt.Fprintf(w, "erased the metadata of %s\n", account)
+		for _, account := range done.WithMetadata {
+			_, _ = fmt.Fprintf(w, "erased the metadata of %s\n", names[account])
 		}
 	})
 }

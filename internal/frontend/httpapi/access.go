@@ -107,6 +107,7 @@ var rights = map[string]right{
 	"GET /v1/accounts/{account}/changes":        read,
 	"DELETE /v1/accounts/{account}/metadata":    accounts,
 	"DELETE /v1/accounts/{account}/text":        accounts,
+	"POST /v1/erasures":                         accounts,
 	"PUT /v1/holds/{id}/expiry":                 transfer,
 	"PUT /v1/holds/{id}":                        transfer,
 	"GET /v1/holds/{id}":                        read,

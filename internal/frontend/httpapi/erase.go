@@ -19,6 +19,22 @@ type erasedAnswer struct {
 	AccountMetadata bool           `json:"account_metadata" doc:"True if the account had metadata, which is now erased."`
 }
 
+// maxErasedAccounts is the most accounts of one request.
+const maxErasedAccounts = 1000
+
+// erasureRequest lists the accounts whose text to erase.
+type erasureRequest struct {
+	_        struct{} `additionalProperties:"false"`
+	Accounts []string `json:"accounts" minItems:"1" maxItems:"1000" doc:"The names or numbers of customers' accounts."`
+}
+
+// erasureAnswer says what the erasure of several accounts has covered.
+type erasureAnswer struct {
+	Erased          int  `json:"erased" doc:"The number of transfers and holds that name any of the accounts. None of them has text now."`
+	Related         int  `json:"related" doc:"The number of their captures and refunds that name none of the accounts. None of them has text now."`
+	AccountMetadata bool `json:"account_metadata" doc:"True if any of the accounts had metadata, which is now erased."`
+}
+
 func (a *API) eraseAccountRoute(api huma.API, problems []string) {
 	route(api, huma.Operation{
 		OperationID: "eraseAccountText", Method: http.MethodDelete, Path: "/v1/accounts/{account}/text", Summary: "Erase all text about an account",
@@ -27,6 +43,13 @@ func (a *API) eraseAccountRoute(api huma.API, problems []string) {
 			"It reads the whole history of every cluster, which takes long in a large bank. After an error, repeat the request.",
 		Middlewares: huma.Middlewares{mayTakeLong},
 	}, problems, a.eraseAccountText)
+	route(api, huma.Operation{
+		OperationID: "eraseAccounts", Method: http.MethodPost, Path: "/v1/erasures", Summary: "Erase all text about several accounts",
+		Description: "Erases the same as DELETE /v1/accounts/{account}/text for each account, but searches the history for all of them at once. " +
+			"If an account does not exist or is a company account, nothing is erased. After any other error, repeat the request.",
+		SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout,
+		Middlewares: huma.Middlewares{mayTakeLong},
+	}, append([]string{codeTooLarge, codeMediaType, codeSlow}, problems...), a.eraseAccounts)
 }
 
 // mayTakeLong is the middleware of an erasure, which reads the history and so may need more than
@@ -47,4 +70,20 @@ func (a *API) eraseAccountText(ctx context.Context, in *AccountPath) (*body[eras
 	}
 	done, err := a.accountsOf(ctx).Erase(ctx, client.Erasure{Account: account})
 	return answerRead(erasedAnswer{account, done.Operations, done.Related, done.AccountMetadata}, err)
+}
+
+func (a *API) eraseAccounts(ctx context.Context, in *struct{ Body erasureRequest }) (*body[erasureAnswer], error) {
+	if n := len(in.Body.Accounts); n == 0 || n > maxErasedAccounts {
+		return nil, invalid("accounts has %d items: it must have 1 to %d", n, maxErasedAccounts)
+	}
+	var q client.Erasure
+	for _, name := range in.Body.Accounts {
+		account, err := a.account(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		q.Accounts = append(q.Accounts, account)
+	}
+	done, err := a.accountsOf(ctx).Erase(ctx, q)
+	return answerRead(erasureAnswer{done.Operations, done.Related, done.AccountMetadata}, err)
 }

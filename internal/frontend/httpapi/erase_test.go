@@ -35,4 +35,15 @@ func TestOwnersGetTheErasuresOfWhatTheySee(t *testing.T) {
 	kept, _ := client.TransferID("kept")
 	expect(t, api, "DELETE /v1/holds/"+kept.String()+"/text", 404)
 	expect(t, api, "GET /v1/transfers/kept", 200, `"reference":"kept"`)
+
+	// A list of accounts is erased only if all of it is valid.
+	expect(t, as(c, "ann"), `POST /v1/erasures {"accounts":["ann:eur"]}`, 403)
+	expect(t, api, `POST /v1/erasures {"accounts":["bob:eur","nobody"]}`, 404, "nobody")
+	for _, list := range []string{`[]`, `["bob:eur",""]`, `["bob:eur","@fees"]`, `["bob:eur"],"dry_run":true`, `["1"` + strings.Repeat(`,"1"`, maxErasedAccounts) + `]`} {
+		expect(t, api, `POST /v1/erasures {"accounts":`+list+`}`, 400)
+	}
+	expect(t, api, "GET /v1/transfers/kept", 200, `"reference":"kept"`)
+	expect(t, api, `POST /v1/erasures {"accounts":["eve:eur","bob:eur"]}`, 200, `"related":0,"account_metadata":true`)
+	expect(t, api, "GET /v1/transfers/kept", 200, "!reference")
+	expect(t, api, "GET /v1/accounts/eve:eur", 200, "!crm")
 }

@@ -39,6 +39,7 @@ var examples = map[string]example{
 		`{` + exampleAccount + `,"balance":"8750","available":"8750","credit_line":"0","version":0,"server":4,"applied":31}`},
 	"eraseAccountMetadata": {"accounts", "",
 		`{` + exampleAccount + `,"balance":"8750","available":"8750","credit_line":"0","version":2,"server":4,"applied":36}`},
+	"eraseAccounts":    {"accounts", `{"accounts":["user-42:eur","user-57:eur"]}`, `{"erased":23,"related":1,"account_metadata":true}`},
 	"eraseAccountText": {"accounts", "", `{"account":"412000000000001","erased":14,"related":1,"account_metadata":true}`},
 	"listAccountChanges": {"accounts", "",
 		`{"account":"412000000000001","changes":[{"version":1,"time":"2026-05-04T09:30:00Z","credit_line":"5000","state":"open","changed":["credit_line"]},` +

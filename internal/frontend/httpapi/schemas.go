@@ -26,6 +26,8 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[changesAnswer]():          {"AccountChangePage", "A page of an account's changes."},
 	reflect.TypeFor[client.ChangedAccount]():  {"ChangedAccount", "An account with the version that an event created."},
 	reflect.TypeFor[erasedAnswer]():           {"AccountErasure", "What the erasure of all text about an account has covered."},
+	reflect.TypeFor[erasureRequest]():         {"ErasureRequest", "The accounts whose text to erase."},
+	reflect.TypeFor[erasureAnswer]():          {"Erasure", "What the erasure of all text about several accounts has covered."},
 	reflect.TypeFor[client.ErasedText]():      {"ErasedText", "The transfer, hold or account whose text was erased."},
 	reflect.TypeFor[currencyAnswer]():         {"Currency", "How the bank writes the amounts of a currency."},
 	reflect.TypeFor[bank.Entry]():             {"StatementEntry", "One change of an account."},

@@ -26,13 +26,18 @@ func (v *View) Related(m *wire.QueryRequest) *Scan {
 
 func findRelated(a *ledger.Archive, query string, budget uint64) (*api.RelatedPage, error) {
 	q, err := Decode[api.RelatedQuery]([]byte(query))
-	subjects := ledger.Subjects{Account: shard.Account(q.Account), Payments: map[ledger.TransferID]bool{}, Holds: map[ledger.HoldPlace]bool{}}
+	subjects := ledger.Subjects{Accounts: map[shard.Account]bool{}, Payments: map[ledger.TransferID]bool{}, Holds: map[ledger.HoldPlace]bool{}}
 	for _, text := range q.Payments {
 		id, invalid := ledger.ParseTransferID(text)
 		subjects.Payments[id], err = true, cmp.Or(err, invalid)
 	}
 	if err != nil {
 		return nil, err
+	}
+	for _, a := range append(q.Accounts, q.Account) {
+		if a != 0 {
+			subjects.Accounts[shard.Account(a)] = true
+		}
 	}
 	for _, h := range q.Holds {
 		subjects.Holds[ledger.HoldPlace{Payer: shard.Account(h[0]), Row: h[1]}] = true
@@ -45,7 +50,7 @@ func findRelated(a *ledger.Archive, query string, budget uint64) (*api.RelatedPa
 			return row.TimeNs >= q.SinceNs
 		}))
 	}
-	page := &api.RelatedPage{Next: first, Rows: a.Len()}
+	page := &api.RelatedPage{Next: first, Rows: a.Len(), Accounts: len(q.Accounts)}
 	var found []ledger.Related
 	var rows []byte
 	for page.Next < page.Rows && page.Next-first < budget && len(found) < relatedRows {

@@ -12,6 +12,7 @@ from raftbank_client.api.accounts import (
     change_account,
     erase_account_metadata,
     erase_account_text,
+    erase_accounts,
     get_account,
     get_currency,
     get_dated_balance,
@@ -232,3 +233,4 @@ past()
 audits()
 assert expect(m.Hold, erase_hold_text.sync("py-hold", client=bank)).reference is UNSET
 assert expect(m.AccountErasure, erase_account_text.sync(BOB, client=bank)).erased > 0
+assert expect(m.Erasure, erase_accounts.sync(client=bank, body=m.ErasureRequest(accounts=[BOB]))).erased > 0

@@ -185,3 +185,4 @@ await past();
 await audits();
 assert.equal((await ok(bank.DELETE("/v1/holds/{id}/text", byID("ts-hold")))).reference, undefined);
 assert((await ok(bank.DELETE("/v1/accounts/{account}/text", byAccount(bob)))).erased > 0);
+assert((await ok(bank.POST("/v1/erasures", { body: { accounts: [bob] } }))).erased > 0);

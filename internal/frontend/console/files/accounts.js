@@ -1,4 +1,4 @@
-// The list of accounts, now or at a moment in the past, and the dialog that opens one.
+// The list of accounts, now or at a moment in the past, and the dialogs that open one and erase several.
 
 import { call, get, prepare } from "./api.js";
 import { openDialog } from "./dialog.js";
@@ -37,6 +37,7 @@ export async function accountsPage(view) {
   const others = el("div", "two half");
   showPage(view, "Accounts",
     heading("Accounts", "Sorted by name. Set a moment to see the balances as they were then.",
+      may("accounts") && button("erase-accounts", "Erase text", () => { openErasureDialog(); }),
       may("accounts") && button("open-account", "Open an account", () => { openAccountDialog(); }, { class: "main" })),
     el("section", { class: "card", "aria-label": "Named accounts" },
       filterForm(view, () => list.load(),
@@ -91,6 +92,24 @@ export function openAccountDialog(preset = "") {
     async run({ signal }) {
       await call("PUT", "/v1/accounts/{account}", { path: { account: name.value.trim() }, body: { currency: currency.value.trim().toUpperCase() }, signal });
       return ["Opened ", accountLink(name.value.trim()), "."];
+    },
+  });
+}
+
+/** Opens the dialog that erases all text about several accounts, which the bank searches for at once. */
+function openErasureDialog() {
+  const names = el("textarea", { name: "accounts", required: true, placeholder: "mia:eur", spellcheck: "false" });
+  openDialog({
+    title: "Erase all text about several accounts?",
+    intro: "Their metadata is erased permanently, and so are the references, value dates and metadata of their payments and holds, " +
+      "with their captures and refunds. The other parties lose that text too. Names and amounts are kept, and so are earlier backups.",
+    body: labelled("Accounts, one per line", names),
+    submit: button("confirm-erase-accounts", "Erase permanently", null),
+    async run({ signal, say }) {
+      say("Searching the bank's history. Keep this dialog open …");
+      const accounts = names.value.split("\n").map((name) => name.trim()).filter(Boolean);
+      await call("POST", "/v1/erasures", { body: { accounts }, signal });
+      return "All text about these accounts is erased.";
     },
   });
 }

@@ -1,0 +1,96 @@
+package client
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// payInACircle has each of 16 accounts pay the next, which passes on a fee that is then refunded.
+// Each also sends a transfer that is refused.
+func payInACircle(t *testing.T, c *Client) {
+	for i := range Account(16) {
+		from, to := i+1, (i+1)%16+1
+		note := func(kind string) Note { return Note{Reference: fmt.Sprintf("<%s %d>", kind, from)} }
+		id := ID{10, byte(i)}
+		must(c.Transfer(t.Context(), Transfer{ID: id, From: from, To: to, Amount: Units(2), And: []Part{{From: to, To: 17, Amount: Units(1)}}, Note: note("paid")}))
+		must(c.Refund(t.Context(), Refund{ID: ID{11, byte(i)}, Payment: id, Amounts: []Amount{{}, Units(1)}, Note: note("refunded")}))
+		if _, err := c.Transfer(t.Context(), Transfer{From: from, To: from%2 + 1 + i/10*10, Amount: Units(1 << 50), Note: note("refused")}); err == nil {
+			t.Fatal("the transfer was not refused")
+		}
+	}
+}
+
+func TestErasureOfManyAccountsEqualsErasingEach(t *testing.T) {
+	accounts := []Account{15, 1, 4, 5, 7, 14, 4}
+	// erase returns the remaining text and the number of searches, each of which fits one page. From
+	// search number releasedFrom on, the leaders ignore a list of accounts, as those of 0.3.0 do.
+	erase := func(releasedFrom int, erasures ...Erasure) (text string, searches int) {
+		inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+			orderAcrossClusters(t, c)
+			payInACircle(t, c)
+			b.set(func() {
+				b.twist = func(_ shard.ServerID, r *wire.Reply) error {
+					var page api.RelatedPage
+					if !strings.HasPrefix(string(r.Body), `{"found"`) || json.Unmarshal(r.Body, &page) != nil {
+						return nil
+					}
+					if page.Accounts > 0 && searches >= releasedFrom {
+						r.Body = must(json.Marshal(api.RelatedPage{Next: page.Next, Rows: page.Rows}))
+					}
+					searches++
+					return nil
+				}
+			})
+			for _, q := range erasures {
+				must(c.Erase(t.Context(), q))
+			}
+			text = b.storedText()
+		})
+		return text, searches
+	}
+	var each []Erasure
+	for _, a := range accounts {
+		each = append(each, Erasure{Account: a})
+	}
+	want, _ := erase(math.MaxInt, each...)
+	if !strings.Contains(want, "<paid 8>") || strings.Contains(want, "<refunded 7>") || strings.Contains(want, "secret") {
+		t.Fatalf("erasing one by one leaves %s", want)
+	}
+	for _, releasedFrom := range []int{math.MaxInt, 1, 0} {
+		got, searches := erase(releasedFrom, Erasure{Account: accounts[0], Accounts: accounts[1:]})
+		if got != want {
+			t.Errorf("with released leaders from search %d on, the clusters have\n%s\nwant\n%s", releasedFrom, got, want)
+		}
+		// Each of two clusters looks for the accounts, their captures, and the refunds of those.
+		if releasedFrom == math.MaxInt && searches != 2*3 {
+			t.Errorf("the clusters were searched %d times", searches)
+		}
+	}
+}
+
+func TestErasureChecksAllAccountsFirst(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+		orderAcrossClusters(t, c)
+		ann := must(c.OpenAccount(t.Context(), Opening{Name: "ann:eur", Currency: "EUR", Metadata: &Metadata{"crm": "1"}}))
+		before := b.storedText()
+		for bad, want := range map[Account]error{0: ErrNoAccount, 99: ErrNoAccount, ann + 1: ErrNoAccount, Fees: &Error{Code: CodeUsage}} {
+			_, err := c.Erase(t.Context(), Erasure{Accounts: []Account{ann, 9, bad}})
+			wantError(t, bad.String(), err, want)
+		}
+		if after := b.storedText(); after != before {
+			t.Errorf("refused erasures have left %s of %s", after, before)
+		}
+		done := must(c.Erase(t.Context(), Erasure{Accounts: []Account{ann, 9, 12}, StatementOnly: true}))
+		if text := b.storedText(); done.Operations != 3 || !slices.Equal(done.WithMetadata, []Account{ann}) || strings.Contains(text, "secret") {
+			t.Errorf("%+v, and the clusters have %s", done, text)
+		}
+	})
+}
