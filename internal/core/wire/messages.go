@@ -379,7 +379,7 @@ type QueryRequest struct {
 	Kind    QueryKind
 	Strong  bool
 	Account shard.Account     // QueryStatement
-	Limit   uint32            // QueryStatement: lines; 0, or more than a page may have: a full page
+	Limit   uint32            // QueryStatement: lines; 0, or more than a page may have: a full page. QueryEvents: events
 	Cursor  string            // QueryStatement: where to go on; empty: at the newest row
 	ID      ledger.TransferID // QueryTransfer, QueryHolds
 	// Currency of Account, if it is one of the bank's own. For QueryAccounts it is a filter.

@@ -26,5 +26,5 @@
 //   - placement.go: the version of the placement table, and what happens when it changes
 //   - grow.go: the plan for a split; handover.go: how the parent's leader carries it out
 //   - audit.go, auditpace.go: the steps of an audit, and how often there may be one
-//   - queries.go, costs.go: how time and memory for queries are divided among clients
+//   - queries.go, allowance.go, costs.go: how time and memory for queries are divided among clients
 package replica

@@ -1,0 +1,39 @@
+package store
+
+import (
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+)
+
+// A step packs more blocks than were written since the last one, and not the whole backlog.
+func TestPackingOutrunsTheHistory(t *testing.T) {
+	const fileBlocks = 2560
+	d := mustDir(t, vfs.NewMem())
+	h, err := openHistory(d, d.File(firstName), historyEnd{}, Options{HistoryBytes: fileBlocks * historyBlock})
+	must(t, err)
+	row := make([]byte, ledger.RowSize)
+	write := func(blocks uint64) {
+		for range blocks * blockRows {
+			must(t, h.appendRaw(row))
+		}
+		must(t, h.writeOut())
+	}
+	write(fileBlocks + 1)
+	p := newPacker(h, Options{})
+	p.off, p.aside = false, false
+	p.cover(h.rows, packLevel)
+	for _, written := range []uint64{1, busyBlocks + 100} {
+		write(written)
+		before := p.job().blocks
+		p.tick()
+		if packed := p.job().blocks - before; packed <= written || packed > busyBlocks+2*written {
+			t.Errorf("%d blocks were packed after %d were written", packed, written)
+		}
+	}
+	must(t, p.close())
+	must(t, h.Close())
+	must(t, d.Close())
+}
