@@ -1,7 +1,10 @@
 package accounts
 
 import (
+	"iter"
 	"slices"
+
+	"github.com/tidwall/btree"
 
 	"raftbank/internal/core/shard"
 )
@@ -19,19 +22,35 @@ func (t *Table) Names() *Names {
 	return &Names{index: index{identities: t.index.identities, bySeries: slices.Clone(t.index.bySeries)}, founding: t.founding}
 }
 
-// Of returns the name of an account, or "" if it has none.
-func (n *Names) Of(a shard.Account) string {
-	if slot := n.index.opened(a); slot != nil {
-		return n.index.identities.at(int(*slot) - n.founding).Name
+// Append appends the name of each account, or "" if it has none. Each step is a short loop over many
+// accounts, so that their cache misses overlap.
+func (n *Names) Append(names []string, numbers []shard.Account) []string {
+	var slots [findAhead]*int32
+	for some := range slices.Chunk(numbers, findAhead) {
+		for i, a := range some {
+			slots[i] = n.index.opened(a)
+		}
+		for _, slot := range slots[:len(some)] {
+			name := ""
+			if slot != nil {
+				name = n.index.identities.at(int(*slot) - n.founding).Name
+			}
+			names = append(names, name)
+		}
 	}
-	return ""
+	return names
 }
 
-// All yields the names in the order in which their accounts were opened.
-func (n *Names) All(yield func(string) bool) {
-	for i := range n.index.identities.len() {
-		if name := n.index.identities.at(i).Name; name != "" && !yield(name) {
-			return
-		}
+// SortedNames is a snapshot of the tree of names. Any goroutine may read it while the table grows.
+type SortedNames struct{ tree *btree.Map[string, int32] }
+
+// SortedNames returns the names that exist now, in constant time. Afterwards the table copies each
+// node of the tree before it first changes it.
+func (t *Table) SortedNames() SortedNames { return SortedNames{t.index.byName.Copy()} }
+
+// From yields the names from one on, in ascending order.
+func (n SortedNames) From(first string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		n.tree.Ascend(first, func(name string, _ int32) bool { return yield(name) })
 	}
 }

@@ -112,26 +112,33 @@ type AccountPayment struct {
 	Link            Row // the row that is in the account's chain
 }
 
+// ChainLimit says how far AccountPayments reads.
+type ChainLimit struct {
+	SinceNs int64  // the chain ends at the first row that is older
+	StopRow uint64 // it stops when Cursor.Row is no higher
+	Budget  int    // as in Archive.Rewind
+}
+
 // AccountPayments follows an account's chain of rows from at.Row on, newest first, and calls visit for
-// its committed payments. It stops when budget is used up, and sets at.Row to where it continues. That
-// is 0 after the account's first row, and once the rows are older than sinceNs. Errors: ErrCursor.
-func (a *Archive) AccountPayments(at *Cursor, sinceNs int64, budget int, visit func(*AccountPayment)) error {
+// its committed payments. It sets at.Row to where it continues, which is 0 at the end of the chain,
+// and returns how much of the budget it has used. Errors: ErrCursor.
+func (a *Archive) AccountPayments(at *Cursor, limit ChainLimit, visit func(*AccountPayment)) (spent int, err error) {
 	var p AccountPayment
 	var sides []Side
-	for last := uint64(0); at.Row > 0 && budget > 0; {
+	for last := uint64(0); at.Row > limit.StopRow && spent < limit.Budget; {
 		cost := readCost(last, at.Row)
-		if budget%bookedChunk < cost {
+		if spent%bookedChunk < cost {
 			a.pause()
 		}
-		budget, last = budget-cost, at.Row
+		spent, last = spent+cost, at.Row
 		before, ok := a.rows.rowOf(at.Account, at.Row, &p.Link)
 		r := &p.Link
 		switch {
 		case !ok:
-			return fmt.Errorf("%w: row %d of %s does not belong to account %s", ErrCursor, at.Row-1, a.Shard(), at.Account)
-		case r.TimeNs < sinceNs:
+			return spent, fmt.Errorf("%w: row %d of %s does not belong to account %s", ErrCursor, at.Row-1, a.Shard(), at.Account)
+		case r.TimeNs < limit.SinceNs:
 			at.Row = 0
-			return nil
+			return spent, nil
 		}
 		if at.Row = before; r.State != Committed || r.Kind != RowIntra && r.Kind != RowCommit && r.Kind != RowGenesis {
 			continue
@@ -152,7 +159,7 @@ func (a *Archive) AccountPayments(at *Cursor, sinceNs int64, budget int, visit f
 		}
 		visit(&p)
 	}
-	return nil
+	return spent, nil
 }
 
 // Line returns the statement line of a row in an account's chain, without the account's sums.
@@ -169,6 +176,12 @@ type Sum struct{ wide wideSum }
 
 // Add adds an amount.
 func (s *Sum) Add(a Amount) { s.wide.add(a) }
+
+// AddSum adds another sum.
+func (s *Sum) AddSum(other Sum) {
+	s.wide.add(Amount{Lo: other.wide.lo, Hi: other.wide.mid})
+	s.wide.hi += other.wide.hi
+}
 
 // Big returns the sum.
 func (s *Sum) Big() *big.Int { return s.wide.big() }

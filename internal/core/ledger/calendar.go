@@ -24,6 +24,20 @@ func (c Calendar) DayOf(timeNs int64) Day {
 	return Day(min(max(timeNs/DayNs, 1), math.MaxUint16))
 }
 
+// Between returns the offsets that apply from one time to another, both included. Calendars for
+// which it is equal give all those times the same days.
+func (c Calendar) Between(firstNs, lastNs int64) Calendar {
+	part := Calendar{{}}
+	for i, offset := range c {
+		if i == 0 || offset.SinceNs <= firstNs {
+			part = append(part[:0], ZoneOffset{Seconds: offset.Seconds})
+		} else if offset.SinceNs <= lastNs {
+			part = append(part, offset)
+		}
+	}
+	return part
+}
+
 // Span selects the payments of a report: those that count from one day to another, both included, and
 // were committed at or before KnownNs.
 type Span struct {

@@ -182,6 +182,9 @@ func (s *State) NameOf(a shard.Account) string {
 // Names returns the names of the accounts that exist now. Any goroutine may read the result.
 func (s *State) Names() *Names { return s.accounts.Names() }
 
+// SortedNames returns a snapshot of the names in ascending order, which any goroutine may read.
+func (s *State) SortedNames() accounts.SortedNames { return s.accounts.SortedNames() }
+
 // List returns up to n accounts whose names have a prefix and come after a name, sorted by name.
 // n is at most MaxAccountsScanned.
 func (s *State) List(prefix, after string, n int) []Named {

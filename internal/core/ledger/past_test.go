@@ -54,7 +54,7 @@ func balanceAt(payments []dated, atNs int64) *big.Int {
 func rewound(t *testing.T, s *State, a shard.Account, atNs int64) []PastAccount {
 	t.Helper()
 	for w := s.Rewind([]shard.Account{a, 2}); ; {
-		rows, done, err := s.Archive().Rewind(w, atNs, 50)
+		rows, done, err := s.Archive().Rewind(w, atNs, 50, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -163,7 +163,7 @@ func FuzzPastCursors(f *testing.F) {
 		text := sealCursor(content)
 		w, err := ParseRewind(text)
 		if err == nil {
-			_, _, err = m.Archive().Rewind(w, 3, 100)
+			_, _, err = m.Archive().Rewind(w, 3, 100, nil)
 			m.AccountsThen(w, 2)
 		}
 		from, second := m.PeriodCursor(1, 0, periodPrefix+text)

@@ -109,7 +109,7 @@ func (s *State) Rewind(numbers []shard.Account) (w Rewind) {
 }
 
 // newestFirst is a heap of accounts, by the position of their next row.
-type newestFirst []*Cursor
+type newestFirst []*rewinder
 
 func (h newestFirst) Len() int           { return len(h) }
 func (h newestFirst) Less(i, j int) bool { return h[i].Row > h[j].Row }
@@ -119,30 +119,48 @@ func (h *newestFirst) Pop() any          { panic("unreachable: the heap has a fi
 
 // Rewind undoes the rows of w's accounts that are dated after atNs, until budget is used up. It
 // visits the rows of all accounts together, newest first, so it reads each block at most once.
-// rows is RowsUntil(atNs). Errors: ErrCursor, ErrStatement.
-func (a *Archive) Rewind(w Rewind, atNs int64, budget int) (rows uint64, done bool, err error) {
+// rows is RowsUntil(atNs). cache may be nil. Errors: ErrCursor, ErrStatement.
+func (a *Archive) Rewind(w Rewind, atNs int64, budget int, cache StretchCache) (rows uint64, done bool, err error) {
 	rows = a.RowsUntil(atNs)
 	next := make(newestFirst, len(w))
 	for i := range w {
-		next[i] = &w[i]
+		next[i] = &rewinder{Cursor: &w[i], index: i, cache: cache, budget: budget}
+		next[i].restart()
 	}
 	heap.Init(&next)
 	var l link
 	for last := uint64(0); len(next) > 0 && next[0].Row > rows; heap.Fix(&next, 0) {
 		if budget <= 0 {
+			for _, c := range next {
+				c.cut()
+			}
 			return rows, false, nil
 		}
 		c := next[0]
-		budget, last = budget-readCost(last, c.Row), c.Row
+		skipped, err := c.skip(atNs)
+		if err != nil {
+			return rows, false, err
+		}
+		if skipped {
+			invariant.Sometimes("ledger: a past balance skips a cached stretch")
+			budget--
+			continue
+		}
+		cost := readCost(last, c.Row)
+		budget, last = budget-cost, c.Row
 		if err := a.readLink(c.Account, c.Row, &l); err != nil {
 			return rows, false, err
 		}
+		c.Row = l.before
 		if l.row.DateNs() <= atNs {
 			invariant.Sometimes("ledger: a past balance includes a commit that was finished later")
-		} else if err := a.undo(c, &l); err != nil {
+			c.restart() // a stretch must have the effect of all its rows
+			continue
+		}
+		if err := a.undo(c.Cursor, &l); err != nil {
 			return rows, false, err
 		}
-		c.Row = l.before
+		c.undone(&l.row, cost)
 	}
 	return rows, true, nil
 }

@@ -174,7 +174,7 @@ func (w *world) describeAccount(a shard.Account, atNs int64) string {
 			}
 		}
 		past := s.Rewind([]shard.Account{a})
-		if _, done, err := s.Archive().Rewind(past, atNs, math.MaxInt); err != nil || !done {
+		if _, done, err := s.Archive().Rewind(past, atNs, math.MaxInt, nil); err != nil || !done {
 			w.t.Fatalf("rewind %s on %s: %v", a, id, err)
 		}
 		then.add(past[0].Sums)

@@ -4,12 +4,10 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
-	"strings"
 
 	public "raftbank/api"
 	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
 
@@ -62,8 +60,8 @@ func (v *View) Report(m *wire.QueryRequest) (*Scan, error) {
 	case q.End > s.RowCount():
 		return nil, fmt.Errorf("%w: %s has %d rows, not %d", ledger.ErrCursor, s.Shard(), s.RowCount(), q.End)
 	case m.Kind == wire.QueryGroup:
-		names := s.Names()
-		return scanOnly(func(*ledger.Archive) (*api.GroupPage, error) { return groupPage(names, &q), nil }), nil
+		names := s.SortedNames()
+		return scanOnly(func(*ledger.Archive) (*api.GroupPage, error) { return groupPage(names.From, &q), nil }), nil
 	case !s.Final(q.KnownNs):
 		return nil, fmt.Errorf("time %d is not final on %s: wait until it is", q.KnownNs, s.Shard())
 	case m.Kind == wire.QueryDated:
@@ -72,19 +70,7 @@ func (v *View) Report(m *wire.QueryRequest) (*Scan, error) {
 		first, budget := s.FirstOwnRow(), v.budget()
 		return scanOnly(func(a *ledger.Archive) (*api.JournalPage, error) { return journalPage(a, &q, first, budget), nil }), nil
 	}
-	names, budget := v.State.Names(), v.budget()
-	return scanOnly(func(a *ledger.Archive) (*api.TrialPage, error) { return trialPage(a, names, &q, budget), nil }), nil
-}
-
-// groupPage returns the first names in a group that follow q.AfterName.
-func groupPage(names *ledger.Names, q *api.ReportQuery) *api.GroupPage {
-	page := best[string]{n: q.Limit, compare: strings.Compare}
-	for name := range names.All {
-		if name > q.AfterName && page.wants(name) && shard.GroupName(q.Patterns.Key(name)) == q.Group {
-			page.add(name)
-		}
-	}
-	return &api.GroupPage{Names: page.sorted()}
+	return v.trialBalance(&q), nil
 }
 
 // best keeps the n lowest of the values that it is given.

@@ -25,6 +25,9 @@ func (v *View) dated(m *wire.QueryRequest, q *api.ReportQuery) *Scan {
 	} else if at.Account != 0 {
 		at.Row = q.Row
 	}
+	if q.Limit == 0 {
+		return v.datedBalance(at, &q.Span, head)
+	}
 	budget := v.budget()
 	return scanOnly(func(a *ledger.Archive) (*api.DatedPage, error) {
 		page, err := datedPage(a, &at, q, budget)
@@ -43,7 +46,7 @@ func datedPage(a *ledger.Archive, at *ledger.Cursor, q *api.ReportQuery, budget 
 	var debits, credits, laterDebits, laterCredits ledger.Sum
 	lines := best[keyedPayment]{n: q.Limit, compare: func(a, b keyedPayment) int { return b.key.Compare(a.key) }}
 	sinceNs := min(q.From.EarliestNs(), q.To.EarliestNs(), q.KnownNs)
-	err := a.AccountPayments(at, sinceNs, budget, func(p *ledger.AccountPayment) {
+	_, err := a.AccountPayments(at, ledger.ChainLimit{SinceNs: sinceNs, Budget: budget}, func(p *ledger.AccountPayment) {
 		switch day := q.DayOf(&p.Booked); {
 		case q.After(&p.Booked, day):
 			laterDebits.Add(p.Debits)

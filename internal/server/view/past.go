@@ -93,8 +93,10 @@ func (v *View) PastAccounts(m *wire.QueryRequest) (*Scan, error) {
 	}
 	var rows uint64
 	var done bool
-	run := func(a *ledger.Archive) { rows, done, err = a.Rewind(accounts, atNs, v.budget()) }
+	cached := snapshotRewind(v, accounts)
+	run := func(a *ledger.Archive) { rows, done, err = a.Rewind(accounts, atNs, v.budget(), cached) }
 	return &Scan{Run: run, Answer: func(v *View) (any, error) {
+		cached.save(v)
 		out := &api.PastAccounts{Accounts: []api.Account{}, Provisional: provisional}
 		if err != nil || !done {
 			if out.Next = accounts.String(); provisional {

@@ -1,15 +1,81 @@
 package view
 
 import (
+	"strings"
+
 	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/support/invariant"
 )
+
+// fullTrialLines ends a page early, which bounds the size of a reply that covers many blocks.
+const fullTrialLines = 4096
+
+// trialBalance returns a scan for a page of a trial balance.
+func (v *View) trialBalance(q *api.ReportQuery) *Scan {
+	t := &trialScan{
+		query:  q,
+		names:  v.State.Names(),
+		budget: v.budget(),
+		cached: snapshotSums[trialBlock](v, "trial "+strings.Join(q.Patterns, " ")),
+	}
+	return t.cached.savedAfter(scanOnly(func(a *ledger.Archive) (*api.TrialPage, error) { return t.trialPage(a), nil }))
+}
+
+// trialScan computes one page. It divides the history into blocks of budget rows. A payment belongs
+// to the block that has its first row.
+type trialScan struct {
+	query  *api.ReportQuery
+	names  *ledger.Names
+	budget int
+	cached *sumSnapshot[trialBlock]
+}
+
+// trialPage adds up blocks until the budget is used up, which takes many cached blocks or one that
+// has to be read. It depends only on rows and names, which never change, so a period's result is the
+// same whenever and wherever it is computed.
+func (t *trialScan) trialPage(a *ledger.Archive) *api.TrialPage {
+	q := t.query
+	sums := trialSums{places: map[api.TrialKey]*trialLine{}}
+	row := q.Row
+	for spent := 0; row < q.End && spent < t.budget && len(sums.lines) < fullTrialLines; {
+		block := t.cached.at(row)
+		if block != nil && block.end <= q.End && block.serves(&q.Span) {
+			invariant.Sometimes("view: a trial balance uses cached sums")
+			spent += block.cost()
+		} else {
+			block = t.read(a, row)
+			spent += int(block.end - row)
+		}
+		sums.add(block.daySums, &q.Span)
+		if sums.groups > api.MaxGroups {
+			return &api.TrialPage{TooManyGroups: true}
+		}
+		row = block.end
+	}
+	page := &api.TrialPage{Sums: sums.list()}
+	if row < q.End {
+		page.Next = row
+	}
+	return page
+}
+
+// read adds up rows from one on, at most to the end of its block. It caches only a whole block.
+func (t *trialScan) read(a *ledger.Archive, row uint64) *trialBlock {
+	size := uint64(t.budget)
+	rows := ledger.RowRange{From: row, To: min(row-row%size+size, t.query.End)}
+	block := readTrialBlock(a, t.names, t.query, rows)
+	if block.end-row == size {
+		t.cached.add(row, block, block.sliceBytes())
+	}
+	return block
+}
 
 // trialSums adds up the sides of payments by line of the trial balance.
 type trialSums struct {
-	places map[api.TrialKey]int // with the keys of groups instead of their names
-	lines  []trialLine
+	places map[api.TrialKey]*trialLine // with the keys of groups instead of their names
+	lines  []*trialLine
 	groups int
 }
 
@@ -19,69 +85,47 @@ type trialLine struct {
 	before, during [2]ledger.Sum
 }
 
-func (t *trialSums) add(key api.TrialKey, during, debit bool, amount ledger.Amount) {
-	at, ok := t.places[key]
-	if !ok {
-		at, t.places[key], t.lines = len(t.lines), len(t.lines), append(t.lines, trialLine{key: key})
+func (t *trialSums) add(d *daySums, span *ledger.Span) {
+	lines := make([]*trialLine, len(d.lines))
+	for i := range d.cells {
+		c := &d.cells[i]
+		if d.after(c, span) {
+			continue
+		}
+		if lines[c.line] == nil {
+			lines[c.line] = t.line(d.lines[c.line])
+		}
+		sums := &lines[c.line].before
+		if c.day >= span.From {
+			sums = &lines[c.line].during
+		}
+		c.addTo(sums)
+	}
+}
+
+func (t *trialSums) line(key api.TrialKey) *trialLine {
+	l := t.places[key]
+	if l == nil {
+		l = &trialLine{key: key}
+		t.places[key] = l
+		t.lines = append(t.lines, l)
 		if key.Group != "" {
 			t.groups++
 		}
 	}
-	sums := &t.lines[at].before
-	if during {
-		sums = &t.lines[at].during
-	}
-	if debit {
-		sums[0].Add(amount)
-	} else {
-		sums[1].Add(amount)
-	}
+	return l
 }
 
-// trialPage adds up the payments in the next budget rows. It reads only rows and names, which never
-// change, so a period's result is the same whenever and wherever it is computed.
-func trialPage(a *ledger.Archive, names *ledger.Names, q *api.ReportQuery, budget int) *api.TrialPage {
-	t := trialSums{places: map[api.TrialKey]int{}}
-	var sides []ledger.Side
-	rows := ledger.RowRange{From: min(q.Row, q.End), To: min(min(q.Row, q.End)+uint64(budget), q.End)}
-	a.Payments(rows, func(b *ledger.Booked) bool {
-		day := q.DayOf(b)
-		if q.After(b, day) {
-			return true
-		}
-		sides = a.Sides(sides[:0], b)
-		for _, side := range sides {
-			key := api.TrialKey{Currency: side.Currency}
-			if side.Amount.IsZero() { // founding accounts without money
-				continue
-			} else if side.Account.OfBank() {
-				key.Account = side.Account
-			} else {
-				key.Group = q.Patterns.Key(names.Of(side.Account))
-			}
-			t.add(key, day >= q.From, side.Debit, side.Amount)
-			if b.Untimed { // the other shards' sides cancel this once they count the transfer
-				t.add(api.TrialKey{Currency: side.Currency}, day >= q.From, !side.Debit, side.Amount)
-			}
-		}
-		return t.groups <= api.MaxGroups
-	})
-	page := &api.TrialPage{TooManyGroups: t.groups > api.MaxGroups}
-	if page.TooManyGroups {
-		return page
-	}
-	if rows.To < q.End {
-		page.Next = rows.To
-	}
-	for i := range t.lines {
-		l := &t.lines[i]
-		if l.key.Group != "" {
-			l.key.Group = shard.GroupName(l.key.Group)
+func (t *trialSums) list() (sums []api.TrialSum) {
+	for _, l := range t.lines {
+		key := l.key
+		if key.Group != "" {
+			key.Group = shard.GroupName(key.Group)
 		}
 		opening := l.before[0].Big()
-		page.Sums = append(page.Sums, api.TrialSum{
-			TrialKey: l.key, Opening: opening.Sub(opening, l.before[1].Big()), Debits: l.during[0].Big(), Credits: l.during[1].Big(),
+		sums = append(sums, api.TrialSum{
+			TrialKey: key, Opening: opening.Sub(opening, l.before[1].Big()), Debits: l.during[0].Big(), Credits: l.during[1].Big(),
 		})
 	}
-	return page
+	return sums
 }

@@ -35,6 +35,8 @@ type View struct {
 	AgeMs func(ledger.TransferID) int64
 	// ScanBudget bounds the rows that one Scan reads; 0: the default.
 	ScanBudget int
+	// Sums caches what scans have added up; nil: they read every row.
+	Sums *SumCache
 	// Unsettled says that the leader could not learn the outcomes of the prepared transfers in time.
 	Unsettled bool
 }

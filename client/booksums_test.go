@@ -1,0 +1,214 @@
+package client
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"testing"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/view"
+)
+
+// TestCachedSumsEqualTheFullScan asks each shard for random reports and past balances while its
+// history grows, with one cache throughout, and compares them with scans of every row.
+func TestCachedSumsEqualTheFullScan(t *testing.T) {
+	for seed := range uint64(2) {
+		withBooks(t, func(t *testing.T, n *network, c *Client) {
+			m := &booksModel{t: t, n: n, c: c, random: rand.New(rand.NewPCG(seed, 2)), now: booksStart}
+			m.open()
+			accounts := ok[[]Account](t)(c.FindAll(t.Context(), m.names...))
+			caches := map[*ledger.State]*view.SumCache{}
+			compare := func(stage string, stateOf func(shard.ID) *ledger.State) {
+				n.set(func() {
+					for _, s := range n.bank.Topology.Map().Shards() {
+						state := stateOf(s)
+						if caches[state] == nil {
+							caches[state] = new(view.SumCache)
+						}
+						k := sumsCheck{m, view.View{State: state, Sums: caches[state], ScanBudget: []int{13, 70}[seed]}}
+						k.compare(fmt.Sprintf("seed %d, %s after %s", seed, s, stage), accounts)
+					}
+				})
+			}
+			m.pay(70)
+			compare("payments", n.bank.State)
+			ok[Erased](t)(c.Erase(t.Context(), Erasure{Account: accounts[3]}))
+			m.pay(20)
+			compare("an erasure", n.bank.State)
+			n.set(func() { n.bank.Split(shard.ID(1 + seed)) })
+			m.pay(40)
+			compare("a split", n.bank.State)
+			compare("a restore", func(s shard.ID) *ledger.State { return restoredState(t, n.bank.State(s)) })
+		})
+	}
+}
+
+// restoredState replays a shard's rows as a restore does, and commits what is prepared.
+func restoredState(t *testing.T, old *ledger.State) *ledger.State {
+	genesis := *old.Genesis()
+	genesis.Shard, genesis.Map = old.Shard(), old.Table()
+	replay := ledger.NewReplay(ledger.New(old.Shard()), genesis)
+	for rows := old.Rows(0, int(old.RowCount())); len(rows) > 0; {
+		n := 1
+		for n < len(rows) && rows[n].Later {
+			n++
+		}
+		if err := replay.Add(rows[:n]); err != nil {
+			t.Fatal(err)
+		}
+		rows = rows[n:]
+	}
+	var endings []ledger.Ending
+	for _, vote := range replay.Votes() { // without commit times, so they count as in transit
+		endings = append(endings, ledger.Ending{ID: vote.ID, Commit: true, Epoch: vote.Epoch})
+	}
+	if err := replay.End(1000, endings); err != nil {
+		t.Fatal(err)
+	}
+	replay.State().SetMarks(old.Marks())
+	return replay.State()
+}
+
+// sumsCheck queries one shard through its cache.
+type sumsCheck struct {
+	*booksModel
+	cached view.View
+}
+
+func (k *sumsCheck) compare(stage string, accounts []Account) {
+	s := k.cached.State
+	plain := &view.View{State: s}
+	// The offset changes in the middle of a block, and is no multiple of a quarter of an hour.
+	calendars := []ledger.Calendar{nil, {{Seconds: 20700}}, {{Seconds: 20700}, {SinceNs: k.someTime(), Seconds: -40001}}}
+	for range 20 {
+		q := api.ReportQuery{End: s.RowCount() - k.random.Uint64N(20)}
+		q.Calendar = calendars[k.random.IntN(len(calendars))]
+		q.Patterns = []shard.Grouping{nil, {"*:wallet", "user-1*"}, {"user-1*", "*:wallet"}}[k.random.IntN(3)]
+		q.KnownNs = max(k.someTime(), k.someTime())
+		q.From = q.Calendar.DayOf(max(k.someTime(), booksStart.UnixNano())) - ledger.Day(k.random.IntN(4))
+		q.To = q.From + ledger.Day(k.random.IntN(5))
+		if got, want := k.trial(q), scannedTrial(s, &q); !maps.Equal(got, want) {
+			k.t.Errorf("%s: trial balance %+v: got %v, want %v", stage, q, got, want)
+		}
+		some := []shard.Account{shard.Fees, shard.Account(accounts[k.random.IntN(len(accounts))])}
+		if got, want := k.past(&k.cached, some, q.KnownNs), k.past(plain, some, q.KnownNs); got != want {
+			k.t.Errorf("%s: accounts at %d: got %s, want %s", stage, q.KnownNs, got, want)
+		}
+		for _, a := range some {
+			if got, want := k.dated(a, q), scannedBalance(s, a, &q.Span); got != want {
+				k.t.Errorf("%s: account %s in %+v: got %v, want %v", stage, a, q.Span, got, want)
+			}
+		}
+	}
+}
+
+// someTime returns a final time at the date of a row, or next to it.
+func (k *sumsCheck) someTime() int64 {
+	s := k.cached.State
+	row := s.Rows(k.random.Uint64N(s.RowCount()), 1)[0]
+	return min(row.DateNs()+k.random.Int64N(3), s.FinalBeforeNs()) - 1
+}
+
+func scanPage[T any](t *testing.T, v *view.View, m wire.QueryRequest) T {
+	scan := ok[any](t)(v.Query(&m)).(*view.Scan)
+	scan.Run(v.State.Archive())
+	return ok[T](t)(view.Decode[T](view.Encode(ok[any](t)(scan.Answer(v)))))
+}
+
+// trial returns opening, debits and credits by line.
+func (k *sumsCheck) trial(q api.ReportQuery) map[api.TrialKey][3]int64 {
+	lines := map[api.TrialKey][3]int64{}
+	for more := true; more; more = q.Row != 0 {
+		page := scanPage[api.TrialPage](k.t, &k.cached, wire.QueryRequest{Kind: wire.QueryTrialBalance, Text: string(view.Encode(q))})
+		for _, s := range page.Sums {
+			l := lines[s.TrialKey]
+			lines[s.TrialKey] = [3]int64{l[0] + s.Opening.Int64(), l[1] + s.Debits.Int64(), l[2] + s.Credits.Int64()}
+		}
+		q.Row = page.Next
+	}
+	return lines
+}
+
+// scannedTrial is the reference for trial.
+func scannedTrial(s *ledger.State, q *api.ReportQuery) map[api.TrialKey][3]int64 {
+	lines := map[api.TrialKey][3]int64{}
+	a := s.Archive()
+	a.Payments(ledger.RowRange{To: q.End}, func(b *ledger.Booked) bool {
+		day := q.DayOf(b)
+		for _, side := range a.Sides(nil, b) {
+			if q.After(b, day) || side.Amount.IsZero() {
+				continue
+			}
+			key := api.TrialKey{Account: side.Account, Currency: side.Currency}
+			if !side.Account.OfBank() {
+				key.Account, key.Group = 0, shard.GroupName(q.Patterns.Key(s.NameOf(side.Account)))
+			}
+			lines[key] = withSide(lines[key], side, day >= q.From)
+			if b.Untimed {
+				transit := api.TrialKey{Currency: side.Currency}
+				side.Debit = !side.Debit
+				lines[transit] = withSide(lines[transit], side, day >= q.From)
+			}
+		}
+		return true
+	})
+	return lines
+}
+
+// withSide adds a side to the net debit outside a period, or to the debits or the credits in it.
+func withSide(sums [3]int64, side ledger.Side, during bool) [3]int64 {
+	switch amount := int64(side.Amount.Lo); {
+	case during && side.Debit:
+		sums[1] += amount
+	case during:
+		sums[2] += amount
+	case side.Debit:
+		sums[0] += amount
+	default:
+		sums[0] -= amount
+	}
+	return sums
+}
+
+// dated returns an account's net debit after a span, and its debits and credits in it.
+func (k *sumsCheck) dated(a shard.Account, q api.ReportQuery) (sums [3]int64) {
+	m := wire.QueryRequest{Kind: wire.QueryDated, Account: a, Currency: shard.CurrencyOf(Currency("EUR"))}
+	for more := true; more; more = q.Row != 0 {
+		m.Text = string(view.Encode(q))
+		page := scanPage[api.DatedPage](k.t, &k.cached, m)
+		sums = [3]int64{sums[0] - page.Later.Int64(), sums[1] + page.Debits.Int64(), sums[2] + page.Credits.Int64()}
+		q.Row = page.Next
+	}
+	return sums
+}
+
+// scannedBalance is the reference for dated.
+func scannedBalance(s *ledger.State, account shard.Account, span *ledger.Span) (sums [3]int64) {
+	a := s.Archive()
+	a.Payments(ledger.RowRange{To: a.Len()}, func(b *ledger.Booked) bool {
+		later := span.After(b, span.DayOf(b))
+		for _, side := range a.Sides(nil, b) {
+			if side.Account == account && side.Currency.String() == "EUR" && (later || span.DayOf(b) >= span.From) {
+				sums = withSide(sums, side, !later)
+			}
+		}
+		return true
+	})
+	return sums
+}
+
+// past returns some accounts as they were at a time, in JSON.
+func (k *sumsCheck) past(v *view.View, accounts []shard.Account, atNs int64) string {
+	m := wire.QueryRequest{Kind: wire.QueryPastAccounts, Accounts: accounts, Text: fmt.Sprint(atNs)}
+	for {
+		page := scanPage[api.PastAccounts](k.t, v, m)
+		if page.Next == "" {
+			return string(view.Encode(page))
+		}
+		m.Cursor = page.Next
+	}
+}

@@ -1,0 +1,125 @@
+package view
+
+import (
+	"math"
+	"slices"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
+)
+
+// daySums has the payments of some rows, added up by line and day. It serves reports of any period.
+type daySums struct {
+	lines []api.TrialKey // with the keys of groups instead of their names
+	cells []dayCell
+	// firstNs and lastNs are the earliest and the latest commit time. Without payments, firstNs is the
+	// greater one.
+	firstNs, lastNs int64
+	// calendar gave the undated payments their days, and knownNs decided which cells are late.
+	calendar ledger.Calendar
+	knownNs  int64
+}
+
+type dayCell struct {
+	cellKey
+	sum ledger.Sum
+}
+
+type cellKey struct {
+	line  int32 // index in daySums.lines
+	day   ledger.Day
+	debit bool
+	late  bool // committed after daySums.knownNs
+}
+
+// addTo adds the cell to debits at index 0, or to credits at index 1.
+func (c *dayCell) addTo(sums *[2]ledger.Sum) {
+	if c.debit {
+		sums[0].AddSum(c.sum)
+	} else {
+		sums[1].AddSum(c.sum)
+	}
+}
+
+// serves reports whether the sums give a span the same result as their rows.
+func (d *daySums) serves(span *ledger.Span) bool {
+	switch {
+	case span.KnownNs < d.firstNs: // no payment is known yet, so their days do not matter
+		return true
+	case span.KnownNs < d.lastNs && span.KnownNs != d.knownNs:
+		return false
+	}
+	return slices.Equal(d.calendar, span.Calendar.Between(d.firstNs, d.lastNs))
+}
+
+// after is Span.After for a cell. The sums must serve the span.
+func (d *daySums) after(c *dayCell, span *ledger.Span) bool {
+	return c.day > span.To || span.KnownNs < d.firstNs || c.late && span.KnownNs < d.lastNs
+}
+
+// cost returns how many rows take as long to read as the sums take to add up.
+func (d *daySums) cost() int { return 1 + len(d.lines)/4 + len(d.cells)/16 }
+
+// sliceBytes returns the memory of the slices. Group keys are parts of names or patterns.
+func (d *daySums) sliceBytes() int {
+	bytes := 32*(cap(d.lines)+cap(d.cells)) + 16*cap(d.calendar)
+	for i := range d.lines {
+		bytes += len(d.lines[i].Group)
+	}
+	return bytes
+}
+
+// dayAdder builds daySums.
+type dayAdder struct {
+	span  *ledger.Span
+	sums  daySums
+	lines map[api.TrialKey]int32
+	cells map[cellKey]int32
+}
+
+func newDayAdder(span *ledger.Span) *dayAdder {
+	return &dayAdder{
+		span:  span,
+		sums:  daySums{firstNs: math.MaxInt64, lastNs: math.MinInt64, knownNs: span.KnownNs},
+		lines: map[api.TrialKey]int32{},
+		cells: map[cellKey]int32{},
+	}
+}
+
+// payment notes a payment's commit time, and returns the key of its cells without line and side.
+func (d *dayAdder) payment(b *ledger.Booked) cellKey {
+	d.sums.firstNs = min(d.sums.firstNs, b.CommitNs)
+	d.sums.lastNs = max(d.sums.lastNs, b.CommitNs)
+	return cellKey{day: d.span.DayOf(b), late: b.CommitNs > d.span.KnownNs}
+}
+
+// line returns the index of a line, which it adds if necessary.
+func (d *dayAdder) line(key api.TrialKey) int32 {
+	at, ok := d.lines[key]
+	if !ok {
+		at = int32(len(d.sums.lines))
+		d.lines[key] = at
+		d.sums.lines = append(d.sums.lines, key)
+	}
+	return at
+}
+
+func (d *dayAdder) add(key cellKey, debit bool, amount ledger.Amount) {
+	key.debit = debit
+	at, ok := d.cells[key]
+	if !ok {
+		at = int32(len(d.sums.cells))
+		d.cells[key] = at
+		d.sums.cells = append(d.sums.cells, dayCell{cellKey: key})
+	}
+	d.sums.cells[at].sum.Add(amount)
+}
+
+// finish returns the sums, without spare capacity.
+func (d *dayAdder) finish() *daySums {
+	sums := d.sums
+	sums.lines = slices.Clone(sums.lines)
+	sums.cells = slices.Clone(sums.cells)
+	sums.calendar = d.span.Calendar.Between(sums.firstNs, sums.lastNs)
+	return &sums
+}

@@ -1,0 +1,29 @@
+package view
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/shard"
+)
+
+// groupPage returns the first names in a group that follow q.AfterName. namesFrom yields the names
+// from one on, in ascending order.
+func groupPage(namesFrom func(first string) iter.Seq[string], q *api.ReportQuery) *api.GroupPage {
+	prefix := "" // of every name in the group
+	if slices.Contains(q.Patterns, q.Group) {
+		prefix, _, _ = strings.Cut(q.Group, "*")
+	}
+	page := &api.GroupPage{}
+	for name := range namesFrom(max(prefix, q.AfterName)) {
+		if len(page.Names) == q.Limit || !strings.HasPrefix(name, prefix) {
+			break
+		}
+		if name != q.AfterName && shard.GroupName(q.Patterns.Key(name)) == q.Group {
+			page.Names = append(page.Names, name)
+		}
+	}
+	return page
+}

@@ -1,0 +1,175 @@
+package view
+
+import (
+	"cmp"
+
+	"github.com/tidwall/btree"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// Limits of a SumCache.
+const (
+	defaultSumBytes = 16 << 20
+	maxSumSeries    = 1024
+	// sumEntryBytes is the memory of an entry without its slices.
+	sumEntryBytes = 256
+	// sumIdleNs is how long after its last use a series loses its claim to a share: one hour.
+	sumIdleNs = 3600e9
+)
+
+// SumCache keeps the sums of ranges of rows, so that reports and past balances need not read them
+// again. The amounts and dates of rows never change, and an erasure blanks only text. The sums are
+// derived data: they are neither stored nor replicated, and no result depends on what is cached.
+//
+// A series has the sums of one grouping or one account, by row. Queries read a series from end to
+// end, so evicting the least recently used entry would make one that does not fit miss every time.
+// Instead, a full cache shortens an idle series, or else the largest, and always at the same end.
+//
+// A SumCache belongs to the event loop and to one State. The zero value is ready to use.
+type SumCache struct {
+	limitBytes int // 0: the default
+	bytes      int
+	// version is the table under which the sums were made. A split changes which sides count.
+	version shard.Version
+	series  btree.Map[string, *sumSeries]
+}
+
+type sumSeries struct {
+	name    string
+	entries btree.Map[uint64, sumEntry]
+	bytes   int
+	usedNs  int64
+}
+
+// sumEntry has sums that are never modified.
+type sumEntry struct {
+	row   uint64
+	sums  any
+	bytes int
+}
+
+// sumSnapshot is a scan's own copy of a series whose entries are of type T. Taking it costs
+// constant time.
+type sumSnapshot[T any] struct {
+	name    string
+	version shard.Version
+	entries *btree.Map[uint64, sumEntry]
+	added   []sumEntry
+}
+
+// snapshotSums returns a series as it is now. It is called in the event loop.
+func snapshotSums[T any](v *View, name string) *sumSnapshot[T] {
+	s := &sumSnapshot[T]{name: name, version: v.State.Version(), entries: new(btree.Map[uint64, sumEntry])}
+	if v.Sums == nil {
+		return s
+	}
+	v.Sums.follow(v.State)
+	if series, ok := v.Sums.series.Get(name); ok {
+		series.usedNs = v.State.TimeNs()
+		s.entries = series.entries.Copy()
+	}
+	return s
+}
+
+// at returns the sums that begin at a row, or nil.
+func (s *sumSnapshot[T]) at(row uint64) *T {
+	if e, ok := s.entries.Get(row); ok {
+		return e.sums.(*T)
+	}
+	return nil
+}
+
+// below returns the highest row under a positive one at which sums begin, or 0.
+func (s *sumSnapshot[T]) below(row uint64) (found uint64) {
+	s.entries.Descend(row-1, func(at uint64, _ sumEntry) bool {
+		found = at
+		return false
+	})
+	return found
+}
+
+// add notes sums for save. sliceBytes is the memory to which they refer.
+func (s *sumSnapshot[T]) add(row uint64, sums *T, sliceBytes int) {
+	s.added = append(s.added, sumEntry{row, sums, sumEntryBytes + sliceBytes})
+}
+
+// save gives the cache what the scan has added. It is called in the event loop.
+func (s *sumSnapshot[T]) save(v *View) {
+	if v.Sums == nil || s.version != v.State.Version() {
+		return
+	}
+	for _, e := range s.added {
+		v.Sums.put(s.name, e, v.State.TimeNs())
+	}
+}
+
+// savedAfter makes a scan call save before it answers.
+func (s *sumSnapshot[T]) savedAfter(scan *Scan) *Scan {
+	return &Scan{Run: scan.Run, Answer: func(v *View) (any, error) {
+		s.save(v)
+		return scan.Answer(v)
+	}}
+}
+
+// follow empties the cache if the table has changed.
+func (c *SumCache) follow(s *ledger.State) {
+	if c.version != s.Version() {
+		*c = SumCache{limitBytes: c.limitBytes, version: s.Version()}
+	}
+}
+
+func (c *SumCache) put(name string, e sumEntry, nowNs int64) {
+	s, ok := c.series.Get(name)
+	if !ok {
+		if c.series.Len() == maxSumSeries {
+			c.remove(c.victim(nowNs, func(a, b int) bool { return a < b }))
+		}
+		s = &sumSeries{name: name}
+		c.series.Set(name, s)
+		c.resize(s, sumEntryBytes+len(name))
+	}
+	s.usedNs = nowNs
+	replaced, _ := s.entries.Set(e.row, e)
+	c.resize(s, e.bytes-replaced.bytes)
+	for c.overfull() {
+		c.shorten(c.victim(nowNs, func(a, b int) bool { return a > b }))
+	}
+}
+
+func (c *SumCache) overfull() bool { return c.bytes > cmp.Or(c.limitBytes, defaultSumBytes) }
+
+// victim returns an idle series, or else the one whose size comes first in an order.
+func (c *SumCache) victim(nowNs int64, before func(a, b int) bool) (found *sumSeries) {
+	c.series.Scan(func(_ string, s *sumSeries) bool {
+		idle := nowNs-s.usedNs > sumIdleNs
+		if idle || found == nil || before(s.bytes, found.bytes) {
+			found = s
+		}
+		return !idle
+	})
+	return found
+}
+
+// shorten drops the oldest rows' entries from a series until the cache fits or the series is gone.
+// Past balances need the newest rows most often.
+func (c *SumCache) shorten(s *sumSeries) {
+	for c.overfull() && s.entries.Len() > 0 {
+		_, e, _ := s.entries.PopMin()
+		c.resize(s, -e.bytes)
+	}
+	if s.entries.Len() == 0 {
+		c.remove(s)
+	}
+}
+
+func (c *SumCache) remove(s *sumSeries) {
+	c.bytes -= s.bytes
+	c.series.Delete(s.name)
+}
+
+func (c *SumCache) resize(s *sumSeries, bytes int) {
+	s.bytes += bytes
+	c.bytes += bytes
+}

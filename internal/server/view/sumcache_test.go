@@ -1,0 +1,325 @@
+package view
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"iter"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"testing"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// meteredRows is a history that counts the rows read.
+type meteredRows struct {
+	ledger.History
+	bytes []byte
+	read  int
+}
+
+func (h *meteredRows) Len() uint64 { return uint64(len(h.bytes) / ledger.RowSize) }
+
+func (h *meteredRows) Append(r *ledger.Row) uint64 {
+	var b [ledger.RowSize]byte
+	r.Encode(b[:])
+	h.bytes = append(h.bytes, b[:]...)
+	return h.Len() - 1
+}
+
+func (h *meteredRows) Read(position uint64, r *ledger.Row) {
+	h.read++
+	if err := r.Decode(h.bytes[position*ledger.RowSize:][:ledger.RowSize]); err != nil {
+		panic(err)
+	}
+	r.Position = position
+}
+
+func (h *meteredRows) Raw(b []byte, position uint64, n int) []byte {
+	h.read += n
+	return append(b, h.bytes[position*ledger.RowSize:][:n*ledger.RowSize]...)
+}
+
+// unusedIDs is the index of a shard that never sees an id twice.
+type unusedIDs struct{}
+
+func (unusedIDs) Warm([]ledger.Record)                 {}
+func (unusedIDs) Get(ledger.TransferID) (uint64, bool) { return 0, false }
+func (unusedIDs) Put(ledger.TransferID, uint64)        {}
+
+const (
+	feeBankDay   = 20_000 // of its founding
+	feeBankBlock = 512
+)
+
+// feeBank is one shard whose customers pay each other, with a fee of 1 for each payment.
+type feeBank struct {
+	View
+	t         testing.TB
+	rows      meteredRows
+	random    *rand.Rand
+	customers []shard.Account
+	nowNs     int64
+	payments  uint64
+}
+
+func newFeeBank(t testing.TB, customers int) *feeBank {
+	b := &feeBank{t: t, random: rand.New(rand.NewPCG(1, 1)), nowNs: feeBankDay * ledger.DayNs}
+	b.View = View{State: ledger.NewOn(1, &b.rows, unusedIDs{}), Sums: new(SumCache), ScanBudget: feeBankBlock}
+	table, err := shard.NewMap([]shard.Assignment{{Shard: 1, Range: shard.Range{First: 1, Last: 2}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.apply(ledger.Command{Kind: ledger.CmdGenesis, Genesis: &ledger.Genesis{Shard: 1, Map: table, BankAccounts: 3}})
+	b.apply(ledger.Command{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)}})
+	for i := range customers {
+		b.open(fmt.Sprintf("user-%04d:wallet", i))
+	}
+	return b
+}
+
+func (b *feeBank) apply(c ledger.Command) ledger.Result {
+	return b.State.Apply(b.applied()+1, 1, &ledger.Entry{TimeNs: b.nowNs, Commands: []ledger.Command{c}})[0]
+}
+
+func (b *feeBank) open(name string) {
+	change := ledger.Opening{Name: name, CreditLine: ledger.Units(1 << 50)}.Change()
+	b.customers = append(b.customers, b.apply(ledger.Command{Kind: ledger.CmdChange, Changes: []ledger.Change{change}}).Account)
+}
+
+// pay makes payments at the start of each of the next days, and makes them final.
+func (b *feeBank) pay(days, daily int) {
+	for range days {
+		for range daily {
+			b.payments++
+			var id ledger.TransferID
+			binary.BigEndian.PutUint64(id[8:], b.payments)
+			payer := b.customers[1+b.random.IntN(len(b.customers)-1)]
+			op := ledger.Operation{
+				ledger.Transfer{ID: id, Debit: payer, Credit: b.customers[0], Amount: ledger.Units(50)}.Record(),
+				ledger.Transfer{ID: id, Debit: payer, Credit: shard.Fees, Amount: ledger.Units(1)}.Record(),
+			}.WithText(`{"reference":"Invoice"}`)
+			b.apply(ledger.Command{Kind: ledger.CmdTransfer, Records: op})
+		}
+		b.nowNs += ledger.DayNs
+	}
+	b.open(fmt.Sprintf("new-%d:wallet", b.payments))
+}
+
+// scan runs one query and decodes its answer.
+func (b *feeBank) scan(m wire.QueryRequest, page any) error {
+	answer, err := b.Query(&m)
+	if err != nil {
+		return err
+	}
+	scan := answer.(*Scan)
+	scan.Run(b.State.Archive())
+	if answer, err = scan.Answer(&b.View); err != nil {
+		return err
+	}
+	return json.Unmarshal(Encode(answer), page)
+}
+
+func (b *feeBank) mustScan(m wire.QueryRequest, page any) {
+	if err := b.scan(m, page); err != nil {
+		b.t.Fatal(err)
+	}
+}
+
+// firstDays returns the query for the first days of the bank.
+func (b *feeBank) firstDays(days int) api.ReportQuery {
+	span := ledger.Span{From: feeBankDay, To: ledger.Day(feeBankDay + days - 1), KnownNs: b.nowNs - 1}
+	return api.ReportQuery{Span: span, End: b.State.RowCount()}
+}
+
+// feeReading is the fees that a report has found, and the work that it took.
+type feeReading struct {
+	fees, rows, pages int
+	tooManyGroups     bool
+}
+
+func (b *feeBank) trial(q api.ReportQuery) (r feeReading) {
+	b.rows.read = 0
+	for ; r.pages == 0 || q.Row != 0; r.pages++ {
+		var page api.TrialPage
+		b.mustScan(wire.QueryRequest{Kind: wire.QueryTrialBalance, Text: string(Encode(q))}, &page)
+		for _, s := range page.Sums {
+			if s.Account == shard.Fees {
+				r.fees += int(s.Credits.Int64())
+			}
+		}
+		q.Row, r.tooManyGroups = page.Next, page.TooManyGroups
+	}
+	r.rows = b.rows.read
+	return r
+}
+
+func (b *feeBank) datedFees(q api.ReportQuery) (r feeReading) {
+	b.rows.read = 0
+	for ; r.pages == 0 || q.Row != 0; r.pages++ {
+		var page api.DatedPage
+		b.mustScan(wire.QueryRequest{Kind: wire.QueryDated, Account: shard.Fees, Text: string(Encode(q))}, &page)
+		r.fees += int(page.Credits.Int64())
+		q.Row = page.Next
+	}
+	r.rows = b.rows.read
+	return r
+}
+
+func (b *feeBank) pastFees(q api.ReportQuery) (r feeReading) {
+	b.rows.read = 0
+	m := wire.QueryRequest{Kind: wire.QueryPastAccounts, Accounts: []shard.Account{shard.Fees}, Text: fmt.Sprint(int64(q.To) * ledger.DayNs)}
+	for ; r.pages == 0 || m.Cursor != ""; r.pages++ {
+		var page api.PastAccounts
+		b.mustScan(m, &page)
+		for _, a := range page.Accounts {
+			r.fees, _ = strconv.Atoi(a.Balance)
+		}
+		m.Cursor = page.Next
+	}
+	r.rows = b.rows.read
+	return r
+}
+
+func TestSecondReportReadsFewRows(t *testing.T) {
+	b := newFeeBank(t, 10)
+	b.pay(60, 100)
+	for i, report := range []func(api.ReportQuery) feeReading{b.trial, b.datedFees, b.pastFees} {
+		first := report(b.firstDays(2))
+		b.pay(1, 20)
+		second := report(b.firstDays(30))
+		if first.fees != 200 || second.fees != 3000 || second.rows > first.rows/20 || second.pages > 2 {
+			t.Errorf("report %d: first %+v, then %+v", i, first, second)
+		}
+	}
+}
+
+func TestKnownAtReadsOnlyTheBlockThatStraddlesIt(t *testing.T) {
+	b := newFeeBank(t, 10)
+	b.pay(60, 100)
+	q := b.firstDays(60)
+	q.End -= q.End % feeBankBlock
+	for i, days := range []int{10, 40, 20} {
+		q.KnownNs = int64(feeBankDay+days)*ledger.DayNs - 1
+		if r := b.trial(q); r.fees != 100*days || i > 0 && r.rows >= 2*feeBankBlock {
+			t.Errorf("known after %d days: %+v", days, r)
+		}
+	}
+}
+
+func TestHistoryLargerThanTheCacheStillHits(t *testing.T) {
+	b := newFeeBank(t, 10)
+	b.pay(60, 100)
+	one, other := b.firstDays(60), b.firstDays(60)
+	other.Patterns = shard.Grouping{"*"}
+	all := b.trial(one).rows
+	b.Sums = &SumCache{limitBytes: b.Sums.bytes / 2}
+	repeat := func(wantPercent int, queries ...api.ReportQuery) {
+		t.Helper()
+		for round := range 3 {
+			for _, q := range queries {
+				r := b.trial(q)
+				if r.fees != 6000 || b.Sums.bytes > b.Sums.limitBytes || round > 0 && r.rows > all*wantPercent/100 {
+					t.Errorf("round %d: %+v of %d rows, with %d bytes cached", round, r, all, b.Sums.bytes)
+				}
+			}
+		}
+	}
+	repeat(60, one)
+	repeat(85, one, other)
+	b.pay(1, 0) // the first series becomes idle
+	repeat(60, other)
+}
+
+func TestManySmallSeriesDoNotEvictALargeOne(t *testing.T) {
+	var c SumCache
+	c.put("large", sumEntry{bytes: 1000}, 0)
+	for i := range maxSumSeries + 10 {
+		c.put(fmt.Sprint("small", i), sumEntry{bytes: 10}, 0)
+	}
+	if _, ok := c.series.Get("large"); !ok || c.series.Len() != maxSumSeries {
+		t.Errorf("%d series; the large one is kept: %t", c.series.Len(), ok)
+	}
+}
+
+// Only the groups of a report's own payments count against its limit, and a block with too many
+// sums is read in several parts.
+func TestBlockWithManyGroups(t *testing.T) {
+	b := newFeeBank(t, 10)
+	b.pay(1, 100)
+	for i := range 2 * api.MaxGroups {
+		b.open(fmt.Sprintf("user:%d", i))
+	}
+	b.pay(maxBlockCells/2, 1)
+	b.ScanBudget = int(b.State.RowCount())
+	all := b.firstDays(maxBlockCells)
+	if early, late := b.trial(b.firstDays(1)), b.trial(all); early.fees != 100 || !late.tooManyGroups {
+		t.Errorf("the first day: %+v; all days: %+v", early, late)
+	}
+	all.Patterns = shard.Grouping{"*"}
+	if r := b.trial(all); r.fees != int(b.payments) || b.Sums.bytes != 0 {
+		t.Errorf("%+v of %d fees, with %d bytes cached", r, b.payments, b.Sums.bytes)
+	}
+}
+
+func TestForgedCursorDoesNotSpoilCachedSums(t *testing.T) {
+	b := newFeeBank(t, 10)
+	b.pay(10, 100)
+	forge := func(credits uint64) error {
+		w := b.State.Rewind([]shard.Account{shard.Fees})
+		w[0].Sums.CreditsPosted = ledger.Units(credits)
+		return b.scan(wire.QueryRequest{Kind: wire.QueryPastAccounts, Text: "1", Cursor: w.String()}, new(api.PastAccounts))
+	}
+	if err := forge(1 << 40); err != nil || b.Sums.bytes == 0 {
+		t.Fatalf("%d bytes cached: %v", b.Sums.bytes, err)
+	}
+	if err := forge(3); !errors.Is(err, ledger.ErrStatement) {
+		t.Errorf("sums below those of the rows: %v", err)
+	}
+	if r := b.pastFees(b.firstDays(2)); r.fees != 200 {
+		t.Errorf("afterwards: %+v", r)
+	}
+}
+
+func TestGroupPageVisitsOnlyItsOwnNames(t *testing.T) {
+	b := newFeeBank(t, 1000)
+	names := b.State.SortedNames()
+	b.open("user-0500a:wallet") // after the snapshot
+	for _, q := range []api.ReportQuery{
+		{Group: "*:wallet", AfterName: "user-0499:wallet", Limit: 10},
+		{Group: "user-050*", Patterns: shard.Grouping{"user-050*"}, Limit: 100},
+		{Group: shard.GroupOther, Patterns: shard.Grouping{"user-04*"}, AfterName: "user-0499", Limit: 10},
+	} {
+		visited := 0
+		page := groupPage(func(first string) iter.Seq[string] {
+			return func(yield func(string) bool) {
+				names.From(first)(func(name string) bool {
+					visited++
+					return yield(name)
+				})
+			}
+		}, &q)
+		if len(page.Names) != 10 || slices.Index(page.Names, "user-0509:wallet") != 9 || visited > 12 {
+			t.Errorf("%+v: %v, after %d names", q, page.Names, visited)
+		}
+	}
+}
+
+// BenchmarkTrialBalance adds up 500,000 payments of a million customers, without cache or disk.
+func BenchmarkTrialBalance(t *testing.B) {
+	b := newFeeBank(t, 1_000_000)
+	first := b.State.RowCount()
+	b.pay(5, 100_000)
+	b.Sums, b.ScanBudget = nil, 0
+	q := b.firstDays(5)
+	q.Row = first
+	for t.Loop() {
+		b.trial(q)
+	}
+}
