@@ -72,6 +72,7 @@ const (
 	faultEmptied    fault = "emptied"
 	faultAimed      fault = "at-split"
 	faultBackups    fault = "backups"
+	faultSlowJobs   fault = "slow-jobs"
 )
 
 // FaultInfo describes a kind of fault.
@@ -149,6 +150,7 @@ func Faults() []FaultInfo {
 		{string(faultEmptied), "all directories of a shard are emptied", false},
 		{string(faultAimed), "with --splits: faults hit the parent and the new servers at the critical moments of a split", false},
 		{string(faultBackups), "only if named: a backup begins every 400 ms, and some do not mark their cuts", false},
+		{string(faultSlowJobs), "only if named: some scans of the history take 0.5 to 4 s", false},
 	}
 }
 

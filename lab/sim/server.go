@@ -444,7 +444,7 @@ func (s *server) save(job *store.Job) {
 
 // work runs a job a little later, after the replica may have applied further entries.
 func (s *server) work(job *replica.Job) {
-	s.after(s.rng.between(0, 4*s.w.plan.fsyncUs), func() {
+	s.after(s.jobUs(), func() {
 		job.Run()
 		s.worked = append(s.worked, job)
 		s.wake()

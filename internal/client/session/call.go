@@ -14,8 +14,7 @@ type Call struct {
 	Shard  shard.ID       // its leader is asked, unless Server is set
 	Server shard.ServerID // the only server to ask, whatever its role
 	Ticks  uint64         // how long to wait: default DeadlineTicks
-	// Slow marks a request that can keep a leader busy for long. It is repeated only if another server
-	// leads, because the copies would queue up behind it. It waits at least AuditTicks.
+	// Slow makes the call wait at least AuditTicks.
 	Slow bool
 	// Version is that of the placement table by which the caller chose the shard. If the engine has
 	// or learns a newer table, the call ends with Result.Outdated. 0: the call suits any version.

@@ -114,7 +114,7 @@ func (e *Engine) unanswered(r *request) {
 		r.silent = true
 		r.server.Suspect(e.now + 2*e.o.AnswerTicks)
 	}
-	if !r.kind.carriesTransfers() && !r.slow() {
+	if !r.kind.carriesTransfers() && !r.slow {
 		e.resend(r) // a query or a FINISH is cheap to repeat
 		return
 	}

@@ -165,7 +165,9 @@ func splitRequests(kind itemKind, items []*item, size int) iter.Seq[[]*item] {
 // sendItems sends items of one cluster in one request.
 func (e *Engine) sendItems(to *route.Server, kind itemKind, items []*item) {
 	r := &request{kind: kind, cluster: items[0].cluster, server: to, items: items, open: len(items)}
-	e.out.send(to.ID(), r.message(e.track(r)))
+	m := r.message(e.track(r))
+	r.slow = wire.IsSlow(m)
+	e.out.send(to.ID(), m)
 	for _, it := range items {
 		it.sent = true
 		switch kind {

@@ -26,15 +26,13 @@ type request struct {
 	sentTick uint64
 	version  shard.Version // of the table by which it was routed
 	kind     itemKind
+	slow     bool // expensive to repeat, so it is sent again only if another server leads
 	silent   bool // its server has said nothing for AnswerTicks
 	copied   bool // its items were queued again for the leader
 }
 
 // direct reports whether the request is a call that no other server can answer.
 func (r *request) direct() bool { return r.kind == itemCall && r.items[0].server != nil }
-
-// slow reports whether the request is a call that is expensive to repeat.
-func (r *request) slow() bool { return r.kind == itemCall && r.items[0].op.call.Slow }
 
 // awaited reports whether a reply still matters.
 func (r *request) awaited() bool {

@@ -83,6 +83,19 @@ func (m *members) alive(id uint64) bool {
 	return id == m.id || ok && m.now-heard <= aliveTicks
 }
 
+// HearsMajority reports whether a majority of the voters, including this server, has sent a
+// message within some ticks. A leader that is cut off notices it here long before it steps down.
+func (g *Group) HearsMajority(ticks uint64) bool {
+	voters := g.members.current.Voters
+	heard := 0
+	for _, id := range voters {
+		if at, ok := g.members.heard[id]; id == g.id || ok && g.now-at <= ticks {
+			heard++
+		}
+	}
+	return heard > len(voters)/2
+}
+
 // others returns the servers of the other members. A server that is following may not have applied
 // the present membership of the parent or of its own cluster, so it gets all servers of both.
 func (m *members) others() []shard.ServerID {

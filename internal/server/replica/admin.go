@@ -133,7 +133,7 @@ func (r *Replica) query(c call, m *wire.QueryRequest) {
 			return
 		}
 		if s, ok := v.(*view.Scan); ok && err == nil {
-			r.scan(c, m.Kind, s)
+			r.scanOnce(c, m, s, unsettled)
 			return
 		}
 		r.tell(c, v, err)

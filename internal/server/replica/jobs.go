@@ -1,12 +1,10 @@
 package replica
 
 import (
-	"fmt"
 	"slices"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/server/view"
 	"raftbank/internal/support/quota"
 )
 
@@ -21,10 +19,15 @@ const (
 // Job is work that runs outside the event loop, on a snapshot of the history.
 type Job struct {
 	run     func(*ledger.Archive)
-	done    func() // called in the event loop afterwards
-	archive *ledger.Archive
-	call    call // zero if no client waits for it
+	done    func()          // called in the event loop afterwards
+	archive *ledger.Archive // nil until it starts
 	lane    lane
+
+	// The server's own jobs have none of these.
+	calls    []call  // copies of one request, from one connection
+	key      scanKey // zero unless copies may join
+	applied  uint64  // index of the state from which the scan starts
+	queuedAt uint64  // tick
 }
 
 // lane groups the jobs that run one after the other, so that one caller's scans cannot occupy all
@@ -48,41 +51,10 @@ type jobs struct {
 
 func (q *jobs) add(j *Job) { q.queued = append(q.queued, j) }
 
-// close drops the queued scans of a connection that has ended.
-func (q *jobs) close(conn uint64) {
-	q.queued = slices.DeleteFunc(q.queued, func(j *Job) bool {
-		gone := j.call != (call{}) && j.call.conn == conn
-		if gone {
-			q.scans.Release(j.lane.holder, 1)
-		}
-		return gone
-	})
-}
-
 // Background queues work of the server itself. run is called on another goroutine, and done in the
 // event loop afterwards. Neither is called if the replica is retired before the job starts.
 func (r *Replica) Background(run func(*ledger.Archive), done func()) {
 	r.jobs.add(&Job{run: run, done: done})
-}
-
-// scan queues the part of a query that runs outside the event loop, or replies BUSY.
-func (r *Replica) scan(c call, kind wire.QueryKind, s *view.Scan) {
-	holder := r.queries.holder(c.conn)
-	if !r.jobs.scans.Take(holder, 1) {
-		r.throttled(c.conn, scansQuota)
-		r.busy(c, fmt.Sprintf("too many scans of the history are queued: one caller can have at most %d", maxQueuedScans/2))
-		return
-	}
-	version := r.state.Version()
-	r.jobs.add(&Job{run: s.Run, call: c, lane: lane{holder, kind}, done: func() {
-		r.jobs.scans.Release(holder, 1)
-		if r.state.Version() != version { // the answer would lack the accounts that have moved
-			r.wrongShard(c)
-			return
-		}
-		v, err := s.Answer(r.view())
-		r.tell(c, v, err)
-	}})
 }
 
 // NextJob returns a job that may start now, or nil. The caller runs it and then calls JobDone.
@@ -113,8 +85,8 @@ func (r *Replica) RunningJobs() int { return len(r.jobs.running) }
 // dropJobs tells the clients of all queued scans to ask again.
 func (r *Replica) dropJobs() {
 	for _, j := range r.jobs.queued {
-		if j.call != (call{}) {
-			r.busy(j.call, "the server is installing a checkpoint")
+		for _, c := range j.calls {
+			r.busy(c, "the server is installing a checkpoint")
 		}
 	}
 	r.jobs.queued = nil

@@ -12,7 +12,8 @@ func TestScansAreSharedAmongCallers(t *testing.T) {
 	b := newBank(t).boot()
 	a := newAsker(b, b.leader(1))
 	scan := &wire.QueryRequest{Kind: wire.QueryPastAccounts, Accounts: []shard.Account{1}, Text: "0"}
-	for range 4 {
+	for i := range 4 {
+		scan.Accounts[0] = shard.Account(1 + i)
 		a.ask(1, 20, scan)
 		a.turn()
 	}
@@ -20,8 +21,8 @@ func TestScansAreSharedAmongCallers(t *testing.T) {
 	a.ask(3, 1, scan)
 	a.turn()
 	first, second := a.r.NextJob(), a.r.NextJob()
-	if first.call.conn != 1 || second.call.conn == 1 || a.r.NextJob() != nil || a.refused[1] != 80-maxQueuedScans/2 || len(a.ok) != 0 {
-		t.Fatalf("running for %d and %d, refused %v, answered %v", first.call.conn, second.call.conn, a.refused, a.ok)
+	if first.calls[0].conn != 1 || second.calls[0].conn == 1 || a.r.NextJob() != nil || a.refused[1] != 80-maxQueuedScans/2 || len(a.ok) != 0 {
+		t.Fatalf("running for %d and %d, refused %v, answered %v", first.calls[0].conn, second.calls[0].conn, a.refused, a.ok)
 	}
 	a.r.CloseConn(1)
 	for _, j := range []*Job{first, second} {

@@ -31,7 +31,10 @@ func (r *Replica) showLife() {
 		}
 	}
 	calls = append(append(calls, r.settling.calls()...), slices.Collect(maps.Keys(r.withheld.calls))...) // order does not show: conns are sorted
-	calls = append(calls, r.recounts.calls()...)
+	// Scans and counts need no majority, and must not keep clients at a leader that has lost it.
+	if r.Group.HearsMajority(lifeTicks) {
+		calls = slices.Concat(calls, r.recounts.calls(), r.jobs.overdue(r.Group.Now()))
+	}
 	conns := r.queries.conns()
 	for _, c := range calls {
 		if c.server == 0 {

@@ -14,7 +14,7 @@ import (
 
 // runAuditScans runs jobs until no audit waits for one. Other tests run their jobs themselves.
 func runAuditScans(r *Replica) {
-	forAudit := func(j *Job) bool { return j.call != (call{}) && j.lane.kind == auditScan }
+	forAudit := func(j *Job) bool { return len(j.calls) > 0 && j.lane.kind == auditScan }
 	for slices.ContainsFunc(r.jobs.queued, forAudit) {
 		j := r.NextJob()
 		j.Run()

@@ -192,6 +192,7 @@ func (r *Replica) Tick() {
 		r.greet()
 	}
 	r.expireWaits()
+	r.expireScans()
 	r.serveFinalWaits()
 }
 

@@ -1,0 +1,13 @@
+package sim
+
+import "slices"
+
+// jobUs draws the duration of a job. A slow one can outlast a client's patience with a silent
+// server, and even its deadline.
+func (s *server) jobUs() int64 {
+	if s.w.calm || !slices.Contains(s.w.o.Faults, string(faultSlowJobs)) || s.rng.chance(0.7) {
+		return s.rng.between(0, 4*s.w.plan.fsyncUs)
+	}
+	s.w.struck(faultSlowJobs)
+	return max(0, s.w.healedBy(s.w.now+s.rng.between(500*millisecond, 4*second))-s.w.now)
+}
