@@ -42,6 +42,7 @@ func (r *Replica) tell(c call, v any, err error) {
 		r.answers.status(c, wire.StatusBadRequest, err.Error())
 		return
 	}
+	r.queries.chargeLines(c.conn, v)
 	r.answers.ok(c).Body = view.Encode(v)
 }
 

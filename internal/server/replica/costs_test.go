@@ -111,6 +111,22 @@ func TestRatesOfReads(t *testing.T) {
 	}
 }
 
+func TestStatementsAreChargedByTheirLines(t *testing.T) {
+	for account, want := range map[shard.Account]int{1: 5, 3: 19} { // full pages, and empty ones
+		b := newBank(t).boot()
+		b.rows(300)
+		b.makeBusy()
+		var requests []uint64
+		for range 30 {
+			requests = append(requests, b.call(b.leader(1), &wire.QueryRequest{Kind: wire.QueryStatement, Account: account}))
+		}
+		b.settle()
+		if got, _ := b.answered(requests); got != want {
+			t.Errorf("account %d: %d statements in a tick, want %d", account, got, want)
+		}
+	}
+}
+
 // Holds that are due together end in entries of bounded size, at 32,768 a second.
 func TestRateOfExpiry(t *testing.T) {
 	const holds = 9000

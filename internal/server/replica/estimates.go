@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
@@ -25,6 +26,7 @@ const (
 	rawRowsWork  = 3   // raw rows that are returned in a microsecond
 
 	unknownIDsWork = 2 // ids of a lookup that are ruled out in a microsecond
+	foundLineWork  = 3 // a line that a statement returns, which is charged afterwards
 	foundIDWork    = 4 // an id that a lookup finds, which is charged afterwards
 
 	jsonBytesWork    = 64  // bytes of a search that are decoded in a microsecond
@@ -32,6 +34,21 @@ const (
 	encodedBytesWork = 512 // bytes of the chart that are returned in a microsecond
 	settledWork      = 4   // prepared transfers that are queued for settling in a microsecond
 )
+
+// chargeLines charges for the lines of a long statement once they are known. An estimate from the
+// limit alone would charge the many accounts with few lines for full pages.
+func (q *queries) chargeLines(conn uint64, answer any) {
+	lines := 0
+	switch a := answer.(type) {
+	case *api.History:
+		lines = len(a.Lines)
+	case *api.Period:
+		lines = len(a.Lines)
+	}
+	if jsonWork+lineWork*lines > cheapWork {
+		q.classes[expensiveQuery].allowance.charge(q.holder(conn), foundLineWork*lines)
+	}
+}
 
 // workOf estimates what a query costs.
 func (r *Replica) workOf(m wire.Message) int {
