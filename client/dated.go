@@ -14,7 +14,8 @@ import (
 )
 
 // This file reads one account by effective date. Its rows are in the order of their commits, so each
-// read goes through all that are newer than the start of the period.
+// page covers all that are newer than the start of the period. The leaders cache their order and sums
+// (view.StatementCache), so a cursor only needs the last line and the balance.
 
 // datedAccount is what all clusters' pages say about an account in a span.
 type datedAccount struct {

@@ -86,10 +86,10 @@ type JournalLine struct {
 
 // LineKey orders the lines of an account's statement by effective date.
 type LineKey struct {
-	Day      ledger.Day `json:"day"`
 	CommitNs int64      `json:"commit_ns"`
 	Row      uint64     `json:"row"`
 	Shard    shard.ID   `json:"shard"` // that wrote the row
+	Day      ledger.Day `json:"day"`   // compared first; it is last to avoid padding
 }
 
 // Compare returns a negative number if k is earlier than other, 0 if they are equal, and otherwise a

@@ -3,7 +3,6 @@ package view
 import (
 	"encoding/hex"
 	"fmt"
-	"slices"
 
 	public "raftbank/api"
 	"raftbank/internal/api"
@@ -71,28 +70,4 @@ func (v *View) Report(m *wire.QueryRequest) (*Scan, error) {
 		return scanOnly(func(a *ledger.Archive) (*api.JournalPage, error) { return journalPage(a, &q, first, budget), nil }), nil
 	}
 	return v.trialBalance(&q), nil
-}
-
-// best keeps the n lowest of the values that it is given.
-type best[T any] struct {
-	n       int
-	compare func(a, b T) int
-	values  []T
-	full    bool // the first n values are sorted, and nothing above them can be kept
-}
-
-// wants reports whether a value may be among the lowest.
-func (b *best[T]) wants(value T) bool {
-	return b.n > 0 && (!b.full || b.compare(value, b.values[b.n-1]) < 0)
-}
-
-func (b *best[T]) add(value T) {
-	if b.values = append(b.values, value); len(b.values) == 2*b.n {
-		b.values, b.full = b.sorted(), true
-	}
-}
-
-func (b *best[T]) sorted() []T {
-	slices.SortFunc(b.values, b.compare)
-	return b.values[:min(len(b.values), b.n)]
 }

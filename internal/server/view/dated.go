@@ -1,7 +1,9 @@
 package view
 
 import (
+	"cmp"
 	"math/big"
+	"slices"
 
 	public "raftbank/api"
 	"raftbank/internal/api"
@@ -28,44 +30,114 @@ func (v *View) dated(m *wire.QueryRequest, q *api.ReportQuery) *Scan {
 	if q.Limit == 0 {
 		return v.datedBalance(at, &q.Span, head)
 	}
-	budget := v.budget()
-	return scanOnly(func(a *ledger.Archive) (*api.DatedPage, error) {
-		page, err := datedPage(a, &at, q, budget)
-		page.Head = head
-		return page, err
-	})
-}
-
-// keyedPayment is a candidate for a page.
-type keyedPayment struct {
-	key             api.LineKey
-	debits, credits ledger.Amount
-}
-
-func datedPage(a *ledger.Archive, at *ledger.Cursor, q *api.ReportQuery, budget int) (*api.DatedPage, error) {
-	var debits, credits, laterDebits, laterCredits ledger.Sum
-	lines := best[keyedPayment]{n: q.Limit, compare: func(a, b keyedPayment) int { return b.key.Compare(a.key) }}
-	sinceNs := min(q.From.EarliestNs(), q.To.EarliestNs(), q.KnownNs)
-	_, err := a.AccountPayments(at, ledger.ChainLimit{SinceNs: sinceNs, Budget: budget}, func(p *ledger.AccountPayment) {
-		switch day := q.DayOf(&p.Booked); {
-		case q.After(&p.Booked, day):
-			laterDebits.Add(p.Debits)
-			laterCredits.Add(p.Credits)
-		case day >= q.From && !(p.Debits.IsZero() && p.Credits.IsZero()):
-			debits.Add(p.Debits)
-			credits.Add(p.Credits)
-			l := keyedPayment{api.LineKey{Day: day, CommitNs: p.CommitNs, Row: p.Link.Position, Shard: a.ShardAt(p.Row)}, p.Debits, p.Credits}
-			if (q.Below == nil || l.key.Compare(*q.Below) < 0) && lines.wants(l) {
-				lines.add(l)
-			}
+	cache := cmp.Or(v.Statements, new(StatementCache))
+	id := statementOf(&at, &q.Span, v.State.Version())
+	r := &datedReader{at: at, query: q, head: head, budget: v.budget(), cached: cache.use(id, q.Below)}
+	scan := scanOnly(r.page)
+	return &Scan{Run: scan.Run, Answer: func(v *View) (any, error) {
+		if r.worthCaching() {
+			cache.add(cachedRun{r.read, id, q.Below})
 		}
-	})
-	page := &api.DatedPage{Later: new(big.Int).Sub(laterCredits.Big(), laterDebits.Big()), Debits: debits.Big(), Credits: credits.Big(), Next: at.Row}
-	for _, l := range lines.sorted() {
-		line := historyLine(a, new(a.Line(at.Account, at.Currency, &a.Rows(l.key.Row, 1)[0])))
-		line.Amount, line.EffectiveDate = new(big.Int).Sub(l.credits.Big(), l.debits.Big()).String(), public.DateOf(l.key.Day)
-		line.Balance, line.Available = "", ""
-		page.Lines = append(page.Lines, api.DatedLine{Key: l.key, Line: line})
+		return scan.Answer(v)
+	}}
+}
+
+// datedReader makes a page from any number of cached runs, and at most one that it reads itself.
+type datedReader struct {
+	at     ledger.Cursor
+	query  *api.ReportQuery
+	head   *api.History
+	budget int
+	cached map[uint64]*datedRun // by start
+	read   *datedRun            // nil if it has read none
+}
+
+// worthCaching reports whether a run was read that is not a whole statement of a single page.
+func (r *datedReader) worthCaching() bool {
+	if r.read == nil {
+		return false
 	}
-	return page, err
+	whole := r.query.Row == 0 && len(r.cached) == 0 && r.read.next == 0
+	return !whole || len(r.read.keys) >= r.query.Limit
+}
+
+func (r *datedReader) page(a *ledger.Archive) (*api.DatedPage, error) {
+	page := &api.DatedPage{Head: r.head, Later: new(big.Int), Debits: new(big.Int), Credits: new(big.Int)}
+	var candidates [][]api.LineKey
+	for r.at.Row > 0 {
+		run, err := r.nextRun(a)
+		if err != nil {
+			return nil, err
+		}
+		if run == nil {
+			break
+		}
+		page.Later.Add(page.Later, run.later)
+		page.Debits.Add(page.Debits, run.debits)
+		page.Credits.Add(page.Credits, run.credits)
+		if keys := run.below(r.query.Below); len(keys) > 0 {
+			candidates = append(candidates, keys)
+		}
+		r.at.Row = run.next
+	}
+	page.Next = r.at.Row
+	for _, key := range highest(candidates, r.query.Limit) {
+		line, err := datedLine(a, r.at, key)
+		if err != nil {
+			return nil, err
+		}
+		page.Lines = append(page.Lines, api.DatedLine{Key: key, Line: line})
+	}
+	return page, nil
+}
+
+// nextRun returns the run that starts at r.at.Row, or nil if it is left to the next request.
+func (r *datedReader) nextRun(a *ledger.Archive) (*datedRun, error) {
+	q := r.query
+	if run := r.cached[r.at.Row]; run != nil && run.covers(q) {
+		return run, nil
+	}
+	if r.read != nil {
+		return nil, nil
+	}
+	limit := ledger.ChainLimit{SinceNs: min(q.From.EarliestNs(), q.To.EarliestNs(), q.KnownNs), Budget: r.budget}
+	for start := range r.cached { // order does not show: it finds a maximum
+		if start < r.at.Row {
+			limit.StopRow = max(limit.StopRow, start)
+		}
+	}
+	run, err := readRun(a, r.at, q, limit)
+	if err != nil {
+		return nil, err
+	}
+	r.read = run
+	return run, nil
+}
+
+// highest merges lists that are in descending order and not empty, until it has n keys.
+func highest(lists [][]api.LineKey, n int) (keys []api.LineKey) {
+	byFirst := func(a, b []api.LineKey) int { return a[0].Compare(b[0]) }
+	slices.SortFunc(lists, byFirst)
+	for len(lists) > 0 && len(keys) < n {
+		top := lists[len(lists)-1]
+		lists = lists[:len(lists)-1]
+		keys = append(keys, top[0])
+		if rest := top[1:]; len(rest) > 0 {
+			i, _ := slices.BinarySearchFunc(lists, rest, byFirst)
+			lists = slices.Insert(lists, i, rest)
+		}
+	}
+	return keys
+}
+
+// datedLine reads the line of an account with a key. Its text is never cached, because it can be erased.
+func datedLine(a *ledger.Archive, at ledger.Cursor, key api.LineKey) (line api.HistoryLine, err error) {
+	at.Row = key.Row + 1
+	_, err = a.AccountPayments(&at, ledger.ChainLimit{Budget: 1}, func(p *ledger.AccountPayment) {
+		line = historyLine(a, new(a.Line(at.Account, at.Currency, &p.Link)))
+		line.Amount = new(big.Int).Sub(p.Credits.Big(), p.Debits.Big()).String()
+	})
+	line.EffectiveDate = public.DateOf(key.Day)
+	line.Balance, line.Available = "", ""
+	return line, err
 }

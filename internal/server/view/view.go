@@ -37,6 +37,8 @@ type View struct {
 	ScanBudget int
 	// Sums caches what scans have added up; nil: they read every row.
 	Sums *SumCache
+	// Statements caches the order of statements by effective date; nil: each page reads its period.
+	Statements *StatementCache
 	// Unsettled says that the leader could not learn the outcomes of the prepared transfers in time.
 	Unsettled bool
 }

@@ -1,0 +1,176 @@
+package view
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math/big"
+	"slices"
+	"testing"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// payFees makes n final payments of 1 to @fees, and returns their keys.
+func (b *feeBank) payFees(n int, daysBack func(b *feeBank, i int) int) (keys []api.LineKey) {
+	for i := range n {
+		b.payments++
+		fee := ledger.Transfer{Debit: b.customers[0], Credit: shard.Fees, Amount: ledger.Units(1)}
+		binary.BigEndian.PutUint64(fee.ID[8:], b.payments)
+		fee.Terms.Day = ledger.Day(feeBankDay - daysBack(b, i))
+		keys = append(keys, api.LineKey{Day: fee.Terms.Day, CommitNs: b.nowNs, Row: b.State.RowCount(), Shard: 1})
+		b.apply(ledger.Command{Kind: ledger.CmdTransfer, Records: []ledger.Record{fee.Record()}})
+		b.nowNs++
+	}
+	b.open(fmt.Sprintf("new-%d:wallet", b.payments))
+	return keys
+}
+
+func inOrder(*feeBank, int) int      { return 0 }
+func atRandom(b *feeBank, _ int) int { return b.random.IntN(365) }
+
+// feeStatement reads the statement of @fees as a client does, and compares it with a sorted list.
+type feeStatement struct {
+	span    ledger.Span
+	want    []api.LineKey
+	closing int64
+}
+
+func (b *feeBank) feeStatement(keys []api.LineKey, from, to ledger.Day) *feeStatement {
+	s := &feeStatement{span: ledger.Span{From: from, To: to, KnownNs: b.nowNs - 1}}
+	for _, k := range keys {
+		if k.Day <= to {
+			s.closing++
+		}
+		if from <= k.Day && k.Day <= to {
+			s.want = append(s.want, k)
+		}
+	}
+	slices.SortFunc(s.want, descending)
+	return s
+}
+
+// checkPage reads up to limit lines from the line with the index first on.
+func (s *feeStatement) checkPage(b *feeBank, first, limit int) {
+	q := api.ReportQuery{Span: s.span, Limit: limit}
+	if first > 0 {
+		q.Below = &s.want[first-1]
+	}
+	var keys []api.LineKey
+	var closing, credits big.Int
+	for more := true; more; more = q.Row != 0 {
+		var page api.DatedPage
+		b.mustScan(wire.QueryRequest{Kind: wire.QueryDated, Account: shard.Fees, Text: string(Encode(q))}, &page)
+		if page.Head != nil {
+			closing.SetString(page.Head.Balance, 10)
+		}
+		closing.Sub(&closing, page.Later)
+		credits.Add(&credits, page.Credits)
+		for _, l := range page.Lines {
+			keys = append(keys, l.Key)
+		}
+		q.Row = page.Next
+	}
+	slices.SortFunc(keys, descending)
+	got, want := keys[:min(limit, len(keys))], s.want[first:min(first+limit, len(s.want))]
+	if !slices.Equal(got, want) || closing.Int64() != s.closing || int(credits.Int64()) != len(s.want) {
+		b.t.Fatalf("from line %d: got %v, closing %s, credits %s; want %v, %d, %d", first, got, &closing, &credits, want, s.closing, len(s.want))
+	}
+}
+
+// Readers jump back and forth in several statements while payments arrive and the cache overflows.
+func TestDatedPagesEqualASortedList(t *testing.T) {
+	for _, maxKeys := range []int{1, 40, 150, 0} {
+		b := newFeeBank(t, 1)
+		b.ScanBudget, b.Statements = 50, &StatementCache{MaxKeys: maxKeys}
+		keys := slices.Concat(b.payFees(50, inOrder), b.payFees(100, atRandom))
+		statements := []*feeStatement{b.feeStatement(keys, 0, feeBankDay), b.feeStatement(keys, feeBankDay-200, feeBankDay-30)}
+		keys = append(keys, b.payFees(30, atRandom)...)
+		statements = append(statements, b.feeStatement(keys, 0, feeBankDay))
+		for range 120 {
+			s := statements[b.random.IntN(len(statements))]
+			s.checkPage(b, b.random.IntN(len(s.want)+1), 1+b.random.IntN(6))
+			b.payFees(b.random.IntN(2), atRandom)
+			held := 0
+			for _, r := range b.Statements.runs {
+				held += cap(r.keys)
+			}
+			if maxKeys > 0 && held > maxKeys {
+				t.Fatalf("the cache has %d keys, and may have %d", held, maxKeys)
+			}
+		}
+	}
+}
+
+func TestDatedStatementReadsEachRowAFewTimes(t *testing.T) {
+	const limit = 20
+	for _, c := range []struct {
+		name     string
+		daysBack func(*feeBank, int) int
+		maxKeys  int
+		perLine  int
+	}{
+		{"in order", inOrder, 0, 3},
+		{"in reverse", func(_ *feeBank, i int) int { return i / 10 }, 0, 3},
+		{"at random", atRandom, 0, 3},
+		{"in order, twice the cache", inOrder, 1000, 4},
+		{"at random, twice the cache", atRandom, 1000, 5},
+	} {
+		for _, lines := range []int{200, 2000} {
+			b := newFeeBank(t, 1)
+			b.Statements = &StatementCache{MaxKeys: c.maxKeys}
+			s := b.feeStatement(b.payFees(lines, c.daysBack), 0, feeBankDay)
+			b.rows.read = 0
+			for first := 0; first < lines; first += limit {
+				s.checkPage(b, first, limit)
+				b.payFees(1, atRandom)
+			}
+			if runs := len(b.Statements.runs); b.rows.read > c.perLine*lines || runs > 2+lines/feeBankBlock {
+				t.Errorf("%s: %d lines took %d reads, and left %d runs", c.name, lines, b.rows.read, runs)
+			}
+		}
+	}
+}
+
+func TestStatementCacheEvictsTheLeastRecentlyUsed(t *testing.T) {
+	var c StatementCache
+	active, idle := statementID{1}, statementID{2}
+	c.add(cachedRun{datedRun: &datedRun{start: 1}, statement: active})
+	for row := range uint64(maxCachedRuns) {
+		c.use(active, nil)
+		c.add(cachedRun{datedRun: &datedRun{start: 1 + row}, statement: idle})
+	}
+	if len(c.runs) != maxCachedRuns || c.index(active, 1) < 0 || c.index(idle, 1) >= 0 {
+		t.Errorf("%d runs, with the active one at %d and the oldest at %d", len(c.runs), c.index(active, 1), c.index(idle, 1))
+	}
+}
+
+// These lists continue at a row, so they need no cache.
+func TestPeriodAndJournalAreLinear(t *testing.T) {
+	reads := func(lines int) (period, journal int) {
+		b := newFeeBank(t, 1)
+		b.ScanBudget = 32
+		b.payFees(lines, atRandom)
+		b.rows.read = 0
+		m := wire.QueryRequest{Kind: wire.QueryPeriod, Account: shard.Fees, Limit: 20, Text: fmt.Sprint(0, b.nowNs)}
+		for more := true; more; more = m.Cursor != "" {
+			var page api.Period
+			b.mustScan(m, &page)
+			m.Cursor = page.Next
+		}
+		period = b.rows.read
+		q := api.ReportQuery{Span: ledger.Span{To: feeBankDay, KnownNs: b.nowNs - 1}, End: b.State.RowCount(), Limit: 20}
+		for more := true; more; more = q.Row != 0 {
+			var page api.JournalPage
+			b.mustScan(wire.QueryRequest{Kind: wire.QueryJournal, Text: string(Encode(q))}, &page)
+			q.Row = page.Next
+		}
+		return period, b.rows.read - period
+	}
+	period, journal := reads(400)
+	if longPeriod, longJournal := reads(4000); longPeriod > 12*period || longJournal > 12*journal {
+		t.Errorf("ten times the lines: the period went from %d to %d reads, the journal from %d to %d", period, longPeriod, journal, longJournal)
+	}
+}

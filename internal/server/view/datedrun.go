@@ -1,0 +1,87 @@
+package view
+
+import (
+	"math/big"
+	"slices"
+	"sort"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
+)
+
+// datedRun is what consecutive rows of an account's chain contribute to a statement by effective
+// date. It is never changed once it is built, so the event loop and the scans can share it.
+type datedRun struct {
+	// start is its newest row, and next the one after its oldest, both as in ledger.Cursor.Row.
+	start, next            uint64
+	later, debits, credits *big.Int // as in api.DatedPage
+
+	// keys are those of its lines, in descending order. To save memory, those from ceiling upwards
+	// are left out if it is set, and the lowest ones if truncated is set.
+	keys      []api.LineKey
+	ceiling   *api.LineKey
+	truncated bool
+}
+
+func descending(a, b api.LineKey) int { return b.Compare(a) }
+
+// readRun reads an account's chain from at.Row on. Errors: ledger.ErrCursor.
+func readRun(a *ledger.Archive, at ledger.Cursor, q *api.ReportQuery, limit ledger.ChainLimit) (*datedRun, error) {
+	r := &datedRun{start: at.Row}
+	var debits, credits, laterDebits, laterCredits ledger.Sum
+	_, err := a.AccountPayments(&at, limit, func(p *ledger.AccountPayment) {
+		switch day := q.DayOf(&p.Booked); {
+		case q.After(&p.Booked, day):
+			laterDebits.Add(p.Debits)
+			laterCredits.Add(p.Credits)
+		case day >= q.From && !(p.Debits.IsZero() && p.Credits.IsZero()):
+			debits.Add(p.Debits)
+			credits.Add(p.Credits)
+			r.keys = append(r.keys, api.LineKey{Day: day, CommitNs: p.CommitNs, Row: p.Link.Position, Shard: a.ShardAt(p.Row)})
+		}
+	})
+	r.next = at.Row
+	r.later = new(big.Int).Sub(laterCredits.Big(), laterDebits.Big())
+	r.debits, r.credits = debits.Big(), credits.Big()
+	r.keys = copyKeys(r.keys)
+	slices.SortFunc(r.keys, descending)
+	return r, err
+}
+
+// copyKeys returns a copy without spare capacity, which does not keep the original in memory.
+func copyKeys(keys []api.LineKey) []api.LineKey {
+	return append(make([]api.LineKey, 0, len(keys)), keys...)
+}
+
+// below returns the keys that are lower than a bound, or all of them if it is nil.
+func (r *datedRun) below(bound *api.LineKey) []api.LineKey {
+	if bound == nil {
+		return r.keys
+	}
+	return r.keys[sort.Search(len(r.keys), func(i int) bool { return r.keys[i].Compare(*bound) < 0 }):]
+}
+
+// covers reports whether none of the keys that were left out can belong to a page.
+func (r *datedRun) covers(q *api.ReportQuery) bool {
+	if r.ceiling != nil && (q.Below == nil || q.Below.Compare(*r.ceiling) > 0) {
+		return false
+	}
+	return !r.truncated || len(r.below(q.Below)) >= q.Limit
+}
+
+// hasLines reports whether any of the rows is a line of the statement.
+func (r *datedRun) hasLines() bool { return len(r.keys) > 0 || r.ceiling != nil || r.truncated }
+
+// halved returns a copy with at most half of the keys: the highest ones below a bound.
+func (r *datedRun) halved(bound *api.LineKey) *datedRun {
+	half := *r
+	keys := r.below(bound)
+	if passed := len(r.keys) - len(keys); passed > 0 {
+		half.ceiling = new(r.keys[passed-1])
+	}
+	if n := len(r.keys) / 2; len(keys) > n {
+		keys, half.truncated = keys[:n], true
+	}
+	half.keys = copyKeys(keys)
+	return &half
+}
