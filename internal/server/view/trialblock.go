@@ -44,6 +44,8 @@ type sideAdder struct {
 	cells    []cellKey
 	accounts []shard.Account
 	found    []string
+	// loaded keeps the compiler from removing the loads of warm.
+	loaded byte
 }
 
 func (r *sideAdder) take(a *ledger.Archive, b *ledger.Booked) {
@@ -62,8 +64,18 @@ func (r *sideAdder) take(a *ledger.Archive, b *ledger.Booked) {
 	}
 }
 
+// warm loads the text of the names in a loop that is short enough for the cache misses to overlap.
+func (r *sideAdder) warm() {
+	for _, name := range r.found {
+		if name != "" {
+			r.loaded += name[0] + name[len(name)-1]
+		}
+	}
+}
+
 func (r *sideAdder) flush() {
 	r.found = r.names.Append(r.found[:0], r.accounts)
+	r.warm()
 	for i, side := range r.sides {
 		key := api.TrialKey{Currency: side.Currency}
 		switch {
