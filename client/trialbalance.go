@@ -68,7 +68,8 @@ type TrialSums struct {
 }
 
 // TrialBalance returns the trial balance of a period. The servers add up their whole histories for it,
-// while payments continue. The same period and KnownAt always give the same amounts.
+// while payments continue, and cache the sums for later reports with the same Groups.
+// The same period and KnownAt always give the same amounts.
 // Errors: ErrClosed; *Error: usage, unavailable; a violation if debits and credits differ.
 func (b Books) TrialBalance(ctx context.Context, q ReportQuery) (TrialBalance, error) {
 	if err := shard.Grouping(q.Groups).Check(); err != nil {

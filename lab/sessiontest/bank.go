@@ -33,6 +33,7 @@ type Bank struct {
 	LearnersDown bool
 	states       map[shard.ID]*ledger.State
 	logs         map[shard.ID][]entry
+	sums         map[*ledger.State]*view.SumCache
 	plans        uint32  // the last number of a plan that Split has used
 	served       *served // set by Serve
 }
@@ -49,6 +50,7 @@ func New(t *shard.Topology) *Bank {
 		Status:   map[shard.ID]wire.Status{},
 		states:   map[shard.ID]*ledger.State{},
 		logs:     map[shard.ID][]entry{},
+		sums:     map[*ledger.State]*view.SumCache{},
 	}
 	for i := range t.Clusters {
 		c := &t.Clusters[i]
@@ -459,6 +461,8 @@ func (b *Bank) query(to shard.ServerID, s shard.ID, m *wire.QueryRequest, reply 
 	if b.ScanBudget != 0 {
 		v.ScanBudget = b.ScanBudget
 	}
+	v.Sums = cmp.Or(b.sums[v.State], new(view.SumCache))
+	b.sums[v.State] = v.Sums
 	body, err := v.Query(m)
 	body = counted(v, body)
 	if scan, ok := body.(*view.Scan); ok && err == nil {

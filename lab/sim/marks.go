@@ -9,6 +9,7 @@ var marks = []string{
 	"ledger: a higher number voided an audit",
 	"ledger: a past audit includes a commit that was finished later",
 	"ledger: a past balance includes a commit that was finished later",
+	"ledger: a past balance skips a cached stretch",
 	"ledger: a restore committed what was prepared at the cut",
 	"ledger: a restore left out what was prepared at the cut",
 	"ledger: deferred a refund",
@@ -73,6 +74,7 @@ var marks = []string{
 	"txn: a participant asks with poison",
 	"txn: a participant could not confirm its text",
 	"txn: a retry had other text",
+	"view: a trial balance uses cached sums",
 }
 
 // Marks returns the names of the rare lines that simulations should reach.

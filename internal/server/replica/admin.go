@@ -24,6 +24,7 @@ func (r *Replica) view() *view.View {
 	v := &view.View{State: r.state, Server: r.options.Server, Role: st.RoleText(), Term: st.Term, Commit: st.Commit}
 	v.Index = r.options.Search
 	v.ScanBudget = r.options.Limits.ScanBudget
+	v.Sums = &r.jobs.sums
 	if r.lead.part != nil {
 		v.AgeMs = r.ageMs
 	}

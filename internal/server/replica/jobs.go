@@ -5,6 +5,7 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/server/view"
 	"raftbank/internal/support/quota"
 )
 
@@ -47,6 +48,7 @@ func (j *Job) Archive() *ledger.Archive { return j.archive }
 type jobs struct {
 	queued, running []*Job
 	scans           *quota.Quota
+	sums            view.SumCache
 }
 
 func (q *jobs) add(j *Job) { q.queued = append(q.queued, j) }
