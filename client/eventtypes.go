@@ -33,18 +33,21 @@ func EventTypes() []EventType {
 // AllEventTypes returns every type of event that this version knows.
 func AllEventTypes() []EventType { return append(EventTypes(), EventTextErased) }
 
+// MaxEventPageSize is the default of EventQuery.PageSize, and the largest that has an effect.
+const MaxEventPageSize = api.PageEvents
+
 // EventQuery selects events.
 type EventQuery struct {
 	After string      // "" for the bank's first event, Now, or a position that an earlier call returned
 	Types []EventType // empty: EventCommitted
-	// PageSize is about how many events to read if that many are waiting; 0: 1,000, which is also the
-	// most. It saves work for a caller that needs only a few. It is not a limit: a call can return more.
+	// PageSize is about how many events to read if that many are waiting. It saves work for a caller
+	// that needs only a few. It is not a limit: a call can return more.
 	PageSize int
 }
 
 // clusterLimit returns how many events to request from each of some clusters.
 func (q *EventQuery) clusterLimit(clusters int) uint32 {
-	size := api.PageEvents
+	size := MaxEventPageSize
 	if q.PageSize > 0 {
 		size = min(q.PageSize, size)
 	}

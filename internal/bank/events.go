@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/api"
 )
 
 const (
@@ -105,7 +104,7 @@ func (b *Bank) AwaitEvents(ctx context.Context, who Caller, q EventQuery) (page 
 
 // readEvents reads about as many events as a query needs.
 func (b *Bank) readEvents(ctx context.Context, who Caller, q EventQuery) (client.Events, error) {
-	size := api.PageEvents
+	size := client.MaxEventPageSize
 	if q.Limit > 0 {
 		size = min(q.Limit, size)
 	}
