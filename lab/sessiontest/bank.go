@@ -33,6 +33,7 @@ type Bank struct {
 	LearnersDown bool
 	states       map[shard.ID]*ledger.State
 	logs         map[shard.ID][]entry
+	statements   map[shard.ServerID]*view.StatementCache
 	sums         map[*ledger.State]*view.SumCache
 	plans        uint32  // the last number of a plan that Split has used
 	served       *served // set by Serve
@@ -44,13 +45,14 @@ type entry func(st *ledger.State, index uint64)
 // New returns a bank whose shards are open and led by their first servers.
 func New(t *shard.Topology) *Bank {
 	b := &Bank{
-		Topology: t,
-		Keys:     &txn.KeyRing{Bank: txn.BankID{1}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{7}}}},
-		Leaders:  map[shard.ID]shard.ServerID{},
-		Status:   map[shard.ID]wire.Status{},
-		states:   map[shard.ID]*ledger.State{},
-		logs:     map[shard.ID][]entry{},
-		sums:     map[*ledger.State]*view.SumCache{},
+		Topology:   t,
+		Keys:       &txn.KeyRing{Bank: txn.BankID{1}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{7}}}},
+		Leaders:    map[shard.ID]shard.ServerID{},
+		Status:     map[shard.ID]wire.Status{},
+		states:     map[shard.ID]*ledger.State{},
+		logs:       map[shard.ID][]entry{},
+		statements: map[shard.ServerID]*view.StatementCache{},
+		sums:       map[*ledger.State]*view.SumCache{},
 	}
 	for i := range t.Clusters {
 		c := &t.Clusters[i]
@@ -378,6 +380,10 @@ func (b *Bank) Recover() {
 func (b *Bank) view(to shard.ServerID, s shard.ID) *view.View {
 	v := &view.View{State: b.states[s], Server: to, Role: "follower", Term: 1, Index: b.Search[s]}
 	v.Commit, _ = b.states[s].Applied()
+	if b.statements[to] == nil {
+		b.statements[to] = new(view.StatementCache)
+	}
+	v.Statements = b.statements[to]
 	if b.Leaders[s] == to {
 		v.Role, v.AgeMs = "leader", func(ledger.TransferID) int64 { return 0 }
 	}

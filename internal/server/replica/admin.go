@@ -23,6 +23,7 @@ func (r *Replica) view() *view.View {
 	st := r.Group.Status()
 	v := &view.View{State: r.state, Server: r.options.Server, Role: st.RoleText(), Term: st.Term, Commit: st.Commit}
 	v.Index = r.options.Search
+	v.Statements = &r.jobs.statements
 	v.ScanBudget = r.options.Limits.ScanBudget
 	v.Sums = &r.jobs.sums
 	if r.lead.part != nil {

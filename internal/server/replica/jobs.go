@@ -48,6 +48,7 @@ func (j *Job) Archive() *ledger.Archive { return j.archive }
 type jobs struct {
 	queued, running []*Job
 	scans           *quota.Quota
+	statements      view.StatementCache
 	sums            view.SumCache
 }
 
