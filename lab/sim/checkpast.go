@@ -107,6 +107,9 @@ func (k *checker) auditOn(states map[shard.ID]*ledger.State, atNs int64) (result
 func queryState(state *ledger.State, q *wire.QueryRequest) ([]byte, error) {
 	v := &view.View{State: state}
 	answer, err := v.Query(q)
+	if after, counts := answer.(view.AfterCount); counts && err == nil {
+		answer = after(v, state.Count())
+	}
 	if scan, long := answer.(*view.Scan); long && err == nil {
 		scan.Run(state.Archive())
 		answer, err = scan.Answer(v)
