@@ -92,8 +92,12 @@ func (r *Replica) setScan(j *Job, s *view.Scan) {
 			return
 		}
 		v, err := s.Answer(r.view())
-		for _, c := range calls {
-			r.tell(c, v, err)
+		for i, c := range calls {
+			if i == 0 || err != nil {
+				r.tell(c, v, err)
+				continue
+			}
+			r.answers.ok(c).Body = r.answers.ok(calls[0]).Body // encoded only once
 		}
 	}
 }

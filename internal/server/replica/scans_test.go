@@ -28,7 +28,7 @@ func (s scanner) statement(a shard.Account) uint64 {
 	return n
 }
 
-// finish runs a job, which may be nil, and then all queued ones. It returns their number.
+// finish runs a job, and then all queued ones. It returns their number.
 func (s scanner) finish(j *Job) (n int) {
 	for ; j != nil; j = s.r.NextJob() {
 		j.Run()
