@@ -29,7 +29,7 @@ const (
 	// clockMargin is how far a cluster's time may be behind that of a hold's cluster. It matters only
 	// for a capture that never reached the hold's cluster.
 	clockMargin = time.Hour
-	// rawRowsAtOnce is the most rows that a server returns for one wire.QueryRows.
+	// rawRowsAtOnce is the most rows that a server of an earlier release returns for one wire.QueryRows.
 	rawRowsAtOnce = 4096
 )
 

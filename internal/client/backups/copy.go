@@ -19,8 +19,6 @@ import (
 )
 
 const (
-	// backupRows is how many rows of history are asked for at once: 512 KiB.
-	backupRows = 4096
 	// backupPatience is for how long no server may tell rows of a cluster before a backup is given up.
 	backupPatience = 30 * time.Second
 	// backupPause follows when a server has none to tell.
@@ -32,7 +30,7 @@ func (c Copier) plan(e *earlier, p *backup.Point, shards []api.ShardAudit) []row
 	copies := make([]rowCopy, len(p.Shards))
 	for i := range copies {
 		s := &p.Shards[i]
-		copies[i] = rowCopy{c: c, earlier: e, point: p, shard: s, have: e.have(s), head: e.head.Shard(s.Shard)}
+		copies[i] = rowCopy{c: c, earlier: e, point: p, shard: s, have: e.have(s), head: e.head.Shard(s.Shard), pageRows: minPageRows}
 		copies[i].order(c.Latest().Topology.Cluster(shard.ID(s.Shard)), shards[i].Server)
 	}
 	return copies
@@ -88,6 +86,8 @@ type rowCopy struct {
 	done    *atomic.Uint64
 	bytes   int64
 	head    backup.HeadShard // the earlier one until run has succeeded
+	// pageRows is the most rows that the next request asks for.
+	pageRows uint64
 	// copied, if not nil, is given all newly copied rows in order, with the number of the first.
 	copied func(first uint64, raw []byte)
 }
@@ -107,14 +107,10 @@ func (r *rowCopy) run(ctx context.Context) error {
 	}
 	w := backup.NewWriter(r.earlier.store, r.point.Bank, r.shard.Shard, r.have)
 	var last []byte
-	var err error
-	for next := r.have; next < r.shard.Rows && err == nil; {
-		var raw []byte
-		if raw, err = r.ask(ctx, next, min(backupRows, r.shard.Rows-next)); err != nil {
-			break
-		}
-		if writeErr := w.Write(ctx, raw); writeErr != nil {
-			err = storeError(writeErr)
+	next := r.have
+	err := pageSource(r.ask).read(ctx, next, r.shard.Rows, func(raw []byte) error {
+		if err := w.Write(ctx, raw); err != nil {
+			return storeError(err)
 		}
 		if r.copied != nil {
 			r.copied(next, raw)
@@ -123,7 +119,8 @@ func (r *rowCopy) run(ctx context.Context) error {
 		n := uint64(len(raw) / ledger.RowSize)
 		next += n
 		r.done.Add(n)
-	}
+		return nil
+	})
 	if closeErr := w.Close(context.WithoutCancel(ctx)); closeErr != nil && err == nil { // the next backup resumes from these rows
 		err = storeError(closeErr)
 	}
@@ -147,12 +144,13 @@ func (r *rowCopy) advanceHead(ctx context.Context, last []byte) (err error) {
 	return nil
 }
 
-// ask gets rows from a server that has them.
+// ask gets up to n rows from a server that has them. It is a pageSource.
 func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 	var last error
 	for began := time.Now(); time.Since(began) < backupPatience; {
 		for i, s := range r.servers {
-			q := &wire.QueryRequest{Kind: wire.QueryRows, Cursor: strconv.FormatUint(first, 10), Limit: uint32(n)}
+			q := &wire.QueryRequest{Kind: wire.QueryRows, Cursor: strconv.FormatUint(first, 10), Limit: uint32(min(n, r.pageRows))}
+			asked := time.Now()
 			res, err := conn.Follow(r.c.View, func(v *conn.View) (*session.Result, error) { // a split changes no row
 				return v.Ask(ctx, session.Call{Shard: shard.ID(r.shard.Shard), Server: s, Ticks: conn.SurveyTicks, Build: func(h wire.Header) wire.Message {
 					m := *q
@@ -167,11 +165,15 @@ func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 				return nil, err
 			case err != nil:
 				last = err
+				r.pageRows = minPageRows
 			case len(res.Reply.Body) == 0 || len(res.Reply.Body)%ledger.RowSize != 0:
 				last = fmt.Errorf("server %s has not reached row %d", s, first)
 			default:
 				if i > 0 { // the next rows come from here, too
 					r.servers = append(append([]shard.ServerID{s}, r.servers[:i]...), r.servers[i+1:]...)
+				}
+				if uint64(len(res.Reply.Body)) == r.pageRows*ledger.RowSize {
+					r.pageRows = nextPageRows(r.pageRows, time.Since(asked))
 				}
 				return res.Reply.Body, nil
 			}

@@ -57,12 +57,12 @@ func (s *signing) follow(ctx context.Context, copies []rowCopy, progress func(do
 	}
 	for i, tree := range s.trees {
 		for r := &copies[i]; tree.Size() < stored(r); {
-			raw, err := r.ask(ctx, tree.Size(), min(backupRows, stored(r)-tree.Size()))
+			raw, err := r.ask(ctx, tree.Size(), stored(r)-tree.Size())
 			if err != nil {
 				return err
 			}
 			tree.Append(raw)
-			if done += uint64(len(raw) / ledger.RowSize); progress != nil && lacking > backupRows {
+			if done += uint64(len(raw) / ledger.RowSize); progress != nil && lacking > minPageRows {
 				progress(done, lacking)
 			}
 		}

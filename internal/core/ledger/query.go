@@ -159,7 +159,11 @@ func (s *State) Rows(from uint64, n int) []Row {
 
 // RawRows returns up to n rows from a position on, as Row.Encode writes them.
 func (s *State) RawRows(from uint64, n int) (raw []byte) {
-	for to := min(from+uint64(n), s.history.Len()); from < to; {
+	to := min(from+uint64(n), s.history.Len())
+	if from < to {
+		raw = make([]byte, 0, (to-from)*RowSize)
+	}
+	for from < to {
 		was := len(raw)
 		raw = s.history.Raw(raw, from, int(to-from))
 		from += uint64((len(raw) - was) / RowSize)

@@ -176,8 +176,8 @@ func (r *Replica) query(c call, m *wire.QueryRequest) {
 	}
 }
 
-// maxRawRows bounds the rows of history that are told at once, as they are: 512 KiB.
-const maxRawRows = 4096
+// maxRawRows bounds the rows of history that are told at once, as they are: 2 MiB.
+const maxRawRows = 16384
 
 // answerRows tells rows of history as they are. Rows never change, so any replica has the same.
 func (r *Replica) answerRows(c call, m *wire.QueryRequest) {

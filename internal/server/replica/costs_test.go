@@ -61,7 +61,7 @@ func TestReadersOfTheHistoryOutrunAnyLoad(t *testing.T) {
 			catchUp int // pages a second
 		}{
 			{"events", eventPage("0"), min(1000*w.rowsEach, 4000), 8},
-			{"rows", rowPage("0"), maxRawRows, 60},
+			{"rows", rowPage("0"), maxRawRows, 15},
 		} {
 			written := float64(w.perSecond*w.rowsEach) / float64(x.rows)
 			for token, got := range w.rates(r, x.query, 2) {
@@ -84,7 +84,7 @@ func TestRatesOfReads(t *testing.T) {
 		busy  float64 // queries a second
 	}{
 		{"events", eventPage("0"), 45},
-		{"backup", rowPage("0"), 100},
+		{"backup", rowPage("0"), 25},
 		{"statement", &wire.QueryRequest{Kind: wire.QueryStatement, Limit: 50}, 1500},
 		{"period", &wire.QueryRequest{Kind: wire.QueryPeriod}, 350},
 		{"accounts", &wire.QueryRequest{Kind: wire.QueryAccounts}, 90},

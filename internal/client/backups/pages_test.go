@@ -1,0 +1,64 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"io"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"raftbank/internal/core/ledger"
+)
+
+func TestPagesFitTheNetwork(t *testing.T) {
+	for _, x := range []struct{ rowsPerSecond, from, want uint64 }{
+		{1_000_000, minPageRows, maxPageRows},
+		{20_000, minPageRows, 8192},
+		{20_000, maxPageRows, 8192},
+		{5000, minPageRows, minPageRows},
+	} {
+		rows := x.from
+		for range 5 {
+			rows = nextPageRows(rows, time.Duration(rows)*time.Second/time.Duration(x.rowsPerSecond))
+		}
+		if rows != x.want {
+			t.Errorf("%+v: pages have %d rows", x, rows)
+		}
+	}
+}
+
+func TestReadIsOnePageAhead(t *testing.T) {
+	const end = 10
+	for _, x := range []struct {
+		lost, unwritable, want uint64 // the rows that fail, and the one at which the copy ends
+		err                    error
+	}{{end, end, end, nil}, {6, end, 6, io.EOF}, {end, 4, 4, io.ErrShortWrite}} {
+		synctest.Test(t, func(t *testing.T) {
+			var asked uint64
+			source := pageSource(func(ctx context.Context, first, _ uint64) ([]byte, error) {
+				asked = first
+				if first == x.lost {
+					return nil, io.EOF
+				}
+				row := [ledger.RowSize]byte{byte(first)}
+				return row[:], ctx.Err()
+			})
+			next := uint64(2)
+			err := source.read(t.Context(), next, end, func(raw []byte) error {
+				synctest.Wait()
+				if uint64(raw[0]) != next || asked != min(next+1, end-1) {
+					t.Errorf("%+v: got row %d for %d, while %d was asked for", x, raw[0], next, asked)
+				}
+				if next == x.unwritable {
+					return io.ErrShortWrite
+				}
+				next++
+				return nil
+			})
+			if !errors.Is(err, x.err) || next != x.want {
+				t.Errorf("%+v: the copy ended at row %d: %v", x, next, err)
+			}
+		})
+	}
+}
