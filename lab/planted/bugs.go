@@ -98,6 +98,7 @@ const (
 	AuditLocalCut
 	AuditOldEpoch
 	AuditUnsettled
+	CountSeesEdits
 	SnapshotUnsynced
 	SnapshotUnchecked
 	LearnerPromotedEarly
@@ -382,6 +383,7 @@ func All() []Info {
 		{AuditLocalCut, "audit-local-cut", "the commit epoch is that of the shard's own vote", "audit.pml BUG_LOCALCUT, audit_total.pml BUG_OWNEPOCH, restore.pml BUG_EPOCH"},
 		{AuditOldEpoch, "audit-old-epoch", "a vote behind a BARRIER bears an epoch from before it", "audit_total.pml BUG_OLDEPOCH"},
 		{AuditUnsettled, "audit-unsettled", "a shard gives its part without settling what was prepared at the cut", "audit_total.pml BUG_NOSETTLE"},
+		{CountSeesEdits, "count-sees-edits", "a count in slices includes changes that were made after it began", ""},
 		{SnapshotUnsynced, "snapshot-unsynced", "a fetched checkpoint is acknowledged before the name of its generation is durable", ""},
 		{SnapshotUnchecked, "snapshot-unchecked", "the checksum of a checkpoint's part is not looked at", ""},
 		{LearnerPromotedEarly, "learner-promoted-early", "a new server votes before it has what the others hold", ""},
