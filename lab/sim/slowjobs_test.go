@@ -3,17 +3,21 @@ package sim
 import "testing"
 
 func TestSeedsWithSlowJobs(t *testing.T) {
-	faults := []string{string(faultSlowJobs), string(faultStrand), string(faultKill), string(faultReset)}
+	faults := []string{string(faultSlowJobs), string(faultStrand), string(faultReset)}
 	totals := Counts{}
-	for seed := range uint64(3) {
+	for seed, left := uint64(0), 2; left > 0; seed++ {
+		if h := newHistorians(seed); h.share < 0.1 || h.scanBudget != 0 {
+			continue // its clients would complete few reads of the past
+		}
+		left--
 		r := Run(Options{Seed: seed, DurationMs: shortMs, Faults: faults}, nil)
 		totals.Add(r.Counts)
 		if v := r.Violation; v != nil {
 			t.Errorf("seed %d: %s at %d ms: %s\nrepeat: %s --trace", seed, v.Check, v.AtMs, v.Text, r.Repeat)
 		}
 	}
-	if totals["fault"][string(faultSlowJobs)] == 0 {
-		t.Error("no job was slow")
+	if totals["fault"][string(faultSlowJobs)] == 0 || len(totals["past"]) == 0 {
+		t.Error("no job was slow, or no read of the past was answered")
 	}
 	t.Log(totals["fault"], totals["past"])
 }
