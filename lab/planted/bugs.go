@@ -277,6 +277,9 @@ const (
 	AnyoneOverdraws
 	AnyoneBackdates
 	AccountantReopens
+	ScanIsSilent
+	CopyJoinsOldScan
+	StrandedKeepalive
 )
 
 // Info describes a planted bug.
@@ -562,6 +565,9 @@ func All() []Info {
 		{AnyoneOverdraws, "anyone-overdraws", "the right transfer may overdraw", ""},
 		{AnyoneBackdates, "anyone-backdates", "the right transfer may give an effective date", ""},
 		{AccountantReopens, "accountant-reopens", "the right accounts may reopen a period", ""},
+		{ScanIsSilent, "scan-is-silent", "a leader sends no keepalives while a client waits for a scan", ""},
+		{CopyJoinsOldScan, "copy-joins-old-scan", "a query shares a running scan that is older than its read point", ""},
+		{StrandedKeepalive, "stranded-keepalive", "a leader that has lost its majority sends keepalives for scans", ""},
 	}
 }
 

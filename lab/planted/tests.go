@@ -85,5 +85,8 @@ var caughtBy = map[Bug]Test{
 	RefundUnrestricted:    {transport, "TestRefundRightIsRestricted"},
 	AnyoneOverdraws:       {transport, "TestRightsOfPayments"},
 	AnyoneBackdates:       {transport, "TestRightsOfPayments"},
+	ScanIsSilent:          {replica, "TestKeepalivesDuringAScan"},
+	CopyJoinsOldScan:      {replica, "TestCopiesOfAQueryShareAScan"},
+	StrandedKeepalive:     {replica, "TestPartitionedLeaderSendsNoKeepalives"},
 	AccountantReopens:     {transport, "TestRightsOfChartEntries"},
 }
