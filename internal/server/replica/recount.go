@@ -96,6 +96,7 @@ func (q *recounts) close(conn uint64) {
 func (r *Replica) recount(c call, done func(*ledger.Count)) {
 	holder := r.queries.holder(c.conn)
 	if !r.recounts.quota.Take(holder, 1) {
+		r.throttled(c.conn, scansQuota)
 		r.busy(c, fmt.Sprintf("too many requests wait for the sum of all accounts: one caller can have at most %d", maxCountWaiters/2))
 		return
 	}
