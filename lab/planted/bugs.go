@@ -67,6 +67,7 @@ const (
 	HistoryKept
 	CheckpointTorn
 	CheckpointUnflushed
+	PagesBeforeHead
 	PageSkipped
 	FutureBelieved
 	IDGroupOverwritten
@@ -355,6 +356,7 @@ func All() []Info {
 		{HistoryKept, "history-kept", "at a start the history keeps what lies behind the checkpoint's end", ""},
 		{CheckpointTorn, "checkpoint-torn", "a checkpoint's applied index is written before its accounts, in a batch of its own", ""},
 		{CheckpointUnflushed, "checkpoint-unflushed", "the log is cut before the checkpoint is flushed", ""},
+		{PagesBeforeHead, "pages-before-head", "the pages of a streamed checkpoint are committed as they are written, before its head", ""},
 		{PageSkipped, "page-skipped", "an account changes before the checkpoint under way has saved it", ""},
 		{FutureBelieved, "future-believed", "ids in the table are believed whose rows are not there yet", ""},
 		{IDGroupOverwritten, "id-group-overwritten", "ids go to the table without the others of their group that it holds", ""},

@@ -89,6 +89,8 @@ const (
 	opApply     = 'A' // of the table, with what is not flushed
 	opIngest    = 'I'
 	opFlush     = 'F'
+	opStage     = 'G'
+	opCommit    = 'K'
 )
 
 func newDisk(rng random, note diskNote) *disk {
@@ -114,6 +116,7 @@ func (d *disk) release() {
 		if n := d.tables[name].Pending(); n > 0 {
 			d.tables[name].Crash(d.rng.IntN(n + 1))
 		}
+		_ = d.tables[name].Close() // discards what is staged, and never fails
 	}
 }
 

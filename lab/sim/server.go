@@ -198,6 +198,7 @@ func (s *server) open() {
 		Store: store.Options{
 			Table: s.disk.openTable, Window: p.ids.window, Buckets: p.ids.buckets, FilterBytes: p.ids.filterBytes,
 			CacheBytes: 4096, HistoryBytes: p.historyBytes, WithoutPacking: !s.w.o.Pack,
+			JobBytes: checkpointJobBytes(s.w.o.Seed),
 		},
 		Log:    raftlog.Options{SegmentBytes: p.segmentBytes, MemoryBytes: p.logMemory},
 		Keeper: store.KeeperOptions{EveryBytes: p.checkpointBytes, MaxLogBytes: p.fetches.logBytes},
@@ -273,7 +274,6 @@ func (s *server) handOver() error {
 	}
 	if s.saved {
 		s.saved = false
-		s.w.count("bank", "checkpoints", 1)
 		if err := s.life.Saved(nil); err != nil {
 			return err
 		}
@@ -425,7 +425,7 @@ func (s *server) installs() {
 	s.synced.generation = max(s.synced.generation, s.log.SegmentFor(target.Index))
 }
 
-// save runs the rest of a checkpoint a little later.
+// save runs a part of a checkpoint a little later.
 func (s *server) save(job *store.Job) {
 	s.synced.generation = max(s.synced.generation, job.Checkpoint().Segment)
 	s.after(s.rng.between(0, 4*s.w.plan.fsyncUs), func() {
@@ -436,7 +436,10 @@ func (s *server) save(job *store.Job) {
 			s.exit(err)
 			return
 		}
-		s.synced.checkpoint = job.Checkpoint().Index
+		if job.Last() {
+			s.w.count("bank", "checkpoints", 1)
+			s.synced.checkpoint = job.Checkpoint().Index
+		}
 		s.saved = true
 		s.wake()
 	})

@@ -26,6 +26,15 @@ func drawIDs(o Options, window int) idPlan {
 	}
 }
 
+// checkpointJobBytes returns store.Options.JobBytes. A simulated bank's checkpoint fits into one job
+// of the default size, so some seeds give each page a job of its own.
+func checkpointJobBytes(seed uint64) int {
+	if seed%10 == 7 {
+		return 1
+	}
+	return 0
+}
+
 // table is the id index and the checkpoints of a server: as pebble with its log off, it keeps, when the process
 // ends, some of what was written since the last flush. Its own files are not simulated; that it dies between
 // them is.
@@ -55,6 +64,23 @@ func (t table) ingest(r store.Run, write func(store.Run) error) error {
 		return fmt.Errorf("sync a run of the table: %w", errIO)
 	}
 	return write(r)
+}
+
+// Stage implements store.Table.
+func (t table) Stage(b store.Batch) error {
+	t.disk.step()
+	t.disk.note(opStage, t.path, 0, len(b))
+	return t.MemoryTable.Stage(b)
+}
+
+// Commit implements store.Table.
+func (t table) Commit() error {
+	t.disk.step()
+	t.disk.note(opCommit, t.path, 0, t.Pending())
+	if t.disk.syncFails() {
+		return fmt.Errorf("commit a checkpoint: %w", errIO)
+	}
+	return t.MemoryTable.Commit()
 }
 
 // Flush implements store.Table.

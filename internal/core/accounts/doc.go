@@ -8,7 +8,7 @@
 // An account has a slot: its position in the order in which the accounts were added. Slots are
 // never reused and never move in memory. Every change follows one pattern:
 //
-//	a := table.Edit(slot)  // a running checkpoint saves the old page, and the hash becomes stale
+//	a := table.Edit(slot)  // a running checkpoint copies the account, and the hash becomes stale
 //	a.Post(debit, amount)
 //	table.CheckFloor(slot)
 //

@@ -5,7 +5,6 @@ import (
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/support/codec"
-	"raftbank/internal/support/invariant"
 )
 
 // PageSlots is how many accounts a checkpoint saves together.
@@ -26,92 +25,17 @@ type Page struct {
 	Data   []byte
 }
 
-// pageState says how a page relates to the checkpoints.
-type pageState uint8
-
-const (
-	pageClean  pageState = iota // unchanged since a checkpoint saved it
-	pageDirty                   // changed since
-	pageFrozen                  // the running checkpoint still has to save it as it is now
-)
-
 // Attachment is data that the caller keeps for each account, and that is saved in the account's page.
 // The caller must call Table.Edit before it changes the data.
 type Attachment interface {
-	// EncodedSize returns how many bytes AppendTo appends for the slots in [from, to).
-	EncodedSize(from, to int) int
+	// Prefetch loads the data of the slots in [from, to), so that their cache misses overlap.
+	Prefetch(from, to int)
 	// AppendTo appends the data of one slot.
 	AppendTo(b []byte, slot int) []byte
 }
 
-// Checkpoint saves the pages that changed since the previous checkpoint, as they were at Freeze. It
-// works in steps while the table keeps changing: a page that is about to change is saved first.
-type Checkpoint struct {
-	table    *Table // nil when complete
-	attached Attachment
-	todo     []int // pages, ascending; those that an edit has saved are no longer frozen
-	saved    []Page
-}
-
 // Pages returns the number of pages of the table.
 func (t *Table) Pages() int { return len(t.pages) }
-
-// Freeze begins a checkpoint. The previous one must be complete, and its pages count as stored.
-func (t *Table) Freeze(attached Attachment) *Checkpoint {
-	invariant.Check(t.checkpoint == nil, "one checkpoint at a time")
-	t.checkpoint = &Checkpoint{table: t, attached: attached}
-	for page, state := range t.pages {
-		if state == pageDirty {
-			t.pages[page] = pageFrozen
-			t.checkpoint.todo = append(t.checkpoint.todo, page)
-		}
-	}
-	return t.checkpoint
-}
-
-// markDirty must be called before a page changes.
-func (t *Table) markDirty(page int) {
-	if t.pages[page] == pageFrozen {
-		t.checkpoint.save(page)
-	}
-	t.pages[page] = pageDirty
-}
-
-// Step saves up to n more pages and reports whether the checkpoint is complete. Until then it
-// belongs to the table's goroutine. Afterwards it never changes.
-func (c *Checkpoint) Step(n int) bool {
-	for ; len(c.todo) > 0 && n > 0; c.todo = c.todo[1:] {
-		if page := c.todo[0]; c.table.pages[page] == pageFrozen {
-			c.save(page)
-			c.table.pages[page] = pageClean
-			n--
-		}
-	}
-	if len(c.todo) > 0 {
-		return false
-	}
-	if c.table != nil {
-		c.table.checkpoint, c.table = nil, nil
-	}
-	return true
-}
-
-// Pages returns the saved pages of a complete checkpoint.
-func (c *Checkpoint) Pages() []Page { return c.saved }
-
-func (c *Checkpoint) save(page int) {
-	t := c.table
-	from, to := page*PageSlots, min((page+1)*PageSlots, t.count)
-	size := (to-from)*slotSize + c.attached.EncodedSize(from, to)
-	for slot := max(from, t.founding); slot < to; slot++ {
-		size += identitySize + len(t.Identity(slot).Name)
-	}
-	b := make([]byte, 0, size)
-	for slot := from; slot < to; slot++ {
-		b = c.attached.AppendTo(t.AppendSlot(b, slot), slot)
-	}
-	c.saved = append(c.saved, Page{Number: uint32(page), Data: b})
-}
 
 // amounts lists the amounts of an account in the order of their encoding.
 func (a *Account) amounts() [6]*Amount {
@@ -150,7 +74,8 @@ func (t *Table) RestorePage(data []byte, total int, readAttached func(r *codec.R
 			readAttached(r, slot)
 		}
 	}
-	t.pages[from/PageSlots] = pageClean
+	t.pages[from/PageSlots] = 0
+	t.dirtyPages--
 	return r.End()
 }
 

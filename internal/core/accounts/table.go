@@ -51,7 +51,9 @@ type Table struct {
 	stale  []int32 // slots whose cached hash is out of date
 	warmed uint64  // keeps the loads of Warm in Hash
 
-	pages      []pageState
+	pages      []pageMarks
+	dirtyPages int
+	freezes    uint8       // how often Freeze was called, modulo 256
 	checkpoint *Checkpoint // the running one, or nil
 	walk       *Walk       // the running one, or nil
 }
@@ -78,9 +80,6 @@ func (t *Table) SetFounding(numbers shard.Range) {
 
 // Add adds an account that the table does not have yet, and returns its slot.
 func (t *Table) Add(a Account, id Identity) int {
-	if t.count%PageSlots != 0 {
-		t.markDirty(t.count / PageSlots) // a running checkpoint saves the page without the new account
-	}
 	slot := t.grow(1)
 	t.Edit(slot).Account = a
 	t.index.add(slot, id, a.Currency)
@@ -109,7 +108,8 @@ func (t *Table) grow(n int) int {
 		c.stale = append(c.stale, make([]uint8, size-have)...)
 	}
 	for len(t.pages)*PageSlots < t.count {
-		t.pages = append(t.pages, pageDirty)
+		t.pages = append(t.pages, t.dirtyMark())
+		t.dirtyPages++
 	}
 	return first
 }
@@ -131,8 +131,8 @@ func (t *Table) Edit(slot int) *Slot {
 	if t.walk != nil {
 		t.walk.beforeEdit(slot)
 	}
-	if page := uint(slot) / PageSlots; t.pages[page] != pageDirty {
-		t.markDirty(int(page))
+	if t.pages[uint(slot)/PageSlots] != t.dirtyMark() {
+		t.markDirty(slot)
 	}
 	c, i := &t.chunks[uint(slot)/chunkSlots], uint(slot)%chunkSlots
 	if c.stale[i] == 0 {

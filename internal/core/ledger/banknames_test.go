@@ -56,7 +56,7 @@ func TestBankNamesSurviveCheckpointAndReplay(t *testing.T) {
 
 	f := s.Freeze()
 	f.Step(1 << 10)
-	saved := Saved{Head: f.Head(), Page: func(n uint32) ([]byte, error) { return f.Pages()[n].Data, nil }}
+	saved := pagesOfCheckpoints{}.take(f)
 	restored, err := Restore(1, s.history, s.ids, saved)
 	if err != nil || !slices.Equal(restored.BankAccounts(), want) {
 		t.Fatalf("the checkpoint does not have %q: %v", want, err)

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"raftbank/internal/core/accounts"
 	"raftbank/internal/core/shard"
@@ -11,15 +12,14 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// Frozen is the state as of one applied index, written out in steps while the state goes on. It belongs to
-// the state's goroutine until Step has returned true; from then on it never changes.
+// Frozen is the state as of one applied index, written out in steps while the state goes on. It
+// belongs to the state's goroutine.
 type Frozen struct {
 	// Index and Term are of the last applied entry, Rows is the length of the history.
 	Index, Term, Rows uint64
 
-	pages    *accounts.Checkpoint
-	head     []byte
-	prepared preparedSet // nodes and votes alone
+	*accounts.Checkpoint // the pages that changed since the last checkpoint
+	head                 []byte
 }
 
 // checkpointMagic begins the encoded part of a checkpoint beside its pages. Its version follows: checkpointVersion at LevelFirst, and one more with each
@@ -67,32 +67,25 @@ const nodeSize = RecordSize + digestSize + 4 + 8
 // the transfers in P. One at a time: the previous one's Step must have returned true, and its pages are
 // then taken to be saved.
 func (s *State) Freeze() *Frozen {
-	f := &Frozen{Index: s.index, Term: s.term, Rows: s.history.Len(), pages: s.accounts.Freeze(&s.holds)}
-	f.prepared.nodes = append(f.prepared.nodes, s.prepared.nodes...)
-	f.prepared.votes = append(f.prepared.votes, s.prepared.votes...)
-	f.head = s.appendHead(nil, f.Rows)
+	f := &Frozen{Index: s.index, Term: s.term, Rows: s.history.Len(), Checkpoint: s.accounts.Freeze(&s.holds)}
+	head := s.appendHead(nil, f.Rows)
+	head = binary.LittleEndian.AppendUint32(head, uint32(s.PreparedCount()))
+	head = slices.Grow(head, s.PreparedCount()*nodeSize)
+	for n := range s.prepared.all {
+		head = n.appendTo(head)
+	}
+	f.head = head
 	return f
 }
 
-// Step saves up to n pages more; true: all are saved, and the state is free for the next checkpoint.
-func (f *Frozen) Step(n int) bool { return f.pages.Step(n) }
+// Head returns what a checkpoint holds beside accounts and history. The caller must not change it.
+func (f *Frozen) Head() []byte { return f.head }
 
-// Pages returns the pages that changed since the last checkpoint, once Step has returned true.
-func (f *Frozen) Pages() []Page { return f.pages.Pages() }
+// PlainPageBytes is the unit of work of Frozen.Step: the size of a page without names and holds.
+const PlainPageBytes = accounts.PlainPageBytes
 
-// Head returns what a checkpoint holds beside accounts and history.
-func (f *Frozen) Head() []byte {
-	b := append([]byte(nil), f.head...)
-	count := 0
-	at := len(b)
-	b = binary.LittleEndian.AppendUint32(b, 0)
-	for n := range f.prepared.all {
-		b = n.appendTo(b)
-		count++
-	}
-	binary.LittleEndian.PutUint32(b[at:], uint32(count))
-	return b
-}
+// DirtyBytes estimates the size of the pages that the next checkpoint has to save.
+func (s *State) DirtyBytes() uint64 { return uint64(s.accounts.DirtyBytes(s.holds.Len() * holdSize)) }
 
 // appendHead encodes, little endian: magic 7, version 1, shard 4, index 8, term 8, time 8, rows 8, state hash of the
 // accounts 8, CRC 4, chain 32, number of hash points 4, hash points, genesis flag 1, genesis, number of accounts 4,

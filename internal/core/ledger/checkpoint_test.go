@@ -65,10 +65,10 @@ func drawEntries(t *testing.T, rng *rand.Rand, n int) []*Entry {
 type pagesOfCheckpoints map[uint32][]byte
 
 func (p pagesOfCheckpoints) take(f *Frozen) Saved {
-	for _, page := range f.Pages() {
+	for _, page := range f.Take() {
 		p[page.Number] = page.Data
 	}
-	return Saved{Head: f.Head(), Page: func(n uint32) ([]byte, error) { return p[n], nil }}
+	return Saved{Head: slices.Clone(f.Head()), Page: func(n uint32) ([]byte, error) { return p[n], nil }}
 }
 
 // restoreFrom returns the state of a checkpoint with the history cut to its length, and an index that has kept

@@ -75,7 +75,7 @@ func TestDecimalsLimitAndCheckpoint(t *testing.T) {
 	}
 	f := s.Freeze()
 	f.Step(1 << 10)
-	restored, err := Restore(1, s.history, s.ids, Saved{Head: f.Head(), Page: func(n uint32) ([]byte, error) { return f.Pages()[n].Data, nil }})
+	restored, err := Restore(1, s.history, s.ids, pagesOfCheckpoints{}.take(f))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -419,15 +419,13 @@ func (h *Hold) appendTo(b []byte) []byte {
 	return append(b, own[:]...)
 }
 
-// EncodedSize implements accounts.Attachment. It also loads the holds that AppendTo will read.
-func (t *holdTable) EncodedSize(from, to int) (size int) {
+// Prefetch implements accounts.Attachment.
+func (t *holdTable) Prefetch(from, to int) {
 	var chains [accounts.PageSlots]holdRef
 	for slot := from; slot < to; slot++ {
-		own := t.of(slot)
-		size, chains[slot-from] = size+4+int(own.count)*holdSize, own.newest
+		chains[slot-from] = t.of(slot).newest
 	}
 	t.warmed += t.warm(chains[:])
-	return size
 }
 
 // AppendTo implements accounts.Attachment. It encodes the number of an account's holds in 4 bytes,

@@ -130,8 +130,10 @@ func (s *Server) Saved(err error) error {
 		return fmt.Errorf("checkpoint: %w", err)
 	}
 	c := s.keeper.Done(s.saving)
+	if s.saving.Last() {
+		s.replica.Group.Checkpointed(c.Index, c.Term)
+	}
 	s.saving = nil
-	s.replica.Group.Checkpointed(c.Index, c.Term)
 	return nil
 }
 

@@ -328,7 +328,7 @@ func checkpoint(st *store.Store) error {
 	if err := st.Begin(1); err != nil {
 		return err
 	}
-	for {
+	for st.Busy() {
 		job := st.Step(1 << 10)
 		if job == nil {
 			continue
@@ -337,6 +337,6 @@ func checkpoint(st *store.Store) error {
 			return err
 		}
 		st.Done(job)
-		return nil
 	}
+	return nil
 }

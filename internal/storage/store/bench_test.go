@@ -75,7 +75,7 @@ func benchApply(b *testing.B, disk, random bool) {
 		}
 		n++
 	}
-	if s != nil && s.job != nil {
+	if s != nil && s.Busy() && s.running.job != nil {
 		must(b, <-ended)
 		s.Done(job)
 	}
@@ -145,8 +145,7 @@ func BenchmarkApplyCross(b *testing.B) {
 			apply(ledger.Command{Kind: ledger.CmdFinishVotes, Votes: []ledger.FinishVotes{{First: first, Count: batch, Facts: facts}}})
 			if s.history.Len() > s.last.Rows+1_000_000 {
 				must(b, s.Begin(1))
-				s.Step(1 << 30).Run()
-				s.Done(s.job)
+				completeCheckpoint(b, s, func(*Job) {})
 			}
 			b.StartTimer()
 		}

@@ -155,7 +155,6 @@ type death struct {
 	seed    uint64
 	at      int
 	percent int // of what the file system had not synced
-	kept    int // in quarters of what the table had not flushed
 }
 
 // dieAndComeBack lets a replica's process die, its next one sometimes die too while it starts, and looks at what comes back. It
@@ -165,10 +164,10 @@ func dieAndComeBack(t *testing.T, d death, did map[string]int) (died bool) {
 	r := newReplicaRun(t, mem, d.seed, did)
 	rng := rand.New(rand.NewPCG(d.seed, uint64(d.at)))
 	crash := func() {
-		if n := r.table.Pending(); n > 0 {
-			did["deaths before a flush"]++
+		if len(r.table.staged) > 0 {
+			did["deaths before a commit"]++
 		}
-		r.table.Crash((r.table.Pending()*d.kept + 3) / 4)
+		r.table.Crash(0)
 		mem = mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: d.percent, RNG: rng})
 	}
 	died = untilDeath(func() {
@@ -198,8 +197,8 @@ func dieAndComeBack(t *testing.T, d death, did map[string]int) (died bool) {
 }
 
 // TestCrashAtEveryStep lets a replica's process die at every operation on its files and on its table, with power lost, while it
-// writes its log, makes checkpoints, cuts the log behind them and uses segments again; the table keeps none, a part or
-// all of what was not flushed. Every restart comes to the same state as a ledger that never died, and the log has all that it
+// writes its log, makes checkpoints, cuts the log behind them and uses segments again.
+// Every restart comes to the same state as a ledger that never died, and the log has all that it
 // had synced.
 func TestCrashAtEveryStep(t *testing.T) {
 	if testing.Short() {
@@ -209,24 +208,20 @@ func TestCrashAtEveryStep(t *testing.T) {
 	last := unlessRace(math.MaxInt, 30)
 	for at := 1; at <= last; at++ {
 		d := death{seed: 1, at: at, percent: 30 * (at % 4)}
-		before := did["deaths before a flush"]
 		if !dieAndComeBack(t, d, did) {
 			did["operations"] = at - 1
 			break
-		}
-		for d.kept = 2; did["deaths before a flush"] > before && d.kept <= 4; d.kept += 2 {
-			dieAndComeBack(t, d, did)
 		}
 	}
 	if underRace {
 		return // one goroutine does it all
 	}
 	for seed := range uint64(3) {
-		for at := 1 + int(seed); dieAndComeBack(t, death{seed: 7 + seed, at: at, percent: at * 7 % 101, kept: at % 5}, did); at += 9 {
+		for at := 1 + int(seed); dieAndComeBack(t, death{seed: 7 + seed, at: at, percent: at * 7 % 101}, did); at += 9 {
 		}
 	}
 	for what, atLeast := range map[string]int{
-		"operations": 200, "checkpoints": 500, "deaths before a flush": 5, "deaths while it started": 100,
+		"operations": 200, "checkpoints": 500, "deaths before a commit": 3, "deaths while it started": 100,
 	} {
 		if did[what] < atLeast {
 			t.Errorf("%s: %d, want %d at least", what, did[what], atLeast)

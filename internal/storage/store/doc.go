@@ -42,6 +42,7 @@
 //	state*/history-*.seg     rows of history, plain or packed
 //	state*/PACKING.tmp       the packed copy of a history file, until it replaces the original
 //	state*/index/            the table, a pebble database without a log of its own
+//	state*/index/*.tmp       ids or a checkpoint that the table has not ingested yet; a start removes them
 //
 // A plain history file begins with datadir's header, in 4096 bytes. The header's body is the file's number 8, from 0, and its room in
 // blocks 8. Blocks of 4096 bytes follow, little endian:
@@ -63,7 +64,7 @@
 // The table's keys and values, with numbers in keys big endian:
 //
 //	"checkpoint"             the last checkpoint (Store.encode)
-//	"checkpoint-index"       which ids of the table count at that checkpoint (Store.setCheckpoint)
+//	"checkpoint-index"       which ids of the table count at that checkpoint (Store.checkpointKeys)
 //	"a", number 4            a page of accounts
 //	"b"                      the number of rows whose changes of settings are all in the table (settings.go)
 //	"b", account 8, version 4   the position of a row that changed an account's settings
@@ -76,5 +77,6 @@
 // A file that is missing, short, of another server, or has a wrong checksum or number, is datadir.ErrDamaged or
 // datadir.ErrForeignDir at the start. A block of history is verified when it is read: a wrong one ends the process.
 //
-// Read first: Store in store.go, then Index in index.go and Intake in intake.go. Keeper says when checkpoints are made.
+// Read first: Store in store.go, then Index in index.go and Intake in intake.go. Keeper says when checkpoints are made,
+// and checkpoint.go writes them.
 package store

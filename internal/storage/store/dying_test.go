@@ -130,6 +130,16 @@ func (t dyingTable) Append(r Run) error {
 	return t.MemoryTable.Append(r)
 }
 
+func (t dyingTable) Stage(b Batch) error {
+	t.fs.die()
+	return t.MemoryTable.Stage(b)
+}
+
+func (t dyingTable) Commit() error {
+	t.fs.die()
+	return t.MemoryTable.Commit()
+}
+
 func (t dyingTable) Flush() error {
 	t.fs.die()
 	return t.MemoryTable.Flush()

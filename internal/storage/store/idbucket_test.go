@@ -197,7 +197,7 @@ func TestCheckpointKeysSortBeforeIDs(t *testing.T) {
 	for r.job == nil {
 		must(t, r.step())
 	}
-	for _, p := range r.job.batch {
+	for _, p := range r.job.batch() {
 		if p.Key[0] >= min(indexPrefix, bucketPrefix) {
 			t.Errorf("a checkpoint writes the key %q", p.Key)
 		}

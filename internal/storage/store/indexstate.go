@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// indexStateKey holds the indexState that belongs to the checkpoint. It is written in the same batch.
+// indexStateKey holds the indexState that belongs to the checkpoint. Both are written in one step.
 var indexStateKey = []byte("checkpoint-index")
 
 // indexStateVersion is the first byte of an encoded indexState.
@@ -95,13 +95,17 @@ func checkpointSum(checkpoint []byte) uint32 {
 	return binary.LittleEndian.Uint32(checkpoint[len(checkpoint)-4:])
 }
 
-// setCheckpoint adds a checkpoint to a batch, with the state of the index. The value of that state is
-// the checksum of the checkpoint 4, indexState.appendTo, and a CRC32C of both 4.
-func (s *Store) setCheckpoint(b *Batch, c Checkpoint, tail, head []byte) {
-	checkpoint := s.encode(c, tail, head)
-	state := s.index.state.appendTo(binary.LittleEndian.AppendUint32(nil, checkpointSum(checkpoint)), c.Rows)
-	b.Set(indexStateKey, binary.LittleEndian.AppendUint32(state, datadir.Checksum(0, state)))
-	b.Set(checkpointKey, checkpoint)
+// checkpointKeys returns the head of a checkpoint, with the present state of the index. The value of
+// that state is the checksum of the checkpoint 4, indexState.appendTo, and a CRC32C of both 4.
+func (s *Store) checkpointKeys(c Checkpoint, tail, head []byte) pendingKeys {
+	groups := s.index.state.groupsAt(c.Rows)
+	ids := s.index.state.appendTo(nil, c.Rows)
+	return func(b *Batch) {
+		checkpoint := s.encode(c, groups, tail, head)
+		state := append(binary.LittleEndian.AppendUint32(nil, checkpointSum(checkpoint)), ids...)
+		b.Set(indexStateKey, binary.LittleEndian.AppendUint32(state, datadir.Checksum(0, state)))
+		b.Set(checkpointKey, checkpoint)
+	}
 }
 
 // readIndexState returns the state of the index for the table's checkpoint.

@@ -433,7 +433,8 @@ func (in *Intake) Install(segment uint64) (ok bool, err error) {
 	m, n := &in.target, in.next
 	c := Checkpoint{raftlog.Start{Index: m.Index, Term: m.Term, Segment: segment}, m.Rows}
 	var b Batch
-	n.setCheckpoint(&b, c, n.history.end().tail, in.head)
+	addHead := n.checkpointKeys(c, n.history.end().tail, in.head)
+	addHead(&b)
 	if err := n.table.Apply(b); err != nil {
 		return false, err
 	}

@@ -107,11 +107,11 @@ func (k *Keeper) cut(index uint64) error {
 	return k.log.Cut(index)
 }
 
-// Done takes note of a Job whose Run has returned nil, and returns the checkpoint, which is durable.
+// Done takes note of a Job whose Run has returned nil, and returns the last durable checkpoint.
 func (k *Keeper) Done(j *Job) Checkpoint {
 	if j.bytes > defaultCheckpointBytes {
 		k.next = max(k.next, k.began+min(j.bytes, 4*uint64(k.every)))
 	}
 	k.store.Done(j)
-	return j.to
+	return k.store.last
 }

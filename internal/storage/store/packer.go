@@ -19,6 +19,10 @@ const (
 	// idleBlocks is the size of a step after idleTicks without a new row.
 	idleBlocks = 4096
 	idleTicks  = 20
+	// After longIdleTicks without a new row, packing is worth a checkpoint of any size: one minute.
+	longIdleTicks = 1200
+	// smallCheckpointBytes is the size of a checkpoint that is too cheap to put off.
+	smallCheckpointBytes = 1 << 20
 	// fullDiskTicks is how long packing pauses when the disk has no room for a copy: one minute.
 	fullDiskTicks = 1200
 )
@@ -74,10 +78,20 @@ func (p *packer) uncovered(level uint32) uint64 {
 
 // packingWaits reports whether files wait for a checkpoint that the growth of the log may not
 // bring soon: the first one after an upgrade, or one of an idle shard.
+//
+// A short pause in the load is a reason only if the checkpoint is smaller than the waiting files.
+// Otherwise a large bank whose load comes in bursts would rewrite all its accounts for each file.
 func (s *Store) packingWaits() bool {
 	p := &s.packer
+	files := p.uncovered(s.state.Marks().Level)
+	if files == 0 {
+		return false
+	}
 	upgraded := s.last.Index > 0 && p.level < packLevel
-	return (upgraded || p.idle >= idleTicks) && p.uncovered(s.state.Marks().Level) > 0
+	if upgraded || p.idle >= longIdleTicks {
+		return true
+	}
+	return p.idle >= idleTicks && s.state.DirtyBytes() <= max(smallCheckpointBytes, files*s.history.fileBlocks*historyBlock)
 }
 
 // tick takes the result of the last step, and begins the next one.

@@ -24,6 +24,7 @@ import (
 const (
 	defaultMemTableBytes   = 4 << 20
 	defaultTableCacheBytes = 32 << 20
+	defaultStagedFileBytes = 4 << 20
 	// runBytesPerSync is after how much of a run the kernel is told to write it: the sync at its end must not be long,
 	// since the log's wait for the same disk.
 	runBytesPerSync = 512 << 10
@@ -34,10 +35,11 @@ const (
 	failureGrace = 2 * time.Second
 )
 
-// PebbleOptions bound the memory of a table on disk. Zero fields take the defaults.
+// PebbleOptions bound the memory and the files of a table on disk. Zero fields take the defaults.
 type PebbleOptions struct {
-	MemTableBytes int64 // of one memtable, of checkpoints alone; up to four exist. Default 4 MiB
-	CacheBytes    int64 // of blocks and filters. Default 32 MiB
+	MemTableBytes   int64 // of one memtable, of fetched checkpoints alone; up to four exist. Default 4 MiB
+	CacheBytes      int64 // of blocks and filters. Default 32 MiB
+	StagedFileBytes int64 // of one file of a checkpoint. Default 4 MiB
 }
 
 // pebbleTable is a Table in a pebble database without its write-ahead log: the raft log is ours already.
@@ -51,6 +53,9 @@ type pebbleTable struct {
 	run     string // the file of a run in the making
 	failure *pebbleFailure
 	grace   time.Duration // failureGrace
+
+	staged          stagedFiles // belongs to the caller of Stage while use is read-locked
+	stagedFileBytes int64
 
 	use    sync.RWMutex // read-locked by calls, also of callers that have given up
 	closed bool         // guarded by use
@@ -71,6 +76,7 @@ func OpenPebble(fsys vfs.FS, path string, o PebbleOptions) (Table, error) {
 		return nil, err
 	}
 	t := &pebbleTable{path: path, run: fsys.PathJoin(path, runName), failure: newPebbleFailure(path), grace: failureGrace}
+	t.stagedFileBytes = cmp.Or(o.StagedFileBytes, defaultStagedFileBytes)
 	t.options = pebbleOptions(fsys, o, t.failure)
 	err := t.call("open id index", func() (err error) {
 		t.db, err = pebble.Open(path, t.options)
@@ -78,6 +84,9 @@ func OpenPebble(fsys vfs.FS, path string, o PebbleOptions) (Table, error) {
 	})
 	if err != nil {
 		return nil, err
+	}
+	if err := t.removeTemporary(); err != nil {
+		return nil, errors.Join(stoppingError(path, "remove temporary files", err), t.Close())
 	}
 	return t, nil
 }
@@ -200,18 +209,10 @@ func (v pebbleView) Close() error {
 	return v.table.await("close a snapshot of the id index", v.snapshot.Close)
 }
 
-// batchOverhead is more bytes than a pebble batch needs for its header, or for that of one pair.
-const batchOverhead = 32
-
 // Apply implements Table.
 func (t *pebbleTable) Apply(b Batch) error {
 	return t.call("write id index", func() error {
-		// A checkpoint can have hundreds of megabytes, which a growing batch would copy repeatedly.
-		size := batchOverhead
-		for _, p := range b {
-			size += batchOverhead + len(p.Key) + len(p.Value)
-		}
-		batch := t.db.NewBatchWithSize(size)
+		batch := t.db.NewBatch()
 		for _, p := range b {
 			if err := batch.Set(p.Key, p.Value, nil); err != nil {
 				return errors.Join(err, batch.Close())
@@ -241,14 +242,22 @@ func (t *pebbleTable) ingest(r Run, add addFunc) error {
 	return t.call("ingest a sorted run into the id index", func() error { return t.db.Ingest(context.Background(), []string{t.run}) })
 }
 
+// createSorted begins a sorted table for Pebble to ingest. Closing it syncs it.
+func (t *pebbleTable) createSorted(name string) (*sstable.Writer, error) {
+	f, err := t.options.FS.Create(name, vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return nil, err
+	}
+	f = vfs.NewSyncingFile(f, vfs.SyncingFileOptions{BytesPerSync: runBytesPerSync})
+	return sstable.NewWriter(objstorageprovider.NewFileWritable(f), t.options.MakeWriterOptions(0, t.db.TableFormat())), nil
+}
+
 // writeRun makes a sorted table of a run, and syncs it.
 func (t *pebbleTable) writeRun(r Run, add addFunc) error {
-	f, err := t.options.FS.Create(t.run, vfs.WriteCategoryUnspecified)
+	w, err := t.createSorted(t.run)
 	if err != nil {
 		return err
 	}
-	f = vfs.NewSyncingFile(f, vfs.SyncingFileOptions{BytesPerSync: runBytesPerSync})
-	w := sstable.NewWriter(objstorageprovider.NewFileWritable(f), t.options.MakeWriterOptions(0, t.db.TableFormat()))
 	n := 0
 	for key, value := range r {
 		if err := add(w, key, value); err != nil {
@@ -271,7 +280,7 @@ func (t *pebbleTable) Close() error {
 		t.use.Lock()
 		defer t.use.Unlock()
 		t.closed = true
-		return t.db.Close()
+		return errors.Join(t.discardStaged(), t.db.Close())
 	})
 }
 

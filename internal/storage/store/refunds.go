@@ -2,7 +2,6 @@ package store
 
 import (
 	"encoding/binary"
-	"maps"
 	"slices"
 
 	"raftbank/internal/core/ledger"
@@ -15,7 +14,7 @@ const refundPrefix = 'f'
 // refundKeySize is the length of a key: the prefix, the payment's id and a position.
 const refundKeySize = 1 + 16 + 8
 
-// refundIndex is the ledger.RefundIndex of a store. New keys reach the table in the batch of the
+// refundIndex is the ledger.RefundIndex of a store. New keys reach the table together with the
 // next checkpoint, so the table has the keys of all rows of its checkpoint, and replaying the log
 // adds the later ones. An Intake writes the keys of the rows that it receives.
 //
@@ -57,12 +56,15 @@ func (x *refundIndex) Put(k ledger.RefundKey) {
 	x.unsaved[k.Payment] = append(x.unsaved[k.Payment], k.Position)
 }
 
-// save adds the new keys to the batch of a checkpoint. They may include keys of rows after it.
-func (x *refundIndex) save(b *Batch) {
-	x.saving, x.unsaved = x.unsaved, map[ledger.TransferID][]uint64{}
-	for _, payment := range slices.SortedFunc(maps.Keys(x.saving), ledger.TransferID.Compare) {
-		for _, position := range x.saving[payment] {
-			b.Set(refundKey(ledger.RefundKey{Payment: payment, Position: position}), nil)
+// save returns the new keys for a checkpoint. They may include keys of rows after it.
+func (x *refundIndex) save() pendingKeys {
+	saving := x.unsaved
+	x.saving, x.unsaved = saving, map[ledger.TransferID][]uint64{}
+	return func(b *Batch) {
+		for payment, positions := range saving { // order does not show: the job sorts the keys
+			for _, position := range positions {
+				b.Set(refundKey(ledger.RefundKey{Payment: payment, Position: position}), nil)
+			}
 		}
 	}
 }

@@ -39,8 +39,8 @@ func (x releasedIndex) Put(id ledger.TransferID, position uint64) {
 // releasedTable leaves the state of the index as it is, because 0.2.0 does not know its key.
 type releasedTable struct{ Table }
 
-func (t releasedTable) Apply(b Batch) error {
-	return t.Table.Apply(slices.DeleteFunc(slices.Clone(b), func(p Pair) bool { return bytes.Equal(p.Key, indexStateKey) }))
+func (t releasedTable) Stage(b Batch) error {
+	return t.Table.Stage(slices.DeleteFunc(slices.Clone(b), func(p Pair) bool { return bytes.Equal(p.Key, indexStateKey) }))
 }
 
 // startReleased is start as 0.2.0 does it.

@@ -3,8 +3,6 @@ package store
 import (
 	"cmp"
 	"encoding/binary"
-	"maps"
-	"slices"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
@@ -79,16 +77,19 @@ func (x *settingsIndex) Get(k ledger.SettingsKey) (uint64, bool) {
 // Put implements ledger.SettingsIndex.
 func (x *settingsIndex) Put(k ledger.SettingsKey, position uint64) { x.unsaved[k] = position }
 
-// save adds the new entries to the batch of a checkpoint that has a number of rows.
-func (x *settingsIndex) save(b *Batch, rows uint64) {
-	x.saving, x.unsaved = x.unsaved, map[ledger.SettingsKey]uint64{}
-	for _, k := range slices.SortedFunc(maps.Keys(x.saving), func(a, b ledger.SettingsKey) int { return cmp.Compare(x.saving[a], x.saving[b]) }) {
-		b.Set(settingsKey(k), binary.LittleEndian.AppendUint64(nil, x.saving[k]))
-	}
+// save returns the new entries for a checkpoint that has a number of rows.
+func (x *settingsIndex) save(rows uint64) pendingKeys {
+	saving := x.unsaved
+	x.saving, x.unsaved = saving, map[ledger.SettingsKey]uint64{}
 	if x.next < x.end {
 		rows = x.next
 	}
-	b.Set(settingsScannedKey, binary.LittleEndian.AppendUint64(nil, rows))
+	return func(b *Batch) {
+		for k, position := range saving { // order does not show: the job sorts the keys
+			b.Set(settingsKey(k), binary.LittleEndian.AppendUint64(nil, position))
+		}
+		b.Set(settingsScannedKey, binary.LittleEndian.AppendUint64(nil, rows))
+	}
 }
 
 // Complete implements ledger.SettingsIndex.

@@ -3,7 +3,6 @@ package store
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -54,6 +53,8 @@ type Options struct {
 	HistoryBytes int64
 	// WithoutPacking leaves full history files as they are. The simulator's older seeds need it.
 	WithoutPacking bool
+	// JobBytes is how many bytes of a checkpoint's pages are enough for a Job. Default 128 KiB.
+	JobBytes int
 }
 
 // Checkpoint says up to where the store's last durable checkpoint reaches. The zero value says that
@@ -66,11 +67,17 @@ type Checkpoint struct {
 // Store is the applied state of one replica on disk: history, id index and checkpoints. It belongs to the
 // goroutine that owns the replica, but for Job.Run.
 //
-// A checkpoint at index i is made in this order, which crashes dictate: the history is synced as far as i;
-// one batch takes the accounts that changed, what is in P, the hashes, from which row on ids may be missing in the
-// table, and i itself; the table is flushed; CHECKPOINT is written; only then may the log be cut. No other batch holds an applied index. So
-// whatever a crash leaves, the table's newest checkpoint has its history, and with it its ids; and a table that comes
-// back with less than CHECKPOINT says is damaged.
+// A checkpoint at index i is made in this order, which crashes dictate:
+//
+//  1. The pages of accounts that changed are staged in the table, where they do not count yet.
+//  2. The history is synced as far as i.
+//  3. The head is staged: what is in P, the hashes, from which row on ids may be missing in the
+//     table, and i itself.
+//  4. The table commits pages and head in one durable step.
+//  5. CHECKPOINT is written. Only then may the log be cut.
+//
+// So whatever a crash leaves, the table's newest checkpoint has its history, and with it its ids;
+// and a table that comes back with less than CHECKPOINT says is damaged.
 type Store struct {
 	dir        *datadir.Dir
 	options    Options
@@ -88,11 +95,7 @@ type Store struct {
 	last       Checkpoint
 	head       []byte // of the checkpoint that was read; nil once the state is made
 
-	// Of the checkpoint under way.
-	frozen  *ledger.Frozen
-	end     historyEnd
-	segment uint64 // of the log
-	job     *Job
+	running *runningCheckpoint // nil: none is under way
 }
 
 // Open opens the applied state of a directory, as its last checkpoint has it. Of several generations the one that
@@ -174,10 +177,9 @@ func (s *Store) openParts(end historyEnd, ids indexState, o Options) (err error)
 // encode returns the checkpoint's value, little endian: version 1, identity 28, index, term, rows,
 // segment of the log, groupState.indexed 8 each; as uvarint-counted bytes the rows behind the last
 // full block and the ledger's head; groupState.ranges; CRC32C over all of it 4.
-func (s *Store) encode(c Checkpoint, tail, head []byte) []byte {
+func (s *Store) encode(c Checkpoint, groups groupState, tail, head []byte) []byte {
 	b := append(make([]byte, 0, 8192+len(head)), byte(checkpointVersion+ledger.SavedLevel(head)))
 	b = s.dir.Identity().AppendTo(b)
-	groups := s.index.state.groupsAt(c.Rows)
 	for _, v := range []uint64{c.Index, c.Term, c.Rows, c.Segment, groups.indexed} {
 		b = binary.LittleEndian.AppendUint64(b, v)
 	}
@@ -291,62 +293,6 @@ func (s *Store) inDir(name string) string {
 // Last returns the last durable checkpoint.
 func (s *Store) Last() Checkpoint { return s.last }
 
-// Busy reports whether a checkpoint is under way.
-func (s *Store) Busy() bool { return s.frozen != nil || s.job != nil }
-
-// Begin begins a checkpoint of the state as it is. segment is the number of the log segment that holds the
-// last applied entry. One at a time.
-func (s *Store) Begin(segment uint64) error {
-	invariant.Check(!s.Busy(), "one checkpoint at a time")
-	if s.settings.err != nil {
-		return s.settings.err // Apply may have missed a row
-	}
-	if err := s.history.writeOut(); err != nil {
-		return err
-	}
-	s.end, s.segment = s.history.end(), segment
-	s.frozen = s.state.Freeze()
-	return nil
-}
-
-// Step goes on with the checkpoint by about n pages of accounts. Once everything is gathered it returns the Job that
-// remains, once.
-func (s *Store) Step(n int) *Job {
-	if s.options.Table == nil {
-		if f, offset := s.history.last(); f != nil {
-			s.back.step(s.history.written, f, offset)
-		}
-	}
-	if s.frozen == nil {
-		return nil
-	}
-	if !s.frozen.Step(n) {
-		return nil
-	}
-	f := s.frozen
-	s.frozen = nil
-	c := Checkpoint{raftlog.Start{Index: f.Index, Term: f.Term, Segment: s.segment}, f.Rows}
-	s.job = &Job{store: s, to: c}
-	s.job.files, s.job.names = s.history.takeUnsynced()
-	for _, p := range f.Pages() {
-		s.job.batch.Set(pageKey(nil, p.Number), p.Data)
-		s.job.bytes += uint64(len(p.Data))
-	}
-	s.settings.save(&s.job.batch, c.Rows)
-	s.refunds.save(&s.job.batch)
-	head := f.Head()
-	s.job.level = ledger.SavedLevel(head)
-	s.setCheckpoint(&s.job.batch, c, s.end.tail, head)
-	return s.job
-}
-
-// Done takes note of a Job whose Run has returned nil: its checkpoint is durable.
-func (s *Store) Done(j *Job) {
-	invariant.Check(j == s.job, "the job is the one under way")
-	s.job, s.last, s.settings.saving, s.refunds.saving = nil, j.to, nil, nil
-	s.packer.cover(j.to.Rows, j.level)
-}
-
 // Tick continues the work in the background: it packs the history, and scans a part of it that the
 // index of account settings lacks. It must be called after State, and fails like History.Read.
 func (s *Store) Tick() {
@@ -372,7 +318,7 @@ func (s *Store) Figures() map[string]uint64 {
 	}
 }
 
-// Close closes the files. A Job must have returned.
+// Close closes the files, and abandons a checkpoint that is under way. A Job must have returned.
 func (s *Store) Close() error {
 	err := s.Unpin()
 	if s.index != nil {
@@ -387,55 +333,6 @@ func (s *Store) Close() error {
 	}
 	return err
 }
-
-// Job is the part of a checkpoint that waits for the disk. It may run on any goroutine.
-type Job struct {
-	store *Store // of which it uses only what never changes
-	files []*historyFile
-	names bool
-	batch Batch
-	bytes uint64 // of accounts
-	level uint32 // the format level of the checkpoint
-	to    Checkpoint
-}
-
-// Run makes the checkpoint durable. After an error nothing is known of the disk, and the process must end.
-func (j *Job) Run() error {
-	if err := j.syncFiles(); err != nil {
-		return err
-	}
-	if err := j.store.table.Apply(j.batch); err != nil {
-		return err
-	}
-	if err := j.store.table.Flush(); err != nil {
-		return err
-	}
-	if t, ok := j.store.table.(leveledTable); ok {
-		if err := t.raiseFormat(j.level); err != nil {
-			return err
-		}
-	}
-	// Before anybody relies on it.
-	body := binary.LittleEndian.AppendUint64(nil, j.to.Index)
-	return j.store.dir.Write(j.store.inDir(durableName), durableMagic, body)
-}
-
-func (j *Job) syncFiles() error {
-	for _, f := range j.files {
-		if err := f.SyncData(); err != nil {
-			return fmt.Errorf("sync the history in %s: %w (this server must stop)", j.store.path, err)
-		}
-	}
-	if j.names {
-		if err := datadir.SyncDir(j.store.dir.FS(), j.store.path); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// Checkpoint returns where the job's checkpoint reaches.
-func (j *Job) Checkpoint() Checkpoint { return j.to }
 
 // Files returns the files that the store counts on, but for those that its table removes by itself.
 func (s *Store) Files() []datadir.Watched {

@@ -33,6 +33,8 @@ type storeRun struct {
 	drawID  func() ledger.TransferID // nil: ids are random
 	// rollsBack is set if 0.2.0 also runs on the directory. It cannot run on a bank with refunds.
 	rollsBack bool
+	// jobBytes is the size of the jobs and files of a checkpoint; 0: the defaults.
+	jobBytes int
 }
 
 func storeMap(t *testing.T) shard.Map {
@@ -63,6 +65,7 @@ func (r *storeRun) start() {
 		r.t.Fatal(err)
 	}
 	o := Options{Window: 8, Buckets: smallBuckets, CacheBytes: 8192, HistoryBytes: 3 * historyBlock, Pebble: PebbleOptions{MemTableBytes: 64 << 10}}
+	o.JobBytes, o.Pebble.StagedFileBytes = r.jobBytes, int64(r.jobBytes)
 	if r.table != nil {
 		o.Table = func(string) (Table, error) { return r.table, nil }
 	}

@@ -5,6 +5,8 @@ import (
 	"iter"
 	"maps"
 	"slices"
+
+	"raftbank/internal/support/invariant"
 )
 
 // Table keeps keys with values: the id index and the checkpoints. It has no log of its own: after a
@@ -23,6 +25,12 @@ type Table interface {
 	// Append is Ingest, but each value is added to the value that its key already has. The result is
 	// the concatenation of all of them, in no particular order.
 	Append(r Run) error
+	// Stage writes keys that are neither visible nor durable before Commit. A crash or Close discards
+	// them. Keys must ascend, also from one call to the next, and be in no batch that was applied
+	// since the last Flush. Calls of Stage and Commit must not overlap.
+	Stage(b Batch) error
+	// Commit makes everything that was staged visible and durable in one step.
+	Commit() error
 	// Scan calls each for every key from from up to but excluding to, in ascending order, until it
 	// returns an error. Key and value are good until each returns.
 	Scan(from, to []byte, each func(key, value []byte) error) error
@@ -62,6 +70,7 @@ func (b *Batch) Set(key, value []byte) { *b = append(*b, Pair{key, value}) }
 type MemoryTable struct {
 	durable, live map[string][]byte
 	pending       []Batch
+	staged        Batch
 }
 
 // NewMemoryTable returns an empty table.
@@ -110,6 +119,25 @@ func (t *MemoryTable) Append(r Run) error {
 	return nil
 }
 
+// Stage implements Table.
+func (t *MemoryTable) Stage(b Batch) error {
+	for _, p := range b {
+		if n := len(t.staged); n > 0 {
+			invariant.Check(bytes.Compare(t.staged[n-1].Key, p.Key) < 0, "staged keys ascend")
+		}
+		t.staged.Set(bytes.Clone(p.Key), bytes.Clone(p.Value))
+	}
+	return nil
+}
+
+// Commit implements Table.
+func (t *MemoryTable) Commit() error {
+	t.staged.into(t.durable)
+	t.staged.into(t.live)
+	t.staged = nil
+	return nil
+}
+
 // Scan implements Table.
 func (t *MemoryTable) Scan(from, to []byte, each func(key, value []byte) error) error {
 	var keys []string
@@ -143,7 +171,10 @@ func (t *MemoryTable) View() (View, error) { return &MemoryTable{live: maps.Clon
 func (t *MemoryTable) Health() error { return nil }
 
 // Close implements Table.
-func (t *MemoryTable) Close() error { return nil }
+func (t *MemoryTable) Close() error {
+	t.staged = nil
+	return nil
+}
 
 // Pending returns how many batches were applied since the last Flush.
 func (t *MemoryTable) Pending() int { return len(t.pending) }
@@ -151,6 +182,7 @@ func (t *MemoryTable) Pending() int { return len(t.pending) }
 // Crash is the end of the process that used the table: of the batches since the last Flush the first keep
 // remain.
 func (t *MemoryTable) Crash(keep int) {
+	t.staged = nil
 	t.pending = t.pending[:keep]
 	_ = t.Flush() // it never fails
 	t.live = maps.Clone(t.durable)

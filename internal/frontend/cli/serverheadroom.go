@@ -1,0 +1,46 @@
+package cli
+
+import (
+	"os"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+)
+
+// By default, Go lets the heap grow to twice the live data between two collections. Most of a large
+// server's heap is accounts, which never become garbage, so it gets less headroom: leastGCPercent
+// of the live data, but at least leastHeadroomBytes.
+const (
+	leastHeadroomBytes = 128 << 20
+	leastGCPercent     = 25
+	defaultGCPercent   = 100
+)
+
+// gcPercent returns the value of GOGC for a heap with that much live data.
+func gcPercent(liveBytes uint64) int {
+	percent := 100 * leastHeadroomBytes / max(1, liveBytes)
+	return int(min(max(percent, leastGCPercent), defaultGCPercent))
+}
+
+// limitHeadroom applies gcPercent for the rest of the process, unless the user has configured the
+// garbage collector. It reports whether it does.
+func limitHeadroom() bool {
+	if os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "" {
+		return false
+	}
+	adjustHeadroom(defaultGCPercent)
+	return true
+}
+
+// adjustHeadroom sets GOGC, whose value is current, and runs again after the next collection. Unlike
+// a timer, that keeps up with a heap that grows fast and does not wake an idle server.
+func adjustHeadroom(current int) {
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(live)
+	percent := gcPercent(live[0].Value.Uint64())
+	if percent != current {
+		debug.SetGCPercent(percent)
+	}
+	garbage := new(*byte) // a pointer, so that it shares its allocation with nothing
+	runtime.AddCleanup(garbage, adjustHeadroom, percent)
+}

@@ -1,0 +1,22 @@
+package cli
+
+import "testing"
+
+func TestGCPercent(t *testing.T) {
+	for liveMiB, want := range map[uint64]int{0: 100, 20: 100, 128: 100, 256: 50, 512: 25, 10_000: 25} {
+		if got := gcPercent(liveMiB << 20); got != want {
+			t.Errorf("%d MiB of live data: GOGC is %d, want %d", liveMiB, got, want)
+		}
+	}
+}
+
+func TestUserConfiguresTheCollector(t *testing.T) {
+	for name, value := range map[string]string{"GOGC": "100", "GOMEMLIMIT": "4GiB"} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv(name, value)
+			if limitHeadroom() {
+				t.Error("the server overrides the setting")
+			}
+		})
+	}
+}

@@ -1,0 +1,214 @@
+package store
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// applyDrawn applies n new entries.
+func (r *storeRun) applyDrawn(n int) {
+	for range n {
+		e := r.draw()
+		r.entries = append(r.entries, e)
+		r.truth.Apply(uint64(len(r.entries)), 1, e)
+		r.state.Apply(uint64(len(r.entries)), 1, e)
+	}
+}
+
+// completeCheckpoint runs the remaining jobs of a checkpoint, and calls before ahead of each.
+func completeCheckpoint(t testing.TB, s *Store, before func(*Job)) {
+	t.Helper()
+	for s.Busy() {
+		if j := s.Step(stepPages); j != nil {
+			before(j)
+			must(t, j.Run())
+			s.Done(j)
+		}
+	}
+}
+
+// newStreamingRun returns a run on Pebble in which each page has its own job and its own file.
+func newStreamingRun(t *testing.T, fs vfs.FS) *storeRun {
+	r := newStoreRun(t, fs, nil, 1)
+	r.jobBytes = 1
+	r.start()
+	return r
+}
+
+// stagedNames lists the files of a checkpoint that Pebble has not taken.
+func (r *storeRun) stagedNames() []string {
+	names, err := r.fs.List(r.fs.PathJoin(r.store.path, indexName))
+	must(r.t, err)
+	return slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, "staged-") })
+}
+
+// TestCrashInStreamedCheckpoint lets power fail before every disk operation of a checkpoint that
+// replaces another. A start checks the pages against the hash in the head, so it finds any mixture.
+func TestCrashInStreamedCheckpoint(t *testing.T) {
+	if testing.Short() || underRace {
+		t.Skip("exhaustive")
+	}
+	mem := vfs.NewCrashableMem()
+	fs := &imagesFS{FS: mem}
+	r := newStreamingRun(t, fs)
+	must(t, r.store.Begin(1))
+	completeCheckpoint(t, r.store, func(*Job) {})
+	r.durable = r.store.Last()
+	r.applyDrawn(10)
+
+	var images []image
+	setHook := func(before func(op, name string)) {
+		fs.mu.Lock()
+		defer fs.mu.Unlock()
+		fs.before = before
+	}
+	setHook(func(op, name string) {
+		for _, percent := range []int{0, 50, 100} {
+			clone := mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: testRNG(len(images))})
+			images = append(images, image{mem: clone, at: op + " " + name})
+		}
+	})
+	must(t, r.store.Begin(1))
+	r.applyDrawn(1)
+	completeCheckpoint(t, r.store, func(*Job) {})
+	setHook(nil)
+	must(t, r.store.Close())
+
+	cameBackAt, mostLeft := map[uint64]int{}, 0
+	for _, i := range images {
+		t.Logf("a crash before %s", i.at)
+		again := *r
+		again.fs = i.mem
+		mostLeft = max(mostLeft, len(again.stagedNames()))
+		again.start()
+		again.checkIDs()
+		if left := again.stagedNames(); len(left) > 0 || again.state.Hash() != r.truth.Hash() {
+			t.Fatalf("the accounts differ, or these files are left: %v", left)
+		}
+		cameBackAt[again.store.Last().Index]++
+		must(t, again.store.Close())
+	}
+	if len(cameBackAt) != 2 || mostLeft < 4 {
+		t.Errorf("starts by checkpoint: %v; a crash left at most %d files", cameBackAt, mostLeft)
+	}
+}
+
+func TestCloseAbandonsCheckpoint(t *testing.T) {
+	r := newStreamingRun(t, vfs.NewMem())
+	must(t, r.store.Begin(1))
+	must(t, r.store.Step(1).Run())
+	staged := r.stagedNames()
+	must(t, r.store.Close())
+	if left := r.stagedNames(); len(staged) != 1 || len(left) != 0 {
+		t.Errorf("files before Close: %v; after it: %v", staged, left)
+	}
+}
+
+func TestPinnedCheckpointOutlivesTheNextOne(t *testing.T) {
+	r := newStreamingRun(t, vfs.NewMem())
+	defer func() { must(t, r.store.Close()) }()
+	pages := func() []byte {
+		_, _, err := r.store.Pin()
+		must(t, err)
+		data, _, err := r.store.Part(wire.PartPages, 0, 1<<20)
+		must(t, err)
+		return data
+	}
+	must(t, r.store.Begin(1))
+	completeCheckpoint(t, r.store, func(*Job) {})
+	first := pages()
+	r.applyDrawn(10)
+	must(t, r.store.Begin(1))
+	completeCheckpoint(t, r.store, func(*Job) {
+		must(t, r.store.Unpin())
+		if !slices.Equal(pages(), first) {
+			t.Fatal("staged pages are visible")
+		}
+	})
+	if !slices.Equal(pages(), first) {
+		t.Error("the pinned pages have changed")
+	}
+	must(t, r.store.Unpin())
+	if slices.Equal(pages(), first) {
+		t.Error("the new pages are not visible")
+	}
+}
+
+// newLargeRun returns a run whose accounts take 12 MB in a checkpoint.
+func newLargeRun(t *testing.T) *storeRun {
+	r := newStoreRun(t, vfs.NewMem(), NewMemoryTable(), 1)
+	m, err := shard.NewMap([]shard.Assignment{{Shard: 1, Range: shard.Range{First: 1, Last: 100_000}}})
+	must(t, err)
+	r.entries[0].Commands[0].Genesis = &ledger.Genesis{Shard: 1, Map: m, OpeningBalance: 40}
+	r.start()
+	return r
+}
+
+// TestCheckpointMovesInBoundedPieces follows a checkpoint to a disk that stalls, and on to another
+// replica.
+func TestCheckpointMovesInBoundedPieces(t *testing.T) {
+	const slack = 2 * ledger.PlainPageBytes
+	s := newLargeRun(t).store
+	must(t, s.Begin(1))
+	stalled := s.Step(stepPages)
+	for range 10 {
+		if s.Step(1<<20) != nil {
+			t.Fatal("two jobs at once")
+		}
+	}
+	if n := s.running.frozen.ReadyBytes(); n > maxReadyJobs*defaultJobBytes+slack {
+		t.Errorf("%d bytes wait for the disk", n)
+	}
+	must(t, stalled.Run())
+	s.Done(stalled)
+	jobs := 0
+	completeCheckpoint(t, s, func(j *Job) {
+		jobs++
+		if jobs > 1 && len(j.pages) > stepPages || s.Last().Index != 0 {
+			t.Errorf("job %d has %d pages, and the last checkpoint is %+v", jobs, len(j.pages), s.Last())
+		}
+	})
+	m, _, err := s.Pin()
+	must(t, err)
+	part, ok, err := s.Part(wire.PartPages, 0, 64<<10)
+	must(t, err)
+	if !ok || len(part) > 64<<10+slack || m.HeadBytes > 1<<10 {
+		t.Errorf("a part has %d bytes, and the head %d", len(part), m.HeadBytes)
+	}
+}
+
+func TestShortPauseCausesNoLargeCheckpoint(t *testing.T) {
+	r := newLargeRun(t)
+	s := r.store
+	fillFile := func() {
+		for s.packer.uncovered(ledger.Level) == 0 {
+			if e := r.draw(); e.Commands[0].Kind == ledger.CmdTransfer {
+				index, _ := r.state.Applied()
+				r.state.Apply(index+1, 1, e)
+			}
+		}
+	}
+	idleTicksUntilDue := func() (ticks int) {
+		for s.Tick(); !s.packingWaits() && ticks <= longIdleTicks; ticks++ {
+			s.Tick()
+		}
+		return ticks
+	}
+	fillFile()
+	if got := idleTicksUntilDue(); got != longIdleTicks {
+		t.Errorf("a checkpoint of all accounts is due after %d ticks, want %d", got, longIdleTicks)
+	}
+	must(t, s.Begin(1))
+	completeCheckpoint(t, s, func(*Job) {})
+	fillFile()
+	if got := idleTicksUntilDue(); got != idleTicks {
+		t.Errorf("a checkpoint of few accounts is due after %d ticks, want %d", got, idleTicks)
+	}
+}
