@@ -28,6 +28,9 @@ func drawFetches(o Options, segmentBytes int64) fetchPlan {
 		},
 		kill: pick(rng, []float64{0, 0.05, 0.3}),
 	}
+	// With small slices, entries are applied during counts and during a leader's takeover.
+	p.limits.CountSlice = pick(rng, []int{1, 1, 3})
+	p.limits.LoadPerTick = pick(rng, []int{2, 16, 0})
 	if !o.may(faultFetch) {
 		p.kill = 0
 	}
