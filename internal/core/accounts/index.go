@@ -3,8 +3,6 @@ package accounts
 import (
 	"iter"
 
-	"github.com/tidwall/btree"
-
 	"raftbank/internal/core/shard"
 )
 
@@ -20,7 +18,7 @@ type Identity struct {
 // index finds the slots of the accounts that were added after the founding ones.
 type index struct {
 	identities identityList // in the order of their slots
-	byName     btree.Map[string, int32]
+	byName     nameTree
 	bySeries   []seriesRuns
 	bank       map[uint64]int32 // by bankKey
 	bankSlots  []int32          // ascending
@@ -48,7 +46,7 @@ func bankKey(a shard.Account, c shard.Currency) uint64 { return uint64(c)<<32 | 
 
 func (x *index) add(slot int, id Identity, c shard.Currency) {
 	if x.addNumber(slot, id, c); id.Name != "" {
-		x.byName.Set(id.Name, int32(slot))
+		x.byName.set(&x.identities, x.identities.len()-1)
 	}
 }
 
@@ -147,8 +145,8 @@ func (t *Table) AppendSlots(slots []int32, numbers []shard.Account) []int32 {
 
 // FindName returns the slot of the account with a name, or NoSlot.
 func (t *Table) FindName(name string) int {
-	if slot, ok := t.index.byName.Get(name); ok {
-		return int(slot)
+	if position, ok := t.index.byName.find(&t.index.identities, name); ok {
+		return t.founding + position
 	}
 	return NoSlot
 }
@@ -174,7 +172,11 @@ func (t *Table) FindAll(a shard.Account) iter.Seq[int] {
 // NamesFrom yields the names from one on, in ascending order, with their slots.
 func (t *Table) NamesFrom(first string) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
-		t.index.byName.Ascend(first, func(name string, slot int32) bool { return yield(name, int(slot)) })
+		for name, position := range t.index.byName.from(&t.index.identities, first) {
+			if !yield(name, t.founding+position) {
+				return
+			}
+		}
 	}
 }
 
@@ -183,7 +185,7 @@ func (t *Table) Identity(slot int) Identity {
 	if slot < t.founding {
 		return Identity{Number: t.first + shard.Account(slot)}
 	}
-	return *t.index.identities.at(slot - t.founding)
+	return t.index.identities.at(slot - t.founding)
 }
 
 // Number returns the number of the account in a slot.

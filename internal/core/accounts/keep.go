@@ -33,11 +33,9 @@ func (t *Table) Keep(founding shard.Range, keep func(shard.Account) bool, old At
 			t.index.addNumber(slot, id, a.Currency)
 		}
 	}
-	from.index.byName.Scan(func(name string, i int32) bool {
-		if slots[i] != NoSlot {
-			t.index.byName.Load(name, slots[i]) // much faster than Set for names in order
-		}
-		return true
+	t.index.byName = from.index.byName.renumbered(func(position int) (int, bool) {
+		slot := int(slots[from.founding+position])
+		return slot - t.founding, slot != NoSlot
 	})
 	t.metadata = map[int]uint64{}
 	for i, position := range from.metadata { // order does not show: a map is filled

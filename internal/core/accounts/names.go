@@ -4,8 +4,6 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/tidwall/btree"
-
 	"raftbank/internal/core/shard"
 )
 
@@ -42,15 +40,24 @@ func (n *Names) Append(names []string, numbers []shard.Account) []string {
 }
 
 // SortedNames is a snapshot of the tree of names. Any goroutine may read it while the table grows.
-type SortedNames struct{ tree *btree.Map[string, int32] }
+type SortedNames struct {
+	tree       nameTree
+	identities identityList
+}
 
 // SortedNames returns the names that exist now, in constant time. Afterwards the table copies each
 // node of the tree before it first changes it.
-func (t *Table) SortedNames() SortedNames { return SortedNames{t.index.byName.Copy()} }
+func (t *Table) SortedNames() SortedNames {
+	return SortedNames{t.index.byName.snapshot(), t.index.identities}
+}
 
 // From yields the names from one on, in ascending order.
 func (n SortedNames) From(first string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		n.tree.Ascend(first, func(name string, _ int32) bool { return yield(name) })
+		for name := range n.tree.from(&n.identities, first) {
+			if !yield(name) {
+				return
+			}
+		}
 	}
 }

@@ -118,7 +118,7 @@ func (t *Table) grow(n int) int {
 func (t *Table) Len() int { return t.count }
 
 // Customers returns the number of accounts that are not the bank's own.
-func (t *Table) Customers() int { return t.founding + t.index.byName.Len() }
+func (t *Table) Customers() int { return t.founding + t.index.byName.count }
 
 // At returns a slot for reading. The pointer is valid until the next Add.
 func (t *Table) At(slot int) *Slot {
