@@ -241,6 +241,9 @@ func (s *server) wake() {
 	}
 	s.woken = true
 	delay := s.rng.between(0, 100)
+	if s.machine != nil && s.machine.Counting() { // a slice of a large bank takes milliseconds
+		delay *= 100
+	}
 	if s.w.now < s.starvedUntil {
 		delay = s.rng.between(0, 200*millisecond)
 	}

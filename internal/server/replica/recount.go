@@ -91,6 +91,9 @@ func (q *recounts) close(conn uint64) {
 	q.waiting = slices.DeleteFunc(q.waiting, gone)
 }
 
+// Counting reports whether the replica is in the middle of adding up its accounts.
+func (r *Replica) Counting() bool { return r.recounts.count != nil }
+
 // recount calls done with a count as of the applied entry or a later one, or replies BUSY. A count
 // reads only committed state, so it continues if the replica loses leadership.
 func (r *Replica) recount(c call, done func(*ledger.Count)) {
