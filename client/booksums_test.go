@@ -23,16 +23,16 @@ func TestCachedSumsEqualTheFullScan(t *testing.T) {
 			accounts := ok[[]Account](t)(c.FindAll(t.Context(), m.names...))
 			caches := map[*ledger.State]*view.SumCache{}
 			compare := func(stage string, stateOf func(shard.ID) *ledger.State) {
-				n.set(func() {
-					for _, s := range n.bank.Topology.Map().Shards() {
-						state := stateOf(s)
-						if caches[state] == nil {
-							caches[state] = new(view.SumCache)
-						}
-						k := sumsCheck{m, view.View{State: state, Sums: caches[state], ScanBudget: []int{13, 70}[seed]}}
-						k.compare(fmt.Sprintf("seed %d, %s after %s", seed, s, stage), accounts)
+				n.mu.Lock()
+				defer n.mu.Unlock()
+				for _, s := range n.bank.Topology.Map().Shards() {
+					state := stateOf(s)
+					if caches[state] == nil {
+						caches[state] = new(view.SumCache)
 					}
-				})
+					k := sumsCheck{m, view.View{State: state, Sums: caches[state], ScanBudget: []int{13, 70}[seed]}}
+					k.compare(fmt.Sprintf("seed %d, %s after %s", seed, s, stage), accounts)
+				}
 			}
 			m.pay(70)
 			compare("payments", n.bank.State)
@@ -40,10 +40,27 @@ func TestCachedSumsEqualTheFullScan(t *testing.T) {
 			m.pay(20)
 			compare("an erasure", n.bank.State)
 			n.set(func() { n.bank.Split(shard.ID(1 + seed)) })
+			n.set(func() { commitUntimed(t, n.bank.State(1)) })
 			m.pay(40)
 			compare("a split", n.bank.State)
 			compare("a restore", func(s shard.ID) *ledger.State { return restoredState(t, n.bank.State(s)) })
 		})
+	}
+}
+
+// commitUntimed posts a transfer from the second shard without a commit time, as version 0.2.0 did.
+func commitUntimed(t *testing.T, s *ledger.State) {
+	here, _ := s.Table().Range(s.Shard())
+	there, _ := s.Table().Range(2)
+	op := ledger.Operation{ledger.Transfer{ID: ledger.TransferID{9}, Debit: there.First, Credit: here.First, Amount: ledger.Units(3)}.Record()}
+	facts := []ledger.ShardFact{{Shard: 2, Fact: ledger.FactYes}}
+	index, _ := s.Applied()
+	results := s.Apply(index+1, 1, &ledger.Entry{Commands: []ledger.Command{
+		{Kind: ledger.CmdPrepare, Version: s.Version(), Records: op, Digests: []ledger.Digest{op.Digest()}},
+		{Kind: ledger.CmdFinish, Version: s.Version(), Finishes: []ledger.Finish{{ID: op[0].ID(), Digest: op.Digest(), Commit: true, Facts: facts}}},
+	}})
+	if results[1].State != ledger.Committed {
+		t.Errorf("the transfer without a commit time ended as %+v", results)
 	}
 }
 
@@ -63,8 +80,8 @@ func restoredState(t *testing.T, old *ledger.State) *ledger.State {
 		rows = rows[n:]
 	}
 	var endings []ledger.Ending
-	for _, vote := range replay.Votes() { // without commit times, so they count as in transit
-		endings = append(endings, ledger.Ending{ID: vote.ID, Commit: true, Epoch: vote.Epoch})
+	for _, vote := range replay.Votes() {
+		endings = append(endings, ledger.Ending{ID: vote.ID, Commit: true, Epoch: vote.Epoch, CommitNs: vote.TimeNs})
 	}
 	if err := replay.End(1000, endings); err != nil {
 		t.Fatal(err)
