@@ -271,6 +271,10 @@ const (
 	DateOutsideDigest
 	TermsMixed
 	SideCountedTwice
+	SumsSurviveSplit
+	SumsIgnoreKnownAt
+	SumsIgnoreZone
+	StretchPassesTime
 	RestoreLosesChart
 	RefundDebitsAsset
 	FutureDateAccepted
@@ -560,6 +564,10 @@ func All() []Info {
 		{DateOutsideDigest, "date-outside-digest", "the digest does not cover the effective date", ""},
 		{TermsMixed, "terms-mixed", "the parts of one payment may have different terms", ""},
 		{SideCountedTwice, "side-counted-twice", "a child's trial balance also has the bank's sides of the rows that it inherited", ""},
+		{SumsSurviveSplit, "sums-survive-split", "cached sums are still used after a split", ""},
+		{SumsIgnoreKnownAt, "sums-ignore-known-at", "cached sums are used although only some of their payments were known", ""},
+		{SumsIgnoreZone, "sums-ignore-zone", "cached sums are used for another time zone", ""},
+		{StretchPassesTime, "stretch-passes-time", "a past balance skips a cached stretch that reaches back beyond its time", ""},
 		{RestoreLosesChart, "restore-loses-chart", "a restore does not add the entries of the chart that a shard lacks", ""},
 		{RefundDebitsAsset, "refund-debits-asset", "the right refund may take money from an asset account", ""},
 		{FutureDateAccepted, "future-date-accepted", "a leader accepts any effective date", ""},
