@@ -8,17 +8,17 @@ import (
 )
 
 // By default, Go lets the heap grow to twice the live data between two collections. Most of a large
-// server's heap is accounts, which never become garbage, so it gets less headroom: leastGCPercent
-// of the live data, but at least leastHeadroomBytes.
+// server's heap is accounts, which never become garbage and cost a collection little. So a heap that
+// would exceed smallHeapBytes gets less headroom, down to leastGCPercent of the live data.
 const (
-	leastHeadroomBytes = 128 << 20
-	leastGCPercent     = 25
-	defaultGCPercent   = 100
+	smallHeapBytes   = 320 << 20
+	leastGCPercent   = 25
+	defaultGCPercent = 100
 )
 
 // gcPercent returns the value of GOGC for a heap with that much live data.
 func gcPercent(liveBytes uint64) int {
-	percent := 100 * leastHeadroomBytes / max(1, liveBytes)
+	percent := 100*smallHeapBytes/int64(max(1, liveBytes)) - 100
 	return int(min(max(percent, leastGCPercent), defaultGCPercent))
 }
 

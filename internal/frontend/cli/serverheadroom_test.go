@@ -3,7 +3,7 @@ package cli
 import "testing"
 
 func TestGCPercent(t *testing.T) {
-	for liveMiB, want := range map[uint64]int{0: 100, 20: 100, 128: 100, 256: 50, 512: 25, 10_000: 25} {
+	for liveMiB, want := range map[uint64]int{0: 100, 20: 100, 160: 100, 200: 60, 256: 25, 10_000: 25} {
 		if got := gcPercent(liveMiB << 20); got != want {
 			t.Errorf("%d MiB of live data: GOGC is %d, want %d", liveMiB, got, want)
 		}
