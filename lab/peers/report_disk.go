@@ -56,7 +56,7 @@ func storedIn(dir string) (s stored) {
 
 // stored waits until packing and indexing have caught up, and returns the mean of the replicas.
 func (b *bank) stored(ctx context.Context) (sum stored, err error) {
-	_, err = process.Await(time.Minute, "packing catches up", func() (bool, string) {
+	_, err = process.Await(5*time.Minute, "packing catches up", func() (bool, string) {
 		status := b.servers.Status()
 		for _, c := range status.Shards {
 			for _, server := range c.Servers {

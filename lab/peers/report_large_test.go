@@ -1,0 +1,58 @@
+package main
+
+import (
+	"io"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/lab/process"
+)
+
+func TestBackupTimings(t *testing.T) {
+	log := `{"time":"2026-01-01T00:00:10Z","msg":"took the first backup","took":10000000000}
+{"time":"2026-01-01T00:01:01Z","msg":"backup failed; retrying until it succeeds","err":"no leader"}
+not JSON
+`
+	began := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	got := backupTimings(log, time.Minute, began, began.Add(150*time.Second))
+	want := timings{Seconds: []float64{10}, Unfinished: 90, Failures: []string{"no leader"}}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+	if got.longest() != 90 {
+		t.Errorf("the longest backup took %v s, want the 90 s of the unfinished one", got.longest())
+	}
+}
+
+// TestLargeSections runs the sections at a tiny size, with this version in place of the release.
+// They check statements, reports and conservation themselves. No time or rate is judged.
+func TestLargeSections(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts many banks")
+	}
+	dir := t.TempDir()
+	program, err := process.Build(dir, "raftbank", "-C", "../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &sitting{
+		o:        &options{raftbank: program, accounts: 100, customers: 200, runs: 1, duration: 50 * time.Millisecond},
+		large:    largeOptions{earlier: 3000, numbered: 1000, interval: time.Second},
+		releases: map[string]string{largeRelease: program},
+		dir:      dir, out: t.Output(), log: io.Discard,
+	}
+	large := slices.DeleteFunc(slices.Clone(sections), func(x section) bool { return !strings.HasPrefix(x.name, "large") })
+	if err := s.measure(t.Context(), large); err != nil {
+		t.Fatal(err)
+	}
+	var rows []int
+	for _, table := range s.Tables {
+		rows = append(rows, len(table.Rows))
+	}
+	if want := []int{len(busyRows), 2, 3, len(busyRows), 6, 5, 2}; !slices.Equal(rows, want) {
+		t.Errorf("the tables have %v rows, want %v", rows, want)
+	}
+}
