@@ -21,10 +21,11 @@ const backupFolder = "backup"
 
 // largeOptions are the sizes of the sections on a large bank.
 type largeOptions struct {
-	earlier  int           // payments that the aged bank has behind it
-	numbered uint64        // accounts of the bank that is audited
-	interval time.Duration // between backups, and between reports
-	keep     string        // directory that keeps the aged bank between reports; "": none
+	earlier    int           // payments that the aged bank has behind it
+	numbered   uint64        // accounts of the bank that is audited
+	interval   time.Duration // between backups, and between reports
+	keep       string        // directory that keeps the aged bank between reports; "": none
+	steadyRate int           // payments per second in the section large-steady
 }
 
 // largeBench measures a large bank. Each measurement starts from a copy of the same aged bank, which

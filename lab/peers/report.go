@@ -39,6 +39,7 @@ var sections = []section{
 	{"ids", (*sitting).ids}, {"search", (*sitting).search}, {"books", (*sitting).books}, {"peers", (*sitting).peers},
 	{"large", largeSection((*largeBench).busy)},
 	{"large-costs", largeSection((*largeBench).costs)},
+	{"large-steady", largeSection((*largeBench).steady)},
 	{"large-reads", largeSection((*largeBench).reads)},
 	{"large-statement", largeSection((*largeBench).statements)},
 	{"large-audits", largeSection((*largeBench).audits)},
@@ -79,6 +80,7 @@ func reportFlags(o *options) func(context.Context, *options) error {
 	flag.IntVar(&large.earlier, "earlier", 10_000_000, "payments that the large bank has behind it")
 	flag.Uint64Var(&large.numbered, "audited-accounts", 10_000_000, "numbered accounts in the section large-audits")
 	flag.DurationVar(&large.interval, "interval", time.Minute, "time between the large bank's backups and reports; the section large lasts --runs of them")
+	flag.IntVar(&large.steadyRate, "steady-rate", 12_000, "payments per second in the section large-steady; choose a third of the aged bank's rate in large-costs")
 	flag.StringVar(&large.keep, "keep-aged", "", "keep the large bank's earlier payments in this directory, and reuse them")
 	return func(ctx context.Context, o *options) error {
 		for name := range strings.SplitSeq(*only, ",") {
@@ -89,8 +91,8 @@ func reportFlags(o *options) func(context.Context, *options) error {
 		if *payments < 1 || o.duration < 10*time.Millisecond || o.warmup < 0 {
 			return errors.New("--payments must be positive, --duration at least 10ms, and --warmup at least 0")
 		}
-		if large.earlier < 1000 || large.numbered < 2 || large.interval < time.Second {
-			return errors.New("--earlier must be at least 1000, --audited-accounts at least 2, and --interval at least 1s")
+		if min(large.earlier, large.steadyRate) < 1000 || large.numbered < 2 || large.interval < time.Second {
+			return errors.New("--earlier and --steady-rate must be at least 1000, --audited-accounts at least 2, and --interval at least 1s")
 		}
 		s := &sitting{Started: time.Now(), Machine: loadtest.Machine(), o: o, payments: *payments, large: large, out: os.Stdout, log: os.Stderr, releases: map[string]string{}}
 		var err error

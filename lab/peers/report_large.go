@@ -37,23 +37,40 @@ func (l *largeBench) contender(name string, b *protectedBank, load loadtest.Opti
 	}}
 }
 
-// busy runs each version at its top rate beside all readers.
-func (l *largeBench) busy(ctx context.Context) error {
-	return l.compareBusy(ctx, "A large bank at its top rate", l.load(l.s.o.runs))
+// scenario is a version with the readers that run beside its payments.
+type scenario struct {
+	build
+	beside []reader
 }
 
-// compareBusy makes one run of each version beside all readers, and checks the bank afterwards.
-func (l *largeBench) compareBusy(ctx context.Context, title string, load loadtest.Options) error {
-	var pair []*contender
-	defer func() { l.s.print(busyTable(title, pair)) }()
-	for _, v := range l.versions() {
-		b, err := l.startAged(ctx, v)
+var allReaders = []reader{(*readers).follow, (*readers).backUp, (*readers).search, (*readers).report}
+
+// busy runs each version at its top rate beside all readers.
+func (l *largeBench) busy(ctx context.Context) error {
+	return l.compare(ctx, "A large bank at its top rate", l.load(l.s.o.runs), scenario{l.own, allReaders}, scenario{l.release, allReaders})
+}
+
+// steady is busy at a fixed rate. This version also runs without searches and reports.
+func (l *largeBench) steady(ctx context.Context) error {
+	load := l.load(l.rounds())
+	load.Rate = float64(l.steadyRate)
+	followed := scenario{l.own, []reader{(*readers).follow, (*readers).backUp}}
+	followed.name += ", feed and backup only"
+	return l.compare(ctx, "A large bank at a steady rate", load, followed, scenario{l.own, allReaders}, scenario{l.release, allReaders})
+}
+
+// compare makes one run of each scenario, and checks the bank afterwards.
+func (l *largeBench) compare(ctx context.Context, title string, load loadtest.Options, scenarios ...scenario) error {
+	var columns []*contender
+	defer func() { l.s.print(busyTable(title, columns)) }()
+	for _, x := range scenarios {
+		b, err := l.startAged(ctx, x.build)
 		if err != nil {
 			return err
 		}
-		c := l.contender(v.name, b, load, (*readers).follow, (*readers).backUp, (*readers).search, (*readers).report)
+		c := l.contender(x.name, b, load, x.beside...)
 		l.s.alternate(ctx, 1, c)
-		pair = append(pair, c)
+		columns = append(columns, c)
 		if err := b.check(ctx); err != nil {
 			return err
 		}
@@ -62,8 +79,7 @@ func (l *largeBench) compareBusy(ctx context.Context, title string, load loadtes
 	return nil
 }
 
-// costs measures what age, backups and reports cost. It then runs both versions at a third of the
-// rate that the aged bank has without readers.
+// costs measures what age, backups and reports cost.
 func (l *largeBench) costs(ctx context.Context) error {
 	aged, err := l.startAged(ctx, l.own)
 	if err != nil {
@@ -90,18 +106,12 @@ func (l *largeBench) costs(ctx context.Context) error {
 	}
 	read := l.contender("aged bank with backups and reports", aged, l.load(1), (*readers).backUp, (*readers).report)
 	l.s.alternate(ctx, l.rounds(), young, alone, read)
-	l.s.cleanUp()
 
 	t := newTable("The cost of age, backups and reports", "Throughput", ">Ratio: median (range)")
 	t.add("Aged bank, against a new one", ratio(alone, young, (*result).rate))
 	t.add("With backups and reports, against without", ratio(read, alone, (*result).rate))
 	l.s.print(t, rateTable("The cost of age, backups and reports: rates", young, alone, read))
-	if len(alone.Runs) == 0 {
-		return errors.New("the top rate is unknown")
-	}
-	third := l.load(l.rounds())
-	third.Rate = math.Round(alone.rate() / 3)
-	return l.compareBusy(ctx, "A large bank at a third of its top rate", third)
+	return nil
 }
 
 // audits counts the elections while audits and backups alternate under full load. The release makes
@@ -149,8 +159,11 @@ func (t *timings) percentile(p int) float64 {
 	return slices.Sorted(slices.Values(t.Seconds))[(len(t.Seconds)-1)*p/100]
 }
 
-// longest includes the request that had not finished.
+// longest includes the request that had not finished. It is NaN for a reader that did not run.
 func (t *timings) longest() float64 {
+	if len(t.Seconds) == 0 && t.Unfinished == 0 {
+		return math.NaN()
+	}
 	return slices.Max(append([]float64{t.Unfinished}, t.Seconds...))
 }
 

@@ -40,7 +40,7 @@ func TestLargeSections(t *testing.T) {
 	}
 	s := &sitting{
 		o:        &options{raftbank: program, accounts: 100, customers: 200, runs: 1, duration: 50 * time.Millisecond},
-		large:    largeOptions{earlier: 3000, numbered: 1000, interval: time.Second},
+		large:    largeOptions{earlier: 3000, numbered: 1000, steadyRate: 3000, interval: time.Second},
 		releases: map[string]string{largeRelease: program},
 		dir:      dir, out: t.Output(), log: io.Discard,
 	}
