@@ -4,7 +4,6 @@ import (
 	"io"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -30,9 +29,6 @@ not JSON
 // TestLargeSections runs the sections at a tiny size, with this version in place of the release.
 // They check statements, reports and conservation themselves. No time or rate is judged.
 func TestLargeSections(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts many banks")
-	}
 	dir := t.TempDir()
 	program, err := process.Build(dir, "raftbank", "-C", "../..")
 	if err != nil {
@@ -44,15 +40,28 @@ func TestLargeSections(t *testing.T) {
 		releases: map[string]string{largeRelease: program},
 		dir:      dir, out: t.Output(), log: io.Discard,
 	}
-	large := slices.DeleteFunc(slices.Clone(sections), func(x section) bool { return !strings.HasPrefix(x.name, "large") })
-	if err := s.measure(t.Context(), large); err != nil {
-		t.Fatal(err)
+	wantRows := map[string][]int{ // of each table
+		"large":           {len(busyRows)},
+		"large-costs":     {2, 3},
+		"large-steady":    {len(busyRows)},
+		"large-reads":     {6},
+		"large-statement": {5},
+		"large-audits":    {2},
 	}
-	var rows []int
-	for _, table := range s.Tables {
-		rows = append(rows, len(table.Rows))
-	}
-	if want := []int{len(busyRows), 2, 3, len(busyRows), 6, 5, 2}; !slices.Equal(rows, want) {
-		t.Errorf("the tables have %v rows, want %v", rows, want)
+	for _, x := range sections {
+		if wantRows[x.name] == nil || testing.Short() && x.name != "large" {
+			continue
+		}
+		s.Tables = nil
+		if err := s.measure(t.Context(), []section{x}); err != nil {
+			t.Fatal(err)
+		}
+		var rows []int
+		for _, table := range s.Tables {
+			rows = append(rows, len(table.Rows))
+		}
+		if !slices.Equal(rows, wantRows[x.name]) {
+			t.Errorf("the tables of %s have %v rows, want %v", x.name, rows, wantRows[x.name])
+		}
 	}
 }
