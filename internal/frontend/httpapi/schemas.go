@@ -157,6 +157,9 @@ func describeSchemas(registry huma.Registry) {
 			if name == "amounts" { // a field's rule describes the list, not its items
 				p.Items.Pattern, p.Items.MaxLength = unsignedForm, new(39)
 			}
+			if named.name == "ErasureRequest" {
+				p.Items.Pattern, p.Items.MaxLength = accountForm, new(64)
+			}
 			p.Nullable = p.Nullable && !request // decode refuses null
 			describeInteger(p)
 			switch {
