@@ -58,7 +58,7 @@ func checkCounts(text []byte) error {
 			return nil
 		}
 		switch kind, length := d.StackIndex(d.StackDepth()); {
-		case kind == '[' && length > client.MaxParts: // every array of a request has one item for each part
+		case kind == '[' && length > client.MaxParts: // every array of a payment has one item for each part
 			return fmt.Errorf("parts: a transfer can have at most %d parts, but this one has more", client.MaxParts)
 		case kind == '{' && length > 2*maxMembers: // names and values count separately
 			return fmt.Errorf("an object has more than %d fields; id, reference, date and metadata may take %d bytes together", maxMembers, client.MaxNote)
@@ -68,7 +68,8 @@ func checkCounts(text []byte) error {
 
 // decode reads JSON as money wants it: unknown fields and fields that stand twice are errors, and "AMOUNT" is not "amount".
 func decode(text []byte, v any) error {
-	if len(text) > smallTextBytes {
+	_, erasure := v.(*erasureRequest) // its list is not of parts, and maxBodyBytes bounds its memory
+	if len(text) > smallTextBytes && !erasure {
 		if err := checkCounts(text); err != nil {
 			return err
 		}

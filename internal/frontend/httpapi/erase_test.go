@@ -46,4 +46,8 @@ func TestOwnersGetTheErasuresOfWhatTheySee(t *testing.T) {
 	expect(t, api, `POST /v1/erasures {"accounts":["eve:eur","bob:eur"]}`, 200, `"related":0,"account_metadata":true`)
 	expect(t, api, "GET /v1/transfers/kept", 200, "!reference")
 	expect(t, api, "GET /v1/accounts/eve:eur", 200, "!crm")
+
+	longest := `"eve:eur"` + strings.Repeat(`,"bob:eur"`, maxErasedAccounts-1)
+	expect(t, api, `POST /v1/erasures {"accounts":[`+longest+`]}`, 200)
+	expect(t, api, `POST /v1/erasures {"accounts":[`+longest+`,"ann:eur"]}`, 400, "must have 1 to 1000")
 }
