@@ -19,6 +19,9 @@ func drawUpgrade(w *world) upgrade {
 		if len(w.plan.bankAccounts) > 0 && rng.chance(0.7) {
 			u.from = ledger.LevelFacts
 		}
+		if rng.chance(0.25) {
+			u.from = ledger.LevelNames
+		}
 		return u
 	}
 	return upgrade{}

@@ -28,7 +28,11 @@ const (
 	LevelMarks uint32 = 1 // 0.2: backups are noted, text can be erased
 	LevelFacts uint32 = 2 // everything that 0.2.0 cannot read or decides differently; see docs/reference/formats.md
 	LevelNames uint32 = 3 // everything that release 718673ab cannot read or decides differently
-	Level             = LevelNames
+
+	// LevelCorrections has everything that release 4514a136 cannot read or decides differently.
+	LevelCorrections uint32 = 4
+
+	Level = LevelCorrections
 )
 
 // NewerError says that a newer program wrote what is read.

@@ -15,6 +15,8 @@ var pebbleFormats = [ledger.Level + 1]pebble.FormatMajorVersion{
 	ledger.LevelMarks: pebble.FormatValueSeparation,
 	ledger.LevelFacts: pebble.FormatValueSeparation,
 	ledger.LevelNames: pebble.FormatValueSeparation,
+
+	ledger.LevelCorrections: pebble.FormatValueSeparation,
 }
 
 // leveledTable is a Table whose files have a format that depends on the format level.
