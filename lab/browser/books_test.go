@@ -95,7 +95,7 @@ func readReports(p *page, year string) {
 	p.shows("Total assets 93.00", "Retained earnings 40.00", "Liabilities and equity 93.00", "43.00 owed to customers")
 	p.follow("Journal")
 	p.shows("31 Jan "+year+" January's usage", "lea:dkk 40.00 DKK @revenue:usage 40.00 DKK")
-	if journal := p.download("hledger"); !strings.Contains(journal, "revenues:revenue:usage") || strings.Contains(journal, year+"-02-01") {
+	if journal := p.download("hledger"); !strings.Contains(journal, "revenues:usage") || strings.Contains(journal, year+"-02-01") {
 		p.t.Errorf("the journal is not January's:\n%s", journal)
 	}
 

@@ -54,7 +54,7 @@ func TestBooks(t *testing.T) {
 	if again := w.run(t, "python3", "story.py", b.url, "--export", "again"); again != out {
 		t.Errorf("a second run printed something else:\n%s", again)
 	}
-	w.run(t, "hledger", "-f", "books.journal", "check")
+	w.run(t, "hledger", "-f", "books.journal", "check", "--strict")
 
 	var expected []struct {
 		period
@@ -178,7 +178,10 @@ func hledgerReports(t *testing.T, w workspace, p period) (figures, map[string]in
 
 // raftbankName turns assets:bank:main into @bank:main, and liabilities:*:wallet into *:wallet.
 func raftbankName(account string) string {
-	_, name, _ := strings.Cut(account, ":")
+	root, name, _ := strings.Cut(account, ":")
+	if root == "revenues" || root == "expenses" { // the example's names begin with their type
+		return "@" + strings.TrimSuffix(root, "s") + ":" + name
+	}
 	if strings.HasPrefix(name, "*") {
 		return name
 	}

@@ -63,7 +63,7 @@ func TestBooksReports(t *testing.T) {
 		{"books group *:wallet --month 2025-11 -o table", exit.OK, "ana:wallet 1,200.00 119.00 1,081.00 EUR"},
 		{"books journal --month 2025-10 -o table", exit.OK, "date account debit credit id 2025-10-05 @world 1,200.00 EUR top ana:wallet 1,200.00 EUR"},
 		{"books journal --month 2025-11 -o csv", exit.OK, ",@vat,liability,-19.00,EUR,'@vat,"},
-		{"books journal --month 2025-11 -o hledger", exit.OK, "liabilities:customers:ana:wallet 100.00 EUR revenues:revenue:usage -100.00 EUR"},
+		{"books journal --month 2025-11 -o hledger", exit.OK, "liabilities:customers:ana:wallet 100.00 EUR revenues:usage -100.00 EUR"},
 		{"books journal --month 2024-01 -o json", exit.OK, `"payments":[]}`},
 
 		// A late invoice changes November, but not what was known before it.

@@ -134,7 +134,11 @@ func (b booksCommands) journal(ctx context.Context, _ []string, f *reportFlags) 
 	a, p := b.app, b.printer()
 	v := report.Journal{JournalPage: client.JournalPage{Next: f.cursor}}
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
-		columns, hledger := p.JournalColumns(), p.Rows.Hledger(e.out)
+		chart, err := booksOf(c).Chart(ctx)
+		if err != nil {
+			return err
+		}
+		columns, hledger := p.JournalColumns(), p.Rows.Hledger(e.out, chart.Accounts)
 		for left := f.limit; !e.begun || v.Next != "" && left > 0 && e.err == nil; {
 			page, err := booksOf(c).Journal(ctx, client.JournalQuery{Period: f.Period, After: v.Next, Limit: min(left, client.MaxJournalPage)})
 			if err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/lists"
 )
 
@@ -36,7 +37,7 @@ func groupRows(_ context.Context, e *export, page *client.GroupPage) ([]lists.Ro
 }
 
 // journalRows returns no rows for hledger, whose format is no table: it writes the page to the file.
-func journalRows(_ context.Context, e *export, page *client.JournalPage) (rows []lists.Row, next string) {
+func journalRows(ctx context.Context, e *export, page *client.JournalPage) (rows []lists.Row, next string) {
 	if e.report = &page.ReportHead; e.kind != hledgerFile {
 		for i := range page.Payments {
 			rows = append(rows, e.format.Postings(&page.Payments[i])...)
@@ -44,8 +45,12 @@ func journalRows(_ context.Context, e *export, page *client.JournalPage) (rows [
 		return rows, page.Next
 	}
 	if e.journal == nil {
+		chart, err := bank.New(e.bank, nil).Books(callerOf(ctx)).Chart(ctx)
+		if err != nil {
+			e.failure = cmp.Or(e.failure, readProblem(err))
+		}
 		e.journal = &journalFile{}
-		e.journal.writer = e.format.Hledger(&e.journal.exportFile)
+		e.journal.writer = e.format.Hledger(&e.journal.exportFile, chart.Accounts)
 	}
 	before := e.journal.size
 	if err := e.journal.writer.WritePage(page); err != nil {

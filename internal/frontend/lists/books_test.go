@@ -80,7 +80,7 @@ func TestHledgerReadsTheJournal(t *testing.T) {
 	opening.Key = ""
 	opening.Metadata = map[string]string{"room": "12", "date": "a, date:2020-01-01\n[2020-13-01]"}
 	var journal strings.Builder
-	w := booksFormat.Hledger(&journal)
+	w := booksFormat.Hledger(&journal, nil)
 	for _, payments := range [][]client.JournalPayment{nil, {
 		opening,
 		journalPayment("a,date:2020-01-01", "x\n    assets:world  5 EUR\r\ninclude y", "@fees", client.Revenue, "EUR"),
@@ -103,6 +103,7 @@ func TestHledgerReadsTheJournal(t *testing.T) {
 		}
 		return string(out)
 	}
+	hledger("check", "--strict")
 	if got := hledger("tags", "metadata", "--values"); got != `date=a\x2c date:2020-01-01\n[2020-13-01]`+"\nroom=12\n" {
 		t.Errorf("hledger reads the metadata as:\n%s", got)
 	}
@@ -130,5 +131,22 @@ func TestHledgerReadsTheJournal(t *testing.T) {
 	}
 	if got := hledger("incomestatement", "cur:EUR", "-O", "csv"); !strings.Contains(got, `"Net:","10.00 EUR"`) {
 		t.Errorf("the income statement is\n%s", got)
+	}
+}
+
+func TestHledgerNamesHaveOneRootAndStayDistinct(t *testing.T) {
+	names := newHledgerAccounts([]client.CompanyAccount{{Name: "@fees", Type: client.Revenue}})
+	for _, c := range [][3]string{
+		{"@revenue:usage", "revenue", "revenues:usage"},
+		{"@assets:bank:main", "asset", "assets:bank:main"},
+		{"@expense:fees", "expense", "expenses:fees"},
+		{"@expense:prepaid", "asset", "assets:expense:prepaid"},
+		{"@income:fees", "revenue", "revenues:@income:fees"},
+		{"@fees", "revenue", "revenues:fees"},
+		{"@liabilities:customers:ana", "liability", "liabilities:@liabilities:customers:ana"},
+	} {
+		if got := names.name(c[0], client.AccountType(c[1])); got != c[2] {
+			t.Errorf("%s of type %s is %s, want %s", c[0], c[1], got, c[2])
+		}
 	}
 }

@@ -29,11 +29,12 @@ type Hledger struct {
 	format   Format
 	begun    bool
 	declared map[client.Currency]bool
+	accounts hledgerAccounts
 }
 
-// Hledger returns a writer for one journal.
-func (f Format) Hledger(w io.Writer) *Hledger {
-	return &Hledger{out: bufio.NewWriter(w), format: f, declared: map[client.Currency]bool{}}
+// Hledger returns a writer for one journal. company has the accounts of the chart.
+func (f Format) Hledger(w io.Writer, company []client.CompanyAccount) *Hledger {
+	return &Hledger{out: bufio.NewWriter(w), format: f, declared: map[client.Currency]bool{}, accounts: newHledgerAccounts(company)}
 }
 
 // WritePage writes the next page, and leaves nothing buffered. Pass it every page, also an empty one.
@@ -65,6 +66,7 @@ func (h *Hledger) writePayment(x *client.JournalPayment) {
 			fmt.Fprintf(h.out, "\ncommodity 1000.%s%s\n", strings.Repeat("0", h.format.Places(p.Currency)), commodity(p.Currency))
 		}
 	}
+	h.declareAccounts(x.Postings)
 	// With a status and a code before it, no description can be mistaken for either.
 	description := descriptionEscapes.Replace(safetext.Escape(cmp.Or(x.Reference, x.ID, "opening balances")))
 	fmt.Fprintf(h.out, "\n%s * (%s) %s\n", x.EffectiveDate, x.Key, description)
@@ -78,7 +80,7 @@ func (h *Hledger) writePayment(x *client.JournalPayment) {
 		h.writeTag("metadata", key+"="+x.Metadata[key])
 	}
 	for _, p := range x.Postings {
-		fmt.Fprintf(h.out, "    %-40s  %14s%s\n", hledgerAccount(&p), h.format.money(string(p.Currency))(p.Amount), commodity(p.Currency))
+		fmt.Fprintf(h.out, "    %-40s  %14s%s\n", h.accounts.name(p.Account, p.Type), h.format.money(string(p.Currency))(p.Amount), commodity(p.Currency))
 	}
 }
 
@@ -106,26 +108,13 @@ func commodity(c client.Currency) string {
 	return " " + string(c)
 }
 
-// hledgerAccount returns the name of a posting's account below the top-level account of its type.
-func hledgerAccount(p *client.Posting) string {
-	name, isCompany := strings.CutPrefix(p.Account, "@")
-	if !isCompany {
-		return "liabilities:customers:" + name
-	}
-	switch p.Type {
-	case client.Asset:
-		return "assets:" + name
-	case client.Liability:
-		if first, _, _ := strings.Cut(name, ":"); first == "customers" {
-			name = p.Account // the @ keeps it apart from the customers' accounts
+// declareAccounts writes the directives that hledger's strict mode requires.
+func (h *Hledger) declareAccounts(postings []client.Posting) {
+	gap := "\n"
+	for _, p := range postings {
+		if name := h.accounts.name(p.Account, p.Type); h.accounts.declare(name) {
+			fmt.Fprintf(h.out, "%saccount %s\n", gap, name)
+			gap = ""
 		}
-		return "liabilities:" + name
-	case client.Equity:
-		return "equity:" + name
-	case client.Revenue:
-		return "revenues:" + name
-	case client.Expense:
-		return "expenses:" + name
 	}
-	return "unclassified:" + name
 }
