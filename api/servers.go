@@ -155,4 +155,9 @@ type Backup struct {
 	Noted bool `json:"noted"`
 	// Checkpoints are the names of the files that were written to BackupOptions.CheckpointDir.
 	Checkpoints []string `json:"checkpoint_files,omitempty"`
+	// Recopied counts the rows of New that an earlier backup had stored, but whose files were gone.
+	Recopied uint64 `json:"recopied_rows,omitempty"`
+	// Recipients has each set of public keys for which files of an encrypted location were written.
+	// A restore needs one secret key of every set. An empty set stands for unknown keys.
+	Recipients [][]string `json:"recipients,omitempty"`
 }
