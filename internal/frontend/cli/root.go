@@ -174,8 +174,12 @@ var neverEmpty = []string{"id", "batch", "owner", "account", "at", "from", "to",
 
 // prepare reads the environment, the output format and the configuration.
 func (a *App) prepare(cmd *cobra.Command) error {
+	inherited := termsFromEnvironment(cmd, a.Getenv)
 	if err := a.applyEnv(cmd.Flags()); err != nil {
 		return err
+	}
+	for _, warning := range inherited {
+		a.tellf("%s", warning)
 	}
 	var err error
 	cmd.Flags().Visit(func(f *pflag.Flag) {

@@ -1,0 +1,34 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// payingCommands move or hold money.
+var payingCommands = []string{"transfer", "hold", "hold capture", "hold extend", "refund", "reverse", "file-transfer", "account import"}
+
+// runFlags say how such a command runs. All its other flags can change what is paid.
+var runFlags = []string{"help", "concurrency", "fail-on-abort", "rejected"}
+
+// termsFromEnvironment returns a warning for each term of a payment that a variable is about to set.
+// A forgotten RAFTBANK_ID, for example, turns every later payment into a retry of the first.
+func termsFromEnvironment(cmd *cobra.Command, getenv func(string) string) (warnings []string) {
+	_, path, _ := strings.Cut(cmd.CommandPath(), " ")
+	if !slices.Contains(payingCommands, path) {
+		return nil
+	}
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		name := envName(f.Name)
+		value := getenv(name)
+		if f.Changed || value == "" || value == f.DefValue || slices.Contains(runFlags, f.Name) {
+			return
+		}
+		warnings = append(warnings, fmt.Sprintf("warning: --%s=%q comes from the environment variable %s", f.Name, value, name))
+	})
+	return warnings
+}
