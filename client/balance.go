@@ -33,6 +33,8 @@ type AccountBalance struct {
 	Role       string       `json:"role"`
 	Term       uint64       `json:"term"`
 	Applied    uint64       `json:"applied"`
+	// Shortfall is the amount by which Available would be below zero, for example after an overdraw.
+	Shortfall Amount `json:"shortfall,omitzero"`
 }
 
 // ReplicaBalance is an account as one replica has applied it.
@@ -67,6 +69,8 @@ type Balance struct {
 	Strong     bool             `json:"strong"` // false: no majority answered, Balance is the furthest replica's
 	Replicas   []ReplicaBalance `json:"replicas"`
 	Error      *Error           `json:"error,omitempty"`
+	// Shortfall is as in AccountBalance.
+	Shortfall Amount `json:"shortfall,omitzero"`
 }
 
 // Balance reads an account strongly (docs/internals/protocol.md, section 7). For a company account
@@ -131,7 +135,7 @@ func (c *Client) balance(ctx context.Context, q session.Call, a Account) (Accoun
 	sums := ledger.Account{Sums: w.Sums, CreditLine: w.CreditLine}
 	return AccountBalance{
 		Account: a, Exists: w.Exists, Currency: Currency(w.Currency.String()), State: AccountState(ledger.AccountStateName(w.State)),
-		Version: w.Version, CreditLine: Amount(w.CreditLine),
+		Version: w.Version, CreditLine: Amount(w.CreditLine), Shortfall: Amount(sums.Shortfall()),
 		Balance: sums.Balance().String(), Available: Amount(sums.Spendable()), Held: Amount(w.Held),
 		In: Amount(w.CreditsPosted), Out: Amount(w.DebitsPosted),
 		PendingIn: Amount(w.CreditsPending), PendingOut: Amount(w.DebitsPending),
@@ -195,6 +199,7 @@ func (c *Client) replicas(ctx context.Context, a Account) (Balance, error) {
 		settings.Name, out.Error = known.Name, e
 	}
 	out.Name, out.Currency, out.State, out.Version = settings.Name, string(settings.Currency), settings.State, settings.Version
+	out.Shortfall = settings.Shortfall
 	out.Held, out.CreditLine = settings.Held.String(), settings.CreditLine.String()
 	out.Balance, out.Available, out.PendingIn, out.PendingOut = settings.Balance, settings.Available.String(), settings.PendingIn.String(), settings.PendingOut.String()
 	return out, nil

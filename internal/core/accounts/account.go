@@ -118,6 +118,16 @@ func (a *Account) Spendable() Amount {
 	return magnitude
 }
 
+// Shortfall returns what the account must receive before it can pay again: the amount by which
+// Spendable would be negative.
+func (a *Account) Shortfall() Amount {
+	magnitude, negative := a.headroom()
+	if !negative || a.Bank {
+		return Amount{}
+	}
+	return magnitude
+}
+
 // Balance returns credits posted - debits posted. It can be negative within a credit line, and for
 // the bank's own accounts.
 func (a Account) Balance() *big.Int {

@@ -189,7 +189,7 @@ func (a *App) accountDo(ctx context.Context, word string, do func(backend) (clie
 		for _, x := range []struct {
 			n    client.Amount
 			text string
-		}{{now.Held, "is held"}, {now.PendingOut, "is pending out"}, {now.PendingIn, "is pending in"}, {now.CreditLine, "is the credit line"}} {
+		}{{now.Shortfall, "is the shortfall"}, {now.Held, "is held"}, {now.PendingOut, "is pending out"}, {now.PendingIn, "is pending in"}, {now.CreditLine, "is the credit line"}} {
 			if !x.n.IsZero() {
 				_, _ = fmt.Fprintf(w, "  %s %s\n", human.Thousands(money(x.n.String())), x.text)
 			}

@@ -125,6 +125,9 @@ func (a *App) balanceTable(w io.Writer, v client.Balance) {
 		_, _ = fmt.Fprintf(w, "  account %s on %s: no answer\n", name, v.Cluster)
 	} else {
 		text := balanceText(money(v.Balance), money(v.Available), money(v.PendingIn), !v.Strong)
+		if !v.Shortfall.IsZero() {
+			text += ", a shortfall of " + human.Thousands(money(v.Shortfall.String()))
+		}
 		if v.Held != "0" && v.Held != "" {
 			text += fmt.Sprintf(", %s held", human.Thousands(money(v.Held)))
 		}

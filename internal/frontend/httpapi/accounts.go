@@ -44,7 +44,8 @@ type accountAnswer struct {
 	At          time.Time           `json:"at,omitzero" doc:"Present if the request had ?at=TIME. The response then has the balances, credit_line and state of that time. If credit_line is absent, the server does not know it yet, and available counts the current one."`
 	Provisional bool                `json:"provisional,omitempty"`
 	Balance     string              `json:"balance,omitempty" doc:"Posted credits minus posted debits. It can be negative if the account has a credit line."`
-	Available   string              `json:"available,omitempty" doc:"What the account can spend: balance - held - pending_out + credit_line."`
+	Available   string              `json:"available,omitempty" doc:"What the account can spend: balance - held - pending_out + credit_line, or 0 if that is negative."`
+	Shortfall   client.Amount       `json:"shortfall,omitzero" doc:"The amount by which available would be negative, for example after an overdraw. It is absent if there is none, and for a past time."`
 	Held        *client.Amount      `json:"held,omitempty" doc:"The amount set aside by active holds."`
 	PendingIn   *client.Amount      `json:"pending_in,omitempty" doc:"The amount of incoming cross-cluster transfers that are in progress."`
 	PendingOut  *client.Amount      `json:"pending_out,omitempty" doc:"The amount reserved by outgoing cross-cluster transfers that are in progress."`
@@ -177,7 +178,7 @@ func (a *API) accountNow(ctx context.Context, account client.Account) (*body[acc
 		return answer(out)
 	}
 	return answer(accountAnswer{Account: account, Metadata: b.Metadata, Name: b.Name, Currency: b.Currency, Balance: b.Balance, Available: b.Available.String(), Held: &b.Held,
-		PendingIn: &b.PendingIn, PendingOut: &b.PendingOut, CreditLine: &b.CreditLine, State: b.State, Version: &b.Version, Server: b.Server, Applied: b.Applied})
+		Shortfall: b.Shortfall, PendingIn: &b.PendingIn, PendingOut: &b.PendingOut, CreditLine: &b.CreditLine, State: b.State, Version: &b.Version, Server: b.Server, Applied: b.Applied})
 }
 
 // accountsRequest chooses a page of accounts.

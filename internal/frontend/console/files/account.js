@@ -51,16 +51,19 @@ export async function accountPage(view, asked) {
 }
 
 /**
- * Shows how the available amount comes about. Money for a transfer in progress counts as held.
+ * Shows how the available amount comes about.
  * @param {api.Account} account
  */
-function equationOf({ balance = "0", held = "0", pending_out = "0", credit_line = "0", available = "0", currency }) {
+function equationOf({ balance = "0", held = "0", pending_out = "0", credit_line = "0", available = "0", shortfall, currency }) {
   /** @param {string} label @param {string | bigint} amount */
   const term = (label, amount) => el("p", "sum", el("small", {}, label), el("strong", {}, money(amount, currency)));
   return [
     term("Balance", balance), el("i", {}, "−"),
-    term(pending_out === "0" ? "Held" : "Held or on its way out", BigInt(held) + BigInt(pending_out)), el("i", {}, "+"),
-    term("Credit line", credit_line), el("i", {}, "="), term("Available", available),
+    term("Held", held),
+    ...(pending_out === "0" ? [] : [el("i", {}, "−"), term("On its way out", pending_out)]),
+    el("i", {}, "+"), term("Credit line", credit_line),
+    el("i", "equals", "="), term("Available", available),
+    ...(shortfall ? [el("i", {}, "−"), term("Shortfall", shortfall)] : []),
   ];
 }
 
