@@ -24,7 +24,7 @@ var (
 	// ErrUnauthorised: the bank wants a token, or another one than Options.Token.
 	ErrUnauthorised error = &Error{Code: CodeUnauthorised, Message: "not authorised"}
 
-	// ErrRefused stands for every reason. The id stays used up: a new attempt takes a new one.
+	// ErrRefused stands for every reason. The request never commits, so another attempt needs a new id.
 	ErrRefused           error = conn.ErrRefused
 	ErrInsufficientFunds error = refusedFor(ReasonInsufficientFunds)
 	ErrNoAccount         error = refusedFor(ReasonNoAccount)

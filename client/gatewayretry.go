@@ -9,8 +9,8 @@ import (
 const restoreNotesTimeout = 10 * time.Second
 
 // RefusedLocally reports whether the client refused the transfer without asking the bank, for
-// example because its configuration lacks one of the accounts.
-func (r *Result) RefusedLocally() bool { return r.Outcome == Aborted && r.Kind == "" }
+// example because its configuration lacks one of the accounts, or because an account would pay itself.
+func (r *Result) RefusedLocally() bool { return r.Outcome == Aborted && (r.Kind == "" || r.malformed) }
 
 // ConfirmRefusals asks the bank about the transfers that were refused locally, and corrects their
 // results. This client's configuration may be wrong, and another gateway may have executed an earlier
@@ -35,7 +35,7 @@ func (g Gateway) ConfirmRefusals(ctx context.Context, results []Result) error {
 		case known[i].Result.Outcome == Committed:
 			*r = known[i].Result
 		case known[i].Other != nil:
-			r.Reason = ReasonIDConflict
+			*r = Result{Transfer: transfers[i], Outcome: Aborted, Reason: ReasonIDConflict}
 		}
 	}
 	return err

@@ -6,7 +6,7 @@ type Outcome string
 // Outcomes.
 const (
 	Committed   Outcome = "committed"
-	Aborted     Outcome = "aborted"     // for good: this id never moves money
+	Aborted     Outcome = "aborted"     // this request never commits; only Cancel blocks the whole id
 	Unavailable Outcome = "unavailable" // surely not applied by this call; of an id that was sent before, Resolve knows
 	Unknown     Outcome = "unknown"     // ask again with the id
 

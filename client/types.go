@@ -98,6 +98,8 @@ type Result struct {
 	// pays back. It is set for a committed refund that does not give an amount for each part.
 	NotRefunded []Part
 
+	malformed bool // no bank would accept the transfer, so it was not sent
+
 	why    string        // the reason for a refusal, if more is known than Reason says
 	holder *idHolder     // with ReasonIDConflict, if the transfer that has the id is known
 	excess *excess       // with ReasonRefundExceeded, if the request is known

@@ -129,11 +129,11 @@ func (b *Bank) Account(ctx context.Context, who Caller, text string) (client.Acc
 	if err := who.need(rightRead); err != nil {
 		return 0, err
 	}
-	account, err := b.find(ctx, text)
+	found, err := b.findAll(ctx, who, text)
 	if err != nil {
 		return 0, err
 	}
-	return account, b.maySee(ctx, who, account, text)
+	return found[0], b.maySee(ctx, who, found[0], text)
 }
 
 // maySee returns ErrNoAccount for another owner's account, which the caller has named by a text.
@@ -151,6 +151,24 @@ func (b *Bank) find(ctx context.Context, text string) (client.Account, error) {
 		return 0, err
 	}
 	return found[0], nil
+}
+
+// findAll is client.Client.FindAll with an error that the caller may see. The client's own error for
+// an unknown company account lists the others, which an owner must not learn.
+func (b *Bank) findAll(ctx context.Context, who Caller, texts ...string) ([]client.Account, error) {
+	for _, text := range texts {
+		if who.Owner == "" || !strings.HasPrefix(text, "@") {
+			continue
+		}
+		_, err := b.find(ctx, text)
+		if isNoAccount(err) {
+			return nil, missing(client.ReasonNoAccount, "there is no account %.100s", text)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return b.client.FindAll(ctx, texts...)
 }
 
 // mayPay returns a *ForbiddenError if the caller may not pay from an account.

@@ -56,6 +56,9 @@ func (b *Bank) Capture(ctx context.Context, who Caller, o CaptureOrder) (Payment
 	}
 	q.Hold = key
 	r, err := b.client.CaptureHold(ctx, q)
+	if isMalformed(o.ID, &r) {
+		r, err = b.confirmRefusal(ctx, who, r)
+	}
 	var parts []Part
 	if err == nil {
 		b.gateway(who).RestoreNotes(ctx, &r)
@@ -82,7 +85,7 @@ func (b *Bank) captureOf(ctx context.Context, who Caller, o *CaptureOrder, info 
 	for i := range o.Parts {
 		texts = append(texts, o.Parts[i].From, o.Parts[i].To)
 	}
-	found, err := b.client.FindAll(ctx, texts...)
+	found, err := b.findAll(ctx, who, texts...)
 	if err != nil {
 		return q, err
 	}

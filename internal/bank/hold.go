@@ -57,7 +57,7 @@ func (b *Bank) PlaceHold(ctx context.Context, who Caller, o HoldOrder) (Hold, er
 		return Hold{}, err
 	}
 	var p client.Part
-	found, err := b.client.FindAll(ctx, o.Part.From, o.Part.To)
+	found, err := b.findAll(ctx, who, o.Part.From, o.Part.To)
 	if err == nil {
 		p, err = b.part(ctx, who, &o.Part, found)
 	}
@@ -67,7 +67,9 @@ func (b *Bank) PlaceHold(ctx context.Context, who Caller, o HoldOrder) (Hold, er
 	}
 	r, err := b.client.PlaceHold(ctx, client.Hold{ID: o.ID.Key, From: p.From, To: p.To, Amount: p.Amount, Currency: p.Currency,
 		End: o.End, For: o.For, Note: o.ID.noted(o.Note)})
-	if r.RefusedLocally() { // a client with another configuration may have placed it
+	if isMalformed(o.ID, &r) {
+		r, err = b.confirmRefusal(ctx, who, r)
+	} else if r.RefusedLocally() { // a client with another configuration may have placed it
 		final, failed := refuse(ctx, b.client, client.Transfer{ID: o.ID.Key}, err)
 		if failed != err {
 			r, err = final, failed

@@ -14,7 +14,7 @@ type Order struct {
 	Note  client.Note
 	Terms
 	// Offline reports a transfer that is impossible in itself, or by this client's configuration, as
-	// refused without asking the bank whether its id has been used.
+	// refused even if the bank does not say whether its id has been used.
 	Offline bool
 }
 
@@ -36,12 +36,12 @@ func (b *Bank) Pay(ctx context.Context, who Caller, o Order) (Payment, error) {
 		return b.unsent(ctx, o.ID, err)
 	}
 	r, err := b.client.Transfer(ctx, t[0])
-	if r.RefusedLocally() && !o.Offline && !o.ID.Key.IsZero() {
-		one := []client.Result{r}
-		if err = b.confirmRefusals(ctx, who, one); err == nil {
-			err = one[0].Err()
-		}
-		r = one[0]
+	doubtful := r.RefusedLocally() && !o.ID.Key.IsZero()
+	if doubtful && o.Offline {
+		doubtful, _ = b.Transfers(who).HasPaid(ctx, o.ID.Key)
+	}
+	if doubtful {
+		r, err = b.confirmRefusal(ctx, who, r)
 	}
 	if err == nil {
 		b.gateway(who).RestoreNotes(ctx, &r)
@@ -63,7 +63,7 @@ func (b *Bank) resolve(ctx context.Context, who Caller, orders []Order, ts []cli
 			texts = append(texts, o.Parts[j].From, o.Parts[j].To)
 		}
 	}
-	found, err := b.client.FindAll(ctx, texts...)
+	found, err := b.findAll(ctx, who, texts...)
 	if err != nil {
 		return err
 	}
@@ -105,6 +105,21 @@ func (b *Bank) confirmRefusals(ctx context.Context, who Caller, results []client
 		return &client.Error{Code: client.CodeUnavailable, Message: err.Error(), Retryable: true}
 	}
 	return err
+}
+
+// confirmRefusal is confirmRefusals for one result. It returns the result and the error to report.
+func (b *Bank) confirmRefusal(ctx context.Context, who Caller, r client.Result) (client.Result, error) {
+	one := []client.Result{r}
+	if err := b.confirmRefusals(ctx, who, one); err != nil {
+		return one[0], err
+	}
+	return one[0], one[0].Err()
+}
+
+// isMalformed reports whether a request with a chosen id was not sent although its accounts exist.
+// Its refusal must be confirmed: the advice to use a new id is wrong if this one has paid.
+func isMalformed(id ID, r *client.Result) bool {
+	return !id.Key.IsZero() && r.RefusedLocally() && r.Kind != ""
 }
 
 // refuse returns the result of a transfer that was not sent because of an error, and the error to

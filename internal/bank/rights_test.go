@@ -20,7 +20,7 @@ var needs = []struct {
 	{rightRead, false, `Account Payment Hold Holds IncomingHolds Statement Search SearchHolds Totals EventPage AwaitEvents
 		Accounts.Get Accounts.Balance Accounts.At Accounts.DatedBalance Accounts.Changes Accounts.List Accounts.Statement`},
 	{rightRead, true, `Trace Accounts.NameParts Books.Chart Books.TrialBalance Books.GroupAccounts Books.Journal
-		Transfers.LookUp Transfers.Probe Transfers.AbsentSomewhere
+		Transfers.LookUp Transfers.HasPaid Transfers.Probe Transfers.AbsentSomewhere
 		Files.FindEach Files.Solvent Files.Started Files.StartTimes Files.Earlier Files.CheckDate Files.LockedThrough Files.ReadLeft`},
 	{rightRefund, false, "Refund"},
 	{rightRefund, true, "Files.Reverse"},

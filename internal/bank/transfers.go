@@ -3,6 +3,7 @@ package bank
 import (
 	"context"
 	"slices"
+	"time"
 
 	"raftbank/client"
 	"raftbank/internal/core/shard"
@@ -78,6 +79,17 @@ func (x Transfers) Probe(ctx context.Context, keys ...client.ID) ([]client.Known
 		ts[i] = client.Transfer{ID: key, From: client.World, To: anyAccount, Currency: "XXX"}
 	}
 	return x.LookUp(ctx, ts)
+}
+
+// HasPaid reports whether a transfer has committed under a key. It waits for at most a second.
+func (x Transfers) HasPaid(ctx context.Context, key client.ID) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	known, err := x.Probe(ctx, key)
+	if err != nil {
+		return false, err
+	}
+	return known[0].Other != nil && known[0].Other.Outcome == client.Committed, nil
 }
 
 // IsUsed reports whether a look-up has found anything under its key.

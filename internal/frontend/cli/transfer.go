@@ -47,7 +47,8 @@ func newTransferCmd(a *App) *cobra.Command {
 			"clusters.\n\n"+
 			"The id is the idempotency key. Repeating a transfer with the same id returns the first outcome, even if "+
 			"that was a refusal, and never moves money twice. A new attempt after a refusal therefore needs a new id. "+
-			"A different transfer with an id that has been used is aborted with id_conflict.\n\n"+
+			"A different transfer with an id that has paid is aborted with id_conflict. A refused request never commits, "+
+			"but only \"raftbank cancel ID\" blocks its id for every other transfer.\n\n"+
 			"Exit codes: 0 committed; 3 aborted; 4 unavailable (this attempt was definitely not applied); 5 outcome "+
 			"unknown. After an unknown outcome, repeat the command with the same --id, or run \"raftbank resolve ID\".",
 		func(ctx context.Context, args []string) error {
@@ -129,6 +130,12 @@ func (a *App) runTransfer(ctx context.Context, t transferArgs) error {
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	transfer, why := r.Check(a.Topology)
+	if why != nil && t.ID != "" {
+		paid, _ := ask(ctx, a, func(c backend) (bool, error) { return transfersOf(c).HasPaid(ctx, id) })
+		if paid { // without an answer, the refusal is still true
+			why = &precheck.Refusal{Reason: client.ReasonIDConflict, Message: "a transfer with this id has already committed, and " + why.Message}
+		}
+	}
 	if why != nil {
 		a.Recorder.Observe(why.Result())
 		return a.printTransfer(r.Refused(id, why))

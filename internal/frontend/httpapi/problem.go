@@ -26,7 +26,7 @@ const (
 // What to do next.
 const (
 	retrySame = "same_id" // send the same request again, with the same id
-	retryNew  = "new_id"  // this id is used up for good: a new attempt takes a new one
+	retryNew  = "new_id"  // the request never commits, so another attempt needs a new id
 	retryNo   = "no"      // the same request will fail again
 )
 
