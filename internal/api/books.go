@@ -20,6 +20,7 @@ type ChartCopy struct {
 	Level   uint32 `json:"level"`
 	Entries []byte `json:"entries,omitempty"`  // for ledger.ReadChart
 	TimesNs []byte `json:"times_ns,omitempty"` // when the shard wrote each entry, in 8 little-endian bytes
+	Offsets []byte `json:"offsets,omitempty"`  // the entries of kind ledger.ChartOffset
 	// FoundedNs is the time of the shard's first row. The first Rows rows have every payment that is
 	// committed before FinalBeforeNs.
 	FoundedNs     int64  `json:"founded_ns"`
@@ -119,4 +120,25 @@ type DatedLine struct {
 // GroupPage has names of accounts, in ascending order.
 type GroupPage struct {
 	Names []string `json:"names"`
+}
+
+// OverdrawnPage has what some of a shard's customers owed at the end of a span.
+type OverdrawnPage struct {
+	Sums []OverdrawnSum `json:"sums"`
+	// Busy, if not 0, is an account that Sums leaves out, because it has too many rows for one page.
+	Busy shard.Account `json:"busy,omitempty"`
+	Next uint64        `json:"next,omitempty"` // for ReportQuery.Row
+}
+
+// OverdrawnSum adds up the negative balances in a group, as a positive amount.
+type OverdrawnSum struct {
+	TrialKey
+	Amount *big.Int `json:"amount"`
+}
+
+// CustomerSum adds up the present balances of a shard's customers in one currency.
+type CustomerSum struct {
+	Currency  shard.Currency `json:"currency,omitempty"`
+	Net       *big.Int       `json:"net"`
+	Overdrawn *big.Int       `json:"overdrawn"` // the negative ones, as a positive amount
 }

@@ -105,12 +105,16 @@ type TotalsQuery struct {
 	Bounds []int64 `json:"bounds"`
 	// Accounts are opened accounts of one series. Without them, the totals are the bank's.
 	Accounts []uint64 `json:"accounts,omitempty"`
+	// Types asks for the totals by type. It has the ledger.AccountType of each company account, from
+	// @world on. Further accounts count as unclassified.
+	Types []byte `json:"types,omitempty"`
 }
 
 // PaymentTotals answers a TotalsQuery.
 type PaymentTotals struct {
 	Totals []PeriodTotal `json:"totals"`
-	Behind bool          `json:"behind,omitempty"` // the index lacks rows, or transfers are unfinished
+	Behind bool          `json:"behind,omitempty"`  // the index lacks rows, or transfers are unfinished
+	ByType bool          `json:"by_type,omitempty"` // the server knows TotalsQuery.Types
 }
 
 // PeriodTotal adds up the payments of one period in one currency.
@@ -124,4 +128,7 @@ type PeriodTotal struct {
 	Fees     string `json:"fees"`
 	TopUps   string `json:"top_ups"`
 	Payouts  string `json:"payouts"`
+	// ToCompany and FromCompany have the amounts that are not zero, by the name of a type.
+	ToCompany   map[string]string `json:"to_company,omitempty"`
+	FromCompany map[string]string `json:"from_company,omitempty"`
 }

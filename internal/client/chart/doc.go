@@ -6,8 +6,8 @@
 // steps are:
 //
 //  1. Copy the entries that some shards lack. This also finishes the work of a client that has died.
-//  2. For a lock, wait until the end of its day is final on every shard. No payment without an effective
-//     date can be committed in the period afterwards.
+//  2. For a lock, record the time zone's offsets on every shard, and wait until the end of its day is
+//     final there. No payment without an effective date can be committed in the period afterwards.
 //  3. Add the entry on the first shard, at the index that is next. If another client was faster, the
 //     shard refuses it, and the update starts over. Step 1 then copies it.
 //  4. After a lock, wait until every shard has finished the transfers that it had prepared before it.

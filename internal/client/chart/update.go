@@ -31,7 +31,7 @@ type Copy struct {
 
 // Read decodes a shard's answer. configured is the bank's list bank_accounts. Errors: ErrInvalid.
 func Read(s shard.ID, answer api.ChartCopy, configured []string) (Copy, error) {
-	c, ok := ledger.ReadChart(configured, answer.Entries)
+	c, ok := ledger.ReadChart(configured, slices.Concat(answer.Entries, answer.Offsets))
 	if !ok || len(answer.TimesNs) != 8*len(c.Entries) {
 		return Copy{}, fmt.Errorf("%s: %w", s, ErrInvalid)
 	}
@@ -43,16 +43,19 @@ func (c *Copy) TimeNs(index int) int64 { return int64(binary.LittleEndian.Uint64
 
 // Longest returns the first of the copies with the most entries. There must be one.
 func Longest(copies []Copy) Copy {
-	return slices.MaxFunc(copies, func(a, b Copy) int { return len(a.Chart.Entries) - len(b.Chart.Entries) })
+	return slices.MaxFunc(copies, func(a, b Copy) int { return a.Chart.CompareLength(b.Chart) })
 }
 
 // Update is one change on its way to all shards.
 type Update struct {
 	// Entry is what is wanted. For ledger.ChartOpen and ledger.ChartType, Text names the account and
-	// Account is zero.
+	// Account is zero. ledger.ChartOffset stands for the offsets of the days that are locked already.
 	Entry ledger.ChartEntry
 	// EndNs is, for a lock, the first moment after its day in the zone of the longest copy.
 	EndNs int64
+	// Calendar has that zone's offsets until the day of OffsetsThrough is over. Without it, the update
+	// records none, like a client of level 3.
+	Calendar ledger.Calendar
 	// Added is set by the caller when a Step with Adds has succeeded. The update then adds its entry
 	// no more, so it never undoes a later change by another client.
 	Added bool
@@ -83,6 +86,9 @@ const copiedAtOnce = 512
 
 // Next returns the next step. copies has all shards, beginning with the first of the table.
 func (u *Update) Next(copies []Copy) (Step, error) {
+	if u.Entry.Kind == ledger.ChartOffset {
+		return u.recordOffsets(copies)
+	}
 	chart := Longest(copies).Chart
 	var behind []Send
 	for _, c := range copies {
@@ -93,7 +99,7 @@ func (u *Update) Next(copies []Copy) (Step, error) {
 		case !slices.Equal(c.Chart.Entries, chart.Entries[:have]):
 			return Step{}, fmt.Errorf("%s: %w", c.Shard, ErrInvalid)
 		case have < len(chart.Entries):
-			behind = append(behind, Send{c.Shard, changesFrom(chart, have)})
+			behind = append(behind, Send{c.Shard, changesFrom(chart.Entries, have)})
 		}
 	}
 	entry, needed, err := u.entryFor(chart)
@@ -102,6 +108,11 @@ func (u *Update) Next(copies []Copy) (Step, error) {
 		return Step{}, err
 	case behind != nil:
 		return Step{Send: behind}, nil
+	}
+	if step, err := u.recordOffsets(copies); err != nil || !step.Done() {
+		return step, err
+	}
+	switch {
 	case needed:
 		return u.add(copies, entry)
 	case u.Entry.Kind == ledger.ChartOpen && chart.Usable < len(chart.Accounts), u.Entry.Kind == ledger.ChartLock && chart.Closed < u.Entry.Day:
@@ -110,9 +121,9 @@ func (u *Update) Next(copies []Copy) (Step, error) {
 	return Step{}, nil
 }
 
-func changesFrom(chart *ledger.Chart, index int) (changes []ledger.Change) {
-	for ; index < len(chart.Entries) && len(changes) < copiedAtOnce; index++ {
-		changes = append(changes, chart.Entries[index].Change(index))
+func changesFrom(entries []ledger.ChartEntry, index int) (changes []ledger.Change) {
+	for ; index < len(entries) && len(changes) < copiedAtOnce; index++ {
+		changes = append(changes, entries[index].Change(index))
 	}
 	return changes
 }
@@ -185,7 +196,7 @@ func propose(copies []Copy, e ledger.ChartEntry) (Step, error) {
 	first := &copies[0]
 	switch first.Chart.Refusal(e) {
 	case ledger.ReasonNone:
-		return Step{Send: []Send{{first.Shard, []ledger.Change{e.Change(len(first.Chart.Entries))}}}}, nil
+		return Step{Send: []Send{{first.Shard, []ledger.Change{e.Change(len(first.Chart.ListOf(e.Kind)))}}}}, nil
 	case ledger.ReasonFull:
 		return Step{}, ErrFull
 	}

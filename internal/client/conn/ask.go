@@ -68,7 +68,7 @@ func Query[T any](ctx context.Context, v *View, s shard.ID, server shard.ServerI
 	}}
 	if server != 0 {
 		call.Ticks = SurveyTicks
-	} else if q.Kind >= wire.QueryTrialBalance && q.Kind <= wire.QueryGroup { // a page of a report
+	} else if q.Kind >= wire.QueryTrialBalance && q.Kind <= wire.QueryCustomerSums { // a page of a report, or a count
 		call.Slow = true
 	}
 	return AskFor[T](ctx, v, call, "read")

@@ -24,6 +24,17 @@ func (c Calendar) DayOf(timeNs int64) Day {
 	return Day(min(max(timeNs/DayNs, 1), math.MaxUint16))
 }
 
+// OffsetAt returns the offset of a time, and when the next one begins, or else math.MaxInt64.
+func (c Calendar) OffsetAt(timeNs int64) (seconds int32, untilNs int64) {
+	for i, offset := range c {
+		if i > 0 && offset.SinceNs > timeNs {
+			return seconds, offset.SinceNs
+		}
+		seconds = offset.Seconds
+	}
+	return seconds, math.MaxInt64
+}
+
 // Between returns the offsets that apply from one time to another, both included. Calendars for
 // which it is equal give all those times the same days.
 func (c Calendar) Between(firstNs, lastNs int64) Calendar {

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 
@@ -52,6 +53,7 @@ const (
 	// ChartConfirm says that every shard has the earlier entries, and has finished the transfers that
 	// it had prepared before them.
 	ChartConfirm ChartKind = 6
+	ChartOffset  ChartKind = 7 // Text has an offset of the time zone (chartoffsets.go)
 )
 
 // MaxChartEntries bounds the entries of a chart.
@@ -106,7 +108,8 @@ type CompanyAccount struct {
 
 // Chart is the result of some entries. Only Add changes it.
 type Chart struct {
-	Entries []ChartEntry
+	Entries []ChartEntry // without those in Offsets
+	Offsets RecordedOffsets
 	// Accounts are all of the bank's own accounts, in the order of their numbers. The first Usable
 	// ones are known to exist on every shard.
 	Accounts []CompanyAccount
@@ -140,6 +143,11 @@ func ReadChart(configured []string, encoded []byte) (c *Chart, ok bool) {
 		}
 	}
 	return c, true
+}
+
+// CompareLength orders two copies of a bank's chart by their entries, and then by their offsets.
+func (c *Chart) CompareLength(other *Chart) int {
+	return cmp.Or(len(c.Entries)-len(other.Entries), len(c.Offsets.Entries)-len(other.Offsets.Entries))
 }
 
 // Account returns the account with a number, or nil.
@@ -188,6 +196,10 @@ func (c *Chart) Refusal(e ChartEntry) Reason {
 		valid = e.Day < c.Locked && e == ChartEntry{Kind: e.Kind, Day: e.Day}
 	case ChartConfirm:
 		valid = e == ChartEntry{Kind: e.Kind}
+	case ChartOffset:
+		if c.Zone != "" {
+			return c.Offsets.refusal(e)
+		}
 	}
 	switch {
 	case !valid:
@@ -207,6 +219,10 @@ func isZoneName(name string) bool {
 func (c *Chart) Add(e ChartEntry) Reason {
 	if reason := c.Refusal(e); reason != ReasonNone {
 		return reason
+	}
+	if e.Kind == ChartOffset {
+		c.Offsets.add(e)
+		return ReasonNone
 	}
 	switch c.Entries = append(c.Entries, e); e.Kind {
 	case ChartOpen:

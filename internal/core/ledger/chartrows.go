@@ -15,6 +15,7 @@ type chartRows struct {
 	rows    []uint64 // the entries' positions; a checkpoint has only these
 	encoded []byte   // for ReadChart
 	timesNs []byte   // the times of the entries' rows, in 8 bytes each
+	offsets []byte   // the ChartOffset entries, which encoded and timesNs leave out
 }
 
 // Chart returns the shard's copy of the chart. The caller must not change or keep it.
@@ -28,6 +29,10 @@ func (s *State) Chart() *Chart {
 // EncodedChart returns the entries for ReadChart, and the time of each one's row as 8 little-endian
 // bytes. The caller must not change them.
 func (s *State) EncodedChart() (entries, timesNs []byte) { return s.chart.encoded, s.chart.timesNs }
+
+// EncodedOffsets returns the ChartOffset entries, which ReadChart takes after the others. The caller
+// must not change them.
+func (s *State) EncodedOffsets() []byte { return s.chart.offsets }
 
 // hasBankAccount reports whether a number of the bank's own accounts is in use.
 func (s *State) hasBankAccount(a shard.Account) bool {
@@ -44,10 +49,11 @@ func (s *State) locked(op Operation) bool {
 // changeChart applies a ChangeChart. The result is ResultConflict if another entry has the index.
 func (s *State) changeChart(c Change) Result {
 	e, index, ok := c.ChartEntry()
-	switch count := len(s.chart.rows); {
-	case !ok || s.marks.Level < LevelNames || index > count:
+	list := s.Chart().ListOf(e.Kind)
+	switch count := len(list); {
+	case !ok || s.marks.Level < c.Level() || index > count:
 		return Result{Code: ResultNoEffect, Reason: ReasonSettings}
-	case index < count && s.chart.chart.Entries[index] != e:
+	case index < count && list[index] != e:
 		return Result{Code: ResultConflict, Reason: ReasonSettings}
 	case index < count:
 		return Result{Code: ResultChanged}
@@ -82,7 +88,13 @@ func (s *State) noteChart(e ChartEntry, position uint64, timeNs int64) Reason {
 	if reason := chart.Add(e); reason != ReasonNone {
 		return reason
 	}
-	t.chart, t.rows, t.encoded = chart, append(t.rows, position), e.AppendTo(t.encoded)
+	t.chart = chart
+	t.rows = append(t.rows, position)
+	if e.Kind == ChartOffset {
+		t.offsets = e.AppendTo(t.offsets)
+		return ReasonNone
+	}
+	t.encoded = e.AppendTo(t.encoded)
 	t.timesNs = binary.LittleEndian.AppendUint64(t.timesNs, uint64(timeNs))
 	return ReasonNone
 }
@@ -114,11 +126,21 @@ func (p *Replay) completeChart() error {
 		s.item++
 		s.writeName(p.chart.Accounts[i].Number, p.chart.Accounts[i].Name)
 	}
-	for i, e := range p.chart.Entries {
-		if i < len(s.chart.rows) && s.chart.chart.Entries[i] == e {
+	if err := p.completeEntries(p.chart.Entries); err != nil {
+		return err
+	}
+	return p.completeEntries(p.chart.Offsets.Entries)
+}
+
+func (p *Replay) completeEntries(entries []ChartEntry) error {
+	s := p.state
+	for i, e := range entries {
+		own := s.Chart().ListOf(e.Kind)
+		if i < len(own) && own[i] == e {
 			continue
 		}
-		if s.item++; i < len(s.chart.rows) || s.writeChart(e) != ReasonNone {
+		s.item++
+		if i < len(own) || s.writeChart(e) != ReasonNone {
 			return fmt.Errorf("entry %d of its chart of accounts differs from another cluster's", i+1)
 		}
 	}

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"maps"
+	"math/big"
 	"slices"
 
 	"raftbank/internal/core/accounts"
@@ -26,6 +27,7 @@ type currencyCount struct {
 	currency        shard.Currency
 	customers, bank sums
 	accounts        uint64 // of customers
+	overdrawn       Sum    // the negative balances of customers
 }
 
 // Walk does the work of a count in steps.
@@ -68,6 +70,9 @@ func (c *Count) add(a *Account) {
 	if !a.Bank {
 		sum = &c.last.customers
 		c.last.accounts++
+		if debt, ok := a.DebitsPosted.Sub(a.CreditsPosted); ok {
+			c.last.overdrawn.Add(debt)
+		}
 	}
 	sum.in.add(a.CreditsPosted)
 	sum.out.add(a.DebitsPosted)
@@ -83,6 +88,11 @@ func (c *Count) Totals() (all []Total) {
 		all = append(all, Total{Currency: currency, Customers: t.customers.big(), Bank: t.bank.big()})
 	}
 	return all
+}
+
+// Overdrawn returns what the customers with a negative balance owe in a currency of Totals.
+func (c *Count) Overdrawn(currency shard.Currency) *big.Int {
+	return c.currencies[currency].overdrawn.Big()
 }
 
 // Tally returns the count as a new tally.

@@ -79,6 +79,9 @@ func (v Backup) Change() Change {
 
 // Level returns from which level on a shard's log may hold the change.
 func (c Change) Level() uint32 {
+	if e, _, _ := c.ChartEntry(); e.Kind == ChartOffset {
+		return LevelCorrections
+	}
 	switch c.Kind() {
 	case ChangeBackup, ChangeErase:
 		return LevelMarks

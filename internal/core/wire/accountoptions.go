@@ -15,13 +15,16 @@ type AccountOptions struct {
 	Identity bool
 	ByState  bool // list only the accounts in State
 	State    ledger.AccountState
+	// Overdrawn lists only the accounts with a negative balance. Servers of level 3 ignore it.
+	Overdrawn bool
 }
 
 // Bits of encoded AccountOptions. The lowest byte is the state.
 const (
-	optionByState  = 1 << 8
-	optionMetadata = 1 << 9
-	optionIdentity = 1 << 10
+	optionByState   = 1 << 8
+	optionMetadata  = 1 << 9
+	optionIdentity  = 1 << 10
+	optionOverdrawn = 1 << 11
 )
 
 // Encode returns the value for QueryRequest.Account.
@@ -36,6 +39,9 @@ func (o AccountOptions) Encode() shard.Account {
 	if o.Identity {
 		bits |= optionIdentity
 	}
+	if o.Overdrawn {
+		bits |= optionOverdrawn
+	}
 	return bits
 }
 
@@ -44,5 +50,6 @@ func (m *QueryRequest) AccountOptions() AccountOptions {
 	return AccountOptions{
 		Metadata: m.Account&optionMetadata != 0, Identity: m.Account&optionIdentity != 0,
 		ByState: m.Account&optionByState != 0, State: ledger.AccountState(m.Account),
+		Overdrawn: m.Account&optionOverdrawn != 0,
 	}
 }

@@ -370,6 +370,9 @@ const (
 	QueryJournal      QueryKind = 72 // api.JournalPage
 	QueryDated        QueryKind = 73 // api.DatedPage: of Account, and Currency if it is the bank's own
 	QueryGroup        QueryKind = 74 // api.GroupPage
+	QueryOverdrawn    QueryKind = 75 // api.OverdrawnPage
+
+	QueryCustomerSums QueryKind = 76 // []api.CustomerSum; it takes no arguments
 )
 
 // QueryRequest asks a shard for rows of its history: linearizably, then the leader answers, or of what the asked

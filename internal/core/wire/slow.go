@@ -10,7 +10,7 @@ func IsSlow(m Message) bool {
 		switch m.Kind {
 		case QueryRelated, QueryPastAccounts, QueryPastTotals, QueryPeriod,
 			QuerySearch, QueryPaymentTotals, QueryAccountSearch,
-			QueryTrialBalance, QueryJournal, QueryDated, QueryGroup:
+			QueryTrialBalance, QueryJournal, QueryDated, QueryGroup, QueryOverdrawn, QueryCustomerSums:
 			return true
 		}
 	}

@@ -60,6 +60,8 @@ var rights = map[any]keys.Rights{
 	wire.QueryJournal:      keys.Read,
 	wire.QueryDated:        keys.Read,
 	wire.QueryGroup:        keys.Read,
+	wire.QueryOverdrawn:    keys.Read,
+	wire.QueryCustomerSums: keys.Read,
 
 	ledger.ChangeChart: keys.Accounts, // but see changeRight
 
@@ -136,6 +138,7 @@ var chartChanges = map[ledger.ChartKind]string{
 	ledger.ChartLock:    "closing the books",
 	ledger.ChartReopen:  "reopening the books",
 	ledger.ChartConfirm: "completing a change of the books",
+	ledger.ChartOffset:  "closing the books",
 }
 
 // changeRight returns the right that a change needs. ok is false if no right allows it.
@@ -163,6 +166,9 @@ func rightFor(held keys.Rights, m wire.Message) (need keys.Rights, what string, 
 			one, known := changeRight(c)
 			if !known {
 				return 0, what, false
+			}
+			if e, _, _ := c.ChartEntry(); e.Kind == ledger.ChartOffset && held.Allow(keys.Operate) {
+				one = keys.Operate // finishing an upgrade records the offsets of earlier closes
 			}
 			// A request may also carry earlier entries that a cluster lacks. Refusal names the highest right.
 			if e, _, ok := c.ChartEntry(); ok && !held.Allow(one) && what != chartChanges[ledger.ChartReopen] {

@@ -91,7 +91,10 @@ func (r *Replica) workOf(m wire.Message) int {
 		}
 		if m.Kind == wire.QueryChart {
 			entries, timesNs := r.state.EncodedChart()
-			return jsonWork + (len(entries)+len(timesNs))/encodedBytesWork
+			return jsonWork + (len(entries)+len(timesNs)+len(r.state.EncodedOffsets()))/encodedBytesWork
+		}
+		if m.Kind == wire.QueryOverdrawn {
+			return reportWork + len(m.Text)/jsonBytesWork + min(r.state.Customers(), view.OverdrawnSlots)/filterWork
 		}
 		if m.Kind >= wire.QueryTrialBalance && m.Kind <= wire.QueryGroup { // all but this runs outside the loop
 			return reportWork + len(m.Text)/jsonBytesWork
@@ -112,7 +115,7 @@ func (r *Replica) workOf(m wire.Message) int {
 			if named == 0 && m.ID.IsZero() {
 				named = view.Lines(m)
 			}
-			if m.Kind == wire.QueryAccounts && len(m.Names) == 0 && (m.Currency != 0 || m.AccountOptions().ByState) {
+			if m.Kind == wire.QueryAccounts && len(m.Names) == 0 && (m.Currency != 0 || m.AccountOptions().ByState || m.AccountOptions().Overdrawn) {
 				rows = min(r.state.Customers(), ledger.MaxAccountsScanned) / filterWork
 			}
 			return jsonWork + rowsWork*max(1, named) + rows

@@ -42,6 +42,9 @@ func (t *tally) addPaid(amount ledger.Amount) {
 // tallyKey says what a tally is about. Account 0 is the whole bank.
 type tallyKey struct {
 	account shard.Account
+	// company, if not 0, is a company account, as its distance from @world. The tally then has only
+	// sumTopUps and sumPayouts, for what customers received from that account and paid to it.
+	company uint32
 	tallyScope
 }
 
@@ -90,7 +93,7 @@ func (t *tallies) ofBank(scope tallyScope) *tally {
 // flushBank moves the bank's tally to its log, where queries find it.
 func (t *tallies) flushBank() {
 	if t.bankScope != (tallyScope{}) {
-		t.add(tallyKey{0, t.bankScope}, &t.bank)
+		t.add(tallyKey{0, 0, t.bankScope}, &t.bank)
 		t.bank, t.bankScope = tally{}, tallyScope{}
 	}
 }
@@ -107,7 +110,7 @@ func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeper shard.ID,
 		if r.Credit().Series() != 0 && a.Has(r.Credit()) {
 			var share tally
 			share.addPaid(r.Amount())
-			t.add(tallyKey{r.Credit(), tallyScope{quarter, r.Currency(), 0}}, &share)
+			t.add(tallyKey{r.Credit(), 0, tallyScope{quarter, r.Currency(), 0}}, &share)
 		}
 		return
 	}
@@ -116,6 +119,7 @@ func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeper shard.ID,
 	var counted [2 * ledger.MaxParts]shard.Currency
 	bankCounted := counted[:0] // the bank counts a payment once per currency
 	for i := range parts {
+		t.addCompanyPart(&parts[i], tallyScope{quarter, parts[i].Currency(), keeper}, a)
 		for _, account := range [2]shard.Account{parts[i].Debit(), parts[i].Credit()} {
 			if account.OfBank() || touches(parts[:i], account) {
 				continue
@@ -126,7 +130,7 @@ func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeper shard.ID,
 			}
 			currency := parts[i].Currency()
 			if account.Series() != 0 && a.Has(account) {
-				t.add(tallyKey{account, tallyScope{quarter, currency, 0}}, &share)
+				t.add(tallyKey{account, 0, tallyScope{quarter, currency, 0}}, &share)
 			}
 			if keeper == 0 {
 				continue
@@ -138,6 +142,30 @@ func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeper shard.ID,
 			}
 			t.ofBank(tallyScope{quarter, currency, keeper}).add(&share)
 		}
+	}
+}
+
+// addCompanyPart adds a part if it is between a customer and a company account that is not built in.
+// Types can change, so each such account has its own tallies.
+func (t *tallies) addCompanyPart(p *ledger.Record, scope tallyScope, a *ledger.Archive) {
+	customer, company := p.Debit(), p.Credit()
+	sum := sumPayouts
+	if customer.OfBank() {
+		customer, company = company, customer
+		sum = sumTopUps
+	}
+	if customer.OfBank() || !company.OfBank() || company <= shard.Exchange {
+		return
+	}
+	var share tally
+	share.sums[sum] = p.Amount()
+	key := tallyKey{company: uint32(company - shard.World), tallyScope: scope}
+	if scope.keeper != 0 {
+		t.add(key, &share)
+	}
+	if customer.Series() != 0 && a.Has(customer) {
+		key.account, key.keeper = customer, 0
+		t.add(key, &share)
 	}
 }
 

@@ -18,6 +18,7 @@ const (
 	hasSum      = 1 << 2 // and a further bit for each other sum
 	hasRefunds  = hasSum << sumCount
 	hasHighBits = hasRefunds << 1 // the sums have their upper 64 bits too
+	hasCompany  = hasHighBits << 1
 )
 
 // tallyLog is the tallies of one series in a segment, in the same form in memory and on disk. Most
@@ -34,6 +35,9 @@ func (l *tallyLog) add(key tallyKey, t *tally) {
 	var has uint64
 	if key.tallyScope != l.scope {
 		has |= hasScope
+	}
+	if key.company != 0 {
+		has |= hasCompany
 	}
 	if t.payments != 0 {
 		has |= hasPayments
@@ -54,6 +58,9 @@ func (l *tallyLog) add(key tallyKey, t *tally) {
 		for _, n := range [...]uint32{key.quarter, uint32(key.currency), uint32(key.keeper)} {
 			b = binary.AppendUvarint(b, uint64(n))
 		}
+	}
+	if has&hasCompany != 0 {
+		b = binary.AppendUvarint(b, uint64(key.company))
 	}
 	if has&hasPayments != 0 {
 		b = binary.AppendUvarint(b, t.payments)
@@ -81,6 +88,10 @@ func decodeTallies(series uint32, data []byte, each func(tallyKey, *tally)) {
 		key.account, t = shard.InSeries(series, r.Uvarint()), tally{}
 		if has&hasScope != 0 {
 			key.tallyScope = tallyScope{uint32(r.Uvarint()), shard.Currency(r.Uvarint()), shard.ID(r.Uvarint())}
+		}
+		key.company = 0
+		if has&hasCompany != 0 {
+			key.company = uint32(r.Uvarint())
 		}
 		if has&hasPayments != 0 {
 			t.payments = r.Uvarint()

@@ -123,10 +123,13 @@ func (v *View) named(m *wire.QueryRequest) []ledger.Named {
 	return list
 }
 
-// accountFilter returns a request's filter on currency and state.
+// accountFilter returns a request's filter on currency, state and balance.
 func accountFilter(m *wire.QueryRequest) func(*ledger.Account) bool {
 	o := m.AccountOptions()
 	return func(a *ledger.Account) bool {
+		if o.Overdrawn && a.DebitsPosted.Cmp(a.CreditsPosted) <= 0 {
+			return false
+		}
 		return (m.Currency == 0 || a.Currency == m.Currency) && (!o.ByState || a.State == o.State)
 	}
 }

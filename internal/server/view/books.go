@@ -18,6 +18,7 @@ func (v *View) Chart() *api.ChartCopy {
 		FoundedNs: s.Rows(0, 1)[0].TimeNs, BookNs: s.BookNs(), FinalBeforeNs: s.FinalBeforeNs(), Rows: s.RowCount(),
 	}
 	c.Entries, c.TimesNs = s.EncodedChart()
+	c.Offsets = s.EncodedOffsets()
 	return c
 }
 
@@ -39,6 +40,8 @@ func describeChartRow(e *api.Entry, c ledger.ChartEntry) {
 		e.Text = "reopened from " + public.DateOf(c.Day+1)
 	case ledger.ChartConfirm:
 		e.Text = "confirmed by every cluster"
+	case ledger.ChartOffset:
+		e.Text = "offset of the time zone"
 	}
 }
 
@@ -63,6 +66,8 @@ func (v *View) Report(m *wire.QueryRequest) (*Scan, error) {
 		return scanOnly(func(*ledger.Archive) (*api.GroupPage, error) { return groupPage(names.From, &q), nil }), nil
 	case !s.Final(q.KnownNs):
 		return nil, fmt.Errorf("time %d is not final on %s: wait until it is", q.KnownNs, s.Shard())
+	case m.Kind == wire.QueryOverdrawn:
+		return v.overdrawn(&q), nil
 	case m.Kind == wire.QueryDated:
 		return v.dated(m, &q), nil
 	case m.Kind == wire.QueryJournal:

@@ -125,8 +125,10 @@ func (v *View) Query(m *wire.QueryRequest) (any, error) {
 		return v.Closing(m)
 	case wire.QueryChart:
 		return v.Chart(), nil
-	case wire.QueryTrialBalance, wire.QueryJournal, wire.QueryDated, wire.QueryGroup:
+	case wire.QueryTrialBalance, wire.QueryJournal, wire.QueryDated, wire.QueryGroup, wire.QueryOverdrawn:
 		return v.Report(m)
+	case wire.QueryCustomerSums:
+		return AfterCount(customerSums), nil
 	}
 	return nil, fmt.Errorf("server %s does not support queries of kind %d", v.Server, m.Kind)
 }

@@ -134,7 +134,7 @@ func (b *books) work() error {
 				return fmt.Errorf("%s: %w", shard.ID(p.Shards[i].Shard), err)
 			}
 		}
-		if chart := replays[i].State().Chart(); b.chart == nil || len(chart.Entries) > len(b.chart.Entries) {
+		if chart := replays[i].State().Chart(); b.chart == nil || chart.CompareLength(b.chart) > 0 {
 			b.chart = chart
 		}
 		votes[shard.ID(p.Shards[i].Shard)] = replays[i].Votes()

@@ -1,0 +1,86 @@
+package view
+
+import (
+	"math/big"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// OverdrawnSlots is the most accounts that the event loop copies for an api.OverdrawnPage.
+const OverdrawnSlots = 2048
+
+// customerSums answers a QueryCustomerSums.
+func customerSums(_ *View, count *ledger.Count) any {
+	sums := []api.CustomerSum{}
+	for _, t := range count.Totals() {
+		sums = append(sums, api.CustomerSum{Currency: t.Currency, Net: t.Customers, Overdrawn: count.Overdrawn(t.Currency)})
+	}
+	return sums
+}
+
+// overdrawn returns a scan that takes some accounts back to the end of a span, and adds up those
+// that were overdrawn then.
+func (v *View) overdrawn(q *api.ReportQuery) *Scan {
+	s := &overdrawnScan{query: q, budget: v.budget()}
+	s.payers, s.next = v.State.Payers(q.Row, OverdrawnSlots)
+	return scanOnly(s.page)
+}
+
+type overdrawnScan struct {
+	query         *api.ReportQuery
+	payers        []ledger.Payer
+	next          uint64
+	budget, spent int
+}
+
+// page spends at most twice the budget: the last account that it begins has a whole one.
+func (s *overdrawnScan) page(a *ledger.Archive) (*api.OverdrawnPage, error) {
+	page := &api.OverdrawnPage{Next: s.next}
+	sums := map[api.TrialKey]*big.Int{}
+	sinceNs := min(s.query.To.EarliestNs(), s.query.KnownNs)
+	limit := ledger.ChainLimit{StopRow: a.RowsUntil(max(sinceNs, 0) - 1), Budget: s.budget}
+	for i := range s.payers {
+		p := &s.payers[i]
+		if s.spent >= s.budget {
+			page.Next = p.Slot
+			break
+		}
+		debt, err := s.debt(a, p, limit)
+		switch {
+		case err != nil:
+			return nil, err
+		case debt == nil:
+			page.Busy = p.Number
+		case debt.Sign() > 0:
+			key := api.TrialKey{Group: shard.GroupName(s.query.Patterns.Key(p.Name)), Currency: p.Currency}
+			if sums[key] == nil {
+				sums[key] = new(big.Int)
+				page.Sums = append(page.Sums, api.OverdrawnSum{TrialKey: key, Amount: sums[key]})
+			}
+			sums[key].Add(sums[key], debt)
+		}
+	}
+	return page, nil
+}
+
+// debt returns an account's debits minus its credits at the end of the span, or nil if the budget
+// runs out first.
+func (s *overdrawnScan) debt(a *ledger.Archive, p *ledger.Payer, limit ledger.ChainLimit) (*big.Int, error) {
+	var debits, credits ledger.Sum
+	debits.Add(p.Debits)
+	credits.Add(p.Credits)
+	at := ledger.Cursor{Account: p.Number, Currency: p.Currency, Row: p.LastRow}
+	spent, err := a.AccountPayments(&at, limit, func(x *ledger.AccountPayment) {
+		if s.query.After(&x.Booked, s.query.DayOf(&x.Booked)) { // cancel it
+			debits.Add(x.Credits)
+			credits.Add(x.Debits)
+		}
+	})
+	s.spent += spent
+	if err != nil || at.Row > limit.StopRow {
+		return nil, err
+	}
+	return new(big.Int).Sub(debits.Big(), credits.Big()), nil
+}
