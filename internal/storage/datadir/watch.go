@@ -19,8 +19,8 @@ type Watched struct {
 	Name string
 	// Open files keep their number. Of others some file systems forget it, so only that they are there can be told.
 	Open bool
-	// Replaced is set once the server itself has put another file under the name.
-	Replaced bool
+	// Replaced counts how often the server itself has put another file under the name.
+	Replaced int
 }
 
 // Watch returns a Watch for the directory as it is now.

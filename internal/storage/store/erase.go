@@ -45,6 +45,7 @@ func (h *History) EraseText(positions []uint64) {
 			blocks = blocks[:0]
 		}
 	}
+	h.openErasure = 0
 }
 
 // erasing returns the name of ERASING in the data directory.
@@ -96,6 +97,7 @@ func (h *History) writeAgain(blocks []byte) error {
 		if err != nil {
 			return fmt.Errorf("rewrite %s: %w (this server must stop)", historyFiles.Name(n/h.fileBlocks), err)
 		}
+		h.damage.remove(blockRange(n, n+1))
 	}
 	return nil
 }
@@ -125,7 +127,12 @@ func (h *History) endErasing() error {
 			}
 		}
 	}
-	if err := h.fs.Remove(h.dir.File(h.erasing())); err != nil {
+	return h.removeErasing()
+}
+
+// removeErasing durably removes ERASING, whose writes must be complete.
+func (h *History) removeErasing() error {
+	if err := h.fs.Remove(h.dir.File(h.erasing())); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove %s: %w", h.dir.File(h.erasing()), err)
 	}
 	return datadir.SyncDir(h.fs, h.path)

@@ -4,8 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"slices"
 	"sync"
 
@@ -34,12 +32,13 @@ const (
 // size. It implements ledger.History and belongs to the goroutine that owns the ledger's state, but for what
 // a Job does.
 //
-// Only full blocks are written, and none is written again once a checkpoint relies on it, but by EraseText: the rows behind the last
+// Only full blocks are written, and none is written again once a checkpoint relies on it, but by an erasure or a repair: the rows behind the last
 // full block are part of the checkpoint. So a torn write can harm no row that counts. What lies behind the
 // checkpoint's length is never read; it is overwritten. A packer replaces the full files before
 // that length with packed ones.
 //
-// A block that cannot be read or verified panics with a *datadir.ReadError: nothing may be answered after it.
+// A block that cannot be read or verified panics with a *datadir.ReadError. If that wraps a
+// *HistoryDamage, the History remains usable, but an entry that was being applied is incomplete.
 type History struct {
 	fs         vfs.FS
 	path       string
@@ -61,6 +60,11 @@ type History struct {
 	// file is replaced.
 	rewriting *sync.RWMutex
 	packing   *packJob // under way, or nil
+	// damage is shared with readers. They update it while they hold rewriting, so what they found
+	// before a repair is never recorded after it.
+	damage *damageSet
+	// openErasure is the position of the first row whose erasure is not carried out yet; 0: none.
+	openErasure uint64
 
 	extents, run []byte // buffers of loadPacked
 }
@@ -84,6 +88,13 @@ func catchReadError(err *error) {
 	*err = failure.Err
 }
 
+// tryReading calls a function that may panic with a failed read, and returns that as an error.
+func tryReading(read func()) (err error) {
+	defer catchReadError(&err)
+	read()
+	return nil
+}
+
 // historyEnd is where a checkpoint says that the history ends: its length, and the rows behind the last
 // full block.
 type historyEnd struct {
@@ -100,7 +111,7 @@ func openHistory(d *datadir.Dir, path string, end historyEnd, o Options) (*Histo
 	h := &History{
 		fs: d.FS(), path: path, dir: d, seed: d.Identity().Seed(), rows: end.rows, fileBlocks: max(1, uint64(o.HistoryBytes)/historyBlock),
 		cache: make([]cachedBlock, max(1, o.CacheBytes/historyBlock)), buf: make([]byte, historyBlock),
-		rewriting: new(sync.RWMutex),
+		rewriting: new(sync.RWMutex), damage: new(damageSet),
 	}
 	if uint64(len(end.tail)) != end.rows%blockRows*ledger.RowSize {
 		return nil, datadir.Damaged(path, "has a last block of %d bytes, which does not match its %d rows", len(end.tail), end.rows)
@@ -109,11 +120,8 @@ func openHistory(d *datadir.Dir, path string, end historyEnd, o Options) (*Histo
 	if err := datadir.MakeDir(h.fs, path); err != nil {
 		return nil, err
 	}
-	blocks := end.rows / blockRows
-	for n := uint64(0); n*h.fileBlocks < blocks; n++ {
-		if err := h.open(n, blocks-n*h.fileBlocks); err != nil {
-			return nil, errors.Join(err, h.Close())
-		}
+	if err := h.openFiles(end.rows / blockRows); err != nil {
+		return nil, errors.Join(err, h.Close())
 	}
 	h.synced = len(h.files)
 	if err := h.removePacking(); err != nil {
@@ -137,55 +145,6 @@ func (h *History) isPacked(n uint64) bool {
 	h.rewriting.RLock()
 	defer h.rewriting.RUnlock()
 	return n < uint64(len(h.files)) && h.files[n].packed != nil
-}
-
-// open opens a file that must hold that many blocks, or be full.
-func (h *History) open(n, blocks uint64) error {
-	name := h.fileName(n)
-	if _, err := h.fs.Stat(name); errors.Is(err, fs.ErrNotExist) { // opening would make it
-		return datadir.Damaged(name, "is missing, but the checkpoint depends on it")
-	}
-	f, err := h.fs.OpenReadWrite(name, vfs.WriteCategoryUnspecified)
-	if err != nil {
-		return fmt.Errorf("open %s: %w", name, err)
-	}
-	h.files = append(h.files, &historyFile{File: f})
-	head := make([]byte, historyBlock)
-	if _, err := f.ReadAt(head, 0); err != nil && !errors.Is(err, io.EOF) {
-		return fmt.Errorf("read %s: %w", name, err)
-	}
-	magic, bodySize := historyMagic, 16
-	if datadir.Magic(head[:len(packedMagic)]) == packedMagic {
-		magic, bodySize = packedMagic, 24
-		h.files[n] = &historyFile{packed: f, closed: true}
-	}
-	body, err := h.dir.CheckHeader(name, head, magic)
-	if err != nil {
-		return err
-	}
-	if len(body) != bodySize || binary.LittleEndian.Uint64(body) != n || binary.LittleEndian.Uint64(body[8:]) == 0 {
-		return datadir.Damaged(name, "has an invalid header")
-	}
-	if size := binary.LittleEndian.Uint64(body[8:]); n > 0 && size != h.fileBlocks {
-		return datadir.Damaged(name, "has a capacity of %d blocks, not %d", size, h.fileBlocks)
-	} else if n == 0 {
-		h.fileBlocks = size // the size with which the history began counts for ever
-	}
-	want := int64(1+min(blocks, h.fileBlocks)) * historyBlock
-	if magic == packedMagic {
-		if blocks < h.fileBlocks {
-			return datadir.Damaged(name, "is packed, but the checkpoint ends within it")
-		}
-		want = int64(binary.LittleEndian.Uint64(body[16:]))
-	}
-	info, err := f.Stat()
-	if err != nil {
-		return fmt.Errorf("stat %s: %w", name, err)
-	}
-	if info.Size() < want {
-		return datadir.Damaged(name, "is %d bytes long, but the checkpoint requires %d", info.Size(), want)
-	}
-	return nil
 }
 
 // forgetLater removes the files that lie wholly behind the end: they are made anew when rows reach them.
@@ -221,6 +180,9 @@ func (h *History) Len() uint64 { return h.rows }
 func (h *History) Append(r *ledger.Row) uint64 {
 	at := h.rows % blockRows * ledger.RowSize
 	r.Encode(h.tail()[at : at+ledger.RowSize])
+	if r.Kind == ledger.RowErase && h.openErasure == 0 && len(ledger.ErasedBy(h.tail()[at:])) > 0 {
+		h.openErasure = h.rows
+	}
 	if err := h.added(); err != nil {
 		panic(&datadir.ReadError{Err: err})
 	}
@@ -240,9 +202,7 @@ func (h *History) added() error {
 	if h.rows%blockRows != 0 {
 		return nil
 	}
-	tail := h.tail()
-	binary.LittleEndian.PutUint64(tail[trailerOffset:], h.rows/blockRows-1)
-	binary.LittleEndian.PutUint32(tail[trailerOffset+8:], h.sum(tail))
+	h.seal(h.tail(), h.rows/blockRows-1)
 	h.buf = slices.Grow(h.buf, historyBlock)[:len(h.buf)+historyBlock]
 	if len(h.buf) <= writeBehind {
 		return nil
@@ -255,6 +215,12 @@ func (h *History) Raw(b []byte, position uint64, n int) []byte {
 	in := position % blockRows
 	n = int(min(uint64(n), blockRows-in, h.rows-position))
 	return append(b, h.block(position / blockRows)[in*ledger.RowSize:][:n*ledger.RowSize]...)
+}
+
+// seal writes the trailer of block n.
+func (h *History) seal(block []byte, n uint64) {
+	binary.LittleEndian.PutUint64(block[trailerOffset:], n)
+	binary.LittleEndian.PutUint32(block[trailerOffset+8:], h.sum(block))
 }
 
 func (h *History) sum(block []byte) uint32 {
@@ -296,11 +262,7 @@ func (h *History) create(n uint64) error {
 		return fmt.Errorf("create %s: %w", name, err)
 	}
 	h.files = append(h.files, &historyFile{File: f})
-	body := binary.LittleEndian.AppendUint64(nil, n)
-	body = binary.LittleEndian.AppendUint64(body, h.fileBlocks)
-	head := make([]byte, historyBlock)
-	copy(head, h.dir.Header(historyMagic, body))
-	if _, err := f.WriteAt(head, 0); err != nil {
+	if _, err := f.WriteAt(h.encodeHeader(n, fileHeader{capacity: h.fileBlocks}), 0); err != nil {
 		return fmt.Errorf("write %s: %w", name, err)
 	}
 	return nil
@@ -366,7 +328,7 @@ func (h *History) block(n uint64) []byte {
 		return h.buf[(n-first)*historyBlock:][:historyBlock]
 	}
 	c := &h.cache[n%uint64(len(h.cache))]
-	if c.next != n+1 {
+	if c.next != n+1 || h.damage.overlaps(blockRange(n, n+1)) { // a trial read must fail if a later one can
 		if c.data == nil {
 			c.data = make([]byte, historyBlock)
 		}
@@ -381,25 +343,58 @@ func (h *History) block(n uint64) []byte {
 
 // load reads and verifies as many blocks as data has room for, from block n on. They must be in one file.
 func (h *History) load(n uint64, data []byte) error {
-	file, in := n/h.fileBlocks, n%h.fileBlocks
+	damaged, err := h.loadIntact(n, data)
+	if len(damaged) > 0 {
+		return damaged[0]
+	}
+	return err
+}
+
+// loadIntact is load, but continues after a damaged block, and returns the error of each. It updates
+// the known damage.
+func (h *History) loadIntact(n uint64, data []byte) (damaged []error, err error) {
 	h.rewriting.RLock()
 	defer h.rewriting.RUnlock()
-	if packed := h.files[file].packed; packed != nil {
-		return h.loadPacked(packed, n, data)
+	if err := h.loadRun(n, data); !isHistoryDamage(err) {
+		return nil, err
 	}
-	if _, err := h.files[file].ReadAt(data, int64(1+in)*historyBlock); err != nil {
-		return fmt.Errorf("read %s, block %d: %w (this server must stop)", historyFiles.Name(file), in, err)
+	// A failed read of several blocks does not say which ones are at fault.
+	for ; len(data) > 0; data, n = data[historyBlock:], n+1 {
+		err := h.loadRun(n, data[:historyBlock])
+		if isHistoryDamage(err) {
+			h.damage.add(blockRange(n, n+1))
+			damaged = append(damaged, err)
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	return damaged, nil
+}
+
+// loadRun reads blocks in whichever form their file has. The caller holds rewriting.
+func (h *History) loadRun(n uint64, data []byte) (err error) {
+	if f := h.files[n/h.fileBlocks]; f.packed != nil {
+		err = h.loadPacked(f.packed, n, data)
+	} else {
+		err = h.loadPlain(f, n, data)
+	}
+	if err == nil {
+		h.damage.remove(blockRange(n, n+uint64(len(data)/historyBlock)))
+	}
+	return err
+}
+
+// loadPlain is load for a plain file.
+func (h *History) loadPlain(f vfs.File, n uint64, data []byte) error {
+	if err := h.readAt(f, n, data, int64(1+n%h.fileBlocks)*historyBlock); err != nil {
+		return err
 	}
 	for le := binary.LittleEndian; len(data) > 0; data, n = data[historyBlock:], n+1 {
 		if le.Uint64(data[trailerOffset:]) != n || le.Uint32(data[trailerOffset+8:]) != h.sum(data) {
-			return h.damagedBlock(n)
+			return h.damagedBlock(n, errChecksum)
 		}
 	}
 	return nil
-}
-
-func (h *History) damagedBlock(n uint64) error {
-	return datadir.Damaged(h.fileName(n/h.fileBlocks), "has a wrong checksum or block number in block %d", n%h.fileBlocks)
 }
 
 // Close closes the files. What no checkpoint has made durable is lost, and comes again from the log.

@@ -15,12 +15,28 @@ type historyFile struct {
 	// File is the plain form, which is closed once the file is packed. It is nil if the file was packed
 	// when it was opened.
 	vfs.File
-	// packed is the packed form, or nil. History.rewriting guards it while a packJob runs.
+	// packed is the packed form, or nil. History.rewriting guards it and replaced.
 	packed vfs.File
+	// replaced counts how often packing and repairs have put another file under the name.
+	replaced int
 
 	mu     sync.Mutex // guards err and closed
 	err    error
 	closed bool // the plain form
+}
+
+// current returns the form that has the file's name.
+func (f *historyFile) current() vfs.File {
+	if f.packed != nil {
+		return f.packed
+	}
+	return f
+}
+
+// replace directs readers to a packed file that has taken the name.
+func (f *historyFile) replace(packed vfs.File) {
+	f.packed = packed
+	f.replaced++
 }
 
 // closePlain closes the plain form. A checkpoint or the write-back may still sync it, to no effect.

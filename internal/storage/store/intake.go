@@ -52,6 +52,8 @@ type Intake struct {
 	row    ledger.Row
 	// unflushed is set while the table has refund keys that are not durable.
 	unflushed bool
+	// damagedEnd is the end of the last damaged block of the own history. Its rows are fetched instead.
+	damagedEnd uint64
 }
 
 // NewIntake returns an intake beside a store. It touches no disk before Aim.
@@ -135,9 +137,12 @@ func (in *Intake) open() error {
 }
 
 // openNext opens the parts of the next generation. A block of its history that cannot be verified is damage.
-func (in *Intake) openNext(end historyEnd, ids indexState, o Options) (err error) {
-	defer catchReadError(&err)
-	return in.next.openParts(end, ids, o)
+func (in *Intake) openNext(end historyEnd, ids indexState, o Options) error {
+	err := in.next.openParts(end, ids, o)
+	if err == nil && len(in.next.Damage()) > 0 {
+		return datadir.Damaged(in.next.path, "lacks rows that were fetched")
+	}
+	return err
 }
 
 // readProgress reads PROGRESS: rows 8, groupState.indexed 8, groupState.ranges, indexState.appendTo.
@@ -167,6 +172,17 @@ func (in *Intake) restart() error {
 		return err
 	}
 	return in.open()
+}
+
+// restartIfDamaged fetches the same target again if err is damage in the rows that were fetched.
+func (in *Intake) restartIfDamaged(err error) error {
+	if !isHistoryDamage(err) {
+		return err
+	}
+	target := in.target
+	err = in.restart()
+	in.target = target
+	return err
 }
 
 // Drop removes what was fetched.
@@ -207,7 +223,12 @@ func (in *Intake) Close() error { return in.closeNext() }
 func (in *Intake) Target() wire.Manifest { return in.target }
 
 // local returns up to where this replica's own rows are of use.
-func (in *Intake) local() uint64 { return min(in.store.history.Len(), in.target.Rows) }
+func (in *Intake) local() uint64 {
+	if rows := in.next.history.Len(); rows < in.damagedEnd && rows+blockRows >= in.damagedEnd {
+		return rows
+	}
+	return min(in.store.history.Len(), in.target.Rows)
+}
 
 // Work copies up to n of this replica's own rows. Parts can be asked for when there are none left.
 func (in *Intake) Work(n int) error {
@@ -215,11 +236,19 @@ func (in *Intake) Work(n int) error {
 		return nil
 	}
 	for h := in.next.history; n > 0 && h.Len() < in.local(); {
-		raw := in.store.history.Raw(nil, h.Len(), int(min(uint64(n), in.local()-h.Len())))
+		var raw []byte
+		err := tryReading(func() { raw = in.store.history.Raw(nil, h.Len(), int(min(uint64(n), in.local()-h.Len()))) })
+		if damage, ok := AsHistoryDamage(err); ok {
+			in.damagedEnd = damage.Rows.End
+			return nil
+		}
+		if err != nil {
+			return err
+		}
 		n -= len(raw) / ledger.RowSize
 		ok, err := in.takeRows(raw)
 		if err != nil {
-			return err
+			return in.restartIfDamaged(err)
 		}
 		invariant.Check(ok, "this replica's own rows are those of the shard")
 	}
@@ -296,7 +325,8 @@ func (in *Intake) Take(p *wire.CheckpointPart) (ok bool, err error) {
 	}
 	switch kind {
 	case wire.PartRows:
-		return in.takeRows(p.Data)
+		ok, err := in.takeRows(p.Data)
+		return ok, in.restartIfDamaged(err)
 	case wire.PartPages:
 		return in.takePages(p.Data)
 	case wire.PartHead:
@@ -327,7 +357,9 @@ func (in *Intake) takeRows(raw []byte) (bool, error) {
 	var refunds Batch
 	for rest := raw; len(rest) > 0; rest = rest[ledger.RowSize:] {
 		if erased := ledger.ErasedBy(rest[:ledger.RowSize]); erased != nil { // some rows may be from before
-			h.EraseText(erased)
+			if err := tryReading(func() { h.EraseText(erased) }); err != nil {
+				return false, err
+			}
 		}
 		position := h.Len()
 		if err := h.appendRaw(rest[:ledger.RowSize]); err != nil {

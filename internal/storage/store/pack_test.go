@@ -290,7 +290,9 @@ func TestDamageInAPackedFile(t *testing.T) {
 		if inHeader || inTable || at > historyBlock && at%97 == 0 {
 			bad := slices.Clone(sound)
 			bad[at] ^= 1 << (at % 8)
-			refused(fmt.Sprintf("byte %d", at), bad)
+			if !inHeader { // which a start repairs
+				refused(fmt.Sprintf("byte %d", at), bad)
+			}
 			refused(fmt.Sprintf("cut at %d", at), sound[:at])
 		}
 	}
@@ -298,15 +300,6 @@ func TestDamageInAPackedFile(t *testing.T) {
 	copy(bad[extentOffset(1):], sound[extentOffset(0):extentOffset(1)])
 	refused("the extent of another block", bad)
 	refused("another file", readAll(t, r.h.fs, r.h.fileName(1)))
-}
-
-func TestPackingReportsDamage(t *testing.T) {
-	r := newPackRun(t, vfs.NewMem())
-	_, err := r.h.files[0].WriteAt([]byte{0}, 2*historyBlock)
-	must(t, err)
-	if err := r.packer.catchUp(); !errors.Is(err, datadir.ErrDamaged) || r.h.isPacked(0) {
-		t.Errorf("got %v, want damage, and the file left as it is", err)
-	}
 }
 
 // noSpaceFS has no room for new files.

@@ -51,15 +51,12 @@ func (h *History) planPatches(blocks []byte) (patches []patch, err error) {
 	for b := range slices.Chunk(blocks, erasingSize) {
 		n := binary.LittleEndian.Uint64(b)
 		file := n / h.fileBlocks
-		f, old := h.files[file].packed, make([]byte, extentSize)
-		if err := h.readPacked(f, n, old, extentOffset(n%h.fileBlocks)); err != nil {
-			return nil, err
-		}
-		p := patch{block: n, old: extentOf(old), data: packer.pack(nil, n, b[8:])}
 		// The block may have come from the cache. A damaged extent must not direct a write.
-		if err := h.loadPacked(f, n, make([]byte, historyBlock)); err != nil {
+		if err := h.load(n, make([]byte, historyBlock)); err != nil {
 			return nil, err
 		}
+		f, old := h.files[file].packed, extentOf(h.extents) // which load has just verified
+		p := patch{block: n, old: old, data: packer.pack(nil, n, b[8:])}
 		p.new = newExtent(p.old.offset(), len(p.data))
 		if len(p.data) > p.old.length() {
 			info, err := f.Stat()

@@ -3,9 +3,6 @@ package store
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
-	"fmt"
-	"io"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -50,6 +47,11 @@ func packedSum(seed uint32, n uint64, compressed []byte) uint32 {
 	return datadir.Checksum(seed^uint32(n)^uint32(n>>32), compressed)
 }
 
+// matchesSum reports whether the packed form of block n begins with its checksum.
+func matchesSum(seed uint32, n uint64, packed []byte) bool {
+	return len(packed) > 4 && binary.LittleEndian.Uint32(packed) == packedSum(seed, n, packed[4:])
+}
+
 // blockPacker compresses blocks.
 type blockPacker struct {
 	seed  uint32
@@ -71,7 +73,7 @@ func (p *blockPacker) pack(b []byte, n uint64, block []byte) []byte {
 // unpackBlock decodes the rows of block n into the beginning of block. It reports whether the packed
 // form was intact.
 func unpackBlock(block []byte, seed uint32, n uint64, packed []byte) bool {
-	if len(packed) < 4 || binary.LittleEndian.Uint32(packed) != packedSum(seed, n, packed[4:]) {
+	if !matchesSum(seed, n, packed) {
 		return false
 	}
 	if size, err := s2.DecodedLen(packed[4:]); err != nil || size != trailerOffset {
@@ -86,7 +88,7 @@ func (h *History) loadPacked(f vfs.File, n uint64, data []byte) error {
 	for len(data) > 0 {
 		count := min(len(data)/historyBlock, runBlocks)
 		h.extents = slices.Grow(h.extents[:0], count*extentSize)[:count*extentSize]
-		if err := h.readPacked(f, n, h.extents, extentOffset(n%h.fileBlocks)); err != nil {
+		if err := h.readAt(f, n, h.extents, extentOffset(n%h.fileBlocks)); err != nil {
 			return err
 		}
 		for rest := h.extents; len(rest) > 0; {
@@ -97,7 +99,7 @@ func (h *History) loadPacked(f vfs.File, n uint64, data []byte) error {
 			for more := true; more; more = len(run) > 0 {
 				size := extentOf(rest).length()
 				if !unpackBlock(data, h.seed, n, run[:size]) {
-					return h.damagedBlock(n)
+					return h.damagedBlock(n, errChecksum)
 				}
 				run, rest, data, n = run[size:], rest[extentSize:], data[historyBlock:], n+1
 			}
@@ -118,20 +120,21 @@ func (h *History) readRun(f vfs.File, n uint64, extents []byte) ([]byte, error) 
 		to = e.end()
 	}
 	if to == from {
-		return nil, h.damagedBlock(n)
+		return nil, h.damagedBlock(n, errChecksum)
 	}
 	h.run = slices.Grow(h.run[:0], int(to-from))[:to-from]
-	return h.run, h.readPacked(f, n, h.run, from)
+	return h.run, h.readAt(f, n, h.run, from)
 }
 
-// readPacked fills b from the packed file of block n.
-func (h *History) readPacked(f vfs.File, n uint64, b []byte, offset int64) error {
-	got, err := f.ReadAt(b, offset)
-	switch {
-	case got == len(b):
-		return nil
-	case err == nil || errors.Is(err, io.EOF):
-		return datadir.Damaged(h.fileName(n/h.fileBlocks), "is too short for block %d", n%h.fileBlocks)
+// packedBlock returns the verified packed form of block n, which is good until the next read.
+func (h *History) packedBlock(f vfs.File, n uint64) ([]byte, error) {
+	h.extents = slices.Grow(h.extents[:0], extentSize)[:extentSize]
+	if err := h.readAt(f, n, h.extents, extentOffset(n%h.fileBlocks)); err != nil {
+		return nil, err
 	}
-	return fmt.Errorf("read %s, block %d: %w (this server must stop)", historyFiles.Name(n/h.fileBlocks), n%h.fileBlocks, err)
+	packed, err := h.readRun(f, n, h.extents)
+	if err == nil && !matchesSum(h.seed, n, packed) {
+		err = h.damagedBlock(n, errChecksum)
+	}
+	return packed, err
 }

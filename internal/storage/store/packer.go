@@ -3,6 +3,7 @@ package store
 import (
 	"errors"
 	"runtime"
+	"slices"
 	"syscall"
 
 	"raftbank/internal/core/ledger"
@@ -37,7 +38,7 @@ type packer struct {
 
 	level   uint32   // of the last durable checkpoint
 	covered uint64   // files that may be packed, or are
-	queue   []uint64 // those of them that are not packed; history.packing works on the first
+	queue   []uint64 // those of them that are not packed
 
 	done  chan error // the result of the step under way; nil: there is none
 	rows  uint64     // at the last tick
@@ -134,12 +135,21 @@ func (p *packer) catchUp() error {
 	return p.err
 }
 
-func (p *packer) hasWork() bool { return len(p.queue) > 0 && p.pause == 0 && p.err == nil }
+func (p *packer) hasWork() bool {
+	return p.pause == 0 && p.err == nil && (p.history.packing != nil || slices.ContainsFunc(p.queue, p.isIntact))
+}
+
+// isIntact reports whether a file has no known damage. One that has is packed after its repair.
+func (p *packer) isIntact(file uint64) bool {
+	h := p.history
+	return !h.damage.overlaps(blockRange(file*h.fileBlocks, (file+1)*h.fileBlocks))
+}
 
 // job returns the job under way, or begins one.
 func (p *packer) job() *packJob {
 	if p.history.packing == nil {
-		p.history.packing = newPackJob(p.history, p.queue[0])
+		next := max(0, slices.IndexFunc(p.queue, p.isIntact)) // a reader may just have found damage
+		p.history.packing = newPackJob(p.history, p.queue[next])
 	}
 	return p.history.packing
 }
@@ -152,13 +162,17 @@ func (p *packer) stepped(err error) {
 		return
 	}
 	closeErr := job.close()
-	h.packing, p.queue = nil, p.queue[1:]
+	h.packing = nil
+	p.queue = slices.DeleteFunc(p.queue, func(file uint64) bool { return file == job.number })
 	if h.isPacked(job.number) {
 		p.packedRows, p.packedBytes = p.packedRows+h.fileBlocks*blockRows, p.packedBytes+uint64(job.size)
 	} else {
 		p.queue = append(p.queue, job.number)
 		if errors.Is(err, syscall.ENOSPC) { // the original is intact, and the server can still answer reads
 			p.pause, err = fullDiskTicks, nil
+		}
+		if isHistoryDamage(err) {
+			err = nil
 		}
 	}
 	p.err = errors.Join(err, closeErr)
@@ -180,7 +194,9 @@ func (p *packer) close() error {
 	job := p.history.packing
 	err := job.cancel()
 	if p.done != nil {
-		err = errors.Join(err, <-p.done)
+		if failed := <-p.done; !isHistoryDamage(failed) {
+			err = errors.Join(err, failed)
+		}
 	}
 	p.history.packing, p.done = nil, nil
 	return errors.Join(err, job.close())

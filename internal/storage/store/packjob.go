@@ -1,7 +1,6 @@
 package store
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,7 +12,7 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// packingName is the file that a packJob writes.
+// packingName is the file that a packJob writes, and the repair of a packed file.
 const packingName = "PACKING" + datadir.TempSuffix
 
 // packJob replaces one full history file with its packed form. It writes packingName, syncs it and
@@ -96,11 +95,8 @@ func (j *packJob) packRun(count uint64) error {
 // finish makes the output durable and puts it in the place of the original.
 func (j *packJob) finish() error {
 	h := j.from
-	var body []byte
-	for _, v := range []uint64{j.number, h.fileBlocks, uint64(j.size)} {
-		body = binary.LittleEndian.AppendUint64(body, v)
-	}
-	if _, err := j.out.WriteAt(h.dir.Header(packedMagic, body), 0); err != nil {
+	header := fileHeader{capacity: h.fileBlocks, packed: true, size: j.size}
+	if _, err := j.out.WriteAt(h.encodeHeader(j.number, header), 0); err != nil {
 		return j.writeError(err)
 	}
 	if err := j.out.SyncData(); err != nil {
@@ -126,7 +122,8 @@ func (j *packJob) replace() (replaced bool, err error) {
 	if err := h.fs.Rename(j.name(), h.fileName(j.number)); err != nil {
 		return false, j.writeError(err)
 	}
-	h.files[j.number].packed, j.out, j.ended = j.out, nil, true
+	h.files[j.number].replace(j.out)
+	j.out, j.ended = nil, true
 	return true, nil
 }
 

@@ -48,7 +48,7 @@ func (s *Store) Pin() (wire.Manifest, bool, error) {
 
 // Part reads a part of the pinned checkpoint, of about max bytes and at least one row or page. ok is false if
 // there is no such part.
-// Errors: those of the disk.
+// Errors: *HistoryDamage, those of the disk.
 func (s *Store) Part(kind wire.PartKind, position uint64, max int) (data []byte, ok bool, err error) {
 	p := s.pinned
 	if p == nil {
@@ -63,7 +63,9 @@ func (s *Store) Part(kind wire.PartKind, position uint64, max int) (data []byte,
 			if was > 0 || max > ledger.RowSize {
 				n = int(min(uint64((max-was)/ledger.RowSize), m.Rows-position))
 			}
-			data = s.history.Raw(data, position, n)
+			if err := tryReading(func() { data = s.history.Raw(data, position, n) }); err != nil {
+				return nil, false, err
+			}
 			position += uint64((len(data) - was) / ledger.RowSize)
 		}
 		return data, true, nil

@@ -99,6 +99,16 @@ func (x *settingsIndex) Complete() {
 	}
 }
 
+// tick is scan, but waits for the repair of damaged rows.
+func (x *settingsIndex) tick(damage *damageSet) {
+	if x.next >= x.end || damage.overlaps(RowRange{x.next, x.next + scanRowsPerTick}) {
+		return
+	}
+	if err := tryReading(x.scan); !isHistoryDamage(err) {
+		x.err = cmp.Or(x.err, err)
+	}
+}
+
 // scan indexes a part of the history that the index lacks, if there is one.
 func (x *settingsIndex) scan() {
 	if x.next < x.end {

@@ -23,6 +23,7 @@ func (h *History) Snapshot() ledger.History {
 func (h *History) reader() *History {
 	return &History{
 		fs: h.fs, path: h.path, dir: h.dir, seed: h.seed, fileBlocks: h.fileBlocks, rewriting: h.rewriting, files: slices.Clone(h.files),
+		damage: h.damage,
 	}
 }
 

@@ -86,7 +86,8 @@ type Store struct {
 	table      Table
 	pinned     *pinned // what other replicas fetch; nil: none does
 	history    *History
-	index      *Index
+	index      *Index     // nil while damaged history keeps it from being opened
+	ids        indexState // of the checkpoint that was read
 	settings   settingsIndex
 	refunds    refundIndex
 	state      *ledger.State
@@ -99,7 +100,8 @@ type Store struct {
 }
 
 // Open opens the applied state of a directory, as its last checkpoint has it. Of several generations the one that
-// CURRENT names counts; older ones are removed.
+// CURRENT names counts; older ones are removed. Damage that Repair can undo is no error here: State
+// reports it if the start needs those rows.
 // Errors: datadir.ErrDamaged, datadir.ErrForeignDir, datadir.ErrNewerFormat, datadir.ErrOlderFormat, those of the disk.
 func Open(d *datadir.Dir, o Options) (*Store, error) {
 	generation, err := currentGeneration(d)
@@ -135,9 +137,8 @@ func openTables(d *datadir.Dir, generation uint64, o Options) (*Store, error) {
 	return s, err
 }
 
-// open reads the checkpoint and what stands in the window. A block of history that cannot be verified is damage.
-func (s *Store) open(o Options) (err error) {
-	defer catchReadError(&err)
+// open reads the checkpoint and what stands in the window.
+func (s *Store) open(o Options) error {
 	v, _, err := s.checkpoint(s.table)
 	if err != nil {
 		return err
@@ -150,7 +151,7 @@ func (s *Store) open(o Options) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := s.openParts(v.end, ids, o); err != nil {
+	if err := s.openParts(v.end, ids, o); err != nil && !isHistoryDamage(err) {
 		return err
 	}
 	s.packer.cover(v.at.Rows, ledger.SavedLevel(v.head))
@@ -165,10 +166,18 @@ func (s *Store) openParts(end historyEnd, ids indexState, o Options) (err error)
 	if s.history, err = openHistory(s.dir, s.path, end, o); err != nil {
 		return err
 	}
-	if s.packer = newPacker(s.history, o); o.WithoutIndex {
+	s.packer = newPacker(s.history, o)
+	s.ids = ids
+	return s.loadIndex(o)
+}
+
+// loadIndex opens the id index, unless it is open or not wanted.
+func (s *Store) loadIndex(o Options) (err error) {
+	if s.index != nil || o.WithoutIndex {
 		return nil
 	}
-	s.index = openIndex(s.table, s.history, ids, indexOptions{
+	defer catchReadError(&err)
+	s.index = openIndex(s.table, s.history, s.ids, indexOptions{
 		Window: o.Window, Aside: o.Table == nil, Place: o.Place, Places: o.Places, FilterBytes: o.FilterBytes, Layout: o.Buckets,
 	})
 	return nil
@@ -243,14 +252,18 @@ func (s *Store) decode(b []byte) (v checkpointValue, err error) {
 // State returns the shard's state as of the last checkpoint, or an empty one. It comes once; from then on
 // the store follows it. The format of the ledger's checkpoint is checked here and not in Open, which
 // must also succeed on a directory that is being migrated.
-// Errors: datadir.ErrDamaged, datadir.ErrNewerFormat, datadir.ErrOlderFormat, those of the disk.
-func (s *Store) State(id shard.ID) (*ledger.State, error) {
+// Errors: *HistoryDamage, after whose repair it may be called again; datadir.ErrDamaged,
+// datadir.ErrNewerFormat, datadir.ErrOlderFormat, those of the disk.
+func (s *Store) State(id shard.ID) (_ *ledger.State, err error) {
 	invariant.Check(s.state == nil, "a store has one state")
+	defer catchReadError(&err)
+	if err := s.loadIndex(s.options); err != nil {
+		return nil, err
+	}
 	if s.last.Index == 0 {
 		s.state = ledger.NewOn(id, s.history, s.index)
 		return s.state, s.openIndexes()
 	}
-	var err error
 	s.state, err = ledger.Restore(id, s.history, s.index, ledger.Saved{Head: s.head, Page: func(number uint32) ([]byte, error) {
 		return s.page(s.table, number)
 	}})
@@ -294,9 +307,10 @@ func (s *Store) inDir(name string) string {
 func (s *Store) Last() Checkpoint { return s.last }
 
 // Tick continues the work in the background: it packs the history, and scans a part of it that the
-// index of account settings lacks. It must be called after State, and fails like History.Read.
+// index of account settings lacks. It must be called after State. Both wait for the repair of damaged
+// blocks; other failures show in Health.
 func (s *Store) Tick() {
-	s.settings.scan()
+	s.settings.tick(s.history.damage)
 	s.packer.tick()
 }
 
@@ -311,11 +325,18 @@ func (s *Store) Figures() map[string]uint64 {
 	if s.state != nil {
 		level = s.state.Marks().Level
 	}
-	return map[string]uint64{
+	figures := map[string]uint64{
 		"history_files_packed": s.packer.covered - queued, "history_files_to_pack": queued + s.packer.uncovered(level),
-		"history_bytes": s.history.written, "index_puts": s.index.puts, "index_lookups": s.index.lookups, "index_waits": s.index.waits,
-		"checkpoint_index": s.last.Index, "index_filter_bytes": uint64(s.index.filter.usedBlocks * blockBytes),
+		"history_bytes": s.history.written, "checkpoint_index": s.last.Index,
 	}
+	s.history.damage.addFigures(figures)
+	if x := s.index; x != nil {
+		figures["index_puts"] = x.puts
+		figures["index_lookups"] = x.lookups
+		figures["index_waits"] = x.waits
+		figures["index_filter_bytes"] = uint64(x.filter.usedBlocks * blockBytes)
+	}
+	return figures
 }
 
 // Close closes the files, and abandons a checkpoint that is under way. A Job must have returned.
@@ -337,8 +358,10 @@ func (s *Store) Close() error {
 // Files returns the files that the store counts on, but for those that its table removes by itself.
 func (s *Store) Files() []datadir.Watched {
 	files := []datadir.Watched{{Name: s.dir.FS().PathJoin(s.path, indexName), Open: true}}
+	s.history.rewriting.RLock()
+	defer s.history.rewriting.RUnlock()
 	for n := range uint64(len(s.history.files)) {
-		files = append(files, datadir.Watched{Name: s.history.fileName(n), Open: true, Replaced: s.history.isPacked(n)})
+		files = append(files, datadir.Watched{Name: s.history.fileName(n), Open: true, Replaced: s.history.files[n].replaced})
 	}
 	return files
 }

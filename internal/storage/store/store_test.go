@@ -364,7 +364,9 @@ func TestDamagedHistory(t *testing.T) {
 	}
 	overwrite(t, mem, name, good[:2*historyBlock+100])
 	d := mustDir(t, mem)
-	if _, err := Open(d, Options{Table: func(string) (Table, error) { return r.table, nil }}); !errors.Is(err, datadir.ErrDamaged) {
-		t.Errorf("a short file: %v", err)
+	s, err := Open(d, Options{Table: func(string) (Table, error) { return r.table, nil }})
+	must(t, err)
+	if got := s.Damage(); !slices.Equal(got, []RowRange{blockRange(1, 3)}) {
+		t.Errorf("a short file has the damage %v", got)
 	}
 }

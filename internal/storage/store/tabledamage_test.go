@@ -173,7 +173,8 @@ func (d *damagedState) try(kind, file string, content []byte, format string, arg
 	if d.version && errors.Is(err, datadir.ErrNewerFormat) && strings.Contains(err.Error(), testDir) {
 		return // the version is judged before the checksum
 	}
-	if !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), testDir) || !strings.Contains(err.Error(), "run raftbank replace with its number") || strings.Contains(err.Error(), "\n") {
+	advised := isHistoryDamage(err) || strings.Contains(err.Error(), "run raftbank replace with its number")
+	if !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), testDir) || !advised || strings.Contains(err.Error(), "\n") {
 		d.t.Fatalf("%s: %v", what, err)
 	}
 	if *tableDamageStride == 1 || d.noticed[kind] == 1 {

@@ -1,0 +1,100 @@
+package store
+
+import (
+	"errors"
+
+	"raftbank/internal/storage/datadir"
+)
+
+// Checker verifies the history as it is on disk, past the block cache and the kernel's cache. One
+// goroutine at a time may use it, while the Store is in use and until that is closed.
+type Checker struct {
+	from   *History // a reader of its own
+	blocks uint64   // that were in files when it was made
+	buf    []byte
+}
+
+// Checked is the result of Checker.Check.
+type Checked struct {
+	Next    uint64 // the position at which to continue
+	Bytes   uint64 // that the blocks take in their plain form
+	Damaged int    // blocks, which are in Store.Damage now
+	Headers int    // that were damaged, and have been written again
+}
+
+// Checker returns a checker of the rows that are in files now.
+func (s *Store) Checker() *Checker { return s.history.checker() }
+
+func (h *History) checker() *Checker { return &Checker{from: h.reader(), blocks: h.firstWaiting()} }
+
+// Rows returns the position at which the checker's work ends.
+func (c *Checker) Rows() uint64 { return c.blocks * blockRows }
+
+// Check verifies up to that many blocks of one file, from the one that has a position on, and
+// updates Store.Damage. With a file's first block it verifies the header, and repairs that.
+// Errors: those of the disk that are not damage.
+func (c *Checker) Check(position uint64, blocks int) (Checked, error) {
+	h, first := c.from, position/blockRows
+	if first >= c.blocks {
+		return Checked{Next: c.Rows()}, nil
+	}
+	file := first / h.fileBlocks
+	end := min(first+uint64(max(1, blocks)), (file+1)*h.fileBlocks, c.blocks)
+	result := Checked{Next: end * blockRows, Bytes: (end - first) * historyBlock}
+	c.uncache(first, end)
+	if first%h.fileBlocks == 0 {
+		repaired, err := c.checkHeader(file)
+		if err != nil {
+			return Checked{}, err
+		}
+		if repaired {
+			result.Headers++
+		}
+	}
+	if size := min(runBlocks, end-first) * historyBlock; uint64(len(c.buf)) < size {
+		c.buf = make([]byte, size)
+	}
+	for n := first; n < end; n += runBlocks {
+		damaged, err := h.loadIntact(n, c.buf[:min(runBlocks, end-n)*historyBlock])
+		if err != nil {
+			return Checked{}, err
+		}
+		result.Damaged += len(damaged)
+	}
+	return result, nil
+}
+
+// uncache drops a file from the kernel's cache, up to the end of some of its blocks. The kernel
+// drops only whole groups of pages, so a range that began with those blocks could stay. A packed
+// file is dropped once per pass, because its blocks can be anywhere in it.
+func (c *Checker) uncache(first, end uint64) {
+	const largestPageGroup = 2 << 20
+	h := c.from
+	h.rewriting.RLock()
+	defer h.rewriting.RUnlock()
+	f, in := h.files[first/h.fileBlocks], first%h.fileBlocks
+	switch {
+	case f.packed == nil:
+		dropCache(f, (int64(in+end-first)*historyBlock/largestPageGroup+1)*largestPageGroup)
+	case in == 0:
+		dropCache(f.packed, 1<<40)
+	}
+}
+
+// checkHeader writes the header of a file again if it is damaged. The file was valid when it was
+// opened, so a header of another directory or format is damage too.
+func (c *Checker) checkHeader(file uint64) (repaired bool, err error) {
+	h := c.from
+	h.rewriting.RLock() // only against a replacement of the file: no other reader looks at the header
+	defer h.rewriting.RUnlock()
+	f := h.files[file]
+	header, err := h.readHeader(f.current(), file)
+	if err == nil && header.capacity == h.fileBlocks && header.packed == (f.packed != nil) {
+		return false, nil
+	}
+	invalid := errors.Is(err, datadir.ErrDamaged) || errors.Is(err, datadir.ErrForeignDir) || errors.Is(err, datadir.ErrNewerFormat)
+	if err != nil && !invalid {
+		return false, err
+	}
+	return true, h.repairHeader(file)
+}
