@@ -45,6 +45,7 @@ func simCommand() command {
 			f.IntVar(&p.options.Clients, "clients", 0, "number of clients (default: chosen by the seed)")
 			listFlag(f, &p.options.Checkers, "checkers", "comma-separated `NAMES` of the checkers to run (default: all)")
 			f.StringVar(&p.options.Planted, "planted", "", "run with the planted bug `NAME`; works only in a checkout of raftbank")
+			f.BoolVar(&p.options.Rot, "rot", false, "damage different blocks of the history on all replicas; implies --pack")
 			f.BoolVar(&p.options.Pack, "pack", false, "let servers pack their full history files")
 			f.BoolVar(&p.trace, "trace", false, "print every event: time, actor, message and state change")
 			f.UintVar(&p.twice, "twice", 0, "rerun the first `COUNT` seeds in new processes and compare trace hashes")

@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
+	"raftbank/internal/storage/store"
 )
 
 // checker knows what every shard has committed, what every client was told, and what must hold.
@@ -144,9 +145,13 @@ func (k *checker) restored(s *server) {
 		return
 	}
 	k.equalStates(t, s, s.checked)
-	got := s.machine.State()
-	n := int(got.RowCount())
-	if !slices.EqualFunc(got.Rows(0, n), t.state.Rows(0, n), sameRow) {
+	got, from := s.machine.State(), uint64(0)
+	if s.mayHaveRot() { // the server must find its damage by itself
+		k.storedRowsAreRight(s)
+		from = got.RowCount() / store.BlockRows * store.BlockRows
+	}
+	n := int(got.RowCount() - from)
+	if !slices.EqualFunc(got.Rows(from, n), t.state.Rows(from, n), sameRow) {
 		k.w.fail(CheckReplay, "%s restores a checkpoint at %d of %s whose history is another one than the log makes", s.name(), s.checked, t.id)
 	}
 }

@@ -37,6 +37,7 @@ const (
 	CheckHash         Check = "hash"
 	CheckChain        Check = "chain"
 	CheckReplay       Check = "replay"
+	CheckHistory      Check = "history"
 	CheckLeader       Check = "leader"
 	CheckLog          Check = "log"
 	CheckModel        Check = "model"
@@ -56,7 +57,7 @@ func Checks() []Check {
 		CheckConservation, CheckFloor, CheckAtomicity, CheckDurable, CheckFailure, CheckAgreement, CheckOnce, CheckIDs, CheckPendingAge,
 		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckRefunds, CheckTime, CheckPast, CheckBooks,
 		CheckPlacement, CheckEvents, CheckHash, CheckReplay, CheckChain, CheckLeader, CheckLog, CheckModel, CheckCertificates, CheckRecovery, CheckIdentity, CheckFrames, CheckStop, CheckProgress,
-		CheckPanic, CheckLoss,
+		CheckHistory, CheckPanic, CheckLoss,
 	}
 }
 

@@ -60,7 +60,7 @@ func newClerks(w *world) clerks {
 		c.share = c.rng.Float64() * 0.6
 		c.upgrade = drawUpgrade(w)
 	}
-	if w.o.Books {
+	if w.o.Books || w.o.Rot {
 		c.share = max(c.share, 0.5)
 	}
 	return c
@@ -71,6 +71,7 @@ func (l *workload) clerk(c *clientProc) {
 	k := &l.clerks
 	switch n := k.rng.IntN(100); {
 	case l.raiseLevel(c):
+	case l.drawErasure(c):
 	case l.drawSweep(c):
 	case l.drawCompanyPayment(c):
 	case n >= 97:
@@ -103,10 +104,7 @@ func (l *workload) clerk(c *clientProc) {
 		}
 		l.change(c, l.w.table.First(), ledger.Backup{Cut: uint32(1 + n), TimeNs: 1}.Change())
 		if len(k.texts) > 0 {
-			id := pick(k.rng, k.texts)
-			for _, cluster := range c.view().Clusters {
-				l.change(c, cluster.Shard, ledger.EraseText(id))
-			}
+			l.eraseText(c)
 		}
 	case n < 28 && len(k.holds) > 0:
 		// Nobody may end a hold as expired before its time.

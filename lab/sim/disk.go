@@ -39,6 +39,8 @@ type inode struct {
 	// does not write them. Only writing them again does.
 	lost    map[int64][]byte
 	durable int64 // size on the platter
+	// badSectors cannot be read until they are written as a whole.
+	badSectors []int64
 }
 
 // nameOp is a change of names that no sync has made durable: file appears at name, or nil removes it.
@@ -70,6 +72,8 @@ type disk struct {
 	failReadAt, failWriteAt int
 	full, noFiles           bool
 	damages                 []*damage
+	// historyHit says that damageFile has struck a history file, which the server can repair.
+	historyHit bool
 	// misread makes the next reading of a segment give a wrong sector; misled says that it did, in this process.
 	misread, misled bool
 }
@@ -223,6 +227,7 @@ func (n *inode) writeAt(p []byte, off int64) {
 		n.data = append(n.data, make([]byte, end-int64(len(n.data)))...)
 	}
 	copy(n.data[off:], p)
+	n.badSectors = slices.DeleteFunc(n.badSectors, func(s int64) bool { return off <= s*sectorBytes && (s+1)*sectorBytes <= end })
 }
 
 func (n *inode) sync() { n.old, n.durable = nil, int64(len(n.data)) }

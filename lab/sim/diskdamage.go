@@ -20,7 +20,7 @@ func (d *disk) wipe() {
 	d.names, d.platter, d.pending = map[string]*inode{}, map[string]*inode{}, nil
 	d.dirs = map[string]bool{"/": true}
 	d.tables = map[string]*store.MemoryTable{}
-	d.damages = nil
+	d.damages, d.historyHit = nil, false
 }
 
 // diskCopy is a copy of a data directory.
@@ -280,6 +280,7 @@ func (d *disk) damageFile(f fault, generation uint64) {
 	name := pick(d.rng, names)
 	n := d.names[name]
 	x := &damage{fault: f, name: name, node: n, before: bytes.Clone(n.data), fatal: d.fatalIn(name, f, generation)}
+	d.historyHit = d.historyHit || strings.HasPrefix(path.Base(name), "history-")
 	switch f {
 	case faultMissing:
 		x.node = nil

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -34,6 +35,9 @@ func (f *file) Read(p []byte) (int, error) {
 func (f *file) ReadAt(p []byte, off int64) (int, error) {
 	if due(&f.disk.failReadAt) {
 		return 0, pathError("read", f.name, errIO)
+	}
+	if !f.node.readable(off, len(p)) {
+		return 0, pathError("read", f.name, syscall.EIO)
 	}
 	if off >= int64(len(f.node.data)) {
 		return 0, io.EOF

@@ -20,10 +20,11 @@
 // the split, and checksplit.go lets the checkers follow it. A run without that option draws nothing for
 // splits, because planted bugs and regression tests are recorded by seed. The same holds for
 // Options.IDCheck, whose workload is in reuse.go and whose checker is in checkids.go, and for
-// Options.Books: accountant.go, terms.go and checkbooks.go.
+// Options.Books: accountant.go, terms.go and checkbooks.go, and for Options.Rot: rot.go,
+// historyfiles.go and checkhistory.go.
 //
 // What a fault may do follows docs/internals/protocol.md: at most a minority of a shard's replicas loses its
-// disk, and everything else may happen to everybody.
+// disk, each block of its history stays intact on one replica, and everything else may happen to everybody.
 //
 // Read first: Run in world.go, then server.go (a process), then check.go (what must hold).
 package sim

@@ -36,7 +36,7 @@ func (n *nemesis) linger() {
 		of := n.w.of(c.Shard)
 		for range rng.between(0, int64(n.w.minority(c.Shard))) {
 			s := pick(rng, of)
-			if s.broken() || s.trouble != "" || n.broken(c.Shard)+n.troubled(c.Shard) >= n.w.minority(c.Shard) {
+			if s.broken() || !n.w.mayDoWithout(s) || s.trouble != "" || n.broken(c.Shard)+n.troubled(c.Shard) >= n.w.minority(c.Shard) {
 				continue
 			}
 			s.trouble = pick(rng, []trouble{troubleDown, troublePaused, troubleCut, troublePeer, troubleFlap, troubleSlow})

@@ -49,7 +49,7 @@ const (
 func newLoss(w *world) loss {
 	l := loss{rng: newRandom(w.o.Seed, "loss"), copies: map[*server]lossCopy{}, damaged: map[shard.ID]bool{}, known: map[shard.ID]uint64{}}
 	kinds := slices.DeleteFunc([]fault{faultPutBack, faultTorn, faultEmptied}, func(f fault) bool { return !w.o.may(f) })
-	if len(kinds) == 0 || w.plan.beyond || len(w.o.Faults) == 0 && !l.rng.chance(1.0/8) {
+	if len(kinds) == 0 || w.plan.beyond || w.o.Rot || len(w.o.Faults) == 0 && !l.rng.chance(1.0/8) {
 		return l
 	}
 	l.kind = pick(l.rng, kinds)

@@ -36,7 +36,7 @@ func (n *nemesis) failDisk(f fault, s *server) {
 // breakDisk damages a server's disk while it is down, if a majority of sound ones remains or the seed goes
 // beyond what is promised. An emptied majority is never drawn: nobody could tell it from a new bank.
 func (n *nemesis) breakDisk(f fault, s *server) {
-	if s.broken() || n.broken(s.shard) >= n.w.minority(s.shard) && (!n.w.plan.beyond || f == faultWipe) {
+	if s.broken() || !n.w.mayDoWithout(s) || n.broken(s.shard) >= n.w.minority(s.shard) && (!n.w.plan.beyond || f == faultWipe) {
 		return
 	}
 	for _, t := range n.w.of(s.shard) {
@@ -72,7 +72,7 @@ func (n *nemesis) broken(id shard.ID) int {
 // rollBack puts an older copy of its data directory in place of a server's. The promise holds while the other
 // servers of the shard live, so nothing else happens to them meanwhile.
 func (n *nemesis) rollBack(s *server) {
-	if n.rolledBack || n.w.plan.beyond || s.broken() || n.broken(s.shard) >= n.w.minority(s.shard) {
+	if n.rolledBack || n.w.plan.beyond || !n.w.mayDoWithout(s) || s.broken() || n.broken(s.shard) >= n.w.minority(s.shard) {
 		return
 	}
 	for _, t := range n.w.of(s.shard) {

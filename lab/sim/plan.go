@@ -26,6 +26,8 @@ type Options struct {
 	IDCheck bool
 	// Pack lets servers pack their full history files, which are small then. Without it, they pack none.
 	Pack bool
+	// Rot damages the history on all replicas, and implies Pack. Without it, a seed draws nothing for that.
+	Rot bool
 	// Books lets clients keep the company's books. Without it, a seed draws nothing for them.
 	Books bool
 	// KeepGoing gathers every checker that fires, instead of ending the run at the first violation.
@@ -170,6 +172,9 @@ func drawPlan(o Options, rng random) plan {
 	p.spread = pick(rng, []float64{0, 0.05, 0.2, 0.2, 0.4, 0.4, 0.8})
 	if p.shards > 3 {
 		p.replicas = pick(rng, []int{1, 3}) // or the seed would take too long
+	}
+	if o.Rot {
+		p.fitRot()
 	}
 	if o.Shards > 0 {
 		p.shards = o.Shards

@@ -71,6 +71,9 @@ func (o Options) Line() string {
 	if o.Pack {
 		b.WriteString(" --pack")
 	}
+	if o.Rot {
+		b.WriteString(" --rot")
+	}
 	if o.Books {
 		b.WriteString(" --books")
 	}

@@ -27,6 +27,9 @@ func (n *nemesis) returnLater(s *server) {
 		if n.w.calm || n.w.loss.struck || !s.up || s.broken() || n.w.now < n.shieldUntil || n.broken(s.shard) >= n.w.minority(s.shard) {
 			return
 		}
+		if !n.w.mayDoWithout(s) {
+			return
+		}
 		s.suspect = string(faultReturn)
 		s.die(false, "its directory from before it was replaced is put back")
 		current := s.disk.copy()

@@ -9,6 +9,7 @@ import (
 	"hash"
 	"io"
 	"runtime/debug"
+	"slices"
 	"strings"
 
 	"raftbank/internal/core/ledger"
@@ -124,6 +125,8 @@ func Run(o Options, story io.Writer) *Report {
 	planted.Plant(bug.Bug)
 	defer planted.Plant(planted.None)
 
+	o.Rot = o.Rot || slices.Contains(o.Faults, string(faultRot))
+	o.Pack = o.Pack || o.Rot
 	w := &world{o: o, rng: newRandom(o.Seed, "world"), hash: sha256.New(), story: story, fired: map[Check]bool{}}
 	w.plan = drawPlan(o, newRandom(o.Seed, "plan"))
 	w.founding, w.groups = w.plan.topology(), map[shard.ID][]*server{}
@@ -163,6 +166,7 @@ func (w *world) build() {
 	w.loss = newLoss(w)
 	w.planBriefJumps()
 	w.planGrowth()
+	w.planRot()
 	if w.plan.beyond {
 		w.struck(faultBeyond)
 	}
@@ -222,6 +226,7 @@ func (w *world) rest() {
 	if w.nemesis.release() {
 		w.healLast()
 	}
+	w.awaitRepairs()
 	if !w.stopped {
 		w.check.atEnd()
 	}

@@ -1,7 +1,7 @@
 // Package store is one replica's applied state on disk: the ledger's history, the index of ids, and checkpoints, also those
 // that are fetched from another replica.
 //
-// A Store belongs to the goroutine that owns the replica, but for Job.Run. Pebble has goroutines of its own: what they fail at
+// A Store belongs to the goroutine that owns the replica, but for Job.Run and a Checker. Pebble has goroutines of its own: what they fail at
 // shows in Store.Health.
 //
 // # Invariants
@@ -40,7 +40,7 @@
 //	state*/ERASING           blocks of history that are written again without their text: number 8, block 4096; or,
 //	                         under another magic, patches of packed files: number 8, old and new extent 8 each, packed block
 //	state*/history-*.seg     rows of history, plain or packed
-//	state*/PACKING.tmp       the packed copy of a history file, until it replaces the original
+//	state*/PACKING.tmp       the packed copy of a history file, or its repaired copy, until it replaces the original
 //	state*/index/            the table, a pebble database without a log of its own
 //	state*/index/*.tmp       ids or a checkpoint that the table has not ingested yet; a start removes them
 //
@@ -74,8 +74,19 @@
 //	                         bits above a position of 40
 //	"j", tier 1, ffffffff, 20 bytes   the receipt of a run that was appended to the buckets; it has no value
 //
-// A file that is missing, short, of another server, or has a wrong checksum or number, is datadir.ErrDamaged or
-// datadir.ErrForeignDir at the start. A block of history is verified when it is read: a wrong one ends the process.
+// # Damage
+//
+// A block of history is verified whenever it is read. One that is wrong, missing or unreadable is a
+// *HistoryDamage: the read fails, Store.Damage lists the block, and the store stays usable. Any
+// other file that is missing, short or has a wrong checksum is datadir.ErrDamaged at the start, and
+// a file of another server is datadir.ErrForeignDir.
+//
+//	damage.go         the error, and the set of known damage
+//	checker.go        verifies the files on another goroutine
+//	historyopen.go    opens damaged, short and missing files
+//	historyheader.go  reads headers, and repairs them without a peer
+//	repair.go         copies rows for a peer, checks a peer's copy, and erases the text that it still has
+//	repairfile.go     writes the repaired blocks
 //
 // Read first: Store in store.go, then Index in index.go and Intake in intake.go. Keeper says when checkpoints are made,
 // and checkpoint.go writes them.

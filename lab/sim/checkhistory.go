@@ -1,0 +1,117 @@
+package sim
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/store"
+)
+
+// repairUs is how long the scrub and the repairs may take in a bank at rest.
+const repairUs = 30 * second
+
+// erasures returns, for each row whose text was erased, the position of the first row that says so.
+func (t *shardTruth) erasures() map[uint64]uint64 {
+	by := map[uint64]uint64{}
+	raw := t.state.RawRows(0, int(t.state.RowCount()))
+	for position := t.state.RowCount(); position > 0; position-- {
+		for _, text := range ledger.ErasedBy(raw[(position-1)*ledger.RowSize:]) {
+			by[text] = position - 1
+		}
+	}
+	return by
+}
+
+// storedRowsAreRight: the intact blocks on a server's disk have the rows of its shard, without any
+// text that was erased before its checkpoint.
+func (k *checker) storedRowsAreRight(s *server) {
+	t := k.followed(s)
+	for _, b := range s.storedBlocks() {
+		first := b.number * store.BlockRows
+		rows := t.state.RawRows(first, store.BlockRows)
+		for at := 0; at < min(len(rows), len(b.rows)); at += ledger.RowSize {
+			got, want := [ledger.RowSize]byte(b.rows[at:]), [ledger.RowSize]byte(rows[at:])
+			if got == want {
+				continue
+			}
+			position := first + uint64(at/ledger.RowSize)
+			erasable := ledger.Erasable(want[:])
+			hasText, hadText := ledger.EraseRow(got[:]), ledger.EraseRow(want[:])
+			if !erasable || got != want || hasText == hadText {
+				k.w.fail(CheckHistory, "%s has a wrong row %d in %s", s.name(), position, b.name)
+			} else if hasText && t.erasures()[position] < s.checkpointRows() {
+				k.w.fail(CheckHistory, "%s has the erased text of row %d in %s", s.name(), position, b.name)
+			}
+		}
+	}
+}
+
+// unrepaired says what is damaged in a server's history; "": nothing.
+func (s *server) unrepaired() string {
+	if s.lost || s.retired || !s.mayHaveRot() {
+		return ""
+	}
+	for _, b := range s.storedBlocks() {
+		if b.rows == nil {
+			return fmt.Sprintf("%s has block %d damaged in %s; ", s.name(), b.number, b.name)
+		}
+		if !b.node.hasHeader() {
+			return fmt.Sprintf("%s has a damaged header in %s; ", s.name(), b.name)
+		}
+	}
+	if s.store != nil && s.store.Damage() != nil {
+		return fmt.Sprintf("%s lists the intact rows %v as damaged; ", s.name(), s.store.Damage())
+	}
+	return ""
+}
+
+// mayHaveRot reports whether a fault may have damaged the server's history.
+func (s *server) mayHaveRot() bool { return s.w.o.Rot || s.disk.historyHit }
+
+// awaitRepairs lets a bank at rest repair its history, and checks the disks. Beyond what is promised,
+// servers that stay damaged are switched off, because the last checkers read all rows.
+func (w *world) awaitRepairs() {
+	unrepaired := func() string {
+		var all strings.Builder
+		for _, s := range w.servers {
+			all.WriteString(s.unrepaired())
+		}
+		return all.String()
+	}
+	done := func() bool { return unrepaired() == "" && w.check.settled() }
+	if unrepaired() != "" && !w.until(w.now+repairUs, done) && !w.plan.beyond {
+		w.fail(CheckHistory, "%d s after the bank came to rest: %s%s", repairUs/second, unrepaired(), w.check.unsettled())
+	}
+	for _, s := range w.servers {
+		if s.lost || s.retired || !s.mayHaveRot() {
+			continue
+		}
+		w.check.storedRowsAreRight(s)
+		if s.unrepaired() != "" {
+			s.lost = true
+			s.die(false, "its history cannot be repaired")
+		} else if s.machine != nil {
+			w.check.keepsNoOldBlocks(s)
+		}
+	}
+}
+
+// keepsNoOldBlocks: a packed file has no second form of a block, whose text an erasure would miss.
+func (k *checker) keepsNoOldBlocks(s *server) {
+	for file := range slices.Chunk(s.storedBlocks(), int(k.w.plan.historyBytes/plainBlockBytes)) {
+		last := file[len(file)-1]
+		if last.extentAt == 0 {
+			continue
+		}
+		rest := bytes.Clone(last.node.data)
+		for _, b := range file {
+			clear(rest[b.from:b.to])
+		}
+		if left := bytes.Trim(rest[last.extentAt+extentBytes:], "\x00"); len(left) > 0 {
+			k.w.fail(CheckHistory, "%s keeps %d bytes outside the blocks of %s", s.name(), len(left), last.name)
+		}
+	}
+}

@@ -1,0 +1,200 @@
+package sim
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/storage/store"
+)
+
+// rot damages the history of all replicas of a shard, whether they run or not (Options.Rot). Unless
+// the seed goes beyond what is promised, each block stays intact on one of them.
+type rot struct {
+	w       *world
+	rng     random
+	everyUs int64
+}
+
+// planRot begins the damage, if the run has any.
+func (w *world) planRot() {
+	if !w.o.Rot {
+		return
+	}
+	r := &rot{w: w, rng: newRandom(w.o.Seed, "rot")}
+	r.everyUs = pick(r.rng, []int64{200 * millisecond, 500 * millisecond, 2 * second})
+	w.after(second, r.strike)
+}
+
+// fitRot changes a plan so that its bank has peers to repair from, and soon has history on disk.
+func (p *plan) fitRot() {
+	p.shards = min(p.shards, 3)
+	p.replicas = max(p.replicas, 3)
+	p.checkpointBytes = min(p.checkpointBytes, 8<<10)
+	p.thinkUs = min(p.thinkUs, int64(p.clients)*40*millisecond)
+}
+
+// strike damages every server of one shard, and plans the next time.
+func (r *rot) strike() {
+	w := r.w
+	if w.calm {
+		return
+	}
+	w.after(r.rng.between(0, 2*r.everyUs), r.strike)
+	if w.now < w.nemesis.shieldUntil {
+		return
+	}
+	servers := w.of(pick(r.rng, w.servers).shard)
+	r.damageAll(servers)
+	if r.rng.chance(0.04) {
+		dieTogether(servers, r.rng.chance(0.5), "to start on damaged history")
+	}
+}
+
+func (r *rot) damageAll(servers []*server) {
+	for _, i := range r.rng.Perm(len(servers)) {
+		if s := servers[i]; !s.lost && !s.retired && s.suspected() == "" {
+			r.w.check.storedRowsAreRight(s)
+			r.damage(s)
+		}
+	}
+	if !slices.ContainsFunc(servers, func(s *server) bool { return !s.hasDamagedBlock() }) {
+		r.w.count("rot", "all replicas damaged at once", 1)
+	}
+}
+
+// damage damages one file of a server, unless that would break the promise.
+func (r *rot) damage(s *server) {
+	b, ok := r.drawBlock(s)
+	if !ok {
+		return
+	}
+	before := *b.node
+	b.node.data = bytes.Clone(before.data)
+	what := r.change(s, b)
+	// A start refuses a file of which it can read neither the header nor any extent. In these small
+	// files, one sector has all extents.
+	refused := !b.node.hasHeader() && !b.node.readable(plainBlockBytes, extentBytes)
+	if refused || !r.w.keepsEveryBlock(s.shard, nil) {
+		*b.node = before
+		s.disk.names[b.name], s.disk.platter[b.name] = b.node, b.node
+		return
+	}
+	r.w.struck(faultRot)
+	r.w.count("rot", what, 1)
+	r.w.say(s.name(), "rot in block %d of the history, in %s: %s", b.number, b.name, what)
+}
+
+// drawBlock draws an intact block. It prefers the newest ones, which apply and a start read, and the
+// one with the latest erasure, which a peer may lack.
+func (r *rot) drawBlock(s *server) (storedBlock, bool) {
+	blocks := s.fetchedBlocks()
+	if len(blocks) == 0 || r.rng.chance(0.5) {
+		blocks = s.storedBlocks()
+	}
+	if len(blocks) == 0 {
+		return storedBlock{}, false
+	}
+	b := pick(r.rng, blocks)
+	switch r.rng.IntN(4) {
+	case 0:
+		b = blocks[len(blocks)-1]
+	case 1:
+		erasures, latest := r.w.check.followed(s).erasures(), uint64(0)
+		for _, text := range slices.Sorted(maps.Keys(erasures)) {
+			if n := int(text / store.BlockRows); n < len(blocks) && erasures[text] > latest {
+				b, latest = blocks[n], erasures[text]
+			}
+		}
+	}
+	return b, b.durable
+}
+
+// change damages a block, its extent, its header or its whole file, and says how.
+func (r *rot) change(s *server, b storedBlock) string {
+	n := b.node
+	at, where := b.from+r.rng.IntN(b.to-b.from), "a plain block"
+	switch {
+	case r.rng.chance(0.1):
+		at, where = r.rng.IntN(headerBodyAt+20), "a header"
+	case b.extentAt > 0 && r.rng.chance(0.3):
+		at, where = b.extentAt+r.rng.IntN(extentBytes), "an extent"
+	case b.extentAt > 0:
+		where = "a packed block"
+	}
+	sector := at / sectorBytes
+	switch kind := r.rng.IntN(12); {
+	case kind == 0:
+		n.badSectors = append(n.badSectors, int64(sector))
+		return "unreadable sector in " + where
+	case kind == 1:
+		clear(n.data[sector*sectorBytes : min(len(n.data), (sector+1)*sectorBytes)])
+		return "zeroed sector in " + where
+	case kind == 2 && b.extentAt == 0 && b.from > plainBlockBytes:
+		copy(n.data[b.from:b.to], n.data[b.from-plainBlockBytes:])
+		return "misdirected block"
+	case kind == 3 && !s.up:
+		n.data, n.badSectors = n.data[:at], nil
+		n.durable = min(n.durable, int64(at))
+		return "truncated file"
+	case kind == 4 && !s.up:
+		delete(s.disk.names, b.name)
+		delete(s.disk.platter, b.name)
+		return "missing file"
+	}
+	n.data[at] ^= 1 << r.rng.IntN(8)
+	return "flipped bit in " + where
+}
+
+// mayDoWithout reports whether a server may lose its disk or stay away: it has no block's last copy.
+func (w *world) mayDoWithout(s *server) bool { return !w.o.Rot || w.keepsEveryBlock(s.shard, s) }
+
+// keepsEveryBlock reports whether each block that is damaged on a shard's servers is durable on a
+// healthy one, or need not be. The server without does not count as healthy.
+func (w *world) keepsEveryBlock(id shard.ID, without *server) bool {
+	if w.plan.beyond {
+		return true
+	}
+	var needed []uint64
+	kept := map[uint64]bool{}
+	for _, s := range w.of(id) {
+		if s.lost {
+			continue
+		}
+		stored, others := s.storedBlocks(), len(needed)
+		for _, b := range slices.Concat(stored, s.fetchedBlocks()) {
+			if !b.durable {
+				needed = append(needed, b.number)
+			}
+		}
+		if s == without || s.broken() || s.trouble != "" {
+			continue
+		}
+		for _, b := range stored {
+			kept[b.number] = kept[b.number] || !slices.Contains(needed[others:], b.number)
+		}
+	}
+	return !slices.ContainsFunc(needed, func(n uint64) bool { return !kept[n] })
+}
+
+// drawErasure may erase a text, and reports whether it did. Clerks erase often in runs with rot.
+func (l *workload) drawErasure(c *clientProc) bool {
+	k := &l.clerks
+	if !l.w.o.Rot || len(k.texts) == 0 || !k.rng.chance(0.1) {
+		return false
+	}
+	l.eraseText(c)
+	return true
+}
+
+// eraseText erases one of the texts that were sent, on every shard.
+func (l *workload) eraseText(c *clientProc) {
+	id := pick(l.clerks.rng, l.clerks.texts)
+	for _, cluster := range c.view().Clusters {
+		l.change(c, cluster.Shard, ledger.EraseText(id))
+	}
+}
+
+const faultRot fault = "rot"
