@@ -24,7 +24,8 @@ type history struct {
 	positions []uint64 // of the stored rows
 	rows      [][ledger.RowSize]byte
 	length    uint64
-	reads     int // calls of Read
+	reads     int  // calls of Read
+	damaged   bool // Read panics
 }
 
 func (h *history) Len() uint64 { return h.length }
@@ -52,6 +53,9 @@ func (h *history) Raw(b []byte, position uint64, n int) []byte {
 }
 
 func (h *history) Read(position uint64, r *ledger.Row) {
+	if h.damaged {
+		panic("damaged")
+	}
 	if err := r.Decode(h.rows[h.find(position)][:]); err != nil {
 		panic(err)
 	}

@@ -45,6 +45,7 @@ type Options struct {
 type Index struct {
 	options  Options
 	stop     context.CancelFunc
+	opened   chan struct{} // closed when the first attempt to open the database has ended
 	stopped  chan struct{} // closed when the database is
 	wake     chan struct{} // tells the writer that there is a sealed segment
 	indexed  atomic.Uint64
@@ -66,6 +67,7 @@ func Open(o Options) *Index {
 	o.MemoryBytes = cmp.Or(o.MemoryBytes, DefaultMemoryBytes)
 	ctx, stop := context.WithCancel(context.Background())
 	x := &Index{options: o, stop: stop, stopped: make(chan struct{}), wake: make(chan struct{}, 1), changed: make(chan struct{})}
+	x.opened = x.changed
 	go x.run(ctx)
 	return x
 }

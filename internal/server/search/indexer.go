@@ -27,6 +27,14 @@ func (x *indexer) addChunk(s *segment, a *ledger.Archive) {
 	x.raw = a.Raw(x.raw[:0], start, int(min(chunkRows, a.Len()-start)))
 	n, spanEnd := len(x.raw)/ledger.RowSize, s.first-s.first%spanRows+spanRows
 	done := 0
+	// An erasure reads older rows, which panics if they are damaged. The operations before it must
+	// not be counted again after the repair.
+	defer func() {
+		if done > 0 {
+			s.totals.flushBank()
+			s.end = progress{rows: start + uint64(done), last: fingerprint(x.raw[(done-1)*ledger.RowSize:])}
+		}
+	}()
 	for done < n && start+uint64(done) < spanEnd {
 		var head ledger.RowHead
 		x.op = ledger.SkimOperation(x.op[:0], x.raw[done*ledger.RowSize:], &head)
@@ -36,8 +44,6 @@ func (x *indexer) addChunk(s *segment, a *ledger.Archive) {
 		x.addOperation(s, a, start+uint64(done), &head)
 		done += len(x.op)
 	}
-	s.totals.flushBank()
-	s.end = progress{rows: start + uint64(done), last: fingerprint(x.raw[(done-1)*ledger.RowSize:])}
 }
 
 func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *ledger.RowHead) {
