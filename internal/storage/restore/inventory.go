@@ -53,28 +53,72 @@ func (in *inventory) read(paths []string, t *shard.Topology) error {
 			return fmt.Errorf("%s belongs to bank %x, but %s belongs to bank %x: specify the directories of only one bank", paths[0], in.bank, path, id.Bank)
 		}
 	}
+	byShard := map[shard.ID][]string{}
+	for _, path := range paths {
+		byShard[ids[path].Shard] = append(byShard[ids[path].Shard], path)
+	}
 	table := t.Map()
-	for _, path := range slices.SortedStableFunc(slices.Values(paths), func(a, b string) int { return cmp.Compare(ids[a].Shard, ids[b].Shard) }) {
-		m, err := openMember(path, ids[path], table)
-		if errors.Is(err, errLearner) {
-			in.unusable[ids[path].Shard] = true
-		}
-		if errors.Is(err, datadir.ErrDamaged) || errors.Is(err, errNeverIn) || errors.Is(err, errLearner) {
-			in.leftOut = append(in.leftOut, fmt.Errorf("%s: %s", path, datadir.What(err)))
-			continue
-		}
+	for _, id := range slices.Sorted(maps.Keys(byShard)) {
+		replicas, err := in.openReplicas(byShard[id], ids, table)
 		if err != nil {
 			return err
 		}
-		if logged := m.state.Table(); logged.Version() > table.Version() {
-			table = logged
+		for _, m := range replicas {
+			if m.failure != nil {
+				in.unusable[id] = in.unusable[id] || errors.Is(m.failure, errLearner)
+				in.leaveOut(m.path, m.failure)
+				_ = m.close() // nothing in it is needed
+				continue
+			}
+			if logged := m.state.Table(); logged.Version() > table.Version() {
+				table = logged
+			}
+			in.keep(m, ids[m.path])
 		}
-		in.keep(m, ids[path])
 	}
 	for _, child := range in.members() {
 		in.leaveOutForkedParent(child, table)
 	}
-	return nil
+	return repairAcrossSplits(in.members(), table)
+}
+
+// openReplicas opens the directories of one cluster, and repairs them from each other. A member
+// with a failure is to be left out.
+func (in *inventory) openReplicas(paths []string, ids map[string]datadir.Identity, table shard.Map) (_ []*member, err error) {
+	var replicas []*member
+	defer func() {
+		if err != nil {
+			for _, m := range replicas {
+				_ = m.close() // repairs are durable already
+			}
+		}
+	}()
+	for _, path := range paths {
+		d, err := datadir.Open(vfs.Default, path, ids[path])
+		if errors.Is(err, datadir.ErrDamaged) {
+			in.leaveOut(path, err)
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		m := &member{path: path, dir: d}
+		m.failure = m.load(table)
+		replicas = append(replicas, m)
+	}
+	if err := repairReplicas(replicas, table); err != nil {
+		return nil, err
+	}
+	for _, m := range replicas {
+		if err := m.failure; err != nil && !errors.Is(err, datadir.ErrDamaged) && !errors.Is(err, errNeverIn) && !errors.Is(err, errLearner) {
+			return nil, err
+		}
+	}
+	return replicas, nil
+}
+
+func (in *inventory) leaveOut(path string, why error) {
+	in.leftOut = append(in.leftOut, fmt.Errorf("%s: %s", path, datadir.What(why)))
 }
 
 // leaveOutForkedParent leaves out a parent that was rolled back to before its child's SPLIT and has

@@ -45,6 +45,8 @@ type LeftCluster struct {
 	// From is set if the directory is that of another cluster, with which this one had its history
 	// in common until a split.
 	From shard.ID
+	// Repaired is how many damaged blocks of its history were taken from other directories.
+	Repaired int
 }
 
 // OneSided is a transfer of which one cluster has lost its side.
@@ -108,7 +110,7 @@ func OpenLeft(paths []string, t *shard.Topology) (l *Left, err error) {
 
 // add notes the history that counts for a cluster.
 func (l *Left) add(c *shard.Cluster, h history, given map[shard.ServerID]bool) error {
-	at := LeftCluster{Shard: c.Shard, Server: h.member.dir.Identity().Server, Path: h.member.path, Index: h.end.Index}
+	at := LeftCluster{Shard: c.Shard, Server: h.member.dir.Identity().Server, Path: h.member.path, Index: h.end.Index, Repaired: h.member.repaired}
 	g, t := h.State.Genesis(), l.books.topology
 	if recorded := h.State.BankAccounts(); len(recorded) > 0 {
 		if err := shard.CompareBankAccounts(t.BankAccounts, recorded); err != nil {

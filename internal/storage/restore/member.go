@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/cockroachdb/pebble/v2/vfs"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
@@ -27,6 +26,10 @@ type member struct {
 	state *ledger.State
 	// committedRows is the length of the history at the last entry that the disk knows as committed.
 	committedRows uint64
+	// failure is why the state could not be loaded. The store may still have blocks for others.
+	failure  error
+	repaired int   // blocks of the history that came from other members
+	refusal  error // why the last copy that was of no use was refused
 
 	reading sync.Mutex // held by rows, which the replays of several clusters may call at once
 }
@@ -81,19 +84,6 @@ func (m *member) rows(from uint64, n int) (raw []byte, err error) {
 	return m.state.RawRows(from, n), nil
 }
 
-func openMember(path string, id datadir.Identity, table shard.Map) (*member, error) {
-	d, err := datadir.Open(vfs.Default, path, id)
-	if err != nil {
-		return nil, err
-	}
-	m := &member{path: path, dir: d}
-	if err := m.open(id.Shard, table); err != nil {
-		_ = m.close() // it was only read
-		return nil, err
-	}
-	return m, nil
-}
-
 // thrown returns what a read of a store or log has thrown, else err. All else that is thrown is a bug.
 func thrown(recovered any, err error) error {
 	if e, ok := recovered.(*datadir.ReadError); ok {
@@ -109,13 +99,19 @@ var (
 	errLearner = errors.New("the server was still copying the data for a split")
 )
 
-func (m *member) open(id shard.ID, table shard.Map) (err error) {
+// load opens the store and the log, and applies the log.
+func (m *member) load(table shard.Map) (err error) {
+	id := m.dir.Identity().Shard
 	defer func() { err = thrown(recover(), err) }()
 	founders, ok := m.dir.Members()
 	if !ok {
 		return errNeverIn
 	}
 	if m.store, err = store.Open(m.dir, store.Options{Lineage: ledger.Lineage(table, id)}); err != nil {
+		return err
+	}
+	m.committedRows = m.store.Last().Rows
+	if err := m.findDamage(); err != nil {
 		return err
 	}
 	if m.log, err = raftlog.Open(m.dir, raftlog.Options{Voters: founders, Start: m.store.Last().Start}); err != nil {
@@ -200,7 +196,10 @@ func (m *member) changeMembers(e *raftpb.Entry) error {
 	return nil
 }
 
-func (m *member) close() error {
+func (m *member) close() error { return errors.Join(m.unload(), m.dir.Close()) }
+
+// unload undoes load.
+func (m *member) unload() error {
 	var errs []error
 	if m.log != nil {
 		errs = append(errs, m.log.Close())
@@ -208,6 +207,7 @@ func (m *member) close() error {
 	if m.store != nil {
 		errs = append(errs, m.store.Close())
 	}
-	errs = append(errs, m.dir.Close())
+	m.log, m.store = nil, nil
+	m.state = nil
 	return errors.Join(errs...)
 }

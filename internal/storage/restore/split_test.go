@@ -59,7 +59,8 @@ func pay(id byte, from, to shard.Account, amount uint64) ledger.Operation {
 	return ledger.Operation{ledger.Transfer{ID: ledger.TransferID{15: id}, Debit: from, Credit: to, Amount: ledger.Units(amount)}.Record()}
 }
 
-func newGrownBank(t *testing.T) *grownBank {
+// newGrownBank logs more transfers, if there are any, with the first payment.
+func newGrownBank(t *testing.T, more ...ledger.Record) *grownBank {
 	b := &grownBank{t: t, founding: &shard.Topology{OpeningBalance: 10, Clusters: shard.NewClusters(2)}, logs: map[shard.ID][]*raftpb.Entry{}, marks: map[string]int{}}
 	b.founding.Place("127.0.0.1")
 	plan := ledger.Plan{Number: 1, Version: 2, Split: b.founding.NextSplit(1, "127.0.0.1")}
@@ -70,7 +71,7 @@ func newGrownBank(t *testing.T) *grownBank {
 		}})
 		b.log(s, 0, ledger.Command{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RaiseLevel(ledger.Level)}})
 	}
-	b.log(1, 0, ledger.Command{Kind: ledger.CmdTransfer, Records: pay(1, 1, 600, 1)})
+	b.log(1, 0, ledger.Command{Kind: ledger.CmdTransfer, Records: append(pay(1, 1, 600, 1), more...)})
 	b.step(1, ledger.Step{Kind: ledger.StepAccept, Plan: plan})
 	change, _ := proto.Marshal(&raftpb.ConfChange{Type: raftpb.ConfChangeAddLearnerNode.Enum(), NodeId: new(raftID(3))})
 	b.logs[1] = append(b.logs[1], &raftpb.Entry{Index: new(uint64(len(b.logs[1]) + 1)), Term: new(uint64(1)), Type: raftpb.EntryConfChange.Enum(), Data: change})
