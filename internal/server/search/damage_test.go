@@ -16,7 +16,7 @@ func (b *testBank) flip(text string, offset func(size int) int) {
 	fs := b.options.FS
 	names, _ := fs.List(b.options.Dir)
 	for _, name := range names {
-		if !strings.Contains(name, text) {
+		if !strings.Contains(name, text) || strings.HasPrefix(name, "marker") { // which is empty
 			continue
 		}
 		f, err := fs.OpenReadWrite(fs.PathJoin(b.options.Dir, name), vfs.WriteCategoryUnspecified)
