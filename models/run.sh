@@ -169,6 +169,15 @@ small fail pack.pml -DBUG_NOZERO
 small fail pack.pml -DBUG_NOJOURNAL
 small reach pack.pml -DREACH1
 small reach pack.pml -DREACH2
+small pass repair.pml
+small fail repair.pml -DBUG_NOERASE
+small fail repair.pml -DBUG_HALF
+small fail repair.pml -DBUG_SKIP
+small fail repair.pml -DBUG_POSITION
+small fail repair.pml -DBUG_SILENT
+small fail repair.pml -DBUG_REFUSE
+small reach repair.pml -DREACH1
+small reach repair.pml -DREACH2
 small pass torn.pml -DN=1
 small pass torn.pml
 small pass torn.pml -DREPLACE
