@@ -123,6 +123,8 @@ type ShardTransfer struct {
 	// RefundLegs has, for each of a refund's Parts, the number of the payment's part that it returns,
 	// from 1.
 	RefundLegs []int `json:"refund_legs,omitempty"`
+	// TextShard is the shard whose text counts, for a refund with company parts: Parts do not show it.
+	TextShard int `json:"text_shard,omitempty"`
 	// TextAt is the shard whose text counts, if Text may differ from it.
 	TextAt int `json:"text_at,omitempty"`
 	// EffectiveDate and Overdraw are those of the transfer, if its sender set them.

@@ -28,7 +28,7 @@ const (
 	ReasonPeriodLocked      Reason = "period_locked" // the effective date is in a period that has been closed
 
 	ReasonNoPayment       Reason = "no_payment"       // no committed payment has the id that a refund names
-	ReasonNotRefundable   Reason = "not_refundable"   // a hold, a refund, or a part between the company accounts
+	ReasonNotRefundable   Reason = "not_refundable"   // a hold or a refund
 	ReasonRefundExceeded  Reason = "refund_exceeded"  // less is left of the payment
 	ReasonPartialExchange Reason = "partial_exchange" // a payment in several currencies can only be refunded whole
 	ReasonTooManyRefunds  Reason = "too_many_refunds" // after 100 refunds, the next must take all that is left

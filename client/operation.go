@@ -104,7 +104,7 @@ func (c *Client) recordOf(t *Transfer, kind ledger.Kind) ledger.Record {
 func transferOf(op ledger.Operation) Transfer {
 	t := ledger.TransferOf(&op[0])
 	out := Transfer{
-		ID: ID(t.ID), From: Account(t.Debit), To: Account(t.Credit), Amount: Amount(t.Amount), UserData: t.UserData, Code: t.Code,
+		ID: ID(t.ID), From: Account(t.Debit), To: Account(t.Credit), Amount: Amount(t.Amount), UserData: op.UserData(), Code: t.Code,
 		Currency: Currency(t.Currency.String()), All: t.All, EffectiveDate: dateOf(t.Terms.Day), Overdraw: t.Terms.Overdraw,
 	}
 	for i := range op.Parts()[1:] {

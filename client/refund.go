@@ -26,7 +26,7 @@ type Refund struct {
 	Total Amount
 	// Amounts has one amount for each part of the payment. A zero leaves that part out.
 	Amounts []Amount
-	All     bool // refunds what is left of every part
+	All     bool // refunds what is left of every part; see CompanyParts
 	Note    Note
 	From    Account // as in RefundQuery
 
@@ -40,7 +40,18 @@ type Refund struct {
 	// EffectiveDate and Overdraw are as in Transfer. A refund does not inherit them from its payment.
 	EffectiveDate string
 	Overdraw      bool
+	// CompanyParts also refunds the parts between two company accounts, which Amount, Total and All
+	// otherwise leave out. It is not needed with Amounts, or if the payment has no other parts.
+	// Refunding such a part requires the right accounts.
+	CompanyParts bool
+	// Restricted is for programs that execute the request of a caller without the right accounts. The
+	// refund then fails with ErrNeedsAccounts if it includes a part between two company accounts, or
+	// pays from one that passed money on, in this payment, to a company account that is not refundable.
+	Restricted bool
 }
+
+// ErrNeedsAccounts is wrapped by the error of a refund that Refund.Restricted rules out.
+var ErrNeedsAccounts = refund.ErrNeedsAccounts
 
 // ErrNotPayee means that an owner tried to refund a part of a payment that it did not receive.
 var ErrNotPayee = refund.ErrNotPayee
@@ -50,7 +61,7 @@ var ErrNotPayee = refund.ErrNotPayee
 // first outcome, and Result.Transfer has the parts that were paid back. A payment in several
 // currencies can only be refunded whole.
 // Errors: as those of Transfer and Refunds; ErrRefundExceeded, with what is left in
-// Error.Available; ErrAmountAmbiguous; ErrNotPayee; the error of Allow.
+// Error.Available; ErrAmountAmbiguous; ErrNotPayee; ErrNeedsAccounts; the error of Allow.
 func (c *Client) Refund(ctx context.Context, q Refund) (res Result, err error) {
 	start, drawn := time.Now(), q.ID.IsZero()
 	if drawn {
@@ -68,7 +79,7 @@ func (c *Client) Refund(ctx context.Context, q Refund) (res Result, err error) {
 	return res, err
 }
 
-// Reverse refunds what is left of every part of a payment: it is Refund with All. A retry with the
+// Reverse refunds what is left of a payment: it is Refund with All. A retry with the
 // same id reports what the first call paid back.
 // Errors: as those of Refund; ErrRefundExceeded if nothing is left.
 func (c *Client) Reverse(ctx context.Context, q Refund) (Result, error) {
@@ -93,6 +104,8 @@ func (q *Refund) check() error {
 		return badRefund("a refund needs exactly one of a positive amount, a positive total, amounts by part, and all")
 	case q.Amounts != nil && !slices.ContainsFunc(q.Amounts, func(a Amount) bool { return !a.IsZero() }):
 		return badRefund("at least one of the amounts must be positive")
+	case q.CompanyParts && q.Owner != "":
+		return badRefund("an owner cannot refund the parts between company accounts")
 	}
 	return q.Note.Check()
 }
@@ -100,7 +113,7 @@ func (q *Refund) check() error {
 // Messages that a refusal has whether the client or the bank finds it.
 const (
 	noPaymentText     = "there is no committed payment with this id"
-	notRefundableText = "holds, refunds and payments between the company accounts cannot be refunded"
+	notRefundableText = "holds and refunds cannot be refunded"
 )
 
 func refusedRefund(reason Reason, message string) *Error {
@@ -111,8 +124,8 @@ func badRefund(format string, args ...any) *Error {
 	return &Error{Code: CodeUsage, Phase: "route", Message: fmt.Sprintf(format, args...)}
 }
 
-func errRefundsNeedUpgrade() *Error {
-	return badRefund("refunds are possible only after an upgrade: run %s, then send the refund again; its id is still unused", conn.FinishUpgrade)
+func errRefundsNeedUpgrade(which string) *Error {
+	return badRefund("%s are possible only after an upgrade: run %s, then send the refund again; its id is still unused", which, conn.FinishUpgrade)
 }
 
 // Refunder is what Gateway.Refund needs from a client. *Client implements it.

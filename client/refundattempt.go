@@ -11,6 +11,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/network/keys"
 )
 
 // refundCall carries out one call of Client.Refund. Package refund makes the decisions.
@@ -21,6 +22,7 @@ type refundCall struct {
 	terms   ledger.Terms
 	payment *payment
 	plan    *refund.Plan
+	chart   *ledger.Chart // set if the caller's rights depend on it
 }
 
 func (r *refundCall) run(ctx context.Context, res *Result) (err error) {
@@ -46,15 +48,47 @@ func (r *refundCall) run(ctx context.Context, res *Result) (err error) {
 			return err
 		}
 	}
-	err = r.attempt(ctx, res)
-	if err == nil && r.q.Amounts == nil {
-		for _, i := range r.payment.visible {
-			if p := r.payment.parts[i]; p.From.OfBank() && p.To.OfBank() {
-				res.NotRefunded = append(res.NotRefunded, p)
-			}
-		}
+	paidOn, err := r.paymentDay(ctx)
+	if err != nil {
+		return err
 	}
-	return err
+	if err := r.attempt(ctx, res); err != nil {
+		return err
+	}
+	for _, i := range r.plan.Omitted() {
+		part := r.payment.parts[i]
+		part.Amount = Amount(r.payment.Left()[i])
+		res.NotRefunded = append(res.NotRefunded, part)
+	}
+	if r.terms.Day < paidOn {
+		res.DatedBeforePayment = dateOf(paidOn)
+	}
+	return nil
+}
+
+// paymentDay returns the day on which the payment counts, if the refund may be dated before it, or 0.
+func (r *refundCall) paymentDay(ctx context.Context) (ledger.Day, error) {
+	switch p := r.payment; {
+	case r.terms.Day == 0:
+		return 0, nil
+	case p.effectiveDate != "" || p.commitNs == 0:
+		return parseDay("effective date", p.effectiveDate)
+	}
+	c, err := r.c.Books().cached(ctx, func(*ledger.Chart) bool { return true })
+	if err != nil {
+		return 0, err
+	}
+	z, err := zoneOf(c.Chart)
+	if err != nil {
+		return 0, err
+	}
+	return z.dayOf(r.payment.commitNs), nil
+}
+
+// lacksAccounts reports whether the client's own token lacks the right accounts.
+func (r *refundCall) lacksAccounts() bool {
+	claims := r.c.view.Options.Claims
+	return claims != nil && !claims().Rights.Allow(keys.Accounts)
 }
 
 // allowed checks all that must not use up the refund's id: its payers and its terms.
@@ -68,6 +102,13 @@ func (r *refundCall) allowed(ctx context.Context) error {
 			return err
 		}
 	}
+	if (r.q.Restricted || r.lacksAccounts()) && r.plan.NeedsChart() {
+		c, err := r.c.Books().current(ctx, 0)
+		if err != nil {
+			return err
+		}
+		r.chart = c.Chart
+	}
 	return r.c.Books().admit(ctx, r.terms, r.plan.Shards)
 }
 
@@ -77,6 +118,7 @@ func (r *refundCall) read(ctx context.Context, query RefundQuery) (err error) {
 		return err
 	}
 	q := refund.Request{ID: ledger.TransferID(r.q.ID), Amount: ledger.Amount(r.q.Amount), Total: ledger.Amount(r.q.Total), All: r.q.All, Sole: r.drawn, Terms: r.terms}
+	q.CompanyParts = r.q.CompanyParts
 	for _, a := range r.q.Amounts {
 		q.Amounts = append(q.Amounts, ledger.Amount(a))
 	}
@@ -90,13 +132,16 @@ func (r *refundCall) read(ctx context.Context, query RefundQuery) (err error) {
 // samePayment returns a query that never selects another payment with the same id.
 func (r *refundCall) samePayment() RefundQuery {
 	query := r.q.query()
-	query.From = r.payment.parts[r.plan.Scope()[0]].Customer()
+	query.From = r.payment.selector()
 	return query
 }
 
 // attempt carries out the steps of a refund.Attempt.
 func (r *refundCall) attempt(ctx context.Context, res *Result) (outcome error) {
 	a := refund.NewAttempt(r.plan)
+	if r.chart != nil {
+		a.Restrict(r.chart)
+	}
 	for {
 		step, ok := a.Next(r.c.latest().routes)
 		switch {
@@ -104,7 +149,7 @@ func (r *refundCall) attempt(ctx context.Context, res *Result) (outcome error) {
 			return outcome
 		case step.Send != nil:
 			earlier := *res
-			*res = Result{}
+			*res = Result{RefundOf: r.q.Payment}
 			if outcome = r.send(ctx, step, res); earlier.Outcome == Unknown && res.Outcome == Unavailable {
 				*res, outcome = earlier, earlier.Err()
 			}
@@ -126,7 +171,7 @@ func (r *refundCall) attempt(ctx context.Context, res *Result) (outcome error) {
 }
 
 // look carries out a step that asks clusters about the refund's id, under the table of a view.
-// Errors: those of refundError; ErrIDConflict; a usage error below ledger.LevelFacts; ErrUnavailable; ErrClosed.
+// Errors: those of refundError; ErrIDConflict; a usage error before an upgrade; ErrUnavailable; ErrClosed.
 func (r *refundCall) look(ctx context.Context, c *Client, a *refund.Attempt) error {
 	step, _ := a.Next(c.routes)
 	ids := []ledger.TransferID{ledger.TransferID(r.q.ID)}
@@ -143,7 +188,9 @@ func (r *refundCall) look(ctx context.Context, c *Client, a *refund.Attempt) err
 		case err != nil:
 			return err
 		case status.Reply.Level() < ledger.LevelFacts:
-			return errRefundsNeedUpgrade()
+			return errRefundsNeedUpgrade("refunds")
+		case status.Reply.Level() < ledger.LevelCorrections && r.plan.HasCompanyParts():
+			return errRefundsNeedUpgrade("refunds of parts between company accounts")
 		case len(status.Reply.Results) > 0:
 			answers[i] = status.Reply.Results[0]
 		}
@@ -151,6 +198,10 @@ func (r *refundCall) look(ctx context.Context, c *Client, a *refund.Attempt) err
 	a.Looked(c.routes, answers)
 	if no, ok := errors.AsType[*refund.Refusal](a.Err()); ok && no.Reason == ledger.ReasonIDConflict {
 		return r.conflict(answers)
+	}
+	if errors.Is(a.Err(), ErrNeedsAccounts) && !r.q.Restricted {
+		token := c.view.Options.Claims()
+		return conn.Unauthorised(fmt.Sprintf("%stoken %s has the rights %s, but %v", conn.NotAuthorised, token.Name, token.Rights, a.Err()), "route")
 	}
 	return refundError(a.Err())
 }
@@ -172,6 +223,7 @@ func (r *refundCall) send(ctx context.Context, step refund.Step, res *Result) er
 	}
 	e := r.plan.Excess(left)
 	res.Account, res.Available, res.excess = 0, Amount(e.Left), &excess{part: e.Part, asked: Amount(e.Asked), others: e.Others}
+	res.excess.company = len(r.plan.Omitted()) > 0
 	return res.Err()
 }
 
@@ -188,8 +240,6 @@ func refundError(err error) error {
 		return badRefund("%s", usage)
 	case !errors.As(err, &no):
 		return err
-	case no.Part != 0:
-		return refusedRefund(ReasonNotRefundable, fmt.Sprintf("part %d is between two company accounts and cannot be refunded", no.Part))
 	}
 	refused := Result{Reason: conn.ReasonOf(no.Reason), Transfer: Transfer{Amount: Amount(no.Amount)}}
 	return refusedRefund(refused.Reason, refused.reason(Account.String, Amount.String))
@@ -197,9 +247,10 @@ func refundError(err error) error {
 
 // excess describes a refund that was refused because too little was left, as refund.Excess does.
 type excess struct {
-	part   int
-	asked  Amount
-	others bool
+	part    int
+	asked   Amount
+	others  bool
+	company bool // the request has left out company parts that can still be refunded
 }
 
 // reason words the refusal. e is nil if the request is not known, as in the result of Resolve.
@@ -213,6 +264,8 @@ func (e *excess) reason(left Amount, amount func(Amount) string) string {
 		return "the refund is larger than what is left of the payment"
 	case e.others:
 		return "the payer has already been refunded in full; to refund what is left of the other parts, give all or an amount for each part"
+	case left.IsZero() && e.company:
+		return "the payment has already been refunded, except for its parts between company accounts; to refund those, use company_parts (--company-parts)"
 	case left.IsZero():
 		return subject + " has already been refunded in full"
 	case e.asked.Cmp(left) <= 0:

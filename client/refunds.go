@@ -34,7 +34,7 @@ type RefundQuery struct {
 type Refunds struct {
 	Parts []Part // of the payment
 	// Refunded and Refundable have one amount for each part: the sum of its committed refunds, and
-	// what is left. Nothing is refundable between two company accounts.
+	// what is left. Refundable is zero for the parts that need Refund.CompanyParts.
 	Refunded, Refundable []Amount
 	Refunds              []RefundInfo // oldest first
 	// Whole and Left describe the parts that the caller can refund as one figure: the request that
@@ -43,6 +43,8 @@ type Refunds struct {
 	Whole, Left Amount
 	Currency    Currency // of Whole and Left; empty if the caller can refund nothing
 	ByTotal     bool
+	// WithCompanyParts is Refundable for a refund with CompanyParts. It is nil if that is the same.
+	WithCompanyParts []Amount
 }
 
 // Refunds returns the refunds of a payment, and what is left of each of its parts. The answer
@@ -65,7 +67,14 @@ func (c *Client) refunds(ctx context.Context, q RefundQuery) (Refunds, error) {
 	}
 	for _, i := range p.visible {
 		out.Parts, out.Refunded = append(out.Parts, p.parts[i]), append(out.Refunded, Amount(p.Parts[i].Refunded))
+		out.WithCompanyParts = append(out.WithCompanyParts, Amount(left[i]))
+		if p.Optional(i) {
+			left[i] = ledger.Amount{}
+		}
 		out.Refundable = append(out.Refundable, Amount(left[i]))
+	}
+	if slices.Equal(out.WithCompanyParts, out.Refundable) {
+		out.WithCompanyParts = nil
 	}
 	refunds, err := c.visibleRefunds(ctx, p)
 	if err != nil {
@@ -114,6 +123,15 @@ type payment struct {
 	keepers []shard.ID // by part: the cluster that counts its refunds; 0 if it is not refundable
 	visible []int      // indexes of parts
 	refunds []api.Refund
+
+	effectiveDate string
+	commitNs      int64 // 0 from servers up to 0.3.0
+}
+
+// selector returns a value of RefundQuery.From for the payment: a customer, if it has one.
+func (p *payment) selector() Account {
+	first := slices.IndexFunc(p.visible, func(i int) bool { return !p.Optional(i) })
+	return p.parts[p.visible[max(first, 0)]].Customer()
 }
 
 func refundsRequest(payment ID) *wire.QueryRequest {
@@ -153,7 +171,7 @@ func (c *Client) readPayment(ctx context.Context, q RefundQuery) (*payment, erro
 		return nil, refusedRefund(ReasonNoPayment, noPaymentText)
 	case !page.RefundOf.IsZero():
 		return nil, refusedRefund(ReasonNotRefundable, "a refund cannot be refunded; send a new payment instead")
-	case page.Refusal != "":
+	case page.Refusal != "" && !found[0].selector().OfBank():
 		return nil, refusedRefund(ReasonNotRefundable, notRefundableText)
 	case !slices.ContainsFunc(pages, func(p api.Refunds) bool { return p.State == string(Committed) && samePayment(page, &p) }):
 		return nil, &Error{Code: CodeUnavailable, Phase: "route", Retryable: true, Message: "the payment is still in progress; retry with the same id"}
@@ -202,7 +220,7 @@ func (c *Client) refundPages(ctx context.Context, q RefundQuery) (pages []api.Re
 // orNeedsUpgrade explains the error with which a server of version 0.2.0 rejects a query for refunds.
 func orNeedsUpgrade(err error) error {
 	if e := (*Error)(nil); errors.As(err, &e) && e.Code == CodeRefused && e.Reason == "" {
-		return errRefundsNeedUpgrade()
+		return errRefundsNeedUpgrade("refunds")
 	}
 	return err
 }
@@ -265,6 +283,7 @@ func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []api.Refun
 		if len(page.Legs) != len(p.parts) {
 			return &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("%s does not have the committed payment %s", p.keepers[i], ID(p.ID))}
 		}
+		p.effectiveDate, p.commitNs = cmp.Or(p.effectiveDate, page.EffectiveDate), max(p.commitNs, page.CommitNs)
 		p.Parts[i].Refunded = ledger.Amount(page.Legs[i].Refunded)
 		for _, r := range page.Refunds {
 			p.addRefund(r, p.keepers[i])
@@ -309,13 +328,14 @@ func (c *Client) choosePayment(ctx context.Context, q RefundQuery, payments []*p
 			return nil, err
 		}
 		if sent.RefundOf == q.Payment.String() {
-			q.From = Part{From: sent.Parts[0].To, To: sent.Parts[0].From}.Customer()
+			part := sent.Parts[max(0, slices.IndexFunc(sent.Parts, func(p Part) bool { return !p.Customer().OfBank() }))]
+			q.From = Part{From: part.To, To: part.From}.Customer()
 			return c.findPayment(ctx, q)
 		}
 	}
 	var accounts []Account
 	for _, p := range payments {
-		accounts = append(accounts, p.parts[p.visible[0]].Customer())
+		accounts = append(accounts, p.selector())
 	}
 	names, words := c.Names(ctx, accounts...), []string(nil)
 	for _, a := range accounts {

@@ -38,7 +38,15 @@ func (c *Client) textCluster(parts []Part) shard.ID {
 }
 
 // storedNote returns the note that counts for a transfer. Errors: ErrClosed, *Error.
-func (c *Client) storedNote(ctx context.Context, t *Transfer) (Note, error) {
+func (c *Client) storedNote(ctx context.Context, r *Result) (Note, error) {
+	t := &r.Transfer
+	if !r.RefundOf.IsZero() && t.From.OfBank() && t.To.OfBank() { // its parts do not say where this one happens
+		record, err := c.GetTransfer(ctx, t.ID)
+		if err == nil && record.Error != nil {
+			err = record.Error
+		}
+		return ParseNote(record.Text), err
+	}
 	found, err := follow(c, func(c *Client) (ShardTransfer, error) {
 		return c.askTransfer(ctx, c.textCluster(append([]Part{{From: t.From, To: t.To}}, t.And...)), 0, t.ID)
 	})
@@ -68,7 +76,7 @@ func (c *Client) checkTexts(ctx context.Context, results ...*Result) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	eachConcurrently(doubtful, func(r *Result) {
-		if stored, err := c.storedNote(ctx, &r.Transfer); err != nil {
+		if stored, err := c.storedNote(ctx, r); err != nil {
 			r.TextDiffers = r.text == txn.TextOther
 		} else if !stored.sameText(&r.Transfer.Note) {
 			r.TextDiffers, r.StoredNote = true, &stored
@@ -175,6 +183,11 @@ func (c *Client) chooseText(r *TransferRecord) {
 		return
 	}
 	at := c.textCluster(r.Parts)
+	for i := range r.Shards {
+		if t := &r.Shards[i]; t.TextShard != 0 && r.isAt(t) {
+			at = shard.ID(t.TextShard)
+		}
+	}
 	confirmed, flagged := false, false
 	for i := range r.Shards {
 		switch t := &r.Shards[i]; {

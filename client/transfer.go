@@ -111,7 +111,7 @@ func (c *Client) settle(ctx context.Context, do func(*session.Engine, ledger.Tra
 	}
 	c.completeRefusal(ctx, r.Operation, &res)
 	if res.Outcome == Committed && r.Cross && !res.Transfer.Note.empty() { // it may be a copy that does not count
-		res.Transfer.Note, _ = c.storedNote(ctx, &res.Transfer) // the outcome is reported in any case
+		res.Transfer.Note, _ = c.storedNote(ctx, &res) // the outcome is reported in any case
 	}
 	if res.Outcome == Committed && len(r.Operation) > 0 && r.Operation.PlacesHold() {
 		h, err := c.SelectHold(ctx, HoldQuery{ID: id, From: res.Transfer.From})

@@ -94,9 +94,12 @@ type Result struct {
 	StoredNote  *Note
 	// RefundOf is the id of the payment, if the transfer is a refund.
 	RefundOf ID
-	// NotRefunded are the parts of that payment between two company accounts, which no refund
-	// pays back. It is set for a committed refund that does not give an amount for each part.
+	// NotRefunded is what is left of that payment's parts between two company accounts. It is set for a
+	// committed refund that has left them out because it has neither CompanyParts nor Amounts.
 	NotRefunded []Part
+	// DatedBeforePayment is the day on which that payment counts, as YYYY-MM-DD, if Refund has committed
+	// with an earlier effective date. Reports for the days in between have the refund without the payment.
+	DatedBeforePayment string
 
 	malformed bool // no bank would accept the transfer, so it was not sent
 

@@ -145,7 +145,7 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 	case ReasonRefundExceeded:
 		return r.excess.reason(r.Available, amount)
 	case ReasonPartialExchange:
-		return "a payment in several currencies can only be refunded whole"
+		return "a payment in several currencies can only be refunded whole, and its parts between company accounts not before the others"
 	case ReasonTooManyRefunds:
 		return fmt.Sprintf("the payment already has %d refunds, so the next one must take all that is left", ledger.MaxPartialRefunds)
 	case ReasonPeriodLocked:

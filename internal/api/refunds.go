@@ -9,10 +9,14 @@ type Refunds struct {
 	Level        uint32 `json:"level"` // the shard's format level
 	State        string `json:"state"` // of the payment on this shard: none, prepared, committed or aborted
 	Participants []int  `json:"participants,omitempty"`
-	// Refusal is "not_refundable" if the id names something that cannot be refunded.
+	// Refusal is "not_refundable" if the id names something that cannot be refunded. For clients
+	// up to 0.3.0, that includes a payment with only company parts.
 	Refusal  string    `json:"refusal,omitempty"`
 	RefundOf public.ID `json:"refund_of,omitzero"` // set if the id names a refund
 	Exchange bool      `json:"exchange,omitempty"` // the payment can only be reversed whole
+	// EffectiveDate and CommitNs are the payment's. Servers up to 0.3.0 send neither.
+	EffectiveDate string `json:"effective_date,omitempty"`
+	CommitNs      int64  `json:"commit_ns,omitempty"`
 	// Legs are all parts of the payment, in order. It is empty if the shard does not have them.
 	Legs []RefundLeg `json:"legs"`
 	// Refunds are those of which this shard keeps a leg: first the committed ones, oldest first,

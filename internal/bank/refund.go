@@ -23,14 +23,16 @@ type RefundOrder struct {
 	Amounts []Amount
 	Note    client.Note
 	Terms
+	CompanyParts bool
 }
 
 // Refunds is what has been refunded of a payment.
 type Refunds struct {
-	Refunded   []client.Amount `json:"refunded,omitempty" doc:"For a committed payment, what has been refunded of each part. Returned only by GET, and absent if a cluster of the payment does not respond."`
-	Refundable []client.Amount `json:"refundable,omitempty" doc:"What is left to refund of each part. Present together with refunded."`
-	Limit      *RefundLimit    `json:"refund_limit,omitempty" doc:"The whole and what is left, of the parts that the token can refund. Returned only by GET, and absent if there are none."`
-	Refunds    []RefundSummary `json:"refunds,omitempty" doc:"The payment's refunds, oldest first. Returned only by GET."`
+	Refunded         []client.Amount `json:"refunded,omitempty" doc:"For a committed payment, what has been refunded of each part. Returned only by GET, and absent if a cluster of the payment does not respond."`
+	Refundable       []client.Amount `json:"refundable,omitempty" doc:"What is left to refund of each part. It is 0 for the parts that need company_parts. Present together with refunded."`
+	WithCompanyParts []client.Amount `json:"refundable_with_company_parts,omitempty" doc:"What is left to refund of each part with company_parts. Absent if that is the same as refundable."`
+	Limit            *RefundLimit    `json:"refund_limit,omitempty" doc:"The whole and what is left, of the parts that the token can refund. Returned only by GET, and absent if there are none."`
+	Refunds          []RefundSummary `json:"refunds,omitempty" doc:"The payment's refunds, oldest first. Returned only by GET."`
 }
 
 // RefundLimit describes the parts that the caller can refund as one figure.
@@ -71,12 +73,15 @@ func (b *Bank) Refund(ctx context.Context, who Caller, o RefundOrder) (Payment, 
 		parts = b.namedParts(ctx, appendParts(nil, &r.Transfer))
 	case errors.Is(err, client.ErrNotPayee):
 		err = forbidden("token %s can refund only what the accounts of %s have received", who.Name, who.Owner)
+	case errors.Is(err, client.ErrNeedsAccounts):
+		err = forbidden("token %s has the rights %s, but %v", who.Name, strings.Join(who.Rights, ","), err)
 	case errors.Is(err, client.ErrIDConflict): // also if the payment does not exist
 		r.Reason = client.ReasonIDConflict
 	case r.Outcome == client.Aborted && !errors.Is(err, client.ErrRefused): // its id could not be used up
 		r.Outcome, r.Reason, r.Detail = client.Unknown, "", err.Error()
 	}
 	p := b.answer(ctx, o.ID, parts, &r)
+	p.DatedBeforePayment = r.DatedBeforePayment
 	if r.NotRefunded != nil {
 		p.NotRefunded = b.namedParts(ctx, r.NotRefunded)
 	}
@@ -89,6 +94,7 @@ func (b *Bank) refundOf(ctx context.Context, who Caller, o *RefundOrder) (q clie
 	if err := b.checkTerms(ctx, who, o.Terms); err != nil {
 		return q, err
 	}
+	q.CompanyParts, q.Restricted = o.CompanyParts, !who.has(rightAccounts)
 	q.Allow = func(from client.Account) error { return b.mayRefund(ctx, who, from) }
 	if o.From != "" {
 		if q.From, err = b.find(ctx, o.From); isNoAccount(err) { // the same answer whether or not the account exists
@@ -162,11 +168,12 @@ func (b *Bank) refundsOf(ctx context.Context, who Caller, key client.ID, parts [
 	}
 	ctx, cancel := context.WithTimeout(ctx, refundsTimeout)
 	defer cancel()
-	all, err := b.client.Refunds(ctx, client.RefundQuery{Payment: key, From: parts[0].Customer(), Owner: who.Owner})
+	first := max(0, slices.IndexFunc(parts, func(p client.Part) bool { return !p.Customer().OfBank() }))
+	all, err := b.client.Refunds(ctx, client.RefundQuery{Payment: key, From: parts[first].Customer(), Owner: who.Owner})
 	if err != nil {
 		return Refunds{}, err
 	}
-	out := Refunds{Refunded: all.Refunded, Refundable: all.Refundable}
+	out := Refunds{Refunded: all.Refunded, Refundable: all.Refundable, WithCompanyParts: all.WithCompanyParts}
 	if !all.Whole.IsZero() {
 		out.Limit = &RefundLimit{Field: "amount", Currency: all.Currency, Whole: all.Whole, Left: all.Left}
 		if all.ByTotal {

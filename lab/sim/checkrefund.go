@@ -89,6 +89,9 @@ func (k *checker) refundFits(refund *content, id ledger.TransferID) {
 		k.w.fail(CheckRefunds, "%s is committed, but is not a refund of a committed payment %s", operationText(refund.op), id)
 		return
 	}
+	if refund.op.IsCompanyRefund() {
+		k.companyRefundFits(refund, payment)
+	}
 	for _, leg := range refund.op.RefundedLegs() {
 		sum := k.refunded(payment, leg, func(r *content) bool { return k.refunds.acceptedAt[r] != 0 })
 		if sum.Cmp(ledger.TransferOf(&payment.op[leg]).Amount.Big()) > 0 {
@@ -115,7 +118,7 @@ func (k *checker) refundAnswersItsRequest(c *content) {
 	paid, back := map[shard.Account]*big.Int{}, new(big.Int)
 	for i := range q.payment.op.Parts() {
 		t := ledger.TransferOf(&q.payment.op[i])
-		if !q.payment.op.LegRefundable(i) || q.payment.op.IsExchange() {
+		if q.payment.op[i].IsCompanyPart() || q.payment.op.IsExchange() {
 			return
 		}
 		paid[t.Debit] = new(big.Int).Add(cmp.Or(paid[t.Debit], new(big.Int)), t.Amount.Big())

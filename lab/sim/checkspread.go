@@ -10,7 +10,11 @@ import (
 
 // belowLevel reports whether one of the content's shards has not reached ledger.LevelFacts.
 func (k *checker) belowLevel(c *content) bool {
-	return slices.ContainsFunc(c.parts, func(id shard.ID) bool { return k.truth(id).ref.level < ledger.LevelFacts })
+	need := ledger.LevelFacts
+	if c.op.IsCompanyRefund() {
+		need = ledger.LevelCorrections
+	}
+	return slices.ContainsFunc(c.parts, func(id shard.ID) bool { return k.truth(id).ref.level < need })
 }
 
 // asksInOrder checks a PREPARE that an honest client sends. A payer shard is asked only after all

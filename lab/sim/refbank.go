@@ -44,7 +44,9 @@ func (s *refShard) sides(op ledger.Operation) []refSide {
 			switch {
 			case a.OfBank() && !other.OfBank():
 				home, _ = s.smap.Shard(other)
-			case a.OfBank() && customer != 0:
+			case a.OfBank() && t.Kind == ledger.KindCompanyRefund && t.UserData != 0:
+				home, _ = s.smap.Shard(shard.Account(t.UserData))
+			case a.OfBank() && t.Kind != ledger.KindCompanyRefund && customer != 0:
 				home = customer
 			case a.OfBank():
 				home = s.smap.First()

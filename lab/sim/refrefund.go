@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // The rules for refunds, written down once more for the reference model.
@@ -42,11 +43,14 @@ func (s *refShard) refusesRefund(op ledger.Operation) (reason ledger.Reason, wai
 	if payment == nil || payment.state != ledger.Committed {
 		return ledger.ReasonNoPayment, payment != nil && payment.state == ledger.Prepared
 	}
-	if reason := mismatch(op, payment.op); reason != ledger.ReasonNone {
-		return reason, false
-	}
 	others := s.liveRefunds(id)
 	wait = slices.ContainsFunc(others, func(o *refOutcome) bool { return o.state == ledger.Prepared })
+	if reason := mismatch(op, payment.op); reason != ledger.ReasonNone {
+		return reason, wait && reason == ledger.ReasonPartialExchange && anchorOf(op) == 0
+	}
+	if followsRest(op, payment.op) && !slices.ContainsFunc(others, func(o *refOutcome) bool { return o.state == ledger.Committed && anchorOf(o.op) != 0 }) {
+		return ledger.ReasonPartialExchange, wait
+	}
 	final := true
 	for _, part := range s.keptLegs(op) {
 		leg := op.RefundedLegs()[part]
@@ -74,20 +78,41 @@ func amountFor(refund ledger.Operation, leg int) *big.Int {
 	return new(big.Int)
 }
 
+// anchorOf returns the first customer of an operation, reading each part's payee first, or 0.
+func anchorOf(op ledger.Operation) shard.Account {
+	for _, part := range op.Parts() {
+		for _, a := range []shard.Account{part.Credit(), part.Debit()} {
+			if !a.OfBank() {
+				return a
+			}
+		}
+	}
+	return 0
+}
+
+// followsRest reports whether a refund has only the company parts of an exchange that has others.
+func followsRest(refund, payment ledger.Operation) bool {
+	return payment.IsExchange() && anchorOf(payment) != 0 && anchorOf(refund) == 0
+}
+
 // mismatch says why a refund is not one of a payment, whatever other refunds there are.
 func mismatch(refund, payment ledger.Operation) ledger.Reason {
 	_, isRefund := payment.RefundOf()
 	legs, first := payment.Parts(), ledger.TransferOf(&payment[0])
-	exchange, whole, customers := false, true, false
+	exchange, back := false, ledger.TransferOf(&refund[0])
+	named, short := map[bool]bool{}, map[bool]bool{} // of the company parts, and of the others
 	for i := range legs {
 		leg := ledger.TransferOf(&legs[i])
 		exchange = exchange || leg.Currency != first.Currency
-		if !leg.Debit.OfBank() || !leg.Credit.OfBank() {
-			customers, whole = true, whole && amountFor(refund, i).Cmp(leg.Amount.Big()) == 0
-		}
+		company, amount := leg.Debit.OfBank() && leg.Credit.OfBank(), amountFor(refund, i)
+		named[company] = named[company] || amount.Sign() > 0
+		short[company] = short[company] || amount.Cmp(leg.Amount.Big()) != 0
 	}
-	if isRefund || first.Kind == ledger.KindHold || !customers {
+	if isRefund || first.Kind == ledger.KindHold || back.Kind != ledger.KindCompanyRefund && anchorOf(payment) == 0 {
 		return ledger.ReasonNotRefundable
+	}
+	if back.Kind == ledger.KindCompanyRefund && shard.Account(back.UserData) != anchorOf(payment) {
+		return ledger.ReasonBadRefund
 	}
 	for part, i := range refund.RefundedLegs() {
 		if i >= len(legs) {
@@ -98,7 +123,7 @@ func mismatch(refund, payment ledger.Operation) ledger.Reason {
 			return ledger.ReasonBadRefund
 		}
 	}
-	if exchange && !whole {
+	if exchange && (named[true] && short[true] || named[false] && short[false]) {
 		return ledger.ReasonPartialExchange
 	}
 	return ledger.ReasonNone

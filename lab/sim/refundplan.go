@@ -74,6 +74,7 @@ func (l *workload) planRefunds(payment *content) {
 		default:
 			q.Amounts = l.partial(payment)
 		}
+		q.CompanyParts = l.w.o.Books && rng.chance(0.7)
 		l.refunder.requests[q.ID] = q
 		for range rng.between(1, 4) {
 			c := pick(rng, l.w.clients)
@@ -110,11 +111,16 @@ type refundCopy struct {
 	request *refundRequest
 	pauseUs int64 // the longest pause between two steps
 	refused bool
+	level   uint32 // that its shards need
 }
 
 func (l *workload) beginCopy(c *clientProc, q *refundRequest, pauseUs int64) {
 	if plan, err := refund.NewPlan(q.Request, l.paymentNow(q.payment)); err == nil {
-		(&refundCopy{Attempt: refund.NewAttempt(plan), l: l, c: c, request: q, pauseUs: pauseUs}).proceed()
+		level := ledger.LevelFacts
+		if plan.HasCompanyParts() {
+			level = ledger.LevelCorrections
+		}
+		(&refundCopy{Attempt: refund.NewAttempt(plan), l: l, c: c, request: q, pauseUs: pauseUs, level: level}).proceed()
 	}
 }
 
@@ -188,7 +194,7 @@ func (r *refundCopy) ask(m shard.Map, step refund.Step, answers []wire.Result) {
 		case cancel:
 			step.Tombstone = step.Tombstone[1:]
 			r.l.soon(r.c, r.pauseUs, func() { r.ask(m, step, answers) })
-		case res.Reply.Level() >= ledger.LevelFacts:
+		case res.Reply.Level() >= r.level:
 			answers = append(answers, res.Reply.Results[0])
 			r.l.soon(r.c, 0, func() { r.ask(m, step, answers) })
 		}

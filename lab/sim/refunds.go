@@ -131,11 +131,6 @@ func (l *workload) rest(payment *content) []ledger.Amount {
 
 // refundOf registers a refund under a new id. It returns nil if there is no such refund.
 func (l *workload) refundOf(payment ledger.Operation, amounts []ledger.Amount) *content {
-	for i := range amounts {
-		if !payment.LegRefundable(i) {
-			amounts[i] = ledger.Amount{}
-		}
-	}
 	op, reason := ledger.NewRefund(l.newID(), payment, amounts)
 	if reason != ledger.ReasonNone {
 		return nil

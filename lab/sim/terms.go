@@ -28,7 +28,7 @@ func (l *workload) withTerms(op ledger.Operation) ledger.Operation {
 	} else if rng.chance(0.03) {
 		terms.Day = pick(rng, []ledger.Day{1, firstDay + 3}) // not plausible, unless clocks have jumped
 	}
-	terms.Overdraw = first.Kind == ledger.KindTransfer && !first.All && rng.chance(0.15)
+	terms.Overdraw = (first.Kind == ledger.KindTransfer || op.IsCompanyRefund()) && !first.All && rng.chance(0.15)
 	op = slices.Clone(op)
 	op.SetTerms(terms)
 	return op
@@ -40,6 +40,7 @@ func (l *workload) drawCompanyPayment(c *clientProc) bool {
 	if !l.booksAreKept() || len(l.clerks.accounts) < 2 || !rng.chance(0.3) {
 		return false
 	}
+	l.contestCompanyPart(c)
 	// Any client can send the number of an account that is still being opened, or that nobody has opened.
 	own := shard.World + shard.Account(l.w.check.shards[0].ref.bankAccounts()-rng.IntN(2))
 	if len(a.accounts) > 0 && rng.chance(0.85) {

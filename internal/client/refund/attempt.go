@@ -55,6 +55,8 @@ type Attempt struct {
 	open    []int             // the parts that a later copy could still refund after a refusal
 	refused [][]ledger.Amount // the copies that this attempt has sent
 	err     error
+
+	forbidden []int // the parts that Restrict has excluded
 }
 
 // NewAttempt starts an attempt.
@@ -78,8 +80,8 @@ func (a *Attempt) Next(m shard.Map) (step Step, ok bool) {
 	return step, true
 }
 
-// Err returns why the attempt has ended without sending anything: ErrAmbiguous or a *Refusal. It
-// returns ErrNoTombstone, whether or not something was sent, if a copy may still commit.
+// Err returns why the attempt has ended without sending anything: ErrAmbiguous, ErrNeedsAccounts or a
+// *Refusal. It returns ErrNoTombstone, whether or not something was sent, if a copy may still commit.
 func (a *Attempt) Err() error { return a.err }
 
 // Sent takes the outcome of Step.Send, and the table that the caller has now.
@@ -105,7 +107,13 @@ func (a *Attempt) Looked(m shard.Map, answers []wire.Result) {
 			return
 		}
 	}
-	stored, conflict := a.findCopy(answers)
+	stored, state, conflict := a.findCopy(answers)
+	if state == ledger.Prepared {
+		if err := a.mayResend(m, stored, step.Look, answers); err != nil {
+			a.stage, a.err = done, err
+			return
+		}
+	}
 	switch {
 	case stored != nil:
 		a.prepare(stored)
@@ -134,6 +142,9 @@ func (a *Attempt) Looked(m shard.Map, answers []wire.Result) {
 // begin computes this copy's own amounts.
 func (a *Attempt) begin(m shard.Map) {
 	amounts, fits, err := a.plan.amounts()
+	if err == nil {
+		err = a.mayBegin(amounts)
+	}
 	if err != nil {
 		a.stage, a.err = done, err
 		return
@@ -157,8 +168,7 @@ func (a *Attempt) prepare(amounts []ledger.Amount) {
 // findCopy returns the amounts of a stored copy that this attempt has not sent, preferring one that
 // is committed, and then one that may still commit. conflict says that a shard has another request
 // under the id.
-func (a *Attempt) findCopy(answers []wire.Result) (stored []ledger.Amount, conflict bool) {
-	state := ledger.None
+func (a *Attempt) findCopy(answers []wire.Result) (stored []ledger.Amount, state ledger.TransferState, conflict bool) {
 	for _, answer := range answers {
 		if answer.Content == nil || len(answer.Content.Records) == 0 {
 			continue
@@ -171,7 +181,7 @@ func (a *Attempt) findCopy(answers []wire.Result) (stored []ledger.Amount, confl
 			stored, state = amounts, answer.State
 		}
 	}
-	return stored, conflict
+	return stored, state, conflict
 }
 
 // leftOut returns the shards of the decisive parts that have no shard in common with this copy. Any
@@ -200,21 +210,19 @@ func (plan *Plan) decisive() []int {
 // keepers returns the shards that count the refunds of some parts, in ascending order.
 func (plan *Plan) keepers(m shard.Map, parts []int) (shards []shard.ID) {
 	payment := plan.payment.operation()
-	route, _ := ledger.Route(m, payment)
 	for _, i := range parts {
-		shards = append(shards, route.Side(i, false))
+		shards = append(shards, payment.Keeper(m, i))
 	}
 	slices.Sort(shards)
 	return slices.Compact(shards)
 }
 
 // shards returns the shards that take part in a refund of some parts, in ascending order.
-func (plan *Plan) shards(m shard.Map, parts ...int) (shards []shard.ID) {
+func (plan *Plan) shards(m shard.Map, parts ...int) []shard.ID {
+	shards := plan.keepers(m, parts)
 	for _, i := range parts {
-		for _, a := range []shard.Account{plan.payment.Parts[i].From, plan.payment.Parts[i].To} {
-			if s, customer := m.Shard(a); customer {
-				shards = append(shards, s)
-			}
+		if s, customer := m.Shard(plan.payment.Parts[i].From); customer {
+			shards = append(shards, s)
 		}
 	}
 	slices.Sort(shards)

@@ -19,14 +19,9 @@ type Part struct {
 	Foreign bool
 }
 
-func (p *Part) refundable() bool { return !p.From.OfBank() || !p.To.OfBank() }
+func (p *Part) company() bool { return p.From.OfBank() && p.To.OfBank() }
 
-func (p *Part) left() ledger.Amount {
-	if !p.refundable() {
-		return ledger.Amount{}
-	}
-	return ledger.Remaining(p.Amount, p.Refunded)
-}
+func (p *Part) left() ledger.Amount { return ledger.Remaining(p.Amount, p.Refunded) }
 
 // Payment is a committed payment that can be refunded.
 type Payment struct {
@@ -58,10 +53,19 @@ func (p *Payment) NeedOwners() []shard.Account {
 	return shared
 }
 
-// scope returns the indexes of the parts that the caller can refund.
-func (p *Payment) scope() (indexes []int) {
+// Optional reports whether a part goes back only on request: it is a company part of a payment that
+// also has other parts.
+func (p *Payment) Optional(i int) bool {
+	return p.Parts[i].company() && slices.ContainsFunc(p.Parts, func(other Part) bool { return !other.company() })
+}
+
+// scope returns the indexes of the parts that the caller can refund, without the optional ones.
+func (p *Payment) scope() []int { return slices.DeleteFunc(p.received(), p.Optional) }
+
+// received returns the indexes of all parts that the caller can refund.
+func (p *Payment) received() (indexes []int) {
 	for i := range p.Parts {
-		if part := &p.Parts[i]; !part.Hidden && !part.Foreign && part.refundable() {
+		if part := &p.Parts[i]; !part.Hidden && !part.Foreign {
 			indexes = append(indexes, i)
 		}
 	}

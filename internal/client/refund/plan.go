@@ -20,6 +20,8 @@ type Request struct {
 	Text    string
 	Terms   ledger.Terms
 	Sole    bool // the id was just drawn, so there is no other copy of the request
+	// CompanyParts includes the optional parts. They do not change what Amount and Total mean.
+	CompanyParts bool
 }
 
 // Errors of NewPlan and Attempt.Err. None of them uses up the request's id.
@@ -40,7 +42,6 @@ func (e UsageError) Error() string { return string(e) }
 // Refusal is a refusal that needs no answer from the bank.
 type Refusal struct {
 	Reason ledger.Reason
-	Part   int           // with ReasonNotRefundable: from 1, as the caller sees the parts
 	Amount ledger.Amount // with ReasonBadAmount: the largest amount
 }
 
@@ -67,6 +68,9 @@ func NewPlan(q Request, p *Payment) (*Plan, error) {
 	if plan.scope == nil {
 		return nil, ErrNotPayee
 	}
+	if q.CompanyParts {
+		plan.scope = p.received()
+	}
 	plan.sources = findSources(p)
 	switch s := plan.sources; {
 	case !q.Total.IsZero() && len(s.owners) == 0:
@@ -92,8 +96,6 @@ func (plan *Plan) nameParts() error {
 		case amounts[n].IsZero():
 		case p.Parts[i].Foreign:
 			return ErrNotPayee
-		case !p.Parts[i].refundable():
-			return &Refusal{Reason: ledger.ReasonNotRefundable, Part: n + 1}
 		default:
 			plan.scope, plan.byPart[i] = append(plan.scope, i), amounts[n]
 		}
@@ -103,6 +105,22 @@ func (plan *Plan) nameParts() error {
 
 // Scope returns the indexes of the parts to which the request applies.
 func (plan *Plan) Scope() []int { return plan.scope }
+
+// HasCompanyParts reports whether the request applies to a company part. All its copies are then
+// company refunds, which need ledger.LevelCorrections.
+func (plan *Plan) HasCompanyParts() bool {
+	return slices.ContainsFunc(plan.scope, func(i int) bool { return plan.payment.Parts[i].company() })
+}
+
+// Omitted returns the indexes of the optional parts that have something left, and that the request
+// leaves out by default.
+func (plan *Plan) Omitted() []int {
+	if plan.byPart != nil || plan.request.CompanyParts {
+		return nil
+	}
+	p := plan.payment
+	return slices.DeleteFunc(p.visible(), func(i int) bool { return !p.Optional(i) || p.Parts[i].left().IsZero() })
+}
 
 // Shards returns the shards that can take part in the refund.
 func (plan *Plan) Shards(m shard.Map) []shard.ID { return plan.shards(m, plan.scope...) }
@@ -149,7 +167,7 @@ func (plan *Plan) amounts() (amounts []ledger.Amount, fits bool, err error) {
 	case exchange:
 		return nil, false, &Refusal{Reason: ledger.ReasonPartialExchange}
 	case !all && plan.asked().Cmp(plan.measure.amount(left)) <= 0:
-		return shares(p, plan.measure, plan.asked()), true, nil
+		return shares(p, plan.scope, plan.measure, plan.asked()), true, nil
 	}
 	return plan.tooMuch(), false, nil
 }
@@ -182,6 +200,9 @@ func (plan *Plan) operation(amounts []ledger.Amount) (ledger.Operation, error) {
 	if no != ledger.ReasonNone {
 		return nil, &Refusal{Reason: no, Amount: slices.MaxFunc(amounts, ledger.Amount.Cmp)}
 	}
+	if plan.HasCompanyParts() {
+		op = op.AsCompanyRefund(plan.payment.operation())
+	}
 	if op.SetTerms(plan.request.Terms); plan.request.All {
 		op = op.AsReversal()
 	}
@@ -193,6 +214,9 @@ func (plan *Plan) operation(amounts []ledger.Amount) (ledger.Operation, error) {
 // they were derived from the refunds that were committed then.
 func (plan *Plan) sameRequest(op ledger.Operation) (amounts []ledger.Amount, same bool) {
 	if of, ok := op.RefundOf(); !ok || of != plan.payment.ID || op.Terms() != plan.request.Terms {
+		return nil, false
+	}
+	if op.IsCompanyRefund() != plan.HasCompanyParts() {
 		return nil, false
 	}
 	q, parts := &plan.request, plan.payment.Parts

@@ -9,14 +9,14 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// shares divides a refund over the parts of a payment in one currency, so that m measures exactly
+// shares divides a refund over some parts of a payment in one currency, so that m measures exactly
 // amount. The amount must be positive, and at most what m measures of what is left.
 //
 // Each part has a cumulative target: what would be refunded of it if all refunds had been
 // proportional. Its share is the growth of that target, limited to what is left. What an earlier
 // refund kept of a part therefore stays kept, and rounding errors do not add up.
-func shares(p *Payment, m measure, amount ledger.Amount) []ledger.Amount {
-	g := newGraph(p, m)
+func shares(p *Payment, scope []int, m measure, amount ledger.Amount) []ledger.Amount {
+	g := newGraph(p, scope, m)
 	before := g.numbers(make([]ledger.Amount, len(p.Parts)))
 	sums := make([]ledger.Amount, len(p.Parts))
 	for _, r := range p.Refunds {
@@ -53,9 +53,9 @@ type edge struct {
 	sign     int8 // in the measure
 }
 
-func newGraph(p *Payment, m measure) *graph {
+func newGraph(p *Payment, scope []int, m measure) *graph {
 	g := &graph{whole: m.of(p.paid())}
-	for _, i := range p.scope() {
+	for _, i := range scope {
 		g.edges = append(g.edges, edge{i, p.Parts[i].From, p.Parts[i].To, p.Parts[i].Amount.Big(), m[i]})
 	}
 	slices.SortStableFunc(g.edges, func(a, b edge) int {

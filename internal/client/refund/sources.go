@@ -66,10 +66,10 @@ func (s *sources) findParties() {
 			}
 		}
 	}
-	// A part between two of the bank's own accounts cannot be refunded, so the two count as one.
+	// An optional part never counts towards a request's figure, so its two accounts count as one.
 	// Otherwise the second would look like a source of the money that it passes on.
-	for _, part := range p.Parts {
-		if part.refundable() || part.Hidden || part.Currency != s.currency {
+	for i, part := range p.Parts {
+		if !p.Optional(i) || part.Hidden || part.Currency != s.currency {
 			continue
 		}
 		from, to := s.partyOf[part.From], s.partyOf[part.To]

@@ -21,6 +21,9 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	if s.marks.Level < LevelNames && op.Terms() != (Terms{}) {
 		return Result{Code: ResultNoEffect, Reason: ReasonBadFlags} // as a replica of an earlier release decides
 	}
+	if s.marks.Level < LevelCorrections && op.IsCompanyRefund() {
+		return Result{Code: ResultNoEffect, Reason: ReasonBadFlags}
+	}
 	if op.EndsHold() {
 		return s.endHold(&op[0], s.marks.Level >= LevelFacts)
 	}

@@ -19,7 +19,7 @@ type effect struct {
 // add adds what a record does to the account. debit says that the record debits it.
 func (e *effect) add(r *Record, debit bool) {
 	switch kind := r.kind(); {
-	case kind == KindTransfer || kind == KindCapture && !debit:
+	case kind.transfers() || kind == KindCapture && !debit:
 		e.move(debit, r.amount())
 	case kind == KindCapture:
 		e.captured, e.holdRow = r.amount(), r.data()-1

@@ -78,7 +78,7 @@ func (a *Archive) Subtract(t *Tally, atNs int64, rows RowRange, budget int) (nex
 			}
 			routed = a.subtractFirst(t, &r, &route)
 		}
-		if kind := r.Record.kind(); !routed || kind != KindTransfer && kind != KindCapture || r.Record.amount().IsZero() {
+		if kind := r.Record.kind(); !routed || !kind.transfers() && kind != KindCapture || r.Record.amount().IsZero() {
 			continue // text, or the link of a refund
 		}
 		sums := t.sums.of(r.Record.currency())

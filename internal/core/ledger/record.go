@@ -43,7 +43,12 @@ const (
 	KindRelease  Kind = 4
 	KindExpire   Kind = 5
 	KindExtend   Kind = 6 // holdend.go
+
+	KindCompanyRefund Kind = 7 // companyrefund.go
 )
+
+// transfers reports whether the kind moves an amount from one balance to another.
+func (k Kind) transfers() bool { return k == KindTransfer || k == KindCompanyRefund }
 
 // rules are all that is special about a kind of record. Its effect on accounts is in effect.go.
 type rules struct {
@@ -64,6 +69,8 @@ var kinds = [...]rules{
 	KindRelease:  {check: checkEnd, alone: true},
 	KindExpire:   {check: checkEnd, alone: true},
 	KindExtend:   {check: checkExtend, alone: true, level: LevelFacts},
+
+	KindCompanyRefund: {check: checkTransfer, level: LevelCorrections},
 }
 
 // ID returns the operation's id.
@@ -201,6 +208,9 @@ func (o Operation) Same(other Operation) bool {
 
 // Check checks what needs no state. An operation that fails is refused before the log and leaves no trace. ReasonNone: it is well-formed.
 func Check(op Operation) Reason {
+	if op.IsCompanyRefund() && op.link() == nil {
+		return ReasonBadRefund
+	}
 	if len(op) == 1 {
 		return checkPart(&op[0], false)
 	}
@@ -224,6 +234,8 @@ func Check(op Operation) Reason {
 			continue
 		case i > 0 && r.ID() != op.ID():
 			return ReasonBadID
+		case (r.kind() == KindCompanyRefund) != op.IsCompanyRefund():
+			return ReasonBadParts
 		case r.Terms() != op.Terms():
 			return ReasonBadFlags
 		}

@@ -74,25 +74,17 @@ func (o Operation) RefundedLegs() (legs []int) {
 	return legs
 }
 
-// LegRefundable reports whether a part of a payment can be refunded. A part between two of the
-// bank's own accounts cannot, because the other parts of a refund would determine its shard.
-func (o Operation) LegRefundable(i int) bool {
-	return !o[i].Debit().OfBank() || !o[i].Credit().OfBank()
-}
-
-// Refundable returns ReasonNone if the operation is a payment with a refundable leg, and otherwise
-// ReasonNotRefundable. Holds and refunds cannot be refunded; captures can.
+// Refundable returns ReasonNone if the operation is a payment, and otherwise ReasonNotRefundable.
+// Holds and refunds cannot be refunded; captures can.
 func (o Operation) Refundable() Reason {
 	if o.link() != nil || kinds[o[0].kind()].alone {
 		return ReasonNotRefundable
 	}
-	for i := range o.Parts() {
-		if o.LegRefundable(i) {
-			return ReasonNone
-		}
-	}
-	return ReasonNotRefundable
+	return ReasonNone
 }
+
+// HasCustomer reports whether a part of the operation names a customer's account.
+func (o Operation) HasCustomer() bool { return o.firstCustomerPart() >= 0 }
 
 // IsExchange reports whether a payment has parts in more than one currency. The ledger knows no
 // exchange rates, so such a payment can only be reversed whole.
@@ -130,6 +122,9 @@ func NewRefund(id TransferID, payment Operation, amounts []Amount) (Operation, R
 		return nil, ReasonBadAmount
 	}
 	op = Link(append(op, refundLink(&op[0], payment.ID(), legs))...)
+	if slices.ContainsFunc(op, func(r Record) bool { return r.IsCompanyPart() }) {
+		op = op.AsCompanyRefund(payment)
+	}
 	reason := Check(op)
 	if reason == ReasonNone {
 		reason = op.mirrors(payment)
@@ -157,9 +152,11 @@ func checkRefund(parts Operation, link *Record, more bool) Reason {
 	}
 	for i := range parts {
 		switch {
-		case parts[i].kind() != KindTransfer || parts[i].all():
+		case !parts[i].kind().transfers() || parts[i].all():
 			return ReasonBadParts
-		case !parts.LegRefundable(i):
+		case parts.IsCompanyRefund() && parts[i].namedAnchor() != parts[0].namedAnchor():
+			return ReasonBadRefund
+		case !parts.IsCompanyRefund() && parts[i].IsCompanyPart():
 			return ReasonNotRefundable
 		}
 	}
@@ -172,7 +169,13 @@ func (o Operation) mirrors(payment Operation) Reason {
 	if reason := payment.Refundable(); reason != ReasonNone {
 		return reason
 	}
-	legs, whole := payment.Parts(), 0
+	switch company := o.IsCompanyRefund(); {
+	case !company && !payment.HasCustomer():
+		return ReasonNotRefundable
+	case company && o[0].namedAnchor() != payment.anchor():
+		return ReasonBadRefund
+	}
+	legs, whole := payment.Parts(), true
 	for i, n := range o.RefundedLegs() {
 		if n >= len(legs) {
 			return ReasonBadRefund
@@ -181,16 +184,21 @@ func (o Operation) mirrors(payment Operation) Reason {
 		if part.Debit() != leg.Credit() || part.Credit() != leg.Debit() || part.currency() != leg.currency() {
 			return ReasonBadRefund
 		}
-		if part.amount() == leg.amount() {
-			whole++
-		}
+		whole = whole && part.amount() == leg.amount()
 	}
-	refundable := 0
-	for i := range legs {
-		refundable += int(flag(legs.LegRefundable(i)))
-	}
-	if payment.IsExchange() && whole != refundable {
+	if payment.IsExchange() && !(whole && o.takesWholeGroups(legs)) {
 		return ReasonPartialExchange
 	}
 	return ReasonNone
+}
+
+// takesWholeGroups reports whether a refund names all or none of a payment's customer parts, and all
+// or none of its company parts.
+func (o Operation) takesWholeGroups(legs Operation) bool {
+	var groups [2]uint64
+	for i := range legs {
+		groups[flag(legs[i].IsCompanyPart())] |= 1 << i
+	}
+	named := o.link().data()
+	return named == groups[0] || named == groups[1] || named == groups[0]|groups[1]
 }

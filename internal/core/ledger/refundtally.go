@@ -3,8 +3,9 @@ package ledger
 import "raftbank/internal/core/shard"
 
 // Each leg of a payment has one keeper: the shard of its credit side, which is the debit side of
-// its refunds. Only the keeper knows all refunds of the leg, so it alone decides whether one more
-// fits (docs/internals/protocol.md, "Refunds"). Other participants treat a refund as an ordinary transfer.
+// its refunds, or for a company part that of the payment's anchor. Only the keeper knows all refunds
+// of the leg, so it alone decides whether one more fits
+// (docs/internals/protocol.md, "Refunds"). Other participants treat a refund as an ordinary transfer.
 
 // MaxPartialRefunds is how many refunds of one payment a keeper accepts freely. Any further refund
 // must take all that is left of the legs that it names there. This bounds the rows that apply reads.
@@ -20,6 +21,8 @@ type RefundTally struct {
 	// taken, by leg, and count include committed and prepared refunds.
 	taken [MaxParts]Amount
 	count int
+	// customersRefunded means that a refund with a customer part has committed.
+	customersRefunded bool
 }
 
 // TallyFor returns the current tally for a well-formed refund, which must not change afterwards.
@@ -35,6 +38,9 @@ func (s *State) TallyFor(refund Operation) *RefundTally {
 	}
 	for _, other := range s.RefundsOf(id) {
 		t.count++
+		if other.Row.State == Committed && other.Operation.HasCustomer() {
+			t.customersRefunded = true
+		}
 		for i, leg := range other.Operation.RefundedLegs() {
 			t.taken[leg] = t.taken[leg].WideAdd(other.Operation[i].amount())
 		}
@@ -52,6 +58,8 @@ func (t *RefundTally) Finish(op Operation, end TransferState) {
 		for i, leg := range op.RefundedLegs() {
 			t.taken[leg] = t.taken[leg].MustSub(op[i].amount())
 		}
+	case op.HasCustomer():
+		t.customersRefunded = true
 	}
 }
 
@@ -66,6 +74,9 @@ func (t *RefundTally) decide() refusal {
 	}
 	if reason := t.refund.mirrors(t.payment); reason != ReasonNone {
 		return refusal{reason: reason}
+	}
+	if t.payment.IsExchange() && t.payment.HasCustomer() && !t.refund.HasCustomer() && !t.customersRefunded {
+		return refusal{reason: ReasonPartialExchange} // its company parts go back with the rest, or later
 	}
 	final := true
 	for i, leg := range t.refund.RefundedLegs() {
@@ -100,7 +111,7 @@ func SettledFor(reason Reason) shard.Account { return SettledOnce + shard.Accoun
 // DefersRefund reports whether a ResultDefer with this reason waits for a refund's payment or for its
 // other refunds, and not for funds.
 func (r Reason) DefersRefund() bool {
-	return r == ReasonNoPayment || r == ReasonRefundExceeded || r == ReasonTooManyRefunds
+	return r == ReasonNoPayment || r == ReasonRefundExceeded || r == ReasonTooManyRefunds || r == ReasonPartialExchange
 }
 
 // decideRefund returns a keeper's refusal of a refund, if any. wait says that a prepared operation
@@ -110,5 +121,8 @@ func (s *State) decideRefund(op Operation, payment TransferID, route *Routing) (
 		return refusal{}, false
 	}
 	no = s.TallyFor(op).decide()
+	if no.reason == ReasonPartialExchange && op.HasCustomer() {
+		return no, false // only company parts can wait for the rest of an exchange
+	}
 	return no, no.reason.DefersRefund() && len(s.PreparedAbout(payment)) > 0
 }

@@ -94,11 +94,15 @@ func (r *Routing) routeSingle(m *shard.Map, record *Record) bool {
 
 // partShards returns the shards of a part's debit and credit account, or 0 for an account that no
 // shard has. The bank's own accounts exist on every shard: their side happens where the part's
-// other side does. If both are the bank's, the part happens with the operation's first customer.
+// other side does. If both are the bank's, the part happens with the operation's first customer,
+// or in a refund with the payment's anchor.
 func partShards(m *shard.Map, op Operation, accounts [2]shard.Account) [2]shard.ID {
 	debit, _ := m.Shard(accounts[0])
 	credit, _ := m.Shard(accounts[1])
 	switch bankPays, bankReceives := accounts[0].OfBank(), accounts[1].OfBank(); {
+	case bankPays && bankReceives && op.IsCompanyRefund():
+		debit = anchorShard(m, op[0].namedAnchor())
+		credit = debit
 	case bankPays && bankReceives:
 		debit = firstCustomerShard(m, op)
 		credit = debit

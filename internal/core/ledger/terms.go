@@ -79,7 +79,7 @@ func (r *Record) termsFit() bool {
 		return false
 	}
 	if t.Overdraw {
-		return r.kind() == KindTransfer && !r.all()
+		return r.kind().transfers() && !r.all()
 	}
-	return r.kind() == KindTransfer || r.kind() == KindCapture
+	return r.kind().transfers() || r.kind() == KindCapture
 }

@@ -48,7 +48,7 @@ const (
 	ReasonNotEmpty          Reason = 23 // an account that is closed has to be zero everywhere
 	ReasonRestored          Reason = 24 // it was prepared when the backup was taken from which the bank was restored: its id is free again
 	ReasonNoPayment         Reason = 25 // a refund names no committed payment
-	ReasonNotRefundable     Reason = 26 // it names a refund, a hold, or a leg between the bank's own accounts
+	ReasonNotRefundable     Reason = 26 // it names a refund, a hold, or a company part without KindCompanyRefund
 	ReasonBadRefund         Reason = 27 // its parts do not mirror the legs that it names
 	ReasonPartialExchange   Reason = 28 // it does not reverse an exchange whole
 	ReasonRefundExceeded    Reason = 29 // a leg has less left

@@ -24,11 +24,14 @@ type refundOptions struct {
 	note      client.Note
 	terms     bank.Terms
 	total     bool // only of refund
+
+	companyParts bool
 }
 
 func (o *refundOptions) addTo(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.id, "id", "", "`ID` of the refund; reuse it to retry safely (default: a generated id)")
 	cmd.Flags().StringVar(&o.payer, "from", "", "the payer's `ACCOUNT`, or the payee's if a company account paid; needed only if several payments have the id")
+	cmd.Flags().BoolVar(&o.companyParts, "company-parts", false, "also pay back the parts between two company accounts; not needed if the payment has no other parts")
 	noteFlags(cmd.Flags(), &o.note)
 	termsFlags(cmd.Flags(), &o.terms)
 }
@@ -42,7 +45,8 @@ func newRefundCmd(a *App) *cobra.Command {
 			"Every other part, such as a fee, is refunded in proportion. If several owners paid, add --total to divide AMT "+
 			"among them; without it, the refund is refused unless the payer of the first part paid the most. "+
 			"To choose the amounts yourself, give one for each part, with 0 for a part "+
-			"that is not refunded. A payment in several currencies can only be refunded whole.\n\n"+
+			"that is not refunded. A payment in several currencies can only be refunded whole. "+
+			"Parts between two company accounts go back only with --company-parts or an amount of their own, unless the payment has no other parts.\n\n"+
 			"A refund is a transfer with its own id. Repeating it with the same --id returns the first outcome, and the "+
 			"same id with another amount is refused.\n\n"+
 			"Exit codes are the same as for \"raftbank transfer\".",
@@ -67,7 +71,7 @@ func newRefundCmd(a *App) *cobra.Command {
 
 // runRefund carries out one refund and prints its outcome.
 func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o refundOptions) error {
-	v, q := report.Transfer{ID: o.id}, bank.RefundOrder{From: o.payer, Note: o.note, Terms: o.terms}
+	v, q := report.Transfer{ID: o.id}, bank.RefundOrder{From: o.payer, Note: o.note, Terms: o.terms, CompanyParts: o.companyParts}
 	var key client.ID
 	var err error
 	if q.ID, err = a.attemptID("transfer", o.id); err == nil {
@@ -96,9 +100,14 @@ func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o
 	if wasSent(p.Result) {
 		v = a.paymentOf(ctx, c, *p.Result, o.id)
 		v.NotRefunded = reportParts(p.NotRefunded)
+		v.DatedBeforePayment = p.DatedBeforePayment
 		err = a.printTransfer(v)
 		if v.NotRefunded != nil && !a.Format.IsJSON() {
-			a.tellf("warning: a refund leaves out the parts between the company accounts: %s. To undo them, use raftbank transfer", strings.Join(a.partTexts(v.NotRefunded), ", "))
+			a.tellf("warning: without --company-parts, a refund leaves out the parts between the company accounts: %s. "+
+				"To refund them now, use a new id with that option or with an amount for each part", strings.Join(a.partTexts(v.NotRefunded), ", "))
+		}
+		if v.DatedBeforePayment != "" && !a.Format.IsJSON() {
+			a.tellf("warning: the refund counts on %s, which is before its payment on %s", o.terms.EffectiveDate, v.DatedBeforePayment)
 		}
 		return err
 	}
@@ -125,7 +134,7 @@ func positive(word string, amount bank.Amount) bank.Amount {
 // refundsOf converts the refunds of a trace.
 func refundsOf(t *bank.Trace) report.Refunds {
 	all := &t.Refunds
-	out := report.Refunds{Refunded: all.Refunded, Refundable: all.Refundable, RefundsUnknown: t.RefundsUnknown}
+	out := report.Refunds{Refunded: all.Refunded, Refundable: all.Refundable, WithCompanyParts: all.WithCompanyParts, RefundsUnknown: t.RefundsUnknown}
 	for _, r := range all.Refunds {
 		out.Refunds = append(out.Refunds, report.Refund{
 			ID: r.Key.String(), SentID: sentID(r.ID, r.Key), Outcome: r.Status, CommittedAt: r.CommittedAt,
@@ -154,6 +163,9 @@ func (a *App) refundLines(w io.Writer, parts []report.Part, all *report.Refunds)
 	}
 	if len(all.Refunds) > 0 {
 		_, _ = fmt.Fprintf(w, "  left to refund: %s\n", list(all.Refundable))
+		if all.WithCompanyParts != nil {
+			_, _ = fmt.Fprintf(w, "  with --company-parts: %s\n", list(all.WithCompanyParts))
+		}
 	}
 }
 

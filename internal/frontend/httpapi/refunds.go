@@ -17,13 +17,14 @@ type refundOrder struct {
 	Amount    *bank.Amount      `json:"amount,omitempty" maxLength:"39" example:"1250" doc:"What the owner who paid gets back, in minor units. Every other part, such as a fee, is refunded in proportion. If several owners paid, it is what the payer of the first part gets back, and is refused as amount_ambiguous unless that payer paid the most. The value all refunds everything that is left, like the field all."`
 	Total     *client.Amount    `json:"total,omitempty" maxLength:"39" doc:"What all owners who paid get back together, in minor units. It is divided among them in proportion."`
 	Amounts   []client.Amount   `json:"amounts,omitempty" minItems:"1" maxItems:"16" doc:"The amount to refund of each part, in the order of the payment's parts. A 0 leaves that part out."`
-	All       bool              `json:"all,omitempty" doc:"If true, refunds what is left of every part."`
+	All       bool              `json:"all,omitempty" doc:"If true, refunds what is left of every part, except those that need company_parts."`
 	Reference string            `json:"reference,omitempty" maxLength:"140"`
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
 
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
+	CompanyParts  bool   `json:"company_parts,omitempty" doc:"If true, the parts between two company accounts are refunded too, which requires the right accounts. It is not needed with amounts, or if the payment has no other parts."`
 }
 
 // refundRequest is a request to refund a payment.
@@ -39,7 +40,8 @@ func (a *API) refundRoute(api huma.API) {
 		OperationID: "refund", Method: http.MethodPut, Path: "/v1/transfers/{id}/refunds/{refund}", Summary: "Refund a payment",
 		Description: "Pays back all or part of a committed payment. Send exactly one of amount, total, amounts and all. The refunds of a part never add up to more than that part. " +
 			"A token with an owner can refund only the parts that this owner received. Refunding a part that a company account received, " +
-			"such as a fee, requires the right accounts, or the right refund if that account is refundable. A refund is a transfer, so GET /v1/transfers/{refund} returns it.",
+			"such as a fee, requires the right accounts, or the right refund if that account is refundable and has not passed money on, in this payment, to one that is not. " +
+			"Refunding a part between two company accounts requires accounts. A refund is a transfer, so GET /v1/transfers/{refund} returns it.",
 		SkipValidateBody: true, MaxBodyBytes: maxBodyBytes, BodyReadTimeout: bodyReadTimeout,
 	}, append(refusals(), codePaymentAmbiguous, codeAmountAmbiguous, codeIDConflict, codeTooLarge, codeMediaType, codeSlow, codeBusy, codeUnavailable, codeConfigurations, codeOutcomeUnknown), a.putRefund)
 }
@@ -61,7 +63,7 @@ func (a *API) putRefund(ctx context.Context, in *refundRequest) (*body[bank.Paym
 func (in *refundRequest) order(who bank.Caller) (o bank.RefundOrder, err error) {
 	b := &in.Body
 	o = bank.RefundOrder{Payment: in.ID, From: in.From, Amount: bank.Amount{All: b.All}, Note: noteOf(b.Reference, b.Date, b.Metadata),
-		Terms: bank.Terms{EffectiveDate: b.EffectiveDate, Overdraw: b.Overdraw}}
+		Terms: bank.Terms{EffectiveDate: b.EffectiveDate, Overdraw: b.Overdraw}, CompanyParts: b.CompanyParts}
 	if _, err = validID(who.TransferID(in.ID)); err == nil {
 		o.ID, err = validID(who.TransferID(in.Refund))
 	}

@@ -13,6 +13,8 @@ type Refunds struct {
 	Refunded   []client.Amount `json:"refunded,omitempty"`
 	Refundable []client.Amount `json:"refundable,omitempty"`
 	Refunds    []Refund        `json:"refunds,omitempty"` // oldest first
+	// WithCompanyParts is as in client.Refunds.
+	WithCompanyParts []client.Amount `json:"refundable_with_company_parts,omitempty"`
 	// RefundsUnknown means that a cluster did not answer, so the other fields are absent.
 	RefundsUnknown bool `json:"refunds_unknown,omitempty"`
 }

@@ -98,6 +98,8 @@ func operationRight(held keys.Rights, op ledger.Operation) (need keys.Rights, wh
 		return keys.Accounts, " with overdraw"
 	case slices.ContainsFunc(op, terms):
 		return keys.Accounts, " with an effective date"
+	case op.IsCompanyRefund():
+		return keys.Accounts, " that refunds a part between company accounts"
 	case refund && held.Allow(keys.Refund): // the leader checks its accounts; see Restrict
 		return keys.Refund, ""
 	case slices.ContainsFunc(op, func(r ledger.Record) bool { return r.Accounts()[0].OfBank() }): // that makes money

@@ -22,6 +22,13 @@ func (v *View) Refunds(id ledger.TransferID, strong bool) *api.Refunds {
 	refundable := payment.Refundable()
 	stored := paymentOf(payment)
 	out.Refusal = reasonText(refundable)
+	if !payment.HasCustomer() {
+		out.Refusal = reasonText(ledger.ReasonNotRefundable)
+	}
+	out.EffectiveDate = stored.EffectiveDate
+	if o.State == ledger.Committed {
+		out.CommitNs = o.DateNs
+	}
 	out.RefundOf = stored.RefundOf
 	out.Exchange = payment.IsExchange()
 	route, _ := v.State.Route(payment)
@@ -46,8 +53,8 @@ func (v *View) Refunds(id ledger.TransferID, strong bool) *api.Refunds {
 	}
 	for i, part := range stored.Parts {
 		leg := api.RefundLeg{Part: part}
-		if refundable == ledger.ReasonNone && payment.LegRefundable(i) {
-			leg.Keeper = int(route.Side(i, false))
+		if refundable == ledger.ReasonNone {
+			leg.Keeper = int(payment.Keeper(v.State.Table(), i))
 		}
 		if leg.Kept = leg.Keeper == int(here); leg.Kept {
 			left := ledger.Remaining(ledger.TransferOf(&payment[i]).Amount, refunded[i])

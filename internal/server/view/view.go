@@ -166,9 +166,12 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
 	}
 	if o.HasRecord {
 		op, content := o.Operation(), ledger.TransferOf(&o.Record)
-		t.UserData, t.Code = content.UserData, content.Code
+		t.UserData, t.Code = op.UserData(), content.Code
 		t.RefundLegs = legNumbers(op)
 		route, _ := v.State.Route(op)
+		if op.IsCompanyRefund() {
+			t.TextShard = int(route.TextShard())
+		}
 		for _, s := range route.Shards() {
 			t.Participants = append(t.Participants, int(s))
 		}

@@ -1,0 +1,104 @@
+package ledger
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"raftbank/internal/core/shard"
+)
+
+// A company part is a part between two company accounts. Those accounts exist on every shard, so
+// they do not say which shard keeps the part. A refund that may include one is a company refund: all
+// its parts have KindCompanyRefund and name the payment's anchor, on whose shard the company parts
+// happen (docs/internals/protocol.md, "Refunds of company parts").
+//
+// The kind is on the parts, and not on the link, because clients up to 0.3.0 ignore the link's kind.
+// They would ask the wrong shards, and could report a committed refund as aborted.
+
+// IsCompanyPart reports whether a part is between two company accounts.
+func (r *Record) IsCompanyPart() bool { return r.Debit().OfBank() && r.Credit().OfBank() }
+
+// IsCompanyRefund reports whether a well-formed operation is a refund that may have company parts.
+func (o Operation) IsCompanyRefund() bool { return len(o) > 0 && o[0].kind() == KindCompanyRefund }
+
+// firstCustomerPart returns the index of the first part that names a customer, or -1.
+func (o Operation) firstCustomerPart() int {
+	return slices.IndexFunc(o.Parts(), func(r Record) bool { return !r.IsCompanyPart() })
+}
+
+// anchor returns the customer whose shard keeps a payment's first customer part, or 0 if it has none.
+// That shard also keeps the company parts, so it knows whether the rest of an exchange has gone back.
+func (o Operation) anchor() shard.Account {
+	switch i := o.firstCustomerPart(); {
+	case i < 0:
+		return 0
+	case o[i].Credit().OfBank():
+		return o[i].Debit()
+	default:
+		return o[i].Credit()
+	}
+}
+
+// anchorShard returns the shard of an anchor, or 0 if it has none. No split changes the first shard.
+func anchorShard(m *shard.Map, anchor shard.Account) shard.ID {
+	if anchor == 0 {
+		return m.First()
+	}
+	id, _ := m.Shard(anchor)
+	return id
+}
+
+// Keeper returns the shard that counts the refunds of a payment's part.
+func (o Operation) Keeper(m shard.Map, part int) shard.ID {
+	if o[part].IsCompanyPart() {
+		return anchorShard(&m, o.anchor())
+	}
+	return partShards(&m, o, o[part].Accounts())[1]
+}
+
+// AsCompanyRefund returns a copy of a refund of a payment as a company refund. NewRefund does this if
+// an amount is that of a company part. A caller that asked for such parts does it even if their
+// shares are zero, so that a retry can recognise its request.
+func (o Operation) AsCompanyRefund(payment Operation) Operation {
+	o = slices.Clone(o)
+	for i := range o.Parts() {
+		binary.LittleEndian.PutUint64(o[i][48:], uint64(payment.anchor()))
+		o[i][63] = byte(KindCompanyRefund)
+	}
+	return o
+}
+
+// namedAnchor returns the anchor in a part of a company refund.
+func (r *Record) namedAnchor() shard.Account { return shard.Account(r.data()) }
+
+// UserData returns the user data to report for an operation. An anchor is not reported, because it
+// may be an account that the reader cannot see.
+func (o Operation) UserData() uint64 {
+	if o.IsCompanyRefund() {
+		return 0
+	}
+	return o[0].data()
+}
+
+// PassedOn reports whether, in a payment, a company account paid one that is not Refundable, directly
+// or through any other accounts. That money may have left the bank, so a refund from the first account
+// would pay it out twice.
+func (c *Chart) PassedOn(payment Operation, from shard.Account) bool {
+	if !from.OfBank() {
+		return false
+	}
+	reached := []shard.Account{from}
+	for n := 0; n < len(reached); n++ {
+		for i := range payment.Parts() {
+			to := payment[i].Credit()
+			if payment[i].Debit() != reached[n] || slices.Contains(reached, to) {
+				continue
+			}
+			if to.OfBank() && !c.Refundable(to) {
+				return true
+			}
+			reached = append(reached, to)
+		}
+	}
+	return false
+}

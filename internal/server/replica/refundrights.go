@@ -1,0 +1,64 @@
+package replica
+
+import (
+	"fmt"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+)
+
+// mayDebit refuses a restricted request that takes money from a company account for which the right
+// refund is not enough. An id that the shard knows gets its recorded outcome, which moves no more money.
+func (r *Replica) mayDebit(c call, records []ledger.Record) bool {
+	if !r.leading(c) {
+		return false
+	}
+	if !r.Group.OwnTermApplied() { // an account's type may have changed
+		r.busy(c, "the new leader is still applying its log")
+		return false
+	}
+	for len(records) > 0 {
+		var op ledger.Operation
+		op, records = ledger.First(records)
+		what := forbiddenDebit(r.state, op)
+		if what == "" {
+			continue
+		}
+		if _, known := r.state.Lookup(op.ID()); !known {
+			r.answers.status(c, wire.StatusBadRequest,
+				fmt.Sprintf("transfer %s: the right refund cannot pay from %s; that requires the right accounts", op.ID(), what))
+			return false
+		}
+	}
+	return true
+}
+
+// forbiddenDebit describes an account that an operation debits and the right refund may not, or
+// returns "". Only a part's keeper is sure to have the payment, and no refund commits without it.
+func forbiddenDebit(s *ledger.State, op ledger.Operation) string {
+	chart, kept := s.Chart(), ledger.Operation(nil)
+	route, _ := s.Route(op)
+	for i, part := range op.Parts() {
+		switch from := part.Accounts()[0]; {
+		case !from.OfBank():
+		case !chart.Refundable(from):
+			return "@world, @fx, an asset account or an account without a type"
+		case i < ledger.MaxParts && route.Side(i, true) == s.Shard():
+			kept = append(kept, part)
+		}
+	}
+	if kept == nil {
+		return ""
+	}
+	id, _ := op.RefundOf()
+	payment, _ := s.Lookup(id)
+	if !payment.HasRecord { // it may be in the log, and would then be applied before the refund
+		return "a company account for a payment that the cluster does not have"
+	}
+	for i := range kept {
+		if chart.PassedOn(payment.Operation(), kept[i].Debit()) {
+			return "a company account that passed money on to one that is not refundable"
+		}
+	}
+	return ""
+}

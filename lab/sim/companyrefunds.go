@@ -1,0 +1,80 @@
+package sim
+
+import (
+	"slices"
+
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+)
+
+// contestCompanyPart may make a payment with a company part, for which refunds then compete. They
+// come over several seconds, so that a split can move the part's keeper between them.
+func (l *workload) contestCompanyPart(c *clientProc) {
+	rng := l.refunder.rng
+	if l.refunder.share == 0 || !rng.chance(0.3) {
+		return
+	}
+	id, one, other := l.newID(), pick(rng, l.clerks.accounts), pick(rng, l.clerks.accounts)
+	part := func(from, to shard.Account, currency shard.Currency) ledger.Record {
+		return ledger.Transfer{ID: id, Debit: from, Credit: to, Currency: currency, Amount: ledger.Units(uint64(rng.between(2, 9)))}.Record()
+	}
+	op := ledger.Operation{
+		part(shard.World, shard.Fees, one.Currency),
+		part(shard.Fees, one.Number, one.Currency),
+		part(shard.Fees, other.Number, other.Currency),
+	}[:pick(rng, []int{1, 2, 3, 3, 3})]
+	rng.Shuffle(len(op), func(i, j int) { op[i], op[j] = op[j], op[i] })
+	payment := l.content(ledger.Link(op...)...)
+	l.submitThen(c, payment, 0, func(r *session.Result) {
+		if r.Decision != txn.DecidedCommitted {
+			return
+		}
+		if l.refunder.planned {
+			l.planRefunds(payment)
+		}
+		for range 5 {
+			rival := pick(rng, l.w.clients)
+			l.soon(rival, pick(rng, []int64{20 * millisecond, 8 * second}), func() { l.refundCompanyPart(rival, payment) })
+		}
+	})
+}
+
+// refundCompanyPart sends a refund of a payment's company part, of its other parts, or of both. Some
+// name a false anchor, and some reach a shard that is not upgraded yet.
+func (l *workload) refundCompanyPart(c *clientProc, payment *content) {
+	rng := l.refunder.rng
+	amounts := pick(rng, []func(*content) []ledger.Amount{l.rest, l.partial})(payment)
+	claimed, n := slices.Clone(payment.op), rng.IntN(4)
+	for i := range amounts {
+		if company := claimed[i].IsCompanyPart(); n == 0 && company || n == 1 && !company {
+			amounts[i] = ledger.Amount{}
+		}
+		if t := ledger.TransferOf(&claimed[i]); amounts[i].IsZero() && rng.chance(0.3) {
+			t.Credit = pick(rng, l.clerks.accounts).Number
+			claimed[i] = t.Record()
+		}
+	}
+	switch k := l.refundOf(ledger.Link(claimed...), amounts); {
+	case k == nil:
+	case l.w.check.belowLevel(k):
+		l.smuggle(k)
+	default:
+		l.submit(c, k)
+	}
+}
+
+// companyRefundFits checks a company refund at its commit point: the company parts of an exchange do
+// not go back before its other parts.
+func (k *checker) companyRefundFits(refund, payment *content) {
+	k.w.count("refund", "with company parts", 1)
+	if home := k.w.home(shard.Account(refund.UserData)); home != 0 && !slices.Contains(k.w.founding.Map().Shards(), home) {
+		k.w.count("refund", "with company parts that a new cluster keeps", 1)
+	}
+	if followsRest(refund.op, payment.op) && !slices.ContainsFunc(k.refunds.byPayment[payment.ID], func(r *content) bool {
+		return k.refunds.acceptedAt[r] != 0 && anchorOf(r.op) != 0
+	}) {
+		k.w.fail(CheckRefunds, "%s is committed before the rest of the exchange %s has gone back", operationText(refund.op), payment.ID)
+	}
+}
