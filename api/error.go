@@ -39,8 +39,11 @@ const (
 // Error implements error with the message alone.
 func (e *Error) Error() string { return e.Message }
 
-// OtherConfiguration reports whether the error comes from a configuration here that is not the bank's.
-func (e *Error) OtherConfiguration() bool { return e.Cause == CauseOtherConfiguration }
+// OtherConfiguration reports whether the error comes from a configuration here that is not the bank's,
+// or from servers that now run another bank.
+func (e *Error) OtherConfiguration() bool {
+	return e.Cause == CauseOtherConfiguration || e.Cause == CauseOtherBank
+}
 
 // Naming returns the message with a name in place of the number of Error.Account.
 func (e *Error) Naming(name string) string {
@@ -67,5 +70,6 @@ const (
 	CauseUnauthorised       Cause = "unauthorised"        // the token is missing, invalid, or lacks a right
 	CauseOverloaded         Cause = "overloaded"          // a cluster is too busy to take the request in time
 	CauseOldServer          Cause = "old_server"          // a server runs release 0.1, which this client cannot talk to
+	CauseOtherBank          Cause = "other_bank"          // the servers have founded a new bank; the client stays unusable
 	CauseMemoryFull         Cause = "memory_full"         // a cluster takes no new accounts or holds until it has more memory
 )

@@ -39,6 +39,7 @@ func (s *Status) Health() (problems []string, anyServerMayStop bool) {
 		anyServerMayStop = anyServerMayStop && c.Leader != nil && able > len(c.Servers)/2+1
 	}
 	problems = append(problems, s.MemoryWarnings()...)
+	problems = append(problems, s.SlowDiskWarnings()...)
 	// With a broken link, the next leader may be one that cannot reach the others.
 	return append(problems, s.Stalls()...), anyServerMayStop && len(s.BrokenLinks) == 0
 }

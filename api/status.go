@@ -65,6 +65,9 @@ type ServerStatus struct {
 	DiskBytes uint64 `json:"disk_bytes,omitempty"` // size of the data directory, up to 5 s ago
 	// DiskNearlyFull says that the server is so short of disk space that it may not start again.
 	DiskNearlyFull bool `json:"disk_nearly_full,omitempty" doc:"True if the server is so short of disk space that it may not start again."`
+	// SlowSyncMs and StalledSyncMs are 0 on a healthy disk. See Status.SlowDiskWarnings.
+	SlowSyncMs    int64 `json:"slow_sync_ms,omitempty" doc:"If the server's disk is slow, the median duration of its latest writes to the log, in milliseconds."`
+	StalledSyncMs int64 `json:"stalled_sync_ms,omitempty" doc:"If a write to the log has stalled within the last minute, its duration in milliseconds."`
 	// StateBytes estimates the memory that the cluster's accounts and holds take. As leader, the
 	// server refuses new ones beyond StateLimitBytes, unless that is 0.
 	StateBytes      uint64 `json:"state_bytes,omitempty" doc:"An estimate of the memory that the cluster's accounts and holds take."`

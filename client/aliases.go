@@ -128,6 +128,7 @@ const (
 	CauseUnreachable        = api.CauseUnreachable
 	CauseNotServing         = api.CauseNotServing
 	CauseOtherConfiguration = api.CauseOtherConfiguration
+	CauseOtherBank          = api.CauseOtherBank
 	CauseUnauthorised       = api.CauseUnauthorised
 	CauseOverloaded         = api.CauseOverloaded
 	CauseOldServer          = api.CauseOldServer

@@ -27,6 +27,8 @@ type network struct {
 	named map[shard.ServerID]shard.ServerID            // says hello as another server
 	twist func(to shard.ServerID, r *wire.Reply) error // changes replies
 	conns map[*memoryConn]bool
+	// founding changes the answer to the query with which a connection begins.
+	founding func(*wire.Reply)
 }
 
 // smallTopology has two clusters of three servers, accounts 1-10 and 11-20 with 10 each.
@@ -130,7 +132,10 @@ func (c *memoryConn) Send(ms ...wire.Message) error {
 			continue
 		}
 		r := c.n.bank.Handle(c.server, m)
-		if c.n.twist != nil {
+		if isFounding(r) && c.n.founding != nil {
+			c.n.founding(r)
+		}
+		if !isFounding(r) && c.n.twist != nil {
 			if err := c.n.twist(c.server, r); err != nil {
 				return err
 			}

@@ -29,11 +29,12 @@ type Options struct {
 
 // Conn is what all views of a connection have in common. It is safe for concurrent use.
 type Conn struct {
-	Options  Options
-	founding *shard.Topology // the configuration that servers must agree with
-	newest   atomic.Pointer[View]
-	book     addressBook
-	differs  atomic.Bool // the server that answered last has another configuration
+	Options   Options
+	founding  *shard.Topology // the configuration that servers must agree with
+	newest    atomic.Pointer[View]
+	book      addressBook
+	differs   atomic.Bool           // the server that answered last has another configuration
+	refounded atomic.Pointer[error] // see Refounded
 	// ends cancels what dials; ended is closed when the loop has ended.
 	ctx   context.Context
 	ends  context.CancelFunc
@@ -64,6 +65,7 @@ func Open(ctx context.Context, servers string, o Options) (*View, error) {
 	c.ctx, c.ends = context.WithCancel(context.Background())
 	l := &loop{c: c, away: map[shard.ServerID]string{}, seeker: seeker{configured: configured, down: map[shard.ServerID]bool{}}}
 	l.connected = map[shard.ServerID]*link{}
+	l.foundedNs = map[shard.ID]int64{}
 	deadlineTicks, limit := uint64(max(o.Deadline/Tick, 1)), cmp.Or(max(o.MaxInFlight, 0), session.DefaultMaxInFlight)
 	l.driver = session.NewDriver(session.Options{
 		Topology:      configured,

@@ -55,6 +55,7 @@ var causes = [...]api.Cause{
 	route.CauseUnauthorised:       api.CauseUnauthorised,
 	route.CauseOverloaded:         api.CauseOverloaded,
 	route.CauseOldServer:          api.CauseOldServer,
+	route.CauseOtherBank:          api.CauseOtherBank,
 	route.CauseMemoryFull:         api.CauseMemoryFull,
 }
 
@@ -75,6 +76,8 @@ func Judge(e *api.Error) {
 		code, e.Message, e.Hint = api.CodeUnauthorised, cmp.Or(e.Detail, e.Message), ""
 	case api.CauseOtherConfiguration:
 		code, e.Hint = api.CodeUsage, configurationHint
+	case api.CauseOtherBank:
+		code, e.Hint = api.CodeUsage, "stop the servers, put their data directories back or restore a backup, and then restart this client"
 	case api.CauseOldServer:
 		code, e.Hint = api.CodeUsage, "migrate the servers as docs/internals/migration.md describes, or use the client of raftbank 0.1"
 	default:

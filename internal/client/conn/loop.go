@@ -49,8 +49,9 @@ type event struct {
 
 // link is one connection, or an attempt at one.
 type link struct {
-	server shard.ServerID
-	conn   Link // nil until connected; owned by the loop once eventUp has been posted
+	server   shard.ServerID
+	conn     Link          // nil until connected; owned by the loop once eventUp has been posted
+	founding foundingCheck // owned like conn
 }
 
 // loop owns the driver, and is its host. Everything reaches it through the client's inbox.
@@ -69,6 +70,7 @@ type loop struct {
 	// connected has the links that are up, and addresses the last value of Hook.Addresses.
 	connected map[shard.ServerID]*link
 	addresses *shard.Addresses
+	foundedNs map[shard.ID]int64 // by founding cluster, as first seen
 	spare     []event
 	now       time.Time // one look at the clock for all of a turn's results; zero: not yet
 }
@@ -178,6 +180,10 @@ func (l *loop) step(e *event) {
 	case eventTable:
 		l.adopt(*e.table)
 	case eventMessage:
+		if r, ok := e.message.(*wire.Reply); ok && r.Request == foundingRequest {
+			l.stepFounding(e.link, r)
+			return
+		}
 		l.driver.Receive(e.link.server, e.link, e.message)
 	case eventClose:
 		l.closing = true
@@ -227,6 +233,13 @@ func (l *loop) Dial(id shard.ServerID) *link {
 
 // Send implements session.Host.
 func (l *loop) Send(k *link, ms []wire.Message) {
+	l.write(k, k.founding.filter(ms)...)
+	if len(k.founding.held) > maxHeldBytes {
+		go k.conn.Close() // its reader reports the end
+	}
+}
+
+func (l *loop) write(k *link, ms ...wire.Message) {
 	if err := k.conn.Send(ms...); err != nil {
 		l.c.Options.Logger.Debug("send failed", "node", k.server, "err", err)
 		go k.conn.Close() // its reader reports the end
@@ -279,6 +292,10 @@ func (l *loop) since(k *Call) time.Duration {
 // serve is the goroutine of one connection.
 func (c *Conn) serve(k *link, server shard.Server, s shard.ID) {
 	defer c.links.Done()
+	if err := c.Refounded(); err != nil {
+		c.post(event{kind: eventDown, link: k, err: err, cause: route.CauseOtherBank})
+		return
+	}
 	ctx, cancel := context.WithTimeout(c.ctx, DialTimeout)
 	reached := c.reach(ctx, server)
 	cancel()
@@ -304,6 +321,7 @@ func (c *Conn) serve(k *link, server shard.Server, s shard.ID) {
 	defer stop()
 	defer nc.Close()
 	k.conn = nc
+	k.founding = foundingCheck{shard: s, version: hello.Table.Version()}
 	c.post(event{kind: eventUp, link: k, table: &hello.Table})
 	for {
 		m, err := nc.Receive()

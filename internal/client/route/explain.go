@@ -19,6 +19,7 @@ const (
 	CauseOverloaded               // the transfer waited behind others, or a server was busy
 	CauseOldServer                // the servers run a release that this client cannot talk to
 	CauseMemoryFull               // the leader takes no new accounts or holds
+	CauseOtherBank                // the servers have founded a new bank
 )
 
 // MemoryFull is the message for CauseMemoryFull.
@@ -28,7 +29,7 @@ func MemoryFull(id shard.ID) string {
 
 // permanent reports whether connecting again cannot help.
 func (c Cause) permanent() bool {
-	return c == CauseOtherConfiguration || c == CauseUnauthorised || c == CauseOldServer
+	return c == CauseOtherConfiguration || c == CauseOtherBank || c == CauseUnauthorised || c == CauseOldServer
 }
 
 // Explain returns why the cluster does not answer, as a cause and as a message for the user.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -103,23 +104,30 @@ func newConn(nc net.Conn, r *bufio.Reader, bound int) *Conn {
 // Dial connects to the server at addr as a client and introduces itself with h. The connection
 // takes requests afterwards. With a token in h it is under TLS. The server first proves that it is of the token's bank,
 // and only then sees the token. ctx bounds connecting and the handshake, which also have a bound of 5 s.
-// Errors: those of the network, of keys.ClientTLS, *RefusedError, ErrOldServer.
+// Errors: those of the network, of keys.ClientTLS, *RefusedError, ErrOldServer, ErrHTTPPort.
 func Dial(ctx context.Context, addr string, h wire.Hello) (*Conn, wire.HelloReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
+	if strings.HasPrefix(addr, "http://") || strings.HasPrefix(addr, "https://") {
+		return nil, wire.HelloReply{}, fmt.Errorf("%s: %w", addr, ErrHTTPPort)
+	}
 	h.Role = wire.RoleClient
+	h.Nonce[0] = '\n' // an HTTP server answers only whole lines, and a client's nonce proves nothing
 	var config *tls.Config
 	if h.Token != "" {
 		var err error
 		if config, err = keys.ClientTLS(h.Token); err != nil {
 			return nil, wire.HelloReply{}, err
 		}
+		refuseHTTPS(config)
 	}
 	nc, r, reply, err := dial(ctx, addr, &h, config)
 	if isOpenBank(err) {
 		err = &RefusedError{takesNoToken}
 	} else if isOldServer(ctx, addr, err) {
 		err = ErrOldServer
+	} else if isHTTPPort(ctx, addr, err) {
+		err = fmt.Errorf("%s: %w", addr, ErrHTTPPort)
 	}
 	if err != nil {
 		return nil, wire.HelloReply{}, err
@@ -157,6 +165,9 @@ func dial(ctx context.Context, addr string, h *wire.Hello, config *tls.Config) (
 
 func hello(nc net.Conn, r *bufio.Reader, h *wire.Hello) (*wire.HelloReply, error) {
 	if _, err := nc.Write(wire.Append(nil, h)); err != nil {
+		return nil, err
+	}
+	if err := refuseHTTP(r); err != nil {
 		return nil, err
 	}
 	reply, err := expect[*wire.HelloReply](r)

@@ -40,6 +40,17 @@ type link struct {
 	failure atomic.Pointer[error] // of the last attempt to connect; nil if it succeeded
 	// down is the latest downtime, which is over if conn is set. It is nil before the first failure.
 	down atomic.Pointer[downtime]
+	// topology is the other server's configuration when it was last connected.
+	topology atomic.Pointer[shard.Topology]
+}
+
+// PeerTopology returns the founding clusters as another server had them configured when it was last
+// connected, or nil if it never was.
+func (s *Server) PeerTopology(id shard.ServerID) *shard.Topology {
+	if l := s.peers.link(id); l != nil {
+		return l.topology.Load()
+	}
+	return nil
 }
 
 // splitBytes is the size up to which raft messages share a frame.
@@ -182,6 +193,7 @@ func (l *link) connect(ctx context.Context, addr string) (net.Conn, *bufio.Reade
 		return nil, nil, err
 	}
 	nc.SetDeadline(time.Time{})
+	l.topology.Store(&reply.Topology)
 	l.s.notePeerTable(&reply.Table)
 	return nc, r, nil
 }

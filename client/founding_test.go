@@ -1,0 +1,121 @@
+package client
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"math"
+	"testing"
+	"testing/synctest"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/lab/sessiontest"
+)
+
+// isFounding reports whether a reply answers the query with which a connection begins.
+func isFounding(r *wire.Reply) bool { return r.Request == math.MaxUint64 }
+
+func foundedAt(ns int64) func(*wire.Reply) {
+	return func(r *wire.Reply) { r.Body, _ = json.Marshal(api.Finality{FoundedNs: ns}) }
+}
+
+// restartEmpty restarts all servers with a new bank. The caller holds n.mu, or has no client yet.
+func (n *network) restartEmpty(founding func(*wire.Reply)) {
+	n.bank, n.founding = sessiontest.New(smallTopology()), founding
+	for c := range n.conns {
+		c.Close()
+	}
+}
+
+func TestClientComparesTheFoundingOnEachConnection(t *testing.T) {
+	refusals := 0
+	later := func(ns int64) func(*wire.Reply) {
+		return func(r *wire.Reply) {
+			foundedAt(ns)(r)
+			refusals++
+			if refusals < 10 {
+				r.Status = wire.StatusNotReady
+			}
+		}
+	}
+	for name, x := range map[string]struct {
+		founding func(*wire.Reply)
+		want     Cause
+	}{
+		"founded again":       {foundedAt(2), CauseOtherBank},
+		"founded again later": {later(2), CauseOtherBank},
+		"restored":            {foundedAt(1), ""},
+		"slow to start":       {later(1), ""},
+		"release 0.2.0":       {func(r *wire.Reply) { r.Status = wire.StatusBadRequest }, ""},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			refusals = 0
+			n := newNetwork()
+			n.founding = foundedAt(1)
+			c := n.open(t, Options{})
+			defer c.Close()
+			if _, err := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(1)}); err != nil {
+				t.Fatal(err)
+			}
+			n.set(func() { n.restartEmpty(x.founding) })
+			synctest.Wait()
+			for _, from := range []Account{1, 11} { // the client has never used the second cluster
+				home, _ := n.bank.Topology.ShardOf(shard.Account(from))
+				rows := n.bank.State(home).RowCount()
+				r, err := c.Transfer(t.Context(), Transfer{From: from, To: from + 1, Amount: Units(1)})
+				if paid := n.bank.State(home).RowCount() > rows; r.Cause != x.want || paid != (x.want == "") || r.Outcome == Unknown {
+					t.Errorf("%s: from %s: paid %t, %s, %v", name, from, paid, r.Outcome, err)
+				}
+			}
+			_, readErr := c.Balance(t.Context(), 1)
+			for _, err := range []error{readErr, c.Ping(t.Context())} {
+				if e, failed := errors.AsType[*Error](err); failed != (x.want != "") || failed && (e.Cause != x.want || e.Retryable) {
+					t.Errorf("%s: %v", name, err)
+				}
+			}
+		})
+	}
+}
+
+func TestPaymentSentToTheLostBankStaysUnknown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork()
+		n.founding = foundedAt(1)
+		n.twist = func(_ shard.ServerID, r *wire.Reply) error {
+			if r.Status != wire.StatusOK {
+				return nil
+			}
+			n.twist = nil
+			n.restartEmpty(foundedAt(2))
+			return io.ErrClosedPipe // the payment has committed, and its reply is lost
+		}
+		c := n.open(t, Options{})
+		defer c.Close()
+		r, err := c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(1)})
+		if !errors.Is(err, ErrUnknownOutcome) || r.Cause != CauseOtherBank {
+			t.Errorf("%s, cause %q: %v", r.Outcome, r.Cause, err)
+		}
+		if again, err := c.Resolve(t.Context(), r.Transfer.ID); again.Outcome != Unknown {
+			t.Errorf("resolved as %s: %v", again.Outcome, err)
+		}
+	})
+}
+
+func TestPingNeedsOneServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork()
+		n.down = map[shard.ServerID]bool{1: true, 2: true, 3: true, 4: true}
+		n.mute[5] = true
+		c := n.open(t, Options{})
+		defer c.Close()
+		if err := c.Ping(t.Context()); err != nil {
+			t.Error(err)
+		}
+		n.set(func() { n.down[6] = true })
+		if err := c.Ping(t.Context()); !errors.Is(err, ErrUnavailable) {
+			t.Errorf("without a server: %v", err)
+		}
+	})
+}

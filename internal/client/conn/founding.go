@@ -1,0 +1,171 @@
+package conn
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"math"
+	"time"
+
+	coreapi "raftbank/internal/api"
+	"raftbank/internal/client/route"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// Servers that have lost all their data can found an empty bank with the same key. It gives the old
+// account numbers to other customers, and knows none of the old ids. A client that carried on would
+// pay the wrong accounts, and report old payments as not applied.
+//
+// So each link first asks for the time of its cluster's first row, and holds back reads and writes
+// until it has compared that with what the client has seen before. Restores and splits keep the
+// first row. A server has to restart to get another, which ends its links.
+
+const (
+	// foundingRequest is the number of a link's own query. The engine's numbers never get this high.
+	foundingRequest = math.MaxUint64
+	// maxHeldBytes limits what waits for a silent server, as a connection's send queue does.
+	maxHeldBytes = 64 << 20
+)
+
+// foundingCheck is the state of one link's comparison.
+type foundingCheck struct {
+	passed  bool
+	shard   shard.ID
+	version shard.Version // of the server's placement table
+	held    []byte        // frames of requests
+}
+
+// foundingQuery asks any replica when its cluster was founded.
+func foundingQuery(h wire.Header) wire.Message {
+	return &wire.QueryRequest{Header: h, Kind: wire.QueryFinality, Text: "0"}
+}
+
+func (f *foundingCheck) query() wire.Message {
+	return foundingQuery(wire.Header{Request: foundingRequest, Shard: f.shard, Placement: f.version})
+}
+
+// needsFounding reports whether a request must wait for the comparison. Operators must be able to
+// inspect a server without data, and an audit must be able to end the pause that delays the answer.
+func needsFounding(m wire.Message) bool {
+	switch m := m.(type) {
+	case *wire.AdminRequest:
+		return false
+	case *wire.AuditRequest:
+		return m.Step == wire.AuditCollect
+	}
+	return true
+}
+
+// filter holds back the requests that must wait, and returns what to send now.
+func (f *foundingCheck) filter(ms []wire.Message) (send []wire.Message) {
+	if f.passed {
+		return ms
+	}
+	for _, m := range ms {
+		if !needsFounding(m) {
+			send = append(send, m)
+			continue
+		}
+		f.held = wire.Append(f.held, m) // a copy, because the caller may reuse the message's memory
+	}
+	if len(send) < len(ms) { // so the query is retried whenever the requests are
+		send = append(send, f.query())
+	}
+	return send
+}
+
+// release returns the requests that were held back. It fails if one is too large for a frame.
+func (f *foundingCheck) release() (ms []wire.Message, err error) {
+	r := bufio.NewReader(bytes.NewReader(f.held))
+	f.held = nil
+	for {
+		m, err := wire.ReadFrame(r)
+		if err == io.EOF {
+			return ms, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		ms = append(ms, m)
+	}
+}
+
+// stepFounding takes the answer to a link's query.
+func (l *loop) stepFounding(k *link, reply *wire.Reply) {
+	f := &k.founding
+	if f.passed {
+		return
+	}
+	if reply.Status == wire.StatusWrongShard {
+		if reply.Table.Version() != f.version { // otherwise the query has been repeated already
+			f.version = reply.Table.Version()
+			l.write(k, f.query())
+		}
+		return
+	}
+	held, err := f.release()
+	if err == nil && reply.Status == wire.StatusOK {
+		err = l.compareFounding(f.shard, reply.Body)
+	}
+	switch {
+	case err != nil:
+		l.refuseHeld(k, held, wire.Reply{Status: wire.StatusNotReady, Text: err.Error()})
+		go k.conn.Close() // its reader reports the end
+	case reply.Status == wire.StatusOK, reply.Status == wire.StatusBadRequest: // release 0.2.0 lacks the query
+		f.passed = true
+		l.write(k, held...)
+	default: // for example, the cluster is not founded yet; the next request asks again
+		l.refuseHeld(k, held, *reply)
+	}
+	if l.c.Refounded() != nil {
+		l.leaveBank()
+	}
+}
+
+// refuseHeld tells the engine that these copies of requests were not applied. It still knows about
+// any earlier copy, whose outcome stays unknown.
+func (l *loop) refuseHeld(k *link, held []wire.Message, refusal wire.Reply) {
+	for _, m := range held {
+		refusal.Request = wire.HeaderOf(m).Request
+		l.driver.Receive(k.server, k, new(refusal))
+	}
+}
+
+// compareFounding compares a cluster's founding time with the one that the client has seen first.
+func (l *loop) compareFounding(id shard.ID, answer []byte) error {
+	var now coreapi.Finality
+	if err := json.Unmarshal(answer, &now); err != nil {
+		return fmt.Errorf("invalid founding time: %w", err)
+	}
+	founder := ledger.Lineage(l.driver.Topology().Map(), id)[0]
+	switch was := l.foundedNs[founder]; {
+	case was == 0:
+		l.foundedNs[founder] = now.FoundedNs
+	case now.FoundedNs != 0 && now.FoundedNs != was:
+		text := func(ns int64) string { return time.Unix(0, ns).UTC().Format(time.RFC3339) }
+		err := fmt.Errorf("the servers now run a different bank: %s was founded at %s, but this client has used one founded at %s",
+			founder, text(now.FoundedNs), text(was))
+		l.c.refounded.CompareAndSwap(nil, &err)
+	}
+	return l.c.Refounded()
+}
+
+// leaveBank ends all links. Clusters that the client has not used yet have probably changed too.
+func (l *loop) leaveBank() {
+	for id, k := range l.connected {
+		l.driver.Down(id, k, route.CauseOtherBank, l.c.Refounded().Error())
+		go k.conn.Close()
+	}
+}
+
+// Refounded returns an error from the moment that the client has found a cluster founded anew.
+func (c *Conn) Refounded() error {
+	if err := c.refounded.Load(); err != nil {
+		return *err
+	}
+	return nil
+}

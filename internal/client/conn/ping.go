@@ -1,0 +1,39 @@
+package conn
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"raftbank/api"
+	"raftbank/internal/client/route"
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/shard"
+)
+
+// Ping implements Client.Ping of package client, which documents it.
+func (v *View) Ping(ctx context.Context) error {
+	const phase = "ping"
+	ask := func(ctx context.Context, s shard.Server) (struct{}, error) {
+		r, err := v.Call(ctx, session.Call{Server: s.ID, Ticks: SurveyTicks, Build: foundingQuery})
+		if err == nil && r.Reply == nil {
+			err = v.Unavailable(r, phase)
+		}
+		return struct{}{}, err
+	}
+	_, errs := GatherUntil(ctx, v.Latest().Topology.Servers(), ask,
+		func(_ int, _ *struct{}, err error) (time.Duration, bool) { return 0, err == nil })
+	if err := v.Refounded(); err != nil {
+		return v.Unavailable(&session.Result{Cause: route.CauseOtherBank, Detail: err.Error()}, phase)
+	}
+	if slices.Contains(errs, nil) {
+		return nil
+	}
+	for _, err := range errs {
+		if err == ErrClosed || UsageOf(err) != nil {
+			return err
+		}
+	}
+	return &api.Error{Code: api.CodeUnavailable, Cause: api.CauseNoServer, Phase: phase, Retryable: true,
+		Message: "no server of the bank answers; for example, " + errs[0].Error()}
+}

@@ -1,0 +1,60 @@
+package transport
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"syscall"
+)
+
+// ErrHTTPPort reports that a client was given the address of an HTTP server.
+var ErrHTTPPort = errors.New("this is an HTTP address, but the client needs a server's port: " +
+	"use HOST:PORT from the bank's configuration, such as localhost:9001")
+
+// httpReply begins every response of HTTP/1. As the length of a frame it is far over the limit.
+const httpReply = "HTTP"
+
+// refuseHTTP fails if the next bytes are an HTTP response.
+func refuseHTTP(r *bufio.Reader) error {
+	b, err := r.Peek(len(httpReply))
+	if string(b) == httpReply {
+		return ErrHTTPPort
+	}
+	return err
+}
+
+// refuseHTTPS makes a TLS handshake fail if the server agrees to speak HTTP, which a server of the
+// bank never does. The token has not been sent by then.
+func refuseHTTPS(config *tls.Config) {
+	verify := config.VerifyConnection
+	config.NextProtos = []string{"http/1.1"}
+	config.VerifyConnection = func(s tls.ConnectionState) error {
+		if s.NegotiatedProtocol != "" {
+			return ErrHTTPPort
+		}
+		return verify(s)
+	}
+}
+
+// isHTTPPort reports whether a handshake failed with cause because only one side of it uses TLS,
+// and the server speaks HTTP. It connects once more if the server hung up without answering.
+func isHTTPPort(ctx context.Context, addr string, cause error) bool {
+	if plain, ok := errors.AsType[tls.RecordHeaderError](cause); ok {
+		return bytes.HasPrefix(plain.RecordHeader[:], []byte(httpReply))
+	}
+	if !errors.Is(cause, io.EOF) && !errors.Is(cause, syscall.ECONNRESET) {
+		return false
+	}
+	nc, err := connectTCP(ctx, addr)
+	if err != nil {
+		return false
+	}
+	defer nc.Close()
+	// This handshake fails with any server, so it needs no certificate.
+	config := &tls.Config{InsecureSkipVerify: true, VerifyConnection: func(tls.ConnectionState) error { return cause }}
+	refuseHTTPS(config)
+	return errors.Is(tls.Client(nc, config).HandshakeContext(ctx), ErrHTTPPort)
+}
