@@ -97,7 +97,7 @@ func (b *bankAccess) ownTokenAt(now time.Time) (string, error) {
 // that the operator has deleted or revoked must not come back.
 func (b *bankAccess) firstToken() (file string, until time.Time, err error) {
 	file = filepath.Join(filepath.Dir(b.keyFile), firstTokenFile)
-	issued, err := daemon.Tokens(b.keyFile)
+	issued, err := daemon.Tokens(b.keyFile, "")
 	if err == nil && len(issued) == 0 && !exists(file) {
 		err = createFirstToken(b.keyFile, file)
 	}

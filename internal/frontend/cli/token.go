@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -80,6 +81,10 @@ func (a *App) keyFileFlag(f *pflag.FlagSet) func() string {
 	}
 }
 
+func addTokenListFlag(f *pflag.FlagSet, list *string) {
+	f.StringVar(list, "token-list", "", "`FILE` that lists the created tokens (default: the key file's name with .tokens appended)")
+}
+
 // usualKeyFile is where commands look for the key.
 func (a *App) usualKeyFile() string {
 	if beside := filepath.Join(filepath.Dir(a.ConfigPath), "bank.key"); a.ConfigPath != "" {
@@ -95,7 +100,7 @@ const day = 24 * time.Hour
 
 func newTokenCmd(a *App) *cobra.Command {
 	var rights []string
-	var owner string
+	var owner, tokenList string
 	var days int
 	var keyFile, listFile func() string
 	create := a.newCommand("create NAME", "Create a token with the bank's key file",
@@ -107,8 +112,10 @@ func newTokenCmd(a *App) *cobra.Command {
 			"- accounts: transfer, and also open and change accounts, create money, backdate, overdraw and close the books\n"+
 			"- operate: read, and also audit, back up, replace servers and reopen the books",
 		func(_ context.Context, args []string) error {
-			text, t, err := daemon.CreateToken(daemon.NewToken{KeyFile: keyFile(), Name: args[0], Rights: rights, Owner: owner, Age: time.Duration(days) * day})
-			if err != nil {
+			text, t, err := daemon.CreateToken(daemon.NewToken{KeyFile: keyFile(), List: tokenList, Name: args[0], Rights: rights, Owner: owner, Age: time.Duration(days) * day})
+			if errors.Is(err, daemon.ErrUnlisted) && tokenList == "" {
+				a.tellf("warning: %v. The token works, but to revoke it you need the token or its id, %s. To keep the list elsewhere, use --token-list FILE", err, t.ID)
+			} else if err != nil {
 				return a.keyUseFailure(err, keyFile())
 			}
 			if !a.Format.IsJSON() {
@@ -128,11 +135,12 @@ func newTokenCmd(a *App) *cobra.Command {
 	create.Flags().StringVar(&owner, "owner", "", "limit the token to HTTP and to the accounts of `OWNER` (user-42 owns user-42:eur); only with the rights read and transfer")
 	create.Flags().IntVar(&days, "days", 90, "the token expires after `N` days, at most 400")
 	keyFile = a.keyFileFlag(create.Flags())
+	addTokenListFlag(create.Flags(), &tokenList)
 
 	list := a.newCommand("list", "List the tokens created with this key file",
-		"Only tokens created with this copy of the key file are listed. They are recorded next to it, without their signatures.",
+		"Only tokens created with this copy of the key file are listed. They are recorded next to it, or in the file of --token-list, without their signatures.",
 		func(context.Context, []string) error {
-			all, err := daemon.Tokens(listFile())
+			all, err := daemon.Tokens(listFile(), tokenList)
 			if err != nil {
 				return a.keyUseFailure(err, listFile())
 			}
@@ -159,6 +167,7 @@ func newTokenCmd(a *App) *cobra.Command {
 			return nil
 		})
 	listFile = a.keyFileFlag(list.Flags())
+	addTokenListFlag(list.Flags(), &tokenList)
 
 	g := group("token", "Create, list and revoke access tokens", create, list, newRevokeCmd(a))
 	g.Annotations[needsNoConfig] = ""

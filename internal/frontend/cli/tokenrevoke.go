@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
@@ -23,13 +22,14 @@ var tokenID = regexp.MustCompile(`^[A-Z2-7]{26}$`)
 
 func newRevokeCmd(a *App) *cobra.Command {
 	var keyFile func() string
+	var list string
 	cmd := a.newCommand("revoke NAME|ID|TOKEN", "Revoke a token before it expires",
 		"An id, or the token itself, works on any machine that has the key file or a token with the right operate. "+
 			"A name works only with the key file that created the token, and revokes all valid tokens that raftbank token list shows under it.\n\n"+
 			"Every cluster records the revocation in its log. Servers refuse the token from then on, and client servers within 10 seconds. "+
 			"If a cluster cannot be reached, the command names it and exits with 4; run it again.",
 		func(ctx context.Context, args []string) error {
-			r, err := newRevoker(a, keyFile())
+			r, err := newRevoker(a, keyFile(), list)
 			if err != nil {
 				return err
 			}
@@ -37,6 +37,7 @@ func newRevokeCmd(a *App) *cobra.Command {
 		})
 	cmd.Example = "  raftbank token revoke shop\n  raftbank token revoke \"$(cat shop.token)\" --token-file admin.token"
 	keyFile = a.keyFileFlag(cmd.Flags())
+	addTokenListFlag(cmd.Flags(), &list)
 	return cmd
 }
 
@@ -44,13 +45,14 @@ func newRevokeCmd(a *App) *cobra.Command {
 type revoker struct {
 	app     *App
 	keyFile string
+	list    string             // of --token-list
 	created []daemon.TokenNote // with the key file
 	own     string             // the token with which it uses the bank
 }
 
-func newRevoker(a *App, keyFile string) (r *revoker, err error) {
-	r = &revoker{app: a, keyFile: keyFile}
-	if r.created, err = daemon.Tokens(keyFile); err == nil {
+func newRevoker(a *App, keyFile, list string) (r *revoker, err error) {
+	r = &revoker{app: a, keyFile: keyFile, list: list}
+	if r.created, err = daemon.Tokens(keyFile, list); err == nil {
 		r.own, err = daemon.ShortToken(keyFile, "token-revoke", keys.Operate)
 	}
 	switch {
@@ -116,8 +118,8 @@ func (r *revoker) revoke(ctx context.Context, arg string) error {
 			return exit.From(err)
 		}
 		if i := slices.IndexFunc(r.created, func(n daemon.TokenNote) bool { return n.ID == t.ID }); i >= 0 {
-			if err := daemon.NoteRevoked(r.keyFile, r.created[i]); err != nil {
-				return exit.Errorf(client.CodeInternal, "token revoke: the token was revoked, but the local list was not updated: %v", err)
+			if err := daemon.NoteRevoked(r.keyFile, r.list, r.created[i]); err != nil {
+				r.app.tellf("warning: token %s was revoked, but token list will not show that: %v", t.ID, err)
 			}
 		}
 		v.Tokens = append(v.Tokens, r.report(t))

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -26,14 +27,19 @@ import (
 // NewToken says which token to make.
 type NewToken struct {
 	KeyFile string
+	List    string // file with the list of tokens; "": next to the key file
 	Name    string
 	Rights  []string
 	Owner   string        // whose accounts alone it is for; "": all
 	Age     time.Duration // how long it is good
 }
 
-// CreateToken makes a token with the bank's key, and notes it in the list beside the key file.
-// Errors: datadir.ErrKeyFile, ErrNoKey, ErrKeyLost; those of keys.Authority.Sign.
+// ErrUnlisted says that the list of tokens cannot be written.
+var ErrUnlisted = errors.New("cannot write the list of tokens")
+
+// CreateToken makes a token with the bank's key, and notes it in the list of tokens.
+// Errors: ErrUnlisted, which comes with a valid token;
+// datadir.ErrKeyFile, ErrNoKey, ErrKeyLost; those of keys.Authority.Sign.
 func CreateToken(o NewToken) (text string, t keys.Token, err error) {
 	ring, err := datadir.KeyFile(vfs.Default, o.KeyFile, "")
 	if err != nil {
@@ -50,12 +56,17 @@ func CreateToken(o NewToken) (text string, t keys.Token, err error) {
 	if o.Owner != "" && (!keys.Transfer.Allow(rights) || !shard.IsOwner(o.Owner)) {
 		return "", t, fmt.Errorf("invalid token for owner %q: it can have only the rights read and transfer, and the owner must be the part of an account name before the first colon", o.Owner)
 	}
+	if o.List != "" { // a mistyped name must not damage another file
+		if _, err := Tokens(o.KeyFile, o.List); err != nil {
+			return "", t, err
+		}
+	}
 	from := time.Now().UTC().Truncate(time.Second)
 	t = keys.Token{Name: o.Name, ID: rand.Text(), Rights: rights, Owner: o.Owner, From: from, Until: from.Add(o.Age)}
 	if text, err = keys.New(ring).Sign(t); err != nil {
 		return "", t, err
 	}
-	return text, t, note(tokenList(o.KeyFile), TokenNote{Token: t, Key: ring.Keys[0].ID})
+	return text, t, note(tokenList(o.KeyFile, o.List), TokenNote{Token: t, Key: ring.Keys[0].ID})
 }
 
 // ShortToken returns a token for one command that runs where the key file lies, which may do everything anyway.
@@ -77,9 +88,9 @@ type TokenNote struct {
 }
 
 // NoteRevoked notes that a token was revoked.
-func NoteRevoked(keyFile string, t TokenNote) error {
+func NoteRevoked(keyFile, list string, t TokenNote) error {
 	t.Revoked = true
-	return note(tokenList(keyFile), t)
+	return note(tokenList(keyFile, list), t)
 }
 
 // Authority returns what the bank's key file is good for. Errors: datadir.ErrKeyFile, ErrNoKey, ErrKeyLost.
@@ -92,7 +103,7 @@ func Authority(keyFile string) (*keys.Authority, error) {
 }
 
 // tokenList is where the tokens that were made with a key file are noted, without what proves them. Nothing depends on it.
-func tokenList(keyFile string) string { return keyFile + ".tokens" }
+func tokenList(keyFile, list string) string { return cmp.Or(list, keyFile+".tokens") }
 
 func note(list string, t TokenNote) error {
 	line, err := json.Marshal(t)
@@ -101,23 +112,23 @@ func note(list string, t TokenNote) error {
 	}
 	f, err := os.OpenFile(list, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 	if err != nil {
-		return fmt.Errorf("record the token: %w", err)
+		return fmt.Errorf("%w: %w", ErrUnlisted, err)
 	}
 	_, err = f.Write(append(line, '\n'))
 	if err = errors.Join(err, f.Close()); err != nil {
-		return fmt.Errorf("record the token in %s: %w", list, err)
+		return fmt.Errorf("%w: %w", ErrUnlisted, err)
 	}
 	return nil
 }
 
-// Tokens returns the tokens that were made where a key file lies, oldest first. Those of a key that the file has no more are marked as
+// Tokens returns the tokens in a list (see NewToken.List), oldest first. Those of a key that the file has no more are marked as
 // revoked: nobody takes them.
-func Tokens(keyFile string) ([]TokenNote, error) {
+func Tokens(keyFile, list string) ([]TokenNote, error) {
 	ring, err := datadir.KeyFile(vfs.Default, keyFile, "")
 	if err != nil {
 		return nil, err
 	}
-	raw, err := os.ReadFile(tokenList(keyFile))
+	raw, err := os.ReadFile(tokenList(keyFile, list))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -128,7 +139,7 @@ func Tokens(keyFile string) ([]TokenNote, error) {
 	for line := range bytes.Lines(raw) {
 		var t TokenNote
 		if err := json.Unmarshal(line, &t); err != nil {
-			return nil, fmt.Errorf("%s: %w", tokenList(keyFile), err)
+			return nil, fmt.Errorf("%s is not a list of tokens: %w", tokenList(keyFile, list), err)
 		}
 		if i := slices.IndexFunc(all, func(o TokenNote) bool { return o.ID == t.ID }); i >= 0 {
 			all[i] = t
