@@ -285,6 +285,9 @@ const (
 	ScanIsSilent
 	CopyJoinsOldScan
 	StrandedKeepalive
+	SlowFollowerLeads
+	LeadershipCircles
+	NewBankTrusted
 )
 
 // Info describes a planted bug.
@@ -578,6 +581,9 @@ func All() []Info {
 		{ScanIsSilent, "scan-is-silent", "a leader sends no keepalives while a client waits for a scan", ""},
 		{CopyJoinsOldScan, "copy-joins-old-scan", "a query shares a running scan that is older than its read point", ""},
 		{StrandedKeepalive, "stranded-keepalive", "a leader that has lost its majority sends keepalives for scans", ""},
+		{SlowFollowerLeads, "slow-follower-leads", "a slow leader hands over to a follower that is slow too", ""},
+		{LeadershipCircles, "leadership-circles", "a server that has handed over because it was slow is fit to lead again at once", ""},
+		{NewBankTrusted, "new-bank-trusted", "a client carries on with a cluster that was founded again", ""},
 	}
 }
 

@@ -38,6 +38,7 @@ const (
 	faultClog       fault = "clog"
 	faultFsync      fault = "fsync-error"
 	faultSlowFsync  fault = "slow-fsync"
+	faultSlowDisk   fault = "slow-disk"
 	faultRead       fault = "read-error"
 	faultWrite      fault = "write-error"
 	faultFull       fault = "disk-full"
@@ -151,6 +152,7 @@ func Faults() []FaultInfo {
 		{string(faultAimed), "with --splits: faults hit the parent and the new servers at the critical moments of a split", false},
 		{string(faultBackups), "only if named: a backup begins every 400 ms, and some do not mark their cuts", false},
 		{string(faultSlowJobs), "only if named: some scans of the history take 0.5 to 4 s", false},
+		{string(faultSlowDisk), "only if named: every fsync of some servers takes 0.1 to 0.25 s, for 15 s at a time", false},
 	}
 }
 

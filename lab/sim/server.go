@@ -373,7 +373,7 @@ func (s *server) write(out *replica.Output) error {
 	}
 	s.synced.written(out.HardState, out.Entries)
 	s.writing = true
-	delay := s.rng.between(s.w.plan.fsyncUs/4, s.w.plan.fsyncUs)
+	delay := s.rng.between(s.w.plan.fsyncUs/4, s.w.plan.fsyncUs) + s.slowDiskUs()
 	if s.w.now < s.slowSyncUntil {
 		delay = s.w.healedBy(s.w.now+s.rng.between(100*millisecond, 10*second)) - s.w.now
 	}

@@ -46,6 +46,8 @@ type Options struct {
 	AllowFaults bool
 	// ForceBootstrap forms the group without the servers that do not answer.
 	ForceBootstrap bool
+	// NoFounding lets a server with an empty directory join a cluster, but never found one.
+	NoFounding bool
 	// Replace lets a server with an empty directory wait until its group takes it as a new incarnation (raftbank replace).
 	// With any other directory it changes nothing.
 	Replace bool
@@ -138,7 +140,7 @@ func (n *node) run(ctx context.Context, fs vfs.FS, firstTicks time.Duration) (er
 func (n *node) serverOptions(ctx context.Context) eventloop.Options {
 	m := n.o.Storage
 	return eventloop.Options{
-		Dir: n.dir, Force: n.o.ForceBootstrap, Replace: n.o.Replace, Random: drawNumber(),
+		Dir: n.dir, Force: n.o.ForceBootstrap, NoFounding: n.o.NoFounding, Replace: n.o.Replace, Random: drawNumber(),
 		Clock: eventloop.ClockOptions{OffsetNs: n.clock.load()},
 		Store: store.Options{
 			Pebble: store.PebbleOptions{CacheBytes: m.IndexBytes}, Window: m.IndexWindow, FilterBytes: m.FilterBytes, CacheBytes: m.HistoryBytes,

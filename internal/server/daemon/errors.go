@@ -24,7 +24,7 @@ func KeyLost(err error) bool { return errors.Is(err, datadir.ErrKeyLost) }
 // BadDirectory reports whether Run or Init ended because the data directory or the key file is not this
 // server's, has another version's format, is missing or in use. Nothing was changed.
 func BadDirectory(err error) bool {
-	return isAny(err, ErrHasKey, datadir.ErrForeignDir, datadir.ErrLocked, datadir.ErrKeyFile,
+	return isAny(err, ErrHasKey, ErrOtherServers, datadir.ErrForeignDir, datadir.ErrLocked, datadir.ErrKeyFile,
 		datadir.ErrNewerFormat, datadir.ErrOlderFormat, ledger.ErrFormat)
 }
 

@@ -33,6 +33,7 @@ type loop struct {
 	working   int             // jobs whose results have not been taken
 	pace      scanPace
 	turns     turnTimer
+	stalls    stallWatch
 	busy      chan struct{} // closed
 	disk      vfs.DiskUsage // at the last look
 	envelopes []transport.Envelope
@@ -54,6 +55,7 @@ func (l *loop) run(ctx context.Context, ticks <-chan time.Time) (err error) {
 		if v := recover(); v != nil {
 			readFailure(v, &err)
 		}
+		l.stalls.stop()
 		l.waitForCheckpoint()
 		l.waitForJobs()
 	}()
@@ -70,6 +72,11 @@ func (l *loop) run(ctx context.Context, ticks <-chan time.Time) (err error) {
 				return err
 			}
 		case eventloop.Send:
+			if p := step.Output.Placement; p != nil {
+				if err := l.node.checkSplit(p.Table.Splits); err != nil {
+					return err
+				}
+			}
 			l.send(step.Output)
 		case eventloop.Write:
 			o, began := step.Output, time.Now()
@@ -90,8 +97,8 @@ func (l *loop) run(ctx context.Context, ticks <-chan time.Time) (err error) {
 			archive.Pause = l.pace.pauses(archive.Len())
 			go l.work(step.Job)
 		case eventloop.Serve:
-			if l.watch == nil {
-				l.watch = l.node.newWatch()
+			if err := l.beginServing(); err != nil {
+				return err
 			}
 		case eventloop.Opened, eventloop.Install:
 		case eventloop.Stop:
@@ -100,6 +107,19 @@ func (l *loop) run(ctx context.Context, ticks <-chan time.Time) (err error) {
 			panic("unreachable: what a step wants done")
 		}
 	}
+}
+
+// beginServing runs before a replica's first turn.
+func (l *loop) beginServing() error {
+	if l.watch != nil { // it is not the first replica of this process
+		return nil
+	}
+	n := l.node
+	l.watch = n.newWatch()
+	// A server that starts on a full disk must not be ready until the watch's first look.
+	l.disk, _ = n.dir.FS().GetDiskUsage(n.dir.Path())
+	l.server.Replica().Group.SetDisk(l.disk.AvailBytes, l.disk.TotalBytes)
+	return n.checkServers()
 }
 
 // wait waits until something has arrived, and hands over all that is there. While the server is busy it takes only
@@ -133,6 +153,7 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 				l.hurried = nil
 			}
 		}
+		l.stalls.tick(l.node.o.Logger)
 		in.resume()
 		l.node.followAddresses()
 		l.watch.tick()

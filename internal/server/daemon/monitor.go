@@ -35,6 +35,7 @@ type figures struct {
 	longestTurn      time.Duration
 	oldClients       int
 	learner          bool
+	ownAlarm         string
 	unreached        []transport.Unreached
 }
 
@@ -82,10 +83,19 @@ func (m *Monitor) wrote(since time.Time) {
 	}
 }
 
-// Ready returns nil if the server takes part in its cluster, or says why not.
-func (m *Monitor) Ready() error { return m.look().ready() }
+// Ready returns nil if the server takes part in its cluster and has no alarm of its own, or says why not.
+func (m *Monitor) Ready() error {
+	f := m.look()
+	if err := f.serving(); err != nil {
+		return err
+	}
+	if f.ownAlarm != "" {
+		return errors.New(f.ownAlarm)
+	}
+	return nil
+}
 
-func (f *figures) ready() error {
+func (f *figures) serving() error {
 	switch {
 	case f == nil:
 		return fmt.Errorf("the server has not responded for %v: it is still reading its log, or its disk is stalled", lookTimeout)
@@ -105,6 +115,7 @@ func (l *loop) figures() *figures {
 	f := &figures{server: n.me.ID, disk: l.disk, dataBytes: n.diskBytes, oldClients: n.net.LegacyClients(), unreached: n.net.Unreached()}
 	if r := l.server.Replica(); r != nil {
 		f.Figures, f.written, f.checkpoint = r.Figures(), l.server.Log().Written().Bytes, l.server.Store().Last().Index
+		f.ownAlarm = r.Group.OwnAlarm()
 		f.unindexed = n.search.behind(r)
 		n.addNetworkCounters(f.Counters)
 		f.Throttled["waiting_requests"] = n.front.inbox.refused.Load()
@@ -121,7 +132,7 @@ func (m *Monitor) Describe(chan<- *prometheus.Desc) {}
 func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 	m.writes.Collect(to)
 	f, s := m.look(), sheet{to}
-	s.gauge("serving", "1 if the server is participating in its cluster. If 0, /readyz gives the reason.", flag(f.ready() == nil))
+	s.gauge("serving", "1 if the server is participating in its cluster. If 0, /readyz gives the reason.", flag(f.serving() == nil))
 	if f == nil {
 		return
 	}

@@ -86,6 +86,11 @@ func TestMetrics(t *testing.T) {
 		t.Errorf("no write is shown: %v", shown)
 	}
 
+	c.running[leader].full.Store(true)
+	c.waitFor("only the full server to be unready", func() (bool, string) {
+		full, other := c.monitors[leader].Ready(), c.monitors[leader%3+1].Ready()
+		return strings.Contains(fmt.Sprint(full), "MiB free") && other == nil, fmt.Sprint(full, other)
+	})
 	for _, p := range c.running {
 		p.full.Store(true)
 	}

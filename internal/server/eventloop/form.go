@@ -30,7 +30,7 @@ func (s *Server) probe() (Step, error) {
 	id := s.o.Dir.Identity()
 	o := raftgroup.FormerOptions{
 		Self:    wire.Probe{Shard: id.Shard, Server: id.Server, Incarnation: id.Incarnation, State: wire.ReplicaEmpty},
-		Members: s.members, Force: s.o.Force, State: s.state, Parent: s.parent,
+		Members: s.members, Force: s.o.Force, NoFounding: s.o.NoFounding, State: s.state, Parent: s.parent,
 	}
 	switch {
 	case s.members != nil:
@@ -179,6 +179,10 @@ func (s *Server) waiting() wire.Notice {
 	}
 	if peers := s.former.WaitingFor(); len(peers) > 0 {
 		return wire.Notice{Code: wire.NoticeWaiting, Server: me, Peers: namesOf(peers), Cluster: cluster.String()}
+	}
+	if servers := s.former.NotFounding(); len(servers) > 0 {
+		return say("found no data on any server of %s, and server %s may not found a new bank: put the data directories back, "+
+			"or run raftbank restore. For a bank that is new, see RAFTBANK_ALLOW_FOUNDING in the manual", cluster, servers[0])
 	}
 	if clusters := s.former.WaitingForClusters(); len(clusters) > 0 {
 		return say("is waiting for %s: %s is new, and starts once they confirm that they have no record of it", strings.Join(namesOf(clusters), ", "), cluster)

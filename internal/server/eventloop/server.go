@@ -57,6 +57,8 @@ type Options struct {
 	Dir *datadir.Dir
 	// Force forms the group without the servers that do not answer.
 	Force bool
+	// NoFounding is that of raftgroup.FormerOptions.
+	NoFounding bool
 	// Replace lets a server with an empty directory wait until its group takes it as a new incarnation.
 	Replace bool
 	// Random is any number, another one at each start.
@@ -79,6 +81,7 @@ type Server struct {
 	clock   steadyClock
 	nowNs   int64 // by clock
 	out     replica.Output
+	writeNs int64             // monotonic time at which the last Write began
 	events  []raftgroup.Event // of the server itself, for the next output
 
 	members []uint64          // founders of the group; nil until it is formed

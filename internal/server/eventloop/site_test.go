@@ -41,6 +41,7 @@ type site struct {
 	crash func(n *node) bool
 	// segmentBytes and maxLogBytes are options of the servers that start from now on.
 	segmentBytes, maxLogBytes int64
+	noFounding                bool // likewise
 	payments                  uint64
 	paid                      map[ledger.TransferID]shard.Account // acknowledged, with the payer
 	sent                      map[uint64]ledger.Transfer          // by request
@@ -141,7 +142,7 @@ func (s *site) start(id shard.ServerID) {
 		s.t.Fatal(err)
 	}
 	n.server, n.failed = New(Options{
-		Dir: dir, Random: s.random.Uint64(), Replace: n.replace, Force: n.force,
+		Dir: dir, Random: s.random.Uint64(), Replace: n.replace, Force: n.force, NoFounding: s.noFounding,
 		Store:   store.Options{Table: n.table, Window: 64, CacheBytes: 4096, FilterBytes: 4096},
 		Log:     raftlog.Options{SegmentBytes: s.segmentBytes},
 		Keeper:  store.KeeperOptions{EveryBytes: 16 << 10, MaxLogBytes: s.maxLogBytes},

@@ -100,8 +100,16 @@ func (s *Server) write() (Step, error) {
 		return s.persisted()
 	}
 	s.ticks.idle = 0
-	s.next = (*Server).persisted
+	s.writeNs = s.clock.last.MonotonicNs
+	s.next = (*Server).written
 	return Step{Do: Write, Output: &s.out}, nil
+}
+
+func (s *Server) written() (Step, error) {
+	if s.out.Sync {
+		s.replica.Group.Synced(s.clock.last.MonotonicNs - s.writeNs)
+	}
+	return s.persisted()
 }
 
 // persisted is the second half of the turn.

@@ -19,6 +19,8 @@ type FormerOptions struct {
 	Peers   []shard.ServerID
 	Members []uint64 // of the directory; nil if empty
 	Force   bool     // --force-bootstrap: form with those who answer, after a wait
+	// NoFounding keeps an empty directory out of the founding of a cluster. It overrides Force.
+	NoFounding bool
 	// Log and State are what the directory holds; nil if it is empty.
 	Log   raft.Storage
 	State State
@@ -175,6 +177,8 @@ func (f *Former) answer(from shard.ServerID, m *wire.Probe) {
 	if f.empty() && f.members != nil {
 		// Formed in this process, and perhaps not yet written.
 		reply.State, reply.Members, reply.Founding = wire.ReplicaInitialised, f.members, f.members
+	} else if f.founding() && f.options.NoFounding {
+		reply.State = wire.ReplicaJoining // so that no peer counts it as a founder
 	}
 	switch {
 	case m.Shard != s.Shard || m.Server != from:
@@ -228,6 +232,9 @@ func (f *Former) decide() {
 
 // decideEmpty founds the cluster once all its directories are known to be empty.
 func (f *Former) decideEmpty() {
+	if f.options.NoFounding {
+		return
+	}
 	heard := []uint64{f.self()}
 	for _, p := range f.options.Peers {
 		if r := f.replies[p]; r != nil && r.State != wire.ReplicaJoining {
@@ -267,6 +274,22 @@ func (f *Former) WaitingFor() []shard.ServerID {
 		}
 	}
 	return w
+}
+
+// NotFounding lists the servers, including this one, that keep an empty cluster from being founded.
+func (f *Former) NotFounding() (servers []shard.ServerID) {
+	if !f.founding() {
+		return nil
+	}
+	if f.options.NoFounding {
+		servers = append(servers, f.options.Self.Server)
+	}
+	for _, p := range f.options.Peers {
+		if r := f.replies[p]; r != nil && r.State == wire.ReplicaJoining {
+			servers = append(servers, p)
+		}
+	}
+	return servers
 }
 
 // Alarm says that committed entries are lost, which this directory knows; "" if not. The replica must be given it.

@@ -80,6 +80,7 @@ type Group struct {
 	startCommit uint64
 	clocks      map[shard.ServerID]int64 // what the servers' clocks said last, this one's too
 	disks       disks
+	fitness     fitness
 }
 
 // New returns a group over a log and what was applied of it. out gets what is to leave.
@@ -96,6 +97,7 @@ func New(o Options, out *Output) (*Group, error) {
 		peers: newPeerMemory(), checkpoints: newCheckpoints(), states: newComparison(), reads: readPoints{core: c}, clocks: map[shard.ServerID]int64{},
 		appends: appends{core: c, sent: map[uint64]sentAppend{}}, disks: disks{told: map[shard.ServerID]scarce{}}}
 	g.fetcher.members, g.fetcher.disks = g.members, &g.disks
+	g.fitness.reports = map[shard.ServerID]fitReport{}
 	g.replacement = newReplacement(g.members, g.feeder)
 	g.handover, g.learner = &handover{core: c, reports: map[shard.ServerID]report{}, gains: map[uint64]gain{}}, newLearner(c)
 	if slices.Contains(g.members.current.Removed, g.id) {
@@ -156,6 +158,7 @@ func (g *Group) Tick() {
 	g.fetcher.tick()
 	g.handover.tick()
 	g.tickLearner()
+	g.tickFitness()
 }
 
 // Step takes a message of another server. It returns false for one that is not about consensus.
@@ -310,6 +313,7 @@ func (g *Group) TransferLeadership() {
 func (g *Group) Succeed(old *Group) {
 	g.now, g.Counters, g.reads.next = old.now, old.Counters, old.reads.next
 	g.peers, g.checkpoints, g.disks = old.peers, old.checkpoints, old.disks
+	g.fitness = old.fitness
 	g.learner.childUntil, g.learner.verdict, g.learner.newest = old.learner.childUntil, old.learner.verdict, old.learner.newest
 	g.out.Event(LevelInfo, "resumed from another replica's checkpoint", "index", old.fetcher.target.Index)
 }

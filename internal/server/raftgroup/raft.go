@@ -34,6 +34,7 @@ func (g *Group) sendRaft(ms []*raftpb.Message, chosen func(*raftpb.Message) bool
 			frames = append(frames, &wire.Raft{Shard: g.shardOf(ServerOf(m.GetTo())), From: g.id, To: m.GetTo(), TimeNs: g.clocks[g.options.Server]})
 			g.send(m.GetTo(), frames[i])
 		}
+		g.addFitReport(m)
 		head, data := encodeRaft(m)
 		frames[i].Messages = append(frames[i].Messages, head)
 		frames[i].Data = append(frames[i].Data, data)
@@ -84,6 +85,7 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 		_ = g.node.Step(msg)
 		g.peers.remember(msg, g.commit())
 		g.members.noteBacking(msg)
+		g.noteFitReport(from, msg)
 	}
 }
 

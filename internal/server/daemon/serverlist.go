@@ -1,0 +1,106 @@
+package daemon
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/storage/datadir"
+)
+
+// ErrOtherServers says that the configuration lists other servers than a cluster has. Clients refuse
+// a server with such a configuration, so it must not get the chance to lead.
+var ErrOtherServers = errors.New("a cluster's servers cannot be changed in the configuration")
+
+func otherServers(c *shard.Cluster, source string, actual []shard.ServerID) error {
+	return fmt.Errorf("%w: it lists the servers %v for %s, but %s has %v. Undo the change. To move the bank to "+
+		"five machines, or to three, stop it and run raftbank restore with --hosts; see \"Changing the number of machines\" in the manual",
+		ErrOtherServers, serverIDs(c.Servers), c.Shard, source, actual)
+}
+
+func serverIDs(servers []shard.Server) (ids []shard.ServerID) {
+	for _, s := range servers {
+		ids = append(ids, s.ID)
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// checkServers compares the configured servers with the actual ones, before the server's first vote.
+func (n *node) checkServers() error {
+	if n.cluster.Parent == 0 {
+		founders, _ := n.dir.Members()
+		members := slices.Concat(founders, n.server.Replica().Group.Members().Voters)
+		if err := n.checkMembers(members); err != nil {
+			return err
+		}
+	}
+	return n.checkWithPeers()
+}
+
+// checkMembers compares a founding cluster with the raft ids of its founders and voters. Only a
+// cluster that was founded by force can lack some of its servers.
+func (n *node) checkMembers(members []uint64) error {
+	var actual []shard.ServerID
+	for _, id := range members {
+		actual = append(actual, raftgroup.ServerOf(id))
+	}
+	slices.Sort(actual)
+	actual = slices.Compact(actual)
+	listed := serverIDs(n.cluster.Servers)
+	recorded, err := n.dir.Servers()
+	if err != nil {
+		return err
+	}
+	if recorded != nil {
+		actual = recorded
+	}
+	if slices.Equal(listed, actual) {
+		return nil
+	}
+	refusal := otherServers(n.cluster, "the data directory", actual)
+	unlisted := func(id shard.ServerID) bool { return !slices.Contains(listed, id) }
+	switch {
+	case recorded != nil || slices.ContainsFunc(actual, unlisted):
+		return refusal
+	case n.o.ForceBootstrap || len(actual)%2 == 0 || !slices.Contains(actual, n.me.ID):
+		return n.dir.SetServers(listed)
+	}
+	return datadir.Explain(ErrOtherServers, "%v. Only if the list is unchanged, and %s was created with --force-bootstrap, "+
+		"start this server once more with that flag", refusal, n.cluster.Shard)
+}
+
+// checkWithPeers covers the other founding clusters, whose servers the data directory does not
+// record. The configuration is wrong if a majority of this server's cluster has another.
+func (n *node) checkWithPeers() error {
+	for _, c := range n.o.Topology.Founding().Clusters {
+		differing := 0
+		for _, peer := range n.cluster.Servers {
+			theirs := n.net.PeerTopology(peer.ID)
+			if theirs == nil || theirs.Cluster(c.Shard) == nil {
+				continue
+			}
+			actual := serverIDs(theirs.Cluster(c.Shard).Servers)
+			if !slices.Equal(actual, serverIDs(c.Servers)) {
+				differing++
+			}
+			if differing > len(n.cluster.Servers)/2 {
+				return otherServers(&c, "the configuration of server "+peer.ID.String(), actual)
+			}
+		}
+	}
+	return nil
+}
+
+// checkSplit compares a cluster that comes from a split with that split, once it has been applied.
+func (n *node) checkSplit(splits []shard.Split) error {
+	for _, s := range splits {
+		actual := serverIDs(s.Servers)
+		if s.Child == n.cluster.Shard && slices.Contains(actual, n.me.ID) && !slices.Equal(actual, serverIDs(n.cluster.Servers)) {
+			return otherServers(n.cluster, "the bank's log", actual)
+		}
+	}
+	return nil
+}

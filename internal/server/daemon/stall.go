@@ -1,0 +1,30 @@
+package daemon
+
+import (
+	"log/slog"
+	"time"
+
+	"raftbank/internal/server/raftgroup"
+)
+
+// stallWatch logs that the event loop has stalled while the stall lasts: a disk that hangs may never
+// let the loop report it. The zero value is not watching yet.
+type stallWatch struct{ timer *time.Timer }
+
+// tick notes that the loop is running.
+func (w *stallWatch) tick(log *slog.Logger) {
+	const limit = time.Duration(raftgroup.StallNs)
+	if w.timer != nil {
+		w.timer.Reset(limit)
+		return
+	}
+	w.timer = time.AfterFunc(limit, func() {
+		log.Warn("the server is stalled and answers no requests: check its disk and its CPU", "for", limit)
+	})
+}
+
+func (w *stallWatch) stop() {
+	if w.timer != nil {
+		w.timer.Stop()
+	}
+}

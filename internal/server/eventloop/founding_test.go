@@ -1,0 +1,38 @@
+package eventloop
+
+import (
+	"testing"
+
+	"raftbank/internal/core/shard"
+)
+
+func TestEmptyServersFoundNoBankIfOneMayNot(t *testing.T) {
+	s := newSite(t, 1, 3)
+	for _, forbidden := range []shard.ServerID{3, 1} {
+		for _, id := range s.servers(1) {
+			s.empty(id)
+			s.nodes[id].force = id <= forbidden
+		}
+		for _, id := range s.servers(1) {
+			s.noFounding = id <= forbidden
+			s.start(id)
+		}
+		s.tick(100)
+		for _, id := range s.servers(1) {
+			s.wantSays(id, "may not found a new bank")
+		}
+	}
+}
+
+func TestServersThatMayNotFoundStillJoin(t *testing.T) {
+	s := newSite(t, 1, 3)
+	s.noFounding = true
+	s.replace(2)
+	s.begin(1, 3)
+	s.finish()
+	s.replace(5)
+	s.checkBank()
+	if parent, child := s.leader(1).state().Rows(0, 1)[0], s.leader(2).state().Rows(0, 1)[0]; parent.TimeNs != child.TimeNs {
+		t.Error("clients would take the new cluster for another bank")
+	}
+}

@@ -1,0 +1,144 @@
+package raftgroup
+
+import (
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
+
+	"raftbank/internal/core/shard"
+)
+
+// Every request waits for the leader's disk, but only for the faster of the followers. A leader
+// with a slow disk therefore hands over to a follower that is fit to lead and clearly faster. This
+// is Raft's ordinary leadership transfer, so a wrong decision costs time but never safety.
+//
+// Leadership does not flap. A slow follower is not fit, so nothing happens if all disks are slow.
+// A server that has handed over is not fit for a while either, in case leading is what made it slow.
+
+const (
+	// fasterBy is the factor by which a successor's syncs must be faster.
+	fasterBy = 4
+	// confirmSyncs is how many slow syncs in a row must each find a successor. Disks that slow down
+	// together do not report it at the same moment.
+	confirmSyncs = 5
+	// retryYieldTicks is the pause after an attempt, which delays payments if it fails: 30 s.
+	retryYieldTicks = 600
+	// restTicks is how long a server is not fit after it has handed over: 10 minutes.
+	restTicks = 12_000
+	// maxFitLag is how many committed entries a fit server may still have to store, and to apply.
+	maxFitLag = 256
+)
+
+// fitness is what a replica knows about which servers should lead.
+type fitness struct {
+	syncs   syncTimes
+	reports map[shard.ServerID]fitReport // of followers
+	// outpaced counts the consecutive slow syncs at which this leader had a successor.
+	outpaced           int
+	retryAt, restUntil uint64 // ticks
+}
+
+// fitReport is what a follower says about itself with each answer to a heartbeat.
+type fitReport struct {
+	fit    bool
+	syncNs int64  // 0: not measured
+	at     uint64 // tick
+}
+
+// selfFit reports whether this server knows of no reason why it should not lead.
+func (g *Group) selfFit() bool {
+	f := &g.fitness
+	current := g.disk.known().Index+maxFitLag >= g.commit()
+	return current && !f.syncs.slow && g.now >= f.restUntil && g.OwnAlarm() == ""
+}
+
+// addFitReport adds this server's report to an answer to a heartbeat. It uses a field that Raft
+// ignores there, so older servers are unaffected, and never count as fit. 0 means unfit, and any
+// other value is the duration of a sync plus 1.
+func (g *Group) addFitReport(m *raftpb.Message) {
+	if m.GetType() != raftpb.MsgHeartbeatResp || !g.selfFit() {
+		return
+	}
+	s := &g.fitness.syncs
+	value := uint64(1)
+	if s.medianNs > 0 {
+		value += uint64(max(s.medianNs, s.lastNs)) // the median is late in showing a slowdown
+	}
+	m.RejectHint = &value
+}
+
+// noteFitReport takes what addFitReport has added.
+func (g *Group) noteFitReport(from shard.ServerID, m *raftpb.Message) {
+	if m.GetType() != raftpb.MsgHeartbeatResp {
+		return
+	}
+	value := int64(m.GetRejectHint())
+	g.fitness.reports[from] = fitReport{fit: value > 0, syncNs: max(value, 1) - 1, at: g.now}
+}
+
+// FitToLead reports whether a server is a voter that is up to date, has no alarm and no slow disk,
+// and has not recently handed over because of its disk. Only a leader knows this of other servers.
+func (g *Group) FitToLead(s shard.ServerID) bool {
+	id, voter := g.members.of(s)
+	if id == g.id {
+		return voter && g.selfFit()
+	}
+	r := g.fitness.reports[s]
+	if !voter || !g.IsLeader() || !r.fit || g.now-r.at > ElectionTicks {
+		return false
+	}
+	pr := g.progress(id)
+	return pr.State == tracker.StateReplicate && pr.Match+maxFitLag >= g.commit()
+}
+
+// fasterFollower returns the fastest follower that is fit and clearly faster, or raft.None.
+func (g *Group) fasterFollower() (best uint64) {
+	limitNs := g.fitness.syncs.medianNs / fasterBy
+	for _, id := range g.members.current.Voters {
+		ns := g.fitness.reports[ServerOf(id)].syncNs
+		if ns > 0 && ns <= limitNs && g.FitToLead(ServerOf(id)) {
+			best, limitNs = id, ns
+		}
+	}
+	return best
+}
+
+// compareDisks runs after each sync, so an idle leader never acts on old measurements.
+func (g *Group) compareDisks() {
+	f := &g.fitness
+	switch {
+	case !f.syncs.slow || g.now < f.retryAt || g.fasterFollower() == raft.None:
+		f.outpaced = 0
+	case f.syncs.lastNs >= slowSyncNs:
+		f.outpaced++
+	}
+}
+
+// tickFitness hands over once compareDisks has found a successor often enough.
+func (g *Group) tickFitness() {
+	f := &g.fitness
+	f.syncs.expire(g.now)
+	if f.outpaced < confirmSyncs {
+		return
+	}
+	f.outpaced = 0
+	to := g.fasterFollower()
+	if to == raft.None || g.node.BasicStatus().LeadTransferee != raft.None {
+		return
+	}
+	f.retryAt = g.now + retryYieldTicks
+	f.restUntil = g.now + restTicks
+	g.Counters["slow_disk_handovers"]++
+	g.out.Event(LevelWarn, "handing over leadership to a server with a faster disk", "to", uint64(ServerOf(to)),
+		"median_sync_ms", f.syncs.medianNs/1e6, "its_sync_ms", f.reports[ServerOf(to)].syncNs/1e6)
+	g.node.TransferLeader(to)
+}
+
+// OwnAlarm describes an alarm about this server itself; "" if there is none. Differing states are
+// not one: healthy servers raise that alarm too, and the server that is wrong stops.
+func (g *Group) OwnAlarm() string {
+	if g.alarm != "" {
+		return g.alarm
+	}
+	return g.disks.own
+}

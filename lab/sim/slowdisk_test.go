@@ -1,0 +1,24 @@
+package sim
+
+import (
+	"flag"
+	"testing"
+)
+
+var slowDiskHandoversWanted = flag.Int("slow-disk-handovers", 2, "after how many handovers TestSeedsWithSlowDisks ends")
+
+func TestSeedsWithSlowDisks(t *testing.T) {
+	faults := []string{string(faultSlowDisk), string(faultKill), string(faultReset), string(faultDuplicate)}
+	want := *slowDiskHandoversWanted
+	totals := Counts{}
+	for seed := uint64(0); int(totals["bank"][slowDiskHandovers]) < want; seed++ {
+		if seed == 10*uint64(want) {
+			t.Fatalf("only %d handovers in %d seeds", totals["bank"][slowDiskHandovers], seed)
+		}
+		r := Run(Options{Seed: seed, DurationMs: shortMs, Splits: seed%2 == 1, Faults: faults}, nil)
+		totals.Add(r.Counts)
+		if v := r.Violation; v != nil {
+			t.Fatalf("seed %d: %s at %d ms: %s\nrepeat: %s --trace", seed, v.Check, v.AtMs, v.Text, r.Repeat)
+		}
+	}
+}
