@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"syscall"
 	"time"
 
@@ -99,6 +100,9 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	}
 	port := portOptions{Host: c.Listen, Port: c.Port, Certificate: certificate, Authority: authority, Token: token, LimitMemory: c.Serve, SkipIDCheck: c.SkipIDCheck,
 		Requests: requests}
+	if c.Serve { // a shell reports the failures of its commands
+		port.Outages = a.Err
+	}
 	if file := a.TokenFile; file != "" {
 		port.Latest = func() (string, error) { return readTokenFile(file) }
 	}
@@ -185,6 +189,8 @@ type portOptions struct {
 	Authority   *keys.Authority
 	// Latest returns the token that should replace Token, or the same one. nil: it cannot change.
 	Latest func() (string, error)
+	// Outages gets a line when the bank becomes unusable, and when it is back. May be nil.
+	Outages io.Writer
 	// Requests gets the changing HTTP requests. If it is nil, the servers log the payments.
 	Requests *requestlog.Log
 }
@@ -241,9 +247,11 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 		server.registry.MustRegister(c.expiryMetric())
 		unwatchCertificate = a.keepReloading(func(now time.Time, asked bool) { c.check(log, now, asked) })
 	}
+	unwatchBank := server.watch(own, o.Outages)
 	server.serve(own)
 	return server, func() {
 		server.close()
+		unwatchBank()
 		unwatchToken()
 		unwatchCertificate()
 		unwatchAddresses()

@@ -188,7 +188,7 @@ func latencyCells(l report.LatencyUs, text func(us float64) string, figures ...i
 }
 
 // kindWords names kinds of transfers for people.
-var kindWords = map[string]string{string(client.Intra): "intra", string(client.Cross): "cross"}
+var kindWords = map[string]string{string(client.Intra): "intra", string(client.Cross): "cross", kindRefused: "not sent"}
 
 // performanceTables prints the figures of client servers or of this session.
 func (a *App) performanceTables(w io.Writer, clients []report.Performance) {
@@ -210,7 +210,8 @@ func (a *App) performanceTables(w io.Writer, clients []report.Performance) {
 		}
 		a.grid(w, "kind #committed #refused #no_answer >mean >p50 >p95 >p99 >max", "mean max", shown)
 		answered := p.Total.Committed + sum(p.Total.Aborted)
-		_, _ = fmt.Fprintf(w, "  %s answered in %s (closed loop)\n", human.Count(answered), human.Duration(time.Duration(p.BusyMs)*time.Millisecond))
+		_, _ = fmt.Fprintf(w, "  throughput: %.1f transfers per second, %s answered in %s (closed loop)\n",
+			p.Total.TPS, human.Count(answered), human.Duration(time.Duration(p.BusyMs)*time.Millisecond))
 		if len(p.Total.Aborted) > 0 {
 			_, _ = fmt.Fprintf(w, "  refused: %s\n", reasonsText(p.Total.Aborted))
 		}

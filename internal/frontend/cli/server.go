@@ -50,6 +50,7 @@ func newServerCmd(a *App) *cobra.Command {
 	f := cmd.Flags()
 	var storage config.Storage
 	addStorageFlags(f, &storage)
+	allowFounding := addFoundingFlag(f)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		s.ID, s.Port = args[0], strings.Join(args[1:], "")
 		effective, err := a.effectiveStorage(f, storage)
@@ -57,6 +58,7 @@ func newServerCmd(a *App) *cobra.Command {
 			return err
 		}
 		s.Storage = storageOf(effective)
+		s.NoFounding = !*allowFounding
 		s.Replace, _ = f.GetBool("replace") // see addDeprecated
 		return a.runServer(cmd.Context(), s)
 	}
@@ -76,6 +78,12 @@ func newServerCmd(a *App) *cobra.Command {
 		_ = f.MarkHidden(name) // it is defined above
 	}
 	return cmd
+}
+
+// addFoundingFlag defines --allow-founding. Deployments set its variable instead, which an older
+// release ignores after a rollback.
+func addFoundingFlag(f *pflag.FlagSet) *bool {
+	return f.Bool("allow-founding", true, "create a new bank if there is no data; in production, set RAFTBANK_ALLOW_FOUNDING=false after the first start")
 }
 
 // addStorageFlags defines a flag for each value of a server's storage.

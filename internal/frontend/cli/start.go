@@ -41,6 +41,7 @@ type startArgs struct {
 	TLS        tlsArgs
 	LogLevel   string
 	RequestLog requestLogArgs
+	NoFounding bool
 	Clusters   *int  // nil: as in the configuration
 	Empty      *bool // nil: as in the configuration
 
@@ -54,6 +55,7 @@ func newStartCmd(a *App) *cobra.Command {
 	var s startArgs
 	var clusters int
 	var empty, temporary bool
+	var allowFounding *bool
 	var given []string // flags on the command line, as opposed to the environment
 	var cmd *cobra.Command
 	cmd = a.newCommand("start", "Run a bank on this machine, with HTTP API and console",
@@ -81,6 +83,7 @@ func newStartCmd(a *App) *cobra.Command {
 			if temporary {
 				return runTemporary(ctx, a, s, given)
 			}
+			s.NoFounding = !*allowFounding
 			return a.runStart(ctx, s)
 		})
 	cmd.PreRun = func(*cobra.Command, []string) { // before the environment is applied
@@ -97,6 +100,7 @@ func newStartCmd(a *App) *cobra.Command {
 	f.StringVar(&s.Listen, "listen", "127.0.0.1", "serve HTTP on interface `HOST`")
 	f.IntVar(&s.Port, "port", clientPort, "serve HTTP on port `N`")
 	f.BoolVar(&s.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)
+	allowFounding = addFoundingFlag(f)
 	s.TLS.addCertificateFlags(f)
 	s.RequestLog.addFlags(f, requestlog.FileName+" in the data directory")
 	f.StringVar(&s.LogLevel, "log-level", "warn", "`LEVEL` of the servers' log on stderr: debug, info, warn or error")
@@ -107,6 +111,10 @@ func newStartCmd(a *App) *cobra.Command {
 func (a *App) runStart(ctx context.Context, s startArgs) error {
 	if err := a.configureStart(&s); err != nil {
 		return err
+	}
+	if s.NoFounding && !hasData(a.Topology, s.DataDir) {
+		return exit.Usagef("%s has no data, and %s or --allow-founding forbids a new bank", s.DataDir, envName("allow-founding")).
+			Hint("check --data-dir and its volume. If the data is lost, run: raftbank restore")
 	}
 	// The servers would refuse too, but by then this process would have written to the directory.
 	for _, server := range a.Topology.Servers() {
@@ -334,6 +342,7 @@ func (a *App) serveStartedHTTP(s startArgs, access *bankAccess) (stop func(), er
 	if !s.TLS.PlainHTTP {
 		port.Authority = access.authority
 	}
+	port.Outages = a.Err
 	_, stop, err = a.serveClient(port)
 	return stop, err
 }

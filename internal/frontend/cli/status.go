@@ -152,7 +152,7 @@ func (a *App) runStatus(ctx context.Context) error {
 			return
 		}
 		a.statusRows(w, v)
-		for _, note := range slices.Concat(v.Stalls(), v.MemoryWarnings(), clockNotes(v)) {
+		for _, note := range slices.Concat(v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v)) {
 			a.notef("%s", note)
 		}
 		if complete && a.Format == output.Plain {
@@ -235,7 +235,7 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 		columns = ". . . . .index"
 	}
 	a.grid(w, columns, "index", rows)
-	for _, note := range slices.Concat(notes, v.Stalls(), v.MemoryWarnings(), clockNotes(v), a.splitNotes(v)) {
+	for _, note := range slices.Concat(notes, v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), a.splitNotes(v)) {
 		_, _ = fmt.Fprintln(w, "  "+note)
 	}
 	if complete {

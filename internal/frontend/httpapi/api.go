@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"reflect"
 	"strings"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
@@ -47,6 +48,9 @@ type Options struct {
 	// Throttled returns the function that counts the requests which a quota delays or refuses. Many
 	// goroutines call that function. nil: they are not counted.
 	Throttled func(quota string) func()
+	// Responded is told of every response when it has ended. The route is a pattern, never a path.
+	// Many goroutines call it. May be nil.
+	Responded func(route string, status int, took time.Duration)
 	// Ready returns why this client server cannot serve although others might. nil: it always can.
 	Ready func() error
 	// Requests gets a line for every changing request. nil: there is no request log.
@@ -64,6 +68,8 @@ type API struct {
 	limits   limiters
 	drain    *drain
 	requests *requestlog.Log // may be nil
+
+	responded func(route string, status int, took time.Duration) // may be nil
 }
 
 var problemType = reflect.TypeFor[Problem]()
@@ -72,7 +78,7 @@ var problemType = reflect.TypeFor[Problem]()
 func New(o Options) *API {
 	speakOurWay()
 	a := &API{bank: o.Bank, payments: bank.New(o.Bank, o.Observe), verify: o.Verify, mux: http.NewServeMux(), origins: http.NewCrossOriginProtection(),
-		limits: newLimiters(), drain: newDrain(), requests: o.Requests}
+		limits: newLimiters(), drain: newDrain(), requests: o.Requests, responded: o.Responded}
 	if o.Throttled != nil {
 		a.limits.countThrottled(o.Throttled)
 	}

@@ -1,0 +1,69 @@
+package cli
+
+import (
+	"bufio"
+	"regexp"
+	"strconv"
+	"testing"
+
+	"raftbank/internal/support/freeport"
+	"raftbank/internal/frontend/tempbank"
+	"raftbank/lab/process"
+)
+
+func TestFiveShellCommandsOnATerminal(t *testing.T) {
+	user, program, err := process.Terminal()
+	if err != nil {
+		t.Skip(err)
+	}
+	defer user.Close()
+	defer program.Close()
+	bank, err := tempbank.Start(t.Context(), tempbank.Options{Clusters: 2})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer bank.Close()
+	t.Setenv("HOME", t.TempDir()) // for the shell's history
+	a := NewApp(program, program, program)
+	a.Getenv = func(string) string { return "" }
+	a.ids.file = ""
+	a.Topology = bank.Topology
+	ports, err := freeport.Take(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ended := make(chan int, 1)
+	go func() {
+		ended <- a.main(t.Context(), []string{"client", "--no-color", "--port", strconv.Itoa(ports[0])})
+		_ = program.Close()
+	}()
+	screen := bufio.NewReader(user)
+	prompt := regexp.MustCompile(`\n[^\n]*raftbank> $`)
+	untilPrompt := func() (shown []byte) {
+		for !prompt.Match(shown[max(0, len(shown)-100):]) {
+			b, err := screen.ReadByte()
+			if err != nil {
+				t.Fatalf("%v after:\n%s", err, shown)
+			}
+			shown = append(shown, b)
+		}
+		return shown
+	}
+	untilPrompt()
+	for _, x := range []struct{ line, want string }{
+		{"Transfer 1 1001 3", `COMMITTED`},
+		{"FileTransfer " + newFile(t, "pay.txt", "(2, 3, 4)\n(4, 5, 99)\n"), `1 committed`},
+		{"Transfer 6 6 1", `itself`},
+		{"PrintBalance 1001", `\b13\b`},
+		{"PrintDatastore", `(?s)C1.*1001.*C2.*1001`},
+		{"Performance", `(?s)p99.*intra +1 +1 +[\d.]+ ms.*cross +1 +0 +[\d.]+ ms.*not sent +0 +1.*` +
+			`throughput: [\d,.]+ transfers per second, 4 answered.*refused: 1 insufficient funds, 1 same account`},
+	} {
+		_, _ = user.WriteString(x.line + "\r")
+		if shown := untilPrompt(); !regexp.MustCompile(x.want).Match(shown) {
+			t.Errorf("want %s in:\n%s", x.want, shown)
+		}
+	}
+	_, _ = user.WriteString("exit\r")
+	<-ended
+}
