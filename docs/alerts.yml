@@ -93,6 +93,12 @@ groups:
         annotations:
           summary: "The 99th percentile of log write latency on server {{ $labels.server }} is {{ $value | humanizeDuration }}. Check whether other processes are using its disk."
 
+      - alert: RaftbankServerStalled
+        expr: raftbank_server_longest_turn_seconds >= 2
+        labels: {severity: ticket}
+        annotations:
+          summary: "Server {{ $labels.server }} answered nothing for {{ $value | humanizeDuration }}. Check its log, its disk and its CPU."
+
       - alert: RaftbankClockOff
         expr: abs(raftbank_server_clock_ahead_seconds) > 1
         for: 5m
@@ -121,6 +127,22 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "The backup service at {{ $labels.instance }} has missed several backups, so a disaster would lose more payments than planned. Its log says whether the bank or the store is failing."
+
+      - alert: RaftbankClientNotReady
+        expr: raftbank_client_ready == 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The client server at {{ $labels.instance }} cannot use the bank. Its log and /readyz give the reason."
+
+      - alert: RaftbankHTTPErrors
+        expr: >
+          sum by (instance) (rate(raftbank_client_response_seconds_count{route=~".* /v1/.*", status=~"5.."}[5m]))
+          / sum by (instance) (rate(raftbank_client_response_seconds_count{route=~".* /v1/.*"}[5m])) > 0.05
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the API requests to {{ $labels.instance }} fail with a server error. Run raftbank status on its machine."
 
       - alert: RaftbankTokenExpires
         expr: raftbank_client_token_expiry_timestamp_seconds - time() < 14 * 86400

@@ -62,6 +62,37 @@ tests:
             exp_annotations:
               summary: "The server at a:9101 is not responding. Check the end of its log for the cause, fix it, and restart the server."
 
+  - name: a stall, and a client server whose requests fail
+    interval: 15s
+    input_series:
+      - {series: 'raftbank_server_longest_turn_seconds{server="1"}', values: "12x80"}
+      - {series: 'raftbank_server_longest_turn_seconds{server="2"}', values: "0.3x80"}
+      - {series: 'raftbank_client_ready{instance="a"}', values: "0x80"}
+      - {series: 'raftbank_client_ready{instance="b"}', values: "1x80"}
+      - {series: 'raftbank_client_response_seconds_count{instance="a", route="PUT /v1/transfers/{id}", status="503"}', values: "0+1x80"}
+      - {series: 'raftbank_client_response_seconds_count{instance="a", route="PUT /v1/transfers/{id}", status="200"}', values: "0+3x80"}
+      - {series: 'raftbank_client_response_seconds_count{instance="a", route="GET /livez", status="200"}', values: "0+100x80"}
+      - {series: 'raftbank_client_response_seconds_count{instance="b", route="PUT /v1/transfers/{id}", status="422"}', values: "0+9x80"}
+    alert_rule_test:
+      - eval_time: 15s
+        alertname: RaftbankServerStalled
+        exp_alerts:
+          - exp_labels: {severity: ticket, server: 1}
+            exp_annotations:
+              summary: "Server 1 answered nothing for 12s. Check its log, its disk and its CPU."
+      - eval_time: 2m
+        alertname: RaftbankClientNotReady
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a}
+            exp_annotations:
+              summary: "The client server at a cannot use the bank. Its log and /readyz give the reason."
+      - eval_time: 10m
+        alertname: RaftbankHTTPErrors
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a}
+            exp_annotations:
+              summary: "25% of the API requests to a fail with a server error. Run raftbank status on its machine."
+
   - name: an unhealthy server
     interval: 15s
     input_series:
