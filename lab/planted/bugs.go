@@ -120,6 +120,11 @@ const (
 	RevocationForgotten
 	BackupForgotten
 	ErasedComesBack
+	RepairMisplaced
+	RepairRestoresText
+	RepairOverclaims
+	RepairKeepsJournal
+	RepairUnsynced
 	PackUnsynced
 	PackOutlivesErasure
 	PackedTextKept
@@ -416,6 +421,11 @@ func All() []Info {
 		{RevocationForgotten, "revocation-forgotten", "a checkpoint lacks the revoked tokens", ""},
 		{BackupForgotten, "backup-forgotten", "a checkpoint lacks the note of the last backup", ""},
 		{ErasedComesBack, "erased-comes-back", "a replica that fetches a checkpoint keeps rows from before a text was erased", ""},
+		{RepairMisplaced, "repair-misplaced", "a repair writes the first block of a copy at the position of every block", ""},
+		{RepairRestoresText, "repair-restores-text", "a repair keeps text that this server has erased and its peer has not", ""},
+		{RepairOverclaims, "repair-overclaims", "a copy claims an erasure that its source has not completed", ""},
+		{RepairKeepsJournal, "repair-keeps-journal", "a repair leaves an older form of its block in ERASING", ""},
+		{RepairUnsynced, "repair-unsynced", "a repaired packed file replaces the original before it is durable", ""},
 		{PackUnsynced, "pack-unsynced", "a packed file replaces the original before it is synced", "pack.pml BUG_NOSYNC"},
 		{PackOutlivesErasure, "pack-outlives-erasure", "a file is replaced with a packed copy from before an erasure", "pack.pml BUG_NOCANCEL"},
 		{PackedTextKept, "packed-text-kept", "an erasure leaves the old bytes of a packed block in its file", "pack.pml BUG_NOZERO"},

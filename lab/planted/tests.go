@@ -29,6 +29,9 @@ const (
 
 var caughtBy = map[Bug]Test{
 	PaysBeforeNames:       {replica, "TestUpgradeRecordsBankNames"},
+	RepairOverclaims:      {store, "TestCopyDoesNotClaimAnErasureThatFailed"},
+	RepairKeepsJournal:    {store, "TestRepairLeavesNoOlderFormOfABlock"},
+	RepairUnsynced:        {store, "TestCrashAtEveryStepOfARepair"},
 	PackUnsynced:          {store, "TestCrashAtEveryStepOfPacking"},
 	PatchesUnlogged:       {store, "TestCrashAtEveryStepOfPacking"},
 	PackOutlivesErasure:   {store, "TestErasedTextIsInNoFile"},

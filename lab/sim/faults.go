@@ -73,6 +73,7 @@ const (
 	faultEmptied    fault = "emptied"
 	faultAimed      fault = "at-split"
 	faultBackups    fault = "backups"
+	faultRot        fault = "rot"
 	faultSlowJobs   fault = "slow-jobs"
 )
 
@@ -151,6 +152,7 @@ func Faults() []FaultInfo {
 		{string(faultEmptied), "all directories of a shard are emptied", false},
 		{string(faultAimed), "with --splits: faults hit the parent and the new servers at the critical moments of a split", false},
 		{string(faultBackups), "only if named: a backup begins every 400 ms, and some do not mark their cuts", false},
+		{string(faultRot), "with --rot, or if named: different blocks of the history are damaged on all replicas", false},
 		{string(faultSlowJobs), "only if named: some scans of the history take 0.5 to 4 s", false},
 		{string(faultSlowDisk), "only if named: every fsync of some servers takes 0.1 to 0.25 s, for 15 s at a time", false},
 	}

@@ -196,5 +196,3 @@ func (l *workload) eraseText(c *clientProc) {
 		l.change(c, cluster.Shard, ledger.EraseText(id))
 	}
 }
-
-const faultRot fault = "rot"
