@@ -351,6 +351,8 @@ func (s *server) carryOut(step *eventloop.Step) error {
 		return s.opened()
 	case eventloop.Serve:
 		s.serves()
+	case eventloop.Unloaded:
+		s.unloaded()
 	case eventloop.Install:
 		s.installs()
 	case eventloop.Stop:
@@ -419,6 +421,15 @@ func (s *server) serves() {
 		s.checked = c.Index
 		s.w.check.restored(s)
 	}
+}
+
+// unloaded forgets a replica that has met a damaged block. The next one starts as after a crash.
+func (s *server) unloaded() {
+	s.w.recovery("paused for a repair")
+	s.machine, s.former = nil, nil
+	s.leads = false
+	s.checked = 0
+	s.versions = versions{}
 }
 
 // installs notes what a checkpoint that goes on disk now will change.

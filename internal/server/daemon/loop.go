@@ -100,6 +100,8 @@ func (l *loop) run(ctx context.Context, ticks <-chan time.Time) (err error) {
 			if err := l.beginServing(); err != nil {
 				return err
 			}
+		case eventloop.Unloaded:
+			l.watch = nil
 		case eventloop.Opened, eventloop.Install:
 		case eventloop.Stop:
 			return nil

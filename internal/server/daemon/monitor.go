@@ -35,6 +35,7 @@ type figures struct {
 	longestTurn      time.Duration
 	oldClients       int
 	learner          bool
+	stalled          string // the damage that the server waits for, or ""
 	ownAlarm         string
 	unreached        []transport.Unreached
 }
@@ -99,6 +100,8 @@ func (f *figures) serving() error {
 	switch {
 	case f == nil:
 		return fmt.Errorf("the server has not responded for %v: it is still reading its log, or its disk is stalled", lookTimeout)
+	case f.stalled != "":
+		return fmt.Errorf("server %s has paused: %s", f.server, f.stalled)
 	case f.Figures == nil && f.learner:
 		return errors.New("the server belongs to a new cluster and is waiting for the split to start: run raftbank grow")
 	case f.Figures == nil:
@@ -120,6 +123,9 @@ func (l *loop) figures() *figures {
 		n.addNetworkCounters(f.Counters)
 		f.Throttled["waiting_requests"] = n.front.inbox.refused.Load()
 		f.longestTurn = l.turns.longest(time.Now())
+	}
+	if repairs := l.server.Repairs(); repairs.Stalled {
+		f.stalled = repairs.Text
 	}
 	f.learner = n.isLearner(f.Figures)
 	return f

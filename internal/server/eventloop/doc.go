@@ -21,6 +21,9 @@
 //  5. Apply what the write made durable.
 //  6. Send the rest, which are promises: votes, acknowledgements, answers.
 //
+// A damaged block of the history is repaired from a peer between turns (repairs.go). If the state
+// cannot be loaded or an entry cannot be applied without it, the server stalls (stall.go).
+//
 // The package starts no goroutine, reads no clock and draws no randomness. It reaches the disk through
 // packages datadir, raftlog and store only. One goroutine owns a Server, but for the jobs of the steps Save,
 // Prepare and Work.

@@ -121,7 +121,8 @@ func (s *Server) serve() (Step, error) {
 	s.intake = s.store.NewIntake(s.o.Intake)
 	o := s.o.Replica
 	o.Shard, o.Incarnation, o.Members = s.cluster.Shard, s.o.Dir.Identity().Incarnation, s.members
-	o.Log, o.State, o.Alarm, o.Source, o.Intake = s.log, s.state, alarm, s.store, s.intake
+	o.Log, o.State, o.Alarm, o.Source, o.Intake = s.log, s.state, alarm, s.repairs, s.intake
+	o.Damage = s.repairs
 	o.Random = s.o.Random
 	r, err := replica.New(o)
 	if err != nil {
@@ -168,6 +169,9 @@ func (s *Server) waiting() wire.Notice {
 	say := func(format string, args ...any) wire.Notice {
 		return wire.Notice{Server: me, Detail: fmt.Sprintf(format, args...)}
 	}
+	if s.repairs.stall != nil {
+		return say("has paused: %s", s.Repairs().Text)
+	}
 	if text := s.former.WaitingForSplit(); text != "" {
 		return say("%s", text)
 	}
@@ -207,10 +211,12 @@ func namesOf[T fmt.Stringer](ids []T) []string {
 	return names
 }
 
-// stepForming takes what arrives before the server serves.
+// stepForming takes what arrives before the server serves, or while it is stalled.
 func (s *Server) stepForming(in *Input) {
 	if in.Peer != 0 {
-		s.former.Step(in.Peer, in.Message)
+		if s.former != nil {
+			s.former.Step(in.Peer, in.Message)
+		}
 		return
 	}
 	if in.Message == nil {

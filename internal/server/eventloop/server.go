@@ -39,6 +39,9 @@ const (
 	Stop
 	// Work runs Step.Job on another goroutine, and then hands it to Worked.
 	Work
+	// Unloaded says that Replica is nil until the history is repaired. Opened and Serve come again
+	// then. The results of running jobs must still be handed over.
+	Unloaded
 )
 
 // Step is what Next wants done. Its Output is valid until the next call.
@@ -94,6 +97,7 @@ type Server struct {
 	intake  *store.Intake
 	keeper  *store.Keeper
 	replica *replica.Replica
+	repairs *repairs
 
 	saving  *store.Job // under way
 	fetched bool       // intake is to be installed
@@ -126,6 +130,7 @@ func New(o Options) (*Server, error) {
 		s.o.Store.Lineage = ledger.Lineage(o.Replica.Topology.Map(), cluster.Shard)
 	}
 	s.members, _ = o.Dir.Members()
+	s.repairs = newRepairs(cluster, o.Replica.Server)
 	// The replicas of a shard do the same work at other moments.
 	place := slices.IndexFunc(cluster.Servers, func(p shard.Server) bool { return p.ID == o.Replica.Server })
 	s.o.Store.Place, s.o.Store.Places = place, len(cluster.Servers)
@@ -137,7 +142,20 @@ func New(o Options) (*Server, error) {
 // After an error the process must end: its text says what to do.
 func (s *Server) Next(now Reading) (Step, error) {
 	s.nowNs = s.clock.read(now)
-	return s.next(s)
+	step, err := s.runPart()
+	if step.Do == 0 && err == nil { // the part has stalled the server
+		return s.next(s)
+	}
+	return step, err
+}
+
+func (s *Server) runPart() (Step, error) {
+	defer s.stallOnPanic()
+	step, err := s.next(s)
+	if err != nil && s.stallOn(err, s.replica != nil) {
+		return Step{}, nil
+	}
+	return step, err
 }
 
 // Log returns the raft log, nil before Opened.
@@ -152,20 +170,28 @@ func (s *Server) Intake() *store.Intake { return s.intake }
 // Former returns what forms the group, nil from Serve on.
 func (s *Server) Former() *raftgroup.Former { return s.former }
 
-// Replica returns the replica, nil before Serve.
+// Replica returns the replica, nil before Serve and after Unloaded.
 func (s *Server) Replica() *replica.Replica { return s.replica }
 
 // open opens the applied state of the last checkpoint, and the log from there on.
 func (s *Server) open() (err error) {
+	if s.store == nil { // otherwise the state has waited for a repair
+		if err := s.openFiles(); err != nil {
+			return err
+		}
+	}
+	s.state, err = s.store.State(s.cluster.Shard)
+	return err
+}
+
+func (s *Server) openFiles() (err error) {
 	if s.store, err = store.Open(s.o.Dir, s.o.Store); err != nil {
 		return err
 	}
 	o := s.o.Log
 	o.Voters, o.Start = s.members, s.store.Last().Start
-	if s.log, err = raftlog.Open(s.o.Dir, o); err != nil {
-		return err
-	}
-	s.state, err = s.store.State(s.cluster.Shard)
+	s.repairs.attach(s.store, s.members)
+	s.log, err = raftlog.Open(s.o.Dir, o)
 	return err
 }
 
@@ -192,6 +218,7 @@ func (s *Server) event(level int, text string, attrs ...any) {
 // tell lets the host send the output that is ready. If the output says that the process must end, no message leaves.
 func (s *Server) tell(next part) (Step, error) {
 	o := &s.out
+	s.repairs.flush(o)
 	if o.Alarm != "" {
 		if err := s.o.Dir.SetAlarm(o.Alarm); err != nil { // it is in force all the same, until the process ends
 			s.event(raftgroup.LevelError, "cannot write the alarm to disk", "alarm", o.Alarm, "err", err)

@@ -26,6 +26,7 @@ import (
 const (
 	siteAccounts = 2000 // several pages
 	siteOpening  = 1000
+	askConn      = 99 // the connection whose replies a site keeps
 )
 
 // site is a bank that can split: servers on disks that crash, and a network that loses messages.
@@ -47,6 +48,11 @@ type site struct {
 	sent                      map[uint64]ledger.Transfer          // by request
 	// leaders has the leader of every term of a cluster.
 	leaders map[[2]uint64]uint64
+	// historyBytes is the size of the files of a history that begins from now on.
+	historyBytes int64
+	// reply is the last of the replies to askConn.
+	reply   *wire.Reply
+	replies int
 }
 
 // node is one server and its disk.
@@ -143,7 +149,7 @@ func (s *site) start(id shard.ServerID) {
 	}
 	n.server, n.failed = New(Options{
 		Dir: dir, Random: s.random.Uint64(), Replace: n.replace, Force: n.force, NoFounding: s.noFounding,
-		Store:   store.Options{Table: n.table, Window: 64, CacheBytes: 4096, FilterBytes: 4096},
+		Store:   store.Options{Table: n.table, Window: 64, CacheBytes: 4096, FilterBytes: 4096, HistoryBytes: s.historyBytes},
 		Log:     raftlog.Options{SegmentBytes: s.segmentBytes},
 		Keeper:  store.KeeperOptions{EveryBytes: 16 << 10, MaxLogBytes: s.maxLogBytes},
 		Replica: replica.Options{Server: id, Topology: n.topology, Keys: s.keys, Limits: replica.Limits{PartBytes: 8 << 10, PartsPerTick: 64 << 10}},
@@ -189,6 +195,9 @@ func (s *site) live(n *node) {
 			err = n.server.Saved(step.Checkpoint.Run())
 		case Prepare:
 			step.Segment.Run()
+		case Work:
+			step.Job.Run()
+			n.server.Worked(step.Job)
 		case Install:
 			n.installs++
 		}
@@ -206,7 +215,10 @@ func (s *site) live(n *node) {
 
 func (s *site) send(n *node, out *replica.Output) {
 	for _, m := range out.Sends {
-		if reply, ok := m.Message.(*wire.Reply); ok && m.Server == 0 {
+		if reply, ok := m.Message.(*wire.Reply); ok && m.Conn == askConn {
+			s.reply = reply
+			s.replies++
+		} else if ok && m.Server == 0 {
 			if p := s.sent[reply.Request]; reply.Status == wire.StatusOK {
 				s.paid[p.ID] = p.Debit
 			}

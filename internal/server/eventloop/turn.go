@@ -6,6 +6,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/server/repair"
 	"raftbank/internal/server/replica"
 )
 
@@ -27,30 +28,43 @@ type Input struct {
 // Take steps in what has arrived, while the server waits.
 func (s *Server) Take(inputs []Input) {
 	for i := range inputs {
-		in := &inputs[i]
-		switch {
-		case s.replica == nil:
-			s.stepForming(in)
-		case in.Peer != 0:
-			s.replica.StepPeer(in.Peer, in.Message)
-		case in.Message == nil:
-			s.replica.CloseConn(in.Conn)
-		default:
-			if in.Token != "" {
-				s.replica.Identify(in.Conn, in.Token)
-			}
-			s.replica.StepClient(in.Conn, in.Message)
+		s.take(&inputs[i])
+	}
+}
+
+func (s *Server) take(in *Input) {
+	defer s.stallOnPanic()
+	switch {
+	case in.Peer != 0 && repair.IsMessage(in.Message):
+		// After a loss of entries, the servers may have different rows at one position.
+		if s.replica == nil || s.replica.Group.Alarm() == "" {
+			s.repairs.exchange.Step(in.Peer, in.Message)
 		}
+	case s.replica == nil:
+		s.stepForming(in)
+	case in.Peer != 0:
+		s.replica.StepPeer(in.Peer, in.Message)
+	case in.Message == nil:
+		s.replica.CloseConn(in.Conn)
+	default:
+		if in.Token != "" {
+			s.replica.Identify(in.Conn, in.Token)
+		}
+		s.replica.StepClient(in.Conn, in.Message)
 	}
 }
 
 // Tick advances the server's time by 50 ms, while it waits. Errors: as of Next.
 func (s *Server) Tick() error {
+	defer s.stallOnPanic()
 	if s.ticks.stopping > 0 {
 		s.ticks.stopping++
 	}
+	yield := s.repairs.tick()
 	if s.replica == nil {
-		s.former.Tick()
+		if s.former != nil {
+			s.former.Tick()
+		}
 		if s.ticks.forming++; s.ticks.forming%waitingEveryTicks == 0 {
 			s.logWaiting()
 		}
@@ -58,7 +72,7 @@ func (s *Server) Tick() error {
 	}
 	s.replica.Tick()
 	s.store.Tick()
-	if s.ticks.stopping > 0 {
+	if s.ticks.stopping > 0 || yield {
 		// Just after a quorum check no follower counts as active, so the first attempt can find none.
 		s.replica.Group.TransferLeadership()
 	}
@@ -88,7 +102,7 @@ func (s *Server) Stop() {
 // turn is the first half of a turn of the replica, if it has work.
 func (s *Server) turn() (Step, error) {
 	s.replica.SetClock(s.nowNs, s.clock.ignoredNs())
-	if !s.replica.HasWork() && len(s.events) == 0 {
+	if !s.replica.HasWork() && len(s.events) == 0 && s.repairs.out.Empty() {
 		return s.keep()
 	}
 	s.out = s.replica.Turn(s.nowNs)
@@ -138,7 +152,7 @@ func (s *Server) Saved(err error) error {
 		return fmt.Errorf("checkpoint: %w", err)
 	}
 	c := s.keeper.Done(s.saving)
-	if s.saving.Last() {
+	if s.saving.Last() && s.replica != nil {
 		s.replica.Group.Checkpointed(c.Index, c.Term)
 	}
 	s.saving = nil
@@ -159,7 +173,14 @@ func (s *Server) prepare() (Step, error) {
 }
 
 // Worked takes a job that Work has run, while the server waits.
-func (s *Server) Worked(j *replica.Job) { s.replica.JobDone(j) }
+func (s *Server) Worked(j *replica.Job) {
+	if stall := s.repairs.stall; stall != nil {
+		stall.jobs--
+		return
+	}
+	defer s.stallOnPanic()
+	s.replica.JobDone(j)
+}
 
 // rest ends a round of the loop.
 func (s *Server) rest() (Step, error) {

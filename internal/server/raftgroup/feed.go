@@ -1,6 +1,7 @@
 package raftgroup
 
 import (
+	"errors"
 	"maps"
 	"slices"
 
@@ -10,7 +11,10 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// Source reads a checkpoint that other replicas fetch; store.Store is one. Errors are fatal.
+// ErrPartDamaged says that a Source cannot read a part until its history is repaired.
+var ErrPartDamaged = errors.New("a part of the checkpoint is damaged")
+
+// Source reads a checkpoint that other replicas fetch. Errors are fatal, except for ErrPartDamaged.
 type Source interface {
 	// Pin keeps the newest checkpoint readable until Unpin; false: there is none.
 	Pin() (wire.Manifest, bool, error)
@@ -127,6 +131,9 @@ func (f *feeder) serve() {
 		if m.Index == f.pinned.Index {
 			f.sent[id] = fetchedBy(&f.pinned, m)
 			data, ok, err := f.options.Source.Part(m.Kind, m.Position, f.options.PartBytes)
+			if errors.Is(err, ErrPartDamaged) {
+				continue // the receiver asks again, or takes the offer of the next leader
+			}
 			if err != nil {
 				f.out.Fail(err)
 				return

@@ -55,7 +55,7 @@ func (r *Replica) serveFinalWaits() {
 	finalBeforeNs := r.state.FinalBeforeNs()
 	for _, w := range waits {
 		if w.atNs < finalBeforeNs || r.Group.Now() >= w.until {
-			w.then()
+			r.answerOrDelay(w.call, w.then)
 		} else {
 			r.lead.finalWaits = append(r.lead.finalWaits, w)
 		}

@@ -35,6 +35,11 @@ func (r *Replica) change(c call, m *wire.ChangeRequest) {
 	if refused != nil && !r.mayCancel(c, refused) {
 		return
 	}
+	if r.damaged() {
+		for _, change := range m.Changes {
+			r.state.PrereadChange(change)
+		}
+	}
 	r.takeChanges(c, m.Changes)
 }
 

@@ -23,6 +23,8 @@ type Job struct {
 	done    func()          // called in the event loop afterwards
 	archive *ledger.Archive // nil until it starts
 	lane    lane
+	damage  Damage
+	failure error // the damage that has interrupted run
 
 	// The server's own jobs have none of these.
 	calls    []call  // copies of one request, from one connection
@@ -38,8 +40,9 @@ type lane struct {
 	kind   wire.QueryKind
 }
 
-// Run does the work, on any goroutine. A failed read panics, as it does in the event loop.
-func (j *Job) Run() { j.run(j.archive) }
+// Run does the work, on any goroutine. It ends early at a damaged block of the history. Any other
+// failed read panics, as it does in the event loop.
+func (j *Job) Run() { j.failure = tryRead(j.damage, func() { j.run(j.archive) }) }
 
 // Archive returns the snapshot that the job reads.
 func (j *Job) Archive() *ledger.Archive { return j.archive }
@@ -55,7 +58,8 @@ type jobs struct {
 func (q *jobs) add(j *Job) { q.queued = append(q.queued, j) }
 
 // Background queues work of the server itself. run is called on another goroutine, and done in the
-// event loop afterwards. Neither is called if the replica is retired before the job starts.
+// event loop afterwards. Neither is called if the replica is retired before the job starts, and
+// done is not called if it is abandoned. A damaged block may interrupt run.
 func (r *Replica) Background(run func(*ledger.Archive), done func()) {
 	r.jobs.add(&Job{run: run, done: done})
 }
@@ -70,6 +74,7 @@ func (r *Replica) NextJob() *Job {
 		if !slices.ContainsFunc(q.running, func(other *Job) bool { return other.lane == j.lane }) {
 			q.queued, q.running = slices.Delete(q.queued, i, i+1), append(q.running, j)
 			j.archive = r.state.Archive()
+			j.damage = r.options.Damage
 			return j
 		}
 	}

@@ -20,6 +20,7 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 	records, digests := cmd.Records[:0], cmd.Digests[:0] // that go into the log
 	var ws []waiter
 	var grows growth
+	damaged := r.damaged()
 	for item, rest := uint32(0), cmd.Records; len(rest) > 0; item++ {
 		op, others := ledger.First(rest)
 		rest = others
@@ -29,6 +30,9 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 		}
 		w := one(c, item)
 		if r.answeredAtOnce(op, digest, w, again) {
+			continue
+		}
+		if damaged && r.delayItem(w, func() { r.state.PrereadOperation(op) }) {
 			continue
 		}
 		if !grows.admitOperation(r, op) {
@@ -55,6 +59,9 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 // answeredAtOnce answers a transfer that this shard knows, or may not vote on yet. It returns false for one that goes into the log.
 func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w waiter, again bool) bool {
 	if again && !op.ChangesHold() {
+		if r.delayItem(w, func() { r.state.PrereadID(op.ID()) }) {
+			return true
+		}
 		if o, known := r.state.Lookup(op.ID()); known {
 			res := recorded(&o, op.Digest())
 			r.options.Keys.CompareText(r.state, op, res, true)

@@ -235,7 +235,7 @@ func (r *Replica) answerQueries() {
 				c.yield(b.holder) // cheap queries do not need this: their round takes only a few turns
 			}
 			q.memory.Release(b.holder, wire.MemoryOf(m))
-			r.serve(b.conn, m)
+			r.answerOrDelay(call{conn: b.conn, request: wire.HeaderOf(m).Request}, func() { r.serve(b.conn, m) })
 		}
 	}
 }

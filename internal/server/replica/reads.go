@@ -106,7 +106,7 @@ func (r *Replica) serveReads() {
 		}
 		r.reads.waiting -= len(b.reads)
 		for _, op := range b.reads {
-			op.serve()
+			r.answerOrDelay(op.call, op.serve)
 		}
 	}
 }

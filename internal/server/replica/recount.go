@@ -103,7 +103,8 @@ func (r *Replica) recount(c call, done func(*ledger.Count)) {
 		r.busy(c, fmt.Sprintf("too many requests wait for the sum of all accounts: one caller can have at most %d", maxCountWaiters/2))
 		return
 	}
-	r.recounts.waiting = append(r.recounts.waiting, countWaiter{call: c, holder: holder, done: done})
+	answer := func(count *ledger.Count) { r.answerOrDelay(c, func() { done(count) }) }
+	r.recounts.waiting = append(r.recounts.waiting, countWaiter{call: c, holder: holder, done: answer})
 }
 
 // answerAfterCount is recount for a request that was routed by the applied placement table.

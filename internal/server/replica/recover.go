@@ -84,8 +84,12 @@ func (r *Replica) drainParticipant() {
 		})
 	}
 	for _, s := range e.Settled {
-		if w := r.settling.take(s); w != nil {
+		switch w := r.settling.take(s); {
+		case w == nil:
+		case w.kind == settleDeferral: // BUSY would also refuse the request's other transfers
 			w.done(s)
+		default:
+			r.answerOrDelay(w.call, func() { w.done(s) })
 		}
 	}
 	// What counts as a FINISH's size is what applying it costs.

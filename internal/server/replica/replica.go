@@ -81,6 +81,8 @@ type Options struct {
 	Random uint64
 	Source raftgroup.Source
 	Intake raftgroup.Intake
+	// Damage recognizes damaged blocks of the history; nil: every failed read panics.
+	Damage Damage
 	// Search answers searches and totals; nil: they are refused.
 	Search view.SearchIndex
 	// Unsent returns how many bytes of answers to a client's connection have not left; nil: never any.

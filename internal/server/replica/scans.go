@@ -91,8 +91,16 @@ func (r *Replica) setScan(j *Job, s *view.Scan) {
 			}
 			return
 		}
-		v, err := s.Answer(r.view())
+		var v any
+		var err error
+		if j.failure == nil {
+			j.failure = tryRead(r.options.Damage, func() { v, err = s.Answer(r.view()) })
+		}
 		for i, c := range calls {
+			if j.failure != nil {
+				r.delay(c, j.failure)
+				continue
+			}
 			if i == 0 || err != nil {
 				r.tell(c, v, err)
 				continue

@@ -24,7 +24,7 @@ func (r *Replica) StepPeer(from shard.ServerID, m wire.Message) {
 	case *wire.InquireRequest:
 		c := call{server: uint32(from), request: m.Request}
 		if r.admit(c, m) {
-			r.inquire(c, m)
+			r.answerOrDelay(c, func() { r.inquire(c, m) })
 		}
 	case *wire.TableRequest:
 		c := call{server: uint32(from), request: m.Request}
@@ -73,7 +73,7 @@ func (r *Replica) serve(conn uint64, m wire.Message) {
 	case *wire.FinishRequest:
 		r.finish(c, m)
 	case *wire.ChangeRequest:
-		r.change(c, m)
+		r.answerOrDelay(c, func() { r.change(c, m) })
 	case *wire.InquireRequest:
 		r.inquire(c, m)
 	case *wire.StatusRequest:

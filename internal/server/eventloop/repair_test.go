@@ -1,0 +1,280 @@
+package eventloop
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/repair"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/store"
+)
+
+// agedSite is a cluster whose first payments are behind every checkpoint and window of ids.
+type agedSite struct {
+	*site
+	rows []byte // the history before any damage
+}
+
+func agedPayment(n int) ledger.Operation {
+	t := ledger.Transfer{ID: ledger.TransferID{2, byte(n >> 8), byte(n)}, Debit: shard.Account(n + 1), Credit: siteAccounts, Amount: ledger.Units(1)}
+	return ledger.Operation{t.Record()}.WithText("private")
+}
+
+func newAgedSite(t *testing.T, servers int, historyBytes int64) *agedSite {
+	s := &agedSite{site: newSite(t, 1, servers)}
+	s.historyBytes = historyBytes
+	s.restartAll()
+	for n := 0; n < 800; n += 20 {
+		var records []ledger.Record
+		for i := range 20 {
+			records = append(records, agedPayment(n+i)...)
+		}
+		s.ask(s.leader(1), &wire.TransferRequest{Records: records})
+		s.tick(2)
+	}
+	s.rows = s.leader(1).state().RawRows(0, 1600)
+	return s
+}
+
+func (s *agedSite) restartAll() {
+	for _, id := range s.servers(1) {
+		s.kill(id)
+	}
+	s.startAll(1)
+	s.until("there is a leader", func() bool { return s.leader(1) != nil })
+}
+
+// ask returns the last reply that a request gets without a tick, or an empty one.
+func (s *agedSite) ask(n *node, m wire.Message) *wire.Reply {
+	*wire.HeaderOf(m) = wire.Header{Request: 1, Shard: 1, Placement: shard.FirstVersion}
+	s.reply = &wire.Reply{}
+	n.inbox = append(n.inbox, Input{Conn: askConn, Message: m})
+	s.run()
+	return s.reply
+}
+
+// flip changes a bit of the first history file. A negative offset counts from its end.
+func (s *agedSite) flip(id shard.ServerID, offset int64) {
+	s.t.Helper()
+	f, err := s.nodes[id].fs.OpenReadWrite("data/state/history-0000000000.seg", vfs.WriteCategoryUnspecified)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	if offset < 0 {
+		info, _ := f.Stat()
+		offset += info.Size()
+	}
+	b := []byte{0}
+	_, readErr := f.ReadAt(b, offset)
+	_, writeErr := f.WriteAt([]byte{b[0] ^ 1}, offset)
+	if err := errors.Join(readErr, writeErr, f.Sync(), f.Close()); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *agedSite) damageRow(id shard.ServerID, row uint64) {
+	s.flip(id, int64(1+row/store.BlockRows)*4096)
+}
+
+// rowOf returns the first row of an agedPayment.
+func (s *agedSite) rowOf(payment int) uint64 {
+	return uint64(bytes.Index(s.rows, agedPayment(payment)[0][:32]) / ledger.RowSize)
+}
+
+func allRows() wire.Message {
+	return &wire.QueryRequest{Kind: wire.QueryRows, Cursor: "0", Limit: 1600}
+}
+
+// wantRows reads every server's history, as a backup does, and checks the bank.
+func (s *agedSite) wantRows() {
+	s.t.Helper()
+	for _, id := range s.servers(1) {
+		s.until("the rows are read", func() bool { return s.ask(s.nodes[id], allRows()).Status == wire.StatusOK })
+		if !bytes.Equal(s.reply.Body, s.rows) {
+			s.t.Errorf("server %s has other rows", id)
+		}
+	}
+	s.checkBank()
+}
+
+func (s *agedSite) wantReply(got *wire.Reply, status wire.Status, text string) {
+	s.t.Helper()
+	if got.Status != status || !strings.Contains(got.Text, text) {
+		s.t.Fatalf("got status %d and %q, want %d and %q", got.Status, got.Text, status, text)
+	}
+}
+
+func (s *agedSite) wantStalled(ids ...shard.ServerID) {
+	s.t.Helper()
+	for _, id := range ids {
+		s.wantReply(s.ask(s.nodes[id], allRows()), wire.StatusNotReady, "has paused: rows ")
+	}
+}
+
+// erase erases the texts of payments in one entry, and in the expected rows.
+func (s *agedSite) erase(payments ...int) *wire.Reply {
+	m := &wire.ChangeRequest{}
+	for _, n := range payments {
+		m.Changes = append(m.Changes, ledger.EraseText(agedPayment(n).ID()))
+		ledger.EraseRow(s.rows[(s.rowOf(n)+1)*ledger.RowSize:])
+	}
+	return s.ask(s.leader(1), m)
+}
+
+func dropRepairs(_, _ shard.ServerID, m wire.Message) bool { return repair.IsMessage(m) }
+
+func TestReadsWaitForTheRepair(t *testing.T) {
+	s := newAgedSite(t, 3, 0)
+	n, id := s.leader(1), agedPayment(20).ID()
+	replica := n.server.Replica()
+	for _, m := range []wire.Message{
+		allRows(),
+		&wire.QueryRequest{Kind: wire.QueryTransfer, Strong: true, ID: id},
+		&wire.QueryRequest{Kind: wire.QueryStatement, Strong: true, Account: 21},
+		&wire.QueryRequest{Kind: wire.QueryEvents, Cursor: "0", Limit: 100},
+		&wire.QueryRequest{Kind: wire.QueryRelated, Strong: true, Text: `{"accounts":[21]}`},
+		&wire.StatusRequest{IDs: []ledger.TransferID{agedPayment(100).ID(), id}},
+		&wire.InquireRequest{Items: []wire.Inquiry{{ID: id}}},
+		&wire.CancelRequest{IDs: []ledger.TransferID{id}},
+	} {
+		t.Logf("%T %+v", m, m)
+		n.state().Rows(500, 1) // which replaces the cached block
+		s.damageRow(n.id, s.rowOf(20))
+		s.replies = 0
+		s.wantReply(s.ask(n, m), wire.StatusBusy, "rows 31 to 61 of the history of C1 are damaged")
+		if s.replies != 1 {
+			t.Errorf("got %d replies, want no partial answer", s.replies)
+		}
+		s.tick(2)
+		s.wantReply(s.ask(n, m), wire.StatusOK, "")
+	}
+	if n.server.Replica() != replica || s.leader(1) != n {
+		t.Error("a read has interrupted the leader")
+	}
+	s.wantRows()
+}
+
+func TestBackupFromTwoDamagedFollowers(t *testing.T) {
+	s := newAgedSite(t, 3, 0)
+	follower := s.leader(1).id%3 + 1
+	s.damageRow(follower, 100)
+	s.damageRow(follower%3+1, 200)
+	s.wantRows()
+}
+
+func TestReplaceFromALeaderWithADamagedPackedFile(t *testing.T) {
+	s := newAgedSite(t, 3, 8*4096)
+	n := s.leader(1)
+	s.until("a file is packed", func() bool { return n.server.Store().Figures()["history_files_to_pack"] == 0 })
+	s.flip(n.id, -20)
+	s.replace(n.id%3 + 1)
+	if got := n.server.Repairs(); got != (repair.Status{Repaired: 1}) {
+		t.Errorf("the leader has %+v, want one repaired block", got)
+	}
+	s.wantRows()
+}
+
+func TestErasureMeetsDamageOnAllServers(t *testing.T) {
+	s := newAgedSite(t, 3, 0)
+	for _, id := range s.servers(1) {
+		s.damageRow(id, s.rowOf(20*int(id)))
+	}
+	s.drop = dropRepairs
+	s.wantReply(s.erase(20, 40, 60), wire.StatusLost, "are damaged")
+	s.tick(60)
+	s.drop = nil
+	s.until("all have repaired a block", func() bool {
+		return s.nodes[1].server.Repairs().Repaired+s.nodes[2].server.Repairs().Repaired+s.nodes[3].server.Repairs().Repaired == 3
+	})
+	s.checkBank()
+	s.wantRows()
+}
+
+func TestHalfAppliedEntryPaysOnce(t *testing.T) {
+	s := newAgedSite(t, 3, 0)
+	n := s.leader(1)
+	s.damageRow(n.id, s.rowOf(20))
+	s.ask(n, &wire.TransferRequest{Records: append(agedPayment(900), agedPayment(20)...)})
+	s.wantStalled(n.id)
+	s.checkBank()
+	s.wantRows()
+	for _, payment := range []int{20, 900} {
+		if rows := n.state().RowsOf(agedPayment(payment).ID()); len(rows) != 1 {
+			t.Errorf("payment %d has %d rows, want 1", payment, len(rows))
+		}
+	}
+}
+
+func TestDamagedServersStartTogether(t *testing.T) {
+	s := newAgedSite(t, 3, 0)
+	for _, id := range s.servers(1) {
+		s.damageRow(id, s.nodes[id].server.Store().Last().Rows-store.BlockRows)
+		s.kill(id)
+	}
+	s.startAll(1)
+	s.wantStalled(1, 2, 3)
+	s.checkBank()
+	s.wantRows()
+}
+
+func TestCopyOfALaggingPeerBringsNoTextBack(t *testing.T) {
+	s := newAgedSite(t, 3, 0)
+	n := s.leader(1)
+	lagging := n.id%3 + 1
+	s.drop = func(_, to shard.ServerID, m wire.Message) bool { return to == lagging && !repair.IsMessage(m) }
+	s.erase(20)
+	s.tick(2)
+	s.damageRow(n.id, s.rowOf(20))
+	s.damageRow(lagging%3+1, s.rowOf(20))
+	s.until("the leader has the block", func() bool { return s.ask(n, allRows()).Status == wire.StatusOK })
+	s.drop = nil
+	s.checkBank()
+	s.wantRows()
+}
+
+func TestLeaderHandsOverIfNoPeerSendsCopies(t *testing.T) {
+	s := newAgedSite(t, 3, 0)
+	s.drop = dropRepairs // as earlier releases do
+	s.damageRow(s.leader(1).id, 100)
+	s.until("a leader answers", func() bool { return s.ask(s.leader(1), allRows()).Status == wire.StatusOK })
+}
+
+func TestPaymentsContinueBesideALostBlock(t *testing.T) {
+	const want = "rows 31 to 61 of the history of C1 are damaged, and no server has an intact copy"
+	for _, servers := range []int{1, 3} {
+		s := newAgedSite(t, servers, 0)
+		n := s.leader(1)
+		for _, id := range s.servers(1) {
+			s.damageRow(id, s.rowOf(20))
+		}
+		for i, again := range []bool{true, false} {
+			reply := s.ask(n, &wire.TransferRequest{Again: again, Records: append(agedPayment(20), agedPayment(900+i)...)})
+			if len(reply.Committed) != 1 || reply.Committed[0] != (wire.Run{First: 1, Count: 1}) {
+				t.Fatalf("got %+v, want only the second payment committed", reply)
+			}
+		}
+		s.tick(2)
+		s.wantReply(s.ask(n, allRows()), wire.StatusBusy, want)
+		s.wantReply(s.erase(20), wire.StatusBusy, "raftbank restore")
+		if got := n.server.Repairs(); got.Lost != 1 || got.Repairing != 0 || got.Stalled {
+			t.Errorf("got %+v, want one lost block", got)
+		}
+		s.checkBank()
+	}
+}
+
+func TestSingleServerNamesTheRowsThatItCannotApplyWithout(t *testing.T) {
+	s := newAgedSite(t, 1, 0)
+	s.damageRow(1, s.rowOf(20))
+	s.erase(20)
+	if err := s.nodes[1].failed; !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "rows 31 to 61") {
+		t.Errorf("the server ended with %v", err)
+	}
+}

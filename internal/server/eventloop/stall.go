@@ -1,0 +1,105 @@
+package eventloop
+
+import (
+	"fmt"
+
+	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/server/replica"
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/store"
+)
+
+// stall is a server that has met a damaged block while it loaded or changed its state. An entry may
+// be half applied, so the replica is discarded. The server only exchanges blocks with its peers
+// until that block is repaired, and then starts again from its checkpoint. To Raft, this is a crash
+// and a restart.
+type stall struct {
+	damage *store.HistoryDamage
+	// dirty says that the store has served a state, and must be opened again.
+	dirty bool
+	// jobs of the discarded replica are still reading the store's files.
+	jobs int
+}
+
+// stallOnPanic is deferred around all that reads the history. Other panics pass through.
+func (s *Server) stallOnPanic() {
+	if v := recover(); v != nil && !s.stallOn(v, true) {
+		panic(v)
+	}
+}
+
+// stallOn stalls the server if an error or a recovered panic is damage to the history.
+func (s *Server) stallOn(failure any, dirty bool) bool {
+	damage, ok := store.AsHistoryDamage(failure)
+	if !ok {
+		return false
+	}
+	stall := &stall{damage: damage, dirty: dirty}
+	s.repairs.stall = stall
+	s.out = replica.Output{}
+	if s.replica != nil {
+		stall.jobs = s.replica.RunningJobs()
+		s.out = s.replica.Abandon(s.waiting().Encode())
+	}
+	s.replica = nil
+	s.former = nil
+	s.fetched = false
+	s.event(raftgroup.LevelWarn, "this server pauses until its history is repaired", "file", damage.File,
+		"first_row", damage.Rows.First, "last_row", damage.Rows.End-1)
+	s.next = (*Server).unloaded
+	return true
+}
+
+// unloaded tells the host that the replica is gone, and then its callers.
+func (s *Server) unloaded() (Step, error) {
+	s.next = func(s *Server) (Step, error) { return s.tell((*Server).stalled) }
+	return Step{Do: Unloaded}, nil
+}
+
+// stalled is the turn of a stalled server.
+func (s *Server) stalled() (Step, error) {
+	s.out = replica.Output{Sends: s.answers}
+	s.answers = nil
+	return s.tell((*Server).resume)
+}
+
+// resume ends a stall once its block is repaired and nothing uses the store's files.
+func (s *Server) resume() (Step, error) {
+	if s.ticks.stopping > 0 {
+		return Step{Do: Stop}, nil
+	}
+	r := s.repairs
+	rows := r.stall.damage.Rows
+	progress := r.exchange.Progress(rows)
+	switch {
+	case s.saving != nil || r.stall.jobs > 0:
+	case progress.Done:
+		return s.reload()
+	case rows.End > s.store.Last().Rows && rows != r.replayed:
+		// The replay writes these rows again. It gets one attempt, since the disk may fail there.
+		r.replayed = rows
+		return s.reload()
+	case len(s.cluster.Servers) == 1:
+		return Step{}, datadir.Explain(datadir.ErrDamaged, "%s: %s", r.stall.damage.File, progress.Text)
+	}
+	s.next = (*Server).stalled
+	return Step{Do: Wait}, nil
+}
+
+// reload starts the server again from its checkpoint, and remembers the damage that is left.
+func (s *Server) reload() (Step, error) {
+	if s.repairs.stall.dirty {
+		damage := s.store.Damage()
+		if err := s.Close(); err != nil {
+			return Step{}, fmt.Errorf("close the state after a repair: %w", err)
+		}
+		if err := s.openFiles(); err != nil {
+			return Step{}, err
+		}
+		for _, rows := range damage {
+			s.store.Suspect(rows)
+		}
+	}
+	s.repairs.stall = nil
+	return s.start()
+}

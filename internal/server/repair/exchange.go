@@ -1,0 +1,199 @@
+package repair
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/storage/store"
+)
+
+const (
+	// retryTicks is the least time between two requests for the same rows: 500 ms.
+	retryTicks = 10
+	// overdueRequests is how often rows are requested before their repair counts as overdue.
+	overdueRequests = 3
+)
+
+// Values of raftgroup.EventKey.
+const (
+	EventDamaged  = "history_damaged"
+	EventRepaired = "history_repaired"
+	EventLost     = "history_lost"
+)
+
+// History is the part of store.Store that a repair uses.
+type History interface {
+	Damage() []store.RowRange
+	Copy(want store.RowRange) (store.Copy, error)
+	Repair(c store.Copy) (blocks int, err error)
+}
+
+// Options configure an Exchange.
+type Options struct {
+	Shard shard.ID
+	// Peers are the other servers of the cluster. Those of its parent or child are not: their older
+	// rows are the same, but each cluster has its own erasures.
+	Peers []shard.ServerID
+}
+
+// Exchange is one server's side of all repairs in its cluster. One goroutine owns it.
+type Exchange struct {
+	o        Options
+	out      *raftgroup.Output
+	history  History // nil before Attach
+	founders []uint64
+	now      uint64
+	fetches  []*fetch // one for each damaged range, ascending
+	repaired uint64   // blocks
+}
+
+// fetch is the search for a copy of one damaged range. A range that changes gets a new one.
+type fetch struct {
+	rows     store.RowRange
+	foundAt  uint64 // tick
+	dueAt    uint64 // tick of the next request
+	requests int
+	// lacking are the peers whose latest answer had none of the rows.
+	lacking map[shard.ServerID]bool
+	refusal error // why the latest copy was not used
+}
+
+// New returns an Exchange that adds its messages, events and fatal errors to out.
+func New(o Options, out *raftgroup.Output) *Exchange { return &Exchange{o: o, out: out} }
+
+// Attach sets the history, and the raft ids that founded the log from which it comes.
+func (x *Exchange) Attach(h History, founders []uint64) {
+	x.history = h
+	x.founders = founders
+}
+
+// Tick requests one damaged range from all peers. The ranges take turns, because one may have to be
+// repaired before the erasures of another are known. The newest damage comes first: a caller is
+// probably waiting for it.
+func (x *Exchange) Tick() {
+	x.now++
+	x.followDamage()
+	if len(x.fetches) == 0 {
+		return
+	}
+	f := slices.MinFunc(x.fetches, func(a, b *fetch) int {
+		return cmp.Or(cmp.Compare(a.dueAt, b.dueAt), cmp.Compare(b.foundAt, a.foundAt))
+	})
+	if f.dueAt > x.now {
+		return
+	}
+	f.dueAt = x.now + retryTicks
+	f.requests++
+	for _, peer := range x.o.Peers {
+		x.send(peer, message{kind: kindRequest, wanted: f.rows})
+	}
+}
+
+// followDamage makes the fetches match the history's damage.
+func (x *Exchange) followDamage() {
+	if x.history == nil {
+		return
+	}
+	var fetches []*fetch
+	for _, rows := range x.history.Damage() {
+		f := x.overlapping(rows)
+		if f == nil {
+			x.event(raftgroup.LevelWarn, "found damage in the history", rows, EventDamaged)
+		}
+		if f == nil || f.rows != rows {
+			f = &fetch{rows: rows, foundAt: x.now, lacking: map[shard.ServerID]bool{}}
+			x.logIfLost(f)
+		}
+		fetches = append(fetches, f)
+	}
+	x.fetches = fetches
+}
+
+// overlapping returns the first fetch that has any of the rows, or nil.
+func (x *Exchange) overlapping(rows store.RowRange) *fetch {
+	i, _ := slices.BinarySearchFunc(x.fetches, rows.First, func(f *fetch, row uint64) int {
+		return cmp.Compare(f.rows.End-1, row)
+	})
+	if i == len(x.fetches) || x.fetches[i].rows.First >= rows.End {
+		return nil
+	}
+	return x.fetches[i]
+}
+
+// Step takes a message for which IsMessage holds. The transport has authenticated the sender.
+func (x *Exchange) Step(from shard.ServerID, envelope wire.Message) {
+	m, ok := decode(envelope.(*wire.Reply).Body)
+	if !ok || x.history == nil || !slices.Contains(x.o.Peers, from) {
+		return
+	}
+	if m.shard != x.o.Shard || !slices.Equal(m.founders, x.founders) {
+		return // another log has other rows at the same positions
+	}
+	switch m.kind {
+	case kindRequest:
+		x.answer(from, m.wanted)
+	case kindAnswer:
+		x.take(from, &m)
+	}
+}
+
+func (x *Exchange) answer(to shard.ServerID, wanted store.RowRange) {
+	c, err := x.history.Copy(wanted)
+	if err != nil {
+		x.out.Fail(err)
+		return
+	}
+	x.send(to, message{kind: kindAnswer, wanted: wanted, copy: c})
+}
+
+// take uses a peer's answer. It may be of any age, because History.Repair adds the erasures that
+// the copy lacks.
+func (x *Exchange) take(from shard.ServerID, m *message) {
+	f := x.overlapping(m.wanted)
+	if f == nil {
+		return
+	}
+	if len(m.copy.Rows) == 0 {
+		if f.rows == m.wanted && !f.lacking[from] {
+			f.lacking[from] = true
+			x.logIfLost(f)
+		}
+		return
+	}
+	delete(f.lacking, from)
+	blocks, err := x.history.Repair(m.copy)
+	if errors.Is(err, store.ErrNotRepaired) {
+		f.refusal = err
+	} else {
+		x.out.Fail(err)
+	}
+	if blocks > 0 {
+		x.repaired += uint64(blocks)
+		x.out.Event(raftgroup.LevelInfo, "repaired the history", "first_row", m.copy.First, "blocks", blocks,
+			"from", uint64(from), raftgroup.EventKey, EventRepaired)
+		x.followDamage()
+	}
+}
+
+// lost reports whether every peer has said that it has no copy. A silent peer may have one.
+func (x *Exchange) lost(f *fetch) bool { return len(f.lacking) == len(x.o.Peers) }
+
+func (x *Exchange) logIfLost(f *fetch) {
+	if x.lost(f) {
+		x.event(raftgroup.LevelError, x.describe(f), f.rows, EventLost)
+	}
+}
+
+func (x *Exchange) event(level int, text string, rows store.RowRange, name string) {
+	x.out.Event(level, text, "first_row", rows.First, "last_row", rows.End-1, raftgroup.EventKey, name)
+}
+
+func (x *Exchange) send(to shard.ServerID, m message) {
+	m.shard = x.o.Shard
+	m.founders = x.founders
+	x.out.Send(to, m.encode())
+}

@@ -1,0 +1,69 @@
+package repair
+
+import (
+	"encoding/binary"
+	"math"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/storage/store"
+	"raftbank/internal/support/codec"
+)
+
+// envelope is the request number of a wire.Reply whose body is a message of this package. Earlier
+// releases close a link at an unknown message type, but ignore a reply to an unknown request.
+const envelope = math.MaxUint64
+
+// Kinds of messages. The numbers are wire format.
+const (
+	kindRequest = 1
+	kindAnswer  = 2
+)
+
+// message requests some rows, or answers such a request.
+type message struct {
+	kind     byte
+	shard    shard.ID
+	founders []uint64
+	wanted   store.RowRange
+	copy     store.Copy // of an answer; it has no rows if the sender has none of the wanted ones
+}
+
+// IsMessage reports whether a peer's message is for Exchange.Step.
+func IsMessage(m wire.Message) bool {
+	reply, ok := m.(*wire.Reply)
+	return ok && reply.Request == envelope
+}
+
+// encode writes, little endian: kind 1, shard 4, number of founders 4, founders 8 each, first and
+// end of the wanted rows 8 each, Copy.First 8, Copy.Applied 8, the rows, CRC32C of all this 4.
+func (m *message) encode() wire.Message {
+	le := binary.LittleEndian
+	b := le.AppendUint32([]byte{m.kind}, uint32(m.shard))
+	b = le.AppendUint32(b, uint32(len(m.founders)))
+	for _, id := range m.founders {
+		b = le.AppendUint64(b, id)
+	}
+	for _, n := range []uint64{m.wanted.First, m.wanted.End, m.copy.First, m.copy.Applied} {
+		b = le.AppendUint64(b, n)
+	}
+	b = append(b, m.copy.Rows...)
+	return &wire.Reply{Request: envelope, Status: wire.StatusOK, Body: le.AppendUint32(b, wire.SumPart(b))}
+}
+
+// decode reads the body that encode wrote. ok is false for anything else.
+func decode(body []byte) (m message, ok bool) {
+	end := len(body) - 4
+	if end < 0 || wire.SumPart(body[:end]) != binary.LittleEndian.Uint32(body[end:]) {
+		return m, false
+	}
+	r := codec.NewReader(body[:end])
+	m.kind = r.Byte()
+	m.shard = shard.ID(r.Uint32())
+	for range r.Count(8) {
+		m.founders = append(m.founders, r.Uint64())
+	}
+	m.wanted = store.RowRange{First: r.Uint64(), End: r.Uint64()}
+	m.copy = store.Copy{First: r.Uint64(), Applied: r.Uint64(), Rows: r.Rest()}
+	return m, r.End() == nil && m.wanted.First < m.wanted.End
+}

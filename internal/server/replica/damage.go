@@ -1,0 +1,106 @@
+package replica
+
+import (
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+)
+
+// A read of a damaged block of the history panics. This file recovers where the read has changed
+// nothing, and lets the caller retry. Any other such panic reaches the replica's owner, which must
+// then call Abandon.
+
+// Damage tells a replica about damaged blocks of its history.
+type Damage interface {
+	// Known reports whether any block is known to be damaged.
+	Known() bool
+	// Cause returns the damage behind a recovered panic, or nil. Any goroutine may call it.
+	Cause(recovered any) error
+	// Delays notes that a request waits for the repair of a Cause, and returns what to tell its caller.
+	Delays(cause error) string
+}
+
+// tryRead calls read, and returns the damage that has interrupted it. d may be nil.
+func tryRead(d Damage, read func()) (cause error) {
+	if d != nil {
+		defer func() {
+			v := recover()
+			if v == nil {
+				return
+			}
+			cause = d.Cause(v)
+			if cause == nil {
+				panic(v)
+			}
+		}()
+	}
+	read()
+	return nil
+}
+
+// answerOrDelay calls answer, which must not read the history after it has proposed anything.
+func (r *Replica) answerOrDelay(c call, answer func()) {
+	if c == (call{}) { // the replica's own work, which no caller would retry
+		answer()
+		return
+	}
+	if cause := tryRead(r.options.Damage, answer); cause != nil {
+		r.delay(c, cause)
+	}
+}
+
+// delay replies BUSY to a request that needs a damaged block. Clients of every release retry that
+// without delaying their payments. A partial answer is dropped: a missing id would count as unknown.
+func (r *Replica) delay(c call, cause error) {
+	*r.answers.get(c) = answer{}
+	r.busy(c, r.options.Damage.Delays(cause))
+}
+
+// delayItem reports whether read meets a damaged block, and if so lets the caller retry one item
+// of its request. The other items are not affected.
+func (r *Replica) delayItem(w waiter, read func()) bool {
+	cause := tryRead(r.options.Damage, read)
+	if cause == nil {
+		return false
+	}
+	r.options.Damage.Delays(cause)
+	r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultDefer})
+	return true
+}
+
+// damaged reports whether a leader must read an entry's rows before it proposes the entry. If no
+// replica has them, that entry would stop the cluster.
+func (r *Replica) damaged() bool { return r.options.Damage != nil && r.options.Damage.Known() }
+
+// Abandon ends a replica that a panic has interrupted. It does not read the state, which may have
+// half of an entry. All callers get LOST with a text, the one status that promises nothing.
+func (r *Replica) Abandon(text string) Output {
+	calls := slices.Concat(r.answers.order, r.queue.calls(), r.reads.drop(), r.settling.calls(), r.recounts.calls())
+	for _, w := range r.lead.finalWaits {
+		calls = append(calls, w.call)
+	}
+	for _, w := range r.withheld.replies {
+		calls = append(calls, w.call)
+	}
+	for _, j := range slices.Concat(r.jobs.running, r.jobs.queued) {
+		calls = append(calls, j.calls...)
+	}
+	for _, class := range r.queries.classes {
+		for _, b := range class.order {
+			for _, m := range b.queries {
+				calls = append(calls, call{conn: b.conn, request: wire.HeaderOf(m).Request})
+			}
+		}
+	}
+	out := Output{Events: r.out.Events, Fatal: r.out.Fatal, Alarm: r.out.Alarm}
+	answered := map[call]bool{{}: true}
+	for _, c := range calls {
+		if c.server == 0 && !answered[c] {
+			answered[c] = true
+			reply := &wire.Reply{Request: c.request, Status: wire.StatusLost, Text: text}
+			out.Sends = append(out.Sends, Send{Conn: c.conn, Message: reply})
+		}
+	}
+	return out
+}
