@@ -36,6 +36,8 @@ type AccountQuery struct {
 	// left out, so a page that is not the last can be short or empty. It cannot be combined with
 	// Text or Metadata.
 	At time.Time
+	// Overdrawn lists only the accounts with a negative balance, whether or not a credit line covers it.
+	Overdrawn bool
 }
 
 // Accounts lists accounts in the order of their names. next is the After of the next page, or "" on
@@ -104,14 +106,17 @@ func (q *AccountQuery) request() (r wire.QueryRequest, err error) {
 	if err := q.checkSearch(); err != nil {
 		return r, err
 	}
-	o := wire.AccountOptions{Metadata: true, ByState: q.State != ""}
+	o := wire.AccountOptions{Metadata: true, ByState: q.State != "", Overdrawn: q.Overdrawn}
 	o.State, err = parseState(cmp.Or(q.State, AccountOpen), "read")
 	return wire.QueryRequest{Text: q.Prefix, Cursor: q.After, Currency: shard.CurrencyOf(q.Currency), Account: o.Encode()}, err
 }
 
-// keep applies the filters that servers of 0.2.0 and lookups by name ignore.
+// keep applies the filters that older servers and lookups by name ignore.
 func (q *AccountQuery) keep(accounts []AccountInfo) []AccountInfo {
 	return slices.DeleteFunc(accounts, func(a AccountInfo) bool {
+		if q.Overdrawn && !strings.HasPrefix(a.Balance, "-") {
+			return true
+		}
 		return q.Currency != "" && a.Currency != string(q.Currency) || q.State != "" && a.State != q.State
 	})
 }

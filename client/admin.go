@@ -63,7 +63,7 @@ func (c *Client) Upgrade(ctx context.Context) (Upgrade, error) {
 // The upgrade from 0.2.0 also records the decimal places of the bank's currencies. If the configurations
 // disagree about them, nothing is changed and the usage error lists them: decide with FinishUpgradeWith.
 // The upgrade to format level 3 permanently records the list bank_accounts, which must be the same
-// for this client and every server.
+// for this client and every server. Level 4 records this machine's zone offsets for the closed days.
 // Errors: ErrClosed, *Error: it names the servers that are old or silent, or the clusters that cannot be told yet.
 func (c *Client) FinishUpgrade(ctx context.Context) (Upgrade, error) {
 	return c.FinishUpgradeWith(ctx, UpgradeOptions{})
@@ -71,7 +71,11 @@ func (c *Client) FinishUpgrade(ctx context.Context) (Upgrade, error) {
 
 // FinishUpgradeWith is FinishUpgrade with options.
 func (c *Client) FinishUpgradeWith(ctx context.Context, o UpgradeOptions) (Upgrade, error) {
-	return c.operator().FinishUpgradeWith(ctx, o)
+	u, err := c.operator().FinishUpgradeWith(ctx, o)
+	if err == nil {
+		err = c.Books().recordOffsets(ctx)
+	}
+	return u, err
 }
 
 // RevokeToken ends a token before its time, by its id. Every cluster keeps the order in its log, and refuses the token from then on.

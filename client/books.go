@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"raftbank/internal/client/chart"
@@ -66,6 +68,7 @@ type Chart struct {
 	// ClosingThrough is set while a close is running, or if it was interrupted.
 	ClosingThrough string         `json:"closing_through,omitempty" doc:"The last day of a close that is running or was interrupted. Repeat the close to complete it."`
 	Changes        []PeriodChange `json:"changes" nullable:"false" doc:"Every close and reopening, oldest first."`
+	TypeChanges    []TypeChange   `json:"type_changes,omitempty" doc:"Every change of an account's type, oldest first."`
 	// Unchanged is set by SetTimeZone, Close and Reopen if they had nothing to do.
 	Unchanged bool `json:"unchanged,omitempty" doc:"True in the response to a change if the books were already as requested."`
 }
@@ -77,6 +80,14 @@ type PeriodChange struct {
 	Date   string    `json:"date" doc:"The last day that was closed, or the first that was reopened."`
 }
 
+// TypeChange is a change of a company account's type.
+type TypeChange struct {
+	Time     time.Time   `json:"time" doc:"By the bank's clock."`
+	Name     string      `json:"name" doc:"The account's name."`
+	Previous AccountType `json:"previous" doc:"Its type until then."`
+	Type     AccountType `json:"type" doc:"Its type from then on."`
+}
+
 // Chart returns the company's accounts and the state of its periods.
 // Errors: ErrClosed; *Error, unavailable if no cluster answers.
 func (b Books) Chart(ctx context.Context) (Chart, error) {
@@ -84,10 +95,10 @@ func (b Books) Chart(ctx context.Context) (Chart, error) {
 	if err != nil {
 		return Chart{}, err
 	}
-	return chartOf(c), nil
+	return b.chartOf(c), nil
 }
 
-func chartOf(c chart.Copy) Chart {
+func (b Books) chartOf(c chart.Copy) Chart {
 	out := Chart{TimeZone: chart.ZoneOf(c.Chart), TimeZoneFixed: c.Chart.ZoneFixed, ClosedThrough: dateOf(c.Chart.Closed), Changes: []PeriodChange{}}
 	if z, err := zoneOf(c.Chart); err == nil { // otherwise reports say what is wrong
 		out.Today = dateOf(z.dayOf(max(time.Now().UnixNano(), c.BookNs)))
@@ -98,13 +109,18 @@ func chartOf(c chart.Copy) Chart {
 	for _, a := range c.Chart.Accounts[:c.Chart.Usable] {
 		out.Accounts = append(out.Accounts, CompanyAccount{Account(a.Number), a.Name, AccountType(a.Type.String()), c.Chart.Refundable(a.Number)})
 	}
+	before := ledger.NewChart(b.c.topology.BankAccounts)
 	for i, e := range c.Chart.Entries {
 		switch at := time.Unix(0, c.TimeNs(i)).UTC(); e.Kind {
 		case ledger.ChartLock:
 			out.Changes = append(out.Changes, PeriodChange{at, "closed", dateOf(e.Day)})
 		case ledger.ChartReopen:
 			out.Changes = append(out.Changes, PeriodChange{at, "reopened", dateOf(e.Day + 1)})
+		case ledger.ChartType:
+			a := before.Account(e.Account)
+			out.TypeChanges = append(out.TypeChanges, TypeChange{at, a.Name, AccountType(a.Type.String()), AccountType(e.Type.String())})
 		}
+		before.Add(e)
 	}
 	return out
 }
@@ -125,12 +141,28 @@ func (c *Chart) Named(name string) (a CompanyAccount, ok bool) {
 func (b Books) OpenAccount(ctx context.Context, name string, t AccountType) (CompanyAccount, error) {
 	if _, builtIn := b.c.topology.BankAccount(name); !builtIn && (!shard.IsBankName(name) || len(name) > shard.MaxName) {
 		return CompanyAccount{}, badBooks("invalid company account name %.100q: must be @ and a letter, followed by at most %d lower-case letters, digits "+
-			"and . _ -, with : between segments, for example @revenue:usage", name, shard.MaxName-2)
+			"and . _ -, with : between segments, for example %s", name, shard.MaxName-2, similarCompanyName(name))
 	}
 	return b.updateAccount(ctx, ledger.ChartOpen, name, t)
 }
 
-// SetType gives a company account another type, also in the reports of closed periods.
+// numberFirst matches a name that begins with an account code, such as @4000:sales.
+var numberFirst = regexp.MustCompile(`^@([0-9][0-9.]*)[:_ -]?(.*)$`)
+
+// similarCompanyName returns a valid name to suggest for an invalid one.
+func similarCompanyName(name string) string {
+	name = strings.ToLower(name)
+	if m := numberFirst.FindStringSubmatch(name); m != nil {
+		name = "@" + cmp.Or(m[2], "account") + ":" + m[1]
+	}
+	if shard.IsBankName(name) && len(name) <= shard.MaxName {
+		return name
+	}
+	return "@revenue:usage"
+}
+
+// SetType gives a company account another type. Reports that end on a closed day keep the type that
+// the account had at that close, unless it had none.
 // Errors: ErrClosed; *Error: usage, ErrNoAccount, unavailable.
 func (b Books) SetType(ctx context.Context, name string, t AccountType) (CompanyAccount, error) {
 	if _, err := b.find(ctx, name); err != nil {
@@ -153,15 +185,18 @@ func (b Books) updateAccount(ctx context.Context, kind ledger.ChartKind, name st
 // day. It applies to earlier payments too. It is UTC until then, and can be set once, before the first Close.
 // Errors: ErrClosed; *Error: usage, ErrOtherSettings, unavailable.
 func (b Books) SetTimeZone(ctx context.Context, name string) (Chart, error) {
-	e := ledger.ChartEntry{Kind: ledger.ChartZone, Text: name}
-	if _, err := time.LoadLocation(name); err != nil || name == "Local" || name == "localtime" || ledger.NewChart(nil).Refusal(e) != ledger.ReasonNone {
-		return Chart{}, badBooks("unknown time zone %.100q: use an IANA name, such as Europe/Berlin or UTC", name)
+	if invalid := checkZoneName(name); invalid != nil {
+		// A program may set its zone at every start, with a name that an earlier release accepted.
+		if c, err := b.current(ctx, 0); err != nil || chart.ZoneOf(c.Chart) != name {
+			return Chart{}, invalid
+		}
 	}
-	return b.update(ctx, e)
+	return b.update(ctx, ledger.ChartEntry{Kind: ledger.ChartZone, Text: name})
 }
 
 // Close locks the books through a day that has ended: payments with an effective date up to it are
-// refused with ErrPeriodLocked. When it returns, the amounts of those days are final. It waits up to
+// refused with ErrPeriodLocked. When it returns, the reports of those days are final, whatever the
+// reader's zone data and the later types of the accounts. It waits up to
 // DefaultAuditWait for the transfers that were under way. Closing a day that is closed changes nothing.
 // Errors: ErrClosed; *Error: usage, unavailable.
 func (b Books) Close(ctx context.Context, through string) (Chart, error) {
@@ -189,8 +224,8 @@ func (b Books) update(ctx context.Context, e ledger.ChartEntry) (Chart, error) {
 		b, wait := c.Books(), finalWait{since: time.Now()}
 		for step := (chart.Step{}); ; {
 			copies, err := b.copies(ctx, c.routes.Shards(), step.FinalNs)
-			if err == nil && e.Kind == ledger.ChartLock {
-				u.EndNs, err = endOfPeriod(copies, e.Day)
+			if err == nil {
+				err = setZone(u, copies)
 			}
 			if err != nil {
 				return Chart{}, err
@@ -199,7 +234,7 @@ func (b Books) update(ctx context.Context, e ledger.ChartEntry) (Chart, error) {
 			case err != nil:
 				return Chart{}, updateError(err, e, chart.Longest(copies).Chart)
 			case step.Done():
-				out := chartOf(copies[0])
+				out := b.chartOf(copies[0])
 				out.Unchanged = unchanged
 				return out, nil
 			case step.Waiting != 0:
@@ -239,17 +274,41 @@ func reopens(c ledger.Change) bool {
 	return e.Kind == ledger.ChartReopen
 }
 
-// endOfPeriod returns the end of a day that is to be closed. Error: usage if it has not ended.
-func endOfPeriod(copies []chart.Copy, day ledger.Day) (endNs int64, err error) {
-	z, err := zoneOf(chart.Longest(copies).Chart)
+// setZone gives an update what it needs of the time zone. Error: usage, also if a day that is to be
+// closed has not ended.
+func setZone(u *chart.Update, copies []chart.Copy) error {
+	longest := chart.Longest(copies).Chart
+	last := u.OffsetsThrough(longest)
+	if last == 0 {
+		return nil
+	}
+	z, err := zoneThrough(longest, last)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	nowNs := max(time.Now().UnixNano(), chart.NewestNs(copies))
-	if endNs = z.endOf(day); endNs > nowNs+int64(auditAhead) {
-		err = badBooks("cannot close %s before it has ended: it is %s in the bank's time zone, %s", dateOf(day), dateOf(z.dayOf(nowNs)), z)
+	// Before the day of the founding, no payment needs an offset.
+	u.Calendar = z.calendar(foundedNs(copies, nowNs)-2*ledger.DayNs, last.OverNs())
+	u.EndNs = z.endOf(u.Entry.Day)
+	if u.EndNs > nowNs+int64(auditAhead) {
+		return badBooks("cannot close %s before it has ended: it is %s in the bank's time zone, %s", dateOf(u.Entry.Day), dateOf(z.dayOf(nowNs)), z)
 	}
-	return endNs, err
+	return nil
+}
+
+// recordOffsets records the zone's offsets for the days that an earlier release has closed.
+func (b Books) recordOffsets(ctx context.Context) error {
+	c, err := b.current(ctx, conn.Patience)
+	if err == nil && c.Chart.Locked != 0 {
+		_, err = b.update(ctx, ledger.ChartEntry{Kind: ledger.ChartOffset})
+	}
+	if e, ok := errors.AsType[*Error](err); ok {
+		explained := *e
+		explained.Message = "cannot record the time zone's offsets for the closed days: " + e.Message
+		explained.Hint = conn.FinishUpgrade
+		return &explained
+	}
+	return err
 }
 
 // updateError converts an error of package chart.
@@ -268,7 +327,7 @@ func updateError(err error, e ledger.ChartEntry, c *ledger.Chart) error {
 		return refused(ReasonOtherSettings, "the bank's time zone is %s. It can be set only once, and only before the first close", chart.ZoneOf(c))
 	case errors.Is(err, chart.ErrReopened):
 		return refused(ReasonOtherSettings, "%s was reopened while it was being closed", dateOf(e.Day))
-	case errors.Is(err, chart.ErrFull) && len(c.Entries) < ledger.MaxChartEntries:
+	case errors.Is(err, chart.ErrFull) && e.Kind == ledger.ChartOpen && len(c.Entries) < ledger.MaxChartEntries:
 		return refused(ReasonFull, "cannot open account %s: a bank can have at most %d company accounts beside @world, @fees and @fx", e.Text, shard.MaxBankAccounts)
 	case errors.Is(err, chart.ErrFull):
 		return refused(ReasonFull, "the company's books have reached their limit of %d changes", ledger.MaxChartEntries)

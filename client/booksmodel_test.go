@@ -54,6 +54,7 @@ func TestReportsMatchAListOfPayments(t *testing.T) {
 			}
 			for _, p := range []Period{{}, closed.Period, {From: "2031-03-30", To: "2031-03-30"}, {From: "2031-03-26", To: "2031-04-30", KnownAt: known}} {
 				m.compareTrialBalance(p)
+				m.compareGrossSheet(p)
 				m.compareJournal(p)
 				for _, name := range []string{"@vat", "@world", m.names[3], m.names[4]} {
 					m.compareStatement(name, p)
@@ -174,6 +175,21 @@ func (m *booksModel) compareTrialBalance(p Period) {
 		if got := linesIn(lines); !maps.Equal(got, want) || len(lines) != len(want) {
 			m.t.Errorf("group of %+v: got %v, want %v", p, got, want)
 		}
+	}
+}
+
+func (m *booksModel) compareGrossSheet(p Period) {
+	var owed, overdrawn int64
+	for name, l := range m.lines(p, func(account string) string { return account }) {
+		if debt := l[0] + l[1] - l[2]; name[0] != '@' {
+			owed += max(-debt, 0)
+			overdrawn += max(debt, 0)
+		}
+	}
+	q := BalanceSheetQuery{ReportQuery: ReportQuery{Period: p}, Gross: true}
+	got := ok[BalanceSheet](m.t)(m.c.Books().BalanceSheet(m.t.Context(), q)).Currencies[1]
+	if got.OwedGross != fmt.Sprint(owed) || got.Overdrawn != fmt.Sprint(overdrawn) || got.Claims != got.Assets.Total {
+		m.t.Errorf("gross balance sheet of %+v: got %+v, want %d owed and %d overdrawn", p, got, owed, overdrawn)
 	}
 }
 

@@ -44,7 +44,7 @@ type moment struct {
 	Span ledger.Span
 	Rows map[shard.ID]uint64 // that hold every payment up to that time
 
-	chart *ledger.Chart // not in cursors
+	chart *ledger.Chart // with the report's types; not in cursors
 }
 
 // fix waits until the period's time is final on all clusters of the view.
@@ -88,7 +88,8 @@ func (b Books) fix(ctx context.Context, p Period) (m moment, err error) {
 		return m, err
 	}
 	// A close that ended after the time was chosen says nothing about the payments up to that time.
-	m.Head.Closed = whole && m.Span.To <= min(chart.Longest(first).Chart.Closed, m.chart.Closed)
+	m.Head.Closed = whole && m.Span.To <= min(chart.Longest(first).Chart.Closed, chart.Longest(copies).Chart.Closed)
+	m.chart = copies[0].ForReport(&m.Span, b.c.topology.BankAccounts)
 	return m, nil
 }
 
@@ -105,16 +106,16 @@ func lastLockChangeNs(c chart.Copy) (ns int64) {
 
 // complete adds what follows from the clusters' answers once the time is final.
 func (m *moment) complete(copies []chart.Copy, todayNs int64) error {
-	m.Bank, m.chart, m.Rows = copies[0].Bank, chart.Longest(copies).Chart, map[shard.ID]uint64{}
-	z, err := zoneOf(m.chart)
+	m.Bank, m.Rows = copies[0].Bank, map[shard.ID]uint64{}
+	z, err := zoneThrough(chart.Longest(copies).Chart, m.Span.To)
 	if err != nil {
 		return err
 	}
-	foundedNs := m.Span.KnownNs
 	for _, c := range copies {
-		m.Rows[c.Shard], foundedNs = c.Rows, min(foundedNs, c.FoundedNs)
+		m.Rows[c.Shard] = c.Rows
 	}
-	if m.Span.Calendar = z.calendar(foundedNs, m.Span.KnownNs); m.Span.To == 0 {
+	m.Span.Calendar = z.calendar(foundedNs(copies, m.Span.KnownNs), m.Span.KnownNs)
+	if m.Span.To == 0 {
 		m.Span.To = z.dayOf(todayNs)
 	}
 	if m.Span.From > m.Span.To {
@@ -122,6 +123,14 @@ func (m *moment) complete(copies []chart.Copy, todayNs int64) error {
 	}
 	m.Head = ReportHead{From: dateOf(m.Span.From), To: dateOf(m.Span.To), TimeZone: z.String(), KnownAt: time.Unix(0, m.Span.KnownNs).UTC()}
 	return nil
+}
+
+// foundedNs returns the time of the bank's first row, or latestNs if that is earlier.
+func foundedNs(copies []chart.Copy, latestNs int64) int64 {
+	for _, c := range copies {
+		latestNs = min(latestNs, c.FoundedNs)
+	}
+	return latestNs
 }
 
 // resume checks that a moment from a cursor is of this bank, and that a request names no other period.

@@ -3,6 +3,8 @@ package client
 import (
 	"fmt"
 	"math"
+	"regexp"
+	"strings"
 	"time"
 
 	"raftbank/api"
@@ -33,34 +35,84 @@ func parseDay(what, text string) (ledger.Day, error) {
 
 func dateOf(day ledger.Day) string { return api.DateOf(day) }
 
-// zone is the bank's time zone.
-type zone struct{ *time.Location }
+// ianaName matches the names of the IANA database. A machine's zone directory also has files such as
+// localtime, posixrules and right/UTC, which other machines lack or read differently.
+var ianaName = regexp.MustCompile(`^((Africa|America|Antarctica|Arctic|Asia|Atlantic|Australia|Brazil|Canada|Chile|Etc|Europe|Indian|Mexico|Pacific|US)/([A-Z][\w-]*/)?)?[A-Z][\w+-]*$`)
+
+// checkZoneName checks the name of a zone that a bank is to get. Error: usage.
+func checkZoneName(name string) error {
+	if ianaName.MatchString(name) && name != "Local" && name != "Factory" {
+		if _, err := time.LoadLocation(name); err == nil {
+			return nil
+		}
+	}
+	return badBooks("unknown time zone %.100q: use an IANA name, such as Europe/Berlin or UTC", name)
+}
+
+// zone is the bank's time zone: the offsets that its closes have recorded, and then this machine's.
+type zone struct {
+	name     string
+	recorded *ledger.RecordedOffsets
+	local    *time.Location
+}
 
 // zoneOf loads the time zone of a chart.
 func zoneOf(c *ledger.Chart) (zone, error) {
-	location, err := time.LoadLocation(chart.ZoneOf(c))
-	if err != nil {
-		return zone{}, badBooks("this machine does not know the bank's time zone %s: install its time zone data, or import time/tzdata", c.Zone)
+	name := chart.ZoneOf(c)
+	local, err := time.LoadLocation(name)
+	if err != nil { // release 0.3.0 accepted these copies of the database
+		local, err = time.LoadLocation(strings.TrimPrefix(strings.TrimPrefix(name, "posix/"), "right/"))
 	}
-	return zone{location}, nil
+	if err != nil {
+		return zone{}, badBooks("this machine does not know the bank's time zone %s: install its time zone data, or import time/tzdata", name)
+	}
+	return zone{name, &c.Offsets, local}, nil
+}
+
+// zoneThrough is zoneOf for a caller that does not distinguish the days after last, unless that is 0.
+// It needs no zone data for a closed day.
+func zoneThrough(c *ledger.Chart, last ledger.Day) (zone, error) {
+	z, err := zoneOf(c)
+	if err != nil && last != 0 && !c.NeedsZoneData(last) {
+		return zone{chart.ZoneOf(c), &c.Offsets, time.UTC}, nil
+	}
+	return z, err
+}
+
+func (z zone) String() string { return z.name }
+
+// lookUp returns the offset of a time, and a later time until which it does not change.
+func (z zone) lookUp(ns int64) (seconds int32, untilNs int64) {
+	if z.recorded.Entries != nil && ns < z.recorded.UntilNs {
+		return z.recorded.At(ns)
+	}
+	t := time.Unix(0, ns).In(z.local)
+	_, offset := t.Zone()
+	switch _, end := t.ZoneBounds(); {
+	case end.IsZero():
+		return int32(offset), math.MaxInt64
+	case unixNs(end) > ns:
+		return int32(offset), unixNs(end)
+	}
+	return int32(offset), ns + int64(time.Hour) // ZoneBounds ends a leap year a day early
 }
 
 func (z zone) offsetAt(ns int64) ledger.ZoneOffset {
-	_, seconds := time.Unix(0, ns).In(z.Location).Zone()
-	return ledger.ZoneOffset{SinceNs: ns, Seconds: int32(seconds)}
+	seconds, _ := z.lookUp(ns)
+	return ledger.ZoneOffset{SinceNs: ns, Seconds: seconds}
 }
 
 // calendar returns the offsets that apply between two times.
 func (z zone) calendar(fromNs, toNs int64) (c ledger.Calendar) {
 	for ns := fromNs; ; {
-		if offset := z.offsetAt(ns); c == nil || offset.Seconds != c[len(c)-1].Seconds {
-			c = append(c, offset)
+		seconds, untilNs := z.lookUp(ns)
+		if c == nil || seconds != c[len(c)-1].Seconds {
+			c = append(c, ledger.ZoneOffset{SinceNs: ns, Seconds: seconds})
 		}
-		_, end := time.Unix(0, ns).In(z.Location).ZoneBounds()
-		if end.IsZero() || unixNs(end) > toNs {
+		if untilNs > toNs {
 			return c
 		}
-		ns = max(unixNs(end), ns+int64(time.Hour))
+		ns = untilNs
 	}
 }
 

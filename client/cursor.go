@@ -88,6 +88,10 @@ func parseInstant(text string) (time.Time, error) {
 func (q *AccountQuery) cursorAt(name string) string {
 	switch {
 	case name == "":
+	case q.Overdrawn:
+		rest := *q
+		rest.Overdrawn = false
+		return rest.cursorAt(name) + overdrawnMark
 	case q.search() != nil:
 		return fmt.Sprintf("%s,%d,%d,%s,%s,%s", name, len(q.Owner), len(q.Prefix), q.Currency, q.State, q.searchField())
 	case q.Currency != "" || q.State != "":
@@ -98,8 +102,19 @@ func (q *AccountQuery) cursorAt(name string) string {
 	return name
 }
 
+// overdrawnMark ends the cursor of a list of overdrawn accounts. Earlier releases refuse it.
+const overdrawnMark = ",overdrawn"
+
+func (q *AccountQuery) resumeOverdrawn() {
+	if rest, ok := strings.CutSuffix(q.After, overdrawnMark); ok {
+		q.After = rest
+		q.Overdrawn = true
+	}
+}
+
 // resume moves the filters from q.After into the query. Error: *Error, refused.
 func (q *AccountQuery) resume() error {
+	q.resumeOverdrawn()
 	fields := strings.SplitN(q.After, ",", 6)
 	switch len(fields) {
 	case 1:

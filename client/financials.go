@@ -1,5 +1,7 @@
 package client
 
+import "context"
+
 // IncomeStatement is what the company earned and spent in a period.
 type IncomeStatement struct {
 	ReportHead
@@ -18,6 +20,7 @@ type IncomeCurrency struct {
 type BalanceSheet struct {
 	ReportHead
 	Currencies []BalanceCurrency `json:"currencies" nullable:"false"`
+	YearFrom   string            `json:"year_from,omitempty" doc:"With year_start, the first day of the financial year, whose earnings have their own line."`
 }
 
 // BalanceCurrency is the balance sheet of one currency.
@@ -28,12 +31,18 @@ type BalanceCurrency struct {
 	Equity       ReportSection `json:"equity" doc:"It includes the retained earnings: all revenue minus all expenses so far."`
 	Unclassified ReportSection `json:"unclassified" doc:"Accounts without a type. A credit balance is positive."`
 	// Claims is the sum of the other three sections, and equals Assets.Total.
-	Claims          string `json:"claims" doc:"Liabilities, equity and unclassified together. It equals the total of the assets."`
-	OwedToCustomers string `json:"owed_to_customers" doc:"The customers' groups together. An overdrawn account reduces it."`
+	Claims string `json:"claims" doc:"Liabilities, equity and unclassified together. It equals the total of the assets."`
+	// OwedToCustomers is net: OwedGross minus Overdrawn. Only a gross balance sheet has those two.
+	OwedToCustomers string `json:"owed_to_customers" doc:"The net amount: the customers' positive balances minus the overdrawn ones."`
+	OwedGross       string `json:"owed_gross,omitempty" doc:"With gross, the customers' positive balances."`
+	Overdrawn       string `json:"overdrawn,omitempty" doc:"With gross, what overdrawn customers owe the company."`
 }
 
-// LineEarnings is the kind of a balance sheet's line for the retained earnings.
+// LineEarnings is the kind of the line for the retained earnings.
 const LineEarnings = "earnings"
+
+// LineYearEarnings is the kind of a balance sheet's line for the earnings since its YearFrom.
+const LineYearEarnings = "year_earnings"
 
 // ReportSection has the lines of one type, and their total. Amounts are in minor units. They are positive
 // on the type's usual side: for an asset with money in it, a debt, revenue that was earned, and a cost.
@@ -45,14 +54,54 @@ type ReportSection struct {
 // ReportLine is an account or a group with one amount.
 type ReportLine struct {
 	Name   string `json:"name"`
-	Kind   string `json:"kind" enum:"company,group,in_transit,earnings"`
+	Kind   string `json:"kind" enum:"company,group,in_transit,earnings,year_earnings,subtotal,overdrawn"`
 	Amount string `json:"amount"`
 }
 
 func newSection() ReportSection { return ReportSection{Lines: []ReportLine{}, Total: "0"} }
 
 func (s *ReportSection) add(name, kind, amount string) {
-	s.Lines, s.Total = append(s.Lines, ReportLine{name, kind, amount}), plus(s.Total, amount)
+	s.Lines = append(s.Lines, ReportLine{name, kind, amount})
+	if kind != LineSubtotal {
+		s.Total = plus(s.Total, amount)
+	}
+}
+
+// IncomeStatement returns the income statement of a period. Groups do not change it, but with those of
+// an earlier report it uses that report's cached sums. Errors: as those of TrialBalance.
+func (b Books) IncomeStatement(ctx context.Context, q ReportQuery) (IncomeStatement, error) {
+	if len(q.Groups) == 0 {
+		q.Groups = []string{"*"} // it shows no groups, so their number must not make it fail
+	}
+	t, err := b.TrialBalance(ctx, q)
+	return t.IncomeStatement(), err
+}
+
+// BalanceSheetQuery asks for a balance sheet. The period's first day does not change it.
+type BalanceSheetQuery struct {
+	ReportQuery
+	// Gross shows the customers' negative balances as assets, instead of deducting them from the
+	// liabilities. The servers read every account for it, and the payments since the last day.
+	Gross bool
+}
+
+// BalanceSheet returns the balance sheet at the end of a day. Errors: as those of TrialBalance, and
+// refused for Gross if a leader is too old for it.
+func (b Books) BalanceSheet(ctx context.Context, q BalanceSheetQuery) (BalanceSheet, error) {
+	if q.YearStart != "" {
+		q.From = "" // the year is that of the last day
+	}
+	return follow(b.c, func(c *Client) (BalanceSheet, error) {
+		d, err := c.Books().draft(ctx, q.ReportQuery)
+		if err == nil && q.Gross {
+			err = c.Books().separateOverdrawn(ctx, d)
+		}
+		if err != nil {
+			return BalanceSheet{}, err
+		}
+		t, err := d.report()
+		return t.balanceSheet(q.Gross), err
+	})
 }
 
 // IncomeStatement returns the movements of the revenue and expense accounts.
@@ -77,23 +126,28 @@ func (t TrialBalance) IncomeStatement() IncomeStatement {
 }
 
 // BalanceSheet returns the closing balances by type.
-func (t TrialBalance) BalanceSheet() BalanceSheet {
-	out := BalanceSheet{ReportHead: t.ReportHead, Currencies: []BalanceCurrency{}}
+func (t TrialBalance) BalanceSheet() BalanceSheet { return t.balanceSheet(false) }
+
+func (t TrialBalance) balanceSheet(gross bool) BalanceSheet {
+	out := BalanceSheet{ReportHead: t.ReportHead, Currencies: []BalanceCurrency{}, YearFrom: t.YearFrom}
 	out.From = ""
 	for _, c := range t.Currencies {
 		if c.Total.ClosingDebit != "0" {
-			out.Currencies = append(out.Currencies, balanceOf(&c))
+			out.Currencies = append(out.Currencies, balanceOf(&c, t.YearFrom, gross))
 		}
 	}
 	return out
 }
 
-func balanceOf(c *TrialCurrency) BalanceCurrency {
+func balanceOf(c *TrialCurrency, yearFrom string, gross bool) BalanceCurrency {
 	b := BalanceCurrency{Currency: c.Currency, Assets: newSection(), Liabilities: newSection(), Equity: newSection(), Unclassified: newSection(), OwedToCustomers: "0"}
-	earnings := "0"
+	earnings, overdrawn := "0", "0"
 	for _, l := range c.Lines {
 		credit := minus(l.ClosingCredit, l.ClosingDebit)
-		if l.Kind == LineGroup {
+		if l.Kind == LineOverdrawn {
+			overdrawn = plus(overdrawn, l.ClosingDebit)
+		}
+		if l.Kind == LineGroup || l.Kind == LineOverdrawn {
 			b.OwedToCustomers = plus(b.OwedToCustomers, credit)
 		}
 		switch {
@@ -106,12 +160,20 @@ func balanceOf(c *TrialCurrency) BalanceCurrency {
 			b.Equity.add(l.Name, l.Kind, credit)
 		case l.Type == Unclassified:
 			b.Unclassified.add(l.Name, l.Kind, credit)
-		default:
+		case l.Kind != LineSubtotal:
 			earnings = plus(earnings, credit)
 		}
 	}
-	if earnings != "0" {
-		b.Equity.add("retained earnings", LineEarnings, earnings)
+	switch {
+	case earnings == "0":
+	case yearFrom == "":
+		b.Equity.add(retainedEarnings, LineEarnings, earnings)
+	default:
+		b.Equity.add("earnings since "+yearFrom, LineYearEarnings, earnings)
+	}
+	if gross {
+		b.OwedGross = plus(b.OwedToCustomers, overdrawn)
+		b.Overdrawn = overdrawn
 	}
 	b.Claims = plus(plus(b.Liabilities.Total, b.Equity.Total), b.Unclassified.Total)
 	return b

@@ -17,6 +17,7 @@ type GroupQuery struct {
 	Group       string // the line's name
 	After       string // the Next of the previous page; "": the first page
 	Limit       int    // accounts that are examined: at most MaxGroupPage, which 0 means
+	Overdrawn   bool   // list only the accounts whose closing balance is a debit
 }
 
 // MaxGroupPage is the most accounts of a GroupPage.
@@ -35,6 +36,8 @@ type groupCursor struct {
 	Groups []string
 	Group  string
 	After  string // a name or number
+
+	Overdrawn bool `json:",omitempty"`
 }
 
 const groupPrefix = "G"
@@ -57,6 +60,7 @@ func (b Books) groupAccounts(ctx context.Context, q GroupQuery) (page GroupPage,
 	if err != nil {
 		return page, err
 	}
+	at.Overdrawn = at.Overdrawn || q.Overdrawn
 	names, err := b.groupNames(ctx, &at, q.Limit+1)
 	if err != nil {
 		return page, err
@@ -78,6 +82,9 @@ func (b Books) groupAccounts(ctx context.Context, q GroupQuery) (page GroupPage,
 			return page, err
 		}
 		for _, d := range read {
+			if at.Overdrawn && d.closing().Sign() >= 0 {
+				continue
+			}
 			opening := d.opening()
 			if sums, ok := trialSumsOf(opening.Neg(opening), &d.debits, &d.credits); ok {
 				page.Lines = append(page.Lines, TrialLine{cmp.Or(d.head.Name, d.head.Account), LineCustomer, Liability, Currency(d.head.Currency), sums})
@@ -98,7 +105,7 @@ func (b Books) groupStart(ctx context.Context, q GroupQuery) (at groupCursor, er
 		return at, badBooks("%.100q is not a group of this report: use the name of a group's line, such as *:wallet, with the same patterns", q.Group)
 	}
 	at = groupCursor{Groups: q.Groups, Group: q.Group}
-	at.Moment, err = b.fix(ctx, q.Period)
+	at.Moment, _, err = b.fixInYear(ctx, q.ReportQuery)
 	at.Moment.Rows = nil
 	return at, err
 }

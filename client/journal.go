@@ -10,6 +10,7 @@ import (
 
 	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
+	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -74,7 +75,7 @@ func (b Books) journal(ctx context.Context, q JournalQuery) (JournalPage, error)
 	if len(at.Next) > 0 {
 		page.Next = sealCursor(journalPrefix, at)
 	}
-	page.Payments, err = b.journalPayments(ctx, lines)
+	page.Payments, err = b.journalPayments(ctx, lines, at.Moment.chart)
 	return page, err
 }
 
@@ -93,7 +94,15 @@ func (b Books) journalStart(ctx context.Context, q JournalQuery) (at journalCurs
 	if err := b.requireClusters(ctx, slices.Collect(maps.Keys(at.Next)), q.After); err != nil {
 		return at, err
 	}
-	return at, b.resume(ctx, &at.Moment, q.Period, q.After)
+	if err := b.resume(ctx, &at.Moment, q.Period, q.After); err != nil {
+		return at, err
+	}
+	first, err := b.askChart(ctx, b.c.routes.First(), 0)
+	if err != nil {
+		return at, err
+	}
+	at.Moment.chart = first.ForReport(&at.Moment.Span, b.c.topology.BankAccounts)
+	return at, nil
 }
 
 // requireClusters refuses a cursor that names a cluster which the bank does not have.
@@ -147,7 +156,7 @@ func (b Books) journalRound(ctx context.Context, at *journalCursor, limit int) (
 }
 
 // journalPayments gives lines their texts, and their accounts' names and types.
-func (b Books) journalPayments(ctx context.Context, lines []*api.Payment) ([]JournalPayment, error) {
+func (b Books) journalPayments(ctx context.Context, lines []*api.Payment, chart *ledger.Chart) ([]JournalPayment, error) {
 	if err := b.c.completeTexts(ctx, lines); err != nil {
 		return nil, err
 	}
@@ -161,12 +170,8 @@ func (b Books) journalPayments(ctx context.Context, lines []*api.Payment) ([]Jou
 	if err != nil {
 		return nil, err
 	}
-	c, err := b.current(ctx, 0)
-	if err != nil {
-		return nil, err
-	}
 	posting := func(a Account, amount string, currency Currency) Posting {
-		if own := c.Chart.Account(shard.Account(a)); own != nil {
+		if own := chart.Account(shard.Account(a)); own != nil {
 			return Posting{own.Name, AccountType(own.Type.String()), amount, currency}
 		}
 		return Posting{names[a], Liability, amount, currency}

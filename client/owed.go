@@ -15,6 +15,7 @@ import (
 // or, if that is zero, now. It is the opposite of the company accounts' balances, so it reads neither the
 // customers' accounts nor the whole history. The present amount can be off by the transfers that are under
 // way between clusters; a BalanceSheet has it exactly.
+// The amount is net: overdrawn accounts reduce it. CustomerBalances has both sides.
 // Errors: ErrClosed; *Error, unavailable.
 func (b Books) Owed(ctx context.Context, at time.Time) (map[Currency]string, error) {
 	current, err := b.current(ctx, 0)

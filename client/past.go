@@ -223,7 +223,10 @@ func (c *Client) accountsAt(ctx context.Context, q AccountQuery) (infos []Accoun
 	if _, err := (&AccountQuery{State: state}).request(); err != nil {
 		return nil, "", err
 	}
+	q.resumeOverdrawn()
+	then := AccountQuery{State: state, Overdrawn: q.Overdrawn}
 	q.At, q.State = time.Time{}, ""
+	q.Overdrawn = false
 	today, next, err := c.Accounts(ctx, q)
 	if err != nil {
 		return nil, "", err
@@ -236,9 +239,12 @@ func (c *Client) accountsAt(ctx context.Context, q AccountQuery) (infos []Accoun
 		return nil, "", err
 	}
 	if next != "" {
+		if then.Overdrawn {
+			next += overdrawnMark
+		}
 		next = strings.Join([]string{next, formatInstant(at), string(state)}, pastCursorMark)
 	}
-	return slices.DeleteFunc(infos, func(a AccountInfo) bool { return state != "" && a.State != state }), next, nil
+	return then.keep(infos), next, nil
 }
 
 // ClosingAt returns a page of all accounts as they were at a time: first the founding accounts, then

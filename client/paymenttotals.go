@@ -39,7 +39,7 @@ type TotalsQuery struct {
 }
 
 // PeriodTotal adds up the payments that committed in one period, in one currency. Amounts are in
-// minor units. Exchanges, and movements of company accounts other than those below, do not count.
+// minor units. Exchanges, and parts between two company accounts, do not count.
 type PeriodTotal struct {
 	Date     string    `json:"date"`  // the day, in the form 2026-12-31
 	Start    time.Time `json:"start"` // of the period, in the query's time zone
@@ -54,6 +54,11 @@ type PeriodTotal struct {
 	Fees     string `json:"fees"`     // paid to @fees, minus what it returned; it can be negative
 	TopUps   string `json:"top_ups"`  // received from @world
 	Payouts  string `json:"payouts"`  // paid to @world
+	// ToCompany is what customers paid to company accounts, and FromCompany what they received from
+	// them, refunds included. They count @world and @fees too, but not @fx. Both are zero values
+	// while a leader is too old for them.
+	ToCompany   TypeTotals `json:"to_company,omitzero"`
+	FromCompany TypeTotals `json:"from_company,omitzero"`
 }
 
 // PaymentTotals has the totals by period and then by currency. Periods without any are left out.
@@ -79,18 +84,31 @@ func (c *Client) paymentTotals(ctx context.Context, q TotalsQuery) (out PaymentT
 	if err != nil {
 		return out, err
 	}
-	totals, errs := conn.Gather(ctx, shares, func(ctx context.Context, s totalsShare) (api.PaymentTotals, error) { return s.read(ctx, c, bounds) })
+	types, err := c.Books().types(ctx)
+	if err != nil {
+		return out, err
+	}
+	totals, errs := conn.Gather(ctx, shares, func(ctx context.Context, s totalsShare) (api.PaymentTotals, error) {
+		return s.read(ctx, c, api.TotalsQuery{Bounds: bounds, Types: types})
+	})
+	byType := true
 	var all []api.PeriodTotal
 	for i, s := range shares {
 		if err := out.Coverage.add(s.shard, totals[i].Behind, errs[i]); err != nil {
 			return out, err
 		}
 		all = append(all, totals[i].Totals...)
+		byType = byType && (totals[i].ByType || errs[i] != nil)
 	}
 	if len(shares) > 0 && len(out.Silent) == len(shares) {
 		return out, errs[0]
 	}
 	out.Totals, err = sumPeriods(all, bounds, q.Location)
+	if !byType { // the sums of only some clusters would look complete
+		for i := range out.Totals {
+			out.Totals[i].ToCompany, out.Totals[i].FromCompany = TypeTotals{}, TypeTotals{}
+		}
+	}
 	return out, err
 }
 
@@ -115,14 +133,16 @@ func (c *Client) totalsShares(ctx context.Context, owner string) (shares []total
 	return []totalsShare{{shard: c.homeOf(owner), accounts: slices.Collect(slices.Chunk(accounts, api.MaxSearchAccounts))}}, err
 }
 
-func (s *totalsShare) read(ctx context.Context, c *Client, bounds []int64) (sum api.PaymentTotals, err error) {
+func (s *totalsShare) read(ctx context.Context, c *Client, q api.TotalsQuery) (sum api.PaymentTotals, err error) {
+	sum.ByType = true
 	for _, accounts := range s.accounts {
+		q.Accounts = accounts
 		request := &wire.QueryRequest{Kind: wire.QueryPaymentTotals}
-		got, err := askIndex[api.PaymentTotals](ctx, c, s.shard, request, &api.TotalsQuery{Bounds: bounds, Accounts: accounts})
+		got, err := askIndex[api.PaymentTotals](ctx, c, s.shard, request, &q)
 		if err != nil {
 			return sum, err
 		}
-		sum = api.PaymentTotals{Totals: append(sum.Totals, got.Totals...), Behind: sum.Behind || got.Behind}
+		sum = api.PaymentTotals{Totals: append(sum.Totals, got.Totals...), Behind: sum.Behind || got.Behind, ByType: sum.ByType && got.ByType}
 	}
 	return sum, nil
 }
@@ -175,6 +195,7 @@ func sumPeriods(all []api.PeriodTotal, bounds []int64, zone *time.Location) (tot
 	type sum struct {
 		payments, refunds uint64
 		amounts           [5]big.Int
+		to, from          TypeTotals
 	}
 	sums := map[key]*sum{}
 	for _, t := range all {
@@ -184,6 +205,8 @@ func sumPeriods(all []api.PeriodTotal, bounds []int64, zone *time.Location) (tot
 		}
 		s := sums[k]
 		s.payments, s.refunds = s.payments+t.Payments, s.refunds+t.Refunds
+		s.to.add(t.ToCompany)
+		s.from.add(t.FromCompany)
 		for i, text := range []string{t.Paid, t.Refunded, t.Fees, t.TopUps, t.Payouts} {
 			n, ok := new(big.Int).SetString(text, 10)
 			if !ok || t.Period < 0 || t.Period >= len(bounds) {
@@ -200,6 +223,7 @@ func sumPeriods(all []api.PeriodTotal, bounds []int64, zone *time.Location) (tot
 			Date: start.Format(time.DateOnly), Start: start, Currency: Currency(k.currency), Payments: s.payments, Refunds: s.refunds,
 			Paid: s.amounts[0].String(), Refunded: s.amounts[1].String(), Volume: new(big.Int).Sub(&s.amounts[0], &s.amounts[1]).String(),
 			Fees: s.amounts[2].String(), TopUps: s.amounts[3].String(), Payouts: s.amounts[4].String(),
+			ToCompany: s.to, FromCompany: s.from,
 		})
 	}
 	return totals, nil

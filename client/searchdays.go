@@ -38,7 +38,7 @@ func (b Books) withTimes(ctx context.Context, days *api.SearchDays) (*api.Search
 	if err != nil {
 		return nil, err
 	}
-	z, err := zoneOf(c.Chart)
+	z, err := zoneThrough(c.Chart, max(days.From, days.To))
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// ReportQuery asks for a trial balance.
+// ReportQuery asks for a trial balance, an income statement or a balance sheet.
 type ReportQuery struct {
 	Period
 	// Groups are patterns for the names of customers' accounts, in which * stands for any characters. An
@@ -24,6 +24,13 @@ type ReportQuery struct {
 	// are grouped by what follows their owner: ana:wallet is in *:wallet. Accounts without a name are
 	// always in the group "numbered".
 	Groups []string
+	// YearStart is the month and day on which financial years begin, such as 04-01. The revenue and
+	// expenses before the year of the period's first day then count as retained earnings, and From
+	// defaults to the start of the year of its last day.
+	YearStart string
+	// Subtotals adds a line such as @expense:* after the company accounts of one type whose names
+	// begin with the same segments.
+	Subtotals bool
 }
 
 // Kinds of the lines of a report.
@@ -32,12 +39,15 @@ const (
 	LineGroup     = "group"      // customers' accounts together
 	LineCustomer  = "customer"   // one customer's account, in Books.GroupAccounts
 	LineInTransit = "in_transit" // transfers from before version 0.2.1 that only some clusters had posted
+	LineSubtotal  = "subtotal"   // repeats the amounts of the company accounts before it
+	LineOverdrawn = "overdrawn"  // a group's negative balances, in a gross balance sheet
 )
 
 // TrialBalance has every account's movements in a period, and its balances before and after.
 type TrialBalance struct {
 	ReportHead
 	Currencies []TrialCurrency `json:"currencies" nullable:"false"`
+	YearFrom   string          `json:"year_from,omitempty" doc:"With year_start, the first day of the financial year. Earlier revenue and expenses are in the retained earnings."`
 }
 
 // TrialCurrency is the trial balance of one currency.
@@ -50,7 +60,7 @@ type TrialCurrency struct {
 // TrialLine is an account, or a group of them.
 type TrialLine struct {
 	Name     string      `json:"name"`
-	Kind     string      `json:"kind" enum:"company,group,customer,in_transit"`
+	Kind     string      `json:"kind" enum:"company,group,customer,in_transit,earnings,subtotal"`
 	Type     AccountType `json:"type" enum:"asset,liability,equity,revenue,expense,unclassified" doc:"Customers' accounts are liabilities."`
 	Currency Currency    `json:"currency,omitempty"`
 	TrialSums
@@ -72,29 +82,62 @@ type TrialSums struct {
 // The same period and KnownAt always give the same amounts.
 // Errors: ErrClosed; *Error: usage, unavailable; a violation if debits and credits differ.
 func (b Books) TrialBalance(ctx context.Context, q ReportQuery) (TrialBalance, error) {
-	if err := shard.Grouping(q.Groups).Check(); err != nil {
-		return TrialBalance{}, badBooks("%v", err)
-	}
 	return follow(b.c, func(c *Client) (TrialBalance, error) {
-		m, err := c.Books().fix(ctx, q.Period)
+		d, err := c.Books().draft(ctx, q)
 		if err != nil {
 			return TrialBalance{}, err
 		}
-		sums := trialSums{lines: map[api.TrialKey]*api.TrialSum{}}
-		ctx, fail := context.WithCancelCause(ctx)
-		defer fail(nil)
-		conn.Gather(ctx, c.routes.Shards(), func(ctx context.Context, s shard.ID) (none struct{}, _ error) {
-			if err := sums.read(ctx, c, s, api.ReportQuery{Span: m.Span, End: m.Rows[s], Patterns: q.Groups}); err != nil {
-				sums.failed.Do(func() { sums.err = err })
-				fail(err) // the other clusters need not go on
-			}
-			return none, nil
-		})
-		if sums.err != nil {
-			return TrialBalance{}, sums.err
-		}
-		return sums.report(&m)
+		return d.report()
 	})
+}
+
+// trialDraft is a trial balance whose sums can still be rearranged.
+type trialDraft struct {
+	moment
+	query    ReportQuery
+	sums     map[api.TrialKey]*api.TrialSum
+	extra    []TrialLine // with what was taken out of sums
+	yearFrom ledger.Day  // 0 without a YearStart
+}
+
+// draft fixes a query's period and reads its sums.
+func (b Books) draft(ctx context.Context, q ReportQuery) (*trialDraft, error) {
+	if err := shard.Grouping(q.Groups).Check(); err != nil {
+		return nil, badBooks("%v", err)
+	}
+	m, yearFrom, err := b.fixInYear(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	d := &trialDraft{moment: m, query: q, yearFrom: yearFrom}
+	d.sums, err = b.readSums(ctx, m, q.Groups)
+	if err != nil || yearFrom == 0 {
+		return d, err
+	}
+	year := d.sums
+	if m.Span.From != yearFrom {
+		m.Span.From = yearFrom
+		if year, err = b.readSums(ctx, m, q.Groups); err != nil {
+			return nil, err
+		}
+	}
+	d.retainEarnings(year)
+	return d, nil
+}
+
+// readSums adds up a period on all clusters.
+func (b Books) readSums(ctx context.Context, m moment, groups []string) (map[api.TrialKey]*api.TrialSum, error) {
+	sums := trialSums{lines: map[api.TrialKey]*api.TrialSum{}}
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	conn.Gather(ctx, b.c.routes.Shards(), func(ctx context.Context, s shard.ID) (none struct{}, _ error) {
+		if err := sums.read(ctx, b.c, s, api.ReportQuery{Span: m.Span, End: m.Rows[s], Patterns: groups}); err != nil {
+			sums.failed.Do(func() { sums.err = err })
+			fail(err) // the other clusters need not go on
+		}
+		return none, nil
+	})
+	return sums.lines, sums.err
 }
 
 // trialSums adds up the pages of all clusters.
@@ -140,14 +183,17 @@ func (t *trialSums) add(sums []api.TrialSum) int {
 	return t.groups
 }
 
-func (t *trialSums) report(m *moment) (TrialBalance, error) {
+func (d *trialDraft) report() (TrialBalance, error) {
 	byCurrency := map[Currency][]TrialLine{}
-	for _, s := range t.lines {
-		if l, ok := trialLineOf(s, m.chart); ok {
+	for _, l := range d.extra {
+		byCurrency[l.Currency] = append(byCurrency[l.Currency], l)
+	}
+	for _, s := range d.sums {
+		if l, ok := trialLineOf(s, d.chart); ok {
 			byCurrency[l.Currency] = append(byCurrency[l.Currency], l)
 		}
 	}
-	out := TrialBalance{ReportHead: m.Head, Currencies: []TrialCurrency{}}
+	out := TrialBalance{ReportHead: d.Head, Currencies: []TrialCurrency{}, YearFrom: dateOf(d.yearFrom)}
 	for _, currency := range slices.Sorted(maps.Keys(byCurrency)) {
 		c := TrialCurrency{Currency: currency, Lines: byCurrency[currency]}
 		slices.SortFunc(c.Lines, compareLines)
@@ -158,9 +204,20 @@ func (t *trialSums) report(m *moment) (TrialBalance, error) {
 			return TrialBalance{}, &Error{Code: CodeViolation, Phase: "read", Hint: "do not change any data directory; compare the replicas: raftbank check conservation",
 				Message: fmt.Sprintf("the trial balance in %q does not add up: its totals are %+v", currency, *s)}
 		}
+		if d.query.Subtotals {
+			c.Lines = withSubtotals(c.Lines)
+		}
 		out.Currencies = append(out.Currencies, c)
 	}
 	return out, nil
+}
+
+// addBalance adds an extra line without movements, unless its debits minus credits are zero.
+func (d *trialDraft) addBalance(l TrialLine, balance *big.Int) {
+	if sums, ok := trialSumsOf(balance, new(big.Int), new(big.Int)); ok {
+		l.TrialSums = sums
+		d.extra = append(d.extra, l)
+	}
 }
 
 // typeOrder is the order of the types in reports.

@@ -32,6 +32,22 @@ func (b Books) TrialBalance(ctx context.Context, q client.ReportQuery) (client.T
 	return b.client.Books().TrialBalance(ctx, q)
 }
 
+// IncomeStatement returns the revenue and expenses of a period.
+func (b Books) IncomeStatement(ctx context.Context, q client.ReportQuery) (client.IncomeStatement, error) {
+	if err := b.who.needBankWide(rightRead); err != nil {
+		return client.IncomeStatement{}, err
+	}
+	return b.client.Books().IncomeStatement(ctx, q)
+}
+
+// BalanceSheet returns the balances at the end of a day.
+func (b Books) BalanceSheet(ctx context.Context, q client.BalanceSheetQuery) (client.BalanceSheet, error) {
+	if err := b.who.needBankWide(rightRead); err != nil {
+		return client.BalanceSheet{}, err
+	}
+	return b.client.Books().BalanceSheet(ctx, q)
+}
+
 // GroupAccounts returns a page of a group's accounts.
 func (b Books) GroupAccounts(ctx context.Context, q client.GroupQuery) (client.GroupPage, error) {
 	if err := b.who.needBankWide(rightRead); err != nil {

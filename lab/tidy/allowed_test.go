@@ -30,9 +30,9 @@ var allowedCalls = []allowance{
 		calls: "Client.BackupTo Client.Replace Client.RevokeToken Client.Upgrade Client.FinishUpgradeWith Client.CheckGrow Client.Grow Client.CancelGrow",
 	},
 	{
-		why:   "the overview's sum over all customers is the same for every caller",
-		where: "console/bank.go",
-		calls: "Client.Books Books.Owed",
+		why:   "the overview's sums over all customers are the same for every caller",
+		where: "console/overview.go",
+		calls: "Client.Books Books.Owed Books.CustomerBalances Client.PaymentTotals",
 	},
 	{
 		why:   "a read shows that started servers are ready",

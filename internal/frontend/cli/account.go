@@ -106,6 +106,7 @@ func newAccountCmd(a *App) *cobra.Command {
 	list.Flags().StringVar(&q.Owner, "owner", "", "list only the accounts of `OWNER`")
 	list.Flags().StringVar(&q.Prefix, "prefix", "", "list only accounts whose names begin with `TEXT`")
 	list.Flags().StringVar((*string)(&q.Currency), "currency", "", "list only accounts in the currency `CODE`")
+	list.Flags().BoolVar(&q.Overdrawn, "overdrawn", false, "list only accounts with a negative balance")
 	list.Flags().StringVar((*string)(&q.State), "state", "", "list only accounts in `STATE`: open, no_debits, no_credits, frozen or closed")
 	list.Flags().StringArrayVar(&pairs, "metadata", nil, "list only accounts with exactly this `KEY=VALUE` in their metadata; may be repeated")
 	list.Flags().StringVar(&q.Text, "words", "", "list only accounts with these `WORDS` in their metadata values; they match as in find")

@@ -16,10 +16,11 @@ import (
 // reportFlags are the flags of the company's reports.
 type reportFlags struct {
 	client.ReportQuery
-	month, knownAt string
-	limit          int // of a list
-	cursor         string
-	again          string // the flags of the command for the next page
+	month, knownAt   string
+	limit            int // of a list
+	cursor           string
+	gross, overdrawn bool
+	again            string // the flags of the command for the next page
 }
 
 // tableRows is the default length of a journal or a group in the table format.
@@ -32,26 +33,18 @@ func (b booksCommands) reportCommands() []*cobra.Command {
 			"that is paid, so each debit column adds up to its credit column.\n\n"+
 			"Customers' accounts are grouped by what follows their owner: ana:wallet is in *:wallet. With --group, an account "+
 			"is in the first pattern that matches, or else in \"other\". Accounts without a name are in \"numbered\".",
-		b.summary("Trial balance", func(t *client.TrialBalance) (any, *client.ReportHead, func(io.Writer)) {
-			return t, &t.ReportHead, func(w io.Writer) { b.printer().TrialBalance(w, t) }
-		}))
+		b.trialBalance)
 	trial.Example = "  raftbank books trial-balance --month 2026-11\n  raftbank books trial-balance --group '*:wallet' --group 'shop-*' -o csv"
 
 	income := b.newReport("income-statement", "Show revenue and expenses in a period",
 		"It lists the company accounts of the types revenue and expense. The net income is their difference.",
-		b.summary("Income statement", func(t *client.TrialBalance) (any, *client.ReportHead, func(io.Writer)) {
-			s := t.IncomeStatement()
-			return &s, &s.ReportHead, func(w io.Writer) { b.printer().IncomeStatement(w, &s) }
-		}))
+		b.incomeStatement)
 	income.Example = "  raftbank books income-statement --from 2026-01-01 --to 2026-12-31"
 
 	sheet := b.newReport("balance-sheet", "Show assets, liabilities and equity at the end of a day",
 		"It shows the closing balances of the trial balance by type, so only the period's last day matters. Customers' "+
-			"accounts are liabilities. Equity includes the retained earnings: all revenue minus all expenses so far.",
-		b.summary("Balance sheet", func(t *client.TrialBalance) (any, *client.ReportHead, func(io.Writer)) {
-			s := t.BalanceSheet()
-			return &s, &s.ReportHead, func(w io.Writer) { b.printer().BalanceSheet(w, &s) }
-		}))
+			"accounts are liabilities, net of the overdrawn ones unless --gross is given. Equity includes the retained earnings: all revenue minus all expenses so far.",
+		b.balanceSheet)
 	sheet.Example = "  raftbank books balance-sheet --to 2026-12-31 -o xlsx > balance-sheet.xlsx"
 
 	journal := b.newReport("journal", "List every posting of a period",
@@ -96,6 +89,15 @@ func (b booksCommands) newReport(use, short, more string, run reportFunc) (cmd *
 	if item := map[string]string{"journal": "payments", "group": "accounts"}[cmd.Name()]; item != "" {
 		flags.IntVar(&f.limit, "limit", 0, "list at most `N` "+item+" (default: 100 in table format, otherwise all)")
 		flags.StringVar(&f.cursor, "cursor", "", "continue from the `CURSOR` printed with the previous page")
+	} else {
+		flags.StringVar(&f.YearStart, "year-start", "", "financial years begin on `MM-DD`: earlier years count as retained earnings, and --from defaults to that day")
+		flags.BoolVar(&f.Subtotals, "subtotals", false, "add subtotals, such as @expense:*, for company accounts whose names begin alike")
+	}
+	switch cmd.Name() {
+	case "balance-sheet":
+		flags.BoolVar(&f.gross, "gross", false, "show overdrawn customers' accounts as assets, instead of deducting them from the liabilities")
+	case "group":
+		flags.BoolVar(&f.overdrawn, "overdrawn", false, "list only the accounts that are overdrawn at the end of the period")
 	}
 	return cmd
 }
@@ -117,17 +119,34 @@ func (f *reportFlags) complete(a *App) (err error) {
 	return err
 }
 
-// summary returns a report that is derived from the trial balance. derive returns its JSON value, its
-// head and its printer.
-func (b booksCommands) summary(title string, derive func(*client.TrialBalance) (any, *client.ReportHead, func(io.Writer))) reportFunc {
-	return func(ctx context.Context, _ []string, f *reportFlags) error {
-		trial, err := ask(ctx, b.app, func(c backend) (client.TrialBalance, error) { return booksOf(c).TrialBalance(ctx, f.ReportQuery) })
-		v, head, text := derive(&trial)
-		return b.answer(v, err, func(w io.Writer) {
-			b.heading(w, title, head)
-			text(w)
-		})
-	}
+func (b booksCommands) trialBalance(ctx context.Context, _ []string, f *reportFlags) error {
+	v, err := ask(ctx, b.app, func(c backend) (client.TrialBalance, error) {
+		return booksOf(c).TrialBalance(ctx, f.ReportQuery)
+	})
+	return b.answer(&v, err, func(w io.Writer) {
+		b.heading(w, "Trial balance", &v.ReportHead)
+		b.printer().TrialBalance(w, &v)
+	})
+}
+
+func (b booksCommands) incomeStatement(ctx context.Context, _ []string, f *reportFlags) error {
+	v, err := ask(ctx, b.app, func(c backend) (client.IncomeStatement, error) {
+		return booksOf(c).IncomeStatement(ctx, f.ReportQuery)
+	})
+	return b.answer(&v, err, func(w io.Writer) {
+		b.heading(w, "Income statement", &v.ReportHead)
+		b.printer().IncomeStatement(w, &v)
+	})
+}
+
+func (b booksCommands) balanceSheet(ctx context.Context, _ []string, f *reportFlags) error {
+	v, err := ask(ctx, b.app, func(c backend) (client.BalanceSheet, error) {
+		return booksOf(c).BalanceSheet(ctx, client.BalanceSheetQuery{ReportQuery: f.ReportQuery, Gross: f.gross})
+	})
+	return b.answer(&v, err, func(w io.Writer) {
+		b.heading(w, "Balance sheet", &v.ReportHead)
+		b.printer().BalanceSheet(w, &v)
+	})
 }
 
 func (b booksCommands) journal(ctx context.Context, _ []string, f *reportFlags) error {
@@ -175,7 +194,7 @@ func (b booksCommands) group(ctx context.Context, args []string, f *reportFlags)
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		columns := p.TrialColumns()
 		for left := f.limit; !e.begun || v.Next != "" && left > 0 && e.err == nil; {
-			page, err := booksOf(c).GroupAccounts(ctx, client.GroupQuery{ReportQuery: f.ReportQuery, Group: args[0], After: v.Next, Limit: min(left, client.MaxGroupPage)})
+			page, err := booksOf(c).GroupAccounts(ctx, client.GroupQuery{ReportQuery: f.ReportQuery, Group: args[0], Overdrawn: f.overdrawn, After: v.Next, Limit: min(left, client.MaxGroupPage)})
 			if err != nil {
 				return err
 			}

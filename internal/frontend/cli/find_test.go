@@ -195,7 +195,7 @@ func TestSearchAndTotals(t *testing.T) {
 	b.run(exit.OK, "the owner boks has no accounts", "find", "--owner", "boks")
 	b.run(exit.OK, "warning: the period is empty", "history", mia, "--from", "2026-12-27", "--to", "2026-12-26")
 	b.run(exit.Usage, "use KEY=VALUE", "find", "--metadata", "order")
-	b.run(exit.OK, "date,currency,payments,refunds,paid,refunded,volume,fees,top_ups,payouts\n2", "totals", "--from", yesterday, "-o", "csv")
+	b.run(exit.OK, "date,currency,payments,refunds,paid,refunded,volume,fees,top_ups,payouts,to_asset,", "totals", "--from", yesterday, "-o", "csv")
 	b.run(exit.Usage, "the limit for the interval day is 366", "totals", "--from", "2020-01-01")
 
 	// A refused transfer is not in its payer's statement, but its text can be in the payee's.

@@ -106,6 +106,7 @@ func (s *clientServer) handler(bank httpapi.Bank) *httpapi.API {
 	api.HandleFunc("GET /console/live", s.console.Live)
 	api.HandleFunc("GET /console/in-doubt", s.console.InDoubt)
 	api.HandleFunc("GET /console/owed", s.console.Owed)
+	api.HandleFunc("GET /console/today", s.console.Today)
 	api.HandleFunc("GET /console/seen/{id}", s.console.Transfer)
 	return api
 }

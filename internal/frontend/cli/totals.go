@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"time"
 
@@ -11,8 +10,6 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/internal/frontend/cli/output"
-	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
 )
 
@@ -23,6 +20,8 @@ func newTotalsCmd(a *App) *cobra.Command {
 		"The volume is what customers paid to other customers, minus refunds. Fees are what customers paid to @fees, minus what it returned to them, top-ups came from "+
 			"@world, and payouts went to it. Exchanges do not count. With --owner, the volume is what that owner received, "+
 			"and the fees are what it paid.\n\n"+
+			"The command also shows what customers paid to and received from company accounts, by their present types. "+
+			"Those amounts include @world and @fees.\n\n"+
 			"Days without any of these are left out. If a cluster does not respond or its search index is being rebuilt, "+
 			"the command prints the totals that it has, names the cluster, and exits with code 4.",
 		func(ctx context.Context, _ []string) error { return a.runTotals(ctx, q, zone) })
@@ -58,14 +57,6 @@ func (a *App) runTotals(ctx context.Context, q client.TotalsQuery, zone string) 
 	v.Totals, v.Coverage = append(v.Totals, got.Totals...), got.Coverage
 	err = coverageError(v.Coverage, "%s has unfinished transfers that could count, or its search index is not up to date")
 	return a.answerList(&v, &v.Error, err, func(w io.Writer) {
-		var rows [][]string
-		for i := range v.Totals {
-			rows = append(rows, lists.Totals.Command.Cells(a.listFormat().Total(&v.Totals[i], q.Interval)))
-		}
-		if rows == nil && a.Format == output.Table {
-			_, _ = fmt.Fprintln(w, "  no payments were found in this period")
-			return
-		}
-		a.grid(w, lists.Totals.Command.String(), "refunds paid payments refunded", rows)
+		booksCommands{a}.printer().Totals(w, v.Totals, q.Interval)
 	})
 }

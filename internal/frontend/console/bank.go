@@ -22,6 +22,7 @@ type Bank interface {
 	Names(context.Context, ...client.Account) map[client.Account]string
 	InDoubt(context.Context) (client.InDoubt, error)
 	Books() client.Books
+	PaymentTotals(context.Context, client.TotalsQuery) (client.PaymentTotals, error)
 }
 
 // inDoubtList is the response of InDoubt.
@@ -61,21 +62,6 @@ func (c *Console) name(ctx context.Context, numbers ...*string) {
 			*number = c.Bank.Names(ctx, a)[a]
 		}
 	}
-}
-
-// Owed responds with what the company owes its customers, now or at the time in the parameter at.
-func (c *Console) Owed(w http.ResponseWriter, r *http.Request) {
-	var at time.Time
-	if text := r.URL.Query().Get("at"); text != "" && at.UnmarshalText([]byte(text)) != nil {
-		write(w, http.StatusBadRequest, map[string]string{"title": "Invalid request", "detail": "at must be a time in RFC 3339", "retry": "no"})
-		return
-	}
-	owed, err := c.Bank.Books().Owed(r.Context(), at)
-	if err != nil {
-		unavailable(w, err)
-		return
-	}
-	write(w, http.StatusOK, map[string]any{"balances": owed})
 }
 
 func unavailable(w http.ResponseWriter, err error) {

@@ -60,3 +60,7 @@ func TestInDoubt(t *testing.T) {
 		}
 	}
 }
+
+func (fakeBank) PaymentTotals(context.Context, client.TotalsQuery) (client.PaymentTotals, error) {
+	return client.PaymentTotals{}, nil
+}

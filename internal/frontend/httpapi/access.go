@@ -84,6 +84,7 @@ var rights = map[string]right{
 	"POST /console/login":                       open,
 	"POST /console/logout":                      open,
 	"GET /console/live":                         read,
+	"GET /console/today":                        read,
 	"GET /console/owed":                         read,
 	"GET /console/in-doubt":                     read,
 	"GET /console/seen/{id}":                    read,

@@ -189,13 +189,14 @@ type accountsRequest struct {
 	State    string `query:"state" enum:"open,no_debits,no_credits,frozen,closed" doc:"Return only accounts in this state."`
 	Text     string `query:"q" minLength:"1" maxLength:"256" doc:"Words that must all occur in the metadata values. They match as in a search for transfers."`
 	MetadataFilter
-	At    time.Time `query:"at" doc:"Return the accounts as they were at this time, without their metadata, so q and metadata are refused. The filter state then means the state at that time, and a short or empty page is not necessarily the last."`
-	After string    `query:"after" maxLength:"16000" doc:"The 'next' value of the previous page. It keeps that page's filters, unless you set them again."`
-	Limit int       `query:"limit" default:"100" minimum:"1" maximum:"256" doc:"The maximum number of accounts per page."`
+	Overdrawn bool      `query:"overdrawn" doc:"Return only accounts with a negative balance."`
+	At        time.Time `query:"at" doc:"Return the accounts as they were at this time, without their metadata, so q and metadata are refused. The filter state then means the state at that time, and a short or empty page is not necessarily the last."`
+	After     string    `query:"after" maxLength:"16000" doc:"The 'next' value of the previous page. It keeps that page's filters, unless you set them again."`
+	Limit     int       `query:"limit" default:"100" minimum:"1" maximum:"256" doc:"The maximum number of accounts per page."`
 }
 
 func (a *API) listAccounts(ctx context.Context, in *accountsRequest) (*body[accountsAnswer], error) {
-	list, next, err := a.accountsOf(ctx).List(ctx, client.AccountQuery{Owner: in.Owner, Prefix: in.Prefix, After: in.After, Limit: in.Limit,
+	list, next, err := a.accountsOf(ctx).List(ctx, client.AccountQuery{Owner: in.Owner, Prefix: in.Prefix, After: in.After, Limit: in.Limit, Overdrawn: in.Overdrawn,
 		Currency: client.Currency(in.Currency), State: client.AccountState(in.State), At: in.At, Text: in.Text, Metadata: (*client.Metadata)(&in.Metadata)})
 	if err != nil {
 		return nil, readProblem(err)

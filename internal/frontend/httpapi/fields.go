@@ -148,6 +148,9 @@ var fieldRules = map[string]fieldRule{
 	"net_income":        {pattern: signedForm},
 	"claims":            {pattern: signedForm},
 	"owed_to_customers": {pattern: signedForm},
+	"owed_gross":        {pattern: unsignedForm},
+	"overdrawn":         {pattern: unsignedForm},
+	"year_from":         {pattern: dayForm},
 
 	"CompanyAccount.name":              {doc: "The account's name, which begins with @."},
 	"CompanyAccount.type":              {values: accountTypes},
@@ -157,6 +160,8 @@ var fieldRules = map[string]fieldRule{
 	"ClosePeriodRequest.through":       {pattern: dayForm},
 	"ReopenPeriodRequest.from":         {pattern: dayForm},
 	"PeriodChange.action":              {values: periodActions},
+	"TypeChange.previous":              {values: accountTypes},
+	"TypeChange.type":                  {values: accountTypes},
 
 	"TrialBalance.from":    {pattern: dayForm},
 	"TrialBalance.to":      {pattern: dayForm},
@@ -177,7 +182,7 @@ var fieldRules = map[string]fieldRule{
 	"BalanceSheetCurrency.assets":      {doc: "What the company has."},
 	"BalanceSheetCurrency.liabilities": {doc: "What it owes, also to its customers."},
 	"ReportSection.lines":              {doc: "The accounts and groups."},
-	"ReportSection.total":              {doc: "The sum of the lines.", pattern: signedForm},
+	"ReportSection.total":              {doc: "The sum of the lines, without the subtotals.", pattern: signedForm},
 	"ReportLine.name":                  {doc: "The name of the account or group."},
 	"ReportLine.kind":                  {values: lineKinds},
 	"ReportLine.amount":                {doc: "In minor units. It is positive on the type's usual side: for an asset with money in it, a debt, revenue that was earned, and a cost.", pattern: signedForm},
@@ -234,6 +239,15 @@ var fieldRules = map[string]fieldRule{
 	"PeriodTotal.fees":     {doc: "What customers, or the owner, paid to @fees, minus what it returned.", pattern: signedForm},
 	"PeriodTotal.top_ups":  {doc: "What customers, or the owner, received from @world.", pattern: unsignedForm},
 	"PeriodTotal.payouts":  {doc: "What customers, or the owner, paid to @world.", pattern: unsignedForm},
+
+	"PeriodTotal.to_company":   {doc: "What customers, or the owner, paid to company accounts other than @fx. It can be absent during a rolling upgrade."},
+	"PeriodTotal.from_company": {doc: "What they received from those accounts, refunds included. It can be absent during a rolling upgrade."},
+	"TypeTotals.asset":         {pattern: unsignedForm},
+	"TypeTotals.liability":     {pattern: unsignedForm},
+	"TypeTotals.equity":        {pattern: unsignedForm},
+	"TypeTotals.revenue":       {pattern: unsignedForm},
+	"TypeTotals.expense":       {pattern: unsignedForm},
+	"TypeTotals.unclassified":  {pattern: unsignedForm},
 
 	"BankStatus.shards":           {doc: "The clusters."},
 	"BankStatus.error":            {doc: "Present if no server of some cluster responded."},

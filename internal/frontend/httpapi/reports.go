@@ -43,12 +43,32 @@ func (in *ReportRequest) query() client.ReportQuery {
 	return q
 }
 
+// SumsRequest asks for a trial balance or a report that is derived from one.
+type SumsRequest struct {
+	ReportRequest
+	YearStart string `query:"year_start" pattern:"^[0-9]{2}-[0-9]{2}$" patternDescription:"MM-DD" example:"01-01" doc:"The month and day on which financial years begin. Revenue and expenses of earlier years then count as retained earnings, and 'from' defaults to the start of the year."`
+	Subtotals bool   `query:"subtotals" doc:"Add lines of the kind subtotal, such as @expense:*, for company accounts whose names begin alike."`
+}
+
+func (in *SumsRequest) query() client.ReportQuery {
+	q := in.ReportRequest.query()
+	q.YearStart = in.YearStart
+	q.Subtotals = in.Subtotals
+	return q
+}
+
+type balanceSheetRequest struct {
+	SumsRequest
+	Gross bool `query:"gross" doc:"Show overdrawn customers' accounts as assets, instead of deducting them from the liabilities."`
+}
+
 // groupRequest chooses a page of a group's accounts.
 type groupRequest struct {
 	Name string `query:"name" maxLength:"66" example:"*:wallet" doc:"The name of a group's line in the trial balance with the same groups. It is required on the first page."`
 	ReportRequest
-	After string `query:"after" maxLength:"16000" doc:"The 'next' value of the previous page. It keeps that page's group and period."`
-	Limit int    `query:"limit" default:"100" minimum:"1" maximum:"256" doc:"The maximum number of accounts per page."`
+	Overdrawn bool   `query:"overdrawn" doc:"Return only the accounts that are overdrawn at the end of the period."`
+	After     string `query:"after" maxLength:"16000" doc:"The 'next' value of the previous page. It keeps that page's group and period."`
+	Limit     int    `query:"limit" default:"100" minimum:"1" maximum:"256" doc:"The maximum number of accounts per page."`
 }
 
 // journalRequest chooses a page of the journal.
@@ -86,29 +106,23 @@ func (b books) reportRoutes(api huma.API, running *limiter) {
 		problems, onBooks(b, journal))
 }
 
-func trialBalance(ctx context.Context, b bank.Books, in *ReportRequest) (client.TrialBalance, error) {
+func trialBalance(ctx context.Context, b bank.Books, in *SumsRequest) (client.TrialBalance, error) {
 	return b.TrialBalance(ctx, in.query())
 }
 
-func incomeStatement(ctx context.Context, b bank.Books, in *ReportRequest) (client.IncomeStatement, error) {
-	q := in.query()
-	if q.Groups == nil {
-		q.Groups = []string{"*"} // it shows no groups, so their number must not make it fail
-	}
-	t, err := b.TrialBalance(ctx, q)
-	return t.IncomeStatement(), err
+func incomeStatement(ctx context.Context, b bank.Books, in *SumsRequest) (client.IncomeStatement, error) {
+	return b.IncomeStatement(ctx, in.query())
 }
 
-func balanceSheet(ctx context.Context, b bank.Books, in *ReportRequest) (client.BalanceSheet, error) {
-	t, err := b.TrialBalance(ctx, in.query())
-	return t.BalanceSheet(), err
+func balanceSheet(ctx context.Context, b bank.Books, in *balanceSheetRequest) (client.BalanceSheet, error) {
+	return b.BalanceSheet(ctx, client.BalanceSheetQuery{ReportQuery: in.query(), Gross: in.Gross})
 }
 
 func groupAccounts(ctx context.Context, b bank.Books, in *groupRequest) (client.GroupPage, error) {
 	if in.Name == "" && in.After == "" {
 		return client.GroupPage{}, invalid("query.name is missing: give the name of a group's line in the trial balance, such as *:wallet")
 	}
-	return b.GroupAccounts(ctx, client.GroupQuery{ReportQuery: in.query(), Group: in.Name, After: in.After, Limit: in.Limit})
+	return b.GroupAccounts(ctx, client.GroupQuery{ReportQuery: in.query(), Group: in.Name, Overdrawn: in.Overdrawn, After: in.After, Limit: in.Limit})
 }
 
 func journal(ctx context.Context, b bank.Books, in *journalRequest) (client.JournalPage, error) {

@@ -57,6 +57,8 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[bank.Events]():            {"EventPage", "A page of the event feed."},
 	reflect.TypeFor[client.Chart]():           {"Chart", "The company's accounts, and the state of its periods."},
 	reflect.TypeFor[client.CompanyAccount]():  {"CompanyAccount", "One of the company accounts. It takes every currency, and has no limit."},
+	reflect.TypeFor[client.TypeTotals]():      {"TypeTotals", "Amounts in minor units, by the present types of company accounts."},
+	reflect.TypeFor[client.TypeChange]():      {"TypeChange", "A change of a company account's type."},
 	reflect.TypeFor[client.PeriodChange]():    {"PeriodChange", "A close through a day, or a reopening from one."},
 	reflect.TypeFor[companyOpening]():         {"OpenCompanyAccountRequest", "A company account to open."},
 	reflect.TypeFor[companySettings]():        {"ChangeCompanyAccountRequest", "The new type of a company account."},
@@ -130,7 +132,7 @@ var (
 	holdEnds       = &valueSet{name: "HoldEnd", doc: "Why a hold ended.", values: strings.Fields("captured released expired")}
 	accountTypes   = &valueSet{name: "AccountType", doc: "Where reports show an account.", values: strings.Fields("asset liability equity revenue expense unclassified")}
 	chosenTypes    = &valueSet{name: "CompanyAccountType", doc: "A type that a company account can be given.", values: strings.Fields("asset liability equity revenue expense")}
-	lineKinds      = &valueSet{name: "ReportLineKind", doc: "What a line of a report stands for.", values: strings.Fields("company group customer in_transit earnings")}
+	lineKinds      = &valueSet{name: "ReportLineKind", doc: "What a line of a report stands for.", values: strings.Fields("company group customer in_transit earnings year_earnings subtotal overdrawn")}
 	periodActions  = &valueSet{name: "PeriodAction", doc: "What was done to a period.", values: strings.Fields("closed reopened")}
 	serverRoles    = &valueSet{name: "ServerRole", doc: "A server's role in its cluster.", values: strings.Fields("leader follower candidate learner unknown")}
 	splitStages    = &valueSet{name: "SplitStage", doc: "How far a split is.", values: strings.Fields("planned copying handover cancelled")}

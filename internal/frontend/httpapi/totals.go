@@ -30,7 +30,7 @@ func (a *API) totalsRoute(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "getTotals", Method: http.MethodGet, Path: "/v1/totals", Summary: "Get daily totals",
 		Description: "Adds up the payments of the bank or of one owner by day and currency. The volume is what customers paid to other customers, minus refunds. " +
-			"Fees, top-ups and payouts are reported separately, and exchanges do not count.",
+			"Fees, top-ups and payouts are reported separately, and so is what customers paid to and received from each type of company account. Exchanges do not count.",
 	}, []string{codeBusy, codeUnavailable, codeConfigurations}, a.getTotals)
 }
 

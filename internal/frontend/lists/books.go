@@ -27,7 +27,8 @@ var (
 	Journal         = define(journalFields, "", "")
 )
 
-// KindTotal is the kind of a row that sums up other rows. Leave these rows out to add up a column.
+// KindTotal is the kind of a row that sums up other rows. To add up a column, leave out these rows
+// and any subtotals.
 const KindTotal = "total"
 
 // KnownAt returns a report's known_at as its JSON form has it. A rounded time would select other payments.

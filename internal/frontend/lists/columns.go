@@ -35,7 +35,7 @@ const (
 	accountFields   = "name account currency state #balance #available #held #credit_line metadata"
 	changeFields    = "time #version state #credit_line changed currency"
 	closingFields   = "name currency #balance #credit_line state"
-	totalFields     = "date currency #payments #refunds #paid #refunded #volume #fees #top_ups #payouts"
+	totalFields     = "date currency #payments #refunds #paid #refunded #volume #fees #top_ups #payouts" + typeTotalFields
 	eventFields     = "time type from to #amount currency detail id #total key refund_of hold reference value_date metadata event_id after effective_date overdraw expires_at"
 )
 
@@ -78,3 +78,7 @@ func define(fields, command, http string) List {
 	}
 	return List{Command: after(command), HTTP: after(http)}
 }
+
+// typeTotalFields are what customers paid to and received from each type of company account.
+const typeTotalFields = " #to_asset #from_asset #to_liability #from_liability #to_equity #from_equity" +
+	" #to_revenue #from_revenue #to_expense #from_expense #to_unclassified #from_unclassified"

@@ -70,8 +70,15 @@ func (f Format) Total(x *client.PeriodTotal, interval client.Interval) Row {
 	if interval != client.ByDay {
 		date = x.Start.Format(time.RFC3339)
 	}
-	return Row{"date": date, "currency": string(x.Currency), "payments": fmt.Sprint(x.Payments), "refunds": fmt.Sprint(x.Refunds), "paid": money(x.Paid),
+	row := Row{"date": date, "currency": string(x.Currency), "payments": fmt.Sprint(x.Payments), "refunds": fmt.Sprint(x.Refunds), "paid": money(x.Paid),
 		"refunded": money(x.Refunded), "volume": money(x.Volume), "fees": money(x.Fees), "top_ups": money(x.TopUps), "payouts": money(x.Payouts)}
+	for t, amount := range x.ToCompany.All() {
+		row["to_"+string(t)] = money(amount)
+	}
+	for t, amount := range x.FromCompany.All() {
+		row["from_"+string(t)] = money(amount)
+	}
+	return row
 }
 
 // Event returns rows of Events: one for each part of a transfer, and one for any other event.

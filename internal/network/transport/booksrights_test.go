@@ -75,6 +75,7 @@ func TestRightsOfChartEntries(t *testing.T) {
 		return m
 	}
 	wantAllowed(t, "all but a reopening", request(ledger.ChartOpen, ledger.ChartType, ledger.ChartZone, ledger.ChartLock, ledger.ChartConfirm), keys.Accounts)
+	wantAllowed(t, "an offset", request(ledger.ChartOffset), keys.Accounts, keys.Operate)
 	wantAllowed(t, "a reopening", request(ledger.ChartReopen), keys.Operate)
 	wantAllowed(t, "a reopening behind a lock", request(ledger.ChartLock, ledger.ChartReopen))
 }

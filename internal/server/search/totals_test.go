@@ -3,7 +3,7 @@ package search
 import (
 	"maps"
 	"math/rand/v2"
-	"slices"
+	"reflect"
 	"testing"
 	"time"
 
@@ -33,7 +33,7 @@ func TestTotals(t *testing.T) {
 		t.Helper()
 		b.catchUp()
 		got := b.index.Totals(b.state.Archive(), &api.TotalsQuery{Bounds: []int64{startNs, startNs + day, startNs + 2*day}, Accounts: accounts})
-		if got.Behind || !slices.Equal(got.Totals, want) {
+		if got.Behind || !reflect.DeepEqual(got.Totals, want) {
 			t.Errorf("accounts %v:\n got %+v\nwant %+v", accounts, got, want)
 		}
 	}
@@ -64,6 +64,7 @@ func TestTalliesKeepTheirSums(t *testing.T) {
 	for range 5000 {
 		key := tallyKey{
 			oneOf(random, []shard.Account{0, mia, books, shard.InSeries(shard.Series, 1<<39)}),
+			uint32(rng.IntN(2)),
 			tallyScope{random.Uint32N(3) << 20, oneOf(random, []shard.Currency{0, eur}), shard.ID(random.IntN(2))},
 		}
 		share := tally{payments: sometimes(), refunds: sometimes()}

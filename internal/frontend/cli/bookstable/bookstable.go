@@ -55,6 +55,12 @@ func (p Printer) Chart(w io.Writer, c *client.Chart) {
 		}
 		_, _ = fmt.Fprintf(w, "    %s  %s %s\n", x.Time.In(p.Rows.Zone).Format(time.DateTime), what, x.Date)
 	}
+	if len(c.TypeChanges) > 0 {
+		_, _ = fmt.Fprintln(w, "  changes of type")
+	}
+	for _, x := range c.TypeChanges {
+		_, _ = fmt.Fprintf(w, "    %s  %s from %s to %s\n", x.Time.In(p.Rows.Zone).Format(time.DateTime), x.Name, x.Previous, x.Type)
+	}
 }
 
 // Periods prints the time zone and the period lock.
@@ -123,6 +129,7 @@ func (p Printer) TrialBalance(w io.Writer, t *client.TrialBalance) {
 	perCurrency(w, rows, func(rows []lists.Row) {
 		for _, row := range rows {
 			withoutZeros(row)
+			row["account"] = label(row)
 		}
 		p.print(w, columns, "type", rows)
 	})
@@ -147,7 +154,7 @@ func (p Printer) sections(w io.Writer, list lists.List, rows []lists.Row) {
 	perCurrency(w, rows, func(rows []lists.Row) {
 		var cells [][]string
 		for i, row := range rows {
-			name, section := row["account"], row["section"]
+			name, section := label(row), row["section"]
 			begins := i == 0 || rows[i-1]["section"] != section
 			if begins && i > 0 {
 				cells = append(cells, []string{"", ""})
@@ -161,6 +168,14 @@ func (p Printer) sections(w io.Writer, list lists.List, rows []lists.Row) {
 		}
 		p.Style.Print(w, ".account #.amount", "", cells)
 	})
+}
+
+// label returns the name of a report's row for people, who do not see its kind.
+func label(row lists.Row) string {
+	if kind := row["kind"]; kind == client.LineSubtotal || kind == client.LineOverdrawn {
+		return row["account"] + " (" + kind + ")"
+	}
+	return row["account"]
 }
 
 // perCurrency prints each currency's name, and passes its rows to block.
@@ -202,7 +217,9 @@ func (p Printer) Postings(x *client.JournalPayment) []lists.Row {
 		}
 	}
 	if len(rows) > 0 {
-		rows[0]["date"], rows[0]["reference"], rows[0]["id"] = x.EffectiveDate, x.Reference, x.ID
+		rows[0]["date"], rows[0]["reference"] = x.EffectiveDate, x.Reference
+		// Two owners can send the same id, and this table has no column for the key.
+		rows[0]["id"] = (&client.Note{ID: x.ID}).SentID("", x.Key)
 		if x.ID == "" {
 			rows[0]["reference"] = "opening balances"
 		}

@@ -22,7 +22,7 @@ export async function accountsPage(view) {
     return {
       prefix: query.get("prefix")?.toLowerCase(), owner: query.get("owner"), currency: query.get("currency")?.toUpperCase(),
       state: /** @type {keyof typeof states | null} */ (query.get("state")), // the API rejects any other
-      at: at && timestamp(new Date(at), at), q, metadata,
+      at: at && timestamp(new Date(at), at), q, metadata, overdrawn: query.get("overdrawn") === "true" || undefined,
     };
   };
   const table = el("div");
@@ -45,6 +45,7 @@ export async function accountsPage(view) {
         labelled("Owner", input("owner")), labelled("Metadata", input("metadata", { placeholder: "crm=8841" })),
         labelled("Currency", input("currency", { maxlength: 4 })),
         labelled("State", select("state", { "": "Any", ...Object.fromEntries(Object.keys(states).map((state) => [state, words(state)])) })),
+        labelled("Balance", select("overdrawn", { "": "Any", true: "Overdrawn" })),
         labelled("Moment", input("at", { type: "datetime-local", step: "any" })), downloadButtons(() => prepare("GET", "/v1/accounts", { query: filters() }))),
       list.note, table, list.more),
     others);

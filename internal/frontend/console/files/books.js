@@ -49,7 +49,8 @@ export async function booksPage(view, name) {
   showPage(view, title, top, menu, body);
   if (tab === "trial-balance" || tab === "income-statement" || tab === "balance-sheet" || tab === "journal") {
     const report = new Report(view, tab, chart.time_zone);
-    const form = periodForm(query, { today: chart.today, hasFrom: tab !== "balance-sheet", hasGroups: report.hasGroups }, () => {
+    const isSheet = tab === "balance-sheet";
+    const form = periodForm(query, { today: chart.today, hasFrom: !isSheet, hasGroups: report.hasGroups, hasSums: tab !== "journal", hasGross: isSheet }, () => {
       showMenu();
       return report.load();
     });
@@ -78,8 +79,9 @@ class Report {
   #head;
   /** @type {{from?: string | null, to?: string | null, known_at?: string | null}} the period that it was asked for */
   #period = {};
-  /** @type {string | null} the patterns that it was asked with */
-  #groups = null;
+  /** @type {{groups?: string | null, year_start?: string | null, subtotals?: boolean}} the options that it was asked with */
+  #options = {};
+  #gross = false;
   #reading = new AbortController();
   #view;
   #name;
@@ -108,7 +110,8 @@ class Report {
     this.#reading.abort();
     this.#reading = new AbortController();
     this.#period = { from: this.#name === "balance-sheet" ? null : query.get("from"), to: query.get("to"), known_at: query.get("known_at") };
-    this.#groups = this.hasGroups ? query.get("groups") : null;
+    this.#options = { groups: this.hasGroups ? query.get("groups") : null, year_start: query.get("year_start"), subtotals: query.get("subtotals") === "true" };
+    this.#gross = query.get("gross") === "true";
     this.#head = undefined;
     this.#downloads.hidden = true;
     return this.#list.load();
@@ -118,7 +121,8 @@ class Report {
   #export() {
     const query = { ...this.#period, known_at: this.#head?.known_at };
     if (this.#name === "journal") return prepare("GET", "/v1/books/journal", { query });
-    return prepare("GET", `/v1/books/${this.#name}`, { query: { ...query, groups: this.#groups } });
+    if (this.#name === "balance-sheet") return prepare("GET", "/v1/books/balance-sheet", { query: { ...query, ...this.#options, gross: this.#gross } });
+    return prepare("GET", `/v1/books/${this.#name}`, { query: { ...query, ...this.#options } });
   }
 
   /**
@@ -143,10 +147,10 @@ class Report {
   #sums() {
     const read = async () => {
       const groups = this.#view.query.get("groups");
-      const query = { ...this.#period, groups: this.#groups };
+      const query = { ...this.#period, ...this.#options };
       if (this.#name === "trial-balance") return trialBalance(await this.#read(prepare("GET", "/v1/books/trial-balance", { query })), groups);
       if (this.#name === "income-statement") return incomeStatement(await this.#read(prepare("GET", "/v1/books/income-statement", { query })), groups);
-      return balanceSheet(await this.#read(prepare("GET", "/v1/books/balance-sheet", { query })), groups);
+      return balanceSheet(await this.#read(prepare("GET", "/v1/books/balance-sheet", { query: { ...query, gross: this.#gross } })), groups);
     };
     /** @type {PagedList<HTMLElement>} a table for each currency */
     const list = new PagedList({
@@ -179,15 +183,16 @@ async function groupPage(view) {
   const { query, signal } = view;
   const [name, currency, groups] = ["name", "currency", "groups"].map((parameter) => query.get(parameter) ?? "");
   const period = { from: query.get("from"), to: query.get("to"), groups };
+  const overdrawn = query.get("overdrawn") === "true";
   const [sentence, state, table] = [el("span"), el("p", "soft lead"), el("div")];
   /** @type {Head | undefined} */
   let head;
   /** @type {PagedList<api.TrialLine>} */
   const list = new PagedList({
-    empty: "No account of this group had money in this period.",
+    empty: overdrawn ? "No account of this group was overdrawn." : "No account of this group had money in this period.",
     atLeast: 20,
     async read(after) {
-      const page = await get("/v1/books/group", { query: { name, ...period, known_at: query.get("known_at"), after, limit: 100 }, signal });
+      const page = await get("/v1/books/group", { query: { name, ...period, overdrawn, known_at: query.get("known_at"), after, limit: 100 }, signal });
       head = page;
       return { items: page.lines.filter((line) => (line.currency ?? "") === currency), next: page.next };
     },
@@ -197,7 +202,7 @@ async function groupPage(view) {
       update(table, head && lines.length > 0 && trialTable(new Figures(head, groups, currency), lines));
     },
   });
-  showPage(view, `Group ${name}`, heading(`Customers in ${name}`, sentence, el("a", { class: "button", href: withQuery("#/books", period) }, "Trial balance")),
+  showPage(view, `Group ${name}`, heading(`${overdrawn ? "Overdrawn customers" : "Customers"} in ${name}`, sentence, el("a", { class: "button", href: withQuery("#/books", period) }, "Trial balance")),
     card(`Accounts in ${currency || "units"}`, null, state, list.note, table, list.more));
   await list.load();
 }

@@ -27,7 +27,7 @@ export const lockButtons = (current) => [
 ];
 
 /** @param {api.Chart} chart */
-export const lockCards = ({ changes, time_zone, time_zone_fixed }) => el("div", "two",
+export const lockCards = ({ changes, type_changes, time_zone, time_zone_fixed }) => el("div", "two",
   card("Closes and reopenings", null, changes.length === 0
     ? el("p", "soft", "No period has been closed yet. Closing one makes its amounts final.")
     : el("table", {}, columns(["When"], ["What"]), el("tbody", {}, [...changes].reverse().map((change) => el("tr", {}, el("td", "when", moment(change.time)),
@@ -35,7 +35,9 @@ export const lockCards = ({ changes, time_zone, time_zone_fixed }) => el("div", 
   card("Time zone", may("accounts") && !time_zone_fixed && button("set-zone", "Set time zone", openZoneDialog),
     el("p", {}, time_zone),
     el("p", "soft", "A payment without an effective date counts on the day of its commit in this zone. ",
-      time_zone_fixed ? "The zone can no longer be changed." : "You can set it once, before the first close.")));
+      time_zone_fixed ? "The zone can no longer be changed." : "You can set it once, before the first close.")),
+  type_changes && card("Changes of type", null, el("table", {}, columns(["When"], ["What"]), el("tbody", {}, [...type_changes].reverse().map((change) =>
+    el("tr", {}, el("td", "when", moment(change.time)), el("td", {}, `${change.name} from ${change.previous} to ${change.type}`)))))));
 
 /**
  * Repeats a date field's day on the button that confirms it.

@@ -3,14 +3,15 @@
 import { openAccountDialog } from "./accounts.js";
 import { asProblem, get, orNull } from "./api.js";
 import { attentionCard } from "./attention.js";
-import { button, card, dot, el, heading, update } from "./dom.js";
-import { clock, day } from "./format.js";
+import { button, card, columns, dot, el, heading, update } from "./dom.js";
+import { clock, day, money } from "./format.js";
 import { openPayDialog } from "./pay.js";
 import { inUse, searchHolds, searchPayments } from "./payments.js";
+import { typeTitles } from "./reports.js";
 import { Servers } from "./servers.js";
 import { may } from "./session.js";
 import { holdRow, paymentRow } from "./summary.js";
-import { dayChart, figure, liveChart, maxCurrencies, readTotals, TwoDays } from "./totals.js";
+import { dayChart, figure, isYoung, liveChart, maxCurrencies } from "./totals.js";
 import { every, incomplete, PagedList, showPage } from "./view.js";
 
 const maxLatest = 9;
@@ -21,7 +22,7 @@ export async function overviewPage(view) {
   const servers = new Servers(signal);
   await servers.detectDemo();
   servers.element.open = servers.demo || query.has("servers");
-  const money = new Money(signal);
+  const amounts = new Money(signal);
   const attention = attentionCard(signal);
   const [top, first, body] = [el("div"), el("div", { hidden: true }), el("tbody")];
   const latest = new PagedList({
@@ -42,15 +43,17 @@ export async function overviewPage(view) {
   const layOut = () => {
     const now = new Date();
     const date = `${now.toLocaleDateString("en-GB", { weekday: "long" })}, ${day(now)}, ${clock(now)}.`;
-    update(top, fresh ? heading("Your bank is ready.", "It has no payments yet.") : heading("Today", `${date}${money.compared ? " Compared with yesterday at this time." : ""}`));
+    update(top, fresh ? heading("Your bank is ready.", "It has no payments yet.") : heading("Today", `${date}${amounts.compared ? " Compared with yesterday at this time." : ""}`));
     update(first, fresh && firstSteps());
-    [first.hidden, money.element.hidden, lists.hidden] = [!fresh, fresh, fresh];
+    [first.hidden, amounts.element.hidden, lists.hidden] = [!fresh, fresh, fresh];
   };
   layOut();
-  showPage(view, "Today", top, first, money.element, servers.element, lists);
+  showPage(view, "Today", top, first, amounts.element, servers.element, lists);
   await Promise.all([
     every(1000, signal, () => servers.refresh()),
-    every(servers.demo ? 1000 : 5000, signal, () => money.refresh()),
+    every(servers.demo ? 1000 : 5000, signal, () => amounts.refresh()),
+    // The servers add up all accounts for this one.
+    every(servers.demo ? 1000 : 15_000, signal, () => amounts.refreshOwed()),
     every(2000, signal, () => attention.refresh(servers.status)),
     every(2000, signal, async () => {
       if (!inUse(body)) await latest.refresh();
@@ -59,20 +62,30 @@ export async function overviewPage(view) {
   ]);
 }
 
-const owedTitle = () => el("h2", {}, el("a", { href: "#/books/balance-sheet" }, "Owed to customers"));
+/** @param {boolean} net */
+const owedTitle = (net) => el("h2", {}, el("a", { href: net ? "#/books/balance-sheet" : "#/books/balance-sheet?gross=true" }, "Owed to customers", net && ", net"));
 
-/** The three cards of amounts. They keep their last values while a cluster is unavailable, and say so. */
+/** @type {api.Activity} */
+const noActivity = { currency: "", volume: { amount: "0", change: "0" }, fees: { amount: "0", change: "0" }, to_company: {}, from_company: {} };
+
+/** The cards of amounts. They keep their last values while a cluster is unavailable, and say so. */
 class Money {
   #volume = el("div", "card drawn", el("h2", {}, "Volume"));
   #fees = el("div", "card", el("h2", {}, "Fees"));
-  #customers = el("div", "card", owedTitle());
+  #customers = el("div", "card", owedTitle(false));
+  #company = el("div", { class: "card whole", hidden: true });
   #note = el("p", { class: "note soft", role: "status" });
-  element = el("div", {}, el("section", { class: "sums", "aria-label": "Money" }, this.#volume, this.#fees, this.#customers), this.#note);
+  element = el("div", {}, el("section", { class: "sums", "aria-label": "Money" }, this.#volume, this.#fees, this.#customers, this.#company), this.#note);
   /** Whether yesterday had payments. */
   compared = false;
+  /** @type {string[]} those with payments, busiest first */
+  #currencies = [];
   /** @type {Map<string, [number, bigint][]>} the volume of each currency whenever it was read */
   #readings = new Map();
-  /** @type {{at: number, balances: Map<string, bigint> | null} | undefined} */
+  /** @type {api.Owed | undefined} */
+  #owed;
+  #owedIsStale = false;
+  /** @type {{at: number, owed: api.Owed | null} | undefined} */
   #yesterday;
   #signal;
 
@@ -83,57 +96,77 @@ class Money {
 
   async refresh() {
     try {
-      const totals = await readTotals(1, "15m", this.#signal);
-      const days = new TwoDays(totals.totals);
-      const warning = incomplete(totals);
-      this.compared = days.yesterday.length > 0;
-      this.#showFlow(days, !warning);
+      const today = await get("/console/today", { query: { time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone }, signal: this.#signal });
+      const warning = incomplete(today);
+      const shown = today.currencies.slice(0, maxCurrencies);
+      this.compared = today.compared;
+      this.#currencies = shown.map(({ currency }) => currency);
+      this.#showFlow(shown.length ? shown : [noActivity], !warning);
+      this.#showCompany(shown);
       update(this.#note, warning && dot("warn", warning));
-      if (!totals.silent?.length) await this.#showCustomers(days);
+      if (this.compared && !today.silent?.length) await this.#readYesterday();
+      this.#showOwed();
     } catch (error) {
       update(this.#note, dot("warn", `These amounts are not up to date: ${asProblem(error).message}`));
     }
   }
 
+  async refreshOwed() {
+    try {
+      this.#owed = await get("/console/owed", { signal: this.#signal });
+      this.#owedIsStale = false;
+    } catch {
+      this.#owedIsStale = true;
+    }
+    this.#showOwed();
+  }
+
+  async #readYesterday() {
+    const at = new Date().setDate(new Date().getDate() - 1);
+    if (at - (this.#yesterday?.at ?? 0) < 5 * 60_000) return;
+    // A bank that has not finished its upgrade cannot read its own accounts in the past.
+    const owed = await orNull(get("/console/owed", { query: { at: new Date(at).toISOString() }, signal: this.#signal }));
+    this.#yesterday = { at, owed };
+  }
+
   /**
-   * @param {TwoDays} days
+   * @param {api.Activity[]} activities
    * @param {boolean} complete
    */
-  #showFlow(days, complete) {
-    const currencies = days.currencies.length ? days.currencies.slice(0, maxCurrencies) : [""];
+  #showFlow(activities, complete) {
     /** @param {"volume" | "fees"} field */
-    const figures = (field) => currencies.map((currency) => {
-      const [today, yesterday] = days.compare(field, currency);
-      return figure(today, currency, yesterday);
-    });
-    const [main] = currencies;
-    const readings = this.#readings.get(main) ?? [];
-    if (days.young && complete) this.#readings.set(main, [...readings, [days.now, days.compare("volume", main)[0]]]);
-    const live = days.young && this.#readings.get(main);
-    update(this.#volume, el("h2", {}, "Volume"), figures("volume"), live ? liveChart(live, main) : dayChart(days, main));
+    const figures = (field) => activities.map((a) => figure(a[field].amount, a.currency, this.compared ? BigInt(a[field].change) : undefined));
+    const [main] = activities;
+    const readings = this.#readings.get(main.currency) ?? [];
+    if (isYoung(main) && complete) this.#readings.set(main.currency, [...readings, [Date.now(), BigInt(main.volume.amount)]]);
+    const live = isYoung(main) && this.#readings.get(main.currency);
+    update(this.#volume, el("h2", {}, "Volume"), figures("volume"), live ? liveChart(live, main.currency) : dayChart(main));
     update(this.#fees, el("h2", {}, "Fees"), figures("fees"));
   }
 
-  /** @param {TwoDays} days */
-  async #showCustomers(days) {
-    const now = await this.#owed("");
-    if (this.compared && days.then - (this.#yesterday?.at ?? 0) > 5 * 60_000) {
-      // A bank that has not finished its upgrade cannot read its own accounts in the past.
-      const balances = await orNull(this.#owed(new Date(days.then).toISOString()));
-      this.#yesterday = { at: days.then, balances };
-    }
-    const then = this.#yesterday?.balances;
-    const currencies = [...new Set([...days.currencies, ...now.keys()])].slice(0, days.currencies.length ? Math.min(days.currencies.length, maxCurrencies) : maxCurrencies);
-    update(this.#customers, owedTitle(), currencies.map((code) => figure(now.get(code) ?? 0n, code, then ? then.get(code) ?? 0n : undefined)));
+  /** @param {api.Activity[]} activities */
+  #showCompany(activities) {
+    const rows = activities.flatMap(({ currency, to_company, from_company }) => Object.entries(typeTitles)
+      .filter(([type]) => type in to_company && (to_company[type] !== "0" || from_company[type] !== "0"))
+      .map(([type, title]) => el("tr", {}, el("td", {}, title),
+        el("td", "n", money(to_company[type], currency)), el("td", "n", money(from_company[type], currency)), el("td", "code", currency))));
+    this.#company.hidden = rows.length === 0;
+    update(this.#company, el("div", "scroll", el("table", {},
+      columns(["Company accounts"], ["From customers", "n"], ["To customers", "n"], ["", "code"]), el("tbody", {}, rows))));
   }
 
-  /**
-   * Returns what the company owes its customers in each currency.
-   * @param {string} at a moment in the past, or "" for now
-   */
-  async #owed(at) {
-    const { balances } = await get("/console/owed", { query: { at }, signal: this.#signal });
-    return new Map(Object.entries(balances).map(([code, amount]) => [code, BigInt(amount)]));
+  #showOwed() {
+    const { balances = {}, gross } = this.#owed ?? {};
+    const then = this.#yesterday?.owed?.balances;
+    const currencies = this.#currencies.length ? this.#currencies : Object.keys(gross ?? balances).slice(0, maxCurrencies);
+    const figures = currencies.map((code) => {
+      const { owed = "0", overdrawn = "0" } = gross ? gross[code] ?? {} : { owed: balances[code] };
+      const list = code ? `#/accounts?overdrawn=true&currency=${code}` : "#/books/balance-sheet?gross=true"; // it has the numbered accounts
+      return el("p", "sum", el("strong", {}, money(owed, code)), el("abbr", {}, code),
+        overdrawn !== "0" && el("small", {}, el("a", { href: list }, `${money(overdrawn, code)} overdrawn`)),
+        then && el("small", {}, `${money(then[code] ?? "0", code)} net yesterday`));
+    });
+    update(this.#customers, owedTitle(!!this.#owed && !gross), this.#owed && figures, this.#owedIsStale && dot("warn", "Not up to date"));
   }
 }
 

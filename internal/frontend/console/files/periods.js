@@ -1,7 +1,7 @@
 // The period of a report: days in the bank's time zone, which never pass through the browser's.
 
 import { withQuery } from "./api.js";
-import { button, el, input, labelled } from "./dom.js";
+import { button, el, input, labelled, select } from "./dom.js";
 import { clock, date, isoDate } from "./format.js";
 import { timestamp } from "./view.js";
 
@@ -58,16 +58,21 @@ function presets(today) {
  * Creates the form that chooses a report's period and keeps it in the page's address. A report reads
  * the whole history, so typed values apply only when the form is submitted.
  * @param {URLSearchParams} query
- * @param {{today: string, hasFrom: boolean, hasGroups: boolean}} options
+ * @param {{today: string, hasFrom: boolean, hasGroups: boolean, hasSums: boolean, hasGross: boolean}} options
  * @param {() => unknown} onChange is called after the query has changed
  */
-export function periodForm(query, { today, hasFrom, hasGroups }, onChange) {
+export function periodForm(query, { today, hasFrom, hasGroups, hasSums, hasGross }, onChange) {
   const preset = presets(today);
   const [from, to] = ["from", "to"].map((name) => input(name, { type: "date", value: query.get(name) ?? "" }));
   const groups = input("groups", { value: query.get("groups") ?? "", placeholder: "*:wallet", title: "Patterns that group the customers' accounts" });
   const given = query.get("known_at");
   const knownAt = input("known_at", { type: "datetime-local", step: "any", title: "Leaves out the payments that were committed later",
     value: given ? `${isoDate(given)}T${clock(given, "seconds")}` : "" });
+  const yearStart = input("year_start", { placeholder: "MM-DD", pattern: "[0-9]{2}-[0-9]{2}", title: "Earlier financial years count as retained earnings" });
+  const subtotals = select("subtotals", { "": "No", true: "Yes" });
+  const gross = select("gross", { "": "Deducted", true: "As assets" });
+  const layout = [yearStart, subtotals, gross];
+  for (const field of layout) field.value = query.get(field.name) ?? "";
   const matchPreset = () => {
     preset.value = valueOf({ from: from.value, to: to.value });
     if (preset.selectedIndex < 0) preset.value = "";
@@ -76,6 +81,7 @@ export function periodForm(query, { today, hasFrom, hasGroups }, onChange) {
     query.set("from", from.value);
     query.set("to", to.value || (from.value ? "" : today)); // without either, the page shows this month
     query.set("groups", groups.value.split(/[\s,]+/).filter(Boolean).join(","));
+    for (const field of layout) query.set(field.name, field.value);
     history.replaceState(null, "", withQuery(location.hash.split("?")[0], Object.fromEntries(query)));
     matchPreset();
     onChange();
@@ -88,7 +94,8 @@ export function periodForm(query, { today, hasFrom, hasGroups }, onChange) {
   knownAt.addEventListener("change", () => { query.set("known_at", knownAt.value && timestamp(new Date(knownAt.value), knownAt.value)); });
   const form = el("form", { class: "filter", "aria-label": "Period" },
     el("label", hasFrom ? "long" : "", "Period", preset), hasFrom && labelled("From", from), labelled(hasFrom ? "To" : "At the end of", to),
-    hasGroups && labelled("Groups", groups), el("label", "long", "Known at", knownAt), button("show-report", "Show", null));
+    hasGroups && labelled("Groups", groups), hasSums && [labelled("Year starts", yearStart), labelled("Subtotals", subtotals)],
+    hasGross && labelled("Overdrawn", gross), el("label", "long", "Known at", knownAt), button("show-report", "Show", null));
   form.addEventListener("submit", (event) => {
     event.preventDefault();
     apply();

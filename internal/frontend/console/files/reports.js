@@ -6,7 +6,7 @@ import { el } from "./dom.js";
 import { capital, money } from "./format.js";
 import { isBanks, plainUnits } from "./summary.js";
 
-/** @typedef {{from?: string, to: string, known_at: string}} Head */
+/** @typedef {{from?: string, to: string, known_at: string, year_from?: string}} Head */
 
 /**
  * Returns the address of an account's statement with exactly the payments of a report.
@@ -16,6 +16,12 @@ import { isBanks, plainUnits } from "./summary.js";
  */
 export const statementAddress = ({ from, to, known_at }, account, currency) =>
   withQuery(url`#/accounts/${account}`, { by: "effective", from, to, known_at, currency: isBanks(account) ? currency || plainUnits : "" });
+
+/** What follows the name of a line, by its kind. */
+const remarks = new Map([["group", "customers"], ["overdrawn", "overdrawn customers"], ["subtotal", "subtotal"]]);
+
+/** @param {{kind: string}} line */
+const rowClass = ({ kind }) => (kind === "subtotal" ? kind : "");
 
 /** The lines of one currency in a report, and the pages behind their figures. */
 export class Figures {
@@ -32,17 +38,20 @@ export class Figures {
 
   /** @param {{name: string, kind: string}} line */
   #address({ name, kind }) {
-    const { from, to, known_at } = this.head;
-    if (kind === "group") return withQuery("#/books/group", { name, currency: this.currency, from, to, known_at, groups: this.groups });
-    if (kind === "earnings") return withQuery("#/books/income-statement", { to, known_at });
-    return kind === "in_transit" ? "" : statementAddress(this.head, name, this.currency);
+    const { from, to, known_at, year_from } = this.head;
+    const group = { name, currency: this.currency, from, to, known_at, groups: this.groups };
+    if (kind === "group") return withQuery("#/books/group", group);
+    if (kind === "overdrawn") return withQuery("#/books/group", { ...group, overdrawn: "true" });
+    if (kind === (year_from ? "year_earnings" : "earnings")) return withQuery("#/books/income-statement", { from: year_from, to, known_at });
+    return kind === "company" || kind === "customer" ? statementAddress(this.head, name, this.currency) : "";
   }
 
   /** @param {{name: string, kind: string}} line */
   name(line) {
     const href = this.#address(line);
-    const text = line.kind === "earnings" || line.kind === "in_transit" ? capital(line.name) : line.name;
-    return [href ? el("a", { href }, text) : text, line.kind === "group" && el("span", "soft", " customers")];
+    const text = ["earnings", "year_earnings", "in_transit"].includes(line.kind) ? capital(line.name) : line.name;
+    const remark = remarks.get(line.kind);
+    return [href ? el("a", { href }, text) : text, remark && el("span", "soft", ` ${remark}`)];
   }
 
   /**
@@ -62,7 +71,7 @@ const trialColumns = [
 ];
 
 /** @type {Record<string, string>} */
-const typeTitles = { asset: "Assets", liability: "Liabilities", equity: "Equity", revenue: "Revenue", expense: "Expenses", unclassified: "Unclassified" };
+export const typeTitles = { asset: "Assets", liability: "Liabilities", equity: "Equity", revenue: "Revenue", expense: "Expenses", unclassified: "Unclassified" };
 
 /**
  * Creates a table with the columns of a trial balance.
@@ -80,7 +89,7 @@ export function trialTable(figures, lines, total) {
       el("tr", {}, el("th", {}, "Account"), trialColumns.map(([, classes], i) => el("th", classes, i % 2 ? "Credit" : "Debit")))),
     el("tbody", {}, lines.map((line, i) => [
       total && (i === 0 || line.type !== lines[i - 1].type) && sectionRow(typeTitles[line.type], 3),
-      el("tr", {}, el("td", {}, figures.name(line), movements(line)),
+      el("tr", rowClass(line), el("td", {}, figures.name(line), movements(line)),
         trialColumns.map(([field, classes]) => el("td", classes, line[field] !== "0" && figures.amount(line, line[field])))),
     ])),
     total && el("tfoot", {}, el("tr", {}, el("td", {}, "Total", movements(total)),
@@ -99,7 +108,7 @@ const totalRow = (figures, label, amount) => el("tr", "total", el("td", {}, labe
  * @param {api.ReportSection} section
  */
 const sectionRows = (figures, title, { lines, total }) => el("tbody", {}, sectionRow(title, 2),
-  lines.map((line) => el("tr", {}, el("td", {}, figures.name(line)), el("td", "n", figures.amount(line, line.amount)))),
+  lines.map((line) => el("tr", rowClass(line), el("td", {}, figures.name(line)), el("td", "n", figures.amount(line, line.amount)))),
   totalRow(figures, `Total ${title.toLowerCase()}`, total));
 
 /**
@@ -138,5 +147,7 @@ export const balanceSheet = (report, groups) => byCurrency(report, groups, (figu
       el("table", "report", sectionRows(figures, "Liabilities", c.liabilities), sectionRows(figures, "Equity", c.equity),
         unclassified && sectionRows(figures, "Unclassified", c.unclassified),
         el("tfoot", {}, totalRow(figures, unclassified ? "Liabilities, equity and unclassified" : "Liabilities and equity", c.claims))),
-      el("p", "note soft", `The liabilities include ${money(c.owed_to_customers, c.currency)} owed to customers.`)));
+      el("p", "note soft", c.owed_gross && c.overdrawn
+        ? `The liabilities include ${money(c.owed_gross, c.currency)} owed to customers, and the assets ${money(c.overdrawn, c.currency)} overdrawn.`
+        : `The liabilities include ${money(c.owed_to_customers, c.currency)} owed to customers, net of overdrawn accounts.`)));
 });

@@ -2,7 +2,7 @@
 
 import { get } from "./api.js";
 import { el, svg } from "./dom.js";
-import { abs, clock, isoDate, midnight, money, sum } from "./format.js";
+import { abs, clock, isoDate, midnight, money } from "./format.js";
 
 const periodMs = 15 * 60_000;
 
@@ -24,73 +24,39 @@ export function readTotals(daysBack, interval, signal) {
 
 /**
  * Shows one amount in a card, and how it compares with yesterday's.
- * @param {bigint} amount
+ * @param {bigint | string} amount
  * @param {string} currency
- * @param {bigint} [yesterday]
+ * @param {bigint} [change] since yesterday
  */
-export function figure(amount, currency, yesterday) {
-  const change = yesterday === undefined ? null : amount - yesterday;
+export function figure(amount, currency, change) {
   return el("p", "sum", el("strong", {}, money(amount, currency)), el("abbr", {}, currency),
     change === 0n && el("small", {}, "the same", el("span", "wide", " as yesterday")),
     !!change && el("small", {}, `${money(abs(change), currency)} ${change > 0n ? "more" : "less"}`, el("span", "wide", " than yesterday")));
 }
 
-/** The totals of today and yesterday in periods of 15 minutes. */
-export class TwoDays {
-  /** @param {api.Period[]} periods */
-  constructor(periods) {
-    this.now = Date.now();
-    const date = isoDate(this.now);
-    this.today = periods.filter((p) => p.date === date);
-    this.yesterday = periods.filter((p) => p.date < date);
-    this.starts = { yesterday: midnight(date, -1).getTime(), today: midnight(date).getTime(), tomorrow: midnight(date, 1).getTime() };
-    /** The same time of day yesterday. A comparison includes the whole period that contains it. */
-    this.then = new Date(this.now).setDate(new Date(this.now).getDate() - 1);
-    /** @param {string} currency */
-    const count = (currency) => periods.reduce((n, p) => n + ((p.currency ?? "") === currency ? p.payments : 0), 0);
-    /** The currencies, busiest first. */
-    this.currencies = [...new Set(periods.map((p) => p.currency ?? ""))].sort((a, b) => Number(!a) - Number(!b) || count(b) - count(a));
-  }
-
-  /**
-   * Returns today's sum of a field, and yesterday's by the same time if it had any payments.
-   * @param {"volume" | "fees"} field
-   * @param {string} currency
-   * @returns {[bigint, bigint | undefined]}
-   */
-  compare(field, currency) {
-    /** @param {api.Period[]} periods */
-    const total = (periods) => sum(periods.filter((p) => (p.currency ?? "") === currency).map((p) => p[field]));
-    return [total(this.today), this.yesterday.length ? total(this.yesterday.filter((p) => Date.parse(p.start) <= this.then)) : undefined];
-  }
-
-  /** Whether all payments are so recent that periods of 15 minutes cannot show their course. */
-  get young() {
-    return !this.yesterday.length && this.today.length > 0 && Date.parse(this.today[0].start) > this.now - 2 * periodMs;
-  }
-}
+/**
+ * Reports whether all payments are so recent that periods of 15 minutes cannot show their course.
+ * @param {api.Activity} activity
+ */
+export const isYoung = ({ today, yesterday }) => !yesterday && !!today && Date.parse(today[0].start) > Date.now() - 2 * periodMs;
 
 /** @typedef {[fraction: number, volume: bigint]} Point a share of the chart's width, and the volume by then */
 
 /**
  * Draws the volume through the day, with yesterday's behind it.
- * @param {TwoDays} days
- * @param {string} currency
+ * @param {api.Activity} activity
  */
-export function dayChart({ today, yesterday, starts, now }, currency) {
-  /** @param {api.Period[]} periods @param {number} start @param {number} end */
-  const accumulate = (periods, start, end) => {
-    /** @type {Point[]} */
-    const points = [[0, 0n]];
-    let total = 0n;
-    for (const period of periods.filter((p) => (p.currency ?? "") === currency)) {
-      points.push([(Date.parse(period.start) - start) / (end - start), total += BigInt(period.volume)]);
-    }
-    points.push([Math.min(1, (now - start) / (end - start)), total]);
-    return points;
+export function dayChart({ today = [], yesterday, currency }) {
+  const now = Date.now();
+  /** @param {api.VolumeStep[]} steps @param {number} day 0 for today */
+  const pointsOf = (steps, day) => {
+    const [start, end] = [day, day + 1].map((days) => midnight(isoDate(now), days).getTime());
+    /** @param {number} time @param {string} volume @returns {Point} */
+    const point = (time, volume) => [Math.min(1, (time - start) / (end - start)), BigInt(volume)];
+    return [point(start, "0"), ...steps.map((step) => point(Date.parse(step.start), step.volume)), point(now, steps.at(-1)?.volume ?? "0")];
   };
-  const earlier = yesterday.length ? accumulate(yesterday, starts.yesterday, starts.today) : [];
-  return chart(accumulate(today, starts.today, starts.tomorrow), earlier, currency,
+  const earlier = yesterday ? pointsOf(yesterday, -1) : [];
+  return chart(pointsOf(today, 0), earlier, currency,
     ["00:00", el("span", {}, el("span", "key", "today"), earlier.length > 0 && [" \u00a0 ", el("span", "key then", "yesterday")]), "24:00"]);
 }
 

@@ -42,7 +42,14 @@ declare namespace api {
   interface Second { committed: number; refused: number; between: number; p50_us: number }
   interface Movement { id: string; from: string; to: string; amount: string; currency?: string }
   interface Failed extends Movement { at: string; outcome: string; reason?: string; available?: string }
-  interface Owed { balances: Record<string, string> }
+  interface Owed { balances: Partial<Record<string, string>>; gross?: Partial<Record<string, { owed: string; overdrawn: string }>> }
+  interface Figure { amount: string; change: string }
+  interface VolumeStep { start: string; volume: string }
+  interface Activity {
+    currency: string; volume: Figure; fees: Figure; to_company: Record<string, string>; from_company: Record<string, string>;
+    today?: VolumeStep[]; yesterday?: VolumeStep[];
+  }
+  interface Today extends Omit<Totals, "totals" | "time_zone"> { currencies: Activity[]; compared: boolean }
   interface Seen { steps: { at_us: number; actor: string; text: string }[] | null }
   interface InDoubt { transfers: Movement[]; more: boolean }
   interface Demo { servers: Record<string, string> }

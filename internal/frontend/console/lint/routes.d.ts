@@ -12,6 +12,7 @@ declare namespace routes {
     };
     "/console/logout": { post: Returns<unknown> };
     "/console/live": { get: Returns<api.Live> };
+    "/console/today": { get: Returns<api.Today> & { parameters: { query?: { time_zone?: string } } } };
     "/console/owed": { get: Returns<api.Owed> & { parameters: { query?: { at?: string } } } };
     "/console/seen/{id}": { get: Returns<api.Seen> & { parameters: { path: { id: string } } } };
     "/console/in-doubt": { get: Returns<api.InDoubt> };

@@ -1,0 +1,133 @@
+package client
+
+import (
+	"testing"
+	"time"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// addToChart adds entries on both clusters, as another client would.
+func (n *network) addToChart(entries ...ledger.ChartEntry) {
+	n.set(func() {
+		for _, e := range entries {
+			for s, leader := range map[shard.ID]shard.ServerID{1: 1, 2: 4} {
+				change := e.Change(len(n.bank.State(s).Chart().ListOf(e.Kind)))
+				n.bank.Handle(leader, &wire.ChangeRequest{Header: wire.Header{Shard: s}, Changes: []ledger.Change{change}})
+			}
+		}
+	})
+}
+
+// advance moves the bank's clock, and returns a time in between.
+func (n *network) advance(d time.Duration) (between time.Time) {
+	n.set(func() {
+		between = time.Unix(0, n.bank.NowNs).Add(d / 2)
+		n.bank.NowNs += int64(d)
+	})
+	return between
+}
+
+func TestReportsUseTheTypesOfTheirClose(t *testing.T) {
+	withBooks(t, func(t *testing.T, n *network, c *Client) {
+		ctx, books := t.Context(), c.Books()
+		hosting := ok[CompanyAccount](t)(books.OpenAccount(ctx, "@hosting", Equity))
+		for range 2 {
+			ok[Result](t)(c.Transfer(ctx, Transfer{From: hosting.Account, To: World, Amount: Units(4), Currency: "EUR", EffectiveDate: "2031-01-05"}))
+		}
+		want := func(to string, knownAt time.Time, want AccountType) {
+			t.Helper()
+			p := Period{From: "2031-01-01", To: to, KnownAt: knownAt}
+			for _, l := range ok[TrialBalance](t)(books.TrialBalance(ctx, ReportQuery{Period: p})).Currencies[1].Lines {
+				if l.Name == hosting.Name && l.Type != want {
+					t.Errorf("the trial balance has the type %s, want %s", l.Type, want)
+				}
+			}
+			q := JournalQuery{Period: p, Limit: 1}
+			for range 2 {
+				page := ok[JournalPage](t)(books.Journal(ctx, q))
+				if got := page.Payments[0].Postings[0].Type; got != want {
+					t.Errorf("the journal has the type %s, want %s", got, want)
+				}
+				q.After = page.Next
+			}
+		}
+		beforeClose := n.advance(time.Hour)
+		ok[CompanyAccount](t)(books.SetType(ctx, hosting.Name, Expense))
+		ok[Chart](t)(books.Close(ctx, "2031-01-31"))
+		ok[CompanyAccount](t)(books.SetType(ctx, hosting.Name, Asset))
+		ok[Chart](t)(books.Close(ctx, "2031-02-28"))
+		ok[CompanyAccount](t)(books.SetType(ctx, hosting.Name, Liability))
+		want("2031-01-31", time.Time{}, Expense)
+		want("2031-01-31", beforeClose, Equity)
+		want("2031-02-01", time.Time{}, Asset)
+		want("2031-03-01", time.Time{}, Liability)
+
+		beforeReopening := n.advance(time.Hour)
+		chart := ok[Chart](t)(books.Reopen(ctx, "2031-01-20"))
+		want("2031-01-19", time.Time{}, Expense)
+		want("2031-01-31", time.Time{}, Liability)
+		want("2031-01-31", beforeReopening, Expense)
+		if got := chart.TypeChanges; len(got) != 3 || got[1] != (TypeChange{got[1].Time, hosting.Name, Expense, Asset}) {
+			t.Errorf("the changes of type are %+v", got)
+		}
+	})
+}
+
+func TestClosedDaysFollowTheRecordedOffsets(t *testing.T) {
+	for _, name := range []string{"Europe/Berlin", "Europe/Unknown_Here"} {
+		withBooks(t, func(t *testing.T, n *network, c *Client) {
+			ctx := t.Context()
+			day := ok[ledger.Day](t)(parseDay("", "2031-03-27"))
+			// By the closer's data, the day ends at 03:00 UTC.
+			n.addToChart(ledger.ChartEntry{Kind: ledger.ChartZone, Text: name}, ledger.OffsetEntry(-3*3600, day.OverNs()))
+			for i, wait := range []time.Duration{0, 14 * time.Hour, 2 * time.Hour} {
+				n.advance(wait)
+				ok[Result](t)(c.Transfer(ctx, Transfer{From: 1, To: Fees, Amount: Units(1 << i)}))
+				if _, err := c.Books().Close(ctx, dateOf(day)); (err == nil) != (i == 2) {
+					t.Errorf("%s, closing after payment %d: %v", name, i, err)
+				}
+			}
+			got := ok[IncomeStatement](t)(c.Books().IncomeStatement(ctx, ReportQuery{Period: Period{To: dateOf(day)}}))
+			if got.Currencies[0].NetIncome != "3" || !got.Closed {
+				t.Errorf("%s: got %+v, want the first two payments", name, got)
+			}
+		})
+	}
+}
+
+func TestEarlierClosesGetTheirOffsets(t *testing.T) {
+	withBooks(t, func(t *testing.T, n *network, c *Client) {
+		day := ok[ledger.Day](t)(parseDay("", "2031-03-31"))
+		n.addToChart(ledger.ChartEntry{Kind: ledger.ChartZone, Text: "posix/Europe/Berlin"},
+			ledger.ChartEntry{Kind: ledger.ChartLock, Day: day}, ledger.ChartEntry{Kind: ledger.ChartConfirm})
+		if err := c.Books().recordOffsets(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		chart := n.bank.State(2).Chart()
+		winter, untilNs := chart.Offsets.At(booksStart.UnixNano())
+		summer, _ := chart.Offsets.At(untilNs)
+		if winter != 3600 || summer != 7200 || untilNs != time.Date(2031, 3, 30, 1, 0, 0, 0, time.UTC).UnixNano() || chart.NeedsZoneData(day) {
+			t.Errorf("the offsets are %+v", chart.Offsets)
+		}
+		if again := ok[Chart](t)(c.Books().SetTimeZone(t.Context(), chart.Zone)); !again.Unchanged {
+			t.Error("setting the bank's own zone again changed something")
+		}
+	})
+}
+
+func TestNewZoneNeedsAnIANAName(t *testing.T) {
+	for _, name := range []string{"UTC", "Etc/GMT+5", "America/Argentina/Buenos_Aires", "America/Port-au-Prince"} {
+		if err := checkZoneName(name); err != nil {
+			t.Error(err)
+		}
+	}
+	withBooks(t, func(t *testing.T, _ *network, c *Client) {
+		for _, name := range []string{"", "posix/Europe/Berlin", "right/UTC", "posixrules", "Europe//Berlin", "./UTC", "Factory", "Local", "Europe"} {
+			_, err := c.Books().SetTimeZone(t.Context(), name)
+			wantMessage(t, err, CodeUsage, "IANA")
+		}
+	})
+}

@@ -1,0 +1,112 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math/big"
+	"slices"
+
+	"raftbank/internal/api"
+	"raftbank/internal/client/conn"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// CustomerBalances adds up the customers' balances in one currency, in minor units.
+type CustomerBalances struct {
+	Owed      string `json:"owed"`      // the positive ones, which the company owes
+	Overdrawn string `json:"overdrawn"` // the negative ones, as a positive amount
+	Net       string `json:"net"`       // Owed minus Overdrawn
+}
+
+// CustomerBalances adds up the present balances of all customers' accounts. The amounts can be off by
+// the transfers that are under way between clusters; a gross BalanceSheet has them exactly.
+// Errors: ErrClosed; *Error: unavailable, refused if a leader is too old for it.
+func (b Books) CustomerBalances(ctx context.Context) (map[Currency]CustomerBalances, error) {
+	return follow(b.c, func(c *Client) (map[Currency]CustomerBalances, error) {
+		sums, errs := conn.Gather(ctx, c.routes.Shards(), func(ctx context.Context, s shard.ID) ([]api.CustomerSum, error) {
+			sums, err := conn.Query[[]api.CustomerSum](ctx, c.view, s, 0, &wire.QueryRequest{Kind: wire.QueryCustomerSums})
+			return sums, overdrawnError(s, err)
+		})
+		if err := cmp.Or(errs...); err != nil {
+			return nil, err
+		}
+		all := map[Currency]CustomerBalances{}
+		for _, s := range slices.Concat(sums...) {
+			currency := Currency(s.Currency.String())
+			net := plus(all[currency].Net, s.Net.String())
+			overdrawn := plus(all[currency].Overdrawn, s.Overdrawn.String())
+			all[currency] = CustomerBalances{Owed: plus(net, overdrawn), Overdrawn: overdrawn, Net: net}
+		}
+		return all, nil
+	})
+}
+
+// overdrawnError explains the refusal of a server that does not know a query.
+func overdrawnError(s shard.ID, err error) error {
+	if e, ok := errors.AsType[*Error](err); ok && e.Code == CodeRefused {
+		explained := *e
+		explained.Message = "cannot add up overdrawn accounts until the servers of " + s.String() + " are upgraded"
+		explained.Detail = e.Message
+		return &explained
+	}
+	return err
+}
+
+// separateOverdrawn moves the negative closing balances out of a draft's groups, to lines of their own.
+func (b Books) separateOverdrawn(ctx context.Context, d *trialDraft) error {
+	q := api.ReportQuery{Span: d.Span, Patterns: d.query.Groups}
+	q.From = q.To
+	shares, errs := conn.Gather(ctx, b.c.routes.Shards(), func(ctx context.Context, s shard.ID) (debts, error) { return b.debts(ctx, s, q) })
+	if err := cmp.Or(errs...); err != nil {
+		return err
+	}
+	all := debts{}
+	for _, share := range shares {
+		for key, amount := range share {
+			all.add(key, amount)
+		}
+	}
+	for key, amount := range all {
+		if group := d.sums[key]; group != nil { // otherwise the report says that it does not add up
+			group.Opening.Sub(group.Opening, amount)
+		}
+		d.addBalance(TrialLine{Name: key.Group, Kind: LineOverdrawn, Type: Asset, Currency: Currency(key.Currency.String())}, amount)
+	}
+	return nil
+}
+
+// debts has what the overdrawn accounts of each group owe.
+type debts map[api.TrialKey]*big.Int
+
+func (d debts) add(key api.TrialKey, amount *big.Int) {
+	sum := cmp.Or(d[key], new(big.Int))
+	d[key] = sum.Add(sum, amount)
+}
+
+// debts reads all pages of one cluster.
+func (b Books) debts(ctx context.Context, s shard.ID, q api.ReportQuery) (debts, error) {
+	found := debts{}
+	for {
+		page, err := askReport[api.OverdrawnPage](ctx, b.c, s, wire.QueryRequest{Kind: wire.QueryOverdrawn}, &q)
+		if err != nil {
+			return nil, overdrawnError(s, err)
+		}
+		for _, sum := range page.Sums {
+			found.add(sum.TrialKey, sum.Amount)
+		}
+		if page.Busy != 0 {
+			a, err := b.dated(ctx, Account(page.Busy), "", api.ReportQuery{Span: q.Span})
+			if err != nil {
+				return nil, err
+			}
+			_, debt := bySign(a.closing())
+			found.add(api.TrialKey{Group: shard.GroupName(q.Patterns.Key(a.head.Name)), Currency: shard.CurrencyOf(a.head.Currency)}, debt)
+		}
+		if page.Next == 0 {
+			return found, nil
+		}
+		q.Row = page.Next
+	}
+}

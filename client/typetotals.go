@@ -1,0 +1,50 @@
+package client
+
+import (
+	"context"
+	"iter"
+)
+
+// TypeTotals has an amount in minor units for each type that company accounts have at present.
+type TypeTotals struct {
+	Asset        string `json:"asset" doc:"For assets, such as @world or a real bank account."`
+	Liability    string `json:"liability" doc:"For liabilities, such as tax or a card scheme."`
+	Equity       string `json:"equity" doc:"For equity accounts."`
+	Revenue      string `json:"revenue" doc:"For revenue accounts, such as @fees."`
+	Expense      string `json:"expense" doc:"For expense accounts."`
+	Unclassified string `json:"unclassified" doc:"For accounts without a type."`
+}
+
+// amounts returns the fields in typeOrder.
+func (t *TypeTotals) amounts() []*string {
+	return []*string{&t.Asset, &t.Liability, &t.Equity, &t.Revenue, &t.Expense, &t.Unclassified}
+}
+
+// All yields each type with its amount, in the order of the fields. A zero TypeTotals yields nothing.
+func (t TypeTotals) All() iter.Seq2[AccountType, string] {
+	return func(yield func(AccountType, string) bool) {
+		for i, amount := range t.amounts() {
+			if *amount != "" && !yield(typeOrder[i], *amount) {
+				return
+			}
+		}
+	}
+}
+
+func (t *TypeTotals) add(byName map[string]string) {
+	for i, amount := range t.amounts() {
+		*amount = plus(*amount, byName[string(typeOrder[i])])
+	}
+}
+
+// types returns the present types for an api.TotalsQuery, so that all clusters use the same ones.
+func (b Books) types(ctx context.Context) (types []byte, err error) {
+	c, err := b.current(ctx, 0)
+	if err != nil {
+		return nil, err
+	}
+	for _, a := range c.Chart.Accounts {
+		types = append(types, byte(a.Type))
+	}
+	return types, nil
+}

@@ -1,0 +1,31 @@
+package chart
+
+import (
+	"testing"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+func TestAccountWithoutATypeAtTheCloseTakesItsFirst(t *testing.T) {
+	configured := []string{"@old"}
+	answer := api.ChartCopy{TimesNs: make([]byte, 4*8)}
+	for _, e := range []ledger.ChartEntry{
+		{Kind: ledger.ChartLock, Day: 9},
+		{Kind: ledger.ChartConfirm},
+		{Kind: ledger.ChartType, Account: shard.Exchange + 1, Type: ledger.TypeExpense},
+		{Kind: ledger.ChartType, Account: shard.Exchange + 1, Type: ledger.TypeAsset},
+	} {
+		answer.Entries = e.AppendTo(answer.Entries)
+	}
+	c, err := Read(1, answer, configured)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for day, want := range map[ledger.Day]ledger.AccountType{9: ledger.TypeExpense, 10: ledger.TypeAsset} {
+		if got := c.ForReport(&ledger.Span{To: day}, configured).Named("@old").Type; got != want {
+			t.Errorf("through day %d: %s, want %s", day, got, want)
+		}
+	}
+}
