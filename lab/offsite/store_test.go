@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"filippo.io/age"
 
@@ -30,7 +31,7 @@ func TestS3(t *testing.T) {
 }
 
 func openStore(t *testing.T, prefix string) backup.Store {
-	s, err := s3store.Open("s3://"+bucket+"/"+prefix, s3store.Options{})
+	s, err := s3store.Open("s3://"+bucket+"/"+prefix, s3store.Options{Patience: time.Second})
 	must(t, err)
 	return s
 }

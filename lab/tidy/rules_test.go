@@ -95,7 +95,7 @@ var layers = map[string]layer{
 	// The event feed, sent to the operator's endpoints.
 	"internal/frontend/webhook": {Own: append(own("bank", "core/shard", "text/safetext", "storage/datadir", "text/textenc"), "client")},
 	// The schedule of backup --every.
-	"internal/frontend/backuploop": {Own: []string{"client"}},
+	"internal/frontend/backuploop": {Own: append(own("storage/backup"), "client")},
 	// A bank in one process, for users' tests.
 	"internal/frontend/tempbank": {Own: append(own("client/clienthook", "core/shard", "server/daemon", "storage/datadir", "support/buildinfo"), "client")},
 	"raftbanktest":               {Own: append(own("frontend/httpapi", "frontend/tempbank", "support/buildinfo"), "client")},

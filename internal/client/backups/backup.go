@@ -53,44 +53,62 @@ func (c Copier) Backup(ctx context.Context, store backup.Store, o api.BackupOpti
 	// Each split since the cut has added one cluster that the audit does not have.
 	p.Configuration = config.Format(topology.At(topology.Version() - shard.Version(len(topology.Clusters)-len(a.Shards))))
 	slices.SortFunc(a.Shards, func(x, y api.ShardAudit) int { return x.Shard - y.Shard })
-	for _, s := range a.Shards {
-		if s.CutRows == 0 {
-			return api.Backup{}, &api.Error{Code: api.CodeUsage, Phase: phaseBackup, Shard: s.Shard, Message: fmt.Sprintf("server %d of %s runs a version that does not support backups", s.Server, s.Cluster),
-				Hint: "upgrade every server first: raftbank upgrade"}
-		}
-		if len(s.Totals) == 0 { // a split has given it no account; readers require a total
-			s.Totals = []api.Total{{Currency: topology.Currency.String(), Customers: "0", Bank: "0"}}
-		}
-		p.Shards = append(p.Shards, backup.Shard{
-			Shard: s.Shard, Rows: s.CutRows, Accounts: s.Accounts, BookNs: s.BookNs, Totals: s.Totals,
-			Parent: int(topology.Cluster(shard.ID(s.Shard)).Parent), Inherited: s.InheritedRows,
-		})
+	if p.Shards, err = shardsOf(a.Shards, &topology); err != nil {
+		return api.Backup{}, err
 	}
 	out := api.Backup{Dir: store.String(), Point: p.Name(), Time: now, Bank: bank, Cut: a.Epoch, Rows: p.Rows(), Totals: audit.Shown(&topology, a.Totals)}
+	if err := before.confirmGaps(ctx, &p); err != nil {
+		return out, storeError(err)
+	}
+	if err := announceRecipients(ctx, store); err != nil {
+		return out, storeError(err)
+	}
 	copies := c.plan(&before, &p, a.Shards)
 	if err := signed.follow(ctx, copies, o.Progress); err != nil {
 		return out, err
 	}
-	if out.New, out.Bytes, err = copyRows(ctx, copies, o.Progress); err != nil {
-		return out, err
-	}
+	out.New, out.Bytes, err = copyRows(ctx, copies, o.Progress)
 	head := backup.Head{Bank: bank}
 	for i := range copies {
 		head.Shards = append(head.Shards, copies[i].head)
+		out.Recopied += copies[i].recopied
+	}
+	if err != nil {
+		return out, err
 	}
 	signed.save(&head)
 	if err := backup.Add(ctx, store, p); err != nil {
 		return out, storeError(err)
 	}
-	if err := backup.WriteHead(ctx, store, head); err != nil {
-		return out, storeError(err)
-	}
+	var headErr error // the backup is stored, so it is signed even if the head cannot be replaced
+	out.Recipients, headErr = replaceHead(ctx, store, head)
 	if out.Checkpoints, err = signed.sign(ctx, &p); err != nil {
 		return out, err
+	}
+	if headErr != nil {
+		return out, storeError(headErr)
 	}
 	lack, err := c.ChangeAll(ctx, ledger.Backup{Cut: a.Epoch, TimeNs: now.UnixNano()}.Change())
 	out.Noted = err == nil && len(lack) == 0 // the backup is as good without
 	return out, nil
+}
+
+// shardsOf returns the clusters' parts of a point.
+func shardsOf(audits []api.ShardAudit, topology *shard.Topology) (shards []backup.Shard, err error) {
+	for _, s := range audits {
+		if s.CutRows == 0 {
+			return nil, &api.Error{Code: api.CodeUsage, Phase: phaseBackup, Shard: s.Shard, Message: fmt.Sprintf("server %d of %s runs a version that does not support backups", s.Server, s.Cluster),
+				Hint: "upgrade every server first: raftbank upgrade"}
+		}
+		if len(s.Totals) == 0 { // a split has given it no account; readers require a total
+			s.Totals = []api.Total{{Currency: topology.Currency.String(), Customers: "0", Bank: "0"}}
+		}
+		shards = append(shards, backup.Shard{
+			Shard: s.Shard, Rows: s.CutRows, Accounts: s.Accounts, BookNs: s.BookNs, Totals: s.Totals,
+			Parent: int(topology.Cluster(shard.ID(s.Shard)).Parent), Inherited: s.InheritedRows,
+		})
+	}
+	return shards, nil
 }
 
 // bankID asks any server for the bank's id.

@@ -23,6 +23,8 @@ const (
 	backupPatience = 30 * time.Second
 	// backupPause follows when a server has none to tell.
 	backupPause = 100 * time.Millisecond
+	// saveGrace is how long an interrupted backup may take to store the rows that it has fetched.
+	saveGrace = 5 * time.Second
 )
 
 // plan returns the copies that a point needs, one for each cluster.
@@ -30,7 +32,7 @@ func (c Copier) plan(e *earlier, p *backup.Point, shards []api.ShardAudit) []row
 	copies := make([]rowCopy, len(p.Shards))
 	for i := range copies {
 		s := &p.Shards[i]
-		copies[i] = rowCopy{c: c, earlier: e, point: p, shard: s, have: e.have(s), head: e.head.Shard(s.Shard), pageRows: minPageRows}
+		copies[i] = rowCopy{c: c, earlier: e, point: p, shard: s, have: e.have(s), gaps: e.gaps(s), head: e.head.Shard(s.Shard), pageRows: minPageRows}
 		copies[i].order(c.Latest().Topology.Cluster(shard.ID(s.Shard)), shards[i].Server)
 	}
 	return copies
@@ -44,6 +46,9 @@ func copyRows(ctx context.Context, copies []rowCopy, progress func(done, of uint
 		r := &copies[i]
 		r.done = &done
 		lacking += r.shard.Rows - min(r.shard.Rows, r.have)
+		for _, gap := range r.gaps {
+			lacking += gap.To - gap.From
+		}
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -77,18 +82,20 @@ func copyRows(ctx context.Context, copies []rowCopy, progress func(done, of uint
 
 // rowCopy copies the rows of one cluster.
 type rowCopy struct {
-	c       Copier
-	earlier *earlier
-	point   *backup.Point
-	shard   *backup.Shard
-	servers []shard.ServerID // in the order in which they are asked: the leader comes last
-	have    uint64
-	done    *atomic.Uint64
-	bytes   int64
-	head    backup.HeadShard // the earlier one until run has succeeded
+	c        Copier
+	earlier  *earlier
+	point    *backup.Point
+	shard    *backup.Shard
+	servers  []shard.ServerID // in the order in which they are asked: the leader comes last
+	have     uint64
+	gaps     []backup.Range // before have
+	recopied uint64         // rows of the gaps that are stored again
+	done     *atomic.Uint64
+	bytes    int64
+	head     backup.HeadShard // the earlier one until run has succeeded
 	// pageRows is the most rows that the next request asks for.
 	pageRows uint64
-	// copied, if not nil, is given all newly copied rows in order, with the number of the first.
+	// copied, if not nil, is given all rows from have on, in order, with the number of the first.
 	copied func(first uint64, raw []byte)
 }
 
@@ -105,15 +112,28 @@ func (r *rowCopy) run(ctx context.Context) error {
 	if err := r.continues(ctx); err != nil {
 		return err
 	}
-	w := backup.NewWriter(r.earlier.store, r.point.Bank, r.shard.Shard, r.have)
-	var last []byte
-	next := r.have
-	err := pageSource(r.ask).read(ctx, next, r.shard.Rows, func(raw []byte) error {
+	for _, gap := range r.gaps {
+		if _, err := r.store(ctx, gap.From, gap.To, nil); err != nil {
+			return err
+		}
+		r.recopied += gap.To - gap.From
+	}
+	last, err := r.store(ctx, r.have, r.shard.Rows, r.copied)
+	if err != nil {
+		return err
+	}
+	return r.advanceHead(ctx, last)
+}
+
+// store copies the rows from next up to end, and returns the last one. copied may be nil.
+func (r *rowCopy) store(ctx context.Context, next, end uint64, copied func(first uint64, raw []byte)) (last []byte, err error) {
+	w := backup.NewWriter(r.earlier.store, r.point.Bank, r.shard.Shard, next)
+	err = pageSource(r.ask).read(ctx, next, end, func(raw []byte) error {
 		if err := w.Write(ctx, raw); err != nil {
 			return storeError(err)
 		}
-		if r.copied != nil {
-			r.copied(next, raw)
+		if copied != nil {
+			copied(next, raw)
 		}
 		last = raw[len(raw)-ledger.RowSize:]
 		n := uint64(len(raw) / ledger.RowSize)
@@ -121,13 +141,20 @@ func (r *rowCopy) run(ctx context.Context) error {
 		r.done.Add(n)
 		return nil
 	})
-	if closeErr := w.Close(context.WithoutCancel(ctx)); closeErr != nil && err == nil { // the next backup resumes from these rows
+	if closeErr := closeWithGrace(ctx, w); closeErr != nil && err == nil {
 		err = storeError(closeErr)
 	}
-	if r.bytes = w.Bytes; err != nil {
-		return err
-	}
-	return r.advanceHead(ctx, last)
+	r.bytes += w.Bytes
+	return last, err
+}
+
+// closeWithGrace goes on for saveGrace after ctx ends, so that the next backup can resume.
+func closeWithGrace(ctx context.Context, w *backup.Writer) error {
+	saving, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(saveGrace, cancel) })
+	defer stop()
+	return w.Close(saving)
 }
 
 // advanceHead moves the head to the point. last is the point's last row, or nil if it was not copied now.

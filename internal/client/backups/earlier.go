@@ -43,6 +43,9 @@ func readEarlier(ctx context.Context, store backup.Store, bank string, trustHead
 	switch {
 	case errors.Is(err, backup.ErrNone) && e.rows.Empty():
 		e.head = backup.Head{Bank: bank} // the only file that names the bank without a secret key
+		if keys := backup.RecipientsOf(store); keys != nil {
+			e.head.Recipients = backup.Recipients{keys}
+		}
 		if err := backup.WriteHead(ctx, store, e.head); err != nil {
 			return e, storeError(err)
 		}
@@ -68,12 +71,29 @@ func otherBank(store backup.Store, theirs, ours string) error {
 		Hint: "use a different directory; a restored bank has a new id"}
 }
 
-// have returns the first row of a cluster that must be copied.
+// have returns the first row of a cluster that no earlier backup has copied.
 func (e *earlier) have(s *backup.Shard) uint64 {
+	rows := max(s.Inherited, e.head.Shard(s.Shard).Rows)
 	if e.rows != nil {
-		return e.rows.Have(s)
+		return max(rows, e.rows.End(s))
 	}
-	return max(s.Inherited, e.head.Shard(s.Shard).Rows)
+	return rows
+}
+
+// gaps returns the rows of a cluster that were copied before, but that no listed file has.
+func (e *earlier) gaps(s *backup.Shard) []backup.Range {
+	if e.rows == nil {
+		return nil
+	}
+	return e.rows.Gaps(s, min(e.have(s), s.Rows))
+}
+
+// confirmGaps lists the store again if rows seem to be missing, because a prune may be running.
+func (e *earlier) confirmGaps(ctx context.Context, p *backup.Point) (err error) {
+	if slices.ContainsFunc(p.Shards, func(s backup.Shard) bool { return len(e.gaps(&s)) > 0 }) {
+		e.rows, err = e.rows.ListAgain(ctx)
+	}
+	return err
 }
 
 // rowHash returns the hash of a row without its text, which may be erased at any time.

@@ -51,7 +51,7 @@ func (s *signing) follow(ctx context.Context, copies []rowCopy, progress func(do
 		r := &copies[i]
 		tree := s.signer.Resume(r.point, r.shard.Shard, func(shard int) []byte { return r.earlier.head.Shard(shard).Tree })
 		s.trees, lacking = append(s.trees, tree), lacking+stored(r)-min(stored(r), tree.Size())
-		r.copied = func(first uint64, raw []byte) { // the tree is ahead if files are copied again
+		r.copied = func(first uint64, raw []byte) { // the tree may be ahead of the files
 			tree.Append(raw[min((tree.Size()-first)*ledger.RowSize, uint64(len(raw))):])
 		}
 	}

@@ -18,7 +18,13 @@ const (
 	// firstRetry follows the first failure. The pause then doubles, up to the interval.
 	firstRetry = 2 * time.Second
 	// listEvery is how often a backup lists the store, to replace files that have been deleted.
-	listEvery = time.Hour
+	listEvery = 10 * time.Minute
+	// stopTimeout is how long a stopped loop waits for its backup. No context ends a write to a
+	// stalled network mount.
+	stopTimeout = 7 * time.Second
+	// StorePatience is how long the store should retry a request. The loop reports longer outages,
+	// and retries through them.
+	StorePatience = 3 * time.Second
 )
 
 // Options configure a Loop.
@@ -34,6 +40,7 @@ type Options struct {
 type Loop struct {
 	o        Options
 	failures prometheus.Counter
+	location *location
 
 	mu      sync.Mutex // guards the two fields below, which only Run changes
 	last    time.Time  // the moment of the newest backup; zero before the first
@@ -45,7 +52,7 @@ type Loop struct {
 
 // New returns a loop that has not started yet.
 func New(o Options) *Loop {
-	return &Loop{o: o, reported: map[string]bool{}, failures: prometheus.NewCounter(prometheus.CounterOpts{
+	return &Loop{o: o, location: newLocation(o.Log), reported: map[string]bool{}, failures: prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "raftbank_backup_failures_total", Help: "Attempts to take a backup that failed."})}
 }
 
@@ -56,10 +63,11 @@ func (l *Loop) Run(ctx context.Context) error {
 	for retry := firstRetry; ; {
 		began := time.Now()
 		// Only a listing finds the rows that a failed attempt has stored.
-		skipListing := l.failed == 0 && !listed.IsZero() && began.Sub(listed) < listEvery
-		taken, err := l.o.Take(ctx, skipListing)
+		skipListing := l.failed == 0 && !listed.IsZero() && began.Sub(listed)+l.o.Every <= listEvery
+		taken, err := l.take(ctx, skipListing)
+		l.location.observe(taken, err == nil)
 		pause := l.o.Every - time.Since(began)
-		switch code := codeOf(err); {
+		switch {
 		case ctx.Err() != nil:
 			return nil
 		case err == nil:
@@ -67,7 +75,7 @@ func (l *Loop) Run(ctx context.Context) error {
 			if retry = firstRetry; !skipListing {
 				listed = began
 			}
-		case listed.IsZero() && (code == client.CodeUsage || code == client.CodeUnauthorised):
+		case listed.IsZero() && needsOperator(err):
 			return err
 		default:
 			l.fail(err)
@@ -80,6 +88,33 @@ func (l *Loop) Run(ctx context.Context) error {
 		case <-time.After(pause):
 		}
 	}
+}
+
+// take takes one backup, and abandons it if it is still running stopTimeout after the end of ctx.
+func (l *Loop) take(ctx context.Context, skipListing bool) (client.Backup, error) {
+	var taken client.Backup
+	var err error
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		taken, err = l.o.Take(ctx, skipListing)
+	}()
+	select {
+	case <-ended:
+	case <-ctx.Done():
+	}
+	select {
+	case <-ended:
+		return taken, err
+	case <-time.After(stopTimeout):
+		return client.Backup{}, ctx.Err()
+	}
+}
+
+// needsOperator reports whether an error is due to the settings or the location, not to an outage.
+func needsOperator(err error) bool {
+	e, ok := errors.AsType[*client.Error](err)
+	return ok && (e.Code == client.CodeUsage || e.Code == client.CodeUnauthorised || e.Phase == "backup" && !e.Retryable)
 }
 
 func codeOf(err error) string {
@@ -134,7 +169,7 @@ func (l *Loop) Ready() error {
 
 // RegisterMetrics adds the loop's metrics to a registry.
 func (l *Loop) RegisterMetrics(r prometheus.Registerer) {
-	r.MustRegister(l.failures,
+	r.MustRegister(l.failures, l.location.recopied, l.location.recipientSets,
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "raftbank_backup_interval_seconds", Help: "The interval between backups."}, l.o.Every.Seconds),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "raftbank_backup_last_success_timestamp_seconds",
 			Help: "Unix time up to which this process has backed up the bank, or 0 before its first backup."}, func() float64 {

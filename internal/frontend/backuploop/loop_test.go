@@ -70,18 +70,18 @@ func TestOutageIsRetriedAndLoggedOnce(t *testing.T) {
 		for _, f := range families {
 			got = append(got, f.Metric[0].GetCounter().GetValue()+f.Metric[0].GetGauge().GetValue())
 		}
-		if want := []float64{7, 60, float64(began.Unix() + 369)}; err != nil || !slices.Equal(got, want) {
+		if want := []float64{7, 60, float64(began.Unix() + 369), 0, 0}; err != nil || !slices.Equal(got, want) {
 			t.Errorf("failures, interval and last success: %v (%v), want %v", got, err, want)
 		}
 	})
 }
 
-func TestStoreIsListedEveryHour(t *testing.T) {
+func TestStoreIsListedEveryTenMinutes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newScript(func(time.Duration) error { return nil })
-		err := s.runFor(t, 150*time.Minute+time.Second/2)
+		err := s.runFor(t, 25*time.Minute+time.Second/2)
 		listed := slices.DeleteFunc(s.attempts, func(a string) bool { return !strings.HasSuffix(a, "listed") })
-		if want := []string{"0s listed", "1h0m0s listed", "2h0m0s listed"}; err != nil || !slices.Equal(listed, want) {
+		if want := []string{"0s listed", "10m0s listed", "20m0s listed"}; err != nil || !slices.Equal(listed, want) {
 			t.Errorf("%q (%v), want %q", listed, err, want)
 		}
 	})
@@ -96,5 +96,55 @@ func TestWrongSettingsEndOnlyAServiceThatNeverWorked(t *testing.T) {
 				t.Errorf("failing from %v: ended with %v, want %v; ready: %v", from, err, want, s.Ready())
 			}
 		})
+	}
+}
+
+func TestUnusableLocationEndsTheServiceButAnOutageDoesNot(t *testing.T) {
+	for failure, ends := range map[*client.Error]bool{
+		{Code: client.CodeInternal, Phase: "backup", Message: "read-only file system"}: true,
+		{Code: client.CodeRefused, Phase: "backup", Message: "row 7 differs"}:          true,
+		{Code: client.CodeUnavailable, Phase: "backup", Retryable: true}:               false,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			if err := newScript(func(time.Duration) error { return failure }).runFor(t, time.Hour); (err != nil) != ends {
+				t.Errorf("%v: ended with %v", failure, err)
+			}
+		})
+	}
+}
+
+func TestServiceStopsDespiteABackupThatHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hung, began := make(chan error), time.Now()
+		defer close(hung)
+		err := newScript(func(time.Duration) error { return <-hung }).runFor(t, time.Minute)
+		if took := time.Since(began) - time.Minute; err != nil || took >= 10*time.Second {
+			t.Errorf("ended with %v after %v", err, took)
+		}
+	})
+}
+
+func TestRecopiedRowsAndChangedRecipientsAreMeasuredAndLogged(t *testing.T) {
+	var log strings.Builder
+	l, registry := newLocation(slog.New(slog.NewTextHandler(&log, nil))), prometheus.NewRegistry()
+	registry.MustRegister(l.recipientSets, l.recopied)
+	for i, c := range []struct {
+		backup client.Backup
+		failed bool
+		want   string // sets of recipients, recopied rows and lines of the log
+	}{
+		{client.Backup{Rows: 10, New: 10}, false, "0 0 0"},
+		{client.Backup{Rows: 10, Recipients: [][]string{{}, {"a"}}}, false, "1 0 1"},
+		{client.Backup{Rows: 10, Recipients: [][]string{{"a"}, {"b"}}}, false, "2 0 2"},
+		{client.Backup{Rows: 10, Recipients: [][]string{{"a"}, {"b"}}}, false, "2 0 2"},
+		{client.Backup{Rows: 10, New: 3, Recopied: 3}, true, "2 3 3"},
+		{client.Backup{Rows: 12, New: 12, Recipients: [][]string{{"b"}}}, false, "1 13 4"},
+	} {
+		l.observe(c.backup, !c.failed)
+		m, err := registry.Gather()
+		got := fmt.Sprint(m[0].Metric[0].GetGauge().GetValue(), m[1].Metric[0].GetCounter().GetValue(), strings.Count(log.String(), "\n"))
+		if err != nil || got != c.want {
+			t.Errorf("attempt %d: got %s (%v), want %s", i, got, err, c.want)
+		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/backuploop"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
@@ -35,7 +36,14 @@ func newBackupCmd(a *App) *cobra.Command {
 			"shared credentials file, or the machine's role, in that order.\n\n"+
 			"With --every, the command runs until Ctrl-C or SIGTERM, and retries through outages of the bank and the store.\n\n"+
 			"The files contain customer data, but no keys; --recipient encrypts them. To use a backup, run \"raftbank restore\".",
-		where.with(func(ctx context.Context, store backup.Store) error {
+		func(ctx context.Context, args []string) error {
+			if cmd.Flags().Changed("every") {
+				where.s3.Patience = backuploop.StorePatience
+			}
+			store, err := where.open(a, args[0])
+			if err != nil {
+				return err
+			}
 			if isURL(o.CheckpointDir) {
 				return exit.Usagef("--checkpoints must be a local directory")
 			}
@@ -43,7 +51,7 @@ func newBackupCmd(a *App) *cobra.Command {
 				return service.run(ctx, a, store, o)
 			}
 			return a.runBackup(ctx, store, o)
-		}))
+		})
 	where.forWriting(cmd)
 	service.addFlags(cmd)
 	signingFlags(cmd, &o)
@@ -51,7 +59,7 @@ func newBackupCmd(a *App) *cobra.Command {
 	list := a.newCommand("list DIR", "List the backups in a directory or an S3 bucket",
 		"Each backup is named after the time at which it was taken. Pass that name to --point of \"raftbank backup "+
 			"verify\" or \"raftbank restore\". No running bank is needed.",
-		where.with(a.listBackups))
+		where.with(a, a.listBackups))
 	where.forReading(list)
 	list.Annotations = map[string]string{needsNoConfig: ""}
 	cmd.AddCommand(newVerifyCmd(a), list, newPruneCmd(a), newRedactCmd(a), newKeygenCmd(a))
@@ -69,6 +77,12 @@ func (a *App) runBackup(ctx context.Context, store backup.Store, o client.Backup
 	}
 	taken, err := ask(ctx, a, func(c backend) (client.Backup, error) { return c.BackupTo(ctx, store, o) })
 	a.progress("")
+	if taken.Recopied > 0 {
+		a.tellf("warning: files of earlier backups were missing, so %s had to be copied again. Find out what deletes them", human.Plural(int(taken.Recopied), "row"))
+	}
+	if warning := backup.Recipients(taken.Recipients).Warning(); warning != "" {
+		a.tellf("warning: %s", warning)
+	}
 	v.Backup, v.ElapsedMs = taken, a.now().Sub(began).Milliseconds()
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {
 		if err != nil {
@@ -103,16 +117,20 @@ func sizeText(n int64) string {
 // pointsOf returns the backups of a store: one at least.
 func pointsOf(ctx context.Context, store backup.Store) ([]backup.Point, error) {
 	points, err := backup.Points(ctx, store)
-	if denied := accessError(err); denied != nil {
-		return nil, denied
+	return points, pointsError(store, err)
+}
+
+// pointsError returns the error for the user if the backups of a store cannot be listed or read.
+func pointsError(store backup.Store, err error) error {
+	switch denied := accessError(err); {
+	case err == nil || errors.Is(err, context.Canceled):
+		return err
+	case denied != nil:
+		return denied
+	case errors.Is(err, backup.ErrNone):
+		return exit.Usagef("%v", err).Hint("to create one, run: raftbank backup %s", safetext.ShellWord(store.String()))
 	}
-	if errors.Is(err, backup.ErrNone) {
-		return nil, exit.Usagef("%v", err).Hint("to create one, run: raftbank backup %s", safetext.ShellWord(store.String()))
-	}
-	if err != nil {
-		return nil, exit.Errorf(client.CodeInternal, "%v", err)
-	}
-	return points, nil
+	return exit.Errorf(client.CodeInternal, "%v", err)
 }
 
 // earlier says what may help if a backup is not good.

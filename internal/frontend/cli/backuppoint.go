@@ -6,38 +6,61 @@ import (
 	"strings"
 	"time"
 
+	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/text/safetext"
 )
 
-// pointOf finds the backup that --point selects; "" selects the newest.
+// pointOf finds the backup that --point selects, and reads no other. "" selects the newest.
 func pointOf(ctx context.Context, store backup.Store, text string) (*backup.Point, error) {
-	dir := store.String()
+	if text == "" {
+		return newestPoint(ctx, store)
+	}
+	times, err := backup.Times(ctx, store)
+	if err != nil {
+		return nil, pointsError(store, err)
+	}
+	times = slices.DeleteFunc(times, func(t time.Time) bool { return !selectsPoint(text, &backup.Point{Time: t}, time.Local) })
+	switch len(times) {
+	case 0:
+		return nil, exit.Usagef("%s contains no backup that matches %s", store, text).Hint("%s", listBackupsHint(store))
+	case 1:
+		points, err := backup.PointsAt(ctx, store, times)
+		if err != nil {
+			return nil, pointsError(store, err)
+		}
+		return &points[0], nil
+	}
+	var names []string
+	for _, t := range times {
+		names = append(names, (&backup.Point{Time: t}).Name())
+	}
+	return nil, exit.Usagef("ambiguous --point: %d backups match %s: %s", len(names), text, strings.Join(names, ", ")).
+		Hint("give one of these names, which are in UTC")
+}
+
+// newestPoint returns the backup with the highest cut, which must also have the most rows.
+func newestPoint(ctx context.Context, store backup.Store) (*backup.Point, error) {
 	points, err := pointsOf(ctx, store)
 	if err != nil {
 		return nil, err
 	}
-	list := "to list the backups, run: raftbank backup list " + safetext.ShellWord(dir)
-	if text == "" {
-		if slices.ContainsFunc(points, func(p backup.Point) bool { return p.Bank != points[0].Bank }) { // their cuts cannot be compared
-			return nil, exit.Usagef("%s contains backups of several banks: select one with --point", dir).Hint("%s", list)
+	newest := &points[len(points)-1]
+	if slices.ContainsFunc(points, func(p backup.Point) bool { return p.Bank != newest.Bank }) { // their cuts cannot be compared
+		return nil, exit.Usagef("%s contains backups of several banks: select one with --point", store).Hint("%s", listBackupsHint(store))
+	}
+	for _, p := range slices.Backward(points) {
+		if p.Rows() > newest.Rows() {
+			return nil, exit.Errorf(client.CodeViolation, "backup %s has the highest cut, but fewer rows than backup %s, so one of them was changed: select one with --point",
+				newest.Name(), p.Name()).Hint("%s", listBackupsHint(store))
 		}
-		return &points[len(points)-1], nil
 	}
-	points = slices.DeleteFunc(points, func(p backup.Point) bool { return !selectsPoint(text, &p, time.Local) })
-	switch len(points) {
-	case 0:
-		return nil, exit.Usagef("%s contains no backup that matches %s", dir, text).Hint("%s", list)
-	case 1:
-		return &points[0], nil
-	}
-	var names []string
-	for i := range points {
-		names = append(names, points[i].Name())
-	}
-	return nil, exit.Usagef("ambiguous --point: %d backups match %s: %s", len(names), text, strings.Join(names, ", ")).
-		Hint("give one of these names, which are in UTC")
+	return newest, nil
+}
+
+func listBackupsHint(store backup.Store) string {
+	return "to list the backups, run: raftbank backup list " + safetext.ShellWord(store.String())
 }
 
 // selectsPoint reports whether a text is a prefix of a backup's name, or a time within whose last

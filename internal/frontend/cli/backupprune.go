@@ -29,10 +29,12 @@ func newPruneCmd(a *App) *cobra.Command {
 		"Keeps the newest backup and each one that any --keep flag selects. Without such a flag, it keeps all of them. "+
 			"Hours, days, weeks, months and years are in UTC, and only those that have a backup count.\n\n"+
 			"Text that was erased or replaced before the newest backup is removed from every backup that is kept.\n\n"+
-			"It can run while backups are taken, and can be interrupted and repeated. No running bank is needed. An encrypted "+
-			"location needs --identity and every --recipient. Exit code 7 means that nothing was changed because the newest "+
+			"It can run while backups are taken, and can be interrupted and repeated. A second prune is refused while one runs. "+
+			"No running bank is needed. An encrypted location needs --identity and every --recipient: afterwards, all files are "+
+			"encrypted for exactly those recipients.\n\n"+
+			"Exit code 7 means that nothing was changed because the newest "+
 			"backup is damaged or incomplete, or does not continue the others.",
-		where.with(func(ctx context.Context, store backup.Store) (err error) {
+		where.with(a, func(ctx context.Context, store backup.Store) (err error) {
 			if o.Rule.Within, err = parseWithin(within); err != nil {
 				return err
 			}
@@ -64,10 +66,28 @@ func parseWithin(text string) (time.Duration, error) {
 	return time.Duration(24*days+hours) * time.Hour, nil
 }
 
-func (a *App) pruneBackups(ctx context.Context, store backup.Store, o prune.Options) error {
-	points, err := pointsOf(ctx, store)
-	if err != nil {
+// pruneLocked reads the backups and prunes them, while no other prune can change them.
+func pruneLocked(ctx context.Context, store backup.Store, o prune.Options, waiting func(lock string)) (result prune.Result, err error) {
+	work := func(ctx context.Context) error {
+		points, err := pointsOf(ctx, store)
+		if err != nil {
+			return err
+		}
+		result, err = prune.Run(ctx, store, points, o)
 		return err
+	}
+	if o.DryRun {
+		err = work(ctx)
+	} else {
+		err = prune.Exclusively(ctx, store, waiting, work)
+	}
+	return result, err
+}
+
+func (a *App) pruneBackups(ctx context.Context, store backup.Store, o prune.Options) error {
+	_, err := backup.Times(ctx, store) // a wrong location gets no lock
+	if err != nil {
+		return pointsError(store, err)
 	}
 	v := struct {
 		prune.Result
@@ -75,9 +95,18 @@ func (a *App) pruneBackups(ctx context.Context, store backup.Store, o prune.Opti
 		Error  *client.Error `json:"error,omitempty"`
 	}{DryRun: o.DryRun}
 	o.Now = a.now()
-	v.Result, err = prune.Run(ctx, store, points, o)
+	v.Result, err = pruneLocked(ctx, store, o, func(lock string) {
+		a.tellf("waiting up to 2 minutes to see whether another prune is running. If it was killed, delete %q from the location to continue now", lock)
+	})
 	a.progress("")
+	if len(v.DroppedRecipients) > 0 {
+		a.tellf("warning: after this prune, these former recipients cannot read the backups: %.62q", v.DroppedRecipients)
+	}
 	switch denied := accessError(err); {
+	case errors.As(err, new(*exit.Error)):
+		return err
+	case errors.Is(err, prune.ErrBusy):
+		err = exit.Errorf(client.CodeUnavailable, "%v on %s, so nothing was changed", err, store).Hint("run the command again when it has finished")
 	case denied != nil:
 		err = denied
 	case err == nil || errors.Is(err, context.Canceled):
@@ -103,6 +132,9 @@ func (a *App) printPruned(w io.Writer, r *prune.Result, dryRun bool) {
 	a.style().Spread(w, fmt.Sprintf("  %s kept, %s removed", human.Plural(r.Kept, "backup"), human.Count(len(r.Removed))), "OK")
 	_, _ = fmt.Fprintf(w, "  files of rows: %s before, %s after, %s written\n", human.Count(r.FilesBefore), human.Count(r.FilesAfter), human.Count(r.FilesWritten))
 	_, _ = fmt.Fprintf(w, "  text erased before %s: blanked in %s\n", r.Newest, human.Plural(int(r.Blanked), "row"))
+	if r.Reencrypted > 0 {
+		_, _ = fmt.Fprintf(w, "  %s re-encrypted for the given recipients\n", human.Plural(r.Reencrypted, "more file"))
+	}
 	if dryRun {
 		_, _ = fmt.Fprintln(w, "  dry run: nothing was changed")
 	}
@@ -123,12 +155,12 @@ func newRedactCmd(a *App) *cobra.Command {
 			} else if !isURL(args[0]) {
 				from.s3 = s3store.Options{}
 			}
-			source, err := from.open(args[0])
+			source, err := from.open(a, args[0])
 			if err != nil {
 				return err
 			}
 			c := prune.Copy{From: source, Progress: a.working("copying")}
-			if c.To, err = to.open(args[1]); err != nil {
+			if c.To, err = to.open(a, args[1]); err != nil {
 				return err
 			}
 			if c.Point, err = pointOf(ctx, source, point); err != nil {

@@ -13,6 +13,7 @@ import (
 	"raftbank/internal/storage/agestore"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/s3store"
+	"raftbank/internal/text/safetext"
 )
 
 // storeFlags are the flags that say how to reach and decrypt a location of backups.
@@ -25,7 +26,7 @@ type storeFlags struct {
 func (f *storeFlags) forReading(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.s3.Endpoint, "s3-endpoint", "", "use the S3 server at `URL` (default: $AWS_ENDPOINT_URL, or Amazon S3)")
-	flags.StringVar(&f.s3.Region, "s3-region", "", "the bucket is in `REGION` (default: $AWS_REGION, or ask the server)")
+	flags.StringVar(&f.s3.Region, "s3-region", "", "the bucket is in `REGION` (default: $AWS_REGION, that of the AWS profile, or ask the server)")
 	flags.BoolVar(&f.s3.PathStyle, "s3-path-style", false, "always put the bucket in the path of S3 requests, not in the host name")
 	flags.StringVar(&f.keys.IdentityFile, "identity", "", "decrypt backups with the age secret keys in `FILE`")
 }
@@ -42,15 +43,19 @@ func isURL(location string) bool {
 }
 
 // open returns the store for a directory or an s3:// location.
-func (f *storeFlags) open(location string) (backup.Store, error) {
+func (f *storeFlags) open(a *App, location string) (backup.Store, error) {
 	var store backup.Store = backup.Dir(location)
 	var err error
 	switch scheme, _, _ := strings.Cut(location, "://"); {
+	case location == "":
+		return nil, exit.Usagef("the location of the backups is empty: give a directory or s3://BUCKET/PREFIX").Hint("for the service, set BACKUP_TO in backup.env")
 	case isURL(location) && scheme == "s3":
-		store, err = s3store.Open(location, f.s3)
+		options := f.s3
+		options.Warn = func(message string) { a.tellf("warning: %s", safetext.Escape(message)) }
+		store, err = s3store.Open(location, options)
 	case isURL(location):
 		return nil, exit.Usagef("%s:// is not supported: use a directory or s3://BUCKET/PREFIX", scheme).Hint("for another provider, add --s3-endpoint URL")
-	case f.s3 != s3store.Options{}:
+	case f.s3.Endpoint != "" || f.s3.Region != "" || f.s3.PathStyle:
 		return nil, exit.Usagef("the --s3 flags apply only to s3:// locations, but %s is a directory", location)
 	}
 	if err == nil {
@@ -63,9 +68,9 @@ func (f *storeFlags) open(location string) (backup.Store, error) {
 }
 
 // with adapts a function of a store to a command whose first argument is the store's location.
-func (f *storeFlags) with(run func(context.Context, backup.Store) error) func(context.Context, []string) error {
+func (f *storeFlags) with(a *App, run func(context.Context, backup.Store) error) func(context.Context, []string) error {
 	return func(ctx context.Context, args []string) error {
-		store, err := f.open(args[0])
+		store, err := f.open(a, args[0])
 		if err != nil {
 			return err
 		}

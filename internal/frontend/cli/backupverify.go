@@ -28,7 +28,7 @@ func newVerifyCmd(a *App) *cobra.Command {
 			"With --checkpoints, it also proves that no row covered by those signed checkpoints has changed since, and "+
 			"shows how many rows they do not cover.\n\n"+
 			"Exit code 7 means that the backup is damaged, that a file is missing, or that it does not match a checkpoint.",
-		where.with(func(ctx context.Context, store backup.Store) error {
+		where.with(a, func(ctx context.Context, store backup.Store) error {
 			checkpoints, err := auditor.read(ctx)
 			if err != nil {
 				return err

@@ -35,6 +35,7 @@ import (
 // restoreArgs are the flags of restore.
 type restoreArgs struct {
 	Point, To, Bank string
+	BookTime        restore.BookTimeChoice
 	restore.Choices
 	where storeFlags
 }
@@ -70,7 +71,10 @@ func newRestoreCmd(a *App) *cobra.Command {
 					a.ConfigPath = own
 				}
 			}
-			store, err := o.where.open(args[0])
+			if o.BookTime != "" && o.BookTime != restore.KeepBookTime && o.BookTime != restore.DropBookTime {
+				return exit.Usagef("invalid --book-time %q: must be keep or drop", o.BookTime)
+			}
+			store, err := o.where.open(a, args[0])
 			if err != nil {
 				return err
 			}
@@ -84,6 +88,8 @@ func newRestoreCmd(a *App) *cobra.Command {
 			switch {
 			case len(left) > 0 && without == "" && o.Point != "":
 				return exit.Usagef("--point applies only to backups: data directories are always restored to their latest state")
+			case len(left) > 0 && without == "" && o.BookTime != "":
+				return exit.Usagef("--book-time applies only to backups")
 			case without == "" && slices.ContainsFunc(left, legacy.Wrote):
 				return a.migrate(ctx, left, o)
 			case len(left) > 0 && without == "":
@@ -103,13 +109,14 @@ func newRestoreCmd(a *App) *cobra.Command {
 	cmd.Flags().StringVar(&o.Bank, "bank", "", "when restoring from data directories, confirm with the old bank's `ID` instead of at the prompt")
 	cmd.Flags().StringSliceVar(&o.Hosts, "hosts", nil, "run the new bank on 1, 3 or 5 machines with these comma-separated `NAMES`; server N listens on port 9000 + N")
 	cmd.Flags().StringToIntVar(&o.Decimals, "decimals", nil, "if the old bank had not recorded decimal places, record these comma-separated `CODE=N` pairs")
+	cmd.Flags().StringVar((*string)(&o.BookTime), "book-time", "", "if the backup's book time is over a day ahead of the backup, `ACTION` is keep or drop (default: refuse)")
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
 	return cmd
 }
 
-// hasBackups reports whether a store has backups that can be read.
+// hasBackups reports whether a store has backups.
 func hasBackups(ctx context.Context, store backup.Store) bool {
-	_, err := backup.Points(ctx, store)
+	_, err := backup.Times(ctx, store)
 	return err == nil
 }
 
@@ -119,7 +126,7 @@ func (a *App) runRestore(ctx context.Context, store backup.Store, o restoreArgs)
 		if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 			return exit.Usagef("%s does not exist", dir)
 		}
-		if _, err := backup.Points(ctx, store); errors.Is(err, backup.ErrNone) {
+		if _, err := backup.Times(ctx, store); errors.Is(err, backup.ErrNone) {
 			return exit.Usagef("%s contains no backup and no server data that this user can read", dir)
 		}
 	}
@@ -135,7 +142,7 @@ func (a *App) runRestore(ctx context.Context, store backup.Store, o restoreArgs)
 		other = a.Topology
 	}
 	return a.makeBank(report.Restored{Point: p.Name(), To: o.To}, newBankNotes{source: "backup " + p.Name()}, func() (restore.Restored, error) {
-		r, err := restore.Restore(ctx, restore.Options{From: store, Point: p, To: o.To, Topology: other, Choices: o.Choices, Progress: a.working("restoring")})
+		r, err := restore.Restore(ctx, restore.Options{From: store, Point: p, To: o.To, Topology: other, Choices: o.Choices, BookTime: o.BookTime, Progress: a.working("restoring")})
 		if denied := accessError(err); denied != nil {
 			return r, denied
 		}
@@ -158,6 +165,10 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 	r, err := write()
 	a.progress("")
 	v.Bank, v.ElapsedMs = r.Bank, a.now().Sub(began).Milliseconds()
+	v.Closed = r.Closed
+	for _, warning := range r.Warnings {
+		a.tellf("warning: %s", warning.Message)
+	}
 	if err == nil && len(r.Decimals) > 0 {
 		a.tellf("the old bank had not recorded decimal places, so the new one has recorded %s permanently. "+
 			"If amounts were entered with others, restore again with --decimals CODE=N", decimalsText(r.Decimals))
@@ -190,17 +201,30 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 		if !r.Open {
 			firstSteps(&b, filepath.Join(v.To, "bank.key"), filepath.Join(v.To, "bank.toml"), "restored.token") // the old bank may still need its own
 			fmt.Fprintf(&b, "\nThe bank has a new key. From now on, use the files in %s instead of the old bank's.\n", v.To)
+		} else {
+			b.WriteString("\nThe source records an open bank, so the new one needs no token either.\n")
 		}
 		b.WriteString("Use a new directory for this bank's backups.\n")
 		if v.Point != "" {
 			b.WriteString("Repeat the requests made since the backup in their original order: opened and changed accounts, payments and erasures.\n" +
-				"Leave out those that were refused or cancelled, because this bank may pay them.\n")
+				"Leave out those that were refused or cancelled, because this bank may pay them.\n" +
+				"A resent payment is booked on the day on which you resend it, unless it has an effective date.\n")
 		}
+		b.WriteString(closedText(r.Closed))
 		if notes.more != nil {
 			notes.more(&b)
 		}
 		_, _ = io.WriteString(w, b.String())
 	})
+}
+
+// closedText says which periods of a restored bank are closed.
+func closedText(day string) string {
+	state := "No period of the books is closed"
+	if day != "" {
+		state = "The books are closed through " + day
+	}
+	return state + ". If the old bank had closed more, close that again after you resend its payments.\n"
 }
 
 // decimalsText lists decimal places, such as "EUR = 2, JPY = 0".

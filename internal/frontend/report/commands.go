@@ -335,7 +335,8 @@ type SigningKey struct {
 // Restored is a bank that was made of a backup.
 type Restored struct {
 	Point     string        `json:"point"`
-	Bank      string        `json:"bank"` // the new one's id
+	Bank      string        `json:"bank"`                     // the new one's id
+	Closed    string        `json:"closed_through,omitempty"` // the last day of its closed periods
 	To        string        `json:"to"`
 	ElapsedMs int64         `json:"elapsed_ms"`
 	Error     *client.Error `json:"error,omitempty"`

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"filippo.io/age"
@@ -35,6 +36,16 @@ func Wrap(inner backup.Store, keys Keys) (backup.Store, error) {
 		}
 		s.recipients = append(s.recipients, parsed...)
 	}
+	for _, r := range s.recipients {
+		s.keys = append(s.keys, fmt.Sprint(r))
+	}
+	slices.Sort(s.keys)
+	s.keys = slices.Compact(s.keys)
+	if len(s.recipients) > 0 {
+		if _, err := age.Encrypt(io.Discard, s.recipients...); err != nil {
+			return nil, fmt.Errorf("cannot encrypt for these recipients: %w", err)
+		}
+	}
 	if keys.IdentityFile == "" {
 		return s, nil
 	}
@@ -60,6 +71,7 @@ func refusal(format string, args ...any) error {
 type encrypted struct {
 	backup.Store
 	recipients []age.Recipient
+	keys       []string // the recipients as text
 	identities []age.Identity
 }
 
@@ -90,7 +102,7 @@ func (s *encrypted) Open(ctx context.Context, name string) (io.ReadCloser, error
 	if err != nil {
 		return nil, err
 	}
-	r, err := s.decrypt(f, name+suffix)
+	r, err := s.decrypt(ctx, f, name+suffix)
 	if err != nil {
 		_ = f.Close() // it was only read
 		return nil, err
@@ -101,14 +113,18 @@ func (s *encrypted) Open(ctx context.Context, name string) (io.ReadCloser, error
 	}{r, f}, nil
 }
 
-func (s *encrypted) decrypt(f io.Reader, name string) (io.Reader, error) {
+func (s *encrypted) decrypt(ctx context.Context, f io.Reader, name string) (io.Reader, error) {
 	if len(s.identities) == 0 {
 		return nil, refusal("%s %w: use --identity to read it", s, backup.ErrEncrypted)
 	}
 	r, err := age.Decrypt(f, s.identities...)
 	switch {
 	case errors.As(err, new(*age.NoIdentityMatchError)):
-		return nil, refusal("%s in %s was not encrypted for any key in the identity file", name, s)
+		needed := ""
+		if head, err := backup.ReadHead(ctx, s); err == nil && len(head.Recipients) > 0 {
+			needed = ": " + head.Recipients.String()
+		}
+		return nil, refusal("%s in %s was not encrypted for any key in the identity file%s", name, s, needed)
 	case err != nil:
 		return nil, fmt.Errorf("cannot decrypt %s in %s: %w", name, s, err)
 	}
@@ -122,7 +138,10 @@ func (s *encrypted) Remove(ctx context.Context, name string) error {
 	return s.Store.Remove(ctx, name)
 }
 
-// Unencrypted returns the underlying store, to which backup.WriteHead writes.
+// Recipients implements backup.Encrypted.
+func (s *encrypted) Recipients() []string { return s.keys }
+
+// Unencrypted implements backup.Encrypted.
 func (s *encrypted) Unencrypted() backup.Store { return s.Store }
 
 func (s *encrypted) Create(ctx context.Context) (backup.Draft, error) {

@@ -21,14 +21,23 @@ func (e *AccessError) Error() string { return e.Err.Error() }
 // Unwrap returns the cause.
 func (e *AccessError) Unwrap() error { return e.Err }
 
+// MustReplace adds the remedy to a store's refusal to write a file that may exist. It returns other
+// errors, and nil, unchanged.
+func MustReplace(err error, name string) error {
+	if access, ok := errors.AsType[*AccessError](err); !ok || access.Temporary {
+		return err
+	}
+	return &AccessError{Err: fmt.Errorf("%w (the object %s must stay replaceable: allow writing it, and exempt it from any rule against overwrites)", err, name)}
+}
+
 // ErrEncrypted says that a store's files cannot be read without an identity.
 var ErrEncrypted = errors.New("is encrypted")
 
 // EncryptedSuffix ends the names of encrypted files.
 const EncryptedSuffix = ".age"
 
-// isData reports whether a name is that of a point or of a file of rows.
-func isData(name string) bool {
+// IsData reports whether a name is that of a point or of a file of rows.
+func IsData(name string) bool {
 	if strings.HasSuffix(name, rowsSuffix) {
 		return strings.HasPrefix(name, "C")
 	}
@@ -41,13 +50,13 @@ func isData(name string) bool {
 func CheckEncryption(s Store, names []string, wantEncrypted bool) error {
 	plain, encrypted := map[string]bool{}, false
 	for _, name := range names {
-		if isData(name) {
+		if IsData(name) {
 			plain[name] = true
 		}
 	}
 	for _, name := range names {
 		name, ok := strings.CutSuffix(name, EncryptedSuffix)
-		encrypted = encrypted || ok && !plain[name] && isData(name)
+		encrypted = encrypted || ok && !plain[name] && IsData(name)
 	}
 	var err error
 	switch {

@@ -5,7 +5,7 @@
 //
 //	C1-000000000000-000004000000.rows    rows of C1, from the first number up to but without the second
 //	2026-12-20T03-33-50.123Z.json        a Point: how many rows of each cluster belong to a backup
-//	HEAD                                 a Head: what the next backup needs to know; only a cache
+//	HEAD                                 a Head: what the next backup needs to know, and the recipients
 //
 // Rows never change, so each backup adds those that are new, and the earlier points stay good. A file of rows is a zstd stream with a checksum: magic
 // RBANKROW, version 4, bank 16, shard 4, number of the first row 8, and then ledger.RowSize bytes for each row. Numbers are little endian.

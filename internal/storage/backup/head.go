@@ -17,6 +17,9 @@ const HeadName = "HEAD"
 type Head struct {
 	Bank   string      `json:"bank"` // id
 	Shards []HeadShard `json:"shards,omitempty"`
+	// Recipients are written before the files that they describe. Releases that do not know the
+	// field drop it, which correctly makes them unknown.
+	Recipients Recipients `json:"recipients,omitempty"`
 }
 
 // HeadShard is a cluster's part of a Head.
@@ -39,7 +42,7 @@ func (h *Head) Shard(id int) HeadShard {
 
 // ReadHead returns the head of a store. A missing or damaged head is the zero Head.
 func ReadHead(ctx context.Context, s Store) (Head, error) {
-	data, err := readFile(ctx, s, HeadName)
+	data, err := ReadFile(ctx, s, HeadName)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return Head{}, err
 	}
@@ -56,8 +59,5 @@ func WriteHead(ctx context.Context, s Store, h Head) error {
 	if err != nil {
 		return err
 	}
-	if e, ok := s.(interface{ Unencrypted() Store }); ok {
-		s = e.Unencrypted()
-	}
-	return writeFile(ctx, s, HeadName, append(data, '\n'))
+	return MustReplace(WriteFile(ctx, Unencrypted(s), HeadName, append(data, '\n')), HeadName)
 }

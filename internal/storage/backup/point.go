@@ -82,20 +82,43 @@ func (p *Point) Name() string { return p.Time.UTC().Format(timeLayout) }
 // ErrNone says that a store has no backup.
 var ErrNone = errors.New("no backup")
 
-// Points returns the backups of a store, the oldest first: by the number of the cut, for clocks are put back.
-// Errors: ErrNone; a file that cannot be read; a newer format.
-func Points(ctx context.Context, s Store) ([]Point, error) {
+// Times returns when the backups of a store were taken, in order. It reads only their names.
+// Errors: ErrNone; those of the store.
+func Times(ctx context.Context, s Store) (times []time.Time, err error) {
 	names, err := s.List(ctx)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: %w", ErrNone, err)
 	} else if err != nil {
 		return nil, err
 	}
-	names = slices.DeleteFunc(names, func(name string) bool {
-		_, err := time.Parse(timeLayout+pointSuffix, name)
-		return err != nil
-	})
-	slices.Sort(names)
+	for _, name := range names {
+		if t, err := time.Parse(timeLayout+pointSuffix, name); err == nil {
+			times = append(times, t)
+		}
+	}
+	if len(times) == 0 {
+		return nil, fmt.Errorf("%w in %s", ErrNone, s)
+	}
+	slices.SortFunc(times, time.Time.Compare)
+	return times, nil
+}
+
+// Points returns the backups of a store, the oldest first: by the number of the cut, for clocks are put back.
+// Errors: ErrNone; a file that cannot be read; a newer format.
+func Points(ctx context.Context, s Store) ([]Point, error) {
+	times, err := Times(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	return PointsAt(ctx, s, times)
+}
+
+// PointsAt is like Points, but reads only the backups of some of the Times.
+func PointsAt(ctx context.Context, s Store, times []time.Time) ([]Point, error) {
+	var names []string
+	for _, t := range times {
+		names = append(names, t.Format(timeLayout+pointSuffix))
+	}
 	points, err := readPoints(ctx, s, names)
 	if err != nil {
 		return nil, err
@@ -142,7 +165,7 @@ func readPoints(ctx context.Context, store Store, names []string) ([]Point, erro
 
 func readPoint(ctx context.Context, store Store, name string) (p Point, err error) {
 	const remedy = ". Replace it with an intact copy, or move it out of the directory; the other backups are not affected"
-	data, err := readFile(ctx, store, name)
+	data, err := ReadFile(ctx, store, name)
 	if err != nil {
 		return p, err
 	}
@@ -174,5 +197,5 @@ func Add(ctx context.Context, store Store, p Point) error {
 	if err != nil {
 		return err
 	}
-	return writeFile(ctx, store, p.Name()+pointSuffix, append(data, '\n'))
+	return WriteFile(ctx, store, p.Name()+pointSuffix, append(data, '\n'))
 }

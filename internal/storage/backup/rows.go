@@ -60,6 +60,10 @@ type Rows struct {
 // ListRows lists the files of rows in a store.
 func ListRows(ctx context.Context, store Store) (*Rows, error) {
 	names, err := store.List(ctx)
+	return newRows(store, names), err
+}
+
+func newRows(store Store, names []string) *Rows {
 	r := &Rows{store: store, spans: map[int][]span{}}
 	for _, name := range names {
 		s, shard := span{name: name}, 0
@@ -78,7 +82,7 @@ func ListRows(ctx context.Context, store Store) (*Rows, error) {
 		}
 		r.spans[shard] = needed
 	}
-	return r, err
+	return r
 }
 
 // at returns the file that has a row and reaches furthest, or false if none has it.
@@ -118,7 +122,14 @@ func (r *Rows) Read(ctx context.Context, p *Point, want Range, each func(raw []b
 	}
 	for want.From < want.To {
 		s, ok := r.at(want.Shard, want.From)
-		if !ok {
+		if !ok { // the listing may have missed a merge, as ListAgain explains
+			now, err := r.ListAgain(ctx)
+			if err != nil {
+				return err
+			}
+			if _, ok := now.at(want.Shard, want.From); ok {
+				return now.Read(ctx, p, want, each)
+			}
 			return fmt.Errorf("%s lacks row %d of C%d: a file C%[3]d-*.rows is missing. Restore the file from a copy, or take a new backup", r.store, want.From, want.Shard)
 		}
 		f, err := r.store.Open(ctx, s.name)

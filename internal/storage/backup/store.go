@@ -38,8 +38,8 @@ func pathOf(s Store, name string) string {
 	return strings.TrimSuffix(s.String(), "/") + "/" + name
 }
 
-// readFile returns the content of a small file.
-func readFile(ctx context.Context, s Store, name string) ([]byte, error) {
+// ReadFile returns the content of a small file.
+func ReadFile(ctx context.Context, s Store, name string) ([]byte, error) {
 	f, err := s.Open(ctx, name)
 	if err != nil {
 		return nil, err
@@ -48,8 +48,8 @@ func readFile(ctx context.Context, s Store, name string) ([]byte, error) {
 	return io.ReadAll(f)
 }
 
-// writeFile writes a small file, whole and durable.
-func writeFile(ctx context.Context, s Store, name string, data []byte) error {
+// WriteFile writes a small file, whole and durable.
+func WriteFile(ctx context.Context, s Store, name string, data []byte) error {
 	f, err := s.Create(ctx)
 	if err != nil {
 		return err

@@ -4,12 +4,14 @@
 // A prune never renumbers or drops a row, and changes none except for blanking text. Replay does not
 // depend on erasable text, so a backup that ends before an erasure stays valid with the text blanked.
 //
-// A prune needs no lock and no journal, because the store is valid after each of its steps:
+// Prunes exclude each other with a lock (lock.go). Backups and readers ignore it, and a prune needs
+// no journal, because the store is valid after each of its steps:
 //
 //   - It changes nothing until it has read every file and verified the newest backup.
 //   - It removes a file only after it has read back another one that covers it.
 //   - It overwrites a file only while a checked spare copy exists.
-//   - It ignores the head, and the backups and files that follow the newest backup it has seen.
+//   - It keeps the content of the backups and files that follow the newest backup it has seen.
+//   - It adds its recipients to the head first, and removes others only when no file has them.
 //
 // Read first: Run, then survey.
 package prune

@@ -42,13 +42,18 @@ type Result struct {
 	FilesWritten int `json:"files_written"`
 	// Blanked counts the stored rows whose text was removed.
 	Blanked uint64 `json:"blanked_rows"`
+	// Reencrypted counts the files that were rewritten only to change their recipients.
+	Reencrypted int `json:"reencrypted_files,omitempty"`
+	// DroppedRecipients could read files before the prune, and can read none after it.
+	DroppedRecipients []string `json:"dropped_recipients,omitempty"`
 }
 
 // ErrUnsound says that a store was left unchanged because it is damaged or incomplete.
 var ErrUnsound = errors.New("nothing was pruned")
 
 // Run prunes a store, whose backups are points as backup.Points has returned them. After an error the
-// result counts what was completed, and running it again continues.
+// result counts what was completed, and running it again continues. Unless it is a dry run, read the
+// points and call it within Exclusively.
 // Errors: ErrUnsound; those of the store; the end of ctx.
 func Run(ctx context.Context, store backup.Store, points []backup.Point, o Options) (Result, error) {
 	newest := &points[len(points)-1]
@@ -63,12 +68,20 @@ func Run(ctx context.Context, store backup.Store, points []backup.Point, o Optio
 			return result, err
 		}
 	}
+	keys, err := newReencrypter(ctx, store, o.DryRun)
+	if err != nil {
+		return result, err
+	}
+	if err := keys.announce(ctx); err != nil {
+		return result, err
+	}
 	for _, p := range o.Rule.expired(points, o.Now) {
 		if !o.DryRun {
 			if err := removePoint(ctx, store, &p, names); err != nil {
 				return result, err
 			}
 		}
+		keys.done[p.FileName()] = true
 		result.Kept, result.Removed = result.Kept-1, append(result.Removed, p.Name())
 	}
 	all, progress := groups(w.files), o.stage("rewriting")
@@ -83,10 +96,16 @@ func Run(ctx context.Context, store backup.Store, points []backup.Point, o Optio
 		}
 		for _, f := range g.files {
 			result.Blanked += w.stale(f)
+			keys.done[f.Name] = true
 		}
+		keys.done[backup.FileOf(g.Range).Name] = w.mustWrite(g)
 		result.FilesAfter -= len(g.files) - 1
 		progress(uint64(i+1), uint64(len(all)))
 	}
+	if result.Reencrypted, err = keys.run(ctx, o.stage("re-encrypting")); err != nil {
+		return result, err
+	}
+	result.DroppedRecipients = keys.dropped
 	return result, nil
 }
 

@@ -78,11 +78,16 @@ func (w *rewriter) overwrite(ctx context.Context, target backup.File) error {
 		return err
 	}
 	if unconfirmed, err := w.write(ctx, target); unconfirmed {
-		return fmt.Errorf("%w. If verification now fails, %s is an intact copy of %s: rename it", err, spareName, target.Name)
+		return overwriteError(err, target.Name)
 	} else if err != nil {
-		return err
+		return backup.MustReplace(err, target.Name)
 	}
 	return w.store.Remove(ctx, spareName)
+}
+
+// overwriteError adds the remedy to an error after which a file may be damaged.
+func overwriteError(err error, name string) error {
+	return fmt.Errorf("%w. If verification now fails, %s is an intact copy of %s: rename it", err, spareName, name)
 }
 
 // write stores rows without their erased text, and reads them back. unconfirmed says that the error

@@ -36,6 +36,7 @@ type Options struct {
 	// Topology may give the servers other addresses, and clusters other numbers of servers. Nil: as it was.
 	Topology *shard.Topology
 	Choices
+	BookTime BookTimeChoice
 	Progress Progress
 }
 
@@ -57,6 +58,10 @@ type Restored struct {
 	Open bool
 	// Decimals are the decimal places that were recorded although the old bank had not recorded them.
 	Decimals map[string]int
+	// Closed is the last day of the closed periods, such as 2026-11-30, or "" if there is none.
+	Closed string
+	// Warnings are about claims of the backup that the new bank has adopted.
+	Warnings []Warning
 }
 
 // Restore writes the data directories of a new bank, with everything that a backup holds. Every balance is worked out and checked on the way.
@@ -68,6 +73,7 @@ func Restore(ctx context.Context, o Options) (r Restored, err error) {
 			return err
 		}
 		b.chosen = o.Choices
+		r.Warnings = b.decimalsWarnings()
 		if o.Topology != nil {
 			other := o.Topology.At(b.topology.Version()) // the bank may have grown since the backup
 			if err := sameBooks(b.topology, other); err != nil && b.topology.Version() > shard.FirstVersion {
@@ -78,6 +84,9 @@ func Restore(ctx context.Context, o Options) (r Restored, err error) {
 			b.topology = other
 		}
 		if err := b.work(); err != nil {
+			return err
+		}
+		if err := b.settleBookTime(o.BookTime, time.Now()); err != nil {
 			return err
 		}
 		return b.write(to, &r)
@@ -204,6 +213,9 @@ func (b *books) write(to string, r *Restored) error {
 		b.of += s.Rows * uint64(len(b.topology.Cluster(shard.ID(s.Shard)).Servers))
 	}
 	r.Topology, r.Open = b.topology, b.point.Open && onLoopback(b.topology)
+	if b.chart.Closed > 0 {
+		r.Closed = time.Unix(0, int64(b.chart.Closed)*ledger.DayNs).UTC().Format(time.DateOnly)
+	}
 	keyFile := filepath.Join(to, "bank.key")
 	ring, _, err := datadir.NewKeyFile(vfs.Default, keyFile, "", r.Open, rand.Reader)
 	if err != nil {

@@ -150,6 +150,9 @@ func (b *books) work() error {
 		return c, ok
 	})
 	if b.ofBackup { // before the totals, which cannot say which transfer is wrong
+		if err := b.checkClaims(replays); err != nil {
+			return err
+		}
 		if err := b.checkSides(replays, committedBy); err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"hash/maphash"
 	"slices"
 	"strings"
+	"time"
 
 	"raftbank/internal/core/ledger"
 )
@@ -16,15 +17,17 @@ type WarningKind string
 
 // Kinds of warnings.
 const (
-	ReusedID     WarningKind = "reused_id"     // several transfers are committed under one id
-	ExcessRefund WarningKind = "excess_refund" // more was refunded than was paid
+	ReusedID      WarningKind = "reused_id"     // several transfers are committed under one id
+	ExcessRefund  WarningKind = "excess_refund" // more was refunded than was paid
+	BookTimeAhead WarningKind = "book_time"     // the book time is far ahead of the backup
+	OtherDecimals WarningKind = "decimals"      // recorded decimal places differ from the configured ones
 )
 
 // Warning is something in a history that deserves a look, but that an honest bank can contain: earlier
 // releases allowed it, or a restore led to it.
 type Warning struct {
 	Kind    WarningKind `json:"kind"`
-	ID      string      `json:"id"` // the reused id, or that of the payment
+	ID      string      `json:"id"` // the reused id, that of the payment, or the currency
 	Message string      `json:"message"`
 }
 
@@ -52,7 +55,11 @@ func (b *books) inspect(ctx context.Context, rowsPerPartition uint64) (Warnings,
 	if err := cmp.Or(ctx.Err(), context.Cause(spilling), err); err != nil {
 		return Warnings{}, err
 	}
-	return findWarnings(ctx, facts)
+	w, err := findWarnings(ctx, facts)
+	claims := b.doubtfulClaims(time.Now()) // their kinds sort first
+	w.Count += len(claims)
+	w.List = append(claims, w.List...)[:min(w.Count, maxWarnings)]
+	return w, err
 }
 
 func findWarnings(ctx context.Context, facts *spill) (w Warnings, err error) {

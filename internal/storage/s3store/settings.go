@@ -3,6 +3,7 @@ package s3store
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -22,8 +23,10 @@ import (
 const Scheme = "s3://"
 
 const (
-	// attempts is how often a request is sent before it fails.
-	attempts = 4
+	// attempts is how often the library sends a request. It needs a second one to correct a region.
+	attempts = 2
+	// defaultPatience is the default of Options.Patience.
+	defaultPatience = time.Minute
 	// stallTimeout ends a connection on which no byte has moved for this long.
 	stallTimeout = 30 * time.Second
 	// roleTimeout bounds a request for the credentials of the machine's role.
@@ -34,16 +37,31 @@ const (
 type Options struct {
 	// Endpoint is the server's URL. Default: $AWS_ENDPOINT_URL_S3, $AWS_ENDPOINT_URL, or Amazon S3.
 	Endpoint string
-	// Region is the bucket's. Default: $AWS_REGION, $AWS_DEFAULT_REGION, or what the server reports.
+	// Region is the bucket's. Default: $AWS_REGION, $AWS_DEFAULT_REGION, that in the endpoint's
+	// name, that of the profile if the server accepts it, or what the server reports.
 	Region string
 	// PathStyle puts the bucket into the path of a request, not into the host name. It is the
 	// default except for the large providers.
 	PathStyle bool
+	// Patience is how long a request is retried during an outage. Default: one minute.
+	Patience time.Duration
+	// Warn, if not nil, is given problems that do not make a call fail.
+	Warn func(message string)
+}
+
+// machine is all that a store reaches outside the process. Tests replace it.
+type machine struct {
+	role      credentials.Provider
+	transport func(secure bool, caBundle string) (http.RoundTripper, error)
 }
 
 // Open returns the store at s3://BUCKET or s3://BUCKET/PREFIX. It sends no request. Errors never
 // quote credentials.
 func Open(location string, o Options) (*Store, error) {
+	return machine{&credentials.IAM{Client: &http.Client{Timeout: roleTimeout}}, newTransport}.open(location, o)
+}
+
+func (m machine) open(location string, o Options) (*Store, error) {
 	bucket, prefix, _ := strings.Cut(strings.TrimPrefix(location, Scheme), "/")
 	if strings.Contains(bucket, ":") || s3utils.CheckValidBucketName(bucket) != nil {
 		return nil, errors.New("invalid bucket name: use s3://BUCKET/PREFIX, without a host or credentials")
@@ -54,77 +72,73 @@ func Open(location string, o Options) (*Store, error) {
 		}
 		prefix += "/"
 	}
-	endpoint, err := url.Parse(cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com"))
-	if err != nil || endpoint.Host == "" || endpoint.Scheme != "http" && endpoint.Scheme != "https" ||
-		endpoint.User != nil || strings.Trim(endpoint.Path, "/") != "" || endpoint.RawQuery != "" {
-		return nil, errors.New("invalid S3 endpoint: use https://HOST[:PORT] or http://HOST[:PORT], without a path or credentials")
+	server, err := parseEndpoint(cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL")))
+	if err != nil {
+		return nil, err
 	}
-	options := &minio.Options{
-		Secure:     endpoint.Scheme == "https",
+	s := &Store{location: location, bucket: bucket, prefix: prefix, patience: cmp.Or(o.Patience, defaultPatience), warn: o.Warn}
+	if s.warn == nil {
+		s.warn = func(string) {}
+	}
+	options := minio.Options{
+		Secure:     server.Scheme == "https",
 		Region:     cmp.Or(o.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
 		MaxRetries: attempts,
 	}
 	if o.PathStyle {
 		options.BucketLookup = minio.BucketLookupPath
 	}
-	provider, err := findCredentials()
+	shared := readProfile()
+	provider, err := findCredentials(shared, m.role, s.warn)
 	if err != nil {
 		return nil, err
 	}
 	options.Creds = credentials.New(provider)
-	if options.Transport, err = newTransport(options.Secure); err != nil {
+	if options.Transport, err = m.transport(options.Secure, cmp.Or(os.Getenv("AWS_CA_BUNDLE"), shared.caBundle)); err != nil {
 		return nil, err
 	}
-	c, err := minio.NewCore(endpoint.Host, options)
-	if err != nil {
+	if s.clients, err = server.newClients(bucket, options, shared.region); err != nil {
 		return nil, fmt.Errorf("invalid S3 endpoint: %w", err)
 	}
-	return &Store{client: c, location: location, bucket: bucket, prefix: prefix}, nil
+	return s, nil
 }
 
-// errNoCredentials says that no source has credentials.
-var errNoCredentials = errors.New("no S3 credentials found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use a shared credentials file")
-
-// findCredentials selects the first source that is configured: the environment, the shared
-// credentials file, or the role of the machine or container. A source that is configured wrongly
-// is an error, so that a mistake never selects another identity.
-func findCredentials() (credentials.Provider, error) {
-	env := &credentials.EnvAWS{}
-	if v, _ := env.RetrieveWithCredContext(nil); v.AccessKeyID != "" && v.SecretAccessKey != "" { // it cannot fail
-		return env, nil
-	} else if v.AccessKeyID != "" || v.SecretAccessKey != "" {
-		return nil, errors.New("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY must be set together")
+// parseEndpoint reads a server's URL. "" stands for Amazon S3.
+func parseEndpoint(text string) (endpoint, error) {
+	u, err := url.Parse(cmp.Or(text, "https://s3.amazonaws.com"))
+	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" {
+		return endpoint{}, errors.New("invalid S3 endpoint: use https://HOST[:PORT] or http://HOST[:PORT], without a path or credentials")
 	}
-	file := &credentials.FileAWSCredentials{}
-	if v, err := file.RetrieveWithCredContext(nil); err == nil && v.AccessKeyID != "" && v.SecretAccessKey != "" {
-		return file, nil
-	}
-	if os.Getenv("AWS_PROFILE") != "" || os.Getenv("AWS_SHARED_CREDENTIALS_FILE") != "" { // the parser's error may quote the file
-		return nil, fmt.Errorf("cannot read the keys of profile %q from the shared credentials file %s",
-			cmp.Or(os.Getenv("AWS_PROFILE"), "default"), cmp.Or(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), "~/.aws/credentials"))
-	}
-	if strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true") {
-		return nil, errNoCredentials
-	}
-	return role{&credentials.IAM{Client: &http.Client{Timeout: roleTimeout}}}, nil
+	return endpoint{URL: u, explicit: text != ""}, nil
 }
 
-// role is the last source of credentials, whose failure usually means that the user forgot to set any.
-type role struct{ credentials.Provider }
-
-func (r role) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
-	v, err := r.Provider.RetrieveWithCredContext(cc)
+// addAuthorities adds the certificates of a PEM file to a pool, or to the system's if that is nil.
+func addAuthorities(pool *x509.CertPool, file string) (*x509.CertPool, error) {
+	pem, err := os.ReadFile(file)
 	if err != nil {
-		return v, fmt.Errorf("%w (the machine's role is not available: %w)", errNoCredentials, err)
+		return nil, err
 	}
-	return v, nil
+	if pool == nil {
+		if pool, err = x509.SystemCertPool(); err != nil {
+			pool = x509.NewCertPool()
+		}
+	}
+	if !pool.AppendCertsFromPEM(pem) {
+		return nil, fmt.Errorf("%s contains no PEM certificate", file)
+	}
+	return pool, nil
 }
 
 // newTransport returns a transport whose requests may take any time, as long as they make progress.
-func newTransport(secure bool) (*http.Transport, error) {
+func newTransport(secure bool, caBundle string) (http.RoundTripper, error) {
 	t, err := minio.DefaultTransport(secure)
 	if err != nil {
 		return nil, err
+	}
+	if secure && caBundle != "" {
+		if t.TLSClientConfig.RootCAs, err = addAuthorities(t.TLSClientConfig.RootCAs, caBundle); err != nil {
+			return nil, fmt.Errorf("invalid AWS_CA_BUNDLE, or ca_bundle of the AWS profile: %w", err)
+		}
 	}
 	t.IdleConnTimeout = stallTimeout / 2
 	t.DialContext = func(ctx context.Context, network, addr string) (net.Conn, error) {

@@ -3,12 +3,12 @@ package s3store
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
-	"net/http"
 	"os"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 
@@ -17,79 +17,46 @@ import (
 
 // Store is a backup.Store whose files are the objects directly below a prefix of a bucket.
 type Store struct {
-	client   *minio.Core
+	clients  *clients
 	location string
 	bucket   string
 	prefix   string // empty, or ends with a slash
+	patience time.Duration
+	warn     func(string)
+	warned   atomic.Bool // of an outage
 }
 
 // String implements backup.Store.
 func (s *Store) String() string { return s.location }
 
-// failure describes a failed request. A missing bucket is not fs.ErrNotExist, because a backup
-// does not create one.
-func (s *Store) failure(ctx context.Context, verb, name string, err error) error {
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	response := minio.ToErrorResponse(err)
-	if response.Code == minio.NoSuchKey {
-		err = fs.ErrNotExist
-	}
-	err = fmt.Errorf("cannot %s %s%s/%s%s: %w", verb, Scheme, s.bucket, s.prefix, name, err)
-	if response.Code == minio.NoSuchKey {
-		return err
-	}
-	status := response.StatusCode
-	outage := status == 0 || status >= 500 || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout
-	return &backup.AccessError{Err: err, Temporary: outage && !errors.Is(err, errNoCredentials)}
-}
-
 // List implements backup.Store.
-func (s *Store) List(ctx context.Context) ([]string, error) {
-	var names []string
-	for object := range s.client.ListObjectsIter(ctx, s.bucket, minio.ListObjectsOptions{Prefix: s.prefix}) {
-		if object.Err != nil {
-			return nil, s.failure(ctx, "list", "", object.Err)
+func (s *Store) List(ctx context.Context) (names []string, err error) {
+	r := request{store: s, verb: "list"}
+	err = r.do(ctx, func(c *minio.Core) error {
+		names = nil
+		for object := range c.ListObjectsIter(ctx, s.bucket, minio.ListObjectsOptions{Prefix: s.prefix}) {
+			if object.Err != nil {
+				return object.Err
+			}
+			if name := strings.TrimPrefix(object.Key, s.prefix); name != "" && !strings.Contains(name, "/") {
+				names = append(names, name)
+			}
 		}
-		if name := strings.TrimPrefix(object.Key, s.prefix); name != "" && !strings.Contains(name, "/") {
-			names = append(names, name)
-		}
-	}
-	return names, ctx.Err() // a canceled listing just ends
-}
-
-// Open implements backup.Store.
-func (s *Store) Open(ctx context.Context, name string) (io.ReadCloser, error) {
-	body, _, _, err := s.client.GetObject(ctx, s.bucket, s.prefix+name, minio.GetObjectOptions{})
-	if err != nil {
-		return nil, s.failure(ctx, "read", name, err)
-	}
-	return download{body, func(err error) error { return s.failure(ctx, "read", name, err) }}, nil
-}
-
-// download keeps a broken connection from looking like a truncated file.
-type download struct {
-	io.ReadCloser
-	failure func(error) error
-}
-
-func (d download) Read(b []byte) (int, error) {
-	n, err := d.ReadCloser.Read(b)
-	if err != nil && !errors.Is(err, io.EOF) {
-		err = d.failure(errors.New(err.Error())) // decoders would replace a wrapped io.ErrUnexpectedEOF
-	}
-	return n, err
+		return ctx.Err() // a canceled listing just ends
+	})
+	return names, err
 }
 
 // Remove implements backup.Store.
 func (s *Store) Remove(ctx context.Context, name string) error {
-	if err := s.client.RemoveObject(ctx, s.bucket, s.prefix+name, minio.RemoveObjectOptions{}); err != nil {
-		if err = s.failure(ctx, "delete", name, err); !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
+	r := request{store: s, verb: "delete", name: name}
+	err := r.do(ctx, func(c *minio.Core) error {
+		return c.RemoveObject(ctx, s.bucket, s.prefix+name, minio.RemoveObjectOptions{})
+	})
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
 	}
-	return nil
+	return err
 }
 
 // Create implements backup.Store.
@@ -116,12 +83,12 @@ func (d *draft) Commit(ctx context.Context, name string) error {
 		return err
 	}
 	s := d.store
-	_, err = s.client.Client.PutObject(ctx, s.bucket, s.prefix+name, io.NewSectionReader(d.File, 0, size), size,
-		minio.PutObjectOptions{DisableMultipart: true, SendContentMd5: true})
-	if err != nil {
-		return s.failure(ctx, "write", name, err)
-	}
-	return nil
+	r := request{store: s, verb: "write", name: name}
+	return r.do(ctx, func(c *minio.Core) error {
+		_, err := c.Client.PutObject(ctx, s.bucket, s.prefix+name, io.NewSectionReader(d.File, 0, size), size,
+			minio.PutObjectOptions{DisableMultipart: true, SendContentMd5: true})
+		return err
+	})
 }
 
 func (d *draft) Discard() error {

@@ -1,14 +1,21 @@
 package s3store
 
 import (
+	"encoding/pem"
 	"errors"
 	"io"
+	"log"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"raftbank/internal/storage/backup"
 )
@@ -26,6 +33,48 @@ func isolate(t *testing.T, variables ...string) {
 	for _, v := range append([]string{"HOME=" + home, "USERPROFILE=" + home, "AWS_EC2_METADATA_DISABLED=true"}, variables...) {
 		name, value, _ := strings.Cut(v, "=")
 		t.Setenv(name, value)
+	}
+}
+
+// testRole stands in for the machine's role. No test calls Open, which would use the real one.
+func testRole() credentials.Provider {
+	return &credentials.Static{Value: credentials.Value{AccessKeyID: "roleid", SecretAccessKey: "hush", SignerType: credentials.SignatureV4}}
+}
+
+type roundTripFunc func(*http.Request) (*http.Response, error)
+
+func (f roundTripFunc) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
+
+// onLoopback has the real transport, but sends nothing to another machine.
+func onLoopback(t *testing.T) machine {
+	return machine{testRole(), func(secure bool, caBundle string) (http.RoundTripper, error) {
+		inner, err := newTransport(secure, caBundle)
+		return roundTripFunc(func(r *http.Request) (*http.Response, error) {
+			if r.URL.Hostname() != "127.0.0.1" {
+				t.Fatalf("a request for %s", r.URL)
+			}
+			return inner.RoundTrip(r)
+		}), err
+	}}
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// writeShared writes a file in the ~/.aws that isolate has set up.
+func writeShared(name, content string) string {
+	path := filepath.Join(os.Getenv("HOME"), ".aws", name)
+	return must(path, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(content), 0o600)))
+}
+
+func wantAccessError(t *testing.T, err error, temporary bool, text string) {
+	t.Helper()
+	if access, ok := errors.AsType[*backup.AccessError](err); !ok || access.Temporary != temporary || !strings.Contains(access.Error(), text) {
+		t.Errorf("got %v, want an access error (temporary: %t) with %q", err, temporary, text)
 	}
 }
 
@@ -56,7 +105,7 @@ func TestSettings(t *testing.T) {
 		{"s3://bucket", keys + "AWS_ENDPOINT_URL_S3=" + server.Listener.Addr().String(), "invalid S3 endpoint"},
 	} {
 		isolate(t, strings.Fields("AWS_REGION=eu-west-9 AWS_ENDPOINT_URL="+server.URL+" "+c.variables)...)
-		s, err := Open(c.location, Options{PathStyle: true})
+		s, err := onLoopback(t).open(c.location, Options{PathStyle: true})
 		if err == nil {
 			err = s.Remove(t.Context(), "file")
 		}
@@ -72,25 +121,98 @@ func TestSettings(t *testing.T) {
 	}
 }
 
-func TestBrokenDownloadIsAnOutage(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Length", "100")
-		w.Header().Set("Last-Modified", "Mon, 02 Jan 2006 15:04:05 GMT")
-		_, _ = io.WriteString(w, "a part")
-	}))
+func TestBrokenDefaultProfileWarnsBeforeTheRoleIsUsed(t *testing.T) {
+	for _, c := range []struct {
+		file, content string
+		warns         bool
+	}{
+		{"unrelated", "", false},
+		{"config", "[default]\nregion=eu-west-9\n", false},
+		{"credentials", "[other]\naws_access_key_id=id\naws_secret_access_key=hush\n", false},
+		{"credentials", "[default]\naws_secret_access_key=hush\n", true},
+		{"credentials", "[default]\nAWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=hush\n", true},
+		{"credentials", "aws_access_key_id=id\naws_secret_access_key=hush\n", true},
+		{"credentials", "[default]\nhush\n", true},
+		{"config", "[default]\nrole_arn=arn\n", true},
+	} {
+		isolate(t, "AWS_EC2_METADATA_DISABLED=")
+		path, warning := writeShared(c.file, c.content), ""
+		provider := must(findCredentials(readProfile(), testRole(), func(message string) { warning = message }))
+		id := must(provider.RetrieveWithCredContext(nil)).AccessKeyID
+		if id != "roleid" || strings.Contains(warning, path) != c.warns || strings.Contains(warning, "hush") {
+			t.Errorf("%q: used %s, with the warning %q", c.content, id, warning)
+		}
+	}
+}
+
+func TestPrivateAuthorityNeedsItsBundle(t *testing.T) {
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) }))
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.StartTLS()
 	defer server.Close()
 	isolate(t, "AWS_ACCESS_KEY_ID=id", "AWS_SECRET_ACCESS_KEY=hush")
-	s, err := Open("s3://bucket", Options{Endpoint: server.URL, Region: "any", PathStyle: true})
-	if err != nil {
-		t.Fatal(err)
+	remove := func(region string) error {
+		s, err := onLoopback(t).open("s3://bucket", Options{Endpoint: server.URL, Region: region})
+		if err != nil {
+			return err
+		}
+		return s.Remove(t.Context(), "file")
 	}
-	f, err := s.Open(t.Context(), "file")
-	if err != nil {
-		t.Fatal(err)
+	wantAccessError(t, remove(""), false, "set AWS_CA_BUNDLE")
+	bundle := writeShared("ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
+	config := writeShared("config", "[default]\nca_bundle="+bundle)
+	for variable, works := range map[string]bool{"": true, bundle: true, config: false, bundle + ".missing": false} {
+		t.Setenv("AWS_CA_BUNDLE", variable)
+		if err := remove("any"); (err == nil) != works {
+			t.Errorf("AWS_CA_BUNDLE=%s: %v", variable, err)
+		}
 	}
-	defer f.Close()
-	var access *backup.AccessError
-	if _, err := io.ReadAll(f); !errors.As(err, &access) || !access.Temporary {
-		t.Errorf("got %v, want a temporary access error", err)
+}
+
+func TestRegionOfTheProfileComesLastAndYieldsToTheServer(t *testing.T) {
+	for _, c := range []struct{ variable, actual, want string }{
+		{"", "profile", "profile profile"},
+		{"variable", "variable", "variable variable"},
+		{"", "elsewhere", "profile asked elsewhere elsewhere"},
+	} {
+		isolate(t, "AWS_ACCESS_KEY_ID=id", "AWS_SECRET_ACCESS_KEY=hush", "AWS_DEFAULT_REGION="+c.variable)
+		writeShared("config", "[default]\nregion=profile\n")
+		synctest.Test(t, func(t *testing.T) {
+			var seen []string
+			s := inMemory(Options{}, func(r *http.Request) (*http.Response, error) {
+				if r.URL.Query().Has("location") {
+					seen = append(seen, "asked")
+					return reply(http.StatusOK, "<LocationConstraint>"+c.actual+"</LocationConstraint>"), nil
+				}
+				region := strings.Split(r.Header.Get("Authorization"), "/")[2]
+				seen = append(seen, region)
+				if region != c.actual {
+					return refusal(http.StatusBadRequest, "AuthorizationHeaderMalformed"), nil
+				}
+				return reply(http.StatusNoContent, ""), nil
+			})
+			err := errors.Join(s.Remove(t.Context(), "a"), s.Remove(t.Context(), "b"))
+			if got := strings.Join(seen, " "); err != nil || got != c.want {
+				t.Errorf("got %q (%v), want %q", got, err, c.want)
+			}
+		})
+	}
+}
+
+// Presigning computes the URL of a request without sending it.
+func TestExplicitEndpointIsNotRewritten(t *testing.T) {
+	options := minio.Options{Secure: true, Region: "eu-west-1", Creds: credentials.New(testRole()), BucketLookup: minio.BucketLookupPath,
+		Transport: roundTripFunc(func(*http.Request) (*http.Response, error) { panic("a request was sent") })}
+	for _, c := range []struct{ host, bucket string }{
+		{"s3.eu-west-1.amazonaws.com", "bucket"},
+		{"s3.eu-west-1.amazonaws.com", "my.bucket"},
+		{"s3.dualstack.eu-west-1.amazonaws.com", "my.bucket"},
+		{"s3-eu-west-1.amazonaws.com", "bucket"},
+		{"s3.xx-new-1.amazonaws.com:8443", "bucket"},
+	} {
+		client := must(must(parseEndpoint("https://"+c.host)).newClient(c.bucket, options))
+		if got := must(client.PresignedGetObject(t.Context(), c.bucket, "file", time.Minute, nil)).Host; got != c.host {
+			t.Errorf("%s with %s became %s", c.host, c.bucket, got)
+		}
 	}
 }

@@ -1,0 +1,154 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/internal/storage/backup"
+	"raftbank/internal/storage/proof"
+)
+
+// writeOnlyStore is an encrypted store as the backup service sees it, without the identity.
+type writeOnlyStore struct {
+	backup.Dir
+	key      string
+	unlisted string                                       // the next listing misses this file
+	commit   func(ctx context.Context, name string) error // precedes each commit; may be nil
+}
+
+func newWriteOnlyStore(t *testing.T) *writeOnlyStore {
+	return &writeOnlyStore{Dir: backup.Dir(t.TempDir()), key: "a"}
+}
+
+func (s *writeOnlyStore) Unencrypted() backup.Store { return s }
+func (s *writeOnlyStore) Recipients() []string      { return []string{s.key} }
+
+func (s *writeOnlyStore) List(ctx context.Context) ([]string, error) {
+	names, err := s.Dir.List(ctx)
+	names = slices.DeleteFunc(names, func(name string) bool { return name == s.unlisted })
+	s.unlisted = ""
+	return names, err
+}
+
+func (s *writeOnlyStore) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+	if name != backup.HeadName {
+		return nil, backup.ErrEncrypted
+	}
+	return s.Dir.Open(ctx, name)
+}
+
+func (s *writeOnlyStore) Create(ctx context.Context) (backup.Draft, error) {
+	d, err := s.Dir.Create(ctx)
+	return writeOnlyDraft{d, s}, err
+}
+
+type writeOnlyDraft struct {
+	backup.Draft
+	store *writeOnlyStore
+}
+
+func (d writeOnlyDraft) Commit(ctx context.Context, name string) error {
+	if d.store.commit != nil {
+		if err := d.store.commit(ctx, name); err != nil {
+			return errors.Join(err, d.Discard())
+		}
+	}
+	return d.Draft.Commit(ctx, name)
+}
+
+func TestBackupRecopiesExactlyTheDeletedRowsWithoutTheIdentity(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
+		s, ctx := newWriteOnlyStore(t), t.Context()
+		for range 3 {
+			must(c.TransferBatch(ctx, []Transfer{{From: 2, To: 3, Amount: Units(1)}}))
+			must(c.BackupTo(ctx, s, BackupOptions{}))
+		}
+		for _, f := range must(backup.ListRows(ctx, s)).Files() {
+			s.unlisted = f.Name // as beside a prune
+			if b := must(c.BackupTo(ctx, s, BackupOptions{})); b.New > 0 || b.Recopied > 0 {
+				t.Errorf("one listing missed %s: %+v", f.Name, b)
+			}
+			content := must(backup.ReadFile(ctx, s.Dir, f.Name))
+			must(0, s.Remove(ctx, f.Name))
+			b := must(c.BackupTo(ctx, s, BackupOptions{}))
+			if b.Recopied != f.To-f.From || b.New != b.Recopied || !slices.Equal(must(backup.ReadFile(ctx, s.Dir, f.Name)), content) {
+				t.Errorf("%s was deleted: %+v", f.Name, b)
+			}
+		}
+	})
+}
+
+func TestRecipientsOfInterruptedBackupsAndConcurrentPrunesAreKept(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
+		s, ctx := newWriteOnlyStore(t), t.Context()
+		backUp := func(key, want string, atPoint func() error) {
+			t.Helper()
+			s.key = key
+			s.commit = func(_ context.Context, name string) error {
+				if atPoint != nil && strings.HasSuffix(name, ".json") {
+					return atPoint()
+				}
+				return nil
+			}
+			if b, err := c.BackupTo(ctx, s, BackupOptions{}); fmt.Sprint(b.Recipients) != want {
+				t.Errorf("got %v (%v), want %s", b.Recipients, err, want)
+			}
+		}
+		record := func(r backup.Recipients) error {
+			return backup.UpdateRecipients(ctx, s, func(backup.Recipients) backup.Recipients { return r })
+		}
+		backUp("a", "[[a]]", nil)
+		backUp("b", "[]", func() error { return errors.New("killed") })
+		backUp("a", "[[b] [a]]", nil)
+		backUp("a", "[[c] [a]]", func() error { return record(backup.Recipients{{"c"}}) })
+		must(0, record(nil)) // as an earlier release leaves it
+		backUp("a", "[[] [a]]", nil)
+	})
+}
+
+func TestBackupIsSignedEvenIfTheHeadCannotBeReplaced(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
+		s := newWriteOnlyStore(t)
+		s.commit = func(ctx context.Context, name string) error {
+			if _, err := backup.ReadFile(ctx, s.Dir, name); err == nil {
+				return &backup.AccessError{Err: errors.New("access denied")}
+			}
+			return nil
+		}
+		o := BackupOptions{SigningKeyFile: filepath.Join(t.TempDir(), "key"), CheckpointDir: t.TempDir()}
+		must(proof.CreateKey(o.SigningKeyFile))
+		b, err := c.BackupTo(t.Context(), s, o)
+		if len(b.Checkpoints) != 2 || !strings.Contains(fmt.Sprint(err), "HEAD must stay replaceable") {
+			t.Errorf("signed %q, and ended with %v", b.Checkpoints, err)
+		}
+	})
+}
+
+func TestInterruptedBackupGivesUpAStalledUpload(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, _ *indexedBank, c *Client) {
+		ctx, interrupt := context.WithCancel(t.Context())
+		defer interrupt()
+		s, began := newWriteOnlyStore(t), time.Now()
+		s.commit = func(ctx context.Context, name string) error {
+			if name == backup.HeadName {
+				return nil
+			}
+			interrupt()
+			select {
+			case <-ctx.Done():
+			case <-time.After(time.Minute):
+			}
+			return ctx.Err()
+		}
+		if _, err := c.BackupTo(ctx, s, BackupOptions{}); !errors.Is(err, context.Canceled) || time.Since(began) > 7*time.Second {
+			t.Errorf("ended with %v after %v", err, time.Since(began))
+		}
+	})
+}

@@ -1,0 +1,32 @@
+package backups
+
+import (
+	"context"
+
+	"raftbank/internal/storage/backup"
+)
+
+// announceRecipients records a backup's recipients before it writes a file for them, because later
+// backups use the rows of an interrupted one.
+func announceRecipients(ctx context.Context, store backup.Store) error {
+	keys := backup.RecipientsOf(store)
+	if keys == nil {
+		return nil
+	}
+	return backup.UpdateRecipients(ctx, store, func(r backup.Recipients) backup.Recipients {
+		return append(r.Without(keys), keys)
+	})
+}
+
+// replaceHead writes the head after a backup, and returns its recipients. It reads those again,
+// because a prune may have changed them during the backup.
+func replaceHead(ctx context.Context, store backup.Store, head backup.Head) (backup.Recipients, error) {
+	if keys := backup.RecipientsOf(store); keys != nil {
+		stored, err := backup.ReadHead(ctx, store)
+		if err != nil {
+			return nil, err
+		}
+		head.Recipients = append(stored.Recipients.Without(keys), keys)
+	}
+	return head.Recipients, backup.WriteHead(ctx, store, head)
+}

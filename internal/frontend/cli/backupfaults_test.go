@@ -1,0 +1,124 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"filippo.io/age"
+
+	"raftbank/client"
+	"raftbank/internal/storage/backup"
+	"raftbank/lab/sessiontest"
+)
+
+// backupOperator runs commands on a small bank and one directory of backups.
+type backupOperator struct {
+	*testing.T
+	bank *client.Client
+	dir  string
+}
+
+func newBackupOperator(t *testing.T) backupOperator {
+	if testing.Short() {
+		t.Skip("starts servers")
+	}
+	served, stop := sessiontest.Serve()
+	t.Cleanup(stop)
+	return backupOperator{t, openBank(t, served.Topology), t.TempDir()}
+}
+
+// run runs a command, which may warn only if the wanted words do.
+func (o backupOperator) run(want int, words string, args ...string) {
+	o.Helper()
+	code, out, errs := runFake(staysOpen{o.bank}, "", map[string]string{"COLUMNS": "200"}, args...)
+	text := strings.Join(strings.Fields(out+errs), " ")
+	if code != want || !strings.Contains(text, words) || strings.Contains(text, "warning:") != strings.Contains(words, "warning:") {
+		o.Fatalf("%s: exit %d, want %d with %q:\n%s%s", strings.Join(args, " "), code, want, words, out, errs)
+	}
+}
+
+func (o backupOperator) check(err error) {
+	o.Helper()
+	if err != nil {
+		o.Fatal(err)
+	}
+}
+
+func (o backupOperator) newKey() (public, secret string) {
+	key, err := age.GenerateX25519Identity()
+	o.check(err)
+	return key.Recipient().String(), key.String()
+}
+
+// identity returns the flag for a file of secret keys.
+func (o backupOperator) identity(secrets ...string) string {
+	file := filepath.Join(o.TempDir(), "identity")
+	o.check(os.WriteFile(file, []byte(strings.Join(secrets, "\n")), 0o600))
+	return "--identity=" + file
+}
+
+func TestChangedRecipientsWarnUntilAPruneReencrypts(t *testing.T) {
+	o := newBackupOperator(t)
+	a, secretA := o.newKey()
+	b, secretB := o.newKey()
+	spare, secretSpare := o.newKey()
+	backUp := func(recipients, words string) {
+		t.Helper()
+		o.run(0, "", "transfer", "1", "2", "1")
+		o.run(0, words, "backup", o.dir, "--recipient", recipients)
+	}
+	const changed = "warning: the recipients have changed"
+	needed := `a restore needs the secret key of "` + b + `", and that of "` + a + `"`
+	backUp(a, "")
+	first, err := filepath.Glob(filepath.Join(o.dir, "*.json.age"))
+	o.check(err)
+	backUp(b, changed)
+	backUp(a, changed+", and backups share their files, so "+needed)
+	o.run(2, needed, "backup", "verify", o.dir, o.identity(secretA))
+	o.run(0, "", "restore", o.dir, o.identity(secretA), "--point", strings.TrimSuffix(filepath.Base(first[0]), ".json.age"), "--to", t.TempDir())
+	o.run(0, `warning: after this prune, these former recipients cannot read the backups: ["`+b, "backup", "prune", o.dir, o.identity(secretA, secretB), "--recipient", a)
+	backUp(a, "")
+	o.run(0, "", "backup", "verify", o.dir, o.identity(secretA))
+
+	backUp(a+","+spare, changed)
+	prune := []string{"backup", "prune", o.dir, o.identity(secretA), "--recipient", spare + "," + a, "-o", "table"}
+	o.run(0, "6 more files re-encrypted", append(prune, "--dry-run")...)
+	o.run(2, "not encrypted for any key", "backup", "verify", o.dir, o.identity(secretSpare))
+	o.run(0, "6 more files re-encrypted", prune...)
+	backUp(a+","+spare+","+a, "")
+	o.run(0, "", "backup", "verify", o.dir, o.identity(secretSpare))
+}
+
+func TestBackupServiceExitsOnSettingsThatCannotWork(t *testing.T) {
+	o := newBackupOperator(t)
+	classic, _ := o.newKey()
+	hybrid, err := age.GenerateHybridIdentity()
+	o.check(err)
+	file := filepath.Join(o.dir, "file")
+	o.check(os.WriteFile(file, nil, 0o600))
+	o.run(2, "location of the backups is empty", "backup", "", "--every=1m")
+	o.run(2, "cannot encrypt for these recipients", "backup", o.dir, "--every=1m", "--recipient", classic+","+hybrid.Recipient().String())
+	o.run(1, file, "backup", file, "--every=1m")
+}
+
+func TestRestoreReportsTheClosedDateAndQuestionsAChangedBackup(t *testing.T) {
+	o := newBackupOperator(t)
+	o.run(0, "", "books", "close", "2025-10-31")
+	o.run(0, "", "backup", o.dir)
+	o.run(0, "", "books", "close", "2025-11-30")
+	p, err := pointOf(t.Context(), backup.Dir(o.dir), "")
+	o.check(err)
+	p.Shards[0].BookNs += 1e17
+	o.check(backup.Add(t.Context(), backup.Dir(o.dir), *p))
+	o.run(0, "warning: the backup's book time", "backup", "verify", o.dir)
+	o.run(2, "--book-time drop", "restore", o.dir, "--to", t.TempDir())
+	o.run(2, "must be keep or drop", "restore", o.dir, "--to", t.TempDir(), "--book-time=yes")
+	o.run(0, "The books are closed through 2025-10-31", "restore", o.dir, "--to", t.TempDir(), "--book-time=drop")
+
+	o.run(0, "", "backup", o.dir)
+	p.Cut += 1000
+	o.check(backup.Add(t.Context(), backup.Dir(o.dir), *p))
+	o.run(7, "has the highest cut, but fewer rows", "restore", o.dir, "--to", t.TempDir())
+}

@@ -1,0 +1,79 @@
+package prune
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"raftbank/internal/storage/backup"
+)
+
+// remote is a store whose writes take time.
+type remote struct {
+	*memory
+	delay func() time.Duration
+}
+
+func (r remote) Create(ctx context.Context) (backup.Draft, error) {
+	return &memoryDraft{to: r.memory}, pause(ctx, r.delay())
+}
+
+func TestOnlyOnePruneRunsAtATime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := remote{&memory{files: map[string][]byte{}}, func() time.Duration { return time.Millisecond }}
+		var ran atomic.Int32
+		var wg sync.WaitGroup
+		for _, start := range []time.Duration{0, 0, 0, time.Second, 5 * time.Minute} {
+			wg.Go(func() {
+				check(pause(t.Context(), start))
+				err := Exclusively(t.Context(), s, func(string) {}, func(ctx context.Context) error {
+					ran.Add(1)
+					return pause(ctx, 10*time.Minute)
+				})
+				if err != nil && !errors.Is(err, ErrBusy) {
+					t.Error(err)
+				}
+			})
+		}
+		wg.Wait()
+		if ran.Load() != 1 || len(s.files) > 0 {
+			t.Errorf("%d prunes ran, leaving %q", ran.Load(), s.files)
+		}
+	})
+}
+
+func TestLockOfAKilledPruneIsRemoved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &memory{files: map[string][]byte{"PRUNE-X.lock": {1}}}
+		began, watched := time.Now(), ""
+		err := Exclusively(t.Context(), s, func(name string) { watched = name }, func(context.Context) error { return nil })
+		if err != nil || watched != "PRUNE-X.lock" || time.Since(began) != staleAfter || len(s.files) > 0 {
+			t.Errorf("%v after watching %q for %v, leaving %q", err, watched, time.Since(began), s.files)
+		}
+	})
+}
+
+func TestPruneStopsBeforeItsLockIsStale(t *testing.T) {
+	for _, removed := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			var delay atomic.Int64
+			s := remote{&memory{files: map[string][]byte{}}, func() time.Duration { return time.Duration(delay.Load()) }}
+			began := time.Now()
+			err := Exclusively(t.Context(), s, nil, func(ctx context.Context) error {
+				if removed {
+					check(s.Remove(ctx, must(s.List(ctx))[0]))
+				} else {
+					delay.Store(int64(time.Hour))
+				}
+				return pause(ctx, time.Hour)
+			})
+			if !errors.Is(err, errLockLost) || time.Since(began) >= staleAfter {
+				t.Errorf("removed: %t: %v after %v", removed, err, time.Since(began))
+			}
+		})
+	}
+}

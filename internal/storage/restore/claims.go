@@ -1,0 +1,108 @@
+package restore
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/text/iso4217"
+)
+
+// This file checks what a backup's JSON file claims and a replay does not prove.
+
+// BookTimeChoice says what a restore does with a book time that is far ahead of its backup. With
+// the zero value, it refuses.
+type BookTimeChoice string
+
+// The choices.
+const (
+	KeepBookTime BookTimeChoice = "keep"
+	DropBookTime BookTimeChoice = "drop"
+)
+
+const (
+	// bookTimeLead is how far a book time may be past both the backup and its newest row.
+	bookTimeLead = 24 * time.Hour
+	// maxCut leaves a restored bank audit numbers for nine years of one backup a second.
+	maxCut = 4_000_000_000
+)
+
+// checkClaims refuses what no honest backup has. It follows the replay of the rows.
+func (b *books) checkClaims(replays []*ledger.Replay) error {
+	p := b.point
+	if p.Cut > maxCut {
+		return fmt.Errorf("the backup's cut, %d, is damaged: a restored bank would run out of audit numbers", p.Cut)
+	}
+	for i, r := range replays {
+		if epoch := r.State().Epoch(); epoch >= p.Cut {
+			return fmt.Errorf("the backup's cut, %d, is damaged: C%d has rows from after cut %d", p.Cut, p.Shards[i].Shard, epoch)
+		}
+	}
+	if len(p.Decimals) > ledger.MaxCurrencies {
+		return fmt.Errorf("the recorded decimal places are damaged: they list %d currencies", len(p.Decimals))
+	}
+	if _, err := shard.ParseDigits(p.Decimals); err != nil {
+		return fmt.Errorf("the recorded decimal places are damaged: %w", err)
+	}
+	return nil
+}
+
+// doubtfulClaims returns what is unlikely in an honest backup. It follows work.
+func (b *books) doubtfulClaims(now time.Time) (list []Warning) {
+	if problem := b.bookTimeProblem(now); problem != "" {
+		list = append(list, Warning{Kind: BookTimeAhead, Message: problem})
+	}
+	return append(list, b.decimalsWarnings()...)
+}
+
+// takenAt returns the later of the backup's time and that of its newest row. The former is only a
+// claim too, so it does not count beyond now.
+func (b *books) takenAt(now time.Time) time.Time {
+	claimed := slices.MinFunc([]time.Time{b.point.Time, now}, time.Time.Compare)
+	return slices.MaxFunc([]time.Time{claimed, time.Unix(0, b.newest)}, time.Time.Compare)
+}
+
+// bookTimeProblem describes a book time that is too far ahead, or returns "".
+func (b *books) bookTimeProblem(now time.Time) string {
+	book, taken := time.Unix(0, b.bookNs), b.takenAt(now)
+	if book.Sub(taken) <= bookTimeLead {
+		return ""
+	}
+	return fmt.Sprintf("the backup's book time, %s, is more than a day after the backup and its newest row, %s: the file was changed, or a clock was wrong. "+
+		"Restore it with --book-time drop to date new payments by the clock, or with --book-time keep to date them after that book time",
+		book.UTC().Format(time.RFC3339), taken.UTC().Format(time.RFC3339))
+}
+
+// settleBookTime applies the operator's choice to a book time that is too far ahead.
+// Error: InputError, if there is no choice.
+func (b *books) settleBookTime(choice BookTimeChoice, now time.Time) error {
+	switch problem := b.bookTimeProblem(now); {
+	case problem == "" || choice == KeepBookTime:
+	case choice == DropBookTime:
+		b.bookNs = b.takenAt(now).UnixNano()
+	default:
+		return InputError{errors.New(problem)}
+	}
+	return nil
+}
+
+// decimalsWarnings compares the recorded decimal places with the backup's configuration, which
+// lists all that differ from ISO 4217.
+func (b *books) decimalsWarnings() (list []Warning) {
+	configured := shard.DigitsByCode(b.topology.AllDecimals())
+	for _, code := range slices.Sorted(maps.Keys(b.point.Decimals)) {
+		want, known := configured[code]
+		if !known {
+			want, known = iso4217.Digits(code)
+		}
+		if got := b.point.Decimals[code]; known && got != want {
+			list = append(list, Warning{Kind: OtherDecimals, ID: code, Message: fmt.Sprintf(
+				"the backup records %d decimal places for %s, which a restored bank uses, but its configuration implies %d: the file may have been changed", got, code, want)})
+		}
+	}
+	return list
+}
