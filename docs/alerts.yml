@@ -144,6 +144,21 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the API requests to {{ $labels.instance }} fail with a server error. Run raftbank status on its machine."
 
+      # Unlike increase(), this also sees rows that were copied before the first scrape.
+      - alert: RaftbankBackupFilesLost
+        expr: raftbank_backup_recopied_rows_total > 0 unless raftbank_backup_recopied_rows_total == raftbank_backup_recopied_rows_total offset 1h
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Files have disappeared from the location of the backup service at {{ $labels.instance }}, which has copied their rows again. Find out what deletes them, such as an expiry rule, and run raftbank backup verify."
+
+      - alert: RaftbankBackupKeysDiffer
+        expr: raftbank_backup_recipient_sets > 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The files of the backup service at {{ $labels.instance }} are encrypted for different recipients, so a restore may need several keys. Its log names them. Run raftbank backup prune with the recipients of the service."
+
       - alert: RaftbankTokenExpires
         expr: raftbank_client_token_expiry_timestamp_seconds - time() < 14 * 86400
         for: 5m

@@ -194,6 +194,29 @@ tests:
               summary: "The backup service at b:9097 has missed several backups, so a disaster would lose more payments than planned. Its log says whether the bank or the store is failing."
       - {eval_time: 22m, alertname: RaftbankBackupLate}
 
+  - name: a deleted backup file and a new recipient after half an hour, and a prune after an hour
+    interval: 1m
+    input_series:
+      - {series: 'raftbank_backup_recopied_rows_total{instance="b:9097"}', values: "0x30 500x80"}
+      - {series: 'raftbank_backup_recipient_sets{instance="b:9097"}', values: "1x30 2x30 1x50"}
+    alert_rule_test:
+      - {eval_time: 25m, alertname: RaftbankBackupFilesLost}
+      - eval_time: 45m
+        alertname: RaftbankBackupFilesLost
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: "b:9097"}
+            exp_annotations:
+              summary: "Files have disappeared from the location of the backup service at b:9097, which has copied their rows again. Find out what deletes them, such as an expiry rule, and run raftbank backup verify."
+      - {eval_time: 100m, alertname: RaftbankBackupFilesLost}
+      - {eval_time: 25m, alertname: RaftbankBackupKeysDiffer}
+      - eval_time: 45m
+        alertname: RaftbankBackupKeysDiffer
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: "b:9097"}
+            exp_annotations:
+              summary: "The files of the backup service at b:9097 are encrypted for different recipients, so a restore may need several keys. Its log names them. Run raftbank backup prune with the recipients of the service."
+      - {eval_time: 100m, alertname: RaftbankBackupKeysDiffer}
+
   - name: a token that expires in 14 days and one hour, and is renewed two hours from now
     interval: 1m
     input_series:
