@@ -64,7 +64,7 @@ func TestTalliesKeepTheirSums(t *testing.T) {
 	for range 5000 {
 		key := tallyKey{
 			oneOf(random, []shard.Account{0, mia, books, shard.InSeries(shard.Series, 1<<39)}),
-			uint32(rng.IntN(2)),
+			uint32(random.IntN(2)),
 			tallyScope{random.Uint32N(3) << 20, oneOf(random, []shard.Currency{0, eur}), shard.ID(random.IntN(2))},
 		}
 		share := tally{payments: sometimes(), refunds: sometimes()}
