@@ -30,7 +30,7 @@ func newAccountSetCmd(a *App) *cobra.Command {
 			"--metadata replaces all of the account's metadata, and --clear-metadata removes it. --merge-metadata and "+
 			"--remove-metadata change single keys and keep the others, also those that another caller sets at the same time. "+
 			"Values that are replaced or removed are permanently erased.\n\n"+
-			"A company account has only a type. A new type also applies to the reports of closed periods.",
+			"A company account has only a type. Closed periods keep the type that it had at their close.",
 		func(ctx context.Context, args []string) error {
 			if isCompanyName(args[0]) || cmd.Flags().Changed("type") {
 				return companyAccounts{a}.change(cmd, args[0], bank.Books.SetType)
