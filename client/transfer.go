@@ -244,7 +244,7 @@ func (r *Result) refusalUnconfirmed(detail string) {
 // Unfit reports whether the client could not settle the transfer since its topology is not the bank's, or its token not good. Err
 // says more.
 func (r *Result) Unfit() bool {
-	return r.Cause == CauseOtherConfiguration || r.Cause == CauseUnauthorised || r.Cause == CauseOldServer
+	return r.Cause == CauseOtherConfiguration || r.Cause == CauseOtherBank || r.Cause == CauseUnauthorised || r.Cause == CauseOldServer
 }
 
 func (r *Result) phase() string {
