@@ -143,8 +143,8 @@ func (b *bank) claimRestore(from *backup.Point) {
 	for _, s := range from.Shards {
 		old.Rows = append(old.Rows, s.Rows)
 	}
-	for _, state := range b.states {
-		state.RestoreAncestor(old)
+	for s := range b.states {
+		b.do(s, func(state *ledger.State, _ uint64) { state.RestoreAncestor(old) })
 	}
 	b.id[0]++
 	b.store = backup.Dir(b.t.TempDir())

@@ -3,7 +3,6 @@ package proof
 import (
 	"bytes"
 	"crypto/ed25519"
-	"crypto/sha256"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -11,46 +10,25 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"raftbank/internal/core/ledger"
 )
 
-// referenceRoot follows docs/reference/formats.md and section 2.1 of RFC 6962, and shares no code with Tree.
-func referenceRoot(rows []byte) [32]byte {
-	n := len(rows) / 128
-	switch n {
-	case 0:
-		return sha256.Sum256(nil)
-	case 1:
-		leaf := slices.Clone(rows)
-		if leaf[63] == 1 && leaf[96] != 9 && leaf[96] != 16 {
-			clear(leaf[:62])
-		}
-		return sha256.Sum256(append([]byte{0}, leaf...))
-	}
-	k := 1
-	for 2*k < n {
-		k *= 2
-	}
-	left, right := referenceRoot(rows[:k*128]), referenceRoot(rows[k*128:])
-	return sha256.Sum256(slices.Concat([]byte{1}, left[:], right[:]))
-}
-
 func TestRootsAreThoseOfRFC6962(t *testing.T) {
 	b, random := newBank(t, nil), rand.NewChaCha8([32]byte{})
 	p := b.backUp()
 	p.Shards[0].Rows = 1000
 	tree, rows := &Tree{}, []byte(nil)
+	page := readFormatsPage()
 	for n := range 140 {
-		if got, want := tree.root(), referenceRoot(rows); got != want {
+		if got, want := tree.root(), page.root(rows); got != want {
 			t.Fatalf("the root of %d rows is %x, want %x", n, got, want)
 		}
 		row := make([]byte, ledger.RowSize)
 		must(random.Read(row))
-		row[63], row[96] = byte(n%3), byte(n%17+1) // every kind of row, with and without text
+		row[63], row[96] = byte(n%3), byte(n/3+1) // every kind of row, with and without text
 		rows = append(rows, row...)
 		if tree.Append(row); !bytes.HasSuffix(rows, row) {
 			t.Fatal("Append changed its argument")
@@ -70,7 +48,7 @@ func TestCheckpointFormat(t *testing.T) {
 	b.split()
 	p := b.backUp()
 	text, signature, _ := strings.Cut(string(must(os.ReadFile(filepath.Join(string(b.signed), "2026-12-01T01-01-00.000Z.C3.checkpoint")))), "\n— raftbank ")
-	root := referenceRoot(b.states[3].RawRows(0, 100))
+	root := readFormatsPage().root(b.states[3].RawRows(0, 100))
 	want := fmt.Sprintf(`raftbank/01000000000000000000000000000000/C3
 %d
 %s
