@@ -36,8 +36,9 @@ func (s *Status) Health() (problems []string, anyServerMayStop bool) {
 		default:
 			problems = append(problems, fmt.Sprintf("%s has no leader: its named accounts and accounts %s to %s cannot be used", c.Cluster, c.First, c.Last))
 		}
-		anyServerMayStop = anyServerMayStop && c.Leader != nil && able > len(c.Servers)/2+1
+		anyServerMayStop = anyServerMayStop && c.Leader != nil && able > len(c.Servers)/2+1 && len(c.AwaitingRepair()) == 0
 	}
+	problems = append(problems, s.StorageWarnings()...)
 	problems = append(problems, s.MemoryWarnings()...)
 	problems = append(problems, s.SlowDiskWarnings()...)
 	// With a broken link, the next leader may be one that cannot reach the others.

@@ -84,6 +84,8 @@ type ServerStatus struct {
 	Unreached []BrokenLink `json:"unreached,omitempty" doc:"The servers to which this one has no connection, including those that are down."`
 	// OldestPreparedMs is for how long a leader has known its oldest prepared transfer.
 	OldestPreparedMs int64 `json:"oldest_prepared_ms,omitempty" doc:"How long a leader has known its oldest unfinished transfer, in milliseconds."`
+	// Storage is nil for a server of an earlier release, which neither scrubs nor repairs.
+	Storage *StorageStatus `json:"storage,omitempty" doc:"Damage to the server's data, and the progress of its scrub. Servers of earlier releases omit it."`
 
 	// Cause says why the server is not Up: CauseNotServing if it runs but is not ready yet.
 	Cause Cause `json:"-"`

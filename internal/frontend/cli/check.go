@@ -36,7 +36,7 @@ func newCheckCmd(a *App) *cobra.Command {
 			"bank to be idle. Use raftbank audit to check the sums under load.\n\n"+
 			"Exit codes: 0 the check passed, 4 the bank was not idle or a cluster has no majority, 7 a violation was found.",
 		func(ctx context.Context, _ []string) error { return a.runCheck(ctx) }))
-	check.AddCommand(newCheckIDsCmd(a))
+	check.AddCommand(newCheckIDsCmd(a), newCheckStorageCmd(a))
 	return check
 }
 

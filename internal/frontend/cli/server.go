@@ -50,6 +50,9 @@ func newServerCmd(a *App) *cobra.Command {
 	f := cmd.Flags()
 	var storage config.Storage
 	addStorageFlags(f, &storage)
+	var scrub scrubArgs
+	scrub.addFlags(f)
+	historyFileKiB := f.Uint16("history-file-size", 0, "size of a new history's files in `KIB`, so that a test has packed ones")
 	allowFounding := addFoundingFlag(f)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		s.ID, s.Port = args[0], strings.Join(args[1:], "")
@@ -58,6 +61,10 @@ func newServerCmd(a *App) *cobra.Command {
 			return err
 		}
 		s.Storage = storageOf(effective)
+		s.Storage.HistoryFileSize = int64(*historyFileKiB) << 10
+		if s.Storage.Scrub, err = scrub.pace(); err != nil {
+			return err
+		}
 		s.NoFounding = !*allowFounding
 		s.Replace, _ = f.GetBool("replace") // see addDeprecated
 		return a.runServer(cmd.Context(), s)
@@ -74,7 +81,7 @@ func newServerCmd(a *App) *cobra.Command {
 	f.BoolVar(&s.ExitWithStdin, "exit-with-stdin", false, "exit when standard input closes")
 	f.StringVar(&s.CPUProfile, "cpu-profile", "", "write a CPU profile of the whole run to this file")
 	f.DurationVar(&s.SilentAfter, "silent-after", 30*time.Second, "treat a server as down after this `DURATION` without a message")
-	for _, name := range []string{"silent-after", "exit-with-stdin", "cpu-profile"} {
+	for _, name := range []string{"silent-after", "exit-with-stdin", "cpu-profile", "history-file-size"} {
 		_ = f.MarkHidden(name) // it is defined above
 	}
 	return cmd

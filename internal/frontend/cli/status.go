@@ -33,7 +33,8 @@ func newStatusCmd(a *App) *cobra.Command {
 			"Use --wait between the steps of a rolling restart. It waits until any one machine can be stopped, for up "+
 			"to 10 minutes. To set another limit, write it with an equals sign: --wait=1h. If the bank is too small "+
 			"ever to tolerate the loss of a machine, the wait ends once all servers are up to date.\n\n"+
-			"It also names running servers that cannot reach each other, and transfers that have been in doubt for 10 seconds.\n\n"+
+			"It also names running servers that cannot reach each other, and transfers that have been in doubt for 10 seconds. "+
+			"It reports damaged data, and how long ago the servers last verified all their data.\n\n"+
 			"The exit code is 0 even if some servers are down. It is 4 if no server answers, if a running server cannot reach "+
 			"another, if transfers stay in doubt although every cluster has a leader, or if --wait times out.",
 		func(ctx context.Context, _ []string) error {
@@ -152,7 +153,7 @@ func (a *App) runStatus(ctx context.Context) error {
 			return
 		}
 		a.statusRows(w, v)
-		for _, note := range slices.Concat(v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v)) {
+		for _, note := range slices.Concat(v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), storageNotes(v)) {
 			a.notef("%s", note)
 		}
 		if complete && a.Format == output.Plain {
@@ -235,7 +236,7 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 		columns = ". . . . .index"
 	}
 	a.grid(w, columns, "index", rows)
-	for _, note := range slices.Concat(notes, v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), a.splitNotes(v)) {
+	for _, note := range slices.Concat(notes, v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), a.splitNotes(v), storageNotes(v)) {
 		_, _ = fmt.Fprintln(w, "  "+note)
 	}
 	if complete {
@@ -303,13 +304,14 @@ func spare(v client.Status) (text string, settled bool) {
 		what, host = "server", func(s client.ServerStatus) string { return s.Addr }
 	}
 	var leaderless, why []string
-	var needed, full []int // servers
+	var needed, damaged, full []int // servers
 	for _, sh := range v.Shards {
 		leader := sh.LeadingServer()
 		if leader == nil {
 			leaderless = append(leaderless, sh.Cluster)
 			continue
 		}
+		damaged = append(damaged, sh.AwaitingRepair()...)
 		var away []int
 		most, on := 0, map[string]int{} // servers that take part, by machine
 		for _, s := range sh.Servers {
@@ -340,6 +342,9 @@ func spare(v client.Status) (text string, settled bool) {
 	if len(needed) > 0 {
 		why = append(why, "it needs "+serversText(needed))
 	}
+	if len(damaged) > 0 {
+		why = append(why, "damaged history awaits repair on "+serversText(damaged))
+	}
 	if len(full) > 0 {
 		why = append(why, "disk space is nearly used up on "+serversText(full))
 	}
@@ -348,7 +353,7 @@ func spare(v client.Status) (text string, settled bool) {
 		why = append(why, fmt.Sprintf("server %d cannot reach server %d", l.Server, l.Peer))
 	}
 	if len(why) > 0 {
-		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, human.List(why)), len(leaderless)+len(needed)+len(full)+len(v.BrokenLinks) == 0
+		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, human.List(why)), len(leaderless)+len(needed)+len(damaged)+len(full)+len(v.BrokenLinks) == 0
 	}
 	return fmt.Sprintf("Any one %s may be stopped now: yes", what), true
 }

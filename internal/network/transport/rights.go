@@ -85,6 +85,7 @@ var rights = map[any]keys.Rights{
 	wire.AdminAddresses: keys.Read,
 	wire.AdminReplace:   keys.Operate,
 	wire.AdminGrow:      keys.Operate,
+	wire.AdminScrub:     keys.Operate,
 	wire.AdminFault:     keys.Operate,
 }
 

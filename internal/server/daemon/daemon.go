@@ -85,6 +85,9 @@ type Storage struct {
 	// MaxLogSize is how many bytes of log are kept on disk for a server that is silent. One that was away for longer
 	// fetches a checkpoint. Default 1 GiB.
 	MaxLogSize int64
+	// HistoryFileSize is the size of a new history's files. Default 64 MiB.
+	HistoryFileSize int64
+	Scrub           ScrubPace
 }
 
 // node is one running server.
@@ -144,9 +147,11 @@ func (n *node) serverOptions(ctx context.Context) eventloop.Options {
 		Clock: eventloop.ClockOptions{OffsetNs: n.clock.load()},
 		Store: store.Options{
 			Pebble: store.PebbleOptions{CacheBytes: m.IndexBytes}, Window: m.IndexWindow, FilterBytes: m.FilterBytes, CacheBytes: m.HistoryBytes,
+			HistoryBytes: m.HistoryFileSize,
 		},
 		Log:    raftlog.Options{SegmentBytes: m.SegmentSize, MemoryBytes: m.LogBytes},
 		Keeper: store.KeeperOptions{EveryBytes: m.CheckpointSize, MaxLogBytes: m.MaxLogSize},
+		Scrub:  n.scrubOptions(),
 		Replica: replica.Options{
 			Server: n.o.Server, Topology: n.o.Topology, Keys: n.keys, Version: n.o.Version,
 			Debug:            n.o.Logger.Enabled(ctx, slog.LevelDebug),

@@ -8,6 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/network/transport"
 	"raftbank/internal/server/replica"
@@ -38,6 +39,7 @@ type figures struct {
 	stalled          string // the damage that the server waits for, or ""
 	ownAlarm         string
 	unreached        []transport.Unreached
+	storage          *api.StorageStatus
 }
 
 // NewMonitor returns a monitor for Options.Monitor of one server.
@@ -128,6 +130,7 @@ func (l *loop) figures() *figures {
 		f.stalled = repairs.Text
 	}
 	f.learner = n.isLearner(f.Figures)
+	f.storage = l.server.Storage()
 	return f
 }
 
@@ -145,6 +148,7 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 	s.gauge("learner", "1 if the server belongs to a new cluster and the split has not happened yet.", flag(f.learner))
 	s.gauge("old_clients", "Connected clients of version 0.2, which are refused after a split.", float64(f.oldClients))
 	s.unreached(f.unreached)
+	s.storage(f.storage)
 	if f.disk.TotalBytes > 0 {
 		s.gauge("disk_size_bytes", "Total size of the disk that stores the server's data.", float64(f.disk.TotalBytes))
 		s.gauge("disk_free_bytes", "Free space on the disk that stores the server's data. New transfers are rejected below 5% or 2 GiB, whichever is smaller.", float64(f.disk.AvailBytes))

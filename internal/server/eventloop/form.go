@@ -124,6 +124,10 @@ func (s *Server) serve() (Step, error) {
 	o.Log, o.State, o.Alarm, o.Source, o.Intake = s.log, s.state, alarm, s.repairs, s.intake
 	o.Damage = s.repairs
 	o.Random = s.o.Random
+	if s.o.Scrub != nil {
+		s.scrubber = s.store.Scrubber(s.o.Scrub.Pace)
+		o.Scrub = s.hurryScrub
+	}
 	r, err := replica.New(o)
 	if err != nil {
 		return Step{}, err

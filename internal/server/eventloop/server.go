@@ -11,6 +11,7 @@ import (
 	"raftbank/internal/server/replica"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
+	"raftbank/internal/storage/scrub"
 	"raftbank/internal/storage/store"
 )
 
@@ -73,6 +74,7 @@ type Options struct {
 	Keeper  store.KeeperOptions
 	Intake  store.IntakeOptions
 	Replica replica.Options // Server, Topology and Keys are required
+	Scrub   *ScrubOptions   // nil: the server has no scrub
 }
 
 // Server is one life of a server.
@@ -97,7 +99,9 @@ type Server struct {
 	intake  *store.Intake
 	keeper  *store.Keeper
 	replica *replica.Replica
-	repairs *repairs
+
+	scrubber *scrub.Scrubber // of the newest replica; may be nil
+	repairs  *repairs
 
 	saving  *store.Job // under way
 	fetched bool       // intake is to be installed

@@ -72,6 +72,7 @@ func (s *Server) Tick() error {
 	}
 	s.replica.Tick()
 	s.store.Tick()
+	s.tickScrub()
 	if s.ticks.stopping > 0 || yield {
 		// Just after a quorum check no follower counts as active, so the first attempt can find none.
 		s.replica.Group.TransferLeadership()

@@ -64,6 +64,8 @@ func (r *Replica) admin(c call, m *wire.AdminRequest) {
 		v = r.status()
 	case wire.AdminReplace:
 		v, err = r.replace(m)
+	case wire.AdminScrub:
+		v, err = r.scrub(m)
 	case wire.AdminGrow:
 		r.grow(c, m)
 		return

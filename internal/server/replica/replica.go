@@ -89,6 +89,8 @@ type Options struct {
 	Unsent func(conn uint64) int
 	// MoreStatus adds to a status what only the caller knows. May be nil.
 	MoreStatus func(*api.ServerStatus)
+	// Scrub answers check storage; nil: it is refused.
+	Scrub func(api.ScrubRequest) *api.ScrubReply
 }
 
 // Output is what a turn wants done.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -93,6 +94,11 @@ func NewBank(o BankOptions) (*Bank, error) {
 			b.stdout[n] = &bytes.Buffer{}
 			return b.stdout[n], o.Log
 		},
+	}
+	for _, variable := range os.Environ() {
+		if strings.HasPrefix(variable, "RAFTBANK_SCRUB_") { // the configuration file has no keys for these
+			b.sup.Env = append(b.sup.Env, variable)
+		}
 	}
 	b.sup.Env = append(b.sup.Env, o.Env...)
 	if n := ServerProcs(len(o.Topology.Servers())); n > 0 && os.Getenv("GOMAXPROCS") == "" {

@@ -1,0 +1,103 @@
+package api
+
+import "fmt"
+
+// StorageStatus is what a server knows about damage to its stored data, and how far its scrub is.
+type StorageStatus struct {
+	RepairingBlocks int    `json:"repairing_blocks" doc:"Damaged blocks of the history that the server is trying to fetch from another replica."`
+	LostBlocks      int    `json:"lost_blocks" doc:"Damaged blocks of the history of which no replica has an intact copy."`
+	RepairedBlocks  uint64 `json:"repaired_blocks" doc:"Blocks of the history that were repaired since the process started."`
+	HistoryDamage   string `json:"history_damage,omitempty" doc:"Which rows are damaged, and what to do."`
+	IndexDamage     string `json:"index_damage,omitempty" doc:"A damaged file of the id index. The server must be replaced."`
+	SearchRebuilds  uint64 `json:"search_rebuilds" doc:"How often the scrub has had a damaged search index rebuilt since the server loaded its data."`
+
+	Scrubbed     bool   `json:"scrubbed" doc:"True if the scrub has completed a pass over the server's data."`
+	ScrubAgeMs   int64  `json:"scrub_age_ms" doc:"The time since the last complete pass ended or, if there is none, since the scrub first ran, in milliseconds."`
+	Scrubbing    bool   `json:"scrubbing" doc:"True if a pass is under way."`
+	ScrubPercent int    `json:"scrub_percent" doc:"How much the pass under way has read."`
+	ScrubFailure string `json:"scrub_failure,omitempty" doc:"Why the pass cannot continue at the moment."`
+}
+
+// AwaitingRepair returns the servers with damage that another replica may repair. That replica could
+// have the only intact copy, so none should be stopped. Servers of earlier releases repair nothing,
+// and have to be stopped for their upgrade.
+func (c ShardStatus) AwaitingRepair() (servers []int) {
+	able := 0
+	for i := range c.Servers {
+		s := &c.Servers[i]
+		if s.Storage != nil || !s.Up {
+			able++
+		}
+		if s.Storage != nil && s.Storage.RepairingBlocks > 0 {
+			servers = append(servers, s.Server)
+		}
+	}
+	if able < 2 {
+		return nil
+	}
+	return servers
+}
+
+// Problems describes the damage, and a scrub that cannot continue. server is the server's number.
+func (s *StorageStatus) Problems(server int) (problems []string) {
+	if s.HistoryDamage != "" {
+		problems = append(problems, s.HistoryDamage)
+	}
+	if s.IndexDamage != "" {
+		problems = append(problems, fmt.Sprintf("its id index is damaged (%s). Stop the server, move its data directory aside, "+
+			"start it again, and run raftbank replace %d", s.IndexDamage, server))
+	}
+	if s.ScrubFailure != "" {
+		problems = append(problems, "its scrub cannot continue: "+s.ScrubFailure)
+	}
+	return problems
+}
+
+// StorageWarnings describes the storage problems of all servers. Health includes these descriptions.
+func (s *Status) StorageWarnings() (warnings []string) {
+	for _, c := range s.Shards {
+		for i := range c.Servers {
+			v := &c.Servers[i]
+			if v.Storage == nil {
+				continue
+			}
+			for _, problem := range v.Storage.Problems(v.Server) {
+				warnings = append(warnings, fmt.Sprintf("server %d of %s: %s", v.Server, c.Cluster, problem))
+			}
+		}
+	}
+	return warnings
+}
+
+// StorageCheck is the answer of check storage.
+type StorageCheck struct {
+	// OK says that every server has read all its data, and that no damage remains.
+	OK      bool                 `json:"ok"`
+	Servers []ServerStorageCheck `json:"servers"`
+	// Error has CodeViolation if damage remains, or else CodeUnavailable if a server was not checked.
+	Error *Error `json:"error,omitempty"`
+}
+
+// ServerStorageCheck is one server's part of a StorageCheck.
+type ServerStorageCheck struct {
+	Server         int           `json:"server"`
+	Cluster        string        `json:"cluster"`
+	Result         StorageResult `json:"result"`
+	Percent        int           `json:"percent"`         // of its data that it has read
+	RepairedBlocks uint64        `json:"repaired_blocks"` // of the history, during the check
+	DamagedBlocks  int           `json:"damaged_blocks"`  // of the history, that remain
+	SearchRebuilt  bool          `json:"search_rebuilt"`  // its search index was damaged
+	Note           string        `json:"note,omitempty"`  // what is damaged, or why it was not checked
+}
+
+// StorageResult is the verdict on one server's data.
+type StorageResult string
+
+// Results of a ServerStorageCheck.
+const (
+	StorageChecking  StorageResult = "checking" // only in reports of progress
+	StorageIntact    StorageResult = "intact"
+	StorageRepaired  StorageResult = "repaired"  // damage was found, and none remains
+	StorageDamaged   StorageResult = "damaged"   // damage remains
+	StorageUnchecked StorageResult = "unchecked" // the server is down or too old, or could not finish
+)

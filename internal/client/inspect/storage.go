@@ -1,0 +1,173 @@
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"raftbank/api"
+	coreapi "raftbank/internal/api"
+	"raftbank/internal/client/conn"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+const (
+	storagePollInterval = 200 * time.Millisecond
+	// storagePatience is how long the check waits for a server that has stopped serving, as one does
+	// during some repairs, and for a repair or a scrub that makes no progress.
+	storagePatience = 20 * time.Second
+)
+
+// CheckStorage implements Client.CheckStorage of package client, which documents it.
+func (in Inspector) CheckStorage(ctx context.Context, progress func(api.StorageCheck)) (api.StorageCheck, error) {
+	status, err := in.Status(ctx)
+	if err != nil {
+		return api.StorageCheck{}, err
+	}
+	if status.Error != nil && status.Error.Code != api.CodeUnavailable {
+		return api.StorageCheck{}, status.Error
+	}
+	var checks []*serverCheck
+	for _, c := range status.Shards {
+		for i := range c.Servers {
+			checks = append(checks, newServerCheck(c.Cluster, &c.Servers[i], time.Now()))
+		}
+	}
+	for {
+		_, errs := conn.Gather(ctx, checks, func(ctx context.Context, c *serverCheck) (struct{}, error) {
+			return struct{}{}, in.pollScrub(ctx, c)
+		})
+		if err := cmp.Or(ctx.Err(), cmp.Or(errs...)); err != nil {
+			return api.StorageCheck{}, err
+		}
+		var v api.StorageCheck
+		for _, c := range checks {
+			v.Servers = append(v.Servers, c.ServerStorageCheck)
+		}
+		if !slices.ContainsFunc(checks, (*serverCheck).running) {
+			v.Error = storageError(v.Servers)
+			v.OK = v.Error == nil
+			return v, nil
+		}
+		if progress != nil {
+			progress(v)
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(storagePollInterval):
+		}
+	}
+}
+
+// pollScrub asks a server how far it is. It returns only errors that end the whole check.
+func (in Inspector) pollScrub(ctx context.Context, c *serverCheck) error {
+	if !c.running() {
+		return nil
+	}
+	reply, err := conn.AskServer[coreapi.ScrubReply](ctx, in.View, shard.ServerID(c.Server), wire.AdminScrub, coreapi.ScrubRequest{Pass: c.last.Pass})
+	var e *api.Error
+	switch {
+	case errors.Is(err, conn.ErrClosed), errors.As(err, &e) && e.Code == api.CodeUnauthorised:
+		return err
+	case err != nil:
+		c.failed(err, time.Now())
+	default:
+		c.answered(reply, time.Now())
+	}
+	return nil
+}
+
+// serverCheck follows one server's pass to its verdict.
+type serverCheck struct {
+	api.ServerStorageCheck
+	last       coreapi.ScrubReply
+	progressAt time.Time
+}
+
+func newServerCheck(cluster string, s *api.ServerStatus, now time.Time) *serverCheck {
+	c := &serverCheck{progressAt: now}
+	c.ServerStorageCheck = api.ServerStorageCheck{Server: s.Server, Cluster: cluster, Result: api.StorageChecking}
+	switch {
+	case s.Storage != nil:
+		c.last.Storage = *s.Storage
+	case s.Up:
+		c.Result, c.Note = api.StorageUnchecked, "its version of raftbank cannot check its storage: upgrade it"
+	case s.Cause != api.CauseNotServing:
+		c.Result, c.Note = api.StorageUnchecked, s.Note
+	}
+	return c
+}
+
+func (c *serverCheck) running() bool { return c.Result == api.StorageChecking }
+
+func (c *serverCheck) damaged() bool { return c.DamagedBlocks > 0 || c.last.Storage.IndexDamage != "" }
+
+func (c *serverCheck) failed(err error, now time.Time) {
+	c.Note = strings.Join(append(c.last.Storage.Problems(c.Server), err.Error()), "; ")
+	c.giveUpIfStuck(now)
+}
+
+func (c *serverCheck) answered(reply coreapi.ScrubReply, now time.Time) {
+	was, s := c.last.Storage, reply.Storage
+	c.last = reply
+	repaired := increase(was.RepairedBlocks, s.RepairedBlocks)
+	c.RepairedBlocks += repaired
+	c.SearchRebuilt = c.SearchRebuilt || increase(was.SearchRebuilds, s.SearchRebuilds) > 0
+	c.DamagedBlocks = s.RepairingBlocks + s.LostBlocks
+	c.Note = strings.Join(s.Problems(c.Server), "; ")
+	c.Percent = s.ScrubPercent
+	if reply.Done {
+		c.Percent = 100
+	}
+	if repaired > 0 || !reply.Done && s.ScrubFailure == "" {
+		c.progressAt = now
+	}
+	switch {
+	case !reply.Done || s.RepairingBlocks > 0:
+		c.giveUpIfStuck(now)
+	case c.damaged():
+		c.Result = api.StorageDamaged
+	case c.RepairedBlocks > 0 || c.SearchRebuilt:
+		c.Result = api.StorageRepaired
+	default:
+		c.Result = api.StorageIntact
+	}
+}
+
+func (c *serverCheck) giveUpIfStuck(now time.Time) {
+	switch {
+	case now.Sub(c.progressAt) < storagePatience:
+	case c.damaged():
+		c.Result = api.StorageDamaged
+	default:
+		c.Result = api.StorageUnchecked
+	}
+}
+
+// increase returns by how much a counter has grown. A restart sets it back to 0.
+func increase(was, now uint64) uint64 {
+	if now < was {
+		return now
+	}
+	return now - was
+}
+
+// storageError returns why a finished check has not passed, or nil.
+func storageError(servers []api.ServerStorageCheck) *api.Error {
+	count := map[api.StorageResult]int{}
+	for _, s := range servers {
+		count[s.Result]++
+	}
+	if n := count[api.StorageDamaged]; n > 0 {
+		return &api.Error{Code: api.CodeViolation, Message: fmt.Sprintf("damage remains on %d of %d servers", n, len(servers))}
+	}
+	if n := count[api.StorageUnchecked]; n > 0 {
+		return &api.Error{Code: api.CodeUnavailable, Retryable: true, Message: fmt.Sprintf("%d of %d servers could not be checked", n, len(servers))}
+	}
+	return nil
+}

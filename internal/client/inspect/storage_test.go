@@ -1,0 +1,62 @@
+package inspect
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"raftbank/api"
+	coreapi "raftbank/internal/api"
+)
+
+func TestStorageVerdict(t *testing.T) {
+	type storage = api.StorageStatus
+	type replies = []*coreapi.ScrubReply // half the patience apart; nil: no answer
+	reading := func(s storage) *coreapi.ScrubReply { return &coreapi.ScrubReply{Storage: s} }
+	done := func(s storage) *coreapi.ScrubReply { return &coreapi.ScrubReply{Done: true, Storage: s} }
+	up := api.ServerStatus{Up: true, Storage: &storage{RepairedBlocks: 7}}
+	fine, repairing, failing := *up.Storage, storage{RepairedBlocks: 7, RepairingBlocks: 1}, storage{ScrubFailure: "too many open files"}
+	codes := map[api.StorageResult]string{api.StorageDamaged: api.CodeViolation, api.StorageUnchecked: api.CodeUnavailable}
+	for name, c := range map[string]struct {
+		status  api.ServerStatus
+		replies replies
+		want    api.StorageResult
+	}{
+		"a long pass":          {up, replies{reading(fine), reading(fine), reading(fine), done(fine)}, api.StorageIntact},
+		"down":                 {api.ServerStatus{}, nil, api.StorageUnchecked},
+		"an earlier release":   {api.ServerStatus{Up: true}, nil, api.StorageUnchecked},
+		"starting":             {api.ServerStatus{Cause: api.CauseNotServing}, replies{nil, done(storage{})}, api.StorageIntact},
+		"stops meanwhile":      {up, replies{reading(fine), nil, nil}, api.StorageUnchecked},
+		"stops with damage":    {up, replies{reading(repairing), nil, nil}, api.StorageDamaged},
+		"cannot read":          {up, replies{reading(failing), reading(failing)}, api.StorageUnchecked},
+		"repairs":              {up, replies{done(repairing), done(storage{RepairedBlocks: 8})}, api.StorageRepaired},
+		"restarts and repairs": {up, replies{nil, done(storage{RepairedBlocks: 1})}, api.StorageRepaired},
+		"finds no peer":        {up, replies{done(repairing), done(repairing)}, api.StorageDamaged},
+		"a lost block":         {up, replies{done(storage{LostBlocks: 1})}, api.StorageDamaged},
+		"the id index":         {up, replies{done(storage{IndexDamage: "a file"})}, api.StorageDamaged},
+		"the search index":     {up, replies{done(storage{SearchRebuilds: 1})}, api.StorageRepaired},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var now time.Time
+			check := newServerCheck("C1", &c.status, now)
+			for i, reply := range c.replies {
+				if !check.running() {
+					t.Fatalf("the result is %s before reply %d", check.Result, i)
+				}
+				now = now.Add(storagePatience / 2)
+				if reply == nil {
+					check.failed(errors.New("no answer"), now)
+				} else {
+					check.answered(*reply, now)
+				}
+			}
+			code := ""
+			if err := storageError([]api.ServerStorageCheck{{Result: api.StorageIntact}, check.ServerStorageCheck}); err != nil {
+				code = err.Code
+			}
+			if check.Result != c.want || code != codes[c.want] {
+				t.Errorf("the result is %s with code %q, want %s", check.Result, code, c.want)
+			}
+		})
+	}
+}

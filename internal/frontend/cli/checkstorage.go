@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/output"
+)
+
+// storageNoteEvery is the time between two lines of progress in a script.
+const storageNoteEvery = 10 * time.Second
+
+func newCheckStorageCmd(a *App) *cobra.Command {
+	return a.newCommand("storage", "Verify every server's stored data now, and repair its history",
+		"Every server reads its whole history and the tables of its indexes from disk, at up to 160 MiB/s, while payments continue. "+
+			"It repairs damaged history from the other replicas, and rebuilds a damaged search index. Servers do the same slowly in the "+
+			"background, and return to that pace if you interrupt the command. The token needs the right operate.\n\n"+
+			"Exit codes: 0 every server was checked and no damage remains, 4 a server could not be checked because it is down or "+
+			"runs an earlier release, 7 damage remains.",
+		func(ctx context.Context, _ []string) error {
+			c, done, err := a.open(clienthook.Hook{})
+			if err != nil {
+				return err
+			}
+			defer done()
+			v, err := c.CheckStorage(ctx, storageProgress(a))
+			a.progress("")
+			if err != nil {
+				return a.answer(&v, &v.Error, err, nil)
+			}
+			if v.Error != nil {
+				err = v.Error
+			}
+			return a.answer(&v, &v.Error, err, func(w io.Writer) { storageTable(a, w, v) })
+		})
+}
+
+// storageProgress returns a function that shows how far the slowest server is.
+func storageProgress(a *App) func(client.StorageCheck) {
+	noted := a.now()
+	return func(v client.StorageCheck) {
+		percent, damaged := 100, 0
+		var running []int
+		for _, s := range v.Servers {
+			damaged += s.DamagedBlocks
+			if s.Result == client.StorageChecking {
+				percent = min(percent, s.Percent)
+				running = append(running, s.Server)
+			}
+		}
+		text := fmt.Sprintf("checking %s: %d%%", serversText(running), percent)
+		if damaged > 0 {
+			text += fmt.Sprintf(", blocks to repair: %d", damaged)
+		}
+		a.progress(text)
+		if !isTerminal(a.Err) && a.now().Sub(noted) >= storageNoteEvery {
+			a.notef("%s", text)
+			noted = a.now()
+		}
+	}
+}
+
+// storageTable prints one row per server. For people, the notes follow the table.
+func storageTable(a *App, w io.Writer, v client.StorageCheck) {
+	const columns = "cluster >server result #repaired_blocks #damaged_blocks"
+	var rows [][]string
+	var notes string
+	for _, s := range v.Servers {
+		if s.SearchRebuilt && s.Note == "" {
+			s.Note = "its search index was damaged, and is being rebuilt"
+		}
+		row := []string{s.Cluster, fmt.Sprint(s.Server), string(s.Result), fmt.Sprint(s.RepairedBlocks), fmt.Sprint(s.DamagedBlocks)}
+		if a.Format != output.Table {
+			row = append(row, s.Note)
+		} else if s.Note != "" {
+			notes += fmt.Sprintf("  server %d: %s\n", s.Server, s.Note)
+		}
+		rows = append(rows, row)
+	}
+	if a.Format != output.Table {
+		a.grid(w, columns+" note", "", rows)
+		return
+	}
+	a.grid(w, columns, "", rows)
+	_, _ = io.WriteString(w, notes)
+}

@@ -1,0 +1,58 @@
+package cli
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"raftbank/client"
+)
+
+func (b *fakeBank) CheckStorage(_ context.Context, progress func(client.StorageCheck)) (client.StorageCheck, error) {
+	v := client.StorageCheck{Servers: []client.ServerStorageCheck{
+		{Server: 1, Cluster: "C1", Result: client.StorageRepaired, Percent: 100, RepairedBlocks: 2, SearchRebuilt: true},
+		{Server: 2, Cluster: "C1", Result: client.StorageChecking, Percent: 100},
+	}}
+	progress(v)
+	switch s := &v.Servers[1]; b.scenario {
+	case "down":
+		s.Result, s.Note = client.StorageUnchecked, "connection refused"
+		v.Error = &client.Error{Code: client.CodeUnavailable, Message: "1 of 2 servers could not be checked"}
+	case "violation":
+		s.Result, s.Note = client.StorageDamaged, "its id index is damaged"
+		v.Error = &client.Error{Code: client.CodeViolation, Message: "damage remains on 1 of 2 servers"}
+	default:
+		s.Result, v.OK = client.StorageIntact, true
+	}
+	return v, nil
+}
+
+func TestOnlyDamageThatAPeerCanRepairForbidsAStop(t *testing.T) {
+	repairing := client.StorageStatus{RepairingBlocks: 1, HistoryDamage: "rows 0 to 30"}
+	current := &client.StorageStatus{Scrubbed: true, ScrubAgeMs: 90 * 60_000}
+	for _, c := range []struct {
+		damaged client.StorageStatus
+		peer    *client.StorageStatus
+		mayStop bool
+		note    string
+	}{
+		{repairing, current, false, "server 1 of C1: rows 0 to 30\nLast complete scrub of server 2: within 2 hours\nNo complete scrub yet of server 1"},
+		{repairing, nil, true, "rows 0 to 30"}, // both peers await their upgrade
+		{client.StorageStatus{LostBlocks: 1, HistoryDamage: "no copy"}, current, true, "no copy"},
+		{client.StorageStatus{IndexDamage: "a file"}, current, true, "raftbank replace 1"},
+	} {
+		v, err := onMachines().Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		v.Shards[0].Servers[0].Storage, v.Shards[0].Servers[1].Storage = &c.damaged, c.peer
+		text, settled := spare(v)
+		problems, mayStop := v.Health()
+		if strings.HasSuffix(text, "yes") != c.mayStop || settled != c.mayStop || mayStop != c.mayStop || len(problems) != 1 {
+			t.Errorf("%+v: %s; settled: %v; health: %q, %v", c.damaged, text, settled, problems, mayStop)
+		}
+		if notes := strings.Join(storageNotes(v), "\n"); !strings.Contains(notes, c.note) {
+			t.Errorf("the notes are %q, want %q", notes, c.note)
+		}
+	}
+}

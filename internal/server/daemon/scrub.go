@@ -1,0 +1,34 @@
+package daemon
+
+import (
+	"time"
+
+	"raftbank/internal/api"
+	"raftbank/internal/server/eventloop"
+	"raftbank/internal/storage/scrub"
+)
+
+// ScrubPace is how fast a server verifies its stored data. With the zero value it does so only for
+// check storage.
+type ScrubPace struct {
+	BytesPerSecond uint64
+	Pause          time.Duration // between two passes
+}
+
+func (n *node) scrubOptions() *eventloop.ScrubOptions {
+	p := n.o.Storage.Scrub
+	return &eventloop.ScrubOptions{
+		Pace:   scrub.Options{BytesPerTick: p.BytesPerSecond / uint64(time.Second/tickInterval), PauseNs: int64(p.Pause)},
+		Search: n.search.index.Tables(),
+	}
+}
+
+// storage also shows the damage of a server that has stopped serving because of it.
+func (s sheet) storage(v *api.StorageStatus) {
+	s.gauge("history_repairing_blocks", "Damaged blocks of the history that the server is trying to fetch from another replica.", float64(v.RepairingBlocks))
+	s.gauge("history_lost_blocks", "Damaged blocks of the history of which no replica has an intact copy.", float64(v.LostBlocks))
+	s.counter("history_repaired_blocks_total", "Blocks of the history that were repaired since the server started.", float64(v.RepairedBlocks))
+	s.gauge("id_index_damaged", "1 if the scrub has found damage in the id index. The server must then be replaced.", flag(v.IndexDamage != ""))
+	s.gauge("scrub_age_seconds", "Time since the scrub last completed a pass or, if it never has, since it first ran.", float64(v.ScrubAgeMs)/1000)
+	s.gauge("scrub_progress_ratio", "How much the scrub's current pass has read; 0 between passes.", float64(v.ScrubPercent)/100)
+}

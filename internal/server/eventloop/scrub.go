@@ -1,0 +1,71 @@
+package eventloop
+
+import (
+	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/storage/scrub"
+)
+
+// ScrubOptions configure the scrub, whose steps reach the host as Work.
+type ScrubOptions struct {
+	Pace   scrub.Options
+	Search scrub.Source // the search index; may be nil
+}
+
+// tickScrub queues the scrub's next step, if one is due.
+func (s *Server) tickScrub() {
+	scrubber := s.scrubber
+	if scrubber == nil {
+		return
+	}
+	step := scrubber.Tick(s.nowNs, s.store.DamagedBlocks(scrub.MaxRemembered))
+	if step == nil {
+		return
+	}
+	sources := s.store.ScrubSources()
+	sources[scrub.SearchIndex] = s.o.Scrub.Search
+	s.replica.Background(func(*ledger.Archive) { step.Run(sources) }, func() {
+		was := scrubber.Status()
+		scrubber.Done(step)
+		s.logScrub(was, scrubber.Status())
+	})
+}
+
+func (s *Server) logScrub(was, now scrub.Status) {
+	if now.IndexDamage != "" && now.IndexDamage != was.IndexDamage {
+		s.event(raftgroup.LevelError, "the id index is damaged: replace this server (see raftbank replace --help)", "err", now.IndexDamage)
+	}
+	if now.Failure != nil && was.Failure == nil {
+		s.event(raftgroup.LevelWarn, "the scrub cannot continue; retrying", "err", now.Failure)
+	}
+	if now.Headers > was.Headers {
+		s.event(raftgroup.LevelWarn, "rewrote the damaged header of a history file")
+	}
+}
+
+// hurryScrub answers check storage.
+func (s *Server) hurryScrub(q api.ScrubRequest) *api.ScrubReply {
+	pass := s.scrubber.Hurry(q.Pass, s.nowNs)
+	return &api.ScrubReply{Pass: pass, Done: s.scrubber.Status().LastPass >= pass, Storage: *s.Storage()}
+}
+
+// Storage returns the known damage and the progress of the scrub.
+func (s *Server) Storage() *api.StorageStatus {
+	r := s.Repairs()
+	v := &api.StorageStatus{RepairingBlocks: r.Repairing, LostBlocks: r.Lost, RepairedBlocks: r.Repaired, HistoryDamage: r.Text}
+	if s.scrubber == nil {
+		return v
+	}
+	p := s.scrubber.Status()
+	v.IndexDamage, v.SearchRebuilds = p.IndexDamage, p.SearchRebuilds
+	v.Scrubbing, v.ScrubPercent = p.Running, p.Percent
+	v.Scrubbed = p.LastPass != 0
+	if p.SinceNs != 0 {
+		v.ScrubAgeMs = max(0, s.nowNs-p.SinceNs) / 1e6
+	}
+	if p.Failure != nil {
+		v.ScrubFailure = p.Failure.Error()
+	}
+	return v
+}

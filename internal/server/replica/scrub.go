@@ -1,0 +1,21 @@
+package replica
+
+import (
+	"fmt"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/view"
+)
+
+// scrub passes a request of check storage to the replica's owner.
+func (r *Replica) scrub(m *wire.AdminRequest) (any, error) {
+	if r.options.Scrub == nil {
+		return nil, fmt.Errorf("server %s runs without a scrub", r.options.Server)
+	}
+	q, err := view.Decode[api.ScrubRequest](m.Body)
+	if err != nil {
+		return nil, err
+	}
+	return r.options.Scrub(q), nil
+}
