@@ -79,6 +79,38 @@ groups:
         annotations:
           summary: "The disk of server {{ $labels.server }} has only {{ $value | humanizePercentage }} free space. Free up space or enlarge the disk: new transfers are rejected below 5%."
 
+      - alert: RaftbankRepairStuck
+        expr: raftbank_server_history_repairing_blocks > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "Server {{ $labels.server }} of {{ $labels.shard }} has damaged history that it has not been able to repair. Run raftbank status to see which server it waits for, and do not replace that one."
+
+      - alert: RaftbankHistoryLost
+        expr: raftbank_server_history_lost_blocks > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "Server {{ $labels.server }} of {{ $labels.shard }} has damaged history of which no server has an intact copy. Keep all data directories and backups, and run raftbank status for the rows and the remedy."
+
+      - alert: RaftbankHistoryRepaired
+        expr: increase(raftbank_server_history_repaired_blocks_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "Server {{ $labels.server }} of {{ $labels.shard }} has repaired damaged history. Check its disk, and run raftbank check storage."
+
+      - alert: RaftbankIndexDamaged
+        expr: raftbank_server_id_index_damaged == 1
+        labels: {severity: page}
+        annotations:
+          summary: "Server {{ $labels.server }} of {{ $labels.shard }} has a damaged id index, and will stop when it needs that part. Run raftbank status to see how to replace it."
+
+      - alert: RaftbankScrubOverdue
+        expr: raftbank_server_scrub_age_seconds > 14 * 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: "Server {{ $labels.server }} of {{ $labels.shard }} has not verified all its data for 14 days. Run raftbank check storage, and raise RAFTBANK_SCRUB_RATE."
+
       - alert: RaftbankMemoryFillsUp
         expr: max by (shard) (raftbank_server_state_bytes / (raftbank_server_state_limit_bytes > 0)) >= 0.8
         for: 1m

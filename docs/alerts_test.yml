@@ -270,6 +270,51 @@ tests:
             exp_annotations:
               summary: "C1 has been split, but the new cluster has no leader, so the accounts that moved are unavailable. Run raftbank status to see which new servers are down, and start them."
 
+  - name: server 1 has every kind of damage, after a brief one
+    interval: 1m
+    input_series:
+      - {series: 'raftbank_server_history_repairing_blocks{server="1", shard="C1"}', values: "0 1 0x7 1x10"}
+      - {series: 'raftbank_server_history_lost_blocks{server="1", shard="C1"}', values: "0x9 1x10"}
+      - {series: 'raftbank_server_history_repaired_blocks_total{server="1", shard="C1"}', values: "0x9 1x10"}
+      - {series: 'raftbank_server_id_index_damaged{server="1", shard="C1"}', values: "0x9 1x10"}
+      - {series: 'raftbank_server_scrub_age_seconds{server="1", shard="C1"}', values: "1209000+60x20"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: RaftbankRepairStuck}
+      - eval_time: 15m
+        alertname: RaftbankRepairStuck
+        exp_alerts:
+          - exp_labels: {severity: page, server: "1", shard: C1}
+            exp_annotations:
+              summary: "Server 1 of C1 has damaged history that it has not been able to repair. Run raftbank status to see which server it waits for, and do not replace that one."
+      - {eval_time: 1m, alertname: RaftbankHistoryLost}
+      - eval_time: 15m
+        alertname: RaftbankHistoryLost
+        exp_alerts:
+          - exp_labels: {severity: page, server: "1", shard: C1}
+            exp_annotations:
+              summary: "Server 1 of C1 has damaged history of which no server has an intact copy. Keep all data directories and backups, and run raftbank status for the rows and the remedy."
+      - {eval_time: 1m, alertname: RaftbankHistoryRepaired}
+      - eval_time: 15m
+        alertname: RaftbankHistoryRepaired
+        exp_alerts:
+          - exp_labels: {severity: ticket, server: "1", shard: C1}
+            exp_annotations:
+              summary: "Server 1 of C1 has repaired damaged history. Check its disk, and run raftbank check storage."
+      - {eval_time: 1m, alertname: RaftbankIndexDamaged}
+      - eval_time: 15m
+        alertname: RaftbankIndexDamaged
+        exp_alerts:
+          - exp_labels: {severity: page, server: "1", shard: C1}
+            exp_annotations:
+              summary: "Server 1 of C1 has a damaged id index, and will stop when it needs that part. Run raftbank status to see how to replace it."
+      - {eval_time: 1m, alertname: RaftbankScrubOverdue}
+      - eval_time: 15m
+        alertname: RaftbankScrubOverdue
+        exp_alerts:
+          - exp_labels: {severity: ticket, server: "1", shard: C1}
+            exp_annotations:
+              summary: "Server 1 of C1 has not verified all its data for 14 days. Run raftbank check storage, and raise RAFTBANK_SCRUB_RATE."
+
   - name: server 1 is cut off from server 4, which is running, and from server 5, which is down
     interval: 15s
     input_series:

@@ -8,4 +8,5 @@
 // TestPastAudits is small by default. To audit 100 moments, add -run PastAudits -past.moments 100
 // -past.payments 2000. With -past.release PROGRAM, a program of release 0.2.0 writes the first payments.
 // So is TestClosedBooks; for a larger run, add -run ClosedBooks -books.closes 12 -books.payments 400.
+// TestBitFlipsUnderLoad has its full size with -v -run BitFlips -flips.bits 100 -flips.payments 10000.
 package e2e

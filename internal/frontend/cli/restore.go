@@ -302,7 +302,7 @@ func (a *App) restoreLeft(ctx context.Context, paths []string, o restoreArgs) er
 	a.noteDefaultAddresses(o)
 	left, err := restore.OpenLeft(paths, a.Topology)
 	if err != nil {
-		return exit.Usagef("%v", err).Hint("nothing was changed")
+		return exit.Usagef("%v", err).Hint("nothing was created")
 	}
 	defer func() { _ = left.Close() }() // they were only read
 	left.Choices = o.Choices
@@ -366,6 +366,9 @@ func (a *App) leftText(left *restore.Left) {
 		missing := ""
 		if len(c.Without) > 0 {
 			missing = ". Servers not included: " + human.List(c.Without)
+		}
+		if c.Repaired > 0 {
+			missing += fmt.Sprintf(". Damaged blocks taken from other directories: %d", c.Repaired)
 		}
 		if c.From != 0 {
 			say("  %s: rebuilt from server %s of %s, which has its history up to the split, written at %s%s", c.Shard, c.Server, c.From, a.clockText(c.Time.UnixNano()), missing)

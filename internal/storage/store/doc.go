@@ -41,6 +41,7 @@
 //	                         under another magic, patches of packed files: number 8, old and new extent 8 each, packed block
 //	state*/history-*.seg     rows of history, plain or packed
 //	state*/PACKING.tmp       the packed copy of a history file, or its repaired copy, until it replaces the original
+//	state*/SCRUB             the position of package scrub, as JSON; it may be deleted
 //	state*/index/            the table, a pebble database without a log of its own
 //	state*/index/*.tmp       ids or a checkpoint that the table has not ingested yet; a start removes them
 //

@@ -18,6 +18,18 @@ const clusterNames = (clusters) => listed(clusters.map((c) => c.cluster));
 /** @param {api.Server} server */
 export const serves = (server) => server.up && !server.note;
 
+/** @param {api.Server} server */
+export const hasDamage = ({ storage }) => Boolean(storage?.history_damage ?? storage?.index_damage);
+
+/**
+ * Describes how long ago a server last verified all its data.
+ * @param {api.Server} server
+ */
+export function scrubText({ storage }) {
+  if (!storage) return "";
+  return storage.scrubbed ? `Last complete scrub: within ${Math.floor(storage.scrub_age_ms / 3_600_000) + 1} h` : "No complete scrub yet";
+}
+
 /**
  * Adds to a cluster's status which servers are away or behind, and whether the rest are a majority.
  * @param {api.Cluster} cluster
@@ -95,6 +107,11 @@ export function health(status) {
   if (late.length) {
     const behind = Math.max(...clusters.flatMap((c) => c.late.map((s) => c.newest - s.applied)));
     return { state: "warn", sentence: `${capital(names(late))} ${are(late)} catching up. The bank is available.`, detail: `${digits(behind)} log entries remain.` };
+  }
+  const damaged = clusters.flatMap((c) => c.servers).filter(hasDamage);
+  if (damaged.length) {
+    const lost = damaged.some((s) => s.storage?.lost_blocks);
+    return { state: lost ? "no" : "warn", sentence: `Data is damaged on ${names(damaged)}.`, detail: `${capital(status.problems[0])}.` };
   }
   const servers = clusters.flatMap((c) => c.servers).length;
   const backup = lastBackupMs(status);

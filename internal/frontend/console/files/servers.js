@@ -3,7 +3,7 @@
 import { asProblem, call, get } from "./api.js";
 import { button, dot, el, fill, svg, update } from "./dom.js";
 import { clock, counted, digits, duration } from "./format.js";
-import { assess, farBehind, health, serves } from "./health.js";
+import { assess, farBehind, hasDamage, health, scrubText, serves } from "./health.js";
 import { isDemo, may } from "./session.js";
 import { learnersRow } from "./split.js";
 
@@ -96,11 +96,12 @@ export class Servers {
     const leads = serves(server) && leader === n;
     const box = this.#place(`server ${n}`, row, () => el("div"));
     box.className = `server ${leads ? "leader" : serves(server) ? "" : "down"}`;
+    box.title = scrubText(server);
     const role = this.#faults[n] || (leads ? "leader" : serves(server) ? server.role : up ? "starting" : "down");
     const log = newest - applied > farBehind ? `${digits(newest - applied)} entries behind` : `entry ${digits(applied)}`;
     update(this.#place(`state ${n}`, box, () => el("div")), el("span", {}, `Server ${n}`), el("span", "role", role),
       el("progress", { value: up && newest ? Math.min(1, applied / newest).toFixed(2) : 0, "aria-label": `Log of server ${n}` }),
-      el("small", {}, up ? note ?? log : lastSeen ? `last seen at ${clock(lastSeen, "seconds")}` : "not responding"));
+      el("small", {}, up ? note ?? (hasDamage(server) ? "data is damaged" : log) : lastSeen ? `last seen at ${clock(lastSeen, "seconds")}` : "not responding"));
     if (this.demo && may("operate")) update(this.#place(`faults ${n}`, box, () => el("div", "faults")), this.#faultButtons(n));
   }
 
