@@ -1,11 +1,11 @@
 /*
  * Repairing the history (docs/internals/protocol.md, "Repairing the history").
  *
- * Three replicas have two blocks each. Three get damaged, but never all copies of one. The log
- * has one entry, which erases the text of both blocks in turn. A replica that meets a damaged block
- * there stalls, and applies the entry again after the repair. A copy may be delayed for any time.
- * Replica 2 learns of the entry only while another one is running.
- * Replica 0 may restart from a checkpoint before the entry.
+ * Three replicas have two blocks each. Replica 0 may lose both, and each of the others a different
+ * one. The log has one entry, which erases the text of both blocks in turn. A replica that meets a
+ * damaged block stalls, and applies the entry again after the repair. A copy may be delayed for any
+ * time. Replica 2 learns of the entry only while another one is running. Replica 0 may restart from
+ * a checkpoint before the entry.
  *
  * Checked: a replica that has applied the entry has no text, no block has another block's rows, and
  * as long as a block is damaged, some repair is possible without a leader.
@@ -27,7 +27,7 @@ bool bad[6], blank[6];
 bool misplaced[6];  /* it has the rows of the other block */
 byte done[3];       /* blocks that the entry has erased; 2: it is applied */
 bool stalled[3];
-byte faults;
+bool hit[6];        /* a block is damaged once */
 bool restarted, probe;
 
 /* The copy that is on its way. */
@@ -49,6 +49,7 @@ bit block;
 #define OFFERS(p, r, b) (!bad[AT(p, b)])
 #endif
 
+#define DECAYS(r, b) (r == 0 || b == r - 1)
 #define LEARNS(r) (r != 2 || !stalled[0] || !stalled[1])
 #define APPLIES(r) (!stalled[r] && done[r] < 2 && LEARNS(r))
 #define FETCHES(r, b) (bad[AT(r, b)] && (OFFERS((r + 1) % 3, r, b) || OFFERS((r + 2) % 3, r, b)))
@@ -66,7 +67,7 @@ active [6] proctype keeper() {
 	bit b = _pid % 2;
 end:
 	do
-	:: d_step { faults < 3 && !bad[_pid] && !(bad[AT((r + 1) % 3, b)] && bad[AT((r + 2) % 3, b)]) -> bad[_pid] = true; faults++ }
+	:: d_step { DECAYS(r, b) && !sent && !hit[_pid] -> bad[_pid] = true; hit[_pid] = true }
 	:: d_step { bad[_pid] -> stalled[r] = true } /* a start or an entry needs the block */
 	:: d_step { APPLIES(r) && done[r] == b && !bad[_pid] -> blank[_pid] = true; done[r]++ }
 #ifdef BUG_SKIP

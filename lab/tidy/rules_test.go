@@ -62,7 +62,8 @@ var layers = map[string]layer{
 	"internal/network/keys":      {Own: own("core/txn", "text/textenc")},
 	"internal/network/transport": {Own: own("support/requestlog", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "network/keys")},
 	// It accesses the disk through the storage packages, and does no other I/O.
-	"internal/server/eventloop": {Pure: true, Own: own("core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
+	"internal/server/repair":    {Pure: true, Own: own("support/codec", "core/shard", "core/wire", "server/raftgroup", "storage/store")},
+	"internal/server/eventloop": {Pure: true, Own: own("server/repair", "core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/server/search":    {Own: own("support/codec", "support/mix", "api", "core/shard", "core/ledger", "server/view")},
 	"internal/server/daemon":    {Own: own("support/requestlog", "server/search", "support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
 	"client":                    {Own: append(own("client/admin", "client/audit", "client/backups", "client/chart", "client/clienthook", "client/conn", "client/decimals", "client/inspect", "client/pastaudit", "client/refund", "client/route", "client/session", "api", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport", "storage/backup"), "api")},

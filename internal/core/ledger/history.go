@@ -2,7 +2,8 @@ package ledger
 
 // History is the append-only list of rows, addressed by position from 0. Rows never change, but for text that is erased. The
 // ledger calls it from Apply, in order, from one goroutine; an implementation on disk must not
-// return from Read with a row it did not verify: a read error is fatal for the process.
+// return from Read with a row it did not verify: it panics instead. If that interrupts Apply, the
+// State must be discarded.
 type History interface {
 	// Append adds a row and returns its position. The row may be reused by the caller.
 	Append(r *Row) uint64

@@ -99,7 +99,7 @@ func (x *Exchange) followDamage() {
 		return
 	}
 	var fetches []*fetch
-	for _, rows := range x.history.Damage() {
+	for _, rows := range pieces(x.history.Damage()) {
 		f := x.overlapping(rows)
 		if f == nil {
 			x.event(raftgroup.LevelWarn, "found damage in the history", rows, EventDamaged)
@@ -111,6 +111,19 @@ func (x *Exchange) followDamage() {
 		fetches = append(fetches, f)
 	}
 	x.fetches = fetches
+}
+
+// pieces cuts ranges to the size of a copy. A peer looks no further, so lost rows at the start of a
+// longer range would hide the rest.
+func pieces(ranges []store.RowRange) (cut []store.RowRange) {
+	for _, r := range ranges {
+		for r.First < r.End {
+			end := min(r.End, r.First-r.First%store.MaxCopyRows+store.MaxCopyRows)
+			cut = append(cut, store.RowRange{First: r.First, End: end})
+			r.First = end
+		}
+	}
+	return cut
 }
 
 // overlapping returns the first fetch that has any of the rows, or nil.

@@ -114,6 +114,17 @@ func TestDamagedRangesTakeTurns(t *testing.T) {
 	}
 }
 
+func TestLostRowsDoNotHideTheRestOfALongRange(t *testing.T) {
+	x, _ := newExchange(store.RowRange{End: store.MaxCopyRows + store.BlockRows})
+	none := answerWith(nil)
+	none.wanted = store.RowRange{End: store.MaxCopyRows}
+	x.Step(2, none.encode())
+	x.Step(3, none.encode())
+	if got := x.Status(); got.Lost != store.MaxCopyRows/store.BlockRows || got.Repairing != 1 {
+		t.Errorf("got %+v, want the last block still under repair", got)
+	}
+}
+
 func FuzzDecode(f *testing.F) {
 	body := answerWith([]byte{1}).encode().(*wire.Reply).Body
 	f.Add(body[:len(body)-4])
