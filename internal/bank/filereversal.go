@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"slices"
 
 	"raftbank/client"
 )
@@ -48,6 +49,18 @@ func (f Files) ReadLeft(ctx context.Context, p *PaidLine) error {
 		p.Left = refunds.Refundable[0]
 	}
 	return err
+}
+
+// MayReverse returns a *ForbiddenError unless the caller may reverse a payment with some terms.
+func (f Files) MayReverse(p *PaidLine, terms Terms, chart *client.Chart) error {
+	if err := cmp.Or(f.who.needBankWide(rightRefund), f.who.maySet(terms)); err != nil || !p.To.OfBank() {
+		return err
+	}
+	refundable := func(a client.CompanyAccount) bool { return a.Account == p.To && a.Refundable }
+	if f.who.has(rightRefund) && !p.From.OfBank() && slices.ContainsFunc(chart.Accounts, refundable) {
+		return nil
+	}
+	return f.who.need(rightAccounts)
 }
 
 // Reverse refunds all that is left of a payment, and updates it. It is safe to repeat. The result

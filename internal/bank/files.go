@@ -99,6 +99,44 @@ func (f Files) Earlier(ctx context.Context, lines []client.Transfer, globalIDs [
 	})
 }
 
+// EarlierTerms continues Earlier for the lines whose ids have another transfer. terms returns those
+// with which an earlier release may have sent a line, because it read the file differently.
+func (f Files) EarlierTerms(ctx context.Context, lines []client.Transfer, known []client.Known, terms func(line int) []Terms) error {
+	if err := f.who.needBankWide(rightRead); err != nil {
+		return err
+	}
+	var forms []client.Transfer
+	var positions []int
+	for i, t := range lines {
+		if known[i].Other == nil {
+			continue
+		}
+		for _, earlier := range terms(i) {
+			t.EffectiveDate, t.Overdraw = earlier.EffectiveDate, earlier.Overdraw
+			forms = append(forms, t)
+			positions = append(positions, i)
+		}
+	}
+	if len(forms) == 0 {
+		return nil
+	}
+	again, err := f.Earlier(ctx, forms, nil)
+	for n := range again {
+		if i := positions[n]; again[n].Other == nil {
+			lines[i], known[i] = forms[n], again[n]
+		}
+	}
+	return err
+}
+
+// MaySend returns a *ForbiddenError unless the caller may send a line.
+func (f Files) MaySend(ctx context.Context, from client.Account, terms Terms) error {
+	if err := cmp.Or(f.who.needBankWide(rightTransfer), f.who.maySet(terms)); err != nil {
+		return err
+	}
+	return f.bank.mayPay(ctx, f.who, from)
+}
+
 // otherForm is a form in which lines may have been sent.
 type otherForm struct {
 	of      func(line int) (t client.Transfer, possible bool)
@@ -134,14 +172,4 @@ func (f Files) CheckDate(ctx context.Context, date string) error {
 		return err
 	}
 	return f.bank.client.Books().CheckEffectiveDate(ctx, date)
-}
-
-// LockedThrough returns the last day on which no line can be booked, or "". It fails if the bank
-// must be upgraded before it accepts Terms.
-func (f Files) LockedThrough(ctx context.Context) (string, error) {
-	chart, err := f.bank.Books(f.who).Chart(ctx)
-	if err != nil {
-		return "", err
-	}
-	return cmp.Or(chart.ClosingThrough, chart.ClosedThrough), f.CheckDate(ctx, chart.Today)
 }

@@ -20,17 +20,20 @@ type ImportLine struct {
 	Amount  client.Amount  // what has to be paid in from @world
 	Owes    bool           // Amount is paid out instead
 	State   client.AccountState
+	Type    client.AccountType // of a company account that has to be opened; otherwise ""
+	Terms   Terms              // of the opening balance
 }
 
 // deposit returns the transfer of the opening balance. Its id is derived from the account's name,
 // so that no import pays it twice.
 func (l *ImportLine) deposit() (client.Transfer, error) {
 	name := l.Opening.Name
-	if l.Account.OfBank() { // it has a line for each currency
+	if l.Account.OfBank() || l.Type != "" { // it has a line for each currency
 		name += ":" + string(l.Opening.Currency)
 	}
 	id, err := client.TextID("opening balance", "", name)
 	t := client.Transfer{ID: id, From: client.World, To: l.Account, Amount: l.Amount, Currency: l.Opening.Currency}
+	t.EffectiveDate, t.Overdraw = l.Terms.EffectiveDate, l.Terms.Overdraw
 	if l.Owes {
 		t.From, t.To = t.To, t.From
 	}
@@ -56,6 +59,7 @@ type Import struct {
 	Accounts int // that exist now
 	Deposits int // balances that have been paid in, by this import or an earlier one
 	New      int // those of them that this import paid in
+	Undated  int // those that an earlier import paid in without their date
 
 	client          Client
 	who             Caller
@@ -67,10 +71,31 @@ func (b *Bank) Import(who Caller, foundingBalance uint64) *Import {
 	return &Import{client: b.client, who: who, foundingBalance: fmt.Sprint(foundingBalance)}
 }
 
+// Permitted returns a *ForbiddenError unless the caller may import accounts.
+func (m *Import) Permitted() error { return m.who.needBankWide(rightAccounts) }
+
+// Sent reports for each line whether an import has sent its opening balance.
+func (m *Import) Sent(ctx context.Context, lines []ImportLine) ([]bool, error) {
+	keys := make([]client.ID, len(lines))
+	for i := range lines {
+		t, err := lines[i].deposit()
+		if err != nil {
+			return nil, err
+		}
+		keys[i] = t.ID
+	}
+	known, err := New(m.client, nil).Transfers(m.who).Probe(ctx, keys...)
+	sent := make([]bool, len(known))
+	for i := range known {
+		sent[i] = IsUsed(known[i])
+	}
+	return sent, err
+}
+
 // Add imports some lines together, and sets their Account.
 // Errors: *ImportError for the first line that has one; *ForbiddenError; those of the client.
 func (m *Import) Add(ctx context.Context, lines []ImportLine) error {
-	if err := m.who.needBankWide(rightAccounts); err != nil {
+	if err := m.Permitted(); err != nil {
 		return err
 	}
 	if err := m.open(ctx, lines); err != nil {
@@ -93,6 +118,13 @@ func (m *Import) Add(ctx context.Context, lines []ImportLine) error {
 func (m *Import) open(ctx context.Context, lines []ImportLine) error {
 	var openings []client.Opening
 	for i := range lines {
+		if l := &lines[i]; l.Type != "" {
+			opened, err := m.client.Books().OpenAccount(ctx, l.Opening.Name, l.Type)
+			if err != nil {
+				return err
+			}
+			l.Account = opened.Account
+		}
 		if lines[i].Account == 0 {
 			openings = append(openings, lines[i].Opening)
 		}
@@ -130,6 +162,9 @@ func (m *Import) fund(ctx context.Context, lines []ImportLine) error {
 		deposits = append(deposits, t)
 		funded = append(funded, &lines[i])
 	}
+	if err := m.keepUndated(ctx, deposits); err != nil {
+		return err
+	}
 	if m.Deposits == 0 {
 		n := min(len(deposits), importSample)
 		if err := m.checkUntouched(ctx, deposits[:n], funded[:n]); err != nil {
@@ -150,6 +185,29 @@ func (m *Import) fund(ctx context.Context, lines []ImportLine) error {
 		}
 	}
 	return cmp.Or(refused, err)
+}
+
+// keepUndated removes the dates of the deposits that were sent without them, as 0.3.0 sent all.
+func (m *Import) keepUndated(ctx context.Context, deposits []client.Transfer) error {
+	var undated []client.Transfer
+	var positions []int
+	for i, t := range deposits {
+		if t.EffectiveDate != "" {
+			t.EffectiveDate = ""
+			undated = append(undated, t)
+			positions = append(positions, i)
+		}
+	}
+	known, err := m.client.LookUp(ctx, undated)
+	for n, k := range known {
+		if k.Other == nil && k.Result.Outcome != "" {
+			deposits[positions[n]] = undated[n]
+		}
+		if k.Result.Outcome == client.Committed {
+			m.Undated++
+		}
+	}
+	return err
 }
 
 // checkUntouched refuses accounts that have money, unless an import has paid into them. The file

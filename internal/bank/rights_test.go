@@ -21,12 +21,12 @@ var needs = []struct {
 		Accounts.Get Accounts.Balance Accounts.At Accounts.DatedBalance Accounts.Changes Accounts.List Accounts.Statement`},
 	{rightRead, true, `Trace Accounts.NameParts Books.Chart Books.TrialBalance Books.GroupAccounts Books.Journal
 		Transfers.LookUp Transfers.HasPaid Transfers.Probe Transfers.AbsentSomewhere
-		Files.FindEach Files.Solvent Files.Started Files.StartTimes Files.Earlier Files.CheckDate Files.LockedThrough Files.ReadLeft`},
+		Files.FindEach Files.Solvent Files.Started Files.StartTimes Files.Earlier Files.CheckDate Files.EarlierTerms Files.ReadLeft Import.Sent`},
 	{rightRefund, false, "Refund"},
-	{rightRefund, true, "Files.Reverse"},
+	{rightRefund, true, "Files.Reverse Files.MayReverse"},
 	{rightTransfer, false, "Pay PayAll PayInOrder Cancel PlaceHold Capture ReleaseHold ExtendHold"},
-	{rightTransfer, true, "Transfers.Send Transfers.RefuseMissing Transfers.Resolve Transfers.Cancel Files.Start"},
-	{rightAccounts, true, `EraseText EraseHoldText Import.Add
+	{rightTransfer, true, "Transfers.Send Transfers.RefuseMissing Transfers.Resolve Transfers.Cancel Files.Start Files.MaySend"},
+	{rightAccounts, true, `EraseText EraseHoldText Import.Add Import.Permitted
 		Accounts.Open Accounts.Update Accounts.Patch Accounts.EraseMetadata Accounts.Erase
 		Books.OpenAccount Books.SetType Books.SetTimeZone Books.Close`},
 	{rightOperate, true, "Books.Reopen"},

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math/big"
+	"slices"
 	"time"
 
 	"raftbank/client"
@@ -31,69 +32,60 @@ type bookLine struct {
 	stated *big.Int // the balance in the file
 }
 
-// readBook reads and checks a whole file of accounts, and fills in what a dry run shows.
-func (a *App) readBook(ctx context.Context, t *tableArgs, v *report.Import) (book *payfile.Accounts, err error) {
-	totals := payrun.Totals{}
-	var first []report.PlannedAccount
-	check := func(x payfile.Account) error {
-		l, err := a.bookLine(x)
-		if err != nil {
-			return err
-		}
-		if totals.Add(x.Currency, l.stated); len(first) < payrun.PreviewLines {
-			first = append(first, report.PlannedAccount{Line: x.Line, Name: x.Name, Currency: string(x.Currency), Balance: l.stated.String(),
-				CreditLine: l.Opening.CreditLine.String(), State: x.State})
-		}
-		return nil
-	}
-	err = a.readTable(t, func(in io.Reader, o payfile.Options) (err error) {
-		book, err = payfile.ReadAccounts(ctx, in, o, check)
+// checkBook checks a whole file of accounts, and fills in what a dry run shows.
+func (a *App) checkBook(ctx context.Context, t *tableArgs, k *importCheck, v *report.Import) error {
+	if err := cmp.Or(k.run(ctx), a.placesError()); err != nil {
 		return err
-	})
-	if err = cmp.Or(err, a.placesError()); err != nil {
-		return book, err
 	}
+	book := k.book
 	v.Reading = a.explainTable(t.File, &book.Summary, "account")
 	switch bad := &book.Problems; {
 	case bad.Count == 1:
 		v.BadLines = payrun.ProblemLines(t.File, bad.First)
-		return book, exit.Usagef("%s: %v. Nothing was sent", t.File, &bad.First[0])
+		return exit.Usagef("%s: %v. Nothing was sent", t.File, &bad.First[0])
 	case bad.Count > 1:
 		v.BadLines = payrun.ProblemLines(t.File, bad.First)
 		a.tellBadLines(v.BadLines)
-		return book, exit.Usagef("%s in %s; nothing was sent", human.Plural(bad.Count, "bad line"), t.File)
+		return exit.Usagef("%s in %s; nothing was sent", human.Plural(bad.Count, "bad line"), t.File)
 	case book.Entries == 0:
-		return book, exit.Usagef("%s: the file contains no accounts. Nothing was sent", t.File)
+		return exit.Usagef("%s: the file contains no accounts. Nothing was sent", t.File)
 	}
-	for _, total := range totals.List() {
+	for _, total := range k.totals.List() {
 		a.warnWithdrawn(client.Currency(total.Currency))
 	}
 	if t.DryRun {
-		v.DryRun, v.Preview, v.Totals = true, first, totals.List()
+		v.DryRun, v.Preview, v.Totals = true, k.first, k.totals.List()
 	}
-	return book, a.confirmGuess(ctx, t, &book.Summary)
+	k.warn(ctx, t.File)
+	if err := k.imported.Permitted(); err != nil {
+		return exit.Errorf(client.CodeUnauthorised, "%v; nothing was sent", err)
+	}
+	return a.confirmGuess(ctx, t, &book.Summary)
 }
 
 // printBookPreview prints the dry run of an import.
 func (a *App) printBookPreview(w io.Writer, v *report.Import) {
 	var rows [][]string
+	more := slices.ContainsFunc(v.Preview, func(x report.PlannedAccount) bool { return x.Type != "" || x.EffectiveDate != "" })
 	for _, x := range v.Preview {
 		code := client.Currency(x.Currency)
-		rows = append(rows, []string{fmt.Sprint(x.Line), x.Name, x.Currency, a.decimals(x.Balance, code), a.decimals(x.CreditLine, code), string(x.State)})
+		row := []string{fmt.Sprint(x.Line), x.Name, x.Currency, a.decimals(x.Balance, code), a.decimals(x.CreditLine, code), string(x.State)}
+		if more {
+			row = append(row, string(x.Type), x.EffectiveDate)
+		}
+		rows = append(rows, row)
 	}
-	a.grid(w, ">line name currency #balance #credit_line state", "", rows)
+	columns := ">line name currency #balance #credit_line state"
+	if more {
+		columns += " type effective_date"
+	}
+	a.grid(w, columns, "", rows)
 	a.printTotals(w, v.Totals, "account")
 }
 
 // importAll carries out a checked book, importedAtOnce lines at a time.
-func (a *App) importAll(ctx context.Context, book *payfile.Accounts, v *report.Import) error {
-	c, done, err := a.open(clienthook.Hook{KnownAccounts: tableAccounts})
-	if err != nil {
-		return err
-	}
-	defer done()
-	defer a.tellWaiting(ctx, c)()
-	imported := bank.New(c, nil).Import(operator, a.Topology.OpeningBalance)
+func (a *App) importAll(ctx context.Context, k *importCheck, v *report.Import) error {
+	book, imported := k.book, k.imported
 	var lines []bank.ImportLine
 	for x, err := range book.All() {
 		if err != nil {
@@ -101,6 +93,9 @@ func (a *App) importAll(ctx context.Context, book *payfile.Accounts, v *report.I
 		}
 		l, err := a.bookLine(x)
 		if err != nil {
+			return err
+		}
+		if l.Terms, _, err = k.calendar.Terms(ctx, l.Terms, x.ZonedTime); err != nil {
 			return err
 		}
 		lines = append(lines, l.ImportLine)
@@ -122,19 +117,35 @@ func (a *App) importAll(ctx context.Context, book *payfile.Accounts, v *report.I
 // importAccounts takes over a book. Nothing is sent unless all of it can be read.
 func (a *App) importAccounts(ctx context.Context, t tableArgs) error {
 	var v report.Import
-	book, err := a.readBook(ctx, &t, &v)
-	if book != nil {
-		defer book.Close()
-	}
+	var book *payfile.Accounts
+	err := a.readTable(&t, func(in io.Reader, o payfile.Options) (err error) {
+		book, err = payfile.ReadAccounts(ctx, in, o)
+		return err
+	})
 	if err != nil {
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	defer book.Close()
+	c, done, err := a.open(clienthook.Hook{KnownAccounts: tableAccounts})
+	if err != nil {
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	defer done()
+	k := &importCheck{app: a, book: book, calendar: payrun.NewCalendar(c), imported: bank.New(c, nil).Import(tokenHolder(a, c), a.Topology.OpeningBalance)}
+	if err := a.checkBook(ctx, &t, k, &v); err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	if t.DryRun {
 		return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.printBookPreview(w, &v) })
 	}
 	began := a.now()
-	err = a.importAll(ctx, book, &v)
+	told := a.tellWaiting(ctx, c)
+	err = a.importAll(ctx, k, &v)
+	told()
 	a.progress("")
+	if n := k.imported.Undated; n > 0 {
+		a.tellf("warning: %s: an earlier import paid in %s without the effective date", t.File, human.Plural(n, "balance"))
+	}
 	v.ElapsedMs = a.now().Sub(began).Milliseconds()
 	if e := exit.From(err); e != nil && e.Err.Hint == "" && e.Code != exit.Usage && e.Code != exit.Refused {
 		err = e.Hint("run the same command again; no balance is paid in twice")
@@ -160,7 +171,7 @@ func (a *App) importError(err error) error {
 		return exit.Errorf(client.CodeRefused, "line %d: %s already has a balance of %s that did not come from an import", e.Line, name, a.money(e.Balance, code)).
 			Hint("import only into a bank where these accounts have no money yet")
 	case e.Refusal.Reason == client.ReasonIDConflict:
-		return exit.Errorf(client.CodeRefused, "line %d: %s was already imported with a different opening balance", e.Line, name)
+		return exit.Errorf(client.CodeRefused, "line %d: %s was already imported with a different opening balance or effective date", e.Line, name)
 	}
 	t := &e.Refusal.Transfer
 	text := func(x client.Account) string { return map[bool]string{true: name, false: "@world"}[x == e.Account] }
@@ -177,8 +188,12 @@ func (a *App) bookLine(x payfile.Account) (l bookLine, err error) {
 		return l, err
 	} else if ok {
 		l.Account = own
-	} else if shard.IsBankName(o.Name) {
-		return l, fmt.Errorf("company account %s does not exist; open it first: %s", o.Name, a.command("account open %s --type TYPE", o.Name))
+	} else if shard.IsBankName(o.Name) && len(o.Name) <= shard.MaxName {
+		l.Type = typeWords[x.Type]
+		if l.Type == "" {
+			return l, fmt.Errorf("company account %s does not exist; write asset, liability, equity, revenue or expense in a column named type, or open it first: %s",
+				o.Name, a.command("account open %s --type TYPE", o.Name))
+		}
 	} else if number, ok := precheck.Integer(o.Name); ok {
 		if l.Account, ok = precheck.Account(a.Topology, number); !ok || l.Account.Opened() {
 			return l, errors.New(precheck.NoAccount(a.Topology, number))
@@ -201,9 +216,7 @@ func (a *App) bookLine(x payfile.Account) (l bookLine, err error) {
 	if o.CreditLine, err = x.CreditLine.MinorUnits(o.Currency, places); err != nil {
 		return l, fmt.Errorf("credit line: %w", err)
 	}
-	if l.Owes && !l.Account.OfBank() && l.Amount.Cmp(o.CreditLine) > 0 {
-		return l, fmt.Errorf("%s owes %s, which exceeds its credit line of %s", o.Name, x.Balance.String()[1:], a.decimals(o.CreditLine.String(), o.Currency))
-	}
+	l.Terms.Overdraw = l.Owes && !isCompanyName(o.Name) && !l.Account.OfBank() && l.Amount.Cmp(o.CreditLine) > 0
 	if l.State == client.AccountClosed && !l.Amount.IsZero() {
 		return l, fmt.Errorf("%s is closed but has a balance of %s: a closed account must have a zero balance", o.Name, x.Balance)
 	}
@@ -214,6 +227,9 @@ func (a *App) bookLine(x payfile.Account) (l bookLine, err error) {
 		missing := new(big.Int).Sub(l.stated, new(big.Int).SetUint64(a.Topology.OpeningBalance))
 		l.Owes = missing.Sign() < 0
 		l.Amount, err = client.ParseAmount(missing.Abs(missing).String())
+	}
+	if !l.Amount.IsZero() {
+		l.Terms.EffectiveDate = x.EffectiveDate
 	}
 	return l, err
 }

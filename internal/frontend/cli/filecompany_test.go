@@ -72,25 +72,3 @@ func TestCompanyAccountsNeedACurrency(t *testing.T) {
 	run("transfer @world @fees 100", "", 2, needsFlag)
 	run("file-transfer FILE", "from,to,amount\n@world,@fees,1 CHF\n@world,@fees,100.00\n", 2, "pay.csv:3: a transfer between two company accounts needs a currency")
 }
-
-func TestNoteAboutDatesThatAreOnlyStored(t *testing.T) {
-	const head, note = "Buchungsdatum;Von;An;Betrag\n", "pass --columns 'effective_date=Buchungsdatum'"
-	const old = head + "05.03.2020;@world;@fees;10.00 CHF\n04.03.2020;@world;@fees;1.00 CHF\n"
-	for _, use := range []string{"account open @vat --type liability", "books zone Europe/Zurich", "books close 2019-12-31"} {
-		run := companyBank(t, false)
-		notes := func(flags, text string, want int) {
-			t.Helper()
-			if out := run("file-transfer FILE "+flags, text, 0, ""); strings.Count(out, note) != want {
-				t.Errorf("%s, %s: want %d notes in %s", use, flags, want, out)
-			}
-		}
-		notes("--dry-run", old, 0)
-		run(use, "", 0, "")
-		notes("--dry-run", old, 1)
-		notes("--dry-run", head+"01.01.2099;@world;@fees;10.00 CHF\n", 0)
-		notes("--dry-run --columns effective_date=Buchungsdatum", old, 0)
-		notes("--dry-run --columns effective_date=", old, 0)
-		notes("--batch a", old, 1)
-		notes("--batch a", old, 0)
-	}
-}

@@ -165,6 +165,9 @@ func (a *App) printTotals(w io.Writer, totals []report.CurrencyTotal, thing stri
 // finishDryRun prints what a run would pay. end is the error with which that run would stop.
 func (r *fileRun) finishDryRun(wouldRefuse int, end error) error {
 	a, v := r.app, &r.v
+	if refused := wouldRefuse + v.AlreadyAborted; end == nil && r.args.FailOnAbort && refused > 0 {
+		end = exit.Errorf(client.CodeRefused, "%s would be aborted", human.Plural(refused, "transfer"))
+	}
 	return a.answer(v, &v.Error, end, func(w io.Writer) {
 		var rows [][]string
 		for _, p := range v.Preview {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -58,7 +59,7 @@ func newFileTransferCmd(a *App) *cobra.Command {
 			"shell, servers fail (F(n3)) and recover (R(n3)) as the file specifies, and balance queries are answered. Elsewhere, those lines are "+
 			"counted and skipped.\n\n"+
 			"Exit codes, in order of precedence: 2 the file is invalid or was refused, and nothing was sent; 130 "+
-			"interrupted; 5 an outcome is unknown; 6 the token does not permit some lines (the others are sent); 4 a "+
+			"interrupted; 5 an outcome is unknown; 6 the token does not permit some lines (nothing is sent); 4 a "+
 			"transfer was unavailable; 3 a transfer was aborted (only with --fail-on-abort); otherwise 0.",
 		func(ctx context.Context, args []string) error {
 			f.File, f.SkipBad = args[0], skipsBadLines(ctx)
@@ -144,8 +145,8 @@ func (a *App) runFileTransfer(ctx context.Context, f fileTransferArgs) error {
 	if err := run.Check(ctx); err != nil {
 		return r.nothingSent(err)
 	}
-	if err = run.CheckRerun(); err == nil {
-		run.NoteStoredDates(ctx)
+	if err = cmp.Or(run.CheckRerun(), run.CheckRights()); err == nil {
+		run.WarnOfDates(ctx)
 	}
 	if f.DryRun {
 		return r.finishDryRun(run.Preview(), err)
@@ -165,7 +166,7 @@ func (a *App) runFileTransfer(ctx context.Context, f fileTransferArgs) error {
 func (r *fileRun) options() payrun.Options {
 	a, f := r.app, r.args
 	o := payrun.Options{
-		Topology: a.Topology, Now: a.now, Name: f.File, Batch: r.v.Batch,
+		Topology: a.Topology, Now: a.now, Caller: tokenHolder(a, r.bank), Name: f.File, Batch: r.v.Batch,
 		BatchGiven: f.Batch != "", PayerGiven: f.From != "", DecimalMarkGiven: f.DecimalMark != "",
 		DryRun: f.DryRun, GlobalIDs: f.GlobalIDs, EarlierIDs: f.EarlierIDs, Unchanged: f.Unchanged, Unordered: f.Unordered,
 		Concurrency: f.Concurrency, Rejected: f.Rejected,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/payrun"
 	"raftbank/internal/frontend/cli/shell"
@@ -93,6 +94,21 @@ func (a *App) readTable(t *tableArgs, read func(io.Reader, payfile.Options) erro
 		return exit.Usagef("cannot read %s: %v. Nothing was sent", t.File, err)
 	}
 	return nil
+}
+
+// tokenHolder returns a caller with the rights of the command's token, so that a whole file can be
+// checked against them. If the bank confirms no token, as an open one does, its servers decide.
+func tokenHolder(a *App, c backend) bank.Caller {
+	read := a.token
+	if a.known != nil {
+		read = a.known.token
+	}
+	if token, err := read(); err == nil && token != "" {
+		if holder, err := c.Verify(token); err == nil {
+			return bank.Caller{Name: holder.Name, Rights: holder.Rights, Owner: holder.Owner}
+		}
+	}
+	return operator
 }
 
 // explainTable says how a file was understood. The warning about an unclear header is printed in

@@ -1,6 +1,7 @@
 package payfile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,27 +21,31 @@ type Account struct {
 	Balance    Amount
 	CreditLine Amount // its Number is "0" if the file gives none
 	State      client.AccountState
+	Type       string // in lower case; it means something only for a company account
+
+	EffectiveDate, ZonedTime string // of the balance, as in Payment
 }
 
 // Accounts is a file of accounts that has been read.
 type Accounts struct {
 	Summary
 	entries spool.Spool
+	dates   *dates
 }
 
 // Close removes the temporary files.
 func (f *Accounts) Close() { f.entries.Close() }
 
-// ReadAccounts reads a file of accounts to its end. check is called for each account, and its error
-// becomes a problem of the line. @world is left out: its balance follows from the others. The caller
-// must call Close. Errors: as those of ReadPayments.
-func ReadAccounts(ctx context.Context, in io.Reader, o Options, check func(Account) error) (*Accounts, error) {
+// ReadAccounts reads a file of accounts to its end. @world is left out: its balance follows from the
+// others. The caller must call Close. Errors: as those of ReadPayments.
+func ReadAccounts(ctx context.Context, in io.Reader, o Options) (*Accounts, error) {
 	f := &Accounts{}
 	t, err := openTable(ctx, in, accountKind, &o, &f.Summary)
 	if err != nil {
 		return nil, err
 	}
 	defer t.close()
+	f.dates = t.dates
 	var names unique
 	defer names.close()
 	var record spool.Record
@@ -51,21 +56,20 @@ func ReadAccounts(ctx context.Context, in io.Reader, o Options, check func(Accou
 			}
 			return nil
 		}
-		a, err := t.readAccount(cells)
-		if a.Line = r.line; err == nil {
-			err = check(a)
-		}
+		a, err := t.readAccount(cells, r.line)
 		if err != nil {
 			return err
 		}
 		f.Entries++
+		t.noteUnusedDates(cells)
 		t.totals.add(a.Balance)
 		key := a.Name
 		if strings.HasPrefix(key, "@") { // the bank's own accounts have a balance in each currency
 			key += ":" + string(a.Currency)
 		}
-		record = a.CreditLine.append(a.Balance.append(record[:0].Uint(uint64(a.Line)).Text(a.Name, string(a.Currency), string(a.State))))
-		return stored(errors.Join(names.add(key, a.Line), f.entries.Add(record)))
+		record = a.CreditLine.append(a.Balance.append(record[:0].Uint(uint64(a.Line)).Text(a.Name, string(a.Currency), string(a.State), a.Type, a.EffectiveDate, a.ZonedTime)))
+		t.failure = errors.Join(names.add(key, a.Line), f.entries.Add(record))
+		return nil
 	})
 	if err == nil {
 		err = names.repeats(func(line, first int) {
@@ -86,7 +90,7 @@ func (f *Accounts) All() iter.Seq2[Account, error] {
 			var a Account
 			if err == nil {
 				a = Account{Line: int(r.Uint()), Name: r.Text(), Currency: client.Currency(r.Text()), State: client.AccountState(r.Text()),
-					Balance: parseStoredAmount(r), CreditLine: parseStoredAmount(r)}
+					Type: r.Text(), EffectiveDate: f.dates.choose(r.Text()), ZonedTime: r.Text(), Balance: parseStoredAmount(r), CreditLine: parseStoredAmount(r)}
 			}
 			if !yield(a, err) {
 				return
@@ -95,28 +99,23 @@ func (f *Accounts) All() iter.Seq2[Account, error] {
 	}
 }
 
-var states = func() map[string]client.AccountState {
-	all := map[string]client.AccountState{"": client.AccountOpen}
-	for state, words := range map[client.AccountState]string{
-		client.AccountOpen: "open active offen aktiv ouvert actif ouverte abierta abierto activa activo aperto attivo aberta aberto ativa ativo actief geopend aktywne aktywny otwarte otwarty aktivni", client.AccountNoDebits: "no_debits", client.AccountNoCredits: "no_credits",
-		client.AccountFrozen: "frozen blocked gesperrt bloque bloqueada bloccato geblokkeerd eingefroren gele congelada congelato bloqueado congelado bevroren zablokowane zablokowany zamrozone blokovany sparrat",
-		client.AccountClosed: "closed geschlossen aufgelost ferme fermee cloture cerrada cerrado chiuso encerrada encerrado fechada gesloten opgeheven zamkniete zamkniety uzavreny avslutat",
-	} {
-		for word := range strings.FieldsSeq(words) {
-			all[word] = state
-		}
-	}
-	return all
-}()
+var states = byWord(map[client.AccountState]string{
+	client.AccountOpen: "open active offen aktiv ouvert actif ouverte abierta abierto activa activo aperto attivo aberta aberto ativa ativo actief geopend aktywne aktywny otwarte otwarty aktivni", client.AccountNoDebits: "no_debits", client.AccountNoCredits: "no_credits",
+	client.AccountFrozen: "frozen blocked gesperrt bloque bloqueada bloccato geblokkeerd eingefroren gele congelada congelato bloqueado congelado bevroren zablokowane zablokowany zamrozone blokovany sparrat",
+	client.AccountClosed: "closed geschlossen aufgelost ferme fermee cloture cerrada cerrado chiuso encerrada encerrado fechada gesloten opgeheven zamkniete zamkniety uzavreny avslutat",
+})
 
 var underscores = strings.NewReplacer(" ", "_", "-", "_")
 
 // stateOf returns the state that a cell names, or "".
-func stateOf(text string) client.AccountState { return states[underscores.Replace(fold(text))] }
+func stateOf(text string) client.AccountState {
+	return states[underscores.Replace(fold(cmp.Or(text, "open")))]
+}
 
-func (t *table) readAccount(cells []cell) (a Account, err error) {
+func (t *table) readAccount(cells []cell, line int) (a Account, err error) {
 	l := t.layout
 	get := func(r role) cell { return at(cells, l.index[r]) }
+	a = Account{Line: line, Type: get(roleType).word()}
 	if l.header == nil && len(cells) < 3 && len(t.choices) == 0 {
 		return a, fmt.Errorf("the line has %d fields: expected name, currency and balance, optionally followed by credit line and state", len(cells))
 	}
@@ -132,7 +131,7 @@ func (t *table) readAccount(cells []cell) (a Account, err error) {
 	if a.Currency, err = a.Balance.Currency(); err != nil {
 		return a, l.blame(max(l.index[roleCurrency], 0), err)
 	}
-	if a.Currency == "" && l.index[roleCurrency] < 0 && !allDigits(a.Name) {
+	if a.Currency == "" && l.index[roleCurrency] < 0 && !allDigits(a.Name) && (a.Name[0] != '@' || strings.Trim(a.Balance.Number, "0.") != "") {
 		return a, errors.New("the account has no currency: add a column named currency, or name it in the header, as in \"balance (EUR)\"")
 	}
 	if a.CreditLine.Number = "0"; get(roleCreditLine).text != "" {
@@ -155,5 +154,6 @@ func (t *table) readAccount(cells []cell) (a Account, err error) {
 	if a.State = stateOf(state); a.State == "" {
 		return a, l.blame(l.index[roleState], fmt.Errorf("invalid state %s: must be one of open, no_debits, no_credits, frozen, closed", quote(state)))
 	}
-	return a, nil
+	a.EffectiveDate, a.ZonedTime, err = t.effectiveDate(cells, line)
+	return a, err
 }

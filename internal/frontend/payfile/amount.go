@@ -136,20 +136,12 @@ func (a Amount) with(u unit) Amount {
 }
 
 // symbols maps the signs and names of currencies to the codes that they can stand for.
-var symbols = func() map[string]string {
-	all := map[string]string{}
-	for names, codes := range map[string]string{
-		"€ euro euros": "EUR", "£": "GBP EGP GIP FKP SHP", "pound pounds sterling": "GBP", "¥": "JPY CNY", "yen 円": "JPY", "元 yuan rmb": "CNY",
-		"$ dollar dollars": "USD CAD AUD NZD SGD HKD TWD MXN ARS CLP COP", "us$ $us": "USD", "c$ ca$ can$": "CAD", "a$ au$": "AUD", "nz$": "NZD",
-		"hk$": "HKD", "s$": "SGD", "r$": "BRL", "mx$": "MXN", "fr sfr franken francs": "CHF", "kr": "SEK NOK DKK ISK", "zł zl": "PLN", "kč kc": "CZK",
-		"ft": "HUF", "lei": "RON", "лв": "BGN", "₽ руб": "RUB", "₴ грн": "UAH", "₺ tl": "TRY", "₹": "INR", "₩": "KRW", "₪": "ILS", "₿": "BTC",
-	} {
-		for name := range strings.FieldsSeq(names) {
-			all[name] = codes
-		}
-	}
-	return all
-}()
+var symbols = byWord(map[string]string{
+	"EUR": "€ euro euros", "GBP EGP GIP FKP SHP": "£", "GBP": "pound pounds sterling", "JPY CNY": "¥", "JPY": "yen 円", "CNY": "元 yuan rmb",
+	"USD CAD AUD NZD SGD HKD TWD MXN ARS CLP COP": "$ dollar dollars", "USD": "us$ $us", "CAD": "c$ ca$ can$", "AUD": "a$ au$", "NZD": "nz$",
+	"HKD": "hk$", "SGD": "s$", "BRL": "r$", "MXN": "mx$", "CHF": "fr sfr franken francs", "SEK NOK DKK ISK": "kr", "PLN": "zł zl", "CZK": "kč kc",
+	"HUF": "ft", "RON": "lei", "BGN": "лв", "RUB": "₽ руб", "UAH": "₴ грн", "TRY": "₺ tl", "INR": "₹", "KRW": "₩", "ILS": "₪", "BTC": "₿",
+})
 
 // commonCodes are recognised in any letter case and in free text. Other codes, such as ALL and TOP,
 // are also ordinary words.

@@ -29,7 +29,7 @@ type dates struct {
 }
 
 var (
-	timeOfDay = regexp.MustCompile(`(?i)(T|,? +)\d{1,2}:\d\d(:\d\d(\.\d+)?)? ?([ap]m)? ?(Z|UTC|[-+]\d\d:?\d\d)?$`)
+	timeOfDay = regexp.MustCompile(`(?i)(?:T|,? +)(\d{1,2}:\d\d)(?::\d\d(?:\.\d+)?)? ?([ap]m)? ?(Z|UTC|GMT|[-+]\d\d(?::?\d\d)?)?$`)
 	datePart  = regexp.MustCompile(`\d+|\pL+`)
 	// months has the beginnings of their names, without accents.
 	months = [12]string{"jan ene gen sty", "feb fev lut", "mar maa mrt mrz", "apr avr abr kwi", "may mai mag mei maj", "jun juin giu cze",
@@ -50,8 +50,8 @@ func monthOf(word string) int {
 // read returns a date as 2026-12-31. If its order is still open, it returns both readings, day first,
 // separated by a space; choose picks one when the whole file has been read.
 func (d *dates) read(c cell, r role, line int) (string, error) {
-	if _, err := time.Parse(time.DateOnly, c.text); err == nil || c.text == "" {
-		return c.text, nil
+	if _, err := time.Parse(time.DateOnly, c.text); err == nil || c.value() == "" {
+		return c.value(), nil
 	}
 	if serial, err := strconv.ParseFloat(c.text, 64); err == nil && serial >= 10000 && serial < 100000 {
 		if t, err := excelize.ExcelDateToTime(serial, d.from1904); err == nil && c.shown != "" {
@@ -111,14 +111,6 @@ func (d *dates) either(dayFirst, monthFirst, text string, r role, line int) stri
 		d.seen[MonthFirst] = line
 	}
 	return dayFirst + monthFirst
-}
-
-// problem returns the first date whose order the file does not settle, or nil.
-func (d *dates) problem() *Problem {
-	if len(d.seen) == 1 {
-		return nil
-	}
-	return d.open
 }
 
 func (d *dates) choose(date string) string {

@@ -10,12 +10,13 @@
 //
 //   - Every row is an entry, a Problem, a comment, blank, or listed in Summary.Skipped.
 //   - A value with two readings is a Problem. Nothing is guessed from how likely a reading is.
+//   - Headers and kinds of cells choose the columns. The size of a number never does.
 //   - Payment.Place counts as raftbank 0.2.0 did for every file that it accepted, because transfer
 //     ids are derived from it.
 //
 // Read table.go first. It takes rows from text.go or workbook.go. top.go finds the header, and
 // sample.go looks at the form of the cells below it. roles.go works out from both what the columns
-// mean, with the vocabulary in words.go. row.go checks the shape of each row, and doubts.go, sums.go
+// mean, with the vocabulary in words.go. row.go checks the shape of each row, and doubts.go, numbers.go
 // and marks.go check the ignored columns. payments.go and accounts.go turn rows into entries;
 // freeform.go handles lines that have no header, including course files.
 package payfile

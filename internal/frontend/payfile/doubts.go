@@ -4,6 +4,7 @@ package payfile
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -24,6 +25,8 @@ var (
 		`vorzeichen|soll ?haben|cdt ?dbt|^(debit|debet) (or )?credit( (ind\w*|flag|code))?$|^credit (or )?debit( (ind\w*|flag|code))?$|dare avere|debe haber`)
 	quantityHeader = regexp.MustCompile(`^(quantity|qty|menge|anzahl|hours|stunden)$`)
 	priceHeader    = regexp.MustCompile(`\b(price|prix|precio|prezzo|per|pro|je|hourly)\b|(preis|prijs)\b|^unit \pL`)
+	typeHeader     = regexp.MustCompile(`^(account |konto)?(type?|art)$`)
+	sideHeader     = regexp.MustCompile(`\b(debits?|debet|dr|soll|dare|debe|[ck]redits?|cr|haben|avere|haber)\b`)
 	debtHeader     = regexp.MustCompile(`\b(soll|debit|debet|dr\b|debt|schuld|deudor|owed|owing|(wn|winien|dare|debe)\b)`)
 	dueHeader      = regexp.MustCompile(`\b(to pay|net pay|(^|net |amount |total )payable|a payer|d?a pagare?|a percibir|te betalen|zu zahlen|auszuzahlen|do (wy|za)platy)( \S{1,3})?$`)
 )
@@ -35,10 +38,21 @@ func (h heading) isGross() bool { return !h.isNet() && (h.is(grossHeader) || h.i
 
 func (h heading) isPrice() bool { return h.is(priceHeader) && !h.is(totalHeader) }
 
-// isFinal reports whether a header names what a payee gets in the end, such as a salary or a payout.
-func (h heading) isFinal() bool {
-	return h.due || (h.has(wageWord) || h.is(netHeader)) && !h.has(unknownWord|otherWord)
+// finality is higher the closer a header is to what a payee gets in the end.
+func (h heading) finality() int {
+	known := !h.has(unknownWord | otherWord)
+	switch {
+	case h.due, known && h.has(wageWord) && !h.has(amountHint): // to pay, payout
+		return 3
+	case known && h.is(netHeader):
+		return 2
+	case known && h.has(wageWord):
+		return 1
+	}
+	return 0
 }
+
+func (h heading) isFinal() bool { return h.finality() > 0 }
 
 // namesOtherThing reports whether a header says that its numbers are not the money of the table.
 func (h heading) namesOtherThing() bool {
@@ -129,51 +143,60 @@ func (l *layout) checkDebts() error {
 
 var signValues = setOf("s h d c dr cr db dbit crdt debit credit debet soll haben af bij dare avere debe haber wn ma + - belastung gutschrift")
 
-// signs is what the values of an ignored column say about its being a column of debits and credits.
-type signs struct {
-	line    int    // of the first value that is a sign
-	example string // that value
-	sure    bool   // the values are more than a dash for "none" or one category such as C
-	other   bool   // some value is not a sign
-}
-
-// checkIgnored looks at the cells of an entry that are in ignored columns.
+// checkIgnored looks at the cells of an entry that are in ignored columns. A fault of a whole column
+// is reported once.
 func (t *table) checkIgnored(line int, cells []cell) error {
 	l := t.layout
 	for i := range l.columns {
 		col, c := &l.columns[i], at(cells, i)
-		if col.role != roleNone || col.chosen {
+		col.used = col.used || c.text != ""
+		if !col.isFree() {
 			continue
 		}
-		value := strings.TrimRight(fold(c.text), ".!")
-		if err := cmp.Or(t.checkMark(line, i, c, value), t.checkParty(i, cells), t.compare(line, i, cells)); err != nil {
+		err := cmp.Or(t.checkMark(line, i, c), t.checkParty(i, cells))
+		if err == nil && !col.blamed {
+			err = cmp.Or(t.checkNumber(i, cells), t.checkMoney(i, c), t.checkSign(i, c))
+			col.blamed = err != nil
+		}
+		if err != nil {
 			return l.blame(i, err)
 		}
-		if c.text == "" {
-			continue
-		}
-		s := &col.signs
-		if s.line == 0 {
-			s.line, s.example = line, c.text
-		}
-		s.other = s.other || !signValues[value]
-		s.sure = s.sure || value != "-" && (value != "c" && value != "d" || s.example != "-" && !strings.EqualFold(value, s.example))
 	}
 	return nil
 }
 
-// checkSigns reports the ignored columns that say debit or credit, by their header or by all their values.
-func (t *table) checkSigns() {
-	fix := "make sure that in every line the payer is the one who pays"
-	if t.kind == accountKind {
-		fix = "write debts with a minus"
+// checkSign refuses a mark for debit or credit. Without a header that says so, a dash means "none",
+// and a column of only C or only D is a category.
+func (t *table) checkSign(i int, c cell) error {
+	col := &t.layout.columns[i]
+	if !col.signs || c.text == "" {
+		return nil
 	}
-	for i, c := range t.layout.columns {
-		if s := c.signs; s.line > 0 && (c.is(signHeader) || c.text == "+/-" || s.sure && !s.other) {
-			t.summary.Problems.Add(s.line, fmt.Sprintf("%s: %s seems to mark a debit or credit, and such marks are not applied: %s, then pass --columns ignore=%s",
-				t.layout.label(i), quote(s.example), fix, columnLetter(i)))
-		}
+	harmless := !signValues[c.word()] || c.text == "-" || strings.EqualFold(c.text, col.first) && (c.word() == "c" || c.word() == "d")
+	if harmless && !col.namesSigns() {
+		return nil
 	}
+	return fmt.Errorf("%s seems to mark a debit or credit, and such marks are not applied: %s, then pass --columns ignore=%s", quote(c.text), t.kind.signFix, columnLetter(i))
+}
+
+func (h heading) namesSigns() bool { return h.is(signHeader) || h.text == "+/-" }
+
+// checkPostings refuses a journal with one account in each row, whose amounts are in a debit and a
+// credit column, or have signs.
+func (l *layout) checkPostings() error {
+	count := func(test func(column) bool) int { return len(l.where(test)) }
+	isSide := func(c column) bool { return c.is(sideHeader) && c.form.isNumber() && c.sparse }
+	named := count(func(c column) bool { return c.has(accountWord) && !c.has(payerSide|payeeSide) })
+	parties := count(func(c column) bool {
+		return (c.form == formName || c.form == formInteger) && c.has(accountWord|payerSide|payeeSide) && !c.has(nameWord) && !isSide(c)
+	})
+	signed := count(func(c column) bool { return c.namesSigns() || c.looksPayable() && c.signed }) > 0
+	dated := count(func(c column) bool { return c.has(dateWord) }) > 0
+	if named > 0 && parties < 2 && (count(isSide) >= 2 || signed && dated) {
+		return errors.New("this looks like a journal with one posting per row, but each line needs both a payer and a payee: " +
+			`convert it as "Journals with one posting per row" in docs/manual/06-files.md describes`)
+	}
+	return nil
 }
 
 // checkParty refuses an ignored column of payers or payees that names another account than the line.

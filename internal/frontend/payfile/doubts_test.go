@@ -46,7 +46,7 @@ func TestDoubtsAreRefused(t *testing.T) {
 		"name;currency;balance\ni:x;EUR;5\nAll in cents": "the footer mentions",
 	} {
 		got := ""
-		if f, err := ReadAccounts(t.Context(), strings.NewReader(text), Options{}, func(Account) error { return nil }); err != nil {
+		if f, err := ReadAccounts(t.Context(), strings.NewReader(text), Options{}); err != nil {
 			got = err.Error()
 		} else if f.Close(); f.Problems.Count > 0 {
 			got = f.Problems.First[0].Text

@@ -28,12 +28,13 @@ const (
 	roleID
 	roleEffectiveDate
 	roleOverdraw
+	roleType
 	roleCount
 )
 
 // roleKeys are the names of the roles in --columns.
 var roleKeys = [roleCount]string{"ignore", "from", "to", "amount", "name", "currency", "balance", "credit_line", "state", "reference", "date", "id",
-	"effective_date", "overdraw"}
+	"effective_date", "overdraw", "type"}
 
 func (r role) String() string {
 	return cmp.Or(map[role]string{roleFrom: "payer", roleTo: "payee", roleCreditLine: "credit line", roleEffectiveDate: "effective date"}[r], roleKeys[r])
@@ -48,12 +49,14 @@ type kind struct {
 	money    role
 	classify func(h heading, sample string) (role, int)
 	example  string // of --columns
+	signFix  string // for a column of debit and credit marks
 }
 
 var (
 	paymentKind = &kind{[]role{roleFrom, roleTo, roleAmount, roleCurrency, roleReference, roleDate, roleID, roleEffectiveDate, roleOverdraw},
-		roleAmount, paymentRole, "from=A,to=B,amount=C"}
-	accountKind = &kind{[]role{roleName, roleCurrency, roleBalance, roleCreditLine, roleState}, roleBalance, accountRole, "name=A,currency=B,balance=C"}
+		roleAmount, paymentRole, "from=A,to=B,amount=C", "make sure that in every line the payer is the one who pays"}
+	accountKind = &kind{[]role{roleName, roleCurrency, roleBalance, roleCreditLine, roleState, roleEffectiveDate, roleType},
+		roleBalance, accountRole, "name=A,currency=B,balance=C", "write debts with a minus"}
 )
 
 // column is one column of a table.
@@ -61,14 +64,14 @@ type column struct {
 	heading
 	content
 	role      role
-	chosen    bool // by the user, with --columns
-	guess     bool // its role follows from its position, its cells or a header that is only partly known
-	used      bool // it has a value in some row
-	blamed    bool // it has been reported for holding money
-	explained bool // the amount is calculated from it, or it is the currency of such a column
-	signs     signs
+	chosen    bool   // by the user, with --columns
+	guess     bool   // its role follows from its position, its cells or a header that is only partly known
+	used      bool   // it has a value in some row
+	blamed    bool   // it has been reported as a whole
+	explained bool   // it leads up to the amount, or is the currency of such a column
+	doubt     string // why ignoring it deserves a warning
+	meaning   meaning
 	marks     marks
-	compared  comparison
 }
 
 // layout says what the columns of a table are.
@@ -76,10 +79,10 @@ type layout struct {
 	columns   []column
 	index     [roleCount]int // of the column with each role; -1: none
 	separator byte
-	header    []cell      // nil: the table has none
-	subheader int         // the line of the header's second row; 0: none
-	numbers   [][]float64 // the magnitudes in the sample, by row and column
-	doubt     error       // about the direction, for the user to confirm
+	header    []cell // nil: the table has none
+	subheader int    // the line of the header's second row; 0: none
+	sampled   int    // rows
+	doubt     error  // about the direction, for the user to confirm
 }
 
 func columnLetter(i int) string {
@@ -124,14 +127,12 @@ func (l *layout) positional(k *kind) bool {
 // newLayout works out the columns from the user's choices, the header and a sample of the entries.
 // header is nil if there is none.
 func (t *table) newLayout(header []cell, width int, sample [][]cell) (*layout, error) {
-	l := &layout{header: header, columns: make([]column, width), numbers: make([][]float64, len(sample))}
+	l := &layout{header: header, columns: make([]column, width), sampled: len(sample)}
 	for i := range l.columns {
 		c := &l.columns[i]
 		c.heading, c.content = t.options.readHeading(at(header, i).text), contentOf(sample, i)
 		c.marks = t.marksOf(c.heading)
-		for row, cells := range sample {
-			l.numbers[row] = append(l.numbers[row], t.options.magnitude(at(cells, i)))
-		}
+		c.signs = c.signs && c.first != "" || c.namesSigns()
 	}
 	for r := range l.index {
 		l.index[r] = -1
@@ -143,7 +144,7 @@ func (t *table) newLayout(header []cell, width int, sample [][]cell) (*layout, e
 	if t.kind == accountKind {
 		err = l.checkDebts()
 	} else if !settled[roleAmount] {
-		err = l.checkVAT()
+		err = cmp.Or(l.checkPostings(), l.checkVAT())
 	}
 	if err != nil {
 		return nil, err
@@ -256,7 +257,7 @@ func parseChoices(k *kind, entries []string) (choices []choice, err error) {
 
 // describe fills in what the summary says about the columns.
 func (l *layout) describe(k *kind, choices []choice, s *Summary) {
-	var guessed, readings, fix []string
+	var guessed, readings, fix, doubts []string
 	for _, r := range k.roles {
 		i := l.index[r]
 		if i < 0 || l.header == nil && !l.columns[i].chosen && !l.columns[i].used {
@@ -277,15 +278,9 @@ func (l *layout) describe(k *kind, choices []choice, s *Summary) {
 		if c.role == roleNone && (c.used || c.text != "") {
 			s.Ignored = append(s.Ignored, Column{Letter: columnLetter(i), Header: c.text})
 		}
-	}
-	if l.index[k.money] < 0 {
-		if !slices.Contains(choices, choice{role: roleBalance}) {
-			s.Guess = "no column holds balances, so every account opens with 0. To confirm this, pass --columns balance="
+		if c.doubt != "" {
+			doubts = append(doubts, fmt.Sprintf("%s %s. To confirm this, pass --columns ignore=%s", l.label(i), c.doubt, columnLetter(i)))
 		}
-		return
-	}
-	if guessed == nil {
-		return
 	}
 	reading := strings.Join(readings, " and ")
 	if k == paymentKind {
@@ -295,9 +290,14 @@ func (l *layout) describe(k *kind, choices []choice, s *Summary) {
 		}
 		reading = fmt.Sprintf("%s pays %s the amount in %s", payer, l.label(l.index[roleTo]), l.label(l.index[roleAmount]))
 	}
-	s.Guess = fmt.Sprintf("the header does not clearly name the %s, so %s. To confirm or change this, pass --columns %s",
-		strings.Join(guessed, " or the "), reading, strings.Join(fix, ","))
-	if l.doubt != nil {
-		s.Guess = fmt.Sprintf("%v. As the file is read now, %s", l.doubt, reading)
+	switch {
+	case l.index[k.money] < 0 && !slices.Contains(choices, choice{role: roleBalance}):
+		doubts = append(doubts, "no column holds balances, so every account opens with 0. To confirm this, pass --columns balance=")
+	case l.doubt != nil:
+		doubts = append(doubts, fmt.Sprintf("%v. As the file is read now, %s", l.doubt, reading))
+	case guessed != nil:
+		doubts = append(doubts, fmt.Sprintf("the header does not clearly name the %s, so %s. To confirm or change this, pass --columns %s",
+			strings.Join(guessed, " or the "), reading, strings.Join(fix, ",")))
 	}
+	s.Guess = strings.Join(doubts, "; ")
 }

@@ -76,7 +76,7 @@ func (t *table) marksOf(h heading) (m marks) {
 	last := words[len(words)-1]
 	switch {
 	case t.kind == accountKind && states[last] != "":
-		m.flag = map[bool]verdict{true: proceed, false: stop}[states[last] == states[""]]
+		m.flag = map[bool]verdict{true: proceed, false: stop}[states[last] == stateOf("")]
 	case t.kind == accountKind && !strings.Contains(last, "sperr"):
 	case stopWord.MatchString(last), h.words == "payment block", h.words == "do not pay":
 		m.flag = stop
@@ -107,8 +107,6 @@ func (t *table) judge(c *column, value string) verdict {
 	switch m := &c.marks; {
 	case t.kind == paymentKind && cancelledValue.MatchString(value):
 		return stop
-	case t.kind == accountKind && t.layout.index[roleState] < 0 && stateOf(value) != "" && stateOf(value) != states[""]:
-		return stop
 	case t.kind == paymentKind && c.has(stateWord):
 		return statusOf(value)
 	case m.flag == stop && !noValue.MatchString(value) && statusOf(value) != proceed && (m.onlyFlag || yesValues[value]),
@@ -116,13 +114,15 @@ func (t *table) judge(c *column, value string) verdict {
 		return stop
 	case m.flag == proceed && yesValues[value]:
 		return proceed
+	case t.kind == accountKind && t.layout.index[roleState] < 0 && stateOf(value) != "" && stateOf(value) != stateOf(""):
+		c.doubt = "could be the state of the accounts, and is not applied without --columns state=COLUMN"
 	}
 	return unclear
 }
 
 // checkMark refuses a line whose cell in the ignored column i says that it does not count.
-func (t *table) checkMark(line, i int, c cell, value string) error {
-	col := &t.layout.columns[i]
+func (t *table) checkMark(line, i int, c cell) error {
+	col, value := &t.layout.columns[i], c.word()
 	m := &col.marks
 	if !m.seen || value != m.last {
 		m.differ, m.seen, m.last, m.lastVerdict = m.seen, true, value, t.judge(col, value)
@@ -153,5 +153,5 @@ func (t *table) markFix(i int) string {
 	if t.kind == accountKind {
 		return fmt.Sprintf("write open, frozen or closed in a column named state, then pass --columns ignore=%s. If this is that column, pass --columns state=%[1]s", columnLetter(i))
 	}
-	return "delete it if it is not to be paid, or pay every line with --columns ignore=" + columnLetter(i)
+	return "delete it if it is not to be paid. To pay every line, or to import them as history, pass --columns ignore=" + columnLetter(i)
 }

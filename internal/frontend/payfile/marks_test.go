@@ -17,8 +17,8 @@ func TestLinesThatMayNotCountAreRefused(t *testing.T) {
 		{"Memo,Payee,Amount\n# 7 rent,b:x,1.50\nx,b:x,2", `line 2: "# 7 rent" can be a value`},
 		{"Memo,Payee,Amount\nx,b:x,2\n# rent,b:x,1.50", `line 3: "# rent" can be a value`},
 		{"Memo;Konto;Betrag\nx;b:x;2\n# 7 rent;b:x;1,50", `line 3: "# 7 rent" can be a value`},
-		{withColumns("Anzahlung;Rest", ";100", "30;70"), `column D ("Rest") is the amount minus column C`},
-		{withColumns("Uit te betalen (EUR)", "70"), "could be money"},
+		{withColumns("Anzahlung;Rest", ";100", "30;70"), "may have been paid already"},
+		{withColumns("Uit te betalen (EUR)", "70"), "left to pay"},
 		{withColumns("Bezahlt", "nein", "ja"), `line 3: column C ("Bezahlt"): the line is marked "ja"`},
 		{withColumns("Approved", "x", ""), "line 3: column C (\"Approved\"): the lines differ"},
 		{withColumns("Status", "open", "Queried"), `line 3: column C ("Status"): the lines differ`},
@@ -65,16 +65,11 @@ func TestDebtsAndStatesOfAccounts(t *testing.T) {
 		"Conto;Divisa;Saldo dare\ni:x;EUR;5":             "holds debit balances",
 		"Konto;Währung;Saldo;Gesperrt\ni:x;EUR;5;ja":     "in a column named state",
 		"Konto;Währung;Saldo;Aktiv\ni:x;EUR;5;nein":      "in a column named state",
-		"Konto;Währung;Saldo;Gesperrt\ni:x;EUR;5;nein":   "state=open",
-		"Rekening;Munt;Saldo;Status\ni:x;EUR;5;Actief":   "state=open",
-		"Konto;Waluta;Saldo;Status\ni:x;EUR;5;zamknięte": "state=closed",
+		"Konto;Währung;Saldo;Gesperrt\ni:x;EUR;5;nein":   "i:x 5 0 open",
+		"Rekening;Munt;Saldo;Status\ni:x;EUR;5;Actief":   "i:x 5 0 open",
+		"Konto;Waluta;Saldo;Status\ni:x;EUR;5;zamknięte": "i:x 5 0 closed",
 	} {
-		got := ""
-		if f, err := ReadAccounts(t.Context(), strings.NewReader(text), Options{}, func(a Account) error { got = "state=" + string(a.State); return nil }); err != nil {
-			got = err.Error()
-		} else if f.Close(); f.Problems.Count > 0 {
-			got = f.Problems.First[0].Text
-		}
+		got := imported(strings.NewReader(text), Options{})
 		if !strings.Contains(got, want) {
 			t.Errorf("%q\n got %s\nwant %s", text, got, want)
 		}
@@ -97,7 +92,7 @@ func TestFormatsOfSheets(t *testing.T) {
 		columns []string
 		want    string
 	}{
-		{9, format("D2", `#,##0.00 "€"`), nil, `bad line 2: column D ("Extra"): the column is unknown, and "8" could be money`},
+		{9, format("D2", `#,##0.00 "€"`), nil, "a:x>b:x 9 # 7 rent; guess"},
 		{9, format("D2", "00000"), nil, "a:x>b:x 9 # 7 rent"},
 		{9, hide("C"), nil, `error: column C ("Amount") would be read as the amount, but is hidden`},
 		{9, hide("C"), []string{"amount=C"}, "a:x>b:x 9 #"},

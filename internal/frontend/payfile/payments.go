@@ -34,6 +34,8 @@ type Payment struct {
 	Step      *Step  // comes before the transfer; nil: none
 
 	EffectiveDate string // as 2026-12-31
+	ZonedTime     string // of EffectiveDate, such as "23:00 Z" or "9:15PM +02"; "": the cell has no zone
+	EarlierDates  string // what 0.3.0 may have read as the effective date, separated by spaces
 	Overdraw      bool
 }
 
@@ -55,12 +57,12 @@ type Payments struct {
 	// LastPlace and LastLine are those of the last transfer. They are equal only if every transfer's
 	// place is its line.
 	LastPlace, LastLine int
+	DateDoubt           error // two columns could be the effective date, so no new line may be sent
 
-	amountLabel      string
-	storedDateColumn string
-	entries          spool.Spool
-	dates            dates
-	spans            spans
+	amountLabel string
+	entries     spool.Spool
+	dates       *dates
+	spans       spans
 }
 
 // Close removes the temporary files.
@@ -83,6 +85,8 @@ type paymentReader struct {
 	withoutID Problems
 	longNotes Problems
 	record    spool.Record
+
+	earlierDateColumn int // -1: none
 }
 
 // ReadPayments reads a payment file to its end. Lines that cannot be read are in Summary.Problems.
@@ -95,8 +99,12 @@ func ReadPayments(ctx context.Context, in io.Reader, o Options) (*Payments, erro
 		return nil, err
 	}
 	defer t.close()
-	f.dates = dates{given: o.DateOrder, from1904: t.from1904, seen: map[DateOrder]int{}}
-	r := &paymentReader{Payments: f, table: t, free: freeform{options: &o, header: t.courseHeader}}
+	f.dates = t.dates
+	r := &paymentReader{Payments: f, table: t, free: freeform{options: &o, header: t.courseHeader}, earlierDateColumn: -1}
+	if t.layout != nil {
+		f.amountLabel = t.layout.label(t.layout.index[roleAmount])
+		r.findRivalDates(t.layout)
+	}
 	defer r.ids.close()
 	if err = t.read(ctx, r.readRow); err == nil {
 		err = r.finish()
@@ -131,6 +139,10 @@ func (r *paymentReader) readRow(line row, cells []cell) (err error) {
 	if err != nil {
 		return err
 	}
+	if cells == nil && r.free.notes > 0 {
+		cells, _ = t.cellsOf(line)
+	}
+	t.noteUnusedDates(cells)
 	if p.Line = line.line; p.From != "" {
 		if err := r.addTransfer(&p); err != nil {
 			return err
@@ -143,7 +155,8 @@ func (r *paymentReader) readRow(line row, cells []cell) (err error) {
 		r.Queries++
 	}
 	r.record = p.Append(r.record[:0])
-	return stored(r.entries.Add(r.record))
+	t.failure = errors.Join(t.failure, r.entries.Add(r.record))
+	return nil
 }
 
 func (r *paymentReader) addTransfer(p *Payment) error {
@@ -165,12 +178,11 @@ func (r *paymentReader) addTransfer(p *Payment) error {
 	r.table.totals.add(p.Amount)
 	if p.ID != "" {
 		r.HasIDs = true
+		r.table.failure = r.ids.add(Key(p.ID), p.Line)
 		if r.table.options.EarlierIDs && p.EarlierID != "" && Key(p.EarlierID) != Key(p.ID) {
-			return stored(errors.Join(r.ids.add(Key(p.ID), p.Line), r.ids.add(Key(p.EarlierID), p.Line)))
+			r.table.failure = errors.Join(r.table.failure, r.ids.add(Key(p.EarlierID), p.Line))
 		}
-		return stored(r.ids.add(Key(p.ID), p.Line))
-	}
-	if l := r.table.layout; l != nil && l.index[roleID] >= 0 {
+	} else if l := r.table.layout; l != nil && l.index[roleID] >= 0 {
 		r.withoutID.Add(p.Line, "")
 	}
 	return nil
@@ -217,7 +229,7 @@ func (r *paymentReader) readCells(line row, cells []cell) (p Payment, err error)
 		return p, l.blame(l.index[roleID], err)
 	}
 	reference := get(roleReference)
-	if p.Reference = reference.text; reference.shown != "" && !scientific.MatchString(reference.shown) {
+	if p.Reference = reference.value(); reference.shown != "" && reference.shown != reference.text && !scientific.MatchString(reference.shown) {
 		p.Reference = reference.shown
 	}
 	if i := l.index[roleReference]; i >= 0 && i == len(l.columns)-1 && line.cells == nil && len(cells) > i+1 {
@@ -260,12 +272,6 @@ func oneLine(text string) string {
 func (r *paymentReader) finish() error {
 	l := r.table.layout
 	r.spans = r.table.remarks.spans
-	if l != nil {
-		r.amountLabel, r.storedDateColumn = l.label(l.index[roleAmount]), r.table.storedDateColumn()
-	}
-	if p := r.dates.problem(); p != nil {
-		r.Problems.Add(p.Line, l.label(l.index[r.dates.openRole])+": "+p.Text)
-	}
 	if long := r.longNotes; long.Count > 0 {
 		r.NoteWarning = fmt.Sprintf("%s: notes above %d characters are not stored as references (%d in all, the first in line %d)",
 			l.label(l.index[roleReference]), client.MaxReference, long.Count, long.First[0].Line)
@@ -314,8 +320,8 @@ func (f *Payments) All() iter.Seq2[Payment, error] {
 
 // Append appends the payment to a record of a spool.
 func (p *Payment) Append(r spool.Record) spool.Record {
-	r = p.Amount.append(r).Uint(uint64(p.Line), uint64(p.Place)).Text(p.From, p.To, p.Reference, p.Date, p.ID, p.EarlierID, p.Set, p.Text, p.EffectiveDate).
-		Bool(p.Integer, p.Overdraw, p.Step != nil)
+	r = p.Amount.append(r).Uint(uint64(p.Line), uint64(p.Place)).Text(p.From, p.To, p.Reference, p.Date, p.ID, p.EarlierID, p.Set, p.Text).
+		Text(p.EffectiveDate, p.ZonedTime, p.EarlierDates).Bool(p.Integer, p.Overdraw, p.Step != nil)
 	if s := p.Step; s != nil {
 		r = r.Uint(uint64(s.Fails), uint64(s.Returns)).Text(s.Balance).Bool(s.Live != nil).Uint(uint64(len(s.Live)))
 		for _, n := range s.Live {
@@ -329,7 +335,7 @@ func (p *Payment) Append(r spool.Record) spool.Record {
 func ParsePayment(f *spool.Fields) Payment {
 	p := Payment{Amount: parseStoredAmount(f), Line: int(f.Uint()), Place: int(f.Uint()), From: f.Text(), To: f.Text(),
 		Reference: f.Text(), Date: f.Text(), ID: f.Text(), EarlierID: f.Text(), Set: f.Text(), Text: f.Text(), EffectiveDate: f.Text(),
-		Integer: f.Bool(), Overdraw: f.Bool()}
+		ZonedTime: f.Text(), EarlierDates: f.Text(), Integer: f.Bool(), Overdraw: f.Bool()}
 	if f.Bool() {
 		p.Step = &Step{Fails: int(f.Uint()), Returns: int(f.Uint()), Balance: f.Text()}
 		if f.Bool() {

@@ -127,7 +127,7 @@ func TestRefused(t *testing.T) {
 		{"1 2 3 rent", "expected three fields"},
 		{"1,1,2,3", "set number"},
 		{"from;to;amount\n1;2;1,234", "it can mean 1234 or 1.234"},
-		{"from,to,amount,fee\n1,2,3.00,0.50", "could be money"},
+		{"from,to,amount,payment\n1,2,3.00,0.50", "could be the amount"},
 		{"from,to,amount,betrag\n1,2,3.00,4.00", "could be the amount"},
 		{"from,to,amount (thousands)\n1,2,3", "scaled amounts"},
 		{"Amounts in cents\nfrom,to,amount\n1,2,3", "line 1: the title mentions \"cents\""},
@@ -217,7 +217,7 @@ func (e *endless) Read(b []byte) (int, error) {
 
 func TestLongLineIsRefusedQuickly(t *testing.T) {
 	in := &endless{}
-	_, err := ReadAccounts(t.Context(), io.MultiReader(strings.NewReader("name,currency,balance\n"), in), Options{}, nil)
+	_, err := ReadAccounts(t.Context(), io.MultiReader(strings.NewReader("name,currency,balance\n"), in), Options{})
 	if err == nil || !strings.Contains(err.Error(), "line 2: the line is longer than the limit of 65536 bytes") || in.read > 1<<20 {
 		t.Errorf("%v after %d bytes", err, in.read)
 	}
@@ -239,7 +239,7 @@ func TestAccounts(t *testing.T) {
 		{"name,balance\ni:x,5", "no currency"},
 		{"i:x,EUR,5\ni:x,EUR,6", "line 2: the account already appears on line 1"},
 	} {
-		f, err := ReadAccounts(t.Context(), strings.NewReader(c[0]), Options{}, func(Account) error { return nil })
+		f, err := ReadAccounts(t.Context(), strings.NewReader(c[0]), Options{})
 		if err != nil {
 			t.Errorf("%q: %v", c[0], err)
 			continue
@@ -266,7 +266,7 @@ func FuzzRead(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		if accounts, err := ReadAccounts(t.Context(), strings.NewReader(text), Options{}, func(Account) error { return nil }); err == nil {
+		if accounts, err := ReadAccounts(t.Context(), strings.NewReader(text), Options{}); err == nil {
 			accounts.Close()
 		}
 		file, err := ReadPayments(t.Context(), strings.NewReader(text), Options{})

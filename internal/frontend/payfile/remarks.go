@@ -109,13 +109,13 @@ func (t *table) withTitle(a Amount) Amount {
 
 // claim is a total or a number of rows that a text states, as in "Count: 2".
 type claim struct {
-	line    int
 	amount  Amount
 	isCount bool
 }
 
 var (
 	labelledNumber = regexp.MustCompile(`(\pL[\pL\p{Sc} .()]*)([:=;,|\t" ]*)(?:[A-Z]{3} |\p{Sc} ?)?(-?\d+(?:[.,' \x{a0}]\d+)*)`)
+	sqlFooter      = regexp.MustCompile(`^\W*(\d+) (rows?|row\(s\)|Zeilen?|lignes?)( affected| selected| betroffen| in set.*)?\W*$`)
 	countWords     = setOf("anzahl count number nombre numero aantal liczba pocet antal")
 	entryWords     = setOf("payments transfers transactions records rows lines entries items accounts zahlungen uberweisungen buchungen datensatze zeilen posten " +
 		"positionen konten virements paiements lignes pagos pagamenti betalingen przelewow")
@@ -125,6 +125,9 @@ var (
 // claimsIn returns the totals and counts in a row. Labels with other words, such as "Total hours", are
 // about something else.
 func (t *table) claimsIn(r row) (claims []claim) {
+	if m := sqlFooter.FindStringSubmatch(r.text); m != nil {
+		return []claim{{Amount{Number: m[1]}, true}}
+	}
 	for _, m := range labelledNumber.FindAllStringSubmatch(r.text, -1) {
 		var total, count, entries, other bool
 		for _, word := range wordOrSign.FindAllString(m[1], -1) {
@@ -139,22 +142,25 @@ func (t *table) claimsIn(r row) (claims []claim) {
 			continue // "Batch number 7"
 		}
 		if err == nil && !other && !isYear && (total || count) {
-			claims = append(claims, claim{r.line, a, count || entries && m[3] == strconv.Itoa(t.totals.entries)})
+			claims = append(claims, claim{a, count || entries && m[3] == strconv.Itoa(t.totals.entries)})
 		}
 	}
 	return claims
 }
 
-// checkClaim compares a claim with the entries that have been read.
-func (t *table) checkClaim(c claim, where string) error {
-	switch n := strconv.Itoa(t.totals.entries); {
-	case t.summary.Problems.Count > 0: // the bad lines were not counted
-	case !c.isCount:
-		return t.totals.check(c.amount, where)
-	case strings.Replace(c.amount.Number, ".", "", 1) != n:
-		return fmt.Errorf("this row counts %s entries, but the table has %s: add the missing lines, or correct or delete this row", c.amount.Number, n)
+// checkClaims compares the totals and counts in a row with the entries that have been read.
+func (t *table) checkClaims(r row, where string) {
+	for _, c := range t.claimsIn(r) {
+		switch n := strconv.Itoa(t.totals.entries); {
+		case t.summary.Problems.Count > 0: // the bad lines were not counted
+		case !c.isCount:
+			if err := t.totals.check(c.amount, where); err != nil {
+				t.summary.Problems.Add(r.line, err.Error())
+			}
+		case strings.Replace(c.amount.Number, ".", "", 1) != n:
+			t.summary.Problems.Add(r.line, fmt.Sprintf("this row counts %s entries, but the table has %s: add the missing lines, or correct or delete this row", c.amount.Number, n))
+		}
 	}
-	return nil
 }
 
 var (
@@ -188,19 +194,12 @@ func (t *table) hasAccounts(cells []cell) bool {
 // finishRemarks reads the footers, and makes the checks that need all entries.
 func (t *table) finishRemarks() {
 	m := &t.remarks
-	check := func(claims []claim, where string) {
-		for _, c := range claims {
-			if err := t.checkClaim(c, where); err != nil {
-				t.summary.Problems.Add(c.line, err.Error())
-			}
-		}
-	}
 	for _, r := range t.top {
-		check(t.claimsIn(r), "below")
+		t.checkClaims(r, "below")
 	}
 	for _, r := range t.footers {
 		t.skip(r, "footer")
-		check(t.claimsIn(r), "above")
+		t.checkClaims(r, "above")
 		m.spans.add(0, r.line, t.currenciesIn(r.line, "footer", r.text))
 	}
 	if !m.commentUsed {

@@ -4,7 +4,6 @@ package payfile
 // decide first, and the form of the cells settles what they leave open.
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -36,7 +35,8 @@ func (t *table) assignRoles(l *layout, settled [roleCount]bool) error {
 		}
 	}
 	if t.kind == paymentKind {
-		return cmp.Or(t.checkDirection(l), l.explainAmount())
+		t.classifyNumbers(l)
+		return t.checkDirection(l)
 	}
 	if l.header == nil && len(t.choices) == 0 {
 		l.assign(3, roleCreditLine)
@@ -90,11 +90,13 @@ func (t *table) assignByHeader(l *layout, r role) error {
 	if best == nil {
 		return nil
 	}
-	if last := best[len(best)-1]; r == roleAmount && len(best) > 1 && l.columns[last].isFinal() && slices.Contains(l.termsOf(last), best[0]) {
+	last := best[len(best)-1]
+	rivalsLast := func(i int) bool { return i != last && max(l.columns[i].finality(), 1) >= l.columns[last].finality() }
+	if r == roleAmount && l.numbersBefore(last) != nil && !slices.ContainsFunc(best, rivalsLast) { // Amount, Fee, Payout
 		best = []int{last}
 	}
 	onlyNames := r.isAccount() && !slices.ContainsFunc(best, func(i int) bool { return !l.columns[i].holdsNames() }) // see replaceNames
-	if len(best) > 1 && !onlyNames && r != roleReference && r != roleDate && r != roleCurrency {
+	if len(best) > 1 && !onlyNames && r != roleReference && r != roleDate && r != roleCurrency && r != roleType {
 		return l.either(r, best)
 	}
 	l.assign(best[0], r)
@@ -157,8 +159,11 @@ func (t *table) replaceNames(l *layout) error {
 	})
 	for _, i := range named {
 		r := l.columns[i].role
-		// Different people do not have the same account.
-		found := slices.DeleteFunc(t.candidates(l, r), func(j int) bool { return l.columns[j].constant && !l.columns[i].constant })
+		// Different people do not have the same account. That never chooses between two numbers.
+		found := t.candidates(l, r)
+		if len(found) == 1 || slices.ContainsFunc(found, func(j int) bool { return l.columns[j].form != formInteger }) {
+			found = slices.DeleteFunc(found, func(j int) bool { return l.columns[j].constant && !l.columns[i].constant })
+		}
 		switch {
 		case len(found) == 2 && len(named) == 2 && !slices.ContainsFunc(named, func(j int) bool { return !slices.Contains(found, j+1) }):
 			l.take(i+1, r) // Payer, Account, Payee, Account
@@ -201,7 +206,8 @@ func (t *table) missingRoles(l *layout, settled [roleCount]bool) (missing []role
 // columns that are left if there are just enough, or else to those whose cells fit.
 func (t *table) assignMissing(l *layout, settled [roleCount]bool) error {
 	missing, places := t.missingRoles(l, settled)
-	if slices.Equal(missing, []role{roleBalance}) && places == nil && l.index[roleCurrency] >= 0 && l.where(column.couldBeBalance) == nil {
+	listed := l.index[roleName] >= 0 && (l.index[roleCurrency] >= 0 || l.index[roleType] >= 0)
+	if listed && slices.Contains(missing, roleBalance) && places == nil && l.where(column.couldBeBalance) == nil {
 		return nil // a list of new accounts
 	}
 	if places == nil {
@@ -249,7 +255,7 @@ func (t *table) assignByCells(l *layout, r role, missing []role) error {
 		other := slices.IndexFunc(possible, func(i int) bool { return !slices.Contains(found, i) })
 		if len(found) == 1 && other >= 0 && (l.columns[found[0]].form != formName || l.columns[found[0]].has(unknownWord)) {
 			found = []int{min(found[0], possible[other]), max(found[0], possible[other])}
-		} else if len(found) == 1 && len(l.numbers) > 1 && l.columns[found[0]].constant && l.columns[found[0]].form != formName {
+		} else if len(found) == 1 && l.sampled > 1 && l.columns[found[0]].constant && l.columns[found[0]].form != formName {
 			found = nil // one number in every line is more likely a code
 		}
 	case r.isMoney():
@@ -343,6 +349,7 @@ func (t *table) checkDirection(l *layout) error {
 		return fmt.Errorf("%s could be the payer or the payee's account: %s and --columns to=%s, or else pass --columns from=%[3]s", l.label(from), passFrom, columnLetter(from))
 	case payee.has(payeeWord|payeeHint) || payee.has(payeeSmall) && payer.has(payerSmall):
 	case amount.isFinal() && isBusiness && (amount.has(wageWord) || amount.isNet() && (amount.due || payer.has(payerParty))):
+	case payer.has(payerParty) && payee.has(payeeParty) && (amount.isPrice() && !amount.guess || strings.Contains(payer.words, "soll")):
 	case t.options.From != "": // every line has to name that payer
 	case t.options.CanConfirm:
 		l.doubt = l.whoPays(min(from, to), max(from, to))

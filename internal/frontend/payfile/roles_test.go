@@ -17,15 +17,19 @@ var fromShop = Options{From: "shop:eur"}
 // imported reads a file of accounts, and returns its accounts or its first problem.
 func imported(in io.Reader, o Options) string {
 	var out []string
-	f, err := ReadAccounts(context.Background(), in, o, func(a Account) error {
-		out = append(out, fmt.Sprint(a.Name, " ", a.Balance, " ", a.CreditLine, " ", a.State))
-		return nil
-	})
+	f, err := ReadAccounts(context.Background(), in, o)
 	if err != nil {
 		return "error: " + err.Error()
 	}
-	if f.Close(); f.Problems.Count > 0 {
+	defer f.Close()
+	if f.Problems.Count > 0 {
 		return "bad " + f.Problems.First[0].Error()
+	}
+	for a := range f.All() {
+		out = append(out, fmt.Sprint(a.Name, " ", a.Balance, " ", a.CreditLine, " ", a.State))
+	}
+	if strings.Contains(f.Guess, "could be the state") {
+		out = append(out, f.Guess)
 	}
 	return strings.Join(out, "; ")
 }
@@ -123,7 +127,7 @@ func TestAmountBesideAnOpenBalanceOrQuantityIsRefused(t *testing.T) {
 func TestStateOrCreditLineUnderAnUnknownHeaderIsNotDropped(t *testing.T) {
 	for text, want := range map[string]string{
 		"name,currency,balance,credit_line,flag\nz:x,EUR,1.00,5.00,frozen": "z:x 1.00 5.00 frozen",
-		"name,currency,balance,flag\ny:x,EUR,1,\nz:x,EUR,1,no_debits":      "--columns state=D",
+		"name,currency,balance,flag\ny:x,EUR,1,\nz:x,EUR,1,no_debits":      `z:x 1 0 open; column D ("flag") could be the state`,
 		"name;currency;balance;line\nz:x;EUR;1;500":                        "--columns credit_line=D",
 		"name;currency;balance;account floor\nz:x;EUR;1;500.00":            "--columns credit_line=D",
 		"name;currency;balance;bank credit\nz:x;EUR;1;500":                 "--columns credit_line=D",
@@ -211,8 +215,7 @@ func TestTemplatesAndCalculationsAreRead(t *testing.T) {
 		{"Payee,Invoice currency,Invoice amount,Rate,Amount EUR\na:x,USD,13.75,1.1,12.50", paid + " EUR"},
 	})
 	wantChoice(t, fromShop, [][]string{
-		{"Payee,Commission,Refunds,Payout\na:x,1.50,1.00,12.50", paid, "shop:eur>a:x 1.50"},
-		{"Payee,Deposit,Rest,Total\na:x,2.50,10.00,12.50", paid, "shop:eur>a:x 10.00"},
+		{"Payee,Deposit,Rest,Total\na:x,2.50,10.00,12.50", paid},
 	})
 }
 

@@ -81,7 +81,7 @@ func (t *table) isUnused(cells []cell) bool {
 		case col.role == roleTo || col.role == roleName:
 			return false
 		case isNumber(c.text) && !strings.ContainsAny(c.text, "123456789"), c.text == "-":
-		case col.role.isMoney(), c.text != at(t.previous, i).text && !(allDigits(c.text) && col.role != roleFrom && (col.isCounter() || col.counts)):
+		case col.role.isMoney(), c.text != at(t.previous, i).text && !(allDigits(c.text) && col.role != roleFrom && (col.isCounter() || t.layout.numbersRows(i))):
 			return false
 		}
 	}
@@ -201,33 +201,12 @@ func (t *table) checkShape(cells []cell) error {
 	if l.separator == ' ' && len(cells) != len(l.columns) && l.header != nil && (len(cells) > len(l.columns) || l.columns[len(cells)].role != roleReference && l.columns[len(cells)].role != roleCurrency) {
 		return fmt.Errorf("the line has %d values, but the header has %d: separate the columns with commas or tabs", len(cells), len(l.columns))
 	}
-	for i, c := range cells {
-		switch {
-		case c.text == "":
-		case i >= len(l.columns) && (t.kind == accountKind || isNumber(c.text)):
+	for _, c := range cells[min(len(cells), len(l.columns)):] {
+		if c.text != "" && t.kind == accountKind || isNumber(c.text) {
 			return fmt.Errorf("the line has %d fields, but the table has %d columns: %s is in no column", len(cells), len(l.columns), quote(c.text))
-		case i < len(l.columns):
-			col := &l.columns[i]
-			if col.used = true; col.role == roleNone && !col.blamed && t.couldBeMoney(col, c) {
-				col.blamed = true
-				return l.blame(i, t.otherMoney(i, c))
-			}
 		}
 	}
 	return nil
-}
-
-// otherMoney is the error for a value in the ignored column i that could be money.
-func (t *table) otherMoney(i int, c cell) error {
-	l := t.layout
-	choose := l.offer(t.kind.money, slices.DeleteFunc([]int{l.index[t.kind.money], i}, func(j int) bool { return j < 0 }))
-	if l.columns[i].looksPayable() {
-		return fmt.Errorf("this column could be the %s too: choose one with %s", t.kind.money, choose)
-	}
-	if t.kind == accountKind {
-		choose = fmt.Sprintf("--columns credit_line=%s, or leave it out with --columns ignore=%[1]s", columnLetter(i))
-	}
-	return fmt.Errorf("the column is unknown, and %s could be money: choose with %s", quote(c.text), choose)
 }
 
 // isSplitNumber reports whether the amount at index i and the next cell may be one number with a comma.
@@ -250,30 +229,41 @@ func (t *table) isSplitNumber(cells []cell, i int) bool {
 	return true
 }
 
-// couldBeMoney reports whether a value in an ignored column may be the amount that the user means. In
-// a table of payments whose amount column is certain, whole numbers are taken for codes, unless
-// their header or number format says otherwise.
-func (t *table) couldBeMoney(c *column, value cell) bool {
-	money, text := t.layout.column(t.kind.money), value.text
-	if c.chosen || money.chosen || c.explained || !isNumber(text) || formOf(value) == formText {
-		return false
+// checkMoney refuses a number in the ignored column i if the headers leave open that it is the money
+// that the user means. Beside a clear amount, decimals under an unknown header only get a warning.
+func (t *table) checkMoney(i int, value cell) error {
+	l := t.layout
+	c, money := &l.columns[i], l.column(t.kind.money)
+	if c.chosen || money.chosen || c.explained || !isNumber(value.text) || formOf(value) == formText {
+		return nil
 	}
-	if allDigits(text) && (c.counts || c == &t.layout.columns[0] && c.text == "" && c.form == formInteger) && !money.guess && !c.looksPayable() {
-		return false // row numbers
+	decimal, refuse := !allDigits(value.text) || showsMoney(value), false
+	switch {
+	case !decimal && l.numbersRows(i) && !money.guess && !c.looksPayable():
+	case c.namesOtherThing(): // in a file of accounts, a credit line can hide under such a header too
+		refuse = t.kind == accountKind && (c.words == "line" || c.has(payeeHint) && !c.has(idWord|numberWord|accountWord) ||
+			!c.has(otherWord|dateWord) && formOf(value) == formDecimal && !strings.ContainsAny(value.text, " -"))
+	case t.kind == paymentKind && c.has(balanceWord|limitWord|otherWord|payerWord|payeeWord):
+	case t.kind == accountKind || money.guess || c.text == "" || c.due:
+		refuse = true
+	case money.due && money.has(amountHint) && !c.has(amountWord): // "Net à payer" includes the other columns of a payroll
+	case c.has(amountWord | amountHint), c.isPrice() && !money.has(amountWord), decimal && (c.isGross() || c.isNet() || !c.has(unknownWord)):
+		refuse = true
+	case decimal:
+		c.doubt = "could be money, and is not paid"
 	}
-	if c.namesOtherThing() { // in a file of accounts, a credit line can hide under such a header too
-		return t.kind == accountKind && (c.words == "line" || c.has(payeeHint) && !c.has(idWord|numberWord|accountWord) || !c.has(otherWord|dateWord) && formOf(value) == formDecimal && !strings.ContainsAny(text, " -"))
+	if !refuse {
+		return nil
 	}
-	if t.kind == paymentKind && c.has(balanceWord|limitWord|otherWord|payerWord|payeeWord) {
-		return false
+	if t.kind == accountKind && !c.looksPayable() {
+		return fmt.Errorf("the column is unknown, and %s could be money: choose with --columns credit_line=%s, or leave it out with --columns ignore=%[2]s", quote(value.text), columnLetter(i))
 	}
-	if t.kind == accountKind || money.guess || c.text == "" || c.due {
-		return true
-	}
-	if money.due && money.has(amountHint) && !c.has(amountWord) { // "Net à payer" already includes the other columns of a payroll
-		return false
-	}
-	return !allDigits(text) || showsMoney(value) || c.has(amountWord|amountHint) || c.isPrice() && !money.has(amountWord)
+	return fmt.Errorf("this column could be the %s too: choose one with %s", t.kind.money, l.offer(t.kind.money, slices.DeleteFunc([]int{l.index[t.kind.money], i}, func(j int) bool { return j < 0 })))
+}
+
+// numbersRows reports whether column i has whole numbers and comes before the payee or name.
+func (l *layout) numbersRows(i int) bool {
+	return l.columns[i].form == formInteger && i < max(l.index[roleTo], l.index[roleName])
 }
 
 // amount reads the cell of a role, with the units that its header, its row and the titles give.
@@ -344,9 +334,6 @@ func (s *totals) add(a Amount) {
 	s.unscaled = s.unscaled || a.Scale == Major
 	s.all.Add(&s.all, n)
 	s.sinceLast.Add(&s.sinceLast, n)
-	if s.byCurrency == nil {
-		s.byCurrency = map[string]*big.Int{}
-	}
 	if s.byCurrency[a.Currencies] == nil && len(s.byCurrency) < 1000 {
 		s.byCurrency[a.Currencies] = new(big.Int)
 	}
@@ -395,9 +382,7 @@ func (t *table) readTotal(r row, cells []cell) (isTotal bool, err error) {
 	}
 	if labelled && errors.Is(err, errEmpty) { // the sum is in another column, or a formula has no stored value
 		err = nil
-		for _, c := range t.claimsIn(t.withoutIgnoredNumbers(r, cells)) {
-			err = errors.Join(err, t.checkClaim(c, "above"))
-		}
+		t.checkClaims(t.withoutIgnoredNumbers(r, cells), "above")
 	}
 	if err != nil {
 		return labelled, err

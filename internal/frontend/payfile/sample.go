@@ -69,20 +69,28 @@ type content struct {
 	form     form
 	first    string // the first value
 	constant bool   // every row has that value
-	counts   bool   // the rows are numbered in it, from 0 or 1
+	signs    bool   // all values are marks such as Dr and Cr
+	sparse   bool   // some rows are empty or zero
+	signed   bool   // a good part of the rows are negative
 }
 
 func contentOf(sample [][]cell, i int) content {
 	var n [formCount]int
-	c := content{constant: true, counts: len(sample) > 1}
-	for row, cells := range sample {
+	c := content{constant: true, signs: true}
+	negative := 0
+	for _, cells := range sample {
 		value := at(cells, i)
 		if n[formOf(value)]++; c.first == "" {
 			c.first = value.text
 		}
 		c.constant = c.constant && value.text == at(sample[0], i).text
-		c.counts = c.counts && (c.first == "0" && value.text == strconv.Itoa(row) || c.first == "1" && value.text == strconv.Itoa(row+1))
+		c.signs = c.signs && (value.text == "" || signValues[value.word()])
+		c.sparse = c.sparse || !strings.ContainsAny(value.text, "123456789")
+		if a, _ := (&Options{}).amountOf(value); a.Negative() {
+			negative++
+		}
 	}
+	c.signed = negative > len(sample)/4
 	accounts, others := n[formName]+n[formWord]+n[formInteger], n[formDecimal]+n[formText]
 	switch {
 	case n[formName] > 0 && accounts >= others:

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/big"
 	"slices"
 	"strings"
 
@@ -102,6 +103,9 @@ type Summary struct {
 	Guess       string    // a warning if the header leaves a column's role open; else ""
 	Skipped     []Problem // the first titles, totals and footers
 	Problems    Problems
+	// UnusedDates has the oldest date of each column of dates, by its letter. It is empty if the header
+	// or the user has settled which column has the effective dates.
+	UnusedDates map[string]string
 }
 
 // table reads the rows of a file up to its header, and splits those below it.
@@ -112,6 +116,7 @@ type table struct {
 	source  func() (row, error)
 	summary *Summary
 	close   func()
+	failure error // of a temporary file; it ends the reading
 
 	queue        []row                 // rows that were read ahead
 	comments     []row                 // before the layout was known; they may turn out to be rows
@@ -123,7 +128,7 @@ type table struct {
 	remarks      remarks
 	top          []row // the titles
 	hasUnits     bool  // some entry is not a whole amount between founding accounts
-	from1904     bool
+	dates        *dates
 	started      bool  // a row below the header has been read
 	footers      []row // text that is a footer unless entries follow it
 	totals       totals
@@ -155,8 +160,8 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 			t.footers = nil
 			err = entry(r, cells)
 		}
-		if failed := (*storageError)(nil); errors.As(err, &failed) || ctx.Err() != nil {
-			return cmp.Or(ctx.Err(), err)
+		if err := cmp.Or(ctx.Err(), t.failure); err != nil {
+			return err
 		}
 		if t.started = true; err != nil {
 			if t.notUnicode && centralEuropean.MatchString(r.text) {
@@ -167,27 +172,21 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 	}
 	t.finishRemarks()
 	if t.layout != nil {
-		t.checkSigns()
 		t.checkMixedMarks()
-		t.checkOpenAmounts()
+		if p := t.dates.open; p != nil && len(t.dates.seen) != 1 { // no other date shows the order
+			t.summary.Problems.Add(p.Line, t.layout.label(t.layout.index[t.dates.openRole])+": "+p.Text)
+		}
 		t.layout.describe(t.kind, t.choices, t.summary)
 	}
 	return nil
 }
 
-// storageError is a failure to keep an entry, as opposed to a fault of the entry.
-type storageError struct{ error }
-
-func stored(err error) error {
-	if err == nil {
-		return nil
-	}
-	return &storageError{err}
-}
-
 // openTable recognises the format of a file and reads it up to its header. Call close afterwards.
 func openTable(ctx context.Context, in io.Reader, k *kind, o *Options, s *Summary) (_ *table, err error) {
 	t := &table{kind: k, options: o, summary: s, close: func() {}, hasUnits: k == accountKind}
+	s.UnusedDates = map[string]string{}
+	t.totals.byCurrency = map[string]*big.Int{}
+	t.dates = &dates{given: o.DateOrder, seen: map[DateOrder]int{}}
 	if o.From != "" {
 		if o.From, err = parseAccount(cell{text: o.From}); err != nil {
 			return nil, fmt.Errorf("--from: %w", err)

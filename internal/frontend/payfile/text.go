@@ -36,6 +36,17 @@ type cell struct {
 	quoted bool
 }
 
+// value returns the text of an optional cell, which SQL tools export as NULL if it is empty.
+func (c cell) value() string {
+	if c.text == "NULL" || c.text == `\N` {
+		return ""
+	}
+	return c.text
+}
+
+// word returns a cell in the form in which it is compared with known words.
+func (c cell) word() string { return strings.TrimRight(fold(c.text), ".!") }
+
 // textRows reads rows from UTF-8 text whose lines end with LF, CRLF or CR.
 type textRows struct {
 	in          *bufio.Reader

@@ -110,7 +110,7 @@ func (t *table) namesTwoColumns(cells []cell) bool {
 			return r == want
 		})
 	}
-	return has(roleAmount) && (t.options.From != "" || t.directions(cells) == ">") || has(roleName) && has(roleCurrency)
+	return has(roleAmount) && (t.options.From != "" || t.directions(cells) == ">") || has(roleName) && (has(roleCurrency) || has(roleType))
 }
 
 // directions returns which of some cells name the payer (<) and the payee (>), in their order.

@@ -15,7 +15,7 @@ type sense uint32
 const (
 	payerWord  sense = 1 << iota
 	payerHint        // also has other meanings: source
-	payerSmall       // a preposition that is also a filler or a letter: de, a
+	payerSmall       // counts only beside its opposite: de, dr
 	payerParty       // says who usually pays, not which way money goes: employer
 	payeeWord
 	payeeHint
@@ -46,80 +46,82 @@ const (
 
 // vocabulary has the words of English, German, French, Spanish, Italian, Portuguese, Dutch, Polish,
 // Czech and the Nordic languages, and the element names of ISO 20022, in lower case without accents.
-var vocabulary = func() map[string]sense {
-	all := map[string]sense{}
-	for s, words := range map[sense]string{
-		payerWord: `from payer payor sender debtor dbtr remitter originator ordering orderer drawer debited
+var vocabulary = byWord(map[sense]string{
+	payerWord | fillerWord: "payer", // also as in "à payer"
+	payerWord: `from payor sender debtor dbtr remitter originator ordering orderer drawer debited
 			von auftraggeber zahler absender zahlungspflichtiger zahlungspflichtige schuldner debitor belastung
 			debiteur payeur emetteur expediteur donneur debiter ordenante pagador remitente deudor emisor
 			ordinante mittente debitore pagatore pagante addebito remetente devedor ordenador
 			betaler opdrachtgever afzender verzender nadawca nadawcy platnik platnika zleceniodawca zleceniodawcy platce odesilatel
 			fran fra avsandare betalare afsender avsender maksaja отправитель плательщик`,
-		payerHint:  "source src debit origin quelle quell origen origine origem cargo debito bron",
-		payerSmall: "de da van od z desde depuis",
-		payerParty: "employer arbeitgeber employeur empleador werkgever soll buyer kaufer",
-		payeeWord: `to payee receiver recipient creditor cdtr beneficiary credited
+	payerHint:  "source src debit origin quelle quell origen origine origem cargo debito bron",
+	payerSmall: "de da van od z desde depuis dr dare debe",
+	payerParty: "employer arbeitgeber employeur empleador werkgever soll buyer kaufer",
+	payeeWord: `to payee receiver recipient creditor cdtr beneficiary credited
 			an nach empfanger empfaenger begunstigter begunstigte beguenstigter glaubiger kreditor gutschrift
 			beneficiaire destinataire crediteur creancier crediter vers beneficiario destinatario acreedor receptor
 			creditore accredito ricevente credor favorecido recebedor naar ontvanger begunstigde
 			odbiorca odbiorcy beneficjent prijemce till til mottagare modtager mottaker saaja получатель`,
-		payeeHint:  "destination dest dst target credit ziel destino destinazione abono credito bestemming",
-		payeeSmall: "a para aan do",
-		payeeParty: "employee mitarbeiter arbeitnehmer salarie empleado dipendente werknemer vendor supplier lieferant fournisseur proveedor fornitore haben seller merchant",
-		amountWord: `amount amt betrag montant importe monto importo ammontare montante quantia bedrag kwota castka
+	payeeHint:  "destination dest dst target credit ziel destino destinazione abono credito bestemming",
+	payeeSmall: "a para aan do cr avere haber",
+	payeeParty: "employee mitarbeiter arbeitnehmer salarie empleado dipendente werknemer vendor supplier lieferant fournisseur proveedor fornitore haben seller merchant",
+	amountWord: `amount amt betrag montant importe monto importo ammontare montante quantia bedrag kwota castka
 			belopp belob belop summa maara сумма`,
-		amountWord | wageWord: "payout auszahlung",
-		amountHint:            "sum value total net netto neto nett summe wert umsatz somme valeur cantidad valor valore somma price preis",
-		amountHint | wageWord: "salary wage wages gehalt lohn salaire salario stipendio salaris",
-		currencyWord:          "currency ccy cur curr wahrung waehrung wkz whg devise monnaie moneda divisa moeda valuta munt munteenheid waluta mena valuutta unit einheit валюта",
-		referenceWord: `reference ref remittance rmt ustrd unstructured purpose verwendungszweck zweck vwz referenz libelle motif communication
+	amountWord | wageWord: "payout auszahlung",
+	amountHint:            "sum value total net netto neto nett summe wert umsatz somme valeur cantidad valor valore somma price preis",
+	amountHint | wageWord: "salary wage wages gehalt lohn salaire salario stipendio salaris",
+	currencyWord:          "currency ccy cur curr wahrung waehrung wkz whg devise monnaie moneda divisa moeda valuta munt munteenheid waluta mena valuutta unit einheit валюта",
+	referenceWord: `reference ref remittance rmt ustrd unstructured purpose verwendungszweck zweck vwz referenz libelle motif communication
 			referencia concepto causale riferimento omschrijving mededeling kenmerk referentie tytul tytulem referens viite назначение`,
-		noteWord: `note notes memo description desc comment comments message remark remarks narrative details text subject reason
+	noteWord: `note notes memo description desc comment comments message remark remarks narrative details text subject reason
 			notiz bemerkung kommentar beschreibung betreff mitteilung commentaire remarque objet nota descripcion
 			comentario descrizione descricao opmerking opis zprava meddelande besked melding viesti`,
-		dateWord:    "date dt datum wertstellung termin fecha data dato paivamaara дата",
-		idWord:      "id uuid identifier identifiant identificador identificativo kennung",
-		accountWord: "account acct acc accnt konto kto compte cuenta conto conta rekening rachunek ucet tili wallet iban счет",
-		nameWord:    "name nm nom nombre nome naam nazwa namn navn",
-		numberWord:  "number no nr num nummer numero numer n code pos position row line zeile lfd",
-		balanceWord: "balance bal saldo kontostand guthaben bestand solde balans остаток",
-		limitWord: `limit overdraft creditline dispo dispokredit kreditlinie kreditrahmen kreditlimit uberziehung rahmen
+	dateWord:    "date dt datum wertstellung termin fecha data dato paivamaara дата",
+	idWord:      "id uuid identifier identifiant identificador identificativo kennung",
+	accountWord: "account acct acc accnt konto kto compte cuenta conto conta rekening rachunek ucet tili wallet iban счет",
+	nameWord:    "name nm nom nombre nome naam nazwa namn navn",
+	numberWord:  "number no nr num nummer numero numer n code pos position row line zeile lfd",
+	balanceWord: "balance bal saldo kontostand guthaben bestand solde balans остаток",
+	limitWord: `limit overdraft creditline dispo dispokredit kreditlinie kreditrahmen kreditlimit uberziehung rahmen
 			decouvert limite descubierto fido scoperto kredietlimiet limiet`,
-		stateWord:      "state status zustand etat statut estado stato",
-		multiplierWord: "thousand thousands k tsd tausend teur keur kusd tchf milliers miles migliaia million millions mio millionen micros millis mills millicents",
-		otherWord: `gross brutto brut bruto lordo tax vat steuer mwst ust tva iva deductions abzuge hours stunden rate percent
+	stateWord:      "state status zustand etat statut estado stato",
+	multiplierWord: "thousand thousands k tsd tausend teur keur kusd tchf milliers miles migliaia million millions mio millionen micros millis mills millicents",
+	otherWord: `gross brutto brut bruto lordo tax vat steuer mwst ust tva iva deductions abzuge hours stunden rate percent
 			quantity menge anzahl available held zip postcode plz phone telefon bic swift blz bank agt agent year jahr month monat
 			birth geburt kostenstelle ultimate ultmt address adresse email`,
-		fillerWord: `of the in for by s der des die du d l la le del della di en em w pay paid payment transfer transaction txn tx trx
-			zahlung zahlungs uberweisung uberweisungs buchung buchungs ausfuhrung ausfuhrungs paiement virement payer ordre pago pagar pagamento
+	fillerWord: `of the in for by s der des die du d l la le del della di en em w pay paid payment transfer transaction txn tx trx
+			zahlung zahlungs uberweisung uberweisungs buchung buchungs ausfuhrung ausfuhrungs paiement virement ordre pago pagar pagamento
 			bonifico betaling przelewu instd instr instructed reqd requested exctn execution booking due inf info information party customer
 			opening initial anfangs start eroffnungs current end units iso ausgezahlt
 			othr pmt esecuzione ejecucion execucao uitvoering uitvoerings realizacji wykonania`,
-	} {
-		for word := range strings.FieldsSeq(words) {
-			all[word] |= s
-		}
-	}
-	return all
-}()
+})
 
 // phrases are replaced before a header is split into words.
 var phrases = strings.NewReplacer("end to end", "", "endtoend", "", "credit line", "limit", "credit limit", "limit", "line of credit", "limit",
 	"ligne de credit", "limit", "limite de credit", "limit ", "linea de credito", "limit", "a payer", "", "to pay", "", "paid by", "payer",
 	"value date", "date", "date de valeur", "date", "fecha valor", "date", "data valuta", "date", "valutadatum", "date",
-	"cost center", "kostenstelle", "cost centre", "kostenstelle")
+	"cost center", "kostenstelle", "cost centre", "kostenstelle",
+	" dr a c", " debit account", " cr a c", " credit account", " dr acc", " debit acc", " cr acc", " credit acc", " dr ledger", " debit account", " cr ledger", " credit account")
 
 var unitHeaders = setOf("unit einheit")
 
 var totalWords = setOf("total totals subtotal sum summe gesamt gesamtsumme gesamtbetrag zwischensumme endsumme insgesamt ergebnis gesamtergebnis " +
 	"totale totaal totalt totaux somme suma soma razem celkem summa yhteensa итого")
 
-func setOf(words string) map[string]bool {
-	set := map[string]bool{}
-	for word := range strings.FieldsSeq(words) {
-		set[word] = true
+func setOf(words string) map[string]bool { return byWord(map[bool]string{true: words}) }
+
+// byWord turns lists of words into a map from each word to the key of its list.
+func byWord[K comparable](lists map[K]string) map[string]K {
+	all := map[string]K{}
+	for key, words := range lists {
+		for word := range strings.FieldsSeq(words) {
+			if other, ok := all[word]; ok && other != key {
+				panic("two lists have the word " + word)
+			}
+			all[word] = key
+		}
 	}
-	return set
+	return all
 }
 
 var plainLetters = strings.NewReplacer("ß", "ss", "ł", "l", "ø", "o", "æ", "ae")
@@ -175,7 +177,7 @@ func (o *Options) readHeading(text string) heading {
 	}
 	h.words = strings.Join(wordOrSign.FindAllString(fold(camelCase.ReplaceAllString(text, "$1 $2")), -1), " ")
 	h.due = h.is(dueHeader)
-	for word := range strings.FieldsSeq(phrases.Replace(strings.Join(words, " "))) {
+	for word := range strings.FieldsSeq(phrases.Replace(" " + strings.Join(words, " "))) {
 		h.senses |= senseOf(word, &h.unit)
 	}
 	return h
@@ -246,10 +248,11 @@ func paymentRole(h heading, sample string) (role, int) {
 		}
 		return rank(rankLikely)
 	}
-	if r := termRole(h); r != roleNone {
-		return r, rankSure
-	}
 	switch {
+	case h.is(effectiveHeader):
+		return roleEffectiveDate, rankSure
+	case h.words == "overdraw":
+		return roleOverdraw, rankSure
 	case h.has(otherWord) && !h.has(accountWord), h.has(balanceWord | limitWord | stateWord):
 		// "Payee bank" is used only for want of a better column, but then never as the payer.
 		if h.has(payer) != h.has(payee) && !h.has(amountWord|amountHint) {
@@ -292,12 +295,16 @@ func paymentRole(h heading, sample string) (role, int) {
 }
 
 // accountRole is paymentRole for a file of accounts.
-func accountRole(h heading, _ string) (role, int) {
+func accountRole(h heading, sample string) (role, int) {
 	rank := rankSure
 	if h.has(unknownWord) {
 		rank = rankGuess
 	}
 	switch {
+	case h.is(effectiveHeader):
+		return roleEffectiveDate, rankSure
+	case h.is(typeHeader) && !commonCodes[sample]:
+		return roleType, rankSure
 	case h.has(otherWord | dateWord):
 	case h.has(limitWord), h.senses == payeeHint && strings.EqualFold(h.text, "credit"):
 		return roleCreditLine, rank

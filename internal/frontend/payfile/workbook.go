@@ -37,7 +37,7 @@ func (t *table) openSheet(in io.Reader) error {
 	if err != nil {
 		return err
 	}
-	t.close, t.from1904 = book.Close, book.Uses1904()
+	t.close, t.dates.from1904 = book.Close, book.Uses1904()
 	if t.summary.Sheet, t.summary.OtherSheets, err = t.chooseSheet(book); err != nil {
 		return err
 	}
@@ -179,7 +179,7 @@ func (t *table) checkSheetRow(r row) (skip bool, err error) {
 		role := l.columns[i].role
 		counts = counts || role.isAccount() && (c.Uncalculated || isAccount(strings.ToLower(r.cells[i].text)) && !isTotalLabel(r.cells[i]))
 		switch { // an ignored column matters only if a number in it would be refused
-		case role == roleNone && !(c.Uncalculated && c.Stored == "" && t.couldBeMoney(&l.columns[i], cell{text: "2"})):
+		case role == roleNone && !(c.Uncalculated && c.Stored == "" && t.checkMoney(i, cell{text: "2"}) != nil):
 		case c.Mixed:
 			return false, l.blame(i, fmt.Errorf("part of %s is struck through or raised: delete the part that does not count", quote(c.Stored)))
 		case c.Boolean && role.isAccount():

@@ -81,10 +81,11 @@ func TestWhatASheetStrikesOrHidesIsRefused(t *testing.T) {
 	strike := excelize.Font{Strike: true}
 	checkEdits(t, map[string][]bookEdit{
 		firstRefused + `column C ("amount"): part of`:         {setRuns("C2", "120", strike, " 100"), setRuns("C2", "120", excelize.Font{VertAlign: "superscript"}, "1")},
-		firstRefused + "the row has struck-through text":      {setRuns("E2", "", strike, "IT"), strikeIf("A2:E3", `$E2="X"`)},
+		firstRefused + "the row has struck-through text":      {setRuns("E2", "", strike, "IT"), strikeIf("A2:E3", `$E2="X"`), strikeIf("A2:E2", `NOT(ISBLANK($E2))`), strikeIf("A2:E2", `LEN(TRIM($E2))>0`)},
 		firstRefused + "the conditional format":               {strikeIf("A2:E2", `COUNTIF(G:G,$B2)`)},
 		firstRefused + `column B ("to"): the cell holds TRUE`: {setCell("B2", true)},
-		bothPaid: {setRuns("E2", "IT", strike, "HR"), setRuns("B2", "b:", excelize.Font{Bold: true}, "x"), strikeIf("A2:E3", `$E2="done"`), strikeIf("G2:G3", "F(1)")},
+		bothPaid: {setRuns("E2", "IT", strike, "HR"), setRuns("B2", "b:", excelize.Font{Bold: true}, "x"), strikeIf("A2:E3", `$E2="done"`), strikeIf("G2:G3", "F(1)"),
+			strikeIf("A2:E3", `NOT(ISBLANK($F2))`), strikeIf("A2:E3", `ISNUMBER($F2)`), strikeIf("A2:E3", `ISBLANK($B2)`)},
 	})
 	hidden := workbookOf(t, [][]any{{}, {"a:x", "b:x", 5}, {"a:x", "b:x", 7}}, func(f *excelize.File) { _ = f.SetRowVisible("Sheet1", 2, false) })
 	if got := said(hidden, Options{}); !strings.HasPrefix(got, "a:x>b:x 7; bad line 2: the row is hidden") {
@@ -102,7 +103,7 @@ func TestUncalculatedFormulasAreRefused(t *testing.T) {
 	})
 	for cell, result := range map[string]any{"C2": 0, "D2": nil, "E2": nil} {
 		in := workbookOf(t, [][]any{{"name", "currency", "balance", "credit line", "Extra"}, {"a:x", "EUR", 1, 2}}, setFormula(cell, result))
-		f, err := ReadAccounts(t.Context(), in, Options{}, func(Account) error { return nil })
+		f, err := ReadAccounts(t.Context(), in, Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

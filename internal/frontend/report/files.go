@@ -41,4 +41,7 @@ type PlannedAccount struct {
 	Balance    string              `json:"balance"`
 	CreditLine string              `json:"credit_line"`
 	State      client.AccountState `json:"state"`
+
+	Type          client.AccountType `json:"type,omitempty"` // of a company account that would be opened
+	EffectiveDate string             `json:"effective_date,omitempty"`
 }

@@ -43,4 +43,6 @@ type ReversalLine struct {
 	Currency string `json:"currency,omitempty"`
 	Reason   string `json:"reason,omitempty"` // why it was not reversed
 	Detail   string `json:"detail,omitempty"`
+
+	EffectiveDate string `json:"effective_date,omitempty"` // of the reversal; absent: today
 }

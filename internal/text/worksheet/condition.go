@@ -41,8 +41,20 @@ type condition struct {
 var (
 	comparison = regexp.MustCompile(`^(\$?)([A-Z]+)(\d+) *(?:(=|<>|[<>]=?) *("[^"]*"|-?[\d.]+|TRUE|FALSE)(?:\(\))?)?$`)
 	search     = regexp.MustCompile(`^(?:NOT\(ISERROR|\(?ISNUMBER)\(SEARCH\(("[^"*?~]*"), *(\$?)([A-Z]+)(\d+)\)\)\)?$`)
+	cellTest   = regexp.MustCompile(`^((?:[A-Z]+\()+)(\$?)([A-Z]+)(\d+)(\)+(?:[>=]0)?)$`)
 	operators  = map[string]string{"equal": "=", "notEqual": "<>", "lessThan": "<", "lessThanOrEqual": "<=", "greaterThan": ">", "greaterThanOrEqual": ">="}
 )
+
+// cellTests are the usual ways to ask whether a cell is filled in, with the reference left out.
+var cellTests = map[string]func(Cell) bool{
+	"ISBLANK()":      func(c Cell) bool { return c.Stored == "" && !c.emptyText },
+	"NOT(ISBLANK())": func(c Cell) bool { return c.Stored != "" || c.emptyText },
+	"ISNUMBER()":     func(c Cell) bool { return c.Number && c.Stored != "" },
+	"LEN()=0":        func(c Cell) bool { return c.Stored == "" },
+	"LEN()>0":        func(c Cell) bool { return c.Stored != "" },
+	"LEN(TRIM())=0":  func(c Cell) bool { return strings.Trim(c.Stored, " ") == "" },
+	"LEN(TRIM())>0":  func(c Cell) bool { return strings.Trim(c.Stored, " ") != "" },
+}
 
 func (b *Book) strikingConditions(format conditionalFormat) (all []condition) {
 	var ranges []condition
@@ -92,6 +104,9 @@ func (c *condition) parse(column, line int) {
 	if s := search.FindStringSubmatch(c.formula); s != nil {
 		m = []string{"", s[2], s[3], s[4], "contains", s[1]}
 	}
+	if s := cellTest.FindStringSubmatch(c.formula); s != nil && cellTests[s[1]+s[5]] != nil {
+		m = []string{"", s[2], s[3], s[4], s[1] + s[5], ""}
+	}
 	if m == nil || m[3] != strconv.Itoa(line) {
 		return
 	}
@@ -129,6 +144,9 @@ func (c *condition) apply(row *Row) {
 // holds compares as spreadsheets do: case is ignored, an empty cell equals "", 0 and FALSE, and
 // numbers sort before texts, and those before truth values.
 func (c *condition) holds(cell Cell) bool {
+	if test := cellTests[c.operator]; test != nil {
+		return test(cell)
+	}
 	text, constant := strings.ToLower(cell.Stored), strings.ToLower(strings.Trim(c.constant, `"`))
 	value, _ := strconv.ParseFloat(cell.Stored, 64)
 	isText, isBoolean := strings.HasPrefix(c.constant, `"`), c.constant == "TRUE" || c.constant == "FALSE"

@@ -36,6 +36,8 @@ type Cell struct {
 	// Mixed is set if Stored joins characters that do not belong together: some are struck through,
 	// or are a footnote mark on a number.
 	Mixed bool
+
+	emptyText bool // it holds "", which is not blank
 }
 
 // sheet is what has to be known about a sheet before its rows are read.
@@ -179,6 +181,7 @@ func (r *Rows) read(e xml.StartElement) (row Row, err error) {
 			cell.Shown = strings.Replace(cell.Shown, "$", "", 1)
 		}
 		isEmptyText := c.Type == "str" && c.Value != nil
+		cell.emptyText = cell.Stored == "" && c.Value != nil && (isEmptyText || c.Type == "s")
 		cell.Uncalculated = c.Formula != nil && (cell.Stored == "" && !isEmptyText || isZero(cell.Stored) && r.book.recalculates)
 		row.Struck = row.Struck || cell.Stored != "" && (mark == struck || r.book.struckStyles[c.Style])
 	}

@@ -2,69 +2,55 @@ package payrun
 
 import (
 	"context"
-	"errors"
-	"fmt"
+	"slices"
+	"strings"
+	"time"
 
 	"raftbank/client"
 	"raftbank/internal/bank"
-	"raftbank/internal/frontend/cli/precheck"
-	"raftbank/internal/text/safetext"
+	"raftbank/internal/text/human"
 )
 
-// effectiveDates checks the effective dates of a file. The zero value is ready, and asks the bank
-// nothing until a line has terms.
-type effectiveDates struct {
-	checked       map[string]error // nil for a valid date
-	lockedThrough string           // the last locked day, as of the first check
+func (p *line) terms() bank.Terms {
+	return bank.Terms{EffectiveDate: p.EffectiveDate, Overdraw: p.Overdraw}
 }
 
-// check returns what is wrong with a line's date as invalid. err is a failed request, or a bank that
-// must be upgraded before it accepts the line's terms.
-func (d *effectiveDates) check(ctx context.Context, files bank.Files, p *line) (invalid, err error) {
-	date := p.EffectiveDate
-	if invalid, ok := d.checked[date]; ok || !p.HasTerms() {
-		return invalid, nil
+// resolveTerms gives a line its day in the bank's zone. Invalid terms count against a line only if
+// the bank does not know it, so it is looked up without them.
+func (r *Run) resolveTerms(ctx context.Context, p *line) error {
+	terms, invalid, err := r.calendar.Terms(ctx, p.terms(), p.ZonedTime)
+	if p.ZonedTime != "" { // 0.3.0 ignored the zone, and the bank's is UTC until it is set
+		at, _ := instant(p.EffectiveDate, p.ZonedTime)
+		p.EarlierDates += " " + p.EffectiveDate + " " + at.UTC().Format(time.DateOnly)
 	}
-	if d.checked == nil {
-		if d.lockedThrough, err = files.LockedThrough(ctx); err != nil {
-			return nil, err
-		}
-		d.checked = map[string]error{}
+	p.EffectiveDate, p.invalidTerms = terms.EffectiveDate, invalid
+	if invalid == nil {
+		p.transfer.EffectiveDate, p.transfer.Overdraw = p.EffectiveDate, p.Overdraw
 	}
-	err = files.CheckDate(ctx, date)
-	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == client.CodeUsage && !e.OtherConfiguration() {
-		invalid, err = fmt.Errorf("%w. Correct it, or leave the column out with --columns effective_date=", err), nil
-	}
-	if err == nil {
-		d.checked[date] = invalid
-	}
-	return invalid, err
+	return err
 }
 
-// refusal returns what the bank would answer to a date in a closed period, or nil.
-func (d *effectiveDates) refusal(date string) *precheck.Refusal {
-	if date == "" || date > d.lockedThrough {
-		return nil
+// earlierTerms returns the terms under which the line may be stored as another transfer. Releases
+// before 0.3.0 sent none.
+func (p *line) earlierTerms(stored *client.Transfer) (terms []bank.Terms) {
+	if p.HasTerms() {
+		terms = append(terms, bank.Terms{})
 	}
-	return &precheck.Refusal{Reason: client.ReasonPeriodLocked,
-		Message: fmt.Sprintf("its effective date is %s, but the books are closed through %s", date, d.lockedThrough)}
+	dates := append(strings.Fields(p.EarlierDates), p.EffectiveDate, "")
+	if stored.EffectiveDate != p.transfer.EffectiveDate && slices.Contains(dates, stored.EffectiveDate) {
+		terms = append(terms, bank.Terms{EffectiveDate: stored.EffectiveDate, Overdraw: p.Overdraw})
+	}
+	return terms
 }
 
-// NoteStoredDates says so if lines with dates in an earlier month would count in today's books. It is
-// silent in a bank that does not use its books. Call it after Check.
-func (r *Run) NoteStoredDates(ctx context.Context) {
-	column, oldest := r.file.StoredDateColumn(), r.plan.oldestDate
-	if column == "" || oldest == "" {
-		return
+// WarnOfDates says so if lines count on another day than the file suggests. Call it after Check.
+func (r *Run) WarnOfDates(ctx context.Context) {
+	for _, warning := range r.calendar.Warnings(ctx, &r.file.Summary, r.plan.dating) {
+		r.host.Warnf("warning: %s: %s", r.o.Name, warning)
 	}
-	chart, err := r.bank.books.Chart(ctx)
-	if err != nil { // advice must not stop a run
-		return
-	}
-	inUse := chart.TimeZoneFixed || len(chart.Accounts) > len(r.o.Topology.BankNames())
-	if month := len("2006-01"); inUse && chart.Today != "" && oldest[:month] < chart.Today[:month] {
-		r.host.Notef("%s has dates back to %s, but its lines count in the books of today, %s. To book them on their dates, pass --columns %s",
-			r.o.Name, oldest, chart.Today, safetext.ShellWord("effective_date="+column))
+	if n := r.plan.otherDay; n > 0 {
+		r.host.Warnf("warning: %s: an earlier run read the dates differently, and paid %s with another effective date or none. "+
+			"To change that, reverse the file and pay it as a new batch", r.o.Name, human.Plural(n, "line"))
 	}
 }
 

@@ -47,8 +47,8 @@ func (r *Run) preview(p *line) {
 			refused = &precheck.Refusal{Reason: client.ReasonBadAmount, Message: "amount must be positive: 0"}
 		} else if p.transfer.From == p.transfer.To {
 			refused = &precheck.Refusal{Reason: client.ReasonSameAccount, Message: p.From + " cannot pay itself"}
-		} else {
-			refused = r.dates.refusal(p.EffectiveDate)
+		} else if err := r.calendar.Locked(p.EffectiveDate); err != nil {
+			refused = &precheck.Refusal{Reason: client.ReasonPeriodLocked, Message: err.Error()}
 		}
 		if refused != nil {
 			r.plan.invalid++

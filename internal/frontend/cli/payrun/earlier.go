@@ -6,6 +6,7 @@ import (
 	"iter"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/text/human"
 )
@@ -49,14 +50,50 @@ func (r *Run) Check(ctx context.Context) error {
 		}
 		// With the same ids as before, nothing is applied twice.
 	}
-	if r.plan.doubtful.Count > 0 {
+	switch {
+	case r.plan.doubtful.Count > 0:
 		return r.refuseDoubtful()
+	case r.file.DateDoubt != nil && r.plan.done < r.summary.Total:
+		return exit.Usagef("%s: %v. Nothing was sent", r.o.Name, r.file.DateDoubt)
+	case r.plan.badTerms.Count > 0:
+		return BadLines(r.o.Name, &r.plan.badTerms, r.summary)
+	case r.plan.changed.Count > 0:
+		return r.refuseChanged()
 	}
-	n := r.plan.changed.Count
-	if n == 0 {
+	return nil
+}
+
+// CheckRights refuses a file of which the token could send only a part. Call it after Check.
+func (r *Run) CheckRights() error {
+	denied := &r.plan.denied
+	if denied.Count == 0 {
 		return nil
 	}
+	return exit.Errorf(client.CodeUnauthorised, "the token does not permit %s of %s, so nothing was sent: %v",
+		human.Plural(denied.Count, "line"), r.o.Name, &denied.First[0])
+}
+
+// directionHint says what to do about lines that were sent in the opposite direction.
+func (r *Run) directionHint() string {
+	letters := map[string]string{}
+	for _, c := range r.file.Columns {
+		letters[c.Role] = c.Letter
+	}
+	if letters["payer"] == "" {
+		return "restore the payer and the payee of those lines"
+	}
+	return fmt.Sprintf("if the file is unchanged, an earlier release read its header the other way round. To take those payments back, "+
+		"run raftbank reverse --file with the same batch and --columns from=%s,to=%s. Then pay the file as a new batch", letters["payee"], letters["payer"])
+}
+
+// refuseChanged returns the error for lines whose ids belong to other transfers.
+func (r *Run) refuseChanged() error {
+	n := r.plan.changed.Count
 	r.summary.BadLines = ProblemLines(r.o.Name, r.plan.changed.First)
+	if r.plan.swapped == n {
+		return exit.Usagef("%s differs from what batch %s sent: %s went in the opposite direction; nothing was sent", r.o.Name, r.batch.Name, human.Plural(n, "line")).
+			Hint("%s", r.directionHint())
+	}
 	if r.numbering == byGlobalID {
 		return exit.Usagef("%s of %s: the bank already has another transfer with that id; nothing was sent", human.Plural(n, "line"), r.o.Name).
 			Hint("give new payments new ids, or omit --global-ids if the ids only number the rows")
@@ -95,6 +132,10 @@ func (r *Run) lookUp(ctx context.Context, lines []*line) error {
 	transfers := transfersOf(lines)
 	known, err := r.bank.files.Earlier(ctx, transfers, globalIDs)
 	if err != nil {
+		return err
+	}
+	terms := func(i int) []bank.Terms { return lines[i].earlierTerms(&known[i].Other.Transfer) }
+	if err := r.bank.files.EarlierTerms(ctx, transfers, known, terms); err != nil {
 		return err
 	}
 	for i, p := range lines {
@@ -197,6 +238,9 @@ func (r *Run) applyKnown(p *line, known *client.Known) string {
 			if p.named || t.Currency != "" {
 				names := r.bank.client.Names(context.Background(), t.From, t.To)
 				was = human.Transfer(names[t.From], names[t.To], r.host.Money(t.Amount.String(), t.Currency))
+			}
+			if t.From == p.transfer.To && t.To == p.transfer.From && t.Amount == p.transfer.Amount {
+				r.plan.swapped++
 			}
 			was, terms = was+termsBeside(&t, &p.transfer), termsBeside(&p.transfer, &t)
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"raftbank/client"
 	"raftbank/internal/bank"
@@ -45,7 +46,7 @@ func (r *Run) keepEarlierIDs(ctx context.Context, lines []*line) error {
 	for i, p := range respelled {
 		switch earlier := earlierID(p); {
 		case bank.IsUsed(used[2*i]) || !bank.IsUsed(used[2*i+1]):
-		case p.EarlierID == "" && known[i].Other != nil: // the file says 007, and 7 is another payment
+		case p.EarlierID == "" && known[i].Other != nil && !p.mayBe(&known[i].Other.Transfer): // the file says 007, and 7 is another payment
 		case payfile.Key(earlier) != payfile.Key(p.ID) && !r.o.EarlierIDs:
 			r.plan.doubtful.Add(p.Line, fmt.Sprintf("the bank has a transfer with the id %s, which may be %s or another payment", earlier, p.ID))
 		default:
@@ -56,6 +57,12 @@ func (r *Run) keepEarlierIDs(ctx context.Context, lines []*line) error {
 		}
 	}
 	return nil
+}
+
+// mayBe reports whether a stored transfer is the line under an earlier reading of its terms.
+func (p *line) mayBe(stored *client.Transfer) bool {
+	t, terms := &p.transfer, bank.Terms{EffectiveDate: stored.EffectiveDate, Overdraw: stored.Overdraw}
+	return stored.From == t.From && stored.To == t.To && stored.Amount == t.Amount && slices.Contains(p.earlierTerms(stored), terms)
 }
 
 // earlierID returns the spelling under which a line may have been sent. A CSV file with 004711 may

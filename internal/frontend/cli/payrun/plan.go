@@ -33,6 +33,8 @@ type line struct {
 	refusal    *precheck.Refusal // set if the line is refused without contacting a server
 	finishedAt time.Time         // when an earlier run got its outcome; zero if none did
 	refused    *report.Transfer
+
+	invalidTerms error // why the bank would not accept them for a new transfer
 }
 
 // request returns the transfer as the file states it.
@@ -42,17 +44,23 @@ func (p *line) request() precheck.Request {
 
 // plan is a file after every line has been checked against the bank.
 type plan struct {
-	lines      spool.Spool // of lines
-	bad        payfile.Problems
-	changed    payfile.Problems // lines whose id belongs to a different transfer
-	doubtful   payfile.Problems // lines that may have been sent under their earlier ids
-	unmatched  int              // transfers of the batch whose ids no line has
-	removed    int              // the unmatched transfers that were not refused
-	done       int              // lines that have an outcome from an earlier run
-	open       int              // lines that the bank has yet to decide
-	last       time.Time        // of the newest outcome of an earlier run
-	oldestDate string           // of the open lines
-	lookUpErr  error            // why the earlier runs could not be looked up; nil if they were
+	lines     spool.Spool // of lines
+	bad       payfile.Problems
+	changed   payfile.Problems // lines whose id belongs to a different transfer
+	doubtful  payfile.Problems // lines that may have been sent under their earlier ids
+	unmatched int              // transfers of the batch whose ids no line has
+	removed   int              // the unmatched transfers that were not refused
+	done      int              // lines that have an outcome from an earlier run
+	open      int              // lines that the bank has yet to decide
+	last      time.Time        // of the newest outcome of an earlier run
+	swapped   int              // changed lines that were sent in the opposite direction
+	otherDay  int              // lines that were paid under an earlier reading of their dates
+	lookUpErr error            // why the earlier runs could not be looked up; nil if they were
+
+	// Of the lines that have no outcome.
+	badTerms payfile.Problems
+	denied   payfile.Problems // by the token
+	dating   Dating
 
 	// For --dry-run.
 	first      []report.PlannedTransfer
@@ -114,12 +122,7 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 			r.plan.lookUpErr = cmp.Or(r.lookUp(ctx, transfers), r.lookUpGaps(ctx, gaps.before(number, transfers)))
 		}
 		for _, p := range transfers {
-			if p.finishedAt.IsZero() && p.refusal == nil {
-				r.plan.open++
-				if p.Date != "" {
-					r.plan.oldestDate = min(cmp.Or(r.plan.oldestDate, p.Date), p.Date)
-				}
-			}
+			r.count(ctx, p)
 			if r.o.DryRun {
 				r.preview(p)
 			}
@@ -140,6 +143,31 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 		r.plan.lookUpErr = r.lookUpGaps(ctx, gaps.rest(number))
 	}
 	return nil
+}
+
+// count adds a line that has been looked up to the plan. A recorded outcome comes before any check
+// of the line's terms or of the token.
+func (r *Run) count(ctx context.Context, p *line) {
+	if !p.finishedAt.IsZero() {
+		if p.refused == nil && p.transfer.EffectiveDate != p.EffectiveDate {
+			r.plan.otherDay++
+		}
+		if p.EffectiveDate != "" {
+			r.plan.dating.dated++
+		}
+		return
+	}
+	if p.invalidTerms != nil {
+		r.plan.badTerms.Add(p.Line, p.invalidTerms.Error())
+	}
+	if p.refusal != nil {
+		return
+	}
+	r.plan.open++
+	r.plan.dating.Add(p.Line, p.EffectiveDate)
+	if err := r.rights.MaySend(ctx, p.transfer.From, p.terms()); err != nil {
+		r.plan.denied.Add(p.Line, err.Error())
+	}
 }
 
 // fileLines yields the lines as they were read.
@@ -178,12 +206,10 @@ func (r *Run) resolve(ctx context.Context, lines []*line) error {
 			invalid = r.checkFounding(p)
 		}
 		p.transfer.Note = client.Note{Reference: p.Reference, Date: p.Date}
-		p.transfer.EffectiveDate, p.transfer.Overdraw = p.EffectiveDate, p.Overdraw
-		badDate, err := r.dates.check(ctx, r.bank.files, p)
-		if err != nil {
+		if err := r.resolveTerms(ctx, p); err != nil {
 			return err
 		}
-		if invalid = cmp.Or(invalid, badDate, r.identify(p)); invalid != nil {
+		if invalid = cmp.Or(invalid, r.identify(p)); invalid != nil {
 			r.plan.bad.Add(p.Line, invalid.Error())
 		}
 	}
@@ -255,7 +281,7 @@ func (r *Run) currency(p *line) client.Currency {
 // append appends the line to a spool record.
 func (p *line) append(r spool.Record) spool.Record {
 	t := &p.transfer
-	r = p.Append(r).Text(string(t.ID[:]), string(t.Currency), t.Note.ID, t.Note.Reference, t.Note.Date).
+	r = p.Append(r).Text(t.EffectiveDate).Bool(t.Overdraw).Text(string(t.ID[:]), string(t.Currency), t.Note.ID, t.Note.Reference, t.Note.Date).
 		Uint(uint64(t.From), uint64(t.To), uint64(t.Amount.Hi), t.Amount.Lo).Bool(p.named)
 	if r = r.Bool(!p.finishedAt.IsZero()); !p.finishedAt.IsZero() {
 		r = r.Uint(uint64(p.finishedAt.UnixNano()))
@@ -280,7 +306,7 @@ func spooled(s *spool.Spool) iter.Seq2[line, error] {
 			}
 			p := line{Payment: payfile.ParsePayment(f)}
 			t := &p.transfer
-			t.EffectiveDate, t.Overdraw = p.EffectiveDate, p.Overdraw
+			t.EffectiveDate, t.Overdraw = f.Text(), f.Bool()
 			t.ID, t.Currency, t.Note = client.ID(f.Bytes()), client.Currency(f.Text()), client.Note{ID: f.Text(), Reference: f.Text(), Date: f.Text()}
 			t.From, t.To, t.Amount.Hi, t.Amount.Lo, p.named = client.Account(f.Uint()), client.Account(f.Uint()), f.Uint(), f.Uint(), f.Bool()
 			if f.Bool() {

@@ -21,7 +21,7 @@ import (
 type ReversalOptions struct {
 	Options
 	Note  client.Note // of every refund
-	Terms bank.Terms  // likewise
+	Terms bank.Terms  // likewise; without a date, each refund has that of its payment
 	// Observe receives the result of every refund, concurrently.
 	Observe func(client.Result)
 }
@@ -46,6 +46,9 @@ type Reversal struct {
 	pending  int // lines that Check found reversible
 	unsent   int // lines that a continuation of the run would send
 	reversed Totals
+
+	today payfile.Problems // dated lines that cannot be reversed on their dates
+	early int              // refunds that are dated before their payments
 }
 
 // NewReversal prepares a reversal, which records its outcome in summary.
@@ -73,6 +76,7 @@ type payment struct {
 	payer, payee   string // the names of its accounts
 	currency       client.Currency
 	committedNs    int64
+	date           string // effective, of the payment at first and then of its reversal
 	reason, detail string // why it is not reversed; empty until it has been tried
 }
 
@@ -99,7 +103,7 @@ func (p *payment) fail(err error) {
 
 func (p *payment) append(r spool.Record) spool.Record {
 	return r.Uint(uint64(p.line), uint64(p.From), uint64(p.To), p.Left.Hi, p.Left.Lo, uint64(p.committedNs), p.Refusals).
-		Text(string(p.Key[:]), p.lineID, p.payer, p.payee, string(p.currency), p.reason, p.detail)
+		Text(string(p.Key[:]), p.lineID, p.payer, p.payee, string(p.currency), p.reason, p.detail, p.date)
 }
 
 func parsePayment(f *spool.Fields) payment {
@@ -108,6 +112,7 @@ func parsePayment(f *spool.Fields) payment {
 	p.Left.Hi, p.Left.Lo, p.committedNs, p.Refusals = f.Uint(), f.Uint(), int64(f.Uint()), f.Uint()
 	p.Key, p.lineID, p.payer, p.payee = client.ID(f.Bytes()), f.Text(), f.Text(), f.Text()
 	p.currency, p.reason, p.detail = client.Currency(f.Text()), f.Text(), f.Text()
+	p.date = f.Text()
 	return p
 }
 
@@ -205,7 +210,7 @@ func (v *Reversal) sendWindow(ctx context.Context, window []*payment) {
 // reverse reverses one payment, and records in it what is left and why. It runs on many goroutines,
 // and changes no shared state.
 func (v *Reversal) reverse(ctx context.Context, p *payment) client.Result {
-	result, err := v.bank.files.Reverse(ctx, &p.PaidLine, v.o.Note, v.o.Terms)
+	result, err := v.bank.files.Reverse(ctx, &p.PaidLine, v.o.Note, bank.Terms{EffectiveDate: p.date, Overdraw: v.o.Terms.Overdraw})
 	if err != nil {
 		p.fail(err)
 	}

@@ -32,6 +32,9 @@ func (v *Reversal) Check(ctx context.Context) error {
 		e.Err.Message += "; nothing was reversed"
 		return e
 	}
+	if v.early > 0 {
+		v.run.host.Warnf("warning: with --effective-date %s, the reversal of %s is dated before the payment", v.o.Terms.EffectiveDate, human.Plural(v.early, "line"))
+	}
 	if v.unsent > 0 {
 		v.run.host.Warnf("warning: batch %s has not sent %s, and can still do so. If file-transfer is still running, stop it and repeat this command",
 			v.o.Batch, human.Plural(v.unsent, "line"))
@@ -79,6 +82,9 @@ const nameTheBatch = "give the batch name that file-transfer printed with --batc
 func (v *Reversal) checkMatch() error {
 	r := v.run
 	switch {
+	case v.paid == 0 && r.plan.swapped > 0:
+		v.summary.BadLines = ProblemLines(r.o.Name, r.plan.changed.First)
+		return exit.Usagef("batch %s sent %s of %s in the opposite direction", r.batch.Name, human.Plural(r.plan.swapped, "line"), r.o.Name).Hint("%s", r.directionHint())
 	case v.paid == 0:
 		v.summary.BadLines = ProblemLines(r.o.Name, r.plan.changed.First)
 		return exit.Usagef("batch %s paid no line of %s (changed lines: %s, refused: %s, not sent: %s)", r.batch.Name, r.o.Name,
@@ -110,6 +116,11 @@ func (v *Reversal) survey(ctx context.Context) error {
 		}
 		if err := v.readRefunds(ctx, payments); err != nil {
 			return err
+		}
+		for _, p := range payments {
+			if err := v.chooseTerms(ctx, p); err != nil {
+				return err
+			}
 		}
 		if err := keep(&v.open, payments); err != nil {
 			return err
@@ -165,7 +176,7 @@ func (v *Reversal) paymentOf(p *line, t *client.Transfer, committed time.Time) *
 	return &payment{
 		PaidLine: bank.PaidLine{Key: p.transfer.ID, From: t.From, To: t.To, Left: t.Amount},
 		line:     p.Line, lineID: p.ID, payer: p.From, payee: p.To,
-		currency: cmp.Or(t.Currency, client.Currency(v.o.Topology.Currency.String())), committedNs: committed.UnixNano(),
+		currency: cmp.Or(t.Currency, client.Currency(v.o.Topology.Currency.String())), committedNs: committed.UnixNano(), date: t.EffectiveDate,
 	}
 }
 

@@ -85,6 +85,6 @@ func (v *Reversal) NotReversed() iter.Seq2[report.ReversalLine, error] {
 func (p *payment) report() report.ReversalLine {
 	return report.ReversalLine{
 		Line: p.line, LineID: p.lineID, ID: p.Key.String(), From: p.payer, To: p.payee,
-		Amount: p.Left.String(), Currency: string(p.currency), Reason: p.reason, Detail: p.detail,
+		Amount: p.Left.String(), Currency: string(p.currency), Reason: p.reason, Detail: p.detail, EffectiveDate: p.date,
 	}
 }

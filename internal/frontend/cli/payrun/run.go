@@ -56,8 +56,9 @@ type Host interface {
 type Options struct {
 	Topology *shard.Topology
 	Now      func() time.Time
-	Name     string // of the file, for messages
-	Batch    string // as BatchName returns it
+	Caller   bank.Caller // has the rights of the token
+	Name     string      // of the file, for messages
+	Batch    string      // as BatchName returns it
 
 	BatchGiven       bool // the user chose Batch, and so may run the file again
 	PayerGiven       bool // the payer came from a flag, not from the file
@@ -90,7 +91,8 @@ type Run struct {
 	marked    time.Time // when the batch recorded its numbering; zero if it has not
 	alias     string    // what the file calls the bank's unnamed currency
 	plan      plan
-	dates     effectiveDates
+	calendar  *Calendar
+	rights    bank.Files // as Options.Caller, to ask what the token permits
 
 	solvent  map[client.Account]bool // payers that can pay all their lines of the window
 	began    time.Time
@@ -103,7 +105,8 @@ type Run struct {
 // New prepares a run. The run records in summary what earlier runs did, and which lines are
 // invalid, refused or unknown. The caller counts the other outcomes through Host.Observe.
 func New(file *payfile.Payments, c bank.Client, host Host, summary *report.FileTransfer, o Options) *Run {
-	return &Run{o: o, host: host, bank: newAccess(c, nil), file: file, summary: summary, batch: bank.NewFileBatch(o.Batch)}
+	return &Run{o: o, host: host, bank: newAccess(c, nil), file: file, summary: summary, batch: bank.NewFileBatch(o.Batch),
+		calendar: NewCalendar(c), rights: bank.New(c, nil).Files(o.Caller)}
 }
 
 // Close removes the run's temporary files.

@@ -1,0 +1,136 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"raftbank/client"
+	"raftbank/internal/bank"
+	"raftbank/internal/frontend/cli/payrun"
+	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
+)
+
+// importCheck compares a file of accounts with the bank before anything is sent.
+type importCheck struct {
+	app      *App
+	book     *payfile.Accounts // gets the problems
+	imported *bank.Import
+	calendar *payrun.Calendar
+
+	totals    payrun.Totals
+	first     []report.PlannedAccount
+	dating    payrun.Dating
+	overdrawn payfile.Problems
+	company   payfile.Problems // warnings about company accounts
+	newTypes  map[string]client.AccountType
+
+	// The bank would refuse the terms of these lines, which matters only if they were not sent before.
+	refusable []bank.ImportLine
+	reasons   []error
+}
+
+// run checks every line. It fails only if a request to the bank or a temporary file does.
+func (k *importCheck) run(ctx context.Context) error {
+	k.totals, k.newTypes = payrun.Totals{}, map[string]client.AccountType{}
+	for x, err := range k.book.All() {
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
+		l, invalid := k.app.bookLine(x)
+		if invalid != nil {
+			k.book.Problems.Add(x.Line, invalid.Error())
+			continue
+		}
+		if err := k.checkTerms(ctx, &l.ImportLine, x.ZonedTime); err != nil {
+			return err
+		}
+		if isCompanyName(x.Name) {
+			k.checkCompany(ctx, &l.ImportLine, &x)
+		}
+		k.totals.Add(x.Currency, l.stated)
+		if len(k.first) < payrun.PreviewLines {
+			k.first = append(k.first, report.PlannedAccount{Line: x.Line, Name: x.Name, Currency: string(x.Currency), Balance: l.stated.String(),
+				CreditLine: l.Opening.CreditLine.String(), State: x.State, Type: l.Type, EffectiveDate: l.Terms.EffectiveDate})
+		}
+	}
+	return k.refuseUnsent(ctx)
+}
+
+// checkTerms finds what the bank would refuse. A refusal would use up the id of the opening balance.
+func (k *importCheck) checkTerms(ctx context.Context, l *bank.ImportLine, zonedTime string) error {
+	terms, invalid, err := k.calendar.Terms(ctx, l.Terms, zonedTime)
+	if err != nil || l.Amount.IsZero() {
+		return err
+	}
+	l.Terms = terms
+	k.dating.Add(l.Line, terms.EffectiveDate)
+	if terms.Overdraw {
+		k.overdrawn.Add(l.Line, l.Opening.Name+" owes more than its credit line")
+	}
+	if why := cmp.Or(invalid, k.calendar.Locked(terms.EffectiveDate)); why != nil {
+		k.refusable = append(k.refusable, *l)
+		k.reasons = append(k.reasons, why)
+	}
+	if len(k.refusable) < importedAtOnce {
+		return nil
+	}
+	return k.refuseUnsent(ctx)
+}
+
+func (k *importCheck) refuseUnsent(ctx context.Context) error {
+	sent, err := k.imported.Sent(ctx, k.refusable)
+	for i := range sent {
+		if !sent[i] {
+			k.book.Problems.Add(k.refusable[i].Line, k.reasons[i].Error())
+		}
+	}
+	k.refusable, k.reasons = nil, nil
+	return err
+}
+
+// checkCompany checks the type of a company account, and the sign of its balance.
+func (k *importCheck) checkCompany(ctx context.Context, l *bank.ImportLine, x *payfile.Account) {
+	t := l.Type
+	if t != "" {
+		if other := k.newTypes[x.Name]; other != "" && other != t {
+			k.book.Problems.Add(x.Line, fmt.Sprintf("an earlier line gives %s the type %s", x.Name, other))
+		}
+		k.newTypes[x.Name] = t
+	} else if chart, err := k.calendar.Chart(ctx); err == nil { // advice must not stop an import
+		account, _ := chart.Named(x.Name)
+		t = account.Type
+		if stated := typeWords[x.Type]; stated != "" && stated != t {
+			k.company.Add(x.Line, fmt.Sprintf("%s exists and keeps its type. To change it, run: raftbank account set %[1]s --type %s", x.Name, stated))
+		}
+	}
+	switch {
+	case l.Amount.IsZero():
+	case !l.Owes && (t == client.Asset || t == client.Expense):
+		k.company.Add(x.Line, fmt.Sprintf("a positive balance is a credit, so reports will show the %s %s as -%s. For a debit balance, write -%[3]s", t, x.Name, x.Balance))
+	case l.Owes && (t == client.Liability || t == client.Revenue):
+		k.company.Add(x.Line, fmt.Sprintf("a negative balance is a debit, so reports will show the %s %s as %s. For a credit balance, remove the minus", t, x.Name, x.Balance))
+	}
+}
+
+// warn prints what may surprise the user.
+func (k *importCheck) warn(ctx context.Context, file string) {
+	warnings := k.calendar.Warnings(ctx, &k.book.Summary, k.dating)
+	if n := k.overdrawn.Count; n > 0 {
+		warnings = append(warnings, fmt.Sprintf("%s will be overdrawn. The first is in %v", human.Plural(n, "account"), &k.overdrawn.First[0]))
+	}
+	for _, p := range k.company.First {
+		warnings = append(warnings, p.Error())
+	}
+	for _, warning := range warnings {
+		k.app.tellf("warning: %s: %s", file, warning)
+	}
+}
+
+// typeWords are the types of company accounts as charts write them.
+var typeWords = map[string]client.AccountType{
+	"asset": client.Asset, "assets": client.Asset, "liability": client.Liability, "liabilities": client.Liability, "equity": client.Equity,
+	"revenue": client.Revenue, "revenues": client.Revenue, "income": client.Revenue, "expense": client.Expense, "expenses": client.Expense,
+}
