@@ -118,8 +118,8 @@ func newAccountCmd(a *App) *cobra.Command {
 
 	var file tableArgs
 	load := a.newCommand("import FILE", "Open and fund accounts from a CSV file or workbook",
-		"FILE is a CSV file or an .xlsx workbook with the columns name, currency and balance, and optionally credit line and "+
-			"state. The header says which is which; without one, they must be in this order. Use - to read standard input. If any "+
+		"FILE is a CSV file or an .xlsx workbook with the columns name, currency and balance, and optionally credit line, "+
+			"state, effective date and the type of a new company account. The header says which is which; without one, the first five must be in this order. Use - to read standard input. If any "+
 			"line is invalid, or an unknown column could hold money, nothing is sent.\n\n"+
 			"\"raftbank audit --accounts FILE\" writes this format, so you can use the two commands to move accounts to "+
 			"another bank. Holds are not moved.\n\n"+
@@ -130,7 +130,7 @@ func newAccountCmd(a *App) *cobra.Command {
 			file.File = args[0]
 			return a.importAccounts(ctx, file)
 		})
-	file.addFlags(load.Flags(), "name, currency, balance, credit_line, state")
+	file.addFlags(load.Flags(), "name, currency, balance, credit_line, state, effective_date, type")
 	load.Example = "  raftbank account import accounts.csv"
 	return group("account", "Open, show, change, list and import accounts", open, show, newAccountSetCmd(a), list, newAccountChangesCmd(a), load)
 }

@@ -68,7 +68,11 @@ func (k *importCheck) checkTerms(ctx context.Context, l *bank.ImportLine, zonedT
 	l.Terms = terms
 	k.dating.Add(l.Line, terms.EffectiveDate)
 	if terms.Overdraw {
-		k.overdrawn.Add(l.Line, l.Opening.Name+" owes more than its credit line")
+		owes := l.Opening.Name + " owes more than its credit line"
+		k.overdrawn.Add(l.Line, owes)
+		if invalid != nil && terms.EffectiveDate == "" {
+			invalid = fmt.Errorf("%s: %w", owes, invalid)
+		}
 	}
 	if why := cmp.Or(invalid, k.calendar.Locked(terms.EffectiveDate)); why != nil {
 		k.refusable = append(k.refusable, *l)

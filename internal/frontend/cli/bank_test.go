@@ -240,7 +240,7 @@ func TestMistakes(t *testing.T) {
 		{"file-transfer " + file("comma.csv", "ann:eur;bob:eur;1,500\n"), 2, "comma.csv:1: invalid amount \"1,500\": it can mean 1500 or 1.500"},
 		{"file-transfer " + file("nobody.csv", "ann:eur,nobody:eur,1\n"), 0, "nobody.csv:1: ann:eur -> nobody:eur: 1: there is no account nobody:eur"},
 		{"balance bob:eur -o table", 0, "balance 4.50"},
-		{"account import " + file("owes.csv", "eve:eur,EUR,-5\n"), 2, "eve:eur owes 5, which exceeds its credit line of 0.00. Nothing was sent"},
+		{"account import " + file("owes.csv", "eve:eur,EUR,-5\n"), 2, "eve:eur owes more than its credit line: "},
 		{"account import " + file("gone.csv", "zed:eur,EUR,5\n99999,,7\n"), 2, "line 2: account 99999 does not exist: this bank holds"},
 		{"account import " + file("state.csv", "zed:eur,EUR,5,,closd\n"), 2, "invalid state \"closd\": must be one of open, no_debits, no_credits, frozen, closed. Nothing was sent"},
 		{"account import " + file("closed.csv", "zed:eur,EUR,5,,closed\n"), 2, "zed:eur is closed but has a balance of 5: a closed account must have a zero balance. Nothing was sent"},

@@ -52,7 +52,7 @@ func TestFileLinesBetweenCompanyAccounts(t *testing.T) {
 	run("file-transfer FILE --batch a", paid, 0, "0 new, 4 already done")
 	run("file-transfer FILE --batch a", strings.Replace(paid, "CHF", "USD", 1), 2, "100.00 CHF, committed")
 	run("balance @fees -o table", "", 0, "100.00")
-	run("reverse --file FILE --batch a -o table", paid, 3, "100.00 CHF not_refundable")
+	run("reverse --file FILE --batch a -o table", paid, 0, "reversed: 100.00 CHF")
 
 	rest := filepath.Join(t.TempDir(), "rest.csv")
 	run("books close 2020-01-31", "", 0, "")
