@@ -7,6 +7,8 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/server/eventloop"
+	"raftbank/internal/storage/scrub"
 	"raftbank/internal/storage/store"
 )
 
@@ -34,6 +36,17 @@ func (p *plan) fitRot() {
 	p.replicas = max(p.replicas, 3)
 	p.checkpointBytes = min(p.checkpointBytes, 8<<10)
 	p.thinkUs = min(p.thinkUs, int64(p.clients)*40*millisecond)
+}
+
+// scrubOptions returns nil unless the server may have damage to find, so that other seeds keep their traces.
+func (s *server) scrubOptions() *eventloop.ScrubOptions {
+	if !s.mayHaveRot() {
+		return nil
+	}
+	rng := newRandom(s.w.o.Seed, "scrub")
+	return &eventloop.ScrubOptions{Pace: scrub.Options{
+		BytesPerTick: pick(rng, []uint64{4 << 10, 16 << 10}), PauseNs: pick(rng, []int64{1e9, 5e9, 10e9}),
+	}}
 }
 
 // strike damages every server of one shard, and plans the next time.

@@ -119,6 +119,9 @@ func (s *server) suspected() string {
 	if x := s.disk.damaged(); x != nil && s.suspect == "" {
 		return string(x.fault)
 	}
+	if s.suspect == "" && s.disk.historyHit && s.hasDamagedBlock() { // a start replaces a missing file with an empty one
+		return string(faultMissing)
+	}
 	return s.suspect
 }
 
@@ -202,6 +205,7 @@ func (s *server) open() {
 		},
 		Log:    raftlog.Options{SegmentBytes: p.segmentBytes, MemoryBytes: p.logMemory},
 		Keeper: store.KeeperOptions{EveryBytes: p.checkpointBytes, MaxLogBytes: p.fetches.logBytes},
+		Scrub:  s.scrubOptions(),
 		Intake: store.IntakeOptions{ProgressRows: p.fetches.progressRows},
 		Replica: replica.Options{
 			Server: s.id, Topology: s.startingConfig(), Keys: s.w.keys, Version: "sim", Debug: s.w.story != nil, Limits: limits,
@@ -564,7 +568,9 @@ func (s *server) mayRefuse(err error) bool {
 	if s.suspect != "" {
 		return refusesDisk(err)
 	}
-	return s.disk.damaged() != nil && errors.Is(err, datadir.ErrDamaged)
+	withoutPeers := len(s.w.of(s.shard)) == 1
+	damaged := s.disk.damaged() != nil || withoutPeers && s.mayHaveRot() && s.hasDamagedBlock()
+	return damaged && errors.Is(err, datadir.ErrDamaged)
 }
 
 // refusesDisk says whether an error is what a server answers to a disk that cannot be its own as it left it.

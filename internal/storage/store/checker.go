@@ -82,7 +82,7 @@ func (c *Checker) uncache(first, end uint64) {
 }
 
 // checkHeader writes the header of a file again if it is damaged. The file was valid when it was
-// opened, so a header of another directory or format is damage too.
+// opened, so a header of another file or directory is damage too.
 func (c *Checker) checkHeader(file uint64) (repaired bool, err error) {
 	h := c.from
 	h.rewriting.RLock() // only against a replacement of the file: no other reader looks at the header
@@ -92,7 +92,7 @@ func (c *Checker) checkHeader(file uint64) (repaired bool, err error) {
 	if err == nil && header.capacity == h.fileBlocks && header.packed == (f.packed != nil) {
 		return false, nil
 	}
-	invalid := errors.Is(err, datadir.ErrDamaged) || errors.Is(err, datadir.ErrForeignDir) || errors.Is(err, datadir.ErrNewerFormat)
+	invalid := errors.Is(err, datadir.ErrDamaged) || errors.Is(err, datadir.ErrForeignDir)
 	if err != nil && !invalid {
 		return false, err
 	}

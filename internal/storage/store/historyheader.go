@@ -35,7 +35,7 @@ func (h *History) encodeHeader(n uint64, header fileHeader) []byte {
 
 // readHeader reads the header of file n. It returns the zero value for one that is garbled or
 // unreadable. An intact header of another file is an error, because files may have been mixed up.
-// Errors: datadir.ErrDamaged, datadir.ErrForeignDir, datadir.ErrNewerFormat, those of the disk.
+// Errors: datadir.ErrDamaged, datadir.ErrForeignDir, those of the disk.
 func (h *History) readHeader(f vfs.File, n uint64) (fileHeader, error) {
 	name, block := h.fileName(n), make([]byte, historyBlock)
 	_, err := f.ReadAt(block, 0)
@@ -50,7 +50,9 @@ func (h *History) readHeader(f vfs.File, n uint64) (fileHeader, error) {
 		magic, bodySize = packedMagic, 24
 	}
 	body, err := h.dir.CheckHeader(name, block, magic)
-	if errors.Is(err, datadir.ErrDamaged) || errors.Is(err, datadir.ErrNewerFormat) && h.onlyVersionDiffers(block, magic) {
+	// An unknown version is damage too: a newer format comes with a format level, and the start has
+	// accepted that of the checkpoint.
+	if errors.Is(err, datadir.ErrDamaged) || errors.Is(err, datadir.ErrNewerFormat) {
 		return fileHeader{}, nil
 	}
 	if err != nil {
@@ -64,14 +66,6 @@ func (h *History) readHeader(f vfs.File, n uint64) (fileHeader, error) {
 		header.size = int64(binary.LittleEndian.Uint64(body[16:]))
 	}
 	return header, nil
-}
-
-// onlyVersionDiffers puts this program's format version into a header, and reports whether the
-// checksum matches then. If so, the version was damaged, and no newer program wrote the file.
-func (h *History) onlyVersionDiffers(block []byte, magic datadir.Magic) bool {
-	copy(block[:len(magic)+4], h.dir.Header(magic, nil))
-	_, err := h.dir.CheckHeader("", block, magic)
-	return err == nil
 }
 
 // repairHeader writes the header of file n again. It shares no sector with a block or an extent.
