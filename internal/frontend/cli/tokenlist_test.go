@@ -1,19 +1,15 @@
 package cli
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
 )
-
-func (b *fakeBank) RevokeToken(context.Context, string, time.Time) error { return nil }
 
 func TestTokensWithAKeyInAReadOnlyDirectory(t *testing.T) {
 	key, list := filepath.Join(t.TempDir(), "bank.key"), filepath.Join(t.TempDir(), "tokens")
