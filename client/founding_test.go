@@ -47,6 +47,7 @@ func TestClientComparesTheFoundingOnEachConnection(t *testing.T) {
 		"founded again":       {foundedAt(2), CauseOtherBank},
 		"founded again later": {later(2), CauseOtherBank},
 		"restored":            {foundedAt(1), ""},
+		"damaged first row":   {foundedAt(0), ""},
 		"slow to start":       {later(1), ""},
 		"release 0.2.0":       {func(r *wire.Reply) { r.Status = wire.StatusBadRequest }, ""},
 	} {

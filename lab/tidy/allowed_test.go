@@ -13,7 +13,7 @@ var allowedCalls = []allowance{
 	},
 	{
 		why:   "the clusters' health belongs to no account",
-		calls: "Client.Status Client.Capacity Client.InDoubt Client.Topology",
+		calls: "Client.Ping Client.Status Client.Capacity Client.InDoubt Client.Topology",
 	},
 	{
 		why:   "an audit covers the whole bank, and is the same for every caller",

@@ -145,7 +145,7 @@ func (l *loop) compareFounding(id shard.ID, answer []byte) error {
 	switch was := l.foundedNs[founder]; {
 	case was == 0:
 		l.foundedNs[founder] = now.FoundedNs
-	case now.FoundedNs != 0 && now.FoundedNs != was:
+	case now.FoundedNs != 0 && now.FoundedNs != was: // 0: the first row is damaged
 		text := func(ns int64) string { return time.Unix(0, ns).UTC().Format(time.RFC3339) }
 		err := fmt.Errorf("the servers now run a different bank: %s was founded at %s, but this client has used one founded at %s",
 			founder, text(now.FoundedNs), text(was))

@@ -9,6 +9,7 @@ import (
 	"raftbank/internal/client/route"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 // Ping implements Client.Ping of package client, which documents it.
@@ -16,8 +17,12 @@ func (v *View) Ping(ctx context.Context) error {
 	const phase = "ping"
 	ask := func(ctx context.Context, s shard.Server) (struct{}, error) {
 		r, err := v.Call(ctx, session.Call{Server: s.ID, Ticks: SurveyTicks, Build: foundingQuery})
-		if err == nil && r.Reply == nil {
+		switch {
+		case err != nil:
+		case r.Reply == nil:
 			err = v.Unavailable(r, phase)
+		case r.Reply.Status == wire.StatusNotReady:
+			err = refusal(r, phase)
 		}
 		return struct{}{}, err
 	}
@@ -35,5 +40,5 @@ func (v *View) Ping(ctx context.Context) error {
 		}
 	}
 	return &api.Error{Code: api.CodeUnavailable, Cause: api.CauseNoServer, Phase: phase, Retryable: true,
-		Message: "no server of the bank answers; for example, " + errs[0].Error()}
+		Message: "no server of the bank is available", Detail: errs[0].Error()}
 }

@@ -79,7 +79,11 @@ func (w *bankWatch) check(ctx context.Context) {
 	w.mu.Unlock()
 	switch {
 	case now != nil && (was == nil || was.Cause != now.Cause):
-		_, _ = fmt.Fprintf(w.log, "error: this client server is not ready: %v\n", withHint(now))
+		text := now.Message
+		if more := cmp.Or(now.Hint, now.Detail); more != "" { // not for /readyz, which needs no token
+			text += "; " + more
+		}
+		_, _ = fmt.Fprintln(w.log, "error: this client server is not ready: "+text)
 	case now == nil && was != nil:
 		_, _ = fmt.Fprintln(w.log, "This client server reaches the bank again")
 	}
@@ -93,12 +97,5 @@ func (w *bankWatch) ready() error {
 	if w.failure == nil {
 		return nil
 	}
-	return withHint(w.failure)
-}
-
-func withHint(e *client.Error) error {
-	if e.Hint == "" {
-		return e
-	}
-	return fmt.Errorf("%w; %s", e, e.Hint)
+	return w.failure
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strconv"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -33,6 +34,7 @@ type clientServer struct {
 	results   *prometheus.CounterVec
 	throttled *prometheus.CounterVec
 	latency   *prometheus.HistogramVec
+	responses *prometheus.HistogramVec
 	console   *console.Console
 	api       *httpapi.API
 	server    *httpapi.Server
@@ -63,11 +65,25 @@ func newClientServer(recorder *Recorder) *clientServer {
 			Name: "raftbank_client_throttled_total",
 			Help: "HTTP requests that were delayed or refused because a quota, or their token's share of it, was used up.",
 		}, []string{"quota"}),
+		responses: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+			Name:    "raftbank_client_response_seconds",
+			Help:    "HTTP responses, and the time until each had ended. Status 499 is a failure after the caller had hung up.",
+			Buckets: prometheus.ExponentialBuckets(0.001, 2, 14),
+		}, []string{"route", "status"}),
 		console: console.New(time.Now),
 		ready:   func() error { return nil },
 		done:    make(chan struct{}),
 	}
-	s.registry.MustRegister(s.results, s.latency, s.throttled)
+	ready := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "raftbank_client_ready",
+		Help: "1 if the client server can use the bank. If 0, /readyz gives the reason.",
+	}, func() float64 {
+		if s.ready() != nil {
+			return 0
+		}
+		return 1
+	})
+	s.registry.MustRegister(s.results, s.latency, s.throttled, s.responses, ready)
 	recorder.Also = s.observe
 	return s
 }
@@ -88,10 +104,14 @@ func (s *clientServer) observe(r client.Result) {
 	}
 }
 
+func (s *clientServer) responded(route string, status int, took time.Duration) {
+	s.responses.WithLabelValues(route, strconv.Itoa(status)).Observe(took.Seconds())
+}
+
 // handler serves the bank, and beside it this process's figures.
 func (s *clientServer) handler(bank httpapi.Bank) *httpapi.API {
 	api := httpapi.New(httpapi.Options{Bank: bank, Version: version, Listen: s.listener.Addr(), Verify: s.verify, Ready: s.ready, Observe: s.recorder.Observe,
-		Requests: s.requests, Throttled: func(quota string) func() { return s.throttled.WithLabelValues(quota).Inc }})
+		Requests: s.requests, Responded: s.responded, Throttled: func(quota string) func() { return s.throttled.WithLabelValues(quota).Inc }})
 	api.HandleFunc("GET /metrics", metricsOf(s.registry).ServeHTTP)
 	api.HandleFunc("GET /performance", func(w http.ResponseWriter, _ *http.Request) {
 		p := s.recorder.Performance()

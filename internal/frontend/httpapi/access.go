@@ -290,8 +290,8 @@ func (a *API) lookAgain(ctx context.Context, cancel func(), token string) *time.
 // Headers of every answer.
 var noStore, noSniff = []string{"no-store"}, []string{"nosniff"}
 
-// ServeHTTP implements http.Handler.
-func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+// dispatch passes a request to its route.
+func (a *API) dispatch(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		a.drain.changes.Add(1)
 		defer a.drain.changes.Add(-1)

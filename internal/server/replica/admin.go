@@ -146,6 +146,8 @@ func (r *Replica) query(c call, m *wire.QueryRequest) {
 	}
 	switch {
 	case !r.open(c):
+	case !m.Strong && m.Kind == wire.QueryFinality && m.Text == "0":
+		r.answerFounding(c, m)
 	case !m.Strong:
 		answer()
 	case r.leading(c) && r.roomToRead(c):
