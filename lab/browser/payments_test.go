@@ -151,7 +151,7 @@ func testRefund(p *page, b *proxiedBank) {
 	p.press("Refund 1")
 	p.until("probe.names('[aria-pressed=true]').join() === 'Refund 1'")
 	p.press("Reverse")
-	p.shows("books −45.42 EUR", "cem +47.50 EUR")
+	p.shows("books → cem 46.60 EUR", "post → cem 0.90 EUR")
 	p.press("Reverse 47.50 EUR")
 	p.shows("and was refunded 64.00.")
 	p.offers("Search", "Sign out admin", "Payment", "Refund 1", "Refund 2", "Refund 3", "Erase the text")

@@ -12,6 +12,7 @@ import { isReadable } from "./summary.js";
  * @property {api.Transfer[]} payments the payment, or the hold's captures, oldest first
  * @property {api.Transfer[]} refunds oldest first
  * @property {boolean} partial some captures were not found
+ * @property {string} [opened] the key of the capture through which the user came to a hold
  */
 
 /** How many of a hold's captures are read, newest first. */
@@ -55,7 +56,7 @@ export async function orderOfHold(hold, signal, known) {
   const partial = sum(payments.map((p) => p.parts?.at(0)?.amount ?? "0")) < BigInt(hold.captured);
   const same = isReadable(hold.id) ? null : await orNull(get("/v1/holds", { query: { q: hold.key }, signal }));
   const id = same?.holds.find((h) => h.key === hold.key)?.id ?? hold.id;
-  return { key: hold.key, hold: { ...hold, id }, payments, refunds: await refundsOf(payments, signal), partial };
+  return { key: hold.key, hold: { ...hold, id }, payments, refunds: await refundsOf(payments, signal), partial, opened: known?.key };
 }
 
 /**

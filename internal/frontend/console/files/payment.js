@@ -100,7 +100,7 @@ function actions(current) {
   const { key, hold, payments, refunds } = current();
   const undecided = [...payments, ...refunds].find((t) => t.status === "in-doubt");
   /** @param {typeof openRefundDialog} open */
-  const refund = (open) => () => { (hasUnansweredRefund(key) ? openRetryDialog : open)(key, current().payments); };
+  const refund = (open) => () => { (hasUnansweredRefund(key) ? openRetryDialog : open)(current()); };
   return [
     undecided && may("transfer") && !session.owner && resolveButton(undecided.key),
     ...(hold ? holdButtons(() => current().hold ?? hold) : []),

@@ -3,12 +3,15 @@
 import { asProblem, invalid, prepare } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, dot, el, fill, input, labelled, select, update } from "./dom.js";
-import { invalidAmount, money, moneyIn, parseMoney, signed, sum } from "./format.js";
+import { invalidAmount, money, moneyIn, parseMoney } from "./format.js";
 import { sendOnce, unansweredOrder } from "./once.js";
 import { explainRefusal } from "./pay.js";
-import { mayRefundFrom, session } from "./session.js";
-import { isPayeesFee, netChanges, shortName, summarize, titleOf } from "./summary.js";
+import { companyQuestion, earlyDateQuestion } from "./refundquestions.js";
+import { may, mayRefundFrom, session } from "./session.js";
+import { isPayeesFee, shortName, summarize, titleOf } from "./summary.js";
 import { termsFields } from "./terms.js";
+
+/** @typedef {import("./order.js").Order} Order */
 
 /**
  * A part of a payment of which something can still be refunded.
@@ -17,11 +20,24 @@ import { termsFields } from "./terms.js";
 
 /**
  * @param {api.Transfer} payment
+ * @param {string[] | null} [left] by part; by default, for a refund without company_parts
  * @returns {OpenPart[]}
  */
-const openParts = (payment) => (payment.parts ?? [])
-  .map((part, index) => ({ ...part, payment, index, left: BigInt(payment.refundable?.[index] ?? 0) }))
+const openParts = (payment, left = payment.refundable) => (payment.parts ?? [])
+  .map((part, index) => ({ ...part, payment, index, left: BigInt(left?.[index] ?? 0) }))
   .filter((part) => part.left > 0n);
+
+/** @param {api.Part} part */
+const isCompanyPart = ({ from, to }) => from.startsWith("@") && to.startsWith("@");
+
+/**
+ * Returns the parts that go back only with company_parts.
+ * @param {api.Transfer} payment
+ */
+const optionalParts = (payment) => openParts(payment, payment.refundable_with_company_parts ?? []).filter(isCompanyPart);
+
+/** @param {api.Part} part */
+const mayRefund = (part) => (isCompanyPart(part) ? may("accounts") : mayRefundFrom(part.to));
 
 /**
  * What the user can choose to refund: a whole payment, or one of its parts alone.
@@ -31,6 +47,7 @@ const openParts = (payment) => (payment.parts ?? [])
  * @property {bigint} left
  * @property {string} currency
  * @property {api.Part[]} parts that may be refunded
+ * @property {OpenPart[]} optional the parts that company_parts adds
  * @property {(amount: string) => api.RefundRequest} body returns the request for an amount
  */
 
@@ -42,13 +59,14 @@ function choicesOf(payment) {
   const { refund_limit: limit } = payment;
   const all = payment.parts ?? [];
   // The API leaves out what an owner has not received. Anyone else needs the rights for every part.
-  const parts = openParts(payment).filter((part) => !session.owner || mayRefundFrom(part.to));
-  const whole = limit && limit.left !== "0" && parts.length > 0 && parts.every((part) => mayRefundFrom(part.to))
-    ? [{ payment, parts, label: "The whole payment", left: BigInt(limit.left), currency: limit.currency ?? "", body: (/** @type {string} */ amount) => ({ [limit.field]: amount }) }]
+  const parts = openParts(payment).filter((part) => !session.owner || mayRefund(part));
+  const optional = optionalParts(payment);
+  const whole = limit && limit.left !== "0" && parts.length > 0 && parts.every(mayRefund)
+    ? [{ payment, parts, optional, label: "The whole payment", left: BigInt(limit.left), currency: limit.currency ?? "", body: (/** @type {string} */ amount) => ({ [limit.field]: amount }) }]
     : [];
-  if (whole.length > 0 && parts.length === 1) return whole;
-  return [...whole, ...parts.filter((part) => mayRefundFrom(part.to) && !isPayeesFee(part, all)).map((part) => ({
-    payment, parts: [part], left: part.left, currency: part.currency ?? "",
+  const single = whole.length > 0 && parts.length === 1 ? [] : parts.filter((part) => !isPayeesFee(part, all));
+  return [...whole, ...[...single, ...optional].filter(mayRefund).map((part) => ({
+    payment, parts: [part], optional: [], left: part.left, currency: part.currency ?? "",
     label: `Only ${shortName(part.from, part.currency)} → ${shortName(part.to, part.currency)}`,
     body: (/** @type {string} */ amount) => /** @satisfies {api.RefundRequest} */ ({ amounts: all.map((_, i) => (i === part.index ? amount : "0")) }),
   }))];
@@ -64,8 +82,8 @@ export const refundChoices = (payments) => payments.filter((payment) => !summari
  * Returns the payments that the user may reverse.
  * @param {api.Transfer[]} payments
  */
-export const reversiblePayments = (payments) =>
-  payments.filter((payment) => !session.owner && openParts(payment).length > 0 && openParts(payment).every((part) => mayRefundFrom(part.to)));
+export const reversiblePayments = (payments) => payments.filter((payment) =>
+  !session.owner && openParts(payment).every(mayRefund) && [...openParts(payment), ...optionalParts(payment)].some(mayRefund));
 
 const refundRoute = "/v1/transfers/{id}/refunds/{refund}";
 
@@ -100,10 +118,9 @@ async function sendRefund(key, create, parts, progress) {
 
 /**
  * Opens a dialog that can only resend the refund whose outcome is unknown.
- * @param {string} key
- * @param {api.Transfer[]} payments
+ * @param {Order} shown
  */
-export function openRetryDialog(key, payments) {
+export function openRetryDialog({ key, payments }) {
   const order = unansweredOrder(subjectOf(key));
   if (!order) return;
   const parts = payments.flatMap((payment) => payment.parts ?? []).map((part) => ({ ...part, amount: "" }));
@@ -115,23 +132,27 @@ export function openRetryDialog(key, payments) {
   });
 }
 
-/** @param {api.Transfer[]} payments */
-function refundedSoFar(payments) {
-  const { currency } = summarize(payments[0]);
-  const paid = sum(payments.map((payment) => payment.refund_limit?.whole ?? "0"));
-  const refunded = paid - sum(payments.map((payment) => payment.refund_limit?.left ?? "0"));
-  return `${refunded ? money(refunded, currency) : "Nothing"} of ${moneyIn(paid, currency)} has been refunded so far.`;
+/**
+ * Selects the first option of the capture that the user has opened. Returns a warning if it has none.
+ * @param {HTMLSelectElement} choice
+ * @param {api.Transfer[]} payments of the options
+ * @param {string | undefined} opened
+ */
+function preselect(choice, payments, opened) {
+  const index = payments.findIndex((payment) => payment.key === opened);
+  choice.selectedIndex = Math.max(index, 0);
+  return opened && index < 0 && el("p", {}, dot("warn", "The capture that you opened cannot be refunded any further. This is another one."));
 }
 
 /**
  * Opens the dialog that refunds some or all of one of an order's payments.
- * @param {string} key
- * @param {api.Transfer[]} payments
+ * @param {Order} shown
  */
-export function openRefundDialog(key, payments) {
+export function openRefundDialog({ key, payments, opened }) {
   const choices = refundChoices(payments);
   const choice = select("part", Object.fromEntries(choices.map((c, i) =>
     [i, `${c.label}, ${money(c.left, c.currency)} left${payments.length > 1 ? ` of capture ${payments.indexOf(c.payment) + 1}` : ""}`])));
+  const other = preselect(choice, choices.map((c) => c.payment), opened);
   const field = input("amount", { inputmode: "decimal", required: true, autofocus: true });
   const reference = input("reference", { maxlength: 140, autocapitalize: "sentences", placeholder: "A damaged book" });
   const [limit, code, payer] = [el("span"), el("span"), el("span")];
@@ -149,10 +170,11 @@ export function openRefundDialog(key, payments) {
   };
   const preview = () => {
     try {
-      const { parts, amount, currency } = read();
+      const { parts, optional, amount, currency } = read();
       const [{ from, to }] = parts;
-      fill(status, parts.length > 1
-        ? `${moneyIn(amount, currency)} is refunded. Every part, including any fee, goes back in proportion.`
+      const which = optional.length > 0 && !company.included() ? "Every part with a customer" : "Every part";
+      fill(status, parts.length > 1 || company.included()
+        ? `${moneyIn(amount, currency)} is refunded. ${which}, including any fee, goes back in proportion.`
         : `${shortName(from, currency)} gets ${moneyIn(amount, currency)} from ${shortName(to, currency)}.`);
       update(submit, `Refund ${moneyIn(amount, currency)}`);
     } catch (error) {
@@ -160,8 +182,11 @@ export function openRefundDialog(key, payments) {
       update(submit, "Refund");
     }
   };
+  const company = companyQuestion(preview);
+  const early = earlyDateQuestion();
   const choose = () => {
-    const { left, currency, parts } = choices[choice.selectedIndex];
+    const { left, currency, parts, optional } = choices[choice.selectedIndex];
+    company.ask(optional);
     field.value = limit.textContent = money(left, currency);
     fill(code, currency);
     fill(payer, summarize({ parts }).payers);
@@ -171,12 +196,13 @@ export function openRefundDialog(key, payments) {
   field.addEventListener("input", preview);
   choose();
   openDialog({
-    title: "Refund", intro: refundedSoFar(payments), status, submit,
-    body: [labelled("What to refund", choice), labelled(["Amount (up to ", limit, ")"], el("span", "money", field, code)), labelled(["Reason (visible to ", payer, ")"], reference),
-      terms.element],
-    run(progress) {
+    title: "Refund", status, submit,
+    body: [other, labelled("What to refund", choice), labelled(["Amount (up to ", limit, ")"], el("span", "money", field, code)), labelled(["Reason (visible to ", payer, ")"], reference),
+      company.element, terms.element, early.element],
+    async run(progress) {
       const { payment, parts, amount, currency, body: request } = read();
-      const body = { ...request(String(amount)), reference: reference.value.trim() || undefined, ...terms.read() };
+      const body = { ...request(String(amount)), company_parts: company.read(), reference: reference.value.trim() || undefined, ...terms.read() };
+      await early.check(payment, body.effective_date, progress.signal);
       const description = `refund of ${moneyIn(amount, currency)}`;
       const asked = parts.map((part) => ({ ...part, amount: parts.length === 1 ? String(amount) : "" }));
       return sendRefund(key, (id) => ({ ...prepare("PUT", refundRoute, { path: { id: payment.key, refund: id }, body }), description }), asked, progress);
@@ -187,39 +213,48 @@ export function openRefundDialog(key, payments) {
 
 /**
  * Opens the dialog that returns all that is left of one of an order's payments.
- * @param {string} key
- * @param {api.Transfer[]} payments
+ * @param {Order} shown
  */
-export function openReverseDialog(key, payments) {
+export function openReverseDialog({ key, payments, opened }) {
   const candidates = reversiblePayments(payments);
-  const choice = select("payment", Object.fromEntries(candidates.map((payment, i) => [i, titleOf(payment)])));
+  const choice = select("payment", Object.fromEntries(candidates.map((payment, i) => [i, `Capture ${payments.indexOf(payment) + 1}: ${titleOf(payment)}`])));
+  const other = preselect(choice, candidates, opened);
   const reference = input("reference", { maxlength: 140, autocapitalize: "sentences", placeholder: "Sent by mistake" });
   const effects = el("tbody");
   const terms = termsFields({ overdraw: true });
   const submit = button("confirm-reverse", "Reverse", null);
   const read = () => {
     const payment = candidates[choice.selectedIndex];
-    const parts = openParts(payment).map((part) => ({ ...part, amount: String(part.left) }));
-    const { amount, currency } = summarize({ parts });
-    return { payment, parts, total: moneyIn(amount, currency) };
+    const { refund_limit: limit } = payment;
+    const onlyOptional = openParts(payment).length === 0;
+    const parts = [...openParts(payment), ...(onlyOptional || company.included() ? optionalParts(payment) : [])];
+    const total = limit && limit.left !== "0" ? moneyIn(limit.left, limit.currency) : "the rest";
+    return { payment, onlyOptional, total, parts: parts.map((part) => ({ ...part, amount: String(part.left) })) };
   };
   const preview = () => {
     const { parts, total } = read();
-    const changes = netChanges(parts).filter((c) => c.amount !== 0n).sort((a, b) => Number(a.amount < 0n) - Number(b.amount < 0n));
-    fill(effects, changes.map(({ account, currency, amount }) =>
-      el("tr", {}, el("td", {}, shortName(account, currency)), el("td", "n", signed(-amount, currency)), el("td", "code", currency))));
+    fill(effects, parts.map(({ from, to, amount, currency }) =>
+      el("tr", {}, el("td", {}, `${shortName(to, currency)} → ${shortName(from, currency)}`), el("td", "n", money(amount, currency)), el("td", "code", currency))));
     update(submit, `Reverse ${total}`);
   };
-  choice.addEventListener("change", preview);
-  preview();
+  const company = companyQuestion(preview);
+  const early = earlyDateQuestion();
+  const choose = () => {
+    const { payment, onlyOptional } = read();
+    company.ask(onlyOptional ? [] : optionalParts(payment));
+    preview();
+  };
+  choice.addEventListener("change", choose);
+  choose();
   openDialog({
     title: "Reverse this payment?",
-    intro: "Use this if the payment was a mistake. Everyone returns what they received, in one transfer.",
-    body: [payments.length > 1 && labelled("Payment", choice), el("table", {}, effects), labelled("Reason", reference), terms.element],
+    intro: "Use this if the payment was a mistake. These amounts go back, in one transfer.",
+    body: [other, payments.length > 1 && labelled("Payment", choice), el("table", {}, effects), company.element, labelled("Reason", reference), terms.element, early.element],
     submit,
-    run(progress) {
-      const { payment, parts, total } = read();
-      const body = { all: true, reference: reference.value.trim() || undefined, ...terms.read() };
+    async run(progress) {
+      const { payment, parts, total, onlyOptional } = read();
+      const body = { all: true, company_parts: onlyOptional || company.read(), reference: reference.value.trim() || undefined, ...terms.read() };
+      await early.check(payment, body.effective_date, progress.signal);
       return sendRefund(key, (id) => ({ ...prepare("PUT", refundRoute, { path: { id: payment.key, refund: id }, body }), description: `refund of ${total}` }), parts, progress);
     },
   });
