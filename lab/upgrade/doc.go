@@ -3,6 +3,7 @@
 // TestKept opens data directories that earlier versions have written; it is part of go test ./...
 // The tests with the tag upgrade start from each release in lab/compat/testdata/releases.txt except
 // 0.1.0. TestUpgrade upgrades a bank of nine server processes under load, server by server.
+// TestCompanyPartsOfAReleaseAreReversed shows a release's client the refunds that it cannot route.
 // TestRefundsUnderKill refunds payments of both versions twice at once while processes are killed.
 // TestOldClientKeepsCommitTimes also reports on the release's history, and lets the release use a bank
 // with company accounts and effective dates.
