@@ -302,6 +302,11 @@ small fail lock.pml -DBUG_NOCOPY
 small fail lock.pml -DBUG_NOWAIT
 small reach lock.pml -DREACH1
 small reach lock.pml -DREACH2
+
+small pass offsets.pml
+small fail offsets.pml -DBUG_REPLACE
+small fail offsets.pml -DBUG_NOCOPY
+small fail offsets.pml -DBUG_OWNEND
 small pass open.pml
 small fail open.pml -DBUG_ANYSHARD
 small fail open.pml -DBUG_NOINDEX

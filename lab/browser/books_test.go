@@ -80,6 +80,11 @@ func payInJanuary(p *page, b *proxiedBank, year string) {
 }
 
 func readReports(p *page, year string) {
+	p.visit("#/")
+	p.shows("Company accounts From customers To customers", "Revenue 43.00 0.00 DKK")
+	p.follow("7.00 overdrawn")
+	p.shows("max:dkk")
+	p.lacks("lea:dkk")
 	p.follow("Books")
 	p.fill("period", year+"-01-01/"+year+"-12-31")
 	p.shows("1 January "+year+" to 31 December "+year, "@revenue:usage 43.00 43.00")
@@ -92,7 +97,14 @@ func readReports(p *page, year string) {
 	p.follow("Income statement")
 	p.shows("@revenue:usage 40.00", "Net income 40.00")
 	p.follow("Balance sheet")
-	p.shows("Total assets 93.00", "Retained earnings 40.00", "Liabilities and equity 93.00", "43.00 owed to customers")
+	p.shows("Total assets 93.00", "Retained earnings 40.00", "Liabilities and equity 93.00", "43.00 owed to customers, net")
+	p.fill("gross", "true")
+	p.fill("subtotals", "true")
+	p.fill("year_start", "01-01")
+	p.press("Show")
+	p.shows("*:dkk overdrawn customers 7.00", "Earnings since "+year+"-01-01 40.00", "50.00 owed to customers, and the assets 7.00 overdrawn")
+	p.follow("Income statement")
+	p.shows("@revenue:* subtotal 40.00", "Net income 40.00")
 	p.follow("Journal")
 	p.shows("31 Jan "+year+" January's usage", "lea:dkk 40.00 DKK @revenue:usage 40.00 DKK")
 	if journal := p.download("hledger"); !strings.Contains(journal, "revenues:usage") || strings.Contains(journal, year+"-02-01") {

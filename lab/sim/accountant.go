@@ -115,7 +115,7 @@ func (l *workload) updateChart(c *clientProc, u *chart.Update, finalNs int64, ro
 			again(400*millisecond, finalNs)
 			return
 		}
-		u.EndNs = endIn(chart.Longest(copies).Chart.Zone, u.Entry.Day)
+		l.setZone(c, u, chart.Longest(copies).Chart)
 		switch step, err := u.Next(copies); {
 		case errors.Is(err, chart.ErrInvalid):
 			l.w.fail(CheckBooks, "%s, update %+v: %v", c.name(), u.Entry, err)

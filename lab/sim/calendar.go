@@ -1,6 +1,11 @@
 package sim
 
-import "raftbank/internal/core/ledger"
+import (
+	"slices"
+
+	"raftbank/internal/client/chart"
+	"raftbank/internal/core/ledger"
+)
 
 // Without Options.Books, wall clocks start at 0, where no effective date is plausible. With it, they
 // start shortly before the end of firstDay, so that the run crosses midnight.
@@ -37,11 +42,26 @@ func drawCalendar(o Options, durationUs int64) calendarPlan {
 func (w *world) wallUs() int64 { return w.plan.calendar.startUs + w.now }
 
 // dayIn returns the day of a time in a zone. Day 0 is no date, so times before day 1 count on it.
-func dayIn(zone string, timeNs int64) ledger.Day {
-	return ledger.Day(max(1, (timeNs/1e9+int64(zoneSeconds[zone]))/(dayUs/second)))
+func dayIn(zone string, timeNs int64) ledger.Day { return dayAt(zoneSeconds[zone], timeNs) }
+
+func dayAt(offsetSeconds int32, timeNs int64) ledger.Day {
+	return ledger.Day(max(1, (timeNs/1e9+int64(offsetSeconds))/(dayUs/second)))
 }
 
-// endIn returns the first nanosecond after a day in a zone.
-func endIn(zone string, day ledger.Day) int64 {
-	return (int64(day+1)*dayUs - int64(zoneSeconds[zone])*second) * 1000
+// setZone gives an update a client's zone data, and the end of its day. Every second client has other
+// data, unless the bank was founded at a level whose closes record no offsets.
+func (l *workload) setZone(c *clientProc, u *chart.Update, longest *ledger.Chart) {
+	seconds := zoneSeconds[longest.Zone]
+	if l.clerks.upgrade.from == 0 && slices.Index(l.w.clients, c)%2 == 1 {
+		seconds = -seconds
+	}
+	u.Calendar = ledger.Calendar{{Seconds: seconds}}
+	midnightNs := int64(u.Entry.Day+1) * ledger.DayNs
+	if midnightNs < longest.Offsets.UntilNs {
+		// The offset can change at this moment, and the smaller one ends the day later.
+		before, _ := longest.Offsets.At(midnightNs - 1)
+		after, _ := longest.Offsets.At(midnightNs)
+		seconds = min(before, after)
+	}
+	u.EndNs = midnightNs - int64(seconds)*1e9
 }

@@ -16,6 +16,7 @@ func (k *checker) followBooks(t *shardTruth, r *ledger.Row) {
 	switch r.Kind {
 	case ledger.RowChart:
 		k.chartsAgree(t)
+		k.offsetsAgree(t)
 	case ledger.RowSet: // it may lower the credit line
 		k.belowFloor[r.Record.Credit()] = true
 	case ledger.RowIntra, ledger.RowPrepare, ledger.RowCommit:
@@ -51,13 +52,26 @@ func (k *checker) chartsAgree(t *shardTruth) {
 	k.sameChart(t, t.state, t.id.String())
 }
 
+// offsetsAgree: a shard's offsets are a prefix of the first one's. In a bank that was founded at the
+// newest level, they cover its locked days.
+func (k *checker) offsetsAgree(t *shardTruth) {
+	own, first := &t.ref.chart, &k.truth(k.w.table.First()).ref.chart
+	if n := len(own.offsets); n > len(first.offsets) || !slices.Equal(own.offsets, first.offsets[:n]) {
+		k.w.fail(CheckBooks, "the offsets of %s are %q, which is not a prefix of the first shard's %q", t.id, own.offsets, first.offsets)
+	}
+	_, recorded := own.offsetAt((int64(own.locked)+2)*ledger.DayNs - 1)
+	if !recorded && own.locked != 0 && own.zone != "" && k.w.load.clerks.upgrade.from == 0 {
+		k.w.fail(CheckBooks, "%s is locked through day %d, but has only the offsets %q", t.id, own.locked, own.offsets)
+	}
+}
+
 // sameChart: a state at the end of its shard's log has the chart of the reference, also if it came
 // from a checkpoint or a backup.
 func (k *checker) sameChart(t *shardTruth, state *ledger.State, whose string) {
 	want, got := &t.ref.chart, state.Chart()
 	encoded, _ := state.EncodedChart()
 	if string(encoded) != strings.Join(want.entries, "") || got.Zone != want.zone || got.Locked != want.locked || got.Closed != want.closed ||
-		len(got.Accounts)-got.Usable != len(want.opened)-want.confirmed {
+		len(got.Accounts)-got.Usable != len(want.opened)-want.confirmed || string(state.EncodedOffsets()) != strings.Join(want.offsets, "") {
 		k.w.fail(CheckBooks, "%s has the chart %+v, the model says %+v", whose, got, want)
 	}
 }
@@ -66,7 +80,8 @@ func (k *checker) sameChart(t *shardTruth, state *ledger.State, whose string) {
 func (k *checker) closedStaysClosed(t *shardTruth, r *ledger.Row, op ledger.Operation) {
 	first, day := &k.truth(k.w.table.First()).ref.chart, dateOfTerms(op)
 	if day == 0 {
-		day = dayIn(first.zone, r.DateNs())
+		seconds, _ := first.offsetAt(r.DateNs())
+		day = dayAt(seconds, r.DateNs())
 	} else if k.w.count("books", "dated payments posted", 1); day <= t.ref.chart.locked {
 		k.w.count("books", "posted behind the lock, by an earlier vote", 1)
 	}

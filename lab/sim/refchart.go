@@ -3,6 +3,8 @@ package sim
 import (
 	"encoding/binary"
 	"slices"
+	"strconv"
+	"strings"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -18,6 +20,19 @@ type refChart struct {
 	zone           string
 	zoneFixed      bool
 	locked, closed ledger.Day
+	offsets        []string // entries, which have their own indexes
+}
+
+// offsetAt returns the recorded offset of a time, or else that of the simulated zone.
+func (c *refChart) offsetAt(timeNs int64) (seconds int32, recorded bool) {
+	for _, entry := range c.offsets {
+		first, second, _ := strings.Cut(entry[13:], " until ")
+		offset, _ := strconv.Atoi(first)
+		if untilNs, _ := strconv.ParseInt(second, 10, 64); timeNs < untilNs {
+			return int32(offset), true
+		}
+	}
+	return zoneSeconds[c.zone], false
 }
 
 // dateOfTerms returns an operation's effective date, or 0.
@@ -50,18 +65,24 @@ func (s *refShard) changeChart(change ledger.Change) verdict {
 	index, entry := int(le.Uint32(change[1:])), change[5:]
 	account, day, text := shard.Account(le.Uint64(entry[1:])), ledger.Day(le.Uint16(entry[10:])), string(entry[13:])
 	unfit := verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonSettings}
-	switch kind := ledger.ChartKind(entry[0]); {
-	case s.level < ledger.LevelNames || index > len(c.entries):
+	kind := ledger.ChartKind(entry[0])
+	list, level := &c.entries, ledger.LevelNames
+	if kind == ledger.ChartOffset {
+		list, level = &c.offsets, ledger.LevelCorrections
+	}
+	switch {
+	case s.level < level || index > len(*list):
 		return unfit
-	case index < len(c.entries) && c.entries[index] != string(entry):
+	case index < len(*list) && (*list)[index] != string(entry):
 		return verdict{code: ledger.ResultConflict, reason: ledger.ReasonSettings}
-	case index < len(c.entries):
+	case index < len(*list):
 		return verdict{code: ledger.ResultChanged}
 	case len(s.bankNames) < s.bank-int(shard.Exchange+1-shard.World):
 		return unfit
 	case kind == ledger.ChartOpen && int(account-shard.World) == s.bankAccounts() && !slices.Contains(c.opened, text):
 		c.opened = append(c.opened, text)
 	case kind == ledger.ChartType && !s.lacksBankAccount(account):
+	case kind == ledger.ChartOffset && c.zone != "":
 	case kind == ledger.ChartZone && !c.zoneFixed:
 		c.zone, c.zoneFixed = text, true
 	case kind == ledger.ChartLock && day > c.locked:
@@ -73,7 +94,7 @@ func (s *refShard) changeChart(change ledger.Change) verdict {
 	default:
 		return unfit
 	}
-	c.entries = append(c.entries, string(entry))
+	*list = append(*list, string(entry))
 	s.rows += uint64(len(ledger.Operation{ledger.Record{}}.WithText(text)))
 	return verdict{code: ledger.ResultChanged}
 }
