@@ -9,6 +9,7 @@ import (
 	"filippo.io/age"
 
 	"raftbank/client"
+	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/backup"
 	"raftbank/lab/sessiontest"
 )
@@ -26,6 +27,7 @@ func newBackupOperator(t *testing.T) backupOperator {
 	}
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)
+	served.RaiseTo(ledger.Level)
 	return backupOperator{t, openBank(t, served.Topology), t.TempDir()}
 }
 
