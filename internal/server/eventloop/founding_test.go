@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
 )
 
 func TestEmptyServersFoundNoBankIfOneMayNot(t *testing.T) {
@@ -35,4 +36,12 @@ func TestServersThatMayNotFoundStillJoin(t *testing.T) {
 	if parent, child := s.leader(1).state().Rows(0, 1)[0], s.leader(2).state().Rows(0, 1)[0]; parent.TimeNs != child.TimeNs {
 		t.Error("clients would take the new cluster for another bank")
 	}
+}
+
+func TestDamagedFirstRowDoesNotDelayNewConnections(t *testing.T) {
+	s := newAgedSite(t, 1, 0)
+	s.damageRow(1, 0)
+	s.restartAll()
+	s.wantReply(s.ask(s.nodes[1], allRows()), wire.StatusBusy, "")
+	s.wantReply(s.ask(s.nodes[1], &wire.QueryRequest{Kind: wire.QueryFinality, Text: "0"}), wire.StatusOK, "")
 }

@@ -1,13 +1,18 @@
-package cli
+package main
 
 import (
 	"bufio"
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"testing"
 
-	"raftbank/internal/support/freeport"
+	"raftbank/internal/config"
 	"raftbank/internal/frontend/tempbank"
+	"raftbank/internal/support/freeport"
 	"raftbank/lab/process"
 )
 
@@ -23,20 +28,25 @@ func TestFiveShellCommandsOnATerminal(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer bank.Close()
-	t.Setenv("HOME", t.TempDir()) // for the shell's history
-	a := NewApp(program, program, program)
-	a.Getenv = func(string) string { return "" }
-	a.ids.file = ""
-	a.Topology = bank.Topology
+	dir := t.TempDir()
+	for name, text := range map[string]string{"bank.toml": config.Format(bank.Topology), "pay.txt": "(2, 3, 4)\n(4, 5, 99)\n"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
 	ports, err := freeport.Take(1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	ended := make(chan int, 1)
-	go func() {
-		ended <- a.main(t.Context(), []string{"client", "--no-color", "--port", strconv.Itoa(ports[0])})
-		_ = program.Close()
-	}()
+	ctx, cancel := context.WithTimeout(t.Context(), wait)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, os.Args[0], "client", "--no-color", "--config", filepath.Join(dir, "bank.toml"), "--port", strconv.Itoa(ports[0]))
+	cmd.Env = append(os.Environ(), asProgram+"=1", "HOME="+dir, "XDG_CACHE_HOME=", "TERM=xterm")
+	process.OnTerminal(cmd, program)
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	_ = program.Close()
 	screen := bufio.NewReader(user)
 	prompt := regexp.MustCompile(`\n[^\n]*raftbank> $`)
 	untilPrompt := func() (shown []byte) {
@@ -52,7 +62,7 @@ func TestFiveShellCommandsOnATerminal(t *testing.T) {
 	untilPrompt()
 	for _, x := range []struct{ line, want string }{
 		{"Transfer 1 1001 3", `COMMITTED`},
-		{"FileTransfer " + newFile(t, "pay.txt", "(2, 3, 4)\n(4, 5, 99)\n"), `1 committed`},
+		{"FileTransfer " + filepath.Join(dir, "pay.txt"), `1 committed`},
 		{"Transfer 6 6 1", `itself`},
 		{"PrintBalance 1001", `\b13\b`},
 		{"PrintDatastore", `(?s)C1.*1001.*C2.*1001`},
@@ -65,5 +75,7 @@ func TestFiveShellCommandsOnATerminal(t *testing.T) {
 		}
 	}
 	_, _ = user.WriteString("exit\r")
-	<-ended
+	if err := cmd.Wait(); err != nil {
+		t.Error(err)
+	}
 }
