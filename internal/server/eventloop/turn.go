@@ -70,6 +70,7 @@ func (s *Server) Tick() error {
 		}
 		return nil
 	}
+	s.replica.Group.SetRepairing(s.Repairs().Repairing > 0)
 	s.replica.Tick()
 	s.store.Tick()
 	s.tickScrub()

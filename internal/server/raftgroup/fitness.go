@@ -1,6 +1,8 @@
 package raftgroup
 
 import (
+	"cmp"
+
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
@@ -31,8 +33,9 @@ const (
 
 // fitness is what a replica knows about which servers should lead.
 type fitness struct {
-	syncs   syncTimes
-	reports map[shard.ServerID]fitReport // of followers
+	syncs     syncTimes
+	repairing bool
+	reports   map[shard.ServerID]fitReport // of followers
 	// outpaced counts the consecutive slow syncs at which this leader had a successor.
 	outpaced           int
 	retryAt, restUntil uint64 // ticks
@@ -137,8 +140,13 @@ func (g *Group) tickFitness() {
 // OwnAlarm describes an alarm about this server itself; "" if there is none. Differing states are
 // not one: healthy servers raise that alarm too, and the server that is wrong stops.
 func (g *Group) OwnAlarm() string {
-	if g.alarm != "" {
-		return g.alarm
+	alarm := cmp.Or(g.alarm, g.disks.own)
+	if alarm == "" && g.fitness.repairing {
+		return "the server is repairing its history from other servers: see raftbank status"
 	}
-	return g.disks.own
+	return alarm
 }
+
+// SetRepairing tells whether the history has damage that another server may repair. Damage that
+// all servers share is no reason to prefer one of them.
+func (g *Group) SetRepairing(repairing bool) { g.fitness.repairing = repairing }
