@@ -244,6 +244,13 @@ small fail refund.pml -DCRASH -DBUG_LOSTKEY
 small fail refund.pml -DLIMIT=1 -DBUG_NOFINAL
 small reach refund.pml -DREACH1
 small reach refund.pml -DREACH2
+small pass refund_company.pml
+small pass refund_company.pml -DEXCHANGE
+small fail refund_company.pml -DBUG_OWNCUSTOMER
+small fail refund_company.pml -DBUG_ANYANCHOR
+small fail refund_company.pml -DEXCHANGE -DBUG_EARLY
+small reach refund_company.pml -DREACH1
+small reach refund_company.pml -DEXCHANGE -DREACH2
 small pass refund_copies.pml -DSPLIT
 small pass refund_copies.pml -DSPLIT -DOLD
 small fail refund_copies.pml -DBUG_NOTOMB

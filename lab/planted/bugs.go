@@ -216,6 +216,10 @@ const (
 	RefundDrifts
 	RefundUnbalanced
 	RefundShowsWholeOrder
+	AnchorIgnored
+	AnchorUnchecked
+	CompanyPartsEarly
+	PassedOnRefunded
 	OldVersionPoisons
 	OldVersionNone
 	NewerTableBelieved
@@ -517,6 +521,10 @@ func All() []Info {
 		{RefundDrifts, "refund-drifts", "each refund is rounded as if it were the first", ""},
 		{RefundUnbalanced, "refund-unbalanced", "rounding makes an account that only passed money on add some of its own", ""},
 		{RefundShowsWholeOrder, "refund-shows-whole-order", "an owner's refund and its whole include the parts of other owners", ""},
+		{AnchorIgnored, "anchor-ignored", "a refund's company part happens with the refund's own first customer", "refund_company.pml BUG_OWNCUSTOMER"},
+		{AnchorUnchecked, "anchor-unchecked", "a keeper does not compare a refund's anchor with the payment's", "refund_company.pml BUG_ANYANCHOR"},
+		{CompanyPartsEarly, "company-parts-early", "an exchange's company parts go back while the refund of its rest is only prepared", "refund_company.pml BUG_EARLY"},
+		{PassedOnRefunded, "passed-on-refunded", "the right refund may take back what a company account has paid out", ""},
 		{OldVersionPoisons, "old-version-poisons", "an inquiry with poison that was routed by an older table writes a tombstone", "split.pml BUG_OLDINQ"},
 		{OldVersionNone, "old-version-none", "an inquiry that was routed by an older table is answered None", "split.pml BUG_OLDNONE"},
 		{NewerTableBelieved, "newer-table-believed", "a shard uses a certificate that was signed under a newer table", "split.pml BUG_NOVERSION"},

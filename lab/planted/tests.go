@@ -90,6 +90,8 @@ var caughtBy = map[Bug]Test{
 	SumsIgnoreKnownAt:     {"client", "TestCachedSumsEqualTheFullScan"},
 	SumsIgnoreZone:        {"client", "TestCachedSumsEqualTheFullScan"},
 	StretchPassesTime:     {"client", "TestCachedSumsEqualTheFullScan"},
+	CompanyPartsEarly:     {ledger, "TestCompanyPartsOfAnExchangeFollowTheRest"},
+	PassedOnRefunded:      {replica, "TestRestrictedRefundTakesNothingThatWasPassedOn"},
 	RefundDebitsAsset:     {replica, "TestRestrictedRequestDebitsNoAsset"},
 	FutureDateAccepted:    {replica, "TestLeaderRefusesImplausibleDates"},
 	RefundUnrestricted:    {transport, "TestRefundRightIsRestricted"},

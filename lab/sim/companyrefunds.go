@@ -13,7 +13,7 @@ import (
 // come over several seconds, so that a split can move the part's keeper between them.
 func (l *workload) contestCompanyPart(c *clientProc) {
 	rng := l.refunder.rng
-	if l.refunder.share == 0 || !rng.chance(0.3) {
+	if l.refunder.share == 0 || !rng.chance(0.6) {
 		return
 	}
 	id, one, other := l.newID(), pick(rng, l.clerks.accounts), pick(rng, l.clerks.accounts)

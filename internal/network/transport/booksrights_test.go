@@ -41,6 +41,7 @@ func TestRightsOfPayments(t *testing.T) {
 		"a refund":                      {refund(pay(1, 2)), []keys.Rights{keys.Transfer, keys.Refund}},
 		"a refund of a fee":             {refund(pay(1, shard.Fees)), []keys.Rights{keys.Refund}},
 		"a transfer behind a refund":    {slices.Concat(refund(pay(1, 2)), pay(1, 2)), []keys.Rights{keys.Transfer}},
+		"a refund of a company part":    {records: refund(pay(shard.World, shard.Fees))},
 		"a payment from @fees":          {records: pay(shard.Fees, 1)},
 		"one behind a refund":           {records: slices.Concat(refund(pay(1, 2)), pay(shard.Fees, 1))},
 		"a dated transfer":              {records: with(pay(1, 2), dated)},
