@@ -61,8 +61,24 @@ func (r *rot) strike() {
 	}
 	servers := w.of(pick(r.rng, w.servers).shard)
 	r.damageAll(servers)
+	if r.rng.chance(0.1) {
+		r.holdBack(pick(r.rng, servers))
+	}
 	if r.rng.chance(0.04) {
 		dieTogether(servers, r.rng.chance(0.5), "to start on damaged history")
+	}
+}
+
+// holdBack cuts a follower off from its leader for a while. It still sends copies to the other
+// followers, and these lack the latest erasures.
+func (r *rot) holdBack(s *server) {
+	for _, leader := range r.w.of(s.shard) {
+		if leader.leads && leader != s {
+			link := cuts{{int(leader.id), int(s.id)}, {int(s.id), int(leader.id)}}
+			r.w.say(s.name(), "is cut off from its leader")
+			r.w.nemesis.cut(link)
+			r.w.after(r.rng.between(3*second, 10*second), func() { r.w.nemesis.mend(link) })
+		}
 	}
 }
 
