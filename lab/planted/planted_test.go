@@ -99,6 +99,9 @@ var heldByTests = map[string]string{
 	"names.pml BUG_PARALLEL":      "TestUpgradeBeginsWithTheFirstCluster",
 	"open.pml BUG_NOINDEX":        "TestChartEntriesKeepTheirIndex",
 	"open.pml BUG_NOVERSION":      "TestChartOfAnOlderTableIsRefused",
+	"repair.pml BUG_SKIP":         "TestErasureMeetsDamageOnAllServers",
+	"repair.pml BUG_SILENT":       "TestDamagedServersStartTogether",
+	"repair.pml BUG_REFUSE":       "TestCopyOfALaggingPeerBringsNoTextBack",
 	"order.pml BUG_CREDITS":       "TestUndecidedTransfersAreNotAwaited",
 }
 

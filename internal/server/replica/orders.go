@@ -59,12 +59,17 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 // answeredAtOnce answers a transfer that this shard knows, or may not vote on yet. It returns false for one that goes into the log.
 func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w waiter, again bool) bool {
 	if again && !op.ChangesHold() {
-		if r.delayItem(w, func() { r.state.PrereadID(op.ID()) }) {
+		var res *ledger.Result
+		lookUp := func() {
+			if o, known := r.state.Lookup(op.ID()); known {
+				res = recorded(&o, op.Digest())
+				r.options.Keys.CompareText(r.state, op, res, true)
+			}
+		}
+		if r.delayItem(w, lookUp) {
 			return true
 		}
-		if o, known := r.state.Lookup(op.ID()); known {
-			res := recorded(&o, op.Digest())
-			r.options.Keys.CompareText(r.state, op, res, true)
+		if res != nil {
 			if res.Reason != ledger.ReasonOtherText && (res.State == ledger.Prepared || digest == nil && res.State == ledger.Committed) {
 				res.TimeNs = 0 // perhaps by an earlier copy of this very call: to its caller it is new
 			}
