@@ -256,6 +256,9 @@ func (w *twins) step() {
 func (w *twins) pay() {
 	id, note := w.nextID()
 	p := w.parts()
+	if len(w.payments)%2 == 0 {
+		p = append([]Part{{From: Fees, To: World, Amount: Units(50)}}, p...)
+	}
 	w.same("transfer", func(c *Client) any {
 		return must(c.Transfer(w.t.Context(), Transfer{ID: id, From: p[0].From, To: p[0].To, Amount: p[0].Amount, And: p[1:], Note: note})).CommittedAt
 	})
@@ -313,7 +316,7 @@ func (w *twins) drain() {
 // refund asks for amounts that are often more than is left.
 func (w *twins) refund() {
 	id, note := w.nextID()
-	q := Refund{ID: id, Payment: oneOf(w, w.payments[:min(len(w.payments), 12)]), Note: note}
+	q := Refund{ID: id, Payment: oneOf(w, w.payments[:min(len(w.payments), 12)]), Note: note, CompanyParts: len(w.ids)%3 > 0}
 	if q.All = w.random.IntN(4) == 0; !q.All {
 		q.Amount = Units(1 + w.random.Uint64N(40))
 	}

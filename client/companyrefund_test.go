@@ -1,0 +1,108 @@
+package client
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+)
+
+// netFigures lists the balances that are not zero: those of the accounts, and those at both ends of
+// some periods.
+func netFigures(t *testing.T, c *Client, accounts []Account) (figures []string) {
+	for _, a := range accounts {
+		figures = append(figures, fmt.Sprint(a, must(c.Balance(t.Context(), a)).Balance))
+	}
+	for _, p := range []Period{{To: "2031-01-31"}, {From: "2031-02-01", To: "2031-02-28"}, {From: "2031-03-01"}} {
+		for _, currency := range must(c.Books().TrialBalance(t.Context(), ReportQuery{Period: p})).Currencies {
+			for _, l := range currency.Lines {
+				if ends := [4]string{l.OpeningDebit, l.OpeningCredit, l.ClosingDebit, l.ClosingCredit}; ends != [4]string{"0", "0", "0", "0"} {
+					figures = append(figures, fmt.Sprint(p.To, l.Name, currency.Currency, ends))
+				}
+			}
+		}
+	}
+	return figures
+}
+
+func TestReversalWithCompanyPartsUndoesAnyPayment(t *testing.T) {
+	withBooks(t, func(t *testing.T, _ *network, c *Client) {
+		ctx, rng := t.Context(), rand.New(rand.NewPCG(1, 16))
+		company := []Account{World, Fees, Exchange, must(c.Books().OpenAccount(ctx, "@vat", Liability)).Account}
+		currencies, byCurrency := []Currency{"EUR", "USD", "JPY"}, map[Currency][]Account{}
+		var customers []Account
+		for i := range 12 {
+			currency := currencies[i%3]
+			a := must(c.OpenAccount(ctx, Opening{Name: fmt.Sprintf("owner%d:a%d", i/2, i), Currency: currency}))
+			customers, byCurrency[currency] = append(customers, a), append(byCurrency[currency], a)
+		}
+		for round := range 48 {
+			var parts []Part
+			kinds, choices := 1+rng.IntN(3), len(company)+rng.IntN(5)
+			for range 1 + round%16 {
+				currency := currencies[rng.IntN(kinds)]
+				accounts, order := slices.Concat(company, byCurrency[currency]), rng.Perm(choices)
+				parts = append(parts, Part{From: accounts[order[0]], To: accounts[order[1]], Amount: Units(1 + rng.Uint64N(999)), Currency: currency})
+			}
+			first, date := parts[0], fmt.Sprintf("2031-0%d-15", 1+rng.IntN(3))
+			payment := Transfer{From: first.From, To: first.To, Amount: first.Amount, Currency: first.Currency, And: parts[1:], EffectiveDate: date, Overdraw: true}
+			if round%7 == 0 { // one that stays
+				must(c.Transfer(ctx, payment))
+			}
+			before := netFigures(t, c, customers)
+			q := Refund{Payment: must(c.Transfer(ctx, payment)).Transfer.ID, EffectiveDate: date, Overdraw: true}
+			if slices.Equal(netFigures(t, c, customers), before) {
+				t.Fatalf("%v has changed no figure", parts)
+			}
+			q.CompanyParts = rng.IntN(3) > 0
+			q.ID = NewID()
+			res := must(c.Reverse(ctx, q))
+			q.CompanyParts, q.ID = true, NewID()
+			if _, err := c.Reverse(ctx, q); res.NotRefunded != nil && err != nil || res.NotRefunded == nil && !errors.Is(err, ErrRefundExceeded) {
+				t.Fatalf("the second reversal of %v, with %v left: %v", parts, res.NotRefunded, err)
+			}
+			if after := netFigures(t, c, customers); !slices.Equal(after, before) {
+				t.Fatalf("%v and its reversal change\n%v to\n%v", parts, before, after)
+			}
+		}
+	})
+}
+
+// The parts of this refund name no customer, but it is stored on the second cluster.
+func TestCompanyRefundIsFoundOnItsKeeper(t *testing.T) {
+	withBooks(t, func(t *testing.T, _ *network, c *Client) {
+		payment := pay(t, c, ID{}, 11, uint64(Fees), 5, uint64(Fees), uint64(World), 2)
+		q := Refund{ID: NewID(), Payment: payment, Amounts: units(0, 2), Note: Note{Reference: "first"}}
+		must(c.Refund(t.Context(), q))
+		q.Note.Reference = "second"
+		if retry := must(c.Refund(t.Context(), q)); !retry.TextDiffers || retry.StoredNote.Reference != "first" {
+			t.Errorf("a retry with another text: %+v", retry)
+		}
+		if res := must(c.Resolve(t.Context(), q.ID)); res.RefundOf != payment || res.Transfer.UserData != 0 {
+			t.Errorf("resolved as %+v", res)
+		}
+		if r := must(c.GetTransfer(t.Context(), q.ID)); len(r.Shards) != 1 || r.Shards[0].Shard != 2 || r.Shards[0].UserData != 0 {
+			t.Errorf("stored as %+v", r)
+		}
+	})
+}
+
+func TestRefundBeforeItsPaymentWarns(t *testing.T) {
+	withBooks(t, func(t *testing.T, _ *network, c *Client) {
+		must(c.Books().SetTimeZone(t.Context(), "Pacific/Kiritimati")) // where it is already 28 March
+		for _, x := range []struct{ paid, refunded, want string }{
+			{"2031-02-10", "2031-02-09", "2031-02-10"},
+			{"2031-02-10", "2031-02-10", ""},
+			{"2031-02-10", "", ""},
+			{"", "2031-03-27", "2031-03-28"},
+			{"", "2031-03-28", ""},
+		} {
+			paid := must(c.Transfer(t.Context(), Transfer{From: 1, To: 11, Amount: Units(1), EffectiveDate: x.paid}))
+			res := must(c.Reverse(t.Context(), Refund{Payment: paid.Transfer.ID, EffectiveDate: x.refunded}))
+			if res.DatedBeforePayment != x.want {
+				t.Errorf("%+v: got %q", x, res.DatedBeforePayment)
+			}
+		}
+	})
+}
