@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -71,4 +72,34 @@ func TestCompanyAccountsNeedACurrency(t *testing.T) {
 	run = companyBank(t, true)
 	run("transfer @world @fees 100", "", 2, needsFlag)
 	run("file-transfer FILE", "from,to,amount\n@world,@fees,1 CHF\n@world,@fees,100.00\n", 2, "pay.csv:3: a transfer between two company accounts needs a currency")
+}
+
+// atLevel adds a format level to the status of every server.
+type atLevel struct {
+	backend
+	level uint32
+}
+
+func (b atLevel) Status(ctx context.Context) (client.Status, error) {
+	status, err := b.backend.Status(ctx)
+	for _, cluster := range status.Shards {
+		for i := range cluster.Servers {
+			cluster.Servers[i].Level = b.level
+		}
+	}
+	return status, err
+}
+
+func TestCompanyLinesAreReversedAfterTheUpgrade(t *testing.T) {
+	served, stop := sessiontest.Serve()
+	t.Cleanup(stop)
+	served.RaiseTo(ledger.LevelNames)
+	b := reversalBank{t, atLevel{clientOf(t, served), ledger.LevelNames}}
+	file := b.file("@world,@fees,5 EUR\n")
+	b.want(0, "file-transfer "+file)
+	b.want(3, "reverse --dry-run --file "+file, "not_refundable")
+	b.want(3, "reverse --file "+file, "not_refundable")
+	served.RaiseTo(ledger.LevelCorrections)
+	b.c = atLevel{b.c, ledger.LevelCorrections}
+	b.want(0, "reverse --file "+file, "reversed: 5.00 EUR")
 }

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -16,6 +17,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/ledger"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/cli/payrun"
@@ -28,7 +30,8 @@ func newReverseCmd(a *App) *cobra.Command {
 	var o refundOptions
 	var f fileTransferArgs
 	cmd := a.newCommand("reverse [PAYMENT]", "Pay back what is left of a payment, or of a file",
-		"Refunds everything that earlier refunds have left of each part of PAYMENT. Repeating the command with the same "+
+		"Refunds everything that earlier refunds have left of each part of PAYMENT. Parts between two company accounts need "+
+			"--company-parts, unless the payment has no others. Repeating the command with the same "+
 			"--id reports what it paid back the first time. If nothing is left, it is refused. "+
 			"Exit codes are the same as for \"raftbank transfer\".\n\n"+
 			"With --file instead of PAYMENT, it reverses every payment of one run of \"raftbank file-transfer\". Give the file as it "+
@@ -140,7 +143,8 @@ func (a *App) runFileReversal(ctx context.Context, f fileTransferArgs, o refundO
 		}
 	}
 	r.bank, r.summary.Reading = c, r.v.Reading
-	r.reversal = payrun.NewReversal(r.file, c, r, &r.summary, payrun.ReversalOptions{Options: r.options(), Note: o.note, Terms: o.terms, Observe: a.Recorder.Observe})
+	r.reversal = payrun.NewReversal(r.file, c, r, &r.summary, payrun.ReversalOptions{Options: r.options(), Note: o.note, Terms: o.terms, Observe: a.Recorder.Observe,
+		CompanyRefunds: sync.OnceValue(func() bool { return !belowLevel(ctx, c, ledger.LevelCorrections) })})
 	defer r.reversal.Close()
 	if err := r.reversal.Check(ctx); err != nil {
 		return r.nothingReversed(err)
@@ -158,6 +162,19 @@ func (a *App) runFileReversal(ctx context.Context, f fileTransferArgs, o refundO
 		}
 	}
 	return r.print(r.reversal.Finish())
+}
+
+// belowLevel reports whether some cluster's leader says that it has not reached a format level.
+func belowLevel(ctx context.Context, c backend, level uint32) bool {
+	status, _ := c.Status(ctx) // without an answer, the bank decides about each request
+	for _, cluster := range status.Shards {
+		for _, s := range cluster.Servers {
+			if s.Role == "leader" && s.Level != 0 && s.Level < level {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // nothingReversed prints a summary that says why nothing was sent, and lists the invalid lines.

@@ -197,7 +197,7 @@ func reverseByIDs(b reversalBank) {
 
 	own := b.file("@world,@fees,5\n")
 	b.want(exit.OK, "file-transfer --batch own "+own)
-	b.want(exit.Refused, "reverse --batch own --file "+own, "not_refundable")
+	b.want(exit.OK, "reverse --batch own --file "+own, "reversed: 5 in 1 line")
 }
 
 func reverseConcurrently(b reversalBank) {

@@ -91,10 +91,14 @@ func (l *layout) where(test func(column) bool) (found []int) {
 	return found
 }
 
+func (l *layout) hasInvoices() bool {
+	return slices.ContainsFunc(l.columns, func(c column) bool { return c.is(invoiceHeader) })
+}
+
 // checkVAT refuses a list of invoices that has amounts before tax. On a payroll the net amount is
 // paid, but of an invoice usually the gross amount.
 func (l *layout) checkVAT() error {
-	invoices := slices.ContainsFunc(l.columns, func(c column) bool { return c.is(invoiceHeader) })
+	invoices := l.hasInvoices()
 	hasVAT := slices.ContainsFunc(l.columns, func(c column) bool {
 		return (c.is(vatHeader) || invoices && c.is(taxHeader)) && !c.has(idWord|numberWord) && !strings.Contains(c.words, " id")
 	})

@@ -103,7 +103,7 @@ func TestStruckRowsAndSheetNames(t *testing.T) {
 }
 
 func TestWindows1250GetsAWarning(t *testing.T) {
-	for note, want := range map[string]bool{"op\xb3ata": true, "M\xe4rz, 5 m\xb3, a\xf1o": false} {
+	for note, want := range map[string]bool{"op\xb3ata": true, "1 234,50 z\xb3": true, "M\xe4rz, 5 m\xb3, a\xf1o": false} {
 		f, err := ReadPayments(t.Context(), strings.NewReader("from;to;amount;note\n1;2;3;"+note), Options{})
 		if err != nil {
 			t.Fatal(err)

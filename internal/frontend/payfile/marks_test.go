@@ -26,7 +26,6 @@ func TestLinesThatMayNotCountAreRefused(t *testing.T) {
 		{withColumns("Estado", "Pendiente", "Retenida"), "line 3: "},
 		{withColumns("Type", "Invoice", "Credit Note"), `line 3: column C ("Type"): the line is marked`},
 		{withColumns("Abweichender Zahlungsempfänger", "", "c:x"), "line 3: column C (\"Abweichender Zahlungsempfänger\"): c:x could be the payee instead of b:x"},
-		{"Payee;Amount\nb:x;1 234,50 z\xb3", "looks like Windows-1250"},
 		{"B\x8en\x8eficiaire;Montant;Service;Ville\n17;5;IT;Lyon", "such as Mac Roman"},
 	}
 	for header, value := range map[string]string{"Paid": "yes", "Cancelled": "TRUE", "Approved": "FALSE", "Zahlsperre": "X", "Bezahlt am": "15.01.2026", "Invoice paid?": "Y"} {

@@ -52,7 +52,7 @@ func (t *table) classifyNumbers(l *layout) {
 				l.unassign(roleCurrency)
 			}
 		case amount.chosen || !c.isFree() || c.form == formText:
-		case (c.due || saysOnly(unpaidHeader)) && !amount.isFinal():
+		case (c.due || saysOnly(unpaidHeader) || l.hasInvoices() && vocabulary[c.words] == balanceWord) && !amount.isFinal():
 			c.meaning = unpaidPart
 		case saysOnly(depositHeader) && !amount.isFinal() && !afterSum:
 			c.meaning = deposit

@@ -216,14 +216,4 @@ func (t *table) finishRemarks() {
 // centralEuropean matches what Polish and Czech words become when Windows-1250 is read as Windows-1252.
 var centralEuropean = regexp.MustCompile(`[a-ln-zA-Zó]³|\pL[¹¿¥¯]|[£¯]\pL\pL|\pLñ([^\pL]|$)|ì\pL|øí|\d ?Kè`)
 
-const (
-	saveAsUnicode        = "save the file as CSV UTF-8 or .xlsx"
-	looksCentralEuropean = "was read as Windows-1252, but looks like Windows-1250, so some letters are wrong: " + saveAsUnicode
-)
-
-// checkEncoding warns once if a row that is not Unicode seems to be in another code page than Windows-1252.
-func (t *table) checkEncoding(r row) {
-	if t.summary.EncodingWarning == "" && centralEuropean.MatchString(r.text) {
-		t.summary.EncodingWarning = fmt.Sprintf("line %d %s", r.line, looksCentralEuropean)
-	}
-}
+const saveAsUnicode = "save the file as CSV UTF-8 or .xlsx"

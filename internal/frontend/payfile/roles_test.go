@@ -110,6 +110,7 @@ func TestAmountBesideAnOpenBalanceOrQuantityIsRefused(t *testing.T) {
 		{"Payee,Amount,Open balance\na:x,500.00,20.00", "shop:eur>a:x 20.00", "shop:eur>a:x 500.00"},
 		{"Payee;Betrag;Offen\na:x;80;80\nb:x;500;20", "shop:eur>a:x 80; shop:eur>b:x 20", "shop:eur>a:x 80; shop:eur>b:x 500"},
 		{"Payee;Amount;Outstanding\na:x;80;20", "shop:eur>a:x 20", "shop:eur>a:x 80"},
+		{"Payee;Invoice;Amount;Balance\na:x;R7;80;20", "shop:eur>a:x 20", "shop:eur>a:x 80"},
 		{"Payee;Quantity;Cost\na:x;20;61", "shop:eur>a:x 61"},
 		{"Payee;Qty;Unit cost\na:x;20;61", "shop:eur>a:x 20", "shop:eur>a:x 61"},
 		{"Payee;Cantidad;Precio\na:x;20;61", "shop:eur>a:x 20", "shop:eur>a:x 61"},

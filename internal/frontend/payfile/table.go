@@ -121,9 +121,8 @@ type table struct {
 	queue        []row                 // rows that were read ahead
 	comments     []row                 // before the layout was known; they may turn out to be rows
 	hides        func(column int) bool // nil in a text file
-	notUnicode   bool
-	separator    byte    // of a sep= line; 0: none
-	layout       *layout // nil: each line is read on its own, see freeform.go
+	separator    byte                  // of a sep= line; 0: none
+	layout       *layout               // nil: each line is read on its own, see freeform.go
 	courseHeader []cell
 	remarks      remarks
 	top          []row // the titles
@@ -164,9 +163,6 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 			return err
 		}
 		if t.started = true; err != nil {
-			if t.notUnicode && centralEuropean.MatchString(r.text) {
-				err = fmt.Errorf("%w. The line %s", err, looksCentralEuropean)
-			}
 			t.summary.Problems.Add(r.line, err.Error())
 		}
 	}
@@ -200,6 +196,7 @@ func openTable(ctx context.Context, in io.Reader, k *kind, o *Options, s *Summar
 			t.close()
 		}
 	}()
+	notUnicode := false
 	raw := bufio.NewReader(interruptible{ctx.Err, in})
 	head, err := raw.Peek(8)
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -212,8 +209,9 @@ func openTable(ctx context.Context, in io.Reader, k *kind, o *Options, s *Summar
 		rows := &textRows{in: bufio.NewReader(decoded), singleLines: o.PlainOnly}
 		t.source = func() (row, error) {
 			r, err := rows.next()
-			if t.notUnicode = decoded.Encoding() == textenc.Windows1252; t.notUnicode {
-				t.checkEncoding(r)
+			notUnicode = decoded.Encoding() == textenc.Windows1252
+			if notUnicode && s.EncodingWarning == "" && centralEuropean.MatchString(r.text) {
+				s.EncodingWarning = fmt.Sprintf("line %d was read as Windows-1252, but looks like Windows-1250, so some letters are wrong: %s", r.line, saveAsUnicode)
 			}
 			return r, err
 		}
@@ -225,7 +223,7 @@ func openTable(ctx context.Context, in io.Reader, k *kind, o *Options, s *Summar
 		return nil, err
 	}
 	err = t.readHeader()
-	if p := (*Problem)(nil); errors.As(err, &p) && t.notUnicode {
+	if p := (*Problem)(nil); errors.As(err, &p) && notUnicode {
 		p.Text += ". The file is not Unicode and was read as Windows-1252: if it has another encoding, such as Mac Roman or Windows-1250, " + saveAsUnicode
 	}
 	if err != nil {

@@ -22,6 +22,8 @@ type ReversalOptions struct {
 	Options
 	Note  client.Note // of every refund
 	Terms bank.Terms  // likewise; without a date, each refund has that of its payment
+	// CompanyRefunds reports whether the bank can refund a payment between two company accounts.
+	CompanyRefunds func() bool
 	// Observe receives the result of every refund, concurrently.
 	Observe func(client.Result)
 }

@@ -26,6 +26,8 @@ func (v *Reversal) chooseTerms(ctx context.Context, p *payment) (err error) {
 		}
 	}
 	switch denied, locked := v.run.rights.MayReverse(&p.PaidLine, v.o.Terms, chart), calendar.Locked(given); {
+	case p.From.OfBank() && p.To.OfBank() && !v.o.CompanyRefunds():
+		p.reason, p.detail = string(client.ReasonNotRefundable), "a line between two company accounts can be reversed only after raftbank upgrade finish"
 	case denied != nil:
 		p.reason, p.detail = client.CodeUnauthorised, denied.Error()
 	case locked != nil:
