@@ -9,6 +9,7 @@
 // Each directory of testdata that is named by a commit holds what that release did:
 //
 //	commands.txt      its commands and flags
+//	corpus.txt        what it paid for each file of testdata/corpus; see TestCorpus
 //	*.script          commands and HTTP requests, each followed by the facts of its answer
 //	*.tar.zst         data directories and backups that the script of the same name left behind
 //	superseded.txt    facts that a later release contradicts, with the reason

@@ -30,6 +30,7 @@ func TestRecord(t *testing.T) {
 		append(readScript(t, "testdata/releases.txt"), step{text: commit}).write(t, "testdata/releases.txt")
 	}
 	t.Run("commands", func(t *testing.T) { newBank(t, p).commands(nil).write(t, r.file("commands.txt")) })
+	t.Run("corpus", func(t *testing.T) { corpusBank(t, p).payCorpus().write(t, r.file("corpus.txt")) })
 	for _, name := range r.scripts(t) {
 		t.Run(name, func(t *testing.T) { r.record(t, name, p) })
 	}
