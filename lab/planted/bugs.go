@@ -272,6 +272,7 @@ const (
 	LockIgnored
 	LockAtFinish
 	ClosedBeforeMidnight
+	OffsetsUncopied
 	ClosedWhilePrepared
 	ConfirmedUncopied
 	ChartAddedAnywhere
@@ -577,6 +578,7 @@ func All() []Info {
 		{LockIgnored, "lock-ignored", "a vote ignores the period lock", "lock.pml BUG_NOLOCK"},
 		{LockAtFinish, "lock-at-finish", "FINISH aborts a transfer whose period was locked after its votes", "lock.pml BUG_ATFINISH"},
 		{ClosedBeforeMidnight, "closed-before-midnight", "a day is locked before its end is final on every shard", "lock.pml BUG_NOEND"},
+		{OffsetsUncopied, "offsets-uncopied", "a day is locked before every shard has its zone offsets", "offsets.pml BUG_NOCOPY"},
 		{ClosedWhilePrepared, "closed-while-prepared", "a lock is confirmed before the transfers that were prepared before it have ended", "lock.pml BUG_NOWAIT"},
 		{ConfirmedUncopied, "confirmed-uncopied", "an account or a lock is confirmed before every shard has it", "lock.pml BUG_NOCOPY, open.pml BUG_NOCOPY"},
 		{ChartAddedAnywhere, "chart-added-anywhere", "a new entry of the chart goes to the last shard instead of the first", "open.pml BUG_ANYSHARD"},
