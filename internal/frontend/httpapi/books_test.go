@@ -156,7 +156,7 @@ func TestJournalFileHasAllPages(t *testing.T) {
 	m.want("platform", "POST /v1/batches", lines.String(), 200, "!problem")
 	knownAt := get[client.JournalPage](m, "/v1/books/journal?limit=1").KnownAt.Format(time.RFC3339Nano)
 	text := m.want("clerk", "GET /v1/books/journal?format=hledger&to="+sold+"&known_at="+knownAt, "", 200)
-	if payments, heads := strings.Count(text, "; id: old-"), strings.Count(text, "account assets"); payments != client.MaxJournalPage+1 || heads != 1 {
+	if payments, heads := strings.Count(text, "; id: old-"), strings.Count(text, "account assets "); payments != client.MaxJournalPage+1 || heads != 1 {
 		t.Errorf("the journal has %d payments and %d heads", payments, heads)
 	}
 }
