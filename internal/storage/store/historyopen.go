@@ -70,7 +70,7 @@ func (h *History) findCapacity(blocks uint64) error {
 // form. It fails if the disk reads nothing, because the file may be intact then.
 func (h *History) findIntactBlock(f vfs.File, first, end uint64) (found, packed bool, err error) {
 	block := make([]byte, historyBlock)
-	unreadable := first < end
+	unreadable := first < end && isUnreadable(f, 0) && isUnreadable(f, historyBlock)
 	for n := first; n < end; n++ {
 		if err := h.loadPlain(f, n, block); !isHistoryDamage(err) {
 			return err == nil, false, err
@@ -86,6 +86,11 @@ func (h *History) findIntactBlock(f vfs.File, first, end uint64) (found, packed 
 		return false, false, fmt.Errorf("read %s: %w", h.fileName(first/h.fileBlocks), syscall.EIO)
 	}
 	return false, false, nil
+}
+
+func isUnreadable(f vfs.File, offset int64) bool {
+	_, err := f.ReadAt(make([]byte, 1), offset)
+	return errors.Is(err, syscall.EIO)
 }
 
 // open opens file n, of which that many blocks count. A missing file is created as a plain one.
