@@ -9,7 +9,6 @@ import (
 	"math"
 	"time"
 
-	coreapi "raftbank/internal/api"
 	"raftbank/internal/client/route"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -137,7 +136,9 @@ func (l *loop) refuseHeld(k *link, held []wire.Message, refusal wire.Reply) {
 
 // compareFounding compares a cluster's founding time with the one that the client has seen first.
 func (l *loop) compareFounding(id shard.ID, answer []byte) error {
-	var now coreapi.Finality
+	var now struct {
+		FoundedNs int64 `json:"founded_ns"`
+	}
 	if err := json.Unmarshal(answer, &now); err != nil {
 		return fmt.Errorf("invalid founding time: %w", err)
 	}

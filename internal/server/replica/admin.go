@@ -146,7 +146,7 @@ func (r *Replica) query(c call, m *wire.QueryRequest) {
 	}
 	switch {
 	case !r.open(c):
-	case !m.Strong && m.Kind == wire.QueryFinality && m.Text == "0":
+	case isFoundingQuery(m):
 		r.answerFounding(c, m)
 	case !m.Strong:
 		answer()

@@ -3,7 +3,17 @@ package replica
 import (
 	"raftbank/internal/api"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/server/view"
 )
+
+// isFoundingQuery reports whether a query asks any replica about the time 0.
+func isFoundingQuery(m *wire.QueryRequest) bool {
+	if m.Strong || m.Kind != wire.QueryFinality {
+		return false
+	}
+	atNs, _ := view.Moment(m)
+	return atNs == 0
+}
 
 // answerFounding answers the query with which every connection of a client begins. If the first row
 // is damaged, it reports no founding time: a block that no replica has would otherwise stop all
