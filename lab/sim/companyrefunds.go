@@ -9,8 +9,25 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// contestCompanyPart may make a payment with a company part, for which refunds then compete. They
-// come over several seconds, so that a split can move the part's keeper between them.
+// contestedPayment is a payment with a company part, and the shard that last had its anchor.
+type contestedPayment struct {
+	payment *content
+	keeper  shard.ID
+}
+
+// contestMovedParts lets refunds compete again for the company parts that a split has moved.
+func (l *workload) contestMovedParts() {
+	for i := range l.refunder.contested {
+		p := &l.refunder.contested[i]
+		if keeper := l.w.home(anchorOf(p.payment.op)); keeper != p.keeper {
+			p.keeper = keeper
+			l.w.count("refund", "races for company parts that a split has moved", 1)
+			l.raceForCompanyPart(p.payment)
+		}
+	}
+}
+
+// contestCompanyPart may make a payment with a company part, for which refunds then compete.
 func (l *workload) contestCompanyPart(c *clientProc) {
 	rng := l.refunder.rng
 	if l.refunder.share == 0 || !rng.chance(0.6) {
@@ -34,11 +51,18 @@ func (l *workload) contestCompanyPart(c *clientProc) {
 		if l.refunder.planned {
 			l.planRefunds(payment)
 		}
-		for range 5 {
-			rival := pick(rng, l.w.clients)
-			l.soon(rival, pick(rng, []int64{20 * millisecond, 8 * second}), func() { l.refundCompanyPart(rival, payment) })
-		}
+		l.refunder.contested = append(l.refunder.contested, contestedPayment{payment, l.w.home(anchorOf(payment.op))})
+		l.raceForCompanyPart(payment)
 	})
+}
+
+// raceForCompanyPart sends refunds of a payment through several clients, mostly at the same time.
+func (l *workload) raceForCompanyPart(payment *content) {
+	rng := l.refunder.rng
+	for range 4 {
+		c := pick(rng, l.w.clients)
+		l.soon(c, pick(rng, []int64{20, 200, 4000})*millisecond, func() { l.refundCompanyPart(c, payment) })
+	}
 }
 
 // refundCompanyPart sends a refund of a payment's company part, of its other parts, or of both. Some

@@ -22,6 +22,8 @@ type refunder struct {
 	// seeds they send amounts of their own, as any client may.
 	planned  bool
 	requests map[ledger.TransferID]*refundRequest
+	// contested are the committed payments of contestCompanyPart.
+	contested []contestedPayment
 }
 
 func newRefunder(w *world) refunder {
@@ -35,6 +37,7 @@ func newRefunder(w *world) refunder {
 
 // drawRefund may send refunds of a payment or ask for them, and reports whether it did.
 func (l *workload) drawRefund(c *clientProc) bool {
+	l.contestMovedParts()
 	rng := l.refunder.rng
 	if len(l.order) == 0 || !rng.chance(l.refunder.share) {
 		return false
