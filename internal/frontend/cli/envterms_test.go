@@ -13,10 +13,10 @@ func TestTermsFromTheEnvironmentAreAnnounced(t *testing.T) {
 	const id = "warning: --id=\"same\" comes from the environment variable RAFTBANK_ID\n"
 	const overdraw = "warning: --overdraw=\"true\" comes from the environment variable RAFTBANK_OVERDRAW\n"
 	for line, want := range map[string]string{
-		"transfer ana:wallet bob:wallet 1 --quiet": id + overdraw,
-		"reverse use --id back":                    overdraw,
-		"hold ana:wallet bob:wallet 1 --until 2200-01-01T00:00:00Z":    id,
-		"balance ana:wallet":                       "",
+		"transfer ana:wallet bob:wallet 1 --quiet":                  id + overdraw,
+		"reverse use --id back":                                     overdraw,
+		"hold ana:wallet bob:wallet 1 --until 2200-01-01T00:00:00Z": id,
+		"balance ana:wallet":                                        "",
 	} {
 		code, _, warnings := runFake(staysOpen{c}, "", env, strings.Fields(line)...)
 		if code != exit.OK || warnings != want {
