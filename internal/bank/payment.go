@@ -15,6 +15,7 @@ type Payment struct {
 	CommittedAt time.Time      `json:"committed_at,omitzero" doc:"When the transfer committed, by the bank's clocks. The answer to the request, retries, GET, events and statements all have the same time. It can be absent from an answer during a rolling upgrade."`
 	Parts       []Part         `json:"parts,omitempty"`
 	Total       []client.Money `json:"total,omitempty" doc:"What the accounts of the parts pay in net, per currency. It does not depend on the order of the parts. It is absent if the transfer is aborted."`
+	Summary     *Summary       `json:"summary,omitempty" doc:"Returned only by lookups and searches of transfers."`
 	Hold        string         `json:"hold,omitempty" doc:"For a capture, the key of the hold that it was paid from. GET /v1/holds/{id} accepts it."`
 	RefundOf    string         `json:"refund_of,omitempty"`
 	NotRefunded []Part         `json:"not_refunded,omitempty" doc:"In the response to a refund: what is left of the payment's parts between two company accounts, if the refund has left them out. To refund them, use company_parts or amounts under a new id."`

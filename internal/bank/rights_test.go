@@ -17,9 +17,9 @@ var needs = []struct {
 	bankWide bool // not for a caller with an owner
 	requests string
 }{
-	{rightRead, false, `Account Payment Hold Holds IncomingHolds Statement Search SearchHolds Totals EventPage AwaitEvents
+	{rightRead, false, `Account Payment Hold Holds IncomingHolds Statement Search SearchHolds Totals EventPage AwaitEvents Sums.OfOwner Sums.OfPayments
 		Accounts.Get Accounts.Balance Accounts.At Accounts.DatedBalance Accounts.Changes Accounts.List Accounts.Statement`},
-	{rightRead, true, `Trace Accounts.NameParts Books.Chart Books.TrialBalance Books.GroupAccounts Books.Journal
+	{rightRead, true, `Trace Accounts.NameParts Books.Chart Books.TrialBalance Books.BalanceSheet Books.IncomeStatement Books.GroupAccounts Books.Journal
 		Transfers.LookUp Transfers.HasPaid Transfers.Probe Transfers.AbsentSomewhere
 		Files.FindEach Files.Solvent Files.Started Files.StartTimes Files.Earlier Files.CheckDate Files.EarlierTerms Files.ReadLeft Import.Sent`},
 	{rightRefund, false, "Refund"},

@@ -22,12 +22,12 @@ func testAccount(p *page, b *proxiedBank) {
 	b.put(p.t, "transfers/gil-1/refunds/gil-1:r", `{"amount":"200","reference":"Too cold"}`)
 
 	p.visit("#/accounts/gil:chf")
-	p.shows("52.00 in, 12.00 out", "Sauna to gym −12.00 38.00", "By card from outside the bank +50.00 50.00")
+	p.shows("Sauna to gym −12.00 38.00", "By card from outside the bank +50.00 50.00")
 	p.fill("kind", "refund")
-	p.shows("1 line: 2.00 in", "Too cold")
+	p.shows("1 line", "Too cold")
 	p.fill("kind", "")
 	p.fill("text", "12.00")
-	p.shows("1 line: 0.00 in, 12.00 out")
+	p.shows("1 line", "Sauna")
 	p.fill("from", "2001-01-01")
 	p.shows("Opening balance 0.00. Closing balance 40.00.")
 	p.fill("to", "2001-01-01")
@@ -98,7 +98,7 @@ func testPast(p *page, b *proxiedBank) {
 	p.shows("7.00 SEK")
 
 	p.visit("#/audits")
-	p.shows("The books balance at", "SEK 10.00 −10.00 0.00")
+	p.shows("The books balance at", "SEK 10.00 −10.00")
 	p.press("Run audit")
 	p.until("probe.names('summary').length === 2")
 	if csv := p.download("Balances as CSV"); !strings.Contains(csv, "hana:sek") {
@@ -110,7 +110,7 @@ func testPast(p *page, b *proxiedBank) {
 	p.fill("day", date)
 	p.fill("time", clock)
 	p.press("Audit this day")
-	p.shows("The books balance on", "SEK 7.00 −7.00 0.00")
+	p.shows("The books balance on", "SEK 7.00 −7.00")
 	if csv := p.download("Balances as CSV"); !strings.Contains(csv, "7.00") {
 		p.t.Errorf("the download lacks the past balance:\n%s", csv)
 	}

@@ -31,7 +31,7 @@ func TestConsole(t *testing.T) {
 		}{
 			{"empty", testEmptyBank}, {"pay", testPay}, {"refund", testRefund}, {"refund shares", testRefundShares}, {"lost response", testLostResponse},
 			{"holds", testHolds}, {"search", testSearch}, {"account", testAccount}, {"past", testPast},
-			{"company parts", testCompanyParts}, {"opened capture", testOpenedCapture},
+			{"company parts", testCompanyParts}, {"opened capture", testOpenedCapture}, {"company costs", testCompanyCosts}, {"shortfall", testShortfall},
 			{"keyboard", testKeyboard}, {"phone", testPhone}, {"books", testBooks}, {"shop", testShop},
 		} {
 			p.run(step.name, func(p *page) { step.test(p, b) })

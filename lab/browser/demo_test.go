@@ -28,7 +28,7 @@ func testMarket(p *page, b *bank) {
 	p.keys("4711")
 	p.shows("Results for “4711”")
 	p.keys("\r")
-	p.shows("Order 4711: three books", "mia paid 64.00 EUR and was refunded 12.50.", "Capture 1", "Capture 2", "Sum 0.00 0.00 0.00 0.00")
+	p.shows("Order 4711: three books", "mia paid 64.00 EUR and was refunded 12.50.", "Capture 1", "Capture 2", "+12.50 −51.50")
 	p.follow("Messages of the client")
 	p.shows("PREPARE")
 	p.follow("Overview")

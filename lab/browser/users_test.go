@@ -92,13 +92,17 @@ func testShop(p *page, b *proxiedBank) {
 	private := []string{"rival", "secret", "Private", "7.77", "44.44", "Server", "server", "cluster", "Audits", "Books"}
 
 	p.press("Sign out admin")
-	p.signIn(b.newToken(p.t, "florist-web", "--rights", "transfer", "--owner", "florist"))
+	florist := &bank{url: b.url, token: b.newToken(p.t, "florist-web", "--rights", "transfer", "--owner", "florist")}
+	status, _, err := florist.try("GET", "/console/order?payments="+secret.Key, "")
+	must(p.t, err)
+	equal(p.t, "the status of a rival's sums", status, "404")
+	p.signIn(florist.token)
 	p.shows("Balance 29.40EUR", "Earned today 29.40EUR", "Order 20: roses from kim 30.00 −0.60 29.40 EUR", "No recent refunds.")
 	p.lacks(private...)
 	p.offers("Search", "Sign out florist-web", "Pay out", "CSV", "Excel")
 
 	p.follow("Order 20: roses")
-	p.shows("kim paid 30.00 EUR to florist.")
+	p.shows("kim paid 30.00 EUR to florist.", "kim −30.00 florist +29.40 @fees +0.60")
 	p.lacks(private...)
 	p.offers("Search", "Sign out florist-web", "Refund")
 	p.press("Refund")

@@ -102,7 +102,7 @@ var layers = map[string]layer{
 	"internal/frontend/tempbank": {Own: append(own("client/clienthook", "core/shard", "server/daemon", "storage/datadir", "support/buildinfo"), "client")},
 	"raftbanktest":               {Own: append(own("frontend/httpapi", "frontend/tempbank", "support/buildinfo"), "client")},
 	// The bank in a browser.
-	"internal/frontend/console": {Own: []string{"client"}},
+	"internal/frontend/console": {Own: []string{"client", "internal/bank"}},
 	// What commands print beside the client's own answers.
 	"internal/frontend/report": {Own: append(own("bank", "api", "storage/restore", "storage/proof"), "client")},
 	// The columns and rows that the command line and HTTP export.

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"maps"
-	"math/big"
 	"net/http"
 	"slices"
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 )
 
 // This file has every amount of the overview, so that the page adds up none.
@@ -129,13 +129,13 @@ func todayOf(totals *client.PaymentTotals, now time.Time) today {
 
 func (a *activity) addToday(p *client.PeriodTotal) {
 	a.Today = appendStep(a.Today, p)
-	a.Volume = figure{plus(a.Volume.Amount, p.Volume), plus(a.Volume.Change, p.Volume)}
-	a.Fees = figure{plus(a.Fees.Amount, p.Fees), plus(a.Fees.Change, p.Fees)}
+	a.Volume = figure{bank.Plus(a.Volume.Amount, p.Volume), bank.Plus(a.Volume.Change, p.Volume)}
+	a.Fees = figure{bank.Plus(a.Fees.Amount, p.Fees), bank.Plus(a.Fees.Change, p.Fees)}
 	for t, amount := range p.ToCompany.All() {
-		a.ToCompany[t] = plus(a.ToCompany[t], amount)
+		a.ToCompany[t] = bank.Plus(a.ToCompany[t], amount)
 	}
 	for t, amount := range p.FromCompany.All() {
-		a.FromCompany[t] = plus(a.FromCompany[t], amount)
+		a.FromCompany[t] = bank.Plus(a.FromCompany[t], amount)
 	}
 }
 
@@ -143,8 +143,8 @@ func (a *activity) addToday(p *client.PeriodTotal) {
 func (a *activity) addYesterday(p *client.PeriodTotal, sameTime time.Time) {
 	a.Yesterday = appendStep(a.Yesterday, p)
 	if !p.Start.After(sameTime) {
-		a.Volume.Change = minus(a.Volume.Change, p.Volume)
-		a.Fees.Change = minus(a.Fees.Change, p.Fees)
+		a.Volume.Change = bank.Minus(a.Volume.Change, p.Volume)
+		a.Fees.Change = bank.Minus(a.Fees.Change, p.Fees)
 	}
 }
 
@@ -152,17 +152,8 @@ func appendStep(steps []volumeStep, p *client.PeriodTotal) []volumeStep {
 	if len(steps) == 0 {
 		return []volumeStep{{p.Start, p.Volume}}
 	}
-	return append(steps, volumeStep{p.Start, plus(steps[len(steps)-1].Volume, p.Volume)})
+	return append(steps, volumeStep{p.Start, bank.Plus(steps[len(steps)-1].Volume, p.Volume)})
 }
-
-// number reads an amount of package client. An empty one is zero.
-func number(amount string) *big.Int {
-	n, _ := new(big.Int).SetString(amount, 10)
-	return cmp.Or(n, new(big.Int))
-}
-
-func plus(a, b string) string  { return new(big.Int).Add(number(a), number(b)).String() }
-func minus(a, b string) string { return new(big.Int).Sub(number(a), number(b)).String() }
 
 func invalidParameter(w http.ResponseWriter, detail string) {
 	write(w, http.StatusBadRequest, map[string]string{"title": "Invalid request", "detail": detail, "retry": "no"})

@@ -49,6 +49,8 @@ func (r right) heldBy(h client.Holder) bool {
 // forOwners are the routes that a token with an owner can use: they hold it to the owner's accounts.
 var forOwners = map[string]bool{
 	"GET /console/login":                        true,
+	"GET /console/order":                        true,
+	"GET /console/shop":                         true,
 	"GET /v1/currencies/{currency}":             true,
 	"GET /v1/accounts":                          true,
 	"GET /v1/accounts/{account}":                true,
@@ -85,6 +87,8 @@ var rights = map[string]right{
 	"POST /console/logout":                      open,
 	"GET /console/live":                         read,
 	"GET /console/today":                        read,
+	"GET /console/order":                        read,
+	"GET /console/shop":                         read,
 	"GET /console/owed":                         read,
 	"GET /console/in-doubt":                     read,
 	"GET /console/seen/{id}":                    read,

@@ -122,6 +122,7 @@ func New(o Options) *API {
 	})
 	a.mux.HandleFunc("GET /healthz", alive) // deprecated: the name of /livez in version 0.1.0
 	a.loginRoutes()
+	a.consoleSumRoutes()
 	a.HandleFunc("/", a.nothing)
 	return a
 }

@@ -85,7 +85,7 @@ func listBytes(r *http.Request) int {
 		return byDefault
 	}
 	switch r.Pattern {
-	case "GET /v1/totals":
+	case "GET /v1/totals", "GET /console/order", "GET /console/shop":
 		return 1000 * plainItemBytes
 	case "GET /v1/accounts/{account}/entries", "GET /v1/transfers", "GET /v1/holds":
 		return limit(50) * textItemBytes

@@ -43,6 +43,8 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[bank.RefundSummary]():     {"RefundSummary", "A refund in the list of its payment."},
 	reflect.TypeFor[transfersAnswer]():        {"TransferPage", "A page of the transfers that a search has found."},
 	reflect.TypeFor[foundHoldsAnswer]():       {"HoldSearchPage", "A page of the holds that a search has found."},
+	reflect.TypeFor[bank.Summary]():           {"TransferSummary", "Who pays how much, or would if the transfer committed. Parts between two company accounts count only if it has no others."},
+	reflect.TypeFor[bank.OwnerShare]():        {"OwnerShare", "How a transfer changes one owner's balances, in minor units of its summary's currency."},
 	reflect.TypeFor[totalsAnswer]():           {"PaymentTotals", "The totals of the payments of some days."},
 	reflect.TypeFor[client.PeriodTotal]():     {"PeriodTotal", "The totals of one period in one currency, in minor units."},
 	reflect.TypeFor[batchDocument]():          {"BatchRequest", "Independent transfers to send together."},

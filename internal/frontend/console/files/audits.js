@@ -2,7 +2,7 @@
 
 import { asProblem, call, get, prepare } from "./api.js";
 import { button, columns, dot, el, fill, heading, input, labelled } from "./dom.js";
-import { clock, counted, day, digits, duration, isoDate, midnight, money, sum } from "./format.js";
+import { clock, counted, day, digits, duration, isoDate, midnight, money } from "./format.js";
 import { may } from "./session.js";
 import { downloadButtons, showPage } from "./view.js";
 
@@ -77,11 +77,10 @@ function resultCard({ ok, error, totals, shards }, time, detail, download) {
   const transit = totals.some((t) => BigInt(t.in_transit ?? 0));
   /** @param {string} label @param {Total} total */
   const cells = (label, { currency, customers, bank, in_transit = "0" }) => el("tr", {}, el("td", {}, label),
-    el("td", "n", money(customers, currency)), el("td", "n", money(bank, currency)), transit && el("td", "n", money(in_transit, currency)),
-    el("td", "n", el("b", {}, money(sum([customers, bank, in_transit]), currency))));
+    el("td", "n", money(customers, currency)), el("td", "n", money(bank, currency)), transit && el("td", "n", money(in_transit, currency)));
   /** @param {string} first @param {HTMLElement[]} rows */
   const table = (first, rows) => el("div", "scroll", el("table", {},
-    columns([first], ["Customers", "n"], ["The bank", "n"], .../** @type {[string, string][]} */ (transit ? [["In transit", "n"]] : []), ["Sum", "n"]), el("tbody", {}, rows)));
+    columns([first], ["Customers", "n"], ["The bank", "n"], .../** @type {[string, string][]} */ (transit ? [["In transit", "n"]] : [])), el("tbody", {}, rows)));
   return el("section", "card",
     el("div", "head wrap", el("h2", {}, dot(ok ? "" : "no", `The books ${ok ? "balance" : "do not balance"} ${time}`)), download),
     el("p", "soft lead", error?.message, " ", detail),

@@ -60,9 +60,6 @@ export const invalidAmount = (text, currency = "") => `${text} is not a valid am
 /** @param {bigint} n */
 export const abs = (n) => (n < 0n ? -n : n);
 
-/** @param {(string | bigint)[]} amounts */
-export const sum = (amounts) => amounts.map(BigInt).reduce((a, b) => a + b, 0n);
-
 /** @param {number} us */
 export const duration = (us) => (us < 10_000 ? `${(us / 1000).toFixed(1)} ms` : us < 1e6 ? `${Math.round(us / 1000)} ms` : `${(us / 1e6).toFixed(1)} s`);
 

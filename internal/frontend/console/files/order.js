@@ -2,7 +2,6 @@
 // If a search fails, the order is shown without its results.
 
 import { find, get, orNull } from "./api.js";
-import { sum } from "./format.js";
 import { isReadable } from "./summary.js";
 
 /**
@@ -11,6 +10,7 @@ import { isReadable } from "./summary.js";
  * @property {api.Hold | null} hold
  * @property {api.Transfer[]} payments the payment, or the hold's captures, oldest first
  * @property {api.Transfer[]} refunds oldest first
+ * @property {api.PaymentSums | null} sums null if they could not be read
  * @property {boolean} partial some captures were not found
  * @property {string} [opened] the key of the capture through which the user came to a hold
  */
@@ -32,7 +32,8 @@ export async function orderOfTransfer(id, signal) {
   /** @type {api.Hold | null} */
   const hold = payment.hold && payment.status !== "aborted" ? await findHold(payment.hold, payment.parts?.at(0)?.from, signal) : null;
   if (hold) return orderOfHold(hold, signal, payment);
-  return { key: payment.key, hold: null, payments: [payment], refunds: await refundsOf([payment], signal), partial: false };
+  const [refunds, sums] = await Promise.all([refundsOf([payment], signal), sumsOf([payment], null, signal)]);
+  return { key: payment.key, hold: null, payments: [payment], refunds, sums, partial: false };
 }
 
 /**
@@ -53,10 +54,21 @@ export async function orderOfHold(hold, signal, known) {
   const page = await orNull(get("/v1/transfers", { query: { hold: hold.key, limit: maxCaptures }, signal }));
   const others = (page?.transfers ?? []).filter((t) => t.key !== known?.key && t.parts?.at(0)?.from === hold.from);
   const payments = [...(known ? [known] : []), ...await Promise.all(others.map((t) => readWhole(t, signal)))].sort(byTime);
-  const partial = sum(payments.map((p) => p.parts?.at(0)?.amount ?? "0")) < BigInt(hold.captured);
+  const [refunds, sums] = await Promise.all([refundsOf(payments, signal), sumsOf(payments, hold.from, signal)]);
+  const partial = !!sums && BigInt(sums.captured) < BigInt(hold.captured);
   const same = isReadable(hold.id) ? null : await orNull(get("/v1/holds", { query: { q: hold.key }, signal }));
   const id = same?.holds.find((h) => h.key === hold.key)?.id ?? hold.id;
-  return { key: hold.key, hold: { ...hold, id }, payments, refunds: await refundsOf(payments, signal), partial, opened: known?.key };
+  return { key: hold.key, hold: { ...hold, id }, payments, refunds, sums, partial, opened: known?.key };
+}
+
+/**
+ * @param {api.Transfer[]} payments
+ * @param {string | null} payer of their hold
+ * @param {AbortSignal} signal
+ */
+function sumsOf(payments, payer, signal) {
+  const keys = payments.filter((p) => p.status === "committed").map((p) => p.key);
+  return orNull(get("/console/order", { query: { payments: keys.join(" "), payer }, signal }));
 }
 
 /**

@@ -100,8 +100,8 @@ export function openPayDialog({ from = "", to = "" } = {}) {
       const repeated = unansweredOrder(subject) !== null;
       try {
         const transfer = await sendOnce(subject, (id) => ({ ...prepare("PUT", "/v1/transfers/{id}", { path: { id }, body }), description: "transfer" }), progress);
-        const { amount, currency } = summarize({ parts: transfer.parts?.map((p, i) => ({ ...p, currency: parts[i].currency })) });
-        return [`Moved ${moneyIn(amount, currency)}${repeated ? " once: this was the transfer that had no response earlier" : ""}. `,
+        const { amount, currency } = summarize({ parts, total: transfer.total });
+        return [`Moved ${amount ? moneyIn(amount, currency) : "the money"}${repeated ? " once: this was the transfer that had no response earlier" : ""}. `,
           el("a", { href: transferAddress(transfer) }, "View details")];
       } catch (error) {
         throw explainRefusal(error, parts);

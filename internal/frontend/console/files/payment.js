@@ -3,13 +3,13 @@
 import { asProblem, call } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, card, columns, dot, el, heading, update } from "./dom.js";
-import { moment, money, moneyIn, signed, sum, when, words } from "./format.js";
+import { moment, money, moneyIn, signed, when, words } from "./format.js";
 import { holdButtons } from "./holds.js";
 import { byTime, findHold, orderOfHold, orderOfTransfer } from "./order.js";
 import { hasUnansweredRefund, openRefundDialog, openRetryDialog, openReverseDialog, refundChoices, reversiblePayments } from "./refund.js";
 import { openSearch } from "./search.js";
 import { isDemo, learnRefundable, may, session } from "./session.js";
-import { accountLink, effectiveNote, holdTitle, isPayeesFee, netChanges, overdrawMark, shortName, stateMark, summarize, titleOf } from "./summary.js";
+import { accountLink, effectiveNote, holdTitle, isPayeesFee, overdrawMark, shortName, stateMark, summarize, titleOf } from "./summary.js";
 import { timelineCard } from "./timeline.js";
 import { every, showPage } from "./view.js";
 
@@ -77,7 +77,7 @@ async function showOrder(view, id, read) {
     timeline = session.owner ? null : timelineCard(steps, id, view.signal);
     if (timeline) timeline.open = open;
     details.replaceChildren();
-    update(details, el("div", "two half", storyCard(order, steps), sharesCard(steps)), timeline, textCard(order, transfers));
+    update(details, el("div", "two half", storyCard(order, steps), sharesCard(order, steps)), timeline, textCard(order, transfers));
   });
 }
 
@@ -138,15 +138,14 @@ const endOf = ({ ended_by }) => `The hold ${ended_by === "released" ? "was relea
  * Sums up an order in one sentence.
  * @param {Order} order
  */
-function sentence({ hold, payments, refunds }) {
-  /** @param {api.Transfer[]} transfers */
-  const total = (transfers) => sum(transfers.filter((t) => t.status === "committed").map((t) => summarize(t).amount));
+function sentence({ hold, payments, sums }) {
   const first = payments.at(0);
   const { payers, payees, currency, amount, exchange } = summarize(first ?? {});
-  const back = total(refunds) ? ` and was refunded ${money(total(refunds), currency)}` : "";
+  const back = sums && BigInt(sums.refunded) > 0n ? ` and was refunded ${money(sums.refunded, sums.currency)}` : "";
   if (hold) {
     const payer = shortName(hold.from, hold.currency);
-    const paid = total(payments) ? `${payer} paid ${moneyIn(total(payments), currency)}${back}.` : "";
+    const paid = sums && BigInt(sums.paid) > 0n ? `${payer} paid ${moneyIn(sums.paid, sums.currency)}${back}.`
+      : hold.captured === "0" ? "" : `${moneyIn(hold.captured, hold.currency)} was captured.`;
     if (hold.status === "held") return [dot("open", "Held"), `: ${moneyIn(hold.rest, hold.currency)} until ${moment(hold.expires_at)}. ${paid}`];
     return paid || `${endOf(hold)}, and ${moneyIn(hold.rest, hold.currency)} is available to ${payer} again.`;
   }
@@ -182,7 +181,7 @@ function storyCard({ hold, payments, partial }, steps) {
       const title = own && steps.length + Number(!!hold) > 1 ? `${label}: ${own}` : label;
       const marks = [transfer.status !== "committed" && stateMark(transfer), " ", transfer.overdraw && overdrawMark()];
       return item(kind, [title, [...marks, describeParts(transfer), transfer.effective_date && el("span", "each", effectiveNote(transfer))]],
-        [transfer.refund_of ? -amount : amount, currency], transfer.committed_at);
+        [transfer.refund_of ? -BigInt(amount) : amount, currency], transfer.committed_at);
     }),
     hold?.status === "ended" && hold.rest !== "0" && item("ended", [endOf(hold), `The rest is available to ${payer ?? ""} again`], [hold.rest, hold.currency])),
   partial && el("p", "note soft", dot("warn", "Some captures of this hold are not listed.")));
@@ -209,23 +208,21 @@ const maxShareColumns = 4;
 
 /**
  * Shows what each account has gained or lost, in a table for each currency.
+ * @param {Order} order
  * @param {Step[]} steps
  */
-function sharesCard(steps) {
+function sharesCard({ sums }, steps) {
+  if (!sums) return card("Who got what", null, el("p", "soft", "The totals cannot be read at the moment."));
   const committed = steps.filter((s) => s.transfer.status === "committed");
-  const totals = netChanges(committed.flatMap((s) => s.transfer.parts ?? []));
   const shown = committed.length > 1 && committed.length <= maxShareColumns ? committed : [];
-  const changes = shown.map((s) => netChanges(s.transfer.parts ?? []));
-  const tables = [...new Set(totals.map((t) => t.currency))].map((currency) => {
-    /** @param {typeof totals} list */
-    const sumOf = (list) => money(sum(list.filter((c) => c.currency === currency).map((c) => c.amount)), currency);
-    return el("table", {}, columns([currency || "Account"], ...shown.map((s) => /** @type {[string, string]} */ ([s.label, "n wide"])), ["Total", "n"]),
-      el("tbody", {}, totals.filter((t) => t.currency === currency).map(({ account, amount }) => el("tr", {},
-        el("td", {}, accountLink(account, shortName(account, currency))),
-        changes.map((list) => el("td", "n wide", list.filter((c) => c.account === account && c.currency === currency).map((c) => signed(c.amount, currency)))),
-        el("td", "n", el("b", {}, signed(amount, currency)))))),
-      el("tfoot", {}, el("tr", {}, el("td", {}, "Sum"), changes.map((list) => el("td", "n wide", sumOf(list))), el("td", "n", sumOf(totals)))));
-  });
+  /** @param {api.Share} share */
+  const row = ({ account, currency, changes, total }) => el("tr", {},
+    el("td", {}, accountLink(account, shortName(account, currency))),
+    shown.map((s) => changes[s.transfer.key]).map((change) => el("td", "n wide", change && signed(change, currency))),
+    el("td", "n", el("b", {}, signed(total, currency))));
+  const tables = [...new Set(sums.shares.map((s) => s.currency))].map((currency) => el("table", {},
+    columns([currency ?? "Account"], ...shown.map((s) => /** @type {[string, string]} */ ([s.label, "n wide"])), ["Total", "n"]),
+    el("tbody", {}, sums.shares.filter((s) => s.currency === currency).map(row))));
   return card("Who got what", null, tables.length ? el("div", "stack scroll", tables) : el("p", "soft", "No money has moved."));
 }
 

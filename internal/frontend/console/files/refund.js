@@ -109,7 +109,7 @@ async function sendRefund(key, create, parts, progress) {
     const { amount, currency, exchange } = summarize(refund);
     const shares = (refund.parts ?? []).map((p) => `${money(p.amount, p.currency)} from ${shortName(p.from, p.currency)}`);
     const kept = (refund.not_refunded ?? []).map((p) => ` The ${moneyIn(p.amount, p.currency)} from ${p.from} to ${p.to} is between company accounts, and was not refunded.`);
-    return `Refunded ${moneyIn(amount, currency)}${shares.length > 1 && !exchange ? `: ${shares.join(", ")}` : ""}.${kept.join("")}`;
+    return `Refunded ${amount ? moneyIn(amount, currency) : "the money"}${shares.length > 1 && !exchange ? `: ${shares.join(", ")}` : ""}.${kept.join("")}`;
   } catch (error) {
     if (!asProblem(error).fields.applied) throw error;
     throw explainRefusal(error, parts.map((p) => ({ ...p, from: p.to })));

@@ -225,7 +225,7 @@ const distinct = (found) => [...new Map(found.flatMap((item) => (item ? [/** @ty
 function paymentHit(transfer) {
   const { payers, payees, amount, currency } = summarize(transfer);
   return {
-    address: transferAddress(transfer), title: titleOf(transfer), mark: stateMark(transfer), amount: String(amount), currency,
+    address: transferAddress(transfer), title: titleOf(transfer), mark: stateMark(transfer), amount, currency,
     detail: [payers && `${payers} → ${payees}`, isReadable(transfer.id) && transfer.id].filter(Boolean).join(" · "),
     aside: transfer.committed_at && when(transfer.committed_at),
   };

@@ -2,21 +2,16 @@
 
 import { get, prepare } from "./api.js";
 import { button, card, columns, dot, el, heading, update } from "./dom.js";
-import { isoDate, money, sum } from "./format.js";
+import { money } from "./format.js";
 import { holdsCard } from "./holds.js";
 import { openPayDialog } from "./pay.js";
 import { inUse, searchPayments } from "./payments.js";
 import { may, session } from "./session.js";
 import { accountLink, amountCells, leadingCells, stateMark, summarize, titleOf, transferAddress } from "./summary.js";
-import { figure, readTotals } from "./totals.js";
+import { figure } from "./totals.js";
 import { downloadButtons, every, incomplete, PagedList, showPage } from "./view.js";
 
 /** @typedef {import("./view.js").View} View */
-
-const payoutDays = 30;
-
-/** @param {string} account */
-const isOwn = (account) => account.split(":")[0] === session.owner;
 
 /** @param {api.Transfer} transfer */
 const isRefund = (transfer) => !!transfer.refund_of;
@@ -47,8 +42,9 @@ export async function shopPage(view) {
       el("div", "stack", holds.map((h) => h.element), side("Payouts to your bank", payouts, "payouts"), side("Refunds", refunds, "refunds"))));
   await Promise.all([
     every(5000, signal, async () => {
-      const [current, totals] = await Promise.all([readAccounts(signal), readTotals(payoutDays - 1, "day", signal)]);
-      update(sums, sumCards(current, totals.totals));
+      const query = { time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone };
+      const [current, totals] = await Promise.all([readAccounts(signal), get("/console/shop", { query, signal })]);
+      update(sums, sumCards(current, totals));
       update(note, incomplete(totals) && dot("warn", incomplete(totals)));
     }),
     every(5000, signal, async () => inUse(payments.body) || payments.list.refresh()),
@@ -61,24 +57,19 @@ const readAccounts = async (signal) => (await get("/v1/accounts", { query: { lim
 
 /**
  * @param {api.AccountSummary[]} accounts
- * @param {api.Period[]} days
+ * @param {api.OwnerSums} sums
  */
-function sumCards(accounts, days) {
-  const currencies = [...new Set(accounts.map((a) => a.currency ?? ""))];
-  const today = days.filter((d) => d.date === isoDate(Date.now()));
-  /**
-   * @template {{currency?: string}} T
-   * @param {T[]} items
-   * @param {(item: T) => string | bigint} amount
-   */
-  const figures = (items, amount) => currencies.map((code) => figure(sum(items.filter((item) => item.currency === code).map(amount)), code));
+function sumCards(accounts, { currencies, payout_days }) {
+  /** @param {"balance" | "earned_today" | "paid_out"} field */
+  const figures = (field) => currencies.map(({ [field]: amount, currency = "" }) =>
+    (amount ? figure(amount, currency) : el("p", "soft", `Too many accounts to add up ${currency}`)));
   /** @param {string} title @param {HTMLElement[]} amounts @param {import("./dom.js").Child} remark */
   const sumCard = (title, amounts, remark) => el("div", "card", el("h2", {}, title), amounts, el("p", "soft", remark));
   return [
-    sumCard("Balance", figures(accounts, (a) => a.balance),
+    sumCard("Balance", figures("balance"),
       accounts.length ? ["Statements: ", ...accounts.flatMap((a, i) => [i > 0 && ", ", accountLink(a.name ?? a.account)])] : "You have no accounts yet."),
-    sumCard("Earned today", figures(today, (d) => BigInt(d.volume) - BigInt(d.fees)), "after fees and refunds"),
-    sumCard("Paid out", figures(days, (d) => d.payouts), `in the last ${payoutDays} days`),
+    sumCard("Earned today", figures("earned_today"), "after fees and refunds"),
+    sumCard("Paid out", figures("paid_out"), `in the last ${payout_days} days`),
   ];
 }
 
@@ -102,32 +93,22 @@ function shopList(signal, { keep, row, size, empty }) {
   return { body, list };
 }
 
-/**
- * Returns how a transfer changed the owner's money in its first currency, and how much of that is fees.
- * @param {api.Transfer} transfer
- */
-function effectOf(transfer) {
-  const { currency } = summarize(transfer);
-  const parts = (transfer.parts ?? []).filter((p) => (p.currency ?? "") === currency);
-  /** @param {api.Part[]} list */
-  const net = (list) => sum(list.map((p) => BigInt(p.amount) * BigInt(Number(isOwn(p.to)) - Number(isOwn(p.from)))));
-  return { currency, net: net(parts), fee: net(parts.filter((p) => p.to === "@fees" || p.from === "@fees")) };
-}
-
 /** @param {api.Transfer} transfer */
 function leadOf(transfer) {
-  const { payers, payees } = summarize(transfer);
-  const { net, fee, currency } = effectOf(transfer);
-  const party = isPayout(transfer) ? "" : net < 0n ? `to ${payees}` : `from ${payers === "@world" ? "outside the bank" : payers}`;
-  const detail = [!isRefund(transfer) && stateMark(transfer), party, fee > 0n && `, ${money(fee, currency)} of the fee returned`].filter(Boolean);
+  const { payers, payees, currency } = summarize(transfer);
+  const { net = "0", fees = "0" } = transfer.summary?.owner ?? {};
+  const party = isPayout(transfer) ? "" : BigInt(net) < 0n ? `to ${payees}` : `from ${payers === "@world" ? "outside the bank" : payers}`;
+  const detail = [!isRefund(transfer) && stateMark(transfer), party, BigInt(fees) > 0n && `, ${money(fees, currency)} of the fee returned`].filter(Boolean);
   return { time: transfer.committed_at, address: transferAddress(transfer), title: titleOf(transfer), detail: detail.length > 0 && detail };
 }
 
 /** @param {api.Transfer} transfer */
 function paymentRow(transfer) {
-  const { net, fee, currency } = effectOf(transfer);
+  const { owner, currency } = transfer.summary ?? {};
   return el("tr", {}, leadingCells(leadOf(transfer)),
-    el("td", "n wide", money(net - fee, currency)), el("td", "n wide", fee !== 0n && money(fee, currency)), amountCells(net, currency));
+    el("td", "n wide", owner && money(owner.gross, currency)),
+    el("td", "n wide", owner && owner.fees !== "0" && money(owner.fees, currency)),
+    amountCells(owner?.net ?? "", currency));
 }
 
 /** @param {api.Transfer} transfer */

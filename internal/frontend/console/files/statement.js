@@ -2,7 +2,7 @@
 
 import { get, invalid, prepare, withQuery } from "./api.js";
 import { card, columns, el, input, labelled, select, update } from "./dom.js";
-import { abs, counted, date, listed, moment, money, signed, sum, when } from "./format.js";
+import { abs, counted, date, listed, moment, money, signed, when } from "./format.js";
 import { effectiveNote, holdAddress, leadingCells, overdrawMark, plainUnits, shortName, titleOf, transferAddress } from "./summary.js";
 import { downloadButtons, filterForm, PagedList, period } from "./view.js";
 
@@ -51,7 +51,7 @@ export function statementCard(view, name, currencies) {
   let currency = "";
   const route = "/v1/accounts/{account}/entries";
   const path = { account: name };
-  const [body, totals, balances, known] = [el("tbody"), el("span", "soft"), el("p", "note soft"), el("p", "note soft")];
+  const [body, count, balances, known] = [el("tbody"), el("span", "soft"), el("p", "note soft"), el("p", "note soft")];
   const table = el("table", {}, columns(["Time", "wide"], ["What"], ["Amount", "n"], ["Balance", "n"]), body);
   /** @type {string | undefined} the balance at the end of a period */
   let closing;
@@ -75,9 +75,7 @@ export function statementCard(view, name, currencies) {
       return { items: page.entries.filter(matches), next: page.next, warning: page.provisional && query.get("to") ? "Provisional: this period can still get more entries." : "" };
     },
     show(entries, complete) {
-      const amounts = entries.filter((entry) => kindOf(entry) !== "pending").map((entry) => BigInt(entry.amount));
-      const [credits, debits] = [sum(amounts.filter((n) => n > 0n)), sum(amounts.filter((n) => n < 0n))];
-      update(totals, amounts.length > 0 && `${complete ? "" : "Latest "}${counted(amounts.length, "line")}: ${money(credits, currency)} in, ${money(-debits, currency)} out`);
+      update(count, entries.length > 0 && `${complete ? "" : "Latest "}${counted(entries.length, "line")}`);
       update(known, knownAtNote(query));
       update(/** @type {HTMLElement} */ (table.querySelector("th")), byEffectiveDate(query) ? "Date" : "Time");
       update(body, entries.map((entry) => {
@@ -88,7 +86,7 @@ export function statementCard(view, name, currencies) {
       }));
     },
   });
-  const element = card("Statement", totals,
+  const element = card("Statement", count,
     filterForm(view, () => list.load(),
       el("label", "grow", "Search", input("text", { type: "search", placeholder: "Order, name or amount" })), labelled("Kind", select("kind", kinds)),
       currencies.length > 1 && labelled("Currency", select("currency", Object.fromEntries(currencies.map((code) => [code || plainUnits, code || "Units"])))),

@@ -2,7 +2,7 @@
 
 import { url } from "./api.js";
 import { dot, el } from "./dom.js";
-import { date, listed, money, sum, when } from "./format.js";
+import { date, listed, money, when } from "./format.js";
 import { session } from "./session.js";
 
 /** Stands for the currency without a name in the address of a statement. */
@@ -54,41 +54,25 @@ export const isPayeesFee = (part, parts) =>
 const distinct = (names) => [...new Set(names)];
 
 /**
- * Returns how some parts change each account's balance, in order of first appearance.
- * @param {api.Part[]} parts
+ * Describes a transfer by the API's summary. The response to a payment has only a total, and the
+ * amount is empty if there is neither.
+ * @param {Pick<api.Transfer, "parts" | "refund_of" | "total" | "summary">} transfer
  */
-export function netChanges(parts) {
-  /** @type {Map<string, {account: string, currency: string, amount: bigint}>} */
-  const changes = new Map();
-  for (const { from, to, amount, currency = "" } of parts) {
-    for (const account of [from, to]) {
-      const change = changes.get(`${account} ${currency}`) ?? { account, currency, amount: 0n };
-      change.amount += account === to ? BigInt(amount) : -BigInt(amount);
-      changes.set(`${account} ${currency}`, change);
-    }
-  }
-  return [...changes.values()];
-}
-
-/**
- * Sums up a transfer. Its amount is the API's total in the first currency. A transfer that was refused
- * or is not sent yet has no total, and shows what its accounts would pay in net.
- * @param {Pick<api.Transfer, "parts" | "refund_of" | "total">} transfer
- */
-export function summarize({ parts: all, refund_of, total }) {
-  const parts = all ?? [];
+export function summarize({ parts: all, refund_of, total, summary }) {
+  const customers = (all ?? []).filter((p) => !isBanks(p.from) || !isBanks(p.to));
+  const parts = summary && customers.length ? customers : all ?? [];
   const main = parts.filter((p) => !isPayeesFee(p, parts));
-  const currency = main.at(0)?.currency ?? "";
+  const currency = (summary ?? main.at(0))?.currency ?? "";
   // A refund mirrors the parts of its payment, so there it is the receiving side that passes nothing on.
   const first = main.filter((p, i) => !main.slice(0, i).some((earlier) => (refund_of ? earlier.from === p.to : earlier.to === p.from)));
-  const exchange = main.some((p) => p.from === "@fx") && main.some((p) => p.to === "@fx");
+  const exchange = !!all?.some((p) => p.from === "@fx") && all.some((p) => p.to === "@fx");
   /** @param {api.Part[]} list @param {"from" | "to"} side */
   const names = (list, side) => distinct(list.filter((p) => !exchange || p[side] !== "@fx").map((p) => (exchange ? p[side] : shortName(p[side], p.currency))));
-  const paid = total ?? netChanges(parts.filter((p) => p.amount !== "all")).filter((c) => c.amount < 0n).map((c) => ({ ...c, amount: -c.amount }));
+  const paying = refund_of ? [] : parts.filter((p) => summary?.payers.includes(p.from));
   return {
     currency, exchange,
-    amount: sum(paid.filter((m) => (m.currency ?? "") === currency).map((m) => m.amount)),
-    payers: listed(names(exchange ? main : first, "from")),
+    amount: (summary ?? total?.find((m) => (m.currency ?? "") === currency))?.amount ?? "",
+    payers: listed(names(paying, "from")) || listed(names(exchange ? main : first, "from")),
     payees: listed(names(refund_of && !exchange ? first : main, "to")),
   };
 }
@@ -158,7 +142,7 @@ export const leadingCells = ({ time, day = time && when(time), address, title, d
  * Returns the cells of an amount and its currency.
  * @param {string | bigint} amount
  */
-export const amountCells = (amount, currency = "") => [el("td", "n", money(amount, currency)), el("td", "code", currency)];
+export const amountCells = (amount, currency = "") => [el("td", "n", amount !== "" && money(amount, currency)), el("td", "code", currency)];
 
 /** @param {api.Transfer} transfer */
 export function paymentRow(transfer) {

@@ -1,6 +1,5 @@
 // Today's totals, compared with yesterday's, and the chart of the volume.
 
-import { get } from "./api.js";
 import { el, svg } from "./dom.js";
 import { abs, clock, isoDate, midnight, money } from "./format.js";
 
@@ -8,19 +7,6 @@ const periodMs = 15 * 60_000;
 
 /** How many currencies a card shows. */
 export const maxCurrencies = 3;
-
-/**
- * Reads the totals of the bank, or of the signed-in owner, up to today.
- * @param {number} daysBack
- * @param {"day" | "15m"} interval
- * @param {AbortSignal} signal
- * @returns {Promise<api.Totals>}
- */
-export function readTotals(daysBack, interval, signal) {
-  const today = isoDate(Date.now());
-  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
-  return get("/v1/totals", { query: { from: isoDate(midnight(today, -daysBack)), to: today, interval, time_zone: zone }, signal });
-}
 
 /**
  * Shows one amount in a card, and how it compares with yesterday's.
@@ -82,7 +68,7 @@ function chart(points, earlier, currency, legend) {
   const volumes = [...points, ...earlier].map(([, volume]) => volume);
   const [low, high] = [volumes.reduce((a, b) => (b < a ? b : a), 0n), volumes.reduce((a, b) => (b > a ? b : a), 1n)];
   /** @param {bigint} volume */
-  const y = (volume) => (1000 - Number((940n * (volume - low)) / (high - low))) / 10;
+  const y = (volume) => (1000 - Number((940n * (volume - low)) / (high - low))) / 10; // eslint-disable-line amounts/no-arithmetic -- a coordinate
   /** @param {Point[]} list */
   const line = (list) => list.map(([x, volume], i) => `${i ? `H${(100 * x).toFixed(1)}V` : "M0 "}${y(volume)}`).join("");
   const [lastX, last] = points[points.length - 1];

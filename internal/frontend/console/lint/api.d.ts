@@ -21,7 +21,6 @@ declare namespace api {
   type Learner = Schemas["LearnerStatus"];
   type Part = Schemas["TransferPart"];
   type PastAudit = Schemas["PastAudit"];
-  type Period = Schemas["PeriodTotal"];
   type Posting = JournalPayment["postings"][number];
   type Problem = Schemas["Problem"];
   type RefundRequest = Schemas["RefundRequest"];
@@ -50,6 +49,10 @@ declare namespace api {
     today?: VolumeStep[]; yesterday?: VolumeStep[];
   }
   interface Today extends Omit<Totals, "totals" | "time_zone"> { currencies: Activity[]; compared: boolean }
+  interface Share { account: string; currency?: string; changes: Partial<Record<string, string>>; total: string }
+  interface PaymentSums { currency?: string; paid: string; refunded: string; captured: string; shares: Share[] }
+  interface OwnerMoney { currency?: string; balance?: string; earned_today: string; paid_out: string }
+  interface OwnerSums extends Omit<Totals, "totals" | "time_zone"> { currencies: OwnerMoney[]; payout_days: number }
   interface Seen { steps: { at_us: number; actor: string; text: string }[] | null }
   interface InDoubt { transfers: Movement[]; more: boolean }
   interface Demo { servers: Record<string, string> }

@@ -14,6 +14,8 @@ declare namespace routes {
     "/console/live": { get: Returns<api.Live> };
     "/console/today": { get: Returns<api.Today> & { parameters: { query?: { time_zone?: string } } } };
     "/console/owed": { get: Returns<api.Owed> & { parameters: { query?: { at?: string } } } };
+    "/console/order": { get: Returns<api.PaymentSums> & { parameters: { query?: { payments?: string; payer?: string } } } };
+    "/console/shop": { get: Returns<api.OwnerSums> & { parameters: { query?: { time_zone?: string } } } };
     "/console/seen/{id}": { get: Returns<api.Seen> & { parameters: { path: { id: string } } } };
     "/console/in-doubt": { get: Returns<api.InDoubt> };
     "/demo": { get: Returns<api.Demo> };

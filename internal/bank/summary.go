@@ -1,0 +1,87 @@
+package bank
+
+import (
+	"math/big"
+	"slices"
+	"strings"
+
+	"raftbank/client"
+	"raftbank/internal/core/shard"
+)
+
+// Summary says who paid how much. It is made of the parts that the caller sees, so it reveals
+// nothing more than they do.
+type Summary struct {
+	Currency client.Currency `json:"currency,omitempty" doc:"The currency of the first part that counts. Parts in other currencies are left out."`
+	Payers   []string        `json:"payers" nullable:"false" doc:"The accounts that pay more than they receive."`
+	Amount   string          `json:"amount" pattern:"^(0|[1-9][0-9]*)$" doc:"What the payers pay in net, in minor units."`
+	Owner    *OwnerShare     `json:"owner,omitempty" doc:"Only for a token with an owner. It is absent while the names of the accounts cannot be read."`
+}
+
+// OwnerShare is how a payment changes the balances of one owner, in the currency of its Summary.
+type OwnerShare struct {
+	Gross string `json:"gross" pattern:"^-?(0|[1-9][0-9]*)$" doc:"What the owner receives minus what it pays, before fees."`
+	Fees  string `json:"fees" pattern:"^-?(0|[1-9][0-9]*)$" doc:"What it receives from @fees minus what it pays to @fees."`
+	Net   string `json:"net" pattern:"^-?(0|[1-9][0-9]*)$" doc:"The sum of gross and fees."`
+}
+
+// Summarize returns the summary of a stored payment's parts, or nil if there are none.
+func Summarize(who Caller, parts []Part) *Summary {
+	if len(parts) == 0 {
+		return nil
+	}
+	parts = countedParts(parts, parts)
+	s := &Summary{Currency: parts[0].Currency, Payers: []string{}}
+	for _, p := range parts {
+		if !slices.Contains(s.Payers, p.From) && netChange(parts, s.Currency, p.From).Sign() < 0 {
+			s.Payers = append(s.Payers, p.From)
+		}
+	}
+	change := netChange(parts, s.Currency, s.Payers...)
+	s.Amount = change.Neg(change).String()
+	if who.Owner != "" {
+		s.Owner = ownerShare(who.Owner, parts, s.Currency)
+	}
+	return s
+}
+
+// countedParts returns those parts of a payment, or of its refunds, that count as paid. What the
+// company books between its own accounts beside a customer's payment does not.
+func countedParts(parts, payment []Part) []Part {
+	hasCustomer := func(p Part) bool { return !strings.HasPrefix(p.From, "@") || !strings.HasPrefix(p.To, "@") }
+	if !slices.ContainsFunc(payment, hasCustomer) {
+		return parts
+	}
+	return slices.DeleteFunc(slices.Clone(parts), func(p Part) bool { return !hasCustomer(p) })
+}
+
+// netChange returns what some accounts receive in a currency, minus what they pay.
+func netChange(parts []Part, currency client.Currency, accounts ...string) *big.Int {
+	change := new(big.Int)
+	for _, p := range parts {
+		if p.Currency == currency && slices.Contains(accounts, p.To) {
+			change.Add(change, p.Amount.Units.Big())
+		}
+		if p.Currency == currency && slices.Contains(accounts, p.From) {
+			change.Sub(change, p.Amount.Units.Big())
+		}
+	}
+	return change
+}
+
+// ownerShare returns nil if a part names none of the owner's accounts. An owner sees only its own
+// parts, so a number then stands in for a name, and the share would be wrong.
+func ownerShare(owner string, parts []Part, currency client.Currency) *OwnerShare {
+	var own []string
+	for _, p := range parts {
+		sides := slices.DeleteFunc([]string{p.From, p.To}, func(name string) bool { return shard.OwnerOf(name) != owner })
+		if len(sides) == 0 {
+			return nil
+		}
+		own = append(own, sides...)
+	}
+	net := netChange(parts, currency, own...)
+	fees := netChange(parts, currency, "@fees")
+	fees.Neg(fees)
+	return &OwnerShare{Gross: new(big.Int).Sub(net, fees).String(), Fees: fees.String(), Net: net.String()}
+}

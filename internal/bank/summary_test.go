@@ -1,0 +1,79 @@
+package bank
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftbank/client"
+)
+
+// partsFrom reads parts such as "ana shop 60, shop @fees 2 EUR".
+func partsFrom(text string) (parts []Part) {
+	for line := range strings.SplitSeq(text, ",") {
+		var p Part
+		var units uint64
+		_, _ = fmt.Sscan(line, &p.From, &p.To, &units, &p.Currency) // the currency is optional
+		p.Amount.Units = client.Units(units)
+		parts = append(parts, p)
+	}
+	return parts
+}
+
+func TestSummaryHasWhatItsPayersPaid(t *testing.T) {
+	for _, c := range []struct{ owner, parts, want string }{
+		{"", "ana @scheme 6000, @costs @scheme 2", "[ana] 6000 <nil>"},
+		{"", "@costs @scheme 2 USD, ana @scheme 6000 EUR", "[ana] 6000EUR <nil>"},
+		{"", "@costs @scheme 2", "[@costs] 2 <nil>"},
+		{"", "ana shop 60, shop @fees 2", "[ana] 60 <nil>"},
+		{"", "ana shop 10, shop post 15", "[ana shop] 15 <nil>"},
+		{"", "ana:eur @fx 10 EUR, @fx ana:usd 11 USD", "[ana:eur] 10EUR <nil>"},
+		{"", "ana bo 5, bo ana 5", "[] 0 <nil>"},
+		{"shop", "shopper shop:a 60, shop:a @fees 2, shop:a shop:b 9", "[shopper] 60 &{60 -2 58}"},
+		{"shop", "shop ana 60, @fees shop 2", "[shop @fees] 60 &{-60 2 -58}"},
+		{"shop", "ana 3001 60", "[ana] 60 <nil>"},
+	} {
+		s := Summarize(Caller{Owner: c.owner}, partsFrom(c.parts))
+		if got := fmt.Sprintf("%v %s%s %v", s.Payers, s.Amount, s.Currency, s.Owner); got != c.want {
+			t.Errorf("%s: got %s, want %s", c.parts, got, c.want)
+		}
+	}
+}
+
+func TestPaymentSumsCountEachCommittedTransferOnce(t *testing.T) {
+	first := Payment{Key: client.NewID(), Status: client.Committed, Parts: partsFrom("ana @scheme 60, @costs @scheme 2, bo @scheme 5")}
+	first.Refunds.Refunds = []RefundSummary{
+		{Key: client.NewID(), Status: client.Committed, Parts: partsFrom("@scheme ana 10, @scheme bo 1")},
+		{Key: client.NewID(), Status: client.Committed, Parts: partsFrom("@scheme @costs 2")},
+		{Key: client.NewID(), Status: client.Unknown, Parts: partsFrom("@scheme ana 7")},
+	}
+	payments := []Payment{first, first,
+		{Key: client.NewID(), Status: client.Committed, Parts: partsFrom("ana @scheme 30")},
+		{Key: client.NewID(), Status: client.Aborted, Parts: partsFrom("ana @scheme 900")},
+	}
+	for payer, want := range map[string]string{"ana": "90 10 90", "": "95 11 90"} {
+		s := sumPayments(payments, payer)
+		got := s.Paid + " " + s.Refunded + " " + s.Captured
+		for _, share := range s.Shares {
+			got += fmt.Sprintf(", %s %s %s", share.Account, share.Changes[first.Key.String()], share.Total)
+		}
+		want += ", ana -60 -80, @scheme 67 84, @costs -2 0, bo -5 -4"
+		if got != want {
+			t.Errorf("payer %q: got %s, want %s", payer, got, want)
+		}
+	}
+}
+
+func TestOwnersBalanceIsWholeOrAbsent(t *testing.T) {
+	accounts := []client.AccountInfo{{Currency: "EUR", Balance: "50"}, {Currency: "USD", Balance: "7"}, {Currency: "EUR", Balance: "-8"}}
+	days := []client.PeriodTotal{
+		{Date: "2026-05-03", Currency: "EUR", Volume: "99", Fees: "9", Payouts: "20"},
+		{Date: "2026-05-04", Currency: "EUR", Volume: "30", Fees: "1", Payouts: "5"},
+	}
+	for copies, want := range map[int]string{1: "[{EUR 42 29 25} {USD 7 0 0}]", maxSummedAccounts: "[{EUR  29 25} {USD  0 0}]"} {
+		if got := fmt.Sprint(ownerMoney(slices.Repeat(accounts, copies), days, "2026-05-04")); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

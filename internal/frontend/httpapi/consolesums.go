@@ -1,0 +1,42 @@
+package httpapi
+
+import (
+	"net/http"
+	"strings"
+	"time"
+)
+
+// maxSummedPayments is more than the captures that the console shows of a hold.
+const maxSummedPayments = 64
+
+// consoleSumRoutes adds the console's sums that depend on the caller. They are not in the document.
+func (a *API) consoleSumRoutes() {
+	a.HandleFunc("GET /console/order", func(w http.ResponseWriter, r *http.Request) {
+		query := r.URL.Query()
+		keys := strings.Fields(query.Get("payments"))
+		if len(keys) > maxSummedPayments {
+			invalid("query.payments: must have at most %d keys", maxSummedPayments).write(w)
+			return
+		}
+		sums, err := a.payments.Sums(callerOf(r.Context())).OfPayments(r.Context(), keys, query.Get("payer"))
+		writeSums(w, sums, err)
+	})
+	a.HandleFunc("GET /console/shop", func(w http.ResponseWriter, r *http.Request) {
+		zone, p := timeZone(r.URL.Query().Get("time_zone"))
+		if p != nil {
+			p.write(w)
+			return
+		}
+		sums, err := a.payments.Sums(callerOf(r.Context())).OfOwner(r.Context(), time.Now().In(zone))
+		writeSums(w, sums, err)
+	})
+}
+
+func writeSums(w http.ResponseWriter, sums any, err error) {
+	if err != nil {
+		problemOf(err).write(w)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	_ = newEncoder(w).Encode(sums) // the caller may have disconnected
+}

@@ -1,0 +1,36 @@
+//go:build browser
+
+package browser
+
+import "github.com/chromedp/chromedp"
+
+// testCompanyCosts checks that what the company books beside a payment is not put down to the payer.
+func testCompanyCosts(p *page, b *proxiedBank) {
+	const cost = `{"from":"@fees","to":"@world","amount":"2","currency":"NOK"}`
+	b.open(p.t, "ana:nok")
+	b.pay(p.t, "ana-top-up", "Top-up", "@world ana:nok 20000")
+	b.put(p.t, "transfers/fuel-1", `{"parts":[{"from":"ana:nok","to":"@world","amount":"6000"},`+cost+`]}`)
+	b.put(p.t, "holds/pump", `{"from":"ana:nok","to":"@world","amount":"6000","expires_at":"2100-01-01T00:00:00Z"}`)
+	b.put(p.t, "holds/pump/captures/fuel-2", `{"amount":"6000","parts":[`+cost+`]}`)
+	for id, sentence := range map[string]string{"fuel-1": "ana paid 60.00 NOK to @world.", "fuel-2": "ana paid 60.00 NOK."} {
+		p.visit("#/transfers/" + id)
+		p.shows(sentence, "ana −60.00 @world +60.02 @fees −0.02")
+		p.lacks("60.02 NOK")
+	}
+	b.awaitIndex(p.t, "q=fuel", 2)
+	p.visit("#/transfers?q=fuel")
+	p.shows("fuel-1 ana → @world 60.00 NOK", "fuel-2 ana → @world 60.00 NOK")
+}
+
+// testShortfall checks that an account's equation holds when more is held than the account has.
+func testShortfall(p *page, b *proxiedBank) {
+	b.open(p.t, "odd:nok")
+	b.pay(p.t, "odd-top-up", "Top-up", "@world odd:nok 10000")
+	b.put(p.t, "holds/odd-1", `{"from":"odd:nok","to":"@world","amount":"9000","expires_at":"2100-01-01T00:00:00Z"}`)
+	b.put(p.t, "transfers/odd-2", `{"parts":[{"from":"odd:nok","to":"@world","amount":"5000"}],"overdraw":true}`)
+	for _, width := range []int64{390, 1400} {
+		p.do("resize the window", chromedp.EmulateViewport(width, 900))
+		p.visit("#/accounts/odd:nok")
+		p.shows("Balance 50.00 − Held 90.00 + Credit line 0.00", "Available 0.00 − Shortfall 40.00")
+	}
+}
