@@ -36,9 +36,9 @@ func testCompanyParts(p *page, b *proxiedBank) {
 
 // testOpenedCapture checks that the dialogs begin with the capture whose page is open.
 func testOpenedCapture(p *page, b *proxiedBank) {
-	b.open(p.t, "jon:sek", "inn:sek")
-	b.pay(p.t, "jon-top-up", "Top-up", "@world jon:sek 900")
-	b.put(p.t, "holds/stay", `{"from":"jon:sek","to":"inn:sek","amount":"900","expires_at":"2100-01-01T00:00:00Z"}`)
+	b.open(p.t, "jon:chf", "inn:chf")
+	b.pay(p.t, "jon-top-up", "Top-up", "@world jon:chf 900")
+	b.put(p.t, "holds/stay", `{"from":"jon:chf","to":"inn:chf","amount":"900","expires_at":"2100-01-01T00:00:00Z"}`)
 	b.put(p.t, "holds/stay/captures/night-1", `{"amount":"400"}`)
 	b.put(p.t, "holds/stay/captures/night-2", `{"amount":"500"}`)
 	b.awaitIndex(p.t, "hold=stay", 2)
@@ -48,7 +48,7 @@ func testOpenedCapture(p *page, b *proxiedBank) {
 	p.shows("Amount (up to 5.00)")
 	p.press("Cancel")
 	p.press("Reverse")
-	p.press("Reverse 5.00 SEK")
+	p.press("Reverse 5.00 CHF")
 	p.shows("and was refunded 5.00")
 	equal(p.t, "the refunded amount", b.get(p.t, "transfers/night-2").Refunded, "[500]")
 	p.press("Reverse")
