@@ -177,6 +177,8 @@ func (r *growRun) send(ctx context.Context, q *growth.Request) (wait bool, err e
 			s.Stage = string(state.Stage) // the machine's reply is the one that counts
 			g := api.Status{Split: s}.Growth()
 			state.Learners, state.Percent, state.Waiting = g.Learners, g.Percent, g.Waiting
+		} else if ctx.Err() != nil && state.Stage == r.last.Stage {
+			state = r.last // the interruption must not erase what the split was waiting for
 		}
 	}
 	r.report(state)

@@ -136,7 +136,7 @@ func TestCompanyAccountsAndPeriods(t *testing.T) {
 		{"books close 2100-01-01", exit.Usage, "before it has ended"},
 		{"books close", exit.Usage, "missing DATE or --month"},
 		{"books close 2025-11-30 --month 2025-11", exit.Usage, "cannot be combined"},
-		{"books close --month 2025-11 -o json", exit.OK, `"action":"closed","date":"2025-11-30"}]}`},
+		{"books close --month 2025-11 -o json", exit.OK, `"action":"closed","date":"2025-11-30"}],"type_changes":[`},
 		{"books close 2025-11-15 -o table", exit.OK, "nothing changed: 2025-11-15 is already closed"},
 		{"books reopen 2025-12-01 -o json", exit.OK, `"unchanged":true`},
 		{"transfer 1 11 1 --effective-date 2025-11-30 --id late", exit.Refused, "period_locked"},
