@@ -97,6 +97,8 @@ var heldByTests = map[string]string{
 	"handover.pml BUG_RESUME":     "TestNewLeaderFinishesRemovingLearners",
 	"names.pml BUG_OVERWRITE":     "TestBankNamesNeverChange",
 	"names.pml BUG_PARALLEL":      "TestUpgradeBeginsWithTheFirstCluster",
+	"offsets.pml BUG_REPLACE":     "TestOffsetsAreKeptOutsideTheReleasedEntries",
+	"offsets.pml BUG_OWNEND":      "TestClosedDaysFollowTheRecordedOffsets",
 	"open.pml BUG_NOINDEX":        "TestChartEntriesKeepTheirIndex",
 	"open.pml BUG_NOVERSION":      "TestChartOfAnOlderTableIsRefused",
 	"repair.pml BUG_SKIP":         "TestErasureMeetsDamageOnAllServers",
