@@ -4,18 +4,26 @@ import "fmt"
 
 // StorageStatus is what a server knows about damage to its stored data, and how far its scrub is.
 type StorageStatus struct {
-	RepairingBlocks int    `json:"repairing_blocks" doc:"Damaged blocks of the history that the server is trying to fetch from another replica."`
-	LostBlocks      int    `json:"lost_blocks" doc:"Damaged blocks of the history of which no replica has an intact copy."`
-	RepairedBlocks  uint64 `json:"repaired_blocks" doc:"Blocks of the history that were repaired since the process started."`
-	HistoryDamage   string `json:"history_damage,omitempty" doc:"Which rows are damaged, and what to do."`
-	IndexDamage     string `json:"index_damage,omitempty" doc:"A damaged file of the id index. The server must be replaced."`
-	SearchRebuilds  uint64 `json:"search_rebuilds" doc:"How often the scrub has had a damaged search index rebuilt since the server loaded its data."`
+	RepairingBlocks int        `json:"repairing_blocks" doc:"Damaged blocks of the history that the server is trying to fetch from another replica."`
+	LostBlocks      int        `json:"lost_blocks" doc:"Damaged blocks of the history of which no replica has an intact copy."`
+	LostRows        []RowRange `json:"lost_rows,omitempty" doc:"The rows of the lost blocks, as up to 64 ranges."`
+	RestartUnsafe   bool       `json:"restart_unsafe,omitempty" doc:"True if a start may need a lost block, so that the server may not serve again once it is stopped."`
+	RepairedBlocks  uint64     `json:"repaired_blocks" doc:"Blocks of the history that were repaired since the process started."`
+	HistoryDamage   string     `json:"history_damage,omitempty" doc:"Which rows are damaged, and what to do."`
+	IndexDamage     string     `json:"index_damage,omitempty" doc:"A damaged file of the id index. The server must be replaced."`
+	SearchRebuilds  uint64     `json:"search_rebuilds" doc:"How often the scrub has had a damaged search index rebuilt since the server loaded its data."`
 
 	Scrubbed     bool   `json:"scrubbed" doc:"True if the scrub has completed a pass over the server's data."`
 	ScrubAgeMs   int64  `json:"scrub_age_ms" doc:"The time since the last complete pass ended or, if there is none, since the scrub first ran, in milliseconds."`
 	Scrubbing    bool   `json:"scrubbing" doc:"True if a pass is under way."`
 	ScrubPercent int    `json:"scrub_percent" doc:"How much the pass under way has read."`
 	ScrubFailure string `json:"scrub_failure,omitempty" doc:"Why the pass cannot continue at the moment."`
+}
+
+// RowRange is consecutive rows of a cluster's history.
+type RowRange struct {
+	First uint64 `json:"first" doc:"The position of the first row."`
+	Last  uint64 `json:"last" doc:"The position of the last row."`
 }
 
 // AwaitingRepair returns the servers with damage that another replica may repair. That replica could
@@ -34,6 +42,16 @@ func (c ShardStatus) AwaitingRepair() (servers []int) {
 	}
 	if able < 2 {
 		return nil
+	}
+	return servers
+}
+
+// UnsafeToRestart returns the servers whose next start may need history that no replica has.
+func (c ShardStatus) UnsafeToRestart() (servers []int) {
+	for i := range c.Servers {
+		if s := &c.Servers[i]; s.Storage != nil && s.Storage.RestartUnsafe {
+			servers = append(servers, s.Server)
+		}
 	}
 	return servers
 }

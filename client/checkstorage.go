@@ -12,6 +12,7 @@ type (
 	ServerStorageCheck = api.ServerStorageCheck // one server's part of it
 	StorageResult      = api.StorageResult      // the verdict on one server
 	StorageStatus      = api.StorageStatus      // a server's damage, and the progress of its scrub
+	RowRange           = api.RowRange           // consecutive rows of a cluster's history
 )
 
 // Results of a ServerStorageCheck.

@@ -5,6 +5,9 @@ import public "raftbank/api"
 // StorageStatus is returned by the client as the servers send it.
 type StorageStatus = public.StorageStatus
 
+// RowRange is a part of StorageStatus.
+type RowRange = public.RowRange
+
 // ScrubRequest makes a server scrub at full speed for the next ten seconds.
 type ScrubRequest struct {
 	Pass int64 `json:"pass"` // from the last reply; 0 begins a new pass

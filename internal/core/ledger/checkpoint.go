@@ -78,6 +78,21 @@ func (s *State) Freeze() *Frozen {
 	return f
 }
 
+// RestoreReads yields the first row of each operation that Restore would read from the history,
+// given a checkpoint of the state as it is.
+func (s *State) RestoreReads(yield func(position uint64) bool) {
+	for _, position := range slices.Concat(s.bankNames.rows, s.ancestry.rows, s.chart.rows) {
+		if !yield(position) {
+			return
+		}
+	}
+	for n := range s.prepared.all {
+		if !yield(n.position) {
+			return
+		}
+	}
+}
+
 // Head returns what a checkpoint holds beside accounts and history. The caller must not change it.
 func (f *Frozen) Head() []byte { return f.head }
 

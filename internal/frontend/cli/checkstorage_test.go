@@ -27,7 +27,7 @@ func (b *fakeBank) CheckStorage(_ context.Context, progress func(client.StorageC
 	return v, nil
 }
 
-func TestOnlyDamageThatAPeerCanRepairForbidsAStop(t *testing.T) {
+func TestDamageForbidsAStopOnlyIfARepairOrAStartIsAtRisk(t *testing.T) {
 	repairing := client.StorageStatus{RepairingBlocks: 1, HistoryDamage: "rows 0 to 30"}
 	current := &client.StorageStatus{Scrubbed: true, ScrubAgeMs: 90 * 60_000}
 	for _, c := range []struct {
@@ -39,6 +39,7 @@ func TestOnlyDamageThatAPeerCanRepairForbidsAStop(t *testing.T) {
 		{repairing, current, false, "server 1 of C1: rows 0 to 30\nLast complete scrub of server 2: within 2 hours\nNo complete scrub yet of server 1"},
 		{repairing, nil, true, "rows 0 to 30"}, // both peers await their upgrade
 		{client.StorageStatus{LostBlocks: 1, HistoryDamage: "no copy"}, current, true, "no copy"},
+		{client.StorageStatus{LostBlocks: 1, RestartUnsafe: true, HistoryDamage: "no copy"}, current, false, "no copy"},
 		{client.StorageStatus{IndexDamage: "a file"}, current, true, "raftbank replace 1"},
 	} {
 		v, err := onMachines().Status(t.Context())

@@ -176,3 +176,33 @@ func TestStatusWaits(t *testing.T) {
 		t.Errorf("no time: exit %d, %s", code, errs)
 	}
 }
+
+// paused is a bank in whose first clusters all servers answer, but do not serve.
+type paused struct {
+	*fakeBank
+	clusters int
+}
+
+func (b paused) Status(ctx context.Context) (client.Status, error) {
+	v, err := b.fakeBank.Status(ctx)
+	v.Error = &client.Error{Code: client.CodeUnavailable, Message: "no server of C1 answers"}
+	for i := range b.clusters {
+		c := &v.Shards[i]
+		c.Leader = nil
+		for j, s := range c.Servers {
+			c.Servers[j] = client.ServerStatus{Server: s.Server, Addr: s.Addr, Cause: client.CauseNotServing, Detail: "has paused"}
+		}
+	}
+	return v, err
+}
+
+func TestStatusFailsIfNoServerServesAndStillGivesItsVerdict(t *testing.T) {
+	for clusters, want := range map[int]int{1: exit.OK, 3: exit.Unavailable} {
+		for _, format := range []string{"table", "plain"} {
+			code, out, errs := runFake(paused{onMachines(), clusters}, "", nil, "status", "-o", format)
+			if code != want || !strings.Contains(out+errs, "may be stopped now: no, C1") {
+				t.Errorf("%d paused clusters: exit %d, want %d: %s%s", clusters, code, want, out, errs)
+			}
+		}
+	}
+}

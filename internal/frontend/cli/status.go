@@ -35,7 +35,7 @@ func newStatusCmd(a *App) *cobra.Command {
 			"ever to tolerate the loss of a machine, the wait ends once all servers are up to date.\n\n"+
 			"It also names running servers that cannot reach each other, and transfers that have been in doubt for 10 seconds. "+
 			"It reports damaged data, and how long ago the servers last verified all their data.\n\n"+
-			"The exit code is 0 even if some servers are down. It is 4 if no server answers, if a running server cannot reach "+
+			"The exit code is 0 even if some servers are down. It is 4 if every server is down or waiting, if a running server cannot reach "+
 			"another, if transfers stay in doubt although every cluster has a leader, or if --wait times out.",
 		func(ctx context.Context, _ []string) error {
 			if wait != 0 {
@@ -130,34 +130,49 @@ func (a *App) runStatus(ctx context.Context) error {
 	if v.Error != nil && v.Error.Code == client.CodeUnauthorised { // nothing is known then, also not who is down
 		return v.Error
 	}
-	up := false
+	up, waiting := false, false
 	for i := range v.Shards {
 		for j := range v.Shards[i].Servers {
 			s := &v.Shards[i].Servers[j]
 			if s.Cause == client.CauseNotServing {
 				s.Role, s.Note = "waiting", s.Detail
+				waiting = true
 			}
-			up = up || s.Up || s.Role == "waiting"
+			up = up || s.Up
 		}
 	}
-	if err == nil && !up {
+	switch {
+	case err != nil || up:
+	case waiting:
+		err = exit.Errorf(client.CodeUnavailable, "no server is serving: all that answer are waiting").Hint("the note on each server says what it waits for")
+	default:
 		err = a.noServerAtAll(v.Error)
 	}
 	complete := err == nil && v.Error == nil // answer stores its error in v
 	if err == nil {
 		err = stallError(&v)
 	}
+	verdict := ""
+	if up || waiting {
+		verdict = spareText(v)
+	}
+	if complete {
+		verdict += a.backupText(v.Backup())
+	}
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {
 		if a.Format == output.Table {
 			a.statusText(w, v, complete)
+			if verdict != "" {
+				_, _ = fmt.Fprintln(w, "  "+verdict)
+			}
 			return
 		}
 		a.statusRows(w, v)
 		for _, note := range slices.Concat(v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), storageNotes(v)) {
 			a.notef("%s", note)
 		}
-		if complete && a.Format == output.Plain {
-			a.notef("%s", spareText(v)+a.backupText(v.Backup()))
+		if verdict != "" && a.Format == output.Plain {
+			a.notef("%s", verdict)
 		}
 	})
 }
@@ -183,7 +198,7 @@ func (a *App) statusRows(w io.Writer, v client.Status) {
 	a.grid(w, "cluster accounts >server addr role #term #commit #applied #prepared note", "", rows)
 }
 
-// statusText prints one line per cluster: who leads, who follows, who does not; then what servers say, and what may still fail.
+// statusText prints one line per cluster: who leads, who follows, who does not; then what servers say.
 // complete says that every cluster has answered.
 func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 	var rows [][]string
@@ -245,7 +260,6 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 		} else if len(u.Versions) > 1 {
 			_, _ = fmt.Fprintln(w, "  The servers run different versions. For details, run: "+a.command("upgrade"))
 		}
-		_, _ = fmt.Fprintln(w, "  "+spareText(v)+a.backupText(v.Backup()))
 	}
 }
 
@@ -304,8 +318,9 @@ func spare(v client.Status) (text string, settled bool) {
 		what, host = "server", func(s client.ServerStatus) string { return s.Addr }
 	}
 	var leaderless, why []string
-	var needed, damaged, full []int // servers
+	var needed, damaged, lost, full []int // servers
 	for _, sh := range v.Shards {
+		lost = append(lost, sh.UnsafeToRestart()...)
 		leader := sh.LeadingServer()
 		if leader == nil {
 			leaderless = append(leaderless, sh.Cluster)
@@ -345,6 +360,9 @@ func spare(v client.Status) (text string, settled bool) {
 	if len(damaged) > 0 {
 		why = append(why, "damaged history awaits repair on "+serversText(damaged))
 	}
+	if len(lost) > 0 {
+		why = append(why, serversText(lost)+" may not start again without the lost history (first take a backup to the existing location)")
+	}
 	if len(full) > 0 {
 		why = append(why, "disk space is nearly used up on "+serversText(full))
 	}
@@ -353,7 +371,7 @@ func spare(v client.Status) (text string, settled bool) {
 		why = append(why, fmt.Sprintf("server %d cannot reach server %d", l.Server, l.Peer))
 	}
 	if len(why) > 0 {
-		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, human.List(why)), len(leaderless)+len(needed)+len(damaged)+len(full)+len(v.BrokenLinks) == 0
+		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, human.List(why)), len(leaderless)+len(needed)+len(damaged)+len(lost)+len(full)+len(v.BrokenLinks) == 0
 	}
 	return fmt.Sprintf("Any one %s may be stopped now: yes", what), true
 }

@@ -46,7 +46,8 @@ func (n *node) newWatch() *watch {
 		s.disk, _ = n.dir.FS().GetDiskUsage(n.dir.Path())
 		return s
 	}
-	return &watch{files: files, look: look, gone: n.dir.GoneError, found: make(chan sight, 1)}
+	gone := func(name string) error { return n.server.Store().GoneError(name) }
+	return &watch{files: files, look: look, gone: gone, found: make(chan sight, 1)}
 }
 
 // treeSize returns the size of the files in and below a directory. Files that are deleted meanwhile

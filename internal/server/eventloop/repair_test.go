@@ -278,3 +278,33 @@ func TestSingleServerNamesTheRowsThatItCannotApplyWithout(t *testing.T) {
 		t.Errorf("the server ended with %v", err)
 	}
 }
+
+func TestRestartIsUnsafeIfItNeedsALostBlock(t *testing.T) {
+	for name, c := range map[string]struct {
+		row    func(*agedSite) uint64
+		unsafe bool
+	}{
+		"old row":    {func(s *agedSite) uint64 { return s.rowOf(200) }, false},
+		"recent row": {func(s *agedSite) uint64 { return s.nodes[1].server.store.Last().Rows - store.BlockRows }, true},
+		"old row that the log reads": {func(s *agedSite) uint64 {
+			s.ask(s.leader(1), &wire.TransferRequest{Records: agedPayment(200)})
+			return s.rowOf(200)
+		}, true},
+	} {
+		s := newAgedSite(t, 1, 0)
+		s.restartAll() // forgets that the test has read all rows
+		row := c.row(s)
+		s.tick(2)
+		s.damageRow(1, row)
+		server := s.nodes[1].server
+		server.store.Suspect(store.RowRange{First: row, End: row + 1})
+		s.until("the block is lost", func() bool { return server.Storage().LostBlocks == 1 })
+		unsafe := server.Storage().RestartUnsafe
+		s.kill(1)
+		s.startAll(1)
+		s.tick(100)
+		if err := s.nodes[1].failed; unsafe != c.unsafe || errors.Is(err, datadir.ErrDamaged) != c.unsafe {
+			t.Errorf("%s: reported as unsafe: %t; the restart ended with %v", name, unsafe, err)
+		}
+	}
+}

@@ -1,11 +1,16 @@
 package eventloop
 
 import (
+	"slices"
+
 	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/storage/scrub"
 )
+
+// maxLostRanges bounds api.StorageStatus.LostRows.
+const maxLostRanges = 64
 
 // ScrubOptions configure the scrub, whose steps reach the host as Work.
 type ScrubOptions struct {
@@ -54,6 +59,11 @@ func (s *Server) hurryScrub(q api.ScrubRequest) *api.ScrubReply {
 func (s *Server) Storage() *api.StorageStatus {
 	r := s.Repairs()
 	v := &api.StorageStatus{RepairingBlocks: r.Repairing, LostBlocks: r.Lost, RepairedBlocks: r.Repaired, HistoryDamage: r.Text}
+	lost := s.repairs.exchange.Lost()
+	v.RestartUnsafe = slices.ContainsFunc(lost, s.store.StartMayRead)
+	for _, rows := range lost[:min(len(lost), maxLostRanges)] {
+		v.LostRows = append(v.LostRows, api.RowRange{First: rows.First, Last: rows.End - 1})
+	}
 	if s.scrubber == nil {
 		return v
 	}

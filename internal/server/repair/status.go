@@ -46,6 +46,16 @@ func (x *Exchange) Status() Status {
 	return s
 }
 
+// Lost returns the rows of which no server has a copy.
+func (x *Exchange) Lost() (lost []store.RowRange) {
+	for _, f := range x.fetches {
+		if x.lost(f) {
+			lost = append(lost, f.rows)
+		}
+	}
+	return lost
+}
+
 // Progress is the state of the repair of some rows.
 type Progress struct {
 	Done bool
@@ -73,7 +83,8 @@ func (x *Exchange) describe(f *fetch) string {
 	damaged := x.name(f.rows) + " are damaged"
 	switch {
 	case x.lost(f):
-		return damaged + ", and no server has an intact copy. Keep the data directories, and restore the bank from a backup: raftbank restore"
+		return damaged + ", and no server has an intact copy. Before you stop any server, take a backup to the existing location. " +
+			"Then keep the data directories, and run raftbank restore"
 	case f.requests < overdueRequests:
 		return damaged + ", and are being repaired from another server"
 	case f.refusal != nil:

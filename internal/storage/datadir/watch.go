@@ -3,6 +3,8 @@ package datadir
 import (
 	"errors"
 	"syscall"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
 // Watch notices when the names of files that a server has open lead nowhere, or to other files: the directory was removed,
@@ -59,6 +61,20 @@ func (w *Watch) file(f Watched) (number uint64, there bool) {
 		return 0, !isGone(err)
 	}
 	return fileNumber(info), true
+}
+
+// Unlinked reports whether the name of an open file now leads nowhere, or to another file. It
+// returns false on file systems that do not number their files.
+func (d *Dir) Unlinked(name string, f vfs.File) bool {
+	open, err := f.Stat()
+	if err != nil || fileNumber(open) == 0 {
+		return false
+	}
+	named, err := d.fs.Stat(name)
+	if err != nil {
+		return isGone(err)
+	}
+	return fileNumber(named) != fileNumber(open)
 }
 
 func isGone(err error) bool { return isNotExist(err) || errors.Is(err, syscall.ENOTDIR) }

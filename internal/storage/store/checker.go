@@ -32,7 +32,7 @@ func (c *Checker) Rows() uint64 { return c.blocks * blockRows }
 
 // Check verifies up to that many blocks of one file, from the one that has a position on, and
 // updates Store.Damage. With a file's first block it verifies the header, and repairs that.
-// Errors: those of the disk that are not damage.
+// Errors: datadir.ErrGone; those of the disk that are not damage.
 func (c *Checker) Check(position uint64, blocks int) (Checked, error) {
 	h, first := c.from, position/blockRows
 	if first >= c.blocks {
@@ -41,6 +41,9 @@ func (c *Checker) Check(position uint64, blocks int) (Checked, error) {
 	file := first / h.fileBlocks
 	end := min(first+uint64(max(1, blocks)), (file+1)*h.fileBlocks, c.blocks)
 	result := Checked{Next: end * blockRows, Bytes: (end - first) * historyBlock}
+	if err := h.checkLinked(file); err != nil {
+		return Checked{}, err
+	}
 	c.uncache(first, end)
 	if first%h.fileBlocks == 0 {
 		repaired, err := c.checkHeader(file)

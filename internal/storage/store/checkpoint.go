@@ -43,6 +43,7 @@ func (s *Store) Begin(segment uint64) error {
 	if err := s.history.writeOut(); err != nil {
 		return err
 	}
+	s.history.start.begin(s.state)
 	f := s.state.Freeze()
 	to := Checkpoint{raftlog.Start{Index: f.Index, Term: f.Term, Segment: segment}, f.Rows}
 	s.running = &runningCheckpoint{to: to, frozen: f, tail: s.history.end().tail}
@@ -90,6 +91,7 @@ func (s *Store) lastJob() *Job {
 	j := s.pagesJob()
 	j.files, j.names = s.history.takeUnsynced()
 	j.level = ledger.SavedLevel(c.frozen.Head())
+	j.indexed = min(c.to.Rows, s.index.state.indexed)
 	j.rest = []pendingKeys{
 		s.settings.save(c.to.Rows),
 		s.refunds.save(),
@@ -107,6 +109,7 @@ func (s *Store) Done(j *Job) {
 	}
 	s.running = nil
 	s.last = j.to
+	s.history.start.durable(j.indexed)
 	s.settings.saving, s.refunds.saving = nil, nil
 	s.packer.cover(j.to.Rows, j.level)
 }
@@ -123,10 +126,11 @@ type Job struct {
 	bytes uint64 // of the checkpoint's pages, up to and including these
 
 	// Only the last job of a checkpoint has these.
-	rest  []pendingKeys // all keys but those of pages
-	files []*historyFile
-	names bool
-	level uint32 // the format level of the checkpoint
+	rest    []pendingKeys // all keys but those of pages
+	files   []*historyFile
+	names   bool
+	level   uint32 // the format level of the checkpoint
+	indexed uint64 // as indexState.indexed
 }
 
 // Last reports whether the checkpoint is durable once this job has run.

@@ -65,6 +65,7 @@ type History struct {
 	damage *damageSet
 	// openErasure is the position of the first row whose erasure is not carried out yet; 0: none.
 	openErasure uint64
+	start       *startReads // nil in a reader
 
 	extents, run []byte // buffers of loadPacked
 }
@@ -111,7 +112,7 @@ func openHistory(d *datadir.Dir, path string, end historyEnd, o Options) (*Histo
 	h := &History{
 		fs: d.FS(), path: path, dir: d, seed: d.Identity().Seed(), rows: end.rows, fileBlocks: max(1, uint64(o.HistoryBytes)/historyBlock),
 		cache: make([]cachedBlock, max(1, o.CacheBytes/historyBlock)), buf: make([]byte, historyBlock),
-		rewriting: new(sync.RWMutex), damage: new(damageSet),
+		rewriting: new(sync.RWMutex), damage: new(damageSet), start: new(startReads),
 	}
 	if uint64(len(end.tail)) != end.rows%blockRows*ledger.RowSize {
 		return nil, datadir.Damaged(path, "has a last block of %d bytes, which does not match its %d rows", len(end.tail), end.rows)
@@ -337,6 +338,9 @@ func (h *History) block(n uint64) []byte {
 			panic(&datadir.ReadError{Err: err})
 		}
 		c.next = n + 1
+	}
+	if h.start != nil {
+		h.start.recent.add(n)
 	}
 	return c.data
 }

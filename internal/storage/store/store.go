@@ -168,6 +168,7 @@ func (s *Store) openParts(end historyEnd, ids indexState, o Options) (err error)
 	}
 	s.packer = newPacker(s.history, o)
 	s.ids = ids
+	s.history.start.durable(ids.indexed)
 	return s.loadIndex(o)
 }
 

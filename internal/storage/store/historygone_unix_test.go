@@ -1,0 +1,39 @@
+//go:build unix
+
+package store
+
+import (
+	"errors"
+	"os"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/storage/datadir"
+)
+
+func TestCheckerNoticesADeletedOrReplacedFile(t *testing.T) {
+	d, err := datadir.Open(vfs.Default, t.TempDir()+"/data", datadir.Identity{Server: 1, Shard: 1, Incarnation: 1})
+	must(t, err)
+	defer d.Close()
+	h, err := openHistory(d, d.File("state"), historyEnd{}, Options{})
+	must(t, err)
+	defer h.Close()
+	for range blockRows {
+		must(t, h.appendRaw(make([]byte, ledger.RowSize)))
+	}
+	must(t, h.writeOut())
+	name := h.fileName(0)
+	content := readAll(t, vfs.Default, name)
+	check := func(state string, want error) {
+		if _, err := h.checker().Check(0, 1); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", state, err, want)
+		}
+	}
+	check("intact", nil)
+	must(t, os.Remove(name))
+	check("deleted", datadir.ErrGone)
+	must(t, os.WriteFile(name, content, 0o600))
+	check("replaced", datadir.ErrGone)
+}
