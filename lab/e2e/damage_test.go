@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"filippo.io/age"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftbank/client"
@@ -216,8 +217,50 @@ func TestCheckStorage(t *testing.T) {
 
 	b.flip(100, 1, 2, 3)
 	check(7, client.StorageDamaged, client.StorageDamaged, client.StorageDamaged)
-	b.want(0, "status -o table", "rows 3100 to 3130", "raftbank restore", "may be stopped now: yes")
+	b.want(0, "status -o table", "rows 3100 to 3130", "raftbank restore", "may be stopped now: no")
 	b.pay(1)
+}
+
+func TestRestartRepairsADeletedHistoryFile(t *testing.T) {
+	t.Parallel()
+	b := newAgedBank(t, "--scrub-rate=0")
+	b.age(10_000)
+	b.must(os.Remove(process.HistoryFiles(b.DataDir(2))[1]))
+	b.until("server 2 stops and advises a restart", func() (bool, string) {
+		words := b.LastWords(2)
+		return !b.Server(2).Running() && strings.Contains(words, "fetches the missing rows"), words
+	})
+	b.must(b.Start(2))
+	b.serving(2)
+	b.want(0, "check storage")
+}
+
+func TestBackupsOfABankWithLostHistory(t *testing.T) {
+	t.Parallel()
+	b := newAgedBank(t, "--scrub-rate=0")
+	key, err := age.GenerateX25519Identity()
+	b.must(err)
+	plain := t.TempDir()
+	encrypted := t.TempDir() + " --recipient " + key.Recipient().String()
+	b.age(10_000)
+	b.want(0, "backup "+plain)
+	b.want(0, "backup "+encrypted)
+	b.flip(100, 1, 2, 3)
+	b.want(7, "check storage")
+	b.pay(1)
+	b.want(0, "status -o table", "may be stopped now: no", "take a backup to the existing location")
+	b.want(3, "backup "+t.TempDir(), "no server has an intact copy", "existing location")
+	b.want(0, "backup "+plain)
+	b.want(0, "backup verify "+plain)
+
+	b.must(b.Kill(b.All()...))
+	for _, n := range b.All() {
+		b.must(os.RemoveAll(b.DataDir(n)))
+	}
+	b.must(b.Start(b.All()...))
+	b.want(0, "status --wait")
+	b.want(3, "backup "+plain, "a different bank")
+	b.want(3, "backup "+encrypted, "a different bank")
 }
 
 // TestRestoreTakesEachBlockFromAnIntactDirectory damages all three directories. The only intact copy

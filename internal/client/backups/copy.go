@@ -87,6 +87,7 @@ type rowCopy struct {
 	point    *backup.Point
 	shard    *backup.Shard
 	servers  []shard.ServerID // in the order in which they are asked: the leader comes last
+	leader   shard.ServerID   // of the audit, which has every row of an earlier backup
 	have     uint64
 	gaps     []backup.Range // before have
 	recopied uint64         // rows of the gaps that are stored again
@@ -105,7 +106,8 @@ func (r *rowCopy) order(cluster *shard.Cluster, leader int) {
 			r.servers = append(r.servers, s.ID)
 		}
 	}
-	r.servers = append(r.servers, shard.ServerID(leader))
+	r.leader = shard.ServerID(leader)
+	r.servers = append(r.servers, r.leader)
 }
 
 func (r *rowCopy) run(ctx context.Context) error {
@@ -193,6 +195,8 @@ func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 			case err != nil:
 				last = err
 				r.pageRows = minPageRows
+			case len(res.Reply.Body) == 0 && s == r.leader && first >= r.shard.Rows:
+				return nil, r.otherHistory(fmt.Sprintf("the backups in %s have %d rows of C%d, but the bank has only %d", r.earlier.store, first+1, r.shard.Shard, r.shard.Rows))
 			case len(res.Reply.Body) == 0 || len(res.Reply.Body)%ledger.RowSize != 0:
 				last = fmt.Errorf("server %s has not reached row %d", s, first)
 			default:
@@ -205,6 +209,9 @@ func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 				return res.Reply.Body, nil
 			}
 		}
+		if lost, ok := r.findLost(ctx, first, n); ok {
+			return nil, r.lostHistory(lost)
+		}
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
@@ -214,4 +221,28 @@ func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 	return nil, &api.Error{Code: api.CodeUnavailable, Phase: phaseBackup, Shard: r.shard.Shard, Retryable: true,
 		Message: fmt.Sprintf("no server of C%d returned its history within %v: %v", r.shard.Shard, backupPatience, last),
 		Hint:    "run the command again; it resumes where it stopped"}
+}
+
+// findLost asks the leader whether all servers have lost any of n rows.
+func (r *rowCopy) findLost(ctx context.Context, first, n uint64) (api.RowRange, bool) {
+	call := session.Call{Shard: shard.ID(r.shard.Shard), Server: r.leader, Ticks: conn.SurveyTicks, Build: func(h wire.Header) wire.Message {
+		return &wire.AdminRequest{Header: h, Kind: wire.AdminStatus}
+	}}
+	status, err := conn.AskFor[api.ServerStatus](ctx, r.c.View, call, phaseBackup)
+	if err != nil || status.Storage == nil {
+		return api.RowRange{}, false
+	}
+	for _, lost := range status.Storage.LostRows {
+		if lost.First < first+n && first <= lost.Last {
+			return lost, true
+		}
+	}
+	return api.RowRange{}, false
+}
+
+// lostHistory is the error of a backup that needs rows which all servers have lost.
+func (r *rowCopy) lostHistory(lost api.RowRange) error {
+	return &api.Error{Code: api.CodeRefused, Phase: phaseBackup, Shard: r.shard.Shard,
+		Message: fmt.Sprintf("a backup to %s needs rows %d to %d of C%d, of which no server has an intact copy", r.earlier.store, lost.First, lost.Last, r.shard.Shard),
+		Hint:    "keep the servers running, and back up to an existing location that already has those rows"}
 }

@@ -135,11 +135,16 @@ func (r *rowCopy) continues(ctx context.Context) error {
 		return err
 	}
 	if !bytes.Equal(rowHash(row), want) {
-		return &api.Error{Code: api.CodeRefused, Phase: phaseBackup, Shard: r.shard.Shard,
-			Message: fmt.Sprintf("row %d of C%d differs between the backup in %s and the bank: one of them has lost data", end-1, r.shard.Shard, r.earlier.store),
-			Hint:    "keep that directory unchanged, and back up to a different one"}
+		return r.otherHistory(fmt.Sprintf("row %d of C%d differs between the backup in %s and the bank", end-1, r.shard.Shard, r.earlier.store))
 	}
 	return nil
+}
+
+// otherHistory is the error of a bank that has the id of the earlier backups, but not their rows.
+func (r *rowCopy) otherHistory(finding string) error {
+	return &api.Error{Code: api.CodeRefused, Phase: phaseBackup, Shard: r.shard.Shard,
+		Message: finding + ": one of them has lost data, or this is a different bank that was founded on empty data directories",
+		Hint:    "keep that directory unchanged, and back up to a different one. To get the earlier bank back, run raftbank restore"}
 }
 
 // storeError turns a store's error into one of the API.

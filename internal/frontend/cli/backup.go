@@ -127,6 +127,8 @@ func pointsError(store backup.Store, err error) error {
 		return err
 	case denied != nil:
 		return denied
+	case errors.As(err, new(*backup.DamagedPoint)):
+		return exit.Errorf(client.CodeViolation, "%v", err)
 	case errors.Is(err, backup.ErrNone):
 		return exit.Usagef("%v", err).Hint("to create one, run: raftbank backup %s", safetext.ShellWord(store.String()))
 	}

@@ -124,3 +124,33 @@ func TestRestoreReportsTheClosedDateAndQuestionsAChangedBackup(t *testing.T) {
 	o.check(backup.Add(t.Context(), backup.Dir(o.dir), *p))
 	o.run(7, "has the highest cut, but fewer rows", "restore", o.dir, "--to", t.TempDir())
 }
+
+// damage cuts the last byte off the nth file that matches a pattern, and returns its name.
+func (o backupOperator) damage(pattern string, n int) string {
+	names, err := filepath.Glob(filepath.Join(o.dir, pattern))
+	o.check(err)
+	info, err := os.Stat(names[n])
+	o.check(err)
+	o.check(os.Truncate(names[n], info.Size()-1))
+	return names[n]
+}
+
+func TestDamagedEncryptedFilesAreNamedAndOldOnesDoNotBlockARestore(t *testing.T) {
+	o := newBackupOperator(t)
+	public, secret := o.newKey()
+	identity := o.identity(secret)
+	for range 3 {
+		o.run(0, "", "transfer", "1", "2", "1")
+		o.run(0, "", "backup", o.dir, "--recipient", public)
+	}
+	oldest := o.damage("*.json.age", 0)
+	o.run(7, oldest+" is damaged", "backup", "verify", o.dir, identity)
+	o.run(7, "move it out of the directory", "backup", "prune", o.dir, identity, "--recipient", public)
+	o.run(0, "warning: "+oldest, "restore", o.dir, identity, "--to", t.TempDir())
+	newest := o.damage("*.json.age", 2)
+	o.run(7, newest+" is damaged", "restore", o.dir, identity, "--to", t.TempDir())
+	o.check(os.Remove(oldest))
+	o.check(os.Remove(newest))
+	o.run(0, "", "backup", "verify", o.dir, identity)
+	o.run(7, o.damage("*.rows.age", 0)+" is damaged", "backup", "verify", o.dir, identity)
+}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -15,7 +16,11 @@ import (
 // pointOf finds the backup that --point selects, and reads no other. "" selects the newest.
 func pointOf(ctx context.Context, store backup.Store, text string) (*backup.Point, error) {
 	if text == "" {
-		return newestPoint(ctx, store)
+		points, err := pointsOf(ctx, store)
+		if err != nil {
+			return nil, err
+		}
+		return newestPoint(store, points)
 	}
 	times, err := backup.Times(ctx, store)
 	if err != nil {
@@ -40,12 +45,23 @@ func pointOf(ctx context.Context, store backup.Store, text string) (*backup.Poin
 		Hint("give one of these names, which are in UTC")
 }
 
-// newestPoint returns the backup with the highest cut, which must also have the most rows.
-func newestPoint(ctx context.Context, store backup.Store) (*backup.Point, error) {
-	points, err := pointsOf(ctx, store)
-	if err != nil {
-		return nil, err
+// pointToRestore is pointOf, but only warns about damaged backups that are older than the newest.
+func pointToRestore(ctx context.Context, store backup.Store, text string, tellf func(string, ...any)) (*backup.Point, error) {
+	if text != "" {
+		return pointOf(ctx, store, text)
 	}
+	points, err := backup.Points(ctx, store)
+	damage, ok := errors.AsType[*backup.DamagedPoint](err)
+	if ok && len(points) > 0 && damage.Time.Before(points[len(points)-1].Time) {
+		tellf("warning: %s", safetext.Escape(damage.Error()))
+	} else if err != nil {
+		return nil, pointsError(store, err)
+	}
+	return newestPoint(store, points)
+}
+
+// newestPoint returns the backup with the highest cut, which must also have the most rows.
+func newestPoint(store backup.Store, points []backup.Point) (*backup.Point, error) {
 	newest := &points[len(points)-1]
 	if slices.ContainsFunc(points, func(p backup.Point) bool { return p.Bank != newest.Bank }) { // their cuts cannot be compared
 		return nil, exit.Usagef("%s contains backups of several banks: select one with --point", store).Hint("%s", listBackupsHint(store))

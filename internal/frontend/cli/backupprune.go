@@ -31,7 +31,7 @@ func newPruneCmd(a *App) *cobra.Command {
 			"Text that was erased or replaced before the newest backup is removed from every backup that is kept.\n\n"+
 			"It can run while backups are taken, and can be interrupted and repeated. A second prune is refused while one runs. "+
 			"No running bank is needed. An encrypted location needs --identity and every --recipient: afterwards, all files are "+
-			"encrypted for exactly those recipients.\n\n"+
+			"encrypted for exactly those recipients. To change keys, put an old and a new secret key in the identity file.\n\n"+
 			"Exit code 7 means that nothing was changed because the newest "+
 			"backup is damaged or incomplete, or does not continue the others.",
 		where.with(a, func(ctx context.Context, store backup.Store) (err error) {
@@ -88,6 +88,10 @@ func (a *App) pruneBackups(ctx context.Context, store backup.Store, o prune.Opti
 	_, err := backup.Times(ctx, store) // a wrong location gets no lock
 	if err != nil {
 		return pointsError(store, err)
+	}
+	if err := agestore.CheckReadBack(store); err != nil {
+		return exit.Usagef("%v, so nothing was changed", err).
+			Hint("a prune reads back what it writes: add a new secret key to the identity file, and keep the old ones in it")
 	}
 	v := struct {
 		prune.Result

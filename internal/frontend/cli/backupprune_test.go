@@ -74,7 +74,7 @@ func TestPruneAndRedact(t *testing.T) {
 
 	run(2, "--identity", "backup", "prune", in("b"), recipient)
 	run(2, "--recipient", "backup", "prune", in("b"), identity, "--keep-last=1")
-	run(2, "not encrypted for any key", "backup", "prune", in("b"), identity, "--keep-last=1", "--recipient", other.Recipient().String())
+	run(2, `no secret key for any --recipient ["`+other.Recipient().String(), "backup", "prune", in("b"), identity, "--keep-last=1", "--recipient", other.Recipient().String())
 	run(2, "invalid --keep-within", "backup", "prune", in("b"), identity, recipient, "--keep-within=6m")
 	run(0, "2 backups kept, 0 removed", "backup", "prune", in("b"), identity, "--keep-within=1d12h", "--dry-run")
 	wantWords("b", agestore.Keys{IdentityFile: in("identity")}, "ann:eur Aardvark Beaver Cheetah")

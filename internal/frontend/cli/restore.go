@@ -59,7 +59,8 @@ func newRestoreCmd(a *App) *cobra.Command {
 			"If a cluster has permanently lost a majority of its servers, stop all servers and specify the surviving "+
 			"data directories, at least one per cluster. Anything that only the lost servers stored is lost. A lost "+
 			"account that was paid from another cluster is recreated as lost-N:NUMBER. The command shows what would "+
-			"be lost, and continues once you type the bank's id or give it with --bank.\n\n"+
+			"be lost, and continues once you type the bank's id or give it with --bank. Before it asks, it repairs damaged "+
+			"history in the given directories from each other, so give it copies if the originals must stay unchanged.\n\n"+
 			"To migrate a bank of raftbank 0.1, stop its servers and specify their data directories, at least a "+
 			"majority of each cluster. They are not changed. If the bank has a configuration file, add --config.",
 		func(ctx context.Context, args []string) error {
@@ -130,7 +131,7 @@ func (a *App) runRestore(ctx context.Context, store backup.Store, o restoreArgs)
 			return exit.Usagef("%s contains no backup and no server data that this user can read", dir)
 		}
 	}
-	p, err := pointOf(ctx, store, o.Point)
+	p, err := pointToRestore(ctx, store, o.Point, a.tellf)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package agestore
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -61,6 +62,27 @@ func Wrap(inner backup.Store, keys Keys) (backup.Store, error) {
 		return nil, fmt.Errorf("%s is not an age identity file, as written by age-keygen", keys.IdentityFile)
 	}
 	return s, nil
+}
+
+// CheckReadBack refuses a store of Wrap whose identities cannot read what it writes. A store that
+// lacks identities or recipients passes, because its first read or write says so.
+func CheckReadBack(store backup.Store) error {
+	s, ok := store.(*encrypted)
+	if !ok || len(s.identities) == 0 || len(s.recipients) == 0 {
+		return nil
+	}
+	var sample bytes.Buffer
+	w, err := age.Encrypt(&sample, s.recipients...)
+	if err != nil {
+		return err
+	}
+	if err := w.Close(); err != nil {
+		return err
+	}
+	if _, err := age.Decrypt(&sample, s.identities...); err != nil {
+		return refusal("the identity file has no secret key for any --recipient %.62q", s.keys)
+	}
+	return nil
 }
 
 func refusal(format string, args ...any) error {

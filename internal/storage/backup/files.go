@@ -31,7 +31,7 @@ func (f File) Read(ctx context.Context, store Store, bank string, each func(raw 
 		return err
 	}
 	defer func() { _ = content.Close() }() // it was only read
-	s := span{pathOf(store, f.Name), f.From, f.To}
+	s := span{storedPath(store, f.Name), f.From, f.To}
 	return s.read(content, bank, f.Range, each)
 }
 

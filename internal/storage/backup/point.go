@@ -104,7 +104,7 @@ func Times(ctx context.Context, s Store) (times []time.Time, err error) {
 }
 
 // Points returns the backups of a store, the oldest first: by the number of the cut, for clocks are put back.
-// Errors: ErrNone; a file that cannot be read; a newer format.
+// Errors: *DamagedPoint, with the intact points; ErrNone; a file that cannot be read; a newer format.
 func Points(ctx context.Context, s Store) ([]Point, error) {
 	times, err := Times(ctx, s)
 	if err != nil {
@@ -120,24 +120,23 @@ func PointsAt(ctx context.Context, s Store, times []time.Time) ([]Point, error) 
 		names = append(names, t.Format(timeLayout+pointSuffix))
 	}
 	points, err := readPoints(ctx, s, names)
-	if err != nil {
-		return nil, err
-	}
-	if len(points) == 0 {
+	if err == nil && len(points) == 0 {
 		return nil, fmt.Errorf("%w in %s", ErrNone, s)
 	}
 	slices.SortFunc(points, func(a, b Point) int { return cmp.Or(cmp.Compare(a.Cut, b.Cut), a.Time.Compare(b.Time)) })
-	return points, nil
+	return points, err
 }
 
 // pointReaders is how many points are read at once, because each takes a round trip to a remote store.
 const pointReaders = 16
 
 // readPoints reads the named points. Its error is that of the first one that cannot be read,
-// unless a prune has removed that point since the listing.
+// unless a prune has removed that point since the listing. It continues after a damaged one.
 func readPoints(ctx context.Context, store Store, names []string) ([]Point, error) {
 	points, errs := make([]Point, len(names)), make([]error, len(names))
 	missing := map[string]error{}
+	var damage error
+	damaged := 0
 	for first := 0; first < len(names); first += pointReaders {
 		var wg sync.WaitGroup
 		end := min(first+pointReaders, len(names))
@@ -148,40 +147,46 @@ func readPoints(ctx context.Context, store Store, names []string) ([]Point, erro
 		for i := first; i < end; i++ {
 			if errors.Is(errs[i], fs.ErrNotExist) {
 				missing[names[i]] = errs[i]
+			} else if d, ok := errors.AsType[*DamagedPoint](errs[i]); ok {
+				d.others = damaged
+				damaged++
+				damage = d
 			} else if errs[i] != nil {
 				return nil, errs[i]
 			}
 		}
 	}
+	points = slices.DeleteFunc(points, func(p Point) bool { return p.Format == 0 })
 	if len(missing) == 0 {
-		return points, nil
+		return points, damage
 	}
 	listed, err := store.List(ctx)
 	for _, name := range listed {
 		err = cmp.Or(err, missing[name])
 	}
-	return slices.DeleteFunc(points, func(p Point) bool { return p.Format == 0 }), err
+	return points, cmp.Or(err, damage)
 }
 
 func readPoint(ctx context.Context, store Store, name string) (p Point, err error) {
-	const remedy = ". Replace it with an intact copy, or move it out of the directory; the other backups are not affected"
 	data, err := ReadFile(ctx, store, name)
+	if undecryptable(ctx, store, err) {
+		return Point{}, damagedPoint(store, name, err)
+	}
 	if err != nil {
 		return p, err
 	}
-	name = pathOf(store, name)
 	if err := json.Unmarshal(data, &p); err != nil {
-		return p, fmt.Errorf("%s is damaged: %w%s", name, err, remedy)
+		return Point{}, damagedPoint(store, name, err)
 	}
 	if p.Format > formatSplit {
-		return p, fmt.Errorf("%s has format %d, but this raftbank reads formats up to %d: use the newer raftbank that wrote it", name, p.Format, formatSplit)
+		return p, fmt.Errorf("%s has format %d, but this raftbank reads formats up to %d: use the newer raftbank that wrote it", storedPath(store, name), p.Format, formatSplit)
 	}
 	if p.Format < 1 || p.Bank == "" || p.Cut == 0 || len(p.Shards) == 0 || slices.ContainsFunc(p.Shards, func(s Shard) bool { return len(s.Totals) == 0 }) {
-		return p, fmt.Errorf("%s is damaged: required fields are missing%s", name, remedy)
+		return Point{}, damagedPoint(store, name, errors.New("required fields are missing"))
 	}
 	for _, s := range p.Shards {
 		if s.Inherited > 0 && !p.inherits(s) {
-			return p, fmt.Errorf("%s is damaged: C%d cannot have inherited %d rows from C%d%s", name, s.Shard, s.Inherited, s.Parent, remedy)
+			return Point{}, damagedPoint(store, name, fmt.Errorf("C%d cannot have inherited %d rows from C%d", s.Shard, s.Inherited, s.Parent))
 		}
 	}
 	return p, nil

@@ -145,7 +145,7 @@ func (r *Rows) Read(ctx context.Context, p *Point, want Range, each func(raw []b
 		if err != nil {
 			return err
 		}
-		s.name = pathOf(r.store, s.name)
+		s.name = storedPath(r.store, s.name)
 		err = s.read(f, p.Bank, want, each)
 		_ = f.Close() // it was only read
 		if err != nil {

@@ -38,6 +38,14 @@ func pathOf(s Store, name string) string {
 	return strings.TrimSuffix(s.String(), "/") + "/" + name
 }
 
+// storedPath is pathOf for a point or a file of rows, whose name has a suffix if it is encrypted.
+func storedPath(s Store, name string) string {
+	if _, ok := s.(Encrypted); ok {
+		name += EncryptedSuffix
+	}
+	return pathOf(s, name)
+}
+
 // ReadFile returns the content of a small file.
 func ReadFile(ctx context.Context, s Store, name string) ([]byte, error) {
 	f, err := s.Open(ctx, name)
