@@ -21,6 +21,7 @@ type Refund struct {
 	// Amount is what the payment's source gets back: the owner whose accounts paid more than they
 	// received. Every part, such as a fee, is refunded in proportion. With several sources, it is what
 	// the first part's payer gets back if that is the largest, and otherwise ErrAmountAmbiguous.
+	// If parts between company accounts go back, several sources are always ErrAmountAmbiguous.
 	Amount Amount
 	// Total is what all sources get back together. It is divided among them in proportion.
 	Total Amount

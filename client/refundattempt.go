@@ -60,6 +60,9 @@ func (r *refundCall) run(ctx context.Context, res *Result) (err error) {
 		part.Amount = Amount(r.payment.Left()[i])
 		res.NotRefunded = append(res.NotRefunded, part)
 	}
+	for _, share := range r.plan.CompanyAmounts(!res.Already.IsZero()) {
+		res.CompanyAmounts = append(res.CompanyAmounts, Amount(share))
+	}
 	if r.terms.Day < paidOn {
 		res.DatedBeforePayment = dateOf(paidOn)
 	}
@@ -125,8 +128,10 @@ func (r *refundCall) read(ctx context.Context, query RefundQuery) (err error) {
 	if q.Text, err = r.q.Note.text(); err != nil {
 		return err
 	}
-	r.plan, err = refund.NewPlan(q, &r.payment.Payment)
-	return refundError(err)
+	if r.plan, err = refund.NewPlan(q, &r.payment.Payment); err != nil {
+		return refundError(err)
+	}
+	return refundError(r.plan.CheckFigure())
 }
 
 // samePayment returns a query that never selects another payment with the same id.
@@ -265,7 +270,7 @@ func (e *excess) reason(left Amount, amount func(Amount) string) string {
 	case e.others:
 		return "the payer has already been refunded in full; to refund what is left of the other parts, give all or an amount for each part"
 	case left.IsZero() && e.company:
-		return "the payment has already been refunded, except for its parts between company accounts; to refund those, use company_parts (--company-parts)"
+		return "the payment has already been refunded, except for its parts between company accounts; to refund those, use company_parts with all (raftbank reverse --company-parts) under a new id"
 	case left.IsZero():
 		return subject + " has already been refunded in full"
 	case e.asked.Cmp(left) <= 0:

@@ -135,15 +135,22 @@ func needsBooksLevel(subject string) *Error {
 // mayRefundFrom returns an error if the client's own token may not refund what an account has received.
 func (b Books) mayRefundFrom(ctx context.Context, from Account) error {
 	claims := b.c.view.Options.Claims
-	if !from.OfBank() || claims == nil || !claims().Rights.Allow(keys.Refund) || claims().Rights.Allow(keys.Accounts) {
+	if !from.OfBank() || claims == nil || claims().Rights.Allow(keys.Accounts) {
 		return nil // the general check of the token's rights applies
 	}
 	c, err := b.current(ctx, 0)
-	if err != nil || c.Chart.Refundable(shard.Account(from)) {
+	if err != nil {
 		return err
 	}
-	return conn.Unauthorised(fmt.Sprintf("%stoken %s has the rights %s, but a refund from %s requires accounts: %s",
-		conn.NotAuthorised, claims().Name, claims().Rights, b.c.NameOf(ctx, from), WhyNotRefundable), "route")
+	need := "accounts: " + WhyNotRefundable
+	if c.Chart.Refundable(shard.Account(from)) {
+		if claims().Rights.Allow(keys.Refund) {
+			return nil
+		}
+		need = "the right refund"
+	}
+	return conn.Unauthorised(fmt.Sprintf("%stoken %s has the rights %s, but a refund from %s requires %s",
+		conn.NotAuthorised, claims().Name, claims().Rights, b.c.NameOf(ctx, from), need), "route")
 }
 
 // WhyNotRefundable explains, for messages, why a CompanyAccount is not Refundable.

@@ -97,6 +97,9 @@ type Result struct {
 	// NotRefunded is what is left of that payment's parts between two company accounts. It is set for a
 	// committed refund that has left them out because it has neither CompanyParts nor Amounts.
 	NotRefunded []Part
+	// CompanyAmounts is this refund's share of those parts, or nil if none is due. To refund it, send it
+	// as Refund.Amounts under a new id. Repeating Amount with CompanyParts would pay the customer again.
+	CompanyAmounts []Amount
 	// DatedBeforePayment is the day on which that payment counts, as YYYY-MM-DD, if Refund has committed
 	// with an earlier effective date. Reports for the days in between have the refund without the payment.
 	DatedBeforePayment string

@@ -57,8 +57,8 @@ func (f Files) MayReverse(p *PaidLine, terms Terms, chart *client.Chart) error {
 		return err
 	}
 	refundable := func(a client.CompanyAccount) bool { return a.Account == p.To && a.Refundable }
-	if f.who.has(rightRefund) && !p.From.OfBank() && slices.ContainsFunc(chart.Accounts, refundable) {
-		return nil
+	if !p.From.OfBank() && slices.ContainsFunc(chart.Accounts, refundable) {
+		return f.who.mayRefundFromCompany()
 	}
 	return f.who.need(rightAccounts)
 }

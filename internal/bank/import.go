@@ -47,6 +47,7 @@ type ImportError struct {
 	// Balance that did not come from an import.
 	Refusal *client.Result
 	Balance string
+	Earlier *client.Result // the other deposit that has the id, if Check has found one
 }
 
 // Error implements error.
@@ -64,6 +65,7 @@ type Import struct {
 	client          Client
 	who             Caller
 	foundingBalance string
+	checked         int // lines that Check has seen
 }
 
 // Import begins an import into a bank whose founding accounts were opened with a balance.
@@ -147,24 +149,33 @@ func (m *Import) open(ctx context.Context, lines []ImportLine) error {
 	return nil
 }
 
-// fund pays in the opening balances as one batch.
-func (m *Import) fund(ctx context.Context, lines []ImportLine) error {
-	var deposits []client.Transfer
-	var funded []*ImportLine
+// depositsOf returns the deposits of the lines that have an amount, and those lines.
+func depositsOf(lines []ImportLine) (deposits []client.Transfer, funded []*ImportLine, err error) {
 	for i := range lines {
 		if lines[i].Amount.IsZero() {
 			continue
 		}
 		t, err := lines[i].deposit()
 		if err != nil {
-			return err
+			return nil, nil, err
 		}
 		deposits = append(deposits, t)
 		funded = append(funded, &lines[i])
 	}
-	if err := m.keepUndated(ctx, deposits); err != nil {
+	return deposits, funded, nil
+}
+
+// fund pays in the opening balances as one batch.
+func (m *Import) fund(ctx context.Context, lines []ImportLine) error {
+	deposits, funded, err := depositsOf(lines)
+	if err != nil {
 		return err
 	}
+	undated, err := m.keepUndated(ctx, deposits)
+	if err != nil {
+		return err
+	}
+	m.Undated += undated
 	if m.Deposits == 0 {
 		n := min(len(deposits), importSample)
 		if err := m.checkUntouched(ctx, deposits[:n], funded[:n]); err != nil {
@@ -188,7 +199,7 @@ func (m *Import) fund(ctx context.Context, lines []ImportLine) error {
 }
 
 // keepUndated removes the dates of the deposits that were sent without them, as 0.3.0 sent all.
-func (m *Import) keepUndated(ctx context.Context, deposits []client.Transfer) error {
+func (m *Import) keepUndated(ctx context.Context, deposits []client.Transfer) (committed int, err error) {
 	var undated []client.Transfer
 	var positions []int
 	for i, t := range deposits {
@@ -204,10 +215,10 @@ func (m *Import) keepUndated(ctx context.Context, deposits []client.Transfer) er
 			deposits[positions[n]] = undated[n]
 		}
 		if k.Result.Outcome == client.Committed {
-			m.Undated++
+			committed++
 		}
 	}
-	return err
+	return committed, err
 }
 
 // checkUntouched refuses accounts that have money, unless an import has paid into them. The file

@@ -18,13 +18,14 @@ type Payment struct {
 	Summary     *Summary       `json:"summary,omitempty" doc:"Returned only by lookups and searches of transfers."`
 	Hold        string         `json:"hold,omitempty" doc:"For a capture, the key of the hold that it was paid from. GET /v1/holds/{id} accepts it."`
 	RefundOf    string         `json:"refund_of,omitempty"`
-	NotRefunded []Part         `json:"not_refunded,omitempty" doc:"In the response to a refund: what is left of the payment's parts between two company accounts, if the refund has left them out. To refund them, use company_parts or amounts under a new id."`
+	NotRefunded []Part         `json:"not_refunded,omitempty" doc:"In the response to a refund: what is left of the payment's parts between two company accounts, if the refund has left them out. See company_amounts for this refund's share of them."`
 	Refunds                    // only from Bank.Payment
 	Details
 	Steps       []Step `json:"steps,omitempty" doc:"What each cluster recorded about the transfer. Returned only by GET."`
 	TextDiffers bool   `json:"text_differs,omitempty" doc:"True if the request had another reference, date or metadata than the stored ones, which the response has. The request succeeded: do not send it again under a new id."`
 
-	DatedBeforePayment string `json:"dated_before_payment,omitempty" format:"date" doc:"A warning in the response to a refund whose effective date is before the day on which its payment counts. The value is that day. The refund has committed."`
+	CompanyAmounts     []client.Amount `json:"company_amounts,omitempty" doc:"With not_refunded: this refund's share of those parts, and 0 for the payment's other parts. Absent if none is due. To refund it, send it as amounts under a new id. Do not send the first amount again with company_parts, which would refund the customer twice."`
+	DatedBeforePayment string          `json:"dated_before_payment,omitempty" format:"date" doc:"A warning in the response to a refund whose effective date is before the day on which its payment counts. The value is that day. The refund has committed."`
 
 	Ambiguous bool           `json:"ambiguous,omitempty" doc:"True if more than one payment has committed under this id. The other fields describe one of them, and others has the rest. Returned only by GET."`
 	Others    []OtherPayment `json:"others,omitempty" doc:"If the id is ambiguous, the other payments with this id."`

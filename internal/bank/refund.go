@@ -81,6 +81,7 @@ func (b *Bank) Refund(ctx context.Context, who Caller, o RefundOrder) (Payment, 
 		r.Outcome, r.Reason, r.Detail = client.Unknown, "", err.Error()
 	}
 	p := b.answer(ctx, o.ID, parts, &r)
+	p.CompanyAmounts = r.CompanyAmounts
 	p.DatedBeforePayment = r.DatedBeforePayment
 	if r.NotRefunded != nil {
 		p.NotRefunded = b.namedParts(ctx, r.NotRefunded)
@@ -141,7 +142,7 @@ func (b *Bank) currenciesFor(ctx context.Context, who Caller, o *RefundOrder, fr
 // mayRefund is mayPay for the account that received a part of a payment.
 func (b *Bank) mayRefund(ctx context.Context, who Caller, from client.Account) error {
 	err := b.mayPay(ctx, who, from)
-	if from.OfBank() && !who.has(rightAccounts) && who.has(rightRefund) && who.Owner == "" {
+	if from.OfBank() && !who.has(rightAccounts) && who.Owner == "" {
 		err = b.refundable(ctx, who, from)
 	}
 	if e, ok := errors.AsType[*ForbiddenError](err); ok && from.OfBank() {
@@ -150,14 +151,27 @@ func (b *Bank) mayRefund(ctx context.Context, who Caller, from client.Account) e
 	return err
 }
 
-// refundable returns a *ForbiddenError unless the right refund may pay from one of the bank's own accounts.
+// refundable returns a *ForbiddenError unless the caller may refund from a company account without
+// the right accounts.
 func (b *Bank) refundable(ctx context.Context, who Caller, from client.Account) error {
 	chart, err := b.client.Books().Chart(ctx)
-	if err != nil || slices.ContainsFunc(chart.Accounts, func(a client.CompanyAccount) bool { return a.Account == from && a.Refundable }) {
+	if err != nil {
 		return err
+	}
+	if slices.ContainsFunc(chart.Accounts, func(a client.CompanyAccount) bool { return a.Account == from && a.Refundable }) {
+		return who.mayRefundFromCompany()
 	}
 	return forbidden("token %s has the rights %s, but a refund from %s requires the right %s: %s",
 		who.Name, strings.Join(who.Rights, ","), b.name(ctx, from), rightAccounts, client.WhyNotRefundable)
+}
+
+// mayRefundFromCompany returns a *ForbiddenError unless the caller may refund from a refundable
+// company account. The right transfer is not enough for that.
+func (c Caller) mayRefundFromCompany() error {
+	if c.has(rightRefund) || c.has(rightAccounts) {
+		return nil
+	}
+	return forbidden("token %s has the rights %s, but a refund from this company account requires the right %s", c.Name, strings.Join(c.Rights, ","), rightRefund)
 }
 
 // refundsOf returns the refunds of the committed payment with a key and these visible parts.

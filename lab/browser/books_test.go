@@ -80,7 +80,7 @@ func payInJanuary(p *page, b *proxiedBank, year string) {
 }
 
 func readReports(p *page, year string) {
-	// The overview shows the three busiest currencies, so earlier steps pay customers in at most two.
+	// Earlier steps pay customers in three other currencies, which must not hide this one.
 	p.visit("#/")
 	p.shows("Company accounts From customers To customers", "Revenue 43.00 0.00 DKK")
 	p.follow("7.00 overdrawn")

@@ -162,7 +162,10 @@ func (b *rightsBank) throughTheClient() {
 			unauthorised("closing")(h.Books().Close(ctx, b.yesterday))
 			unauthorised("reopening")(h.Books().Reopen(ctx, b.closed))
 		}
-		unauthorised("a refund of revenue with transfer")(b.transfer.Reverse(ctx, client.Refund{Payment: sale.ID}))
+		_, err := b.transfer.Reverse(ctx, client.Refund{Payment: sale.ID})
+		if !errors.Is(err, client.ErrUnauthorised) || !strings.Contains(err.Error(), "requires the right refund") {
+			b.t.Errorf("a refund of revenue with transfer: got %v, want it to name the right refund", err)
+		}
 		unauthorised("a transfer with refund")(b.refund.Transfer(ctx, client.Transfer{From: 3, To: 4, Amount: client.Units(1)}))
 		unauthorised("reopening with accounts")(b.accounts.Books().Reopen(ctx, b.closed))
 	})

@@ -7,6 +7,7 @@
 //  1. Reads the Payment with its committed refunds. This must happen before step 3: a copy of the
 //     request that these sums include is then certain to be found under its id.
 //  2. Calls NewPlan, which selects the parts (plan.go) and finds their sources (sources.go).
+//     For a user's request, it also calls Plan.CheckFigure (company.go).
 //  3. Runs an Attempt (attempt.go): it carries out each Step and reports the result, until none is
 //     left. The attempt looks for an earlier copy of the request, and otherwise sends the shares
 //     that shares.go and flow.go compute.

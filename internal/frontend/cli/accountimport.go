@@ -8,6 +8,7 @@ import (
 	"io"
 	"math/big"
 	"slices"
+	"strings"
 	"time"
 
 	"raftbank/client"
@@ -21,6 +22,7 @@ import (
 	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
+	"raftbank/internal/text/safetext"
 )
 
 // importedAtOnce is how many lines of a book are carried out together.
@@ -60,6 +62,9 @@ func (a *App) checkBook(ctx context.Context, t *tableArgs, k *importCheck, v *re
 	if err := k.imported.Permitted(); err != nil {
 		return exit.Errorf(client.CodeUnauthorised, "%v; nothing was sent", err)
 	}
+	if err := k.compare(ctx, t.File); err != nil {
+		return a.importError(err)
+	}
 	return a.confirmGuess(ctx, t, &book.Summary)
 }
 
@@ -83,35 +88,18 @@ func (a *App) printBookPreview(w io.Writer, v *report.Import) {
 	a.printTotals(w, v.Totals, "account")
 }
 
-// importAll carries out a checked book, importedAtOnce lines at a time.
+// importAll carries out a checked book.
 func (a *App) importAll(ctx context.Context, k *importCheck, v *report.Import) error {
-	book, imported := k.book, k.imported
-	var lines []bank.ImportLine
-	for x, err := range book.All() {
-		if err != nil {
-			return err
-		}
-		l, err := a.bookLine(x)
-		if err != nil {
-			return err
-		}
-		if l.Terms, _, err = k.calendar.Terms(ctx, l.Terms, x.ZonedTime); err != nil {
-			return err
-		}
-		lines = append(lines, l.ImportLine)
-		if len(lines) < importedAtOnce && v.Accounts+len(lines) < book.Entries {
-			continue
-		}
-		err = imported.Add(ctx, lines)
-		v.Accounts = imported.Accounts
-		v.Deposits, v.New = imported.Deposits, imported.New
+	return k.inBatches(ctx, func(lines []bank.ImportLine) error {
+		err := k.imported.Add(ctx, lines)
+		v.Accounts = k.imported.Accounts
+		v.Deposits, v.New = k.imported.Deposits, k.imported.New
 		if err != nil {
 			return a.importError(err)
 		}
-		lines = lines[:0]
-		a.progress(fmt.Sprintf("%s of %s", human.Count(v.Accounts), human.Plural(book.Entries, "account")))
-	}
-	return nil
+		a.progress(fmt.Sprintf("%s of %s", human.Count(v.Accounts), human.Plural(k.book.Entries, "account")))
+		return nil
+	})
 }
 
 // importAccounts takes over a book. Nothing is sent unless all of it can be read.
@@ -171,13 +159,39 @@ func (a *App) importError(err error) error {
 		return exit.Errorf(client.CodeRefused, "line %d: %s already has a balance of %s that did not come from an import", e.Line, name, a.money(e.Balance, code)).
 			Hint("import only into a bank where these accounts have no money yet")
 	case e.Refusal.Reason == client.ReasonIDConflict:
-		return exit.Errorf(client.CodeRefused, "line %d: %s was already imported with a different opening balance or effective date", e.Line, name)
+		return exit.Errorf(client.CodeRefused, "line %d: %s was already imported with a different opening balance or effective date", e.Line, name).
+			Hint("a balance is imported only once, even if it was reversed. %s", correctionAdvice(a, e))
 	}
 	t := &e.Refusal.Transfer
 	text := func(x client.Account) string { return map[bool]string{true: name, false: "@world"}[x == e.Account] }
 	money := func(n client.Amount) string { return a.money(n.String(), code) }
 	return exit.Errorf(client.CodeRefused, "line %d: %s", e.Line, e.Refusal.WhyIn(text, money)).
 		Hint("remove the line and run the import again. Then fix the account and pay in its balance manually: raftbank transfer %s %s %s", text(t.From), text(t.To), a.decimals(e.Amount.String(), code))
+}
+
+// correctionAdvice says how to replace an imported balance with that of a line. Its commands are
+// safe to repeat.
+func correctionAdvice(a *App, e *bank.ImportError) string {
+	if e.Earlier == nil || e.Earlier.Outcome == "" {
+		return "Run the command again to see how to correct it"
+	}
+	key, code := e.Refusal.Transfer.ID, e.Opening.Currency
+	from, to := "@world", safetext.ShellWord(e.Opening.Name)
+	if e.Owes {
+		from, to = to, from
+	}
+	flags := termsWords(e.Terms)
+	if e.Account.OfBank() && code != "" {
+		flags += " --currency " + string(code)
+	}
+	steps := []string{a.command("transfer %s %s %s --id %s:corrected%s", from, to, a.decimals(e.Amount.String(), code), key, flags)}
+	if old := &e.Earlier.Transfer; e.Earlier.Outcome == client.Committed {
+		steps = append(steps, a.command("reverse %s%s", key, termsWords(bank.Terms{EffectiveDate: old.EffectiveDate})))
+		if old.To == client.World { // the account receives before it pays
+			slices.Reverse(steps)
+		}
+	}
+	return "Remove the line from the file. To correct the balance, reopen its period if that is closed, and run what you have not done yet: " + strings.Join(steps, "; ")
 }
 
 // bookLine checks an account of a file against the bank's configuration.

@@ -3,7 +3,9 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	"raftbank/client"
 	"raftbank/internal/bank"
@@ -57,6 +59,51 @@ func (k *importCheck) run(ctx context.Context) error {
 		}
 	}
 	return k.refuseUnsent(ctx)
+}
+
+// inBatches passes the lines of a valid book to a function, importedAtOnce at a time.
+func (k *importCheck) inBatches(ctx context.Context, do func([]bank.ImportLine) error) error {
+	var lines []bank.ImportLine
+	for x, err := range k.book.All() {
+		if err != nil {
+			return err
+		}
+		if len(lines) == importedAtOnce {
+			if err := do(lines); err != nil {
+				return err
+			}
+			lines = lines[:0]
+		}
+		l, err := k.app.bookLine(x)
+		if err != nil {
+			return err
+		}
+		if l.Terms, _, err = k.calendar.Terms(ctx, l.Terms, x.ZonedTime); err != nil {
+			return err
+		}
+		lines = append(lines, l.ImportLine)
+	}
+	return do(lines)
+}
+
+// compare checks a valid book against earlier imports. Errors: those of bank.Import.Check.
+func (k *importCheck) compare(ctx context.Context, file string) error {
+	earlier := 0
+	err := k.inBatches(ctx, func(lines []bank.ImportLine) error {
+		paid, err := k.imported.Check(ctx, slices.DeleteFunc(lines, func(l bank.ImportLine) bool { return l.Amount.IsZero() }))
+		earlier += paid
+		return err
+	})
+	switch {
+	case errors.Is(err, client.ErrUnavailable): // the import may not need that cluster, and checks again
+		k.app.tellf("warning: %s was not compared with earlier imports: %v", file, err)
+	case err != nil:
+		return err
+	case earlier > 0:
+		k.app.tellf("%s: skipping %s that an earlier import paid in. A reversed balance is not imported again; pay it in with raftbank transfer",
+			file, human.Plural(earlier, "balance"))
+	}
+	return nil
 }
 
 // checkTerms finds what the bank would refuse. A refusal would use up the id of the opening balance.

@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
-	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 )
 
@@ -30,10 +29,10 @@ func newAccountSetCmd(a *App) *cobra.Command {
 			"--metadata replaces all of the account's metadata, and --clear-metadata removes it. --merge-metadata and "+
 			"--remove-metadata change single keys and keep the others, also those that another caller sets at the same time. "+
 			"Values that are replaced or removed are permanently erased.\n\n"+
-			"A company account has only a type. Closed periods keep the type that it had at their close.",
+			"A company account has only a type. Closed periods keep the type that it had at their close. Reports and journals that end later use the new type for all earlier payments too, which can change the retained earnings that they bring forward.",
 		func(ctx context.Context, args []string) error {
 			if isCompanyName(args[0]) || cmd.Flags().Changed("type") {
-				return companyAccounts{a}.change(cmd, args[0], bank.Books.SetType)
+				return companyAccounts{a}.change(cmd, args[0], companyAccounts{a}.setType)
 			}
 			return a.setAccount(ctx, args[0], &f)
 		})

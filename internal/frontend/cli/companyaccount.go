@@ -54,6 +54,26 @@ func (k companyAccounts) change(cmd *cobra.Command, name string, do func(bank.Bo
 	return k.print(account, err)
 }
 
+// setType is bank.Books.SetType, with a warning about what that does to closed periods.
+func (k companyAccounts) setType(books bank.Books, ctx context.Context, name string, t client.AccountType) (client.CompanyAccount, error) {
+	chart, err := books.Chart(ctx)
+	if err != nil {
+		return client.CompanyAccount{}, err
+	}
+	old, _ := chart.Named(name)
+	account, err := books.SetType(ctx, name, t)
+	switch {
+	case err != nil || chart.ClosedThrough == "" || old.Type == t:
+	case old.Type == client.Unclassified:
+		k.app.tellf("warning: %s had no type, so the reports of the periods closed through %s now show it as %s too", name, chart.ClosedThrough, t)
+	default:
+		k.app.tellf("warning: reports and journals that end by %s keep the type that %s had at their close. Those that end later show all its payments as %s, "+
+			"also the closed ones, which can change the retained earnings that they bring forward. To change only the future, use a new account and run: %s",
+			chart.ClosedThrough, name, t, k.app.command("account set %s --type %s", name, old.Type))
+	}
+	return account, err
+}
+
 func (k companyAccounts) show(ctx context.Context, name string) error {
 	account, err := ask(ctx, k.app, func(c backend) (none client.CompanyAccount, _ error) {
 		if _, err := find(ctx, c, name); err != nil {

@@ -62,6 +62,7 @@ func testReversalOnOwnDate(b reversalBank) {
 func testReversalOfClosedPeriod(b reversalBank, file string) {
 	command := "reverse --batch closed --file " + file
 	b.want(exit.Refused, command+" --effective-date 2019-07-01 --dry-run", "period_locked")
+	b.want(exit.OK, command+" --dry-run", "first run: raftbank books reopen 2019-06-01")
 	b.want(exit.OK, command+" -q", "1 line will be reversed in today's books", "closed through 2019-12-31")
 	b.had("old:eur", "2020-06-01", "5.00")
 	b.has(map[string]string{"old:eur": "0"})

@@ -43,7 +43,7 @@ func newRefundCmd(a *App) *cobra.Command {
 			"several run at once. \"raftbank get-transfer PAYMENT\" shows them, and what is left.\n\n"+
 			"AMT is what the owner who paid gets back, or \"all\" for everything that is left, as with \"raftbank reverse\". "+
 			"Every other part, such as a fee, is refunded in proportion. If several owners paid, add --total to divide AMT "+
-			"among them; without it, the refund is refused unless the payer of the first part paid the most. "+
+			"among them; without it, the refund is refused unless the payer of the first part paid the most and no part between company accounts goes back. "+
 			"To choose the amounts yourself, give one for each part, with 0 for a part "+
 			"that is not refunded. A payment in several currencies can only be refunded whole. "+
 			"Parts between two company accounts go back only with --company-parts or an amount of their own, unless the payment has no other parts.\n\n"+
@@ -100,11 +100,12 @@ func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o
 	if wasSent(p.Result) {
 		v = a.paymentOf(ctx, c, *p.Result, o.id)
 		v.NotRefunded = reportParts(p.NotRefunded)
+		v.CompanyAmounts = p.CompanyAmounts
 		v.DatedBeforePayment = p.DatedBeforePayment
 		err = a.printTransfer(v)
 		if v.NotRefunded != nil && !a.Format.IsJSON() {
-			a.tellf("warning: without --company-parts, a refund leaves out the parts between the company accounts: %s. "+
-				"To refund them now, use a new id with that option or with an amount for each part", strings.Join(a.partTexts(v.NotRefunded), ", "))
+			a.tellf("warning: without --company-parts, a refund leaves out the parts between the company accounts: %s. %s",
+				strings.Join(a.partTexts(v.NotRefunded), ", "), o.companyAdvice(a, payment, p.Result))
 		}
 		if v.DatedBeforePayment != "" && !a.Format.IsJSON() {
 			a.tellf("warning: the refund counts on %s, which is before its payment on %s", o.terms.EffectiveDate, v.DatedBeforePayment)
@@ -115,6 +116,32 @@ func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o
 		v.ID, v.SentID = q.ID.Key.String(), sentID(o.id, q.ID.Key)
 	}
 	return a.printUnsent(v, p.Result, unsent(err, o.id, "resolve"))
+}
+
+// companyAdvice says how to refund a refund's share of the company parts that it has left out. The
+// command pays no customer, and has an id so that it is safe to repeat.
+func (o *refundOptions) companyAdvice(a *App, payment string, r *client.Result) string {
+	if r.CompanyAmounts == nil {
+		return "No share of them is due for this refund"
+	}
+	if strings.HasPrefix(payment, "-") {
+		payment = r.RefundOf.String()
+	}
+	words := []string{safetext.ShellWord(payment)}
+	parts := r.NotRefunded // either all have one currency, or each has a share
+	for _, share := range r.CompanyAmounts {
+		word := "0"
+		if !share.IsZero() {
+			word = a.decimals(share.String(), parts[0].Currency)
+			parts = parts[1:]
+		}
+		words = append(words, word)
+	}
+	if o.payer != "" {
+		words = append(words, "--from", safetext.ShellWord(o.payer))
+	}
+	return "To pay back only this refund's share of them, run: " +
+		a.command("refund %s --id %s:company%s", strings.Join(words, " "), r.Transfer.ID, termsWords(bank.Terms{EffectiveDate: o.terms.EffectiveDate}))
 }
 
 // positive makes a decimal amount of zero a usage error.

@@ -38,7 +38,8 @@ func newReverseCmd(a *App) *cobra.Command {
 			"was paid, with the same --batch and the same flags for reading it, and try --dry-run first. Lines that were not "+
 			"sent are never paid. Lines that cannot be reversed are listed with the reason. Repeating the command tries "+
 			"them again, and reverses nothing twice. A line with an effective date is reversed on that date, unless you give "+
-			"--effective-date. If its period is closed or the token lacks the right accounts, it is reversed today, with a warning.\n\n"+
+			"--effective-date. If its period is closed or the token lacks the right accounts, it is reversed today, with a warning. "+
+			"A reversal cannot be undone, so reopen the period first if you want to correct it. Nothing is sent unless the token permits every line.\n\n"+
 			"Exit codes with --file, in order of precedence: 2 the file is invalid or does not identify a run that paid something; "+
 			"130 interrupted; 5 an outcome is unknown; 6 the token does not permit it; 4 a cluster was unavailable; "+
 			"3 a payment was not reversed; 0 everything that was paid is reversed.",
@@ -150,7 +151,13 @@ func (a *App) runFileReversal(ctx context.Context, f fileTransferArgs, o refundO
 		return r.nothingReversed(err)
 	}
 	if warning := r.reversal.DateWarning(); warning != "" {
+		remedy := "use a token with the right accounts"
+		if day := r.reversal.ClosedFrom(); day != "" {
+			remedy = "first run: " + a.command("books reopen %s", day)
+		}
 		a.tellf("warning: %s: %s", f.File, warning)
+		a.tellf("warning: a reversal cannot be undone. To reverse each line on its own date, %s", remedy)
+		a.tellf("to move a reversal afterwards, transfer its amount again on the reversal's date, and back with the payment's --effective-date")
 		if !f.DryRun && a.canAsk(&f.tableArgs) && !a.askYes(ctx, "Continue?") {
 			return r.nothingReversed(exit.Usagef("the date was not confirmed; nothing was reversed").
 				Hint("reopen the period, use a token with the right accounts, or choose a day with --effective-date"))

@@ -68,7 +68,7 @@ func (b books) chartRoutes(api huma.API) {
 		"A company account takes every currency and has no limit. If it exists with this type, it is returned; with another type, the response is 409."),
 		problems, onBooks(b, openCompanyAccount))
 	route(api, change("changeCompanyAccount", http.MethodPatch, "/v1/books/accounts/{name}", "Change a company account's type",
-		"The type says where reports show the account. Closed periods keep the type that it had at their close. No balance changes."),
+		"The type says where reports show the account. Closed periods keep the type that it had at their close. Reports and journals that end later use the new type for all earlier payments too, which can change the retained earnings that they bring forward. No balance changes."),
 		append([]string{codeNoAccount}, problems...), onBooks(b, changeCompanyAccount))
 	route(api, change("setTimeZone", http.MethodPut, "/v1/books/time-zone", "Set the bank's time zone",
 		"A payment without an effective date counts on the day of its commit in this zone, which is UTC until it is set. It can be set once, before the first close."),

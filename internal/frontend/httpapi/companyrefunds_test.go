@@ -47,3 +47,18 @@ func TestCompanyPartsNeedTheRightAccounts(t *testing.T) {
 	m.want("platform", refund+"b", `{"amount":"10"}`, 200)
 	m.want("support", refund+"b", `{"amount":"10"}`, 200)
 }
+
+func TestCompanyAmountsCompleteARefund(t *testing.T) {
+	m := newMarketplace(t)
+	refund := m.payInEuros("sale", "ann:eur @fees 1190", "@fees @world 190")
+	for range 2 {
+		m.want("platform", refund+"a", `{"amount":"119"}`, 200, `"company_amounts":["0","19"]`)
+	}
+	m.want("platform", refund+"b", `{"amounts":["0","19"]}`, 200)
+	m.want("platform", refund+"a", `{"amount":"119"}`, 200, "!company_amounts")
+}
+
+func TestRefundOfRevenueNamesTheLeastRight(t *testing.T) {
+	m := newMarketplace(t)
+	m.want("clerk", m.payInEuros("sale", "ann:eur @fees 119")+"a", `{"amount":"10"}`, 403, "requires the right refund")
+}

@@ -14,7 +14,7 @@ import (
 // refundOrder pays back all or part of a payment.
 type refundOrder struct {
 	_         struct{}          `additionalProperties:"false"`
-	Amount    *bank.Amount      `json:"amount,omitempty" maxLength:"39" example:"1250" doc:"What the owner who paid gets back, in minor units. Every other part, such as a fee, is refunded in proportion. If several owners paid, it is what the payer of the first part gets back, and is refused as amount_ambiguous unless that payer paid the most. The value all refunds everything that is left, like the field all."`
+	Amount    *bank.Amount      `json:"amount,omitempty" maxLength:"39" example:"1250" doc:"What the owner who paid gets back, in minor units. Every other part, such as a fee, is refunded in proportion. If several owners paid, it is what the payer of the first part gets back, and is refused as amount_ambiguous unless that payer paid the most and no part between company accounts goes back. The value all refunds everything that is left, like the field all."`
 	Total     *client.Amount    `json:"total,omitempty" maxLength:"39" doc:"What all owners who paid get back together, in minor units. It is divided among them in proportion."`
 	Amounts   []client.Amount   `json:"amounts,omitempty" minItems:"1" maxItems:"16" doc:"The amount to refund of each part, in the order of the payment's parts. A 0 leaves that part out."`
 	All       bool              `json:"all,omitempty" doc:"If true, refunds what is left of every part, except those that need company_parts."`

@@ -53,9 +53,10 @@ type Transfer struct {
 	// the refund was refused for exceeding that.
 	RefundOf   string `json:"refund_of,omitempty"`
 	Refundable string `json:"refundable,omitempty"`
-	// NotRefunded and DatedBeforePayment are as in client.Result.
-	NotRefunded        []Part `json:"not_refunded,omitempty"`
-	DatedBeforePayment string `json:"dated_before_payment,omitempty"`
+	// NotRefunded, CompanyAmounts and DatedBeforePayment are as in client.Result.
+	NotRefunded        []Part          `json:"not_refunded,omitempty"`
+	CompanyAmounts     []client.Amount `json:"company_amounts,omitempty"`
+	DatedBeforePayment string          `json:"dated_before_payment,omitempty"`
 	// TextDiffers says that the transfer has another reference, date or metadata than the command gave.
 	TextDiffers bool         `json:"text_differs,omitempty"`
 	Stored      *client.Note `json:"stored,omitempty"` // with TextDiffers: the text that counts

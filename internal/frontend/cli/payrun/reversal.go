@@ -49,8 +49,10 @@ type Reversal struct {
 	unsent   int // lines that a continuation of the run would send
 	reversed Totals
 
-	today payfile.Problems // dated lines that cannot be reversed on their dates
-	early int              // refunds that are dated before their payments
+	today      payfile.Problems // dated lines that cannot be reversed on their dates
+	closedFrom string           // the earliest of their dates that is in a closed period
+	denied     payfile.Problems // lines that the token may not reverse
+	early      int              // refunds that are dated before their payments
 }
 
 // NewReversal prepares a reversal, which records its outcome in summary.
@@ -144,10 +146,10 @@ func (v *Reversal) records(backward bool) iter.Seq2[*spool.Fields, error] {
 // Send reverses the payments that Check has found, last line first. That undoes a chain of payments
 // if the lines were paid in the file's order. They may not have been, so lines that lack funds are
 // tried again for as long as other lines succeed. Send stops early if ctx ends, and fails only if a
-// temporary file does.
+// temporary file does. It sends nothing unless the token permits every line.
 func (v *Reversal) Send(ctx context.Context) error {
 	defer v.run.host.Progress("")
-	for ctx.Err() == nil {
+	for ctx.Err() == nil && v.denied.Count == 0 {
 		before := v.summary.Reversed.Lines + v.summary.AlreadyReversed
 		if err := v.pass(ctx); err != nil || v.summary.Reversed.Lines+v.summary.AlreadyReversed == before {
 			return err

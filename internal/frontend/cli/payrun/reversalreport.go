@@ -47,6 +47,9 @@ func (v *Reversal) ending(reasons map[string]int) error {
 	}
 	var e *exit.Error
 	switch unknown := reasons[client.CodeUnknown] + reasons[reasonInDoubt]; {
+	case v.denied.Count > 0:
+		return exit.Errorf(client.CodeUnauthorised, "the token may not reverse %s, so nothing is reversed. The first is %v", human.Plural(v.denied.Count, "line"), &v.denied.First[0]).
+			Hint("use a token that permits every line, or reverse single payments with raftbank reverse ID")
 	case s.ToReverse.Lines > 0 && !s.DryRun:
 		e = exit.Errorf(exit.CodeInterrupted, "interrupted with %s left to reverse", human.Plural(s.ToReverse.Lines, "line"))
 	case unknown > 0:

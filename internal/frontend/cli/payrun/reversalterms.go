@@ -30,6 +30,7 @@ func (v *Reversal) chooseTerms(ctx context.Context, p *payment) (err error) {
 		p.reason, p.detail = string(client.ReasonNotRefundable), "a line between two company accounts can be reversed only after raftbank upgrade finish"
 	case denied != nil:
 		p.reason, p.detail = client.CodeUnauthorised, denied.Error()
+		v.denied.Add(p.line, p.detail)
 	case locked != nil:
 		p.reason, p.detail = string(client.ReasonPeriodLocked), locked.Error()
 	case given != "":
@@ -44,6 +45,9 @@ func (v *Reversal) chooseTerms(ctx context.Context, p *payment) (err error) {
 			p.date = own
 		} else if own != chart.Today {
 			v.today.Add(p.line, why.Error())
+			if calendar.Locked(own) != nil {
+				v.closedFrom = min(own, cmp.Or(v.closedFrom, own))
+			}
 		}
 		return err
 	}
@@ -51,10 +55,14 @@ func (v *Reversal) chooseTerms(ctx context.Context, p *payment) (err error) {
 }
 
 // DateWarning says which dated lines would be reversed in today's books, and why. It is empty if
-// there are none. Call it after Check.
+// there are none, or if nothing will be sent. Call it after Check.
 func (v *Reversal) DateWarning() string {
-	if v.today.Count == 0 {
+	if v.today.Count == 0 || v.denied.Count > 0 {
 		return ""
 	}
 	return fmt.Sprintf("%s will be reversed in today's books, and not on the payment's date. The first is %v", human.Plural(v.today.Count, "line"), &v.today.First[0])
 }
+
+// ClosedFrom returns the day from which the books must be reopened to reverse every line on its own
+// date, or "". Call it after Check.
+func (v *Reversal) ClosedFrom() string { return v.closedFrom }

@@ -53,7 +53,7 @@ function openTypeDialog(name, current) {
   const type = typeField(current);
   openDialog({
     title: `Set the type of ${name}`,
-    intro: "No balance changes. The account moves to another section of the reports. Closed periods keep the type that it had at their close.",
+    intro: "No balance changes. The account moves to another section of the reports. Closed periods keep the type that it had at their close. Reports and journals that end later use the new type for all earlier payments too, which can change the retained earnings that they bring forward.",
     body: labelled("Type", type),
     submit: button("confirm-set-type", "Save", null),
     async run({ signal }) {

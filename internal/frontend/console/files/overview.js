@@ -68,6 +68,9 @@ const owedTitle = (net) => el("h2", {}, el("a", { href: net ? "#/books/balance-s
 /** @type {api.Activity} */
 const noActivity = { currency: "", volume: { amount: "0", change: "0" }, fees: { amount: "0", change: "0" }, to_company: {}, from_company: {} };
 
+/** @param {api.Activity} activity */
+const hasCompanyActivity = ({ to_company, from_company }) => [...Object.values(to_company), ...Object.values(from_company)].some((amount) => amount !== "0");
+
 /** The cards of amounts. They keep their last values while a cluster is unavailable, and say so. */
 class Money {
   #volume = el("div", "card drawn", el("h2", {}, "Volume"));
@@ -100,9 +103,9 @@ class Money {
       const warning = incomplete(today);
       const shown = today.currencies.slice(0, maxCurrencies);
       this.compared = today.compared;
-      this.#currencies = shown.map(({ currency }) => currency);
+      this.#currencies = today.currencies.filter((a) => shown.includes(a) || hasCompanyActivity(a)).map(({ currency }) => currency);
       this.#showFlow(shown.length ? shown : [noActivity], !warning);
-      this.#showCompany(shown);
+      this.#showCompany(today.currencies);
       update(this.#note, warning && dot("warn", warning));
       if (this.compared && !today.silent?.length) await this.#readYesterday();
       this.#showOwed();

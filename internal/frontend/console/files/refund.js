@@ -39,6 +39,9 @@ const optionalParts = (payment) => openParts(payment, payment.refundable_with_co
 /** @param {api.Part} part */
 const mayRefund = (part) => (isCompanyPart(part) ? may("accounts") : mayRefundFrom(part.to));
 
+/** @param {api.Part} part */
+const partLabel = (part) => `Only ${shortName(part.from, part.currency)} → ${shortName(part.to, part.currency)}`;
+
 /**
  * What the user can choose to refund: a whole payment, or one of its parts alone.
  * @typedef {object} Choice
@@ -67,7 +70,7 @@ function choicesOf(payment) {
   const single = whole.length > 0 && parts.length === 1 ? [] : parts.filter((part) => !isPayeesFee(part, all));
   return [...whole, ...[...single, ...optional].filter(mayRefund).map((part) => ({
     payment, parts: [part], optional: [], left: part.left, currency: part.currency ?? "",
-    label: `Only ${shortName(part.from, part.currency)} → ${shortName(part.to, part.currency)}`,
+    label: partLabel(part),
     body: (/** @type {string} */ amount) => /** @satisfies {api.RefundRequest} */ ({ amounts: all.map((_, i) => (i === part.index ? amount : "0")) }),
   }))];
 }
@@ -102,18 +105,30 @@ export const hasUnansweredRefund = (key) => unansweredOrder(subjectOf(key)) !== 
  * @param {(id: string) => import("./once.js").Order} create
  * @param {api.Part[]} parts of the payment that the refund mirrors
  * @param {import("./dialog.js").Progress} progress
+ * @param {(amounts: string[]) => string} [advise] says how to refund the response's company_amounts
  */
-async function sendRefund(key, create, parts, progress) {
+async function sendRefund(key, create, parts, progress, advise) {
   try {
     const refund = await sendOnce(subjectOf(key), create, progress);
     const { amount, currency, exchange } = summarize(refund);
     const shares = (refund.parts ?? []).map((p) => `${money(p.amount, p.currency)} from ${shortName(p.from, p.currency)}`);
     const kept = (refund.not_refunded ?? []).map((p) => ` The ${moneyIn(p.amount, p.currency)} from ${p.from} to ${p.to} is between company accounts, and was not refunded.`);
+    if (advise && refund.company_amounts && may("accounts")) kept.push(advise(refund.company_amounts));
     return `Refunded ${amount ? moneyIn(amount, currency) : "the money"}${shares.length > 1 && !exchange ? `: ${shares.join(", ")}` : ""}.${kept.join("")}`;
   } catch (error) {
     if (!asProblem(error).fields.applied) throw error;
     throw explainRefusal(error, parts.map((p) => ({ ...p, from: p.to })));
   }
+}
+
+/**
+ * Says how to refund some amounts of a payment's parts, and nothing else.
+ * @param {api.Transfer} payment
+ * @param {string[]} amounts by part
+ */
+function shareAdvice(payment, amounts) {
+  const steps = (payment.parts ?? []).flatMap((part, i) => (amounts[i] === "0" ? [] : `${moneyIn(amounts[i], part.currency)} of “${partLabel(part)}”`));
+  return ` To pay back this refund's share, refund ${steps.join(" and ")}.`;
 }
 
 /**
@@ -205,7 +220,8 @@ export function openRefundDialog({ key, payments, opened }) {
       await early.check(payment, body.effective_date, progress.signal);
       const description = `refund of ${moneyIn(amount, currency)}`;
       const asked = parts.map((part) => ({ ...part, amount: parts.length === 1 ? String(amount) : "" }));
-      return sendRefund(key, (id) => ({ ...prepare("PUT", refundRoute, { path: { id: payment.key, refund: id }, body }), description }), asked, progress);
+      return sendRefund(key, (id) => ({ ...prepare("PUT", refundRoute, { path: { id: payment.key, refund: id }, body }), description }), asked, progress,
+        (amounts) => shareAdvice(payment, amounts));
     },
   });
   field.select();
@@ -255,7 +271,8 @@ export function openReverseDialog({ key, payments, opened }) {
       const { payment, parts, total, onlyOptional } = read();
       const body = { all: true, company_parts: onlyOptional || company.read(), reference: reference.value.trim() || undefined, ...terms.read() };
       await early.check(payment, body.effective_date, progress.signal);
-      return sendRefund(key, (id) => ({ ...prepare("PUT", refundRoute, { path: { id: payment.key, refund: id }, body }), description: `refund of ${total}` }), parts, progress);
+      return sendRefund(key, (id) => ({ ...prepare("PUT", refundRoute, { path: { id: payment.key, refund: id }, body }), description: `refund of ${total}` }), parts, progress,
+        () => " To pay back only that, reverse the payment again.");
     },
   });
 }

@@ -1,0 +1,73 @@
+package bank
+
+import (
+	"context"
+
+	"raftbank/client"
+)
+
+// Check compares lines that have an amount with what the bank has recorded, and sends nothing. Pass
+// it the lines in the file's order. It returns how many of them an earlier import has paid in.
+// Errors: the *ImportError that Add would return; *ForbiddenError; those of the client.
+func (m *Import) Check(ctx context.Context, lines []ImportLine) (paid int, err error) {
+	sent, err := m.Sent(ctx, lines)
+	if err != nil {
+		return 0, err
+	}
+	var suspects []ImportLine
+	for i, l := range lines {
+		if sent[i] || m.checked+i < importSample {
+			suspects = append(suspects, l)
+		}
+	}
+	first := m.checked == 0
+	m.checked += len(lines)
+	if suspects, err = m.existing(ctx, suspects); err != nil || len(suspects) == 0 {
+		return 0, err
+	}
+	deposits, funded, err := depositsOf(suspects)
+	if err != nil {
+		return 0, err
+	}
+	if _, err := m.keepUndated(ctx, deposits); err != nil {
+		return 0, err
+	}
+	if n := min(len(deposits), importSample); first {
+		if err := m.checkUntouched(ctx, deposits[:n], funded[:n]); err != nil {
+			return 0, err
+		}
+	}
+	known, err := m.client.LookUp(ctx, deposits)
+	for i, k := range known {
+		k.Result.Transfer = deposits[i]
+		switch {
+		case k.Other != nil:
+			k.Result.Reason = client.ReasonIDConflict
+			return 0, &ImportError{ImportLine: *funded[i], Refusal: &k.Result, Earlier: k.Other}
+		case k.Result.Outcome == client.Aborted:
+			return 0, &ImportError{ImportLine: *funded[i], Refusal: &k.Result}
+		case k.Result.Outcome == client.Committed:
+			paid++
+		}
+	}
+	return paid, err
+}
+
+// existing returns the lines whose accounts exist, with their Account set.
+func (m *Import) existing(ctx context.Context, lines []ImportLine) (found []ImportLine, err error) {
+	names := make([]string, len(lines))
+	for i := range lines {
+		names[i] = lines[i].Opening.Name
+	}
+	accounts, _, err := New(m.client, nil).Files(m.who).FindEach(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	for i, l := range lines {
+		l.Account = accounts[i]
+		if l.Account != 0 {
+			found = append(found, l)
+		}
+	}
+	return found, nil
+}

@@ -1,0 +1,93 @@
+package refund
+
+import (
+	"math/big"
+	"slices"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// ambiguity is ErrAmbiguous with another explanation.
+type ambiguity string
+
+// Error says what to send instead.
+func (e ambiguity) Error() string { return "the amount is ambiguous, because " + string(e) }
+
+// Unwrap returns ErrAmbiguous.
+func (ambiguity) Unwrap() error { return ErrAmbiguous }
+
+// CheckFigure returns ErrAmbiguous if the request applies to a company part, and its Amount or Total
+// has two readings. Other requests keep the readings on which released programs rely.
+func (plan *Plan) CheckFigure() error {
+	if !plan.HasCompanyParts() || plan.asked().IsZero() {
+		return nil
+	}
+	const byPart = "; give amounts with one amount for each part, or reverse the payment"
+	switch s := plan.sources; {
+	case s.payOptionalPart() && !plan.payment.operation().IsExchange():
+		return ambiguity("it may or may not include what the payer paid to another company account" + byPart)
+	case len(s.owners) > 1 && positive(plan.request.Amount):
+		return ambiguity("several accounts paid for this payment; give a total (--total) to divide among them in proportion, or amounts with one amount for each part")
+	case len(s.owners) == 0 && !s.payEqually():
+		return ambiguity("this payment moved money in a circle" + byPart)
+	}
+	return nil
+}
+
+// payOptionalPart reports whether an account of a source pays both an optional part and another one.
+func (s *sources) payOptionalPart() bool {
+	p := s.payment
+	for i, part := range p.Parts {
+		paysOther := slices.ContainsFunc(s.parts, func(j int) bool { return p.Parts[j].From == part.From })
+		if p.Optional(i) && paysOther && s.among(s.owners...)(part.From) {
+			return true
+		}
+	}
+	return false
+}
+
+// payEqually reports whether all paying accounts pay the same sum.
+func (s *sources) payEqually() bool {
+	paid := s.payment.paid()
+	first := s.byFirstPayer().amount(paid)
+	return !slices.ContainsFunc(s.parts, func(i int) bool {
+		payer := func(a shard.Account) bool { return a == s.payment.Parts[i].From }
+		return s.measure(0, payer).amount(paid) != first
+	})
+}
+
+// CompanyAmounts returns the Request.Amounts that refund a committed request's share of the parts
+// that it has omitted, or nil if none is due. counted says that the payment's sums include the request.
+func (plan *Plan) CompanyAmounts(counted bool) []ledger.Amount {
+	visible := plan.payment.visible()
+	amounts := make([]ledger.Amount, len(visible))
+	for _, i := range plan.Omitted() {
+		amounts[slices.Index(visible, i)] = plan.omittedShare(&plan.payment.Parts[i], counted)
+	}
+	if !slices.ContainsFunc(amounts, positive) {
+		return nil
+	}
+	return amounts
+}
+
+// omittedShare rounds cumulatively, and never takes a part beyond the refunded share of its payment.
+func (plan *Plan) omittedShare(part *Part, counted bool) ledger.Amount {
+	p, m := plan.payment, plan.measure
+	if plan.request.All || p.operation().IsExchange() {
+		return part.left()
+	}
+	if m == nil { // the retry of an earlier release's request
+		m = plan.sources.byFirstPayer()
+	}
+	whole, asked := m.of(p.paid()), plan.asked().Big()
+	target := func(figure *big.Int) *big.Int {
+		return round(new(big.Rat).SetFrac(mul(part.Amount.Big(), clamp(figure, whole)), whole))
+	}
+	after := sub(whole, m.of(p.Left()))
+	if !counted {
+		after = add(after, asked)
+	}
+	before := slices.MaxFunc([]*big.Int{target(sub(after, asked)), part.Refunded.Big()}, (*big.Int).Cmp)
+	return amountOf(sub(target(after), before))
+}

@@ -1,0 +1,95 @@
+package cli
+
+import (
+	"regexp"
+	"testing"
+
+	"raftbank/internal/frontend/cli/exit"
+)
+
+// advice runs a line, and returns the commands that it recommends.
+func (b reversalBank) advice(code int, line string) (commands []string) {
+	b.Helper()
+	got, out := runLine(b.T, b.c, line)
+	for _, match := range regexp.MustCompile(`[:;] raftbank ([^;"\n]+)`).FindAllStringSubmatch(out, -1) {
+		commands = append(commands, match[1])
+	}
+	if got != code || commands == nil {
+		b.Fatalf("%s: exit %d, want %d and a command\n%s", line, got, code, out)
+	}
+	return commands
+}
+
+func TestAdviceAboutCompanyPartsIsSafeToFollow(t *testing.T) {
+	b := reversalBank{t, booksBank(t)}
+	b.want(exit.OK, "transfer @world bob:wallet 119000")
+	b.want(exit.OK, "transfer bob:wallet @revenue:usage 119000 + @revenue:usage @vat 19000 --currency EUR --id s1")
+	first, second := b.advice(exit.OK, "refund s1 11900 -o table"), b.advice(exit.OK, "refund s1 11.90")
+	for range 2 {
+		b.want(exit.OK, first[0])
+		b.want(exit.OK, second[0])
+	}
+	b.want(exit.OK, "get-transfer s1 -o json", `"refunded":["1191190","190190"]`)
+	b.want(exit.OK, "refund s1 0.01", "No share of them is due")
+	b.want(exit.OK, b.advice(exit.OK, "reverse s1")[0])
+	b.want(exit.OK, "get-transfer s1 -o json", `"refunded":["11900000","1900000"]`)
+}
+
+func TestCompanyRefundWithTwoReadingsIsRefused(t *testing.T) {
+	b := reversalBank{t, booksBank(t)}
+	for id, c := range map[string]struct{ one, other, instead string }{
+		"invoice": {"@rent @world 100", "@vat @world 19", "11.90 --total"},
+		"wages":   {"@rent bob:wallet 80", "@rent @vat 20", "1 1"},
+		"coupon":  {"ana:wallet bob:wallet 95", "@rent bob:wallet 5 + @fees @vat 1", "10 --total"},
+		"circle":  {"@rent @vat 50 + @vat @rent 50", "@fees @vat 20 + @vat @fees 20", "all"},
+	} {
+		for id, parts := range map[string]string{id + "1": c.one + " + " + c.other, id + "2": c.other + " + " + c.one} {
+			b.want(exit.OK, "transfer "+parts+" --currency EUR --id "+id)
+			refund := "refund -o json --company-parts --id undo-" + id + " " + id + " "
+			b.want(exit.Refused, refund+"11.90", "amount_ambiguous")
+			b.want(exit.OK, refund+c.instead)
+		}
+	}
+	b.want(exit.Refused, "refund invoice1 11.90", "--total")
+	b.want(exit.OK, "get-transfer invoice1 -o json", `"refunded":["1000","190"]`)
+}
+
+func TestFileIsReversedOnlyIfTheTokenPermitsEveryLine(t *testing.T) {
+	b := reversalBank{t, withRights{booksBank(t)}}
+	file := b.file("ana:wallet,bob:wallet,1\nana:wallet,@revenue:usage,2\n")
+	b.want(exit.OK, "file-transfer "+file)
+	reverse := "reverse --file " + file + " --token-file "
+	for _, flag := range []string{" --dry-run", ""} {
+		b.want(6, reverse+b.file("read,transfer")+flag, "nothing is reversed", "requires the right refund")
+	}
+	b.want(exit.OK, reverse+b.file("read,refund"), "reversed: 3.00 EUR in 2 lines")
+}
+
+func TestImportSaysHowToCorrectABalance(t *testing.T) {
+	b := reversalBank{t, booksBank(t)}
+	const line = "name,currency,effective_date,balance\nida:eur,EUR,2025-01-01,"
+	wrong, right := "account import "+b.file(line+"120.00\n"), "account import "+b.file(line+"1200.00\n")
+	b.want(exit.OK, wrong)
+	b.want(exit.OK, "transfer ida:eur @fees 100")
+	for _, flag := range []string{" --dry-run", ""} {
+		b.want(exit.Refused, right+flag, "already imported")
+		b.want(exit.Refused, "account import "+b.file("ana:wallet,EUR,5\n")+flag, "did not come from an import")
+	}
+	for _, command := range b.advice(exit.Refused, right) {
+		b.want(exit.OK, command)
+	}
+	for _, command := range b.advice(exit.Refused, right) {
+		runLine(t, b.c, command)
+	}
+	b.want(exit.OK, wrong, "skipping 1 balance")
+	b.want(exit.OK, "balance ida:eur --effective-date 2025-01-01 -o json", `"120000"`)
+	b.has(map[string]string{"ida:eur": "110000"})
+}
+
+func TestChangeOfTypeExplainsClosedPeriods(t *testing.T) {
+	b := reversalBank{t, booksBank(t)}
+	b.want(exit.OK, "books close 2025-12-31")
+	b.want(exit.OK, "account set @rent --type asset", "end by 2025-12-31", "retained earnings", "account set @rent --type expense")
+	b.want(exit.OK, "books journal --to 2025-12-31 -o hledger", "expenses:rent")
+	b.want(exit.OK, "books journal -o hledger", "assets:rent")
+}
