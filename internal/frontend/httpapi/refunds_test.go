@@ -141,7 +141,7 @@ func TestRefundRights(t *testing.T) {
 	refund := "PUT " + order + "/refunds/"
 
 	// Paying back a fee takes the right to pay from @fees.
-	m.want("clerk", refund+"a", `{"amount":"1"}`, 403, "requires the right accounts", "send amounts")
+	m.want("clerk", refund+"a", `{"amount":"1"}`, 403, "requires the right refund", "send amounts")
 	m.want("clerk", refund+"a", `{"amounts":["0","10","0"],"reference":"carl's"}`, 200)
 
 	// A shop sees and refunds its own part.
