@@ -26,6 +26,14 @@ type RowRange struct {
 	Last  uint64 `json:"last" doc:"The position of the last row."`
 }
 
+// String returns the range as messages name it.
+func (s RowRange) String() string {
+	if s.First == s.Last {
+		return fmt.Sprintf("row %d", s.First)
+	}
+	return fmt.Sprintf("rows %d to %d", s.First, s.Last)
+}
+
 // AwaitingRepair returns the servers with damage that another replica may repair. That replica could
 // have the only intact copy, so none should be stopped. Servers of earlier releases repair nothing,
 // and have to be stopped for their upgrade.

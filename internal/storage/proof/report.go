@@ -1,8 +1,9 @@
 package proof
 
 import (
-	"fmt"
 	"slices"
+
+	"raftbank/internal/api"
 )
 
 // Report is the result of comparing a backup with an auditor's checkpoints.
@@ -65,18 +66,7 @@ type Problem struct {
 }
 
 // Span is the rows from First to Last, both included.
-type Span struct {
-	First uint64 `json:"first"`
-	Last  uint64 `json:"last"`
-}
-
-// String returns the span as messages name it.
-func (s Span) String() string {
-	if s.First == s.Last {
-		return fmt.Sprintf("row %d", s.First)
-	}
-	return fmt.Sprintf("rows %d to %d", s.First, s.Last)
-}
+type Span = api.RowRange
 
 func (p Problem) same(q Problem) bool {
 	return q.Kind == p.Kind && q.Shard == p.Shard && q.Bank == p.Bank && q.Setting == p.Setting

@@ -117,7 +117,7 @@ func (v *verifier) forked(c *checkpoint) (shared uint64, forked bool) {
 
 // mismatch describes a checkpoint that is no prefix of a history.
 func (v *verifier) mismatch(c *checkpoint, h *history) Problem {
-	p := Problem{Kind: KindChanged, Shard: h.Shard.Shard, Bank: c.bank, Rows: &Span{h.proven, min(c.size-1, h.Rows)}}
+	p := Problem{Kind: KindChanged, Shard: h.Shard.Shard, Bank: c.bank, Rows: &Span{First: h.proven, Last: min(c.size-1, h.Rows)}}
 	shared, forked := v.forked(c)
 	switch {
 	case forked:

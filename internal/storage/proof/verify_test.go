@@ -81,7 +81,7 @@ func TestForgeriesAreLocated(t *testing.T) {
 	honest := story{}.run(t)
 	wantProblems(t, honest.audit(honest))
 	owner, _ := honest.topology.ShardOf(shard.InSeries(shard.SeriesOf("bob"), 1))
-	renamed := Span{honest.points[2].Shard(int(owner)).Rows, honest.points[3].Shard(int(owner)).Rows - 1}
+	renamed := Span{First: honest.points[2].Shard(int(owner)).Rows, Last: honest.points[3].Shard(int(owner)).Rows - 1}
 	inherited := []string{"changed C1 rows 3 to 5", "changed C3 rows 3 to 5"}
 	for name, c := range map[string]struct {
 		story
