@@ -138,3 +138,6 @@ func (i info) Size() int64 { return i.size }
 
 // IsDir implements fs.FileInfo.
 func (i info) IsDir() bool { return i.dir }
+
+// Sys implements fs.FileInfo. Simulated files have no numbers.
+func (i info) Sys() any { return nil }
