@@ -12,7 +12,8 @@ import (
 type versions struct {
 	requests map[requestKey]shard.Version
 	// before is the version that the server had at its previous output. Replies that were made
-	// before a table change may still leave with the output of that change.
+	// before a table change may still leave with the output of that change, or when an audit
+	// releases them.
 	before shard.Version
 }
 

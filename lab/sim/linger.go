@@ -72,6 +72,19 @@ func (n *nemesis) lateLeader(of ...shard.ID) bool {
 // late says whether a server in that trouble may lead all the same.
 func (t trouble) late() bool { return t == troubleSlow || t == troubleFlap }
 
+// keepCutOff restores the lasting cuts that the end of a partition has removed. A server that
+// returned for a moment could depose its leader, which would be a new fault after the last one.
+func (n *nemesis) keepCutOff() {
+	for _, s := range n.w.servers {
+		switch s.trouble {
+		case troubleCut:
+			n.cut(n.fromAll(s))
+		case troublePeer:
+			n.cut(n.fromPeers(s))
+		}
+	}
+}
+
 // keepTrouble brings a server's trouble about, again and again.
 func (n *nemesis) keepTrouble(s *server, rng random) {
 	again := lingerEveryUs

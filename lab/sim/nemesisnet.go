@@ -24,6 +24,7 @@ func (n *nemesis) disturb(f fault, s *server) {
 		n.cut(c)
 		n.end(func() {
 			n.mend(c)
+			n.keepCutOff()
 			n.w.say("network", "%s ends", f)
 		})
 	}

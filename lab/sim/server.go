@@ -499,7 +499,7 @@ func (s *server) send(out *replica.Output) {
 		s.alarmed(out.Alarm)
 	}
 	s.emit(out.Sends)
-	if s.machine != nil {
+	if s.machine != nil && s.machine.State().Withholding() == 0 {
 		s.versions.before = s.machine.State().Version()
 	}
 }
