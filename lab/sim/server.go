@@ -566,7 +566,8 @@ func (s *server) exit(err error) {
 // that is another one than it left, whatever shows that.
 func (s *server) mayRefuse(err error) bool {
 	if s.suspect != "" {
-		return refusesDisk(err)
+		allDisksLost := s.w.nemesis.broken(s.shard) == len(s.w.of(s.shard))
+		return refusesDisk(err) || allDisksLost && errors.Is(err, raftgroup.ErrGone)
 	}
 	withoutPeers := len(s.w.of(s.shard)) == 1
 	damaged := s.disk.damaged() != nil || withoutPeers && s.mayHaveRot() && s.hasDamagedBlock()

@@ -54,8 +54,9 @@ func (l *workload) lastDone(s *submission, r *session.Result) {
 		return
 	}
 	l.last--
-	// With the id check, a transfer also spends up to half of its deadline on the other shards.
-	if l.w.nemesis.lateLeader(s.content.parts...) || l.w.o.IDCheck && l.w.nemesis.lateLeader() {
+	// Any late leader counts: a deferred transfer also waits for those that pay into its account,
+	// and the id check spends up to half of the deadline on the other shards.
+	if l.w.nemesis.lateLeader() {
 		if !definite(r) {
 			l.lastUnknown = append(l.lastUnknown, s.id)
 		}
