@@ -186,7 +186,7 @@ func readPoint(ctx context.Context, store Store, name string) (p Point, err erro
 	}
 	for _, s := range p.Shards {
 		if s.Inherited > 0 && !p.inherits(s) {
-			return Point{}, damagedPoint(store, name, fmt.Errorf("C%d cannot have inherited %d rows from C%d", s.Shard, s.Inherited, s.Parent))
+			return Point{}, damagedPoint(store, name, fmt.Errorf("cluster C%d cannot have inherited %d rows from C%d", s.Shard, s.Inherited, s.Parent))
 		}
 	}
 	return p, nil
