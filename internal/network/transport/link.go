@@ -164,6 +164,8 @@ func (l *link) once(ctx context.Context, addr string) (lasted time.Duration, err
 	}
 	if ctx.Err() == nil {
 		c.end(0)
+	} else {
+		c.Close() // the context reports its end before it runs its functions, which returning would cancel
 	}
 	return time.Since(connected), err
 }
