@@ -106,7 +106,7 @@ func TestBackup(t *testing.T) {
 		t.Helper()
 		end := runServers(t, &moved, to)
 		defer end()
-		c = openBank(t, &moved)
+		c = awaitBank(t, &moved)
 		if _, err := process.Await(time.Minute, "the restored bank serves", func() (bool, string) {
 			s, err := c.Status(t.Context())
 			return err == nil && !slices.ContainsFunc(s.Shards, func(c client.ShardStatus) bool { return c.LeadingServer() == nil }), fmt.Sprint(s, err)

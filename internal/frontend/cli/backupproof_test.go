@@ -89,7 +89,7 @@ func TestSignedBackups(t *testing.T) {
 	check(os.WriteFile(in("bank.toml"), []byte(config.Format(&moved)), 0o600))
 	run(0, "", "restore", in("b"), "--config", in("bank.toml"), "--point", points[1].Name(), "--to", in("restored"))
 	defer runServers(t, &moved, in("restored"))()
-	c = openBank(t, &moved)
+	c = awaitBank(t, &moved)
 	run(0, "committed", "transfer", "1", "2", "4")
 	sign("b2")
 	var v report.Verified

@@ -108,7 +108,7 @@ func TestSearchAndTotals(t *testing.T) {
 	}
 	topology := loadtest.Topology(3, 30, ports)
 	defer runServers(t, topology, t.TempDir())()
-	b := &searchBank{T: t, client: openBank(t, topology)}
+	b := &searchBank{T: t, client: awaitBank(t, topology)}
 	b.api = httpapi.New(httpapi.Options{Bank: b.client, Verify: func(token string) (client.Holder, error) {
 		return client.Holder{Name: token, Owner: strings.TrimPrefix(token, "operator"), Rights: []string{"read", "transfer", "accounts"}, Until: time.Now().Add(time.Hour)}, nil
 	}})
@@ -220,7 +220,7 @@ func TestASilentClusterIsNamed(t *testing.T) {
 	topology, dir := loadtest.Topology(2, 20, ports), t.TempDir()
 	defer runServers(t, topology, dir, 1)()
 	stop := runServers(t, topology, dir, 2)
-	b := &searchBank{T: t, client: openBank(t, topology)}
+	b := &searchBank{T: t, client: awaitBank(t, topology)}
 	b.run(exit.OK, "committed", "transfer", "1", "2", "5", "--reference", "here 4711")
 	b.run(exit.OK, "committed", "transfer", "11", "12", "5", "--reference", "there 4711")
 	stop()

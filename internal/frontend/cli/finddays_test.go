@@ -24,7 +24,7 @@ func TestSearchByEffectiveDate(t *testing.T) {
 	}
 	topology := loadtest.Topology(2, 20, ports)
 	defer runServers(t, topology, t.TempDir())()
-	c, ctx := openBank(t, topology), t.Context()
+	c, ctx := awaitBank(t, topology), t.Context()
 	// In one of these zones it is another day than in UTC, and midnight is at least an hour away.
 	zone := time.FixedZone("Etc/GMT-14", 14*3600)
 	if time.Now().UTC().Hour() < 11 {

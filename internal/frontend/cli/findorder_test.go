@@ -52,7 +52,7 @@ func TestFindingCustomersAndOrders(t *testing.T) {
 	}
 	topology := loadtest.Topology(2, 20, ports)
 	defer runServers(t, topology, t.TempDir())()
-	c := openBank(t, topology)
+	c := awaitBank(t, topology)
 	api := httpapi.New(httpapi.Options{Bank: c, Verify: func(token string) (client.Holder, error) {
 		return client.Holder{Name: token, Owner: strings.TrimPrefix(token, "operator"), Rights: []string{"read", "transfer", "accounts"}, Until: time.Now().Add(time.Hour)}, nil
 	}})

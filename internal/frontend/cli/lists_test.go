@@ -90,7 +90,7 @@ func newListBank(t *testing.T) *listBank {
 	}
 	topology := loadtest.Topology(2, foundingAccounts, ports)
 	t.Cleanup(runServers(t, topology, t.TempDir()))
-	c := openBank(t, topology)
+	c := awaitBank(t, topology)
 	b := &listBank{client: c, api: httpapi.New(httpapi.Options{Bank: c, Listen: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}})}
 	put := func(n int, path func(int) string, body string) {
 		var wg sync.WaitGroup

@@ -24,15 +24,25 @@ func twoClusters(t *testing.T) (*client.Client, *shard.Topology) {
 	topology := loadtest.Topology(2, 20, ports)
 	topology.OpeningBalance = 10
 	t.Cleanup(runServers(t, topology, t.TempDir()))
+	return awaitBank(t, topology), topology
+}
+
+// awaitBank is openBank for servers that are starting, which can take longer than a request's deadline.
+func awaitBank(t *testing.T, topology *shard.Topology) *client.Client {
+	t.Helper()
 	c := openBank(t, topology)
-	for _, a := range []client.Account{1, 11} {
-		for _, err := c.Balance(t.Context(), a); err != nil; _, err = c.Balance(t.Context(), a) {
+	for _, cluster := range topology.Clusters {
+		for {
+			_, err := c.Balance(t.Context(), client.Account(cluster.Range.First))
+			if err == nil {
+				break
+			}
 			if !errors.Is(err, client.ErrUnavailable) {
 				t.Fatal(err)
 			}
 		}
 	}
-	return c, topology
+	return c
 }
 
 func TestTransferAll(t *testing.T) {
