@@ -97,13 +97,13 @@ var occasions = map[string]occasion{
 		s.want("raftbank balance alice:eur", "100.00")
 		s.followGuide()
 		a := s.machines["a.example"]
-		a.want("curl --silent --show-error --fail --insecure https://localhost:9000/readyz", "ok")
+		a.want("curl --silent --show-error --fail --retry 30 --retry-delay 1 --insecure https://localhost:9000/readyz", "ok")
 		// It and the servers' figures are opened to others.
 		a.want(`cd /etc/systemd/system; mkdir raftbank@.service.d raftbank-client.service.d
 			printf '[Service]\nEnvironment=RAFTBANK_METRICS=0.0.0.0\n' >raftbank@.service.d/override.conf
 			printf '[Service]\nEnvironment=RAFTBANK_LISTEN=0.0.0.0\n' >raftbank-client.service.d/override.conf
 			systemctl daemon-reload; systemctl restart 'raftbank*'`)
-		s.operator.want("curl --silent --show-error --fail --insecure https://a.example:9000/readyz http://a.example:9101/metrics", "ok", "raftbank_server_serving")
+		s.operator.want("curl --silent --show-error --fail --retry 30 --retry-delay 1 --insecure https://a.example:9000/readyz http://a.example:9101/metrics", "ok", "raftbank_server_serving")
 	}},
 	"Backups": {
 		before: func(s *site) { s.want(early, "COMMITTED") },

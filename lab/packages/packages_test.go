@@ -170,7 +170,7 @@ func TestDebianPackage(t *testing.T) {
 	m.want("systemctl enable --now raftbank@1 raftbank-client")
 	const transfer = "raftbank transfer 1 2 3 --config /etc/raftbank/bank.toml --token-file /etc/raftbank/client.token --id "
 	m.want(transfer + "first")
-	m.want("curl --silent --show-error --fail --insecure https://127.0.0.1:9000/readyz", "ok")
+	m.want("curl --silent --show-error --fail --retry 30 --retry-delay 1 --insecure https://127.0.0.1:9000/readyz", "ok")
 	m.want("raftbank status -o json --config /etc/raftbank/bank.toml --token-file /etc/raftbank/client.token", `"version":"`+version+`"`)
 	m.want("curl --silent --show-error --fail 127.0.0.1:9101/metrics | grep build_info", `version="`+version+`"`)
 	m.want("stat --format %U /proc/$(systemctl show --value --property MainPID raftbank@1)", "raftbank")
