@@ -21,7 +21,7 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	if s.marks.Level < LevelNames && op.Terms() != (Terms{}) {
 		return Result{Code: ResultNoEffect, Reason: ReasonBadFlags} // as a replica of an earlier release decides
 	}
-	if s.marks.Level < LevelCorrections && op.IsCompanyRefund() {
+	if s.marks.Level < LevelCorrections && op.Level() >= LevelCorrections {
 		return Result{Code: ResultNoEffect, Reason: ReasonBadFlags}
 	}
 	if op.EndsHold() {
@@ -114,6 +114,7 @@ func (s *State) decide(postings []posting, now int64) refusal {
 		switch state := s.accounts.At(p.slot).State; {
 		case state == AccountClosed:
 			return refusal{reason: ReasonAccountClosed, account: p.account}
+		case p.forced:
 		case state&AccountNoDebits != 0 && !p.spends().IsZero():
 			return refusal{reason: ReasonNoDebits, account: p.account}
 		case state&AccountNoCredits != 0 && p.receives():

@@ -80,8 +80,9 @@ type posting struct {
 	// own accounts that no operation has used yet.
 	slot    int
 	missing bool // the bank has no such account
-	// overdraw is that of the operation's Terms. Only a vote needs it.
-	overdraw bool
+	// overdraw skips the check of funds. forced implies it, and also skips freezes and the maximum
+	// balance. Both come from the operation's Terms, and only a vote needs them.
+	overdraw, forced bool
 	// part and side say where the operation first names the account. The row of that part is linked
 	// to the account's previous row. Side 0 is the debit, 1 the credit.
 	part, side uint8
@@ -112,7 +113,8 @@ func (s *State) postings(op Operation, route *Routing) []posting {
 				p := &list[i]
 				p.account, p.currency, p.part, p.side = a, r.currency(), uint8(part), uint8(side)
 				p.slot = s.accounts.Find(a, p.currency)
-				p.overdraw = r.Terms().Overdraw
+				p.forced = r.Forced()
+				p.overdraw = r.Terms().Overdraw || p.forced
 				p.missing = unknown || p.slot == accounts.NoSlot && !a.OfBank()
 			}
 			list[i].add(r, side == 0)

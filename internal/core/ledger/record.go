@@ -29,6 +29,7 @@ const (
 
 	FlagDated    Flags = 8  // the code is the effective date (terms.go)
 	FlagOverdraw Flags = 16 // the payers' funds are not checked (terms.go)
+	FlagForce    Flags = 32 // neither funds, freezes nor maximum balances are checked (terms.go)
 )
 
 // Kind says what a record does. The numbers are wire and log format.
@@ -175,6 +176,9 @@ func (o Operation) Level() uint32 {
 		}
 		if Flags(o[i][62])&termFlags != 0 {
 			level = max(level, LevelNames)
+		}
+		if o[i].Forced() {
+			level = max(level, LevelCorrections)
 		}
 	}
 	return level

@@ -33,10 +33,12 @@ type Terms struct {
 	Day Day
 	// Overdraw skips the check of the payers' funds, and no other.
 	Overdraw bool
+	// Force skips the checks of funds, freezes and maximum balances. It needs LevelCorrections.
+	Force bool
 }
 
 // termFlags are the flags that Terms set.
-const termFlags = FlagDated | FlagOverdraw
+const termFlags = FlagDated | FlagOverdraw | FlagForce
 
 // codeOffset is where a record has its code.
 const codeOffset = 60
@@ -48,8 +50,12 @@ func (r *Record) Terms() (t Terms) {
 		t.Day = Day(binary.LittleEndian.Uint16(r[codeOffset:]))
 	}
 	t.Overdraw = flags&FlagOverdraw != 0
+	t.Force = r.Forced()
 	return t
 }
+
+// Forced reports whether the record has Terms.Force.
+func (r *Record) Forced() bool { return Flags(r[62])&FlagForce != 0 }
 
 // setTerms gives terms to a part that has none.
 func (r *Record) setTerms(t Terms) {
@@ -59,6 +65,9 @@ func (r *Record) setTerms(t Terms) {
 	}
 	if t.Overdraw {
 		r[62] |= byte(FlagOverdraw)
+	}
+	if t.Force {
+		r[62] |= byte(FlagForce)
 	}
 }
 
@@ -78,7 +87,10 @@ func (r *Record) termsFit() bool {
 	if Flags(r[62])&FlagDated != 0 && t.Day == 0 {
 		return false
 	}
-	if t.Overdraw {
+	if r.kind() == KindHold {
+		return t == Terms{Force: true}
+	}
+	if t.Overdraw || t.Force {
 		return r.kind().transfers() && !r.all()
 	}
 	return r.kind().transfers() || r.kind() == KindCapture

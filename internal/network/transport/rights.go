@@ -95,6 +95,8 @@ func operationRight(held keys.Rights, op ledger.Operation) (need keys.Rights, wh
 	terms := func(r ledger.Record) bool { return r.Terms() != ledger.Terms{} }
 	_, refund := op.RefundOf()
 	switch {
+	case slices.ContainsFunc(op, func(r ledger.Record) bool { return r.Forced() }):
+		return keys.Accounts, " with force"
 	case op.Terms().Overdraw:
 		return keys.Accounts, " with overdraw"
 	case slices.ContainsFunc(op, terms):
