@@ -10,6 +10,14 @@
 groups:
   - name: raftbank
     rules:
+      # The share of payments that cross clusters. Both of a payment's clusters count it.
+      - record: raftbank:cross_cluster_payments:ratio
+        expr: |
+          1 - (sum(max by (shard) (rate(raftbank_server_transfers_total{outcome="committed", kind="intra"}[5m]))) or vector(0))
+          / sum(max by (shard, kind) (
+              rate(raftbank_server_transfers_total{outcome="committed", kind="intra"}[5m])
+              or rate(raftbank_server_transfers_total{outcome="committed", kind="cross"}[5m]) / 2))
+
       - alert: RaftbankNoLeader
         expr: max by (shard) (raftbank_server_has_leader) == 0
         for: 30s

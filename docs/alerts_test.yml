@@ -2,6 +2,18 @@
 rule_files: [alerts.yml]
 evaluation_interval: 30s
 tests:
+  - name: a payment between clusters counts once in the share
+    interval: 15s
+    input_series:
+      - {series: 'raftbank_server_transfers_total{server="1", shard="C1", kind="intra", outcome="committed"}', values: "0+45x40"}
+      - {series: 'raftbank_server_transfers_total{server="2", shard="C1", kind="intra", outcome="committed"}', values: "0+45x40"}
+      - {series: 'raftbank_server_transfers_total{server="1", shard="C1", kind="cross", outcome="committed"}', values: "0+15x40"}
+      - {series: 'raftbank_server_transfers_total{server="4", shard="C2", kind="cross", outcome="committed"}', values: "0+15x40"}
+    promql_expr_test:
+      - expr: round(100 * raftbank:cross_cluster_payments:ratio)
+        eval_time: 10m
+        exp_samples: [{labels: "{}", value: 25}]
+
   - name: a healthy bank fires no alerts
     interval: 15s
     input_series:

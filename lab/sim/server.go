@@ -209,7 +209,7 @@ func (s *server) open() {
 		Intake: store.IntakeOptions{ProgressRows: p.fetches.progressRows},
 		Replica: replica.Options{
 			Server: s.id, Topology: s.startingConfig(), Keys: s.w.keys, Version: "sim", Debug: s.w.story != nil, Limits: limits,
-			FoundingLevel: s.w.load.clerks.upgrade.from,
+			FoundingLevel: s.w.load.clerks.upgrade.from, PreferredLeader: s.preferredLeader,
 		},
 	})
 	if err != nil {

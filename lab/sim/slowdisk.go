@@ -1,6 +1,10 @@
 package sim
 
-import "slices"
+import (
+	"slices"
+
+	"raftbank/internal/core/shard"
+)
 
 // With the fault "slow-disk", every sync of some servers is slow, but too fast to cause an election.
 // The fault happens only if it is named, so recorded seeds are not affected.
@@ -8,15 +12,34 @@ import "slices"
 // slowDiskHandovers is the count of the leaders that have tried to hand over because of their disks.
 const slowDiskHandovers = "handovers from a slow disk"
 
+// spreadingHandovers is the count of those that have tried to hand over to a preferred leader.
+const spreadingHandovers = "handovers to a preferred leader"
+
+// preferredLeader gives each cluster a preferred leader if disks may be slow, so that both kinds of
+// handover meet.
+func (s *server) preferredLeader(t *shard.Topology, id shard.ID) shard.ServerID {
+	if !slices.Contains(s.w.o.Faults, string(faultSlowDisk)) {
+		return 0
+	}
+	servers := t.Cluster(id).Servers
+	return servers[int(id)%len(servers)].ID
+}
+
+// collectCounter moves a counter of the replica to the counts of the run.
+func (s *server) collectCounter(counter, name string) {
+	if n := s.machine.Group.Counters[counter]; n > 0 {
+		s.w.count("bank", name, int(n))
+		delete(s.machine.Group.Counters, counter)
+	}
+}
+
 // slowDiskUs returns how much longer a sync takes, and collects the replica's count of handovers.
 func (s *server) slowDiskUs() int64 {
 	if !slices.Contains(s.w.o.Faults, string(faultSlowDisk)) || s.machine == nil {
 		return 0
 	}
-	if n := s.machine.Group.Counters["slow_disk_handovers"]; n > 0 {
-		s.w.count("bank", slowDiskHandovers, int(n))
-		delete(s.machine.Group.Counters, "slow_disk_handovers")
-	}
+	s.collectCounter("slow_disk_handovers", slowDiskHandovers)
+	s.collectCounter("spreading_handovers", spreadingHandovers)
 	const lastsUs = 15 * second
 	turn := s.w.o.Seed<<24 ^ uint64(s.w.now/lastsUs)<<8 ^ uint64(s.id)
 	if s.w.calm || !newRandom(turn, "slow disk").chance(0.4) {

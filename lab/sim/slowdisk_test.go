@@ -11,9 +11,9 @@ func TestSeedsWithSlowDisks(t *testing.T) {
 	faults := []string{string(faultSlowDisk), string(faultKill), string(faultReset), string(faultDuplicate)}
 	want := *slowDiskHandoversWanted
 	totals := Counts{}
-	for seed := uint64(0); int(totals["bank"][slowDiskHandovers]) < want; seed++ {
+	for seed := uint64(0); int(totals["bank"][slowDiskHandovers]) < want || totals["bank"][spreadingHandovers] == 0; seed++ {
 		if seed == 10*uint64(want) {
-			t.Fatalf("only %d handovers in %d seeds", totals["bank"][slowDiskHandovers], seed)
+			t.Fatalf("too few handovers in %d seeds: %v", seed, totals["bank"])
 		}
 		r := Run(Options{Seed: seed, DurationMs: shortMs, Splits: seed%2 == 1, Faults: faults}, nil)
 		totals.Add(r.Counts)

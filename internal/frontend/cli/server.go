@@ -71,6 +71,7 @@ func newServerCmd(a *App) *cobra.Command {
 	}
 	f.StringVar(&s.DataDir, "data-dir", "", "`DIR` for this server's data (default: ./raftbank-data/ID)")
 	f.StringVar(&s.Listen, "listen", "", "listen on interface `HOST`, for example 0.0.0.0 (default: the host in the configuration)")
+	f.BoolVar(&s.SpreadLeaders, "spread-leaders", true, "hand over leadership so that clusters on the same machines are led from different ones")
 	f.StringVar(&s.KeyFile, "key-file", "", "`FILE` with the bank's key (default: bank.key next to the data directory)")
 	f.StringVar(&s.LogLevel, "log-level", "info", "log `LEVEL`: debug, info, warn or error")
 	f.StringVar(&s.LogFormat, "log-format", "", "log `FORMAT`: text or json (default: short lines on a terminal, otherwise text)")

@@ -20,6 +20,7 @@ import (
 	"raftbank/internal/network/keys"
 	"raftbank/internal/network/transport"
 	"raftbank/internal/server/eventloop"
+	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/server/replica"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
@@ -48,6 +49,8 @@ type Options struct {
 	ForceBootstrap bool
 	// NoFounding lets a server with an empty directory join a cluster, but never found one.
 	NoFounding bool
+	// SpreadLeaders lets this server hand leadership to its cluster's preferred leader.
+	SpreadLeaders bool
 	// Replace lets a server with an empty directory wait until its group takes it as a new incarnation (raftbank replace).
 	// With any other directory it changes nothing.
 	Replace bool
@@ -70,6 +73,13 @@ type Options struct {
 	// MaxStateBytes is how much memory accounts and holds may take before this server, as leader,
 	// refuses new ones. 0: there is no limit.
 	MaxStateBytes uint64
+}
+
+func (o *Options) preferredLeader(t *shard.Topology, id shard.ID) shard.ServerID {
+	if !o.SpreadLeaders {
+		return 0
+	}
+	return raftgroup.PreferredLeader(t, id)
 }
 
 // Storage bounds what a server holds in memory, whatever the history's length, and its log on disk. Zero fields take the defaults.
@@ -156,6 +166,7 @@ func (n *node) serverOptions(ctx context.Context) eventloop.Options {
 			Server: n.o.Server, Topology: n.o.Topology, Keys: n.keys, Version: n.o.Version,
 			Debug:            n.o.Logger.Enabled(ctx, slog.LevelDebug),
 			FoundingDecimals: foundingDecimals(n.o.Topology),
+			PreferredLeader:  n.o.preferredLeader,
 			MoreStatus:       n.describe, Unsent: n.net.Unsent, Search: n.search.index,
 			Limits: replica.Limits{Prepared: n.o.MaxPrepared, StateBytes: n.o.MaxStateBytes, SilentTicks: int(n.o.SilentAfter / tickInterval)},
 		},

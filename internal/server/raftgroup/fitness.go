@@ -39,6 +39,7 @@ type fitness struct {
 	// outpaced counts the consecutive slow syncs at which this leader had a successor.
 	outpaced           int
 	retryAt, restUntil uint64 // ticks
+	spread             spread
 }
 
 // fitReport is what a follower says about itself with each answer to a heartbeat.

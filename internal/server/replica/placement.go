@@ -22,6 +22,8 @@ type placement struct {
 	smap      shard.Map
 	directory shard.Directory
 	table     txn.Table // smap's splits, signed
+
+	preferredLeader shard.ServerID // 0: none
 }
 
 // loadPlacement derives r.placement from the applied state.
@@ -36,6 +38,20 @@ func (r *Replica) loadPlacement() {
 	}
 	r.directory, r.table = all.Directory(), r.options.Keys.SignTable(r.smap.Splits())
 	r.queue.version = r.smap.Version()
+	r.preferredLeader = r.options.preferredLeader(r.smap.Splits())
+}
+
+// preferredLeader returns the server that should lead after some splits, or 0. Hosts come from the
+// configuration where it has them, because a server may have moved since its split.
+func (o *Options) preferredLeader(splits []shard.Split) shard.ServerID {
+	if o.PreferredLeader == nil {
+		return 0
+	}
+	t, err := o.Topology.Extend(splits)
+	if err != nil {
+		return 0 // the configuration lists a split that did not happen
+	}
+	return o.PreferredLeader(t, o.Shard)
 }
 
 // tellPlacement tells the server which table to offer, and which servers to reach.

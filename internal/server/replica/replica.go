@@ -91,6 +91,8 @@ type Options struct {
 	MoreStatus func(*api.ServerStatus)
 	// Scrub answers check storage; nil: it is refused.
 	Scrub func(api.ScrubRequest) *api.ScrubReply
+	// PreferredLeader is usually raftgroup.PreferredLeader; nil: no server is preferred.
+	PreferredLeader func(*shard.Topology, shard.ID) shard.ServerID
 }
 
 // Output is what a turn wants done.
@@ -188,6 +190,7 @@ func (r *Replica) Tick() {
 	r.losePatience()
 	r.expireHolds()
 	r.advanceHandover()
+	r.Group.YieldTo(r.preferredLeader)
 	r.advanceBookTime()
 	if r.Group.Now()%lifeTicks == 0 {
 		r.showLife()
