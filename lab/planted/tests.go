@@ -37,6 +37,7 @@ var caughtBy = map[Bug]Test{
 	PackOutlivesErasure:   {store, "TestErasedTextIsInNoFile"},
 	PackedTextKept:        {store, "TestErasedTextIsInNoFile"},
 	SplitUnchecked:        {session, "TestScripts/idcheck"},
+	ReadContextReused:     {raftgroup, "TestEarlierConfirmationDoesNotServeALaterRead"},
 	NewerTableBelieved:    {replica, "TestNewerCertificateIsIgnored"},
 	SignedAfterSplit:      {replica, "TestCertificateKeepsItsVersion"},
 	DeferralSurvivesSplit: {replica, "TestWaitsEndAtSplit"},

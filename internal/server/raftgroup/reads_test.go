@@ -1,0 +1,33 @@
+package raftgroup
+
+import "testing"
+
+// The followers confirm the leader for one read. Before their answers arrive, the leader loses
+// contact with them and gets a second read, by which time there could be another leader.
+func TestEarlierConfirmationDoesNotServeALaterRead(t *testing.T) {
+	c := newCluster(t, 3).boot()
+	id := c.leader()
+	leader := c.members[id]
+
+	var delayed []letter
+	c.drop = func(l letter) bool {
+		if l.to == id {
+			delayed = append(delayed, l)
+		}
+		return l.to == id
+	}
+	earlier := leader.ReadPoint()
+	c.settle()
+
+	c.drop = func(l letter) bool { return l.from == id }
+	later := leader.ReadPoint()
+	c.bus = delayed
+	c.settle()
+
+	if !leader.Passed(earlier) {
+		t.Error("the confirmed read is not served")
+	}
+	if leader.Passed(later) {
+		t.Error("a read is served by confirmations that were sent before it began")
+	}
+}
