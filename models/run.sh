@@ -219,6 +219,19 @@ small fail greet.pml -DNT=1 -DBUG_BLOCK
 small reach greet.pml -DROLL=1 -DNT=1 -DREACH1
 small reach greet.pml -DROLL=1 -DNT=1 -DREACH2
 small reach greet.pml -DROLL=1 -DNT=1 -DREACH3
+small pass adjust.pml
+small fail adjust.pml -DBUG_AGAIN
+small fail adjust.pml -DBUG_UNFUNDED
+small fail adjust.pml -DBUG_FROZEN
+small fail adjust.pml -DBUG_EXPIRED
+small fail adjust.pml -DBUG_ATONCE
+small fail adjust.pml -DBUG_RESERVED
+small fail adjust.pml -DBUG_CAPTURED
+small fail adjust.pml -DBUG_STAYS
+small fail adjust.pml -DBUG_NOWAIT
+small fail adjust.pml -DBUG_GRANTED
+small fail adjust.pml -DBUG_NOTOMB
+small reach adjust.pml -DREACH1
 small pass all.pml
 small fail all.pml -DBUG_REFIX
 small fail all.pml -DBUG_BYCLIENT
