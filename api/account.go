@@ -28,6 +28,8 @@ type AccountInfo struct {
 	Metadata   *Metadata    `json:"metadata,omitempty"` // set by Describe and Accounts; nil if there is none
 	// Provisional is set for an account at a past time that is not final on its cluster yet.
 	Provisional bool `json:"provisional,omitempty"`
+	// MaxBalance is the maximum balance, or "" if the account has none.
+	MaxBalance string `json:"max_balance,omitempty"`
 }
 
 // Number returns the account's number.

@@ -36,6 +36,8 @@ type HistoryLine struct {
 	// accounts, and if the server does not know them yet: Available then counts the current credit line.
 	CreditLine string `json:"credit_line,omitempty"`
 	State      string `json:"state,omitempty"`
+	// MaxBalance is likewise that of then. It is also absent if the account had none.
+	MaxBalance string `json:"max_balance,omitempty"`
 	// CommitNs is the commit time of a posted line's transfer. TimeNs can be later: it is when this
 	// account's cluster wrote the line. Servers of 0.2.0 do not send it.
 	CommitNs int64  `json:"commit_ns,omitempty"`

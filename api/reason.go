@@ -9,7 +9,7 @@ const (
 	ReasonNoAccount         Reason = "no_account"
 	ReasonSameAccount       Reason = "same_account"
 	ReasonBadAmount         Reason = "bad_amount" // zero, or larger than 2^96-1
-	ReasonOverflow          Reason = "overflow"   // the payee would exceed the maximum balance
+	ReasonOverflow          Reason = "overflow"   // the payee would exceed 2^127-1
 	ReasonAccountClosed     Reason = "account_closed"
 	ReasonIDConflict        Reason = "id_conflict" // the id belongs to another transfer
 	ReasonCancelled         Reason = "cancelled"
@@ -26,6 +26,7 @@ const (
 	ReasonOtherSettings     Reason = "other_settings"
 	ReasonNotEmpty          Reason = "not_empty"
 	ReasonPeriodLocked      Reason = "period_locked" // the effective date is in a period that has been closed
+	ReasonMaxBalance        Reason = "max_balance"   // a payee would exceed its maximum balance
 
 	ReasonNoPayment       Reason = "no_payment"       // no committed payment has the id that a refund names
 	ReasonNotRefundable   Reason = "not_refundable"   // a hold or a refund

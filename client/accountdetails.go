@@ -43,7 +43,7 @@ func (c *Client) hasSettings(ctx context.Context, a Account, v *Settings) (bool,
 	}
 	now := &infos[0]
 	return now.Version == v.Version+1 && now.CreditLine == v.CreditLine.String() && now.State == v.State &&
-		maps.Equal(now.Metadata.Map(), v.Metadata.Map()), nil
+		v.hasMaxBalance(now) && maps.Equal(now.Metadata.Map(), v.Metadata.Map()), nil
 }
 
 // eraseAttempts is how often EraseMetadata tries while others are changing the account.
@@ -81,9 +81,11 @@ type AccountChange struct {
 	Time       time.Time    `json:"time"` // by the bank's clock
 	CreditLine Amount       `json:"credit_line"`
 	State      AccountState `json:"state"`
-	// Changed names what this version changed: any of credit_line, state and metadata. Earlier metadata
-	// is not kept.
+	// Changed names what this version changed: any of credit_line, max_balance, state and metadata.
+	// Earlier metadata is not kept.
 	Changed []string `json:"changed"`
+	// MaxBalance is the maximum balance, or "" if the account has none.
+	MaxBalance string `json:"max_balance,omitempty"`
 }
 
 // ChangesQuery selects a page of an account's changes.
@@ -93,10 +95,10 @@ type ChangesQuery struct {
 }
 
 func accountChangeOf(r *api.AccountChange) AccountChange {
-	return AccountChange{Version: r.Version, Time: time.Unix(0, r.TimeNs).UTC(), CreditLine: r.CreditLine, State: r.State, Changed: r.Changed}
+	return AccountChange{Version: r.Version, Time: time.Unix(0, r.TimeNs).UTC(), CreditLine: r.CreditLine, State: r.State, Changed: r.Changed, MaxBalance: r.MaxBalance}
 }
 
-// AccountChanges lists when an account's credit line, state or metadata changed, newest first and
+// AccountChanges lists when an account's settings or metadata changed, newest first and
 // ending with its opening. next is "" on the last page.
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error: usage for a company account,
 // refused for an invalid After or if the cluster's leader runs version 0.2.0.

@@ -23,6 +23,9 @@ type AccountPatch struct {
 	ClearMetadata  bool
 	RemoveMetadata []string
 	SetMetadata    map[string]string
+	// These are as in Settings.
+	MaxBalance       *Amount
+	RemoveMaxBalance bool
 }
 
 // AccountChanger is what AccountPatch.Apply needs from a client. *Client implements it.
@@ -60,6 +63,7 @@ func (p *AccountPatch) applyOnce(ctx context.Context, c AccountChanger, a Accoun
 		return err
 	}
 	v := Settings{Version: *cmp.Or(p.Version, &now.Version), CreditLine: *cmp.Or(p.CreditLine, &line), State: *cmp.Or(p.State, &now.State)}
+	v.MaxBalance, v.RemoveMaxBalance = p.MaxBalance, p.RemoveMaxBalance
 	// An older version may be a retry, which ChangeAccount recognizes. A newer one could come to exist
 	// before the change arrives, and would be overwritten with what was read here.
 	if v.Version > now.Version {

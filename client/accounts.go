@@ -34,6 +34,9 @@ type Opening struct {
 	CreditLine Amount // how far the balance may go below zero
 	// Metadata is stored as version 1 of a new account. It is ignored if the account exists.
 	Metadata *Metadata
+	// MaxBalance, if set, makes the bank refuse payments that would take the balance above it, with
+	// ErrMaxBalance. Refunds and forced payments are exempt.
+	MaxBalance *Amount
 }
 
 // OpenAccount opens an account, or finds the one that has been opened with the same settings: so it can be repeated.
@@ -70,7 +73,11 @@ func (c *Client) openAccounts(ctx context.Context, openings ...Opening) ([]Accou
 		if err != nil {
 			return nil, err
 		}
-		changes[i] = ledger.Opening{Name: o.Name, Currency: shard.CurrencyOf(o.Currency), CreditLine: ledger.Amount(o.CreditLine), Metadata: metadata}.Change()
+		limit, err := capOf(o.MaxBalance, "open")
+		if err != nil {
+			return nil, err
+		}
+		changes[i] = ledger.Opening{Name: o.Name, Currency: shard.CurrencyOf(o.Currency), CreditLine: ledger.Amount(o.CreditLine), Metadata: metadata, Cap: limit}.Change()
 		home := c.homeOf(o.Name)
 		byShard[home], codes[i] = append(byShard[home], i), o.Currency
 	}
@@ -102,14 +109,12 @@ func (c *Client) openAccounts(ctx context.Context, openings ...Opening) ([]Accou
 
 // openSome opens the accounts at some places, which are all of one cluster.
 func (c *Client) openSome(ctx context.Context, openings []Opening, all []ledger.Change, places []int, accounts []Account, errs []error) {
-	changes, withMetadata := make([]ledger.Change, len(places)), false
+	changes := make([]ledger.Change, len(places))
 	for i, at := range places {
-		changes[i], withMetadata = all[at], withMetadata || all[at].Kind() == ledger.ChangeOpenWithMetadata
+		changes[i] = all[at]
 	}
 	results, err := c.view.Changes(ctx, session.Call{Shard: c.homeOf(openings[places[0]].Name)}, changes)
-	if withMetadata {
-		err = needsLevel(err, "account metadata")
-	}
+	err = needsLevelFor(err, changes...)
 	var opened []AccountInfo
 	for i, at := range places {
 		o := &openings[at]
@@ -147,6 +152,9 @@ func (c *Client) otherSettings(ctx context.Context, res *wire.Result, o *Opening
 	if a := &there[0]; a.Currency != string(o.Currency) {
 		return conn.RefusedChange(res, "account %s already exists with currency %q, not %q. The currency cannot be changed; open an account with another name", o.Name, a.Currency, o.Currency)
 	}
+	if o.MaxBalance != nil {
+		return conn.RefusedChange(res, "account %s was opened with a different credit line or maximum balance. To change them: raftbank account set %s", o.Name, o.Name)
+	}
 	return conn.RefusedChange(res, "account %s already exists with a different credit line. To change it: raftbank account set %s --credit-line AMT", o.Name, o.Name)
 }
 
@@ -164,9 +172,14 @@ type Settings struct {
 	// Metadata replaces all of the account's metadata, and permanently erases the previous one. If it
 	// is nil, the metadata is kept. After a split, the clusters that have a copy must answer too.
 	Metadata *Metadata
+	// MaxBalance replaces the maximum balance, and RemoveMaxBalance removes it. With neither, it is
+	// kept. A maximum below the balance only stops further credits.
+	MaxBalance       *Amount
+	RemoveMaxBalance bool
 }
 
-// ChangeAccount changes an account's credit line, state and metadata. The same again changes nothing.
+// ChangeAccount changes an account's credit line, maximum balance, state and metadata. The same again
+// changes nothing. A token with the right support can change only the state; see Freezes.
 // Errors: ErrClosed; *Error: usage, ErrNoAccount, ErrOtherSettings if the account was changed meanwhile, ErrNotEmpty, unavailable.
 func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error {
 	if err := c.following(func(c *Client) error { return c.changeAccount(ctx, a, v) }); err != nil || v.Metadata == nil {
@@ -188,15 +201,21 @@ func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error
 	if err != nil {
 		return err
 	}
-	res, err := c.view.Change(ctx, session.Call{Shard: s}, ledger.Settings{
+	settings := ledger.Settings{
 		Account: shard.Account(a), Version: v.Version, CreditLine: ledger.Amount(v.CreditLine), State: state,
 		SetsMetadata: v.Metadata != nil, Metadata: metadata,
-	}.Change())
-	switch {
-	case err != nil && v.Metadata != nil:
-		return needsLevel(err, "account metadata")
-	case err != nil:
+	}
+	if err := v.setCap(&settings); err != nil {
 		return err
+	}
+	change, err := settingsChange(ctx, c, &settings)
+	if err != nil {
+		return err
+	}
+	res, err := c.view.Change(ctx, session.Call{Shard: s}, change)
+	switch {
+	case err != nil:
+		return needsLevelFor(err, change)
 	case res.Code == ledger.ResultChanged:
 		return nil
 	case res.Reason == ledger.ReasonNoAccount:

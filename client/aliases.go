@@ -116,6 +116,7 @@ const (
 	ReasonTooManyRefunds    = api.ReasonTooManyRefunds
 	ReasonBadRefund         = api.ReasonBadRefund
 	ReasonPeriodLocked      = api.ReasonPeriodLocked
+	ReasonMaxBalance        = api.ReasonMaxBalance
 	ReasonDeclined          = api.ReasonDeclined
 	ReasonHoldAmbiguous     = api.ReasonHoldAmbiguous
 	ReasonPaymentAmbiguous  = api.ReasonPaymentAmbiguous

@@ -35,6 +35,8 @@ type AccountBalance struct {
 	Applied    uint64       `json:"applied"`
 	// Shortfall is the amount by which Available would be below zero, for example after an overdraw.
 	Shortfall Amount `json:"shortfall,omitzero"`
+	// MaxBalance is the maximum balance, or "" if the account has none.
+	MaxBalance string `json:"max_balance,omitempty"`
 }
 
 // ReplicaBalance is an account as one replica has applied it.
@@ -69,8 +71,9 @@ type Balance struct {
 	Strong     bool             `json:"strong"` // false: no majority answered, Balance is the furthest replica's
 	Replicas   []ReplicaBalance `json:"replicas"`
 	Error      *Error           `json:"error,omitempty"`
-	// Shortfall is as in AccountBalance.
-	Shortfall Amount `json:"shortfall,omitzero"`
+	// Shortfall and MaxBalance are as in AccountBalance.
+	Shortfall  Amount `json:"shortfall,omitzero"`
+	MaxBalance string `json:"max_balance,omitempty"`
 }
 
 // Balance reads an account strongly (docs/internals/protocol.md, section 7). For a company account
@@ -137,7 +140,7 @@ func (c *Client) balance(ctx context.Context, q session.Call, a Account) (Accoun
 		Account: a, Exists: w.Exists, Currency: Currency(w.Currency.String()), State: AccountState(ledger.AccountStateName(w.State)),
 		Version: w.Version, CreditLine: Amount(w.CreditLine), Shortfall: Amount(sums.Shortfall()),
 		Balance: sums.Balance().String(), Available: Amount(sums.Spendable()), Held: Amount(w.Held),
-		In: Amount(w.CreditsPosted), Out: Amount(w.DebitsPosted),
+		In: Amount(w.CreditsPosted), Out: Amount(w.DebitsPosted), MaxBalance: r.Reply.Cap(0).String(),
 		PendingIn: Amount(w.CreditsPending), PendingOut: Amount(w.DebitsPending),
 		Server: int(r.Server), Role: roleText(r.Reply.Role), Term: r.Reply.Term, Applied: r.Reply.Applied,
 	}, nil
@@ -199,7 +202,7 @@ func (c *Client) replicas(ctx context.Context, a Account) (Balance, error) {
 		settings.Name, out.Error = known.Name, e
 	}
 	out.Name, out.Currency, out.State, out.Version = settings.Name, string(settings.Currency), settings.State, settings.Version
-	out.Shortfall = settings.Shortfall
+	out.Shortfall, out.MaxBalance = settings.Shortfall, settings.MaxBalance
 	out.Held, out.CreditLine = settings.Held.String(), settings.CreditLine.String()
 	out.Balance, out.Available, out.PendingIn, out.PendingOut = settings.Balance, settings.Available.String(), settings.PendingIn.String(), settings.PendingOut.String()
 	return out, nil

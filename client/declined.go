@@ -11,7 +11,7 @@ import (
 // privateReasons describe the funds or the state of an account. They all become ReasonDeclined: if
 // only a lack of funds did, the neutral reason would still reveal it.
 var privateReasons = []Reason{
-	ReasonInsufficientFunds, ReasonNoDebits, ReasonNoCredits, ReasonAccountClosed, ReasonOverflow,
+	ReasonInsufficientFunds, ReasonNoDebits, ReasonNoCredits, ReasonAccountClosed, ReasonOverflow, ReasonMaxBalance,
 }
 
 // VisibleReason returns the reason for which a transfer was aborted, as the caller may know it. If

@@ -36,6 +36,8 @@ var (
 	ErrHoldExceeded      error = refusedFor(ReasonHoldExceeded)
 
 	ErrPeriodLocked error = refusedFor(ReasonPeriodLocked)
+	// ErrMaxBalance means that a payee would exceed its maximum balance.
+	ErrMaxBalance error = refusedFor(ReasonMaxBalance)
 	// ErrHoldAmbiguous means that holds of several payers have the id. Nothing was sent, and unlike
 	// other refusals it does not use up the id of a capture. Repeat the call with the payer: set
 	// Capture.From, or use ReleaseHoldFrom or SelectHold.

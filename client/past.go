@@ -80,6 +80,7 @@ func (c *Client) balanceThen(ctx context.Context, a Account, at time.Time) (Hist
 	}
 	for _, then := range infos {
 		line.Balance, line.Available, line.CreditLine, line.State = then.Balance, then.Available, then.CreditLine, string(then.State)
+		line.MaxBalance = then.MaxBalance
 	}
 	return line, err
 }

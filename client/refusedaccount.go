@@ -31,7 +31,7 @@ func (r *Result) lacksAccount() bool {
 	}
 	switch r.Reason {
 	case ReasonNoAccount, ReasonOverflow, ReasonAccountClosed, ReasonBadCurrency, ReasonNoDebits, ReasonNoCredits,
-		ReasonFull, ReasonHoldExceeded, ReasonRefundExceeded:
+		ReasonFull, ReasonMaxBalance, ReasonHoldExceeded, ReasonRefundExceeded:
 		return true
 	}
 	return false

@@ -115,6 +115,8 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 		return fmt.Sprintf("amount %s exceeds the maximum, 2^96-1", amount(asked))
 	case ReasonOverflow:
 		return fmt.Sprintf("%s would exceed the maximum balance, 2^127-1", about)
+	case ReasonMaxBalance:
+		return fmt.Sprintf("%s would exceed its maximum balance", about)
 	case ReasonAccountClosed:
 		return fmt.Sprintf("%s is closed", about)
 	case ReasonBadCurrency:

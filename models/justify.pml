@@ -14,10 +14,16 @@
  * unmarked, and may be deferred again.  The bound on that, 16 rounds and then "not voted", is not modelled: here a request
  * goes on until it is taken or refused.  "Not voted" claims nothing of funds, so giving up adds no refusal to be justified.
  *
+ * -DCAP checks the mirror image, a maximum balance.  FREE and TRUE are then the room below the cap, which credits take and
+ * debits free, so "credit" and "debit" swap their meanings.  One more credit is exempt (a refund, or forced) and can make the
+ * room negative.  Besides the justification of refusals, the posted balance must never pass the cap by more than that credit.
+ *
  * Faulty: -DBUG_ONCE     always marked settled: at most one deferral
  *         -DBUG_ONLYNEW  always marked, but deferred again if something is pending that was not pending at the last DEFER
  *         -DBUG_CREDITS  as the rule, but only pending credits are settled
  *         -DBUG_NOSETTLE refuses at once
+ *         -DBUG_POSTED   with CAP: prepared credits are not counted
+ *         -DBUG_EARLY    with CAP: prepared debits already make room
  */
 #define NONE 0
 #define P 1
@@ -38,6 +44,21 @@ byte open, known;      /* what the settlement waits for; what was pending at the
 short sum;             /* FREE at the DEFER, and what has been freed by what was pending there */
 byte left;             /* local debits to come */
 bit late;              /* the local credit is to come */
+
+#ifdef CAP
+short room;            /* the cap minus the posted balance, without the exempt credit */
+bit exempt = 1;        /* the exempt credit is to come */
+#define POST(n) room = room + (n); assert(room >= 0)
+#else
+#define POST(n) skip
+#endif
+#ifdef BUG_POSTED
+#define FITS (room >= 1)
+#elif defined(BUG_EARLY)
+#define FITS (free + (credit[NX-1] && here[NX-1]==P) >= 1)
+#else
+#define FITS (free >= 1)
+#endif
 
 #ifdef REACH1
 #define REACH (again > 1 && !refused)                     /* deferred twice, then taken */
@@ -64,10 +85,10 @@ end:
        money = money + (!mine && here[t]==P); look() }
   :: atomic { here[t]==NONE && mine -> here[t] = P;                  /* a credit is announced */
        money = money + (other[t]==P); look() }
-  :: atomic { here[t]==NONE && !mine && free>=1 -> here[t] = P; free--;        /* a debit is reserved: no money if aborted already */
+  :: atomic { here[t]==NONE && !mine && FITS -> here[t] = P; free--;        /* a debit is reserved: no money if aborted already */
        money = money - (other[t]!=A); look() }
   :: atomic { here[t]==P && other[t]==P -> here[t] = C;              /* FINISH */
-       free = free + mine;
+       free = free + mine; POST(2*mine - 1);
        if :: open & 1<<t -> sum = sum + mine; open = open & ~(1<<t) :: else -> skip fi }
   :: atomic { here[t]==P && other[t]==A -> here[t] = A;
        free = free + !mine;
@@ -78,8 +99,11 @@ end:
 proctype Local() {
 end:
   do
-  :: atomic { left && free>=1 -> left--; free--; money--; look() }
-  :: atomic { late -> late = 0; free++; money++ }
+  :: atomic { left && FITS -> left--; free--; money--; POST(-1); look() }
+  :: atomic { late -> late = 0; free++; money++; POST(1) }
+#ifdef CAP
+  :: atomic { exempt -> exempt = 0; free--; money--; look() }
+#endif
   od
 }
 proctype Request() {
@@ -91,7 +115,7 @@ proctype Request() {
        do :: i < NX -> pending = pending | (here[i]==P)<<i; i++ :: else -> break od;
        i = 0;
        if
-       :: free >= 1 -> free--; break
+       :: free >= 1 -> free--; POST(-1); break
 #ifdef BUG_NOSETTLE
        :: free < 1 -> refused = 1; break
 #elif defined(BUG_ONLYNEW)
@@ -123,7 +147,7 @@ proctype Request() {
 }
 init { byte i; atomic {
   if :: free = 0 :: free = 1 :: free = 2 fi;
-  money = free; left = NL; late = 1;
+  money = free; left = NL; late = 1; POST(free);
   do
   :: i < NX -> if :: true -> credit[i] = 1 :: i==0 || !credit[i-1] -> skip fi;       /* debits first: those of a kind are alike */
      run Transfer(i); i++

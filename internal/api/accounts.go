@@ -8,7 +8,8 @@ type AccountChange struct {
 	TimeNs     int64               `json:"time_ns"`
 	CreditLine public.Amount       `json:"credit_line"`
 	State      public.AccountState `json:"state"`
-	Changed    []string            `json:"changed"` // any of credit_line, state and metadata
+	Changed    []string            `json:"changed"` // any of credit_line, max_balance, state and metadata
+	MaxBalance string              `json:"max_balance,omitempty"`
 }
 
 // AccountChanges is a page of an account's versions, newest first. It is empty if there is no such

@@ -17,6 +17,8 @@ type Account struct {
 	// Lowered says that the credit line was lowered below what is drawn, or that the account was
 	// overdrawn on purpose. Nothing may be debited until the balance has recovered.
 	Lowered bool
+	// Capped says that the account has a maximum balance, which Table.Cap returns.
+	Capped bool
 }
 
 // State says what an account allows. The zero State allows everything.

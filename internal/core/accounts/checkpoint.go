@@ -38,7 +38,7 @@ func (t *Table) markDirty(slot int) {
 // the size of the attached data of all accounts.
 func (t *Table) DirtyBytes(attachedBytes int) int {
 	added, nameBytes, _ := t.Sizes()
-	all := t.count*slotSize + added*identitySize + nameBytes + attachedBytes
+	all := t.count*slotSize + added*identitySize + nameBytes + len(t.caps)*CapSize + attachedBytes
 	return all / max(1, len(t.pages)) * t.dirtyPages
 }
 

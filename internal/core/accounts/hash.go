@@ -42,6 +42,10 @@ func (t *Table) rehash(keep int) {
 		for i, slot := range slots {
 			c, at := &t.chunks[slot/chunkSlots], slot%chunkSlots
 			h := hashAccount(numbers[i], &c.slots[at].Account)
+			if c.slots[at].Capped {
+				limit := t.caps[int(slot)]
+				h = mix.Fold(limit.Lo^mix.K3^h, limit.Hi^mix.K4) ^ bits.RotateLeft64(h, 17)
+			}
 			t.hash += h
 			c.hashes[at], c.stale[at] = h, 0
 		}

@@ -29,6 +29,9 @@ func (t *Table) Keep(founding shard.Range, keep func(shard.Account) bool, old At
 		a := &c.slots[slot%chunkSlots]
 		*a = *from.At(i)
 		a.Prepared, c.hashes[slot%chunkSlots], t.hash = List{}, hash, t.hash+hash
+		if a.Capped {
+			t.SetCap(slot, from.Cap(i))
+		}
 		if i >= from.founding {
 			t.index.addNumber(slot, id, a.Currency)
 		}

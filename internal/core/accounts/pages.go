@@ -16,8 +16,11 @@ const (
 	identitySize = 8 + 8 + 1 // without the name
 )
 
-// flagMetadata is set in the flags of an encoded slot whose account has metadata.
-const flagMetadata = flagLowered << 1
+// These flags of an encoded slot say that its account has metadata, or a cap.
+const (
+	flagMetadata = flagLowered << 1
+	flagCap      = flagLowered << 2
+)
 
 // Page is an encoded run of PageSlots accounts. The last page may have fewer.
 type Page struct {
@@ -43,18 +46,26 @@ func (a *Account) amounts() [6]*Amount {
 }
 
 // AppendSlot appends a slot as a page has it, without its attachment: six amounts 16 each, currency
-// 4, version 4, state 1, flags 1, last row 8, and with flagMetadata the metadata's row 8. Unless it
-// is a founding account, number 8, opening row 8, length of the name 1 and the name follow.
+// 4, version 4, state 1, flags 1, last row 8, with flagMetadata the metadata's row 8, and with
+// flagCap the cap 16. Unless it is a founding account, number 8, opening row 8, length of the name 1
+// and the name follow.
 func (t *Table) AppendSlot(b []byte, slot int) []byte {
 	a, le := t.At(slot), binary.LittleEndian
 	for _, v := range a.amounts() {
 		b = v.AppendTo(b)
 	}
 	b = le.AppendUint32(le.AppendUint32(b, uint32(a.Currency)), a.Version)
+	flags := a.flags()
+	if a.Capped {
+		flags |= flagCap
+	}
 	if position, ok := t.metadata[slot]; ok {
-		b = le.AppendUint64(le.AppendUint64(append(b, byte(a.State), a.flags()|flagMetadata), a.LastRow), position)
+		b = le.AppendUint64(le.AppendUint64(append(b, byte(a.State), flags|flagMetadata), a.LastRow), position)
 	} else {
-		b = le.AppendUint64(append(b, byte(a.State), a.flags()), a.LastRow)
+		b = le.AppendUint64(append(b, byte(a.State), flags), a.LastRow)
+	}
+	if a.Capped {
+		b = t.Cap(slot).AppendTo(b)
 	}
 	if slot >= t.founding {
 		id := t.Identity(slot)
@@ -91,7 +102,10 @@ func (t *Table) readSlot(r *codec.Reader, slot int) {
 	if flags&flagMetadata != 0 {
 		t.SetMetadataRow(slot, r.Uint64(), true)
 	}
-	if flags&^flagMetadata != a.flags() || !a.State.Known() {
+	if flags&flagCap != 0 {
+		t.SetCap(slot, ReadCap(r))
+	}
+	if flags&^(flagMetadata|flagCap) != a.flags() || a.Capped != (flags&flagCap != 0) || !a.State.Known() {
 		r.Invalid("unknown account flags")
 	}
 	if slot >= t.founding {

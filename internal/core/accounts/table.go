@@ -46,6 +46,8 @@ type Table struct {
 	index    index // of the accounts after the founding ones
 	// metadata has the position of the history row with the metadata, by slot. It is saved, but not hashed.
 	metadata map[int]uint64
+	// caps has the maximum balances by slot, so that accounts without one need no memory for it.
+	caps map[int]Amount
 
 	hash   uint64  // sum of the cached hashes
 	stale  []int32 // slots whose cached hash is out of date

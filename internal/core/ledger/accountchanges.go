@@ -32,7 +32,7 @@ func (s *State) settingsVersion(slot int, version uint32) (v Settings, timeNs in
 	if version == 0 {
 		s.history.Read(id.OpenedRow, &row) // the genesis row for a founding account
 		if v.Account = id.Number; row.Kind == RowOpen {
-			v.CreditLine = row.Record.amount()
+			v.CreditLine, v.Cap = row.Record.amount(), row.Record.Cap()
 		}
 		return v, row.TimeNs, true
 	}

@@ -91,15 +91,19 @@ func (s *State) submitAll(request Operation, settled shard.Account) Result {
 	route, _ := Route(s.placement.table, op)
 	postings := s.postings(op, &route)
 	no := s.decide(postings, s.holdClock(s.timeNs))
-	if no.reason == ReasonNone && amount.IsZero() {
+	if (no.reason == ReasonNone || no.reason == ReasonMaxBalance) && amount.IsZero() {
 		no = refusal{reason: ReasonInsufficientFunds, account: payer}
 	}
 	// A prepared credit may already have been reported as committed, so it must be included.
-	mustWait := no.reason == ReasonNone && settled == 0 || no.lacksFunds() && settled != payer
+	// That comes before waiting for the payee's cap, which also sets settled.
+	funded := no.reason == ReasonNone || no.reason == ReasonMaxBalance
+	mustWait := funded && settled == 0 || no.lacksFunds() && settled != payer
 	switch {
 	case mustWait && s.busy(payer):
 		invariant.Sometimes("ledger: deferred a transfer of everything available")
 		return Result{Code: ResultDefer, Reason: ReasonInsufficientFunds, Account: payer}
+	case s.capMustWait(&no, settled):
+		return Result{Code: ResultDefer, Reason: no.reason, Account: no.account}
 	case no.reason != ReasonNone:
 		return s.refuse(request, nil, refusal{reason: no.reason, account: no.account})
 	case route.Cross():

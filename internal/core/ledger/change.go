@@ -41,6 +41,9 @@ const (
 	ChangeBackupCut ChangeKind = 14 // cut 4 (backupcuts.go)
 
 	ChangeChart ChangeKind = 15 // index 4, entry (chart.go)
+
+	ChangeCap    ChangeKind = 16 // cap 16, then a change that opens or sets an account (cap.go)
+	ChangeFreeze ChangeKind = 17 // account 8, version 4, state 1 (freeze.go)
 )
 
 // MaxChangeBytes bounds a Change.
@@ -57,17 +60,18 @@ func (c Change) Kind() ChangeKind {
 // Subject returns the id, or the number of the account, that a change is about, for logs. Both are
 // zero for other kinds and for a change that is too short.
 func (c Change) Subject() (id TransferID, account string) {
+	c = c.WithoutCap()
 	switch k := c.Kind(); {
 	case (k == ChangeErase || k == ChangeRefuse) && len(c) > len(id):
 		id = TransferID(c[1:])
-	case (k == ChangeSet || k == ChangeSetWithMetadata || k == ChangeEraseMetadata || k == ChangeName) && len(c) > 8:
+	case (k == ChangeSet || k == ChangeSetWithMetadata || k == ChangeEraseMetadata || k == ChangeName || k == ChangeFreeze) && len(c) > 8:
 		account = shard.Account(binary.LittleEndian.Uint64(c[1:])).String()
 	}
 	return id, account
 }
 
 // Known reports whether this program knows the kind. A replica that meets another one stops, as with records.
-func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeChart }
+func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeFreeze }
 
 func (s *State) applyChange(c Change) Result {
 	r := codec.NewReader(c)
@@ -79,9 +83,13 @@ func (s *State) applyChange(c Change) Result {
 	case ChangeRevoke:
 		return s.revoke(r)
 	case ChangeOpen, ChangeOpenWithMetadata:
-		return s.openAccount(r, c.Kind() == ChangeOpenWithMetadata)
+		return s.openAccount(r, c.Kind() == ChangeOpenWithMetadata, Cap{})
 	case ChangeSet, ChangeSetWithMetadata:
-		return s.setAccount(r, c.Kind() == ChangeSetWithMetadata)
+		return s.setAccount(r, c.Kind() == ChangeSetWithMetadata, nil)
+	case ChangeCap:
+		return s.applyWithCap(r)
+	case ChangeFreeze:
+		return s.freezeAccount(r)
 	case ChangeLevel:
 		return s.raiseLevel(r)
 	case ChangeBackup:

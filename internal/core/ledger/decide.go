@@ -66,6 +66,9 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 			no = unfit
 		}
 	}
+	if s.capMustWait(&no, settled) {
+		return Result{Code: ResultDefer, Reason: no.reason, Account: no.account}
+	}
 	if no.lacksFunds() && settled != no.account && s.busy(no.account) {
 		// A prepared operation may still free or bring funds (docs/internals/protocol.md, section 8).
 		invariant.Sometimes("ledger: deferred a refusal")
@@ -148,7 +151,7 @@ func (s *State) decide(postings []posting, now int64) refusal {
 			return refusal{reason: ReasonOverflow, account: p.account}
 		}
 	}
-	return refusal{}
+	return s.decideCaps(postings)
 }
 
 // lacksFunds reports whether more money could turn the refusal into an acceptance.

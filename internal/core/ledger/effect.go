@@ -80,6 +80,7 @@ type posting struct {
 	// own accounts that no operation has used yet.
 	slot    int
 	missing bool // the bank has no such account
+	capped  bool // the account has a cap that applies to the operation
 	// overdraw skips the check of funds. forced implies it, and also skips freezes and the maximum
 	// balance. Both come from the operation's Terms, and only a vote needs them.
 	overdraw, forced bool
@@ -113,6 +114,7 @@ func (s *State) postings(op Operation, route *Routing) []posting {
 				p := &list[i]
 				p.account, p.currency, p.part, p.side = a, r.currency(), uint8(part), uint8(side)
 				p.slot = s.accounts.Find(a, p.currency)
+				p.capped = p.slot != accounts.NoSlot && s.accounts.At(p.slot).Capped && !op.ignoresCaps()
 				p.forced = r.Forced()
 				p.overdraw = r.Terms().Overdraw || p.forced
 				p.missing = unknown || p.slot == accounts.NoSlot && !a.OfBank()

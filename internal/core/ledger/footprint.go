@@ -8,6 +8,7 @@ const (
 	indexedBytes  = 200 // in addition for one that was opened, without its name
 	nameByteBytes = 2
 	metadataBytes = 80 // for the reference; the text is on disk
+	capBytes      = 110
 	// HoldBytes is the memory of an active hold. Its text is on disk.
 	HoldBytes = 480
 )
@@ -25,7 +26,7 @@ func (f Footprint) Total() uint64 { return f.AccountBytes + f.HoldBytes }
 func (s *State) Footprint() Footprint {
 	indexed, nameBytes, withMetadata := s.accounts.Sizes()
 	return Footprint{
-		AccountBytes: uint64(s.accounts.Len()*accountBytes + indexed*indexedBytes + nameBytes*nameByteBytes + withMetadata*metadataBytes),
+		AccountBytes: uint64(s.accounts.Len()*accountBytes + indexed*indexedBytes + nameBytes*nameByteBytes + withMetadata*metadataBytes + s.accounts.Caps()*capBytes),
 		HoldBytes:    uint64(s.holds.Len()) * HoldBytes,
 	}
 }
@@ -34,11 +35,14 @@ func (s *State) Footprint() Footprint {
 // if it is new. ok is false for other changes.
 func (c Change) Opens() (name string, bytes uint64, ok bool) {
 	const nameAt = 1 + 4 + 16
+	if c.Kind() == ChangeCap {
+		c, bytes = c.WithoutCap(), capBytes
+	}
 	switch {
 	case c.Kind() == ChangeOpen && len(c) >= nameAt:
 		name = string(c[nameAt:])
 	case c.Kind() == ChangeOpenWithMetadata && len(c) > nameAt+int(c[min(nameAt, len(c)-1)]):
-		name, bytes = string(c[nameAt+1:][:c[nameAt]]), metadataBytes
+		name, bytes = string(c[nameAt+1:][:c[nameAt]]), bytes+metadataBytes
 	default:
 		return "", 0, false
 	}

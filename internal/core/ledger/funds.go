@@ -8,14 +8,23 @@ type Funds struct {
 	number  shard.Account
 	account Account
 	need    effect
+	limit   Cap    // if it applies to the operation
 	all     bool   // the operation takes whatever there is
 	rest    Amount // of the hold, less what was reserved
 }
 
 // FundsFor returns the funds of an account for an operation.
 func (s *State) FundsFor(op Operation, a shard.Account) Funds {
-	f := Funds{number: a, need: op.net(a), all: op.AwaitsAmount()}
+	if op.AwaitsAmount() && a != op[0].Debit() {
+		// The payee's cap is in the way. What is prepared on the payer can only raise the amount.
+		payer, _ := s.Account(op[0].Debit())
+		op = op.WithAmount(ownFunds(&payer))
+	}
+	f := Funds{number: a, need: op.net(a), all: op.AwaitsAmount() && a == op[0].Debit()}
 	f.account, _ = s.Account(a)
+	if !op.ignoresCaps() {
+		f.limit = s.CapOf(a)
+	}
 	if !f.need.captured.IsZero() {
 		f.rest = s.holds.get(s.holds.placedBy(f.need.holdRow)).unreserved()
 	}
@@ -34,8 +43,12 @@ func (f *Funds) Finish(op Operation, end TransferState) {
 	}
 }
 
-// Short reports whether the operation lacks funds. One that ends a hold lacks none.
+// Short reports whether the operation lacks funds, or room below the cap. One that ends a hold
+// lacks neither.
 func (f *Funds) Short() bool {
+	if f.need.exceeds(f.limit, &f.account.Sums) {
+		return true
+	}
 	if f.all {
 		return ownFunds(&f.account).IsZero()
 	}

@@ -89,6 +89,8 @@ func (c Change) Level() uint32 {
 		return LevelFacts
 	case ChangeName, ChangeBackupCut, ChangeChart:
 		return LevelNames
+	case ChangeCap, ChangeFreeze:
+		return LevelCorrections
 	}
 	return LevelFirst // the change of the level itself, too: whoever does not know it must stop
 }

@@ -79,7 +79,8 @@ func (s *State) eraseInheritedMetadata(r *codec.Reader) Result {
 func (s *State) writeSettings(slot int, v *Settings, text []Record) {
 	a := s.accounts.Edit(slot)
 	a.Configure(v.CreditLine, v.State, a.Version+1)
-	t := Transfer{Credit: v.Account, Amount: v.CreditLine, UserData: uint64(a.Version), Currency: a.Currency, Code: uint16(v.State)}
+	s.accounts.SetCap(slot, v.Cap)
+	t := Transfer{ID: capID(v.Cap), Credit: v.Account, Amount: v.CreditLine, UserData: uint64(a.Version), Currency: a.Currency, Code: uint16(v.State)}
 	if v.SetsMetadata {
 		t.Code |= setsMetadata
 	}

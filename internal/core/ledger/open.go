@@ -15,6 +15,7 @@ type Opening struct {
 	Currency   shard.Currency
 	CreditLine Amount
 	Metadata   string // becomes version 1 of a new account, and is ignored if the account exists
+	Cap        Cap    // without one, the opening also finds an account that has one
 }
 
 // Change returns the opening as a change. The same again finds the account that is there.
@@ -24,13 +25,17 @@ func (o Opening) Change() Change {
 		b[0] = byte(ChangeOpenWithMetadata)
 		b = append(b, byte(len(o.Name)))
 	}
-	return append(append(b, o.Name...), o.Metadata...)
+	c := Change(append(append(b, o.Name...), o.Metadata...))
+	if o.Cap.Set {
+		return c.withCap(o.Cap)
+	}
+	return c
 }
 
 // openAccount gives a name the next number of its series. ResultChanged: the account is there, with these settings, and Account is its number.
 // What is refused leaves no trace.
-func (s *State) openAccount(r *codec.Reader, withMetadata bool) Result {
-	o := Opening{Currency: shard.Currency(r.Uint32()), CreditLine: accounts.ReadAmount(r)}
+func (s *State) openAccount(r *codec.Reader, withMetadata bool, limit Cap) Result {
+	o := Opening{Currency: shard.Currency(r.Uint32()), CreditLine: accounts.ReadAmount(r), Cap: limit}
 	if withMetadata {
 		o.Name = string(r.Bytes(uint64(r.Byte())))
 		o.Metadata = string(r.Rest())
@@ -54,7 +59,7 @@ func (s *State) openAccount(r *codec.Reader, withMetadata bool) Result {
 		var row Row
 		s.history.Read(there.OpenedRow, &row)
 		res := Result{Code: ResultChanged, Account: there.Number, TimeNs: row.TimeNs}
-		if row.Record.currency() != o.Currency || row.Record.amount() != o.CreditLine {
+		if row.Record.currency() != o.Currency || row.Record.amount() != o.CreditLine || o.Cap.Set && row.Record.Cap() != o.Cap {
 			res.Code, res.Reason = ResultConflict, ReasonSettings
 		}
 		return res
@@ -64,7 +69,7 @@ func (s *State) openAccount(r *codec.Reader, withMetadata bool) Result {
 	}
 	number := shard.InSeries(series, max(s.accounts.LastInSeries(series), s.marks.NumbersFrom)+1)
 	if s.open(o, number); o.Metadata != "" {
-		v := Settings{Account: number, CreditLine: o.CreditLine, SetsMetadata: true}
+		v := Settings{Account: number, CreditLine: o.CreditLine, Cap: o.Cap, SetsMetadata: true}
 		s.writeSettings(s.accounts.Find(number, 0), &v, textRecords(o.Metadata))
 	}
 	return Result{Code: ResultChanged, Account: number, Index: s.index}
@@ -74,7 +79,8 @@ func (s *State) openAccount(r *codec.Reader, withMetadata bool) Result {
 func (s *State) open(o Opening, number shard.Account) {
 	id := accounts.Identity{Number: number, Name: o.Name, OpenedRow: s.history.Len()}
 	slot := s.accounts.Add(Account{Currency: o.Currency, CreditLine: o.CreditLine}, id)
-	op := Operation{Transfer{Credit: number, Amount: o.CreditLine, Currency: o.Currency}.Record()}.WithText(o.Name)
+	s.accounts.SetCap(slot, o.Cap)
+	op := Operation{Transfer{ID: capID(o.Cap), Credit: number, Amount: o.CreditLine, Currency: o.Currency}.Record()}.WithText(o.Name)
 	s.write(s.newRow(RowOpen, Committed, s.audit.epoch), op, []posting{{slot: slot, side: 1}})
 }
 
@@ -87,6 +93,9 @@ type Settings struct {
 	// SetsMetadata says that Metadata, which may be empty, replaces the account's metadata.
 	SetsMetadata bool
 	Metadata     string
+	// SetsCap says that Cap, which may be none, replaces the account's cap. Only Change reads it.
+	SetsCap bool
+	Cap     Cap
 }
 
 // Change returns the settings as a change. The same again finds them.
@@ -96,12 +105,16 @@ func (v Settings) Change() Change {
 	if v.SetsMetadata {
 		b[0] = byte(ChangeSetWithMetadata)
 	}
-	return append(append(v.CreditLine.AppendTo(b), byte(v.State)), v.Metadata...)
+	c := Change(append(append(v.CreditLine.AppendTo(b), byte(v.State)), v.Metadata...))
+	if v.SetsCap {
+		return c.withCap(v.Cap)
+	}
+	return c
 }
 
 // setAccount changes an account's settings. A credit line may be lowered below what is drawn: the
-// account then cannot pay until its balance has recovered.
-func (s *State) setAccount(r *codec.Reader, withMetadata bool) Result {
+// account then cannot pay until its balance has recovered. If limit is nil, the cap stays.
+func (s *State) setAccount(r *codec.Reader, withMetadata bool, limit *Cap) Result {
 	v := Settings{Account: shard.Account(r.Uint64()), Version: r.Uint32(), CreditLine: accounts.ReadAmount(r), State: AccountState(r.Byte())}
 	if v.SetsMetadata = withMetadata; withMetadata {
 		v.Metadata = string(r.Rest())
@@ -109,14 +122,23 @@ func (s *State) setAccount(r *codec.Reader, withMetadata bool) Result {
 	if r.End() != nil || len(v.Metadata) > MaxText {
 		return Result{Code: ResultNoEffect, Reason: ReasonSettings}
 	}
-	slot, res := s.checkSettings(&v)
+	v.Cap = s.CapOf(v.Account)
+	if limit != nil {
+		v.Cap = *limit
+	}
+	return s.changeSettings(&v)
+}
+
+// changeSettings gives an account its next version, if that is allowed.
+func (s *State) changeSettings(v *Settings) Result {
+	slot, res := s.checkSettings(v)
 	switch {
 	case res.Code == ResultChanged:
-		if withMetadata {
+		if v.SetsMetadata {
 			s.eraseMetadata(slot)
 		}
-		s.writeSettings(slot, &v, textRecords(v.Metadata))
-	case res.Code == ResultConflict && !withMetadata && s.hasSettings(slot, &v):
+		s.writeSettings(slot, v, textRecords(v.Metadata))
+	case res.Code == ResultConflict && !v.SetsMetadata && s.hasSettings(slot, v):
 		return Result{Code: ResultChanged, Account: v.Account}
 	}
 	return res
@@ -127,7 +149,7 @@ func (s *State) setAccount(r *codec.Reader, withMetadata bool) Result {
 // by a later entry. Such a copy gets a conflict, and the client compares the text.
 func (s *State) hasSettings(slot int, v *Settings) bool {
 	a := s.accounts.At(slot)
-	return a.Version == v.Version+1 && a.CreditLine == v.CreditLine && a.State == v.State
+	return a.Version == v.Version+1 && a.CreditLine == v.CreditLine && a.State == v.State && s.accounts.Cap(slot) == v.Cap
 }
 
 // checkSettings returns the account's slot, and ResultChanged if the change is allowed.
@@ -155,12 +177,13 @@ type Named struct {
 	Name   string
 	Number shard.Account
 	Account
+	Cap Cap
 }
 
 // named returns the account in a slot.
 func (s *State) named(slot int) Named {
 	id := s.accounts.Identity(slot)
-	return Named{Name: id.Name, Number: id.Number, Account: s.accounts.At(slot).Account}
+	return Named{Name: id.Name, Number: id.Number, Account: s.accounts.At(slot).Account, Cap: s.accounts.Cap(slot)}
 }
 
 // Find returns the account of a name.

@@ -278,6 +278,7 @@ func (s *State) CompletePeriod(a shard.Account, c shard.Currency, lines []Statem
 		}
 		if l.SettingsKnown = known; known {
 			then.ApplyTo(&l.After)
+			l.Cap = then.Cap
 		}
 	}
 }

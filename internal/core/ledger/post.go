@@ -70,7 +70,7 @@ func (s *State) postPlain(op Operation) (Result, bool) {
 		return Result{}, false
 	}
 	payer, payee, amount := table.At(from), table.At(to), r.amount()
-	if payer.State|payee.State != AccountOpen || payee.Lowered ||
+	if payer.State|payee.State != AccountOpen || payee.Lowered || payee.Capped ||
 		payer.Currency != r.currency() || payee.Currency != r.currency() ||
 		!payer.HasRoom(true, amount) || !payee.HasRoom(false, amount) ||
 		amount.Cmp(payer.Spendable()) > 0 {

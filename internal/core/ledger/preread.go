@@ -29,6 +29,7 @@ func (s *State) PrereadOperation(op Operation) {
 
 // PrereadChange reads what applying a change needs.
 func (s *State) PrereadChange(c Change) {
+	c = c.WithoutCap()
 	r := codec.NewReader(c)
 	r.Byte() // the kind
 	switch c.Kind() {

@@ -133,7 +133,7 @@ func (p *Replay) carryOut(rows []Row) error {
 		return errors.New("it does not follow from a split")
 	case r.Kind == RowOpen:
 		t := TransferOf(&r.Record)
-		o := Opening{Name: op.Text(), Currency: t.Currency, CreditLine: t.Amount}
+		o := Opening{Name: op.Text(), Currency: t.Currency, CreditLine: t.Amount, Cap: r.Record.Cap()}
 		if s.accounts.FindName(o.Name) != accounts.NoSlot || shard.CheckName(o.Name) != nil || t.Credit.Series() != shard.SeriesOf(shard.OwnerOf(o.Name)) {
 			return fmt.Errorf("cannot open account %s with the name %q", t.Credit, o.Name)
 		}

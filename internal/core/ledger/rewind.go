@@ -190,7 +190,7 @@ func (s *State) AccountsThen(w Rewind, rows uint64) (list []PastAccount) {
 		p.Sums = c.Sums
 		if then, known := s.SettingsBefore(c.Account, rows); known {
 			then.ApplyTo(&p.Account)
-			p.SettingsKnown = true
+			p.Cap, p.SettingsKnown = then.Cap, true
 		}
 		list = append(list, p)
 	}

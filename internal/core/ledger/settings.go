@@ -65,7 +65,10 @@ const rowKindOffset = 96
 // settingsOf reads the record of a RowSet. Version is the one that the row created.
 func settingsOf(r *Record) Settings {
 	t := TransferOf(r)
-	return Settings{Account: t.Credit, Version: uint32(t.UserData), CreditLine: t.Amount, State: AccountState(t.Code), SetsMetadata: t.Code&setsMetadata != 0}
+	return Settings{
+		Account: t.Credit, Version: uint32(t.UserData), CreditLine: t.Amount, Cap: r.Cap(),
+		State: AccountState(t.Code), SetsMetadata: t.Code&setsMetadata != 0,
+	}
 }
 
 // PastSettings are an account's settings at an earlier moment.
@@ -95,7 +98,7 @@ func (s *State) settingsAfter(a shard.Account, counts func(*Row) bool) (v PastSe
 	}
 	now := s.accounts.At(slot)
 	if now.Version == 0 {
-		return PastSettings{Settings: Settings{Account: a, CreditLine: now.CreditLine}}, true
+		return PastSettings{Settings: Settings{Account: a, CreditLine: now.CreditLine, Cap: s.accounts.Cap(slot)}}, true
 	}
 	var row Row
 	for lo, hi := uint32(0), now.Version; lo < hi; {
@@ -113,13 +116,16 @@ func (s *State) settingsAfter(a shard.Account, counts func(*Row) bool) (v PastSe
 	v.Account = a
 	if id := s.accounts.Identity(slot); v.Version == 0 && id.Name != "" {
 		s.history.Read(id.OpenedRow, &row)
-		v.CreditLine = row.Record.amount()
+		v.CreditLine, v.Cap = row.Record.amount(), row.Record.Cap()
 	}
 	return v, true
 }
 
 // ApplyTo gives a copy of an account the settings of an earlier moment.
-func (v Settings) ApplyTo(a *Account) { a.Configure(v.CreditLine, v.State, v.Version) }
+func (v Settings) ApplyTo(a *Account) {
+	a.Configure(v.CreditLine, v.State, v.Version)
+	a.Capped = v.Cap.Set
+}
 
 // useSettingsOfThen gives each line of a statement, newest first, the settings at its row.
 func (s *State) useSettingsOfThen(a shard.Account, lines []StatementLine) {
@@ -133,6 +139,6 @@ func (s *State) useSettingsOfThen(a shard.Account, lines []StatementLine) {
 			}
 		}
 		then.ApplyTo(&l.After)
-		l.SettingsKnown = true
+		l.Cap, l.SettingsKnown = then.Cap, true
 	}
 }

@@ -95,6 +95,7 @@ type StatementLine struct {
 	// SettingsKnown is false for the bank's own accounts, and while the SettingsIndex is incomplete.
 	// After then has the current credit line and state.
 	SettingsKnown bool
+	Cap           Cap        // of that time, if SettingsKnown
 	RefundOf      TransferID // the payment, if the line is of a refund
 }
 

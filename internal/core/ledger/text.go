@@ -40,6 +40,7 @@ var reasonNames = [...]string{
 	ReasonTooManyRefunds:    "too_many_refunds",
 	ReasonMoved:             "moved",
 	ReasonPeriodLocked:      "period_locked",
+	ReasonMaxBalance:        "max_balance",
 }
 
 // String returns the stable text form, for example "insufficient_funds"; "none" for ReasonNone.

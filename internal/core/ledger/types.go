@@ -55,6 +55,7 @@ const (
 	ReasonTooManyRefunds    Reason = 30 // see MaxPartialRefunds
 	ReasonMoved             Reason = 31 // a split moved the transfer to another shard: this is not its outcome
 	ReasonPeriodLocked      Reason = 32 // its effective date is in a period that is locked
+	ReasonMaxBalance        Reason = 33 // a payee's cap leaves no room
 )
 
 // Digest is the SHA-256 of an operation's parts.

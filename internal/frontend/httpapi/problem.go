@@ -116,6 +116,7 @@ var meanings = map[string]meaning{
 	string(client.ReasonTimedOut):          {422, "The transfer timed out and was aborted", appliedNo, retryNew},
 	string(client.ReasonBadCurrency):       {422, "An account has a different currency", appliedNo, retryNew},
 	string(client.ReasonNoDebits):          {422, "The account does not allow outgoing payments", appliedNo, retryNew},
+	string(client.ReasonMaxBalance):        {422, "The payee would exceed its maximum balance", appliedNo, retryNew},
 	string(client.ReasonNoCredits):         {422, "The account does not allow incoming payments", appliedNo, retryNew},
 	string(client.ReasonBadParts):          {422, "The parts cannot be combined in one transfer", appliedNo, retryNew},
 	string(client.ReasonTooManyShards):     {422, "A transfer over more than two clusters needs a finished upgrade", appliedNo, retryNew},

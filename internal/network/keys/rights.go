@@ -17,12 +17,14 @@ const (
 	// Refund also refunds payments, and moves money in no other way. Transfer and Accounts allow refunds
 	// too, but do not include it: earlier releases reject a token that lists it.
 	Refund Rights = 1<<4 | Read
+	// Support also releases holds and freezes accounts. Like Refund, no other right includes it.
+	Support Rights = 1<<5 | Read
 )
 
 var rightNames = []struct {
 	name string
 	Rights
-}{{"read", Read}, {"refund", Refund}, {"transfer", Transfer}, {"accounts", Accounts}, {"operate", Operate}}
+}{{"read", Read}, {"refund", Refund}, {"support", Support}, {"transfer", Transfer}, {"accounts", Accounts}, {"operate", Operate}}
 
 // ParseRights reads names of rights.
 func ParseRights(names ...string) (Rights, error) {
@@ -35,7 +37,7 @@ next:
 				continue next
 			}
 		}
-		return 0, fmt.Errorf("unknown right %q: valid rights are read, refund, transfer, accounts and operate", name)
+		return 0, fmt.Errorf("unknown right %q: valid rights are read, refund, support, transfer, accounts and operate", name)
 	}
 	return all, nil
 }

@@ -192,6 +192,7 @@ func (r *openRequest) describePayments(operation string, records []ledger.Record
 var changeNames = map[ledger.ChangeKind]string{
 	ledger.ChangeOpen: "open_account", ledger.ChangeOpenWithMetadata: "open_account",
 	ledger.ChangeSet: "set_account", ledger.ChangeSetWithMetadata: "set_account",
+	ledger.ChangeCap: "set_account", ledger.ChangeFreeze: "freeze_account",
 	ledger.ChangeErase: "erase_text", ledger.ChangeEraseMetadata: "erase_metadata",
 	ledger.ChangeRevoke: "revoke_token", ledger.ChangeLevel: "finish_upgrade", ledger.ChangeRefuse: "refuse_id",
 	ledger.ChangeBackup: "record_backup", ledger.ChangeBackupCut: "record_backup", ledger.ChangeName: "record_name",
@@ -209,7 +210,7 @@ var chartNames = map[ledger.ChartKind]string{
 func (r *openRequest) describeChanges(changes []ledger.Change) {
 	var names []string
 	for i, c := range changes {
-		name := cmp.Or(changeNames[c.Kind()], "change")
+		name := cmp.Or(changeNames[c.WithoutCap().Kind()], "change")
 		if e, _, ok := c.ChartEntry(); ok {
 			name = cmp.Or(chartNames[e.Kind], "change")
 		}

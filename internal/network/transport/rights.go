@@ -65,6 +65,9 @@ var rights = map[any]keys.Rights{
 
 	ledger.ChangeChart: keys.Accounts, // but see changeRight
 
+	ledger.ChangeCap:    keys.Accounts,
+	ledger.ChangeFreeze: keys.Support, // or keys.Accounts
+
 	ledger.ChangeRefuse:          keys.Transfer,
 	ledger.ChangeOpen:            keys.Accounts,
 	ledger.ChangeSet:             keys.Accounts,
@@ -103,12 +106,19 @@ func operationRight(held keys.Rights, op ledger.Operation) (need keys.Rights, wh
 		return keys.Accounts, " with an effective date"
 	case op.IsCompanyRefund():
 		return keys.Accounts, " that refunds a part between company accounts"
+	case releases(op) && held.Allow(keys.Support):
+		return keys.Support, ""
 	case refund && held.Allow(keys.Refund): // the leader checks its accounts; see Restrict
 		return keys.Refund, ""
 	case slices.ContainsFunc(op, func(r ledger.Record) bool { return r.Accounts()[0].OfBank() }): // that makes money
 		return keys.Accounts, " from a company account"
 	}
 	return keys.Transfer, ""
+}
+
+// releases reports whether an operation does nothing but release a hold.
+func releases(op ledger.Operation) bool {
+	return len(op) == 1 && ledger.TransferOf(&op[0]).Kind == ledger.KindRelease
 }
 
 // operationsRight returns operationRight of the first operation that the holder may not send, if there is one.
@@ -119,7 +129,8 @@ func operationsRight(held keys.Rights, records []ledger.Record) (need keys.Right
 	for len(records) > 0 {
 		var op ledger.Operation
 		op, records = ledger.First(records)
-		if need, what := operationRight(held, op); !held.Allow(need) {
+		need, what = operationRight(held, op)
+		if !held.Allow(need) {
 			return need, what
 		}
 	}
@@ -174,6 +185,9 @@ func rightFor(held keys.Rights, m wire.Message) (need keys.Rights, what string, 
 			}
 			if e, _, _ := c.ChartEntry(); e.Kind == ledger.ChartOffset && held.Allow(keys.Operate) {
 				one = keys.Operate // finishing an upgrade records the offsets of earlier closes
+			}
+			if one == keys.Support && held.Allow(keys.Accounts) {
+				one = keys.Accounts
 			}
 			// A request may also carry earlier entries that a cluster lacks. Refusal names the highest right.
 			if e, _, ok := c.ChartEntry(); ok && !held.Allow(one) && what != chartChanges[ledger.ChartReopen] {

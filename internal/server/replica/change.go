@@ -19,7 +19,8 @@ func (r *Replica) change(c call, m *wire.ChangeRequest) {
 			r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("change %d: %v", i, err))
 			return
 		}
-		opens = opens || change.Kind() == ledger.ChangeOpen || change.Kind() == ledger.ChangeOpenWithMetadata
+		kind := change.WithoutCap().Kind()
+		opens = opens || kind == ledger.ChangeOpen || kind == ledger.ChangeOpenWithMetadata
 		level = max(level, change.Level())
 		if id, _, ok := change.Refused(); ok {
 			refused = append(refused, id)

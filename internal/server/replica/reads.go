@@ -114,6 +114,7 @@ func (r *Replica) serveReads() {
 // accountView is what a read shows: accounts as of an applied index.
 type accountView struct {
 	balances []wire.Balance
+	caps     []byte // see wire.AppendCap
 	applied  uint64
 	first    map[shard.Account]int // of a strong read: where each account stands first
 }
@@ -188,6 +189,7 @@ func (v *accountView) finish(o *ledger.Outcome) {
 func (r *Replica) answerView(c call, v accountView) {
 	reply, s := r.answers.ok(c), r.Group.Status()
 	reply.Balances, reply.Applied, reply.Term, reply.Role = v.balances, v.applied, s.Term, uint8(s.Role)
+	reply.Body = v.caps
 }
 
 func (r *Replica) viewOf(accounts []shard.Account) accountView {
@@ -198,6 +200,9 @@ func (r *Replica) viewOf(accounts []shard.Account) accountView {
 		v.balances[i] = wire.Balance{
 			Account: a, Exists: ok, Currency: acc.Currency, State: acc.State, Version: acc.Version,
 			Sums: acc.Sums, CreditLine: acc.CreditLine,
+		}
+		if acc.Capped {
+			v.caps = wire.AppendCap(v.caps, i, r.state.CapOf(a))
 		}
 	}
 	return v

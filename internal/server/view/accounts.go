@@ -19,6 +19,7 @@ func accountOf(n *ledger.Named) api.Account {
 		Account: n.Number.String(), Name: n.Name, Currency: a.Currency.String(), State: stateOf(a.State), Version: a.Version,
 		Balance: a.Balance().String(), Available: availableOf(a), Held: a.Held.String(),
 		PendingIn: a.CreditsPending.String(), PendingOut: a.DebitsPending.String(), CreditLine: a.CreditLine.String(),
+		MaxBalance: n.Cap.String(),
 	}
 }
 
@@ -67,7 +68,10 @@ func (v *View) Closing(m *wire.QueryRequest) (*api.Accounts, error) {
 	out := &api.Accounts{Accounts: []api.Account{}}
 	for i := range list {
 		a := accountOf(&list[i])
-		out.Accounts = append(out.Accounts, api.Account{Account: a.Account, Name: a.Name, Currency: a.Currency, State: a.State, Balance: a.Balance, CreditLine: a.CreditLine})
+		out.Accounts = append(out.Accounts, api.Account{
+			Account: a.Account, Name: a.Name, Currency: a.Currency, State: a.State, Balance: a.Balance,
+			CreditLine: a.CreditLine, MaxBalance: a.MaxBalance,
+		})
 	}
 	if next != nil {
 		out.NextRank = v.State.ClosingRank(next.Slot)
@@ -117,7 +121,7 @@ func (v *View) named(m *wire.QueryRequest) []ledger.Named {
 	}
 	for _, number := range slices.Compact(slices.Sorted(slices.Values(m.Accounts))) {
 		for _, a := range v.State.Parts(number) {
-			list = append(list, ledger.Named{Name: v.State.NameOf(number), Number: number, Account: a})
+			list = append(list, ledger.Named{Name: v.State.NameOf(number), Number: number, Account: a, Cap: v.State.CapOf(number)})
 		}
 	}
 	return list
@@ -181,10 +185,13 @@ func (v *View) accountChange(a shard.Account, version uint32) (out api.AccountCh
 func changeOf(c *ledger.AccountChange, version uint32) api.AccountChange {
 	out := api.AccountChange{
 		Version: version, TimeNs: c.TimeNs, Changed: []string{},
-		CreditLine: public.Amount(c.CreditLine), State: stateOf(c.State),
+		CreditLine: public.Amount(c.CreditLine), State: stateOf(c.State), MaxBalance: c.Cap.String(),
 	}
 	if version > 0 && c.CreditLine != c.Before.CreditLine {
 		out.Changed = append(out.Changed, "credit_line")
+	}
+	if version > 0 && c.Cap != c.Before.Cap {
+		out.Changed = append(out.Changed, "max_balance")
 	}
 	if c.State != c.Before.State {
 		out.Changed = append(out.Changed, "state")

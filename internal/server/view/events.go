@@ -151,7 +151,7 @@ func (v *View) accountEvent(row *ledger.Row) (e api.Event, indexed bool) {
 		e.Account.Change, indexed = v.accountChange(a, version)
 		return e, indexed
 	case row.Kind == ledger.RowOpen: // the account has moved since, but this row says it all
-		opening := ledger.AccountChange{Settings: ledger.Settings{CreditLine: row.Record.Amount()}, TimeNs: row.TimeNs}
+		opening := ledger.AccountChange{Settings: ledger.Settings{CreditLine: row.Record.Amount(), Cap: row.Record.Cap()}, TimeNs: row.TimeNs}
 		e.Account.Name, e.Account.Change = v.State.TextOf(row), changeOf(&opening, 0)
 	default:
 		e.Account.Moved, e.Account.Change = true, api.AccountChange{Version: version}

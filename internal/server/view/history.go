@@ -216,6 +216,7 @@ func historyLine(rows rowSource, l *ledger.StatementLine) api.HistoryLine {
 	out.Index, out.Term = row.Index, raftgroup.Elections(row.Term)
 	out.Balance, out.Available = l.After.Balance().String(), availableOf(&l.After)
 	if l.SettingsKnown {
+		out.MaxBalance = l.Cap.String()
 		out.CreditLine, out.State = l.After.CreditLine.String(), ledger.AccountStateName(l.After.State)
 	}
 	if l.Opening {

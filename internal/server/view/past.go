@@ -108,6 +108,7 @@ func (v *View) PastAccounts(m *wire.QueryRequest) (*Scan, error) {
 			a := accountOf(&then.Named)
 			if !then.SettingsKnown && !then.Bank {
 				a.CreditLine, a.State = "", ""
+				a.MaxBalance = ""
 			}
 			out.Accounts = append(out.Accounts, a)
 		}
