@@ -31,7 +31,7 @@ func (x *indexer) addChunk(s *segment, a *ledger.Archive) {
 	// not be counted again after the repair.
 	defer func() {
 		if done > 0 {
-			s.totals.flushBank()
+			s.flush()
 			s.end = progress{rows: start + uint64(done), last: fingerprint(x.raw[(done-1)*ledger.RowSize:])}
 		}
 	}()
@@ -95,14 +95,14 @@ func isListed(kind ledger.RowKind, state ledger.TransferState) bool {
 func (x *indexer) post(s *segment, row uint64, hold bool) {
 	switch {
 	case hold:
-		s.post(newTerm(holdList, 0), row)
+		s.queue(newTerm(holdList, 0), row)
 	case row >= s.markedEnd:
-		s.post(newTerm(paymentList, 0), row)
+		s.queue(newTerm(paymentList, 0), row)
 		s.markedEnd = row + markRows
 	}
 	if r := &x.op[0]; len(x.op) == 1 {
-		s.post(accountTerm(r.Debit()), row)
-		s.post(accountTerm(r.Credit()), row)
+		s.queue(accountTerm(r.Debit()), row)
+		s.queue(accountTerm(r.Credit()), row)
 		return
 	}
 	x.parties = x.parties[:0]
@@ -111,15 +111,15 @@ func (x *indexer) post(s *segment, row uint64, hold bool) {
 		for _, a := range [2]shard.Account{parts[i].Debit(), parts[i].Credit()} {
 			if !slices.Contains(x.parties, a) {
 				x.parties = append(x.parties, a)
-				s.post(accountTerm(a), row)
+				s.queue(accountTerm(a), row)
 			}
 		}
 	}
 	// A word that the text repeats is posted again, which costs less than looking for repetitions.
 	x.text = x.op.AppendText(x.text[:0])
-	x.hashes = x.notes.read(string(x.text)).appendHashes(x.hashes[:0])
+	x.hashes = x.notes.read(x.text).appendHashes(x.hashes[:0])
 	for _, hash := range x.hashes {
-		s.post(wordTerm(hash), row)
+		s.queue(wordTerm(hash), row)
 	}
 }
 

@@ -30,7 +30,7 @@ func newMatcher(q *api.SearchQuery, named []uint64) *matcher {
 		}
 	}
 	for key, value := range q.Metadata {
-		m.hashes = append(m.hashes, hashPair(pair{key, value}))
+		m.hashes = append(m.hashes, hashPair(pair{[]byte(key), []byte(value)}))
 	}
 	slices.Sort(m.hashes)
 	m.hashes = slices.Compact(m.hashes)
@@ -73,24 +73,24 @@ func (m *matcher) match(a *ledger.Archive, position uint64) (found view.Match, o
 	if !m.readsText() {
 		return found, true
 	}
-	n := m.notes.read(found.Operation.Text())
+	n := m.notes.read(found.Operation.AppendText(nil))
 	for key, value := range q.Metadata {
-		if !slices.Contains(n.metadata, pair{key, value}) {
+		if !n.hasPair(key, value) {
 			return found, false
 		}
 	}
-	if m.reference != nil && !m.reference.matches(n.reference) {
+	if m.reference != nil && !m.reference.matches(string(n.reference)) {
 		return found, false
 	}
 	if m.text == nil || slices.Contains(m.named, position) {
 		return found, true
 	}
-	texts := []string{n.reference}
+	texts := []string{string(n.reference)}
 	for _, p := range n.metadata {
-		texts = append(texts, p.value)
+		texts = append(texts, string(p.value))
 	}
 	found.ByID = !m.text.matches(texts...)
-	return found, !found.ByID || m.text.matches(append(texts, n.id)...)
+	return found, !found.ByID || m.text.matches(append(texts, string(n.id))...)
 }
 
 // matchParts reports whether one part passes all filters on accounts. It must be the same part, or

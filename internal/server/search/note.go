@@ -1,81 +1,57 @@
 package search
 
-import (
-	"bytes"
-
-	"github.com/go-json-experiment/json/jsontext"
-)
+import "slices"
 
 // note is the searchable content of a payment's text, which package client writes as JSON.
 type note struct {
-	id, reference string
+	id, reference []byte
 	metadata      []pair
 }
 
-type pair struct{ key, value string }
+type pair struct{ key, value []byte }
 
-// noteReader reads notes and reuses its memory. It works with tokens, because every replica parses
-// every note, and reflection takes several times as long.
+// noteReader reads notes and reuses its memory.
 type noteReader struct {
-	input   bytes.Buffer
-	decoder jsontext.Decoder
-	note    note
+	json jsonScanner
+	note note
 }
 
 // read parses a text. As in client.ParseNote, a text that is not a note is a reference. The result
-// is valid until the next call.
-func (r *noteReader) read(text string) *note {
+// refers to the text, and is valid until the next call.
+func (r *noteReader) read(text []byte) *note {
 	r.note = note{metadata: r.note.metadata[:0]}
-	if text == "" {
-		return &r.note
-	}
-	r.input.Reset()
-	r.input.WriteString(text)
-	r.decoder.Reset(&r.input, jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
-	if !r.object(r.field) || r.decoder.InputOffset() != int64(len(text)) {
-		r.note = note{reference: text}
+	r.json.reset(text)
+	if !r.json.object(r.field) || !r.json.atEnd() {
+		r.note = note{reference: text, metadata: r.note.metadata[:0]}
 	}
 	return &r.note
 }
 
-// object reads a JSON object, and calls member to read the value of each name.
-func (r *noteReader) object(member func(name string) bool) bool {
-	if t, err := r.decoder.ReadToken(); err != nil || t.Kind() != '{' {
-		return false
-	}
-	for {
-		t, err := r.decoder.ReadToken()
-		if err != nil || t.Kind() == '}' {
-			return err == nil
-		}
-		if !member(t.String()) {
-			return false
-		}
-	}
-}
-
-func (r *noteReader) field(name string) bool {
-	switch name {
+func (r *noteReader) field(name []byte) (ok bool) {
+	switch string(name) {
 	case "id":
-		return r.text(&r.note.id)
+		r.note.id, ok = r.json.text()
 	case "reference":
-		return r.text(&r.note.reference)
+		r.note.reference, ok = r.json.text()
 	case "metadata":
-		return r.object(func(key string) bool {
-			r.note.metadata = append(r.note.metadata, pair{key: key})
-			return r.text(&r.note.metadata[len(r.note.metadata)-1].value)
-		})
+		ok = r.json.object(r.pair)
+	default:
+		ok = r.json.skipValue()
 	}
-	return r.decoder.SkipValue() == nil
+	return ok
 }
 
-func (r *noteReader) text(into *string) bool {
-	t, err := r.decoder.ReadToken()
-	if err != nil || t.Kind() != '"' {
-		return false
-	}
-	*into = t.String()
-	return true
+func (r *noteReader) pair(key []byte) bool {
+	value, ok := r.json.text()
+	r.note.metadata = append(r.note.metadata, pair{key, value})
+	return ok
+}
+
+// hasPair reports whether the metadata has a key with a value.
+func (n *note) hasPair(key, value string) bool {
+	return slices.ContainsFunc(n.metadata, func(p pair) bool {
+		return string(p.key) == key && string(p.value) == value
+	})
 }
 
 // appendHashes appends the hashes of all words and metadata pairs.

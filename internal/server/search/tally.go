@@ -59,8 +59,9 @@ type tallyScope struct {
 
 // tallies are the totals of a segment.
 type tallies struct {
-	series []tallyLog // with the bank's under 0
-	bytes  int        // of all logs
+	series []tallyLog   // with the bank's under 0
+	bytes  int          // of all logs
+	queued []keyedTally // not yet in the logs
 	// bank adds up consecutive payments in bankScope until flushBank. It is unused if that is zero.
 	bank      tally
 	bankScope tallyScope
@@ -110,7 +111,7 @@ func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeper shard.ID,
 		if r.Credit().Series() != 0 && a.Has(r.Credit()) {
 			var share tally
 			share.addPaid(r.Amount())
-			t.add(tallyKey{r.Credit(), 0, tallyScope{quarter, r.Currency(), 0}}, &share)
+			t.queue(tallyKey{r.Credit(), 0, tallyScope{quarter, r.Currency(), 0}}, &share)
 		}
 		return
 	}
@@ -130,7 +131,7 @@ func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeper shard.ID,
 			}
 			currency := parts[i].Currency()
 			if account.Series() != 0 && a.Has(account) {
-				t.add(tallyKey{account, 0, tallyScope{quarter, currency, 0}}, &share)
+				t.queue(tallyKey{account, 0, tallyScope{quarter, currency, 0}}, &share)
 			}
 			if keeper == 0 {
 				continue
@@ -165,7 +166,7 @@ func (t *tallies) addCompanyPart(p *ledger.Record, scope tallyScope, a *ledger.A
 	}
 	if customer.Series() != 0 && a.Has(customer) {
 		key.account, key.keeper = customer, 0
-		t.add(key, &share)
+		t.queue(key, &share)
 	}
 }
 

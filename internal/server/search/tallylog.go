@@ -113,17 +113,13 @@ func decodeTallies(series uint32, data []byte, each func(tallyKey, *tally)) {
 
 // merged returns a new log with one tally for each key, so that a busy account's totals stay short.
 func (l *tallyLog) merged(series uint32) tallyLog {
-	type keyed struct {
-		key tallyKey
-		sum tally
-	}
-	var all []keyed
+	var all []keyedTally
 	index, last := map[tallyKey]int{}, -1
 	decodeTallies(series, l.data, func(key tallyKey, t *tally) {
 		if last < 0 || all[last].key != key {
 			var known bool
 			if last, known = index[key]; !known {
-				last, index[key], all = len(all), len(all), append(all, keyed{key: key})
+				last, index[key], all = len(all), len(all), append(all, keyedTally{key: key})
 			}
 		}
 		all[last].sum.add(t)

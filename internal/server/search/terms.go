@@ -61,7 +61,7 @@ const (
 )
 
 // hashWord is FNV-1a. The hashes are stored, so they must not depend on the process.
-func hashWord(text string) uint64 {
+func hashWord[T string | []byte](text T) uint64 {
 	hash := uint64(fnvBasis)
 	for i := range len(text) {
 		hash = (hash ^ uint64(text[i])) * fnvPrime

@@ -160,7 +160,7 @@ func grams(text string, n int) iter.Seq[string] {
 
 // appendIndexed appends the hashes under which a text is indexed. Every replica does this for every
 // payment, so it reads ASCII in one pass, which is several times as fast as appendWordHashes.
-func appendIndexed(hashes []uint64, text string) []uint64 {
+func appendIndexed(hashes []uint64, text []byte) []uint64 {
 	before := len(hashes)
 	for i := 0; i < len(text); i++ {
 		hash, start := uint64(fnvBasis), i
@@ -168,7 +168,7 @@ func appendIndexed(hashes []uint64, text string) []uint64 {
 			hash = (hash ^ uint64(foldedASCII[text[i]])) * fnvPrime
 		}
 		if i < len(text) && text[i] >= utf8.RuneSelf {
-			return appendWordHashes(hashes[:before], text)
+			return appendWordHashes(hashes[:before], string(text))
 		}
 		if i > start {
 			hashes = append(hashes, hash)

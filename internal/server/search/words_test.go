@@ -13,7 +13,7 @@ import (
 // indexedUnder reports whether the index proposes a text for a query.
 func indexedUnder(text, query string) bool {
 	recent := newSegment(progress{})
-	for _, hash := range appendIndexed(nil, text) {
+	for _, hash := range appendIndexed(nil, []byte(text)) {
 		recent.post(wordTerm(hash), 0)
 	}
 	l := lookup{&snapshot{rows: 1}, []*segment{recent}, time.Now().Add(time.Hour)}
@@ -100,7 +100,7 @@ func FuzzMatchesAreIndexed(f *testing.F) {
 	f.Add("O'Brien 555-0143 INV000123", "5550143 inv-000123 obrien")
 	f.Add("\xff\u0301a ก่", "ก")
 	f.Fuzz(func(t *testing.T, text, query string) {
-		if got, want := appendIndexed(nil, text), appendWordHashes(nil, text); !slices.Equal(got, want) {
+		if got, want := appendIndexed(nil, []byte(text)), appendWordHashes(nil, text); !slices.Equal(got, want) {
 			t.Errorf("%q has the hashes %x, want %x", text, got, want)
 		}
 		if query != "" && newPattern(query).matches(text) && !indexedUnder(text, query) {
@@ -114,10 +114,10 @@ func FuzzNoteIsReadAsTheClientReadsIt(f *testing.F) {
 	f.Add("", "{", "", "")
 	f.Fuzz(func(t *testing.T, id, reference, key, value string) {
 		var r noteReader
-		r.read(reference) // any text must be safe, and leave nothing behind
+		r.read([]byte(reference)) // any text must be safe, and leave nothing behind
 		text, _ := json.Marshal(client.Note{ID: id, Reference: reference, Date: "2026-12-21", Metadata: map[string]string{key: value}, HoldSeconds: 1})
-		got, want := r.read(string(text)), client.ParseNote(string(text))
-		if got.id != want.ID || got.reference != want.Reference || len(got.metadata) != 1 || want.Metadata[got.metadata[0].key] != got.metadata[0].value {
+		got, want := r.read(text), client.ParseNote(string(text))
+		if string(got.id) != want.ID || string(got.reference) != want.Reference || len(got.metadata) != 1 || want.Metadata[string(got.metadata[0].key)] != string(got.metadata[0].value) {
 			t.Errorf("%s was read as %+v", text, got)
 		}
 	})
