@@ -119,6 +119,11 @@ small reach fork.pml
 small pass refuse.pml
 small fail refuse.pml -DBUG_NOSETTLE
 small fail refuse.pml -DBUG_PRECHECK
+small pass force.pml
+small fail force.pml -DBUG_RESERVED
+small fail force.pml -DBUG_ABORT
+small fail force.pml -DBUG_LATEHOLD
+small fail force.pml -DBUG_KEEPS
 small pass refuse_debit.pml -DFIXED
 small fail refuse_debit.pml
 small pass justify.pml

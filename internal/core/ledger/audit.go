@@ -283,7 +283,7 @@ func (a *Archive) Snapshot(c Cut, count *Count) Snapshot {
 	var r Row
 	for i := c.Rows; i < count.Rows; i++ {
 		a.Read(i, &r)
-		if r.State != Committed || r.Kind != RowIntra && r.Kind != RowCommit || r.Record.kind() == KindText || r.Record.IsRefundLink() {
+		if r.State != Committed || r.Kind != RowIntra && r.Kind != RowCommit || r.Record.kind() == KindText || r.Record.isLink() {
 			continue
 		}
 		contained := r.Kind == RowCommit && r.Epoch < c.Number

@@ -54,6 +54,9 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	if locked {
 		return s.refuse(op, digest, refusal{reason: ReasonPeriodLocked})
 	}
+	if no.reason == ReasonNone {
+		no = s.frozenCapture(op, postings)
+	}
 	if payment, ok := op.RefundOf(); ok {
 		if s.marks.Level < LevelFacts {
 			return Result{Code: ResultNoEffect, Reason: ReasonBadFlags}
@@ -83,6 +86,7 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	}
 	result := s.post(op, postings, s.audit.epoch)
 	s.endIfEmptied(postings)
+	s.lowerLinkedHold(op)
 	return result
 }
 

@@ -100,6 +100,7 @@ func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 	v.textElsewhere = last.textElsewhere
 	result := s.conclude(&v, Committed, ReasonNone, epoch)
 	s.endIfEmptied(v.postings)
+	s.lowerLinkedHold(v.op)
 	return result
 }
 

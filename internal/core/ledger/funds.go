@@ -11,6 +11,8 @@ type Funds struct {
 	limit   Cap    // if it applies to the operation
 	all     bool   // the operation takes whatever there is
 	rest    Amount // of the hold, less what was reserved
+	// lowered says that a forced capture has committed, and may have freed held money.
+	lowered bool
 }
 
 // FundsFor returns the funds of an account for an operation.
@@ -35,6 +37,9 @@ func (s *State) FundsFor(op Operation, a shard.Account) Funds {
 func (f *Funds) Finish(op Operation, end TransferState) {
 	e := op.net(f.number)
 	f.account.Finish(e.debit, e.amount, end == Committed)
+	if _, linked := op.HoldLink(); linked && end == Committed && op[0].Debit() == f.number && !f.account.Held.IsZero() {
+		f.lowered = true
+	}
 	if e.captured != (Amount{}) && end != Committed && e.holdRow == f.need.holdRow {
 		f.rest = f.rest.MustAdd(e.captured) // it is free again
 	}
@@ -46,6 +51,9 @@ func (f *Funds) Finish(op Operation, end TransferState) {
 // Short reports whether the operation lacks funds, or room below the cap. One that ends a hold
 // lacks neither.
 func (f *Funds) Short() bool {
+	if f.lowered {
+		return false // the operation is decided again, with the hold as it is by then
+	}
 	if f.need.exceeds(f.limit, &f.account.Sums) {
 		return true
 	}

@@ -46,6 +46,7 @@ const (
 	KindExtend   Kind = 6 // holdend.go
 
 	KindCompanyRefund Kind = 7 // companyrefund.go
+	KindHoldLink      Kind = 8 // holdlink.go
 )
 
 // transfers reports whether the kind moves an amount from one balance to another.
@@ -72,6 +73,7 @@ var kinds = [...]rules{
 	KindExtend:   {check: checkExtend, alone: true, level: LevelFacts},
 
 	KindCompanyRefund: {check: checkTransfer, level: LevelCorrections},
+	KindHoldLink:      {check: checkMisplacedLink, level: LevelCorrections},
 }
 
 // ID returns the operation's id.
@@ -118,8 +120,8 @@ func (r *Record) Touches(a shard.Account) bool {
 }
 
 // Operation is what one id stands for: 1 to MaxParts parts that happen together or not at all, then
-// the link if it is a refund, then text. All records but the last are flagged as linked. Each part
-// has the id.
+// the link of a refund or a forced capture, then text. All records but the last are flagged as
+// linked. Each part has the id.
 type Operation []Record
 
 // MaxParts is the most parts of an operation, not counting a link or text.
@@ -146,15 +148,15 @@ func Operations(records []Record) int {
 // ID returns the operation's id.
 func (o Operation) ID() TransferID { return o[0].ID() }
 
-// Parts returns the records that name accounts and amounts: all but a refund's link and the text.
+// Parts returns the records that name accounts and amounts: all but a link and the text.
 func (o Operation) Parts() Operation {
-	if o = o.WithoutText(); len(o) > 1 && o[len(o)-1].IsRefundLink() {
+	if o = o.WithoutText(); len(o) > 1 && o[len(o)-1].isLink() {
 		return o[:len(o)-1]
 	}
 	return o
 }
 
-// WithoutText returns the records that the digest covers: the parts, and a refund's link.
+// WithoutText returns the records that the digest covers: the parts, and a link.
 func (o Operation) WithoutText() Operation {
 	n := len(o)
 	for n > 1 && o[n-1].kind() == KindText {
@@ -232,7 +234,7 @@ func Check(op Operation) Reason {
 			}
 			continue
 		case i == len(parts): // the link
-			if reason := checkRefund(parts, r, textFrom < len(op)); reason != ReasonNone {
+			if reason := checkLink(parts, r, textFrom < len(op)); reason != ReasonNone {
 				return reason
 			}
 			continue

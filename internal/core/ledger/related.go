@@ -18,7 +18,7 @@ type HoldPlace struct {
 // Subjects selects operations, whatever their outcome.
 type Subjects struct {
 	Accounts map[shard.Account]bool // those that name any of them
-	Payments map[TransferID]bool    // their refunds
+	Payments map[TransferID]bool    // their refunds; for the id of a hold, its forced captures
 	Holds    map[HoldPlace]bool     // their captures
 }
 
@@ -65,6 +65,9 @@ func (q *Subjects) selects(op Operation) (selected, leads bool) {
 	payment, refund := op.RefundOf()
 	if refund && q.Payments[payment] {
 		return true, false
+	}
+	if link, ok := op.HoldLink(); ok && q.Payments[link.Hold] {
+		return true, true
 	}
 	for i := range parts {
 		if p := &parts[i]; p.kind() == KindCapture && q.Holds[HoldPlace{p.Debit(), p.data() - 1}] {

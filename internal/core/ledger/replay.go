@@ -157,6 +157,8 @@ func (p *Replay) carryOut(rows []Row) error {
 		s.endErasing()
 	case r.Kind == RowHoldEnd:
 		s.endHold(&r.Record, TransferOf(&r.Record).Code == endHasExpiry)
+	case r.Kind == RowHoldLowered:
+		s.lowerHold(op.ID(), r.Record.amount(), int64(r.Record.data()))
 	case r.Kind == RowExtend:
 		s.extendHold(&r.Record, noExpiry) // as in submit
 	case r.Kind == RowCommit || r.Kind == RowAbort:
@@ -324,6 +326,7 @@ func (p *Replay) End(number uint32, endings []Ending) error {
 		op, epoch := p.operation(&s.prepared.nodes[at]), s.prepared.nodes[at].epoch
 		if e.Commit {
 			p.conclude(at, op, &Row{State: Committed, Epoch: e.Epoch, CommitNs: e.CommitNs, TextElsewhere: p.unconfirmed(op, e.CommitNs)})
+			s.lowerLinkedHold(op)
 		} else {
 			p.conclude(at, op, &Row{State: None, Reason: ReasonRestored, Epoch: epoch})
 		}
@@ -339,6 +342,7 @@ func (p *Replay) End(number uint32, endings []Ending) error {
 		if err := p.again(l); err != nil {
 			return err
 		}
+		s.lowerLinkedHold(l.Operation)
 	}
 	s.item++
 	s.audit.cuts = []Cut{{Number: number, Stage: StageReleased, Index: s.index, Term: s.term, Item: s.item, Rows: s.history.Len()}}

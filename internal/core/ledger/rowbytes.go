@@ -126,7 +126,7 @@ func (r *Row) Decode(b []byte) error {
 	switch {
 	case r.Kind < RowGenesis:
 		return errRow
-	case r.Kind > RowChart:
+	case int(r.Kind) >= len(rowKindNames):
 		return unknownKind("row kind", uint8(r.Kind))
 	case flags&rowTextElsewhere != 0 && r.Kind != RowCommit, flags&rowRefundKey != 0 && !(*Record)(b).IsRefundLink():
 		return unknownKind("row flags", flags)

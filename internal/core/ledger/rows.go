@@ -64,7 +64,7 @@ func (r *Row) result() Result {
 // Outcome reports whether the row holds the final outcome of an id. For a hold, that is its end.
 func (r *Row) Outcome() bool {
 	switch r.Kind {
-	case RowGenesis, RowHold, RowOpen, RowSet, RowErase, RowExtend, RowSplit, RowHandover, RowMoved, RowName, RowAncestor, RowChart:
+	case RowGenesis, RowHold, RowHoldLowered, RowOpen, RowSet, RowErase, RowExtend, RowSplit, RowHandover, RowMoved, RowName, RowAncestor, RowChart:
 		return false
 	case RowIntra, RowPrepare, RowCommit, RowAbort, RowTombstone, RowHoldEnd:
 	}
@@ -78,7 +78,7 @@ func (r *Row) moves() bool {
 		return r.State == Committed
 	case RowPrepare:
 		return r.State == Prepared
-	case RowCommit, RowAbort, RowHold, RowHoldEnd, RowOpen, RowMoved:
+	case RowCommit, RowAbort, RowHold, RowHoldLowered, RowHoldEnd, RowOpen, RowMoved:
 		return true
 	case RowGenesis, RowTombstone, RowSet, RowErase, RowExtend, RowSplit, RowHandover, RowName, RowAncestor, RowChart:
 	}
@@ -218,7 +218,7 @@ func (s *State) TextOf(r *Row) string {
 // firstRow returns the first row that this shard wrote for the operation of a row. The operation's
 // other parts and its text follow it.
 func (s *State) firstRow(r *Row) *Row {
-	for r.Later || r.Kind == RowCommit || r.Kind == RowAbort || r.Kind == RowHoldEnd || r.Kind == RowExtend || r.Kind == RowTombstone && r.Prev != 0 {
+	for r.Later || r.Kind == RowCommit || r.Kind == RowAbort || r.Kind == RowHoldEnd || r.Kind == RowHoldLowered || r.Kind == RowExtend || r.Kind == RowTombstone && r.Prev != 0 {
 		before := r.Position - 1
 		if !r.Later {
 			before = r.Prev - 1

@@ -76,7 +76,7 @@ func sumsBefore(s Sums, r *Row, e *effect) (Sums, bool) {
 		give(pending, e.amount)
 	case RowHold:
 		take(&s.Held, r.Record.amount())
-	case RowHoldEnd:
+	case RowHoldEnd, RowHoldLowered:
 		give(&s.Held, r.Record.amount())
 	case RowGenesis, RowTombstone, RowOpen, RowSet, RowErase, RowExtend, RowSplit, RowHandover, RowMoved, RowName, RowAncestor, RowChart:
 		ok = false
@@ -103,7 +103,7 @@ type StatementLine struct {
 func (l *StatementLine) describe(op Operation, e effect) {
 	whole := e
 	whole.move(true, e.captured.WideAdd(e.held))
-	if l.Row.Kind == RowHoldEnd {
+	if l.Row.Kind == RowHoldEnd || l.Row.Kind == RowHoldLowered {
 		whole = effect{amount: l.Row.Record.amount()}
 	}
 	l.Parts, l.Debit, l.Amount = op.Parts(), whole.debit, whole.amount

@@ -302,6 +302,8 @@ const (
 	RowName     // one of the bank's own accounts gets its name (banknames.go)
 	RowAncestor // a restore took the rows of one shard from another bank (ancestors.go)
 	RowChart    // an entry of the chart (chartrows.go)
+
+	RowHoldLowered // a forced capture has lowered a hold (forcedcapture.go)
 )
 
 // Row is one line of history: a record of an operation, or a state change of one. An operation of several records has as many rows, which follow each

@@ -169,6 +169,12 @@ func (r *Replica) query(c call, m *wire.QueryRequest) {
 				}
 				return
 			}
+			if captures := forcedCapturesFor(r.state, m); len(captures) > 0 {
+				if r.roomToSettle(c) {
+					r.settleForRead(c, captures, func(*txn.Settlement) { answer() })
+				}
+				return
+			}
 			if m.Kind != wire.QueryStatement || m.Cursor != "" {
 				answer()
 				return

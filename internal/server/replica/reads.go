@@ -117,6 +117,7 @@ type accountView struct {
 	caps     []byte // see wire.AppendCap
 	applied  uint64
 	first    map[shard.Account]int // of a strong read: where each account stands first
+	holds    ledger.LinkedHolds    // of a strong read
 }
 
 func (r *Replica) balances(c call, m *wire.BalanceRequest) {
@@ -149,6 +150,7 @@ func (r *Replica) readAccounts(c call, accounts []shard.Account) {
 	for i, a := range accounts {
 		if _, again := view.first[a]; !again {
 			view.first[a] = i
+			view.holds.Add(r.state, a)
 		}
 	}
 	r.settlePrepared(c, accounts, func(s *txn.Settlement) {
@@ -179,7 +181,7 @@ func (v *accountView) finish(o *ledger.Outcome) {
 	for i := range op.Parts() {
 		for _, a := range op[i].Accounts() {
 			if at, named := v.first[a]; named && v.balances[at].Exists && !slices.Contains(done, at) { // else it is another shard's
-				op.FinishOn(&v.balances[at].Sums, a, o.State)
+				v.holds.FinishOn(op, &v.balances[at].Sums, a, o.State)
 				done = append(done, at)
 			}
 		}
