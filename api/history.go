@@ -14,6 +14,8 @@ const (
 	LineReleased  = "released"   // a cross-shard transfer was aborted: what it reserved or announced is undone
 	LineHeld      = "held"       // a hold sets the amount aside
 	LineHoldEnded = "hold_ended" // what is left of a hold is free again
+
+	LineHoldLowered = "hold_lowered" // a forced capture has paid the amount, so it is no longer held
 )
 
 // HistoryLine is one change of an account.
@@ -49,6 +51,7 @@ type HistoryLine struct {
 	// by effective date, every line has it.
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"` // the transfer was made without a check of the payer's funds
+	Forced        bool   `json:"forced,omitempty"`   // it was sent with force
 }
 
 // CommittedAt returns the commit time of a posted line in UTC, and the zero time for other lines. It
@@ -102,6 +105,7 @@ type Entry struct {
 	// EffectiveDate and Overdraw are those of the transfer, if its sender set them.
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
+	Forced        bool   `json:"forced,omitempty"` // it was sent with force
 }
 
 // ShardTransfer is what one shard knows under a transfer's id.
@@ -132,6 +136,7 @@ type ShardTransfer struct {
 	// EffectiveDate and Overdraw are those of the transfer, if its sender set them.
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
+	Forced        bool   `json:"forced,omitempty"` // it was sent with force
 }
 
 // HoldInfo is a hold as its cluster has it.
@@ -153,6 +158,7 @@ type HoldInfo struct {
 	// EndedBy says how it ended: "captured" (in full), "released" or "expired". It is empty while the
 	// hold is active, and in answers of servers that are older than this field.
 	EndedBy string `json:"ended_by,omitempty"`
+	Forced  bool   `json:"forced,omitempty"` // it was placed with force
 }
 
 // Payer returns the number of the account whose money is held.

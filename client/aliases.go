@@ -144,6 +144,8 @@ const (
 	LineReleased  = api.LineReleased
 	LineHeld      = api.LineHeld
 	LineHoldEnded = api.LineHoldEnded
+
+	LineHoldLowered = api.LineHoldLowered
 )
 
 // Phases of a replacement, in their order. Package api explains them.

@@ -29,8 +29,8 @@ type chartCache struct {
 	// guarded by mu
 	copy   chart.Copy
 	readAt time.Time
-	bank   txn.BankID        // of the connection then
-	ready  map[shard.ID]bool // the clusters that are known to have ledger.LevelNames
+	bank   txn.BankID          // of the connection then
+	levels map[shard.ID]uint32 // the format levels that clusters are known to have
 }
 
 // note takes copies that were requested at a time.
@@ -38,15 +38,15 @@ func (k *chartCache) note(copies []chart.Copy, at time.Time, bank txn.BankID) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	longest := chart.Longest(copies)
-	if k.ready == nil || longest.Bank != k.copy.Bank {
-		k.copy, k.ready = longest, map[shard.ID]bool{}
+	if k.levels == nil || longest.Bank != k.copy.Bank {
+		k.copy, k.levels = longest, map[shard.ID]uint32{}
 	}
 	if len(longest.Chart.Entries) >= len(k.copy.Chart.Entries) {
 		k.copy = longest
 	}
 	k.readAt, k.bank = at, bank
 	for _, c := range copies {
-		k.ready[c.Shard] = c.Level >= ledger.LevelNames
+		k.levels[c.Shard] = c.Level
 	}
 }
 
@@ -57,11 +57,11 @@ func (k *chartCache) fresh(bank txn.BankID) (c chart.Copy, ok bool) {
 	return k.copy, k.copy.Chart != nil && k.bank == bank && time.Since(k.readAt) < chartMaxAge
 }
 
-// unready returns those of some clusters that may lack ledger.LevelNames.
-func (k *chartCache) unready(shards []shard.ID) []shard.ID {
+// unready returns those of some clusters that may lack a format level.
+func (k *chartCache) unready(shards []shard.ID, level uint32) []shard.ID {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(shards), func(s shard.ID) bool { return k.ready[s] })
+	return slices.DeleteFunc(slices.Clone(shards), func(s shard.ID) bool { return k.levels[s] >= level })
 }
 
 // askChart reads one cluster's copy strongly. Unless finalNs is 0, the cluster first waits briefly for

@@ -3,6 +3,7 @@ package client
 import (
 	"fmt"
 	"reflect"
+	"strings"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
@@ -13,8 +14,9 @@ const newIDAdvice = "; use a new id only for a different payment, or if the firs
 
 // idHolder describes the transfer that has the id of a refused one.
 type idHolder struct {
-	sameTerms bool
-	// difference has its effective date and overdraw in words, if nothing else differs. Otherwise the
+	sameTerms    bool
+	forceDiffers bool
+	// difference has its terms in words, if nothing else differs. Otherwise the
 	// transfer may be none of the caller's business.
 	difference string
 	outcome    Outcome // empty if it is not finished
@@ -28,8 +30,9 @@ func (c *Client) holderOf(op ledger.Operation, answers [][]wire.Result, item int
 	}
 	stored, asked := other.Transfer, transferOf(op)
 	difference := termsDifference(&stored, &asked)
-	h := &idHolder{sameTerms: difference == "", outcome: other.Outcome}
+	h := &idHolder{sameTerms: difference == "", forceDiffers: stored.Force != asked.Force, outcome: other.Outcome}
 	stored.EffectiveDate, stored.Overdraw, stored.Note = asked.EffectiveDate, asked.Overdraw, asked.Note
+	stored.Force = asked.Force
 	if stored.All {
 		stored.Amount = asked.Amount
 	}
@@ -40,24 +43,23 @@ func (c *Client) holderOf(op ledger.Operation, answers [][]wire.Result, item int
 }
 
 // termsDifference words those terms of a stored payment that a request does not have. It is empty if they agree.
-func termsDifference(stored, asked *Transfer) (text string) {
+func termsDifference(stored, asked *Transfer) string {
+	var words []string
 	switch {
 	case stored.EffectiveDate == asked.EffectiveDate:
 	case stored.EffectiveDate == "":
-		text = "without an effective date"
+		words = append(words, "without an effective date")
 	default:
-		text = "with the effective date " + stored.EffectiveDate
+		words = append(words, "with the effective date "+stored.EffectiveDate)
 	}
-	if stored.Overdraw == asked.Overdraw {
-		return text
+	with := map[bool]string{true: "with ", false: "without "}
+	if stored.Overdraw != asked.Overdraw {
+		words = append(words, with[stored.Overdraw]+"overdraw")
 	}
-	if text != "" {
-		text += " and "
+	if stored.Force != asked.Force {
+		words = append(words, with[stored.Force]+"force")
 	}
-	if stored.Overdraw {
-		return text + "with overdraw"
-	}
-	return text + "without overdraw"
+	return strings.Join(words, " and ")
 }
 
 // conflictReason words an id conflict.
@@ -79,6 +81,8 @@ func (r *Result) conflictAdvice() string {
 	switch {
 	case h != nil && h.difference != "" && h.outcome == Aborted:
 		return "; use a new id to try again"
+	case r.Transfer.Force || h != nil && h.forceDiffers:
+		return "; a retry must repeat the request exactly, including force and a capture's hold and release_rest" + newIDAdvice
 	case h != nil && h.difference != "":
 		return "; a retry must have the same effective date and overdraw, and only a different payment needs a new id"
 	case termsAgree && ordered:
@@ -94,7 +98,7 @@ func (r *Result) conflictAdvice() string {
 // conflict is the error for a refund whose id is in use. answers are the clusters' answers about the id.
 func (r *refundCall) conflict(answers []wire.Result) error {
 	holder := "another transfer, or to a refund of another amount"
-	asked := Transfer{EffectiveDate: dateOf(r.terms.Day), Overdraw: r.terms.Overdraw}
+	asked := Transfer{EffectiveDate: dateOf(r.terms.Day), Overdraw: r.terms.Overdraw, Force: r.terms.Force}
 	for _, a := range answers {
 		if a.Content == nil || len(a.Content.Records) == 0 {
 			continue

@@ -153,8 +153,8 @@ func searchAfter(leads []*lead, cluster shard.ID) historySearch {
 		if here {
 			q.from = min(q.from, row)
 		}
+		q.Payments[ledger.TransferID(l.id)] = true // forced captures name a hold by its id too
 		if l.hold.Payer == 0 {
-			q.Payments[ledger.TransferID(l.id)] = true
 			continue
 		}
 		q.Holds[l.hold] = true

@@ -148,7 +148,7 @@ type content struct {
 }
 
 func contentOf(t *ShardTransfer) (content, bool) {
-	return content{fmt.Sprint(t.Parts, t.EffectiveDate, t.Overdraw), t.Digest}, len(t.Parts) > 0
+	return content{fmt.Sprint(t.Parts, t.EffectiveDate, t.Overdraw, t.Forced), t.Digest}, len(t.Parts) > 0
 }
 
 // judgeTransfer fills in the transfer and its outcome from what the shards have answered so far; final: no answer that

@@ -26,6 +26,8 @@ type Hold struct {
 	// and the same For is then a retry, although its expiry differs. If End is set as well, it is the
 	// expiry, and For only identifies retries.
 	For time.Duration
+	// Force places the hold even without sufficient funds or on a frozen account, as in Transfer.
+	Force bool
 }
 
 // PlaceHold sets money aside: the balance stays, what is available falls. The same again changes nothing,
@@ -44,7 +46,7 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 		return err
 	}
 	end := h.End.Unix()
-	t := Transfer{ID: h.ID, From: h.From, To: h.To, Amount: h.Amount, Currency: h.Currency, UserData: uint64(end), Note: h.Note}
+	t := Transfer{ID: h.ID, From: h.From, To: h.To, Amount: h.Amount, Currency: h.Currency, UserData: uint64(end), Note: h.Note, Force: h.Force}
 	if h.From.OfBank() {
 		return unsent(res, &t, &Error{Code: CodeUsage, Phase: "route", Message: "a hold can be placed only on a customer account, not on a company account"})
 	}
@@ -108,12 +110,22 @@ type Capture struct {
 	From Account
 	// EffectiveDate is as in Transfer.
 	EffectiveDate string
+	// Force pays like a forced Transfer from From to To, which are then required, even if the hold is
+	// too small, has ended or does not exist. The hold is lowered by Amount, as far as it goes.
+	Force bool
+	// ReleaseRest makes a forced capture end its hold, or cancel it if it has not been placed yet.
+	// A retry must repeat it. After any other capture, call ReleaseHold instead.
+	ReleaseRest bool
 }
 
 // CaptureHold pays out of a hold, all of it or a part, as often as there is something left.
 // The hold ends when nothing is left.
 // Errors: as those of Transfer; ErrNoHold, ErrHoldExceeded, ErrHoldAmbiguous.
 func (c *Client) CaptureHold(ctx context.Context, q Capture) (res Result, err error) {
+	if q.Force || q.ReleaseRest {
+		err = q.sendForced(ctx, c, &res)
+		return res, err
+	}
 	h, ok := c.accounts.hold(q.Hold, q.From)
 	if !ok {
 		info, err := c.SelectHold(ctx, HoldQuery{ID: q.Hold, From: q.From, Capture: q.ID, Amount: q.Amount, PayTo: q.To})

@@ -105,7 +105,7 @@ func transferOf(op ledger.Operation) Transfer {
 	t := ledger.TransferOf(&op[0])
 	out := Transfer{
 		ID: ID(t.ID), From: Account(t.Debit), To: Account(t.Credit), Amount: Amount(t.Amount), UserData: op.UserData(), Code: t.Code,
-		Currency: Currency(t.Currency.String()), All: t.All, EffectiveDate: dateOf(t.Terms.Day), Overdraw: t.Terms.Overdraw,
+		Currency: Currency(t.Currency.String()), All: t.All, EffectiveDate: dateOf(t.Terms.Day), Overdraw: t.Terms.Overdraw, Force: t.Terms.Force,
 	}
 	for i := range op.Parts()[1:] {
 		p := ledger.TransferOf(&op[i+1])

@@ -29,6 +29,7 @@ type TransferRecord struct {
 	// EffectiveDate and Overdraw are as in Transfer.
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
+	Forced        bool   `json:"forced,omitempty"` // it was sent with force
 	// Others are further payments that have committed under this id, which is then ambiguous.
 	// docs/manual/03-payments.md says when that can happen.
 	Others []TransferRecord `json:"others,omitempty"`
@@ -48,6 +49,7 @@ func (r *TransferRecord) setPayment(t *ShardTransfer) {
 	r.RefundOf = t.RefundOf
 	r.EffectiveDate = t.EffectiveDate
 	r.Overdraw = t.Overdraw
+	r.Forced = t.Forced
 }
 
 // VisibleTransfer is what a caller may know about a transfer.
@@ -64,6 +66,7 @@ type VisibleTransfer struct {
 	// EffectiveDate and Overdraw are as in Transfer.
 	EffectiveDate string
 	Overdraw      bool
+	Forced        bool // it was sent with Force
 	// Others are the further payments under the same id that the caller may see, as in TransferRecord.
 	Others []VisibleTransfer
 }
@@ -80,6 +83,7 @@ func visibleTransferOf(key ID, r *TransferRecord, parts []Part) VisibleTransfer 
 		RefundOf:      r.RefundOf,
 		EffectiveDate: r.EffectiveDate,
 		Overdraw:      r.Overdraw,
+		Forced:        r.Forced,
 	}
 }
 
@@ -95,6 +99,7 @@ type FoundTransfer struct {
 	// EffectiveDate and Overdraw are as in Transfer.
 	EffectiveDate string
 	Overdraw      bool
+	Forced        bool // it was sent with Force
 }
 
 func foundTransferOf(p *api.Payment) FoundTransfer {
@@ -109,6 +114,7 @@ func foundTransferOf(p *api.Payment) FoundTransfer {
 		RefundOf:      p.RefundOf,
 		EffectiveDate: p.EffectiveDate,
 		Overdraw:      p.Overdraw,
+		Forced:        p.Forced,
 	}
 }
 
@@ -123,6 +129,7 @@ type RefundInfo struct {
 	// EffectiveDate and Overdraw are as in Refund.
 	EffectiveDate string
 	Overdraw      bool
+	Forced        bool // it was sent with Force
 }
 
 func refundInfoOf(p *api.Payment, amounts []Amount) RefundInfo {
@@ -136,6 +143,7 @@ func refundInfoOf(p *api.Payment, amounts []Amount) RefundInfo {
 		Note:          ParseNote(p.Text),
 		EffectiveDate: p.EffectiveDate,
 		Overdraw:      p.Overdraw,
+		Forced:        p.Forced,
 	}
 }
 
@@ -162,6 +170,7 @@ type Event struct {
 	// EffectiveDate and Overdraw are as in Transfer.
 	EffectiveDate string
 	Overdraw      bool
+	Forced        bool // it was sent with Force
 
 	HoldInfo *HoldInfo       // for the event of a hold: the hold as the event left it
 	EndedBy  string          // for EventHoldEnded: "captured", "released" or "expired"
@@ -181,6 +190,7 @@ func (e *Event) setPayment(p *api.Payment) {
 	e.RefundOf = p.RefundOf
 	e.EffectiveDate = p.EffectiveDate
 	e.Overdraw = p.Overdraw
+	e.Forced = p.Forced
 }
 
 // JournalPayment is a committed payment with its postings.
@@ -192,6 +202,7 @@ type JournalPayment struct {
 	Reference     string    `json:"reference,omitempty"`
 	RefundOf      string    `json:"refund_of,omitempty" doc:"For a refund, the key of its payment."`
 	Overdraw      bool      `json:"overdraw,omitempty"`
+	Forced        bool      `json:"forced,omitempty"` // it was sent with force
 	Postings      []Posting `json:"postings" nullable:"false" doc:"A debit and a credit for each part. They add up to zero in each currency."`
 
 	Date     string            `json:"date,omitempty" doc:"The value date that the sender gave. It does not affect the books."`
@@ -212,6 +223,7 @@ func journalPaymentOf(p *api.Payment, postings []Posting) JournalPayment {
 		RefundOf:      api.IDText(p.RefundOf),
 		EffectiveDate: p.EffectiveDate,
 		Overdraw:      p.Overdraw,
+		Forced:        p.Forced,
 	}
 }
 

@@ -38,9 +38,10 @@ type Refund struct {
 	// Allow, if set, is called before anything is sent with each account that may have to pay. Its
 	// error is returned as it is.
 	Allow func(from Account) error
-	// EffectiveDate and Overdraw are as in Transfer. A refund does not inherit them from its payment.
+	// EffectiveDate, Overdraw and Force are as in Transfer. A refund does not inherit them.
 	EffectiveDate string
 	Overdraw      bool
+	Force         bool
 	// CompanyParts also refunds the parts between two company accounts, which Amount, Total and All
 	// otherwise leave out. It is not needed with Amounts, or if the payment has no other parts.
 	// Refunding such a part requires the right accounts.
@@ -70,7 +71,7 @@ func (c *Client) Refund(ctx context.Context, q Refund) (res Result, err error) {
 	}
 	r := refundCall{c: c, q: &q, drawn: drawn}
 	if err = r.run(ctx, &res); err != nil && res.Outcome == "" {
-		res.Transfer = Transfer{ID: q.ID, Amount: cmp.Or(q.Amount, q.Total), Note: q.Note, EffectiveDate: q.EffectiveDate, Overdraw: q.Overdraw}
+		res.Transfer = Transfer{ID: q.ID, Amount: cmp.Or(q.Amount, q.Total), Note: q.Note, EffectiveDate: q.EffectiveDate, Overdraw: q.Overdraw, Force: q.Force}
 		err = unsent(&res, &res.Transfer, err)
 		if res.Outcome == Aborted && res.Reason != ReasonIDConflict {
 			res.why = err.Error()

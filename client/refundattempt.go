@@ -29,7 +29,7 @@ func (r *refundCall) run(ctx context.Context, res *Result) (err error) {
 	if err := r.q.check(); err != nil {
 		return err
 	}
-	if r.terms, err = (&Transfer{EffectiveDate: r.q.EffectiveDate, Overdraw: r.q.Overdraw}).terms(); err != nil {
+	if r.terms, err = (&Transfer{EffectiveDate: r.q.EffectiveDate, Overdraw: r.q.Overdraw, Force: r.q.Force}).terms(); err != nil {
 		return err
 	}
 	queue, leave := r.c.refunding.join(r.q.Payment)

@@ -185,6 +185,7 @@ func (c *Client) serverQuery(ctx context.Context, at *searchCursor) (q api.Searc
 			return q, err
 		}
 		q.Hold, q.HoldPayer = h.Row+1, uint64(h.Payer())
+		q.HoldID = h.ID
 		q.Account = cmp.Or(q.Account, q.HoldPayer) // which the index can look up
 	}
 	kind, text := "transfer", strings.TrimSpace(q.Text)

@@ -16,7 +16,7 @@ import (
 // A leader refuses a whole request if one of its payments has terms that it cannot accept, and one
 // request has the payments of many callers. So the client checks each payment before it sends it.
 
-func (t *Transfer) hasTerms() bool { return t.EffectiveDate != "" || t.Overdraw }
+func (t *Transfer) hasTerms() bool { return t.EffectiveDate != "" || t.Overdraw || t.Force }
 
 // terms returns the terms of a transfer of a kind. Error: usage.
 func (t *Transfer) terms() (ledger.Terms, error) {
@@ -24,10 +24,12 @@ func (t *Transfer) terms() (ledger.Terms, error) {
 	switch {
 	case day != 0 && t.Code != 0:
 		err = badBooks("a transfer cannot have both an effective date and a code")
+	case t.Force && t.All:
+		err = badBooks("a transfer of everything available cannot be forced; give an amount")
 	case t.Overdraw && t.All:
 		err = badBooks("a transfer of everything available cannot overdraw; give an amount")
 	}
-	return ledger.Terms{Day: day, Overdraw: t.Overdraw}, err
+	return ledger.Terms{Day: day, Overdraw: t.Overdraw, Force: t.Force}, err
 }
 
 // CheckEffectiveDate reports what Client.Transfer would find wrong with an effective date: it is no
@@ -85,14 +87,18 @@ func (b Books) admit(ctx context.Context, terms ledger.Terms, participants func(
 	if terms == (ledger.Terms{}) {
 		return nil
 	}
+	level, subject := ledger.LevelNames, "effective dates and overdraw are"
+	if terms.Force {
+		level, subject = ledger.LevelCorrections, "force is"
+	}
 	err := b.c.following(func(c *Client) error {
-		unready := c.chart.unready(participants(c.routes))
+		unready := c.chart.unready(participants(c.routes), level)
 		if len(unready) == 0 {
 			return nil
 		}
 		copies, err := c.Books().copies(ctx, unready, 0)
-		if slices.ContainsFunc(copies, func(c chart.Copy) bool { return c.Level < ledger.LevelNames }) {
-			return needsBooksLevel("effective dates and overdraw are")
+		if slices.ContainsFunc(copies, func(c chart.Copy) bool { return c.Level < level }) {
+			return needsBooksLevel(subject)
 		}
 		return err
 	})
@@ -117,7 +123,7 @@ func (b Books) admitOperation(ctx context.Context, op ledger.Operation) error {
 func (b Books) warm(ctx context.Context) bool {
 	isWarm := func() bool {
 		_, fresh := b.c.chart.fresh(b.c.view.Bank())
-		return fresh && len(b.c.chart.unready(b.c.latest().routes.Shards())) == 0
+		return fresh && len(b.c.chart.unready(b.c.latest().routes.Shards(), ledger.LevelNames)) == 0
 	}
 	if !isWarm() {
 		_, _ = b.current(ctx, conn.Patience) // each payment reports its own error
@@ -125,7 +131,7 @@ func (b Books) warm(ctx context.Context) bool {
 	return isWarm()
 }
 
-// needsBooksLevel is the error for a feature of format level 3. subject ends with "is" or "are".
+// needsBooksLevel is the error for a feature of a later format level. subject ends with "is" or "are".
 func needsBooksLevel(subject string) *Error {
 	e := badBooks("%s possible only after an upgrade: upgrade all servers, then run %s", subject, conn.FinishUpgrade)
 	e.Hint = conn.FinishUpgrade

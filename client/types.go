@@ -28,6 +28,9 @@ type Transfer struct {
 	// Overdraw skips the check of the payers' funds, and no other. An account that is overdrawn pays
 	// nothing until it is covered again. It needs the right accounts.
 	Overdraw bool
+	// Force skips the checks of funds, freezes and maximum balances, for a payment that has already
+	// happened elsewhere. Closed accounts and closed periods still refuse it. It needs the right accounts.
+	Force bool
 }
 
 // Note is text that is kept beside a transfer and decides nothing. As JSON it has 1,024 bytes at most.

@@ -23,6 +23,7 @@ type Payment struct {
 
 	EffectiveDate string `json:"effective_date,omitempty"` // if its sender gave one
 	Overdraw      bool   `json:"overdraw,omitempty"`
+	Forced        bool   `json:"forced,omitempty"` // it was sent with force
 }
 
 // HistoryLine returns the payment's fields of a statement line.
@@ -37,6 +38,7 @@ func (p *Payment) HistoryLine() HistoryLine {
 		TextAt:        p.TextAt,
 		EffectiveDate: p.EffectiveDate,
 		Overdraw:      p.Overdraw,
+		Forced:        p.Forced,
 	}
 }
 
@@ -50,6 +52,7 @@ func (p *Payment) ShardTransfer() ShardTransfer {
 		TextAt:        p.TextAt,
 		EffectiveDate: p.EffectiveDate,
 		Overdraw:      p.Overdraw,
+		Forced:        p.Forced,
 	}
 }
 

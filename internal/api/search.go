@@ -29,6 +29,8 @@ type SearchQuery struct {
 	FromNs   int64       `json:"from_ns,omitempty"`
 	ToNs     int64       `json:"to_ns,omitempty"` // excluded
 	Days     *SearchDays `json:"days,omitempty"`
+	// HoldID is the id by which forced captures name the hold.
+	HoldID string `json:"hold_id,omitempty"`
 	// Hold and HoldPayer select the captures of a hold: its row plus 1, and its payer.
 	Hold      uint64 `json:"hold,omitempty"`
 	HoldPayer uint64 `json:"hold_payer,omitempty"`

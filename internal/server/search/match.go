@@ -67,7 +67,7 @@ func (m *matcher) match(a *ledger.Archive, position uint64) (found view.Match, o
 	if day := found.Operation.Terms().Day; (day != 0 || r.Kind != ledger.RowPrepare) && !q.Days.Includes(day, r.DateNs()) {
 		return found, false
 	}
-	if route, _ := a.Route(found.Operation); route.TextShard() != a.Shard() || !m.matchParts(found.Operation.Parts()) {
+	if route, _ := a.Route(found.Operation); route.TextShard() != a.Shard() || !m.matchParts(found.Operation) {
 		return found, false
 	}
 	if !m.readsText() {
@@ -95,19 +95,28 @@ func (m *matcher) match(a *ledger.Archive, position uint64) (found view.Match, o
 
 // matchParts reports whether one part passes all filters on accounts. It must be the same part, or
 // an owner could learn of the parts that it may not see.
-func (m *matcher) matchParts(parts ledger.Operation) bool {
-	q := m.query
+func (m *matcher) matchParts(op ledger.Operation) bool {
+	q, parts := m.query, op.Parts()
 	for i := range parts {
 		t := ledger.TransferOf(&parts[i])
 		switch {
 		case q.Series != 0 && !m.owns(t.Debit) && !m.owns(t.Credit):
 		case q.Account != 0 && !parts[i].Touches(shard.Account(q.Account)):
-		case q.Hold != 0 && (t.Kind != ledger.KindCapture || t.UserData != q.Hold || uint64(t.Debit) != q.HoldPayer):
+		case q.Hold != 0 && (uint64(t.Debit) != q.HoldPayer || !m.captures(op, i)):
 		default:
 			return true
 		}
 	}
 	return false
+}
+
+// captures reports whether a part is a capture of the query's hold, given that it has the same payer.
+func (m *matcher) captures(op ledger.Operation, part int) bool {
+	if link, ok := op.HoldLink(); ok {
+		return part == 0 && link.Hold.String() == m.query.HoldID
+	}
+	t := ledger.TransferOf(&op[part])
+	return t.Kind == ledger.KindCapture && t.UserData == m.query.Hold
 }
 
 func (m *matcher) owns(a shard.Account) bool {

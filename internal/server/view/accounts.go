@@ -257,6 +257,6 @@ func (v *View) hold(h *ledger.Hold, status string) api.Hold {
 	return api.Hold{
 		ID: h.ID.String(), From: h.Payer.String(), To: h.Payee.String(), Amount: h.Amount.String(), Currency: h.Currency.String(),
 		Status: status, Rest: h.Rest.String(), Captured: captured.String(), Reserved: h.Reserved.String(), End: h.End, Row: h.Row,
-		Text: v.State.TextOf(&rows[0]), PlacedNs: rows[0].TimeNs,
+		Text: v.State.TextOf(&rows[0]), PlacedNs: rows[0].TimeNs, Forced: rows[0].Record.Forced(),
 	}
 }

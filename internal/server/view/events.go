@@ -111,10 +111,10 @@ func (v *View) transferEvent(row *ledger.Row) (e api.Event, own bool) {
 		return e, false
 	}
 	p := paymentAt(v.State, row, op)
-	p.Hold = holdOf(v.State, &row.Record)
+	p.Hold = holdOf(v.State, op)
 	e = api.NewEvent(entryOf(row))
 	e.SetPayment(p)
-	e.Capture = ledger.TransferOf(&row.Record).Kind == ledger.KindCapture
+	e.Capture = !p.Hold.IsZero() || ledger.TransferOf(&row.Record).Kind == ledger.KindCapture
 	return e, true
 }
 

@@ -202,8 +202,11 @@ func linePayment(rows rowSource, l *ledger.StatementLine) api.Payment {
 	}
 	p := paymentAt(rows, &l.Row, l.Parts)
 	p.RefundOf = public.ID(l.RefundOf)
-	if l.Debit {
-		p.Hold = holdOf(rows, &l.Row.Record)
+	switch {
+	case l.Debit && p.Forced && !l.Row.Later: // its link is not among the parts
+		p.Hold = holdOf(rows, rows.OperationOf(&l.Row))
+	case l.Debit:
+		p.Hold = holdOf(rows, l.Parts)
 	}
 	return p
 }
@@ -228,7 +231,7 @@ func historyLine(rows rowSource, l *ledger.StatementLine) api.HistoryLine {
 	if l.Debit && !l.Amount.IsZero() {
 		out.Amount = "-" + out.Amount
 	}
-	if l.Debit || row.Kind == ledger.RowHoldEnd {
+	if l.Debit || row.Kind == ledger.RowHoldEnd || row.Kind == ledger.RowHoldLowered {
 		out.Counterparty = t.Credit.String()
 	}
 	switch {
@@ -236,6 +239,8 @@ func historyLine(rows rowSource, l *ledger.StatementLine) api.HistoryLine {
 		out.Result = api.LineHeld
 	case row.Kind == ledger.RowHoldEnd:
 		out.Result = api.LineHoldEnded
+	case row.Kind == ledger.RowHoldLowered:
+		out.Result = public.LineHoldLowered
 	case row.Kind == ledger.RowAbort:
 		out.Result, out.Reason = api.LineReleased, row.Reason.String()
 	case row.Kind != ledger.RowPrepare:

@@ -10,6 +10,7 @@ import (
 // rowSource is a ledger.State or a ledger.Archive.
 type rowSource interface {
 	Rows(from uint64, n int) []ledger.Row
+	OperationOf(*ledger.Row) ledger.Operation
 	TextOf(*ledger.Row) string
 	TextAt(*ledger.Row) shard.ID
 }
@@ -24,6 +25,7 @@ func paymentOf(op ledger.Operation) api.Payment {
 		RefundOf:      public.ID(refunded),
 		EffectiveDate: public.DateOf(terms.Day),
 		Overdraw:      terms.Overdraw,
+		Forced:        terms.Force,
 	}
 }
 
@@ -39,10 +41,13 @@ func paymentAt(rows rowSource, row *ledger.Row, op ledger.Operation) api.Payment
 	return p
 }
 
-// holdOf returns the id of the hold that a capture names by its row. It is zero if the record is not
-// a capture, or if the hold is on another shard.
-func holdOf(rows rowSource, r *ledger.Record) public.ID {
-	t := ledger.TransferOf(r)
+// holdOf returns the id of the hold that a capture names. It is zero if the operation is not a
+// capture, or if it names the hold by a row of another shard.
+func holdOf(rows rowSource, op ledger.Operation) public.ID {
+	if link, ok := op.HoldLink(); ok {
+		return public.ID(link.Hold)
+	}
+	t := ledger.TransferOf(&op[0])
 	if t.Kind != ledger.KindCapture || t.UserData == 0 {
 		return public.ID{}
 	}

@@ -118,7 +118,7 @@ func (v *View) searchHit(q *api.SearchQuery, m *Match) (api.SearchHit, bool) {
 		}
 		hit.HoldInfo = holds[0]
 	}
-	hit.Hold = holdOf(v.State, &op[0])
+	hit.Hold = holdOf(v.State, op)
 	return hit, true
 }
 

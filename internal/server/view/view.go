@@ -149,7 +149,7 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
 	var p api.Payment
 	if o.HasRecord {
 		p = paymentOf(o.Operation())
-		p.Hold = holdOf(v.State, &o.Record)
+		p.Hold = holdOf(v.State, o.Operation())
 	}
 	if len(rows) > 0 {
 		p.Text = v.State.TextOf(&rows[0])
@@ -289,10 +289,14 @@ func entryOf(row *ledger.Row) api.Entry {
 		e.Outcome = "committed"
 	}
 	e.Currency, e.EffectiveDate, e.Overdraw = t.Currency.String(), public.DateOf(t.Terms.Day), t.Terms.Overdraw
+	e.Forced = t.Terms.Force
 	switch {
 	case t.Kind == ledger.KindText:
 		e.ID, e.From, e.To, e.Amount, e.Currency = "", "", "", "", ""
 		e.Text = ledger.Operation{ledger.Record{}, row.Record}.Text()
+	case t.Kind == ledger.KindHoldLink:
+		e.ID, e.From, e.To, e.Amount, e.Currency = "", "", "", "", ""
+		e.Text = "captures hold " + t.ID.String()
 	case row.Record.IsRefundLink():
 		e.ID, e.From, e.To, e.Amount, e.Currency, e.RefundOf = "", "", "", "", "", t.ID.String()
 	case row.Kind == ledger.RowSplit || row.Kind == ledger.RowHandover:
