@@ -5,6 +5,7 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/support/codec"
 )
 
 // Manifest says what a checkpoint consists of. It is the data of raft's snapshot message; the checkpoint itself
@@ -60,6 +61,22 @@ type CheckpointPart struct {
 	Position uint64
 	Sum      uint32 // CRC32C of Data, made where it was read
 	Data     []byte
+}
+
+// End returns the position of the part that follows this one.
+func (p *CheckpointPart) End() uint64 {
+	switch p.Kind {
+	case PartRows:
+		return p.Position + uint64(len(p.Data)/ledger.RowSize)
+	case PartPages:
+		end := p.Position
+		for r := codec.NewReader(p.Data); r.Len() > 0 && r.Err() == nil; end++ {
+			r.Bytes(r.Uvarint())
+		}
+		return end
+	default:
+		return p.Position + uint64(len(p.Data))
+	}
 }
 
 // SumPart returns the checksum that a part's data travels with.

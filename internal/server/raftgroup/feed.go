@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 
 	"raftbank/internal/core/wire"
+	"raftbank/internal/support/invariant"
 )
 
 // ErrPartDamaged says that a Source cannot read a part until its history is repaired.
@@ -34,11 +35,11 @@ const (
 // feeder is what a replica holds for those that fetch its checkpoint.
 type feeder struct {
 	*core
-	pinned wire.Manifest
-	pins   bool
-	usedAt uint64                         // tick of the last question
-	asks   map[uint64]*wire.CheckpointAsk // unanswered, by raft id
-	budget int                            // bytes that may leave in this tick
+	pinned  wire.Manifest
+	pins    bool
+	usedAt  uint64             // tick of the last question
+	streams map[uint64]*stream // by raft id
+	budget  int                // bytes that may leave in this tick
 	// askedAt is the tick of a member's last question; pausedAt that at which raft was seen to wait for it.
 	askedAt, pausedAt map[uint64]uint64
 	sent              map[uint64]fetched // by raft id
@@ -68,7 +69,7 @@ func fetchedBy(m *wire.Manifest, ask *wire.CheckpointAsk) fetched {
 }
 
 func newFeeder(c *core) *feeder {
-	return &feeder{core: c, asks: map[uint64]*wire.CheckpointAsk{}, askedAt: map[uint64]uint64{}, pausedAt: map[uint64]uint64{}, sent: map[uint64]fetched{}}
+	return &feeder{core: c, streams: map[uint64]*stream{}, askedAt: map[uint64]uint64{}, pausedAt: map[uint64]uint64{}, sent: map[uint64]fetched{}}
 }
 
 // pin returns the checkpoint that others may fetch. One that nobody asks for any more gives way to the newest.
@@ -91,6 +92,7 @@ func (f *feeder) pin() (wire.Manifest, bool) {
 func (f *feeder) unpin() {
 	f.out.Fail(f.options.Source.Unpin())
 	f.pins = false
+	clear(f.streams)
 }
 
 // dropOvertakenPin ends the copy of a checkpoint behind which the log has been cut for lack of room.
@@ -113,38 +115,64 @@ func (g *Group) stepAsk(m *wire.CheckpointAsk) {
 	f := g.feeder
 	if _, ok := f.pin(); ok {
 		f.askedAt[m.From], f.usedAt = f.now, f.now
-		f.asks[m.From] = m
+		f.ask(m)
 		g.handover.fetches(m.From)
 		f.serve()
 	}
 }
 
-// serve answers questions while there is budget; the rest waits for the next tick.
+// ask passes a request to its member's stream.
+func (f *feeder) ask(m *wire.CheckpointAsk) {
+	if m.Index != f.pinned.Index {
+		f.send(m.From, f.emptyPart())
+		return
+	}
+	if f.streams[m.From] == nil {
+		f.streams[m.From] = &stream{}
+	}
+	f.streams[m.From].ask(m)
+	f.sent[m.From] = fetchedBy(&f.pinned, m)
+}
+
+// emptyPart only names the checkpoint that can be fetched.
+func (f *feeder) emptyPart() *wire.CheckpointPart {
+	return &wire.CheckpointPart{Shard: f.options.Cluster.Shard, From: f.id, Manifest: f.pinned, Kind: wire.PartNone}
+}
+
+// serve sends parts to the members in turn while there is budget; the rest waits for the next tick.
 func (f *feeder) serve() {
-	for _, id := range slices.Sorted(maps.Keys(f.asks)) {
-		if f.budget <= 0 || !f.pins {
-			return
-		}
-		m := f.asks[id]
-		delete(f.asks, id)
-		p := &wire.CheckpointPart{Shard: f.options.Cluster.Shard, From: f.id, Manifest: f.pinned, Kind: wire.PartNone}
-		if m.Index == f.pinned.Index {
-			f.sent[id] = fetchedBy(&f.pinned, m)
-			data, ok, err := f.options.Source.Part(m.Kind, m.Position, f.options.PartBytes)
-			if errors.Is(err, ErrPartDamaged) {
-				continue // the receiver asks again, or takes the offer of the next leader
-			}
-			if err != nil {
-				f.out.Fail(err)
-				return
-			}
-			if ok {
-				p.Kind, p.Position, p.Data, p.Sum = m.Kind, m.Position, data, wire.SumPart(data)
-				f.budget -= len(data)
-				f.Counters["snapshot_parts_sent"]++
+	ids := slices.Sorted(maps.Keys(f.streams))
+	for range maxParts {
+		for _, id := range ids {
+			if s := f.streams[id]; f.budget > 0 && s.ready() {
+				f.sendNext(id, s)
 			}
 		}
+	}
+}
+
+// sendNext sends the next part of a stream, or ends the stream.
+func (f *feeder) sendNext(id uint64, s *stream) {
+	data, ok, err := f.options.Source.Part(s.kind, s.next, f.options.PartBytes)
+	s.ended = !ok || err != nil
+	asked := len(s.inFlight) == 0
+	switch {
+	case errors.Is(err, ErrPartDamaged): // the receiver asks again, or takes the next leader's offer
+	case err != nil:
+		f.out.Fail(err)
+	case ok:
+		if !asked {
+			invariant.Sometimes("replica: several parts of a checkpoint were in flight")
+		}
+		p := f.emptyPart()
+		p.Kind, p.Position = s.kind, s.next
+		p.Data, p.Sum = data, wire.SumPart(data)
+		s.sent(p)
+		f.budget -= len(data)
+		f.Counters["snapshot_parts_sent"]++
 		f.send(id, p)
+	case asked:
+		f.send(id, f.emptyPart())
 	}
 }
 

@@ -15,6 +15,8 @@ import (
 // new Group begins behind it, and only that one tells the leader, with the message that tells of every checkpoint.
 // Raft would do the same by restoring the snapshot; a replica that begins anew needs no second way to change its state.
 //
+// The source sends several parts ahead of the requests: see stream.
+//
 // Until then the old state stays and serves. What was fetched survives a change of the source and a restart: the next
 // manifest is aimed at with the rows that are there.
 
@@ -58,6 +60,7 @@ type fetcher struct {
 	heardAt        uint64 // tick
 	askedAt        uint64
 	installing     bool
+	early          earlyParts
 }
 
 // manifestOf returns the manifest of a snapshot message; ok is false if it is none of this program.
@@ -123,16 +126,31 @@ func (f *fetcher) take(m *wire.CheckpointPart) {
 		return
 	}
 	f.heardAt = f.now
-	ok, err := f.options.Intake.Take(m)
-	f.out.Fail(err)
-	if ok {
+	f.early.add(m)
+	advanced := false
+	for f.takeNext() {
 		f.Counters["snapshot_parts_taken"]++
+		advanced = true
+	}
+	if advanced {
 		f.ask()
 	}
 }
 
+// takeNext passes on the part that the intake wants, and reports whether it was there and intact.
+func (f *fetcher) takeNext() bool {
+	p := f.early.remove(f.options.Intake.Wants())
+	if p == nil {
+		return false
+	}
+	ok, err := f.options.Intake.Take(p)
+	f.out.Fail(err)
+	return ok && err == nil
+}
+
 func (f *fetcher) tick() {
 	if !f.active || f.installing {
+		f.early = nil
 		return
 	}
 	if !f.behind() {
