@@ -48,6 +48,8 @@ var marks = []string{
 	"replica: rows were written during a count",
 	"replica: settled what an audit's cut found prepared",
 	"replica: settled what was pending before a strong read",
+	"replica: several entries were in flight to distant followers",
+	"replica: several parts of a checkpoint were in flight",
 	"session: a shard answered a CANCEL twice",
 	"session: a transfer came between status and cancel",
 	"session: an audit's number proved nothing",

@@ -155,6 +155,10 @@ func drawPlan(o Options, rng random) plan {
 		p.stride = p.accounts
 	}
 	p.delayMaxUs = p.delayMinUs + rng.between(50, 20_000)
+	if distance := newRandom(o.Seed, "distance"); distance.chance(0.3) { // several entries in flight
+		p.delayMinUs = distance.between(6, 15) * millisecond
+		p.delayMaxUs = max(p.delayMaxUs, p.delayMinUs+50)
+	}
 	p.drawFaults(o, rng)
 	p.checkpointBytes = pick(rng, []int64{1 << 10, 8 << 10, 64 << 10, 1 << 20})
 	p.logMemory = pick(rng, []int64{1, 8 << 10, 1 << 20})

@@ -64,6 +64,7 @@ type lookups struct {
 	// skipped is set from the cluster's failure to answer a lookup until it serves anything again.
 	skipped bool
 	served  bool // it has served this engine before
+	distant bool // its leader has reported a long round trip to its followers
 }
 
 // wave makes concurrent callers move together: their lookups are sent when the previous ones have
@@ -77,6 +78,20 @@ type wave struct {
 
 // waveTicks bounds how long a lookup delays other transfers than its own.
 const waveTicks = 2
+
+// distantLookups is how many lookups per cluster may be in flight without waves.
+const distantLookups = 16
+
+// waveWaits reports whether the next wave waits for the open lookups. With a distant cluster that
+// would only add latency: its lookups outlast waveTicks, and its leader spaces its entries itself.
+func (e *Engine) waveWaits() bool {
+	w := &e.wave
+	if w.open == 0 || e.now >= w.sentTick+waveTicks {
+		return false
+	}
+	distant := slices.ContainsFunc(e.clusters, func(c *cluster) bool { return c.lookups.distant })
+	return !distant || w.open >= distantLookups*len(e.clusters)
+}
 
 // lookup is one STATUS request for the ids of several transfers.
 type lookup []asker
@@ -178,7 +193,7 @@ func (e *Engine) pass(t *transfer) {
 // flushLookups begins the next wave, if it is time. All callers share one request per cluster.
 func (e *Engine) flushLookups() {
 	w := &e.wave
-	if w.open > 0 && e.now < w.sentTick+waveTicks {
+	if e.waveWaits() {
 		return
 	}
 	for _, a := range w.passed {
@@ -210,6 +225,7 @@ func (e *Engine) lookupEnded(c *cluster, l lookup, r *Result) {
 		return
 	}
 	if r.Reply != nil && r.Reply.Status == wire.StatusOK {
+		c.lookups.distant = r.Reply.Distant()
 		for i, found := range r.Reply.LookedUp(len(l)) {
 			if a := l[i]; a.waits() && isOtherPayment(found, a.coord.Operation()) {
 				e.refuseReuse(a.transfer)

@@ -21,6 +21,13 @@ func (m *Reply) Level() uint32 {
 	return binary.LittleEndian.Uint32(m.Body)
 }
 
+// SetDistant adds to the reply to a StatusRequest that the leader's round trip to its followers is
+// long. Call it after SetLevel. Older clients ignore it.
+func (m *Reply) SetDistant() { m.Body = append(m.Body, 1) }
+
+// Distant reports whether SetDistant was called.
+func (m *Reply) Distant() bool { return len(m.Body) > 4 && m.Body[4]&1 != 0 }
+
 // SetCommitNs adds to the reply to a TransferRequest the commit time of the transfers that it reports
 // as committed without a time of their own.
 func (m *Reply) SetCommitNs(ns int64) { m.Applied = uint64(ns) }

@@ -132,7 +132,10 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 		work = l.busy
 	}
 	in := l.node.front.inbox
-	l.turns.end(time.Now())
+	took := l.turns.end(time.Now())
+	if r := l.server.Replica(); r != nil {
+		r.Group.Busy(took.Nanoseconds())
+	}
 	select {
 	case <-*done:
 		l.turns.begin(time.Now())

@@ -27,17 +27,20 @@ func (t *turnTimer) begin(now time.Time) {
 	t.began = now
 }
 
-// end notes that the loop is ready for input again. The start of the server is not a turn.
-func (t *turnTimer) end(now time.Time) {
+// end notes that the loop is ready for input again, and returns how long the turn took.
+// The start of the server is not a turn.
+func (t *turnTimer) end(now time.Time) time.Duration {
 	if t.origin.IsZero() {
-		return
+		return 0
 	}
 	second := t.second(now)
 	slot := &t.seconds[second%turnSeconds]
 	if slot.second != second {
 		*slot = longestTurn{second: second}
 	}
-	slot.took = max(slot.took, now.Sub(t.began))
+	took := now.Sub(t.began)
+	slot.took = max(slot.took, took)
+	return took
 }
 
 // longest returns the longest turn that ended in the last turnSeconds.

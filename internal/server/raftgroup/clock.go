@@ -5,7 +5,10 @@ import (
 )
 
 // SetClock tells what this server's wall clock says, in Unix nanoseconds.
-func (g *Group) SetClock(ns int64) { g.clocks[g.options.Server] = ns }
+func (g *Group) SetClock(ns int64) {
+	g.clocks[g.options.Server] = ns
+	g.reads.distance.clockNs = ns
+}
 
 // Time returns the latest instant that the clocks of a majority have passed, as far as this server has heard, in Unix nanoseconds; 0: it has not
 // heard enough. So no single clock can move it.

@@ -222,6 +222,7 @@ func (g *Group) Turn(apply func(Entry)) {
 	if g.ready != nil {
 		panic("raftgroup: Turn before Persisted")
 	}
+	g.sampleDistance()
 	g.sendRaft(g.appends.takeDue(), func(*raftpb.Message) bool { return true })
 	if !g.node.HasReady() {
 		return

@@ -14,6 +14,7 @@ const readRetryTicks = 10
 type ReadPoint struct {
 	contexts []uint64 // of every attempt
 	issued   uint64   // tick of the last one
+	began    departure
 	known    bool
 	index    uint64
 }
@@ -22,8 +23,10 @@ type ReadPoint struct {
 // take a read point from before its request.
 type readPoints struct {
 	*core
-	waiting []*ReadPoint
-	next    uint64
+	waiting  []*ReadPoint
+	next     uint64
+	askedAt  uint64 // tick of the last attempt
+	distance distance
 }
 
 // ReadPoint asks for a read point. Only a leader may ask, and only once OwnTermApplied.
@@ -40,6 +43,8 @@ func (g *Group) Passed(p *ReadPoint) bool { return p.known && p.index <= g.disk.
 func (q *readPoints) ask(p *ReadPoint) {
 	q.next++
 	p.issued, p.contexts = q.now, append(p.contexts, q.next)
+	p.began = q.distance.depart()
+	q.askedAt = q.now
 	ctx := binary.LittleEndian.AppendUint64(nil, q.next)
 	q.node.ReadIndex(binary.LittleEndian.AppendUint64(ctx, q.Term()))
 }
@@ -66,6 +71,9 @@ func (q *readPoints) answered(states []raft.ReadState) {
 		for i := len(q.waiting) - 1; i >= 0; i-- {
 			if p := q.waiting[i]; slices.Contains(p.contexts, n) {
 				p.known, p.index = true, s.Index
+				if len(p.contexts) == 1 { // otherwise the answer may be to an earlier attempt
+					q.distance.arrive(p.began, p.issued)
+				}
 				q.waiting = slices.Delete(q.waiting, i, i+1)
 				break
 			}

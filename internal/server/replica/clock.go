@@ -9,6 +9,7 @@ const aheadAfterNs = 5e9
 // SetClock reports the server's time in Unix nanoseconds, and by how much its wall clock has jumped
 // away from that time without being followed yet.
 func (r *Replica) SetClock(nowNs, jumpNs int64) {
+	r.timeNs = max(r.timeNs, nowNs)
 	r.Group.SetClock(nowNs)
 	switch {
 	case r.jumpNs == 0 && jumpNs != 0:

@@ -263,6 +263,10 @@ func (b *bank) ask(s shard.ServerID, m wire.Message) *wire.Reply {
 	b.t.Helper()
 	n := b.call(s, m)
 	b.settle()
+	if r := b.replicas[s]; r != nil && wire.TypeOf(m) == wire.TypeFinish {
+		r.queue.releaseFinishes() // or a test that it has no effect could not fail
+		b.settle()
+	}
 	for range 100 { // a dear question may have to wait for its share of the time
 		if len(b.replies[n]) > 0 {
 			break

@@ -19,6 +19,7 @@
 // Read first: Replica.Turn in replica.go. Then follow a transfer: StepClient in serve.go, take in orders.go, propose in queue.go, apply
 // in apply.go, flushAnswers in answers.go.
 //
+//   - pace.go: when a proposal becomes an entry, and how many entries are in flight
 //   - defer.go: a transfer that lacks funds while others are prepared on its account
 //   - reads.go: strong reads; settle.go: what waits until other shards have said how prepared transfers ended
 //   - recover.go: how transfers end whose client is silent; inquire.go: what others ask about transfers

@@ -114,6 +114,9 @@ func (r *Replica) outcomes(c call, m *wire.StatusRequest) {
 				return
 			}
 			r.answers.ok(c).SetLevel(r.state.Marks().Level)
+			if r.Group.Distant() {
+				r.answers.ok(c).SetDistant()
+			}
 			for i, id := range m.IDs {
 				r.answerStatus(c, uint32(i), id, m.IsLookup())
 			}

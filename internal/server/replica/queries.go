@@ -228,6 +228,9 @@ func (r *Replica) answerQueries() {
 			if m == nil {
 				break
 			}
+			if !isLookup(m) {
+				r.queue.releaseFinishes()
+			}
 			work := r.workOf(m)
 			left -= work
 			if c.allowance != nil {

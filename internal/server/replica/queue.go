@@ -8,6 +8,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/support/invariant"
 )
 
 // waiter is who waits for items of a proposal that follow each other, as they do in the request. A zero call
@@ -34,6 +35,9 @@ type proposal struct {
 	term, seq uint64   // of the leader that gave it to raft, and its number
 	since     uint64   // tick at which that was
 	sinceNs   int64    // likewise, by the clock: a turn that takes long has no ticks
+	// awaitsWrite: it has only FINISH commands, whose callers have their answers already. It waits
+	// to share an entry with a write, at most until the next tick or query.
+	awaitsWrite bool
 	// alone marks a ledger.CmdPlacement, which shares its entry with nothing: the other commands'
 	// answers would be made under the wrong table. then, if not nil, takes its result.
 	alone bool
@@ -51,16 +55,6 @@ type queue struct {
 	growth   growth // of open and proposed
 	// version is that of the applied table. Commands carry it, and have no effect under another.
 	version shard.Version
-}
-
-// fullBytes is the size from which an open proposal does not wait for the one before it.
-const fullBytes = 64 << 10
-
-// waitingToPropose reports whether something is to be proposed now. While an entry is on its way through the log, a
-// small proposal waits and grows: it then shares one write with what comes meanwhile, and who waits for the entry has
-// mostly asked again by then.
-func (q *queue) waitingToPropose() bool {
-	return len(q.open) > 1 || len(q.open) == 1 && (len(q.proposed) == 0 || q.open[0].bytes >= fullBytes)
 }
 
 // maxJoined bounds the items of a command that others have joined: a large one is not worth the copy.
@@ -87,9 +81,12 @@ func (q *queue) add(c ledger.Command, waiters []waiter, bytes int) {
 	}
 	alone := c.Kind == ledger.CmdPlacement
 	if n := len(q.open); n == 0 || alone || q.open[n-1].alone || q.open[n-1].bytes+bytes > entryBytes {
-		q.open = append(q.open, &proposal{alone: alone})
+		q.open = append(q.open, &proposal{alone: alone, awaitsWrite: true})
 	}
 	p := q.open[len(q.open)-1]
+	if c.Kind != ledger.CmdFinish && c.Kind != ledger.CmdFinishVotes {
+		p.awaitsWrite = false
+	}
 	p.bytes += bytes
 	p.waiters = append(p.waiters, waiters...)
 	if c.Kind == ledger.CmdPrepare {
@@ -175,8 +172,11 @@ func (r *Replica) propose() {
 		r.notLeading()
 		return
 	}
-	if !r.queue.waitingToPropose() {
+	if !r.readyToPropose() {
 		return
+	}
+	if len(r.queue.proposed) > 1 && r.Group.Distant() {
+		invariant.Sometimes("replica: several entries were in flight to distant followers")
 	}
 	open := r.queue.open
 	r.queue.open = nil
@@ -204,6 +204,7 @@ func (r *Replica) propose() {
 // is sure.
 func (r *Replica) notTaken(p *proposal, err error) {
 	r.queue.prepares -= p.prepares
+	r.queue.growth.remove(p.growth)
 	status := wire.StatusBusy
 	if err != raft.ErrProposalDropped {
 		status = wire.StatusNotLeader

@@ -187,6 +187,7 @@ func (r *Replica) Tick() {
 		r.lead.part.Tick()
 	}
 	r.audits.see(r.Group.Now(), r.state.Withholding() != 0)
+	r.queue.releaseFinishes()
 	r.losePatience()
 	r.expireHolds()
 	r.advanceHandover()
@@ -208,7 +209,7 @@ func (r *Replica) State() *ledger.State { return r.state }
 
 // HasWork reports whether a turn would do anything.
 func (r *Replica) HasWork() bool {
-	return r.Group.HasWork() || r.leadershipChanged() || r.queue.waitingToPropose() || r.queries.ready() ||
+	return r.Group.HasWork() || r.leadershipChanged() || r.readyToPropose() || r.queries.ready() ||
 		len(r.answers.order) > 0 || (len(r.reads.fresh) > 0 && (r.lead.part == nil || r.Group.OwnTermApplied())) ||
 		(r.lead.part != nil && r.lead.part.HasEffects()) || r.recounts.ready(r.Group.Now())
 }
@@ -249,6 +250,7 @@ func (r *Replica) gather() Output {
 
 // CloseConn forgets a client's connection: answers to it are dropped.
 func (r *Replica) CloseConn(conn uint64) {
+	r.queue.releaseFinishes() // a command has ended, and the next one may read any replica
 	r.queries.close(conn)
 	r.jobs.close(conn)
 	r.recounts.close(conn)
