@@ -50,12 +50,18 @@ func (r *Row) ChangedAccount() (shard.Account, uint32) {
 	return r.Record.Credit(), uint32(r.Record.data())
 }
 
-// HoldAt returns a hold as the row that placed, extended or ended it left it. Reserved is zero.
+// HoldAt returns a hold as the row that placed, resized, extended or ended it left it. Reserved is zero.
 func (s *State) HoldAt(r *Row) Hold {
 	placed, t := s.firstRow(r), TransferOf(&r.Record)
 	h := Hold{
 		ID: t.ID, Row: placed.Position, Payer: t.Debit, Payee: t.Credit, Currency: t.Currency,
-		Amount: placed.Record.amount(), Rest: t.Amount, End: int64(t.UserData),
+		Amount: placed.Record.amount(), Rest: t.Amount, End: int64(t.UserData), Resized: r.Resized,
+	}
+	if r.Kind == RowResize {
+		h.Resized = r.Position + 1
+	}
+	if resize, ok := s.lastResize(&h); ok {
+		h.Amount = resize.Available
 	}
 	if r.Kind == RowHoldEnd && t.Code != endHasExpiry {
 		h.End = int64(placed.Record.data())

@@ -51,9 +51,9 @@ func (o Operation) Eventual() Operation {
 }
 
 // available returns what an answer reports as Available: for a refusal the funds, and for an
-// accepted transfer of everything available the amount that was fixed.
+// accepted transfer of everything available, or hold of up to an amount, what was fixed.
 func (r *Row) available() Amount {
-	if r.Record.all() && r.State != Aborted {
+	if (r.Record.all() || r.Record.upTo()) && r.State != Aborted {
 		return r.Record.amount()
 	}
 	return r.Available
@@ -123,5 +123,5 @@ func (o *Outcome) Matches(digest Digest) bool {
 	if o.HasRecord {
 		own = o.Operation().Digest()
 	}
-	return o.Wildcard || own == digest || o.Record.answers(&digest)
+	return o.Wildcard || own == digest || o.Record.answers(&digest) || o.Record.grants(o.requested, &digest)
 }

@@ -36,6 +36,12 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	if op.AwaitsAmount() {
 		return s.submitAll(op, settled)
 	}
+	if op.UpTo() {
+		return s.submitUpTo(op, settled)
+	}
+	if op.AdjustsHold() {
+		return s.submitAdjustment(op, settled)
+	}
 	locked := s.locked(op)
 	if digest == nil && !locked {
 		if result, posted := s.postPlain(op); posted {

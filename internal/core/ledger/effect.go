@@ -10,7 +10,7 @@ import (
 type effect struct {
 	debit    bool   // whether amount is debited or credited
 	amount   Amount // net
-	held     Amount // set aside in a new hold
+	held     Amount // set aside in a new hold, or by an increase
 	expiry   int64  // of that hold, in Unix seconds
 	captured Amount // debited from an existing hold
 	holdRow  uint64 // position of the row that placed that hold
@@ -25,6 +25,8 @@ func (e *effect) add(r *Record, debit bool) {
 		e.captured, e.holdRow = r.amount(), r.data()-1
 	case kind == KindHold:
 		e.held, e.expiry = r.amount(), int64(r.data())
+	case kind == KindIncrease:
+		e.held = r.amount()
 	}
 }
 
@@ -87,6 +89,8 @@ type posting struct {
 	// part and side say where the operation first names the account. The row of that part is linked
 	// to the account's previous row. Side 0 is the debit, 1 the credit.
 	part, side uint8
+	// requested is what a hold with FlagUpTo has asked for.
+	requested Amount
 }
 
 // postings returns what an operation does on this shard, in the order in which it first names the

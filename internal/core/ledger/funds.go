@@ -27,6 +27,9 @@ func (s *State) FundsFor(op Operation, a shard.Account) Funds {
 	if !op.ignoresCaps() {
 		f.limit = s.CapOf(a)
 	}
+	if op.UpTo() {
+		f.need.held = Units(1) // it is refused only if there is nothing
+	}
 	if !f.need.captured.IsZero() {
 		f.rest = s.holds.get(s.holds.placedBy(f.need.holdRow)).unreserved()
 	}

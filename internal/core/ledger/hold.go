@@ -22,6 +22,7 @@ import (
 //   - Its end gives back what is left. Whoever asks for it (KindRelease) waits for captures that are prepared; the leader that finds its time
 //     passed (KindExpire) comes again.
 //   - It also ends when all of it is captured, and its expiry can be extended (holdend.go).
+//   - Its amount can be adjusted (adjust.go), and may be less than was requested (upto.go).
 //
 // A hold is known by its id, and by the row that placed it: the row is what captures name.
 
@@ -31,10 +32,11 @@ type Hold struct {
 	Row      uint64 // position of the row that placed it
 	Payer    shard.Account
 	Payee    shard.Account
-	Amount   Amount // at first
+	Amount   Amount // as placed, with its adjustments
 	Rest     Amount // what is left of it
 	Reserved Amount // of the rest: for captures that are prepared
 	End      int64  // Unix seconds: then the rest goes back
+	Resized  uint64 // position plus 1 of its newest RowResize; 0: it was never adjusted
 	Currency shard.Currency
 }
 
@@ -47,7 +49,6 @@ type hold struct {
 	next  holdRef // the payer's next older one
 	due   int32   // where it stands in due
 	ended bool    // its place is not free yet: only what comes before knows it
-	_     [8]byte // to two whole lines of the cache
 }
 
 // holdList is the holds of an account.
@@ -325,7 +326,7 @@ func (s *State) endHold(r *Record, withExpiry bool) Result {
 		end.UserData, end.Code = uint64(h.End), endHasExpiry
 	}
 	row := s.newRow(RowHoldEnd, Committed, s.audit.epoch)
-	row.Prev = h.Row + 1
+	row.Prev, row.Resized = h.Row+1, h.Resized
 	a.Held = a.Held.MustSub(h.Rest)
 	s.holds.remove(at)
 	s.write(row, Operation{end.Record()}, []posting{{slot: slot, side: 0}})
@@ -356,14 +357,7 @@ func (s *State) EndedHold(id TransferID) (Hold, bool) {
 	if !ok {
 		return Hold{}, false
 	}
-	last, placed := TransferOf(&row.Record), row.Prev-1
-	s.history.Read(placed, row)
-	r := &row.Record
-	h := Hold{ID: id, Row: placed, Payer: r.Debit(), Payee: r.Credit(), Amount: r.amount(), Rest: last.Amount, End: int64(r.data()), Currency: r.currency()}
-	if last.Code == endHasExpiry {
-		h.End = int64(last.UserData)
-	}
-	return h, true
+	return s.HoldAt(row), true
 }
 
 // HoldsOf returns the holds of an account that have not ended, the newest first: n at most, of those that were placed before a row.
@@ -405,6 +399,10 @@ func (s *State) DueHolds(timeNs int64, n int) []Record {
 // holdSize is the size in bytes of an encoded hold.
 const holdSize = 16 + 8 + 8 + 3*16 + 8
 
+// holdResized is set in the encoded row of a hold that was adjusted. Hold.Resized then follows the
+// hold in 8 bytes.
+const holdResized = 1 << 63
+
 // appendTo encodes id 16, row 8, payee 8, amount, rest and reserved 16 each, end 8. The account knows the rest.
 func (h *Hold) appendTo(b []byte) []byte {
 	le, own := binary.LittleEndian, [holdSize]byte{}
@@ -416,7 +414,11 @@ func (h *Hold) appendTo(b []byte) []byte {
 		le.PutUint64(own[40+16*i:], v.Hi)
 	}
 	le.PutUint64(own[80:], uint64(h.End))
-	return append(b, own[:]...)
+	if h.Resized == 0 {
+		return append(b, own[:]...)
+	}
+	le.PutUint64(own[16:], h.Row|holdResized)
+	return le.AppendUint64(append(b, own[:]...), h.Resized)
 }
 
 // Prefetch implements accounts.Attachment.
@@ -459,9 +461,12 @@ func (s *State) decodeHolds(r *codec.Reader, slot int) {
 		r.Fill(h.ID[:])
 		h.Row, h.Payee = r.Uint64(), shard.Account(r.Uint64())
 		h.Amount, h.Rest, h.Reserved, h.End = accounts.ReadAmount(r), accounts.ReadAmount(r), accounts.ReadAmount(r), int64(r.Uint64())
+		if h.Row&holdResized != 0 {
+			h.Row, h.Resized = h.Row&^holdResized, r.Uint64()
+		}
 		h.Payer, h.Currency = s.accounts.Number(slot), a.Currency
 		ok := false
-		if held, ok = held.Add(h.Rest); !ok || h.Row >= rows || h.Reserved.Cmp(h.Rest) > 0 || h.Rest.Cmp(h.Amount) > 0 ||
+		if held, ok = held.Add(h.Rest); !ok || h.Row >= rows || h.Resized > rows || h.Reserved.Cmp(h.Rest) > 0 || h.Rest.Cmp(h.Amount) > 0 ||
 			i > 0 && h.Row >= list[i-1].Row || h.ID.IsZero() || s.holds.find(h.ID) != 0 {
 			r.Invalid("account %d has an invalid hold", h.Payer)
 		}

@@ -47,7 +47,7 @@ func (s *State) extendHold(r *Record, now int64) Result {
 	s.holds.due[h.due].end = s.dueAt(h)
 	heap.Fix(&s.holds, int(h.due))
 	row := s.newRow(RowExtend, Committed, s.audit.epoch)
-	row.Prev = h.Row + 1
+	row.Prev, row.Resized = h.Row+1, h.Resized
 	s.write(row, Operation{Transfer{
 		ID: h.ID, Debit: h.Payer, Credit: h.Payee, Amount: h.Rest, UserData: r.data(), Currency: h.Currency, Kind: KindExtend,
 	}.Record()}, nil)

@@ -28,7 +28,7 @@ func (s *State) post(op Operation, postings []posting, epoch uint32) Result {
 	s.addBankShares(postings)
 	row := s.newRow(RowIntra, Committed, epoch)
 	if op.PlacesHold() {
-		row.Kind = RowHold
+		row.Kind, row.Available = RowHold, postings[0].requested
 	}
 	s.write(row, op, postings)
 	for i := range postings {

@@ -32,7 +32,7 @@ func (s *State) Lookup(id TransferID) (Outcome, bool) {
 		HasRecord: r.Kind != RowTombstone, Digest: r.Digest,
 		VoteEpoch: r.Epoch, Account: r.Account, Available: r.available(),
 		Index: r.Index, TimeNs: r.TimeNs, VotePos: position,
-		DateNs: r.DateNs(), Timed: r.certifiesTime(),
+		DateNs: r.DateNs(), Timed: r.certifiesTime(), requested: r.Requested(),
 	}
 	if o.HasRecord {
 		o.Record = r.Record

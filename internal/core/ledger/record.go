@@ -30,6 +30,7 @@ const (
 	FlagDated    Flags = 8  // the code is the effective date (terms.go)
 	FlagOverdraw Flags = 16 // the payers' funds are not checked (terms.go)
 	FlagForce    Flags = 32 // neither funds, freezes nor maximum balances are checked (terms.go)
+	FlagUpTo     Flags = 64 // the hold may be smaller than its amount (upto.go)
 )
 
 // Kind says what a record does. The numbers are wire and log format.
@@ -47,6 +48,8 @@ const (
 
 	KindCompanyRefund Kind = 7 // companyrefund.go
 	KindHoldLink      Kind = 8 // holdlink.go
+	KindIncrease      Kind = 9 // adjust.go, with the next one
+	KindDecrease      Kind = 10
 )
 
 // transfers reports whether the kind moves an amount from one balance to another.
@@ -74,6 +77,8 @@ var kinds = [...]rules{
 
 	KindCompanyRefund: {check: checkTransfer, level: LevelCorrections},
 	KindHoldLink:      {check: checkMisplacedLink, level: LevelCorrections},
+	KindIncrease:      {check: checkAdjustment, alone: true, level: LevelCorrections},
+	KindDecrease:      {check: checkAdjustment, alone: true, level: LevelCorrections},
 }
 
 // ID returns the operation's id.
@@ -179,7 +184,7 @@ func (o Operation) Level() uint32 {
 		if Flags(o[i][62])&termFlags != 0 {
 			level = max(level, LevelNames)
 		}
-		if o[i].Forced() {
+		if o[i].Forced() || o[i].upTo() {
 			level = max(level, LevelCorrections)
 		}
 	}
@@ -262,9 +267,11 @@ func checkPart(r *Record, linked bool) Reason {
 	switch {
 	case r.ID().IsZero():
 		return ReasonBadID
-	case !r.Known() || r.kind() == KindText || Flags(r[62])&^(FlagLinked|FlagAll|termFlags) != 0 || r.Linked() != linked:
+	case !r.Known() || r.kind() == KindText || Flags(r[62])&^(FlagLinked|FlagAll|FlagUpTo|termFlags) != 0 || r.Linked() != linked:
 		return ReasonBadFlags
 	case r.all() && (r.kind() != KindTransfer || r.Debit().OfBank()):
+		return ReasonBadFlags
+	case r.upTo() && (r.kind() != KindHold || r.Forced()):
 		return ReasonBadFlags
 	case Flags(r[62])&termFlags != 0 && !r.termsFit():
 		return ReasonBadFlags

@@ -19,7 +19,7 @@ type HoldPlace struct {
 type Subjects struct {
 	Accounts map[shard.Account]bool // those that name any of them
 	Payments map[TransferID]bool    // their refunds; for the id of a hold, its forced captures
-	Holds    map[HoldPlace]bool     // their captures
+	Holds    map[HoldPlace]bool     // their captures and adjustments
 }
 
 // Related is an operation that Subjects selects.
@@ -41,8 +41,8 @@ func (q *Subjects) Find(found []Related, rows []byte, position uint64) (_ []Rela
 	var head RowHead
 	for ; len(rows) > 0; rows, position = rows[len(op)*RowSize:], position+uint64(len(op)) {
 		op = SkimOperation(op[:0], rows, &head)
-		if rows[99]&rowLater != 0 || head.Kind != RowIntra && head.Kind != RowPrepare && head.Kind != RowHold {
-			continue // only those three are the first rows of an operation on a shard
+		if rows[99]&rowLater != 0 || head.Kind != RowIntra && head.Kind != RowPrepare && head.Kind != RowHold && head.Kind != RowAdjust {
+			continue // only those are the first rows of an operation on a shard
 		}
 		if len(rows) == len(op)*RowSize && op[len(op)-1].Linked() {
 			break
@@ -68,6 +68,9 @@ func (q *Subjects) selects(op Operation) (selected, leads bool) {
 	}
 	if link, ok := op.HoldLink(); ok && q.Payments[link.Hold] {
 		return true, true
+	}
+	if op.AdjustsHold() && q.Holds[HoldPlace{op[0].Debit(), op[0].data() - 1}] {
+		return true, false
 	}
 	for i := range parts {
 		if p := &parts[i]; p.kind() == KindCapture && q.Holds[HoldPlace{p.Debit(), p.data() - 1}] {

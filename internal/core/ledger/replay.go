@@ -30,7 +30,7 @@ type replayedRows struct {
 	History
 	want []Row // of the operation that is carried out
 	err  error
-	// ahead has the rows that a RowSplit led to, until Add is given them. collect is set meanwhile.
+	// ahead has the rows that a RowSplit or a RowAdjust led to, until Add is given them. collect is set meanwhile.
 	ahead   []Row
 	collect bool
 }
@@ -159,6 +159,12 @@ func (p *Replay) carryOut(rows []Row) error {
 		s.endHold(&r.Record, TransferOf(&r.Record).Code == endHasExpiry)
 	case r.Kind == RowHoldLowered:
 		s.lowerHold(op.ID(), r.Record.amount(), int64(r.Record.data()))
+	case r.Kind == RowAdjust:
+		return p.adjust(op)
+	case r.Kind == RowResize || op.AdjustsHold() && r.moves():
+		return errors.New("it does not follow from an adjustment")
+	case r.Kind == RowHold && op.UpTo():
+		return p.grant(op, r)
 	case r.Kind == RowExtend:
 		s.extendHold(&r.Record, noExpiry) // as in submit
 	case r.Kind == RowCommit || r.Kind == RowAbort:

@@ -26,10 +26,10 @@ func (p *Replay) split(r *Row) error {
 	return nil
 }
 
-// confirm compares rows with those that a split has written ahead.
+// confirm compares rows with those that a split or an adjustment has written ahead.
 func (h *replayedRows) confirm(rows []Row) error {
 	if len(rows) > len(h.ahead) || !slices.Equal(rows, h.ahead[:len(rows)]) {
-		return fmt.Errorf("row %d does not match the result of replaying the split before it", rows[0].Position)
+		return fmt.Errorf("row %d does not match the result of replaying the rows before it", rows[0].Position)
 	}
 	h.ahead = h.ahead[len(rows):]
 	return nil

@@ -70,6 +70,7 @@ func (r *Row) Encode(b []byte) {
 	}
 	le.PutUint64(b[116:], r.Prev)
 	clear(b[124:RowSize])
+	r.encodeHoldFields(b)
 	if r.CommitNs != 0 {
 		invariant.Check(le.Uint32(b[44:]) == 0, "a committed record leaves room for the commit time")
 		le.PutUint32(b[44:], uint32(r.CommitNs>>32))
@@ -159,6 +160,7 @@ func (r *Row) Decode(b []byte) error {
 	} else {
 		r.PrevOf[0], r.PrevOf[1] = le.Uint64(b[100:]), le.Uint64(b[108:])
 	}
+	r.decodeHoldFields(b)
 	if hasDigest(r) {
 		r.Digest = DigestOf(r.Record)
 		if r.CommitNs == 0 && [rowCheckSize]byte(r.Digest[:]) != [rowCheckSize]byte(b[124:RowSize]) {

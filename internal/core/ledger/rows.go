@@ -64,9 +64,9 @@ func (r *Row) result() Result {
 // Outcome reports whether the row holds the final outcome of an id. For a hold, that is its end.
 func (r *Row) Outcome() bool {
 	switch r.Kind {
-	case RowGenesis, RowHold, RowHoldLowered, RowOpen, RowSet, RowErase, RowExtend, RowSplit, RowHandover, RowMoved, RowName, RowAncestor, RowChart:
+	case RowGenesis, RowHold, RowHoldLowered, RowOpen, RowSet, RowErase, RowExtend, RowResize, RowSplit, RowHandover, RowMoved, RowName, RowAncestor, RowChart:
 		return false
-	case RowIntra, RowPrepare, RowCommit, RowAbort, RowTombstone, RowHoldEnd:
+	case RowIntra, RowPrepare, RowCommit, RowAbort, RowTombstone, RowHoldEnd, RowAdjust:
 	}
 	return r.State != Prepared && r.State != None && !r.Later
 }
@@ -78,9 +78,9 @@ func (r *Row) moves() bool {
 		return r.State == Committed
 	case RowPrepare:
 		return r.State == Prepared
-	case RowCommit, RowAbort, RowHold, RowHoldLowered, RowHoldEnd, RowOpen, RowMoved:
+	case RowCommit, RowAbort, RowHold, RowAdjust, RowHoldLowered, RowHoldEnd, RowOpen, RowMoved:
 		return true
-	case RowGenesis, RowTombstone, RowSet, RowErase, RowExtend, RowSplit, RowHandover, RowName, RowAncestor, RowChart:
+	case RowGenesis, RowTombstone, RowSet, RowErase, RowExtend, RowResize, RowSplit, RowHandover, RowName, RowAncestor, RowChart:
 	}
 	return false
 }
@@ -119,7 +119,7 @@ func (s *State) known(id TransferID) (*Row, bool) {
 // answerContent answers an operation whose id is taken: with the recorded outcome if the content is
 // the same, otherwise with a conflict. digest is nil for an operation of one shard.
 func (s *State) answerContent(row *Row, op Operation, digest *Digest) Result {
-	if row.Kind != RowTombstone && !row.Record.Linked() && !row.Record.all() {
+	if row.Kind != RowTombstone && !row.Record.Linked() && !row.Record.all() && !row.Record.upTo() {
 		return s.answerRow(row, len(op) == 1 && row.Record == op[0])
 	}
 	if digest == nil {
@@ -161,7 +161,7 @@ func (s *State) explain(position uint64) (shard.Account, Amount) {
 
 // matches reports whether a row is about the content with this digest.
 func (s *State) matches(r *Row, digest *Digest) bool {
-	return r.Wildcard || s.digestOf(r) == *digest || r.Record.answers(digest)
+	return r.Wildcard || s.digestOf(r) == *digest || r.Record.answers(digest) || r.Record.grants(r.Requested(), digest)
 }
 
 // digestOf returns the digest of the operation whose first row is given.
@@ -218,7 +218,7 @@ func (s *State) TextOf(r *Row) string {
 // firstRow returns the first row that this shard wrote for the operation of a row. The operation's
 // other parts and its text follow it.
 func (s *State) firstRow(r *Row) *Row {
-	for r.Later || r.Kind == RowCommit || r.Kind == RowAbort || r.Kind == RowHoldEnd || r.Kind == RowHoldLowered || r.Kind == RowExtend || r.Kind == RowTombstone && r.Prev != 0 {
+	for r.Later || r.Kind == RowCommit || r.Kind == RowAbort || r.Kind == RowHoldEnd || r.Kind == RowHoldLowered || r.Kind == RowExtend || r.Kind == RowResize || r.Kind == RowTombstone && r.Prev != 0 {
 		before := r.Position - 1
 		if !r.Later {
 			before = r.Prev - 1

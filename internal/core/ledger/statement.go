@@ -74,11 +74,17 @@ func sumsBefore(s Sums, r *Row, e *effect) (Sums, bool) {
 		take(pending, e.amount)
 	case RowAbort:
 		give(pending, e.amount)
+	case RowAdjust:
+		if r.Record.kind() == KindIncrease {
+			take(&s.Held, r.Available)
+		} else {
+			give(&s.Held, r.Available)
+		}
 	case RowHold:
 		take(&s.Held, r.Record.amount())
 	case RowHoldEnd, RowHoldLowered:
 		give(&s.Held, r.Record.amount())
-	case RowGenesis, RowTombstone, RowOpen, RowSet, RowErase, RowExtend, RowSplit, RowHandover, RowMoved, RowName, RowAncestor, RowChart:
+	case RowGenesis, RowTombstone, RowOpen, RowSet, RowErase, RowExtend, RowResize, RowSplit, RowHandover, RowMoved, RowName, RowAncestor, RowChart:
 		ok = false
 	}
 	return s, ok
@@ -105,6 +111,9 @@ func (l *StatementLine) describe(op Operation, e effect) {
 	whole.move(true, e.captured.WideAdd(e.held))
 	if l.Row.Kind == RowHoldEnd || l.Row.Kind == RowHoldLowered {
 		whole = effect{amount: l.Row.Record.amount()}
+	}
+	if l.Row.Record.kind() == KindDecrease {
+		whole = effect{amount: l.Row.Available}
 	}
 	l.Parts, l.Debit, l.Amount = op.Parts(), whole.debit, whole.amount
 	l.RefundOf, _ = op.RefundOf()

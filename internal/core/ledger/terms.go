@@ -87,7 +87,7 @@ func (r *Record) termsFit() bool {
 	if Flags(r[62])&FlagDated != 0 && t.Day == 0 {
 		return false
 	}
-	if r.kind() == KindHold {
+	if r.kind() == KindHold || r.kind() == KindIncrease {
 		return t == Terms{Force: true}
 	}
 	if t.Overdraw || t.Force {

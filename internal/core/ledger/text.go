@@ -87,7 +87,7 @@ var rowKindNames = [...]string{
 	RowCommit: "commit", RowAbort: "abort", RowTombstone: "tombstone",
 	RowHold: "hold", RowHoldEnd: "hold-end", RowOpen: "open", RowSet: "set", RowErase: "erase",
 	RowExtend: "hold-extend", RowSplit: "split", RowHandover: "handover", RowMoved: "moved",
-	RowName: "name", RowAncestor: "ancestor", RowChart: "chart", RowHoldLowered: "hold-lowered",
+	RowName: "name", RowAncestor: "ancestor", RowChart: "chart", RowAdjust: "hold-adjust", RowResize: "hold-resize", RowHoldLowered: "hold-lowered",
 }
 
 // String returns the kind as PrintDatastore shows it, for example "prepare".

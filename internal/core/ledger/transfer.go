@@ -17,6 +17,7 @@ type Transfer struct {
 	Code     uint16
 	Kind     Kind
 	All      bool  // sets FlagAll
+	UpTo     bool  // sets FlagUpTo
 	Terms    Terms // a Day replaces Code
 }
 
@@ -36,6 +37,9 @@ func (t Transfer) Record() Record {
 	if t.All {
 		r[62] = byte(FlagAll)
 	}
+	if t.UpTo {
+		r[62] |= byte(FlagUpTo)
+	}
 	r[63] = byte(t.Kind)
 	r.setTerms(t.Terms)
 	return r
@@ -46,7 +50,7 @@ func TransferOf(r *Record) Transfer {
 	le := binary.LittleEndian
 	t := Transfer{
 		ID: r.ID(), Debit: r.Debit(), Credit: r.Credit(), Amount: r.amount(),
-		UserData: r.data(), Currency: r.currency(), Code: le.Uint16(r[60:]), Kind: r.kind(), All: r.all(), Terms: r.Terms(),
+		UserData: r.data(), Currency: r.currency(), Code: le.Uint16(r[60:]), Kind: r.kind(), All: r.all(), UpTo: r.upTo(), Terms: r.Terms(),
 	}
 	if t.Terms.Day != 0 {
 		t.Code = 0

@@ -304,6 +304,8 @@ const (
 	RowChart    // an entry of the chart (chartrows.go)
 
 	RowHoldLowered // a forced capture has lowered a hold (forcedcapture.go)
+	RowAdjust      // an adjustment of a hold is accepted (adjust.go)
+	RowResize      // follows it: the hold with its new amount (holdrows.go)
 )
 
 // Row is one line of history: a record of an operation, or a state change of one. An operation of several records has as many rows, which follow each
@@ -334,7 +336,10 @@ type Row struct {
 	// PrevOf leads from row to row of an account, which makes its statement: positions plus 1 of the rows before, for the debit and the
 	// credit account. 0: the account is another shard's, or an earlier row of the operation has it.
 	PrevOf [2]uint64
-	// Account and Available explain a refusal.
+	// Resized is Hold.Resized as it was before a RowResize, a RowExtend or a RowHoldEnd.
+	Resized uint64
+	// Account and Available explain a refusal. Available is also the requested amount in a RowHold with
+	// FlagUpTo, the applied one in a RowAdjust, and the hold's new one in a RowResize.
 	Account   shard.Account
 	Available Amount
 }
@@ -352,6 +357,7 @@ type Outcome struct {
 	CommitEpoch uint32
 	Account     shard.Account
 	Available   Amount
+	requested   Amount // as of Row.Requested
 	Index       uint64 // raft index at which State was entered
 	TimeNs      int64  // when that was, by the clock of the leader of then
 	DateNs      int64  // as in Result, with the next field

@@ -184,7 +184,7 @@ func (r *Replica) answerTransfer(op ledger.Operation, digest *ledger.Digest, res
 		r.deferItem(op, digest, res, w)
 		return
 	case res.Code == ledger.ResultState && res.State == ledger.Committed && digest == nil && res.TimeNs == 0: // else it had committed before
-		if op.AwaitsAmount() || op.PlacesHold() { // the answer carries the amount, or the row
+		if op.AwaitsAmount() || op.PlacesHold() || op.AdjustsHold() { // the answer carries the amount, or the row
 			r.answers.date(w.call, res.DateNs)
 			r.answers.result(w.call, w.item, res)
 		} else {

@@ -80,7 +80,7 @@ func (r *Replica) proposeAgain(d *deferral, s *txn.Settlement) {
 		c.Settled = d.account
 		invariant.Sometimes("replica: proposed a deferred transfer again, to be refused if short")
 	} else {
-		if d.op.AwaitsAmount() {
+		if d.op.AwaitsAmount() || d.op.UpTo() {
 			c.Settled = ledger.SettledOnce
 		}
 		invariant.Sometimes("replica: proposed a deferred transfer again, funded")

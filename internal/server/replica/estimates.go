@@ -114,6 +114,8 @@ func (r *Replica) workOf(m wire.Message) int {
 			named := len(m.Names) + len(m.Accounts)
 			if named == 0 && m.ID.IsZero() {
 				named = view.Lines(m)
+			} else if !m.ID.IsZero() {
+				named += view.Adjustments(m)
 			}
 			if m.Kind == wire.QueryAccounts && len(m.Names) == 0 && (m.Currency != 0 || m.AccountOptions().ByState || m.AccountOptions().Overdrawn) {
 				rows = min(r.state.Customers(), ledger.MaxAccountsScanned) / filterWork
