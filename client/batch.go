@@ -40,7 +40,7 @@ type batch struct {
 	ops     []ledger.Operation // instead of records, if a transfer may have several
 	origins []session.Origin   // of their ids; nil: none is to be checked
 	ended   []bool             // parallel to them
-	results []Result           // parallel, if the caller wants one of each
+	results []*Result          // parallel, if the caller wants one of each; they begin with only their Transfer
 	tally   Tally              // if it does not
 }
 
@@ -56,7 +56,12 @@ func (c *Client) TransferBatch(ctx context.Context, ts []Transfer) ([]Result, er
 		return c.transferMixed(ctx, ts)
 	}
 	b := c.newBatch(ts)
-	b.results = make([]Result, len(ts))
+	results := make([]Result, len(ts))
+	b.results = make([]*Result, len(ts))
+	for i := range results {
+		results[i].Transfer = transferOf(b.operation(i))
+		b.results[i] = &results[i]
+	}
 	if err := b.do(ctx); err != nil {
 		return nil, err
 	}
@@ -65,10 +70,10 @@ func (c *Client) TransferBatch(ctx context.Context, ts []Transfer) ([]Result, er
 	b.checkTexts(ctx)
 	for i := range b.results {
 		if b.results[i].Outcome != Committed {
-			return b.results, b.failed(i, &b.results[i])
+			return results, b.failed(i, b.results[i])
 		}
 	}
-	return b.results, nil
+	return results, nil
 }
 
 // TransferMany is TransferBatch for callers to whom it is enough to know which transfers did not commit: the
@@ -120,7 +125,7 @@ func tallyOf(results []Result) (t Tally) {
 // each calls visit for every result that the batch keeps, with the transfer's position.
 func (b *batch) each(visit func(at int, res *Result)) {
 	for i := range b.results {
-		visit(i, &b.results[i])
+		visit(i, b.results[i])
 	}
 	for i := range b.tally.Others {
 		visit(b.tally.Others[i].Index, &b.tally.Others[i].Result)
@@ -133,15 +138,6 @@ func (b *batch) operation(at int) ledger.Operation {
 		return b.ops[at]
 	}
 	return b.records[at : at+1]
-}
-
-// transfer returns the transfer at a place for its result. It is empty in a batch of operations,
-// whose caller still has the transfers.
-func (b *batch) transfer(at uint32) Transfer {
-	if b.ops != nil {
-		return Transfer{}
-	}
-	return transferOf(b.records[at : at+1])
 }
 
 func (c *Client) newBatch(ts []Transfer) *batch {
@@ -199,8 +195,11 @@ func (b *batch) Committed(first uint32, c *session.Committed, latency time.Durat
 		at := first + c.Place(i)
 		b.ended[at] = true
 		if b.results != nil {
-			b.results[at] = Result{Transfer: b.transfer(at), Kind: kindWhen(c.Cross), Outcome: Committed, Latency: latency,
-				CommittedAt: decidedAt(c.CommitNs).UTC()}
+			res := b.results[at]
+			res.Kind = kindWhen(c.Cross)
+			res.Outcome = Committed
+			res.Latency = latency
+			res.CommittedAt = decidedAt(c.CommitNs).UTC()
 		}
 	}
 }
@@ -212,14 +211,14 @@ func (b *batch) Answer(at uint32, r *session.Result, latency time.Duration) {
 		b.tally.count(kindWhen(r.Cross), 1, latency)
 		return
 	}
-	res := Result{}
-	b.c.fill(&res, r)
-	res.Transfer, res.Latency = b.transfer(at), latency
 	if b.results != nil {
-		b.results[at] = res
-	} else {
-		b.tally.Others = append(b.tally.Others, Other{Index: int(at), Result: res})
+		b.results[at].Latency = latency
+		b.c.fill(b.results[at], r)
+		return
 	}
+	res := Result{Transfer: transferOf(b.operation(int(at))), Latency: latency}
+	b.c.fill(&res, r)
+	b.tally.Others = append(b.tally.Others, Other{Index: int(at), Result: res})
 }
 
 func kindWhen(cross bool) Kind {

@@ -89,7 +89,7 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 		b.ops, sent, drawn = append(b.ops, op), append(sent, res), append(drawn, draws)
 		b.origins = append(b.origins, c.originOf(draws))
 	}
-	b.ended, b.results = make([]bool, len(sent)), make([]Result, len(sent))
+	b.ended, b.results = make([]bool, len(sent)), sent
 	if err := b.do(ctx); err != nil {
 		for _, res := range sent {
 			res.err = err
@@ -99,8 +99,7 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 	b.recognise(ctx, func(at int) bool { return !drawn[at] })
 	b.completeRefusals(ctx)
 	for i, res := range sent {
-		b.results[i].Transfer = res.Transfer
-		if *res = b.results[i]; drawn[i] {
+		if drawn[i] {
 			res.Already = time.Time{} // an earlier copy of this very call, if any, decided it
 		}
 	}

@@ -3,7 +3,6 @@ package client
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -42,17 +41,11 @@ func (n *Note) text() (string, error) {
 			return "", badNote("invalid value date %.100q: use the form 2026-12-31", n.Date)
 		}
 	}
-	var b strings.Builder
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	if err := e.Encode(*n); err != nil {
-		return "", badNote("%v", err)
-	}
-	text := strings.TrimSpace(b.String())
+	text := n.appendJSON(make([]byte, 0, 256)) // usually on the stack
 	if len(text) > MaxNote {
 		return "", badNote("id, reference, date and metadata take %d bytes together; the limit is %d", len(text), MaxNote)
 	}
-	return text, nil
+	return string(text), nil
 }
 
 func badNote(format string, args ...any) error {
