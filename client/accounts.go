@@ -179,7 +179,7 @@ type Settings struct {
 }
 
 // ChangeAccount changes an account's credit line, maximum balance, state and metadata. The same again
-// changes nothing. A token with the right support can change only the state; see Freezes.
+// changes nothing. A token with the right support can change only the state; see Settings.OnlyFreezes.
 // Errors: ErrClosed; *Error: usage, ErrNoAccount, ErrOtherSettings if the account was changed meanwhile, ErrNotEmpty, unavailable.
 func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error {
 	if err := c.following(func(c *Client) error { return c.changeAccount(ctx, a, v) }); err != nil || v.Metadata == nil {
@@ -208,7 +208,7 @@ func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error
 	if err := v.setCap(&settings); err != nil {
 		return err
 	}
-	change, err := settingsChange(ctx, c, &settings)
+	change, err := settingsChange(ctx, c, &v, &settings)
 	if err != nil {
 		return err
 	}

@@ -12,17 +12,20 @@ import (
 // WhyNotFreeze explains, for messages, which changes of an account the right support allows.
 const WhyNotFreeze = "the right support can only block an account's debits or credits, and must keep the blocks that it has"
 
-// Freezes reports whether the right support allows changing an account from one state to another.
-func Freezes(from, to AccountState) bool {
-	old, knowsOld := ledger.ParseAccountState(string(from))
-	state, knowsNew := ledger.ParseAccountState(string(to))
-	return knowsOld && knowsNew && ledger.Freezes(old, state)
+// OnlyFreezes reports whether the right support is enough to give an account these settings.
+func (v Settings) OnlyFreezes(now AccountInfo) bool {
+	old, knowsOld := ledger.ParseAccountState(string(now.State))
+	state, knowsNew := ledger.ParseAccountState(string(v.State))
+	if !knowsOld || !knowsNew || !ledger.Freezes(old, state) {
+		return false
+	}
+	return v.CreditLine.String() == now.CreditLine && v == Settings{Version: v.Version, CreditLine: v.CreditLine, State: v.State}
 }
 
 // settingsChange returns the change by which the client's token may give an account some settings.
 // With the right support instead of accounts, that is a ledger.Freeze.
 // Errors: ErrUnauthorised if a freeze is not enough; those of Client.Balance.
-func settingsChange(ctx context.Context, c *Client, v *ledger.Settings) (ledger.Change, error) {
+func settingsChange(ctx context.Context, c *Client, asked *Settings, v *ledger.Settings) (ledger.Change, error) {
 	claims := c.view.Options.Claims
 	if claims == nil || claims().Rights.Allow(keys.Accounts) || !claims().Rights.Allow(keys.Support) {
 		return v.Change(), nil
@@ -31,8 +34,7 @@ func settingsChange(ctx context.Context, c *Client, v *ledger.Settings) (ledger.
 	if err != nil {
 		return nil, err
 	}
-	freezes := Freezes(now.State, AccountState(ledger.AccountStateName(v.State)))
-	if !freezes || v.SetsCap || v.SetsMetadata || Amount(v.CreditLine) != now.CreditLine {
+	if !asked.OnlyFreezes(AccountInfo{State: now.State, CreditLine: now.CreditLine.String()}) {
 		return nil, conn.Unauthorised(fmt.Sprintf("%stoken %s has the rights %s, but this change requires accounts: %s",
 			conn.NotAuthorised, claims().Name, claims().Rights, WhyNotFreeze), "change")
 	}

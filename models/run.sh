@@ -134,6 +134,10 @@ small fail justify.pml -DBUG_NOSETTLE
 small reach justify.pml -DREACH1
 small reach justify.pml -DREACH2
 small reach justify.pml -DREACH3
+small pass justify.pml -DCAP -DNX=2
+small fail justify.pml -DCAP -DNX=2 -DBUG_POSTED
+small fail justify.pml -DCAP -DNX=2 -DBUG_EARLY
+small fail justify.pml -DCAP -DNX=2 -DBUG_NOSETTLE
 small pass audit.pml
 small pass audit.pml -DFOLLOWER -DNOX
 small pass audit.pml -DFOLLOWER -DNOY

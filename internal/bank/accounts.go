@@ -26,7 +26,8 @@ type accountsClient interface {
 // Accounts reads and changes accounts for one caller. Bank.Account finds them by name.
 //
 // Reads need the right read, and report another owner's account as client.ErrNoAccount. Changes
-// need the right accounts and no owner. Errors: *ForbiddenError, and those of the client.
+// need no owner, and the right accounts or, only to freeze, support.
+// Errors: *ForbiddenError, and those of the client.
 type Accounts struct {
 	bank *Bank
 	who  Caller
@@ -150,12 +151,21 @@ type AccountUpdate struct {
 	CreditLine *client.Amount
 	State      *client.AccountState
 	Metadata   *client.Metadata
+
+	MaxBalance       *client.Amount
+	RemoveMaxBalance bool
 }
 
 // Update changes an account. It is safe to repeat.
 func (a Accounts) Update(ctx context.Context, account client.Account, u AccountUpdate) error {
-	if err := a.who.needBankWide(rightAccounts); err != nil {
+	if err := a.who.needBankWide(a.who.orSupport(rightAccounts)); err != nil {
 		return err
+	}
+	if !a.who.has(rightAccounts) {
+		return a.freeze(ctx, account, client.AccountPatch{
+			Version: &u.Version, CreditLine: u.CreditLine, State: u.State, ClearMetadata: u.Metadata != nil,
+			MaxBalance: u.MaxBalance, RemoveMaxBalance: u.RemoveMaxBalance,
+		})
 	}
 	now, err := a.bank.client.Balance(ctx, account)
 	if err != nil {
@@ -166,13 +176,19 @@ func (a Accounts) Update(ctx context.Context, account client.Account, u AccountU
 		CreditLine: *cmp.Or(u.CreditLine, &now.CreditLine),
 		State:      *cmp.Or(u.State, &now.State),
 		Metadata:   u.Metadata,
+
+		MaxBalance:       u.MaxBalance,
+		RemoveMaxBalance: u.RemoveMaxBalance,
 	})
 }
 
 // Patch is like Update, but merges the metadata and needs no version.
 func (a Accounts) Patch(ctx context.Context, account client.Account, p client.AccountPatch) error {
-	if err := a.who.needBankWide(rightAccounts); err != nil {
+	if err := a.who.needBankWide(a.who.orSupport(rightAccounts)); err != nil {
 		return err
+	}
+	if !a.who.has(rightAccounts) {
+		return a.freeze(ctx, account, p)
 	}
 	return p.Apply(ctx, a.bank.client, account)
 }

@@ -27,6 +27,7 @@ func Unrestricted() Caller { return Caller{everyRight: true} }
 const (
 	rightRead     = "read"
 	rightRefund   = "refund"   // refunds, also from the company accounts that are refundable
+	rightSupport  = "support"  // releasing holds and freezing accounts
 	rightTransfer = "transfer" // payments, holds and refunds from customers' accounts
 	rightAccounts = "accounts" // changes of accounts, erasures, Terms, payments from company accounts
 	rightOperate  = "operate"

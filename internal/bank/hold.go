@@ -97,7 +97,7 @@ func (b *Bank) Hold(ctx context.Context, who Caller, ref HoldRef) (Hold, error) 
 
 // ReleaseHold ends a hold. Errors: those of Hold and client.Client.ReleaseHold; *ForbiddenError.
 func (b *Bank) ReleaseHold(ctx context.Context, who Caller, ref HoldRef) (Hold, error) {
-	if err := who.need(rightTransfer); err != nil {
+	if err := who.need(who.orSupport(rightTransfer)); err != nil {
 		return Hold{}, err
 	}
 	info, key, err := b.selectHold(ctx, who, ref, client.HoldQuery{})

@@ -40,6 +40,14 @@ func (l *ImportLine) deposit() (client.Transfer, error) {
 	return t, err
 }
 
+// capsLater reports whether the maximum balance is set after the deposit, because the account is not
+// opened or its balance is above the maximum.
+func (l *ImportLine) capsLater() bool {
+	limit := l.Opening.MaxBalance
+	founding := l.Account != 0 && !l.Account.Opened()
+	return limit != nil && (founding || !l.Owes && l.Amount.Cmp(*limit) > 0)
+}
+
 // ImportError means that the opening balance of a line was not paid in.
 type ImportError struct {
 	ImportLine
@@ -106,7 +114,10 @@ func (m *Import) Add(ctx context.Context, lines []ImportLine) error {
 	if err := m.fund(ctx, lines); err != nil {
 		return err
 	}
-	for i := range lines { // last, because a state can block the deposit
+	for i := range lines { // last, because a state or a maximum balance can block the deposit
+		if err := m.setMaxBalance(ctx, &lines[i]); err != nil {
+			return err
+		}
 		if l := &lines[i]; l.State != client.AccountOpen {
 			if err := m.change(ctx, l, l.State); err != nil {
 				return err
@@ -128,7 +139,11 @@ func (m *Import) open(ctx context.Context, lines []ImportLine) error {
 			l.Account = opened.Account
 		}
 		if lines[i].Account == 0 {
-			openings = append(openings, lines[i].Opening)
+			o := lines[i].Opening
+			if lines[i].capsLater() {
+				o.MaxBalance = nil
+			}
+			openings = append(openings, o)
 		}
 	}
 	opened, err := m.client.OpenAccounts(ctx, openings...)
@@ -267,4 +282,16 @@ func (m *Import) change(ctx context.Context, l *ImportLine, state client.Account
 		return err
 	}
 	return m.client.ChangeAccount(ctx, l.Account, client.Settings{Version: now.Version, CreditLine: l.Opening.CreditLine, State: state})
+}
+
+// setMaxBalance gives an account the maximum balance that it was not opened with, unless it has it.
+func (m *Import) setMaxBalance(ctx context.Context, l *ImportLine) error {
+	if !l.capsLater() {
+		return nil
+	}
+	now, err := m.client.Balance(ctx, l.Account)
+	if err != nil || now.MaxBalance == l.Opening.MaxBalance.String() {
+		return err
+	}
+	return client.AccountPatch{MaxBalance: l.Opening.MaxBalance}.Apply(ctx, m.client, l.Account)
 }

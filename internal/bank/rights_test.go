@@ -97,14 +97,16 @@ func TestEachRequestNeedsItsRight(t *testing.T) {
 		"read refund":                    "read refund",
 		"read transfer":                  "read refund transfer",
 		"read transfer accounts":         "read refund transfer accounts",
+		"read support":                   "read",
 		"read operate":                   "read operate",
 		"read transfer accounts operate": "read refund transfer accounts operate",
 	} {
 		for _, owner := range []string{"", "ann"} {
 			refused := refusals(t.Context(), Caller{Rights: strings.Fields(token), Owner: owner})
 			for _, n := range needs {
-				want := !slices.Contains(strings.Fields(allows), n.right) || n.bankWide && owner != ""
 				for name := range strings.FieldsSeq(n.requests) {
+					supports := token == "read support" && slices.Contains([]string{"ReleaseHold", "Accounts.Update", "Accounts.Patch"}, name)
+					want := !supports && !slices.Contains(strings.Fields(allows), n.right) || n.bankWide && owner != ""
 					if got, exists := refused[name]; !exists || got != want {
 						t.Errorf("%s, rights %q, owner %q: exists %t, refused %t, want %t", name, token, owner, exists, got, want)
 					}

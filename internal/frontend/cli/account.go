@@ -25,6 +25,7 @@ var accountStates = []string{string(client.AccountOpen), string(client.AccountNo
 
 func newAccountCmd(a *App) *cobra.Command {
 	var currency, line string
+	var maxBalance maxBalanceFlag
 	var metadata map[string]string
 	var open *cobra.Command
 	open = a.newCommand("open NAME", "Open an account",
@@ -55,6 +56,9 @@ func newAccountCmd(a *App) *cobra.Command {
 						return 0, err
 					}
 				}
+				if o.MaxBalance, err = maxBalance.amount(a, o.Currency); err != nil {
+					return 0, err
+				}
 				account, err := accountsOf(c).Open(ctx, o)
 				if err == nil {
 					a.warnWithdrawn(o.Currency)
@@ -66,6 +70,7 @@ func newAccountCmd(a *App) *cobra.Command {
 	open.Flags().String("type", "", typeUsage)
 	open.Flags().StringVar(&currency, "currency", "", "currency `CODE`, such as EUR; required unless the configuration sets a currency")
 	open.Flags().StringVar(&line, "credit-line", "", "let the balance go below zero by up to `AMT` (default: 0)")
+	open.Flags().Var(&maxBalance, "max-balance", maxBalanceUsage)
 	metadataVar(open.Flags(), &metadata, "metadata", "comma-separated `KEY=VALUE` pairs, at most 1,024 bytes; unlike the name, they can be erased")
 
 	show := a.newCommand("show ACCOUNT", "Show an account's balance, credit line, state and metadata",
@@ -119,7 +124,7 @@ func newAccountCmd(a *App) *cobra.Command {
 	var file tableArgs
 	load := a.newCommand("import FILE", "Open and fund accounts from a CSV file or workbook",
 		"FILE is a CSV file or an .xlsx workbook with the columns name, currency and balance, and optionally credit line, "+
-			"state, effective date and the type of a new company account. The header says which is which; without one, the first five must be in this order. Use - to read standard input. If any "+
+			"state, max_balance, effective date and the type of a new company account. The header says which is which; without one, the first five must be in this order. Use - to read standard input. If any "+
 			"line is invalid, or an unknown column could hold money, nothing is sent.\n\n"+
 			"\"raftbank audit --accounts FILE\" writes this format, so you can use the two commands to move accounts to "+
 			"another bank. Holds are not moved.\n\n"+
@@ -130,7 +135,7 @@ func newAccountCmd(a *App) *cobra.Command {
 			file.File = args[0]
 			return a.importAccounts(ctx, file)
 		})
-	file.addFlags(load.Flags(), "name, currency, balance, credit_line, state, effective_date, type")
+	file.addFlags(load.Flags(), "name, currency, balance, credit_line, state, effective_date, type, max_balance")
 	load.Example = "  raftbank account import accounts.csv"
 	return group("account", "Open, show, change, list and import accounts", open, show, newAccountSetCmd(a), list, newAccountChangesCmd(a), load)
 }
@@ -179,7 +184,7 @@ func (a *App) accountDo(ctx context.Context, word string, do func(backend) (clie
 		money := func(n string) string { return a.decimals(n, now.Currency) }
 		if a.Format != output.Table {
 			a.grid(w, accountColumns, "", [][]string{{now.Name, now.Account.String(), string(now.Currency), string(now.State), money(now.Balance),
-				money(now.Available.String()), money(now.Held.String()), money(now.CreditLine.String())}})
+				money(now.Available.String()), money(now.Held.String()), money(now.CreditLine.String()), money(now.MaxBalance)}})
 			return
 		}
 		name := now.Account.String()
@@ -195,6 +200,9 @@ func (a *App) accountDo(ctx context.Context, word string, do func(backend) (clie
 				_, _ = fmt.Fprintf(w, "  %s %s\n", human.Thousands(money(x.n.String())), x.text)
 			}
 		}
+		if now.MaxBalance != "" {
+			_, _ = fmt.Fprintf(w, "  %s is the maximum balance\n", human.Thousands(money(now.MaxBalance)))
+		}
 		if now.State != client.AccountOpen {
 			_, _ = fmt.Fprintf(w, "  state: %s\n", human.Words(string(now.State)))
 		}
@@ -202,7 +210,7 @@ func (a *App) accountDo(ctx context.Context, word string, do func(backend) (clie
 	})
 }
 
-const accountColumns = "name account currency state #balance #available #held #credit_line"
+const accountColumns = "name account currency state #balance #available #held #credit_line #max_balance"
 
 // listAccounts prints accounts. given are the flags for the command that goes on.
 func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given string) error {
@@ -219,7 +227,7 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 			q.Limit = min(left, 256)
 			page, next, err := accountsOf(c).List(ctx, q)
 			if !e.begun {
-				e.beginWith(&v, "accounts", columns.String(), "account credit_line")
+				e.beginWith(&v, "accounts", columns.String(), "account credit_line max_balance")
 			}
 			if err != nil {
 				return err

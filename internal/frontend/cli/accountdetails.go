@@ -36,7 +36,7 @@ func printMetadata(w io.Writer, metadata map[string]string) {
 func newAccountChangesCmd(a *App) *cobra.Command {
 	var q client.ChangesQuery
 	var cmd *cobra.Command
-	cmd = a.newCommand("changes ACCOUNT", "List when an account's credit line, state or metadata changed",
+	cmd = a.newCommand("changes ACCOUNT", "List when an account's limits, state or metadata changed",
 		"Each line is one version of the account, newest first. Version 0 is the opening. Earlier metadata is not kept.",
 		func(ctx context.Context, args []string) error {
 			if a.Format != output.Table && !cmd.Flags().Changed("limit") {
@@ -73,7 +73,7 @@ func (a *App) listAccountChanges(ctx context.Context, word string, q client.Chan
 				return err
 			}
 			if !e.begun {
-				e.beginWith(&v, "changes", lists.Changes.Command.String(), "")
+				e.beginWith(&v, "changes", lists.Changes.Command.String(), "max_balance")
 			}
 			for _, x := range page {
 				if a.Format.IsJSON() {

@@ -72,17 +72,24 @@ func (a *App) checkBook(ctx context.Context, t *tableArgs, k *importCheck, v *re
 func (a *App) printBookPreview(w io.Writer, v *report.Import) {
 	var rows [][]string
 	more := slices.ContainsFunc(v.Preview, func(x report.PlannedAccount) bool { return x.Type != "" || x.EffectiveDate != "" })
+	capped := slices.ContainsFunc(v.Preview, func(x report.PlannedAccount) bool { return x.MaxBalance != "" })
 	for _, x := range v.Preview {
 		code := client.Currency(x.Currency)
 		row := []string{fmt.Sprint(x.Line), x.Name, x.Currency, a.decimals(x.Balance, code), a.decimals(x.CreditLine, code), string(x.State)}
 		if more {
 			row = append(row, string(x.Type), x.EffectiveDate)
 		}
+		if capped {
+			row = append(row, a.decimals(x.MaxBalance, code))
+		}
 		rows = append(rows, row)
 	}
 	columns := ">line name currency #balance #credit_line state"
 	if more {
 		columns += " type effective_date"
+	}
+	if capped {
+		columns += " #max_balance"
 	}
 	a.grid(w, columns, "", rows)
 	a.printTotals(w, v.Totals, "account")
@@ -230,6 +237,9 @@ func (a *App) bookLine(x payfile.Account) (l bookLine, err error) {
 	if o.CreditLine, err = x.CreditLine.MinorUnits(o.Currency, places); err != nil {
 		return l, fmt.Errorf("credit line: %w", err)
 	}
+	if o.MaxBalance, err = importedMaxBalance(&x, places); err != nil {
+		return l, fmt.Errorf("maximum balance: %w", err)
+	}
 	l.Terms.Overdraw = l.Owes && !isCompanyName(o.Name) && !l.Account.OfBank() && l.Amount.Cmp(o.CreditLine) > 0
 	if l.State == client.AccountClosed && !l.Amount.IsZero() {
 		return l, fmt.Errorf("%s is closed but has a balance of %s: a closed account must have a zero balance", o.Name, x.Balance)
@@ -246,4 +256,16 @@ func (a *App) bookLine(x payfile.Account) (l bookLine, err error) {
 		l.Terms.EffectiveDate = x.EffectiveDate
 	}
 	return l, err
+}
+
+// importedMaxBalance returns the maximum balance of an account in a file, or nil if it has none.
+func importedMaxBalance(x *payfile.Account, places int) (*client.Amount, error) {
+	if x.MaxBalance.Number == "" {
+		return nil, nil
+	}
+	if isCompanyName(x.Name) {
+		return nil, errors.New("a company account cannot have one")
+	}
+	limit, err := x.MaxBalance.MinorUnits(x.Currency, places)
+	return &limit, err
 }

@@ -56,6 +56,9 @@ func (k *importCheck) run(ctx context.Context) error {
 		if len(k.first) < payrun.PreviewLines {
 			k.first = append(k.first, report.PlannedAccount{Line: x.Line, Name: x.Name, Currency: string(x.Currency), Balance: l.stated.String(),
 				CreditLine: l.Opening.CreditLine.String(), State: x.State, Type: l.Type, EffectiveDate: l.Terms.EffectiveDate})
+			if limit := l.Opening.MaxBalance; limit != nil {
+				k.first[len(k.first)-1].MaxBalance = limit.String()
+			}
 		}
 	}
 	return k.refuseUnsent(ctx)

@@ -12,6 +12,7 @@ import (
 // accountSetFlags are the flags of "account set".
 type accountSetFlags struct {
 	state, creditLine string
+	maxBalance        maxBalanceFlag
 	replace, merge    map[string]string
 	remove            []string
 	clear             bool
@@ -20,12 +21,13 @@ type accountSetFlags struct {
 func newAccountSetCmd(a *App) *cobra.Command {
 	var f accountSetFlags
 	var cmd *cobra.Command
-	cmd = a.newCommand("set ACCOUNT", "Change an account's credit line, state, metadata or type",
+	cmd = a.newCommand("set ACCOUNT", "Change an account's limits, state, metadata or type",
 		"The credit line may be set lower than the amount the account currently owes. The account then cannot pay "+
 			"until its balance is back within the limit.\n\n"+
+			"A maximum balance below the current balance only stops further credits. Refunds and forced payments may exceed it.\n\n"+
 			"The state determines what the account allows: open (everything), no_debits (no outgoing payments), "+
 			"no_credits (no incoming payments), frozen (neither) or closed. An account can be closed only when its "+
-			"balance is zero and nothing is held or pending. Closing is permanent.\n\n"+
+			"balance is zero and nothing is held or pending. Closing is permanent. A token with the right support can only add blocks.\n\n"+
 			"--metadata replaces all of the account's metadata, and --clear-metadata removes it. --merge-metadata and "+
 			"--remove-metadata change single keys and keep the others, also those that another caller sets at the same time. "+
 			"Values that are replaced or removed are permanently erased.\n\n"+
@@ -39,6 +41,7 @@ func newAccountSetCmd(a *App) *cobra.Command {
 	cmd.Flags().String("type", "", "new "+typeUsage)
 	cmd.Flags().StringVar(&f.state, "state", "", "new `STATE`: open, no_debits, no_credits, frozen or closed")
 	cmd.Flags().StringVar(&f.creditLine, "credit-line", "", "let the balance go below zero by up to `AMT`")
+	cmd.Flags().Var(&f.maxBalance, "max-balance", maxBalanceUsage)
 	metadataVar(cmd.Flags(), &f.replace, "metadata", "replace the metadata with these comma-separated `KEY=VALUE` pairs")
 	metadataVar(cmd.Flags(), &f.merge, "merge-metadata", "set these comma-separated `KEY=VALUE` pairs, and keep the other keys")
 	cmd.Flags().StringSliceVar(&f.remove, "remove-metadata", nil, "erase these comma-separated `KEYS` of the metadata")
@@ -49,17 +52,18 @@ func newAccountSetCmd(a *App) *cobra.Command {
 	return cmd
 }
 
-// patch returns the change without the credit line, which depends on the account's currency.
+// patch returns the change without its amounts, which depend on the account's currency.
 func (f *accountSetFlags) patch() (client.AccountPatch, error) {
 	p := client.AccountPatch{ClearMetadata: f.clear || f.replace != nil, RemoveMetadata: f.remove, SetMetadata: f.merge}
+	p.RemoveMaxBalance = f.maxBalance == noMaxBalance
 	merges := f.merge != nil || len(f.remove) > 0
 	switch {
 	case f.clear && f.replace != nil:
 		return p, exit.Usagef("--metadata and --clear-metadata cannot be combined")
 	case p.ClearMetadata && merges:
 		return p, exit.Usagef("--merge-metadata and --remove-metadata cannot be combined with --metadata or --clear-metadata")
-	case f.state == "" && f.creditLine == "" && !p.ClearMetadata && !merges:
-		return p, exit.Usagef("nothing to change: specify --state or --credit-line, or --metadata")
+	case f.state == "" && f.creditLine == "" && f.maxBalance == "" && !p.ClearMetadata && !merges:
+		return p, exit.Usagef("nothing to change: specify --state or --credit-line, or --max-balance or --metadata")
 	case f.replace != nil:
 		p.SetMetadata = f.replace
 	}
@@ -88,6 +92,9 @@ func (a *App) setAccount(ctx context.Context, word string, f *accountSetFlags) e
 		if err == nil && f.creditLine != "" {
 			p.CreditLine = new(client.Amount)
 			*p.CreditLine, err = a.parseMoney(f.creditLine, now.Currency)
+		}
+		if err == nil {
+			p.MaxBalance, err = f.maxBalance.amount(a, now.Currency)
 		}
 		if err != nil {
 			return account, err

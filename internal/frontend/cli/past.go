@@ -66,6 +66,7 @@ func (a *App) balanceAt(ctx context.Context, word, text string) error {
 	}
 	then := infos[0]
 	v.Currency, v.Balance, v.Available = then.Currency, then.Balance, then.Available
+	v.MaxBalance = then.MaxBalance
 	v.CreditLine, v.State, v.Held, v.Provisional = then.CreditLine, string(then.State), then.Held, then.Provisional
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
 		a.printBalanceAt(w, &v, shown)
@@ -85,13 +86,16 @@ func (a *App) printBalanceAt(w io.Writer, v *report.BalanceThen, at time.Time) {
 		if v.CreditLine == "" {
 			a.notef("the server does not know the credit line of that time yet, so available counts the current one")
 		}
-		a.grid(w, "account at currency #balance #available #credit_line state #held provisional", "",
-			[][]string{{v.Account, v.At, v.Currency, money(v.Balance), money(v.Available), money(v.CreditLine), v.State, money(v.Held), fmt.Sprint(v.Provisional)}})
+		a.grid(w, "account at currency #balance #available #credit_line state #held provisional #max_balance", "",
+			[][]string{{v.Account, v.At, v.Currency, money(v.Balance), money(v.Available), money(v.CreditLine), v.State, money(v.Held), fmt.Sprint(v.Provisional), money(v.MaxBalance)}})
 		return
 	}
 	text := a.money(v.Balance, code)
 	if v.CreditLine != "" && v.CreditLine != "0" {
 		text += fmt.Sprintf(", %s available with a credit line of %s", human.Thousands(money(v.Available)), human.Thousands(money(v.CreditLine)))
+	}
+	if v.MaxBalance != "" {
+		text += ", maximum balance " + human.Thousands(money(v.MaxBalance))
 	}
 	if v.Held != "" && v.Held != "0" {
 		text += fmt.Sprintf(", %s held", human.Thousands(money(v.Held)))

@@ -108,6 +108,7 @@ func newTokenCmd(a *App) *cobra.Command {
 			"read. Commands take it from --token-file FILE or the variable RAFTBANK_TOKEN, and Go programs from client.Options.\n\n"+
 			"The rights are:\n\n- read: read accounts, statements, transfers and status, and the company's reports\n"+
 			"- refund: read, and refund payments, also what revenue and tax accounts received; it never pays from @world, @fx, an asset account or an account without a type\n"+
+			"- support: read, release holds and freeze accounts; it cannot unfreeze, close or pay\n"+
 			"- transfer: read, and move customers' money\n"+
 			"- accounts: transfer, and also open and change accounts, create money, backdate, overdraw and close the books\n"+
 			"- operate: read, and also audit, back up, replace servers and reopen the books",
@@ -131,7 +132,7 @@ func newTokenCmd(a *App) *cobra.Command {
 				From: t.From.Format(time.RFC3339), Until: t.Until.Format(time.RFC3339)})
 		})
 	create.Example = "  umask 077    # only you can read the file\n  raftbank token create shop --rights transfer > shop.token\n  raftbank balance 5 --token-file shop.token"
-	create.Flags().StringSliceVar(&rights, "rights", nil, "comma-separated `RIGHTS`: read, refund, transfer, accounts, operate (required)")
+	create.Flags().StringSliceVar(&rights, "rights", nil, "comma-separated `RIGHTS`: read, refund, support, transfer, accounts, operate (required)")
 	create.Flags().StringVar(&owner, "owner", "", "limit the token to HTTP and to the accounts of `OWNER` (user-42 owns user-42:eur); only with the rights read and transfer")
 	create.Flags().IntVar(&days, "days", 90, "the token expires after `N` days, at most 400")
 	keyFile = a.keyFileFlag(create.Flags())

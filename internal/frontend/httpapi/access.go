@@ -27,6 +27,10 @@ const (
 	transfer right = "transfer"
 	accounts right = "accounts"
 	operate  right = "operate"
+
+	// These name two rights, of which a token needs one.
+	release right = "transfer or support"
+	freeze  right = "accounts or support"
 )
 
 // alternatives returns the rights of which a token needs one. Tokens list the rights that theirs include,
@@ -35,7 +39,7 @@ func (r right) alternatives() []string {
 	if r == refund {
 		return []string{string(refund), string(transfer)}
 	}
-	return []string{string(r)}
+	return strings.Split(string(r), " or ")
 }
 
 // String names the right for people.
@@ -43,7 +47,7 @@ func (r right) String() string { return strings.Join(r.alternatives(), " or ") }
 
 // heldBy reports whether a token allows what needs the right.
 func (r right) heldBy(h client.Holder) bool {
-	return slices.Contains(h.Rights, string(r)) || r == refund && transfer.heldBy(h)
+	return slices.ContainsFunc(r.alternatives(), func(name string) bool { return slices.Contains(h.Rights, name) })
 }
 
 // forOwners are the routes that a token with an owner can use: they hold it to the owner's accounts.
@@ -103,7 +107,7 @@ var rights = map[string]right{
 	"GET /v1/openapi.json":                      open,
 	"GET /v1/accounts":                          read,
 	"PUT /v1/accounts/{account}":                accounts,
-	"PATCH /v1/accounts/{account}":              accounts,
+	"PATCH /v1/accounts/{account}":              freeze,
 	"GET /v1/accounts/{account}":                read,
 	"GET /v1/accounts/{account}/entries":        read,
 	"GET /v1/accounts/{account}/balance":        read,
@@ -116,7 +120,7 @@ var rights = map[string]right{
 	"PUT /v1/holds/{id}/expiry":                 transfer,
 	"PUT /v1/holds/{id}":                        transfer,
 	"GET /v1/holds/{id}":                        read,
-	"PUT /v1/holds/{id}/release":                transfer,
+	"PUT /v1/holds/{id}/release":                release,
 	"DELETE /v1/holds/{id}/text":                accounts,
 	"PUT /v1/holds/{id}/captures/{capture}":     transfer,
 	"GET /v1/transfers/{id}":                    read,
@@ -167,7 +171,7 @@ func (a *API) admit(r *http.Request, need right) (client.Holder, *Problem) {
 	token := tokenOf(r)
 	if token == "" {
 		return nobody, newProblem(codeUnauthorized, "this bank requires a token: send the header Authorization: Bearer TOKEN. "+
-			"Create one on a machine that has bank.key: raftbank token create NAME --rights %s", string(need))
+			"Create one on a machine that has bank.key: raftbank token create NAME --rights %s", need.alternatives()[0])
 	}
 	holder, err := a.verify(token)
 	switch {
@@ -176,7 +180,7 @@ func (a *API) admit(r *http.Request, need right) (client.Holder, *Problem) {
 	case !need.heldBy(holder):
 		return nobody, newProblem(codeForbidden, "token %s has the rights %s, but %s %s requires the right %s. "+
 			"Create another token on a machine that has bank.key: raftbank token create NAME --rights %s",
-			holder.Name, strings.Join(holder.Rights, ","), r.Method, r.URL.Path, need, string(need))
+			holder.Name, strings.Join(holder.Rights, ","), r.Method, r.URL.Path, need, need.alternatives()[0])
 	}
 	return holder, nil
 }

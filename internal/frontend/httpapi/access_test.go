@@ -116,7 +116,7 @@ func TestEveryRouteAsksForAToken(t *testing.T) {
 	b := &fake{}
 	api, sign, foreign := withKeys(t, b)
 	// A right that each one lacks; nothing lacks "read".
-	without := map[right]string{refund: "operate", transfer: "refund", operate: "accounts"}
+	without := map[right]string{refund: "operate", transfer: "refund", operate: "accounts", accounts: "support", release: "refund", freeze: "transfer"}
 	for pattern, need := range rights {
 		method, path, _ := strings.Cut(pattern, " ")
 		if need == open {
@@ -148,7 +148,7 @@ func TestEveryRouteAsksForAToken(t *testing.T) {
 		if pattern == "GET /v1/events" { // it would wait for events
 			continue
 		}
-		if _, text, p := send(t, api, request(method, path, "", "Authorization: bearer "+sign(string(need), time.Hour))); p != nil && (p.Status == 401 || p.Status == 403) {
+		if _, text, p := send(t, api, request(method, path, "", "Authorization: bearer "+sign(need.alternatives()[0], time.Hour))); p != nil && (p.Status == 401 || p.Status == 403) {
 			t.Errorf("%s with the right %s: %s", pattern, need, text)
 		}
 	}

@@ -19,7 +19,7 @@ type changesAnswer struct {
 func (a *API) accountDetailRoutes(api huma.API, problems []string) {
 	route(api, huma.Operation{
 		OperationID: "listAccountChanges", Method: http.MethodGet, Path: "/v1/accounts/{account}/changes", Summary: "List an account's changes",
-		Description: "Lists when the credit line, the state or the metadata changed, ending with the opening. Earlier metadata is not kept.",
+		Description: "Lists when the credit line, the maximum balance, the state or the metadata changed, ending with the opening. Earlier metadata is not kept.",
 	}, problems, a.listAccountChanges)
 	route(api, huma.Operation{
 		OperationID: "eraseAccountMetadata", Method: http.MethodDelete, Path: "/v1/accounts/{account}/metadata", Summary: "Erase an account's metadata",

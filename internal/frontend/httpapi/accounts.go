@@ -22,6 +22,7 @@ type opening struct {
 	_          struct{}         `additionalProperties:"false"`
 	Currency   *client.Currency `json:"currency" minLength:"1" maxLength:"4" example:"EUR" doc:"The account's currency: an ISO 4217 code, or one that the bank has defined. It cannot be changed later."`
 	CreditLine client.Amount    `json:"credit_line,omitempty" pattern:"^[0-9]+$" maxLength:"39" example:"0" doc:"How far the balance may go below zero, in minor units. The default is 0."`
+	MaxBalance *client.Amount   `json:"max_balance,omitempty" maxLength:"39" example:"15000"`
 	Metadata   *client.Metadata `json:"metadata,omitempty"`
 }
 
@@ -30,10 +31,11 @@ type settings struct {
 	_          struct{}             `additionalProperties:"false"`
 	Version    *uint32              `json:"version" doc:"The version of the account when you read it. If the account has changed since, the request is refused with 409."`
 	CreditLine *client.Amount       `json:"credit_line,omitempty" pattern:"^[0-9]+$" maxLength:"39" doc:"How far the balance may go below zero. If it is set below the amount already drawn, the account cannot pay until its balance has recovered."`
+	MaxBalance *string              `json:"max_balance,omitempty" maxLength:"39" doc:"The new maximum balance in minor units, or 'none' to remove it. One below the balance only stops further credits."`
 	State      *client.AccountState `json:"state,omitempty" enum:"open,no_debits,no_credits,frozen,closed" doc:"no_debits blocks outgoing payments, no_credits incoming ones, and frozen both. closed is permanent, and requires a zero balance with nothing held or pending."`
 	Metadata   *client.Metadata     `json:"metadata,omitempty"`
 
-	merge *client.AccountPatch // replaces the other fields if the body is a merge patch
+	merge *client.AccountPatch // replaces the other fields but MaxBalance if the body is a merge patch
 }
 
 // accountAnswer is an account, as it is or was.
@@ -50,8 +52,9 @@ type accountAnswer struct {
 	PendingIn   *client.Amount      `json:"pending_in,omitempty" doc:"The amount of incoming cross-cluster transfers that are in progress."`
 	PendingOut  *client.Amount      `json:"pending_out,omitempty" doc:"The amount reserved by outgoing cross-cluster transfers that are in progress."`
 	CreditLine  *client.Amount      `json:"credit_line,omitempty"`
+	MaxBalance  string              `json:"max_balance,omitempty"`
 	State       client.AccountState `json:"state,omitempty"`
-	Version     *uint32             `json:"version,omitempty" doc:"Increases with each change of the credit line, state or metadata."`
+	Version     *uint32             `json:"version,omitempty" doc:"Increases with each change of the credit line, maximum balance, state or metadata."`
 	Metadata    *client.Metadata    `json:"metadata,omitempty"`
 	Balances    map[string]string   `json:"balances,omitzero" doc:"The balance in each currency. Only for the company accounts, such as @fees."`
 	Server      int                 `json:"server,omitempty" doc:"The server that answered. The read was confirmed by a majority of its cluster."`
@@ -90,9 +93,10 @@ func (a *API) accountRoutes(api huma.API) {
 	open.Middlewares = huma.Middlewares{customersOnly}
 	route(api, open, changes, a.putAccount)
 	change.OperationID, change.Method, change.Path, change.Summary = "changeAccount", http.MethodPatch, "/v1/accounts/{account}", "Change an account"
-	change.Description = "Changes the credit line, the state or the metadata. New metadata replaces all of the previous one, which is permanently erased. It is safe to repeat the request. " +
-		"With the content type application/merge-patch+json, the metadata is merged instead (RFC 7396): other keys are kept, and null removes a key or all metadata. " +
-		"The version is then optional, and concurrent patches of different keys are all kept."
+	change.Description = "Changes the credit line, the maximum balance, the state or the metadata. New metadata replaces all of the previous one, which is permanently erased. It is safe to repeat the request. " +
+		"With the content type application/merge-patch+json, the metadata is merged instead (RFC 7396): other keys are kept, and null removes a key, all metadata or the maximum balance. " +
+		"The version is then optional, and concurrent patches of different keys are all kept. " +
+		"The right support allows only a state that blocks debits, credits or both, and keeps the blocks that the account has."
 	change.Middlewares = huma.Middlewares{selectMergePatch}
 	route(api, change, append(changes, string(client.ReasonNotEmpty), string(client.ReasonAccountClosed)), a.patchAccount)
 	route(api, huma.Operation{
@@ -121,7 +125,9 @@ func (a *API) putAccount(ctx context.Context, in *struct {
 	if in.Body.Currency == nil {
 		return nil, invalid("currency is missing: it is required and cannot be changed later")
 	}
-	account, err := a.accountsOf(ctx).Open(context.WithoutCancel(ctx), client.Opening{Name: in.Account, Currency: *in.Body.Currency, CreditLine: in.Body.CreditLine, Metadata: in.Body.Metadata})
+	account, err := a.accountsOf(ctx).Open(context.WithoutCancel(ctx), client.Opening{
+		Name: in.Account, Currency: *in.Body.Currency, CreditLine: in.Body.CreditLine, MaxBalance: in.Body.MaxBalance, Metadata: in.Body.Metadata,
+	})
 	if err != nil {
 		return nil, problemOf(err)
 	}
@@ -140,10 +146,17 @@ func (a *API) patchAccount(ctx context.Context, in *struct {
 	if err != nil {
 		return nil, err
 	}
+	limit, remove, err := parseMaxBalance(in.Body.MaxBalance)
+	if err != nil {
+		return nil, err
+	}
 	if b := &in.Body; b.merge != nil {
+		b.merge.MaxBalance, b.merge.RemoveMaxBalance = limit, remove
 		err = a.accountsOf(ctx).Patch(ctx, account, *b.merge)
 	} else {
-		err = a.accountsOf(ctx).Update(ctx, account, bank.AccountUpdate{Version: *b.Version, CreditLine: b.CreditLine, State: b.State, Metadata: b.Metadata})
+		err = a.accountsOf(ctx).Update(ctx, account, bank.AccountUpdate{
+			Version: *b.Version, CreditLine: b.CreditLine, State: b.State, Metadata: b.Metadata, MaxBalance: limit, RemoveMaxBalance: remove,
+		})
 	}
 	if err != nil {
 		return nil, readProblem(err)
@@ -178,7 +191,8 @@ func (a *API) accountNow(ctx context.Context, account client.Account) (*body[acc
 		return answer(out)
 	}
 	return answer(accountAnswer{Account: account, Metadata: b.Metadata, Name: b.Name, Currency: b.Currency, Balance: b.Balance, Available: b.Available.String(), Held: &b.Held,
-		Shortfall: b.Shortfall, PendingIn: &b.PendingIn, PendingOut: &b.PendingOut, CreditLine: &b.CreditLine, State: b.State, Version: &b.Version, Server: b.Server, Applied: b.Applied})
+		Shortfall: b.Shortfall, PendingIn: &b.PendingIn, PendingOut: &b.PendingOut, CreditLine: &b.CreditLine, MaxBalance: b.MaxBalance,
+		State: b.State, Version: &b.Version, Server: b.Server, Applied: b.Applied})
 }
 
 // accountsRequest chooses a page of accounts.

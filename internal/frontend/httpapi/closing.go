@@ -27,10 +27,11 @@ type closedAccount struct {
 	Balance    string              `json:"balance" doc:"The balance at the time of the audit. The balances of each currency add up to zero."`
 	CreditLine string              `json:"credit_line,omitempty" doc:"For a past time, the credit line then. For an audit with a number, the current one."`
 	State      client.AccountState `json:"state" doc:"For a past time, the state then. For an audit with a number, the current one."`
+	MaxBalance string              `json:"max_balance,omitempty"`
 }
 
 func closedAccountOf(a client.AccountInfo) closedAccount {
-	return closedAccount{a.Account, a.Name, a.Currency, a.Balance, a.CreditLine, a.State}
+	return closedAccount{a.Account, a.Name, a.Currency, a.Balance, a.CreditLine, a.State, a.MaxBalance}
 }
 
 // closingAnswer is a page of a closing.

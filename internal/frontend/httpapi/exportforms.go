@@ -116,7 +116,8 @@ func transferRows(_ context.Context, e *export, page *transfersAnswer) ([]lists.
 
 func closingRows(_ context.Context, e *export, page *closingAnswer) ([]lists.Row, string) {
 	return rowsOf(page.Accounts, func(x *closedAccount) lists.Row {
-		return e.format.ClosingBalance(&client.AccountInfo{Account: x.Account, Name: x.Name, Currency: x.Currency, Balance: x.Balance, CreditLine: x.CreditLine, State: x.State})
+		return e.format.ClosingBalance(&client.AccountInfo{Account: x.Account, Name: x.Name, Currency: x.Currency, Balance: x.Balance,
+			CreditLine: x.CreditLine, MaxBalance: x.MaxBalance, State: x.State})
 	}), page.Next
 }
 

@@ -30,10 +30,12 @@ func selectMergePatch(c huma.Context, next func(huma.Context)) {
 	next(c)
 }
 
-// mergePatch is the body of a merge patch of an account. Only metadata can be removed with null.
+// mergePatch is the body of a merge patch of an account. Only metadata and the maximum balance can
+// be removed with null.
 type mergePatch struct {
 	Version    *uint32              `json:"version"`
 	CreditLine *client.Amount       `json:"credit_line"`
+	MaxBalance *string              `json:"max_balance"`
 	State      *client.AccountState `json:"state"`
 	Metadata   map[string]*string   `json:"metadata"`
 }
@@ -61,7 +63,7 @@ func decodeMergePatch(body []byte, v any) error {
 	}
 	for _, name := range []string{"version", "credit_line", "state"} {
 		if members[name].Kind() == 'n' {
-			return errors.New(name + ": must not be null, because only metadata can be removed; omit the field instead")
+			return errors.New(name + ": must not be null, because only metadata and max_balance can be removed; omit the field instead")
 		}
 	}
 	p := &client.AccountPatch{Version: in.Version, CreditLine: in.CreditLine, State: in.State,
@@ -73,6 +75,9 @@ func decodeMergePatch(body []byte, v any) error {
 			p.SetMetadata[key] = *value
 		}
 	}
-	into.merge = p
+	into.merge, into.MaxBalance = p, in.MaxBalance
+	if members["max_balance"].Kind() == 'n' {
+		into.MaxBalance = new(noMaxBalance)
+	}
 	return nil
 }

@@ -118,6 +118,7 @@ func (a *API) accountAt(ctx context.Context, account client.Account, at time.Tim
 		return nil // the server did not report it
 	}
 	out.Currency, out.Balance, out.Available, out.State = client.Currency(then.Currency), then.Balance, then.Available, then.State
+	out.MaxBalance = then.MaxBalance
 	out.CreditLine, out.Held, out.PendingIn, out.PendingOut = amount(then.CreditLine), amount(then.Held), amount(then.PendingIn), amount(then.PendingOut)
 	return answer(out)
 }

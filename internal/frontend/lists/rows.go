@@ -46,7 +46,8 @@ func (f Format) Hold(x *bank.Hold) Row {
 func (f Format) Account(x *client.AccountInfo) Row {
 	money := f.money(x.Currency)
 	return Row{"name": x.Name, "account": x.Account, "currency": x.Currency, "state": string(x.State), "balance": money(x.Balance),
-		"available": money(x.Available), "held": money(x.Held), "credit_line": money(x.CreditLine), "metadata": metadataCell(x.Metadata.Map())}
+		"available": money(x.Available), "held": money(x.Held), "credit_line": money(x.CreditLine), "max_balance": money(x.MaxBalance),
+		"metadata": metadataCell(x.Metadata.Map())}
 }
 
 // ClosingBalance returns a row of Closing, which "raftbank account import" reads.
@@ -55,13 +56,14 @@ func (f Format) ClosingBalance(x *client.AccountInfo) Row {
 	if state == client.AccountClosed && x.Balance != "0" {
 		state = client.AccountOpen // it was closed after the audit
 	}
-	return Row{"name": cmp.Or(x.Name, x.Account), "currency": x.Currency, "balance": money(x.Balance), "credit_line": money(x.CreditLine), "state": string(state)}
+	return Row{"name": cmp.Or(x.Name, x.Account), "currency": x.Currency, "balance": money(x.Balance), "credit_line": money(x.CreditLine),
+		"max_balance": money(x.MaxBalance), "state": string(state)}
 }
 
 // Change returns a row of Changes.
 func (f Format) Change(x *client.AccountChange, currency client.Currency) Row {
 	return Row{"time": f.time(x.Time), "version": fmt.Sprint(x.Version), "state": string(x.State), "changed": changedCell(x),
-		"credit_line": f.money(string(currency))(x.CreditLine.String()), "currency": string(currency)}
+		"credit_line": f.money(string(currency))(x.CreditLine.String()), "max_balance": f.money(string(currency))(x.MaxBalance), "currency": string(currency)}
 }
 
 // Total returns a row of Totals. The date of a period shorter than a day is the time when it begins.

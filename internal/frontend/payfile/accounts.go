@@ -20,6 +20,7 @@ type Account struct {
 	Currency   client.Currency
 	Balance    Amount
 	CreditLine Amount // its Number is "0" if the file gives none
+	MaxBalance Amount // its Number is "" if the file gives none
 	State      client.AccountState
 	Type       string // in lower case; it means something only for a company account
 
@@ -68,6 +69,7 @@ func ReadAccounts(ctx context.Context, in io.Reader, o Options) (*Accounts, erro
 			key += ":" + string(a.Currency)
 		}
 		record = a.CreditLine.append(a.Balance.append(record[:0].Uint(uint64(a.Line)).Text(a.Name, string(a.Currency), string(a.State), a.Type, a.EffectiveDate, a.ZonedTime)))
+		record = a.MaxBalance.append(record)
 		t.failure = errors.Join(names.add(key, a.Line), f.entries.Add(record))
 		return nil
 	})
@@ -90,7 +92,8 @@ func (f *Accounts) All() iter.Seq2[Account, error] {
 			var a Account
 			if err == nil {
 				a = Account{Line: int(r.Uint()), Name: r.Text(), Currency: client.Currency(r.Text()), State: client.AccountState(r.Text()),
-					Type: r.Text(), EffectiveDate: f.dates.choose(r.Text()), ZonedTime: r.Text(), Balance: parseStoredAmount(r), CreditLine: parseStoredAmount(r)}
+					Type: r.Text(), EffectiveDate: f.dates.choose(r.Text()), ZonedTime: r.Text(), Balance: parseStoredAmount(r), CreditLine: parseStoredAmount(r),
+					MaxBalance: parseStoredAmount(r)}
 			}
 			if !yield(a, err) {
 				return
@@ -134,21 +137,12 @@ func (t *table) readAccount(cells []cell, line int) (a Account, err error) {
 	if a.Currency == "" && l.index[roleCurrency] < 0 && !allDigits(a.Name) && (a.Name[0] != '@' || strings.Trim(a.Balance.Number, "0.") != "") {
 		return a, errors.New("the account has no currency: add a column named currency, or name it in the header, as in \"balance (EUR)\"")
 	}
-	if a.CreditLine.Number = "0"; get(roleCreditLine).text != "" {
-		if a.CreditLine, err = t.amount(cells, roleCreditLine); err != nil {
-			return a, err
-		}
-		switch {
-		case a.CreditLine.Negative():
-			err = errors.New("the credit line must not be negative")
-		case a.CreditLine.Scale == Major && a.Balance.Scale != Major && strings.Trim(a.CreditLine.Number, "0.") != "":
-			err = errors.New("the balance is in cents or minor units, but the credit line has no unit: use the same unit in both headers")
-		default:
-			err = a.CreditLine.CheckCurrency(a.Currency)
-		}
-		if err != nil {
-			return a, l.blame(l.index[roleCreditLine], err)
-		}
+	if a.CreditLine, err = t.readLimit(cells, roleCreditLine, &a); err != nil {
+		return a, err
+	}
+	a.CreditLine.Number = cmp.Or(a.CreditLine.Number, "0")
+	if a.MaxBalance, err = t.readLimit(cells, roleMaxBalance, &a); err != nil {
+		return a, err
 	}
 	state := get(roleState).text
 	if a.State = stateOf(state); a.State == "" {
@@ -156,4 +150,27 @@ func (t *table) readAccount(cells []cell, line int) (a Account, err error) {
 	}
 	a.EffectiveDate, a.ZonedTime, err = t.effectiveDate(cells, line)
 	return a, err
+}
+
+// readLimit reads an account's credit line or maximum balance. An empty cell gives the zero Amount.
+func (t *table) readLimit(cells []cell, r role, a *Account) (Amount, error) {
+	column := t.layout.index[r]
+	if at(cells, column).text == "" {
+		return Amount{}, nil
+	}
+	limit, err := t.amount(cells, r)
+	switch {
+	case err != nil:
+		return limit, err
+	case limit.Negative():
+		err = fmt.Errorf("the %s must not be negative", r)
+	case limit.Scale == Major && a.Balance.Scale != Major && strings.Trim(limit.Number, "0.") != "":
+		err = fmt.Errorf("the balance is in cents or minor units, but the %s has no unit: use the same unit in both headers", r)
+	default:
+		err = limit.CheckCurrency(a.Currency)
+	}
+	if err != nil {
+		return limit, t.layout.blame(column, err)
+	}
+	return limit, nil
 }

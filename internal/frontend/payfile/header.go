@@ -29,19 +29,23 @@ const (
 	roleEffectiveDate
 	roleOverdraw
 	roleType
+	roleMaxBalance
 	roleCount
 )
 
 // roleKeys are the names of the roles in --columns.
 var roleKeys = [roleCount]string{"ignore", "from", "to", "amount", "name", "currency", "balance", "credit_line", "state", "reference", "date", "id",
-	"effective_date", "overdraw", "type"}
+	"effective_date", "overdraw", "type", "max_balance"}
 
 func (r role) String() string {
-	return cmp.Or(map[role]string{roleFrom: "payer", roleTo: "payee", roleCreditLine: "credit line", roleEffectiveDate: "effective date"}[r], roleKeys[r])
+	return cmp.Or(map[role]string{roleFrom: "payer", roleTo: "payee", roleCreditLine: "credit line", roleEffectiveDate: "effective date",
+		roleMaxBalance: "maximum balance"}[r], roleKeys[r])
 }
 
 func (r role) isAccount() bool { return r == roleFrom || r == roleTo || r == roleName }
-func (r role) isMoney() bool   { return r == roleAmount || r == roleBalance || r == roleCreditLine }
+func (r role) isMoney() bool {
+	return r == roleAmount || r == roleBalance || r == roleCreditLine || r == roleMaxBalance
+}
 
 // kind describes a kind of table.
 type kind struct {
@@ -55,7 +59,7 @@ type kind struct {
 var (
 	paymentKind = &kind{[]role{roleFrom, roleTo, roleAmount, roleCurrency, roleReference, roleDate, roleID, roleEffectiveDate, roleOverdraw},
 		roleAmount, paymentRole, "from=A,to=B,amount=C", "make sure that in every line the payer is the one who pays"}
-	accountKind = &kind{[]role{roleName, roleCurrency, roleBalance, roleCreditLine, roleState, roleEffectiveDate, roleType},
+	accountKind = &kind{[]role{roleName, roleCurrency, roleBalance, roleCreditLine, roleState, roleEffectiveDate, roleType, roleMaxBalance},
 		roleBalance, accountRole, "name=A,currency=B,balance=C", "write debts with a minus"}
 )
 

@@ -294,6 +294,9 @@ func paymentRole(h heading, sample string) (role, int) {
 	return 0, 0
 }
 
+// maxBalanceHeader matches the words of the header of a maximum balance, which a unit may follow.
+var maxBalanceHeader = regexp.MustCompile(`^max(imum)? ?balance\b`)
+
 // accountRole is paymentRole for a file of accounts.
 func accountRole(h heading, sample string) (role, int) {
 	rank := rankSure
@@ -305,6 +308,8 @@ func accountRole(h heading, sample string) (role, int) {
 		return roleEffectiveDate, rankSure
 	case h.is(typeHeader) && !commonCodes[sample]:
 		return roleType, rankSure
+	case maxBalanceHeader.MatchString(h.words) && !h.has(dateWord):
+		return roleMaxBalance, rankSure
 	case h.has(otherWord | dateWord):
 	case h.has(limitWord), h.senses == payeeHint && strings.EqualFold(h.text, "credit"):
 		return roleCreditLine, rank

@@ -275,6 +275,7 @@ type BalanceThen struct {
 	Available string `json:"available"`
 	// CreditLine and State are absent if the server does not know them yet.
 	CreditLine string `json:"credit_line,omitempty"`
+	MaxBalance string `json:"max_balance,omitempty"`
 	State      string `json:"state,omitempty"`
 	Held       string `json:"held,omitempty"`
 	// Provisional says that the time is not final, so the result can still change.

@@ -40,6 +40,7 @@ type PlannedAccount struct {
 	Currency   string              `json:"currency,omitempty"`
 	Balance    string              `json:"balance"`
 	CreditLine string              `json:"credit_line"`
+	MaxBalance string              `json:"max_balance,omitempty"`
 	State      client.AccountState `json:"state"`
 
 	Type          client.AccountType `json:"type,omitempty"` // of a company account that would be opened

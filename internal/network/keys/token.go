@@ -68,7 +68,7 @@ func (t *Token) Validate() error {
 	case !nameForm.MatchString(t.Name):
 		return fmt.Errorf("invalid token name %q: must be 1 to 64 letters, digits or the characters . _ @ -", t.Name)
 	case t.Rights == 0:
-		return errors.New("a token needs at least one right: read, refund, transfer, accounts or operate")
+		return errors.New("a token needs at least one right: read, refund, support, transfer, accounts or operate")
 	case t.Owner != "" && t.Rights.Allow(Refund):
 		return errors.New("a token with an owner cannot have the right refund; with transfer, it can refund what its owner has received")
 	case !t.From.Before(t.Until) || t.Until.Sub(t.From) > MaxAge:

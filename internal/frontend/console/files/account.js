@@ -1,7 +1,7 @@
 // The page of one account: its balance now or in the past, statement, holds and settings.
 
 import { asProblem, call, find, get, invalid, url } from "./api.js";
-import { accountsTable, openAccountDialog, states } from "./accounts.js";
+import { accountsTable, openAccountDialog, parseMaxBalance, states } from "./accounts.js";
 import { openDialog } from "./dialog.js";
 import { button, card, dot, el, fill, heading, input, labelled, select, update } from "./dom.js";
 import { capital, invalidAmount, localTime, moment, money, moneyIn, parseMoney, words } from "./format.js";
@@ -72,11 +72,13 @@ const definitions = (pairs) => el("dl", {}, pairs.map(([term, value]) => [el("dt
 
 /** @param {() => api.Account} current */
 function settingsCard(current) {
-  const { state, credit_line = "0", currency, metadata = {} } = current();
+  const { state, credit_line = "0", max_balance, currency, metadata = {} } = current();
   const pairs = Object.entries(metadata);
+  const action = may("accounts") ? button("change", "Change", () => { openChangeDialog(current()); }) :
+    may("support") && state !== "frozen" && button("freeze", "Freeze", () => { openFreezeDialog(current()); });
   return [
-    card("State and credit line", may("accounts") && state !== "closed" && button("change", "Change", () => { openChangeDialog(current()); }),
-      definitions([["State", words(state)], ["Credit line", moneyIn(credit_line, currency)]])),
+    card("State and limits", state !== "closed" && action,
+      definitions([["State", words(state)], ["Credit line", moneyIn(credit_line, currency)], ["Maximum balance", max_balance ? moneyIn(max_balance, currency) : "none"]])),
     pairs.length > 0 && card("Metadata", may("accounts") && button("erase-metadata", "Erase", () => { openEraseDialog(current()); }), definitions(pairs)),
     may("accounts") && card("Personal data", button("erase-account", "Erase all text", () => { openEraseAllDialog(current()); }),
       el("p", "soft", "Erases the metadata, and the text of every payment and hold of this account.")),
@@ -84,22 +86,46 @@ function settingsCard(current) {
 }
 
 /** @param {api.Account} account */
-function openChangeDialog({ account, name = account, currency, credit_line = "0", state = "open", version = 0, metadata = {} }) {
+function openFreezeDialog({ account, name = account, state, version = 0 }) {
+  const { frozen, no_debits, no_credits } = states;
+  const stateField = select("state", state === "open" ? { frozen, no_debits, no_credits } : { frozen });
+  openDialog({
+    title: `Freeze ${name}?`,
+    intro: "Only a user with the right accounts can undo this.",
+    body: labelled("State", stateField),
+    submit: button("confirm-freeze", "Freeze", null),
+    async run({ signal }) {
+      const chosen = /** @type {keyof typeof states} */ (stateField.value);
+      await call("PATCH", "/v1/accounts/{account}", { path: { account }, body: { version, state: chosen }, signal });
+      return `Changed ${name}.`;
+    },
+  });
+}
+
+/** @param {api.Account} account */
+function openChangeDialog({ account, name = account, currency, credit_line = "0", max_balance, state = "open", version = 0, metadata = {} }) {
   const stateField = select("state", states, state);
   const line = input("credit_line", { inputmode: "decimal", required: true, value: money(credit_line, currency) });
+  const cap = input("max_balance", { inputmode: "decimal", placeholder: "none", value: max_balance && money(max_balance, currency) });
   const text = el("textarea", { name: "metadata", placeholder: "crm=42", spellcheck: "false" });
   text.value = Object.entries(metadata).map(([key, value]) => `${key}=${value}`).join("\n");
   const before = text.value;
   openDialog({
     title: `Change ${name}`,
     intro: "The change is recorded in the account's history.",
-    body: [labelled("State", stateField), labelled("Credit line", el("span", "money", line, el("span", {}, currency))), labelled("Metadata: one key=value on each line", text)],
+    body: [labelled("State", stateField), labelled("Credit line", el("span", "money", line, el("span", {}, currency))),
+      labelled("Maximum balance", el("span", "money", cap, el("span", {}, currency))), labelled("Metadata: one key=value on each line", text)],
     submit: button("confirm-change", "Save", null),
     async run({ signal }) {
       const amount = parseMoney(line.value, currency);
       if (amount === null) throw invalid(invalidAmount(line.value, currency));
       const chosen = /** @type {keyof typeof states} */ (stateField.value);
-      const body = { version, state: chosen, credit_line: String(amount), metadata: text.value === before ? undefined : parseMetadata(text.value) };
+      const maximum = parseMaxBalance(cap.value, currency);
+      const body = {
+        version, state: chosen, credit_line: String(amount),
+        max_balance: maximum === max_balance ? undefined : maximum ?? "none",
+        metadata: text.value === before ? undefined : parseMetadata(text.value),
+      };
       await call("PATCH", "/v1/accounts/{account}", { path: { account }, body, signal });
       return `Changed ${name}.`;
     },
@@ -151,9 +177,10 @@ function openEraseDialog({ account, name = account }) {
 function changesCard(path, currency, signal) {
   const items = el("ul", "list");
   /** @param {api.AccountChange} change @param {api.AccountChange | undefined} before */
-  const describe = ({ version, changed, state, credit_line }, before) => (version === 0 ? "Opened" : capital([
+  const describe = ({ version, changed, state, credit_line, max_balance }, before) => (version === 0 ? "Opened" : capital([
     changed.includes("state") && (state === "open" ? "open again" : words(state)),
     changed.includes("credit_line") && `credit line ${before ? `${money(before.credit_line, currency)} ` : ""}→ ${money(credit_line, currency)}`,
+    changed.includes("max_balance") && `maximum balance ${max_balance ? `→ ${money(max_balance, currency)}` : "removed"}`,
     changed.includes("metadata") && "metadata changed",
   ].filter(Boolean).join(", ") || "saved without a change"));
   const list = new PagedList({
@@ -185,7 +212,8 @@ function pastBalanceCard(path, currency, signal) {
       const amounts = then.balances ? Object.entries(then.balances).map(([code, n]) => moneyIn(n, code)) : [moneyIn(then.balance ?? "0", currency)];
       /** @type {[string, string][]} */
       const pairs = [["Balance", amounts.join(", ") || "0"], ["Available", then.available ? moneyIn(then.available, currency) : ""],
-        ["Credit line", then.credit_line ? moneyIn(then.credit_line, currency) : ""], ["State", words(then.state)]];
+        ["Credit line", then.credit_line ? moneyIn(then.credit_line, currency) : ""],
+        ["Maximum balance", then.max_balance ? moneyIn(then.max_balance, currency) : ""], ["State", words(then.state)]];
       fill(result, definitions(pairs.filter(([, value]) => value)), then.provisional && el("p", "note soft", dot("warn", "Provisional: this moment is not final yet.")));
     } catch (error) {
       fill(result, dot("no", asProblem(error).message));

@@ -1,9 +1,9 @@
 // The list of accounts, now or at a moment in the past, and the dialogs that open one and erase several.
 
-import { call, get, prepare } from "./api.js";
+import { call, get, invalid, learnCurrency, prepare } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, card, columns, dot, el, heading, input, labelled, select, update } from "./dom.js";
-import { money, words } from "./format.js";
+import { invalidAmount, money, parseMoney, words } from "./format.js";
 import { may } from "./session.js";
 import { accountLink, amountCells } from "./summary.js";
 import { downloadButtons, every, filterForm, metadataFilter, PagedList, showPage, timestamp } from "./view.js";
@@ -85,16 +85,32 @@ export const accountsTable = (accounts) => el("table", {}, columns(["Account"], 
 export function openAccountDialog(preset = "") {
   const name = input("name", { required: true, placeholder: "mia:eur", value: preset });
   const currency = input("currency", { required: true, placeholder: "EUR", maxlength: 4, value: /:([a-z]{3})$/.exec(preset)?.[1].toUpperCase() });
+  const cap = input("max_balance", { inputmode: "decimal", placeholder: "none" });
   openDialog({
     title: "Open an account",
     intro: "The part of the name before the colon is its owner. Name and currency cannot be changed later.",
-    body: [labelled("Name", name), labelled("Currency", currency)],
+    body: [labelled("Name", name), labelled("Currency", currency), labelled("Maximum balance", cap)],
     submit: button("confirm-open", "Open", null),
     async run({ signal }) {
-      await call("PUT", "/v1/accounts/{account}", { path: { account: name.value.trim() }, body: { currency: currency.value.trim().toUpperCase() }, signal });
+      const code = currency.value.trim().toUpperCase();
+      if (cap.value.trim()) await learnCurrency(code);
+      const body = { currency: code, max_balance: parseMaxBalance(cap.value, code) };
+      await call("PUT", "/v1/accounts/{account}", { path: { account: name.value.trim() }, body, signal });
       return ["Opened ", accountLink(name.value.trim()), "."];
     },
   });
+}
+
+/**
+ * Returns a maximum balance in minor units, or undefined for an empty field.
+ * @param {string} text
+ * @param {string | undefined} currency
+ */
+export function parseMaxBalance(text, currency) {
+  if (["", "none"].includes(text.trim())) return undefined;
+  const amount = parseMoney(text, currency);
+  if (amount === null) throw invalid(invalidAmount(text, currency));
+  return String(amount);
 }
 
 /** Opens the dialog that erases all text about several accounts, which the bank searches for at once. */

@@ -50,7 +50,7 @@ export function holdButtons(current) {
   const payee = session.owner ? mayPayFrom(to) : may("transfer");
   return [
     mayPayFrom(from) && button("extend", "Extend", () => { openExtendDialog(current()); }),
-    payee && button("release", "Release", () => { openReleaseDialog(current()); }),
+    (payee || may("support")) && button("release", "Release", () => { openReleaseDialog(current()); }),
     payee && button("capture", "Capture", () => { openCaptureDialog(current()); }),
   ];
 }

@@ -15,7 +15,7 @@ export const session = {
 
 /**
  * Reports whether the user has a right. It only decides what is offered: the server checks again.
- * @param {"refund" | "transfer" | "accounts" | "operate"} right
+ * @param {"refund" | "support" | "transfer" | "accounts" | "operate"} right
  */
 export const may = (right) => !session.name || (session.rights.includes(right) && (!session.owner || right === "transfer"));
 

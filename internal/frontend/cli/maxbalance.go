@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"errors"
+
+	"raftbank/client"
+)
+
+// maxBalanceFlag is the value of --max-balance: an amount, noMaxBalance, or "" if it was not given.
+type maxBalanceFlag string
+
+const (
+	noMaxBalance    maxBalanceFlag = "none"
+	maxBalanceUsage string         = "refuse payments that would take the balance above `AMT`; none means no maximum"
+)
+
+// Set implements pflag.Value. An unset shell variable must not leave an account without its maximum.
+func (f *maxBalanceFlag) Set(text string) error {
+	if text == "" {
+		return errors.New("must be an amount or none")
+	}
+	*f = maxBalanceFlag(text)
+	return nil
+}
+
+// String implements pflag.Value.
+func (f *maxBalanceFlag) String() string { return string(*f) }
+
+// Type implements pflag.Value.
+func (*maxBalanceFlag) Type() string { return "string" }
+
+// amount returns nil unless the flag is an amount. Errors: those of App.parseMoney.
+func (f *maxBalanceFlag) amount(a *App, code client.Currency) (*client.Amount, error) {
+	if *f == "" || *f == noMaxBalance {
+		return nil, nil
+	}
+	limit, err := a.parseMoney(string(*f), code)
+	return &limit, err
+}
