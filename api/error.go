@@ -72,4 +72,5 @@ const (
 	CauseOldServer          Cause = "old_server"          // a server runs release 0.1, which this client cannot talk to
 	CauseOtherBank          Cause = "other_bank"          // the servers have founded a new bank; the client stays unusable
 	CauseMemoryFull         Cause = "memory_full"         // a cluster takes no new accounts or holds until it has more memory
+	CauseHoldNotPlaced      Cause = "hold_not_placed"     // an adjustment has arrived before its hold
 )

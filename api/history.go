@@ -7,13 +7,14 @@ import (
 
 // Results of a HistoryLine.
 const (
-	LineOpening   = "opening"    // the account's first line
-	LinePosted    = "posted"     // the money moved
-	LineReserved  = "reserved"   // a cross-shard transfer reserves the amount until its outcome is known
-	LineAnnounced = "announced"  // a cross-shard transfer may bring the amount
-	LineReleased  = "released"   // a cross-shard transfer was aborted: what it reserved or announced is undone
-	LineHeld      = "held"       // a hold sets the amount aside
-	LineHoldEnded = "hold_ended" // what is left of a hold is free again
+	LineOpening      = "opening"       // the account's first line
+	LinePosted       = "posted"        // the money moved
+	LineReserved     = "reserved"      // a cross-shard transfer reserves the amount until its outcome is known
+	LineAnnounced    = "announced"     // a cross-shard transfer may bring the amount
+	LineReleased     = "released"      // a cross-shard transfer was aborted: what it reserved or announced is undone
+	LineHeld         = "held"          // a hold sets the amount aside
+	LineHoldAdjusted = "hold_adjusted" // a hold sets more aside, or less if the amount is positive
+	LineHoldEnded    = "hold_ended"    // what is left of a hold is free again
 
 	LineHoldLowered = "hold_lowered" // a forced capture has paid the amount, so it is no longer held
 )
@@ -43,7 +44,7 @@ type HistoryLine struct {
 	// CommitNs is the commit time of a posted line's transfer. TimeNs can be later: it is when this
 	// account's cluster wrote the line. Servers of 0.2.0 do not send it.
 	CommitNs int64  `json:"commit_ns,omitempty"`
-	Hold     string `json:"hold,omitempty"` // of a capture, in its payer's statement: the id of the hold
+	Hold     string `json:"hold,omitempty"` // of a capture or an adjustment, in its payer's statement: the id of the hold
 	// TextAt is the cluster whose text counts, if Text may differ from it. The client fetches that
 	// text, so callers see TextAt only in a stale read, with an empty Text, if the cluster did not answer.
 	TextAt int `json:"text_at,omitempty"`
@@ -83,7 +84,7 @@ type Entry struct {
 	Index    uint64 `json:"index"`
 	Position uint32 `json:"position"` // of the row in its entry
 	Term     uint64 `json:"term"`
-	Kind     string `json:"kind"`            // genesis, intra, prepare, commit, abort, tombstone, hold, hold-extend, hold-end, open, set, split, handover, moved, name, ancestor, chart
+	Kind     string `json:"kind"`            // genesis, intra, prepare, commit, abort, tombstone, hold, hold-adjust, hold-resize, hold-extend, hold-end, open, set, split, handover, moved, name, ancestor, chart
 	Later    bool   `json:"later,omitempty"` // the row goes on with the transfer of the row before
 	ID       string `json:"id"`
 	From     string `json:"from"`
@@ -146,7 +147,7 @@ type HoldInfo struct {
 	To       string `json:"to"`
 	Amount   string `json:"amount"`
 	Currency string `json:"currency,omitempty"`
-	Status   string `json:"status"`         // held or ended
+	Status   string `json:"status"`         // held or ended; see also Placed
 	Rest     string `json:"rest"`           // what is left of it; of one that has ended: what was given back
 	Captured string `json:"captured"`       // what was taken out of it
 	Reserved string `json:"reserved"`       // of the rest: for captures that are under way
@@ -158,7 +159,15 @@ type HoldInfo struct {
 	// EndedBy says how it ended: "captured" (in full), "released" or "expired". It is empty while the
 	// hold is active, and in answers of servers that are older than this field.
 	EndedBy string `json:"ended_by,omitempty"`
-	Forced  bool   `json:"forced,omitempty"` // it was placed with force
+	// Requested is the amount that was asked for by a hold of up to an amount, or by one that was
+	// declined. Amount is what was set aside, with all adjustments.
+	Requested string `json:"requested,omitempty"`
+	// Initial is the amount with which the hold was placed. Only a hold that was adjusted has it.
+	Initial string `json:"initial,omitempty"`
+	// Reason and RefusedNs say why and when a hold was declined or cancelled.
+	Reason    string `json:"reason,omitempty"`
+	RefusedNs int64  `json:"refused_ns,omitempty"`
+	Forced    bool   `json:"forced,omitempty"` // it was placed with force
 }
 
 // Payer returns the number of the account whose money is held.

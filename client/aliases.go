@@ -16,14 +16,15 @@ type (
 
 // Answers about accounts and transfers. For the fields and methods of each, run: go doc raftbank/api.NAME
 type (
-	AccountInfo   = api.AccountInfo   // an account as its cluster has it
-	AccountState  = api.AccountState  // what an account allows
-	Metadata      = api.Metadata      // an account's own data
-	HistoryLine   = api.HistoryLine   // one change of an account
-	HoldInfo      = api.HoldInfo      // a hold as its cluster has it
-	ShardTransfer = api.ShardTransfer // what one shard knows under a transfer's id
-	Entry         = api.Entry         // one row of a server's datastore
-	Freshness     = api.Freshness     // how new an answer is
+	AccountInfo    = api.AccountInfo    // an account as its cluster has it
+	AccountState   = api.AccountState   // what an account allows
+	Metadata       = api.Metadata       // an account's own data
+	HistoryLine    = api.HistoryLine    // one change of an account
+	HoldInfo       = api.HoldInfo       // a hold as its cluster has it
+	AdjustmentInfo = api.AdjustmentInfo // an accepted adjustment of a hold
+	ShardTransfer  = api.ShardTransfer  // what one shard knows under a transfer's id
+	Entry          = api.Entry          // one row of a server's datastore
+	Freshness      = api.Freshness      // how new an answer is
 )
 
 // Requests and answers of the operator's methods. For the fields and methods of each, run: go doc raftbank/api.NAME
@@ -130,20 +131,28 @@ const (
 	CauseNotServing         = api.CauseNotServing
 	CauseOtherConfiguration = api.CauseOtherConfiguration
 	CauseOtherBank          = api.CauseOtherBank
+	CauseHoldNotPlaced      = api.CauseHoldNotPlaced
 	CauseUnauthorised       = api.CauseUnauthorised
 	CauseOverloaded         = api.CauseOverloaded
 	CauseOldServer          = api.CauseOldServer
 )
 
+// Statuses of a HoldInfo whose hold was never placed.
+const (
+	HoldDeclined  = api.HoldDeclined
+	HoldCancelled = api.HoldCancelled
+)
+
 // Results of a HistoryLine, which package api explains.
 const (
-	LineOpening   = api.LineOpening
-	LinePosted    = api.LinePosted
-	LineReserved  = api.LineReserved
-	LineAnnounced = api.LineAnnounced
-	LineReleased  = api.LineReleased
-	LineHeld      = api.LineHeld
-	LineHoldEnded = api.LineHoldEnded
+	LineOpening      = api.LineOpening
+	LinePosted       = api.LinePosted
+	LineReserved     = api.LineReserved
+	LineAnnounced    = api.LineAnnounced
+	LineReleased     = api.LineReleased
+	LineHeld         = api.LineHeld
+	LineHoldAdjusted = api.LineHoldAdjusted
+	LineHoldEnded    = api.LineHoldEnded
 
 	LineHoldLowered = api.LineHoldLowered
 )

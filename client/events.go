@@ -176,6 +176,8 @@ func eventOf(cluster shard.ID, row *api.Event) (Event, error) {
 		Time:     time.Unix(0, cmp.Or(row.CommitNs, row.TimeNs)).UTC(),
 		HoldInfo: row.HoldInfo,
 		EndedBy:  row.EndedBy,
+
+		Adjustment: row.Adjustment,
 	}
 	if r := row.Erased; r != nil {
 		e.Erased = &ErasedText{Kind: r.Kind, Key: r.Key, Account: r.Account, Name: r.Name, Refused: r.Refused}

@@ -17,7 +17,8 @@ const (
 	EventCommitted      EventType = api.EventCommitted // a transfer, a capture or a refund
 	EventHoldPlaced     EventType = api.EventHoldPlaced
 	EventHoldExtended   EventType = api.EventHoldExtended
-	EventHoldEnded      EventType = api.EventHoldEnded // it was captured in full or released, or it expired
+	EventHoldAdjusted   EventType = api.EventHoldAdjusted // it is not among EventTypes
+	EventHoldEnded      EventType = api.EventHoldEnded    // it was captured in full or released, or it expired
 	EventAccountOpened  EventType = api.EventAccountOpened
 	EventAccountChanged EventType = api.EventAccountChanged // its credit line, state or metadata
 	// EventTextErased tells those who keep copies that some text was erased. It can come more than once.
@@ -31,7 +32,7 @@ func EventTypes() []EventType {
 }
 
 // AllEventTypes returns every type of event that this version knows.
-func AllEventTypes() []EventType { return append(EventTypes(), EventTextErased) }
+func AllEventTypes() []EventType { return append(EventTypes(), EventTextErased, EventHoldAdjusted) }
 
 // MaxEventPageSize is the default of EventQuery.PageSize, and the largest that has an effect.
 const MaxEventPageSize = api.PageEvents

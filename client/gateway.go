@@ -76,7 +76,14 @@ func (g Gateway) SelectHold(ctx context.Context, text string, q HoldQuery) (h Ho
 		return h, key, err
 	}
 	if q.Visible == nil {
+		own := q.ID.String()
 		q.Visible = func(h HoldInfo) (bool, error) {
+			if !h.Placed() { // a payee must not learn why a payer was refused
+				if h.ID == own || h.From == "" {
+					return h.ID == own, nil
+				}
+				return g.Owns(ctx, h.Payer())
+			}
 			visible, err := g.VisibleParts(ctx, []Part{{From: h.Payer(), To: h.Payee()}})
 			return len(visible) > 0, err
 		}
@@ -160,7 +167,7 @@ func (g Gateway) Cancel(ctx context.Context, text string) (Result, error) {
 	}
 	r, err := g.Bank.Cancel(context.WithoutCancel(ctx), id)
 	if errors.Is(err, ErrCommitted) {
-		if _, none := g.Bank.SelectHold(ctx, HoldQuery{ID: id}); none == nil || errors.Is(none, ErrHoldAmbiguous) {
+		if _, none := g.Bank.SelectHold(ctx, HoldQuery{ID: id}); r.Hold != nil || none == nil || errors.Is(none, ErrHoldAmbiguous) {
 			err = ErrNotFound
 		}
 	}

@@ -56,7 +56,7 @@ func (c *Client) placeAgain(ctx context.Context, t *Transfer, lasts time.Duratio
 		*res = Result{Transfer: *t, Outcome: Unavailable, Shard: int(home), Detail: "the id is already in use, possibly by this same hold: " + err.Error()}
 		return res.Err()
 	case err != nil || len(first.Parts) != 1 || len(first.Entries) == 0 || first.UserData == t.UserData ||
-		first.Parts[0].From != t.From || first.Parts[0].To != t.To || first.Parts[0].Amount != t.Amount:
+		first.Parts[0].From != t.From || first.Parts[0].To != t.To || first.Parts[0].Amount != t.Amount && !t.upTo:
 		return res.Err()
 	case lasts > 0 && sameDuration(&first, lasts):
 		t.UserData, *res = first.UserData, Result{}
@@ -107,7 +107,7 @@ func (c *Client) explainNoHold(ctx context.Context, id ID, payer Account, end in
 		return why
 	}
 	if end == 0 && len(page.Holds) == 1 {
-		if end = page.Holds[0].End; page.Holds[0].Captured == page.Holds[0].Amount {
+		if end = page.Holds[0].End; page.Holds[0].Captured == page.Holds[0].Amount && page.Holds[0].Initial == "" {
 			return "the hold has ended: all of it was captured"
 		}
 	}

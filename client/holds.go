@@ -26,6 +26,9 @@ type Hold struct {
 	// and the same For is then a retry, although its expiry differs. If End is set as well, it is the
 	// expiry, and For only identifies retries.
 	For time.Duration
+	// UpTo sets aside as much of Amount as is available, including the credit line, and is refused only
+	// if that is nothing. Result.Applied has the amount. It cannot be combined with Force.
+	UpTo bool
 	// Force places the hold even without sufficient funds or on a frozen account, as in Transfer.
 	Force bool
 }
@@ -47,6 +50,10 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 	}
 	end := h.End.Unix()
 	t := Transfer{ID: h.ID, From: h.From, To: h.To, Amount: h.Amount, Currency: h.Currency, UserData: uint64(end), Note: h.Note, Force: h.Force}
+	t.upTo = h.UpTo
+	if h.UpTo && h.Force {
+		return unsent(res, &t, &Error{Code: CodeUsage, Phase: "route", Message: "a hold of up to an amount cannot be forced"})
+	}
 	if h.From.OfBank() {
 		return unsent(res, &t, &Error{Code: CodeUsage, Phase: "route", Message: "a hold can be placed only on a customer account, not on a company account"})
 	}
@@ -77,6 +84,7 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 		err = c.placeAgain(ctx, &t, h.For, res)
 	}
 	if err == nil {
+		res.Applied, res.Available = cmp.Or(res.Available, t.Amount), Amount{}
 		c.accounts.noteHold(heldAt{t.ID, t.From, t.To, shard.CurrencyOf(t.Currency), res.row})
 	} else if duplicate && res.Reason == ReasonCancelled {
 		res.Reason, res.Already = ReasonIDConflict, time.Time{}

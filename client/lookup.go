@@ -234,6 +234,9 @@ func (c *Client) correct(op ledger.Operation, answers [][]wire.Result, item int,
 		if op.AwaitsAmount() && first.Outcome == Committed {
 			first.Available = first.Transfer.Amount // as the payer's cluster would have answered
 		}
+		if op.AdjustsHold() {
+			first.Available = Amount(a.Available) // also the amount that was applied
+		}
 		first.Transfer, first.Latency, first.Steps, first.row = res.Transfer, res.Latency, res.Steps, a.Row
 		first.text = txn.TextOther // only one of the two requests had text
 		*res = first

@@ -33,7 +33,7 @@ func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer
 	}
 	first := ledger.Transfer{
 		ID: ledger.TransferID(t.ID), Debit: shard.Account(t.From), Credit: shard.Account(t.To), Amount: ledger.Amount(t.Amount),
-		UserData: t.UserData, Code: t.Code, Currency: shard.CurrencyOf(t.Currency), Kind: kind, All: t.All, Terms: terms,
+		UserData: t.UserData, Code: t.Code, Currency: shard.CurrencyOf(t.Currency), Kind: kind, All: t.All, UpTo: t.upTo, Terms: terms,
 	}
 	op = append(op, first.Record())
 	for i := range t.And {
@@ -84,7 +84,7 @@ func (c *Client) currencyOf(ctx context.Context, given Currency, accounts ...Acc
 
 // plain reports whether a transfer is one record and needs no lookup.
 func (t *Transfer) plain() bool {
-	return len(t.And) == 0 && !t.All && !t.hasTerms() && t.Note.empty() &&
+	return len(t.And) == 0 && !t.All && !t.upTo && !t.hasTerms() && t.Note.empty() &&
 		(t.Currency != "" || shard.Account(t.From).Series() == 0 && shard.Account(t.To).Series() == 0 && (!t.From.OfBank() || !t.To.OfBank()))
 }
 

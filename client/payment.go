@@ -159,7 +159,7 @@ type Event struct {
 	Time    time.Time // for a transfer, when it committed, as in Result.CommittedAt
 
 	// The transfer of an EventCommitted. For the event of a hold, these fields describe the hold as it
-	// was placed.
+	// was placed, with its adjustments so far.
 	ID       ID
 	From, To Account // Parts has more, if there are several
 	Amount   Amount
@@ -176,6 +176,8 @@ type Event struct {
 	EndedBy  string          // for EventHoldEnded: "captured", "released" or "expired"
 	Account  *ChangedAccount // for the event of an account
 	Erased   *ErasedText     // for EventTextErased. Of a transfer or hold, ID and Parts are set too
+
+	Adjustment *AdjustmentInfo // for EventHoldAdjusted
 }
 
 func (e *Event) setPayment(p *api.Payment) {

@@ -38,6 +38,9 @@ type HoldQuery struct {
 	// Visible, if set, limits the query to the holds for which it returns true. Other holds affect
 	// neither the result nor the error.
 	Visible func(HoldInfo) (bool, error)
+	// Unplaced also finds a hold that was declined or cancelled, if none with the id was placed. One that
+	// was refused before it reached its cluster has neither accounts nor text.
+	Unplaced bool
 }
 
 // FindHold returns the hold with an id, whether it is active or has ended.
@@ -55,8 +58,9 @@ func (c *Client) SelectHold(ctx context.Context, q HoldQuery) (HoldInfo, error) 
 }
 
 func (c *Client) selectHold(ctx context.Context, q HoldQuery) (HoldInfo, error) {
-	found, unanswered := c.holdsWithID(ctx, q.ID, q.From)
+	found, unanswered := c.holdsWithID(ctx, &q)
 	var holds []HoldInfo
+	var unplaced HoldInfo
 	for _, h := range found {
 		if q.Visible != nil {
 			if ok, err := q.Visible(h); err != nil {
@@ -65,7 +69,11 @@ func (c *Client) selectHold(ctx context.Context, q HoldQuery) (HoldInfo, error) 
 				continue
 			}
 		}
-		holds = append(holds, h)
+		if h.Placed() {
+			holds = append(holds, h)
+		} else if unplaced.From == "" {
+			unplaced = h
+		}
 	}
 	switch {
 	case len(holds) > 1:
@@ -74,33 +82,55 @@ func (c *Client) selectHold(ctx context.Context, q HoldQuery) (HoldInfo, error) 
 		return holds[0], nil
 	case unanswered != nil:
 		return HoldInfo{}, unanswered
+	case unplaced.ID != "":
+		return unplaced, nil
 	}
-	return HoldInfo{}, &Error{Code: CodeRefused, Reason: ReasonNoHold, ID: q.ID.String(), Phase: "route",
-		Message: fmt.Sprintf("there is no hold %s", q.ID)}
+	return HoldInfo{}, noHold(q.ID)
+}
+
+func noHold(id ID) error {
+	return &Error{Code: CodeRefused, Reason: ReasonNoHold, ID: id.String(), Phase: "route", Message: fmt.Sprintf("there is no hold %s", id)}
+}
+
+// request returns the query for a cluster. Only one with a limit is told of a hold that was not placed.
+func (q *HoldQuery) request() *wire.QueryRequest {
+	m := holdRequest(q.ID)
+	if q.Unplaced {
+		m.Limit = 1
+	}
+	return m
+}
+
+// holdsIn returns the hold in a cluster's answer about an id, placed or not.
+func holdsIn(page *api.Holds) []HoldInfo {
+	if page.Unplaced != nil {
+		return []HoldInfo{*page.Unplaced}
+	}
+	return page.Holds
 }
 
 func holdRequest(id ID) *wire.QueryRequest {
 	return &wire.QueryRequest{Kind: wire.QueryHolds, ID: ledger.TransferID(id)}
 }
 
-// holdsWithID returns the holds that have an id and, unless from is zero, that payer. The error is
+// holdsWithID returns the holds that have q.ID and, unless q.From is zero, that payer. The error is
 // that of a cluster that did not answer: the list may then be incomplete.
-func (c *Client) holdsWithID(ctx context.Context, id ID, from Account) (holds []HoldInfo, unanswered error) {
-	if id.IsZero() { // a query without an id would list an account's holds
+func (c *Client) holdsWithID(ctx context.Context, q *HoldQuery) (holds []HoldInfo, unanswered error) {
+	if q.ID.IsZero() { // a query without an id would list an account's holds
 		return nil, nil
 	}
-	if from != 0 {
+	if from := q.From; from != 0 {
 		home, ok := c.routes.Shard(shard.Account(from))
 		if !ok || from.OfBank() {
 			return nil, nil
 		}
-		page, err := conn.Query[api.Holds](ctx, c.view, home, 0, holdRequest(id))
-		return slices.DeleteFunc(page.Holds, func(h HoldInfo) bool { return h.Payer() != from }), err
+		page, err := conn.Query[api.Holds](ctx, c.view, home, 0, q.request())
+		return slices.DeleteFunc(holdsIn(&page), func(h HoldInfo) bool { return h.From != "" && h.Payer() != from }), err
 	}
-	pages, errs := conn.QueryAll(ctx, c.view, c.holdWait, func(int) *wire.QueryRequest { return holdRequest(id) },
+	pages, errs := conn.QueryAll(ctx, c.view, c.holdWait, func(int) *wire.QueryRequest { return q.request() },
 		func(p *api.Holds) bool { return len(p.Holds) > 0 })
 	for i := range pages {
-		holds = append(holds, pages[i].Holds...)
+		holds = append(holds, holdsIn(&pages[i])...)
 		if unanswered == nil {
 			unanswered = errs[i]
 		}
@@ -140,7 +170,7 @@ func (c *Client) capturedFrom(ctx context.Context, q *HoldQuery, holds []HoldInf
 		}
 		var sentNs int64
 		switch {
-		case t.Hold == h.ID && len(t.Entries) > 0 && (q.Amount.IsZero() || q.Amount == t.Parts[0].Amount):
+		case t.Hold == h.ID && len(t.Entries) > 0 && (q.Amount.IsZero() || len(t.Parts) > 0 && q.Amount == t.Parts[0].Amount):
 			sentNs = t.Entries[0].TimeNs
 		case t.State == string(Aborted) && len(t.Parts) == 0:
 			sentNs = math.MaxInt64 // cancelled or timed out before it arrived: it is refused again

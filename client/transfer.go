@@ -120,6 +120,11 @@ func (c *Client) settle(ctx context.Context, do func(*session.Engine, ledger.Tra
 		}
 		res.Hold = &h
 	}
+	if res.Outcome == Committed && len(r.Operation) > 0 && r.Operation.AdjustsHold() {
+		if err := c.resolveAdjustment(ctx, &res); err != nil {
+			return Result{Transfer: Transfer{ID: id}}, err
+		}
+	}
 	return res, nil
 }
 

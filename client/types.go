@@ -31,6 +31,8 @@ type Transfer struct {
 	// Force skips the checks of funds, freezes and maximum balances, for a payment that has already
 	// happened elsewhere. Closed accounts and closed periods still refuse it. It needs the right accounts.
 	Force bool
+
+	upTo bool // of a Hold
 }
 
 // Note is text that is kept beside a transfer and decides nothing. As JSON it has 1,024 bytes at most.
@@ -86,9 +88,12 @@ type Result struct {
 	Hint    string // with Unavailable: the next command; with Unknown: set if that is not Resolve
 	Latency time.Duration
 	Steps   []Step // with Options.Trace
-	// Hold is set by Resolve and Cancel if the id is that of a hold. Outcome is then Committed, which
-	// means that the hold was placed: no money has moved under this id.
+	// Hold is set by Resolve and Cancel if the id is that of a hold or of its adjustment. Outcome is then
+	// Committed, which means that it was accepted: no money has moved under this id.
 	Hold *HoldInfo
+	// Applied is what PlaceHold has set aside, or by how much AdjustHold has changed the hold. It can be
+	// less than Transfer.Amount, which is what was requested. A retry gets the same amount.
+	Applied Amount
 	// TextDiffers says that the transfer is committed with another reference, date or metadata than
 	// this call sent, because an earlier or concurrent call with the id came first, or because they were
 	// erased. StoredNote is then the note that counts, or nil if its cluster did not answer. Servers of

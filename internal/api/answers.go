@@ -1,5 +1,7 @@
 package api
 
+import public "raftbank/api"
+
 // History is a page of an account's statement, newest first, and the account as it is.
 type History struct {
 	Account string `json:"account"`
@@ -95,4 +97,12 @@ type Holds struct {
 	Next  uint64 `json:"next,omitempty"` // ask for holds before this row next; 0: there are none
 	// TimeNs is the time of the cluster's newest entry. Servers of 0.2.0 do not send it.
 	TimeNs int64 `json:"time_ns,omitempty"`
+
+	// These answer only a query with an id and a limit. Released clients send no limit with an id.
+	Unplaced        *Hold                   `json:"unplaced,omitempty"`    // a hold that was declined or cancelled
+	Adjustments     []public.AdjustmentInfo `json:"adjustments,omitempty"` // newest first, up to the limit
+	MoreAdjustments bool                    `json:"more_adjustments,omitempty"`
 }
+
+// MaxAdjustments is the most adjustments of a hold that a server returns.
+const MaxAdjustments = 100

@@ -12,6 +12,7 @@ const (
 	EventCommitted      = "committed"
 	EventHoldPlaced     = "hold_placed"
 	EventHoldExtended   = "hold_extended"
+	EventHoldAdjusted   = "hold_adjusted"
 	EventHoldEnded      = "hold_ended"
 	EventAccountOpened  = "account_opened"
 	EventAccountChanged = "account_changed"
@@ -70,6 +71,8 @@ type Event struct {
 	EndedBy  string          `json:"ended_by,omitempty"` // captured, released or expired
 	Account  *ChangedAccount `json:"account,omitempty"`
 	Erased   *ErasedText     `json:"erased,omitempty"`
+
+	Adjustment *public.AdjustmentInfo `json:"adjustment,omitempty"`
 }
 
 // NewEvent returns an event with the position and the record of a row.

@@ -223,11 +223,7 @@ func (v *View) Holds(m *wire.QueryRequest) *api.Holds {
 		}
 		return out
 	}
-	if h, ok := v.State.Hold(m.ID); ok {
-		out.Holds = append(out.Holds, v.hold(&h, "held"))
-	} else if h, ok := v.State.EndedHold(m.ID); ok && v.has(h.Payer) { // both sides of a split have its rows
-		out.Holds = append(out.Holds, v.endedHold(&h, v.State.HoldExpired(m.ID)))
-	}
+	v.holdByID(m, out)
 	return out
 }
 
@@ -235,7 +231,7 @@ func (v *View) Holds(m *wire.QueryRequest) *api.Holds {
 func (v *View) endedHold(h *ledger.Hold, expired bool) api.Hold {
 	out := v.hold(h, "ended")
 	switch {
-	case h.Rest.IsZero():
+	case h.Rest.IsZero() && !v.State.EmptiedByDecrease(h):
 		out.EndedBy = "captured"
 	case expired:
 		out.EndedBy = "expired"
@@ -257,6 +253,6 @@ func (v *View) hold(h *ledger.Hold, status string) api.Hold {
 	return api.Hold{
 		ID: h.ID.String(), From: h.Payer.String(), To: h.Payee.String(), Amount: h.Amount.String(), Currency: h.Currency.String(),
 		Status: status, Rest: h.Rest.String(), Captured: captured.String(), Reserved: h.Reserved.String(), End: h.End, Row: h.Row,
-		Text: v.State.TextOf(&rows[0]), PlacedNs: rows[0].TimeNs, Forced: rows[0].Record.Forced(),
+		Text: v.State.TextOf(&rows[0]), PlacedNs: rows[0].TimeNs, Requested: requestedText(&rows[0]), Initial: initialText(h, &rows[0]), Forced: rows[0].Record.Forced(),
 	}
 }

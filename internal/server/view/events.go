@@ -95,6 +95,7 @@ var eventTypes = map[ledger.RowKind]string{
 	ledger.RowCommit:  api.EventCommitted,
 	ledger.RowHold:    api.EventHoldPlaced,
 	ledger.RowExtend:  api.EventHoldExtended,
+	ledger.RowResize:  api.EventHoldAdjusted,
 	ledger.RowHoldEnd: api.EventHoldEnded,
 	ledger.RowOpen:    api.EventAccountOpened,
 	ledger.RowSet:     api.EventAccountChanged,
@@ -136,6 +137,9 @@ func (v *View) holdEvent(row *ledger.Row) api.Event {
 		e.HoldInfo = new(v.endedHold(&h, ledger.TransferOf(&row.Record).Kind == ledger.KindExpire))
 	} else {
 		e.HoldInfo = new(v.hold(&h, "held"))
+	}
+	if row.Kind == ledger.RowResize {
+		e.Adjustment = new(v.adjustment(v.State.AdjustmentOf(row)))
 	}
 	e.EndedBy = e.HoldInfo.EndedBy
 	return e

@@ -237,6 +237,8 @@ func historyLine(rows rowSource, l *ledger.StatementLine) api.HistoryLine {
 	switch {
 	case row.Kind == ledger.RowHold:
 		out.Result = api.LineHeld
+	case row.Kind == ledger.RowAdjust:
+		out.Result, out.Counterparty = public.LineHoldAdjusted, t.Credit.String()
 	case row.Kind == ledger.RowHoldEnd:
 		out.Result = api.LineHoldEnded
 	case row.Kind == ledger.RowHoldLowered:

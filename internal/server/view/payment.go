@@ -48,7 +48,7 @@ func holdOf(rows rowSource, op ledger.Operation) public.ID {
 		return public.ID(link.Hold)
 	}
 	t := ledger.TransferOf(&op[0])
-	if t.Kind != ledger.KindCapture || t.UserData == 0 {
+	if t.Kind != ledger.KindCapture && !op.AdjustsHold() || t.UserData == 0 {
 		return public.ID{}
 	}
 	for _, row := range rows.Rows(t.UserData-1, 1) {

@@ -151,6 +151,9 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
 		p = paymentOf(o.Operation())
 		p.Hold = holdOf(v.State, o.Operation())
 	}
+	if o.State == ledger.Committed && o.Operation().AdjustsHold() {
+		p.Parts = nil // clients would report them as paid
+	}
 	if len(rows) > 0 {
 		p.Text = v.State.TextOf(&rows[0])
 		p.TextAt = int(v.State.TextAt(&rows[len(rows)-1]))
@@ -302,6 +305,8 @@ func entryOf(row *ledger.Row) api.Entry {
 	case row.Kind == ledger.RowSplit || row.Kind == ledger.RowHandover:
 		parent, child, _ := row.Split()
 		e.ID, e.From, e.To, e.Amount, e.Currency = "", parent.String(), child.String(), "", ""
+	case row.Kind == ledger.RowAdjust && t.Kind == ledger.KindDecrease:
+		e.Amount = "-" + row.Available.String()
 	case row.Kind == ledger.RowGenesis:
 		e.ID, e.To = "", "all"
 	case row.Kind == ledger.RowAncestor:

@@ -1,0 +1,56 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// CancelHold makes sure that a payer has nothing held under an id, now or later. It releases the hold
+// if it is active. If the hold has not arrived, it will be refused with ReasonCancelled. The status of
+// the result is ended, HoldDeclined or HoldCancelled. Repeating the call changes nothing.
+// Errors: ErrClosed, ErrNoAccount; ErrUnavailable: call again; ErrIDConflict if the id is that of a
+// transfer or of another payer's hold on the same cluster; *Error, usage.
+func (c *Client) CancelHold(ctx context.Context, id ID, from Account) (HoldInfo, error) {
+	if err := c.checkHoldOf(id, from); err != nil {
+		return HoldInfo{}, err
+	}
+	// Once the id is used up, no hold can be placed between the lookup and the release.
+	results, err := follow(c, func(c *Client) ([]wire.Result, error) {
+		home, _ := c.routes.Shard(shard.Account(from))
+		return c.view.AskResults(ctx, home, 1, func(h wire.Header) wire.Message {
+			return &wire.CancelRequest{Header: h, IDs: []ledger.TransferID{ledger.TransferID(id)}}
+		})
+	})
+	if err != nil {
+		return HoldInfo{}, err
+	}
+	h, err := c.SelectHold(ctx, HoldQuery{ID: id, From: from, Unplaced: true})
+	switch {
+	case err == nil && h.Status == "held":
+		return c.ReleaseHoldFrom(ctx, id, from)
+	case !errors.Is(err, ErrNoHold):
+		return h, err
+	case results[0].Code != ledger.ResultState:
+		return h, &Error{Code: CodeUnavailable, Phase: "cancel", ID: id.String(), Retryable: true, Message: "the payer's cluster cannot cancel the hold yet"}
+	case results[0].State == ledger.Aborted && results[0].Reason != ledger.ReasonMoved: // older servers do not describe it
+		return HoldInfo{ID: id.String(), Status: HoldCancelled, Reason: string(ReasonCancelled), Amount: "0", Rest: "0", Captured: "0", Reserved: "0"}, nil
+	}
+	return h, &Error{Code: CodeRefused, Reason: ReasonIDConflict, Phase: "cancel", ID: id.String(), Account: from,
+		Message: fmt.Sprintf("the id is in use, but not by a hold of account %s", from)}
+}
+
+// checkHoldOf checks the id and the payer by which a request names a hold.
+func (c *Client) checkHoldOf(id ID, from Account) error {
+	if id.IsZero() || from == 0 || from.OfBank() {
+		return &Error{Code: CodeUsage, Phase: "route", Message: "the request requires the id of a hold and its payer, which must be a customer account"}
+	}
+	if _, ok := c.routes.Shard(shard.Account(from)); !ok {
+		return c.noAccount(from)
+	}
+	return nil
+}

@@ -1,0 +1,84 @@
+package view
+
+import (
+	public "raftbank/api"
+	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+)
+
+// Adjustments returns how many adjustments the answer to a query for one hold has at most.
+func Adjustments(m *wire.QueryRequest) int { return int(min(m.Limit, api.MaxAdjustments)) }
+
+// holdByID adds what the shard knows about the id of a hold to an answer.
+func (v *View) holdByID(m *wire.QueryRequest, out *api.Holds) {
+	h, ok := v.State.Hold(m.ID)
+	if ok {
+		out.Holds = append(out.Holds, v.hold(&h, "held"))
+	} else if h, ok = v.State.EndedHold(m.ID); ok && v.has(h.Payer) { // both sides of a split have its rows
+		out.Holds = append(out.Holds, v.endedHold(&h, v.State.HoldExpired(m.ID)))
+	} else {
+		if m.Limit > 0 {
+			out.Unplaced = v.unplacedHold(m.ID)
+		}
+		return
+	}
+	rows, more := v.State.Adjustments(&h, Adjustments(m))
+	for _, row := range rows {
+		out.Adjustments = append(out.Adjustments, v.adjustment(row))
+	}
+	out.MoreAdjustments = more
+}
+
+// unplacedHold returns the declined or cancelled hold with an id, or nil. A tombstone has neither
+// accounts nor an amount.
+func (v *View) unplacedHold(id ledger.TransferID) *api.Hold {
+	o, _ := v.State.Lookup(id)
+	if o.State != ledger.Aborted || o.Reason == ledger.ReasonMoved || o.HasRecord && !o.Operation().PlacesHold() {
+		return nil
+	}
+	h := &api.Hold{
+		ID: id.String(), Status: public.HoldDeclined, Reason: o.Reason.String(), Row: o.FinalPos, RefusedNs: o.TimeNs,
+		Amount: "0", Rest: "0", Captured: "0", Reserved: "0", End: o.TimeNs / 1e9,
+	}
+	if o.Reason == ledger.ReasonCancelled {
+		h.Status = public.HoldCancelled
+	}
+	if !o.HasRecord {
+		return h
+	}
+	t := ledger.TransferOf(&o.Record)
+	h.From, h.To = t.Debit.String(), t.Credit.String()
+	h.Requested, h.Currency = t.Amount.String(), t.Currency.String()
+	h.End = int64(t.UserData)
+	h.Text = o.Operation().Text()
+	return h
+}
+
+// adjustment converts the first row of an accepted adjustment.
+func (v *View) adjustment(row *ledger.Row) public.AdjustmentInfo {
+	t := ledger.TransferOf(&row.Record)
+	a := public.AdjustmentInfo{ID: public.ID(t.ID), Forced: t.Terms.Force, TimeNs: row.TimeNs, Text: v.State.TextOf(row)}
+	if t.Kind == ledger.KindIncrease {
+		a.Increase = public.Amount(row.Available)
+	} else {
+		a.Decrease = public.Amount(row.Available)
+	}
+	return a
+}
+
+// requestedText returns HoldInfo.Requested for the row that placed a hold.
+func requestedText(placed *ledger.Row) string {
+	if placed.Requested().IsZero() {
+		return ""
+	}
+	return placed.Requested().String()
+}
+
+// initialText returns HoldInfo.Initial for a hold and the row that placed it.
+func initialText(h *ledger.Hold, placed *ledger.Row) string {
+	if h.Resized == 0 {
+		return ""
+	}
+	return placed.Record.Amount().String()
+}
