@@ -127,8 +127,18 @@ func Run(o Options, story io.Writer) *Report {
 
 	o.Rot = o.Rot || slices.Contains(o.Faults, string(faultRot))
 	o.Pack = o.Pack || o.Rot
-	w := &world{o: o, rng: newRandom(o.Seed, "world"), hash: sha256.New(), story: story, fired: map[Check]bool{}}
-	w.plan = drawPlan(o, newRandom(o.Seed, "plan"))
+	w := newWorld(o, drawPlan(o, newRandom(o.Seed, "plan")), story)
+	w.build()
+	w.run()
+	w.report.Marks = invariant.Reached()
+	w.report.TraceHash = hex.EncodeToString(w.hash.Sum(nil))
+	w.count("bank", "simulated seconds", int(w.now/second))
+	return w.report
+}
+
+// newWorld returns a bank that is not built yet.
+func newWorld(o Options, p plan, story io.Writer) *world {
+	w := &world{o: o, plan: p, rng: newRandom(o.Seed, "world"), hash: sha256.New(), story: story, fired: map[Check]bool{}}
 	w.founding, w.groups = w.plan.topology(), map[shard.ID][]*server{}
 	w.topology, w.table = w.founding, w.founding.Map()
 	w.keys = &txn.KeyRing{Bank: txn.BankID{1, 2, 3}, Keys: []txn.Key{{ID: 1, Secret: [32]byte{7}}}}
@@ -136,12 +146,7 @@ func Run(o Options, story io.Writer) *Report {
 	w.report.Shape = fmt.Sprintf("%d shards of %d replicas, %d accounts each, %d clients",
 		w.plan.shards, w.plan.replicas, w.plan.accounts, w.plan.clients)
 	invariant.Forget()
-	w.build()
-	w.run()
-	w.report.Marks = invariant.Reached()
-	w.report.TraceHash = hex.EncodeToString(w.hash.Sum(nil))
-	w.count("bank", "simulated seconds", int(w.now/second))
-	return w.report
+	return w
 }
 
 // build makes the bank's parts and starts them.

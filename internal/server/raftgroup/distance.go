@@ -23,6 +23,8 @@ type distance struct {
 	busyNs   int64 // of the event loop, in total
 }
 
+func (d *distance) long() bool { return d.score >= distantScore }
+
 // departure is when a round trip began.
 type departure struct{ clockNs, busyNs int64 }
 
@@ -50,7 +52,7 @@ func (d *distance) arrive(from departure, tick uint64) {
 func (g *Group) Busy(ns int64) { g.reads.distance.busyNs += ns }
 
 // Distant reports whether this leader's round trip to a majority is long because of the network.
-func (g *Group) Distant() bool { return g.reads.distance.score >= distantScore }
+func (g *Group) Distant() bool { return g.reads.distance.long() }
 
 // sampleDistance asks for a read point if no read has done so lately. That happens in the first
 // turn of a tick, so it shares a frame with the tick's heartbeat.

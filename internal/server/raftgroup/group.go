@@ -98,7 +98,7 @@ func New(o Options, out *Output) (*Group, error) {
 		appends: appends{core: c, sent: map[uint64]sentAppend{}}, disks: disks{told: map[shard.ServerID]scarce{}}}
 	g.fetcher.members, g.fetcher.disks = g.members, &g.disks
 	g.fitness.reports = map[shard.ServerID]fitReport{}
-	g.replacement = newReplacement(g.members, g.feeder)
+	g.replacement = newReplacement(g.members, g.feeder, &g.reads.distance)
 	g.handover, g.learner = &handover{core: c, reports: map[shard.ServerID]report{}, gains: map[uint64]gain{}}, newLearner(c)
 	if slices.Contains(g.members.current.Removed, g.id) {
 		return nil, replacedError(o.Server)

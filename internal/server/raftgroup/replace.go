@@ -26,13 +26,16 @@ const (
 	changeTicks = 40
 	// mayLack is how many entries a learner may lack when it is made a voter.
 	mayLack = 16
+	// distantMayLack replaces it while several entries are in flight: half a second of them.
+	distantMayLack = 128
 )
 
 // replacement is what a leader knows of servers that are being replaced.
 type replacement struct {
 	*core
-	members *members
-	feeder  *feeder
+	members  *members
+	feeder   *feeder
+	distance *distance
 	// joiners are servers that wait to take an earlier incarnation's place.
 	joiners map[shard.ServerID]joiner
 	// questions are what operators have asked lately.
@@ -62,8 +65,8 @@ type question struct {
 	term, after uint64
 }
 
-func newReplacement(m *members, f *feeder) *replacement {
-	return &replacement{core: m.core, members: m, feeder: f, joiners: map[shard.ServerID]joiner{}, questions: map[attempt]*question{}}
+func newReplacement(m *members, f *feeder, d *distance) *replacement {
+	return &replacement{core: m.core, members: m, feeder: f, distance: d, joiners: map[shard.ServerID]joiner{}, questions: map[attempt]*question{}}
 }
 
 // joins notes that a server waits to take an earlier incarnation's place.
@@ -329,7 +332,11 @@ func (r *replacement) promote(id uint64) (phase string, percent int) {
 	if commit > 0 {
 		percent = int(100 * min(pr.Match, commit) / commit)
 	}
-	caughtUp := pr.State == tracker.StateReplicate && pr.Match+mayLack >= commit && r.members.alive(id)
+	lack := uint64(mayLack)
+	if r.distance.long() {
+		lack = distantMayLack
+	}
+	caughtUp := pr.State == tracker.StateReplicate && pr.Match+lack >= commit && r.members.alive(id)
 	if !caughtUp {
 		return Learner, percent
 	}

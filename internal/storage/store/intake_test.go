@@ -134,6 +134,9 @@ func (r *fetchRun) step() bool {
 	if ok == bad {
 		r.t.Fatalf("part %d at %d, damaged %v: taken %v", kind, position, bad, ok)
 	}
+	if next, at := r.intake.Wants(); ok && next == kind && at != p.End() {
+		r.t.Fatalf("part %d at %d ends at %d, but %d is wanted next", kind, position, p.End(), at)
+	}
 	return false
 }
 

@@ -1,0 +1,78 @@
+package raftgroup
+
+import "testing"
+
+// measure runs ticks in which the leader's round trips take tripMs, of which it is busy for busyMs.
+func (c *cluster) measure(ticks int, tripMs, busyMs int64) {
+	s := c.leader()
+	leader := c.members[s]
+	for range ticks {
+		answered := false
+		c.drop = func(l letter) bool {
+			if l.to == s && !answered {
+				answered = true
+				leader.SetClock(leader.clocks[s] + tripMs*1e6)
+				leader.Busy(busyMs * 1e6)
+			}
+			return false
+		}
+		c.tick(1)
+	}
+	c.drop = nil
+}
+
+func TestOnlyALongNetworkPathIsDistant(t *testing.T) {
+	type phase struct {
+		ticks          int
+		tripMs, busyMs int64
+	}
+	for name, test := range map[string]struct {
+		phases []phase
+		want   bool
+	}{
+		"fast network":           {[]phase{{200, 1, 0}}, false},
+		"long path":              {[]phase{{100, 30, 5}}, true},
+		"long path, brief load":  {[]phase{{200, 30, 5}, {20, 60, 60}}, true},
+		"path became short":      {[]phase{{200, 30, 0}, {3, 1, 0}}, false},
+		"throttled leader":       {[]phase{{200, 90, 88}}, false},
+		"leader became too busy": {[]phase{{200, 30, 0}, {60, 40, 40}}, false},
+		"throttled followers":    {[]phase{{80, 85, 0}, {3, 2, 0}, {80, 85, 0}}, false},
+	} {
+		c := newCluster(t, 3).boot()
+		for _, p := range test.phases {
+			c.measure(p.ticks, p.tripMs, p.busyMs)
+		}
+		if got := c.members[c.leader()].Distant(); got != test.want {
+			t.Errorf("%s: distant is %t", name, got)
+		}
+	}
+}
+
+func TestOneStallOfManyReadsIsNotDistance(t *testing.T) {
+	c := newCluster(t, 3).boot()
+	leader := c.members[c.leader()]
+	for range 2 * maxScore {
+		leader.ReadPoint()
+	}
+	c.measure(1, 400, 0)
+	if leader.Distant() {
+		t.Error("the followers count as distant")
+	}
+}
+
+func TestDistantReplacementMayLackMoreEntries(t *testing.T) {
+	for _, tripMs := range []int64{1, 30} {
+		c := newCluster(t, 3).boot()
+		c.measure(100, tripMs, 0)
+		leader := c.members[c.leader()]
+		far := c.leader()%3 + 1
+		c.cut[far] = true
+		for range 2 * mayLack {
+			c.commit()
+		}
+		leader.replacement.promote(c.members[far].id)
+		if promoted := leader.replacement.changeAt != 0; promoted != (tripMs == 30) {
+			t.Errorf("at %d ms, promoted is %t", tripMs, promoted)
+		}
+	}
+}

@@ -1,0 +1,134 @@
+package replica
+
+import (
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// decided prepares a payment of 4 to account 3, and returns its FINISH.
+func (b *bank) decided() *wire.FinishRequest {
+	rec := record(1, 1003, 3, 4)
+	return &wire.FinishRequest{Blocks: append(b.prepare(2, rec).Blocks, b.prepare(1, rec).Blocks...)}
+}
+
+func transferOf(rec ledger.Record) *wire.TransferRequest {
+	return &wire.TransferRequest{Records: []ledger.Record{rec}}
+}
+
+func TestFinishWaitsForAWriteATickOrAQuery(t *testing.T) {
+	send := func(m wire.Message) func(*bank) {
+		return func(b *bank) { b.call(b.leader(1), m) }
+	}
+	for name, test := range map[string]struct {
+		then    func(*bank)
+		entries uint64
+		balance string
+	}{
+		"lookup": {send(wire.NewLookup(wire.Header{}, []ledger.TransferID{id(9)})), 0, "10 in 4"},
+		"write":  {send(transferOf(record(2, 3, 4, 14))), 1, "0"},
+		"query":  {send(&wire.BalanceRequest{Accounts: []shard.Account{3}}), 1, "14"},
+		"audit":  {send(&wire.AuditRequest{Step: wire.AuditConfirm, Number: 1}), 1, "14"},
+		"tick":   {func(b *bank) { b.tick(1) }, 1, "14"},
+		"close":  {func(b *bank) { b.replicas[b.leader(1)].CloseConn(1) }, 1, "14"},
+	} {
+		b := newBank(t).boot()
+		s := b.leader(1)
+		b.call(s, b.decided())
+		counters := b.replicas[s].Group.Counters
+		before := counters["proposals"]
+		b.settle()
+		test.then(b)
+		b.settle()
+		if n, got := counters["proposals"]-before, b.balanceAt(s, 3); n != test.entries || got != test.balance {
+			t.Errorf("%s: %d entries and balance %s, want %d and %s", name, n, got, test.entries, test.balance)
+		}
+	}
+}
+
+func TestFinishIsProposedAtOnceIfAnAnswerWaits(t *testing.T) {
+	for name, m := range map[string]wire.Message{
+		"read":    &wire.BalanceRequest{Accounts: []shard.Account{3}, Strong: true},
+		"refusal": transferOf(record(2, 3, 4, 15)),
+	} {
+		b := newBank(t).boot()
+		b.decided()
+		n := b.call(b.leader(1), m)
+		b.settle()
+		if len(b.replies[n]) != 1 {
+			t.Errorf("the %s waits for a tick", name)
+		}
+	}
+}
+
+// distantBank returns a bank whose first leader has measured a long round trip.
+func distantBank(t *testing.T) (*bank, *Replica) {
+	b := newBank(t).boot()
+	s := b.leader(1)
+	b.drop = func(l letter) bool {
+		if l.to == s {
+			b.clockNs += 15e6
+		}
+		return false
+	}
+	b.tick(110)
+	b.drop = nil
+	return b, b.replicas[s]
+}
+
+func TestEntriesInFlightAreSpacedAndBounded(t *testing.T) {
+	b, leader := distantBank(t)
+	s := leader.options.Server
+	b.cut[s] = true
+	var calls []uint64
+	for _, step := range []struct {
+		apartNs int64
+		want    int
+	}{{0, burstEntries}, {spacingNs, maxEntries}} {
+		for range 2 * maxEntries {
+			b.clockNs += step.apartNs
+			leader.SetClock(b.clockNs+int64(leader.Group.Now()), 0)
+			calls = append(calls, b.call(s, transferOf(record(byte(len(calls)+1), 3, 4, 1))))
+			b.settle()
+		}
+		if got := len(leader.queue.proposed); got != step.want {
+			t.Errorf("payments %d ns apart: %d entries in flight, want %d", step.apartNs, got, step.want)
+		}
+	}
+	b.cut[s] = false
+	b.tick(3)
+	for i, n := range calls {
+		if committed := len(b.one(n).Committed) == 1; committed != (i < 10) {
+			t.Errorf("payment %d from a balance of 10: %s", i+1, resultText(b.one(n)))
+		}
+	}
+	b.wantWhole()
+}
+
+func TestEveryEntryInFlightIsLostWithLeadership(t *testing.T) {
+	b, leader := distantBank(t)
+	s := leader.options.Server
+	b.cut[s] = true
+	var calls []uint64
+	for i := range byte(burstEntries) {
+		calls = append(calls, b.call(s, transferOf(record(i+1, 3, 4, 1))))
+		b.settle()
+	}
+	b.tick(30)
+	for _, n := range calls {
+		if r := b.one(n); r.Status != wire.StatusLost {
+			t.Errorf("a payment that may still commit: %s", resultText(r))
+		}
+	}
+}
+
+func TestProposalRefusedDuringAHandoverFreesItsMemory(t *testing.T) {
+	b, leader := bankWithMemory(t, 1<<20)
+	leader.Group.TransferLeadership()
+	r := b.ask(leader.options.Server, &wire.ChangeRequest{Changes: openings(leader, 1)})
+	if r.Status != wire.StatusNotLeader || leader.queue.growth != (growth{}) {
+		t.Errorf("%s, with %+v still expected", resultText(r), leader.queue.growth)
+	}
+}
