@@ -125,6 +125,9 @@ const (
 	RepairOverclaims
 	RepairKeepsJournal
 	RepairUnsynced
+	FinishDelaysAnswers
+	OnlyOldestEntryLost
+	LostPartNotResent
 	PackUnsynced
 	PackOutlivesErasure
 	PackedTextKept
@@ -431,6 +434,9 @@ func All() []Info {
 		{RepairOverclaims, "repair-overclaims", "a copy claims an erasure that its source has not completed", "repair.pml BUG_HALF"},
 		{RepairKeepsJournal, "repair-keeps-journal", "a repair leaves an older form of its block in ERASING", ""},
 		{RepairUnsynced, "repair-unsynced", "a repaired packed file replaces the original before it is durable", ""},
+		{FinishDelaysAnswers, "finish-delays-answers", "a FINISH waits for a write although a read or a refusal waits for it", ""},
+		{OnlyOldestEntryLost, "only-oldest-entry-lost", "a deposed leader reports all but its oldest entry in flight as never logged", ""},
+		{LostPartNotResent, "lost-part-not-resent", "a repeated request for a part of a checkpoint counts as an acknowledgement", ""},
 		{PackUnsynced, "pack-unsynced", "a packed file replaces the original before it is synced", "pack.pml BUG_NOSYNC"},
 		{PackOutlivesErasure, "pack-outlives-erasure", "a file is replaced with a packed copy from before an erasure", "pack.pml BUG_NOCANCEL"},
 		{PackedTextKept, "packed-text-kept", "an erasure leaves the old bytes of a packed block in its file", "pack.pml BUG_NOZERO"},

@@ -118,3 +118,16 @@ func TestLoneCallersFinishSharesAnEntry(t *testing.T) {
 		t.Errorf("%.2f entries per payment, want about one per participant", entries)
 	}
 }
+
+func TestOrdinarySeedsHaveSeveralEntriesInFlight(t *testing.T) {
+	for seed := range uint64(40) {
+		o := Options{Seed: seed, DurationMs: shortMs}
+		if p := drawPlan(o, newRandom(seed, "plan")); p.delayMinUs < millisecond || p.replicas == 1 {
+			continue
+		}
+		if slices.Contains(Run(o, nil).Marks, pipelinedMark) {
+			return
+		}
+	}
+	t.Error("none of 40 seeds had several entries in flight")
+}
