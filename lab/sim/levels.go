@@ -56,6 +56,9 @@ func (k *checker) keepsToItsLevel(t *shardTruth, e *ledger.Entry) {
 		if hasTimedFacts(c) || slices.ContainsFunc(c.Votes, func(v ledger.FinishVotes) bool { return v.TextElsewhere }) {
 			need = max(need, ledger.LevelFacts)
 		}
+		if slices.ContainsFunc(c.Votes, func(v ledger.FinishVotes) bool { return v.SameFacts }) {
+			need = max(need, ledger.LevelCorrections)
+		}
 		for _, change := range c.Changes {
 			if level, ok := change.Raises(); ok && level >= ledger.LevelNames {
 				break // older programs stop here, so what follows in the command may have the new level

@@ -23,7 +23,7 @@ const (
 	factSize          = 4 + 1 + 4 + 3*8
 	factTimeSize      = 8 // more, in a fact that is marked factTimed
 	poisonSize        = 16 + digestSize + 1
-	finishVotesSize   = 8 + 4 + 2 // before its facts
+	finishVotesSize   = 8 + 4 // before the number of its facts
 	cancelSize        = 16
 	numberSize        = 4
 	greetingSize      = 4 + 8
@@ -43,6 +43,9 @@ const commandVersioned = 0x80
 
 // votesTextElsewhere is added to the count of a FinishVotes with TextElsewhere.
 const votesTextElsewhere = 1 << 31
+
+// votesSameFacts is added to the count of a FinishVotes with SameFacts, which then ends there.
+const votesSameFacts = 1 << 30
 
 // MaxFacts bounds the facts of one Finish.
 const MaxFacts = 1<<16 - 1
@@ -121,6 +124,7 @@ func (c *Command) appendItems(b []byte) []byte {
 		}
 	case CmdFinishVotes:
 		for i := range c.Votes {
+			invariant.Check(!c.Votes[i].SameFacts || repeatsFacts(c.Votes, i), "finish votes: only repeated facts are left out")
 			b = c.Votes[i].appendTo(b)
 		}
 	case CmdPoison:
@@ -167,7 +171,11 @@ func (f *Finish) appendTo(b []byte) []byte {
 func (f *FinishVotes) appendTo(b []byte) []byte {
 	invariant.Check(f.Count > 0 && f.Count <= MaxVotes && len(f.Facts) <= MaxFacts, "finish votes: too many, or none")
 	b = binary.LittleEndian.AppendUint64(b, f.First)
-	b = binary.LittleEndian.AppendUint32(b, f.Count|uint32(flag(f.TextElsewhere))*votesTextElsewhere)
+	count := f.Count | uint32(flag(f.TextElsewhere))*votesTextElsewhere
+	if f.SameFacts {
+		return binary.LittleEndian.AppendUint32(b, count|votesSameFacts)
+	}
+	b = binary.LittleEndian.AppendUint32(b, count)
 	return appendFacts(b, f.Facts)
 }
 
@@ -334,7 +342,7 @@ func (c *Command) decodeItems(r *codec.Reader, m *memory) {
 	case CmdFinishVotes:
 		c.Votes = room(&m.votes, r.Count(finishVotesSize))
 		for i := range c.Votes {
-			c.Votes[i].decode(r, m)
+			c.Votes[i].decode(r, m, c.Votes[:i])
 		}
 	case CmdPoison:
 		c.Poisons = room(&m.poisons, r.Count(poisonSize))
@@ -388,13 +396,23 @@ func (f *Finish) decode(r *codec.Reader, m *memory) {
 	f.Facts = decodeFacts(r, m)
 }
 
-func (f *FinishVotes) decode(r *codec.Reader, m *memory) {
+// decode reads the run that follows the earlier ones of its command.
+func (f *FinishVotes) decode(r *codec.Reader, m *memory, earlier []FinishVotes) {
 	f.First, f.Count = r.Uint64(), r.Uint32()
-	f.Count, f.TextElsewhere = f.Count&^votesTextElsewhere, f.Count&votesTextElsewhere != 0
+	f.TextElsewhere = f.Count&votesTextElsewhere != 0
+	f.SameFacts = f.Count&votesSameFacts != 0
+	f.Count &^= votesTextElsewhere | votesSameFacts
 	if f.Count == 0 || f.Count > MaxVotes {
 		r.Invalid("a finish command has an invalid number of votes")
 	}
-	f.Facts = decodeFacts(r, m)
+	switch {
+	case !f.SameFacts:
+		f.Facts = decodeFacts(r, m)
+	case len(earlier) == 0:
+		r.Invalid("the first run of a finish command must have its own facts")
+	default:
+		f.Facts = earlier[len(earlier)-1].Facts
+	}
 }
 
 func readRecords(r *codec.Reader, m *memory) []Record {

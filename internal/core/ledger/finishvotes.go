@@ -6,6 +6,25 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
+// NextFinish makes one command of the first runs, with at most MaxVotes votes, for a shard at a
+// format level. The command shares the memory of runs.
+func NextFinish(runs []FinishVotes, level uint32) (c Command, rest []FinishVotes) {
+	n, votes := 1, runs[0].Count
+	for ; n < len(runs) && votes+runs[n].Count <= MaxVotes; n++ {
+		votes += runs[n].Count
+		if level >= LevelCorrections && repeatsFacts(runs, n) {
+			invariant.Sometimes("ledger: finish with facts that are logged once")
+			runs[n].SameFacts = true
+		}
+	}
+	return Command{Kind: CmdFinishVotes, Votes: runs[:n:n]}, runs[n:]
+}
+
+// repeatsFacts reports whether run i has the facts of the run before it.
+func repeatsFacts(runs []FinishVotes, i int) bool {
+	return i > 0 && slices.Equal(runs[i].Facts, runs[i-1].Facts)
+}
+
 // applyFinishVotes commits the votes of some runs that are still in P. A vote with several parts or
 // with text takes several rows and so is a run of its own. Prefetching and the decision therefore
 // span runs.

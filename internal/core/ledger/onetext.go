@@ -17,6 +17,11 @@ const ReasonOtherText Reason = 255
 // TextShard returns the shard whose text counts: that of the first part's debit side.
 func (r *Routing) TextShard() shard.ID { return r.Side(0, true) }
 
+// IsTextShard reports whether this shard is the TextShard of an operation that it has accepted.
+func (s *State) IsTextShard(op Operation) bool {
+	return partShards(&s.placement.table, op.Parts(), op[0].Accounts())[0] == s.shard
+}
+
 // TextAt returns the shard that readers must ask for the text of a row that commits a transfer, or 0
 // if TextOf is right.
 func (s *State) TextAt(r *Row) shard.ID {

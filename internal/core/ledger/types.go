@@ -132,7 +132,10 @@ type FinishVotes struct {
 	Count uint32 // at most MaxVotes
 	// TextElsewhere becomes that of the rows. Leaders set it only from LevelFacts on.
 	TextElsewhere bool
-	Facts         []ShardFact
+	// SameFacts leaves Facts out of the log, because they are those of the command's previous run.
+	// Decoding fills them in. Leaders set it only from LevelCorrections on.
+	SameFacts bool
+	Facts     []ShardFact
 }
 
 // Poison writes a tombstone for one content of an id that this shard has not voted on.

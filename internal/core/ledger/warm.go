@@ -29,7 +29,7 @@ func (s *State) warmIDs(records []Record) {
 	if s.prepared.byID.Len() > 0 {
 		for i := range records {
 			if i == 0 || !records[i-1].Linked() {
-				loaded += uint64(s.prepared.byID.warm(records[i].ID()))
+				loaded += uint64(s.prepared.byID.Warm(records[i].ID()))
 			}
 		}
 	}
@@ -37,6 +37,20 @@ func (s *State) warmIDs(records []Record) {
 		loaded += s.holds.warmFor(records)
 	}
 	s.scratch.warmed += loaded
+}
+
+// WarmLookups loads what Lookup needs for the ids from i on, if i begins a group of warmAhead.
+func (s *State) WarmLookups(ids []TransferID, i int) {
+	if i%warmAhead != 0 {
+		return
+	}
+	records := s.scratch.ahead[:0]
+	for _, id := range ids[i:min(i+warmAhead, len(ids))] {
+		records = append(records, Record{})
+		records[len(records)-1].SetID(id)
+	}
+	s.warmIDs(records)
+	s.scratch.ahead = records
 }
 
 // warmAccounts loads the customers' accounts that the records change. Each step has a short loop of
@@ -69,7 +83,7 @@ func (s *State) warmFinishes(finishes []Finish, i int) {
 	}
 	next := finishes[i:min(i+warmAhead, len(finishes))]
 	for i := range next {
-		s.scratch.warmed += uint64(s.prepared.byID.warm(next[i].ID))
+		s.scratch.warmed += uint64(s.prepared.byID.Warm(next[i].ID))
 	}
 	for i := range next {
 		if at := s.prepared.at(next[i].ID); at != 0 {

@@ -110,12 +110,6 @@ type Participant struct {
 	Ignored uint64
 }
 
-// due is a transfer that waits for its inquiry.
-type due struct {
-	id   ledger.TransferID
-	tick uint64
-}
-
 // askKind is what the items of one inquiry have in common.
 type askKind struct {
 	shard  shard.ID
@@ -158,6 +152,15 @@ func NewParticipant(o ParticipantOptions) *Participant {
 	return p
 }
 
+// Warm makes the calls of Voted for a batch of operations faster. It changes nothing.
+func (p *Participant) Warm(records []ledger.Record) {
+	for i := range records {
+		if i == 0 || !records[i-1].Linked() {
+			p.pending.warm(records[i].ID())
+		}
+	}
+}
+
 // Voted tells that a transfer is prepared, maybe for long, and where in history its vote stands.
 func (p *Participant) Voted(op ledger.Operation, digest *ledger.Digest, position uint64) {
 	id := op.ID()
@@ -177,10 +180,20 @@ func (p *Participant) Voted(op ledger.Operation, digest *ledger.Digest, position
 			t.textHash = p.keys.TextHash(op)
 		}
 	}
-	p.due.push(due{id: id, tick: p.now + p.timing.InquireTicks})
+	p.due.push(due{id: id, number: t.number, tick: p.now + p.timing.InquireTicks})
 	if p.predatesTable(t) {
 		p.again = append(p.again, id)
 	}
+}
+
+// Participants returns the shards that take part in an operation, without routing it again if it is
+// prepared. The caller must not change the list.
+func (p *Participant) Participants(op ledger.Operation, digest *ledger.Digest) []shard.ID {
+	if t := p.pending.get(op.ID()); t != nil && t.inquiry.Digest == *digest {
+		return t.inquiry.Participants
+	}
+	route, _ := p.state.Route(op)
+	return p.sharedList(route.Shards())
 }
 
 // sharedList returns a copy of a list of participants that nothing changes. Operations share the
@@ -196,10 +209,15 @@ func (p *Participant) sharedList(shards []shard.ID) []shard.ID {
 	return p.lists[0]
 }
 
-// Finished tells that id has left P.
-func (p *Participant) Finished(id ledger.TransferID) {
-	for _, s := range p.pending.remove(id) {
-		p.release(s)
+// Finished tells that some transfers have left P.
+func (p *Participant) Finished(ids ...ledger.TransferID) {
+	for _, id := range ids {
+		p.pending.warm(id)
+	}
+	for _, id := range ids {
+		for _, s := range p.pending.remove(id) {
+			p.release(s)
+		}
 	}
 }
 
@@ -217,6 +235,9 @@ func (p *Participant) Age(id ledger.TransferID) (ticks uint64, ok bool) {
 func (p *Participant) Facts(blocks []Block) {
 	for i := range blocks {
 		b := &blocks[i]
+		for j := range b.Votes {
+			p.pending.warm(b.Votes[j].ID)
+		}
 		if !p.concerns(b) {
 			continue
 		}
@@ -419,18 +440,17 @@ func (p *Participant) Tick() {
 		}
 	}
 	for d := p.due.first(); d != nil && d.tick <= p.now && budget > 0; d = p.due.first() {
-		id := d.id
+		id, t := d.id, p.pending.at(d.number)
 		p.due.pop()
-		t := p.pending.get(id)
-		if t == nil {
-			continue
+		if t.inquiry.ID != id {
+			continue // it is finished
 		}
 		p.decide(t)
 		if !t.proposed {
 			p.askInTime(t)
 			budget--
 		}
-		p.due.push(due{id: id, tick: p.now + p.timing.InquireTicks})
+		p.due.push(due{id: id, number: t.number, tick: p.now + p.timing.InquireTicks})
 	}
 }
 

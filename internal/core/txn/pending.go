@@ -10,6 +10,7 @@ import (
 // pending is one prepared transfer.
 type pending struct {
 	inquiry  Inquiry
+	number   int32  // in its pendingSet
 	position uint64 // of its vote's row
 	since    uint64 // tick at which this leader learnt of it
 	askedAt  uint64 // tick of the last inquiry; 0: never
@@ -42,6 +43,7 @@ type pendingSet struct {
 	byID   ledger.IDTable // numbers of chunks, 1 and up
 	chunks [][]pending
 	free   []int32
+	warmed uint32 // see warm
 }
 
 func newPendingSet() pendingSet { return pendingSet{byID: ledger.NewIDTable()} }
@@ -56,6 +58,10 @@ func (s *pendingSet) get(id ledger.TransferID) *pending {
 }
 
 func (s *pendingSet) at(n int32) *pending { return &s.chunks[(n-1)/pendingChunk][(n-1)%pendingChunk] }
+
+// warm loads the memory that a search for the id needs. In a short loop over a batch, the cache
+// misses overlap; those of the searches themselves would not.
+func (s *pendingSet) warm(id ledger.TransferID) { s.warmed += s.byID.Warm(id) }
 
 // add returns a new transfer for an id, nil if it is there.
 func (s *pendingSet) add(id ledger.TransferID) *pending {
@@ -73,6 +79,7 @@ func (s *pendingSet) add(id ledger.TransferID) *pending {
 	}
 	s.free = s.free[:last]
 	t := s.at(n)
+	t.number = n
 	t.facts = t.first[:0]
 	return t
 }
@@ -101,6 +108,13 @@ func (p *Participant) keepFacts(facts []ledger.ShardFact) []ledger.ShardFact {
 	from := len(p.kept)
 	p.kept = append(p.kept, facts...)
 	return p.kept[from:len(p.kept):len(p.kept)]
+}
+
+// due is a transfer that waits for its inquiry.
+type due struct {
+	id     ledger.TransferID
+	number int32 // of its pending, which another transfer may use once this one is finished
+	tick   uint64
 }
 
 // dueQueue is a queue that stays where it is in memory.

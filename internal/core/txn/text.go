@@ -47,7 +47,7 @@ func (r *KeyRing) CompareText(s *ledger.State, request ledger.Operation, res *le
 		}
 	}
 	if res.Timed && len(stored) > 1 {
-		if route, _ := s.Route(stored); route.TextShard() == s.Shard() {
+		if s.IsTextShard(stored) {
 			res.TextHash = r.TextHash(stored)
 		}
 	}

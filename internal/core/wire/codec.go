@@ -135,6 +135,8 @@ func (r *reader) value(v reflect.Value) {
 			v.SetBytes(r.bytes())
 		} else if records, ok := v.Addr().Interface().(*[]ledger.Record); ok {
 			*records = list[ledger.Record](r, r.count(ledger.RecordSize, MaxBatch))
+		} else if ids, ok := v.Addr().Interface().(*[]ledger.TransferID); ok {
+			*ids = list[ledger.TransferID](r, r.count(len(ledger.TransferID{}), MaxBatch))
 		} else if n := r.count(1, MaxBatch); n > 0 && r.Has(n, least(of.Elem())) {
 			v.Set(reflect.MakeSlice(of, n, n))
 			for i := range n {
@@ -184,7 +186,7 @@ func (r *reader) bytes() []byte {
 func (r *reader) text() string { return string(r.Bytes(uint64(r.count(1, maxTextBytes)))) }
 
 // list reads a list of arrays, each as it stands in memory.
-func list[T ledger.Record | ledger.Digest](r *reader, n int) []T {
+func list[T ledger.Record | ledger.Digest | ledger.TransferID](r *reader, n int) []T {
 	if n == 0 {
 		return nil
 	}

@@ -264,6 +264,8 @@ type PrepareRequest struct {
 	Digests []ledger.Digest
 	// Restricted is as in TransferRequest.
 	Restricted bool
+	// DigestsMatch is not sent. CheckDigests sets it on the server that receives the request.
+	DigestsMatch bool
 }
 
 // ChangeRequest asks a shard's leader for changes that move no money. The reply has a result for each.

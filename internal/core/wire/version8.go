@@ -81,7 +81,9 @@ func legacyFields(t reflect.Type) int {
 		return t.NumField() - 2
 	case reflect.TypeFor[Hello](), reflect.TypeFor[Greet](), reflect.TypeFor[GreetReply]():
 		return t.NumField() - 1
-	case reflect.TypeFor[TransferRequest](), reflect.TypeFor[PrepareRequest](): // Restricted is never sent
+	case reflect.TypeFor[PrepareRequest](): // Restricted and DigestsMatch are never sent
+		return t.NumField() - 2
+	case reflect.TypeFor[TransferRequest](): // Restricted is never sent
 		return t.NumField() - 1
 	case reflect.TypeFor[shard.Cluster](): // a HelloReply has only founding clusters, which have no Parent
 		return t.NumField() - 1

@@ -393,6 +393,9 @@ func (s *Server) readClient(in *meter, id uint64, token *keys.Token) error {
 		if err != nil {
 			return err
 		}
+		if prepare, ok := m.(*wire.PrepareRequest); ok {
+			prepare.CheckDigests() // saves the event loop the work; the replica reports a wrong one
+		}
 		in.rest()
 		in.whole()
 		in.c.use.request()

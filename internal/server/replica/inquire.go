@@ -118,6 +118,7 @@ func (r *Replica) outcomes(c call, m *wire.StatusRequest) {
 				r.answers.ok(c).SetDistant()
 			}
 			for i, id := range m.IDs {
+				r.state.WarmLookups(m.IDs, i)
 				r.answerStatus(c, uint32(i), id, m.IsLookup())
 			}
 		})

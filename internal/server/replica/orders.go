@@ -98,7 +98,7 @@ func (r *Replica) acceptable(c call, cmd *ledger.Command) bool {
 		return false
 	}
 	level := ledger.Operation(cmd.Records).Level()
-	for i, rest := 0, cmd.Records; len(rest) > 0; i++ {
+	for rest := cmd.Records; len(rest) > 0; {
 		op, others := ledger.First(rest)
 		rest = others
 		status, why := wire.StatusBadRequest, ""
@@ -111,8 +111,6 @@ func (r *Replica) acceptable(c call, cmd *ledger.Command) bool {
 			why = reason.String()
 		case !route.Has(r.options.Shard) || route.Cross() != cross:
 			status, why = wire.StatusWrongShard, fmt.Sprintf("it belongs to shards %v, but this is %s", slices.Clone(route.Shards()), r.options.Shard)
-		case cross && op.Digest() != cmd.Digests[i]:
-			why = "digest does not match its record"
 		default:
 			level = max(level, route.Level())
 			continue
@@ -123,8 +121,20 @@ func (r *Replica) acceptable(c call, cmd *ledger.Command) bool {
 	return r.atLevel(c, level) && r.namesChecked(c) && (level < ledger.LevelNames || r.datesPlausible(c, cmd.Records))
 }
 
+// digestsMatch refuses a PREPARE with a digest that is not that of its operation.
+func (r *Replica) digestsMatch(c call, m *wire.PrepareRequest) bool {
+	wrong := m.CheckDigests()
+	if wrong != nil {
+		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("transfer %s: digest does not match its record", wrong.ID()))
+	}
+	return wrong == nil
+}
+
 // mayVoteOn reports whether this leader may vote on an operation yet.
 func (r *Replica) mayVoteOn(op ledger.Operation) bool {
+	if len(r.lead.ungreeted) == 0 { // the usual case, which needs no routing
+		return true
+	}
 	route, _ := r.state.Route(op)
 	return r.mayVote(route.Shards())
 }

@@ -97,10 +97,12 @@ func (r *Replica) drainParticipant() {
 		r.Group.Counters["finishes"] += uint64(len(part))
 		r.queue.add(ledger.Command{Kind: ledger.CmdFinish, Finishes: part}, nobody(len(part)), 96*len(part))
 	}
-	for votes := range slices.Chunk(e.Votes, 1) {
-		n := int(votes[0].Count)
+	for runs := e.Votes; len(runs) > 0; {
+		var finish ledger.Command
+		finish, runs = ledger.NextFinish(runs, r.state.Marks().Level)
+		n := finish.Items()
 		r.Group.Counters["finishes"] += uint64(n)
-		r.queue.add(ledger.Command{Kind: ledger.CmdFinishVotes, Votes: votes}, nobody(n), 96*n)
+		r.queue.add(finish, nobody(n), 96*n)
 	}
 	for _, id := range e.Suspects {
 		r.reads.addUnversioned(call{}, func() { r.judgeSuspect(id) })

@@ -67,7 +67,7 @@ func (r *Replica) serve(conn uint64, m wire.Message) {
 			r.take(c, ledger.Command{Kind: ledger.CmdTransfer, Records: m.Records}, m.Again)
 		}
 	case *wire.PrepareRequest:
-		if !m.Restricted || r.mayDebit(c, m.Records) {
+		if r.digestsMatch(c, m) && (!m.Restricted || r.mayDebit(c, m.Records)) {
 			r.take(c, ledger.Command{Kind: ledger.CmdPrepare, Records: m.Records, Digests: m.Digests}, m.Again)
 		}
 	case *wire.FinishRequest:

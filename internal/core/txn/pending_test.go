@@ -1,0 +1,54 @@
+package txn
+
+import (
+	"slices"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// routeCounter routes by threeShards, and counts how often.
+type routeCounter struct {
+	preparedLedger
+	routes int
+}
+
+func (c *routeCounter) Route(op ledger.Operation) (ledger.Routing, ledger.Reason) {
+	c.routes++
+	return ledger.Route(threeShards, op)
+}
+
+func paymentTo(id byte, payee shard.Account) (ledger.Operation, *ledger.Digest) {
+	op := ledger.Operation{ledger.Transfer{ID: ledger.TransferID{id}, Debit: 1, Credit: payee, Amount: ledger.Units(1)}.Record()}
+	return op, new(op.Digest())
+}
+
+func TestPreparedTransferIsRoutedOnce(t *testing.T) {
+	state := &routeCounter{}
+	p := NewParticipant(ParticipantOptions{Shard: 1, Term: 1, Keys: ring(), State: state, Timing: DefaultTiming})
+	op, digest := paymentTo(1, 1001)
+	p.Voted(op, digest, 1)
+	if got := p.Participants(op, digest); !slices.Equal(got, []shard.ID{1, 2}) || state.routes != 1 {
+		t.Errorf("participants %v after %d routings, want C1 and C2 after 1", got, state.routes)
+	}
+	if got := p.Participants(paymentTo(1, 2001)); !slices.Equal(got, []shard.ID{1, 3}) {
+		t.Errorf("other content under the id has the participants %v, want C1 and C3", got)
+	}
+}
+
+func TestTransferDoesNotInheritTheTimerOfAFinishedOne(t *testing.T) {
+	p := leaderOf(0)
+	op, digest := paymentTo(1, 1001)
+	p.Voted(op, digest, 1)
+	p.Finished(op.ID())
+	p.Tick()
+	op, digest = paymentTo(2, 1001)
+	p.Voted(op, digest, 2)
+	for age := uint64(1); age <= DefaultTiming.InquireTicks; age++ {
+		p.Tick()
+		if asked := len(p.Take().Asks) > 0; asked != (age == DefaultTiming.InquireTicks) {
+			t.Errorf("at the age of %d ticks: asked is %t", age, asked)
+		}
+	}
+}

@@ -1,0 +1,74 @@
+package replica
+
+import (
+	"math"
+	"strings"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// payWithText pays three times from C1 to C2 in one batch, and returns for how many of the payments
+// the FINISH in C1's log has facts.
+func (b *bank) payWithText(firstID byte) (logged int) {
+	m := &wire.PrepareRequest{}
+	for i := range byte(3) {
+		op := ledger.Operation{record(firstID+i, 1, 1001, 1)}.WithText("text")
+		m.Records = append(m.Records, op...)
+		m.Digests = append(m.Digests, op.Digest())
+	}
+	other := *m
+	b.ask(b.leader(1), m)
+	log := b.logs[b.leader(1)]
+	before, _ := log.LastIndex()
+	b.ask(b.leader(1), &wire.FinishRequest{Blocks: b.ask(b.leader(2), &other).Blocks})
+	b.tick(5)
+	entries, err := log.Entries(before+1, before+2, math.MaxUint64)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	e, err := ledger.DecodeEntry(entries[0].GetData())
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	for _, run := range e.Commands[0].Votes {
+		if !run.SameFacts {
+			logged++
+		}
+	}
+	return logged
+}
+
+// A follower of the previous release could not read the shorter form.
+func TestFactsAreLoggedOnceOnlyAfterTheUpgrade(t *testing.T) {
+	b := newBank(t)
+	for id := range shard.ID(3) {
+		b.oldLogs(id + 1)
+	}
+	b.waitLeaders()
+	b.tick(20)
+	for _, step := range []struct {
+		level uint32
+		want  int
+	}{{ledger.LevelNames, 3}, {ledger.LevelCorrections, 1}} {
+		b.ask(b.leader(1), &wire.ChangeRequest{Changes: []ledger.Change{ledger.RaiseLevel(step.level)}})
+		if got := b.payWithText(byte(10 * step.level)); got != step.want {
+			t.Errorf("level %d: the facts are logged %d times, want %d", step.level, got, step.want)
+		}
+	}
+	b.wantBalances(map[shard.Account]string{1: "4"})
+}
+
+func TestOneWrongDigestRefusesTheWholePrepare(t *testing.T) {
+	b := newBank(t).boot()
+	m := prepareOf(record(1, 1, 1001, 1))
+	m.Records = append(m.Records, record(2, 1, 1001, 1))
+	m.Digests = append(m.Digests, m.Digests[0])
+	r := b.ask(b.leader(1), m)
+	if r.Status != wire.StatusBadRequest || !strings.Contains(r.Text, id(2).String()+": digest does not match") {
+		t.Errorf("got %s", resultText(r))
+	}
+	b.wantBalances(map[shard.Account]string{1: "10"})
+}
