@@ -301,6 +301,8 @@ const (
 	SlowFollowerLeads
 	LeadershipCircles
 	NewBankTrusted
+	FactsSharedEarly
+	OtherFactsShared
 )
 
 // Info describes a planted bug.
@@ -610,6 +612,8 @@ func All() []Info {
 		{SlowFollowerLeads, "slow-follower-leads", "a slow leader hands over to a follower that is slow too", ""},
 		{LeadershipCircles, "leadership-circles", "a server that has handed over because it was slow is fit to lead again at once", ""},
 		{NewBankTrusted, "new-bank-trusted", "a client carries on with a cluster that was founded again", ""},
+		{FactsSharedEarly, "facts-shared-early", "a FINISH leaves out repeated facts below format level 4", ""},
+		{OtherFactsShared, "other-facts-shared", "a FINISH leaves out facts that differ from those of the previous run", ""},
 	}
 }
 

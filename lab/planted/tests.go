@@ -101,6 +101,8 @@ var caughtBy = map[Bug]Test{
 	RefundUnrestricted:    {transport, "TestRefundRightIsRestricted"},
 	AnyoneOverdraws:       {transport, "TestRightsOfPayments"},
 	AnyoneBackdates:       {transport, "TestRightsOfPayments"},
+	FactsSharedEarly:      {ledger, "TestFinishLogsRepeatedFactsOnceFromLevel4"},
+	OtherFactsShared:      {ledger, "TestFinishLogsRepeatedFactsOnceFromLevel4"},
 	ScanIsSilent:          {replica, "TestKeepalivesDuringAScan"},
 	CopyJoinsOldScan:      {replica, "TestCopiesOfAQueryShareAScan"},
 	StrandedKeepalive:     {replica, "TestPartitionedLeaderSendsNoKeepalives"},

@@ -20,6 +20,7 @@ var marks = []string{
 	"ledger: erased the metadata of an account",
 	"ledger: extended a hold",
 	"ledger: finish of a vote that has left P",
+	"ledger: finish with facts that are logged once",
 	"ledger: finish with insufficient facts",
 	"ledger: id conflict",
 	"ledger: ignored a bystander's fact",

@@ -177,6 +177,8 @@ func TestHashPoints(t *testing.T) {
 func FuzzDecodeEntry(f *testing.F) {
 	f.Add(EncodeEntry(sampleEntry()))
 	f.Add(EncodeEntry(&Entry{}))
+	finish, _ := NextFinish(singleVotes(3, 2), Level)
+	f.Add(EncodeEntry(&Entry{Commands: []Command{finish}}))
 	f.Add(EncodeEntry(placementEntry()))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		e, err := DecodeEntry(data)
