@@ -32,6 +32,7 @@ func TestConsole(t *testing.T) {
 			{"empty", testEmptyBank}, {"pay", testPay}, {"refund", testRefund}, {"refund shares", testRefundShares}, {"lost response", testLostResponse},
 			{"holds", testHolds}, {"search", testSearch}, {"account", testAccount}, {"past", testPast},
 			{"company parts", testCompanyParts}, {"opened capture", testOpenedCapture}, {"company costs", testCompanyCosts}, {"shortfall", testShortfall},
+			{"other accounts", testOtherAccounts}, {"holds first on a phone", testHoldsFirstOnAPhone},
 			{"keyboard", testKeyboard}, {"phone", testPhone}, {"books", testBooks}, {"shop", testShop},
 		} {
 			p.run(step.name, func(p *page) { step.test(p, b) })

@@ -10,7 +10,7 @@ import { openPayDialog } from "./pay.js";
 import { inUse } from "./payments.js";
 import { may, mayPayFrom, session } from "./session.js";
 import { statementCard } from "./statement.js";
-import { amountCells, isBanks } from "./summary.js";
+import { accountLink, amountCells, isBanks } from "./summary.js";
 import { every, PagedList, showPage, timestamp } from "./view.js";
 
 /** @typedef {import("./view.js").View} View */
@@ -33,10 +33,14 @@ export async function accountPage(view, asked) {
   const statement = statementCard(view, name, [currency]);
   const lists = [holdsCard(name, "holds", signal), holdsCard(name, "incoming-holds", signal)];
   const changes = changesCard(path, currency, signal);
+  const others = account.name ? [otherAccountsCard(account.name, signal)] : [];
   showPage(view, title,
     heading(title, state, mayPayFrom(name) && button("pay-from", "Move money", () => { openPayDialog({ from: name }); }, { class: "main" })),
     equation,
-    el("div", "two", statement.element, el("div", "stack", lists.map((list) => list.element), pastBalanceCard(path, currency, signal), settings, changes.element)));
+    el("div", "two around",
+      el("div", "stack side", lists.map((list) => list.element)),
+      statement.element,
+      el("div", "stack", others.map((list) => list.element), pastBalanceCard(path, currency, signal), settings, changes.element)));
   await Promise.all([
     every(2000, signal, async () => {
       account = await get("/v1/accounts/{account}", { path, signal });
@@ -46,8 +50,34 @@ export async function accountPage(view, asked) {
       update(settings, settingsCard(() => account));
     }),
     every(3000, signal, async () => inUse(statement.body) || statement.refresh()),
-    every(10_000, signal, () => Promise.all([...lists, changes].map((list) => list.refresh()))),
+    every(10_000, signal, () => Promise.all([...lists, ...others, changes].map((list) => list.refresh()))),
   ]);
+}
+
+/**
+ * Links to the other accounts of an account's owner. The card is hidden if there are none.
+ * @param {string} name
+ * @param {AbortSignal} signal
+ */
+function otherAccountsCard(name, signal) {
+  const [owner] = name.split(":");
+  const items = el("ul", "list");
+  /** @type {PagedList<api.Account>} */
+  const list = new PagedList({
+    empty: "",
+    async read(after) {
+      const page = await get("/v1/accounts", { query: { owner, after, limit: 10 }, signal });
+      return { items: page.accounts.filter((a) => a.name !== name), next: page.next };
+    },
+    show(accounts, complete) {
+      element.hidden = complete && !accounts.length;
+      update(items, accounts.map((a) => el("li", {},
+        el("div", "row", accountLink(a.name ?? a.account), el("span", {}, moneyIn(a.balance ?? "0", a.currency))))));
+    },
+  });
+  const element = card(`Other accounts of ${owner}`, null, list.note, items, list.more);
+  element.hidden = true;
+  return { element, refresh: () => list.refresh() };
 }
 
 /**
