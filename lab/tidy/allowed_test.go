@@ -47,7 +47,8 @@ var allowedCalls = []allowance{
 	{
 		why:   "the load generator measures the client itself",
 		where: "loadtest/",
-		calls: "Client.Transfer Client.TransferMany Client.Balance Client.OpenAccounts Client.FindAll Client.CheckConservation",
+		calls: "Client.Transfer Client.TransferMany Client.Balance Client.OpenAccounts Client.FindAll Client.CheckConservation " +
+			"Client.Find Client.PlaceHold Client.AdjustHold Client.CaptureHold",
 	},
 	{
 		why:   "the demo plays an application that uses the Go client",

@@ -58,6 +58,8 @@ func newBenchCmd(a *App) *cobra.Command {
 			"with named accounts, a text id and a reference. It first opens the accounts bench-user-N:eur and bench-shop-N:eur, "+
 			"and deposits money for the customers from @world. A warm name cache knows every account before the load starts; "+
 			"a cold one starts empty and keeps at most 2% of them.\n\n"+
+			"The cards workload sends the purchases of the same customers: a hold, an adjustment for one in five, and a forced capture to @world with a fee. "+
+			"A purchase counts as one transfer, also for --rate and --in-flight. The row \"authorization\" has the latency of the holds alone.\n\n"+
 			"A shard is the part of the bank that one cluster stores. Bytes per transfer are summed over all replicas: \"stored\" is what stays on "+
 			"disk, while \"log\" and \"disk\" count what was written. To size a bank, see docs/manual/09-performance.md.\n\n"+
 			"After the load, it checks that no money was lost and that the replicas agree.\n\n"+
@@ -71,8 +73,8 @@ func newBenchCmd(a *App) *cobra.Command {
 			}
 		}
 		switch {
-		case p.HTTP && p.Load.Workload != loadtest.Shop:
-			return exit.Usagef("--http needs --workload shop")
+		case p.HTTP && !p.Load.Workload.Named():
+			return exit.Usagef("--http needs --workload shop or cards")
 		case p.Restart && p.Profile != "":
 			return exit.Usagef("--restart cannot be combined with --profile, because a killed server writes no profile")
 		}
@@ -82,13 +84,14 @@ func newBenchCmd(a *App) *cobra.Command {
 		if p.Load.Transfers > 0 && !cmd.Flags().Changed("duration") {
 			p.Load.Duration = benchLongest
 		}
-		if p.Spawn && p.Load.Workload == loadtest.Shop && p.Load.Customers == 0 {
+		if p.Spawn && p.Load.Workload.Named() && p.Load.Customers == 0 {
 			// Every client caches all names. A running bank gets fewer customers, because they stay.
 			p.Load.Customers = max(loadtest.MaxCustomers/max(p.Load.Clients, 1), loadtest.DefaultCustomers)
 		}
 		return a.runBench(cmd.Context(), p)
 	}
 	cmd.Example = "  raftbank bench --spawn --workload shop --batch 1000 --in-flight 4 --transfers 5000000\n" +
+		"  raftbank bench --spawn --workload cards --in-flight 256 --rate 1000\n" +
 		"  raftbank bench --spawn --shards 1 --batch 8190 --in-flight 4\n" +
 		"  raftbank bench --spawn --cross 100 --clients 16 -o json >cross.json\n" +
 		"  raftbank bench --spawn --clients 64 --rate 5000"
@@ -97,7 +100,7 @@ func newBenchCmd(a *App) *cobra.Command {
 	loadFlags(f, &p)
 	f.BoolVar(&p.Spawn, "spawn", false, "start a temporary bank and measure it instead of the running one")
 	bankFlags(f, &p.Bank)
-	f.BoolVar(&p.HTTP, "http", false, "with --spawn and --workload shop: use the HTTP API instead of the Go client")
+	f.BoolVar(&p.HTTP, "http", false, "with --spawn and --workload shop or cards: use the HTTP API instead of the Go client")
 	f.BoolVar(&p.Restart, "restart", false, "with --spawn: after the load, kill all servers and measure the time until the bank serves again")
 	f.StringVar(&p.Profile, "profile", "", "write CPU profiles of the client and the spawned servers to `DIR`")
 	return cmd
@@ -105,10 +108,10 @@ func newBenchCmd(a *App) *cobra.Command {
 
 // loadFlags defines the flags that describe a load.
 func loadFlags(f *pflag.FlagSet, p *benchArgs) {
-	f.StringVar((*string)(&p.Load.Workload), "workload", string(loadtest.Plain), "send transfers of this `KIND`: plain or shop")
-	f.StringVar((*string)(&p.Load.IDs), "ids", "", "use ids of this `FORM`: ordered, uuid or text (default: text for shop, otherwise ordered)")
+	f.StringVar((*string)(&p.Load.Workload), "workload", string(loadtest.Plain), "send transfers of this `KIND`: plain, shop or cards")
+	f.StringVar((*string)(&p.Load.IDs), "ids", "", "use ids of this `FORM`: ordered, uuid or text (default: ordered for plain, otherwise text)")
 	f.BoolVar(&p.Load.SkipIDCheck, "skip-id-check", false, "do not look up ids on the clusters that take no part, to measure what that costs")
-	f.IntVar(&p.Load.Customers, "customers", 0, "with --workload shop: use `N` customers, and one shop for every 100 "+
+	f.IntVar(&p.Load.Customers, "customers", 0, "with --workload shop or cards: use `N` customers; shop adds one shop for every 100 "+
 		"(default: 10000; with --spawn, 1000000 divided by --clients)")
 	f.StringVar((*string)(&p.Load.NameCache), "name-cache", "", "with --workload shop: keep the clients' caches of account names in this `STATE`: warm or cold (default: warm)")
 	f.IntVar(&p.Load.Transfers, "transfers", 0, "stop after `N` transfers, without a warm-up; --duration, if given, limits the time")

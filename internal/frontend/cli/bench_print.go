@@ -110,8 +110,8 @@ func benchFigures(r *report.Bench) [][]string {
 // loadText says a configuration in words.
 func loadText(c *report.BenchConfig) string {
 	text := fmt.Sprintf("%s, batches of %d, %d in flight each", human.Plural(c.Clients, "client"), c.Batch, c.InFlight)
-	if c.Workload == string(loadtest.Shop) {
-		text += ", shop workload with " + human.Plural(c.Customers, "customer") + ", " + c.NameCache + " name cache"
+	if loadtest.Workload(c.Workload).Named() {
+		text += ", " + c.Workload + " workload with " + human.Plural(c.Customers, "customer") + ", " + c.NameCache + " name cache"
 	}
 	if c.IDs != "" && c.IDs != string(loadtest.OrderedIDs) {
 		text += ", " + c.IDs + " ids"

@@ -75,7 +75,7 @@ func benchTopology(b benchBankArgs) (*shard.Topology, error) {
 // benchTarget prepares a bank for the workload, and returns what the load is sent to. With --http
 // that is a client server in this process, on a free loopback port, until stop is called.
 func (a *App) benchTarget(ctx context.Context, p benchArgs, bank *loadtest.Bank) (target loadtest.Target, stop func(), err error) {
-	if p.Load.Workload == loadtest.Shop {
+	if p.Load.Workload.Named() {
 		a.notef("opening the accounts of %s", human.Plural(cmp.Or(p.Load.Customers, loadtest.DefaultCustomers), "customer"))
 		if err := bank.OpenShop(ctx); err != nil {
 			return nil, nil, err

@@ -13,9 +13,9 @@
 // It imports the public client alone, as any user's program would. What must not happen here: a figure
 // that was not measured shown as 0; it is nil instead.
 //
-// There are two workloads: plain transfers between founding accounts (draw.go), and the payments of
-// a shop, which have names, text ids, a reference and a fee (shop.go). names.go opens the shop's
-// accounts, and keeps the clients' name caches warm or cold.
+// There are three workloads: plain transfers between founding accounts (draw.go), the payments of
+// a shop, which have names, text ids, a reference and a fee (shop.go), and card purchases (cards.go).
+// names.go opens the named accounts, and keeps the clients' name caches warm or cold.
 //
 // Read first: Options, Target, Run.
 package loadtest

@@ -14,7 +14,7 @@ import (
 	"raftbank/client"
 )
 
-// HTTP is a Bank that is loaded through its HTTP API. It runs only the shop workload.
+// HTTP is a Bank that is loaded through its HTTP API. It runs only the shop and cards workloads.
 type HTTP struct {
 	*Bank
 	URL string // of the client server, such as http://127.0.0.1:9000

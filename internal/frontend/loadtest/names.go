@@ -30,7 +30,7 @@ const (
 	defaultMaxInFlight = 1 << 16
 )
 
-// OpenShop opens the accounts of the shop workload and deposits each customer's money from @world.
+// OpenShop opens the accounts of a named workload and deposits each customer's money from @world.
 // On a bank that already has them it changes nothing.
 // Errors: those of the client.
 func (b *Bank) OpenShop(ctx context.Context) (err error) {

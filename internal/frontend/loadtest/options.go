@@ -36,9 +36,9 @@ type Options struct {
 	Seed  uint64
 
 	Workload    Workload  // "": Plain
-	IDs         IDs       // "": text ids for Shop, else ordered ones
+	IDs         IDs       // "": text ids for Shop and Cards, else ordered ones
 	SkipIDCheck bool      // as in client.Options
-	Customers   int       // of Shop; 0: DefaultCustomers
+	Customers   int       // of Shop and Cards; 0: DefaultCustomers
 	NameCache   NameCache // of Shop; "": Warm
 	// Transfers ends a closed loop without warm-up when this many have been sent and answered, if
 	// that is before Duration; 0: only Duration ends it.
@@ -48,18 +48,23 @@ type Options struct {
 
 func (o *Options) customers() int { return cmp.Or(o.Customers, DefaultCustomers) }
 
-func (o *Options) shops() int { return (o.customers() + customersPerShop - 1) / customersPerShop }
+func (o *Options) shops() int {
+	if o.Workload == Cards {
+		return 0
+	}
+	return (o.customers() + customersPerShop - 1) / customersPerShop
+}
 
 // nameCache is empty for a workload without names.
 func (o *Options) nameCache() NameCache {
-	if o.Workload == Shop {
+	if o.Workload.Named() {
 		return cmp.Or(o.NameCache, Warm)
 	}
 	return ""
 }
 
 func (o *Options) ids() IDs {
-	if o.Workload == Shop {
+	if o.Workload.Named() {
 		return cmp.Or(o.IDs, TextIDs)
 	}
 	return cmp.Or(o.IDs, OrderedIDs)
@@ -68,14 +73,16 @@ func (o *Options) ids() IDs {
 // validateWorkload reports what is wrong with the kind and the number of transfers.
 func (o *Options) validateWorkload() error {
 	switch ids := o.ids(); {
-	case o.Workload != "" && o.Workload != Plain && o.Workload != Shop:
-		return fmt.Errorf("invalid workload %.100q: must be plain or shop", o.Workload)
+	case o.Workload != "" && o.Workload != Plain && !o.Workload.Named():
+		return fmt.Errorf("invalid workload %.100q: must be plain, shop or cards", o.Workload)
 	case ids != OrderedIDs && ids != UUIDs && ids != TextIDs:
 		return fmt.Errorf("invalid ids %.100q: must be ordered, uuid or text", ids)
-	case o.Workload == Shop && (o.Cross != AsPairsFall || o.Skew != 0 || o.Hot != 0 || o.Reads != 0):
-		return errors.New("the shop workload cannot be combined with cross, skew, hot or reads")
-	case o.Workload != Shop && o.Customers != 0:
-		return errors.New("customers needs the shop workload")
+	case o.Workload.Named() && (o.Cross != AsPairsFall || o.Skew != 0 || o.Hot != 0 || o.Reads != 0):
+		return fmt.Errorf("the %s workload cannot be combined with cross, skew, hot or reads", o.Workload)
+	case o.Workload == Cards && o.Batch > 1:
+		return errors.New("the cards workload sends one message per request; raise in-flight instead of batch")
+	case !o.Workload.Named() && o.Customers != 0:
+		return errors.New("customers needs the shop workload or the cards workload")
 	case o.Workload != Shop && o.NameCache != "":
 		return errors.New("name-cache needs the shop workload")
 	case o.NameCache != "" && o.NameCache != Warm && o.NameCache != Cold:

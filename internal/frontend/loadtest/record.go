@@ -15,13 +15,14 @@ const (
 	kindIntra = iota
 	kindCross
 	kindRead
+	kindAuthorization
 	kinds
 )
 
 // KindRead is the kind of reads in a result; package api names those of transfers.
 const KindRead = "read"
 
-var kindNames = [kinds]string{string(client.Intra), string(client.Cross), KindRead}
+var kindNames = [kinds]string{string(client.Intra), string(client.Cross), KindRead, "authorization"}
 
 // window is the measured stretch of a run, cut into slices.
 type window struct {
@@ -153,6 +154,20 @@ func (r *recorder) other(f *figures, res *client.Result, latency time.Duration, 
 		if res.Outcome == client.Aborted { // an answer
 			record(s.latency, latency, 1)
 		}
+	}
+}
+
+// authorization counts the first request of a purchase. The purchase as a whole counts as a transfer.
+func (r *recorder) authorization(due, end time.Time, res *client.Result) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.w.counts(due, end) {
+		return
+	}
+	f := &r.kinds[kindAuthorization]
+	f.Add(res.Outcome, res.Reason, 1, end.Sub(due))
+	if res.Outcome == client.Committed && r.w.contains(end) {
+		f.inWindow++
 	}
 }
 

@@ -26,7 +26,7 @@ func ConfigOf(t *shard.Topology, o Options, deadline time.Duration) report.Bench
 		Shards: len(t.Clusters), OpeningBalance: t.OpeningBalance,
 		Workload: string(cmp.Or(o.Workload, Plain)), IDs: string(o.ids()), Transfers: o.Transfers,
 	}
-	if o.Workload == Shop {
+	if o.Workload.Named() {
 		c.Customers, c.NameCache = o.customers(), string(o.nameCache())
 	}
 	if o.Cross != AsPairsFall {
@@ -66,7 +66,7 @@ func (m *Measured) Result() report.Bench {
 		k := f.Performance(kindNames[i])
 		k.TPS = perSecond(f.inWindow, window)
 		out.Kinds = append(out.Kinds, k)
-		if i != kindRead {
+		if i == kindIntra || i == kindCross {
 			all.Merge(f.Figures)
 			inWindow += f.inWindow
 		}

@@ -102,6 +102,9 @@ func (r *run) run(ctx context.Context, t *shard.Topology) (*Measured, error) {
 	if _, ok := sessions[0].(Payer); o.Workload == Shop && !ok {
 		return nil, fmt.Errorf("the shop workload on this system: %w", errors.ErrUnsupported)
 	}
+	if _, ok := sessions[0].(issuer); o.Workload == Cards && !ok {
+		return nil, fmt.Errorf("the cards workload on this system: %w", errors.ErrUnsupported)
+	}
 	drawn := newAccounts(t, o)
 	r.stretches = &stretches{length: cmp.Or(o.Stretch, DefaultStretch), causes: map[string]int{}, sample: func() map[string]uint64 {
 		usage, _ := target.Usage(ctx) // what is missing is reported as not measured
@@ -213,7 +216,7 @@ func (r *run) next() (time.Time, bool) {
 
 // slot sends one request after the other.
 func (r *run) slot(s Session, rec *recorder, g *Generator) error {
-	draw := r.requests(s, g)
+	draw := r.requests(s, rec, g)
 	for {
 		due, ok := r.next()
 		if !ok {
@@ -231,7 +234,7 @@ func (r *run) slot(s Session, rec *recorder, g *Generator) error {
 		}
 		send := draw(n)
 		sent := time.Now()
-		tally, err := send()
+		tally, err := send(due)
 		cut := r.sending.Err() != nil
 		switch {
 		case err != nil && cut && r.ctx.Err() == nil:
@@ -257,13 +260,19 @@ func (r *run) take() int {
 }
 
 // request sends transfers that have been drawn. Drawing them is not part of their latency.
-type request func() (client.Tally, error)
+type request func(due time.Time) (client.Tally, error)
 
 // requests returns a function that draws a slot's next request, of n transfers.
-func (r *run) requests(s Session, g *Generator) func(n int) request {
+func (r *run) requests(s Session, rec *recorder, g *Generator) func(n int) request {
+	if r.o.Workload == Cards {
+		return func(int) request {
+			p := g.purchase()
+			return func(due time.Time) (client.Tally, error) { return p.send(r.sending, s.(issuer), rec, due) }
+		}
+	}
 	if r.o.Workload == Shop {
 		batch := make([]Payment, r.o.Batch)
-		send := func() (client.Tally, error) { return s.(Payer).Pay(r.sending, batch) }
+		send := func(time.Time) (client.Tally, error) { return s.(Payer).Pay(r.sending, batch) }
 		return func(n int) request {
 			batch = batch[:n]
 			g.FillPayments(batch)
@@ -271,7 +280,7 @@ func (r *run) requests(s Session, g *Generator) func(n int) request {
 		}
 	}
 	batch := make([]client.Transfer, r.o.Batch)
-	send := func() (client.Tally, error) { return s.Transfer(r.sending, batch) }
+	send := func(time.Time) (client.Tally, error) { return s.Transfer(r.sending, batch) }
 	return func(n int) request {
 		batch = batch[:n]
 		g.Fill(batch)

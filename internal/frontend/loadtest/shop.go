@@ -19,7 +19,12 @@ const (
 	Plain Workload = "plain"
 	// Shop transfers are Payments.
 	Shop Workload = "shop"
+	// Cards transfers are purchases, each of two or three requests.
+	Cards Workload = "cards"
 )
+
+// Named reports whether the workload uses named accounts, which Bank.OpenShop opens.
+func (w Workload) Named() bool { return w == Shop || w == Cards }
 
 // Constants of the shop workload.
 const (

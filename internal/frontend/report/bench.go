@@ -20,7 +20,7 @@ type Bench struct {
 	Undrained   int               `json:"undrained"` // of unavailable and unknown: without an answer when the drain ended
 	TPS         float64           `json:"tps"`       // committed transfers per second that were answered in the window
 	LatencyUs   LatencyUs         `json:"latency_us"`
-	Kinds       []KindPerformance `json:"kinds"` // intra, cross, read
+	Kinds       []KindPerformance `json:"kinds"` // intra, cross, read, authorization
 
 	Causes       map[string]int `json:"causes"`                  // of sent transfers that ended as unavailable or unknown
 	FirstFailure string         `json:"first_failure,omitempty"` // the explanation of the first of them
@@ -68,9 +68,9 @@ type BenchConfig struct {
 	Seed         uint64  `json:"seed"`
 	DeadlineMs   int64   `json:"deadline_ms"`
 
-	Workload  string `json:"workload"`   // plain or shop
+	Workload  string `json:"workload"`   // plain, shop or cards
 	IDs       string `json:"ids"`        // ordered, uuid or text
-	Customers int    `json:"customers"`  // of the shop workload
+	Customers int    `json:"customers"`  // of the shop and cards workloads
 	NameCache string `json:"name_cache"` // of the shop workload: warm or cold
 	Transfers int    `json:"transfers"`  // after which the run ends; 0: only the duration ends it
 	HTTP      bool   `json:"http"`       // through the HTTP API instead of the Go client
