@@ -61,7 +61,7 @@ func TestReferenceRoutes(t *testing.T) {
 		}
 		want = append(want, fmt.Sprintf("| %s | %s | %s |", pattern, string(need), owner))
 	}
-	wantRows(t, tableRows(referencePage(t, "http.md"), `\| [A-Z]+ /\S* \| \w+ \| \w+ \|`), want)
+	wantRows(t, tableRows(referencePage(t, "http.md"), `\| [A-Z]+ /\S* \| [\w ]+ \| \w+ \|`), want)
 }
 
 // TestReferenceDescriptions checks that the routes in docs/reference/http.md are described as in the

@@ -71,6 +71,8 @@ func (t *Token) Validate() error {
 		return errors.New("a token needs at least one right: read, refund, support, transfer, accounts or operate")
 	case t.Owner != "" && t.Rights.Allow(Refund):
 		return errors.New("a token with an owner cannot have the right refund; with transfer, it can refund what its owner has received")
+	case t.Owner != "" && t.Rights.Allow(Support):
+		return errors.New("a token with an owner cannot have the right support; with transfer, it can release the holds for its owner")
 	case !t.From.Before(t.Until) || t.Until.Sub(t.From) > MaxAge:
 		return fmt.Errorf("a token's lifetime must be positive and at most %d days", MaxAge/(24*time.Hour))
 	}

@@ -13,7 +13,7 @@ import (
 // wantAllowed checks which of the single rights allow a request.
 func wantAllowed(t *testing.T, what string, m wire.Message, want ...keys.Rights) {
 	t.Helper()
-	for _, held := range []keys.Rights{keys.Read, keys.Refund, keys.Transfer, keys.Accounts, keys.Operate} {
+	for _, held := range []keys.Rights{keys.Read, keys.Refund, keys.Support, keys.Transfer, keys.Accounts, keys.Operate} {
 		if refusal := Refusal("test", held, m); (refusal == "") != slices.Contains(want, held) {
 			t.Errorf("%s with the rights %s: refusal %q", what, held, refusal)
 		}
