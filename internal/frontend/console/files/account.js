@@ -123,7 +123,7 @@ function openFreezeDialog({ account, name = account, state, version = 0 }) {
     title: `Freeze ${name}?`,
     intro: "Only a user with the right accounts can undo this.",
     body: labelled("State", stateField),
-    submit: button("confirm-freeze", "Freeze", null),
+    submit: button("confirm-freeze", "Freeze the account", null),
     async run({ signal }) {
       const chosen = /** @type {keyof typeof states} */ (stateField.value);
       await call("PATCH", "/v1/accounts/{account}", { path: { account }, body: { version, state: chosen }, signal });
