@@ -38,6 +38,15 @@ func clustersText(n int) string { return human.Plural(n, "cluster") }
 
 // startBank starts a bank with the settings that raftbank bench --spawn uses, and suspends it.
 func (s *sitting) startBank(ctx context.Context, program string, clusters, replicas int) (*bank, error) {
+	b, err := s.newBank(program, clusters, replicas)
+	if err != nil {
+		return nil, err
+	}
+	return b, b.start(ctx)
+}
+
+// newBank prepares such a bank.
+func (s *sitting) newBank(program string, clusters, replicas int) (*bank, error) {
 	ports, err := freeport.Take(clusters * replicas)
 	if err != nil {
 		return nil, err
@@ -58,16 +67,21 @@ func (s *sitting) startBank(ctx context.Context, program string, clusters, repli
 	if servers.Flags = []string{"--log-segment", "64"}; len(ports) > runtime.NumCPU() {
 		servers.Env = []string{"GOMAXPROCS=1"}
 	}
-	if err := servers.Start(servers.All()...); err != nil {
-		return nil, err
-	}
 	b := &bank{servers: servers}
 	b.caughtUp = b.awaitServing
-	for _, n := range servers.All() {
-		b.pids = append(b.pids, servers.Server(n).Pid())
+	return b, nil
+}
+
+// start starts the servers, and suspends them once they serve.
+func (b *bank) start(ctx context.Context) error {
+	if err := b.servers.Start(b.servers.All()...); err != nil {
+		return err
 	}
-	_, _, err = b.suspend(ctx)
-	return b, err
+	for _, n := range b.servers.All() {
+		b.pids = append(b.pids, b.servers.Server(n).Pid())
+	}
+	_, _, err := b.suspend(ctx)
+	return err
 }
 
 // tempDir makes a directory that lasts until the section cleans up.

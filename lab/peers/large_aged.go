@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// largeRelease is version 0.3.0, with which the sections on a large bank compare.
-const largeRelease = "4514a13637833a3c254f5d23d0930e86fa7765b7"
+// lastRelease is version 0.3.0, with which most sections compare.
+const lastRelease = "4514a13637833a3c254f5d23d0930e86fa7765b7"
 
 // backupFolder is in a bank's directory, beside the servers' data.
 const backupFolder = "backup"
@@ -41,7 +41,7 @@ type largeBench struct {
 // largeSection makes a section of a measurement.
 func largeSection(measure func(*largeBench, context.Context) error) func(*sitting, context.Context) error {
 	return func(s *sitting, ctx context.Context) error {
-		old, err := s.release(largeRelease)
+		old, err := s.release(lastRelease)
 		if err != nil {
 			return err
 		}
@@ -50,7 +50,7 @@ func largeSection(measure func(*largeBench, context.Context) error) func(*sittin
 			s:            s,
 			size:         bankSize{numbered: s.o.accounts, customers: s.o.customers},
 			own:          build{thisVersion, s.o.raftbank},
-			release:      build{short(largeRelease), old},
+			release:      build{short(lastRelease), old},
 		}, ctx)
 	}
 }

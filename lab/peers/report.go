@@ -37,6 +37,7 @@ var sections = []section{
 	{"shop", (*sitting).shop}, {"disk", (*sitting).disk}, {"plain", (*sitting).plain}, {"summary", (*sitting).summary},
 	{"latency", (*sitting).latency}, {"idle", (*sitting).idle}, {"failover", (*sitting).failover}, {"clusters", (*sitting).clusters},
 	{"ids", (*sitting).ids}, {"search", (*sitting).search}, {"books", (*sitting).books}, {"peers", (*sitting).peers},
+	{"capacity", (*sitting).capacity}, {"sustained", (*sitting).sustained}, {"distance", (*sitting).distance},
 	{"large", largeSection((*largeBench).busy)},
 	{"large-costs", largeSection((*largeBench).costs)},
 	{"large-steady", largeSection((*largeBench).steady)},
@@ -61,6 +62,9 @@ type sitting struct {
 	releases map[string]string // programs, by commit
 	ratios   [][]string        // rows of the summary
 	cleanups []func()          // of the current section
+
+	long         time.Duration // of a run that includes checkpoints
+	quotaPercent int
 }
 
 // reportFlags defines the flags of the report, and returns the command.
@@ -71,11 +75,13 @@ func reportFlags(o *options) func(context.Context, *options) error {
 	}
 	only := flag.String("sections", "", "only these sections, separated by commas: "+strings.Join(names, ", "))
 	payments := flag.Int("payments", 200_000, "payments of a run in the section disk; ids, search and books use multiples of it")
-	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the sections shop and large; disk and clusters have a tenth of them")
+	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the sections shop, sustained and large; disk, capacity and clusters have a tenth of them")
 	flag.IntVar(&o.runs, "runs", 5, "alternating runs behind each ratio")
-	flag.DurationVar(&o.duration, "duration", 3*time.Second, "measured window in the sections shop and idle; the others use a part of it")
+	flag.DurationVar(&o.duration, "duration", 3*time.Second, "measured window in the sections shop, distance and idle; the others use a part of it")
 	flag.DurationVar(&o.warmup, "warmup", 500*time.Millisecond, "load before it")
 	flag.StringVar(&o.json, "json", "", "write the tables and all runs to this file")
+	long := flag.Duration("long", 15*time.Second, "measured window in the sections capacity and sustained")
+	quota := flag.Int("quota", 15, "percent of a core for each server in the section capacity; 0 estimates the capacity without cgroups")
 	var large largeOptions
 	flag.IntVar(&large.earlier, "earlier", 10_000_000, "payments that the large bank has behind it")
 	flag.Uint64Var(&large.numbered, "audited-accounts", 10_000_000, "numbered accounts in the section large-audits")
@@ -94,7 +100,11 @@ func reportFlags(o *options) func(context.Context, *options) error {
 		if min(large.earlier, large.steadyRate) < 1000 || large.numbered < 2 || large.interval < time.Second {
 			return errors.New("--earlier and --steady-rate must be at least 1000, --audited-accounts at least 2, and --interval at least 1s")
 		}
+		if *long < time.Second || *quota != 0 && *quota < minQuotaPercent {
+			return fmt.Errorf("--long must be at least 1s, and --quota 0 or at least %d", minQuotaPercent)
+		}
 		s := &sitting{Started: time.Now(), Machine: loadtest.Machine(), o: o, payments: *payments, large: large, out: os.Stdout, log: os.Stderr, releases: map[string]string{}}
+		s.long, s.quotaPercent = *long, *quota
 		var err error
 		s.dir, err = o.prepare()
 		defer os.RemoveAll(s.dir)

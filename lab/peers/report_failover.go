@@ -11,12 +11,12 @@ import (
 
 // failover compares the time from the crash of an idle cluster's leader to the next committed transfer.
 func (s *sitting) failover(ctx context.Context) error {
-	old, err := s.release(previousRelease)
+	old, err := s.release(lastRelease)
 	if err != nil {
 		return err
 	}
 	var pair []*contender
-	for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {short(previousRelease), old}} {
+	for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {short(lastRelease), old}} {
 		b, err := s.startBank(ctx, v[1], 1, 3)
 		if err != nil {
 			return err

@@ -1,13 +1,10 @@
 package main
 
 import (
-	"io"
 	"reflect"
 	"slices"
 	"testing"
 	"time"
-
-	"raftbank/lab/process"
 )
 
 func TestBackupTimings(t *testing.T) {
@@ -29,17 +26,7 @@ not JSON
 // TestLargeSections runs the sections at a tiny size, with this version in place of the release.
 // They check statements, reports and conservation themselves. No time or rate is judged.
 func TestLargeSections(t *testing.T) {
-	dir := t.TempDir()
-	program, err := process.Build(dir, "raftbank", "-C", "../..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := &sitting{
-		o:        &options{raftbank: program, accounts: 100, customers: 200, runs: 1, duration: 50 * time.Millisecond},
-		large:    largeOptions{earlier: 3000, numbered: 1000, steadyRate: 3000, interval: time.Second},
-		releases: map[string]string{largeRelease: program},
-		dir:      dir, out: t.Output(), log: io.Discard,
-	}
+	s := smallSitting(t)
 	wantRows := map[string][]int{ // of each table
 		"large":           {len(busyRows)},
 		"large-costs":     {2, 3},

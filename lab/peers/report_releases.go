@@ -58,11 +58,11 @@ const latencyCustomers = 100
 
 // latency compares the p50 of a lone caller, and that of an open loop at a tenth of the capacity.
 func (s *sitting) latency(ctx context.Context) error {
-	old, err := s.release(previousRelease)
+	old, err := s.release(lastRelease)
 	if err != nil {
 		return err
 	}
-	t := newTable("Latency", "Load", ">p50, ms", ">p50 of "+short(previousRelease)+", ms", ">Ratio: median (range)")
+	t := newTable("Latency", "Load", ">p50, ms", ">p50 of "+short(lastRelease)+", ms", ">Ratio: median (range)")
 	for _, clusters := range clusterCounts {
 		lone := bench.Row{Shards: clusters, Options: shopLoad(s.o, 1, 1)}
 		lone.Options.Customers, lone.Options.Duration = latencyCustomers, s.o.duration/3
@@ -80,10 +80,10 @@ func (s *sitting) latency(ctx context.Context) error {
 	return nil
 }
 
-// compareLatency adds the rows of one load. The release has no id check, which takes a round trip
-// in a bank of several clusters, so there this version also runs without it.
+// compareLatency adds the rows of one load. In a bank of several clusters, this version also runs
+// without the id check.
 func (s *sitting) compareLatency(ctx context.Context, t *table, name, old string, load bench.Row) {
-	release := benchContender(name+", "+short(previousRelease), old, nil, load.Args()...)
+	release := benchContender(name+", "+short(lastRelease), old, nil, load.Args()...)
 	own := []*contender{benchContender(name, s.o.raftbank, nil, load.Args()...)}
 	if load.Shards > 1 {
 		own = append(own, benchContender(name+", without the id check", s.o.raftbank, nil, append(load.Args(), "--skip-id-check")...))

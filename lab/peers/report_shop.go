@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"syscall"
+	"time"
 
 	"raftbank/internal/frontend/loadtest"
 )
@@ -33,11 +34,11 @@ type bankContenders struct {
 
 // shop compares raftbank with PostgreSQL, and a cold name cache with a warm one.
 func (s *sitting) shop(ctx context.Context) error {
-	fair, err := s.startPostgres(ctx, "Fair PostgreSQL", pgFair)
+	fair, err := s.startPostgres(ctx, "Fair PostgreSQL", pgFair, s.o.duration)
 	if err != nil {
 		return err
 	}
-	minimal, err := s.startPostgres(ctx, "Minimal PostgreSQL", pgSync)
+	minimal, err := s.startPostgres(ctx, "Minimal PostgreSQL", pgSync, s.o.duration)
 	if err != nil {
 		return err
 	}
@@ -93,7 +94,7 @@ func (s *sitting) startContenders(ctx context.Context, clusters int) (*bankConte
 
 // startPostgres starts a replicated PostgreSQL, and finds the number of connections with which it
 // is fastest in batches. That also fills its caches.
-func (s *sitting) startPostgres(ctx context.Context, name, kind string) (*pgContenders, error) {
+func (s *sitting) startPostgres(ctx context.Context, name, kind string, duration time.Duration) (*pgContenders, error) {
 	s.logf("starting %s", name)
 	t := topology(s.o, 1)
 	started, stop, err := start(ctx, s.o, s.dir, t, kind)
@@ -115,7 +116,7 @@ func (s *sitting) startPostgres(ctx context.Context, name, kind string) (*pgCont
 	})
 	contend := func(load loadtest.Options) *contender {
 		return &contender{Name: fmt.Sprintf("%s, connections: %d", name, load.Clients), system: c.system, run: func(ctx context.Context, seed uint64) (*result, error) {
-			load.Seed = seed
+			load.Seed, load.Duration = seed, duration
 			return runOn(ctx, p, t, load)
 		}}
 	}
@@ -157,36 +158,34 @@ func (s *sitting) postgresTable(ctx context.Context, peers ...*pgContenders) err
 	return nil
 }
 
-// clusters measures how the cost of a payment grows with the number of clusters, and the id check.
-func (s *sitting) clusters(ctx context.Context) error {
-	const withoutCheck = 3 // the bank that also runs without the id check
-	counts := []int{1, 2, 3, 4, 6, 12}
-	load := shopLoad(s.o, shopBatch, shopBatchesInFlight)
-	load.Customers, load.Duration = max(load.Customers/10, 1), load.Duration*2/3
-	var all []*contender
-	var unchecked *contender
-	for _, n := range counts {
-		b, err := s.startShop(ctx, s.o.raftbank, n, load)
-		if err != nil {
-			return err
-		}
-		if all = append(all, b.contender(clustersText(n), load, false)); n == withoutCheck {
-			load := load
-			load.SkipIDCheck = true
-			unchecked = b.contender(clustersText(n)+", without the id check", load, false)
-		}
+// sustained repeats two comparisons of the section shop, in runs that are long enough for checkpoints.
+func (s *sitting) sustained(ctx context.Context) error {
+	fair, err := s.startPostgres(ctx, "Fair PostgreSQL", pgFair, s.long)
+	if err != nil {
+		return err
 	}
-	checked := slices.Index(counts, withoutCheck)
-	s.alternate(ctx, s.o.runs, slices.Insert(slices.Clone(all), checked+1, unchecked)...)
-	t := newTable("CPU time by number of clusters", ">Clusters", ">Payments/s on this machine", ">CPU time per payment in us, all servers",
-		">Against one cluster", ">Per server, us", ">Estimated capacity with a machine per server")
-	for i, c := range all {
-		n := float64(counts[i])
-		t.add(fmt.Sprint(counts[i]), number(c.rate()), number(c.serverUs()), ratio(c, all[0], (*result).serverUs),
-			number(c.serverUs()/(3*n)), number(n*all[0].serverUs()/c.serverUs()))
+	batches, singles := shopLoad(s.o, shopBatch, shopBatchesInFlight), shopLoad(s.o, 1, shopCallers)
+	batches.Duration, singles.Duration = s.long, s.long
+	one, err := s.startShop(ctx, s.o.raftbank, 1, batches)
+	if err != nil {
+		return err
 	}
-	check := newTable("The id check", "Load", ">Rate with the check, against without")
-	check.add("Batches, "+clustersText(withoutCheck), ratio(all[checked], unchecked, (*result).rate))
-	s.print(t, check)
-	return nil
+	three, err := s.startShop(ctx, s.o.raftbank, 3, batches)
+	if err != nil {
+		return err
+	}
+	if err := s.serveHTTP(ctx, three, batches); err != nil {
+		return err
+	}
+	all := []*contender{
+		one.contender("1 cluster, batches", batches, false), fair.batches,
+		three.contender("3 clusters, 64 callers over HTTP", singles, true), fair.singles,
+	}
+	t := newTable("Long runs: ratios", "Load", ">Against the fair PostgreSQL: median (range)")
+	for pair := range slices.Chunk(all, 2) {
+		s.alternate(ctx, s.o.runs, pair...)
+		t.add(pair[0].Name, ratio(pair[0], pair[1], (*result).rate))
+	}
+	s.print(t, rateTable("Long runs", all...))
+	return errors.Join(s.postgresTable(ctx, fair), one.check(ctx), three.check(ctx))
 }

@@ -113,7 +113,7 @@ func rateTable(title string, contenders ...*contender) *table {
 				failed += n
 			}
 		}
-		p99Us := c.median(func(r *result) float64 { return float64(r.Bench.LatencyUs.P99) })
+		p99Us := c.median((*result).p99Us)
 		clientUs := c.mean(func(r *result) float64 { return measured(r.Bench.CPUUsPerTransfer.Client) }, (*result).payments)
 		t.add(c.Name, number(c.rate()), number(c.median((*result).p50Us)/1000), number(p99Us/1000), number(c.serverUs())+" + "+number(clientUs), fmt.Sprint(failed))
 	}

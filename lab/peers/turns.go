@@ -57,6 +57,25 @@ func (s *system) suspend(ctx context.Context) (cpu time.Duration, peakBytes uint
 	return cpu, last[loadtest.UsagePeak], errors.Join(errBefore, errCatchUp, errAfter, errQuiet, errLast, errStop)
 }
 
+// cpuTimes has the CPU time of each server so far, in microseconds.
+type cpuTimes []float64
+
+func (s *system) cpuTimes() (times cpuTimes) {
+	for _, pid := range s.pids {
+		usage, _ := loadtest.ProcessUsage(pid) // suspend reports a server that has exited
+		times = append(times, float64(usage[loadtest.UsageCPU]))
+	}
+	return times
+}
+
+// busiestSince returns the most that one server has used since an earlier reading.
+func (t cpuTimes) busiestSince(earlier cpuTimes) (us float64) {
+	for i := range earlier {
+		us = max(us, t[i]-earlier[i])
+	}
+	return us
+}
+
 // during resumes the system for a task that is not measured.
 func (s *system) during(ctx context.Context, task func() error) error {
 	err := s.resume(ctx)
@@ -73,6 +92,12 @@ type result struct {
 	// DeferredUs is the CPU time that the servers needed after the load, until they were quiet.
 	DeferredUs float64 `json:"deferred_us"`
 	PeakBytes  uint64  `json:"peak_bytes"`
+	// BusiestUs is the most CPU time that one server needed for the run and its deferred work, and
+	// BusiestDeferredUs the most for the deferred work alone.
+	BusiestUs         float64 `json:"busiest_us"`
+	BusiestDeferredUs float64 `json:"busiest_deferred_us"`
+	// Throttled is the share of the periods in which the busiest server has used up its CPU quota.
+	Throttled float64 `json:"throttled,omitempty"`
 	// Stored is set by the section on disk space, and IdlePercent by that on an idle bank.
 	Stored      *stored `json:"stored,omitempty"`
 	IdlePercent float64 `json:"idle_percent,omitempty"`
@@ -103,7 +128,11 @@ func (r *result) serverUs() float64 {
 	return measured(r.Bench.CPUUsPerTransfer.Servers) + r.DeferredUs/r.payments()
 }
 
+// estimatedRate is the number of payments per second if the busiest server had a core of its own.
+func (r *result) estimatedRate() float64 { return r.payments() / (r.BusiestUs / 1e6) }
+
 func (r *result) p50Us() float64 { return float64(r.Bench.LatencyUs.P50) }
+func (r *result) p99Us() float64 { return float64(r.Bench.LatencyUs.P99) }
 
 // contender is a load on a system, and the results of its runs.
 type contender struct {
@@ -119,14 +148,19 @@ func (c *contender) turn(ctx context.Context, seed uint64) (r *result, err error
 	if c.system == nil {
 		return c.run(ctx, seed)
 	}
-	if err = c.system.resume(ctx); err == nil {
+	err = c.system.resume(ctx)
+	beforeLoad := c.system.cpuTimes()
+	if err == nil {
 		r, err = c.run(ctx, seed)
 	}
+	afterLoad := c.system.cpuTimes()
 	deferred, peak, errSuspend := c.system.suspend(ctx)
 	if err := errors.Join(err, errSuspend); err != nil {
 		return nil, err
 	}
 	r.DeferredUs, r.PeakBytes = float64(deferred.Microseconds()), peak
+	quiet := c.system.cpuTimes()
+	r.BusiestUs, r.BusiestDeferredUs = quiet.busiestSince(beforeLoad), quiet.busiestSince(afterLoad)
 	return r, nil
 }
 
@@ -140,6 +174,10 @@ func (s *sitting) alternate(ctx context.Context, rounds int, contenders ...*cont
 				continue
 			}
 			r, err := c.turn(ctx, s.o.seed+uint64(round))
+			for try := 1; try < quotaTries && errors.Is(err, errNotThrottled); try++ {
+				s.logf("%s: repeating run %d: %v", c.Name, round+1, err)
+				r, err = c.turn(ctx, s.o.seed+uint64(round))
+			}
 			if err != nil {
 				s.fail(fmt.Errorf("%s, run %d: %w", c.Name, round+1, err))
 				continue

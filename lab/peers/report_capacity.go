@@ -1,0 +1,223 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/loadtest"
+)
+
+const (
+	// A run under a quota counts only if its busiest server was throttled in this share of the periods.
+	// Otherwise the machine or the client was the limit.
+	minThrottled = 0.9
+	quotaTries   = 3
+	// minQuotaPercent is the kernel's smallest quota, 1 ms in each period.
+	minQuotaPercent = 100 * 1000 / quotaPeriodUs
+)
+
+var errNotThrottled = errors.New("the quota was not the limit")
+
+// capacityBench measures what banks of one to three clusters carry if all servers are equally fast.
+type capacityBench struct {
+	*sitting
+	percent int // of a core for each server; 0: there are no quotas, and the capacity is estimated
+	banks   []*bank
+	rows    []capacityRow
+}
+
+// capacityRow is a load, and the load on one cluster that it is compared with.
+type capacityRow struct{ own, base *contender }
+
+func (s *sitting) capacity(ctx context.Context) error {
+	b := &capacityBench{sitting: s, percent: s.quotaPercent}
+	probe, err := newCPUGroup()
+	if err != nil {
+		s.logf("cannot set CPU quotas, so the capacity is estimated: %v", err)
+		b.percent = 0
+	} else if err := probe.remove(); err != nil {
+		return err
+	}
+	if err := b.start(ctx); err != nil {
+		return err
+	}
+	var all []*contender
+	for _, row := range b.rows {
+		all = append(all, row.own)
+	}
+	s.alternate(ctx, s.o.runs, all...)
+	s.print(b.table())
+	var errs []error
+	for _, bank := range b.banks {
+		errs = append(errs, bank.check(ctx))
+	}
+	return errors.Join(errs...)
+}
+
+// start starts the banks and lists their loads.
+func (b *capacityBench) start(ctx context.Context) error {
+	old, err := b.release(lastRelease)
+	if err != nil {
+		return err
+	}
+	released, _, err := b.startLoads(ctx, old, 1)
+	if err != nil {
+		return err
+	}
+	released.Name += ", " + short(lastRelease)
+	var shop, company [3]*contender
+	for i := range shop {
+		shop[i], company[i], err = b.startLoads(ctx, b.o.raftbank, i+1)
+		if err != nil {
+			return err
+		}
+	}
+	b.rows = []capacityRow{{released, shop[0]}}
+	for _, loads := range [][3]*contender{shop, company} {
+		for _, c := range loads {
+			b.rows = append(b.rows, capacityRow{c, loads[0]})
+		}
+	}
+	return nil
+}
+
+// startLoads starts a bank. Each of its clusters gets as many payments at a time as a single one.
+func (b *capacityBench) startLoads(ctx context.Context, program string, clusters int) (shop, company *contender, err error) {
+	groups, err := b.makeGroups(3 * clusters) // first, so that they are removed after their servers
+	if err != nil {
+		return nil, nil, err
+	}
+	load := shopLoad(b.o, shopBatch, shopBatchesInFlight*clusters)
+	load.Customers = max(load.Customers/10, 1)
+	load.Duration = b.long
+	bank, err := b.startShop(ctx, program, clusters, load)
+	if err != nil {
+		return nil, nil, err
+	}
+	b.banks = append(b.banks, bank)
+	for i, g := range groups {
+		if err := g.add(bank.pids[i]); err != nil {
+			return nil, nil, err
+		}
+	}
+	contend := func(name string, target loadtest.Target) *contender {
+		return &contender{Name: name + ", " + clustersText(clusters), system: &bank.system, run: func(ctx context.Context, seed uint64) (*result, error) {
+			load.Seed = seed
+			return b.underQuota(groups, func() (*result, error) { return runOn(ctx, target, bank.servers.Topology, load) })
+		}}
+	}
+	return contend("Shop", bank.target), contend("Company account", companyTarget{bank.target}), nil
+}
+
+// makeGroups returns no groups if there are no quotas.
+func (b *capacityBench) makeGroups(servers int) (groups cpuGroups, err error) {
+	for b.percent > 0 && len(groups) < servers {
+		g, err := newCPUGroup()
+		if err != nil {
+			return nil, err
+		}
+		groups = append(groups, g)
+		b.cleanups = append(b.cleanups, func() {
+			if err := g.remove(); err != nil {
+				b.fail(err)
+			}
+		})
+	}
+	return groups, nil
+}
+
+// underQuota makes one run, and returns errNotThrottled if it does not count.
+func (b *capacityBench) underQuota(groups cpuGroups, run func() (*result, error)) (r *result, err error) {
+	if b.percent == 0 {
+		return run()
+	}
+	throttled, err := groups.limited(b.percent, func() (err error) {
+		r, err = run()
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	if throttled < minThrottled {
+		return nil, fmt.Errorf("%w: the busiest server was throttled in %.0f%% of the periods; lower --quota", errNotThrottled, 100*throttled)
+	}
+	r.Throttled = throttled
+	return r, nil
+}
+
+// rate is the payments per second under the quota, at which the deferred work is done too. Without
+// a quota it is the estimate for one core.
+func (b *capacityBench) rate(r *result) float64 {
+	if b.percent == 0 {
+		return r.estimatedRate()
+	}
+	deferredSeconds := r.BusiestDeferredUs / 1e6 * 100 / float64(b.percent)
+	return r.payments() / (r.loadSeconds() + deferredSeconds)
+}
+
+func (b *capacityBench) table() *table {
+	title := fmt.Sprintf("Capacity with %d%% of a core for each server", b.percent)
+	if b.percent == 0 {
+		title = "Capacity with a core for each server, estimated from the busiest server"
+	}
+	t := newTable(title, "Load", ">Payments/s", ">Against one cluster: median (range)", ">Busiest server, us per payment")
+	for _, row := range b.rows {
+		c := row.own
+		t.add(c.Name, number(c.median(b.rate)), ratio(c, row.base, b.rate), number(1e6/c.median((*result).estimatedRate)))
+	}
+	return t
+}
+
+// companyTarget sends the shop workload's payments to a company account instead of the shops.
+type companyTarget struct{ loadtest.Target }
+
+func (t companyTarget) Connect(ctx context.Context, n int) (loadtest.Session, error) {
+	session, err := t.Target.Connect(ctx, n)
+	return companySession{session}, err
+}
+
+type companySession struct{ loadtest.Session }
+
+func (s companySession) Pay(ctx context.Context, payments []loadtest.Payment) (client.Tally, error) {
+	for i := range payments {
+		payments[i].Shop = "@world"
+		payments[i].Kind = client.Intra
+	}
+	return s.Session.(loadtest.Payer).Pay(ctx, payments)
+}
+
+// clusters measures how the cost of a payment grows with the number of clusters, and the id check.
+func (s *sitting) clusters(ctx context.Context) error {
+	const withoutCheck = 3 // the bank that also runs without the id check
+	counts := []int{1, 2, 3, 4, 6, 12}
+	load := shopLoad(s.o, shopBatch, shopBatchesInFlight)
+	load.Customers, load.Duration = max(load.Customers/10, 1), load.Duration*2/3
+	var all []*contender
+	var unchecked *contender
+	for _, n := range counts {
+		b, err := s.startShop(ctx, s.o.raftbank, n, load)
+		if err != nil {
+			return err
+		}
+		if all = append(all, b.contender(clustersText(n), load, false)); n == withoutCheck {
+			load := load
+			load.SkipIDCheck = true
+			unchecked = b.contender(clustersText(n)+", without the id check", load, false)
+		}
+	}
+	checked := slices.Index(counts, withoutCheck)
+	s.alternate(ctx, s.o.runs, slices.Insert(slices.Clone(all), checked+1, unchecked)...)
+	t := newTable("CPU time by number of clusters", ">Clusters", ">Payments/s on this machine", ">CPU time per payment in us, all servers",
+		">Against one cluster", ">Busiest server, us", ">Capacity, estimated from the busiest server")
+	for i, c := range all {
+		t.add(fmt.Sprint(counts[i]), number(c.rate()), number(c.serverUs()), ratio(c, all[0], (*result).serverUs),
+			number(1e6/c.median((*result).estimatedRate)), ratio(c, all[0], (*result).estimatedRate))
+	}
+	check := newTable("The id check", "Load", ">Rate with the check, against without")
+	check.add("Batches, "+clustersText(withoutCheck), ratio(all[checked], unchecked, (*result).rate))
+	s.print(t, check)
+	return nil
+}
