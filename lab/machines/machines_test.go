@@ -100,6 +100,7 @@ func TestMachines(t *testing.T) {
 		return
 	}
 	load := r.work()
+	r.awaitSpreadLeaders()
 	r.outages(shortOutage)
 	r.strike("gone: killed", r.leading(), r.kill, r.start)
 	r.strike("cut off", r.leading(), func(m *machine) { m.cut.Store(true) }, func(m *machine) { m.cut.Store(false) })
@@ -237,6 +238,13 @@ func (r *trial) replace(m *machine) {
 	out := r.run(0, "replace", "--host", m.name)
 	if !strings.Contains(out, "Any one machine may be stopped now: yes") {
 		r.t.Errorf("replace --host %s: %s", m.name, out)
+	}
+}
+
+// awaitSpreadLeaders waits until each cluster is led from the machine with its number.
+func (r *trial) awaitSpreadLeaders() {
+	for _, preferred := range []int{1, 5, 9} {
+		r.soon("the leaders have spread", fmt.Sprintf("server %d leads", preferred), "status", "-o", "table")
 	}
 }
 

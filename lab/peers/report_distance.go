@@ -46,10 +46,19 @@ func (s *sitting) compareAtDistance(ctx context.Context, t *table, clusters int,
 		if err := b.start(ctx); err != nil {
 			return err
 		}
+		// Both banks keep running, because a suspension would disturb the round trips that they measure.
+		if err := b.resume(ctx); err != nil {
+			return err
+		}
 		name := fmt.Sprintf("%s at %s, %s", clustersText(clusters), roundTrip, v[0])
-		pair = append(pair, benchContender(name, v[1], &b.system, "bench", "--config", b.servers.Config, "--workload", "shop",
+		pair = append(pair, benchContender(name, v[1], nil, "bench", "--config", b.servers.Config, "--workload", "shop",
 			"--customers", fmt.Sprint(max(s.o.customers/1000, 1)), "--rate", fmt.Sprint(distanceRate), "--in-flight", fmt.Sprint(shopCallers),
 			"--warmup", s.o.warmup.String(), "--duration", s.o.duration.String()))
+	}
+	for _, c := range pair { // opens the accounts, and gives the leaders time to measure their round trips
+		if _, err := c.turn(ctx, 0); err != nil {
+			return err
+		}
 	}
 	s.alternate(ctx, s.o.runs, pair...)
 	own, released := pair[0], pair[1]

@@ -15,7 +15,7 @@ func TestSeedsWithSlowDisks(t *testing.T) {
 		if seed == 10*uint64(want) {
 			t.Fatalf("too few handovers in %d seeds: %v", seed, totals["bank"])
 		}
-		r := Run(Options{Seed: seed, DurationMs: shortMs, Splits: seed%2 == 1, Faults: faults}, nil)
+		r := Run(Options{Seed: seed, DurationMs: 2 * shortMs, Splits: seed%2 == 1, Faults: faults}, nil)
 		totals.Add(r.Counts)
 		if v := r.Violation; v != nil {
 			t.Fatalf("seed %d: %s at %d ms: %s\nrepeat: %s --trace", seed, v.Check, v.AtMs, v.Text, r.Repeat)
