@@ -52,6 +52,7 @@ type catch struct {
 	splits bool     // the bank grows in the run
 	ids    bool     // the clients check their ids
 	books  bool     // the clients keep the company's books
+	cards  bool     // the clients book card messages
 	tried  int      // seeds until it was caught, or all
 	fired  []string // checkers that fired, in order; none: it was not caught
 
@@ -95,7 +96,7 @@ func (a *App) findCatches(ctx context.Context, p *plantedArgs) ([]catch, error) 
 		switch {
 		case p.replay == "": // what caught the bug before is tried first: that seed, under those faults
 			first, seeds = cmp.Or(p.options.Seed, c.seed, 1), p.seeds
-			*c = catch{bug: names[i], ms: p.options.DurationMs, faults: c.faults, splits: c.splits || p.options.Splits, ids: c.ids || p.options.IDCheck, books: c.books || p.options.Books}
+			*c = catch{bug: names[i], ms: p.options.DurationMs, faults: c.faults, splits: c.splits || p.options.Splits, ids: c.ids || p.options.IDCheck, books: c.books || p.options.Books, cards: c.cards || p.options.Cards}
 			if len(p.options.Faults) > 0 {
 				c.faults = p.options.Faults
 			}
@@ -130,7 +131,7 @@ func (p *plantedArgs) keep(found []catch) error {
 
 // search runs seeds from first on until one catches the bug, and does not fail without it.
 func (c *catch) search(w *worker, first uint64, seeds int) error {
-	o := sim.Options{DurationMs: c.ms, Faults: c.faults, Splits: c.splits, IDCheck: c.ids, Books: c.books, KeepGoing: true}
+	o := sim.Options{DurationMs: c.ms, Faults: c.faults, Splits: c.splits, IDCheck: c.ids, Books: c.books, Cards: c.cards, KeepGoing: true}
 	c.fired = nil
 	for c.tried = 0; c.tried < seeds && len(c.fired) == 0; {
 		c.seed = first + uint64(c.tried)

@@ -13,14 +13,15 @@ import (
 
 // catchHeader heads the file of known catching seeds.
 const catchHeader = `# Planted bugs, with a seed that catches each, and the checkers that fire at it. Written by ` + "`make planted`" + `, replayed by CI.
-# name	seed	ms under faults	seeds tried	checkers	the only kinds of faults, if it is not what the seed draws	"splits", if the bank grows	"id-check", if clients check their ids	"books", if they keep books
+# name	seed	ms under faults	seeds tried	checkers	the only kinds of faults, if it is not what the seed draws	"splits", if the bank grows	"id-check", if clients check their ids	"books", if they keep books	"cards", if they book card messages
 `
 
-// The last fields of a catch that needs sim.Options.Splits, IDCheck or Books, in this order.
+// The last fields of a catch that needs sim.Options.Splits, IDCheck, Books or Cards, in this order.
 const (
 	withSplits  = "splits"
 	withIDCheck = "id-check"
 	withBooks   = "books"
+	withCards   = "cards"
 )
 
 // line is a catch in the file.
@@ -38,6 +39,9 @@ func (c *catch) line() string {
 	if c.books {
 		line += "\t" + withBooks
 	}
+	if c.cards {
+		line += "\t" + withCards
+	}
 	return line + "\n"
 }
 
@@ -52,6 +56,9 @@ func parseCatch(line string) (c catch, err error) {
 	c.seed, seedErr = strconv.ParseUint(fields[1], 10, 64)
 	c.ms, msErr = strconv.ParseInt(fields[2], 10, 64)
 	c.tried, triedErr = strconv.Atoi(fields[3])
+	if c.cards = len(fields) > 5 && fields[len(fields)-1] == withCards; c.cards {
+		fields = fields[:len(fields)-1]
+	}
 	if c.books = len(fields) > 5 && fields[len(fields)-1] == withBooks; c.books {
 		fields = fields[:len(fields)-1]
 	}

@@ -61,6 +61,7 @@ func simFlags(f *flag.FlagSet, o *sim.Options, duration time.Duration) {
 	f.BoolVar(&o.Splits, "splits", false, "add clusters at random moments while the bank runs")
 	f.BoolVar(&o.IDCheck, "id-check", false, "let clients check their ids on all clusters, and reuse more of them")
 	f.BoolVar(&o.Books, "books", false, "let clients date payments, overdraw, open company accounts, close periods and read trial balances")
+	f.BoolVar(&o.Cards, "cards", false, "let clients book duplicated and reordered card messages, and freeze and cap wallets")
 	o.DurationMs = duration.Milliseconds()
 	f.Func("duration", fmt.Sprintf("simulated `TIME` under faults (default %s)", duration), func(s string) error {
 		d, err := time.ParseDuration(s)

@@ -26,6 +26,7 @@ type checker struct {
 	refusals refusals
 	refunds  refundFacts
 	payments payments
+	cards    *cardChecker
 	// belowFloor has the accounts that have a reason to be below their floor.
 	belowFloor map[shard.Account]bool
 }
@@ -68,6 +69,7 @@ func newChecker(w *world) *checker {
 	k := &checker{w: w, expected: w.topology.Total(), refunds: newRefundFacts(), payments: payments{}, refusals: refusals{
 		series: map[shard.Account][]spendable{}, effect: map[*content][]int64{}, reserved: map[shard.Account][]*content{},
 	}}
+	k.cards = newCardChecker(w)
 	k.belowFloor = map[shard.Account]bool{}
 	for _, c := range w.topology.Clusters {
 		t := &shardTruth{
@@ -269,7 +271,10 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 }
 
 // noOutcome lists the kinds of rows that change the state of no id.
-var noOutcome = []ledger.RowKind{ledger.RowChart, ledger.RowOpen, ledger.RowSet, ledger.RowErase, ledger.RowExtend, ledger.RowSplit, ledger.RowHandover, ledger.RowMoved, ledger.RowName}
+var noOutcome = []ledger.RowKind{
+	ledger.RowHoldLowered, ledger.RowResize, ledger.RowChart, ledger.RowOpen, ledger.RowSet, ledger.RowErase, ledger.RowExtend,
+	ledger.RowSplit, ledger.RowHandover, ledger.RowMoved, ledger.RowName,
+}
 
 // followRows takes the chain and the rows that the last entry has added.
 func (k *checker) followRows(t *shardTruth) {
@@ -303,6 +308,9 @@ func (k *checker) followRows(t *shardTruth) {
 		k.followRefunds(t, &rows[i])
 	}
 	k.finalStaysFinal(t)
+	if k.w.o.Cards {
+		k.cards.follow(t, rows)
+	}
 	if len(rows) > 0 {
 		k.holdsAreModelled(t)
 		k.noOverdraft(t)
@@ -354,7 +362,7 @@ func (k *checker) row(t *shardTruth, r *ledger.Row) {
 		k.abortIsLegal(t, r)
 	case ledger.RowTombstone:
 		k.abortIsLegal(t, r)
-	case ledger.RowHold, ledger.RowHoldEnd: // refShard knows holds
+	case ledger.RowHold, ledger.RowHoldEnd, ledger.RowAdjust: // refShard knows holds
 	default:
 		panic("unreachable: row kind")
 	}

@@ -22,6 +22,7 @@ func (k *checker) backupsAreRight() {
 			return
 		}
 		k.sameHolds(t, p.State(), "a backup")
+		k.cards.sameWallets(t, p.State(), "a backup")
 		k.sameChart(t, p.State(), "a backup")
 		k.refundIndexIsRight(t, p.State(), "a backup")
 		for key := range t.ref.accounts { // order does not show, but in the text of a failure
@@ -103,10 +104,12 @@ func (k *checker) backupAt(a *auditFact) {
 				invariant.Sometimes("ledger: a restore left out what was prepared at the cut")
 			}
 		}
+		holdsAreLowered := k.cards.watchRestore(replays[t.id], endings[t.id])
 		if err := replays[t.id].End(a.number, endings[t.id]); err != nil {
 			k.w.fail(CheckBackup, "%s at cut %d: %v", t.id, a.number, err)
 			return
 		}
+		holdsAreLowered()
 		var part api.ShardAudit
 		if json.Unmarshal(a.parts[i], &part) != nil {
 			return // another check tells it

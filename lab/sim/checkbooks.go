@@ -10,6 +10,11 @@ import (
 
 // followBooks takes the first row of an operation or of a change.
 func (k *checker) followBooks(t *shardTruth, r *ledger.Row) {
+	if !r.Later && r.State != ledger.Aborted && r.Record.Forced() {
+		for _, part := range t.state.OperationOf(r).Parts() {
+			k.belowFloor[part.Debit()] = true
+		}
+	}
 	if !k.w.o.Books || r.Later {
 		return
 	}
@@ -90,8 +95,8 @@ func (k *checker) closedStaysClosed(t *shardTruth, r *ledger.Row, op ledger.Oper
 	}
 }
 
-// onlyOverdrawsGoBelow: an account is below its floor only if it was overdrawn, or its credit line
-// was set, since it was last above it.
+// onlyOverdrawsGoBelow: an account is below its floor only if it was overdrawn or forced, or its
+// credit line was set, since it was last above it.
 func (k *checker) onlyOverdrawsGoBelow(t *shardTruth) {
 	if !k.w.o.Books {
 		return

@@ -12,7 +12,8 @@ import (
 )
 
 // eventsComeOnce: the event streams of all shards together report every committed transfer, every
-// hold and every opened account exactly once. A transfer that some shard has still prepared may be missing.
+// hold with its adjustments and its end, and every opened account exactly once. A transfer
+// that some shard has still prepared may be missing.
 func (k *checker) eventsComeOnce() {
 	if !k.w.o.looks(CheckEvents) {
 		return
@@ -25,11 +26,17 @@ func (k *checker) eventsComeOnce() {
 			if o.hasRecord && o.op.PlacesHold() {
 				kind = api.EventHoldPlaced
 			}
+			if o.hasRecord && adjusts(o.op) {
+				kind = api.EventHoldAdjusted
+			}
 			if key := kind + " " + id.String(); o.state == ledger.Prepared {
 				open[key] = true
 			} else if o.state == ledger.Committed && !counted[o.digest] {
 				want[key]++
 				counted[o.digest] = true
+				if o.ended {
+					want[api.EventHoldEnded+" "+id.String()]++
+				}
 			}
 		}
 		for name := range t.ref.names { // order does not show
@@ -51,7 +58,7 @@ func (k *checker) eventsComeOnce() {
 
 // eventsOf reads a shard's events from the beginning, and returns the type and the subject of each.
 func (k *checker) eventsOf(t *shardTruth) (keys []string) {
-	q := wire.QueryRequest{Cursor: "0", Names: []string{api.EventCommitted, api.EventHoldPlaced, api.EventAccountOpened}}
+	q := wire.QueryRequest{Cursor: "0", Names: []string{api.EventCommitted, api.EventHoldPlaced, api.EventHoldAdjusted, api.EventHoldEnded, api.EventAccountOpened}}
 	for more := t.ref.opened; more; {
 		page, err := (&view.View{State: t.state}).Events(&q)
 		if err != nil {
@@ -62,7 +69,9 @@ func (k *checker) eventsOf(t *shardTruth) (keys []string) {
 			switch e := &page.Entries[i]; e.Type {
 			case api.EventAccountOpened:
 				keys = append(keys, e.Type+" "+e.Account.Name)
-			case api.EventHoldPlaced:
+			case api.EventHoldAdjusted:
+				keys = append(keys, e.Type+" "+e.Adjustment.ID.String())
+			case api.EventHoldPlaced, api.EventHoldEnded:
 				keys = append(keys, e.Type+" "+e.ID)
 			default:
 				keys = append(keys, api.EventCommitted+" "+e.ID)

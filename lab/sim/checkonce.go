@@ -29,6 +29,9 @@ func (k *checker) answersAsModelled(t *shardTruth, index uint64, entry *ledger.E
 	if got := t.state.TimeNs(); got != t.ref.timeNs {
 		k.w.fail(CheckTime, "holds of %s expire by the time %d, but its own entries have only reached %d", t.id, got, t.ref.timeNs)
 	}
+	if k.w.o.Cards {
+		t.ref.onShortage = func(short refShortage) { k.cards.shortages.found(t, short) }
+	}
 	n := 0
 	for i := range entry.Commands {
 		c := &entry.Commands[i]

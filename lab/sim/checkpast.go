@@ -154,7 +154,7 @@ func (k *checker) pastBalancesAreRight(books *refBooks, f *pastBalanceFact) {
 	unknown := map[string]bool{} // accounts whose settings the server has not indexed yet
 	for _, a := range f.accounts {
 		unknown[a.Account] = a.State == ""
-		got = append(got, fmt.Sprint(a.Account, " ", a.Currency, " ", a.Balance, " ", a.Held, " ", a.PendingIn, " ", a.PendingOut, " ", a.CreditLine, " ", a.State))
+		got = append(got, fmt.Sprint(a.Account, " ", a.Currency, " ", a.Balance, " ", a.Held, " ", a.PendingIn, " ", a.PendingOut, " ", a.CreditLine, " ", a.State, a.MaxBalance))
 	}
 	accounts := map[refKey]*refThen{}
 	for _, id := range books.shards {
@@ -171,7 +171,7 @@ func (k *checker) pastBalancesAreRight(books *refBooks, f *pastBalanceFact) {
 		if !slices.Contains(f.asked, key.account) || !a.exists {
 			continue
 		}
-		settings := fmt.Sprint(a.line, " ", ledger.AccountStateName(a.state))
+		settings := fmt.Sprint(a.line, " ", ledger.AccountStateName(a.state), a.limit.String())
 		if unknown[key.account.String()] {
 			settings = " "
 		}

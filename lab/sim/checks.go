@@ -32,6 +32,8 @@ const (
 	CheckRefunds      Check = "refunds"
 	CheckPast         Check = "past"
 	CheckBooks        Check = "books"
+	CheckCards        Check = "cards"
+	CheckCaps         Check = "caps"
 	CheckPlacement    Check = "placement"
 	CheckEvents       Check = "events"
 	CheckHash         Check = "hash"
@@ -56,6 +58,7 @@ func Checks() []Check {
 	return []Check{
 		CheckConservation, CheckFloor, CheckAtomicity, CheckDurable, CheckFailure, CheckAgreement, CheckOnce, CheckIDs, CheckPendingAge,
 		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckRefunds, CheckTime, CheckPast, CheckBooks,
+		CheckCards, CheckCaps,
 		CheckPlacement, CheckEvents, CheckHash, CheckReplay, CheckChain, CheckLeader, CheckLog, CheckModel, CheckCertificates, CheckRecovery, CheckIdentity, CheckFrames, CheckStop, CheckProgress,
 		CheckHistory, CheckPanic, CheckLoss,
 	}

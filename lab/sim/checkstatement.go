@@ -18,6 +18,7 @@ func (k *checker) statementsAreRight() {
 			}
 			s.do(func() { // as in a turn: a damaged block that nobody has read until now ends the server
 				k.pastSettingsAreRight(t, s)
+				k.cards.statementsAreRight(t, s)
 				k.refundIndexIsRight(t, s.machine.State(), s.name())
 				for _, a := range k.w.load.accounts {
 					if m := t.model[a]; m != nil {

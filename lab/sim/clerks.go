@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"encoding/binary"
 	"fmt"
 	"maps"
 	"slices"
@@ -60,7 +61,7 @@ func newClerks(w *world) clerks {
 		c.share = c.rng.Float64() * 0.6
 		c.upgrade = drawUpgrade(w)
 	}
-	if w.o.Books || w.o.Rot {
+	if w.o.Books || w.o.Rot || w.o.Cards {
 		c.share = max(c.share, 0.5)
 	}
 	return c
@@ -217,15 +218,16 @@ func (k *clerks) changed(s *submission, r *wire.Result) {
 	if r.Code != ledger.ResultChanged {
 		return
 	}
-	switch s.change.Kind() {
+	change, _ := unwrapCap(s.change)
+	switch change.Kind() {
 	case ledger.ChangeRevoke:
 		k.revoked = append(k.revoked, s)
 	case ledger.ChangeErase:
 		k.erased = append(k.erased, s)
 	case ledger.ChangeOpen, ledger.ChangeOpenWithMetadata:
 		o := ledger.Named{Number: r.Account}
-		o.Name, _ = openedBy(s.change)
-		o.Currency = shard.Currency(uint32(s.change[1]) | uint32(s.change[2])<<8 | uint32(s.change[3])<<16 | uint32(s.change[4])<<24)
+		o.Name, _ = openedBy(change)
+		o.Currency = shard.Currency(binary.LittleEndian.Uint32(change[1:]))
 		if !slices.ContainsFunc(k.accounts, func(a ledger.Named) bool { return a.Number == o.Number }) {
 			k.accounts = append(k.accounts, o)
 		}
@@ -266,6 +268,7 @@ func (k *checker) clerksAreRight() {
 				continue
 			}
 			k.sameHolds(t, s.machine.State(), s.name())
+			k.cards.sameWallets(t, s.machine.State(), s.name())
 			k.sameChart(t, s.machine.State(), s.name())
 			k.factsAreRight(t, s)
 			k.metadataIsRight(t, s)

@@ -20,8 +20,8 @@
 // the split, and checksplit.go lets the checkers follow it. A run without that option draws nothing for
 // splits, because planted bugs and regression tests are recorded by seed. The same holds for
 // Options.IDCheck, whose workload is in reuse.go and whose checker is in checkids.go, and for
-// Options.Books: accountant.go, terms.go and checkbooks.go, and for Options.Rot: rot.go,
-// historyfiles.go and checkhistory.go.
+// Options.Books: accountant.go, terms.go and checkbooks.go, for Options.Cards: cards.go and
+// checkcards.go, and for Options.Rot: rot.go, historyfiles.go and checkhistory.go.
 //
 // What a fault may do follows docs/internals/protocol.md: at most a minority of a shard's replicas loses its
 // disk, each block of its history stays intact on one replica, and everything else may happen to everybody.

@@ -53,6 +53,7 @@ type refSettings struct {
 	row   uint64
 	line  ledger.Amount
 	state ledger.AccountState
+	limit ledger.Cap
 }
 
 // pastSettingsAreRight checks that each line of a named account's statement has the credit line and
@@ -69,11 +70,14 @@ func (k *checker) pastSettingsAreRight(t *shardTruth, s *server) {
 			k.w.fail(CheckModel, "%s, statement of account %s: %v", s.name(), named.Name, err)
 		}
 		for i := range lines {
-			l, want := &lines[i], refSettings{line: amountOf(a.opened)}
+			l, want := &lines[i], refSettings{line: amountOf(a.opened), limit: a.firstLimit}
 			for _, change := range a.changes {
 				if change.row < l.Row.Position {
 					want = change
 				}
+			}
+			if l.SettingsKnown && l.Cap != want.limit {
+				k.w.fail(CheckCaps, "%s, statement of account %s at row %d: the cap %q, but the model has %q", s.name(), named.Name, l.Row.Position, l.Cap, want.limit)
 			}
 			if !l.SettingsKnown || l.After.CreditLine != want.line || l.After.State != want.state {
 				k.w.fail(CheckModel, "%s, statement of account %s at row %d: credit line %s and state %d (known: %t), but the model has %s and %d",

@@ -28,9 +28,7 @@ func (s *refShard) extendHold(t ledger.Transfer) verdict {
 // endIfEmptied ends the hold from which a committed share has captured the last unit.
 func (s *refShard) endIfEmptied(h *refShare) {
 	if h.captured.Sign() > 0 && h.hold.rest.Sign() == 0 && s.level >= ledger.LevelFacts {
-		delete(s.holds, h.hold.id)
-		s.ids[h.hold.id].ended = true
-		s.rows++
+		s.giveBack(h.hold)
 	}
 }
 

@@ -30,6 +30,8 @@ type Options struct {
 	Rot bool
 	// Books lets clients keep the company's books. Without it, a seed draws nothing for them.
 	Books bool
+	// Cards lets clients book the messages of a card network. Without it, a seed draws nothing for them.
+	Cards bool
 	// KeepGoing gathers every checker that fires, instead of ending the run at the first violation.
 	KeepGoing bool
 	// Planted names a bug of package planted that the run has; empty: none.

@@ -36,7 +36,7 @@ func (s *refShard) sides(op ledger.Operation) []refSide {
 			a, other := t.Debit, t.Credit
 			if !debit {
 				a, other = other, a
-				if t.Kind == ledger.KindHold || t.Kind == ledger.KindRelease || t.Kind == ledger.KindExpire || t.Kind == ledger.KindExtend {
+				if t.Kind == ledger.KindHold || t.Kind == ledger.KindRelease || t.Kind == ledger.KindExpire || t.Kind == ledger.KindExtend || adjusts(op) {
 					continue
 				}
 			}
@@ -64,7 +64,7 @@ type refShare struct {
 	net, held, captured *big.Int // net above 0: comes in
 	hold                *refHold
 	end                 uint64 // of a hold that is placed
-	overdraw            bool
+	overdraw, forced    bool
 }
 
 // shares adds up what an operation does to each account here. reason: one does not exist, or has another currency.
@@ -100,7 +100,7 @@ func (s *refShard) shares(op ledger.Operation) (shares []*refShare, mine, others
 			}
 		}
 		if share == nil {
-			share = &refShare{number: side.of, account: a, net: new(big.Int), held: new(big.Int), captured: new(big.Int), overdraw: overdraws(op)}
+			share = &refShare{number: side.of, account: a, net: new(big.Int), held: new(big.Int), captured: new(big.Int), overdraw: overdraws(op), forced: forces(op)}
 			shares = append(shares, share)
 		}
 		amount := side.Amount.Big()
@@ -137,13 +137,11 @@ func (h *refShare) refuses(timeNs int64) (reason ledger.Reason, wait bool) {
 		if h.hold == nil || timeNs/1e9 >= h.hold.end {
 			return ledger.ReasonNoHold, false
 		}
-		if new(big.Int).Sub(h.hold.rest, h.hold.reserved).Cmp(h.captured) < 0 {
+		if h.hold.unreserved().Cmp(h.captured) < 0 {
 			return ledger.ReasonHoldExceeded, a.pending > 0
 		}
 	}
-	left := new(big.Int).Sub(a.in, a.out)
-	left.Sub(left, a.reserved).Sub(left, a.held).Add(left, a.line)
-	if !a.bank && !h.overdraw && leaves.Sign() > 0 && left.Cmp(leaves) < 0 {
+	if !a.bank && !h.overdraw && !h.forced && leaves.Sign() > 0 && a.available().Cmp(leaves) < 0 {
 		return ledger.ReasonInsufficientFunds, a.pending > 0
 	}
 	out := new(big.Int).Add(a.out, a.reserved)
@@ -161,12 +159,38 @@ func (h *refShare) forbids() ledger.Reason {
 	switch state := h.account.state; {
 	case state == ledger.AccountClosed:
 		return ledger.ReasonAccountClosed
+	case h.forced:
 	case state&ledger.AccountNoDebits != 0 && (h.net.Sign() < 0 || h.held.Sign() > 0):
 		return ledger.ReasonNoDebits
 	case state&ledger.AccountNoCredits != 0 && h.net.Sign() > 0:
 		return ledger.ReasonNoCredits
 	}
 	return ledger.ReasonNone
+}
+
+// refusesShares says why the accounts refuse an operation, and whether that has to be deferred.
+func (s *refShard) refusesShares(op ledger.Operation, shares []*refShare, settled shard.Account) (ledger.Reason, bool) {
+	for _, h := range shares {
+		if reason := h.forbids(); reason != ledger.ReasonNone {
+			return reason, false
+		}
+	}
+	for _, h := range shares {
+		reason, wait := h.refuses(s.timeNs)
+		if reason == ledger.ReasonInsufficientFunds {
+			s.lacks(refShortage{op.ID(), h.number, reason, amountOf(new(big.Int).Sub(h.held, h.net))})
+		}
+		if reason != ledger.ReasonNone {
+			return reason, wait && settled != h.number
+		}
+	}
+	if h := s.overCap(op, shares); h != nil {
+		return ledger.ReasonMaxBalance, h.account.pending > 0 && settled != h.number
+	}
+	if s.divertsFrozenMoney(op, shares) {
+		return ledger.ReasonNoDebits, false
+	}
+	return ledger.ReasonNone, false
 }
 
 // submit replays a TRANSFER, or a PREPARE if the operation has other participants.
@@ -186,6 +210,12 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 	if op.AwaitsAmount() {
 		return s.submitAll(op, settled)
 	}
+	if adjusts(op) {
+		return s.adjust(op, settled)
+	}
+	if ledger.TransferOf(&op[0]).UpTo {
+		return s.submitUpTo(op, settled)
+	}
 	shares, mine, others, reason := s.shares(op)
 	if !cross && others > 0 || cross && (mine == 0 || others == 0 && reason != ledger.ReasonNoAccount) {
 		return verdict{code: ledger.ResultNoEffect}
@@ -197,17 +227,9 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 	} else if unfit != ledger.ReasonNone {
 		reason = unfit
 	}
-	for _, h := range shares {
-		if reason == ledger.ReasonNone {
-			reason = h.forbids()
-		}
-	}
-	for _, h := range shares {
-		if reason != ledger.ReasonNone {
-			break
-		}
+	if reason == ledger.ReasonNone {
 		wait := false
-		if reason, wait = h.refuses(s.timeNs); wait && settled != h.number {
+		if reason, wait = s.refusesShares(op, shares, settled); wait {
 			return verdict{code: ledger.ResultDefer, reason: reason}
 		}
 	}
@@ -232,8 +254,14 @@ func (s *refShard) submit(op ledger.Operation, cross bool, settled shard.Account
 		}
 		if h.held.Sign() > 0 {
 			h.account.held.Add(h.account.held, h.held)
-			s.holds[op.ID()] = &refHold{id: op.ID(), payer: h.account, number: h.number, row: o.row, rest: h.held, reserved: new(big.Int), end: int64(ledger.TransferOf(&op[0]).UserData)}
+			s.holds[op.ID()] = &refHold{
+				id: op.ID(), payer: h.account, number: h.number, payee: op[0].Credit(), row: o.row,
+				amount: new(big.Int).Set(h.held), rest: h.held, reserved: new(big.Int), end: int64(h.end),
+			}
 		}
+	}
+	if !cross {
+		s.clear(op)
 	}
 	return o.known(true)
 }
@@ -300,10 +328,7 @@ func (s *refShard) endHold(op ledger.Operation, expire bool) verdict {
 	case h.reserved.Sign() > 0:
 		return verdict{code: ledger.ResultDefer, reason: ledger.ReasonHoldExceeded}
 	}
-	h.payer.held.Sub(h.payer.held, h.rest)
-	delete(s.holds, t.ID)
-	s.ids[t.ID].ended = true
-	s.rows++
+	s.giveBack(h)
 	return s.ids[t.ID].known(true)
 }
 
@@ -314,7 +339,10 @@ func (s *refShard) change(c ledger.Change) verdict {
 	if !s.opened {
 		return none
 	}
+	c, limit := unwrapCap(c)
 	switch c.Kind() {
+	case ledger.ChangeFreeze:
+		return s.freeze(c)
 	case ledger.ChangeRevoke:
 		s.revoked[string(c[9:])] = true
 	case ledger.ChangeLevel:
@@ -353,7 +381,7 @@ func (s *refShard) change(c ledger.Change) verdict {
 			return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoAccount}
 		}
 		if a := s.accounts[keyOf(s.names[name], 0)]; s.names[name] != 0 {
-			if a.currency != currency || a.opened.Cmp(line) != 0 {
+			if a.currency != currency || a.opened.Cmp(line) != 0 || limit != nil && *limit != a.firstLimit {
 				return verdict{code: ledger.ResultConflict, reason: ledger.ReasonSettings}
 			}
 			break
@@ -362,6 +390,9 @@ func (s *refShard) change(c ledger.Change) verdict {
 		number := shard.InSeries(series, s.given[series])
 		a := newRefAccount(currency)
 		a.line, a.opened = line, new(big.Int).Set(line)
+		if limit != nil {
+			a.limit, a.firstLimit = *limit, *limit
+		}
 		s.names[name], s.accounts[keyOf(number, 0)] = number, a
 		s.rows += uint64(len(ledger.Operation{ledger.Record{}}.WithText(name)))
 		if metadata != "" {
@@ -377,7 +408,7 @@ func (s *refShard) change(c ledger.Change) verdict {
 		switch {
 		case a == nil:
 			return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoAccount}
-		case a.version == version+1 && a.line.Cmp(line) == 0 && a.state == state && metadata == nil:
+		case a.version == version+1 && a.line.Cmp(line) == 0 && a.state == state && metadata == nil && (limit == nil || *limit == a.limit):
 			return verdict{code: ledger.ResultChanged}
 		case a.version != version:
 			return verdict{code: ledger.ResultConflict, reason: ledger.ReasonSettings}
@@ -387,6 +418,9 @@ func (s *refShard) change(c ledger.Change) verdict {
 			return verdict{code: ledger.ResultConflict, reason: ledger.ReasonNotEmpty}
 		}
 		a.line, a.state = line, state
+		if limit != nil {
+			a.limit = *limit
+		}
 		s.configure(a, metadata)
 	}
 	return verdict{code: ledger.ResultChanged}

@@ -39,6 +39,7 @@ type refShard struct {
 	// asked is the newest term in which a leader of another shard has greeted this one (section 10).
 	asked map[shard.ID]uint64
 	refPlacement
+	onShortage func(refShortage) // may be nil
 }
 
 // refCut is a cut of the log.
@@ -68,6 +69,7 @@ func keyOf(a shard.Account, c shard.Currency) refKey {
 type refAccount struct {
 	in, out, reserved, incoming, held *big.Int
 	line, opened                      *big.Int // its credit line, now and at first
+	limit, firstLimit                 ledger.Cap
 	pending                           int
 	currency                          shard.Currency
 	state                             ledger.AccountState
@@ -88,7 +90,8 @@ func newRefAccount(c shard.Currency) *refAccount {
 type refHold struct {
 	id             ledger.TransferID
 	payer          *refAccount
-	number         shard.Account
+	number, payee  shard.Account
+	amount         *big.Int
 	row            uint64
 	rest, reserved *big.Int
 	end            int64
@@ -102,9 +105,10 @@ type refOutcome struct {
 	hasRecord bool
 	op        ledger.Operation
 	digest    ledger.Digest
-	ended     bool   // a hold that has ended
-	epoch     uint32 // of the vote
-	row       uint64 // likewise
+	applied   ledger.Amount // by an adjustment, or granted to a hold of up to an amount
+	ended     bool          // a hold that has ended
+	epoch     uint32        // of the vote
+	row       uint64        // likewise
 }
 
 // verdict is what an item must answer: the part of a result that the hash chain covers.
@@ -372,6 +376,8 @@ func (s *refShard) finishPrepared(o *refOutcome, f *ledger.Finish) verdict {
 	o.state = ledger.Committed
 	if !f.Commit {
 		o.state, o.reason = ledger.Aborted, f.Reason
+	} else {
+		s.clear(o.op)
 	}
 	return o.known(true)
 }

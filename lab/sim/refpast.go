@@ -54,6 +54,7 @@ type refThen struct {
 	balance, held, pendingIn, pendingOut big.Int
 	line                                 ledger.Amount
 	state                                ledger.AccountState
+	limit                                ledger.Cap
 }
 
 func (k *checker) books() *refBooks {
@@ -125,10 +126,16 @@ func (k *checker) writtenBy(b *refBooks, t *shardTruth, r *ledger.Row) []*refEnt
 		e.balance.Neg(first.Amount.Big())
 	case ledger.RowOpen, ledger.RowSet:
 		e := entries.of(first.Credit, first.Currency, 0)
-		e.opens, e.line, e.settings = true, r.Kind == ledger.RowOpen, &ledger.Settings{CreditLine: first.Amount, State: ledger.AccountState(first.Code)}
+		e.opens, e.line, e.settings = true, r.Kind == ledger.RowOpen, &ledger.Settings{CreditLine: first.Amount, State: ledger.AccountState(first.Code), Cap: capIn(r.Record[:])}
 	case ledger.RowHold:
 		entries.of(first.Debit, first.Currency, 0).held = first.Amount.Big()
-	case ledger.RowHoldEnd:
+	case ledger.RowAdjust:
+		e := entries.of(first.Debit, first.Currency, 0)
+		e.held = r.Available.Big()
+		if first.Kind == ledger.KindDecrease {
+			e.held.Neg(e.held)
+		}
+	case ledger.RowHoldEnd, ledger.RowHoldLowered:
 		entries.of(first.Debit, first.Currency, 0).held.Neg(first.Amount.Big())
 	case ledger.RowIntra, ledger.RowPrepare:
 		if r.State != ledger.Aborted {
@@ -230,6 +237,7 @@ func (b *refBooks) accountsAt(s shard.ID, atNs int64) map[refKey]*refThen {
 		a.pendingOut.Add(&a.pendingOut, e.out)
 		if e.settings != nil {
 			a.line, a.state = e.settings.CreditLine, e.settings.State
+			a.limit = e.settings.Cap
 		}
 	}
 	return accounts

@@ -77,6 +77,9 @@ func (o Options) Line() string {
 	if o.Books {
 		b.WriteString(" --books")
 	}
+	if o.Cards {
+		b.WriteString(" --cards")
+	}
 	if len(o.Faults) > 0 {
 		fmt.Fprintf(&b, " --faults %s", strings.Join(o.Faults, ","))
 	}

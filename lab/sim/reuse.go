@@ -17,7 +17,9 @@ func (l *workload) originOf(op ledger.Operation) session.Origin {
 	return session.Chosen
 }
 
-func isPayment(op ledger.Operation) bool { return !op.PlacesHold() && !op.ChangesHold() }
+func isPayment(op ledger.Operation) bool {
+	return !op.PlacesHold() && !op.ChangesHold() && !adjusts(op)
+}
 
 // reuseID may send other payments under an id, and reports whether it did.
 func (l *workload) reuseID(c *clientProc) bool {

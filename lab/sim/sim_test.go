@@ -163,6 +163,8 @@ func regression(fields []string) (Options, error) {
 			o.IDCheck, err = true, nil
 		case name == "books":
 			o.Books, err = true, nil
+		case name == "cards":
+			o.Cards, err = true, nil
 		case name == "rot":
 			o.Rot, err = true, nil
 		case name == "pack":

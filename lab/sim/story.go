@@ -33,6 +33,12 @@ func operationText(op ledger.Operation) string {
 			text += fmt.Sprintf(" (kind %d, %d)", t.Kind, t.UserData)
 		}
 	}
+	if forces(op) {
+		text += " (forced)"
+	}
+	if link, ok := op.HoldLink(); ok {
+		text += fmt.Sprintf(" (clears %+v)", link)
+	}
 	if payment, ok := op.RefundOf(); ok {
 		text += fmt.Sprintf(" (refunds legs %v of %s)", op.RefundedLegs(), payment)
 	}

@@ -31,6 +31,8 @@ const (
 	askGrow
 	askRefundID
 	askChart
+	askHold
+	askWallet
 )
 
 // submission is one call of one client.
@@ -81,6 +83,10 @@ func (s *submission) name() string {
 		return fmt.Sprintf("look up or use up the id of refund %s on %s", s.id, s.shard)
 	case askPast:
 		return fmt.Sprintf("query of kind %d about the time %q at %s", s.query.Kind, s.query.Text, s.shard)
+	case askHold:
+		return "place or cancel hold " + s.id.String()
+	case askWallet:
+		return fmt.Sprintf("read wallet %d", s.account)
 	case askAudit:
 		return "audit"
 	case askGrow:
@@ -124,6 +130,7 @@ type workload struct {
 	historians  historians
 	accountants accountants
 	refunder    refunder
+	cards       *cardNetwork
 	reuseRng    random
 	order       []*content
 	byID        map[ledger.TransferID][]*content
@@ -149,6 +156,7 @@ func newWorkload(w *world) *workload {
 		traps: map[ledger.TransferID]*trap{}, historians: newHistorians(w.o.Seed), refunder: newRefunder(w),
 		reuseRng: newRandom(w.o.Seed, "reuse"), accountants: newAccountants(w.o),
 	}
+	l.cards = newCardNetwork(l)
 	for i := range w.topology.Clusters {
 		r := w.topology.Clusters[i].Range
 		for a := r.First; a <= r.Last; a++ {
@@ -207,7 +215,7 @@ func (l *workload) recent(n int) []*content {
 
 // operate draws one operation.
 func (l *workload) operate(c *clientProc) {
-	if l.beginBackup(c) || l.reuseID(c) || l.readPast(c) || l.keepBooks(c) {
+	if l.beginBackup(c) || l.reuseID(c) || l.readPast(c) || l.keepBooks(c) || l.cards.act() {
 		return
 	}
 	if l.rng.chance(l.w.plan.audits) {
@@ -372,7 +380,7 @@ func (l *workload) submitBatch(c *clientProc, known []*content) {
 	for range 2 + l.rng.IntN(4) {
 		k := l.draw(ledger.TransferID{})
 		switch n := l.rng.IntN(16); {
-		case n == 0 && len(known) > 0 && len(known[0].op) == 1:
+		case n == 0 && len(known) > 0 && len(known[0].op) == 1 && !adjusts(known[0].op):
 			k = known[0]
 		case n == 1 && len(batch) > 0:
 			k = batch[0]
@@ -497,6 +505,9 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 			l.w.check.toldTheTime(s.content, r.CommitNs, c.name())
 		}
 		l.w.check.told(s.content, r.Decision, c.name())
+		if adjusts(s.content.op) {
+			l.w.check.cards.toldAmount(s.content.op, r)
+		}
 		l.clerks.told(s.content, r)
 		l.lastDone(s, r)
 		if s.answered != nil {
@@ -506,7 +517,7 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 		l.w.say(c.name(), "%s: told %s %s (not found: %v)", s.name(), r.Decision, reasonText(r.Reason), r.NotFound)
 		l.w.count("resolve or cancel", r.Decision.String(), 1)
 		l.settled(c, s, r)
-	case askGrow, askRefundID, askChart:
+	case askGrow, askRefundID, askChart, askHold, askWallet:
 		s.answered(r)
 	case askSweep:
 		l.sweepAnswered(c, s, r)

@@ -1,0 +1,356 @@
+package sim
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// cardNetwork sends the messages of card purchases to the clients, with Options.Cards. Each message
+// is one request under one id, and may arrive late and several times. The wallets are the clerks'
+// accounts, so that the clerks' own captures, releases, refunds and changes get in between.
+type cardNetwork struct {
+	*workload
+	rng   random
+	share float64 // of the clients' operations
+}
+
+// cardMessage lets a client book one copy of a message.
+type cardMessage func(*clientProc)
+
+func newCardNetwork(l *workload) *cardNetwork {
+	rng := newRandom(l.w.o.Seed, "cards")
+	return &cardNetwork{workload: l, rng: rng, share: pick(rng, []float64{0.2, 0.3, 0.5})}
+}
+
+// act may begin a purchase or something else that concerns a wallet, and reports whether it did.
+func (n *cardNetwork) act() bool {
+	wallets := n.clerks.accounts
+	if !n.w.o.Cards || !n.rng.chance(n.share) {
+		return false
+	}
+	if len(wallets) < 3 || n.rng.chance(0.02) {
+		n.openWallets()
+		return true
+	}
+	wallet := pick(n.rng, wallets)
+	if n.rng.chance(n.w.plan.hot) {
+		wallet = pick(n.rng, wallets[:2])
+	}
+	switch draw := n.rng.IntN(100); {
+	case draw < 50:
+		n.purchase(wallet)
+	case draw < 65:
+		n.topUp(wallet)
+	case draw < 80:
+		n.abandonPayment(wallet)
+	case draw < 86:
+		n.forcePost(wallet)
+	default:
+		n.administer(wallet)
+	}
+	return true
+}
+
+// deliver hands one to three copies of each message to random clients. The messages are sent in
+// order, and delayed by less or by much more than the time between them.
+func (n *cardNetwork) deliver(messages ...cardMessage) {
+	gapUs := pick(n.rng, []int64{2, 50, 300}) * millisecond
+	delayUs := pick(n.rng, []int64{1, 3, 10}) * gapUs
+	for i, book := range messages {
+		for range pick(n.rng, []int{1, 1, 2, 3}) {
+			n.w.after(int64(i)*gapUs+n.rng.between(0, delayUs), func() {
+				if c := pick(n.rng, n.w.clients); c.up && !n.w.calm {
+					book(c)
+				}
+			})
+		}
+	}
+}
+
+// request returns the message that submits an operation. While one of its shards lacks the format
+// level, package client would not send it, but a faulty client may.
+func (n *cardNetwork) request(op ledger.Operation) cardMessage {
+	return func(c *clientProc) {
+		k := n.content(op...)
+		if slices.ContainsFunc(k.parts, func(id shard.ID) bool { return n.w.check.truth(id).ref.level < op.Level() }) {
+			n.smuggle(k)
+			return
+		}
+		n.submit(c, k)
+	}
+}
+
+func (n *cardNetwork) amount(most int64) ledger.Amount {
+	return ledger.Units(uint64(n.rng.between(1, most)))
+}
+
+// payment draws a payment from a wallet to another customer, or to a company account.
+func (n *cardNetwork) payment(wallet ledger.Named) ledger.Transfer {
+	t := ledger.Transfer{ID: n.newID(), Debit: wallet.Number, Credit: shard.World, Currency: wallet.Currency, Amount: n.amount(25)}
+	for range 3 {
+		if other := pick(n.rng, n.clerks.accounts); other.Currency == wallet.Currency && other.Number != wallet.Number {
+			t.Credit = other.Number
+		}
+	}
+	return t
+}
+
+// credit draws a payment to a wallet.
+func (n *cardNetwork) credit(wallet ledger.Named) ledger.Transfer {
+	t := n.payment(wallet)
+	t.Debit, t.Credit = t.Credit, t.Debit
+	return t
+}
+
+// purchase sends an authorization and what follows it.
+func (n *cardNetwork) purchase(wallet ledger.Named) {
+	hold := n.payment(wallet)
+	hold.Kind = ledger.KindHold
+	hold.UserData = uint64(n.w.wallUs()/second + pick(n.rng, []int64{1, 3, 10, 86400}))
+	messages := []cardMessage{n.authorization(hold)}
+	for n.rng.chance(0.55) {
+		messages = append(messages, n.adjustment(hold))
+	}
+	if n.rng.chance(0.4) {
+		messages = append(messages, n.capture(wallet, hold))
+	}
+	for range pick(n.rng, []int{0, 1, 1, 1, 2}) {
+		clearing := n.clearing(wallet, hold)
+		messages = append(messages, n.request(clearing))
+		if n.rng.chance(0.2) {
+			messages = append(messages, n.refund(clearing))
+		}
+	}
+	if n.rng.chance(0.25) {
+		messages = append(messages, n.reversal(hold))
+	}
+	n.deliver(messages...)
+}
+
+// authorization draws an ordinary one, an advice, or one that allows a partial approval.
+func (n *cardNetwork) authorization(hold ledger.Transfer) cardMessage {
+	hold.UpTo = n.rng.chance(0.35)
+	hold.Terms.Force = !hold.UpTo && n.rng.chance(0.5)
+	if hold.UpTo {
+		hold.Amount = n.amount(80)
+	}
+	op := n.withText(ledger.Operation{hold.Record()})
+	if !hold.UpTo {
+		return n.request(op)
+	}
+	// Its row differs from the request, so it is not a content.
+	return func(c *clientProc) {
+		n.begun(c, c.driver.Transfer(op, session.Drawn), &submission{kind: askHold, id: hold.ID, answered: func(r *session.Result) {
+			n.w.check.cards.toldAmount(op, r)
+		}})
+	}
+}
+
+func (n *cardNetwork) withText(op ledger.Operation) ledger.Operation {
+	if n.rng.chance(0.7) {
+		return op
+	}
+	n.clerks.texts = append(n.clerks.texts, op.ID())
+	return op.WithText("card ending in 4242")
+}
+
+// onHold returns a message whose record names the row of a hold. A copy that arrives before the
+// hold is not sent.
+func (n *cardNetwork) onHold(hold, t ledger.Transfer) cardMessage {
+	return func(c *clientProc) {
+		if row, placed := n.w.check.cards.placedAt[hold.ID]; placed {
+			t.UserData = row + 1
+			n.request(ledger.Operation{t.Record()})(c)
+		}
+	}
+}
+
+// adjustment draws an incremental authorization or a partial reversal.
+func (n *cardNetwork) adjustment(hold ledger.Transfer) cardMessage {
+	t := hold
+	t.ID = n.newID()
+	t.Amount = n.amount(12)
+	t.Kind = pick(n.rng, []ledger.Kind{ledger.KindIncrease, ledger.KindDecrease})
+	t.Terms.Force = t.Kind == ledger.KindIncrease && n.rng.chance(0.3)
+	return n.onHold(hold, t)
+}
+
+// capture draws one that is not forced, often for another payee than the hold's. Sometimes its
+// client dies after the payer's vote, so that later messages find a part of the hold reserved.
+func (n *cardNetwork) capture(wallet ledger.Named, hold ledger.Transfer) cardMessage {
+	t := n.payment(wallet)
+	t.Kind = ledger.KindCapture
+	t.Amount = n.amount(int64(hold.Amount.Lo))
+	if n.rng.chance(0.6) {
+		return n.onHold(hold, t)
+	}
+	return func(*clientProc) {
+		if row, placed := n.w.check.cards.placedAt[hold.ID]; placed {
+			t.UserData = row + 1
+			n.leavePrepared(ledger.Operation{t.Record()}, wallet.Number)
+		}
+	}
+}
+
+// clearing draws a forced capture of less or more than was authorized, with or without a fee. A
+// few name the hold of another wallet.
+func (n *cardNetwork) clearing(wallet ledger.Named, hold ledger.Transfer) ledger.Operation {
+	if n.rng.chance(0.1) {
+		wallet = pick(n.rng, n.clerks.accounts)
+	}
+	t := n.payment(wallet)
+	if n.rng.chance(0.3) {
+		t.Amount = hold.Amount
+	}
+	t.Terms.Force = true
+	op := ledger.Operation{t.Record()}
+	if n.rng.chance(0.3) {
+		t.Credit = shard.Fees
+		t.Amount = n.amount(2)
+		op = append(op, t.Record())
+	}
+	link := ledger.HoldLink{Hold: hold.ID, ReleaseRest: n.rng.chance(0.5)}
+	return n.withText(n.withTerms(ledger.Link(op...)).WithHoldLink(link))
+}
+
+// refund draws a refund of a clearing, which may be forced and may exceed it.
+func (n *cardNetwork) refund(clearing ledger.Operation) cardMessage {
+	amounts := make([]ledger.Amount, len(clearing.Parts()))
+	amounts[0] = n.amount(int64(clearing[0].Amount().Lo) + 2)
+	op, reason := ledger.NewRefund(n.newID(), clearing, amounts)
+	if reason != ledger.ReasonNone {
+		panic("a clearing cannot be refunded: " + reason.String())
+	}
+	op.SetTerms(ledger.Terms{Force: n.rng.chance(0.7)})
+	return n.request(op)
+}
+
+// reversal cancels a hold's id on its payer's shard and then releases the hold, as package client does.
+func (n *cardNetwork) reversal(hold ledger.Transfer) cardMessage {
+	return func(c *clientProc) {
+		op := c.call(session.Call{Shard: c.home(hold.Debit), Build: func(h wire.Header) wire.Message {
+			return &wire.CancelRequest{Header: h, IDs: []ledger.TransferID{hold.ID}}
+		}})
+		n.begun(c, op, &submission{kind: askHold, id: hold.ID, answered: func(*session.Result) {
+			n.soon(c, millisecond, func() { n.endHold(c, heldMoney{Transfer: hold}, ledger.KindRelease) })
+		}})
+	}
+}
+
+// forcePost sends a debit without an authorization, or a merchant's credit.
+func (n *cardNetwork) forcePost(wallet ledger.Named) {
+	t := pick(n.rng, []func(ledger.Named) ledger.Transfer{n.payment, n.credit})(wallet)
+	t.Terms.Force = true
+	n.deliver(n.request(n.withTerms(ledger.Operation{t.Record()})))
+}
+
+// topUp sends credits that compete for the room under a wallet's maximum balance.
+func (n *cardNetwork) topUp(wallet ledger.Named) {
+	var messages []cardMessage
+	for range n.rng.between(2, 4) {
+		t := n.credit(wallet)
+		if n.rng.chance(0.4) {
+			t.Debit = shard.World
+		}
+		messages = append(messages, n.request(ledger.Operation{t.Record()}))
+	}
+	n.deliver(messages...)
+}
+
+// abandonPayment leaves a credit or a clearing prepared on a wallet, and then tests the wallet's limits.
+func (n *cardNetwork) abandonPayment(wallet ledger.Named) {
+	op := ledger.Operation{n.credit(wallet).Record()}
+	holds := n.w.check.truth(n.w.home(wallet.Number)).state.HoldsOf(wallet.Number, math.MaxUint64, 1)
+	if len(holds) > 0 && n.rng.chance(0.5) {
+		op = n.clearing(wallet, ledger.Transfer{ID: holds[0].ID, Amount: holds[0].Amount})
+	}
+	n.leavePrepared(op, wallet.Number)
+	n.deliver(n.exceedLimit(wallet, forces(op)), n.readWallet(wallet.Number))
+}
+
+// exceedLimit returns a message that asks for one unit more than a wallet seems to allow when it
+// arrives. Its outcome depends on what is prepared there.
+func (n *cardNetwork) exceedLimit(wallet ledger.Named, debit bool) cardMessage {
+	return func(c *clientProc) {
+		a := n.w.check.truth(n.w.home(wallet.Number)).ref.accounts[keyOf(wallet.Number, 0)]
+		if a == nil {
+			return // it was opened after a loss of data
+		}
+		t := ledger.Transfer{ID: n.newID(), Debit: shard.World, Credit: wallet.Number, Currency: wallet.Currency}
+		limit := a.room()
+		if debit || !a.limit.Set {
+			t.Debit, t.Credit = t.Credit, t.Debit
+			limit = a.available()
+		}
+		t.Amount = ledger.Units(uint64(max(0, limit.Int64()) + 1))
+		n.submit(c, n.content(t.Record()))
+	}
+}
+
+// leavePrepared plays a client that dies after asking the wallet's shard for its vote. Each other
+// shard is asked too, or aborts the operation, or hears nothing.
+func (n *cardNetwork) leavePrepared(op ledger.Operation, wallet shard.Account) {
+	k := n.content(op...)
+	if len(k.parts) < 2 {
+		return
+	}
+	for _, id := range k.parts {
+		if id == n.w.home(wallet) || n.rng.chance(0.6) {
+			n.half(k, id)
+		} else if n.rng.chance(0.7) {
+			n.tombstoneOf(id, k, 0)
+		}
+	}
+}
+
+// openWallets opens a few wallets, half of them with a cap. Some exist already, with another cap.
+func (n *cardNetwork) openWallets() {
+	for range 4 {
+		o := ledger.Opening{Name: fmt.Sprintf("holder-%d:card", n.rng.IntN(8)), Currency: clerkCurrencies[0], CreditLine: ledger.Units(40)}
+		if n.rng.chance(0.5) {
+			o.Cap = ledger.Cap{Set: true, Max: n.amount(60)}
+		}
+		first := shard.InSeries(shard.SeriesOf(shard.OwnerOf(o.Name)), 1)
+		n.deliver(func(c *clientProc) { n.change(c, c.home(first), o.Change()) })
+	}
+}
+
+// administer changes a wallet's cap or state. Some of support's freezes try to unfreeze or close it.
+func (n *cardNetwork) administer(wallet ledger.Named) {
+	now, _ := n.w.check.truth(n.w.home(wallet.Number)).state.Account(wallet.Number)
+	balance := ledger.Remaining(now.CreditsPosted, now.DebitsPosted)
+	settings := ledger.Settings{Account: wallet.Number, Version: now.Version, CreditLine: now.CreditLine, SetsCap: true}
+	if n.rng.chance(0.9) {
+		settings.Cap = ledger.Cap{Set: true, Max: ledger.Remaining(balance.WideAdd(n.amount(70)), ledger.Units(10))}
+	}
+	change := settings.Change()
+	switch draw := n.rng.IntN(100); {
+	case draw < 30:
+		states := []ledger.AccountState{ledger.AccountNoDebits, ledger.AccountNoDebits, ledger.AccountNoCredits, ledger.AccountFrozen, ledger.AccountOpen, ledger.AccountClosed}
+		change = ledger.Freeze{Account: wallet.Number, Version: now.Version, State: pick(n.rng, states)}.Change()
+	case draw < 35 && len(n.clerks.accounts) > 4:
+		settings.State = ledger.AccountClosed
+		change = settings.Change()
+	}
+	n.deliver(func(c *clientProc) { n.change(c, c.home(wallet.Number), change) })
+}
+
+// readWallet returns a strong read of a wallet.
+func (n *cardNetwork) readWallet(wallet shard.Account) cardMessage {
+	return func(c *clientProc) {
+		op := c.call(session.Call{Shard: c.home(wallet), Build: func(h wire.Header) wire.Message {
+			return &wire.BalanceRequest{Header: h, Strong: true, Accounts: []shard.Account{wallet}}
+		}})
+		n.begun(c, op, &submission{kind: askWallet, account: []shard.Account{wallet}, answered: func(r *session.Result) {
+			if r.Reply != nil && len(r.Reply.Balances) == 1 {
+				n.w.check.cards.readIsRight(r.Reply)
+			}
+		}})
+	}
+}

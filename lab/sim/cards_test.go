@@ -1,0 +1,19 @@
+package sim
+
+import "testing"
+
+func TestSeedsWithCardsAdjustClearAndMeetCaps(t *testing.T) {
+	totals := Counts{}
+	for seed := range uint64(3) {
+		r := Run(Options{Seed: seed, DurationMs: shortMs, Splits: seed == 2, Cards: true}, nil)
+		totals.Add(r.Counts)
+		if v := r.Violation; v != nil {
+			t.Errorf("seed %d: %s at %d ms: %s\nrepeat: %s --trace", seed, v.Check, v.AtMs, v.Text, r.Repeat)
+		}
+	}
+	for _, what := range []string{"adjustments", "partial approvals", "holds lowered by a clearing", "refused for a cap"} {
+		if totals["cards"][what] == 0 {
+			t.Errorf("the count %q is zero: %v", what, totals["cards"])
+		}
+	}
+}

@@ -1,0 +1,270 @@
+package sim
+
+import (
+	"math/big"
+	"slices"
+	"sort"
+
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
+)
+
+// cardChecker follows the wallets, with Options.Cards. A wallet is any account with a name.
+type cardChecker struct {
+	w         *world
+	shortages shortages
+	placedAt  map[ledger.TransferID]uint64 // the row of each hold
+	wallets   map[shard.Account]*walletFacts
+	numbers   []shard.Account // of the wallets, oldest first
+}
+
+// walletFacts is what the checker knows of a wallet, on whichever shard it is.
+type walletFacts struct {
+	// limit and highest come from the rows alone. highest is the balance with the prepared credits.
+	limit   ledger.Cap
+	highest big.Int
+	// points has the reference model's wallet after each entry that changed it.
+	points []walletPoint
+}
+
+type walletPoint struct {
+	index uint64
+	walletState
+}
+
+type walletState struct {
+	sums     ledger.Sums
+	limit    ledger.Cap
+	prepared int
+}
+
+func newCardChecker(w *world) *cardChecker {
+	return &cardChecker{
+		w: w, shortages: shortages{w: w, real: map[refShortage]bool{}},
+		placedAt: map[ledger.TransferID]uint64{}, wallets: map[shard.Account]*walletFacts{},
+	}
+}
+
+// at returns the wallet after the entry with an index.
+func (f *walletFacts) at(index uint64) walletState {
+	i := sort.Search(len(f.points), func(i int) bool { return f.points[i].index > index })
+	if i == 0 {
+		return walletState{}
+	}
+	return f.points[i-1].walletState
+}
+
+// follow takes the rows that an entry has added.
+func (k *cardChecker) follow(t *shardTruth, rows []ledger.Row) {
+	k.shortages.entryEnds(t)
+	if len(rows) == 0 {
+		return
+	}
+	for i := range rows {
+		if r := &rows[i]; !r.Later && ledger.TransferOf(&r.Record).Currency != 0 {
+			k.row(t, r)
+		}
+	}
+	k.sameWallets(t, t.state, t.id.String())
+	if got := t.state.RowCount(); got != t.ref.rows {
+		k.w.fail(CheckModel, "%s has %d rows, the model has %d", t.id, got, t.ref.rows)
+	}
+	for _, number := range k.numbers {
+		a, f := t.ref.accounts[keyOf(number, 0)], k.wallets[number]
+		if a != nil && a.wallet() != f.at(rows[0].Index) {
+			f.points = append(f.points, walletPoint{rows[0].Index, a.wallet()})
+		}
+	}
+}
+
+func (a *refAccount) wallet() walletState {
+	return walletState{limit: a.limit, prepared: a.pending, sums: ledger.Sums{
+		CreditsPosted: amountOf(a.in), DebitsPosted: amountOf(a.out),
+		CreditsPending: amountOf(a.incoming), DebitsPending: amountOf(a.reserved), Held: amountOf(a.held),
+	}}
+}
+
+func (k *cardChecker) row(t *shardTruth, r *ledger.Row) {
+	switch r.Kind {
+	case ledger.RowOpen:
+		k.numbers = append(k.numbers, r.Record.Credit())
+		k.wallets[r.Record.Credit()] = &walletFacts{limit: capIn(r.Record[:])}
+	case ledger.RowSet:
+		k.wallets[r.Record.Credit()].limit = capIn(r.Record[:])
+	case ledger.RowHold:
+		k.placedAt[r.Record.ID()] = r.Position
+		if r.Available.Cmp(r.Record.Amount()) > 0 {
+			k.w.count("cards", "partial approvals", 1)
+		}
+	case ledger.RowAdjust:
+		k.w.count("cards", "adjustments", 1)
+	case ledger.RowHoldLowered:
+		k.w.count("cards", "holds lowered by a clearing", 1)
+	case ledger.RowIntra, ledger.RowPrepare, ledger.RowCommit, ledger.RowAbort:
+		op := t.state.OperationOf(r)
+		if r.State == ledger.Aborted && r.Kind != ledger.RowAbort {
+			o, _ := t.state.Lookup(op.ID()) // the first row alone may lack the account
+			k.refused(&o, op)
+		} else {
+			k.staysUnderCaps(t, r, op)
+		}
+	default:
+	}
+}
+
+// refused: nothing that is forced is refused for funds, a freeze or a cap, and no clearing for its hold.
+func (k *cardChecker) refused(r *ledger.Outcome, op ledger.Operation) {
+	k.shortages.refused(r, op)
+	skipped := []ledger.Reason{ledger.ReasonInsufficientFunds, ledger.ReasonNoDebits, ledger.ReasonNoCredits, ledger.ReasonMaxBalance}
+	if _, clearing := op.HoldLink(); clearing {
+		skipped = append(skipped, ledger.ReasonNoHold, ledger.ReasonHoldExceeded)
+	}
+	if forces(op) && slices.Contains(skipped, r.Reason) {
+		k.w.fail(CheckCards, "%s was refused as %s", operationText(op), r.Reason)
+	}
+	if r.Reason == ledger.ReasonMaxBalance {
+		k.w.count("cards", "refused for a cap", 1)
+		if !obeysCaps(op) || !r.Available.IsZero() {
+			k.w.fail(CheckCaps, "%s was refused for a cap, with the figure %s", operationText(op), r.Available)
+		}
+	}
+}
+
+// staysUnderCaps: a credit is accepted only if the balance stays within the cap, however the
+// prepared operations end.
+func (k *cardChecker) staysUnderCaps(t *shardTruth, r *ledger.Row, op ledger.Operation) {
+	for _, n := range netsOf(op) {
+		f := k.wallets[n.account]
+		switch {
+		case f == nil || k.w.home(n.account) != t.id:
+		case n.credit && r.Kind == ledger.RowAbort, !n.credit && r.State == ledger.Committed:
+			f.highest.Sub(&f.highest, n.amount.Big())
+		case n.credit && r.Kind != ledger.RowCommit:
+			f.highest.Add(&f.highest, n.amount.Big())
+			if obeysCaps(op) && f.limit.Set && f.highest.Cmp(f.limit.Max.Big()) > 0 {
+				k.w.fail(CheckCaps, "%s may take account %d to %s, above its cap of %s", operationText(op), n.account, &f.highest, f.limit)
+			}
+		}
+	}
+}
+
+// sameWallets: a state at the end of its shard's log has the model's wallets, caps and holds, also
+// if it came from a checkpoint or a backup.
+func (k *cardChecker) sameWallets(t *shardTruth, state *ledger.State, whose string) {
+	if !k.w.o.Cards {
+		return
+	}
+	for _, number := range k.numbers {
+		a := t.ref.accounts[keyOf(number, 0)]
+		if a == nil {
+			continue
+		}
+		if got, _ := state.Account(number); got.Sums != a.wallet().sums || got.State != a.state || got.CreditLine != amountOf(a.line) {
+			k.w.fail(CheckCards, "%s has account %d as %+v, the model says %+v", whose, number, got, a)
+		}
+		if got := state.CapOf(number); got != a.limit {
+			k.w.fail(CheckCaps, "%s has the cap %q for account %d, the model says %q", whose, got, number, a.limit)
+		}
+	}
+	for id, want := range t.ref.holds { // order does not show, but in the text of a failure
+		got, _ := state.Hold(id)
+		if got.Amount != amountOf(want.amount) || got.Rest != amountOf(want.rest) || got.Reserved != amountOf(want.reserved) || got.End != want.end {
+			k.w.fail(CheckHolds, "%s has hold %s as %+v, the model says %s of %s, %s reserved, until %d", whose, id, got, want.rest, want.amount, want.reserved, want.end)
+		}
+	}
+}
+
+// toldAmount: every copy of an adjustment or of a hold of up to an amount gets the first one's
+// outcome, with the amount that was applied.
+func (k *cardChecker) toldAmount(request ledger.Operation, r *session.Result) {
+	o := k.w.check.truth(k.w.home(request[0].Debit())).ref.ids[request.ID()]
+	accepted := o != nil && o.state == ledger.Committed && o.op.Same(request)
+	if r.Decision == txn.DecidedAborted && accepted || r.Decision == txn.DecidedCommitted && (!accepted || r.Available != o.applied) {
+		k.w.fail(CheckCards, "%s was answered as %s with the amount %s, the model has %+v", operationText(request), r.Decision, r.Available, o)
+	}
+}
+
+// readIsRight checks a strong read of a wallet. It may count in what was prepared at its read point,
+// which never raises the held amount.
+func (k *cardChecker) readIsRight(reply *wire.Reply) {
+	got := &reply.Balances[0]
+	if k.w.loss.struck {
+		return
+	}
+	want := k.wallets[got.Account].at(reply.Applied)
+	if want.prepared == 0 && got.Sums != want.sums || less(want.sums.Held, got.Held) || reply.Cap(0) != want.limit {
+		k.w.fail(CheckReads, "a read at index %d shows %+v with the cap %q, the model says %+v", reply.Applied, got, reply.Cap(0), want)
+	}
+}
+
+// statementsAreRight checks the statements of a server that is at the end of its shard's log.
+func (k *cardChecker) statementsAreRight(t *shardTruth, s *server) {
+	for _, number := range k.numbers {
+		if k.w.home(number) != t.id {
+			continue
+		}
+		lines, _, err := s.machine.State().Statement(number, 0, nil, 1<<20)
+		if err != nil {
+			k.w.fail(CheckCards, "%s, statement of account %d: %v", s.name(), number, err)
+			return
+		}
+		for i := range lines {
+			l := &lines[i]
+			lastOfEntry := i == 0 || lines[i-1].Row.Index != l.Row.Index
+			if want := k.wallets[number].at(l.Row.Index).sums; lastOfEntry && l.After.Sums != want {
+				k.w.fail(CheckCards, "%s, statement of account %d at row %d: %+v, the model says %+v", s.name(), number, l.Row.Position, l.After.Sums, want)
+			}
+		}
+		k.bookedOnce(t, number, lines)
+	}
+}
+
+// bookedOnce compares a wallet's statement with the requests alone: each payment for which all
+// shards have voted is booked once and in full, whatever became of its hold, and nothing else is.
+func (k *cardChecker) bookedOnce(t *shardTruth, wallet shard.Account, lines []ledger.StatementLine) {
+	booked := map[ledger.TransferID][]net{}
+	for i := range lines {
+		if l := &lines[i]; l.Row.Kind == ledger.RowIntra || l.Row.Kind == ledger.RowCommit {
+			id := l.Row.Record.ID()
+			booked[id] = append(booked[id], net{wallet, !l.Debit && !l.Amount.IsZero(), l.Amount})
+		}
+	}
+	for _, c := range k.w.load.order {
+		i := slices.IndexFunc(c.nets, func(n net) bool { return n.account == wallet })
+		if i < 0 || k.w.check.refunds.acceptedAt[c] == 0 || t.stateOf(c) == ledger.Prepared {
+			continue
+		}
+		if !slices.Equal(booked[c.ID], c.nets[i:i+1]) {
+			k.w.fail(CheckCards, "%s is booked on account %d as %+v", operationText(c.op), wallet, booked[c.ID])
+		}
+		delete(booked, c.ID)
+	}
+	if len(booked) > 0 {
+		k.w.fail(CheckCards, "account %d has bookings that were not accepted: %+v", wallet, booked)
+	}
+}
+
+// watchRestore is called before a restore finishes the prepared operations. The function that it
+// returns checks afterwards that the clearings among them have lowered their holds.
+func (k *cardChecker) watchRestore(p *ledger.Replay, endings []ledger.Ending) func() {
+	most := map[ledger.TransferID]*big.Int{}
+	for _, e := range endings {
+		op := p.Prepared(e.ID)
+		link, _ := op.HoldLink()
+		if h, active := p.State().Hold(link.Hold); active && e.Commit && h.Payer == op[0].Debit() {
+			taken := smallerOf(op[0].Amount().Big(), h.Rest.MustSub(h.Reserved).Big())
+			most[h.ID] = taken.Sub(h.Rest.Big(), taken)
+			k.w.count("cards", "holds lowered by a restore", 1)
+		}
+	}
+	return func() {
+		for id, rest := range most { // order does not show, but in the text of a failure
+			if h, _ := p.State().Hold(id); h.Rest.Big().Cmp(rest) > 0 {
+				k.w.fail(CheckBackup, "a restore books a clearing, but leaves %s of its hold %s instead of at most %s", h.Rest, id, rest)
+			}
+		}
+	}
+}

@@ -1,0 +1,221 @@
+package sim
+
+import (
+	"encoding/binary"
+	"math/big"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// The rules for forced operations, adjustments, partial approvals and caps, written down once more
+// for the reference model.
+
+func forces(op ledger.Operation) bool { return op[0][62]&32 != 0 }
+
+func adjusts(op ledger.Operation) bool {
+	kind := ledger.TransferOf(&op[0]).Kind
+	return kind == ledger.KindIncrease || kind == ledger.KindDecrease
+}
+
+// obeysCaps reports whether maximum balances apply to an operation.
+func obeysCaps(op ledger.Operation) bool {
+	_, refund := op.RefundOf()
+	return !refund && !forces(op)
+}
+
+func smallerOf(a, b *big.Int) *big.Int {
+	if b.Cmp(a) < 0 {
+		a = b
+	}
+	return new(big.Int).Set(a)
+}
+
+// available returns what an account can spend. It is negative below the floor.
+func (a *refAccount) available() *big.Int {
+	left := new(big.Int).Sub(a.in, a.out)
+	return left.Sub(left, a.reserved).Sub(left, a.held).Add(left, a.line)
+}
+
+// room returns how much an account with a cap can still receive.
+func (a *refAccount) room() *big.Int {
+	left := a.limit.Max.Big()
+	return left.Add(left, a.out).Sub(left, a.in).Sub(left, a.incoming)
+}
+
+func (h *refHold) unreserved() *big.Int { return new(big.Int).Sub(h.rest, h.reserved) }
+
+// refShortage says that an operation has found too little money in an account, or too little room.
+type refShortage struct {
+	id      ledger.TransferID
+	account shard.Account
+	reason  ledger.Reason
+	need    ledger.Amount
+}
+
+// lacks reports a shortage at the instant at which the model finds it.
+func (s *refShard) lacks(short refShortage) {
+	if s.onShortage != nil {
+		s.onShortage(short)
+	}
+}
+
+// overCap returns the first share for which its account has no room, or nil.
+func (s *refShard) overCap(op ledger.Operation, shares []*refShare) *refShare {
+	for _, h := range shares {
+		credit := new(big.Int).Sub(h.net, h.captured)
+		if obeysCaps(op) && h.account.limit.Set && credit.Sign() > 0 && credit.Cmp(h.account.room()) > 0 {
+			s.lacks(refShortage{op.ID(), h.number, ledger.ReasonMaxBalance, amountOf(credit)})
+			return h
+		}
+	}
+	return nil
+}
+
+// divertsFrozenMoney reports whether a capture pays a frozen account's hold to another payee.
+func (s *refShard) divertsFrozenMoney(op ledger.Operation, shares []*refShare) bool {
+	for _, h := range shares {
+		if h.hold == nil || h.account.state&ledger.AccountNoDebits == 0 || s.level < ledger.LevelCorrections {
+			continue
+		}
+		for _, side := range s.sides(op) {
+			if side.Kind == ledger.KindCapture && side.Credit != h.hold.payee {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// clear applies a committed operation to its hold, if it is a forced capture of a payer of this shard.
+func (s *refShard) clear(op ledger.Operation) {
+	link, linked := op.HoldLink()
+	payer := s.accounts[keyOf(op[0].Debit(), 0)]
+	if !linked || payer == nil {
+		return
+	}
+	if link.ReleaseRest {
+		s.cancel(link.Hold, ledger.ReasonCancelled)
+	}
+	h := s.holds[link.Hold]
+	if h == nil || h.payer != payer {
+		return
+	}
+	taken, end := smallerOf(op[0].Amount().Big(), h.unreserved()), h.end
+	if link.ReleaseRest && h.reserved.Sign() > 0 {
+		h.end = min(end, max(1, s.timeNs/1e9))
+	}
+	if taken.Sign() > 0 || h.end != end {
+		s.rows++
+	}
+	h.rest.Sub(h.rest, taken)
+	payer.held.Sub(payer.held, taken)
+	if h.rest.Sign() == 0 || link.ReleaseRest && h.reserved.Sign() == 0 {
+		s.giveBack(h)
+	}
+}
+
+// giveBack ends a hold.
+func (s *refShard) giveBack(h *refHold) {
+	h.payer.held.Sub(h.payer.held, h.rest)
+	delete(s.holds, h.id)
+	s.ids[h.id].ended = true
+	s.rows++
+}
+
+// adjust is the reference for an adjustment whose id is unused.
+func (s *refShard) adjust(op ledger.Operation, settled shard.Account) verdict {
+	t := ledger.TransferOf(&op[0])
+	if home, _ := s.smap.Shard(t.Debit); home != s.id {
+		return verdict{code: ledger.ResultNoEffect}
+	}
+	var h *refHold
+	for _, other := range s.holds { // order does not show: rows are unique
+		if other.row+1 == t.UserData && other.number == t.Debit && other.payee == t.Credit && other.payer.currency == t.Currency {
+			h = other
+		}
+	}
+	o := &refOutcome{state: ledger.Aborted, hasRecord: true, op: op, digest: op.Digest(), epoch: s.epoch}
+	by := t.Amount.Big()
+	switch {
+	case h == nil || s.timeNs/1e9 >= h.end || h.rest.Sign() == 0:
+		o.reason = ledger.ReasonNoHold
+	case t.Kind == ledger.KindDecrease:
+		if h.reserved.Sign() > 0 && by.Cmp(h.unreserved()) > 0 {
+			return verdict{code: ledger.ResultDefer, reason: ledger.ReasonHoldExceeded}
+		}
+		by.Neg(smallerOf(by, h.rest))
+	case forces(op):
+	case h.payer.state&ledger.AccountNoDebits != 0:
+		o.reason = ledger.ReasonNoDebits
+	case by.Cmp(h.payer.available()) > 0:
+		o.reason = ledger.ReasonInsufficientFunds
+		s.lacks(refShortage{t.ID, t.Debit, o.reason, t.Amount})
+		if h.payer.pending > 0 && settled != t.Debit {
+			return verdict{code: ledger.ResultDefer, reason: o.reason}
+		}
+	}
+	s.note(t.ID, o)
+	if o.reason != ledger.ReasonNone {
+		return o.known(true)
+	}
+	o.state = ledger.Committed
+	o.applied = amountOf(new(big.Int).Abs(by))
+	for _, sum := range []*big.Int{h.amount, h.rest, h.payer.held} {
+		sum.Add(sum, by)
+	}
+	s.rows++ // the hold as it is now
+	if h.rest.Sign() == 0 {
+		s.giveBack(h)
+	}
+	return o.known(true)
+}
+
+// submitUpTo is the reference for a hold of up to an amount, whose id is unused. It is an ordinary
+// hold of what is available, or of one unit if that is nothing.
+func (s *refShard) submitUpTo(request ledger.Operation, settled shard.Account) verdict {
+	t := ledger.TransferOf(&request[0])
+	t.UpTo = false
+	if a := s.accounts[keyOf(t.Debit, 0)]; a != nil && a.available().Cmp(t.Amount.Big()) < 0 {
+		t.Amount = ledger.Units(uint64(max(1, a.available().Int64())))
+		allowed := a.state != ledger.AccountClosed && a.state&ledger.AccountNoDebits == 0 && s.timeNs/1e9 < int64(t.UserData)
+		if allowed && a.available().Sign() > 0 && a.pending > 0 && settled == 0 {
+			return verdict{code: ledger.ResultDefer, reason: ledger.ReasonInsufficientFunds}
+		}
+	}
+	v := s.submit(ledger.Link(append(ledger.Operation{t.Record()}, request[1:]...)...), false, settled)
+	if o := s.ids[t.ID]; o != nil {
+		o.op, o.digest = request, request.Digest()
+		o.applied = t.Amount
+	}
+	return v
+}
+
+// capIn reads a cap: an amount whose top bit says that there is one.
+func capIn(b []byte) ledger.Cap {
+	low, high := binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:])
+	return ledger.Cap{Max: ledger.Amount{Lo: low, Hi: high &^ (1 << 63)}, Set: high>>63 == 1}
+}
+
+// unwrapCap returns the change in a ChangeCap and its cap, or any other change and nil.
+func unwrapCap(c ledger.Change) (ledger.Change, *ledger.Cap) {
+	if c.Kind() != ledger.ChangeCap {
+		return c, nil
+	}
+	return c[17:], new(capIn(c[1:]))
+}
+
+// freeze is the reference for ChangeFreeze.
+func (s *refShard) freeze(c ledger.Change) verdict {
+	le := binary.LittleEndian
+	v := ledger.Settings{Account: shard.Account(le.Uint64(c[1:])), Version: le.Uint32(c[9:]), State: ledger.AccountState(c[13])}
+	old := ledger.AccountOpen
+	if a := s.accounts[keyOf(v.Account, 0)]; a != nil {
+		old, v.CreditLine = a.state, amountOf(a.line)
+	}
+	keepsBlocks := old == ledger.AccountOpen || old == v.State || old != ledger.AccountClosed && v.State == ledger.AccountFrozen
+	if !keepsBlocks || v.State == ledger.AccountOpen || v.State == ledger.AccountClosed {
+		return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonSettings}
+	}
+	return s.change(v.Change())
+}
