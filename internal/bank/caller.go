@@ -60,6 +60,9 @@ func (c Caller) maySet(t Terms) error {
 	if t.Overdraw {
 		what = "overdraw"
 	}
+	if t.Forced {
+		what = "force"
+	}
 	switch {
 	case t == Terms{}:
 	case c.Owner != "":

@@ -19,6 +19,8 @@ type CaptureOrder struct {
 	Note        client.Note
 	// EffectiveDate is as in Terms.
 	EffectiveDate string
+	// Force is as in client.Capture. It requires Hold.From and To.
+	Force bool
 }
 
 // Capture pays from a hold. If the payment is committed and there is an error, only the release of
@@ -32,8 +34,11 @@ func (b *Bank) Capture(ctx context.Context, who Caller, o CaptureOrder) (Payment
 	if slices.ContainsFunc(o.Parts, func(p Part) bool { return p.Amount.All }) {
 		return Payment{}, &client.Error{Code: client.CodeUsage, Phase: "route", Message: "the amount all must be in the only part of a transfer"}
 	}
-	if err := b.checkTerms(ctx, who, Terms{EffectiveDate: o.EffectiveDate}); err != nil {
+	if err := b.checkTerms(ctx, who, Terms{EffectiveDate: o.EffectiveDate, Forced: o.Force}); err != nil {
 		return Payment{}, err
+	}
+	if o.Force {
+		return b.forceCapture(ctx, who, &o)
 	}
 	which := client.HoldQuery{Capture: o.ID.Key, Amount: o.Amount.Units}
 	if o.To != "" {
@@ -55,6 +60,30 @@ func (b *Bank) Capture(ctx context.Context, who Caller, o CaptureOrder) (Payment
 		return b.unsent(ctx, o.ID, err)
 	}
 	q.Hold = key
+	return b.sendCapture(ctx, who, &o, q)
+}
+
+// forceCapture books a capture without looking its hold up.
+func (b *Bank) forceCapture(ctx context.Context, who Caller, o *CaptureOrder) (Payment, error) {
+	if o.Hold.From == "" || o.To == "" {
+		return Payment{}, &client.Error{Code: client.CodeUsage, Phase: "route", Message: "a forced capture requires from and to, because its hold may not exist"}
+	}
+	hold, err := who.HoldID(o.Hold.ID)
+	if err != nil {
+		return Payment{}, err
+	}
+	parts := slices.Concat([]Part{{From: o.Hold.From, To: o.To, Amount: o.Amount}}, o.Parts)
+	var resolved [1]client.Transfer
+	if err := b.resolve(ctx, who, []Order{{ID: o.ID, Parts: parts, Note: o.Note}}, resolved[:]); err != nil {
+		return b.unsent(ctx, o.ID, err)
+	}
+	t := &resolved[0]
+	return b.sendCapture(ctx, who, o, client.Capture{ID: t.ID, Hold: hold.Key, From: t.From, To: t.To, Amount: t.Amount, And: t.And,
+		Note: t.Note, EffectiveDate: o.EffectiveDate, Force: true, ReleaseRest: o.ReleaseRest})
+}
+
+// sendCapture carries out the capture that an order has been converted to.
+func (b *Bank) sendCapture(ctx context.Context, who Caller, o *CaptureOrder, q client.Capture) (Payment, error) {
 	r, err := b.client.CaptureHold(ctx, q)
 	if isMalformed(o.ID, &r) {
 		r, err = b.confirmRefusal(ctx, who, r)
@@ -62,14 +91,14 @@ func (b *Bank) Capture(ctx context.Context, who Caller, o CaptureOrder) (Payment
 	var parts []Part
 	if err == nil {
 		b.gateway(who).RestoreNotes(ctx, &r)
-		first := client.Part{From: q.From, To: q.To, Amount: q.Amount, Currency: client.Currency(info.Currency)}
+		first := client.Part{From: q.From, To: q.To, Amount: q.Amount, Currency: r.Transfer.Currency}
 		parts = slices.Concat(b.namedParts(ctx, []client.Part{first}), o.Parts)
 	}
-	if err == nil && o.ReleaseRest {
-		_, err = b.client.ReleaseHoldFrom(ctx, key, q.From)
+	if err == nil && o.ReleaseRest && !q.ReleaseRest {
+		_, err = b.client.ReleaseHoldFrom(ctx, q.Hold, q.From)
 	}
 	p := b.answer(ctx, o.ID, parts, &r)
-	p.Hold = key.String()
+	p.Hold = q.Hold.String()
 	return p, b.named(ctx, err)
 }
 

@@ -20,6 +20,7 @@ type SenderText struct {
 type Terms struct {
 	EffectiveDate string `json:"effective_date,omitempty" doc:"The day in whose books the transfer counts, if its sender gave one."`
 	Overdraw      bool   `json:"overdraw,omitempty" doc:"True if the transfer was sent without a check of the payer's funds."`
+	Forced        bool   `json:"forced,omitempty"`
 }
 
 func senderText(n *client.Note) SenderText { return SenderText{n.Reference, n.Date, n.Metadata} }
@@ -27,27 +28,27 @@ func senderText(n *client.Note) SenderText { return SenderText{n.Reference, n.Da
 // The client's released types have flat fields, so each needs a converter.
 
 func requestDetails(t *client.Transfer) Details {
-	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw}}
+	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw, t.Force}}
 }
 
 func foundDetails(t *client.FoundTransfer) Details {
-	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw}}
+	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw, t.Forced}}
 }
 
 func visibleDetails(t *client.VisibleTransfer) Details {
-	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw}}
+	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw, t.Forced}}
 }
 
 func refundDetails(r *client.RefundInfo) Details {
-	return Details{senderText(&r.Note), Terms{r.EffectiveDate, r.Overdraw}}
+	return Details{senderText(&r.Note), Terms{r.EffectiveDate, r.Overdraw, r.Forced}}
 }
 
 func recordDetails(r *client.TransferRecord) Details {
 	note := client.ParseNote(r.Text)
-	return Details{senderText(&note), Terms{r.EffectiveDate, r.Overdraw}}
+	return Details{senderText(&note), Terms{r.EffectiveDate, r.Overdraw, r.Forced}}
 }
 
 // EventDetails returns the details of an event's payment.
 func EventDetails(e *client.Event) Details {
-	return Details{senderText(&e.Note), Terms{e.EffectiveDate, e.Overdraw}}
+	return Details{senderText(&e.Note), Terms{e.EffectiveDate, e.Overdraw, e.Forced}}
 }

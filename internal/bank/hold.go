@@ -24,6 +24,7 @@ type Hold struct {
 	ExpiresAt time.Time `json:"expires_at"`
 	PlacedAt  time.Time `json:"placed_at,omitzero" doc:"When the hold was placed, by the bank's clock."`
 	EndedBy   string    `json:"ended_by,omitempty" doc:"How the hold ended: captured (in full), released or expired. It is absent while the hold is active."`
+	Forced    bool      `json:"forced,omitempty"`
 	SenderText
 	TextDiffers bool `json:"text_differs,omitempty" doc:"True if the request had another reference, date or metadata than the stored ones, which the response has. The request succeeded: do not send it again under a new id."`
 
@@ -41,6 +42,8 @@ type HoldOrder struct {
 	End  time.Time
 	For  time.Duration
 	Note client.Note
+	// Force is as in client.Hold.
+	Force bool
 }
 
 // HoldRef names an existing hold.
@@ -56,6 +59,9 @@ func (b *Bank) PlaceHold(ctx context.Context, who Caller, o HoldOrder) (Hold, er
 	if err := who.need(rightTransfer); err != nil {
 		return Hold{}, err
 	}
+	if err := who.maySet(Terms{Forced: o.Force}); err != nil {
+		return Hold{}, err
+	}
 	var p client.Part
 	found, err := b.findAll(ctx, who, o.Part.From, o.Part.To)
 	if err == nil {
@@ -66,7 +72,7 @@ func (b *Bank) PlaceHold(ctx context.Context, who Caller, o HoldOrder) (Hold, er
 		return Hold{Result: refused.Result}, err
 	}
 	r, err := b.client.PlaceHold(ctx, client.Hold{ID: o.ID.Key, From: p.From, To: p.To, Amount: p.Amount, Currency: p.Currency,
-		End: o.End, For: o.For, Note: o.ID.noted(o.Note)})
+		End: o.End, For: o.For, Force: o.Force, Note: o.ID.noted(o.Note)})
 	if isMalformed(o.ID, &r) {
 		r, err = b.confirmRefusal(ctx, who, r)
 	} else if r.RefusedLocally() { // a client with another configuration may have placed it
@@ -225,7 +231,7 @@ func (b *Bank) namedHolds(ctx context.Context, who Caller, infos []client.HoldIn
 		note := client.ParseNote(h.Text)
 		out[i] = Hold{ID: note.SentID(who.Owner, h.ID), Key: h.ID, Status: h.Status, EndedBy: h.EndedBy, From: names[all[2*i]], To: names[all[2*i+1]],
 			Currency: h.Currency, Amount: h.Amount, Captured: h.Captured, Reserved: h.Reserved, Rest: h.Rest,
-			ExpiresAt: time.Unix(h.End, 0).UTC(), SenderText: senderText(&note), Info: h}
+			ExpiresAt: time.Unix(h.End, 0).UTC(), Forced: h.Forced, SenderText: senderText(&note), Info: h}
 		if h.PlacedNs != 0 {
 			out[i].PlacedAt = time.Unix(0, h.PlacedNs).UTC()
 		}

@@ -55,7 +55,7 @@ func (b *Bank) resolve(ctx context.Context, who Caller, orders []Order, ts []cli
 	texts := make([]string, 0, 2*len(orders))
 	for i := range orders {
 		o := &orders[i]
-		ts[i] = client.Transfer{ID: o.ID.Key, Note: o.ID.noted(o.Note), EffectiveDate: o.EffectiveDate, Overdraw: o.Overdraw}
+		ts[i] = client.Transfer{ID: o.ID.Key, Note: o.ID.noted(o.Note), EffectiveDate: o.EffectiveDate, Overdraw: o.Overdraw, Force: o.Forced}
 		if err := b.checkTerms(ctx, who, o.Terms); err != nil {
 			return err
 		}

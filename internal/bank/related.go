@@ -30,10 +30,7 @@ func (b *Bank) addRefunds(ctx context.Context, who Caller, found []client.FoundT
 // addCaptures adds to each hold its newest captures, with their refunds. owner is that of the search.
 func (b *Bank) addCaptures(ctx context.Context, who Caller, owner string, holds *Found[Hold]) error {
 	for i := range holds.Items {
-		h := &holds.Items[i]
-		if h.Captured == "0" && h.Reserved == "0" {
-			continue
-		}
+		h := &holds.Items[i] // a forced capture may have left it unchanged
 		q := client.SearchQuery{Hold: h.Key, Account: h.Info.Payer(), Owner: owner, Limit: maxCaptures}
 		captures, err := b.searchPayments(ctx, who, q, true)
 		if err != nil {

@@ -15,6 +15,17 @@ var payingCommands = []string{"transfer", "hold", "hold capture", "hold extend",
 // runFlags say how such a command runs. All its other flags can change what is paid.
 var runFlags = []string{"help", "concurrency", "fail-on-abort", "rejected"}
 
+// noVariable is the annotation of a flag that only the command line can set.
+const noVariable = "no-variable"
+
+// variableOf returns the value that the environment gives a flag, or "".
+func variableOf(f *pflag.Flag, getenv func(string) string) string {
+	if _, none := f.Annotations[noVariable]; none {
+		return ""
+	}
+	return getenv(envName(f.Name))
+}
+
 // termsFromEnvironment returns a warning for each term of a payment that a variable is about to set.
 // A forgotten RAFTBANK_ID, for example, turns every later payment into a retry of the first.
 func termsFromEnvironment(cmd *cobra.Command, getenv func(string) string) (warnings []string) {
@@ -24,7 +35,7 @@ func termsFromEnvironment(cmd *cobra.Command, getenv func(string) string) (warni
 	}
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		name := envName(f.Name)
-		value := getenv(name)
+		value := variableOf(f, getenv)
 		if f.Changed || value == "" || value == f.DefValue || slices.Contains(runFlags, f.Name) {
 			return
 		}

@@ -9,7 +9,7 @@ import (
 
 func TestTermsFromTheEnvironmentAreAnnounced(t *testing.T) {
 	c := booksBank(t)
-	env := map[string]string{"RAFTBANK_OVERDRAW": "true", "RAFTBANK_ID": "same", "RAFTBANK_NO_COLOR": "true"}
+	env := map[string]string{"RAFTBANK_OVERDRAW": "true", "RAFTBANK_ID": "same", "RAFTBANK_FORCE": "true", "RAFTBANK_NO_COLOR": "true"}
 	const id = "warning: --id=\"same\" comes from the environment variable RAFTBANK_ID\n"
 	const overdraw = "warning: --overdraw=\"true\" comes from the environment variable RAFTBANK_OVERDRAW\n"
 	for line, want := range map[string]string{

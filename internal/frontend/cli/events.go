@@ -111,7 +111,7 @@ func (a *App) printEvents(e *export, events []bank.Event) {
 	for i := range events {
 		for _, row := range a.listFormat().Event(&events[i]) {
 			if a.Format == output.Table {
-				row["detail"] = withOverdraw(row["detail"], events[i].Transfer.Overdraw)
+				row["detail"] = withMarks(row["detail"], events[i].Transfer.Overdraw, events[i].Transfer.Forced)
 			}
 			e.timedRow(columns, row, events[i].Time)
 		}

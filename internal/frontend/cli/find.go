@@ -248,7 +248,7 @@ func (a *App) foundLines(e *export, f *report.FoundItem) {
 					status = "capture"
 				}
 			}
-			e.row([]string{at, f.EffectiveDate, p.From, p.To, amount, p.Currency, withOverdraw(status, f.Overdraw), safetext.Escape(f.Reference), f.ID})
+			e.row([]string{at, f.EffectiveDate, p.From, p.To, amount, p.Currency, withMarks(status, f.Overdraw, f.Forced), safetext.Escape(f.Reference), f.ID})
 		}
 	}
 	if len(f.Parts) > 1 {

@@ -126,7 +126,7 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 		}
 		a.paymentLines(w, &v.shown, h)
 		_, _ = fmt.Fprintf(w, "  first seen at %s\n", a.clockText(first))
-		if terms := termsText(v.EffectiveDate, v.Overdraw); terms != "" {
+		if terms := termsText(v.EffectiveDate, v.Overdraw, v.Forced); terms != "" {
 			_, _ = fmt.Fprintf(w, "  %s\n", terms)
 		}
 		if v.Hold != "" {

@@ -233,7 +233,7 @@ func (s *statement) printLine(l *bank.Entry) {
 	switch l.Result {
 	case client.LineOpening:
 		with, result, amount = "opening", "", ""
-	case client.LineHeld, client.LineHoldEnded:
+	case client.LineHeld, client.LineHoldLowered, client.LineHoldEnded:
 		result = human.Words(l.Result)
 	case client.LinePosted:
 		if result = ""; l.RefundOf != "" {
@@ -242,5 +242,5 @@ func (s *statement) printLine(l *bank.Entry) {
 	case client.LineReleased:
 		result = human.Words(l.Reason) + ", nothing moved"
 	}
-	s.row([]string{a.clockText(cmp.Or(l.HistoryLine.CommitNs, l.HistoryLine.TimeNs)), l.EffectiveDate, with, amount, money(l.Balance), withOverdraw(result, l.Overdraw), l.Reference, l.ID})
+	s.row([]string{a.clockText(cmp.Or(l.HistoryLine.CommitNs, l.HistoryLine.TimeNs)), l.EffectiveDate, with, amount, money(l.Balance), withMarks(result, l.Overdraw, l.Forced), l.Reference, l.ID})
 }

@@ -26,6 +26,7 @@ import (
 func newHoldCmd(a *App) *cobra.Command {
 	var id, forHow, until string
 	var note client.Note
+	var force bool
 	cmd := a.newCommand("hold X Y AMT", "Place, capture, release, extend and list holds",
 		"\"raftbank hold X Y AMT\" sets aside AMT in account X for a later payment to account Y. The balance of X "+
 			"does not change, but its available amount decreases, so the held money cannot be spent on anything else. "+
@@ -41,12 +42,13 @@ func newHoldCmd(a *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.placeHold(ctx, args, id, bank.HoldOrder{End: end, For: lasts, Note: note})
+			return a.placeHold(ctx, args, id, bank.HoldOrder{End: end, For: lasts, Force: force, Note: note})
 		})
 	cmd.Example = "  raftbank hold user-42:eur hotel:eur 80.00 --for 7d --id booking-12"
 	cmd.Flags().StringVar(&id, "id", "", "`ID` of the hold: 1 to 64 letters, digits and . _ - : @ (default: a generated id)")
 	expiryFlags(cmd, &forHow, &until)
 	noteFlags(cmd.Flags(), &note)
+	forceFlag(cmd.Flags(), &force)
 
 	var o captureOptions
 	capture := a.newCommand("capture ID AMT [ACCOUNT]", "Pay all or part of a hold",
@@ -55,6 +57,8 @@ func newHoldCmd(a *App) *cobra.Command {
 			"The hold ends when nothing is left.\n\n"+
 			"Further parts, such as a fee, can follow, each introduced by a +. Either the capture and all of these "+
 			"parts take effect, or none does.\n\n"+
+			"With --force, the amount is paid even if the hold is too small, has ended or does not exist, so --from and ACCOUNT "+
+			"are required. --release-rest then also cancels a hold that has not been placed yet.\n\n"+
 			"Exit codes are the same as for \"raftbank transfer\". With --release-rest, exit code 5 can also mean that "+
 			"the capture committed but the release failed. In that case, do not capture again: run \"raftbank hold "+
 			"release ID\".",
@@ -79,6 +83,7 @@ func newHoldCmd(a *App) *cobra.Command {
 	noteFlags(capture.Flags(), &o.note)
 	effectiveDateFlag(capture.Flags(), &o.effectiveDate)
 	payerFlag(capture, &o.payer)
+	forceFlag(capture.Flags(), &o.force)
 
 	var payer string
 	release := a.newCommand("release ID", "End a hold and make the remainder available again",
@@ -112,6 +117,7 @@ type captureOptions struct {
 	id            string
 	payer         string
 	release       bool
+	force         bool
 	note          client.Note
 	effectiveDate string
 }
@@ -207,9 +213,12 @@ func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) 
 	v := report.Transfer{ID: o.id, Amount: args[1]}
 	also := slices.Index(append(slices.Clone(args), "+"), "+")
 	parts := a.typedParts(args[also:], "", "a currency, so send it separately with raftbank transfer --currency")
-	q := bank.CaptureOrder{Amount: a.typedAmount(args[1]), Parts: parts, ReleaseRest: o.release, Note: o.note, EffectiveDate: o.effectiveDate}
+	q := bank.CaptureOrder{Amount: a.typedAmount(args[1]), Parts: parts, ReleaseRest: o.release, Note: o.note, EffectiveDate: o.effectiveDate, Force: o.force}
 	if also > 2 {
 		q.To = args[2]
+	}
+	if o.force && (o.payer == "" || q.To == "") {
+		return a.answer(&v, &v.Error, exit.Usagef("--force requires --from and the payee's ACCOUNT, because the hold may not exist"), nil)
 	}
 	var err error
 	if q.Hold, err = a.holdRef(args[0], o.payer); err == nil {

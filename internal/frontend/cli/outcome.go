@@ -27,6 +27,7 @@ func transferOf(r client.Result) report.Transfer {
 	}
 	t.Steps, t.TextDiffers, t.Stored = foldSteps(r.Steps), r.TextDiffers, r.StoredNote
 	t.CommittedAt, t.EffectiveDate, t.Overdraw = r.CommittedAt, r.Transfer.EffectiveDate, r.Transfer.Overdraw
+	t.Forced = r.Transfer.Force
 	if !r.Already.IsZero() {
 		t.AlreadyNs = r.Already.UnixNano()
 	}
@@ -130,8 +131,8 @@ func (a *App) outcomeText(w io.Writer, t report.Transfer) {
 		if t.Error != nil && t.Error.Hint != "" {
 			_, _ = fmt.Fprintf(w, "  %s\n", t.Error.Hint)
 		}
-	case t.Outcome == client.Committed && (t.EffectiveDate != "" || t.Overdraw):
-		_, _ = fmt.Fprintf(w, "  %s\n", termsText(t.EffectiveDate, t.Overdraw))
+	case t.Outcome == client.Committed && (t.EffectiveDate != "" || t.Overdraw || t.Forced):
+		_, _ = fmt.Fprintf(w, "  %s\n", termsText(t.EffectiveDate, t.Overdraw, t.Forced))
 	case t.Outcome == client.Unknown && t.Detail != "":
 		_, _ = fmt.Fprintf(w, "  %s\n", t.Detail)
 	}

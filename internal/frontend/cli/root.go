@@ -233,7 +233,7 @@ func (a *App) loadConfig() error {
 func (a *App) applyEnv(flags *pflag.FlagSet) error {
 	var failed error
 	flags.VisitAll(func(f *pflag.Flag) {
-		value := a.Getenv(envName(f.Name))
+		value := variableOf(f, a.Getenv)
 		if f.Changed || f.Name == "help" || f.Name == "version" || failed != nil || value == "" {
 			return
 		}

@@ -14,9 +14,16 @@ func effectiveDateFlag(f *pflag.FlagSet, date *string) {
 	f.StringVar(date, "effective-date", "", "count the payment in the books of `DATE`, such as 2026-11-30; needs the right accounts (default: the day of its commit)")
 }
 
-// termsFlags adds --effective-date and --overdraw.
+func forceFlag(f *pflag.FlagSet, force *bool) {
+	f.BoolVar(force, "force", false, "skip the checks of funds, freezes and maximum balances; needs the right accounts")
+	// RAFTBANK_FORCE belongs to "raftbank replace", and must not force every payment.
+	f.Lookup("force").Annotations = map[string][]string{noVariable: nil}
+}
+
+// termsFlags adds --effective-date, --overdraw and --force.
 func termsFlags(f *pflag.FlagSet, t *bank.Terms) {
 	effectiveDateFlag(f, &t.EffectiveDate)
+	forceFlag(f, &t.Forced)
 	f.BoolVar(&t.Overdraw, "overdraw", false, "pay even without sufficient funds, as for a chargeback; needs the right accounts")
 }
 
@@ -28,23 +35,29 @@ func termsWords(t bank.Terms) (line string) {
 	if t.Overdraw {
 		line += " --overdraw"
 	}
+	if t.Forced {
+		line += " --force"
+	}
 	return line
 }
 
 // termsText describes a payment's terms for people. It is empty if the payment has none.
-func termsText(effectiveDate string, overdraw bool) string {
+func termsText(effectiveDate string, overdraw, forced bool) string {
 	if effectiveDate != "" {
 		effectiveDate = "effective " + effectiveDate
 	}
-	return withOverdraw(effectiveDate, overdraw)
+	return withMarks(effectiveDate, overdraw, forced)
 }
 
-// withOverdraw adds the mark of an overdraw to a cell of the table format.
-func withOverdraw(cell string, overdraw bool) string {
-	if !overdraw {
-		return cell
+// withMarks adds the marks of skipped checks to a cell of the table format.
+func withMarks(cell string, overdraw, forced bool) string {
+	if overdraw {
+		cell = strings.TrimPrefix(cell+", overdraw", ", ")
 	}
-	return strings.TrimPrefix(cell+", overdraw", ", ")
+	if forced {
+		cell = strings.TrimPrefix(cell+", forced", ", ")
+	}
+	return cell
 }
 
 // termsHint names the terms with which a refused payment could succeed. It is empty if there are none.

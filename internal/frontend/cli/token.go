@@ -110,7 +110,7 @@ func newTokenCmd(a *App) *cobra.Command {
 			"- refund: read, and refund payments, also what revenue and tax accounts received; it never pays from @world, @fx, an asset account or an account without a type\n"+
 			"- support: read, release holds and freeze accounts; it cannot unfreeze, close or pay\n"+
 			"- transfer: read, and move customers' money\n"+
-			"- accounts: transfer, and also open and change accounts, create money, backdate, overdraw and close the books\n"+
+			"- accounts: transfer, and also open and change accounts, create money, backdate, overdraw, force and close the books\n"+
 			"- operate: read, and also audit, back up, replace servers and reopen the books",
 		func(_ context.Context, args []string) error {
 			text, t, err := daemon.CreateToken(daemon.NewToken{KeyFile: keyFile(), List: tokenList, Name: args[0], Rights: rights, Owner: owner, Age: time.Duration(days) * day})

@@ -25,6 +25,7 @@ type order struct {
 
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
+	Force         bool   `json:"force,omitempty"`
 }
 
 // line is a transfer of a batch.
@@ -38,6 +39,7 @@ type line struct {
 
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
+	Force         bool   `json:"force,omitempty"`
 }
 
 // Limits that are enforced before a text is decoded.

@@ -86,6 +86,8 @@ var fieldRules = map[string]fieldRule{
 	"date":                {doc: "The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves.", pattern: dateForm},
 	"effective_date":      {doc: "The day in whose books the payment counts, as YYYY-MM-DD. Funds are still checked when it commits. Setting it requires the right accounts.", pattern: dateForm},
 	"overdraw":            {doc: "If true, the payer's funds are not checked, as for a chargeback. Setting it requires the right accounts."},
+	"force":               {doc: "If true, funds, freezes and maximum balances are not checked, as for a card clearing. Setting it requires the right accounts."},
+	"forced":              {doc: "True if it was sent with force, which skips the checks of funds, freezes and maximum balances."},
 	"reason":              {values: abortReasons},
 	"expires_at":          {doc: "When the uncaptured amount becomes available again."},
 	"cluster":             {doc: "The cluster's name, such as C1."},

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"strconv"
@@ -22,6 +23,7 @@ type holdOrder struct {
 	Reference string            `json:"reference,omitempty" maxLength:"140"`
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
+	Force     bool              `json:"force,omitempty"`
 }
 
 // captureOrder pays out of a hold.
@@ -30,12 +32,14 @@ type captureOrder struct {
 	Amount    client.Amount     `json:"amount" pattern:"^[1-9][0-9]*$" maxLength:"39" example:"6200" doc:"The amount to pay from the hold, in minor units."`
 	To        string            `json:"to,omitempty" minLength:"1" maxLength:"64" doc:"The account to pay. The default is the hold's payee."`
 	Parts     []bank.Part       `json:"parts,omitempty" maxItems:"15" doc:"Up to 15 additional movements, such as a fee. They are applied atomically with the capture."`
-	Release   bool              `json:"release_rest,omitempty" doc:"If true, the rest of the hold is released after the capture."`
+	Release   bool              `json:"release_rest,omitempty" doc:"If true, the rest of the hold is released after the capture. With force, a hold that has not been placed yet is cancelled."`
 	Reference string            `json:"reference,omitempty" maxLength:"140"`
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
 
 	EffectiveDate string `json:"effective_date,omitempty"`
+	Force         bool   `json:"force,omitempty" doc:"If true, the amount is paid like a forced transfer, even if the hold is too small, has ended or does not exist. It requires from, to and the right accounts, and allows 14 additional parts."`
+	From          string `json:"from,omitempty" minLength:"1" maxLength:"64" doc:"The payer's account, in place of the query parameter."`
 }
 
 // HoldPath names a hold.
@@ -100,7 +104,7 @@ func (a *API) putHold(ctx context.Context, in *struct {
 	case b.From == "" || b.To == "" || b.Amount.IsZero() || b.ExpiresAt.IsZero():
 		return nil, invalid("a hold requires from, to, a positive amount and expires_at")
 	}
-	h, err := a.payments.PlaceHold(context.WithoutCancel(ctx), who, bank.HoldOrder{ID: id, End: b.ExpiresAt,
+	h, err := a.payments.PlaceHold(context.WithoutCancel(ctx), who, bank.HoldOrder{ID: id, End: b.ExpiresAt, Force: b.Force,
 		Part: bank.Part{From: b.From, To: b.To, Amount: bank.Amount{Units: b.Amount}}, Note: noteOf(b.Reference, b.Date, b.Metadata)})
 	return answerFor(in.ID, h, err)
 }
@@ -128,7 +132,7 @@ func (a *API) putCapture(ctx context.Context, in *struct {
 }) (*body[bank.Payment], error) {
 	who, b := callerOf(ctx), &in.Body
 	o := bank.CaptureOrder{To: b.To, Amount: bank.Amount{Units: b.Amount}, Parts: b.Parts, ReleaseRest: b.Release, Note: noteOf(b.Reference, b.Date, b.Metadata),
-		EffectiveDate: b.EffectiveDate}
+		EffectiveDate: b.EffectiveDate, Force: b.Force}
 	var err error
 	if o.ID, err = validID(who.TransferID(in.Capture)); err == nil && b.Amount.IsZero() {
 		err = invalid("a capture requires a positive amount")
@@ -142,6 +146,10 @@ func (a *API) putCapture(ctx context.Context, in *struct {
 	if err != nil {
 		return nil, err
 	}
+	if b.From != "" && in.From != "" && b.From != in.From {
+		return nil, invalid("from differs between the query and the body; give it once")
+	}
+	o.Hold.From = cmp.Or(b.From, in.From)
 	p, err := a.payments.Capture(context.WithoutCancel(ctx), who, o)
 	return answerFor(in.Capture, p, err)
 }

@@ -24,6 +24,7 @@ type refundOrder struct {
 
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
+	Force         bool   `json:"force,omitempty"`
 	CompanyParts  bool   `json:"company_parts,omitempty" doc:"If true, the parts between two company accounts are refunded too, which requires the right accounts. It is not needed with amounts, or if the payment has no other parts."`
 }
 
@@ -63,7 +64,7 @@ func (a *API) putRefund(ctx context.Context, in *refundRequest) (*body[bank.Paym
 func (in *refundRequest) order(who bank.Caller) (o bank.RefundOrder, err error) {
 	b := &in.Body
 	o = bank.RefundOrder{Payment: in.ID, From: in.From, Amount: bank.Amount{All: b.All}, Note: noteOf(b.Reference, b.Date, b.Metadata),
-		Terms: bank.Terms{EffectiveDate: b.EffectiveDate, Overdraw: b.Overdraw}, CompanyParts: b.CompanyParts}
+		Terms: bank.Terms{EffectiveDate: b.EffectiveDate, Overdraw: b.Overdraw, Forced: b.Force}, CompanyParts: b.CompanyParts}
 	if _, err = validID(who.TransferID(in.ID)); err == nil {
 		o.ID, err = validID(who.TransferID(in.Refund))
 	}

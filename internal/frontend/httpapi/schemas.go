@@ -129,7 +129,7 @@ var (
 	transferStates = &valueSet{name: "TransferStatus", doc: "The outcome of a transfer.", values: strings.Fields("committed aborted in-doubt unknown")}
 	holdStates     = &valueSet{name: "HoldStatus", doc: "Whether a hold is active.", values: strings.Fields("held ended")}
 	abortReasons   = &valueSet{name: "AbortReason", doc: "Why a transfer was aborted.", values: append(refusals(), codeIDConflict, string(client.ReasonDeclined))}
-	entryResults   = &valueSet{name: "StatementEntryResult", doc: "What a statement entry did.", values: strings.Fields("opening posted reserved announced released held hold_ended")}
+	entryResults   = &valueSet{name: "StatementEntryResult", doc: "What a statement entry did.", values: strings.Fields("opening posted reserved announced released held hold_ended hold_lowered")}
 	stepKinds      = &valueSet{name: "TransferStepKind", doc: "What a cluster recorded.", values: strings.Fields("intra prepare commit abort tombstone erase moved")}
 	stepOutcomes   = &valueSet{name: "TransferStepOutcome", doc: "A cluster's vote or decision.", values: strings.Fields("committed yes no aborted moved")}
 	eventTypes     = &valueSet{name: "EventType", doc: "What an event reports.", values: strings.Fields("committed hold_placed hold_extended hold_ended account_opened account_changed text_erased")}

@@ -78,7 +78,7 @@ func (a *API) putTransfer(ctx context.Context, in *transferOrder) (*body[bank.Pa
 	// A caller who goes away does not stop the transfer halfway: the clusters would have to finish it. The client's deadline
 	// bounds it.
 	p, err := a.payments.Pay(context.WithoutCancel(ctx), who, bank.Order{ID: id, Parts: b.Parts, Note: noteOf(b.Reference, b.Date, b.Metadata),
-		Terms: bank.Terms{EffectiveDate: b.EffectiveDate, Overdraw: b.Overdraw}})
+		Terms: bank.Terms{EffectiveDate: b.EffectiveDate, Overdraw: b.Overdraw, Forced: b.Force}})
 	return answerFor(in.ID, p, err)
 }
 

@@ -14,7 +14,7 @@ const (
 	trialFields   = "currency type kind account #opening_debit #opening_credit #debits #credits #closing_debit #closing_credit" + coverFields
 	reportFields  = "currency section kind account #amount" + coverFields
 	chartFields   = "name type account refundable"
-	journalFields = "id key effective_date committed_at account type #amount currency reference refund_of overdraw value_date metadata"
+	journalFields = "id key effective_date committed_at account type #amount currency reference refund_of overdraw value_date metadata forced"
 )
 
 // The lists of the company's books. They must not be modified.
@@ -111,7 +111,7 @@ func (f Format) Postings(x *client.JournalPayment) []Row {
 	for i, p := range x.Postings {
 		rows[i] = Row{"id": x.ID, "key": x.Key, "committed_at": f.time(x.CommittedAt), "account": p.Account, "type": string(p.Type),
 			"amount": f.money(string(p.Currency))(p.Amount), "currency": string(p.Currency),
-			"refund_of": x.RefundOf}.withText(text).withTerms(x.EffectiveDate, x.Overdraw)
+			"refund_of": x.RefundOf}.withText(text).withTerms(x.EffectiveDate, x.Overdraw, x.Forced)
 	}
 	return rows
 }

@@ -29,14 +29,14 @@ type List struct{ Command, HTTP Columns }
 
 // The fields that every export of a list has, in the order of HTTP.
 const (
-	statementFields = "time id counterparty #amount currency #balance reference value_date metadata refund_of key hold result #available committed_at effective_date overdraw"
-	paymentFields   = "time id key status from to #amount currency reference value_date metadata hold refund_of #total sent_id effective_date overdraw"
-	holdFields      = "id from to #amount #captured #rest currency expires_at reference value_date metadata status key time sent_id ended_by"
+	statementFields = "time id counterparty #amount currency #balance reference value_date metadata refund_of key hold result #available committed_at effective_date overdraw forced"
+	paymentFields   = "time id key status from to #amount currency reference value_date metadata hold refund_of #total sent_id effective_date overdraw forced"
+	holdFields      = "id from to #amount #captured #rest currency expires_at reference value_date metadata status key time sent_id ended_by forced"
 	accountFields   = "name account currency state #balance #available #held #credit_line metadata #max_balance"
 	changeFields    = "time #version state #credit_line changed currency #max_balance"
 	closingFields   = "name currency #balance #credit_line state #max_balance"
 	totalFields     = "date currency #payments #refunds #paid #refunded #volume #fees #top_ups #payouts" + typeTotalFields
-	eventFields     = "time type from to #amount currency detail id #total key refund_of hold reference value_date metadata event_id after effective_date overdraw expires_at"
+	eventFields     = "time type from to #amount currency detail id #total key refund_of hold reference value_date metadata event_id after effective_date overdraw expires_at forced"
 )
 
 // findColumns are the released columns of find, for payments and for holds.
@@ -61,7 +61,7 @@ var (
 var (
 	// Timeline is for the table format, which describes the payment above the table.
 	Timeline = Columns(strings.Fields(">after_us cluster #index #term kind >from >to #amount outcome reason servers"))
-	Lookup   = slices.Concat(Timeline, strings.Fields("#refundable refund refund_of #total key effective_date overdraw currency sent_id hold reference value_date metadata"))
+	Lookup   = slices.Concat(Timeline, strings.Fields("#refundable refund refund_of #total key effective_date overdraw currency sent_id hold reference value_date metadata forced"))
 )
 
 // define returns a list whose columns begin with the released ones of each interface, and continue

@@ -75,6 +75,7 @@ func (h *Hledger) writePayment(x *client.JournalPayment) {
 	h.writeTag("committed_at", h.format.time(x.CommittedAt))
 	h.writeTag("refund_of", x.RefundOf)
 	h.writeTag("overdraw", flagCell(x.Overdraw))
+	h.writeTag("forced", flagCell(x.Forced))
 	h.writeTag("value_date", x.Date)
 	for _, key := range slices.Sorted(maps.Keys(x.Metadata)) {
 		h.writeTag("metadata", key+"="+x.Metadata[key])

@@ -31,7 +31,7 @@ func (f Format) Entry(x *bank.Entry, currency string) Row {
 	} else {
 		row["pending"] = money(x.Amount)
 	}
-	return row.withText(x.SenderText).withTerms(x.EffectiveDate, x.Overdraw)
+	return row.withText(x.SenderText).withTerms(x.EffectiveDate, x.Overdraw, x.Forced)
 }
 
 // Hold returns a row of FoundHolds or ActiveHolds.
@@ -39,7 +39,7 @@ func (f Format) Hold(x *bank.Hold) Row {
 	money, note := f.money(x.Currency), client.ParseNote(x.Info.Text)
 	return Row{"time": f.time(x.PlacedAt), "id": x.ID, "key": x.Key, "sent_id": f.Caller.VisibleSentID(&note, x.Key), "status": x.Status, "ended_by": x.EndedBy,
 		"from": x.From, "to": x.To, "amount": money(x.Amount), "captured": money(x.Captured), "rest": money(x.Rest), "currency": x.Currency, "part": "1",
-		"expires_at": f.time(x.ExpiresAt), "until": x.ExpiresAt.UTC().Format(time.RFC3339)}.withText(x.SenderText)
+		"forced": flagCell(x.Forced), "expires_at": f.time(x.ExpiresAt), "until": x.ExpiresAt.UTC().Format(time.RFC3339)}.withText(x.SenderText)
 }
 
 // Account returns a row of Accounts.
@@ -107,7 +107,7 @@ func (f Format) Event(x *bank.Event) []Row {
 
 // WithDetails adds the cells of a payment's details to the row, and returns it.
 func (r Row) WithDetails(d *bank.Details) Row {
-	return r.withText(d.SenderText).withTerms(d.EffectiveDate, d.Overdraw)
+	return r.withText(d.SenderText).withTerms(d.EffectiveDate, d.Overdraw, d.Forced)
 }
 
 func (r Row) withText(t bank.SenderText) Row {
@@ -117,8 +117,9 @@ func (r Row) withText(t bank.SenderText) Row {
 	return r
 }
 
-func (r Row) withTerms(effectiveDate string, overdraw bool) Row {
+func (r Row) withTerms(effectiveDate string, overdraw, forced bool) Row {
 	r["effective_date"], r["overdraw"] = effectiveDate, flagCell(overdraw)
+	r["forced"] = flagCell(forced)
 	return r
 }
 

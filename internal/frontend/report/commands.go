@@ -63,6 +63,7 @@ type Transfer struct {
 	// EffectiveDate and Overdraw are as in client.Transfer.
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
+	Forced        bool   `json:"forced,omitempty"` // it was sent with force
 }
 
 // LatencyUs summarises latencies in microseconds.

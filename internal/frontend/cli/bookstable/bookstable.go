@@ -197,7 +197,7 @@ func perCurrency(w io.Writer, rows []lists.Row, block func([]lists.Row)) {
 // JournalColumns returns the columns of the journal.
 func (p Printer) JournalColumns() lists.Columns {
 	if p.forPeople() {
-		return strings.Fields("date account #debit #credit .currency .overdraw reference id")
+		return strings.Fields("date account #debit #credit .currency .overdraw .forced reference id")
 	}
 	return lists.Journal.Command
 }
@@ -225,6 +225,9 @@ func (p Printer) Postings(x *client.JournalPayment) []lists.Row {
 		}
 		if x.Overdraw {
 			rows[0][".overdraw"] = "overdraw"
+		}
+		if x.Forced {
+			rows[0][".forced"] = "forced"
 		}
 	}
 	return rows

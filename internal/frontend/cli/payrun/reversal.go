@@ -214,7 +214,7 @@ func (v *Reversal) sendWindow(ctx context.Context, window []*payment) {
 // reverse reverses one payment, and records in it what is left and why. It runs on many goroutines,
 // and changes no shared state.
 func (v *Reversal) reverse(ctx context.Context, p *payment) client.Result {
-	result, err := v.bank.files.Reverse(ctx, &p.PaidLine, v.o.Note, bank.Terms{EffectiveDate: p.date, Overdraw: v.o.Terms.Overdraw})
+	result, err := v.bank.files.Reverse(ctx, &p.PaidLine, v.o.Note, bank.Terms{EffectiveDate: p.date, Overdraw: v.o.Terms.Overdraw, Forced: v.o.Terms.Forced})
 	if err != nil {
 		p.fail(err)
 	}

@@ -7,7 +7,7 @@ import { invalidAmount, localTime, moment, money, moneyIn, parseMoney } from "./
 import { sendOnce } from "./once.js";
 import { explainRefusal } from "./pay.js";
 import { may, mayPayFrom, session } from "./session.js";
-import { holdAddress, holdTitle, shortName } from "./summary.js";
+import { holdAddress, holdTitle, shortName, termsMark } from "./summary.js";
 import { termsFields } from "./terms.js";
 import { PagedList } from "./view.js";
 
@@ -31,7 +31,7 @@ export function holdsCard(account, kind, signal) {
       element.hidden = incoming && complete && !holds.length;
       update(items, holds.map((hold) => el("li", {},
         el("div", "row", el("a", { class: "in", href: holdAddress(hold) }, holdTitle(hold)), el("span", {}, moneyIn(hold.rest, hold.currency))),
-        el("p", {}, `${incoming ? "From" : "For"} ${shortName(incoming ? hold.from : hold.to, hold.currency)}, until ${moment(hold.expires_at)}`))));
+        el("p", {}, termsMark(hold), `${incoming ? "From" : "For"} ${shortName(incoming ? hold.from : hold.to, hold.currency)}, until ${moment(hold.expires_at)}`))));
     },
   });
   const element = card(incoming ? `Held for ${session.owner ? account : "this account"}` : "Open holds", null, list.note, items, list.more);
@@ -107,8 +107,9 @@ function openCaptureDialog(hold) {
     async run(progress) {
       const amount = parseMoney(field.value, currency);
       if (!amount) throw invalid(invalidAmount(field.value, currency));
-      if (amount > BigInt(hold.rest)) throw invalid(`Only ${moneyIn(hold.rest, currency)} is still held.`);
-      const body = { amount: String(amount), reference: reference.value.trim() || undefined, effective_date: terms.read().effective_date };
+      const { effective_date, force } = terms.read();
+      if (!force && amount > BigInt(hold.rest)) throw invalid(`Only ${moneyIn(hold.rest, currency)} is still held.`);
+      const body = { amount: String(amount), reference: reference.value.trim() || undefined, effective_date, force, to: force && hold.to };
       try {
         const capture = await sendOnce(`capture ${hold.key}`, (id) => ({
           ...prepare("PUT", "/v1/holds/{id}/captures/{capture}", { path: { id: hold.key, capture: id }, query: { from }, body }),

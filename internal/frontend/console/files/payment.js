@@ -9,7 +9,7 @@ import { byTime, findHold, orderOfHold, orderOfTransfer } from "./order.js";
 import { hasUnansweredRefund, openRefundDialog, openRetryDialog, openReverseDialog, refundChoices, reversiblePayments } from "./refund.js";
 import { openSearch } from "./search.js";
 import { isDemo, learnRefundable, may, session } from "./session.js";
-import { accountLink, effectiveNote, holdTitle, isPayeesFee, overdrawMark, shortName, stateMark, summarize, titleOf } from "./summary.js";
+import { accountLink, effectiveNote, holdTitle, isPayeesFee, shortName, stateMark, summarize, termsMark, titleOf } from "./summary.js";
 import { timelineCard } from "./timeline.js";
 import { every, showPage } from "./view.js";
 
@@ -179,7 +179,7 @@ function storyCard({ hold, payments, partial }, steps) {
       const { reference = "" } = transfer;
       const own = reference.slice(reference.startsWith(shared) ? shared.length : 0);
       const title = own && steps.length + Number(!!hold) > 1 ? `${label}: ${own}` : label;
-      const marks = [transfer.status !== "committed" && stateMark(transfer), " ", transfer.overdraw && overdrawMark()];
+      const marks = [transfer.status !== "committed" && stateMark(transfer), " ", termsMark(transfer)];
       return item(kind, [title, [...marks, describeParts(transfer), transfer.effective_date && el("span", "each", effectiveNote(transfer))]],
         [transfer.refund_of ? -BigInt(amount) : amount, currency], transfer.committed_at);
     }),

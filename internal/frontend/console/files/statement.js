@@ -3,13 +3,13 @@
 import { get, invalid, prepare, withQuery } from "./api.js";
 import { card, columns, el, input, labelled, select, update } from "./dom.js";
 import { abs, counted, date, listed, moment, money, signed, when } from "./format.js";
-import { effectiveNote, holdAddress, leadingCells, overdrawMark, plainUnits, shortName, titleOf, transferAddress } from "./summary.js";
+import { effectiveNote, holdAddress, leadingCells, plainUnits, shortName, termsMark, titleOf, transferAddress } from "./summary.js";
 import { downloadButtons, filterForm, PagedList, period } from "./view.js";
 
 const kinds = { "": "All kinds", payment: "Payments", refund: "Refunds", world: "Top-ups, payouts", pending: "Holds, pending" };
 
 /** @type {Record<string, string | undefined>} the words for entries that do not change the balance */
-const pendingWords = { reserved: "reserved for", announced: "expected from", released: "aborted transfer with", held: "held for", hold_ended: "hold ended for" };
+const pendingWords = { reserved: "reserved for", announced: "expected from", released: "aborted transfer with", held: "held for", hold_ended: "hold ended for", hold_lowered: "hold lowered for" };
 
 /** @param {api.Entry} entry */
 const kindOf = (entry) => (pendingWords[entry.result] ? "pending" : entry.refund_of ? "refund" : entry.counterparty === "@world" || entry.result === "opening" ? "world" : "payment");
@@ -108,7 +108,7 @@ export function statementCard(view, name, currencies) {
  * @param {boolean} effective
  */
 function entryCells(entry, row, effective) {
-  const detail = [entry.overdraw && overdrawMark(), row.detail];
+  const detail = [termsMark(entry), row.detail];
   if (!effective || !entry.effective_date) return leadingCells({ ...row, detail, note: effectiveNote(entry) });
   return leadingCells({ ...row, day: date(entry.effective_date, "short"), detail, note: `Committed ${when(row.time)}` });
 }
@@ -127,7 +127,7 @@ function describe(entry, account, currency) {
   const parts = entry.parts?.length ? entry.parts : [own];
   const others = parts.filter((p) => (pays ? p.from : p.to) === account).map((p) => (pays ? p.to : p.from));
   const names = [...new Set(others.length ? others : [counterparty])].map((other) => (other === "@world" ? "outside the bank" : shortName(other, currency)));
-  const hold = result === "held" || result === "hold_ended";
+  const hold = result === "held" || result === "hold_ended" || result === "hold_lowered";
   return {
     time,
     address: hold ? holdAddress({ id, from: account }) : transferAddress({ id }),

@@ -109,8 +109,11 @@ export function stateMark({ status, refund_of }) {
   return refund_of ? dot("open", "refund") : null;
 }
 
-/** Returns the mark of a payment that skipped the check of its payer's funds. */
-export const overdrawMark = () => el("span", {}, dot("warn", "overdraw"), " ");
+/**
+ * Returns the mark of a payment or hold that skipped checks, if it did.
+ * @param {{overdraw?: boolean | undefined, forced?: boolean | undefined}} terms
+ */
+export const termsMark = ({ overdraw, forced }) => (forced || overdraw) && el("span", {}, dot("warn", forced ? "forced" : "overdraw"), " ");
 
 /**
  * Returns the line below the description of a payment with an effective date.
@@ -147,7 +150,7 @@ export const amountCells = (amount, currency = "") => [el("td", "n", amount !== 
 /** @param {api.Transfer} transfer */
 export function paymentRow(transfer) {
   const { payers, payees, amount, currency } = summarize(transfer);
-  const detail = [stateMark(transfer), transfer.overdraw && overdrawMark(), `${payers} → ${payees}`];
+  const detail = [stateMark(transfer), termsMark(transfer), `${payers} → ${payees}`];
   return el("tr", {}, leadingCells({ time: transfer.committed_at, address: transferAddress(transfer), title: titleOf(transfer), detail, note: effectiveNote(transfer) }),
     amountCells(amount, currency));
 }

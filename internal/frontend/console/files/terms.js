@@ -1,4 +1,4 @@
-// The optional fields of a payment that need the right accounts: its effective date, and overdraw.
+// The optional fields of a payment that need the right accounts: its effective date, overdraw and force.
 
 import { el, input, labelled } from "./dom.js";
 import { may } from "./session.js";
@@ -11,12 +11,14 @@ import { may } from "./session.js";
 export function termsFields({ overdraw }) {
   const day = input("effective_date", { type: "date" });
   const skipFunds = input("overdraw", { type: "checkbox" });
-  const element = el("details", "terms", el("summary", {}, overdraw ? "Effective date and overdraw" : "Effective date"),
+  const force = input("force", { type: "checkbox" });
+  const element = el("details", "terms", el("summary", {}, overdraw ? "Effective date, overdraw and force" : "Effective date and force"),
     labelled("Effective date: the day in whose books it counts", day),
-    overdraw && el("label", "check", skipFunds, "Overdraw: pay even without sufficient funds, as for a chargeback"));
+    overdraw && el("label", "check", skipFunds, "Overdraw: pay even without sufficient funds, as for a chargeback"),
+    el("label", "check", force, "Force: skip the checks of funds, freezes and maximum balances"));
   day.addEventListener("invalid", () => { element.open = true; });
   return {
     element: may("accounts") && element,
-    read: () => ({ effective_date: day.value || undefined, overdraw: skipFunds.checked || undefined }),
+    read: () => ({ effective_date: day.value || undefined, overdraw: skipFunds.checked || undefined, force: force.checked || undefined }),
   };
 }

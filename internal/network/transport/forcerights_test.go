@@ -1,0 +1,62 @@
+package transport
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/network/keys"
+)
+
+// forcedRequests returns each forced operation in both requests that carry records.
+func forcedRequests() (all []wire.Message) {
+	operation := func(kind ledger.Kind, force bool) ledger.Operation {
+		return ledger.Operation{ledger.Transfer{
+			ID: ledger.TransferID{1}, Debit: 1, Credit: 2, Amount: ledger.Units(5), UserData: 1, Kind: kind, Terms: ledger.Terms{Force: force},
+		}.Record()}
+	}
+	plain, forced := operation(ledger.KindTransfer, false), operation(ledger.KindTransfer, true)
+	refund, _ := ledger.NewRefund(ledger.TransferID{2}, plain, []ledger.Amount{ledger.Units(1)})
+	refund.SetTerms(ledger.Terms{Force: true})
+	for _, records := range []ledger.Operation{
+		forced, refund, operation(ledger.KindHold, true), operation(ledger.KindRelease, true),
+		slices.Clone(forced).WithHoldLink(ledger.HoldLink{Hold: ledger.TransferID{3}}),
+		slices.Concat(plain, forced), ledger.Link(plain[0], forced[0]),
+	} {
+		all = append(all, &wire.TransferRequest{Records: records},
+			&wire.PrepareRequest{Records: records, Digests: make([]ledger.Digest, ledger.Operations(records))})
+	}
+	return all
+}
+
+func TestServersLetOnlyTheRightAccountsForce(t *testing.T) {
+	own := keys.New(testKeys)
+	s := start(t, 1, func(o *Options) { o.Authority = own })
+	for _, held := range []keys.Rights{keys.Transfer, keys.Refund, keys.Support, keys.Transfer | keys.Refund | keys.Support | keys.Operate} {
+		nc, r, _ := shown(t, s, token(t, own, held, time.Hour))
+		for i, m := range forcedRequests() {
+			send(t, nc, m)
+			got, err := wire.ReadFrame(r)
+			if reply, ok := got.(*wire.Reply); !ok || reply.Status != wire.StatusBadRequest || len(s.in) > 0 {
+				t.Fatalf("request %d with the rights %s: got %+v, %v", i, held, got, err)
+			}
+		}
+	}
+	nc, _, _ := shown(t, s, token(t, own, keys.Accounts, time.Hour))
+	for _, m := range forcedRequests() {
+		send(t, nc, m)
+		if got := s.in.next(t); wire.TypeOf(got.m) != wire.TypeOf(m) {
+			t.Fatalf("with the right accounts: got %+v", got)
+		}
+	}
+	owned, err := own.Sign(keys.Token{Name: "a", Rights: keys.Transfer, From: time.Now(), Until: time.Now().Add(time.Hour), Owner: "b"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, _, reply := shown(t, s, owned); !strings.Contains(reply.Refuse, "restricted") {
+		t.Errorf("an owner's token: got %+v", reply)
+	}
+}

@@ -1,0 +1,47 @@
+package replica
+
+import (
+	"bytes"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+func forcedCaptureOfHold(n byte, releaseRest bool) ledger.Operation {
+	op := ledger.Operation{record(n, 3, 1003, 2)}
+	op.SetTerms(ledger.Terms{Force: true})
+	return op.WithHoldLink(ledger.HoldLink{Hold: id(1), ReleaseRest: releaseRest})
+}
+
+func TestStrongReadsLowerTheHoldOfAnAcknowledgedCapture(t *testing.T) {
+	b := newBank(t).boot()
+	b.transfer(ledger.Transfer{ID: id(1), Debit: 3, Credit: 1003, Amount: ledger.Units(9), UserData: ledger.MaxHoldEnd, Kind: ledger.KindHold}.Record())
+	wantHeld := func(want uint64) {
+		t.Helper()
+		got := b.ask(b.leader(1), &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{3}}).Balances[0]
+		if got.Held != ledger.Units(want) {
+			t.Errorf("%s is held, want %d", got.Held, want)
+		}
+	}
+	b.acknowledge(forcedCaptureOfHold(2, false))
+	b.doom(forcedCaptureOfHold(3, true))
+	wantHeld(7)
+	b.acknowledge(forcedCaptureOfHold(4, false))
+	hold := b.ask(b.leader(1), &wire.QueryRequest{Kind: wire.QueryHolds, Strong: true, ID: id(1)}).Body
+	if !bytes.Contains(hold, []byte(`"captured":"4"`)) {
+		t.Errorf("the hold is %s", hold)
+	}
+	b.acknowledge(forcedCaptureOfHold(5, true))
+	wantHeld(0)
+}
+
+// Finishing and taking over need only the right transfer, so they must not supply a missing vote.
+func TestForcedCaptureNeedsItsOwnPrepareOnEveryShard(t *testing.T) {
+	b, op := newBank(t).boot(), forcedCaptureOfHold(2, true)
+	wantResult(t, b.prepare(2, op...), "prepared")
+	b.tick(100)
+	wantResult(t, b.prepare(1, op...), "aborted(timed_out)")
+	b.wantWhole()
+}
