@@ -108,7 +108,7 @@ func mismatch(refund, payment ledger.Operation) ledger.Reason {
 		named[company] = named[company] || amount.Sign() > 0
 		short[company] = short[company] || amount.Cmp(leg.Amount.Big()) != 0
 	}
-	if isRefund || first.Kind == ledger.KindHold || back.Kind != ledger.KindCompanyRefund && anchorOf(payment) == 0 {
+	if isRefund || first.Kind == ledger.KindHold || adjusts(payment) || back.Kind != ledger.KindCompanyRefund && anchorOf(payment) == 0 {
 		return ledger.ReasonNotRefundable
 	}
 	if back.Kind == ledger.KindCompanyRefund && shard.Account(back.UserData) != anchorOf(payment) {
