@@ -48,7 +48,7 @@ func (p *page) payDated(from, to, amount, date string, overdraw bool) {
 	p.t.Helper()
 	p.visit("#/transfers")
 	p.press("Move money")
-	p.follow("Effective date and overdraw")
+	p.follow("Effective date, overdraw and force")
 	p.fill("effective_date", date)
 	if overdraw {
 		p.fill("overdraw", "on")

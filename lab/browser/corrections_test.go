@@ -23,7 +23,7 @@ func testCompanyParts(p *page, b *proxiedBank) {
 	p.shows("The 17.10 SEK from @fees to @world", "reverse the payment again", "Refund 2")
 
 	p.press("Reverse")
-	p.follow("Effective date and overdraw")
+	p.follow("Effective date, overdraw and force")
 	p.fill("effective_date", "2020-05-04")
 	p.press("Reverse the rest")
 	p.shows("The refund would count before its payment.", "Book it on 4 May 2020")

@@ -204,7 +204,7 @@ func (b *rightsBank) withRawFrames() {
 			for name, p := range b.payouts {
 				b.refused("a refund from "+name, h, b.reversalOf(p), "accounts")
 			}
-			for _, terms := range []ledger.Terms{{Day: dayOf(b.yesterday)}, {Overdraw: true}} {
+			for _, terms := range []ledger.Terms{{Day: dayOf(b.yesterday)}, {Overdraw: true}, {Force: true}} {
 				op := b.reversalOf(sale)
 				op.SetTerms(terms)
 				b.refused(fmt.Sprintf("a refund with %+v", terms), h, op, "requires accounts")

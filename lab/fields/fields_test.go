@@ -23,6 +23,7 @@ var omissions = []omission{
 	{`\.And|Amounts`, `(entries|history).* (csv|xlsx)`, ``, "a row of a statement has the account's net amount"},
 	{`\.(From|To|Amounts?)`, `@fees`, ``, "a company account's statement has only its own parts"},
 	{`Capture.Hold`, `{payee}|@fees|[Jj]ournal`, ``, "a hold is in its payer's statement, and not in the books"},
+	{`Capture.ReleaseRest`, `.`, ``, "the hold shows that it has ended"},
 	{`Hold.End`, `entries|[Hh]istory`, ``, "a statement's lines never change, but an expiry can"},
 }
 

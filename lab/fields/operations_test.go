@@ -43,11 +43,13 @@ func (b *bank) operate(where string, cluster int) (all []*operation) {
 	t.From, t.To = b.open(0, 900), payee
 	t.Amount = client.Amount{}
 	t.EffectiveDate, t.Overdraw = "", false
+	t.Force = false
 	must(c.Transfer(ctx, t))
 	sweep := add("payment of everything", t, nil, part(t.From, payee, client.Units(900)))
 
 	h := filled[client.Hold](b)
 	h.From, h.To = payer, payee
+	h.Force = false // a statement marks only the line that places a hold
 	must(c.PlaceHold(ctx, h))
 	h.End = h.End.Add(time.Hour)
 	must(c.ExtendHold(ctx, client.Extension{Hold: h.ID, End: h.End}))
@@ -63,8 +65,17 @@ func (b *bank) operate(where string, cluster int) (all []*operation) {
 	q := filled[client.Capture](b)
 	q.From, q.To = payer, payee
 	q.Hold, q.And = h.ID, []client.Part{fee}
+	q.Force, q.ReleaseRest = false, false
 	must(c.CaptureHold(ctx, q))
 	capture := add("capture", q, hold, part(payer, payee, q.Amount), fee)
+
+	h = filled[client.Hold](b)
+	must(c.PlaceHold(ctx, client.Hold{ID: h.ID, From: payer, To: payee, Amount: h.Amount, End: h.End, Note: h.Note}))
+	forced := filled[client.Capture](b)
+	forced.From, forced.To = payer, payee
+	forced.Hold, forced.And = h.ID, []client.Part{fee}
+	must(c.CaptureHold(ctx, forced))
+	add("capture with force", forced, describe(h, hold.parts), part(payer, payee, forced.Amount), fee)
 
 	refund := func(name string, of *operation, size client.Refund, amounts ...client.Amount) {
 		r := filled[client.Refund](b)

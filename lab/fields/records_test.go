@@ -33,6 +33,7 @@ var synonyms = map[string][]string{
 	"total":   {"amount", "amounts", "pending"},
 	"date":    {"valuedate"},
 	"end":     {"expiresat"},
+	"force":   {"forced"},
 	"payment": {"refundof"},
 }
 

@@ -303,6 +303,17 @@ const (
 	NewBankTrusted
 	FactsSharedEarly
 	OtherFactsShared
+	AnyoneForces
+	ForcePaysClosed
+	ForceTakesReserved
+	AbortLowersHold
+	HoldAfterClearing
+	ClearedHoldStays
+	ForceLowersAnyHold
+	RestoreKeepsHeld
+	ClearingRefusesTwice
+	ClearingReadTwice
+	FrozenPaysAnyone
 )
 
 // Info describes a planted bug.
@@ -614,6 +625,17 @@ func All() []Info {
 		{NewBankTrusted, "new-bank-trusted", "a client carries on with a cluster that was founded again", ""},
 		{FactsSharedEarly, "facts-shared-early", "a FINISH leaves out repeated facts below format level 4", ""},
 		{OtherFactsShared, "other-facts-shared", "a FINISH leaves out facts that differ from those of the previous run", ""},
+		{AnyoneForces, "anyone-forces", "the right transfer may force", ""},
+		{ForcePaysClosed, "force-pays-closed", "force also skips the check for a closed account", ""},
+		{ForceTakesReserved, "force-takes-reserved", "a forced capture lowers a hold by what a prepared capture has reserved", "force.pml BUG_RESERVED"},
+		{AbortLowersHold, "abort-lowers-hold", "an aborted forced capture lowers its hold", "force.pml BUG_ABORT"},
+		{HoldAfterClearing, "hold-after-clearing", "a final forced capture does not cancel a hold that has not arrived", "force.pml BUG_LATEHOLD"},
+		{ClearedHoldStays, "cleared-hold-stays", "a final forced capture leaves a hold on which another capture is prepared", "force.pml BUG_KEEPS"},
+		{ForceLowersAnyHold, "force-lowers-any-hold", "a forced capture lowers another payer's hold with the same id", ""},
+		{RestoreKeepsHeld, "restore-keeps-held", "a restore commits a forced capture without lowering its hold", ""},
+		{ClearingRefusesTwice, "clearing-refuses-twice", "a refusal counts a committed forced capture as both paid and held", ""},
+		{ClearingReadTwice, "clearing-read-twice", "a strong read shows a committed forced capture as both paid and held", ""},
+		{FrozenPaysAnyone, "frozen-pays-anyone", "a frozen account's hold can be captured to any payee", ""},
 	}
 }
 

@@ -24,6 +24,7 @@ BEYOND_THE_SCHEMA = re.compile(
             r"more than 30 years ago|before it has ended",
             r"give only one period|by effective date is read from the leaders|has a statement in each currency",
             r"group pattern|built-in group|is not a group of this report|query.name is missing",
+            r"cannot be forced|a forced capture requires|the forced capture has|from differs between|a capture can|"
             r"everything available cannot overdraw|the query and the body disagree",
             r"is in the future|the bank did not exist at",
         ]
