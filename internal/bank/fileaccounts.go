@@ -72,7 +72,7 @@ const (
 
 // Solvent finds accounts that pay many lines, as an employer does, and have enough money for
 // all of them. None of those lines can be refused in any order, so they need not wait for each
-// other.
+// other. An account with a maximum balance is left out, because its payments make room for others.
 func (f Files) Solvent(ctx context.Context, lines []client.Part) (map[client.Account]bool, error) {
 	if err := f.who.needBankWide(rightRead); err != nil {
 		return nil, err
@@ -102,7 +102,7 @@ func (f Files) Solvent(ctx context.Context, lines []client.Part) (map[client.Acc
 			b, err := f.bank.client.Balance(ctx, a)
 			mu.Lock()
 			defer mu.Unlock()
-			solvent[a] = err == nil && b.Available.Cmp(all[a].sum) >= 0 // the lines will report any error
+			solvent[a] = err == nil && b.MaxBalance == "" && b.Available.Cmp(all[a].sum) >= 0 // the lines will report any error
 		})
 	}
 	wg.Wait()

@@ -22,13 +22,18 @@ const maxOpenRounds = 2
 // with the same orders continues the work.
 func (b *Bank) PayInOrder(ctx context.Context, who Caller, orders []Order) (iter.Seq2[Payment, error], error) {
 	return b.payBatch(ctx, who, orders, func(ctx context.Context, who Caller, ts []client.Transfer) (sentBatch, error) {
-		return sendInOrder(who, ts, func(round []client.Transfer) (sentBatch, error) { return b.sendTogether(ctx, who, round) }), nil
+		var parts []client.Part
+		for i := range ts {
+			parts = appendParts(parts, &ts[i])
+		}
+		capped := cappedPayees(ctx, b.client, parts)
+		return sendInOrder(who, ts, capped, func(round []client.Transfer) (sentBatch, error) { return b.sendTogether(ctx, who, round) }), nil
 	})
 }
 
-// sendInOrder sends transfers in rounds.
-func sendInOrder(who Caller, ts []client.Transfer, send func([]client.Transfer) (sentBatch, error)) sentBatch {
-	rounds, waitsFor := planRounds(ts)
+// sendInOrder sends transfers in rounds. capped is as in Sequence.
+func sendInOrder(who Caller, ts []client.Transfer, capped map[client.Account]bool, send func([]client.Transfer) (sentBatch, error)) sentBatch {
+	rounds, waitsFor := planRounds(ts, capped)
 	all := sentBatch{results: make([]client.Result, len(ts))}
 	// open has, for each transfer without an outcome, the one that was sent and is the cause.
 	open, openRounds := make([]*client.Transfer, len(ts)), 0
@@ -74,8 +79,8 @@ func sendInOrder(who Caller, ts []client.Transfer, send func([]client.Transfer) 
 }
 
 // planRounds puts each transfer in the first round after those of all that it waits for.
-func planRounds(ts []client.Transfer) (rounds, waitsFor [][]int) {
-	var sequence Sequence
+func planRounds(ts []client.Transfer, capped map[client.Account]bool) (rounds, waitsFor [][]int) {
+	sequence := Sequence{Capped: capped}
 	var parts []client.Part
 	waitsFor, roundOf := make([][]int, len(ts)), make([]int, len(ts))
 	for i := range ts {

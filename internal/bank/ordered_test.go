@@ -67,7 +67,7 @@ func TestRoundsOfAnOrderedBatch(t *testing.T) {
 			ts = append(ts, client.Transfer{ID: id.Key, Note: client.Note{ID: id.Text}, From: account(text[2]), To: account(text[3])})
 		}
 		var rounds, heldBack []string
-		sent := sendInOrder(operator, ts, func(round []client.Transfer) (s sentBatch, _ error) {
+		sent := sendInOrder(operator, ts, nil, func(round []client.Transfer) (s sentBatch, _ error) {
 			ids := ""
 			for _, t := range round {
 				r := client.Result{Transfer: t, Outcome: client.Committed}
@@ -87,6 +87,26 @@ func TestRoundsOfAnOrderedBatch(t *testing.T) {
 		}
 		if strings.Join(rounds, " ") != c.rounds || strings.Join(heldBack, " ") != c.heldBack {
 			t.Errorf("%s: sent %q and held back %q, want %q and %q", c.name, rounds, heldBack, c.rounds, c.heldBack)
+		}
+	}
+}
+
+func TestOrderedBatchFillsACapInOrder(t *testing.T) {
+	m := newMarket(t, client.Options{})
+	if _, err := m.Accounts(operator).Open(t.Context(), client.Opening{Name: "wallet:eur", Currency: "EUR", MaxBalance: new(client.Units(10))}); err != nil {
+		t.Fatal(err)
+	}
+	payments, err := m.PayInOrder(t.Context(), operator, []Order{
+		order(operator, "a", "@world bob:eur 10"),
+		order(operator, "b", "bob:eur wallet:eur 10"),
+		order(operator, "c", "@world wallet:eur 10"), // only the cap makes it wait
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for p := range payments {
+		if (p.Reason == client.ReasonMaxBalance) != (p.ID == "c") {
+			t.Errorf("%s is %s: %s", p.ID, p.Status, p.Reason)
 		}
 	}
 }

@@ -21,7 +21,7 @@ var needs = []struct {
 		Accounts.Get Accounts.Balance Accounts.At Accounts.DatedBalance Accounts.Changes Accounts.List Accounts.Statement`},
 	{rightRead, true, `Trace Accounts.NameParts Books.Chart Books.TrialBalance Books.BalanceSheet Books.IncomeStatement Books.GroupAccounts Books.Journal
 		Transfers.LookUp Transfers.HasPaid Transfers.Probe Transfers.AbsentSomewhere
-		Files.FindEach Files.Solvent Files.Started Files.StartTimes Files.Earlier Files.CheckDate Files.EarlierTerms Files.ReadLeft Import.Sent Import.Check`},
+		Files.FindEach Files.Solvent Files.Capped Files.Started Files.StartTimes Files.Earlier Files.CheckDate Files.EarlierTerms Files.ReadLeft Import.Sent Import.Check`},
 	{rightRefund, false, "Refund"},
 	{rightRefund, true, "Files.Reverse Files.MayReverse"},
 	{rightTransfer, false, "Pay PayAll PayInOrder Cancel PlaceHold Capture ReleaseHold ExtendHold"},

@@ -11,6 +11,9 @@ import "raftbank/client"
 // because their sum is the same in any order. The bank's own accounts have no limit, so no payment
 // depends on them.
 type Sequence struct {
+	// Capped has the payees with a maximum balance. Payments into one of them do wait for each other.
+	Capped map[client.Account]bool
+
 	length   int
 	accounts map[client.Account]*accountUse
 }
@@ -33,12 +36,18 @@ func (s *Sequence) Add(parts ...client.Part) (earlier []int) {
 			}
 		}
 	}
-	for i := range parts {
-		if a := s.use(parts[i].From); a != nil {
+	spend := func(account client.Account) {
+		if a := s.use(account); a != nil {
 			if wait(a.paid); len(a.paid) == 0 { // otherwise those payments waited for it
 				wait(a.spent)
 			}
 			a.spent, a.paid = append(a.spent[:0], self), nil
+		}
+	}
+	for i := range parts {
+		spend(parts[i].From)
+		if s.Capped[parts[i].To] {
+			spend(parts[i].To) // it uses up room
 		}
 	}
 	for i := range parts {

@@ -47,6 +47,19 @@ const (
 	DeferralRevived
 	DeferredOnce
 	DeferredForNew
+	CapSkippedLocally
+	CapIgnoresPrepared
+	CapFreedEarly
+	CapRefusesAtOnce
+	CapRefusesRefund
+	CapRefusesForced
+	CapLostByChange
+	CapLostBySplit
+	CapOvertaken
+	CapNeedsNoRight
+	FreezeUnfreezes
+	SupportPays
+	SupportChangesAll
 	StaleRead
 	NoReadIndex
 	ReadContextReused
@@ -369,6 +382,19 @@ func All() []Info {
 		{DeferralRevived, "deferral-revived", "a deferred transfer that was reported as not applied is still proposed again", ""},
 		{DeferredOnce, "deferred-once", "a transfer is refused after one deferral, whatever took the money meanwhile", "justify.pml BUG_ONCE"},
 		{DeferredForNew, "deferred-for-new", "a deferred transfer is refused unless something new is pending", "justify.pml BUG_ONLYNEW"},
+		{CapSkippedLocally, "cap-skipped-locally", "a transfer within a shard ignores the maximum balance", ""},
+		{CapIgnoresPrepared, "cap-ignores-prepared", "prepared credits do not count towards the maximum balance", "justify.pml BUG_POSTED"},
+		{CapFreedEarly, "cap-freed-early", "a prepared debit makes room below the maximum balance", "justify.pml BUG_EARLY"},
+		{CapRefusesAtOnce, "cap-refuses-at-once", "a credit is refused for the maximum balance without settling what is prepared", ""},
+		{CapRefusesRefund, "cap-refuses-refund", "the maximum balance applies to refunds", ""},
+		{CapRefusesForced, "cap-refuses-forced", "the maximum balance applies to forced payments", ""},
+		{CapLostByChange, "cap-lost-by-change", "an older client's change removes the maximum balance", ""},
+		{CapLostBySplit, "cap-lost-by-split", "a split loses the maximum balances", ""},
+		{CapOvertaken, "cap-overtaken", "payments of an ordered batch into a capped account do not wait for each other", ""},
+		{CapNeedsNoRight, "cap-needs-no-right", "the right transfer can change a maximum balance", ""},
+		{FreezeUnfreezes, "freeze-unfreezes", "a freeze can lift a block", ""},
+		{SupportPays, "support-pays", "the right support can send any single record", ""},
+		{SupportChangesAll, "support-changes-all", "over HTTP, the right support can change every setting", ""},
 		{StaleRead, "stale-read", "a strong read is answered by any replica at once", ""},
 		{NoReadIndex, "no-read-index", "whoever believes to lead answers strong reads without asking the others", ""},
 		{ReadContextReused, "read-context-reused", "every ReadIndex attempt of a leadership bears the same context", ""},

@@ -525,3 +525,8 @@ func (b *fakeBank) CheckIDs(context.Context) (client.IDCheck, error) {
 	}
 	return v, nil
 }
+
+// Describe finds no account, so none has a maximum balance.
+func (*fakeBank) Describe(context.Context, ...client.Account) ([]client.AccountInfo, error) {
+	return nil, nil
+}

@@ -95,6 +95,7 @@ type Run struct {
 	rights    bank.Files // as Options.Caller, to ask what the token permits
 
 	solvent  map[client.Account]bool // payers that can pay all their lines of the window
+	capped   map[client.Account]bool // as in bank.Sequence, for the window
 	began    time.Time
 	sent     int
 	denied   *client.Error // the last line that the token did not permit

@@ -10,6 +10,7 @@ import (
 // job has the accounts on which a line's order depends. 0 means none.
 type job struct {
 	from, to client.Account
+	capped   bool // to has a maximum balance
 }
 
 // schedule orders the lines of a file so that the result is the same as running them one at a time;
@@ -23,8 +24,11 @@ type schedule struct {
 // newSchedule builds the order. unordered lets every line go at once.
 func newSchedule(jobs []job, unordered bool) *schedule {
 	s := &schedule{waiters: make([][]int32, len(jobs)), waits: make([]int32, len(jobs))}
-	var sequence bank.Sequence
+	sequence := bank.Sequence{Capped: map[client.Account]bool{}}
 	for i, j := range jobs {
+		if j.capped {
+			sequence.Capped[j.to] = true
+		}
 		if !unordered {
 			for _, before := range sequence.Add(client.Part{From: j.from, To: j.to}) {
 				s.waiters[before] = append(s.waiters[before], int32(i))

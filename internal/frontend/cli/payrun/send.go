@@ -148,15 +148,16 @@ func (r *Run) reportEarlier(p *line) {
 	r.o.OnLine(&p.Payment, t)
 }
 
-// findSolvent finds the payers whose lines need not wait for each other.
+// findSolvent finds the payers whose lines need not wait for each other, and the payees whose lines must.
 func (r *Run) findSolvent(ctx context.Context, lines []*line) {
 	parts := make([]client.Part, 0, len(lines))
 	for _, p := range lines {
 		if p.refusal == nil {
-			parts = append(parts, client.Part{From: p.transfer.From, Amount: p.transfer.Amount})
+			parts = append(parts, client.Part{From: p.transfer.From, To: p.transfer.To, Amount: p.transfer.Amount})
 		}
 	}
 	r.solvent, _ = r.bank.files.Solvent(ctx, parts) // without an answer, every line keeps its order
+	r.capped, _ = r.bank.files.Capped(ctx, parts)   // a caller that may not read cannot pay either
 }
 
 // job returns the accounts on which a line's order depends.
@@ -170,6 +171,7 @@ func (r *Run) job(p *line) (j job) {
 	}
 	if !r.solvent[p.transfer.To] && !p.transfer.To.OfBank() {
 		j.to = p.transfer.To
+		j.capped = r.capped[j.to]
 	}
 	return j
 }

@@ -1,0 +1,85 @@
+package cli
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+)
+
+func TestMaxBalance(t *testing.T) {
+	c, _ := twoClusters(t)
+	want := func(t *testing.T, line string, code int, says string) {
+		t.Helper()
+		if got, text := runLine(t, c, line); got != code || !strings.Contains(text, says) {
+			t.Errorf("%s: exit %d, want %d and %q\n%s", line, got, code, says, text)
+		}
+	}
+	t.Run("concurrent top-ups never pass it", func(t *testing.T) { topUpConcurrently(t, c) })
+	t.Run("is set, shown and removed", func(t *testing.T) {
+		want(t, "account open ann:eur --currency EUR --max-balance 150 -o table", exit.OK, "150.00 is the maximum balance")
+		want(t, "transfer @world ann:eur 150.01", exit.Refused, "ann:eur would exceed its maximum balance")
+		want(t, "account list -o csv", exit.OK, ",150.00")
+		want(t, "balance ann:eur -o json", exit.OK, `"max_balance":"15000"`)
+		want(t, "account set ann:eur --state open --max-balance=", exit.Usage, "an amount or none")
+		want(t, "account set ann:eur --max-balance 1.001", exit.Usage, "1.001")
+		want(t, "account set @fees --max-balance 1", exit.Usage, "does not apply")
+		want(t, "account set ann:eur --max-balance none", exit.OK, "")
+		want(t, "transfer @world ann:eur 150.01", exit.OK, "")
+		want(t, "account changes ann:eur -o csv", exit.OK, ",max_balance,EUR,")
+		want(t, "history ann:eur -o json", exit.OK, `"max_balance":"15000"`)
+		want(t, "balance 1 -o json --at "+time.Now().Add(time.Second).Format(time.RFC3339Nano), exit.OK, `"max_balance":"41"`)
+	})
+	t.Run("is filled in the order of a file", func(t *testing.T) {
+		want(t, "account open payer:eur --currency EUR", exit.OK, "")
+		want(t, "account open wallet:eur --currency EUR --max-balance 10", exit.OK, "")
+		runLine(t, c, "file-transfer "+newFile(t, "top-ups.csv", "from,to,amount\n@world,payer:eur,9\npayer:eur,wallet:eur,9\n@world,wallet:eur,8\n"))
+		want(t, "account show wallet:eur -o json", exit.OK, `"balance":"900"`)
+	})
+	t.Run("is imported and exported", func(t *testing.T) {
+		file := newFile(t, "accounts.csv", "name,currency,balance,Maximum balance\nbelow:eur,EUR,5,10\nabove:eur,EUR,20,10\nfree:eur,EUR,20,\n20,,12,15\n")
+		want(t, "account import "+file+" --dry-run -o json", exit.OK, `"max_balance":"1000"`)
+		for range 2 {
+			want(t, "account import "+file, exit.OK, "")
+		}
+		exported := filepath.Join(t.TempDir(), "closing.csv")
+		want(t, "audit --accounts "+exported, exit.OK, "")
+		data, err := os.ReadFile(exported)
+		for _, line := range []string{"below:eur,EUR,5.00,0.00,open,10.00", "above:eur,EUR,20.00,0.00,open,10.00", "free:eur,EUR,20.00,0.00,open,", "20,,12,0,open,15"} {
+			if !strings.Contains(strings.ReplaceAll(string(data), "\r", ""), line+"\n") {
+				t.Errorf("the export lacks %s: %v\n%s", line, err, data)
+			}
+		}
+		want(t, "account import "+newFile(t, "bad.csv", "name,currency,balance,max_balance\n@fees,EUR,0,1\n"), exit.Usage, "company account")
+	})
+}
+
+// topUpConcurrently sends 64 payments of 2 from both clusters to account 1, which has room for 15.
+func topUpConcurrently(t *testing.T, c *client.Client) {
+	if err := c.ChangeAccount(t.Context(), 1, client.Settings{State: client.AccountOpen, MaxBalance: new(client.Units(41))}); err != nil {
+		t.Fatal(err)
+	}
+	var committed atomic.Int32
+	var wg sync.WaitGroup
+	for i := range client.Account(64) {
+		wg.Go(func() {
+			_, err := c.Transfer(t.Context(), client.Transfer{From: 3 + i%16, To: 1, Amount: client.Units(2)})
+			if err == nil {
+				committed.Add(1)
+			} else if !errors.Is(err, client.ErrMaxBalance) {
+				t.Error(err)
+			}
+		})
+	}
+	wg.Wait()
+	if now, err := c.Balance(t.Context(), 1); err != nil || now.Balance != "40" || committed.Load() != 15 {
+		t.Errorf("%d top-ups committed, and the account is %+v, %v", committed.Load(), now, err)
+	}
+}
