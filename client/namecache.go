@@ -16,16 +16,17 @@ const evictedShare = 64
 // named is what never changes of an account that was opened by name.
 type named struct{ Name, Currency string }
 
-// nameCache has the numbers, names and currencies of accounts. Missing names are not cached: they may
-// be opened later.
+// nameCache has the numbers, names and currencies of accounts. Missing names are not cached: they
+// may be opened later.
 //
-// It keeps no pointer per account. Every garbage collection would otherwise follow millions of them,
-// which takes more time than sending the payments.
+// It keeps no pointer per account. Every garbage collection would otherwise follow millions of
+// them.
 type nameCache struct {
 	limit int // of entries; 0: maxKnownAccounts
 
 	mu sync.RWMutex // guards the following
-	// queue has the encoded entries, oldest first. An entry's position is its offset plus evictedBytes.
+	// queue has the encoded entries, oldest first. An entry's position is its offset plus
+	// evictedBytes.
 	queue        []byte
 	entries      int
 	evictedBytes uint64
@@ -34,8 +35,8 @@ type nameCache struct {
 	seed         maphash.Seed
 }
 
-// nameEntry is an entry of the queue, which stores it as the number in 8 bytes, the two lengths in 4
-// bytes each, and the two texts.
+// nameEntry is an entry of the queue, which stores it as the number in 8 bytes, the two lengths in
+// 4 bytes each, and the two texts.
 type nameEntry struct {
 	number         Account
 	name, currency []byte
@@ -91,8 +92,8 @@ func (c *nameCache) add(number Account, name, currency string) {
 	c.entries++
 }
 
-// evictOldest forgets one entry. Evicting a busy account costs one lookup, whereas tracking recent use
-// would make every hit a write. The memory is freed when the queue next outgrows its array.
+// evictOldest forgets one entry. Evicting a busy account costs one lookup, whereas tracking recent
+// use would make every hit a write. The memory is freed when the queue next outgrows its array.
 func (c *nameCache) evictOldest() {
 	position := c.evictedBytes
 	e := c.at(position)

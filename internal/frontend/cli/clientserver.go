@@ -202,6 +202,7 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 	server.tls, server.requests = portTLS(o.Certificate, o.Authority), o.Requests
 	if o.LimitMemory {
 		server.memoryLog = a.Err
+		setHeadroom(clientGCPercent)
 	}
 	if err := server.listen(o.Host, o.Port); err != nil {
 		return nil, nil, portError(o.Port, err)

@@ -141,7 +141,7 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	}
 	memory := memoryLimit()
 	limitGarbage(memory)
-	limitHeadroom()
+	setHeadroom(gcPercent)
 	s.MaxPrepared, s.MaxStateBytes, s.Storage.SearchBytes = preparedLimit(memory), stateLimit(memory), searchMemory(memory)
 	if s.SilentAfter <= 0 {
 		return exit.Usagef("--silent-after must be positive: %v", s.SilentAfter)

@@ -8,7 +8,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// decodeNote is noteReader.read with the library's decoder alone. Stored indexes rely on its results.
+// decodeNote is noteReader.read with the library's decoder alone. Stored indexes rely on its
+// results.
 func decodeNote(text string) (n note) {
 	d := jsontext.NewDecoder(strings.NewReader(text), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	ok := true

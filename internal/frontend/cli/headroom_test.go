@@ -10,11 +10,19 @@ func TestGCPercent(t *testing.T) {
 	}
 }
 
+func TestOnlyASmallClientServerGetsMoreHeadroom(t *testing.T) {
+	for liveMiB, want := range map[uint64]int{0: 400, 10: 400, 16: 300, 32: 100, 500: 100} {
+		if got := clientGCPercent(liveMiB << 20); got != want {
+			t.Errorf("%d MiB of live data: GOGC is %d, want %d", liveMiB, got, want)
+		}
+	}
+}
+
 func TestUserConfiguresTheCollector(t *testing.T) {
 	for name, value := range map[string]string{"GOGC": "100", "GOMEMLIMIT": "4GiB"} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv(name, value)
-			if limitHeadroom() {
+			if setHeadroom(gcPercent) {
 				t.Error("the server overrides the setting")
 			}
 		})
