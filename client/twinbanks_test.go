@@ -150,6 +150,7 @@ func newTwins(t *testing.T, seed uint64) *twins {
 		t: t, random: rand.New(rand.NewPCG(seed, 37)), plain: newIndexedBank(t), grown: newIndexedBank(t),
 		now: time.Date(2023, 11, 15, 0, 0, 0, 0, time.UTC), metadata: map[Account]string{},
 	}
+	w.both(func(b *indexedBank) { b.bank.RaiseTo(ledger.Level) })
 	for a := range Account(20) {
 		w.accounts = append(w.accounts, a+1)
 	}
@@ -340,6 +341,7 @@ func (w *twins) erase() {
 func (w *twins) placeHold() {
 	id, note := w.nextID()
 	h := Hold{ID: id, From: oneOf(w, w.accounts), To: oneOf(w, []Account{1, 1, 11}), Amount: Units(10 + w.random.Uint64N(9)), End: w.now.AddDate(1, 0, 0), Note: note}
+	h.UpTo = h.To == 11
 	if h.From == h.To {
 		h.From++
 	}
@@ -350,7 +352,7 @@ func (w *twins) placeHold() {
 }
 
 func (w *twins) useHold() {
-	ctx, h, action := w.t.Context(), oneOf(w, w.holds), w.random.IntN(4)
+	ctx, h, action := w.t.Context(), oneOf(w, w.holds), w.random.IntN(6)
 	id, note := w.nextID()
 	w.same("use of a hold", func(c *Client) any {
 		var err error
@@ -359,6 +361,10 @@ func (w *twins) useHold() {
 			_, err = c.ReleaseHold(ctx, h.ID)
 		case 1:
 			_, err = c.ExtendHold(ctx, Extension{Hold: h.ID, End: w.now.AddDate(2, 0, 0)})
+		case 2:
+			_, err = c.AdjustHold(ctx, Adjustment{ID: id, Hold: h.ID, Increase: Units(3), Note: note})
+		case 3:
+			_, err = c.AdjustHold(ctx, Adjustment{ID: id, Hold: h.ID, Decrease: Units(8), Note: note})
 		default:
 			_, err = c.CaptureHold(ctx, Capture{ID: id, Hold: h.ID, Amount: Units(5), Note: note})
 		}

@@ -114,6 +114,12 @@ func everyKindOfRow(b *bank) {
 	for _, op := range []ledger.Operation{ledger.Operation{hold.Record()}.WithText("hotel"), {extend.Record()}, {release.Record()}} {
 		b.apply(1, ledger.Command{Kind: ledger.CmdTransfer, Records: op})
 	}
+	hold.ID, hold.UpTo = ledger.TransferID{15: 40}, true
+	increase := operation(41, ledger.KindIncrease, 3, 4)
+	increase.UserData = b.states[1].RowCount() + 1
+	for _, t := range []ledger.Transfer{hold, increase} {
+		b.apply(1, ledger.Command{Kind: ledger.CmdTransfer, Records: ledger.Operation{t.Record()}.WithText("fuel")})
+	}
 	for id, fact := range []ledger.Fact{ledger.FactYes, ledger.FactAborted, 0} { // the last stays prepared, and moves
 		payment := operation(byte(3+id), ledger.KindTransfer, 600, 1001)
 		fee := operation(byte(3+id), ledger.KindTransfer, 600, shard.Fees)
