@@ -115,8 +115,7 @@ func (t *IDTable) resize(n int) {
 	}
 }
 
-// Warm loads the slot at which a search for the id begins. The caller must keep the result, or the
-// compiler drops the load.
-func (t *IDTable) Warm(id TransferID) uint32 {
+// warm loads the slot at which a search for the id begins.
+func (t *IDTable) warm(id TransferID) uint32 {
 	return t.slots[uint32(t.hash.Of(&id))&uint32(len(t.slots)-1)].hash
 }

@@ -29,7 +29,7 @@ func (s *State) warmIDs(records []Record) {
 	if s.prepared.byID.Len() > 0 {
 		for i := range records {
 			if i == 0 || !records[i-1].Linked() {
-				loaded += uint64(s.prepared.byID.Warm(records[i].ID()))
+				loaded += uint64(s.prepared.byID.warm(records[i].ID()))
 			}
 		}
 	}
@@ -83,7 +83,7 @@ func (s *State) warmFinishes(finishes []Finish, i int) {
 	}
 	next := finishes[i:min(i+warmAhead, len(finishes))]
 	for i := range next {
-		s.scratch.warmed += uint64(s.prepared.byID.Warm(next[i].ID))
+		s.scratch.warmed += uint64(s.prepared.byID.warm(next[i].ID))
 	}
 	for i := range next {
 		if at := s.prepared.at(next[i].ID); at != 0 {

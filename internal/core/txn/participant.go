@@ -152,15 +152,6 @@ func NewParticipant(o ParticipantOptions) *Participant {
 	return p
 }
 
-// Warm makes the calls of Voted for a batch of operations faster. It changes nothing.
-func (p *Participant) Warm(records []ledger.Record) {
-	for i := range records {
-		if i == 0 || !records[i-1].Linked() {
-			p.pending.warm(records[i].ID())
-		}
-	}
-}
-
 // Voted tells that a transfer is prepared, maybe for long, and where in history its vote stands.
 func (p *Participant) Voted(op ledger.Operation, digest *ledger.Digest, position uint64) {
 	id := op.ID()
@@ -209,15 +200,10 @@ func (p *Participant) sharedList(shards []shard.ID) []shard.ID {
 	return p.lists[0]
 }
 
-// Finished tells that some transfers have left P.
-func (p *Participant) Finished(ids ...ledger.TransferID) {
-	for _, id := range ids {
-		p.pending.warm(id)
-	}
-	for _, id := range ids {
-		for _, s := range p.pending.remove(id) {
-			p.release(s)
-		}
+// Finished tells that id has left P.
+func (p *Participant) Finished(id ledger.TransferID) {
+	for _, s := range p.pending.remove(id) {
+		p.release(s)
 	}
 }
 
@@ -235,9 +221,6 @@ func (p *Participant) Age(id ledger.TransferID) (ticks uint64, ok bool) {
 func (p *Participant) Facts(blocks []Block) {
 	for i := range blocks {
 		b := &blocks[i]
-		for j := range b.Votes {
-			p.pending.warm(b.Votes[j].ID)
-		}
 		if !p.concerns(b) {
 			continue
 		}

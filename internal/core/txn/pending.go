@@ -43,7 +43,6 @@ type pendingSet struct {
 	byID   ledger.IDTable // numbers of chunks, 1 and up
 	chunks [][]pending
 	free   []int32
-	warmed uint32 // see warm
 }
 
 func newPendingSet() pendingSet { return pendingSet{byID: ledger.NewIDTable()} }
@@ -58,10 +57,6 @@ func (s *pendingSet) get(id ledger.TransferID) *pending {
 }
 
 func (s *pendingSet) at(n int32) *pending { return &s.chunks[(n-1)/pendingChunk][(n-1)%pendingChunk] }
-
-// warm loads the memory that a search for the id needs. In a short loop over a batch, the cache
-// misses overlap; those of the searches themselves would not.
-func (s *pendingSet) warm(id ledger.TransferID) { s.warmed += s.byID.Warm(id) }
 
 // add returns a new transfer for an id, nil if it is there.
 func (s *pendingSet) add(id ledger.TransferID) *pending {

@@ -73,7 +73,9 @@ func (r *Replica) apply(e raftgroup.Entry) {
 func (r *Replica) followFinished(index uint64) {
 	done, insufficient := r.state.Finished()
 	if r.lead.part != nil {
-		r.lead.part.Finished(done...)
+		for _, id := range done {
+			r.lead.part.Finished(id)
+		}
 		for _, id := range insufficient {
 			r.lead.part.Insufficient(id)
 		}
@@ -89,9 +91,6 @@ func (r *Replica) followFinished(index uint64) {
 // follow tells the participant what is prepared now, and the log what has happened.
 func (r *Replica) follow(index uint64, c *ledger.Command, results []ledger.Result) {
 	records := c.Records
-	if c.Kind == ledger.CmdPrepare && r.lead.part != nil {
-		r.lead.part.Warm(records)
-	}
 	for i := range results {
 		res := &results[i]
 		switch {
