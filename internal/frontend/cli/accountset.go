@@ -63,7 +63,7 @@ func (f *accountSetFlags) patch() (client.AccountPatch, error) {
 	case p.ClearMetadata && merges:
 		return p, exit.Usagef("--merge-metadata and --remove-metadata cannot be combined with --metadata or --clear-metadata")
 	case f.state == "" && f.creditLine == "" && f.maxBalance == "" && !p.ClearMetadata && !merges:
-		return p, exit.Usagef("nothing to change: specify --state or --credit-line, or --max-balance or --metadata")
+		return p, exit.Usagef("nothing to change: specify --state, --credit-line, --max-balance or --metadata")
 	case f.replace != nil:
 		p.SetMetadata = f.replace
 	}

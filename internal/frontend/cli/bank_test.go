@@ -151,8 +151,8 @@ func TestBank(t *testing.T) {
 		t.Errorf("a text that was erased is there:\n%s", text)
 	}
 	closing, err := os.ReadFile(filepath.Join(dir, "closing.csv"))
-	for _, want := range []string{"name,currency,balance,credit_line,state\n", "\nuser-42:eur,EUR,15.40,0.00,open\n", "\nshop:eur,EUR,34.25,100.00,no_credits\n",
-		"\n@world,EUR,-56.79,,open\n", "\n@fees,EUR,0.35,,open\n", "\n1,,6,0,open\n"} {
+	for _, want := range []string{"name,currency,balance,credit_line,state,max_balance\n", "\nuser-42:eur,EUR,15.40,0.00,open,\n", "\nshop:eur,EUR,34.25,100.00,no_credits,\n",
+		"\n@world,EUR,-56.79,,open,\n", "\n@fees,EUR,0.35,,open,\n", "\n1,,6,0,open,\n"} {
 		if !strings.Contains(string(closing), want) {
 			t.Errorf("%v: the closing lacks %q:\n%s", err, want, closing)
 		}

@@ -99,7 +99,7 @@ func TestFilesHaveTheFormatOfTheirNames(t *testing.T) {
 
 	closing := filepath.Join(dir, "closing.XLSX")
 	mustRun(t, c, "audit", "--accounts", closing)
-	if rows := sheetOf(t, contentOf(t, closing)); strings.Join(rows[0], ",") != "name,currency,balance,credit_line,state" {
+	if rows := sheetOf(t, contentOf(t, closing)); strings.Join(rows[0], ",") != "name,currency,balance,credit_line,state,max_balance" {
 		t.Errorf("the closing begins with %q", rows[0])
 	}
 	asCSV := filepath.Join(dir, "closing.csv")

@@ -27,7 +27,7 @@ func (f *maxBalanceFlag) Set(text string) error {
 func (f *maxBalanceFlag) String() string { return string(*f) }
 
 // Type implements pflag.Value.
-func (*maxBalanceFlag) Type() string { return "string" }
+func (*maxBalanceFlag) Type() string { return "amount" }
 
 // amount returns nil unless the flag is an amount. Errors: those of App.parseMoney.
 func (f *maxBalanceFlag) amount(a *App, code client.Currency) (*client.Amount, error) {

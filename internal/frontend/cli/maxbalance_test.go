@@ -28,7 +28,7 @@ func TestMaxBalance(t *testing.T) {
 		want(t, "transfer @world ann:eur 150.01", exit.Refused, "ann:eur would exceed its maximum balance")
 		want(t, "account list -o csv", exit.OK, ",150.00")
 		want(t, "balance ann:eur -o json", exit.OK, `"max_balance":"15000"`)
-		want(t, "account set ann:eur --state open --max-balance=", exit.Usage, "an amount or none")
+		want(t, "account set ann:eur --state open --max-balance=", exit.Usage, "invalid amount")
 		want(t, "account set ann:eur --max-balance 1.001", exit.Usage, "1.001")
 		want(t, "account set @fees --max-balance 1", exit.Usage, "does not apply")
 		want(t, "account set ann:eur --max-balance none", exit.OK, "")

@@ -15,7 +15,7 @@ func TestMaxBalanceIsSetShownAndRemoved(t *testing.T) {
 	}
 	expect(t, api, `PUT /v1/accounts/ann:eur {"currency":"EUR"}`, 200, `"max_balance":"777"`)
 	expect(t, api, `PUT /v1/accounts/ann:eur {"currency":"EUR","max_balance":"778"}`, 409, "maximum balance")
-	expect(t, api, `PUT /v1/transfers/a {"from":"@world","to":"ann:eur","amount":"800"}`, 422, `"code":"max_balance"`, "ann:eur", `!"available"`, "!7.77")
+	expect(t, api, `PUT /v1/transfers/a `+orderOf("@world ann:eur 800"), 422, `"code":"max_balance"`, "ann:eur", `!"available"`, "!7.77")
 	for _, path := range []string{"accounts", "accounts/ann:eur/changes", "events/page?types=account_opened"} {
 		expect(t, api, "GET /v1/"+path, 200, `"max_balance":"777"`)
 	}
@@ -48,7 +48,7 @@ func TestSupportReleasesAndFreezes(t *testing.T) {
 		holder.Rights = []string{"read", right}
 		expect(t, api, uncap, 403)
 	}
-	expect(t, api, `PUT /v1/transfers/t {"from":"ann:eur","to":"@fees","amount":"1"}`, 403)
+	expect(t, api, `PUT /v1/transfers/t `+orderOf("ann:eur @fees 1"), 403)
 	expect(t, api, `PUT /v1/holds/h/captures/c {"amount":"1"}`, 403)
 	expect(t, api, `PUT /v1/holds/h/release`, 200, `"status":"ended"`)
 	expect(t, api, `PATCH /v1/accounts/ann:eur {"version":0,"state":"frozen"}`, 200, `"credit_line":"5","max_balance":"7","state":"frozen"`)
