@@ -15,7 +15,7 @@ func withForce(object string) string { return withFields(object, `"force":true`)
 func TestOnlyTheRightAccountsForces(t *testing.T) {
 	t.Parallel()
 	m := newMarketplace(t)
-	m.want("platform", "PATCH /v1/accounts/ann:eur", `{"state":"frozen"}`, 200)
+	m.want("platform", "PATCH /v1/accounts/ann:eur", `{"state":"frozen","version":0}`, 200)
 	for request, body := range map[string]string{
 		"PUT /v1/transfers/post":            orderOf("ann:eur bob:eur 50000"),
 		"PUT /v1/transfers/order/refunds/r": `{"all":true}`,

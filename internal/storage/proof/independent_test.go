@@ -110,8 +110,11 @@ func everyKindOfRow(b *bank) {
 	hold := operation(2, ledger.KindHold, 3, 4)
 	hold.UserData = uint64(epoch.Unix() + 100)
 	extend := ledger.Transfer{ID: hold.ID, Kind: ledger.KindExtend, Debit: 3, UserData: hold.UserData + 100}
+	forced := operation(30, ledger.KindTransfer, 3, 4)
+	forced.Terms.Force = true
+	capture := ledger.Operation{forced.Record()}.WithHoldLink(ledger.HoldLink{Hold: hold.ID})
 	release := ledger.Transfer{ID: hold.ID, Kind: ledger.KindRelease, Debit: 3}
-	for _, op := range []ledger.Operation{ledger.Operation{hold.Record()}.WithText("hotel"), {extend.Record()}, {release.Record()}} {
+	for _, op := range []ledger.Operation{ledger.Operation{hold.Record()}.WithText("hotel"), {extend.Record()}, capture, {release.Record()}} {
 		b.apply(1, ledger.Command{Kind: ledger.CmdTransfer, Records: op})
 	}
 	hold.ID, hold.UpTo = ledger.TransferID{15: 40}, true
