@@ -272,6 +272,10 @@ func (n *cardNetwork) abandonPayment(wallet ledger.Named) {
 	}
 	n.leavePrepared(op, wallet.Number)
 	n.deliver(n.exceedLimit(wallet, forces(op)), n.readWallet(wallet.Number))
+	if forces(op) && n.rng.chance(0.3) { // for a backup in which the clearing is prepared
+		c := pick(n.rng, n.w.clients)
+		n.soon(c, 20*millisecond, func() { n.audit(c) })
+	}
 }
 
 // exceedLimit returns a message that asks for one unit more than a wallet seems to allow when it

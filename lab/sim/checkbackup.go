@@ -35,8 +35,9 @@ func (k *checker) backupsAreRight() {
 		}
 	}
 	restored := map[shard.Version]bool{}
-	for _, a := range slices.Backward(k.audits) {
-		if !restored[a.version] {
+	for i, a := range slices.Backward(k.audits) {
+		recent := k.w.o.Cards && i >= len(k.audits)-4 // the last one is of a bank at rest
+		if !restored[a.version] || recent {
 			restored[a.version] = true
 			k.backupAt(a)
 		}
