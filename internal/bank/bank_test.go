@@ -9,6 +9,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/ledger"
 	"raftbank/lab/sessiontest"
 )
 
@@ -31,7 +32,7 @@ type market struct {
 func newMarket(t *testing.T, o client.Options) market {
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)
-	served.RaiseLevel()
+	served.RaiseTo(ledger.Level)
 	c, err := client.OpenWith(clienthook.With(t.Context(), clienthook.Hook{Topology: served.Topology, HoldWait: time.Minute}), "", o)
 	if err != nil {
 		t.Fatal(err)

@@ -27,6 +27,8 @@ type Event struct {
 	Account  *client.ChangedAccount `json:"account,omitempty" doc:"For the events of accounts: the account's new settings."`
 	Erased   *client.ErasedText     `json:"erased,omitempty" doc:"For text_erased: whose text to erase from your own copies. The same erasure can be reported more than once."`
 
+	Adjustment *Adjustment `json:"adjustment,omitempty" doc:"For hold_adjusted: the adjustment."`
+
 	// Stored is set instead of Transfer, Hold, Account and Erased if EventQuery.AsStored is.
 	Stored *client.Event `json:"-"`
 }
@@ -173,6 +175,9 @@ func (b *Bank) eventOf(ctx context.Context, who Caller, x *client.Event, parts [
 	case x.HoldInfo != nil:
 		out.Hold = &b.namedHolds(ctx, who, []client.HoldInfo{*x.HoldInfo})[0]
 		out.Hold.EndedBy = x.EndedBy
+		if x.Adjustment != nil {
+			out.Adjustment = new(adjustmentOf(who, x.HoldInfo, x.Adjustment))
+		}
 	case x.Account == nil && x.Erased == nil:
 		t := client.FoundTransfer{Key: x.ID, Outcome: client.Committed, CommittedAt: x.Time, Parts: parts, Note: x.Note, Hold: x.Hold, RefundOf: x.RefundOf}
 		out.Transfer = seenAs(who, &t, EventDetails(x), names)

@@ -13,11 +13,11 @@ import (
 type Hold struct {
 	ID        string    `json:"id" doc:"The id as you sent it."`
 	Key       string    `json:"key" doc:"The bank's 26-character identifier of the hold. It is accepted in place of the id."`
-	Status    string    `json:"status" enum:"held,ended"`
+	Status    string    `json:"status" enum:"held,ended,declined,cancelled"`
 	From      string    `json:"from"`
 	To        string    `json:"to"`
 	Currency  string    `json:"currency,omitempty"`
-	Amount    string    `json:"amount" doc:"The amount originally set aside."`
+	Amount    string    `json:"amount" doc:"The amount set aside, with all adjustments. It is 0 if the hold was declined or cancelled."`
 	Captured  string    `json:"captured" doc:"The amount captured so far."`
 	Reserved  string    `json:"reserved" doc:"The amount reserved by captures that are in progress."`
 	Rest      string    `json:"rest" doc:"The amount still held. For a hold that has ended, the amount returned to the payer."`
@@ -27,6 +27,14 @@ type Hold struct {
 	Forced    bool      `json:"forced,omitempty"`
 	SenderText
 	TextDiffers bool `json:"text_differs,omitempty" doc:"True if the request had another reference, date or metadata than the stored ones, which the response has. The request succeeded: do not send it again under a new id."`
+
+	Requested string        `json:"requested,omitempty" doc:"The amount that was asked for, if the hold has up_to or was declined."`
+	Reason    client.Reason `json:"reason,omitempty" doc:"Why the hold was declined or cancelled."`
+	RefusedAt time.Time     `json:"refused_at,omitzero" doc:"When the hold was declined or cancelled, by the bank's clock."`
+
+	Initial         string       `json:"initial,omitempty" doc:"The amount with which the hold was placed, if it was adjusted since."`
+	Adjustments     []Adjustment `json:"adjustments,omitempty" doc:"Only from GET /v1/holds/{id}: the newest 100 adjustments, oldest first."`
+	MoreAdjustments bool         `json:"more_adjustments,omitempty" doc:"True if there are older adjustments. The payer's statement has them."`
 
 	Captures     []Payment `json:"captures,omitempty" doc:"Only in a search with related=true: the newest 20 captures, with their refunds."`
 	MoreCaptures string    `json:"more_captures,omitempty" doc:"Present if captures may be incomplete. Pass it as 'after' to GET /v1/transfers for the older ones."`
@@ -44,6 +52,7 @@ type HoldOrder struct {
 	Note client.Note
 	// Force is as in client.Hold.
 	Force bool
+	UpTo  bool // as in client.Hold
 }
 
 // HoldRef names an existing hold.
@@ -72,7 +81,7 @@ func (b *Bank) PlaceHold(ctx context.Context, who Caller, o HoldOrder) (Hold, er
 		return Hold{Result: refused.Result}, err
 	}
 	r, err := b.client.PlaceHold(ctx, client.Hold{ID: o.ID.Key, From: p.From, To: p.To, Amount: p.Amount, Currency: p.Currency,
-		End: o.End, For: o.For, Force: o.Force, Note: o.ID.noted(o.Note)})
+		End: o.End, For: o.For, UpTo: o.UpTo, Force: o.Force, Note: o.ID.noted(o.Note)})
 	if isMalformed(o.ID, &r) {
 		r, err = b.confirmRefusal(ctx, who, r)
 	} else if r.RefusedLocally() { // a client with another configuration may have placed it
@@ -147,13 +156,10 @@ func (b *Bank) EraseHoldText(ctx context.Context, who Caller, ref HoldRef) (Hold
 		seen++
 		return seen == 1, nil
 	}})
-	// A hold that was refused is not found, but has text. A key that is not a hold's may be a transfer's.
-	_, notKey := client.ParseID(ref.ID)
 	if err == nil {
 		_, err = b.client.EraseText(ctx, key)
-	} else if errors.As(err, new(*HoldNotFoundError)) && notKey != nil && ref.From == "" {
-		_, failed := b.client.EraseText(ctx, key)
-		err = cmp.Or(failed, err)
+	} else if errors.As(err, new(*HoldNotFoundError)) {
+		err = cmp.Or(b.eraseDeclined(ctx, who, ref), err)
 	}
 	if err == nil {
 		info, err = b.client.SelectHold(ctx, client.HoldQuery{ID: key, From: info.Payer()})
@@ -232,6 +238,13 @@ func (b *Bank) namedHolds(ctx context.Context, who Caller, infos []client.HoldIn
 		out[i] = Hold{ID: note.SentID(who.Owner, h.ID), Key: h.ID, Status: h.Status, EndedBy: h.EndedBy, From: names[all[2*i]], To: names[all[2*i+1]],
 			Currency: h.Currency, Amount: h.Amount, Captured: h.Captured, Reserved: h.Reserved, Rest: h.Rest,
 			ExpiresAt: time.Unix(h.End, 0).UTC(), Forced: h.Forced, SenderText: senderText(&note), Info: h}
+		out[i].Requested, out[i].Initial = h.Requested, h.Initial
+		if h.RefusedNs != 0 {
+			out[i].Reason, out[i].RefusedAt = client.Reason(h.Reason), time.Unix(0, h.RefusedNs).UTC()
+		}
+		if h.From == "" {
+			out[i].From, out[i].To = "", ""
+		}
 		if h.PlacedNs != 0 {
 			out[i].PlacedAt = time.Unix(0, h.PlacedNs).UTC()
 		}

@@ -17,14 +17,14 @@ var needs = []struct {
 	bankWide bool // not for a caller with an owner
 	requests string
 }{
-	{rightRead, false, `Account Payment Hold Holds IncomingHolds Statement Search SearchHolds Totals EventPage AwaitEvents Sums.OfOwner Sums.OfPayments
+	{rightRead, false, `Account Payment Hold HoldDetails Holds IncomingHolds Statement Search SearchHolds Totals EventPage AwaitEvents Sums.OfOwner Sums.OfPayments
 		Accounts.Get Accounts.Balance Accounts.At Accounts.DatedBalance Accounts.Changes Accounts.List Accounts.Statement`},
 	{rightRead, true, `Trace Accounts.NameParts Books.Chart Books.TrialBalance Books.BalanceSheet Books.IncomeStatement Books.GroupAccounts Books.Journal
 		Transfers.LookUp Transfers.HasPaid Transfers.Probe Transfers.AbsentSomewhere
 		Files.FindEach Files.Solvent Files.Capped Files.Started Files.StartTimes Files.Earlier Files.CheckDate Files.EarlierTerms Files.ReadLeft Import.Sent Import.Check`},
 	{rightRefund, false, "Refund"},
 	{rightRefund, true, "Files.Reverse Files.MayReverse"},
-	{rightTransfer, false, "Pay PayAll PayInOrder Cancel PlaceHold Capture ReleaseHold ExtendHold"},
+	{rightTransfer, false, "Pay PayAll PayInOrder Cancel PlaceHold Capture ReleaseHold ExtendHold AdjustHold CancelHold"},
 	{rightTransfer, true, "Transfers.Send Transfers.RefuseMissing Transfers.Resolve Transfers.Cancel Files.Start Files.MaySend"},
 	{rightAccounts, true, `EraseText EraseHoldText Import.Add Import.Permitted
 		Accounts.Open Accounts.Update Accounts.Patch Accounts.EraseMetadata Accounts.Erase

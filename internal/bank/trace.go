@@ -63,6 +63,16 @@ func (b *Bank) Trace(ctx context.Context, who Caller, key client.ID) (t Trace, e
 	return t, err
 }
 
+// AdjustedHold returns the key of the hold if the trace is that of an accepted adjustment, and otherwise "".
+func (t *Trace) AdjustedHold() string {
+	for _, s := range t.Record.Shards {
+		if t.Record.Outcome == client.NotFound && len(s.Entries) > 0 && s.Entries[0].Kind == "hold-adjust" {
+			return s.Hold
+		}
+	}
+	return ""
+}
+
 // holdOutcome returns "held" or "ended" if the rows are those of a hold, and otherwise "".
 func holdOutcome(shards []client.ShardTransfer) (outcome client.Outcome) {
 	for _, s := range shards {

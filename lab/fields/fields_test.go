@@ -16,7 +16,7 @@ type omission struct{ fields, in, except, why string }
 var omissions = []omission{
 	{`Refund.(Owner|Allow)|HoldSeconds`, unsent, ``, "they are not data of the sender"},
 	{`Refund.(CompanyParts|Restricted)`, `.`, ``, "outputs have the resulting parts"},
-	{`\.All|Hold.For`, `.`, ``, "outputs have the resulting amount or expiry"},
+	{`\.All|Hold.UpTo|Hold.For`, `.`, ``, "outputs have the resulting amount or expiry"},
 	{`UserData|\.Code`, `.`, `GetTransfer|get-transfer {key} json`, "only Go can set them; metadata serves all interfaces"},
 	{`Note.ID`, `GET /v1/\w+/{key}`, ``, "the response repeats the id or key that was asked for"},
 	{`Refund.Payment`, `Go Refunds|GET /v1/transfers(/|\?q=){parent}|get-transfer {parent} json`, ``, "the refund is listed within its payment"},

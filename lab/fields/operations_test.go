@@ -50,6 +50,7 @@ func (b *bank) operate(where string, cluster int) (all []*operation) {
 	h := filled[client.Hold](b)
 	h.From, h.To = payer, payee
 	h.Force = false // a statement marks only the line that places a hold
+	h.Force = false // it excludes UpTo
 	must(c.PlaceHold(ctx, h))
 	h.End = h.End.Add(time.Hour)
 	must(c.ExtendHold(ctx, client.Extension{Hold: h.ID, End: h.End}))
@@ -59,6 +60,7 @@ func (b *bank) operate(where string, cluster int) (all []*operation) {
 	h = filled[client.Hold](b)
 	h.From, h.To = payer, payee
 	h.Amount = client.Units(800)
+	h.UpTo = false
 	must(c.PlaceHold(ctx, h))
 	hold := add("hold", h, nil, part(payer, payee, h.Amount))
 

@@ -172,7 +172,7 @@ func (b *Bank) serve(to shard.ServerID, s shard.ID, m wire.Message, reply *wire.
 			res := b.settledApply(s, ledger.Command{Kind: ledger.CmdTransfer, Records: op})
 			b.Keys.CompareText(b.states[s], op, &res, res.TimeNs != 0)
 			reply.SetCommitNs(b.states[s].BookNs()) // all entries have the same time
-			if res.Code == ledger.ResultState && res.State == ledger.Committed && res.TimeNs == 0 && !op.PlacesHold() && !op.AwaitsAmount() {
+			if res.Code == ledger.ResultState && res.State == ledger.Committed && res.TimeNs == 0 && !op.PlacesHold() && !op.AdjustsHold() && !op.AwaitsAmount() {
 				reply.Committed = withItem(reply.Committed, uint32(i))
 			} else {
 				reply.Results = append(reply.Results, result(uint32(i), res))

@@ -10,7 +10,7 @@ import (
 )
 
 // payingCommands move or hold money.
-var payingCommands = []string{"transfer", "hold", "hold capture", "hold extend", "refund", "reverse", "file-transfer", "account import"}
+var payingCommands = []string{"transfer", "hold", "hold capture", "hold adjust", "hold extend", "refund", "reverse", "file-transfer", "account import"}
 
 // runFlags say how such a command runs. All its other flags can change what is paid.
 var runFlags = []string{"help", "concurrency", "fail-on-abort", "rejected"}

@@ -28,7 +28,7 @@ func newEventsCmd(a *App) *cobra.Command {
 			"prints the position at which to resume. Committed events are duplicates if the token's owner and the transfer's key "+
 			"are equal, and other events if the owner and the event's id are.\n\n"+
 			"By default only committed transfers are listed. The other types are hold_placed, hold_extended, hold_ended, "+
-			"account_opened, account_changed and text_erased.",
+			"hold_adjusted, account_opened, account_changed and text_erased.",
 		func(ctx context.Context, _ []string) error {
 			if a.Format != output.Table && !cmd.Flags().Changed("limit") {
 				limit = math.MaxInt

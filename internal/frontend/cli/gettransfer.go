@@ -63,6 +63,8 @@ func (a *App) runGetTransfer(ctx context.Context, word string) error {
 	case err != nil:
 	case v.Error != nil:
 		err = v.Error
+	case v.trace.AdjustedHold() != "":
+		err = exit.Errorf(client.CodeRefused, "%s is an adjustment of a hold, not a transfer", typed).Hint("run: raftbank hold show %s", v.trace.AdjustedHold())
 	case hold != "":
 		err = holdInstead(word, hold)
 	case v.Outcome == client.NotFound:

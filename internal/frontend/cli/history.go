@@ -233,7 +233,7 @@ func (s *statement) printLine(l *bank.Entry) {
 	switch l.Result {
 	case client.LineOpening:
 		with, result, amount = "opening", "", ""
-	case client.LineHeld, client.LineHoldLowered, client.LineHoldEnded:
+	case client.LineHeld, client.LineHoldAdjusted, client.LineHoldLowered, client.LineHoldEnded:
 		result = human.Words(l.Result)
 	case client.LinePosted:
 		if result = ""; l.RefundOf != "" {

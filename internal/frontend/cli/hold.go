@@ -26,8 +26,8 @@ import (
 func newHoldCmd(a *App) *cobra.Command {
 	var id, forHow, until string
 	var note client.Note
-	var force bool
-	cmd := a.newCommand("hold X Y AMT", "Place, capture, release, extend and list holds",
+	var force, upTo bool
+	cmd := a.newCommand("hold X Y AMT", "Place, adjust, capture, release, extend and list holds",
 		"\"raftbank hold X Y AMT\" sets aside AMT in account X for a later payment to account Y. The balance of X "+
 			"does not change, but its available amount decreases, so the held money cannot be spent on anything else. "+
 			"When the hold expires, whatever has not been captured becomes available again.\n\n"+
@@ -42,10 +42,11 @@ func newHoldCmd(a *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.placeHold(ctx, args, id, bank.HoldOrder{End: end, For: lasts, Force: force, Note: note})
+			return a.placeHold(ctx, args, id, bank.HoldOrder{End: end, For: lasts, UpTo: upTo, Force: force, Note: note})
 		})
 	cmd.Example = "  raftbank hold user-42:eur hotel:eur 80.00 --for 7d --id booking-12"
 	cmd.Flags().StringVar(&id, "id", "", "`ID` of the hold: 1 to 64 letters, digits and . _ - : @ (default: a generated id)")
+	cmd.Flags().BoolVar(&upTo, "up-to", false, "hold as much of AMT as is available, if that is more than nothing")
 	expiryFlags(cmd, &forHow, &until)
 	noteFlags(cmd.Flags(), &note)
 	forceFlag(cmd.Flags(), &force)
@@ -92,10 +93,10 @@ func newHoldCmd(a *App) *cobra.Command {
 			return a.showHold(ctx, args[0], payer, (*bank.Bank).ReleaseHold)
 		})
 	show := a.newCommand("show ID", "Show a hold",
-		"Shows the payer and payee, the original amount, how much has been captured, how much is left, and when "+
-			"the hold expires.",
+		"Shows the payer and payee, the amount and its adjustments, how much has been captured, how much is left, and when "+
+			"the hold expires. A hold that was declined or cancelled is shown too, with exit code 3.",
 		func(ctx context.Context, args []string) error {
-			return a.showHold(ctx, args[0], payer, (*bank.Bank).Hold)
+			return a.showHold(ctx, args[0], payer, placedHold)
 		})
 	payerFlag(release, &payer)
 	payerFlag(show, &payer)
@@ -108,7 +109,7 @@ func newHoldCmd(a *App) *cobra.Command {
 	list.Flags().BoolVar(&incoming, "incoming", false, "list the holds placed for ACCOUNT; every cluster must be available")
 	list.Example = "  raftbank hold list user-42:eur\n  raftbank hold list hotel:eur --incoming"
 
-	cmd.AddCommand(capture, release, newHoldExtendCmd(a), show, list)
+	cmd.AddCommand(capture, release, newHoldExtendCmd(a), newHoldAdjustCmd(a), newHoldCancelCmd(a), show, list)
 	return cmd
 }
 
@@ -155,6 +156,9 @@ func (a *App) endOf(forHow, until string) (end time.Time, lasts time.Duration, e
 func (a *App) placeHold(ctx context.Context, args []string, word string, o bank.HoldOrder) (err error) {
 	v := report.Transfer{ID: word, From: args[0], To: args[1], Amount: args[2]}
 	o.Part = bank.Part{From: args[0], To: args[1], Amount: a.typedAmount(args[2])}
+	if o.UpTo && o.Force {
+		return a.answer(&v, &v.Error, exit.Usagef("--up-to cannot be combined with --force"), nil)
+	}
 	if o.ID, err = a.attemptID("hold", word); err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
@@ -179,6 +183,9 @@ func (a *App) placeHold(ctx context.Context, args []string, word string, o bank.
 	}
 	// It may have been extended, or have ended, since the first request.
 	suffix := " until " + a.timeText(time.Unix(cmp.Or(h.Info.End, int64(h.Result.Transfer.UserData)), 0))
+	if v.Requested != "" {
+		suffix = " of the requested " + a.money(v.Requested, h.Result.Transfer.Currency) + suffix
+	}
 	if h.Status == "ended" {
 		suffix += ". It has ended"
 	}
@@ -196,10 +203,13 @@ func (a *App) printResolvedHold(t report.Transfer, h *client.HoldInfo) error {
 	if h.Status != "held" {
 		t.Detail = fmt.Sprintf("this is a hold that has ended: %s was captured, and %s was returned", money(h.Captured), money(h.Rest))
 	}
+	if t.ID != h.ID {
+		t.Detail = "this is an adjustment that was applied to hold " + h.ID
+	}
 	if t.Error != nil { // of cancel
 		t.Error.Message = "cannot cancel: " + t.Detail
 		if h.Status == "held" {
-			t.Error.Hint = "to end it, run: raftbank hold release " + t.ID
+			t.Error.Hint = "to end it, run: raftbank hold release " + h.ID
 		}
 	}
 	if err := a.printTransfer(t); err != nil || a.Format != output.Table {
@@ -272,12 +282,18 @@ func (a *App) showHold(ctx context.Context, word, payer string, do func(*bank.Ba
 	if errors.Is(err, client.ErrHoldAmbiguous) {
 		err = holdAmbiguous(err)
 	}
-	if err != nil {
+	if err != nil && h.Key == "" {
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	v.HoldInfo = h.Info
+	v.Adjustments, v.MoreAdjustments = h.Adjustments, h.MoreAdjustments
 	v.From, v.To = h.From, h.To
-	return a.answer(&v, &v.Error, nil, func(w io.Writer) { a.holdTable(w, []bank.Hold{h}) })
+	return a.answer(&v, &v.Error, err, func(w io.Writer) {
+		a.holdTable(w, []bank.Hold{h})
+		if a.Format == output.Table {
+			printHoldStory(a, w, &h)
+		}
+	})
 }
 
 func holdAmbiguous(err error) *exit.Error {

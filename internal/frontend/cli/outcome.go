@@ -28,6 +28,9 @@ func transferOf(r client.Result) report.Transfer {
 	t.Steps, t.TextDiffers, t.Stored = foldSteps(r.Steps), r.TextDiffers, r.StoredNote
 	t.CommittedAt, t.EffectiveDate, t.Overdraw = r.CommittedAt, r.Transfer.EffectiveDate, r.Transfer.Overdraw
 	t.Forced = r.Transfer.Force
+	if !r.Applied.IsZero() && r.Applied != r.Transfer.Amount {
+		t.Amount, t.Requested = r.Applied.String(), r.Transfer.Amount.String()
+	}
 	if !r.Already.IsZero() {
 		t.AlreadyNs = r.Already.UnixNano()
 	}

@@ -18,7 +18,7 @@ var withoutTable = []string{"client", "config", "demo", "init", "key change", "r
 
 // paying lists the commands whose exit code reports what became of the money, even if their output
 // cannot be written.
-var paying = []string{"transfer", "resolve", "cancel", "hold", "hold capture", "refund", "reverse"}
+var paying = []string{"transfer", "resolve", "cancel", "hold", "hold capture", "hold adjust", "refund", "reverse"}
 
 // workbookOutput is a command's Out with -o xlsx. Tables go to the workbook, and any other text
 // goes to stderr, where it cannot damage the file.

@@ -68,6 +68,9 @@ var examples = map[string]example{
 	"capture": {"holds", `{"amount":"6200","release_rest":true}`,
 		`{"id":"booking-12:1","key":"0T4N8RB2VX6K1JC9G5WZ3QH7YM","status":"committed","hold":"2H6YB9S4FJ0P7WQ3D8KXT5M1GR",` +
 			`"parts":[{"from":"user-42:eur","to":"hotel:eur","amount":"6200","currency":"EUR"}]}`},
+	"adjustHold": {"holds", `{"increase":"1500"}`,
+		`{"id":"booking-12:minibar","key":"5R2M7TC9XA4K0HD6F8WZ1QJ3YN","hold":"2H6YB9S4FJ0P7WQ3D8KXT5M1GR","increase":"1500","currency":"EUR","adjusted_at":"2026-05-04T18:30:00Z"}`},
+	"cancelHold":        {"holds", "", `{` + exampleHold + `,"status":"ended","captured":"0","rest":"8000","reference":"Room 12"}`},
 	"releaseHold":       {"holds", "", `{` + exampleHold + `,"status":"ended","captured":"6200","rest":"1800","reference":"Room 12"}`},
 	"getHold":           {"holds", "", exampleActiveHold},
 	"eraseHoldText":     {"holds", "", `{` + exampleHold + `,"status":"ended","captured":"6200","rest":"1800"}`},

@@ -230,6 +230,19 @@ func (b *fake) IncomingHolds(context.Context, client.IncomingQuery) ([]client.Ho
 	return []client.HoldInfo{h}, "", err
 }
 
+func (b *fake) AdjustHold(ctx context.Context, q client.Adjustment) (client.Result, error) {
+	return b.Transfer(ctx, client.Transfer{ID: q.ID, From: q.From, To: 2, Amount: client.Units(1)})
+}
+
+func (b *fake) CancelHold(context.Context, client.ID, client.Account) (client.HoldInfo, error) {
+	return b.fakeHold()
+}
+
+func (b *fake) HoldAdjustments(context.Context, client.ID, client.Account) (client.AdjustedHold, error) {
+	h, err := b.fakeHold()
+	return client.AdjustedHold{Hold: h}, err
+}
+
 func (b *fake) ExtendHold(context.Context, client.Extension) (client.HoldInfo, error) {
 	return b.fakeHold()
 }

@@ -40,6 +40,7 @@ func lookUpField(schema, name string) fieldRule {
 // parameterPatterns has the patterns of parameters, by "operation.name" or by name alone.
 var parameterPatterns = map[string]string{
 	"id":                        idForm,
+	"adjustment":                idForm,
 	"capture":                   idForm,
 	"refund":                    idForm,
 	"account":                   accountForm,
@@ -70,6 +71,8 @@ var fieldRules = map[string]fieldRule{
 	"ErasedText.key":      {doc: "The key of the transfer or hold.", pattern: keyForm},
 	"Event.id":            {pattern: `^evt_[0-9A-HJKMNP-TV-Z]{26}$`},
 	"amount":              {pattern: positiveForm},
+	"increase":            {pattern: positiveForm},
+	"decrease":            {pattern: positiveForm},
 	"balance":             {doc: "Posted credits minus posted debits, in minor units.", pattern: signedForm},
 	"available":           {doc: "What the account can spend: balance - held - pending_out + credit_line.", pattern: signedForm},
 	"held":                {doc: "The amount set aside by active holds.", pattern: unsignedForm},
@@ -111,6 +114,12 @@ var fieldRules = map[string]fieldRule{
 	"RefundLimit.left":     {pattern: unsignedForm},
 	"RefundSummary.status": {values: transferStates},
 	"Hold.status":          {values: holdStates},
+	"Hold.from":            {doc: "The payer's account. It is empty if the id was used up before the hold reached its cluster.", pattern: `^(` + accountText + `)?$`},
+	"Hold.to":              {doc: "The payee's account. It is empty if from is.", pattern: `^(` + accountText + `)?$`},
+	"Hold.amount":          {pattern: unsignedForm},
+	"Hold.requested":       {pattern: positiveForm},
+	"Hold.initial":         {pattern: positiveForm},
+	"Adjustment.hold":      {pattern: keyForm},
 	"Hold.captured":        {pattern: unsignedForm},
 	"Hold.reserved":        {pattern: unsignedForm},
 	"Hold.rest":            {pattern: unsignedForm},
@@ -121,7 +130,7 @@ var fieldRules = map[string]fieldRule{
 	"Problem.retry":        {values: retryAnswers},
 
 	"StatementEntry.id":           {doc: "The id of the transfer or hold, or its key if another owner sent it. The opening has none."},
-	"StatementEntry.hold":         {doc: "For a capture, in the payer's statement: the key of the hold.", pattern: keyForm},
+	"StatementEntry.hold":         {doc: "For a capture or an adjustment, in the payer's statement: the key of the hold.", pattern: keyForm},
 	"StatementEntry.counterparty": {doc: "The other account."},
 	"StatementEntry.amount":       {doc: "The amount in minor units, negative if the account pays.", pattern: signedForm},
 	"StatementEntry.result":       {values: entryResults},

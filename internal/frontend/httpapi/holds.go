@@ -24,6 +24,7 @@ type holdOrder struct {
 	Date      string            `json:"date,omitempty" pattern:"^([0-9]{4}-[0-9]{2}-[0-9]{2})?$"`
 	Metadata  map[string]string `json:"metadata,omitempty"`
 	Force     bool              `json:"force,omitempty"`
+	UpTo      bool              `json:"up_to,omitempty" doc:"If true, as much of the amount as is available is set aside, and the hold is refused only if that is nothing. It cannot be combined with force."`
 }
 
 // captureOrder pays out of a hold.
@@ -76,11 +77,11 @@ func (a *API) holdRoutes(api huma.API) {
 	}, append(rare, codeNoHold, codeHoldAmbiguous), a.putRelease)
 	route(api, huma.Operation{
 		OperationID: "getHold", Method: http.MethodGet, Path: "/v1/holds/{id}", Summary: "Get a hold",
-		Description: "Returns the hold, whether it is active or has ended.",
+		Description: "Returns the hold with its adjustments, also if it has ended or was declined or cancelled. Only the status held means that money is set aside.",
 	}, append(rare, codeNoHold, codeHoldAmbiguous), a.getHold)
 	route(api, huma.Operation{
 		OperationID: "eraseHoldText", Method: http.MethodDelete, Path: "/v1/holds/{id}/text", Summary: "Erase a hold's reference and metadata",
-		Description: eraseDescription + " It includes the hold's captures and their refunds, also refused ones. If several holds have this id, it applies to all of them. " +
+		Description: eraseDescription + " It includes the hold's adjustments, its captures and their refunds, also refused ones. If several holds have this id, it applies to all of them. " +
 			"The text of a hold that was refused is erased too, but the response is 404.",
 		Middlewares: huma.Middlewares{mayTakeLong},
 	}, append(rare, codeNoHold), a.eraseHoldText)
@@ -90,6 +91,7 @@ func (a *API) holdRoutes(api huma.API) {
 	}, []string{codeNoAccount, codeBusy, codeUnavailable, codeConfigurations}, a.listHolds)
 	a.incomingHoldsRoute(api)
 	a.extendHoldRoute(api)
+	a.adjustHoldRoutes(api)
 }
 
 func (a *API) putHold(ctx context.Context, in *struct {
@@ -103,8 +105,10 @@ func (a *API) putHold(ctx context.Context, in *struct {
 		return nil, err
 	case b.From == "" || b.To == "" || b.Amount.IsZero() || b.ExpiresAt.IsZero():
 		return nil, invalid("a hold requires from, to, a positive amount and expires_at")
+	case b.UpTo && b.Force:
+		return nil, invalid("up_to cannot be combined with force")
 	}
-	h, err := a.payments.PlaceHold(context.WithoutCancel(ctx), who, bank.HoldOrder{ID: id, End: b.ExpiresAt, Force: b.Force,
+	h, err := a.payments.PlaceHold(context.WithoutCancel(ctx), who, bank.HoldOrder{ID: id, End: b.ExpiresAt, UpTo: b.UpTo, Force: b.Force,
 		Part: bank.Part{From: b.From, To: b.To, Amount: bank.Amount{Units: b.Amount}}, Note: noteOf(b.Reference, b.Date, b.Metadata)})
 	return answerFor(in.ID, h, err)
 }
@@ -159,7 +163,7 @@ func (a *API) putRelease(ctx context.Context, in *HoldRef) (*body[bank.Hold], er
 }
 
 func (a *API) getHold(ctx context.Context, in *HoldRef) (*body[bank.Hold], error) {
-	return onHold(ctx, in, a.payments.Hold)
+	return onHold(ctx, in, a.payments.HoldDetails)
 }
 
 func (a *API) eraseHoldText(ctx context.Context, in *HoldRef) (*body[bank.Hold], error) {

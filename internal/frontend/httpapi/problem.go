@@ -39,6 +39,7 @@ const (
 	codeNoAccount        = "account_not_found"
 	codeNoHold           = "hold_not_found"
 	codeHoldAmbiguous    = "hold_ambiguous"
+	codeHoldNotPlaced    = string(client.CauseHoldNotPlaced)
 	codePaymentAmbiguous = string(client.ReasonPaymentAmbiguous)
 	codeAmountAmbiguous  = string(client.ReasonAmountAmbiguous)
 	codeNoCurrency       = "currency_not_found"
@@ -104,6 +105,7 @@ var meanings = map[string]meaning{
 	codeMoneyIsMissing:   {500, "A consistency check failed", appliedUnknown, retryNo},
 	codeConfigurations:   {503, "This server's configuration does not match the bank's", appliedUnknown, retrySame},
 	codeUnavailable:      {503, "The service is unavailable", appliedUnknown, retrySame},
+	codeHoldNotPlaced:    {503, "The hold has not been placed yet", appliedUnknown, retrySame},
 	codeOutcomeUnknown:   {504, "The outcome is not known yet", appliedUnknown, retrySame},
 
 	string(client.ReasonInsufficientFunds): {422, "Insufficient funds", appliedNo, retryNew},
@@ -224,6 +226,9 @@ func problemOf(err error) *Problem {
 func codeOf(e *client.Error) string {
 	switch e.Code {
 	case client.CodeUnavailable:
+		if e.Cause == client.CauseHoldNotPlaced {
+			return codeHoldNotPlaced
+		}
 		return codeUnavailable
 	case client.CodeUnknown:
 		return codeOutcomeUnknown

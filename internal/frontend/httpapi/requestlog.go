@@ -47,7 +47,7 @@ func (a *API) beginLog(w http.ResponseWriter, r *http.Request, holder client.Hol
 	}
 	id, _ := idOf(text) // an invalid id has no key
 	e.ID = id.Key
-	if own := r.PathValue("refund") + r.PathValue("capture"); own != "" {
+	if own := r.PathValue("refund") + r.PathValue("capture") + r.PathValue("adjustment"); own != "" {
 		id, _ = who.TransferID(own)
 		e.ID, e.Of = id.Key, e.ID
 	}

@@ -52,6 +52,8 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[batchResults]():           {"BatchResult", "The outcomes of the transfers of a batch."},
 	reflect.TypeFor[holdOrder]():              {"HoldRequest", "A hold to place."},
 	reflect.TypeFor[captureOrder]():           {"CaptureRequest", "A payment from a hold."},
+	reflect.TypeFor[adjustmentOrder]():        {"AdjustmentRequest", "A change of a hold's amount. It has exactly one of increase and decrease."},
+	reflect.TypeFor[bank.Adjustment]():        {"Adjustment", "An accepted change of a hold's amount."},
 	reflect.TypeFor[holdExtension]():          {"HoldExtensionRequest", "A later expiry for a hold."},
 	reflect.TypeFor[bank.Hold]():              {"Hold", "Money that is set aside for a payee."},
 	reflect.TypeFor[holdsAnswer]():            {"HoldPage", "A page of holds."},
@@ -127,12 +129,12 @@ type valueSet struct {
 var (
 	accountStates  = &valueSet{name: "AccountState", doc: "What an account allows.", values: strings.Fields("open no_debits no_credits frozen closed")}
 	transferStates = &valueSet{name: "TransferStatus", doc: "The outcome of a transfer.", values: strings.Fields("committed aborted in-doubt unknown")}
-	holdStates     = &valueSet{name: "HoldStatus", doc: "Whether a hold is active.", values: strings.Fields("held ended")}
+	holdStates     = &valueSet{name: "HoldStatus", doc: "Whether a hold is active.", values: strings.Fields("held ended declined cancelled")}
 	abortReasons   = &valueSet{name: "AbortReason", doc: "Why a transfer was aborted.", values: append(refusals(), codeIDConflict, string(client.ReasonDeclined))}
-	entryResults   = &valueSet{name: "StatementEntryResult", doc: "What a statement entry did.", values: strings.Fields("opening posted reserved announced released held hold_ended hold_lowered")}
+	entryResults   = &valueSet{name: "StatementEntryResult", doc: "What a statement entry did.", values: strings.Fields("opening posted reserved announced released held hold_ended hold_adjusted hold_lowered")}
 	stepKinds      = &valueSet{name: "TransferStepKind", doc: "What a cluster recorded.", values: strings.Fields("intra prepare commit abort tombstone erase moved")}
 	stepOutcomes   = &valueSet{name: "TransferStepOutcome", doc: "A cluster's vote or decision.", values: strings.Fields("committed yes no aborted moved")}
-	eventTypes     = &valueSet{name: "EventType", doc: "What an event reports.", values: strings.Fields("committed hold_placed hold_extended hold_ended account_opened account_changed text_erased")}
+	eventTypes     = &valueSet{name: "EventType", doc: "What an event reports.", values: strings.Fields("committed hold_placed hold_extended hold_ended account_opened account_changed text_erased hold_adjusted")}
 	holdEnds       = &valueSet{name: "HoldEnd", doc: "Why a hold ended.", values: strings.Fields("captured released expired")}
 	accountTypes   = &valueSet{name: "AccountType", doc: "Where reports show an account.", values: strings.Fields("asset liability equity revenue expense unclassified")}
 	chosenTypes    = &valueSet{name: "CompanyAccountType", doc: "A type that a company account can be given.", values: strings.Fields("asset liability equity revenue expense")}

@@ -89,6 +89,11 @@ func (f Format) Event(x *bank.Event) []Row {
 	switch {
 	case x.Hold != nil:
 		rows[0] = f.Hold(x.Hold)
+		if a := x.Adjustment; a != nil && a.Increase.IsZero() {
+			rows[0]["detail"] = "decreased by " + f.money(a.Currency)(a.Decrease.String())
+		} else if a != nil {
+			rows[0]["detail"] = "increased by " + f.money(a.Currency)(a.Increase.String())
+		}
 	case x.Account != nil:
 		rows[0] = Row{"id": cmp.Or(x.Account.Name, x.Account.Account.String()), "currency": string(x.Account.Currency), "detail": changedCell(&x.Account.AccountChange)}
 	case x.Erased != nil && x.Erased.Account != 0:

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/storage/proof"
 )
 
@@ -45,6 +46,8 @@ type Transfer struct {
 	LatencyUs int64         `json:"latency_us"`
 	Steps     []Step        `json:"steps,omitempty"`
 	Error     *client.Error `json:"error,omitempty"`
+	// Requested is what a hold or its decrease has asked for, if Amount is less.
+	Requested string `json:"requested,omitempty"`
 	// All marks a transfer of everything available. Amount is "all" if it has none.
 	All bool `json:"all,omitempty"`
 	// CommittedAt is the commit time, by the bank's clocks.
@@ -246,7 +249,9 @@ type Import struct {
 // Hold is money that is set aside.
 type Hold struct {
 	client.HoldInfo
-	Error *client.Error `json:"error,omitempty"`
+	Adjustments     []bank.Adjustment `json:"adjustments,omitempty"`
+	MoreAdjustments bool              `json:"more_adjustments,omitempty"`
+	Error           *client.Error     `json:"error,omitempty"`
 }
 
 // Erased says of how many operations the text was erased.

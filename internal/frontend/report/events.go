@@ -35,6 +35,8 @@ type Event struct {
 	EndedBy  string                 `json:"ended_by,omitempty"`
 	Account  *client.ChangedAccount `json:"account,omitempty"`
 	Erased   *client.ErasedText     `json:"erased,omitempty"`
+
+	Adjustment *client.AdjustmentInfo `json:"adjustment,omitempty"`
 }
 
 // EventTransfer is the transfer of an event.
@@ -52,6 +54,7 @@ type EventTransfer struct {
 // EventOf converts an event of the client.
 func EventOf(e *client.Event) Event {
 	out := Event{ID: e.EventID, Type: e.Type, Time: e.Time, After: e.After, Hold: e.HoldInfo, EndedBy: e.EndedBy, Account: e.Account, Erased: e.Erased}
+	out.Adjustment = e.Adjustment
 	if e.Type == client.EventCommitted {
 		out.Transfer = &EventTransfer{Key: e.ID, Parts: e.Parts, Total: client.TotalOf(e.Parts), Hold: e.Hold, RefundOf: e.RefundOf, Note: e.Note,
 			Terms: bank.EventDetails(e).Terms}

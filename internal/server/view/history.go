@@ -205,7 +205,7 @@ func linePayment(rows rowSource, l *ledger.StatementLine) api.Payment {
 	switch {
 	case l.Debit && p.Forced && !l.Row.Later: // its link is not among the parts
 		p.Hold = holdOf(rows, rows.OperationOf(&l.Row))
-	case l.Debit:
+	case l.Debit || l.Row.Kind == ledger.RowAdjust:
 		p.Hold = holdOf(rows, l.Parts)
 	}
 	return p

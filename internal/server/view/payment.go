@@ -41,8 +41,8 @@ func paymentAt(rows rowSource, row *ledger.Row, op ledger.Operation) api.Payment
 	return p
 }
 
-// holdOf returns the id of the hold that a capture names. It is zero if the operation is not a
-// capture, or if it names the hold by a row of another shard.
+// holdOf returns the id of the hold that a capture or an adjustment names. It is zero for any other
+// operation, or if it names the hold by a row of another shard.
 func holdOf(rows rowSource, op ledger.Operation) public.ID {
 	if link, ok := op.HoldLink(); ok {
 		return public.ID(link.Hold)

@@ -4,6 +4,7 @@ import { call, get, invalid, prepare } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, card, el, input, labelled, update } from "./dom.js";
 import { invalidAmount, localTime, moment, money, moneyIn, parseMoney } from "./format.js";
+import { openAdjustDialog } from "./holdadjust.js";
 import { sendOnce } from "./once.js";
 import { explainRefusal } from "./pay.js";
 import { may, mayPayFrom, session } from "./session.js";
@@ -40,8 +41,8 @@ export function holdsCard(account, kind, signal) {
 }
 
 /**
- * Returns the buttons of what the user can do with a hold. Of the owners, the payee can capture and
- * release it, and the payer can extend it.
+ * Returns the buttons of what the user can do with a hold. Of the owners, the payee can capture,
+ * decrease and release it, and the payer can extend and increase it.
  * @param {() => api.Hold} current
  */
 export function holdButtons(current) {
@@ -50,6 +51,8 @@ export function holdButtons(current) {
   const payee = session.owner ? mayPayFrom(to) : may("transfer");
   return [
     mayPayFrom(from) && button("extend", "Extend", () => { openExtendDialog(current()); }),
+    mayPayFrom(from) && button("increase", "Increase", () => { openAdjustDialog(current(), "increase"); }),
+    payee && button("decrease", "Decrease", () => { openAdjustDialog(current(), "decrease"); }),
     (payee || may("support")) && button("release", "Release", () => { openReleaseDialog(current()); }),
     payee && button("capture", "Capture", () => { openCaptureDialog(current()); }),
   ];

@@ -8,8 +8,9 @@ import { session } from "./session.js";
 
 /**
  * A request from prepare, with a description. One that an earlier version stored has no method.
+ * @template [T=api.Transfer] its response
  * @typedef {object} Order
- * @property {routes.Address<api.Transfer>} path with the id
+ * @property {routes.Address<T>} path with the id
  * @property {object} [body]
  * @property {"PUT"} [method]
  * @property {string} description such as "refund of 12.50 EUR"
@@ -35,13 +36,14 @@ export function unansweredOrder(subject) {
 
 /**
  * Sends the unanswered request about a subject, or else a new one. It retries for a minute.
+ * @template T
  * @param {string} subject
- * @param {(id: string) => Order} create
+ * @param {(id: string) => Order<T>} create
  * @param {import("./dialog.js").Progress} progress
- * @returns {Promise<api.Transfer>}
+ * @returns {Promise<T>}
  */
 export async function sendOnce(subject, create, { say, signal }) {
-  const earlier = unansweredOrder(subject);
+  const earlier = /** @type {Order<T> | null} */ (unansweredOrder(subject));
   const order = earlier ?? create(newID());
   sessionStorage.setItem(keyOf(subject), JSON.stringify(order));
   const deadline = Date.now() + retryForMs;

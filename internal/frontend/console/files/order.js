@@ -2,7 +2,7 @@
 // If a search fails, the order is shown without its results.
 
 import { find, get, orNull } from "./api.js";
-import { isReadable } from "./summary.js";
+import { isReadable, wasPlaced } from "./summary.js";
 
 /**
  * @typedef {object} Order
@@ -31,7 +31,7 @@ export async function orderOfTransfer(id, signal) {
   const payment = await withSendersID((refunded ? await find("/v1/transfers/{id}", { path: { id: refunded }, signal }) : null) ?? asked, signal);
   /** @type {api.Hold | null} */
   const hold = payment.hold && payment.status !== "aborted" ? await findHold(payment.hold, payment.parts?.at(0)?.from, signal) : null;
-  if (hold) return orderOfHold(hold, signal, payment);
+  if (hold && wasPlaced(hold)) return orderOfHold(hold, signal, payment);
   const [refunds, sums] = await Promise.all([refundsOf([payment], signal), sumsOf([payment], null, signal)]);
   return { key: payment.key, hold: null, payments: [payment], refunds, sums, partial: false };
 }
@@ -52,9 +52,9 @@ export const findHold = (id, payer, signal) => find("/v1/holds/{id}", { path: { 
  */
 export async function orderOfHold(hold, signal, known) {
   const page = await orNull(get("/v1/transfers", { query: { hold: hold.key, limit: maxCaptures }, signal }));
-  const others = (page?.transfers ?? []).filter((t) => t.key !== known?.key && t.parts?.at(0)?.from === hold.from);
+  const others = (page?.transfers ?? []).filter((t) => t.key !== known?.key && (!hold.from || t.parts?.at(0)?.from === hold.from));
   const payments = [...(known ? [known] : []), ...await Promise.all(others.map((t) => readWhole(t, signal)))].sort(byTime);
-  const [refunds, sums] = await Promise.all([refundsOf(payments, signal), sumsOf(payments, hold.from, signal)]);
+  const [refunds, sums] = await Promise.all([refundsOf(payments, signal), sumsOf(payments, hold.from || null, signal)]);
   const partial = !!sums && BigInt(sums.captured) < BigInt(hold.captured);
   const same = isReadable(hold.id) ? null : await orNull(get("/v1/holds", { query: { q: hold.key }, signal }));
   const id = same?.holds.find((h) => h.key === hold.key)?.id ?? hold.id;

@@ -9,7 +9,7 @@ import { byTime, findHold, orderOfHold, orderOfTransfer } from "./order.js";
 import { hasUnansweredRefund, openRefundDialog, openRetryDialog, openReverseDialog, refundChoices, reversiblePayments } from "./refund.js";
 import { openSearch } from "./search.js";
 import { isDemo, learnRefundable, may, session } from "./session.js";
-import { accountLink, effectiveNote, holdTitle, isPayeesFee, shortName, stateMark, summarize, termsMark, titleOf } from "./summary.js";
+import { accountLink, effectiveNote, holdTitle, isPayeesFee, shortName, stateMark, summarize, termsMark, titleOf, wasPlaced } from "./summary.js";
 import { timelineCard } from "./timeline.js";
 import { every, showPage } from "./view.js";
 
@@ -146,6 +146,9 @@ function sentence({ hold, payments, sums }) {
     const payer = shortName(hold.from, hold.currency);
     const paid = sums && BigInt(sums.paid) > 0n ? `${payer} paid ${moneyIn(sums.paid, sums.currency)}${back}.`
       : hold.captured === "0" ? "" : `${moneyIn(hold.captured, hold.currency)} was captured.`;
+    if (hold.status === "declined") return [dot("no", "Declined"), `: ${words(hold.reason)}. No money was held. ${hold.from && paid}`];
+    if (hold.status === "cancelled") return [dot("no", "Cancelled"), " before it was placed. No money was held."];
+    if (hold.amount === "0") return paid || "The hold was decreased to nothing, and has ended.";
     if (hold.status === "held") return [dot("open", "Held"), `: ${moneyIn(hold.rest, hold.currency)} until ${moment(hold.expires_at)}. ${paid}`];
     return paid || `${endOf(hold)}, and ${moneyIn(hold.rest, hold.currency)} is available to ${payer} again.`;
   }
@@ -170,20 +173,31 @@ function storyCard({ hold, payments, partial }, steps) {
   const item = (kind, [title, detail], [amount, currency], time) => el("li", kind, el("div", {}, el("b", {}, title), el("p", {}, detail)),
     el("span", "n", money(amount, currency), " ", el("span", "code", currency), time && el("time", { datetime: time, title: time }, when(time))));
   const payer = hold && shortName(hold.from, hold.currency);
+  const stories = steps.filter(({ transfer }) => transfer.parts?.length).map(({ transfer, label }) => {
+    const { amount, currency } = summarize(transfer);
+    const kind = transfer.status === "aborted" ? "failed" : transfer.status !== "committed" ? "held" : transfer.refund_of ? "back" : "";
+    const { reference = "" } = transfer;
+    const own = reference.slice(reference.startsWith(shared) ? shared.length : 0);
+    const title = own && steps.length + Number(!!hold) > 1 ? `${label}: ${own}` : label;
+    const marks = [transfer.status !== "committed" && stateMark(transfer), " ", termsMark(transfer)];
+    const element = item(kind, [title, [...marks, describeParts(transfer), transfer.effective_date && el("span", "each", effectiveNote(transfer))]],
+      [transfer.refund_of ? -BigInt(amount) : amount, currency], transfer.committed_at);
+    return { time: transfer.committed_at ?? "9999", element };
+  });
+  for (const { increase, decrease, forced, reference, currency, adjusted_at: time } of hold?.adjustments ?? []) {
+    const title = increase ? "Hold increased" : "Hold decreased";
+    stories.push({ time, element: item("held", [title, [termsMark({ forced }), reference]], [increase ?? `-${decrease ?? ""}`, currency], time) });
+  }
+  stories.sort((a, b) => Date.parse(a.time) - Date.parse(b.time));
   return card("What happened", null, el("ol", "story",
-    hold && item("held", [`Held for ${shortName(hold.to, hold.currency)}`, ["Set aside on ", accountLink(hold.from), ` until ${moment(hold.expires_at)}`]],
-      [hold.amount, hold.currency], hold.placed_at),
-    steps.filter(({ transfer }) => transfer.parts?.length).map(({ transfer, label }) => {
-      const { amount, currency } = summarize(transfer);
-      const kind = transfer.status === "aborted" ? "failed" : transfer.status !== "committed" ? "held" : transfer.refund_of ? "back" : "";
-      const { reference = "" } = transfer;
-      const own = reference.slice(reference.startsWith(shared) ? shared.length : 0);
-      const title = own && steps.length + Number(!!hold) > 1 ? `${label}: ${own}` : label;
-      const marks = [transfer.status !== "committed" && stateMark(transfer), " ", termsMark(transfer)];
-      return item(kind, [title, [...marks, describeParts(transfer), transfer.effective_date && el("span", "each", effectiveNote(transfer))]],
-        [transfer.refund_of ? -BigInt(amount) : amount, currency], transfer.committed_at);
-    }),
+    hold && wasPlaced(hold) && item("held", [`Held for ${shortName(hold.to, hold.currency)}`, ["Set aside on ", accountLink(hold.from), ` until ${moment(hold.expires_at)}`,
+      hold.requested && `. Up to ${money(hold.requested, hold.currency)} was requested`]],
+      [hold.initial ?? hold.amount, hold.currency], hold.placed_at),
+    hold && !wasPlaced(hold) && item("failed", [`The hold was ${hold.status}`, hold.from && [accountLink(hold.from), ` for ${shortName(hold.to, hold.currency)}`]],
+      [hold.requested ?? "0", hold.currency], hold.refused_at),
+    stories.map((story) => story.element),
     hold?.status === "ended" && hold.rest !== "0" && item("ended", [endOf(hold), `The rest is available to ${payer ?? ""} again`], [hold.rest, hold.currency])),
+  hold?.more_adjustments && el("p", "note soft", dot("warn", "Earlier adjustments are in the payer's statement.")),
   partial && el("p", "note soft", dot("warn", "Some captures of this hold are not listed.")));
 }
 
@@ -231,7 +245,7 @@ function sharesCard({ sums }, steps) {
  * @param {api.Transfer[]} transfers
  */
 function textCard({ key, hold }, transfers) {
-  const records = hold ? [hold, ...transfers] : transfers;
+  const records = hold ? [hold, ...hold.adjustments ?? [], ...transfers] : transfers;
   /** @type {Map<string, Set<string>>} the values of each field and metadata key */
   const texts = new Map();
   for (const [name, value] of records.flatMap((r) => [["Reference", r.reference ?? ""], ["Value date", r.date ?? ""], ...Object.entries(r.metadata ?? {})])) {
@@ -244,7 +258,11 @@ function textCard({ key, hold }, transfers) {
         "Keys are then shown instead of ids. The amounts and accounts are kept, and so are earlier backups.",
       submit: button("confirm-erase", "Erase", null),
       async run({ signal }) {
-        if (hold) await call("DELETE", "/v1/holds/{id}/text", { path: { id: hold.key }, query: { from: hold.from }, signal });
+        try {
+          if (hold) await call("DELETE", "/v1/holds/{id}/text", { path: { id: hold.key }, query: { from: hold.from }, signal });
+        } catch (error) {
+          if (asProblem(error).fields.code !== "hold_not_found") throw error; // the answer for a declined hold, whose text is erased too
+        }
         for (const transfer of transfers) await call("DELETE", "/v1/transfers/{id}/text", { path: { id: transfer.key }, signal });
         return "The text is erased.";
       },

@@ -239,8 +239,8 @@ function holdHit(hold) {
   const { from, to, currency, status, rest, amount } = hold;
   const state = status === "held" ? `until ${day(hold.expires_at)}` : holdEnd(hold);
   return {
-    address: holdAddress(hold), title: holdTitle(hold), mark: status === "held" ? dot("open", "held") : null, amount: status === "held" ? rest : amount, currency,
-    detail: `${shortName(from, currency)} → ${shortName(to, currency)} · ${state}`, aside: hold.placed_at && when(hold.placed_at),
+    address: holdAddress(hold), title: holdTitle(hold), mark: status === "held" ? dot("open", "held") : null, amount: status === "held" ? rest : status === "declined" ? hold.requested ?? amount : amount, currency,
+    detail: from ? `${shortName(from, currency)} → ${shortName(to, currency)} · ${state}` : state, aside: hold.placed_at && when(hold.placed_at),
   };
 }
 

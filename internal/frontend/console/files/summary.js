@@ -97,7 +97,13 @@ export const holdTitle = (hold) => hold.reference ?? (isReadable(hold.id) ? hold
  * Says how a hold has ended. Older servers do not report that.
  * @param {api.Hold} hold
  */
-export const holdEnd = ({ ended_by, rest }) => (rest === "0" ? "captured in full" : ended_by ?? "ended");
+export const holdEnd = ({ status, ended_by, rest }) => (status === "ended" && rest === "0" && ended_by !== "released" ? "captured in full" : ended_by ?? status);
+
+/**
+ * Reports whether a hold has ever set money aside, unlike one that was declined or cancelled.
+ * @param {api.Hold} hold
+ */
+export const wasPlaced = ({ status }) => status !== "declined" && status !== "cancelled";
 
 /**
  * Returns the mark of a transfer that is not an ordinary, completed payment.

@@ -1,0 +1,141 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/client"
+	"raftbank/internal/bank"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/text/human"
+	"raftbank/internal/text/safetext"
+)
+
+// holdAdjustment is the command "hold adjust" with its flags.
+type holdAdjustment struct {
+	app                *App
+	id, payer          string
+	increase, decrease string
+	force              bool
+	note               client.Note
+}
+
+func newHoldAdjustCmd(a *App) *cobra.Command {
+	h := holdAdjustment{app: a}
+	cmd := a.newCommand("adjust ID", "Increase or decrease a hold",
+		"Exactly one of --increase and --decrease is required. A refused increase leaves the hold as it was. "+
+			"A decrease of all that is left or more ends the hold.\n\n"+
+			"Exit codes are the same as for \"raftbank transfer\". Exit code 4 also means that the hold has not been "+
+			"placed yet: repeat the command with the same --id.", h.run)
+	cmd.Example = "  raftbank hold adjust booking-12 --increase 15.00 --id booking-12:minibar"
+	f := cmd.Flags()
+	f.StringVar(&h.id, "id", "", "`ID` of the adjustment; reuse it to retry safely (default: a generated id)")
+	f.StringVar(&h.increase, "increase", "", "set aside `AMT` more")
+	f.StringVar(&h.decrease, "decrease", "", "give back up to `AMT`")
+	forceFlag(f, &h.force)
+	noteFlags(f, &h.note)
+	payerFlag(cmd, &h.payer)
+	return cmd
+}
+
+func (h *holdAdjustment) order(hold string) (o bank.AdjustmentOrder, err error) {
+	switch {
+	case (h.increase == "") == (h.decrease == ""):
+		return o, exit.Usagef("specify exactly one of --increase and --decrease")
+	case h.force && h.decrease != "":
+		return o, exit.Usagef("--force requires --increase")
+	}
+	o = bank.AdjustmentOrder{Amount: h.app.typedAmount(cmp.Or(h.increase, h.decrease)), Decrease: h.decrease != "", Force: h.force, Note: h.note}
+	if o.Hold, err = h.app.holdRef(hold, h.payer); err == nil {
+		o.ID, err = h.app.attemptID("transfer", h.id)
+	}
+	return o, err
+}
+
+func (h *holdAdjustment) run(ctx context.Context, args []string) error {
+	a, v := h.app, report.Transfer{ID: h.id, Amount: cmp.Or(h.increase, h.decrease)}
+	o, err := h.order(args[0])
+	if err != nil {
+		return a.answer(&v, &v.Error, err, nil)
+	}
+	c, done, err := a.open(clienthook.Hook{})
+	if err != nil {
+		return err
+	}
+	defer done()
+	adjusted, err := bank.New(c, nil).AdjustHold(ctx, operator, o)
+	if !wasSent(adjusted.Result) {
+		return a.printUnsent(v, adjusted.Result, unsent(err, h.id, "resolve"))
+	}
+	v = a.paymentOf(ctx, c, *adjusted.Result, h.id)
+	if err != nil || a.Format != output.Table {
+		return a.printTransfer(v)
+	}
+	verdict := "INCREASED"
+	if o.Decrease {
+		verdict = "DECREASED"
+	}
+	a.paymentLines(a.Out, &v, headline{verdict: verdict, right: cmp.Or(v.SentID, a.ids.note(v.ID))})
+	a.warnOtherText(&v)
+	return nil
+}
+
+func newHoldCancelCmd(a *App) *cobra.Command {
+	var payer string
+	cmd := a.newCommand("cancel ID", "Release a hold, or refuse it when it arrives",
+		"Makes sure that the payer has nothing held under ID, now or later. Unlike \"raftbank hold release\", it also "+
+			"succeeds if the hold has not been placed yet, and then uses up the id.",
+		func(ctx context.Context, args []string) error {
+			if payer == "" {
+				return exit.Usagef("--from is required, because the hold may not exist")
+			}
+			return a.showHold(ctx, args[0], payer, (*bank.Bank).CancelHold)
+		})
+	cmd.Example = "  raftbank hold cancel booking-12 --from user-42:eur"
+	cmd.Flags().StringVar(&payer, "from", "", "the payer's `ACCOUNT` (required)")
+	return cmd
+}
+
+// placedHold is Bank.HoldDetails for "hold show". Scripts rely on its exit code to tell whether a hold
+// was placed, so one that was not comes with an error.
+func placedHold(b *bank.Bank, ctx context.Context, who bank.Caller, ref bank.HoldRef) (bank.Hold, error) {
+	h, err := b.HoldDetails(ctx, who, ref)
+	if err == nil && !h.Info.Placed() {
+		err = &client.Error{Code: client.CodeRefused, Reason: client.ReasonNoHold, Phase: "route", Message: "there is no hold " + ref.ID}
+	}
+	return h, err
+}
+
+// printHoldStory adds what the table of a hold has no columns for.
+func printHoldStory(a *App, w io.Writer, h *bank.Hold) {
+	money := func(n string) string { return a.money(n, client.Currency(h.Currency)) }
+	line := func(text, reference string) {
+		if reference != "" {
+			text += ": " + safetext.Escape(reference)
+		}
+		_, _ = fmt.Fprintln(w, "  "+text)
+	}
+	if h.Requested != "" {
+		line("requested "+money(h.Requested), h.Reference)
+	}
+	if h.Status == client.HoldDeclined {
+		line("declined: "+human.Words(string(h.Reason)), "")
+	}
+	if h.MoreAdjustments {
+		line("earlier adjustments are in the payer's statement", "")
+	}
+	for _, x := range h.Adjustments {
+		change := "increased by " + money(x.Increase.String())
+		if x.Increase.IsZero() {
+			change = "decreased by " + money(x.Decrease.String())
+		}
+		line(fmt.Sprintf("%s  %s (%s)", a.timeText(x.AdjustedAt.Local()), withMarks(change, false, x.Forced), x.ID), x.Reference)
+	}
+}

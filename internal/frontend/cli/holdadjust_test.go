@@ -1,0 +1,49 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/lab/sessiontest"
+)
+
+func TestHoldCommandsReportTheAppliedAmounts(t *testing.T) {
+	served, stop := sessiontest.Serve()
+	t.Cleanup(stop)
+	served.RaiseTo(ledger.Level)
+	c, err := client.OpenWith(clienthook.With(t.Context(), clienthook.Hook{Topology: served.Topology, HoldWait: time.Minute}), "", client.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = c.Close() })
+	for _, step := range []struct {
+		line string
+		code int
+		text string
+	}{
+		{"hold adjust a --decrease 4 --id less", exit.Unavailable, "retry with the same id"},
+		{"hold 1 1002 50 --up-to --id a --for 29000d -o csv", exit.OK, ",1,1002,10,"},
+		{"hold 1 1002 5 --id b --for 29000d", exit.Refused, "insufficient"},
+		{"hold show b -o table", exit.Refused, "declined: insufficient funds"},
+		{"hold adjust a --increase 1 --decrease 1", exit.Usage, "exactly one"},
+		{"hold adjust a --increase 1", exit.Refused, "insufficient"},
+		{"hold adjust a --increase 1 --force -o table", exit.OK, "INCREASED"},
+		{"hold adjust a --decrease 40 --id less -o csv", exit.OK, ",1,1002,11,"},
+		{"hold 1 1002 50 --up-to --id a --for 29000d -o table", exit.OK, "of the requested 50"},
+		{"hold show a -o table", exit.OK, "decreased by 11 (less)"},
+		{"get-transfer less", exit.Refused, "is an adjustment"},
+		{"resolve less -o csv", exit.OK, ",1,1002,11,"},
+		{"hold cancel c", exit.Usage, "--from is required"},
+		{"hold cancel c --from 1", exit.OK, "cancelled"},
+		{"hold 1 1002 5 --id c --for 29000d", exit.Refused, "cancelled"},
+	} {
+		if code, text := runLine(t, c, step.line); code != step.code || !strings.Contains(text, step.text) {
+			t.Errorf("%s: exit %d, want %d and %q in:\n%s", step.line, code, step.code, step.text, text)
+		}
+	}
+}
