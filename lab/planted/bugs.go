@@ -335,6 +335,21 @@ const (
 	ClearingRefusesTwice
 	ClearingReadTwice
 	FrozenPaysAnyone
+	AdjustedAgain
+	IncreaseUnfunded
+	IncreaseIgnoresFreeze
+	ExpiredHoldAdjusted
+	OtherHoldAdjusted
+	IncreaseRefusedAtOnce
+	DecreaseTakesReserved
+	DecreaseCaptures
+	DecreasedHoldStays
+	GrantUnsettled
+	RetryComparedWithGrant
+	CancelOnlyReleases
+	PayeeIncreases
+	PayerDecreases
+	OwnerCancelsAnyHold
 )
 
 // Info describes a planted bug.
@@ -678,6 +693,21 @@ func All() []Info {
 		{ClearingRefusesTwice, "clearing-refuses-twice", "a refusal counts a committed forced capture as both paid and held", ""},
 		{ClearingReadTwice, "clearing-read-twice", "a strong read shows a committed forced capture as both paid and held", ""},
 		{FrozenPaysAnyone, "frozen-pays-anyone", "a frozen account's hold can be captured to any payee", ""},
+		{AdjustedAgain, "adjusted-again", "a retry of an adjustment is applied again", "adjust.pml BUG_AGAIN"},
+		{IncreaseUnfunded, "increase-unfunded", "an increase does not check the funds", "adjust.pml BUG_UNFUNDED"},
+		{IncreaseIgnoresFreeze, "increase-ignores-freeze", "the hold of a frozen account can be increased", "adjust.pml BUG_FROZEN"},
+		{ExpiredHoldAdjusted, "expired-hold-adjusted", "a hold can be adjusted after its expiry", "adjust.pml BUG_EXPIRED"},
+		{OtherHoldAdjusted, "other-hold-adjusted", "an adjustment changes another payer's hold", ""},
+		{IncreaseRefusedAtOnce, "increase-refused-at-once", "an increase is refused while a credit is prepared", "adjust.pml BUG_ATONCE"},
+		{DecreaseTakesReserved, "decrease-takes-reserved", "a decrease takes what a prepared capture has reserved", "adjust.pml BUG_RESERVED"},
+		{DecreaseCaptures, "decrease-captures", "a decrease counts as captured", "adjust.pml BUG_CAPTURED"},
+		{DecreasedHoldStays, "decreased-hold-stays", "a decrease of everything leaves the hold active", "adjust.pml BUG_STAYS"},
+		{GrantUnsettled, "grant-unsettled", "a part of a hold is granted while a credit is prepared", "adjust.pml BUG_NOWAIT"},
+		{RetryComparedWithGrant, "retry-compared-with-grant", "a retry of a hold is compared with the granted amount", "adjust.pml BUG_GRANTED"},
+		{CancelOnlyReleases, "cancel-only-releases", "cancelling a hold that has not arrived does not use up its id", "adjust.pml BUG_NOTOMB"},
+		{PayeeIncreases, "payee-increases", "an owner can increase a hold as its payee", ""},
+		{PayerDecreases, "payer-decreases", "an owner can decrease a hold as its payer", ""},
+		{OwnerCancelsAnyHold, "owner-cancels-any-hold", "an owner can cancel a hold that is unknown, or that it pays", ""},
 	}
 }
 

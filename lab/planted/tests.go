@@ -28,6 +28,22 @@ const (
 )
 
 var caughtBy = map[Bug]Test{
+	AdjustedAgain:          {ledger, "TestAdjustmentAppliesOnce"},
+	IncreaseUnfunded:       {ledger, "TestRefusedIncreaseLeavesTheHold"},
+	IncreaseIgnoresFreeze:  {ledger, "TestRefusedIncreaseLeavesTheHold"},
+	ExpiredHoldAdjusted:    {ledger, "TestRefusedIncreaseLeavesTheHold"},
+	OtherHoldAdjusted:      {ledger, "TestRefusedIncreaseLeavesTheHold"},
+	IncreaseRefusedAtOnce:  {ledger, "TestIncreaseWaitsForPreparedCredit"},
+	DecreaseTakesReserved:  {ledger, "TestDecreaseLeavesWhatCapturesHaveReserved"},
+	DecreaseCaptures:       {ledger, "TestAdjustmentAppliesOnce"},
+	DecreasedHoldStays:     {ledger, "TestDecreaseLeavesWhatCapturesHaveReserved"},
+	GrantUnsettled:         {ledger, "TestUpToWaitsOnceForPreparedCredits"},
+	RetryComparedWithGrant: {ledger, "TestUpToComparesRetriesByTheRequestedAmount"},
+	CancelOnlyReleases:     {bank, "TestCancellationOvertakesItsHold"},
+	PayeeIncreases:         {bank, "TestOwnerIncreasesAsPayerAndDecreasesAsPayee"},
+	PayerDecreases:         {bank, "TestOwnerIncreasesAsPayerAndDecreasesAsPayee"},
+	OwnerCancelsAnyHold:    {bank, "TestOwnerCancelsOnlyAKnownHoldAsPayee"},
+
 	PaysBeforeNames:       {replica, "TestUpgradeRecordsBankNames"},
 	RepairOverclaims:      {store, "TestCopyDoesNotClaimAnErasureThatFailed"},
 	RepairKeepsJournal:    {store, "TestRepairLeavesNoOlderFormOfABlock"},
