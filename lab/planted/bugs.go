@@ -294,11 +294,8 @@ const (
 	ChartAddedAnywhere
 	DateOverdraws
 	LateClearingRefused
-	RestoredClearingHolds
-	ClearedHoldRefuses
 	AbortedCreditFillsCap
 	DepositPassesCap
-	SplitRemovesCaps
 	PastIgnoresDecrease
 	AdjustmentIsPayment
 	OverdrawSkipsAll
@@ -652,11 +649,8 @@ func All() []Info {
 		{ChartAddedAnywhere, "chart-added-anywhere", "a new entry of the chart goes to the last shard instead of the first", "open.pml BUG_ANYSHARD"},
 		{DateOverdraws, "date-overdraws", "an effective date also skips the check of the payer's funds", ""},
 		{LateClearingRefused, "late-clearing-refused", "a forced capture is refused if its hold has expired", ""},
-		{RestoredClearingHolds, "restored-clearing-holds", "a restore books a prepared forced capture without lowering its hold", ""},
-		{ClearedHoldRefuses, "cleared-hold-refuses", "a refusal counts money as held that a committed forced capture has freed", ""},
 		{AbortedCreditFillsCap, "aborted-credit-fills-cap", "a refusal for a cap counts a credit that another shard has aborted", ""},
 		{DepositPassesCap, "deposit-passes-cap", "a credit from a company account ignores the cap", ""},
-		{SplitRemovesCaps, "split-removes-caps", "accounts lose their caps at a split", ""},
 		{PastIgnoresDecrease, "past-ignores-decrease", "statements and past balances do not undo the decrease of a hold", ""},
 		{AdjustmentIsPayment, "adjustment-is-payment", "an adjustment of a hold also has the event of a transfer", ""},
 		{OverdrawSkipsAll, "overdraw-skips-all", "an overdraw skips every check of its accounts", ""},
