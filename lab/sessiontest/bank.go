@@ -299,6 +299,9 @@ func (b *Bank) balances(to shard.ServerID, s shard.ID, m *wire.BalanceRequest, r
 			b.settle(s, id)
 		}
 		a, ok := b.states[s].Account(id)
+		if a.Capped {
+			reply.Body = wire.AppendCap(reply.Body, len(reply.Balances), b.states[s].CapOf(id))
+		}
 		reply.Balances = append(reply.Balances, wire.Balance{
 			Account: id, Exists: ok, Currency: a.Currency, State: a.State, Version: a.Version, Sums: a.Sums, CreditLine: a.CreditLine,
 		})
