@@ -50,7 +50,6 @@ func (b *bank) operate(where string, cluster int) (all []*operation) {
 	h := filled[client.Hold](b)
 	h.From, h.To = payer, payee
 	h.Force = false // a statement marks only the line that places a hold
-	h.Force = false // it excludes UpTo
 	must(c.PlaceHold(ctx, h))
 	h.End = h.End.Add(time.Hour)
 	must(c.ExtendHold(ctx, client.Extension{Hold: h.ID, End: h.End}))

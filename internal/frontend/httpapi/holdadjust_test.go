@@ -20,7 +20,7 @@ func TestHoldsAreAdjustedDeclinedAndCancelled(t *testing.T) {
 		status     int
 		want       string // a regular expression
 	}{
-		{"PUT /v1/holds/a/adjustments/less", `{"decrease":"4"}`, 503, `hold_not_placed.*same_id`},
+		{"PUT /v1/holds/a/adjustments/less", `{"decrease":"4"}`, 409, `hold_not_placed.*same_id`},
 		{"PUT /v1/holds/a", hold + `"amount":"50","up_to":true,"force":true}`, 400, "cannot be combined"},
 		{"PUT /v1/holds/a", hold + `"amount":"50","up_to":true}`, 200, `"amount":"10".*"requested":"50"`},
 		{"PUT /v1/holds/b", hold + `"amount":"7","up_to":true,"reference":"Fuel"}`, 422, "insufficient_funds"},

@@ -105,7 +105,7 @@ var meanings = map[string]meaning{
 	codeMoneyIsMissing:   {500, "A consistency check failed", appliedUnknown, retryNo},
 	codeConfigurations:   {503, "This server's configuration does not match the bank's", appliedUnknown, retrySame},
 	codeUnavailable:      {503, "The service is unavailable", appliedUnknown, retrySame},
-	codeHoldNotPlaced:    {503, "The hold has not been placed yet", appliedUnknown, retrySame},
+	codeHoldNotPlaced:    {409, "The hold has not been placed yet", appliedUnknown, retrySame},
 	codeOutcomeUnknown:   {504, "The outcome is not known yet", appliedUnknown, retrySame},
 
 	string(client.ReasonInsufficientFunds): {422, "Insufficient funds", appliedNo, retryNew},

@@ -37,6 +37,8 @@ from raftbank_client.api.books import (
 )
 from raftbank_client.api.events import list_events
 from raftbank_client.api.holds import (
+    adjust_hold,
+    cancel_hold,
     capture,
     erase_hold_text,
     extend_hold,
@@ -120,6 +122,9 @@ def holds() -> str:
     assert expect(m.HoldPage, list_incoming_holds.sync(BOB, client=bank, limit=5)).holds == [placed]
     later = m.HoldExtensionRequest(expires_at=end + datetime.timedelta(hours=1))
     assert expect(m.Hold, extend_hold.sync("py-hold", client=bank, body=later)).expires_at == later.expires_at
+    more = m.AdjustmentRequest(increase="5")
+    assert expect(m.Adjustment, adjust_hold.sync("py-hold", "py-more", client=bank, body=more)).increase == "5"
+    assert expect(m.Hold, cancel_hold.sync("py-late", client=bank, from_=ANN)).status == m.HoldStatus.CANCELLED
     paid = expect(m.Transfer, capture.sync("py-hold", "py-capture", client=bank, body=m.CaptureRequest(amount="60")))
     assert paid.hold == placed.key
     assert expect(m.Hold, release_hold.sync("py-hold", client=bank)).status == m.HoldStatus.ENDED

@@ -26,6 +26,7 @@ BEYOND_THE_SCHEMA = re.compile(
             r"group pattern|built-in group|is not a group of this report|query.name is missing",
             r"cannot be forced|a forced capture requires|the forced capture has|from differs between|a capture can|"
             r"everything available cannot overdraw|the query and the body disagree",
+            r"an adjustment requires|only an increase can be forced|up_to cannot be combined|must be a customer account",
             r"is in the future|the bank did not exist at",
         ]
     )

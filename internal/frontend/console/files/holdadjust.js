@@ -38,7 +38,7 @@ export function openAdjustDialog(hold, direction) {
       : `${moneyIn(hold.rest, currency)} is held.${increases ? "" : " Giving back all of it ends the hold."}`,
     body: !unanswered && [labelled(`${verb} by`, el("span", "money", field, el("span", {}, currency))), labelled("Reference", reference),
       increases && may("accounts") && el("label", "check", force, "Force: skip the checks of funds and freezes")],
-    submit: button(`confirm-${direction}`, unanswered ? "Send again" : verb, null),
+    submit: button("confirm-adjust", unanswered ? "Send again" : `${verb} the hold`, null),
     async run(progress) {
       if (!unansweredOrder(subject) && !parseMoney(field.value, currency)) throw invalid(invalidAmount(field.value, currency));
       try {

@@ -36,7 +36,7 @@ export function unansweredOrder(subject) {
 
 /**
  * Sends the unanswered request about a subject, or else a new one. It retries for a minute.
- * @template T
+ * @template {{key: string}} T a transfer or an adjustment
  * @param {string} subject
  * @param {(id: string) => Order<T>} create
  * @param {import("./dialog.js").Progress} progress
