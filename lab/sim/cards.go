@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -42,14 +43,17 @@ func (n *cardNetwork) act() bool {
 	if n.rng.chance(n.w.plan.hot) {
 		wallet = pick(n.rng, wallets[:2])
 	}
+	if _, a := n.model(wallet); a.available().Sign() <= 0 && n.rng.chance(0.7) {
+		n.payOff(wallet, -a.available().Int64())
+	}
 	switch draw := n.rng.IntN(100); {
-	case draw < 50:
+	case draw < 40:
 		n.purchase(wallet)
-	case draw < 65:
+	case draw < 48:
 		n.topUp(wallet)
 	case draw < 80:
 		n.abandonPayment(wallet)
-	case draw < 86:
+	case draw < 84:
 		n.forcePost(wallet)
 	default:
 		n.administer(wallet)
@@ -64,12 +68,14 @@ func (n *cardNetwork) deliver(messages ...cardMessage) {
 	delayUs := pick(n.rng, []int64{1, 3, 10}) * gapUs
 	for i, book := range messages {
 		for range pick(n.rng, []int{1, 1, 2, 3}) {
-			n.w.after(int64(i)*gapUs+n.rng.between(0, delayUs), func() {
-				if c := pick(n.rng, n.w.clients); c.up && !n.w.calm {
-					book(c)
-				}
-			})
+			n.w.after(int64(i)*gapUs+n.rng.between(0, delayUs), func() { n.arrive(book) })
 		}
+	}
+}
+
+func (n *cardNetwork) arrive(book cardMessage) {
+	if c := pick(n.rng, n.w.clients); c.up && !n.w.calm {
+		book(c)
 	}
 }
 
@@ -112,7 +118,8 @@ func (n *cardNetwork) credit(wallet ledger.Named) ledger.Transfer {
 func (n *cardNetwork) purchase(wallet ledger.Named) {
 	hold := n.payment(wallet)
 	hold.Kind = ledger.KindHold
-	hold.UserData = uint64(n.w.wallUs()/second + pick(n.rng, []int64{1, 3, 10, 86400}))
+	home, _ := n.model(wallet)
+	hold.UserData = uint64(home.timeNs/1e9 + pick(n.rng, []int64{1, 2, 10, 86400}))
 	messages := []cardMessage{n.authorization(hold)}
 	for n.rng.chance(0.55) {
 		messages = append(messages, n.adjustment(hold))
@@ -122,6 +129,10 @@ func (n *cardNetwork) purchase(wallet ledger.Named) {
 	}
 	for range pick(n.rng, []int{0, 1, 1, 1, 2}) {
 		clearing := n.clearing(wallet, hold)
+		if n.rng.chance(0.3) { // after a short hold has expired
+			n.w.after(3*second, func() { n.deliver(n.request(clearing)) })
+			continue
+		}
 		messages = append(messages, n.request(clearing))
 		if n.rng.chance(0.2) {
 			messages = append(messages, n.refund(clearing))
@@ -263,18 +274,44 @@ func (n *cardNetwork) topUp(wallet ledger.Named) {
 	n.deliver(messages...)
 }
 
-// abandonPayment leaves a credit or a clearing prepared on a wallet, and then tests the wallet's limits.
+// model returns a wallet as the reference model has it now.
+func (n *cardNetwork) model(wallet ledger.Named) (*refShard, *refAccount) {
+	s := n.w.check.truth(n.w.home(wallet.Number)).ref
+	// The model lacks a wallet that was opened after a loss of data.
+	return s, cmp.Or(s.accounts[keyOf(wallet.Number, 0)], newRefAccount(wallet.Currency))
+}
+
+// payOff brings a wallet back above its floor. Otherwise forced debits would soon leave all
+// wallets unable to pay.
+func (n *cardNetwork) payOff(wallet ledger.Named, debt int64) {
+	t := n.credit(wallet)
+	t.Debit = shard.World
+	t.Amount = n.amount(60).WideAdd(ledger.Units(uint64(debt)))
+	t.Terms.Force = true
+	n.deliver(n.request(ledger.Operation{t.Record()}))
+}
+
+// abandonPayment leaves a credit or a clearing prepared on a wallet. Once it is decided, a payment
+// tests the wallet's limit, or a read or a backup has to count it in.
 func (n *cardNetwork) abandonPayment(wallet ledger.Named) {
 	op := ledger.Operation{n.credit(wallet).Record()}
+	probes := []cardMessage{n.exceedLimit(wallet, false)}
 	holds := n.w.check.truth(n.w.home(wallet.Number)).state.HoldsOf(wallet.Number, math.MaxUint64, 1)
-	if len(holds) > 0 && n.rng.chance(0.5) {
+	if len(holds) > 0 && n.rng.chance(0.6) {
 		op = n.clearing(wallet, ledger.Transfer{ID: holds[0].ID, Amount: holds[0].Amount})
+		probes = []cardMessage{n.exceedLimit(wallet, true), n.readWallet(wallet.Number), n.audit}
 	}
 	n.leavePrepared(op, wallet.Number)
-	n.deliver(n.exceedLimit(wallet, forces(op)), n.readWallet(wallet.Number))
-	if forces(op) && n.rng.chance(0.3) { // for a backup in which the clearing is prepared
-		c := pick(n.rng, n.w.clients)
-		n.soon(c, 20*millisecond, func() { n.audit(c) })
+	n.whenDecided(n.content(op...), pick(n.rng, probes))
+}
+
+// whenDecided sends a message as soon as all shards have voted on a content, if they do so within a second.
+func (n *cardNetwork) whenDecided(k *content, message cardMessage) {
+	switch {
+	case !slices.ContainsFunc(k.parts, func(id shard.ID) bool { return n.w.check.truth(id).ref.ids[k.ID] == nil }):
+		n.arrive(message)
+	case n.w.now < k.firstAsk+second:
+		n.w.after(10*millisecond, func() { n.whenDecided(k, message) })
 	}
 }
 
@@ -282,10 +319,7 @@ func (n *cardNetwork) abandonPayment(wallet ledger.Named) {
 // arrives. Its outcome depends on what is prepared there.
 func (n *cardNetwork) exceedLimit(wallet ledger.Named, debit bool) cardMessage {
 	return func(c *clientProc) {
-		a := n.w.check.truth(n.w.home(wallet.Number)).ref.accounts[keyOf(wallet.Number, 0)]
-		if a == nil {
-			return // it was opened after a loss of data
-		}
+		_, a := n.model(wallet)
 		t := ledger.Transfer{ID: n.newID(), Debit: shard.World, Credit: wallet.Number, Currency: wallet.Currency}
 		limit := a.room()
 		if debit || !a.limit.Set {
@@ -335,10 +369,10 @@ func (n *cardNetwork) administer(wallet ledger.Named) {
 	}
 	change := settings.Change()
 	switch draw := n.rng.IntN(100); {
-	case draw < 30:
+	case draw < 25:
 		states := []ledger.AccountState{ledger.AccountNoDebits, ledger.AccountNoDebits, ledger.AccountNoCredits, ledger.AccountFrozen, ledger.AccountOpen, ledger.AccountClosed}
 		change = ledger.Freeze{Account: wallet.Number, Version: now.Version, State: pick(n.rng, states)}.Change()
-	case draw < 35 && len(n.clerks.accounts) > 4:
+	case draw < 28 && len(n.clerks.accounts) > 4:
 		settings.State = ledger.AccountClosed
 		change = settings.Change()
 	}

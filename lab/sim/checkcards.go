@@ -39,6 +39,7 @@ type walletState struct {
 	sums     ledger.Sums
 	limit    ledger.Cap
 	prepared int
+	frees    ledger.Amount // of a hold, if the only prepared operation is a clearing
 }
 
 func newCardChecker(w *world) *cardChecker {
@@ -74,17 +75,26 @@ func (k *cardChecker) follow(t *shardTruth, rows []ledger.Row) {
 	}
 	for _, number := range k.numbers {
 		a, f := t.ref.accounts[keyOf(number, 0)], k.wallets[number]
-		if a != nil && a.wallet() != f.at(rows[0].Index) {
-			f.points = append(f.points, walletPoint{rows[0].Index, a.wallet()})
+		if a != nil && t.ref.wallet(a) != f.at(rows[0].Index) {
+			f.points = append(f.points, walletPoint{rows[0].Index, t.ref.wallet(a)})
 		}
 	}
 }
 
-func (a *refAccount) wallet() walletState {
-	return walletState{limit: a.limit, prepared: a.pending, sums: ledger.Sums{
+func (s *refShard) wallet(a *refAccount) walletState {
+	w := walletState{limit: a.limit, prepared: a.pending, sums: ledger.Sums{
 		CreditsPosted: amountOf(a.in), DebitsPosted: amountOf(a.out),
 		CreditsPending: amountOf(a.incoming), DebitsPending: amountOf(a.reserved), Held: amountOf(a.held),
 	}}
+	if a.pending != 1 {
+		return w
+	}
+	for _, vote := range s.votes { // order does not show: only one is on the account
+		if h, freed := s.lowers(vote.op, a); h != nil {
+			w.frees = amountOf(freed)
+		}
+	}
+	return w
 }
 
 func (k *cardChecker) row(t *shardTruth, r *ledger.Row) {
@@ -162,7 +172,7 @@ func (k *cardChecker) sameWallets(t *shardTruth, state *ledger.State, whose stri
 		if a == nil {
 			continue
 		}
-		if got, _ := state.Account(number); got.Sums != a.wallet().sums || got.State != a.state || got.CreditLine != amountOf(a.line) {
+		if got, _ := state.Account(number); got.Sums != t.ref.wallet(a).sums || got.State != a.state || got.CreditLine != amountOf(a.line) {
 			k.w.fail(CheckCards, "%s has account %d as %+v, the model says %+v", whose, number, got, a)
 		}
 		if got := state.CapOf(number); got != a.limit {
@@ -188,13 +198,16 @@ func (k *cardChecker) toldAmount(request ledger.Operation, r *session.Result) {
 }
 
 // readIsRight checks a strong read of a wallet. It may count in what was prepared at its read point,
-// which never raises the held amount.
+// which never raises the held amount. If it shows a clearing as paid, it shows the hold as lowered.
 func (k *cardChecker) readIsRight(reply *wire.Reply) {
 	got := &reply.Balances[0]
 	if k.w.loss.struck {
 		return
 	}
 	want := k.wallets[got.Account].at(reply.Applied)
+	if got.DebitsPosted != want.sums.DebitsPosted {
+		want.sums.Held = want.sums.Held.MustSub(want.frees)
+	}
 	if want.prepared == 0 && got.Sums != want.sums || less(want.sums.Held, got.Held) || reply.Cap(0) != want.limit {
 		k.w.fail(CheckReads, "a read at index %d shows %+v with the cap %q, the model says %+v", reply.Applied, got, reply.Cap(0), want)
 	}

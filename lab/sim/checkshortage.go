@@ -70,10 +70,9 @@ func (s *shortages) decided(t *shardTruth, a *refAccount) (funds, room *big.Int)
 			continue
 		}
 		room.Add(room, h.captured)
-		link, _ := vote.op.HoldLink()
-		if hold := t.ref.holds[link.Hold]; hold != nil && hold.payer == a && vote.op[0].Debit() == h.number && !lowered[hold] {
+		if hold, freed := t.ref.lowers(vote.op, a); hold != nil && !lowered[hold] {
 			lowered[hold] = true // at least by this much
-			funds.Add(funds, smallerOf(vote.op[0].Amount().Big(), hold.unreserved()))
+			funds.Add(funds, freed)
 		}
 	}
 	return funds, room

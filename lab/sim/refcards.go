@@ -97,11 +97,11 @@ func (s *refShard) clear(op ledger.Operation) {
 	if link.ReleaseRest {
 		s.cancel(link.Hold, ledger.ReasonCancelled)
 	}
-	h := s.holds[link.Hold]
-	if h == nil || h.payer != payer {
+	h, taken := s.lowers(op, payer)
+	if h == nil {
 		return
 	}
-	taken, end := smallerOf(op[0].Amount().Big(), h.unreserved()), h.end
+	end := h.end
 	if link.ReleaseRest && h.reserved.Sign() > 0 {
 		h.end = min(end, max(1, s.timeNs/1e9))
 	}
@@ -113,6 +113,17 @@ func (s *refShard) clear(op ledger.Operation) {
 	if h.rest.Sign() == 0 || link.ReleaseRest && h.reserved.Sign() == 0 {
 		s.giveBack(h)
 	}
+}
+
+// lowers returns the hold of an account that a forced capture would lower now, and by how much at
+// least. It returns nil for any other operation.
+func (s *refShard) lowers(op ledger.Operation, a *refAccount) (*refHold, *big.Int) {
+	link, _ := op.HoldLink()
+	h := s.holds[link.Hold]
+	if h == nil || h.payer != a || h.number != op[0].Debit() {
+		return nil, nil
+	}
+	return h, smallerOf(op[0].Amount().Big(), h.unreserved())
 }
 
 // giveBack ends a hold.
