@@ -54,7 +54,7 @@ func FoundPayment(p *bank.Payment) FoundItem {
 func FoundHold(h *bank.Hold) FoundItem {
 	out := FoundItem{ID: h.ID, Key: h.Key, SentID: client.ParseNote(h.Info.Text).ID, Status: h.Status, EndedBy: h.EndedBy, Time: h.PlacedAt,
 		Parts:   []Part{{From: h.From, To: h.To, Amount: h.Amount, Currency: h.Currency}},
-		Details: bank.Details{SenderText: h.SenderText}, ExpiresAt: h.ExpiresAt, MoreCaptures: h.MoreCaptures}
+		Details: bank.Details{SenderText: h.SenderText, Terms: bank.Terms{Forced: h.Forced}}, ExpiresAt: h.ExpiresAt, MoreCaptures: h.MoreCaptures}
 	for i := range h.Captures {
 		out.Captures = append(out.Captures, FoundPayment(&h.Captures[i]))
 	}
