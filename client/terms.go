@@ -91,7 +91,16 @@ func (b Books) admit(ctx context.Context, terms ledger.Terms, participants func(
 	if terms.Force {
 		level, subject = ledger.LevelCorrections, "force is"
 	}
-	err := b.c.following(func(c *Client) error {
+	err := b.requireLevel(ctx, level, subject, participants)
+	if err != nil || terms.Day == 0 {
+		return err
+	}
+	return b.checkDay(ctx, terms.Day)
+}
+
+// requireLevel checks that some clusters have a format level. subject is as in needsBooksLevel.
+func (b Books) requireLevel(ctx context.Context, level uint32, subject string, participants func(shard.Map) []shard.ID) error {
+	return b.c.following(func(c *Client) error {
 		unready := c.chart.unready(participants(c.routes), level)
 		if len(unready) == 0 {
 			return nil
@@ -102,21 +111,18 @@ func (b Books) admit(ctx context.Context, terms ledger.Terms, participants func(
 		}
 		return err
 	})
-	if err != nil || terms.Day == 0 {
-		return err
-	}
-	return b.checkDay(ctx, terms.Day)
 }
 
 // admitOperation is admit for the participants of an operation.
 func (b Books) admitOperation(ctx context.Context, op ledger.Operation) error {
-	if op.Terms() == (ledger.Terms{}) {
-		return nil
-	}
-	return b.admit(ctx, op.Terms(), func(m shard.Map) []shard.ID {
+	participants := func(m shard.Map) []shard.ID {
 		route, _ := ledger.Route(m, op.Eventual())
 		return route.Shards()
-	})
+	}
+	if op.AdjustsHold() || op.UpTo() {
+		return b.requireLevel(ctx, ledger.LevelCorrections, "adjustments and holds of up to an amount are", participants)
+	}
+	return b.admit(ctx, op.Terms(), participants)
 }
 
 // warm reports whether admit needs no request for any payment, after it has tried to make that so.
