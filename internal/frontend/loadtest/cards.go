@@ -83,6 +83,11 @@ func keyOf(text string) client.ID {
 	return id
 }
 
+func (p *purchase) holdKey() client.ID {
+	id, _ := client.HoldID(p.holdID)
+	return id
+}
+
 // withWallet looks up the customer's account, as an application does for each message, and sends one.
 func (s *bankSession) withWallet(ctx context.Context, p *purchase, send func(client.Account) (client.Result, error)) (client.Result, error) {
 	wallet, err := s.c.Find(ctx, p.customer)
@@ -96,7 +101,7 @@ func (s *bankSession) withWallet(ctx context.Context, p *purchase, send func(cli
 func (s *bankSession) authorize(ctx context.Context, p *purchase) (client.Result, error) {
 	return s.withWallet(ctx, p, func(wallet client.Account) (client.Result, error) {
 		return s.c.PlaceHold(ctx, client.Hold{
-			ID: keyOf(p.holdID), From: wallet, To: client.World, Amount: client.Units(p.authorized),
+			ID: p.holdKey(), From: wallet, To: client.World, Amount: client.Units(p.authorized),
 			End: time.Now().Add(holdLifetime), Note: client.Note{ID: p.holdID, Reference: p.reference},
 		})
 	})
@@ -105,7 +110,7 @@ func (s *bankSession) authorize(ctx context.Context, p *purchase) (client.Result
 func (s *bankSession) adjust(ctx context.Context, p *purchase) (client.Result, error) {
 	return s.withWallet(ctx, p, func(wallet client.Account) (client.Result, error) {
 		return s.c.AdjustHold(ctx, client.Adjustment{
-			ID: keyOf(p.adjustmentID), Hold: keyOf(p.holdID), From: wallet,
+			ID: keyOf(p.adjustmentID), Hold: p.holdKey(), From: wallet,
 			Increase: client.Units(p.increase), Decrease: client.Units(p.decrease), Note: client.Note{ID: p.adjustmentID},
 		})
 	})
@@ -114,7 +119,7 @@ func (s *bankSession) adjust(ctx context.Context, p *purchase) (client.Result, e
 func (s *bankSession) capture(ctx context.Context, p *purchase) (client.Result, error) {
 	return s.withWallet(ctx, p, func(wallet client.Account) (client.Result, error) {
 		return s.c.CaptureHold(ctx, client.Capture{
-			ID: keyOf(p.captureID), Hold: keyOf(p.holdID), From: wallet, To: client.World, Amount: client.Units(p.cleared()),
+			ID: keyOf(p.captureID), Hold: p.holdKey(), From: wallet, To: client.World, Amount: client.Units(p.cleared()),
 			And:   []client.Part{{From: wallet, To: client.Fees, Amount: client.Units(p.fee())}},
 			Force: true, ReleaseRest: true, Note: client.Note{ID: p.captureID, Reference: p.reference},
 		})
