@@ -68,7 +68,7 @@ func payInJanuary(p *page, b *proxiedBank, year string) {
 	b.put(p.t, "holds/lea-1", `{"from":"lea:dkk","to":"@revenue:usage","amount":"300","expires_at":"2100-01-01T00:00:00Z"}`)
 	p.visit("#/holds/lea-1")
 	p.press("Capture")
-	p.follow("Effective date")
+	p.follow("Effective date and force")
 	p.fill("effective_date", year+"-02-01")
 	p.press("Capture 3.00 DKK")
 	p.shows("Effective 1 Feb " + year)
