@@ -62,7 +62,7 @@ export async function accountPage(view, asked) {
 function otherAccountsCard(name, signal) {
   const [owner] = name.split(":");
   const items = el("ul", "list");
-  /** @type {PagedList<api.Account>} */
+  /** @type {PagedList<api.AccountSummary>} */
   const list = new PagedList({
     empty: "",
     async read(after) {
@@ -72,7 +72,7 @@ function otherAccountsCard(name, signal) {
     show(accounts, complete) {
       element.hidden = complete && !accounts.length;
       update(items, accounts.map((a) => el("li", {},
-        el("div", "row", accountLink(a.name ?? a.account), el("span", {}, moneyIn(a.balance ?? "0", a.currency))))));
+        el("div", "row", accountLink(a.name ?? a.account), el("span", {}, moneyIn(a.balance, a.currency))))));
     },
   });
   const element = card(`Other accounts of ${owner}`, null, list.note, items, list.more);
