@@ -9,4 +9,5 @@
 // -past.payments 2000. With -past.release PROGRAM, a program of release 0.2.0 writes the first payments.
 // So is TestClosedBooks; for a larger run, add -run ClosedBooks -books.closes 12 -books.payments 400.
 // TestBitFlipsUnderLoad has its full size with -v -run BitFlips -flips.bits 100 -flips.payments 10000.
+// The card messages have theirs with -v -run CardMessages -cards.purchases 10000.
 package e2e
