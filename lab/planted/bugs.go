@@ -294,7 +294,6 @@ const (
 	ChartAddedAnywhere
 	DateOverdraws
 	LateClearingRefused
-	AbortedCreditFillsCap
 	DepositPassesCap
 	PastIgnoresDecrease
 	AdjustmentIsPayment
@@ -649,7 +648,6 @@ func All() []Info {
 		{ChartAddedAnywhere, "chart-added-anywhere", "a new entry of the chart goes to the last shard instead of the first", "open.pml BUG_ANYSHARD"},
 		{DateOverdraws, "date-overdraws", "an effective date also skips the check of the payer's funds", ""},
 		{LateClearingRefused, "late-clearing-refused", "a forced capture is refused if its hold has expired", ""},
-		{AbortedCreditFillsCap, "aborted-credit-fills-cap", "a refusal for a cap counts a credit that another shard has aborted", ""},
 		{DepositPassesCap, "deposit-passes-cap", "a credit from a company account ignores the cap", ""},
 		{PastIgnoresDecrease, "past-ignores-decrease", "statements and past balances do not undo the decrease of a hold", ""},
 		{AdjustmentIsPayment, "adjustment-is-payment", "an adjustment of a hold also has the event of a transfer", ""},

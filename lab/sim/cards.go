@@ -305,7 +305,7 @@ func (n *cardNetwork) abandonPayment(wallet ledger.Named) {
 	n.whenDecided(n.content(op...), pick(n.rng, probes))
 }
 
-// whenDecided sends a message as soon as all shards have voted on a content, if they do so within a second.
+// whenDecided sends a message once all shards have voted on a content, if that is within a second.
 func (n *cardNetwork) whenDecided(k *content, message cardMessage) {
 	switch {
 	case !slices.ContainsFunc(k.parts, func(id shard.ID) bool { return n.w.check.truth(id).ref.ids[k.ID] == nil }):

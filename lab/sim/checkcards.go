@@ -125,7 +125,7 @@ func (k *cardChecker) row(t *shardTruth, r *ledger.Row) {
 	}
 }
 
-// refused: nothing that is forced is refused for funds, a freeze or a cap, and no clearing for its hold.
+// refused: nothing forced is refused for funds, a freeze or a cap, and no clearing for its hold.
 func (k *cardChecker) refused(r *ledger.Outcome, op ledger.Operation) {
 	k.shortages.refused(r, op)
 	skipped := []ledger.Reason{ledger.ReasonInsufficientFunds, ledger.ReasonNoDebits, ledger.ReasonNoCredits, ledger.ReasonMaxBalance}

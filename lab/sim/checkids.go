@@ -26,9 +26,10 @@ type payment struct {
 	committedAt int64 // on the first shard; 0: not yet
 }
 
-// notePayment takes a new row of history.
+// notePayment takes a new row of history. An adjustment of a hold uses up its id as a payment does.
 func (k *checker) notePayment(t *shardTruth, r *ledger.Row) {
-	if !k.w.o.IDCheck || r.State == ledger.Aborted || r.Kind != ledger.RowIntra && r.Kind != ledger.RowPrepare && r.Kind != ledger.RowCommit {
+	kinds := []ledger.RowKind{ledger.RowIntra, ledger.RowPrepare, ledger.RowCommit, ledger.RowAdjust}
+	if !k.w.o.IDCheck || r.State == ledger.Aborted || !slices.Contains(kinds, r.Kind) {
 		return
 	}
 	op, id := t.state.OperationOf(r), r.Record.ID()

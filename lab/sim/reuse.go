@@ -18,7 +18,7 @@ func (l *workload) originOf(op ledger.Operation) session.Origin {
 }
 
 func isPayment(op ledger.Operation) bool {
-	return !op.PlacesHold() && !op.ChangesHold() && !adjusts(op)
+	return !op.PlacesHold() && !op.ChangesHold()
 }
 
 // reuseID may send other payments under an id, and reports whether it did.
