@@ -3,6 +3,7 @@ package client
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -41,11 +42,17 @@ func (n *Note) text() (string, error) {
 			return "", badNote("invalid value date %.100q: use the form 2026-12-31", n.Date)
 		}
 	}
-	text := n.appendJSON(make([]byte, 0, 256)) // usually on the stack
+	var b strings.Builder
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	if err := e.Encode(*n); err != nil {
+		return "", badNote("%v", err)
+	}
+	text := strings.TrimSpace(b.String())
 	if len(text) > MaxNote {
 		return "", badNote("id, reference, date and metadata take %d bytes together; the limit is %d", len(text), MaxNote)
 	}
-	return string(text), nil
+	return text, nil
 }
 
 func badNote(format string, args ...any) error {

@@ -1,12 +1,6 @@
 package ledger
 
-import (
-	"encoding/binary"
-	"hash/maphash"
-	"math/bits"
-
-	"raftbank/internal/support/mix"
-)
+import "hash/maphash"
 
 // idGroup is how many ids that follow each other get hashes that follow each other.
 const idGroup = 8
@@ -15,25 +9,30 @@ const idGroup = 8
 // one after the other: eight of them lie side by side in a table, so that a look-up finds most of its memory
 // near. Groups lie anywhere: the seed is drawn by the process, and clients cannot choose groups that collide. No
 // result depends on a hash. The zero value is not ready: NewIDHash.
-type IDHash struct{ keys [4]uint64 }
+type IDHash struct {
+	seed maphash.Seed
+	last TransferID // the first of the group of the last id
+	hash uint64     // of that group
+}
 
 // NewIDHash returns a hash with a seed of its own.
-func NewIDHash() (h IDHash) {
-	seed := maphash.MakeSeed()
-	for i := range h.keys {
-		h.keys[i] = maphash.Comparable(seed, i)
-	}
+func NewIDHash() IDHash {
+	h := IDHash{seed: maphash.MakeSeed()}
+	h.hash = h.of(&h.last)
 	return h
 }
 
+func (h *IDHash) of(first *TransferID) uint64 {
+	return maphash.Comparable(h.seed, *first) &^ (idGroup - 1)
+}
+
 // Of returns the hash of an id. The ids of a group differ in the lowest bits, and in the highest.
-//
-// It is wyhash's construction with secret keys, and works in registers. Passing a changed copy of
-// the id to maphash would make each lookup wait for the cache misses of the previous ones.
 func (h *IDHash) Of(id *TransferID) uint64 {
-	high, low := binary.BigEndian.Uint64(id[:8]), binary.BigEndian.Uint64(id[8:])
-	in := low % idGroup
-	high, low = bits.Mul64(high^h.keys[0], (low-in)^h.keys[1])
-	group := mix.Fold(high^h.keys[2], low^h.keys[3]) &^ (idGroup - 1)
-	return group ^ (in | in<<61)
+	first := *id
+	first[len(first)-1] &^= idGroup - 1
+	if first != h.last {
+		h.last, h.hash = first, h.of(&first)
+	}
+	in := uint64(id[len(id)-1] & (idGroup - 1))
+	return h.hash ^ (in | in<<61)
 }
