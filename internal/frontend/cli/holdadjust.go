@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -101,6 +103,22 @@ func newHoldCancelCmd(a *App) *cobra.Command {
 	cmd.Example = "  raftbank hold cancel booking-12 --from user-42:eur"
 	cmd.Flags().StringVar(&payer, "from", "", "the payer's `ACCOUNT` (required)")
 	return cmd
+}
+
+// keepPayersNamedLikeCommands lets "hold cancel Y AMT --for 1h" place a hold on the account "cancel",
+// as it did before that subcommand and "adjust" existed. Neither of them takes an expiry.
+func keepPayersNamedLikeCommands(root *cobra.Command, args []string) {
+	cmd, rest, err := root.Find(args)
+	if err != nil || !slices.Contains([]string{"raftbank hold adjust", "raftbank hold cancel"}, cmd.CommandPath()) {
+		return
+	}
+	hasExpiry := slices.ContainsFunc(rest, func(arg string) bool {
+		flag, _, _ := strings.Cut(arg, "=")
+		return flag == "--for" || flag == "--until"
+	})
+	if hasExpiry {
+		cmd.Parent().RemoveCommand(cmd)
+	}
 }
 
 // placedHold is Bank.HoldDetails for "hold show". Scripts rely on its exit code to tell whether a hold

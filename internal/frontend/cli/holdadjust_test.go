@@ -38,6 +38,8 @@ func TestHoldCommandsReportTheAppliedAmounts(t *testing.T) {
 		{"hold show a -o table", exit.OK, "decreased by 11 (less)"},
 		{"get-transfer less", exit.Refused, "is an adjustment"},
 		{"resolve less -o csv", exit.OK, ",1,1002,11,"},
+		{"hold cancel 1002 5 --for 1h", exit.Refused, "no account cancel"},
+		{"hold adjust 1002 5 --for=1h", exit.Refused, "no account adjust"},
 		{"hold cancel c", exit.Usage, "--from is required"},
 		{"hold cancel c --from 1", exit.OK, "cancelled"},
 		{"hold 1 1002 5 --id c --for 29000d", exit.Refused, "cancelled"},

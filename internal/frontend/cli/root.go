@@ -54,6 +54,7 @@ func (a *App) main(ctx context.Context, args []string) int {
 		return true
 	}
 	root := newRootCmd(a)
+	keepPayersNamedLikeCommands(root, args)
 	root.SetArgs(markNegatives(args))
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
