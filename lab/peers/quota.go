@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// quotaPeriodUs is short, so that a throttled server resembles a slow one and misses no heartbeat.
-const quotaPeriodUs = 20_000
+// quotaPeriodUs is one tick of a server, so that a throttled server misses no heartbeat.
+const quotaPeriodUs = 50_000
 
 // cgroupLayout describes the CPU controller of one version of cgroups.
 type cgroupLayout struct {

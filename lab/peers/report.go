@@ -80,8 +80,8 @@ func reportFlags(o *options) func(context.Context, *options) error {
 	flag.DurationVar(&o.duration, "duration", 3*time.Second, "measured window in the sections shop, distance and idle; the others use a part of it")
 	flag.DurationVar(&o.warmup, "warmup", 500*time.Millisecond, "load before it")
 	flag.StringVar(&o.json, "json", "", "write the tables and all runs to this file")
-	long := flag.Duration("long", 15*time.Second, "measured window in the sections capacity and sustained")
-	quota := flag.Int("quota", 15, "percent of a core for each server in the section capacity; 0 estimates the capacity without cgroups")
+	long := flag.Duration("long", 20*time.Second, "measured window in the sections capacity and sustained")
+	quota := flag.Int("quota", 10, "percent of a core for each server in the section capacity; 0 estimates the capacity without cgroups")
 	var large largeOptions
 	flag.IntVar(&large.earlier, "earlier", 10_000_000, "payments that the large bank has behind it")
 	flag.Uint64Var(&large.numbered, "audited-accounts", 10_000_000, "numbered accounts in the section large-audits")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"raftbank/client"
@@ -84,13 +85,13 @@ func (b *capacityBench) start(ctx context.Context) error {
 	return nil
 }
 
-// startLoads starts a bank. Each of its clusters gets as many payments at a time as a single one.
+// startLoads starts a bank. Each of its clusters takes part in as many payments at a time as a single one.
 func (b *capacityBench) startLoads(ctx context.Context, program string, clusters int) (shop, company *contender, err error) {
 	groups, err := b.makeGroups(3 * clusters) // first, so that they are removed after their servers
 	if err != nil {
 		return nil, nil, err
 	}
-	load := shopLoad(b.o, shopBatch, shopBatchesInFlight*clusters)
+	load := shopLoad(b.o, shopBatch, shopBatchesInFlight)
 	load.Customers = max(load.Customers/10, 1)
 	load.Duration = b.long
 	bank, err := b.startShop(ctx, program, clusters, load)
@@ -103,13 +104,19 @@ func (b *capacityBench) startLoads(ctx context.Context, program string, clusters
 			return nil, nil, err
 		}
 	}
-	contend := func(name string, target loadtest.Target) *contender {
+	// share is the part of the payments in which one cluster takes part.
+	contend := func(name string, target loadtest.Target, share float64) *contender {
+		load := load
+		load.InFlight = int(math.Round(shopBatchesInFlight / share))
 		return &contender{Name: name + ", " + clustersText(clusters), system: &bank.system, run: func(ctx context.Context, seed uint64) (*result, error) {
 			load.Seed = seed
 			return b.underQuota(groups, func() (*result, error) { return runOn(ctx, target, bank.servers.Topology, load) })
 		}}
 	}
-	return contend("Shop", bank.target), contend("Company account", companyTarget{bank.target}), nil
+	n := float64(clusters)
+	shop = contend("Shop", bank.target, (2*n-1)/(n*n))
+	company = contend("Company account", companyTarget{bank.target}, 1/n)
+	return shop, company, nil
 }
 
 // makeGroups returns no groups if there are no quotas.
@@ -163,10 +170,11 @@ func (b *capacityBench) table() *table {
 	if b.percent == 0 {
 		title = "Capacity with a core for each server, estimated from the busiest server"
 	}
-	t := newTable(title, "Load", ">Payments/s", ">Against one cluster: median (range)", ">Busiest server, us per payment")
+	t := newTable(title, "Load", ">Payments/s", ">Against one cluster", ">By pair: median (range)")
 	for _, row := range b.rows {
 		c := row.own
-		t.add(c.Name, number(c.median(b.rate)), ratio(c, row.base, b.rate), number(1e6/c.median((*result).estimatedRate)))
+		rate := c.overall(b.rate)
+		t.add(c.Name, number(rate), number(rate/row.base.overall(b.rate)), ratio(c, row.base, b.rate))
 	}
 	return t
 }
@@ -213,8 +221,9 @@ func (s *sitting) clusters(ctx context.Context) error {
 	t := newTable("CPU time by number of clusters", ">Clusters", ">Payments/s on this machine", ">CPU time per payment in us, all servers",
 		">Against one cluster", ">Busiest server, us", ">Capacity, estimated from the busiest server")
 	for i, c := range all {
+		estimate := c.overall((*result).estimatedRate)
 		t.add(fmt.Sprint(counts[i]), number(c.rate()), number(c.serverUs()), ratio(c, all[0], (*result).serverUs),
-			number(1e6/c.median((*result).estimatedRate)), ratio(c, all[0], (*result).estimatedRate))
+			number(1e6/estimate), number(estimate/all[0].overall((*result).estimatedRate)))
 	}
 	check := newTable("The id check", "Load", ">Rate with the check, against without")
 	check.add("Batches, "+clustersText(withoutCheck), ratio(all[checked], unchecked, (*result).rate))

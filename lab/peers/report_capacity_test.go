@@ -32,7 +32,7 @@ func TestOnlyThrottledRunsCount(t *testing.T) {
 			}
 			b := &capacityBench{sitting: &sitting{log: io.Discard}, percent: 15}
 			_, err := b.underQuota(cpuGroups{g}, func() (*result, error) {
-				wantLimit("3000")
+				wantLimit("7500")
 				return runAt(1), count()
 			})
 			if !errors.Is(err, want) {

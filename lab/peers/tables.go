@@ -87,7 +87,12 @@ func (c *contender) mean(f, weight figure) float64 {
 	return sum / weights
 }
 
-func (c *contender) rate() float64     { return c.mean((*result).rate, (*result).seconds) }
+// overall returns a rate of payments over all runs together.
+func (c *contender) overall(rate figure) float64 {
+	return c.mean(rate, func(r *result) float64 { return r.payments() / rate(r) })
+}
+
+func (c *contender) rate() float64     { return c.overall((*result).rate) }
 func (c *contender) serverUs() float64 { return c.mean((*result).serverUs, (*result).payments) }
 
 // ratio divides a figure of a by that of b in each round, and prints the median and the range.
