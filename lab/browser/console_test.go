@@ -31,7 +31,7 @@ func TestConsole(t *testing.T) {
 		}{
 			{"empty", testEmptyBank}, {"pay", testPay}, {"refund", testRefund}, {"refund shares", testRefundShares}, {"lost response", testLostResponse},
 			{"holds", testHolds}, {"search", testSearch}, {"account", testAccount}, {"maximum balance", testMaxBalance}, {"support", testSupport},
-			{"past", testPast}, {"adjusted holds", testAdjustedHolds},
+			{"past", testPast}, {"adjusted holds", testAdjustedHolds}, {"force", testForce},
 			{"company parts", testCompanyParts}, {"opened capture", testOpenedCapture}, {"company costs", testCompanyCosts}, {"shortfall", testShortfall},
 			{"other accounts", testOtherAccounts}, {"holds first on a phone", testHoldsFirstOnAPhone},
 			{"keyboard", testKeyboard}, {"phone", testPhone}, {"books", testBooks}, {"shop", testShop},

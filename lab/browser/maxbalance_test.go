@@ -18,6 +18,19 @@ func testMaxBalance(p *page, _ *proxiedBank) {
 	p.shows("Maximum balance none", "Maximum balance removed")
 }
 
+func testForce(p *page, b *proxiedBank) {
+	b.open(p.t, "wes:nzd")
+	b.put(p.t, "accounts/wil:nzd", `{"currency":"NZD","max_balance":"100"}`)
+	p.visit("#/transfers")
+	p.press("Move money")
+	p.follow("Effective date, overdraw and force")
+	p.fill("force", "on")
+	p.send("wes:nzd", "wil:nzd", "7") // above both the payer's funds and the payee's maximum
+	p.shows("Moved 7.00 NZD")
+	p.follow("View details")
+	p.shows("forced 7.00")
+}
+
 func testSupport(p *page, b *proxiedBank) {
 	b.open(p.t, "wyn:nzd")
 	p.press("Sign out admin")

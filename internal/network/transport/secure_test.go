@@ -144,6 +144,9 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 			send(t, nc, m)
 			if why == "" {
 				allowed[right]++
+				if prepare, ok := m.(*wire.PrepareRequest); ok {
+					prepare.CheckDigests() // sets DigestsMatch, as the transport does
+				}
 				if a := s.in.next(t); !reflect.DeepEqual(a.m, m) {
 					t.Fatalf("%s: got %+v, want %+v", right, a.m, m)
 				}
@@ -163,7 +166,7 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 		}
 	}
 	// Written down a second time: who changes the table changes this too.
-	if want := map[keys.Rights]int{keys.Read: 10, keys.Transfer: 16, keys.Accounts: 26, keys.Operate: 22}; !reflect.DeepEqual(allowed, want) {
+	if want := map[keys.Rights]int{keys.Read: 10, keys.Transfer: 16, keys.Accounts: 28, keys.Operate: 22}; !reflect.DeepEqual(allowed, want) {
 		t.Errorf("requests that each right allows: %v, want %v", allowed, want)
 	}
 }
