@@ -3,6 +3,7 @@ package bank
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"raftbank/client"
@@ -147,6 +148,9 @@ func (m *Import) open(ctx context.Context, lines []ImportLine) error {
 		}
 	}
 	opened, err := m.client.OpenAccounts(ctx, openings...)
+	if errors.Is(err, client.ErrOtherSettings) {
+		err = m.acceptChanged(ctx, openings, opened)
+	}
 	if err != nil {
 		return err
 	}
@@ -162,6 +166,37 @@ func (m *Import) open(ctx context.Context, lines []ImportLine) error {
 		}
 	}
 	return nil
+}
+
+// acceptChanged accepts the accounts that have the settings of their openings now, since the bank
+// compares only with the original ones. It opens the others again, and fills in their numbers.
+func (m *Import) acceptChanged(ctx context.Context, openings []client.Opening, accounts []client.Account) error {
+	infos, err := m.client.Describe(ctx, accounts...)
+	if err != nil {
+		return err
+	}
+	byName := map[string]*client.AccountInfo{}
+	for i := range infos {
+		byName[infos[i].Name] = &infos[i]
+	}
+	var others []client.Opening
+	var positions []int
+	for i, o := range openings {
+		if now := byName[o.Name]; now == nil || !hasSettings(now, &o) {
+			others = append(others, o)
+			positions = append(positions, i)
+		}
+	}
+	opened, err := m.client.OpenAccounts(ctx, others...)
+	for n, account := range opened {
+		accounts[positions[n]] = account
+	}
+	return err
+}
+
+func hasSettings(now *client.AccountInfo, o *client.Opening) bool {
+	return now.Currency == string(o.Currency) && now.CreditLine == o.CreditLine.String() &&
+		(o.MaxBalance == nil || now.MaxBalance == o.MaxBalance.String())
 }
 
 // depositsOf returns the deposits of the lines that have an amount, and those lines.

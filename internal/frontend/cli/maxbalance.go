@@ -2,8 +2,10 @@ package cli
 
 import (
 	"errors"
+	"strings"
 
 	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
 )
 
 // maxBalanceFlag is the value of --max-balance: an amount, noMaxBalance, or "" if it was not given.
@@ -20,6 +22,9 @@ func (f *maxBalanceFlag) Set(text string) error {
 		return errors.New("must be an amount or none")
 	}
 	*f = maxBalanceFlag(text)
+	if strings.EqualFold(text, string(noMaxBalance)) {
+		*f = noMaxBalance
+	}
 	return nil
 }
 
@@ -29,10 +34,13 @@ func (f *maxBalanceFlag) String() string { return string(*f) }
 // Type implements pflag.Value.
 func (*maxBalanceFlag) Type() string { return "amount" }
 
-// amount returns nil unless the flag is an amount. Errors: those of App.parseMoney.
+// amount returns nil unless the flag is an amount. Errors: usage; those of App.parseMoney.
 func (f *maxBalanceFlag) amount(a *App, code client.Currency) (*client.Amount, error) {
 	if *f == "" || *f == noMaxBalance {
 		return nil, nil
+	}
+	if strings.Trim(string(*f), "0123456789.,' ") != "" {
+		return nil, exit.Usagef("invalid --max-balance %q: must be an amount of 0 or more, or none for no maximum", string(*f))
 	}
 	limit, err := a.parseMoney(string(*f), code)
 	return &limit, err

@@ -152,14 +152,18 @@ func (t *table) readAccount(cells []cell, line int) (a Account, err error) {
 	return a, err
 }
 
-// readLimit reads an account's credit line or maximum balance. An empty cell gives the zero Amount.
+// readLimit reads an account's credit line or maximum balance. An empty cell, or a maximum balance
+// of "none", gives the zero Amount.
 func (t *table) readLimit(cells []cell, r role, a *Account) (Amount, error) {
 	column := t.layout.index[r]
-	if at(cells, column).text == "" {
+	text := at(cells, column).text
+	if text == "" || r == roleMaxBalance && strings.EqualFold(text, "none") {
 		return Amount{}, nil
 	}
 	limit, err := t.amount(cells, r)
 	switch {
+	case r == roleMaxBalance && (limit.Negative() || err != nil && !hasDigit(text)):
+		err = fmt.Errorf("invalid maximum balance %s: must be an amount of 0 or more, or none for no maximum", quote(text))
 	case err != nil:
 		return limit, err
 	case limit.Negative():

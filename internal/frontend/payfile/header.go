@@ -286,6 +286,9 @@ func (l *layout) describe(k *kind, choices []choice, s *Summary) {
 			doubts = append(doubts, fmt.Sprintf("%s %s. To confirm this, pass --columns ignore=%s", l.label(i), c.doubt, columnLetter(i)))
 		}
 	}
+	if doubt := l.limitDoubt(); doubt != "" {
+		doubts = append(doubts, doubt)
+	}
 	reading := strings.Join(readings, " and ")
 	if k == paymentKind {
 		payer := "the account of --from"

@@ -256,7 +256,8 @@ func (t *table) checkMoney(i int, value cell) error {
 		return nil
 	}
 	if t.kind == accountKind && !c.looksPayable() {
-		return fmt.Errorf("the column is unknown, and %s could be money: choose with --columns credit_line=%s, or leave it out with --columns ignore=%[2]s", quote(value.text), columnLetter(i))
+		return fmt.Errorf("the column is unknown, and %s could be money: choose --columns credit_line=%s for an overdraft "+
+			"or --columns max_balance=%[2]s for a maximum balance, or leave it out with --columns ignore=%[2]s", quote(value.text), columnLetter(i))
 	}
 	return fmt.Errorf("this column could be the %s too: choose one with %s", t.kind.money, l.offer(t.kind.money, slices.DeleteFunc([]int{l.index[t.kind.money], i}, func(j int) bool { return j < 0 })))
 }

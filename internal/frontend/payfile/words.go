@@ -150,6 +150,7 @@ var (
 type heading struct {
 	text   string
 	words  string // of the text, folded and separated by spaces
+	bare   string // words without the unit
 	senses sense
 	unit   unit
 	due    bool // it says "to pay"
@@ -176,8 +177,9 @@ func (o *Options) readHeading(text string) heading {
 		}
 	}
 	h.words = strings.Join(wordOrSign.FindAllString(fold(camelCase.ReplaceAllString(text, "$1 $2")), -1), " ")
+	h.bare = strings.Join(words, " ")
 	h.due = h.is(dueHeader)
-	for word := range strings.FieldsSeq(phrases.Replace(" " + strings.Join(words, " "))) {
+	for word := range strings.FieldsSeq(phrases.Replace(" " + h.bare)) {
 		h.senses |= senseOf(word, &h.unit)
 	}
 	return h
@@ -294,9 +296,6 @@ func paymentRole(h heading, sample string) (role, int) {
 	return 0, 0
 }
 
-// maxBalanceHeader matches the words of the header of a maximum balance, which a unit may follow.
-var maxBalanceHeader = regexp.MustCompile(`^max(imum)? ?balance\b`)
-
 // accountRole is paymentRole for a file of accounts.
 func accountRole(h heading, sample string) (role, int) {
 	rank := rankSure
@@ -308,7 +307,7 @@ func accountRole(h heading, sample string) (role, int) {
 		return roleEffectiveDate, rankSure
 	case h.is(typeHeader) && !commonCodes[sample]:
 		return roleType, rankSure
-	case maxBalanceHeader.MatchString(h.words) && !h.has(dateWord):
+	case h.namesMaxBalance():
 		return roleMaxBalance, rankSure
 	case h.has(otherWord | dateWord):
 	case h.has(limitWord), h.senses == payeeHint && strings.EqualFold(h.text, "credit"):

@@ -1,0 +1,48 @@
+package payfile
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestCreditLinesAndMaximumBalancesAreToldApart(t *testing.T) {
+	const credit, capped = `credit "50", maximum "", warning ""`, `credit "0", maximum "50", warning ""`
+	for _, c := range []struct{ headers, value, columns, want string }{
+		{"limit|Limit (EUR)|Balance limit|wallet_limit|Limite", "50", "", `credit "50", maximum ""`},
+		{"limit|Limit (EUR)|Balance limit|wallet_limit|Limite", "50", "", "overdraft of that amount. To cap the balance instead, pass --columns max_balance=D"},
+		{"credit_line|Credit limit|Overdraft limit|Kreditlimit|Dispo", "50", "", credit},
+		{"limit", "50", "credit_line=D", credit},
+		{"limit", "50", "max_balance=D", capped},
+		{"cap|Cap (EUR)|Cap in EUR|balance_cap|walletCap|Max. bal.|MAX_BALANCE|BALANCE MAX|Höchstsaldo", "50", "", capped},
+		{"ceiling|max|daily cap|CAP", "50", "", "credit_line=D for an overdraft or --columns max_balance=D"},
+		{"cap|max_balance", "None", "", `credit "0", maximum "", warning ""`},
+		{"cap", "0", "", `maximum "0"`},
+		{"cap", "unlimited", "", "0 or more, or none"},
+		{"cap", "-1", "", "0 or more, or none"},
+	} {
+		for header := range strings.SplitSeq(c.headers, "|") {
+			if got := limitsRead(t, header, c.value, c.columns); !strings.Contains(got, c.want) {
+				t.Errorf("%s under %s\n got %s\nwant %s", c.value, header, got, c.want)
+			}
+		}
+	}
+}
+
+// limitsRead describes how the fourth column of a file with one account is read.
+func limitsRead(t *testing.T, header, value, columns string) string {
+	text := "name,currency,balance," + header + "\nann:eur,EUR,1.00," + value
+	f, err := ReadAccounts(t.Context(), strings.NewReader(text), Options{Columns: strings.Fields(columns)})
+	if err != nil {
+		return err.Error()
+	}
+	defer f.Close()
+	got := fmt.Sprint(f.Problems.First)
+	for a, err := range f.All() {
+		if err != nil {
+			t.Fatal(err)
+		}
+		got += fmt.Sprintf("credit %q, maximum %q, warning %q", a.CreditLine.Number, a.MaxBalance.Number, f.Guess)
+	}
+	return got
+}
