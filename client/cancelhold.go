@@ -5,19 +5,27 @@ import (
 	"errors"
 	"fmt"
 
+	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/network/keys"
 )
 
 // CancelHold makes sure that a payer has nothing held under an id, now or later. It releases the hold
 // if it is active. If the hold has not arrived, it will be refused with ReasonCancelled. The status of
 // the result is ended, HoldDeclined or HoldCancelled. Repeating the call changes nothing.
 // Errors: ErrClosed, ErrNoAccount; ErrUnavailable: call again; ErrIDConflict if the id is that of a
-// transfer or of another payer's hold on the same cluster; *Error, usage.
+// transfer or of another payer's hold, unless that is on another cluster that does not answer;
+// ErrUnauthorised without the right transfer; *Error, usage.
 func (c *Client) CancelHold(ctx context.Context, id ID, from Account) (HoldInfo, error) {
 	if err := c.checkHoldOf(id, from); err != nil {
 		return HoldInfo{}, err
+	}
+	// The servers see only the two steps, which the rights refund and support allow for other purposes.
+	if claims := c.view.Options.Claims; claims != nil && !claims().Rights.Allow(keys.Transfer) {
+		return HoldInfo{}, conn.Unauthorised(fmt.Sprintf("%stoken %s has the rights %s, but cancelling a hold requires transfer",
+			conn.NotAuthorised, claims().Name, claims().Rights), "cancel")
 	}
 	// Once the id is used up, no hold can be placed between the lookup and the release.
 	results, err := follow(c, func(c *Client) ([]wire.Result, error) {
@@ -33,14 +41,33 @@ func (c *Client) CancelHold(ctx context.Context, id ID, from Account) (HoldInfo,
 	switch {
 	case err == nil && h.Status == "held":
 		return c.ReleaseHoldFrom(ctx, id, from)
+	case err == nil && h.From == "":
+		return confirmUnplaced(ctx, c, h, HoldQuery{ID: id, From: from})
 	case !errors.Is(err, ErrNoHold):
 		return h, err
 	case results[0].Code != ledger.ResultState:
 		return h, &Error{Code: CodeUnavailable, Phase: "cancel", ID: id.String(), Retryable: true, Message: "the payer's cluster cannot cancel the hold yet"}
 	case results[0].State == ledger.Aborted && results[0].Reason != ledger.ReasonMoved: // older servers do not describe it
-		return HoldInfo{ID: id.String(), Status: HoldCancelled, Reason: string(ReasonCancelled), Amount: "0", Rest: "0", Captured: "0", Reserved: "0"}, nil
+		h = HoldInfo{ID: id.String(), Status: HoldCancelled, Reason: string(ReasonCancelled), Amount: "0", Rest: "0", Captured: "0", Reserved: "0"}
+		return confirmUnplaced(ctx, c, h, HoldQuery{ID: id, From: from})
 	}
-	return h, &Error{Code: CodeRefused, Reason: ReasonIDConflict, Phase: "cancel", ID: id.String(), Account: from,
+	return h, notHoldOf(id, from)
+}
+
+// confirmUnplaced returns h, which says that the payer's cluster has never had the hold, unless
+// another cluster has it. The caller has then named the wrong payer, and nothing was released.
+func confirmUnplaced(ctx context.Context, c *Client, h HoldInfo, q HoldQuery) (HoldInfo, error) {
+	return follow(c, func(c *Client) (HoldInfo, error) {
+		home, _ := c.routes.Shard(shard.Account(q.From))
+		if placedElsewhere(ctx, c, q.ID, home) {
+			return HoldInfo{}, notHoldOf(q.ID, q.From)
+		}
+		return h, nil
+	})
+}
+
+func notHoldOf(id ID, from Account) error {
+	return &Error{Code: CodeRefused, Reason: ReasonIDConflict, Phase: "cancel", ID: id.String(), Account: from,
 		Message: fmt.Sprintf("the id is in use, but not by a hold of account %s", from)}
 }
 

@@ -187,24 +187,31 @@ func (c *Client) capturedFrom(ctx context.Context, q *HoldQuery, holds []HoldInf
 // blockDuplicate reports whether a cluster other than the payer's has a hold with an id. If so, it
 // cancels the id on the payer's cluster, which makes the refusal final even for a copy of the
 // request that is still in flight. That has no effect if the payer's hold already exists.
-// Clusters that do not answer are skipped, so that an outage does not stop holds elsewhere.
 func (c *Client) blockDuplicate(ctx context.Context, id ID, payer Account) (duplicate bool, err error) {
 	home, ok := c.routes.Shard(shard.Account(payer))
-	if !ok || len(c.topology.Clusters) == 1 {
-		return false, nil
-	}
-	check, cancel := context.WithTimeout(ctx, 3*c.holdWait) // in case no cluster answers
-	defer cancel()
-	pages, _ := conn.QueryAll(check, c.view, c.holdWait, func(int) *wire.QueryRequest { return holdRequest(id) },
-		func(*api.Holds) bool { return true })
-	for i := range pages {
-		duplicate = duplicate || len(pages[i].Holds) > 0 && c.topology.Clusters[i].Shard != home
-	}
-	if !duplicate {
+	if !ok || !placedElsewhere(ctx, c, id, home) {
 		return false, nil
 	}
 	_, err = c.view.Ask(ctx, session.Call{Shard: home, Build: func(h wire.Header) wire.Message {
 		return &wire.CancelRequest{Header: h, IDs: []ledger.TransferID{ledger.TransferID(id)}}
 	}}, "route")
 	return true, err
+}
+
+// placedElsewhere reports whether a cluster other than home has a hold with an id, active or ended.
+// Clusters that do not answer are skipped, so that an outage does not stop holds elsewhere.
+func placedElsewhere(ctx context.Context, c *Client, id ID, home shard.ID) bool {
+	if len(c.topology.Clusters) == 1 {
+		return false
+	}
+	check, cancel := context.WithTimeout(ctx, 3*c.holdWait) // in case no cluster answers
+	defer cancel()
+	pages, _ := conn.QueryAll(check, c.view, c.holdWait, func(int) *wire.QueryRequest { return holdRequest(id) },
+		func(*api.Holds) bool { return true })
+	for i := range pages {
+		if len(pages[i].Holds) > 0 && c.topology.Clusters[i].Shard != home {
+			return true
+		}
+	}
+	return false
 }

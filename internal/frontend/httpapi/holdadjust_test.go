@@ -56,6 +56,8 @@ func TestHoldsAreAdjustedDeclinedAndCancelled(t *testing.T) {
 		{"GET /v1/holds/c", "", 200, `"status":"cancelled".*"reason":"cancelled"`},
 		{"PUT /v1/holds/d", hold + `"amount":"1"}`, 200, ""},
 		{"DELETE /v1/holds/d?from=2", "", 409, "id_conflict"},
+		{"DELETE /v1/holds/d?from=1001", "", 409, "id_conflict"},
+		{"GET /v1/holds/d", "", 200, `"status":"held"`},
 		{"DELETE /v1/holds/d?from=1", "", 200, `"rest":"1".*"released"`},
 	} {
 		method, path, _ := strings.Cut(step.line, " ")

@@ -1,0 +1,59 @@
+package client
+
+import (
+	"testing"
+	"time"
+
+	"raftbank/internal/network/keys"
+)
+
+func TestCancellingWithTheWrongPayerIsRefusedOnEveryCluster(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+		hold, _ := twoHolds()
+		for range 2 {
+			_, err := c.PlaceHold(t.Context(), hold)
+			wantError(t, "the hold", err, nil)
+			for _, wrong := range []Account{3, 11} {
+				_, err = c.CancelHold(t.Context(), hold.ID, wrong)
+				wantError(t, "cancelling from "+wrong.String(), err, ErrIDConflict)
+			}
+		}
+		_, err := c.CaptureHold(t.Context(), Capture{Hold: hold.ID, To: 11, Amount: Units(1)})
+		wantError(t, "a capture", err, nil)
+		if h, err := c.CancelHold(t.Context(), hold.ID, hold.From); err != nil || h.Status != "ended" {
+			t.Errorf("cancelling from the payer: %+v, %v", h, err)
+		}
+	})
+}
+
+func TestCancellingAHoldNeedsOnlyThePayersCluster(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		muteFirstCluster(n, true)
+		start := time.Now()
+		h, err := c.CancelHold(t.Context(), NewID(), 11)
+		if waited := time.Since(start); err != nil || h.Status != HoldCancelled || waited > 2*c.holdWait {
+			t.Errorf("after %s: %+v, %v", waited, h, err)
+		}
+	})
+}
+
+func TestCancellingAHoldRequiresTheRightTransfer(t *testing.T) {
+	for rights, want := range map[keys.Rights]error{
+		keys.Support:               ErrUnauthorised,
+		keys.Refund:                ErrUnauthorised,
+		keys.Support | keys.Refund: ErrUnauthorised,
+		keys.Transfer:              nil,
+	} {
+		inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+			hold, _ := twoHolds()
+			_, err := c.PlaceHold(t.Context(), hold)
+			wantError(t, "the hold", err, nil)
+			staff := n.open(t, Options{Token: signedToken(t, rights)})
+			defer staff.Close()
+			for _, id := range []ID{hold.ID, NewID()} {
+				_, err = staff.CancelHold(t.Context(), id, hold.From)
+				wantError(t, rights.String(), err, want)
+			}
+		})
+	}
+}
