@@ -26,6 +26,8 @@ func testAdjustedHolds(p *page, b *proxiedBank) {
 	p.press("Increase the hold")
 	p.shows("Held: 35.00 EUR", "Hold increased")
 	send[record](p.t, b.bank, "DELETE /v1/holds/fuel-1?from=uma:eur", "")
+	p.visit("#/accounts/uma:eur?kind=pending")
+	p.shows("held for", "hold decreased for", "hold increased for", "hold ended for")
 
 	send[record](p.t, b.bank, "DELETE /v1/holds/fuel-3?from=uma:eur", "")
 	p.visit("#/holds/fuel-3")

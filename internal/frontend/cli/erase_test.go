@@ -48,8 +48,11 @@ var plantings = []planting{
 
 	{true, "/v1/holds/ID", `"from":"SHOP","to":"ANN","amount":"50",` + plantedHold, 200},
 	{true, "/v1/holds/ID", `"from":"SHOP","to":"ANN","amount":"99999",` + plantedHold, 422},
+	{true, "/v1/holds/ID", `"from":"ANN","to":"SHOP","amount":"99999",` + plantedHold, 422},
 	// A hold in ANN's favour ends by a capture that pays another account, which refunds it.
 	{true, "/v1/holds/ID", `"from":"SHOP","to":"ANN","amount":"50",` + plantedHold, 200},
+	{false, "/v1/holds/OF/adjustments/ID", `"increase":"5"`, 200},
+	{false, "/v1/holds/OF/captures/ID", `"from":"SHOP","to":"POST","amount":"5","force":true`, 200},
 	{false, "/v1/holds/OF/captures/ID", `"amount":"50","to":"POST"`, 200},
 	{false, "/v1/transfers/PREVIOUS/refunds/ID", `"amount":"5"`, 200},
 
@@ -57,8 +60,12 @@ var plantings = []planting{
 	{false, "/v1/holds/OF/captures/ID", `"amount":"10","parts":[{"from":"SHOP","to":"@fees","amount":"2"}]`, 200},
 	{false, "/v1/transfers/PREVIOUS/refunds/ID", `"amounts":["0","1"]`, 200},
 	{false, "/v1/holds/OF/captures/ID", `"amount":"41"`, 422},
+	{false, "/v1/holds/OF/adjustments/ID", `"increase":"5"`, 200},
+	{false, "/v1/holds/OF/adjustments/ID", `"increase":"99999"`, 422},
 	{},
 	{false, "/v1/holds/OF/captures/ID", `"amount":"10"`, 200},
+	{false, "/v1/holds/OF/adjustments/ID", `"decrease":"5"`, 200},
+	{false, "/v1/holds/OF/captures/ID", `"from":"ANN","to":"SHOP","amount":"5","force":true`, 200},
 
 	{true, "/v1/transfers/ID", `"parts":[{"from":"ANN","to":"SHOP","amount":"100"},{"from":"SHOP","to":"POST","amount":"10"}]`, 200},
 	{false, "/v1/transfers/OF/refunds/ID", `"amount":"10"`, 200},
@@ -91,7 +98,8 @@ type plantedOperation struct {
 	words           []string
 }
 
-func newPlantedBank(t *testing.T) *plantedBank {
+// searchableBank serves a bank with search indexes, also for the cluster that a split adds.
+func searchableBank(t *testing.T) *sessiontest.Bank {
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)
 	served.Search = map[shard.ID]view.SearchIndex{}
@@ -102,6 +110,11 @@ func newPlantedBank(t *testing.T) *plantedBank {
 	}
 	served.StepNs = 1e9 // from 2023-11-14T22:13:20Z on
 	served.RaiseTo(ledger.Level)
+	return served
+}
+
+func newPlantedBank(t *testing.T) *plantedBank {
+	served := searchableBank(t)
 	b := &plantedBank{T: t, client: clientOf(t, served)}
 	b.api = httpapi.New(httpapi.Options{Bank: b.client, Listen: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}})
 	b.accounts = []string{
@@ -121,7 +134,7 @@ func newPlantedBank(t *testing.T) *plantedBank {
 			served.Split(1)
 			continue
 		}
-		word := func(place string) string { return fmt.Sprintf("zq%c%s", 'a'+i, place) }
+		word := func(place string) string { return fmt.Sprintf("zq%c%c%s", 'a'+i/26, 'a'+i%26, place) }
 		o := plantedOperation{planting: p, id: word("id") + "-1", method: "PUT", hold: p.path == "/v1/holds/ID",
 			words: []string{word("id"), word("reference"), fmt.Sprintf("1987-06-%02d", i+1), word("key"), word("value")}}
 		ids := strings.NewReplacer("ID", o.id, "OF", root, "PREVIOUS", previous)
@@ -303,7 +316,7 @@ func (b *plantedBank) readCommands(all readings) {
 			b.Errorf("%s: exit %d: %s", line, code, text)
 		}
 	}
-	lines := []string{"find", "account list", "events --types committed,hold_placed,hold_extended,hold_ended,account_opened,account_changed,text_erased", "datastore --all"}
+	lines := []string{"find", "account list", "events --types committed,hold_placed,hold_extended,hold_adjusted,hold_ended,account_opened,account_changed,text_erased", "datastore --all"}
 	for _, name := range b.accounts {
 		lines = append(lines, "history "+name, "account show "+name, "account changes "+name, "hold list "+name)
 	}
@@ -312,8 +325,9 @@ func (b *plantedBank) readCommands(all readings) {
 		read(line + " -o csv")
 	}
 	for _, o := range b.planted {
-		if read("get-transfer -o json " + o.key); o.hold && o.status == 200 {
+		if read("get-transfer -o json " + o.key); o.hold {
 			read("hold show -o json " + o.key)
+			read("hold show -o table " + o.key)
 		}
 	}
 	closing := filepath.Join(b.TempDir(), "closing.csv")
@@ -381,10 +395,10 @@ var erasures = []struct {
 				line += " " + o.id
 			}
 		}
-		b.command(line, `{"erased":9,"related":10}`)
+		b.command(line, `{"erased":10,"related":16}`)
 	}},
 	{"command by account", true, func(b *plantedBank) {
-		b.command("erase --account ANN -o json", `{"erased":14,"related":5,"account_metadata":true}`)
+		b.command("erase --account ANN -o json", `{"erased":20,"related":6,"account_metadata":true}`)
 	}},
 	{"HTTP by id", false, func(b *plantedBank) {
 		for _, o := range b.planted {
@@ -396,7 +410,7 @@ var erasures = []struct {
 		}
 	}},
 	{"HTTP by account", true, func(b *plantedBank) {
-		if text := b.must(200, "DELETE", "/v1/accounts/ANN/text", ""); !strings.Contains(text, `"erased":14,"related":5,"account_metadata":true`) {
+		if text := b.must(200, "DELETE", "/v1/accounts/ANN/text", ""); !strings.Contains(text, `"erased":20,"related":6,"account_metadata":true`) {
 			b.Error(text)
 		}
 	}},
@@ -479,8 +493,10 @@ func (b *plantedBank) checkErasureEvents(byAccount bool) {
 // then checks that no documented route was left out.
 func (b *plantedBank) checkOtherRoutes(words []string) {
 	refused, hold := b.planted[1].key, b.planted[4].key
+	declined := b.planted[5].key
 	for _, line := range []string{
 		`PUT /v1/holds/` + hold + `/expiry {"expires_at":"3000-01-01T00:00:00Z"}`, "PUT /v1/holds/" + hold + "/release",
+		"DELETE /v1/holds/" + hold + "?from=SHOP", "DELETE /v1/holds/" + declined + "?from=SHOP",
 		"DELETE /v1/holds/" + hold + "/text", "DELETE /v1/transfers/" + refused, "DELETE /v1/transfers/" + refused + "/text",
 		`PUT /v1/accounts/ANN {"currency":"EUR","credit_line":"1000"}`, "DELETE /v1/accounts/ANN/metadata", "DELETE /v1/accounts/ANN/text",
 		`POST /v1/erasures {"accounts":["ANN"]}`,

@@ -112,6 +112,9 @@ func (a *App) printEvents(e *export, events []bank.Event) {
 		for _, row := range a.listFormat().Event(&events[i]) {
 			if a.Format == output.Table {
 				row["detail"] = withMarks(row["detail"], events[i].Transfer.Overdraw, events[i].Transfer.Forced)
+				if h := events[i].Hold; h != nil && h.EndedBy != "" && h.Rest != "0" {
+					row["detail"] += ", " + a.decimals(h.Rest, client.Currency(h.Currency)) + " freed"
+				}
 			}
 			e.timedRow(columns, row, events[i].Time)
 		}

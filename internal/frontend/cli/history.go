@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -27,7 +28,7 @@ func newHistoryCmd(a *App) *cobra.Command {
 			"\"posted\". A transfer between clusters is first \"reserved\" (outgoing) or \"announced\" (incoming), and then "+
 			"\"posted\", or \"released\" if it was aborted. A hold appears as \"held\", and as \"hold_ended\" when the "+
 			"remainder becomes available again. The account's first line is \"opening\".\n\n"+
-			"The table format shows each finished transfer once; the other formats include every line. In plain and "+
+			"The table format shows each finished transfer once, and the amounts of holds under result; the other formats include every line. In plain and "+
 			"CSV output, money that has not moved is in the pending column, so the amount column adds up to the "+
 			"balance.\n\n"+
 			"With --from or --to, payments are selected and sorted by their commit times, and the opening balance plus "+
@@ -222,19 +223,16 @@ func (s *statement) printLine(l *bank.Entry) {
 	}
 	money := func(n string) string { return a.decimals(n, client.Currency(s.head.Currency)) }
 	amount := money(l.Amount)
-	if l.Key != "" && (s.shown[0][l.Key] || s.shown[1][l.Key]) {
+	holdChange := holdLineText(l, strings.TrimPrefix(amount, "-"))
+	if holdChange == "" && !s.markShown(l.Key) {
 		return
 	}
-	if len(s.shown[0])%shownIDsMax == 0 {
-		s.shown[0], s.shown[1] = map[string]bool{}, s.shown[0]
-	}
-	s.shown[0][l.Key] = true
 	with, result := l.Counterparty, l.Result
 	switch l.Result {
 	case client.LineOpening:
 		with, result, amount = "opening", "", ""
 	case client.LineHeld, client.LineHoldAdjusted, client.LineHoldLowered, client.LineHoldEnded:
-		result = human.Words(l.Result)
+		amount, result = "", holdChange
 	case client.LinePosted:
 		if result = ""; l.RefundOf != "" {
 			result = "refund"
@@ -243,4 +241,38 @@ func (s *statement) printLine(l *bank.Entry) {
 		result = human.Words(l.Reason) + ", nothing moved"
 	}
 	s.row([]string{a.clockText(cmp.Or(l.HistoryLine.CommitNs, l.HistoryLine.TimeNs)), l.EffectiveDate, with, amount, money(l.Balance), withMarks(result, l.Overdraw, l.Forced), l.Reference, l.ID})
+}
+
+// markShown records that the table has a transfer, and reports whether that is new.
+func (s *statement) markShown(key string) bool {
+	if key != "" && (s.shown[0][key] || s.shown[1][key]) {
+		return false
+	}
+	if len(s.shown[0])%shownIDsMax == 0 {
+		s.shown[0], s.shown[1] = map[string]bool{}, s.shown[0]
+	}
+	s.shown[0][key] = true
+	return true
+}
+
+// holdLineText says what a line did to a hold, given its amount without a sign, or returns "" for
+// any other line. In the column of payments, that amount would look like money that has moved.
+func holdLineText(l *bank.Entry, amount string) string {
+	switch l.Result {
+	case client.LineHeld:
+		return "held " + amount
+	case client.LineHoldAdjusted:
+		if strings.HasPrefix(l.Amount, "-") {
+			return "hold increased by " + amount
+		}
+		return "hold decreased by " + amount
+	case client.LineHoldLowered:
+		return "hold lowered by " + amount
+	case client.LineHoldEnded:
+		if l.Amount == "0" {
+			return "hold ended"
+		}
+		return "hold ended, " + amount + " freed"
+	}
+	return ""
 }

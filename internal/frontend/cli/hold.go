@@ -94,8 +94,12 @@ func newHoldCmd(a *App) *cobra.Command {
 		})
 	show := a.newCommand("show ID", "Show a hold",
 		"Shows the payer and payee, the amount and its adjustments, how much has been captured, how much is left, and when "+
-			"the hold expires. A hold that was declined or cancelled is shown too, with exit code 3.",
+			"the hold expires. The table format also lists the newest captures. "+
+			"A hold that was declined or cancelled is shown too, with exit code 3.",
 		func(ctx context.Context, args []string) error {
+			if a.Format == output.Table {
+				return a.showHold(ctx, args[0], payer, holdWithCaptures)
+			}
 			return a.showHold(ctx, args[0], payer, placedHold)
 		})
 	payerFlag(release, &payer)

@@ -126,9 +126,27 @@ func keepPayersNamedLikeCommands(root *cobra.Command, args []string) {
 func placedHold(b *bank.Bank, ctx context.Context, who bank.Caller, ref bank.HoldRef) (bank.Hold, error) {
 	h, err := b.HoldDetails(ctx, who, ref)
 	if err == nil && !h.Info.Placed() {
-		err = &client.Error{Code: client.CodeRefused, Reason: client.ReasonNoHold, Phase: "route", Message: "there is no hold " + ref.ID}
+		err = &client.Error{Code: client.CodeRefused, Reason: client.ReasonNoHold, Phase: "route",
+			Message: fmt.Sprintf("hold %s was %s, so nothing was held", ref.ID, h.Status)}
 	}
 	return h, err
+}
+
+// shownCapturesMax is how many of a hold's newest captures "hold show" lists.
+const shownCapturesMax = 20
+
+// holdWithCaptures is placedHold with the committed captures, if the search index can supply them.
+func holdWithCaptures(b *bank.Bank, ctx context.Context, who bank.Caller, ref bank.HoldRef) (bank.Hold, error) {
+	h, err := placedHold(b, ctx, who, ref)
+	if err != nil {
+		return h, err
+	}
+	q := client.SearchQuery{Hold: h.Key, Account: h.Info.Payer(), Limit: shownCapturesMax}
+	if found, err := b.Search(ctx, who, bank.Search{SearchQuery: q}); err == nil {
+		h.Captures = slices.DeleteFunc(found.Items, func(p bank.Payment) bool { return p.Status != client.Committed })
+		h.MoreCaptures = found.Next
+	}
+	return h, nil
 }
 
 // printHoldStory adds what the table of a hold has no columns for.
@@ -155,5 +173,15 @@ func printHoldStory(a *App, w io.Writer, h *bank.Hold) {
 			change = "decreased by " + money(x.Decrease.String())
 		}
 		line(fmt.Sprintf("%s  %s (%s)", a.timeText(x.AdjustedAt.Local()), withMarks(change, false, x.Forced), x.ID), x.Reference)
+	}
+	for _, x := range slices.Backward(h.Captures) {
+		capture := withMarks("capture of "+money(x.Parts[0].Amount.Units.String()), false, x.Forced)
+		line(fmt.Sprintf("%s  %s (%s)", a.timeText(x.CommittedAt.Local()), capture, x.ID), x.Reference)
+	}
+	if slices.ContainsFunc(h.Captures, func(x bank.Payment) bool { return x.Forced }) {
+		line("captured counts only what the hold covered; a forced capture is paid in full", "")
+	}
+	if h.MoreCaptures != "" || len(h.Captures) == 0 && h.Captured != "0" {
+		line("to list all captures, run: "+a.command("find --hold %s --account %s", h.Key, h.From), "")
 	}
 }

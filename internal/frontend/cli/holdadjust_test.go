@@ -30,6 +30,8 @@ func TestHoldCommandsReportTheAppliedAmounts(t *testing.T) {
 		{"hold 1 1002 50 --up-to --id a --for 29000d -o csv", exit.OK, ",1,1002,10,"},
 		{"hold 1 1002 5 --id b --for 29000d", exit.Refused, "insufficient"},
 		{"hold show b -o table", exit.Refused, "declined: insufficient funds"},
+		{"hold show b", exit.Refused, "hold b was declined, so nothing was held"},
+		{"hold cancel a --from 1001", exit.Refused, "not by a hold of account 1001"},
 		{"hold adjust a --increase 1 --decrease 1", exit.Usage, "exactly one"},
 		{"hold adjust a --increase 1", exit.Refused, "insufficient"},
 		{"hold adjust a --increase 1 --force -o table", exit.OK, "INCREASED"},
@@ -42,10 +44,37 @@ func TestHoldCommandsReportTheAppliedAmounts(t *testing.T) {
 		{"hold adjust 1002 5 --for=1h", exit.Refused, "no account adjust"},
 		{"hold cancel c", exit.Usage, "--from is required"},
 		{"hold cancel c --from 1", exit.OK, "cancelled"},
+		{"hold show c", exit.Refused, "hold c was cancelled"},
 		{"hold 1 1002 5 --id c --for 29000d", exit.Refused, "cancelled"},
 	} {
 		if code, text := runLine(t, c, step.line); code != step.code || !strings.Contains(text, step.text) {
 			t.Errorf("%s: exit %d, want %d and %q in:\n%s", step.line, code, step.code, step.text, text)
 		}
 	}
+}
+
+func TestListsTellHeldMoneyFromPaidMoney(t *testing.T) {
+	c := clientOf(t, searchableBank(t))
+	runBooksSteps(t, c, []booksStep{
+		{"hold 1 2 50 --up-to --id a --for 29000d", exit.OK, ""},
+		{"hold adjust a --decrease 4", exit.OK, ""},
+		{"hold adjust a --increase 3", exit.OK, ""},
+		{"hold list 1 -o csv", exit.OK, ",50,10"},
+		{"hold capture a 2 2 --from 1 --force --release-rest", exit.OK, ""},
+		{"events --types hold_ended -o csv", exit.OK, "hold_ended,1,2,9,,released,"},
+		{"events --types hold_ended -o csv", exit.OK, ",2,7,50"},
+		{"events --types hold_ended -o table", exit.OK, "released, 7 freed"},
+
+		// No amount is between the payee and the balance.
+		{"history 1 -o table", exit.OK, " 2 10 held 10 "},
+		{"history 1 -o table", exit.OK, " 2 10 hold decreased by 4 "},
+		{"history 1 -o table", exit.OK, " 2 10 hold increased by 3 "},
+		{"history 1 -o table", exit.OK, " 2 -2 8 forced "},
+		{"history 1 -o table", exit.OK, " 2 8 hold lowered by 2"},
+		{"history 1 -o table", exit.OK, " 2 8 hold ended, 7 freed "},
+
+		{"hold 1 2 5 --id b --for 29000d", exit.OK, ""},
+		{"hold capture b 9 2 --from 1 --force --id clearing", exit.OK, ""},
+		{"hold show b -o table", exit.OK, "capture of 9, forced (clearing) captured counts only"},
+	})
 }

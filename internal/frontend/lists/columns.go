@@ -31,12 +31,12 @@ type List struct{ Command, HTTP Columns }
 const (
 	statementFields = "time id counterparty #amount currency #balance reference value_date metadata refund_of key hold result #available committed_at effective_date overdraw forced"
 	paymentFields   = "time id key status from to #amount currency reference value_date metadata hold refund_of #total sent_id effective_date overdraw forced"
-	holdFields      = "id from to #amount #captured #rest currency expires_at reference value_date metadata status key time sent_id ended_by forced"
+	holdFields      = "id from to #amount #captured #rest currency expires_at reference value_date metadata status key time sent_id ended_by forced #requested #initial"
 	accountFields   = "name account currency state #balance #available #held #credit_line metadata #max_balance"
 	changeFields    = "time #version state #credit_line changed currency #max_balance"
 	closingFields   = "name currency #balance #credit_line state #max_balance"
 	totalFields     = "date currency #payments #refunds #paid #refunded #volume #fees #top_ups #payouts" + typeTotalFields
-	eventFields     = "time type from to #amount currency detail id #total key refund_of hold reference value_date metadata event_id after effective_date overdraw expires_at forced"
+	eventFields     = "time type from to #amount currency detail id #total key refund_of hold reference value_date metadata event_id after effective_date overdraw expires_at forced #captured #rest #requested"
 )
 
 // findColumns are the released columns of find, for payments and for holds.

@@ -39,6 +39,7 @@ func (f Format) Hold(x *bank.Hold) Row {
 	money, note := f.money(x.Currency), client.ParseNote(x.Info.Text)
 	return Row{"time": f.time(x.PlacedAt), "id": x.ID, "key": x.Key, "sent_id": f.Caller.VisibleSentID(&note, x.Key), "status": x.Status, "ended_by": x.EndedBy,
 		"from": x.From, "to": x.To, "amount": money(x.Amount), "captured": money(x.Captured), "rest": money(x.Rest), "currency": x.Currency, "part": "1",
+		"requested": money(x.Requested), "initial": money(x.Initial),
 		"forced": flagCell(x.Forced), "expires_at": f.time(x.ExpiresAt), "until": x.ExpiresAt.UTC().Format(time.RFC3339)}.withText(x.SenderText)
 }
 

@@ -9,7 +9,7 @@ import { downloadButtons, filterForm, PagedList, period } from "./view.js";
 const kinds = { "": "All kinds", payment: "Payments", refund: "Refunds", world: "Top-ups, payouts", pending: "Holds, pending" };
 
 /** @type {Record<string, string | undefined>} the words for entries that do not change the balance */
-const pendingWords = { reserved: "reserved for", announced: "expected from", released: "aborted transfer with", held: "held for", hold_adjusted: "hold adjusted for", hold_ended: "hold ended for", hold_lowered: "hold lowered for" };
+const pendingWords = { reserved: "reserved for", announced: "expected from", released: "aborted transfer with", held: "held for", hold_adjusted: "hold decreased for", hold_ended: "hold ended for", hold_lowered: "hold lowered for" };
 
 /** @param {api.Entry} entry */
 const kindOf = (entry) => (pendingWords[entry.result] ? "pending" : entry.refund_of ? "refund" : entry.counterparty === "@world" || entry.result === "opening" ? "world" : "payment");
@@ -128,10 +128,11 @@ function describe(entry, account, currency) {
   const others = parts.filter((p) => (pays ? p.from : p.to) === account).map((p) => (pays ? p.to : p.from));
   const names = [...new Set(others.length ? others : [counterparty])].map((other) => (other === "@world" ? "outside the bank" : shortName(other, currency)));
   const hold = result === "held" || result === "hold_adjusted" || result === "hold_ended" || result === "hold_lowered";
+  const words = result === "hold_adjusted" && pays ? "hold increased for" : pendingWords[result];
   return {
     time,
     address: hold ? holdAddress({ id: entry.hold ?? id, from: account }) : transferAddress({ id }),
     title: titleOf({ id, reference: entry.reference, refund_of: entry.refund_of, parts }).replace(/^Payment$/, hold ? "Hold" : "Payment"),
-    detail: `${entry.refund_of ? "refund " : ""}${pendingWords[result] ?? (pays ? "to" : "from")} ${listed(names)}`,
+    detail: `${entry.refund_of ? "refund " : ""}${words ?? (pays ? "to" : "from")} ${listed(names)}`,
   };
 }
