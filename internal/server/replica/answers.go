@@ -85,7 +85,7 @@ func (a *answers) date(c call, commitNs int64) *wire.Reply {
 	ans := a.get(c)
 	if r := ans.reply; r != nil && r.CommitNs() == commitNs {
 		return r
-	} else if r != nil && (r.CommitNs() != 0 || len(r.Committed) > 0) {
+	} else if r != nil && (r.CommitNs() != 0 || len(r.Committed) > 0 || slices.ContainsFunc(r.Results, takesCommitTime)) {
 		r.Committed = joined(r.Committed)
 		ans.earlier, ans.reply = append(ans.earlier, r), nil
 	}
@@ -93,6 +93,9 @@ func (a *answers) date(c call, commitNs int64) *wire.Reply {
 	r.SetCommitNs(commitNs)
 	return r
 }
+
+// takesCommitTime reports whether a result has the commit time of its reply, even if that is 0.
+func takesCommitTime(r wire.Result) bool { return r.State == ledger.Committed && r.TimeNs == 0 }
 
 // committed answers an item: it committed.
 func (a *answers) committed(c call, item uint32, commitNs int64) {
