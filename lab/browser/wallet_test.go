@@ -3,8 +3,6 @@
 package browser
 
 import (
-	"fmt"
-
 	"github.com/chromedp/chromedp"
 )
 
@@ -28,18 +26,16 @@ func testHoldsFirstOnAPhone(p *page, b *proxiedBank) {
 	b.put(p.t, "holds/vito-fuel", `{"from":"vito:eur","to":"@world","amount":"900","reference":"Fuel","expires_at":"2099-01-01T00:00:00Z"}`)
 	p.visit("#/accounts/vito:eur")
 	p.shows("Pocket money", "Fuel", "State and limits")
-	holds, statement, settings := cardBox("Open holds"), cardBox("Statement"), cardBox("State and limits")
-	p.until(holds + ".top === " + statement + ".top")
-	p.until(holds + ".left > " + statement + ".right")
-	p.until(holds + ".left === " + settings + ".left")
+	holds, statement, settings := "Open holds", "Statement", "State and limits"
+	p.until(cardBox+".top === "+cardBox+".top", holds, statement)
+	p.until(cardBox+".left > "+cardBox+".right", holds, statement)
+	p.until(cardBox+".left === "+cardBox+".left", holds, settings)
 
 	p.do("use a phone", chromedp.EmulateViewport(390, 800))
 	defer p.do("use a desktop", chromedp.EmulateViewport(1400, 900))
-	p.until(holds + ".bottom < " + statement + ".top")
-	p.until(statement + ".bottom < " + settings + ".top")
+	p.until(cardBox+".bottom < "+cardBox+".top", holds, statement)
+	p.until(cardBox+".bottom < "+cardBox+".top", statement, settings)
 }
 
-// cardBox returns a JavaScript expression for the rectangle of the card with a title.
-func cardBox(title string) string {
-	return fmt.Sprintf("[...document.querySelectorAll('h2')].find((h) => h.textContent === %q).closest('.card').getBoundingClientRect()", title)
-}
+// cardBox is a JavaScript expression for the rectangle of the card with a title.
+const cardBox = "[...document.querySelectorAll('h2')].find((h) => h.textContent === %s).closest('.card').getBoundingClientRect()"
