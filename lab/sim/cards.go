@@ -79,17 +79,16 @@ func (n *cardNetwork) arrive(book cardMessage) {
 	}
 }
 
-// request returns the message that submits an operation. While one of its shards lacks the format
-// level, package client would not send it, but a faulty client may.
+// request returns the message that submits an operation.
 func (n *cardNetwork) request(op ledger.Operation) cardMessage {
-	return func(c *clientProc) {
-		k := n.content(op...)
-		if slices.ContainsFunc(k.parts, func(id shard.ID) bool { return n.w.check.truth(id).ref.level < op.Level() }) {
-			n.smuggle(k)
-			return
-		}
-		n.submit(c, k)
-	}
+	return func(c *clientProc) { n.submit(c, n.content(op...)) }
+}
+
+// precedesItsLevel reports whether an operation needs ledger.LevelCorrections, and one of its shards
+// lacks that. Package client would not send it, but a faulty client may.
+func (k *checker) precedesItsLevel(c *content) bool {
+	lacks := func(id shard.ID) bool { return k.truth(id).ref.level < ledger.LevelCorrections }
+	return c.op.Level() >= ledger.LevelCorrections && slices.ContainsFunc(c.parts, lacks)
 }
 
 func (n *cardNetwork) amount(most int64) ledger.Amount {

@@ -370,6 +370,10 @@ func (l *workload) begun(c *clientProc, op session.OpID, s *submission) {
 }
 
 func (l *workload) submit(c *clientProc, k *content) {
+	if l.w.check.precedesItsLevel(k) {
+		l.smuggle(k)
+		return
+	}
 	k.asks++
 	l.begun(c, c.driver.Transfer(k.op, l.originOf(k.op)), &submission{kind: askTransfer, content: k, id: k.ID, belowLevel: l.w.check.belowLevel(k)})
 }
@@ -380,7 +384,7 @@ func (l *workload) submitBatch(c *clientProc, known []*content) {
 	for range 2 + l.rng.IntN(4) {
 		k := l.draw(ledger.TransferID{})
 		switch n := l.rng.IntN(16); {
-		case n == 0 && len(known) > 0 && len(known[0].op) == 1 && !adjusts(known[0].op):
+		case n == 0 && len(known) > 0 && len(known[0].op) == 1 && !adjusts(known[0].op) && !l.w.check.precedesItsLevel(known[0]):
 			k = known[0]
 		case n == 1 && len(batch) > 0:
 			k = batch[0]
