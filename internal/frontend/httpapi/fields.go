@@ -166,7 +166,7 @@ var fieldRules = map[string]fieldRule{
 
 	"CompanyAccount.name":              {doc: "The account's name, which begins with @."},
 	"CompanyAccount.type":              {values: accountTypes},
-	"ChangeAccountRequest.max_balance": {pattern: `^([0-9]+|none)$`},
+	"ChangeAccountRequest.max_balance": {pattern: `^(0|[1-9][0-9]*|none)$`},
 	"OpenCompanyAccountRequest.name":   {pattern: companyForm},
 	"OpenCompanyAccountRequest.type":   {doc: "Where reports show the account.", values: chosenTypes},
 	"ChangeCompanyAccountRequest.type": {doc: "Where reports show the account.", values: chosenTypes},

@@ -141,7 +141,8 @@ func answers(api huma.API, op *huma.Operation, codes []string) map[string]*huma.
 		}
 		r.Description += code
 		if p.GetHeaders().Get("Retry-After") != "" {
-			r.Headers["Retry-After"] = &huma.Header{Description: "Seconds to wait before retrying.", Required: true, Schema: &huma.Schema{Type: huma.TypeInteger}}
+			always := p.Status != http.StatusConflict // most conflicts are final
+			r.Headers["Retry-After"] = &huma.Header{Description: "Seconds to wait before retrying.", Required: always, Schema: &huma.Schema{Type: huma.TypeInteger}}
 		}
 		if p.GetHeaders().Get("WWW-Authenticate") != "" {
 			r.Headers["WWW-Authenticate"] = &huma.Header{Description: "The Bearer challenge, if the caller's token is the cause.",

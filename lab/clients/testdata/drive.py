@@ -123,7 +123,7 @@ def holds() -> str:
     later = m.HoldExtensionRequest(expires_at=end + datetime.timedelta(hours=1))
     assert expect(m.Hold, extend_hold.sync("py-hold", client=bank, body=later)).expires_at == later.expires_at
     more = m.AdjustmentRequest(increase="5")
-    assert expect(m.Adjustment, adjust_hold.sync("py-hold", "py-more", client=bank, body=more)).increase == "5"
+    assert expect(m.Adjustment, adjust_hold.sync("py-hold", "py-up", client=bank, body=more)).increase == "5"
     assert expect(m.Hold, cancel_hold.sync("py-late", client=bank, from_=ANN)).status == m.HoldStatus.CANCELLED
     paid = expect(m.Transfer, capture.sync("py-hold", "py-capture", client=bank, body=m.CaptureRequest(amount="60")))
     assert paid.hold == placed.key

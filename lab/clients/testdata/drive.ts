@@ -70,7 +70,7 @@ async function holds(): Promise<string> {
   assert.deepEqual((await ok(bank.GET("/v1/accounts/{account}/incoming-holds", byAccount(bob)))).holds, [placed]);
   const extended = await ok(bank.PUT("/v1/holds/{id}/expiry", { ...hold, body: { expires_at: inHours(2) } }));
   assert(extended.expires_at > placed.expires_at);
-  const more = { params: { path: { id: "ts-hold", adjustment: "ts-more" } }, body: { increase: "5" } };
+  const more = { params: { path: { id: "ts-hold", adjustment: "ts-increase" } }, body: { increase: "5" } };
   assert.equal((await ok(bank.PUT("/v1/holds/{id}/adjustments/{adjustment}", more))).increase, "5");
   const late = { params: { path: { id: "ts-late" }, query: { from: ann } } };
   assert.equal((await ok(bank.DELETE("/v1/holds/{id}", late))).status, "cancelled");

@@ -24,9 +24,10 @@ BEYOND_THE_SCHEMA = re.compile(
             r"more than 30 years ago|before it has ended",
             r"give only one period|by effective date is read from the leaders|has a statement in each currency",
             r"group pattern|built-in group|is not a group of this report|query.name is missing",
-            r"cannot be forced|a forced capture requires|the forced capture has|from differs between|a capture can|"
+            r"cannot be forced|a forced capture requires|the forced capture has|from differs between|a capture can",
             r"everything available cannot overdraw|the query and the body disagree",
-            r"an adjustment requires|only an increase can be forced|up_to cannot be combined|must be a customer account",
+            r"an adjustment requires|only an increase can be forced|up_to cannot be combined",
+            r"must be a customer account",
             r"is in the future|the bank did not exist at",
         ]
     )
