@@ -7,15 +7,15 @@ import (
 )
 
 func testOtherAccounts(p *page, b *proxiedBank) {
-	b.open(p.t, "uma:eur", "uma:savings:usd", "umar:eur")
-	b.pay(p.t, "uma-saves", "", "@world uma:savings:usd 1250")
-	p.visit("#/accounts/uma:eur")
-	p.shows("Other accounts of uma uma:savings:usd 12.50 USD")
-	p.lacks("umar")
-	p.follow("uma:savings:usd")
-	p.shows("Other accounts of uma uma:eur 0.00 EUR")
+	b.open(p.t, "wilma:eur", "wilma:savings:usd", "wilmar:eur")
+	b.pay(p.t, "wilma-saves", "", "@world wilma:savings:usd 1250")
+	p.visit("#/accounts/wilma:eur")
+	p.shows("Other accounts of wilma wilma:savings:usd 12.50 USD")
+	p.lacks("wilmar")
+	p.follow("wilma:savings:usd")
+	p.shows("Other accounts of wilma wilma:eur 0.00 EUR")
 
-	p.visit("#/accounts/umar:eur")
+	p.visit("#/accounts/wilmar:eur")
 	p.shows("No money is held.", "Opened")
 	p.lacks("Other accounts")
 }
