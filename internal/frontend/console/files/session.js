@@ -65,14 +65,21 @@ export async function startSession() {
 /** @param {api.Holder} holder */
 const userOf = (holder) => ({ name: holder.name, owner: holder.owner ?? "", rights: holder.rights ?? [] });
 
+/** @type {Promise<void> | undefined} all requests that need a token wait for the same form */
+let asking;
+
 export async function signOut() {
-  await call("POST", "/console/logout", {});
+  // Requests that fail from now on wait for the reload, which would discard a form and its token.
+  asking = new Promise(() => undefined);
+  try {
+    await call("POST", "/console/logout", {});
+  } catch (error) {
+    asking = undefined;
+    throw error;
+  }
   history.replaceState(null, "", "#/");
   location.reload();
 }
-
-/** @type {Promise<void> | undefined} all requests that need a token wait for the same form */
-let asking;
 
 onUnauthorized(() => (asking ??= askForToken().finally(() => (asking = undefined))));
 
