@@ -126,7 +126,9 @@ func (k *checker) writtenBy(b *refBooks, t *shardTruth, r *ledger.Row) []*refEnt
 		e.balance.Neg(first.Amount.Big())
 	case ledger.RowOpen, ledger.RowSet:
 		e := entries.of(first.Credit, first.Currency, 0)
-		e.opens, e.line, e.settings = true, r.Kind == ledger.RowOpen, &ledger.Settings{CreditLine: first.Amount, State: ledger.AccountState(first.Code), Cap: capIn(r.Record[:])}
+		e.opens = true
+		e.line = r.Kind == ledger.RowOpen
+		e.settings = &ledger.Settings{CreditLine: first.Amount, State: ledger.AccountState(first.Code), Cap: capIn(r.Record[:])}
 	case ledger.RowHold:
 		entries.of(first.Debit, first.Currency, 0).held = first.Amount.Big()
 	case ledger.RowAdjust:

@@ -325,7 +325,8 @@ func (b *plantedBank) readCommands(all readings) {
 		read(line + " -o csv")
 	}
 	for _, o := range b.planted {
-		if read("get-transfer -o json " + o.key); o.hold {
+		read("get-transfer -o json " + o.key)
+		if o.hold {
 			read("hold show -o json " + o.key)
 			read("hold show -o table " + o.key)
 		}
