@@ -89,6 +89,9 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 	} else if duplicate && res.Reason == ReasonCancelled {
 		res.Reason, res.Already = ReasonIDConflict, time.Time{}
 		err = res.Err()
+	} else if res.Reason == ReasonCancelled {
+		res.why = cancelledHoldText
+		err = res.Err()
 	} else if res.Reason == ReasonNoHold {
 		res.why = c.explainNoHold(ctx, t.ID, t.From, int64(t.UserData))
 		err = res.Err()

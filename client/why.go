@@ -15,6 +15,9 @@ const alreadyTime = "2006-01-02 at 15:04 UTC"
 // needsUpgrade ends the refusals of transfers that clusters of version 0.2.0 cannot take part in.
 const needsUpgrade = ", which is possible only after an upgrade: run " + conn.FinishUpgrade + ", then send the transfer again; its id is still unused"
 
+// cancelledHoldText gets no advice to use a new id, which would undo the cancellation.
+const cancelledHoldText = "the hold was cancelled before it was placed"
+
 // When tells Already in words; empty if this call decided the transfer.
 func (r *Result) When() string {
 	if r.Already.IsZero() {
@@ -31,6 +34,8 @@ func (r *Result) Why() string { return r.WhyIn(Account.String, Amount.String) }
 func (r *Result) WhyIn(account func(Account) string, amount func(Amount) string) string {
 	why := r.ReasonIn(account, amount)
 	switch {
+	case r.why == cancelledHoldText:
+		return why
 	case !r.Already.IsZero(), r.refusedUnsent():
 		return why + "; use a new id to try again"
 	case r.Reason == ReasonIDConflict && r.why != "":

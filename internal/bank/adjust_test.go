@@ -2,6 +2,7 @@ package bank
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -75,7 +76,8 @@ func TestCancellationOvertakesItsHold(t *testing.T) {
 	if _, err := m.CancelHold(t.Context(), clerk, HoldRef{ID: "h", From: "ann:eur"}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := m.holdForBob("h", 100); !errors.Is(err, client.ErrRefused) {
+	_, err := m.holdForBob("h", 100)
+	if !errors.Is(err, client.ErrRefused) || !strings.HasSuffix(err.Error(), "the hold was cancelled before it was placed") {
 		t.Errorf("the hold after its cancellation: %v", err)
 	}
 }
