@@ -22,5 +22,6 @@ COPY --from=build --chown=65532:65532 /made/data /data
 USER 65532:65532
 WORKDIR /data
 VOLUME /data
-EXPOSE 9000-9009
+# Not a range, which buildah would record as one invalid port.
+EXPOSE 9000 9001 9002 9003 9004 9005 9006 9007 9008 9009
 ENTRYPOINT ["/usr/bin/raftbank"]
