@@ -170,6 +170,7 @@ func describeSchemas(registry huma.Registry) {
 			}
 			p.Nullable = p.Nullable && !request // decode refuses null
 			describeInteger(p)
+			markAmount(named.name+"."+name, p)
 			switch {
 			case name == "metadata" && p.Type == huma.TypeObject:
 				s.Properties[name] = &huma.Schema{Ref: schemaPrefix + "Metadata"}
