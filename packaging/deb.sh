@@ -2,12 +2,13 @@
 # Builds the Debian package: packaging/deb.sh [ARCH [DIR]]. ARCH is amd64, arm64 or any other
 # architecture that has the same name in Go and Debian. It needs Go, dpkg-deb, and a git clone or a
 # tree made by git archive. The same commit and tools give the same bytes.
+# COMMIT has the same meaning as in build.sh.
 set -eu
 arch=${1:-$(dpkg --print-architecture)}
 out=$(cd "${2:-.}" && pwd)
 cd "$(dirname "$0")/.."
 umask 022
-COMMIT=$(packaging/commit.sh)
+COMMIT=${COMMIT:-$(packaging/commit.sh)}
 if [ -z "$COMMIT" ]; then
   echo "cannot determine the package's version: build it in a git clone, or in a tree made by git archive" >&2
   exit 1
