@@ -83,13 +83,9 @@ func newWorkspace(t *testing.T, dir string, patterns ...string) workspace {
 }
 
 func TestClients(t *testing.T) {
-	tools, err := filepath.Abs(*toolsDir)
-	if *toolsDir == "" || err != nil {
-		tools = t.TempDir()
-	}
 	const examples = "../../examples/clients/"
 	python := newWorkspace(t, filepath.Join(tools, "python"), document, examples+"python/*.py", examples+"python/*.t*", "testdata/*.py", "testdata/*.t[ox]*").
-		with("PATH="+filepath.Join(tools, "venv", "bin")+string(os.PathListSeparator)+os.Getenv("PATH"), "NO_PROXY=127.0.0.1", "no_proxy=127.0.0.1")
+		with(toolsEnv("venv")...)
 	market := newWorkspace(t, filepath.Join(tools, "marketplace"), "../../examples/marketplace/*.py", "../../examples/marketplace/*.txt").with(python.env...)
 	node := newWorkspace(t, filepath.Join(tools, "typescript"), document, examples+"typescript/*.[jt]s*", "testdata/*.ts")
 	installPython := sync.OnceValue(func() error {
@@ -103,10 +99,7 @@ func TestClients(t *testing.T) {
 	var installing sync.WaitGroup
 	installing.Go(func() { _ = installPython() }) // the subtests report its error
 	t.Cleanup(installing.Wait)
-	program, err := process.Build(t.TempDir(), "raftbank")
-	if err != nil {
-		t.Fatal(err)
-	}
+	program := builtProgram(t)
 
 	t.Run("schemathesis", func(t *testing.T) {
 		t.Parallel()
