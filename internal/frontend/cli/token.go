@@ -102,6 +102,7 @@ func newTokenCmd(a *App) *cobra.Command {
 	var rights []string
 	var owner, tokenList string
 	var days int
+	var saver tokenSaver
 	var keyFile, listFile func() string
 	create := a.newCommand("create NAME", "Create a token with the bank's key file",
 		"The token is printed on standard output. Anyone who has it can use its rights until it expires, so keep it in a file that others cannot "+
@@ -112,19 +113,17 @@ func newTokenCmd(a *App) *cobra.Command {
 			"- transfer: read, and move customers' money\n"+
 			"- accounts: transfer, and also open and change accounts, create money, backdate, overdraw, force and close the books\n"+
 			"- operate: read, and also audit, back up, replace servers and reopen the books",
-		func(_ context.Context, args []string) error {
-			text, t, err := daemon.CreateToken(daemon.NewToken{KeyFile: keyFile(), List: tokenList, Name: args[0], Rights: rights, Owner: owner, Age: time.Duration(days) * day})
-			if errors.Is(err, daemon.ErrUnlisted) && tokenList == "" {
-				a.tellf("warning: %v. The token works, but to revoke it you need the token or its id, %s. To keep the list elsewhere, use --token-list FILE", err, t.ID)
-			} else if err != nil {
-				return a.keyUseFailure(err, keyFile())
+		func(ctx context.Context, args []string) error {
+			o := daemon.NewToken{KeyFile: keyFile(), List: tokenList, Name: args[0], Rights: rights, Owner: owner, Age: time.Duration(days) * day}
+			if saver != (tokenSaver{}) {
+				return saver.run(ctx, a, o)
+			}
+			text, t, err := a.createToken(o)
+			if err != nil {
+				return err
 			}
 			if !a.Format.IsJSON() {
-				whose := ""
-				if t.Owner != "" {
-					whose = ", only for the accounts of " + t.Owner
-				}
-				a.notef("token %s: %s%s, until %s, id %s", t.Name, t.Rights, whose, t.Until.Format(time.DateOnly), t.ID)
+				a.noteToken(t)
 				_, err := fmt.Fprintln(a.Out, text)
 				return err
 			}
@@ -135,6 +134,7 @@ func newTokenCmd(a *App) *cobra.Command {
 	create.Flags().StringSliceVar(&rights, "rights", nil, "comma-separated `RIGHTS`: read, refund, support, transfer, accounts, operate (required)")
 	create.Flags().StringVar(&owner, "owner", "", "limit the token to HTTP and to the accounts of `OWNER` (user-42 owns user-42:eur); only with the rights read and transfer")
 	create.Flags().IntVar(&days, "days", 90, "the token expires after `N` days, at most 400")
+	saver.addFlags(create.Flags())
 	keyFile = a.keyFileFlag(create.Flags())
 	addTokenListFlag(create.Flags(), &tokenList)
 
@@ -176,6 +176,26 @@ func newTokenCmd(a *App) *cobra.Command {
 		c.Annotations = map[string]string{needsNoConfig: ""}
 	}
 	return g
+}
+
+// createToken signs a token, and warns if the default list cannot record it.
+func (a *App) createToken(o daemon.NewToken) (string, keys.Token, error) {
+	text, t, err := daemon.CreateToken(o)
+	if errors.Is(err, daemon.ErrUnlisted) && o.List == "" {
+		a.tellf("warning: %v. The token works, but to revoke it you need the token or its id, %s. To keep the list elsewhere, use --token-list FILE", err, t.ID)
+	} else if err != nil {
+		return "", t, a.keyUseFailure(err, o.KeyFile)
+	}
+	return text, t, nil
+}
+
+// noteToken describes a new token without revealing it.
+func (a *App) noteToken(t keys.Token) {
+	whose := ""
+	if t.Owner != "" {
+		whose = ", only for the accounts of " + t.Owner
+	}
+	a.notef("token %s: %s%s, until %s, id %s", t.Name, t.Rights, whose, t.Until.Format(time.DateOnly), t.ID)
 }
 
 // keyUseFailure says why a key file cannot be used.
