@@ -37,12 +37,15 @@ type restoreArgs struct {
 	Point, To, Bank string
 	BookTime        restore.BookTimeChoice
 	restore.Choices
-	where storeFlags
+	where       storeFlags
+	singleFlags singleFlags
+	single      *restore.Single // from singleFlags
 }
 
 func newRestoreCmd(a *App) *cobra.Command {
 	var o restoreArgs
-	cmd := a.newCommand("restore DIR", "Create a new bank from a backup or from data directories",
+	var cmd *cobra.Command
+	cmd = a.newCommand("restore DIR", "Create a new bank from a backup or from data directories",
 		"Writes a key, a configuration and a data directory for each server, and prints how to start them. The "+
 			"new bank has the same accounts, statements, holds and ids, but needs new tokens. Repeat the requests made since the "+
 			"backup in their original order, including those that opened accounts, and with the same ids: nothing is applied twice. "+
@@ -53,6 +56,9 @@ func newRestoreCmd(a *App) *cobra.Command {
 			"before a split restores the clusters of that time.\n\n"+
 			"With --hosts, each of these machines gets one server of every cluster. To move a bank from \"raftbank start\" "+
 			"to them, stop it and specify its data directory. A bank that other machines can reach is always protected.\n\n"+
+			"With --only-server, each server restores its own directory from the backup, as in the Helm chart. Run it once for "+
+			"every server, with the same version, configuration and other flags, before you start any of them. Never use it to "+
+			"repair a server of a bank that has run: use \"raftbank replace\".\n\n"+
 			"If the old bank had not recorded its currencies' decimal places, as in a backup by raftbank 0.2.0, the new "+
 			"bank records those of the configuration and of ISO 4217, and the command lists them. Use --decimals to "+
 			"correct them, or for a currency that is in neither.\n\n"+
@@ -74,6 +80,10 @@ func newRestoreCmd(a *App) *cobra.Command {
 			}
 			if o.BookTime != "" && o.BookTime != restore.KeepBookTime && o.BookTime != restore.DropBookTime {
 				return exit.Usagef("invalid --book-time %q: must be keep or drop", o.BookTime)
+			}
+			var err error
+			if o.single, err = o.parseSingle(cmd.Flags()); err != nil {
+				return err
 			}
 			store, err := o.where.open(a, args[0])
 			if err != nil {
@@ -106,6 +116,7 @@ func newRestoreCmd(a *App) *cobra.Command {
 		"  raftbank restore raftbank-data --hosts a.example,b.example,c.example --to moved"
 	pointFlag(cmd, &o.Point)
 	o.where.forReading(cmd)
+	o.singleFlags.add(cmd.Flags())
 	cmd.Flags().StringVar(&o.To, "to", defaultDataDir, "create the new bank in `DIR`, which must be empty or not exist")
 	cmd.Flags().StringVar(&o.Bank, "bank", "", "when restoring from data directories, confirm with the old bank's `ID` instead of at the prompt")
 	cmd.Flags().StringSliceVar(&o.Hosts, "hosts", nil, "run the new bank on 1, 3 or 5 machines with these comma-separated `NAMES`; server N listens on port 9000 + N")
@@ -142,8 +153,10 @@ func (a *App) runRestore(ctx context.Context, store backup.Store, o restoreArgs)
 		}
 		other = a.Topology
 	}
-	return a.makeBank(report.Restored{Point: p.Name(), To: o.To}, newBankNotes{source: "backup " + p.Name()}, func() (restore.Restored, error) {
-		r, err := restore.Restore(ctx, restore.Options{From: store, Point: p, To: o.To, Topology: other, Choices: o.Choices, BookTime: o.BookTime, Progress: a.working("restoring")})
+	return a.makeBank(report.Restored{Point: p.Name(), To: o.To}, newBankNotes{source: "backup " + p.Name(), single: o.single}, func() (restore.Restored, error) {
+		r, err := restore.Restore(ctx, restore.Options{
+			From: store, Point: p, To: o.To, Topology: other, Choices: o.Choices, BookTime: o.BookTime, Single: o.single, Progress: a.working("restoring"),
+		})
 		if denied := accessError(err); denied != nil {
 			return r, denied
 		}
@@ -158,6 +171,7 @@ func (a *App) runRestore(ctx context.Context, store backup.Store, o restoreArgs)
 type newBankNotes struct {
 	source string          // what it was created from
 	more   func(io.Writer) // writes further advice; may be nil
+	single *restore.Single // nil: all servers were written
 }
 
 // makeBank has a new bank written, and says how to start it.
@@ -198,11 +212,15 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 			w = a.Err // people read what comes next, also if the data goes elsewhere
 		}
 		var b strings.Builder
-		a.restoredText(&b, r.Topology, v.To)
-		if !r.Open {
+		switch {
+		case notes.single != nil:
+			fmt.Fprintf(&b, "\nOnly server %s was restored. Restore all others in the same way before you start any.\n", notes.single.Server)
+		case !r.Open:
+			a.restoredText(&b, r.Topology, v.To)
 			firstSteps(&b, filepath.Join(v.To, "bank.key"), filepath.Join(v.To, "bank.toml"), "restored.token") // the old bank may still need its own
 			fmt.Fprintf(&b, "\nThe bank has a new key. From now on, use the files in %s instead of the old bank's.\n", v.To)
-		} else {
+		default:
+			a.restoredText(&b, r.Topology, v.To)
 			b.WriteString("\nThe source records an open bank, so the new one needs no token either.\n")
 		}
 		b.WriteString("Use a new directory for this bank's backups.\n")

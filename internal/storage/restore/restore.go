@@ -21,6 +21,7 @@ import (
 	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
@@ -38,6 +39,8 @@ type Options struct {
 	Choices
 	BookTime BookTimeChoice
 	Progress Progress
+	// Single, unless it is nil, limits the restore to one server. Hosts must then be empty.
+	Single *Single
 }
 
 // Choices are what the operator decides about the new bank, whatever it is created from.
@@ -83,10 +86,16 @@ func Restore(ctx context.Context, o Options) (r Restored, err error) {
 			}
 			b.topology = other
 		}
+		b.single = o.Single
+		if b.single != nil {
+			if err := b.single.check(b, time.Now()); err != nil {
+				return InputError{err}
+			}
+		}
 		if err := b.work(); err != nil {
 			return err
 		}
-		if err := b.settleBookTime(o.BookTime, time.Now()); err != nil {
+		if err := b.settleBookTime(o.BookTime, b.now()); err != nil {
 			return err
 		}
 		return b.write(to, &r)
@@ -186,7 +195,7 @@ func (b *books) mark(now time.Time) error {
 	}
 	from := max(b.last, uint64(since.Milliseconds()))
 	if behind || from == b.last { // the time does not keep this bank apart from another one that is restored from the same backup
-		from += uint64(mrand.N(clockGap).Milliseconds())
+		from += uint64(b.gap().Milliseconds())
 	}
 	b.marks = ledger.Marks{Level: ledger.Level, HoldsUntil: now.Add(holdsLast).Unix(), NumbersFrom: from}
 	return nil
@@ -194,7 +203,7 @@ func (b *books) mark(now time.Time) error {
 
 // write makes key, configuration and data directories.
 func (b *books) write(to string, r *Restored) error {
-	if err := b.mark(time.Now()); err != nil {
+	if err := b.mark(b.now()); err != nil {
 		return err
 	}
 	var err error
@@ -210,17 +219,21 @@ func (b *books) write(to string, r *Restored) error {
 	b.done.Store(0)
 	b.of = 0
 	for _, s := range b.point.Shards {
-		b.of += s.Rows * uint64(len(b.topology.Cluster(shard.ID(s.Shard)).Servers))
+		for _, server := range b.topology.Cluster(shard.ID(s.Shard)).Servers {
+			if b.single.includes(server.ID) {
+				b.of += s.Rows
+			}
+		}
 	}
-	r.Topology, r.Open = b.topology, b.point.Open && onLoopback(b.topology)
+	r.Topology = b.topology
 	if b.chart.Closed > 0 {
 		r.Closed = time.Unix(0, int64(b.chart.Closed)*ledger.DayNs).UTC().Format(time.DateOnly)
 	}
-	keyFile := filepath.Join(to, "bank.key")
-	ring, _, err := datadir.NewKeyFile(vfs.Default, keyFile, "", r.Open, rand.Reader)
+	ring, err := b.newKey(to)
 	if err != nil {
 		return err
 	}
+	r.Open = ring.Open
 	r.Bank = hex.EncodeToString(ring.Bank[:])
 	name := filepath.Join(to, "bank.toml") // every user may read it, though this process makes other files private
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -236,15 +249,54 @@ func (b *books) write(to string, r *Restored) error {
 		cluster := r.Topology.Cluster(shard.ID(s.Shard))
 		ids, members := make([]datadir.Identity, len(cluster.Servers)), make([]uint64, len(cluster.Servers))
 		for j, server := range cluster.Servers {
-			ids[j] = datadir.Identity{Bank: ring.Bank, Shard: cluster.Shard, Server: server.ID, Incarnation: incarnation()}
+			ids[j] = datadir.Identity{Bank: ring.Bank, Shard: cluster.Shard, Server: server.ID, Incarnation: b.incarnation(server.ID)}
 			members[j] = uint64(server.ID)<<32 | uint64(ids[j].Incarnation)
 		}
 		genesis := b.genesis(s, ring.Bank, members)
-		if err := each(len(ids), func(j int) error { return b.server(filepath.Join(to, ids[j].Server.String()), ids[j], genesis, s) }); err != nil {
+		if err := each(len(ids), func(j int) error {
+			if !b.single.includes(ids[j].Server) {
+				return nil
+			}
+			return b.server(filepath.Join(to, ids[j].Server.String()), ids[j], genesis, s)
+		}); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// now returns the time of the restore.
+func (b *books) now() time.Time {
+	if b.single != nil {
+		return b.single.Time
+	}
+	return time.Now()
+}
+
+// gap returns a duration below clockGap that differs between restored banks.
+func (b *books) gap() time.Duration {
+	if b.single != nil {
+		return time.Duration(b.single.derive("gap") % uint64(clockGap))
+	}
+	return mrand.N(clockGap)
+}
+
+// newKey returns the new bank's key. Unless it was given, it is created in a directory.
+func (b *books) newKey(dir string) (*txn.KeyRing, error) {
+	if b.single != nil {
+		return b.single.Key, nil
+	}
+	open := b.point.Open && onLoopback(b.topology)
+	ring, _, err := datadir.NewKeyFile(vfs.Default, filepath.Join(dir, "bank.key"), "", open, rand.Reader)
+	return ring, err
+}
+
+// incarnation returns the incarnation of a server of the new bank.
+func (b *books) incarnation(server shard.ServerID) uint32 {
+	if b.single != nil {
+		return b.single.incarnation(b, server)
+	}
+	return incarnation()
 }
 
 // onLoopback reports whether only this machine can reach a bank's servers.

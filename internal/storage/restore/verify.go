@@ -57,6 +57,7 @@ type books struct {
 	shared     []uint64
 	currencies []shard.Currency // that have accounts, in no order
 	chosen     Choices
+	single     *Single          // nil: all servers are written
 	decimals   []shard.Decimals // that the new bank records
 
 	// onCommit, unless it is nil, gets each committed transfer of the bank once. The clusters call it
