@@ -1,0 +1,77 @@
+{{/*
+The bank's layout and configuration. Helm reads numbers as floats and prints a million as 1e+06, so
+every number goes through int or int64.
+*/}}
+
+{{- define "raftbank.name" -}}
+{{ .Values.fullnameOverride | default .Release.Name }}
+{{- end }}
+
+{{/* A JSON array of all clusters, each with its shard, name, servers' ids, and parent or 0. */}}
+{{- define "raftbank.clusters" -}}
+{{- $founded := int .Values.clusters }}
+{{- $size := int .Values.serversPerCluster }}
+{{- $clusters := list }}
+{{- range $i := until (add $founded (len .Values.splits) | int) }}
+  {{- $parent := 0 }}
+  {{- if ge $i $founded }}
+    {{- $parent = index $.Values.splits (sub $i $founded) | trimPrefix "C" | int }}
+  {{- end }}
+  {{- $first := mul $i $size | add1 | int }}
+  {{- $servers := untilStep $first (add $first $size | int) 1 }}
+  {{- $name := printf "%s-c%d" (include "raftbank.name" $) (add1 $i) }}
+  {{- $clusters = append $clusters (dict "shard" (add1 $i) "name" $name "servers" $servers "parent" $parent) }}
+{{- end }}
+{{- toJson $clusters }}
+{{- end }}
+
+{{/* The values that an installed bank depends on, as JSON. */}}
+{{- define "raftbank.fixedValues" -}}
+{{- $fixed := pick .Values "clusters" "serversPerCluster" "numberedAccounts" "bankAccounts" "clusterDomain" "fullnameOverride" }}
+{{- set $fixed "servers.volume" .Values.servers.volume | toJson }}
+{{- end }}
+
+{{/* bank.toml without its clusters. Running processes learn of new clusters from the bank. */}}
+{{- define "raftbank.settings" -}}
+opening_balance = {{ int64 .Values.numberedAccounts.openingBalance }}
+{{- with .Values.numberedAccounts.currency }}
+currency = {{ quote . }}
+{{- end }}
+{{- with .Values.bankAccounts }}
+bank_accounts = {{ toJson . }}
+{{- end }}
+{{- range $table, $entries := dict "decimals" .Values.decimals "storage" .Values.servers.storage }}
+{{- if $entries }}
+
+[{{ $table }}]
+{{- range $key, $value := $entries }}
+{{ $key }} = {{ int64 $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The whole of bank.toml. */}}
+{{- define "raftbank.config" -}}
+{{ include "raftbank.settings" . }}
+{{- $domain := printf "%s-servers.%s.svc.%s" (include "raftbank.name" .) .Release.Namespace .Values.clusterDomain }}
+{{- $accounts := int64 .Values.numberedAccounts.perCluster }}
+{{- range $cluster := include "raftbank.clusters" . | fromJsonArray }}
+
+[[cluster]]
+shard = {{ int .shard }}
+{{- if .parent }}
+split_from = {{ int .parent }}
+{{- else if $accounts }}
+accounts = "{{ sub .shard 1 | mul $accounts | add1 }}-{{ mul .shard $accounts }}"
+{{- else }}
+{{- $placeholder := add 999999990000 .shard }}
+accounts = "{{ $placeholder }}-{{ $placeholder }}"
+{{- end }}
+{{- range .servers }}
+  [[cluster.server]]
+  id = {{ int . }}
+  addr = "{{ $cluster.name }}-{{ int . }}.{{ $domain }}:9001"
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,16 @@
+{{- include "raftbank.checkValues" . }}
+{{- include "raftbank.checkChanges" . -}}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "raftbank.name" . }}-config
+  {{- include "raftbank.metadata" (dict "root" .) | nindent 2 }}
+data:
+  bank.toml: |
+    {{- include "raftbank.config" . | nindent 4 }}
+  # A server reads this whenever its container starts, so turning it off needs no restart.
+  founding: {{ quote .Values.founding }}
+  # The next upgrade is checked against these.
+  fixed-values: {{ include "raftbank.fixedValues" . | quote }}
+  splits: {{ toJson .Values.splits | quote }}
+  stage: {{ if .Values.restore.point }}restoring{{ else if .Values.restore.from }}listing{{ else }}running{{ end }}

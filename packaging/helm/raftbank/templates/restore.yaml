@@ -1,0 +1,86 @@
+{{- /*
+Each server has its own Job, because volumes in different zones cannot be mounted in one pod. The
+argument is that of _pods.tpl, with server and its claim. Without them, the Job lists the backups.
+*/}}
+{{- define "raftbank.restoreJob" -}}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ include "raftbank.name" .root }}-restore-{{ .server | default "list" }}
+  {{- include "raftbank.metadata" . | nindent 2 }}
+spec:
+  # The command retries through outages of the store. Any other failure needs an operator.
+  backoffLimit: 0
+  template:
+    metadata: {{- include "raftbank.podMetadata" . | nindent 6 }}
+    spec:
+      {{- include "raftbank.podSpec" . | nindent 6 }}
+      restartPolicy: Never
+      containers:
+        - name: restore
+          {{- include "raftbank.mainContainer" . | nindent 10 }}
+          args:
+            {{- if .server }}
+            - restore
+            - {{ quote .values.from }}
+            - {{ print "--point=" .values.point | quote }}
+            - --restore-time={{ .values.time }}
+            - --only-server={{ .server }}
+            - --new-key-file=/etc/raftbank/key/bank.key
+            - --to=/data
+            {{- else }}
+            - backup
+            - list
+            - {{ quote .values.from }}
+            {{- end }}
+            {{- if .values.identitySecret }}
+            - --identity=/etc/raftbank/identity/backup.identity
+            {{- end }}
+          env: {{- include "raftbank.env" . | nindent 12 }}
+          volumeMounts:
+            {{- include "raftbank.mounts" . | nindent 12 }}
+            {{- if .server }}
+            - {name: data, mountPath: /data}
+            {{- end }}
+            {{- if .values.claim }}
+            - {name: backups, mountPath: /backups, readOnly: true}
+            {{- end }}
+            {{- if .values.identitySecret }}
+            - {name: identity, mountPath: /etc/raftbank/identity, readOnly: true}
+            {{- end }}
+      volumes:
+        {{- include "raftbank.volumes" . | nindent 8 }}
+        {{- if .server }}
+        - name: data
+          persistentVolumeClaim: {claimName: {{ .claim }}}
+        {{- end }}
+        {{- with .values.claim }}
+        - name: backups
+          persistentVolumeClaim: {claimName: {{ quote . }}, readOnly: true}
+        {{- end }}
+        {{- with .values.identitySecret }}
+        - name: identity
+          secret: {{ include "raftbank.secret" . }}
+        {{- end }}
+{{- end }}
+
+{{- if .Values.restore.point }}
+{{- range $cluster := include "raftbank.clusters" . | fromJsonArray }}
+{{- range .servers }}
+{{- $claim := printf "data-%s-%d" $cluster.name (int .) }}
+---
+# The StatefulSet later finds this claim by its name.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: {{ $claim }}
+  {{- include "raftbank.metadata" (dict "root" $ "component" "server" "cluster" $cluster) | nindent 2 }}
+  annotations: {{- include "raftbank.keep" . | nindent 4 }}
+spec: {{- include "raftbank.claimSpec" $.Values.servers.volume | nindent 2 }}
+---
+{{ include "raftbank.restoreJob" (dict "root" $ "component" "restore" "values" $.Values.restore "cluster" $cluster "key" true "server" (int .) "claim" $claim) }}
+{{- end }}
+{{- end }}
+{{- else if .Values.restore.from }}
+{{ include "raftbank.restoreJob" (dict "root" . "component" "restore" "values" .Values.restore) }}
+{{- end }}
