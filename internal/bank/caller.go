@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"raftbank/client"
 )
@@ -75,11 +76,24 @@ func (c Caller) maySet(t Terms) error {
 
 // checkTerms checks the caller's right to choose terms, and their date. It comes before the lookups whose
 // failure would use up the request's id.
-func (b *Bank) checkTerms(ctx context.Context, who Caller, t Terms) error {
+func (b *Bank) checkTerms(ctx context.Context, who Caller, id ID, t Terms) error {
 	if err := who.maySet(t); err != nil || t.EffectiveDate == "" {
 		return err
 	}
-	return b.client.Books().CheckEffectiveDate(ctx, t.EffectiveDate)
+	dateErr := b.client.Books().CheckEffectiveDate(ctx, t.EffectiveDate)
+	if !isInvalid(dateErr) || id.Key.IsZero() || t.EffectiveDate != time.Now().UTC().Format(time.DateOnly) {
+		return dateErr
+	}
+	// The date was valid until the bank got a time zone west of UTC, so an earlier copy may have paid.
+	paid, err := b.Transfers(who).HasPaid(ctx, id.Key)
+	if err != nil {
+		return err
+	}
+	if !paid {
+		return dateErr
+	}
+	return &client.Error{Code: client.CodeUnavailable, Phase: "route", Retryable: true, ID: id.Key.String(),
+		Message: "a payment with this id has committed; look it up, or retry later, because " + dateErr.Error()}
 }
 
 // ID identifies an attempt to move or hold money. With the zero value, the client draws a new key.

@@ -34,7 +34,7 @@ func (b *Bank) Capture(ctx context.Context, who Caller, o CaptureOrder) (Payment
 	if slices.ContainsFunc(o.Parts, func(p Part) bool { return p.Amount.All }) {
 		return Payment{}, &client.Error{Code: client.CodeUsage, Phase: "route", Message: "the amount all must be in the only part of a transfer"}
 	}
-	if err := b.checkTerms(ctx, who, Terms{EffectiveDate: o.EffectiveDate, Forced: o.Force}); err != nil {
+	if err := b.checkTerms(ctx, who, o.ID, Terms{EffectiveDate: o.EffectiveDate, Forced: o.Force}); err != nil {
 		return Payment{}, err
 	}
 	if o.Force {

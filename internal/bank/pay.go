@@ -56,7 +56,7 @@ func (b *Bank) resolve(ctx context.Context, who Caller, orders []Order, ts []cli
 	for i := range orders {
 		o := &orders[i]
 		ts[i] = client.Transfer{ID: o.ID.Key, Note: o.ID.noted(o.Note), EffectiveDate: o.EffectiveDate, Overdraw: o.Overdraw, Force: o.Forced}
-		if err := b.checkTerms(ctx, who, o.Terms); err != nil {
+		if err := b.checkTerms(ctx, who, o.ID, o.Terms); err != nil {
 			return err
 		}
 		for j := range o.Parts {

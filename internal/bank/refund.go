@@ -92,7 +92,7 @@ func (b *Bank) Refund(ctx context.Context, who Caller, o RefundOrder) (Payment, 
 // refundOf converts an order, except for the payment's id.
 func (b *Bank) refundOf(ctx context.Context, who Caller, o *RefundOrder) (q client.Refund, err error) {
 	q = client.Refund{ID: o.ID.Key, All: o.Amount.All || o.Total.All, Note: o.ID.noted(o.Note), EffectiveDate: o.EffectiveDate, Overdraw: o.Overdraw, Force: o.Forced}
-	if err := b.checkTerms(ctx, who, o.Terms); err != nil {
+	if err := b.checkTerms(ctx, who, o.ID, o.Terms); err != nil {
 		return q, err
 	}
 	q.CompanyParts, q.Restricted = o.CompanyParts, !who.has(rightAccounts)
