@@ -1,0 +1,71 @@
+package cli
+
+import (
+	"context"
+	"io"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/server/daemon"
+)
+
+// newTestKey creates the key file of a protected bank.
+func newTestKey(t *testing.T) string {
+	key := filepath.Join(t.TempDir(), "bank.key")
+	if _, err := daemon.Init(daemon.InitOptions{KeyFile: key}); err != nil {
+		t.Fatal(err)
+	}
+	return key
+}
+
+func TestRenewedTokenOutlivesTheFirst(t *testing.T) {
+	key := newTestKey(t)
+	authority, err := daemon.Authority(key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 5*day+time.Hour)
+		defer cancel()
+		saver := tokenSaver{file: key + ".token", every: day}
+		a := NewApp(strings.NewReader(""), io.Discard, io.Discard)
+		if err := saver.run(ctx, a, daemon.NewToken{KeyFile: key, Name: "backup", Rights: []string{"operate"}, Age: 2 * day}); err != nil {
+			t.Fatal(err)
+		}
+		text, _ := readTokenFile(saver.file)
+		if _, err := authority.Check(text, time.Now()); err != nil || ctx.Err() == nil {
+			t.Errorf("after five days: token %v, context %v", err, ctx.Err())
+		}
+	})
+}
+
+func TestSavedTokenIsNotPrintedAndReplacesOnlyAToken(t *testing.T) {
+	key := newTestKey(t)
+	file := key + ".token"
+	for _, x := range []struct {
+		flags []string
+		code  int
+		says  string
+	}{
+		{[]string{"--save-to", key}, exit.Usage, "does not contain a token"},
+		{[]string{"--save-to", filepath.Dir(key)}, exit.Usage, "not a regular file"},
+		{[]string{"--renew-every=1h"}, exit.Usage, "needs --save-to"},
+		{[]string{"--save-to", file, "--renew-every=24h", "--days=1"}, exit.Usage, "half of the token's lifetime"},
+		{[]string{"--save-to", file, "--renew-every=-1h"}, exit.Usage, "invalid --renew-every"},
+		{[]string{"--save-to", file}, exit.OK, "token shop"},
+		{[]string{"--save-to", file}, exit.OK, "token shop"},
+	} {
+		before, _ := readTokenFile(file)
+		code, out, errs := runFake(newFakeBank(""), "", nil, append([]string{"token", "create", "shop", "--rights=read", "--key-file", key}, x.flags...)...)
+		if code != x.code || out != "" || !strings.Contains(errs, x.says) || strings.Contains(errs, "eyJ") {
+			t.Errorf("%v: exit %d\n%s%s", x.flags, code, out, errs)
+		}
+		if after, _ := readTokenFile(file); (after != before) != (code == exit.OK) {
+			t.Errorf("%v: the file must change exactly if the command succeeds", x.flags)
+		}
+	}
+}
