@@ -83,6 +83,18 @@
 {{- if and $v.founding (eq .installed.founding "false") }}
   {{- fail "founding cannot be turned on in an upgrade. If the bank was never founded, uninstall the release and install it with founding=true" }}
 {{- end }}
+{{- range $code, $was := fromJson .installed.decimals }}
+  {{- if and (hasKey $v.decimals $code) (ne (int $was) (get $v.decimals $code | int)) }}
+    {{- fail (printf "decimals.%s cannot be changed from %v: the bank records it permanently" $code $was) }}
+  {{- end }}
+{{- end }}
+{{- $secret := get .installed "key-secret" }}
+{{- if ne $secret $v.keySecret }}
+  {{- $was := include "raftbank.bankOfKey" (dict "root" .root "secret" $secret) }}
+  {{- if and $was (ne $was (include "raftbank.bankOfKey" (dict "root" .root "secret" $v.keySecret))) }}
+    {{- fail (printf "keySecret: %s does not have a key of the same bank as %s" $v.keySecret $secret) }}
+  {{- end }}
+{{- end }}
 {{- range $i, $parent := fromJsonArray .installed.splits }}
   {{- if or (ge $i (len $v.splits)) (ne $parent (index $v.splits $i)) }}
     {{- $name := printf "%s-c%d" (include "raftbank.name" $.root) (add $v.clusters $i 1) }}
@@ -91,6 +103,11 @@
     {{- end }}
   {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* Takes root and secret. Is the line of a key file that has the bank's id, or empty. */}}
+{{- define "raftbank.bankOfKey" -}}
+{{ lookup "v1" "Secret" .root.Release.Namespace .secret | dig "data" "bank.key" "" | b64dec | regexFind `bank = "\w+"` }}
 {{- end }}
 
 {{/* Refuses to start a bank before all of its servers are restored. */}}

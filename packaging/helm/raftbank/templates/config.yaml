@@ -12,5 +12,7 @@ data:
   founding: {{ quote .Values.founding }}
   # The next upgrade is checked against these.
   fixed-values: {{ include "raftbank.fixedValues" . | quote }}
+  key-secret: {{ quote .Values.keySecret }}
+  decimals: {{ toJson .Values.decimals | quote }}
   splits: {{ toJson .Values.splits | quote }}
   stage: {{ if .Values.restore.point }}restoring{{ else if .Values.restore.from }}listing{{ else }}running{{ end }}
