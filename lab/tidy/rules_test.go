@@ -159,6 +159,7 @@ var layers = map[string]layer{
 	"lab/clients":         {},
 	"lab/machines":        {},
 	"lab/packages":        {},
+	"lab/chart":           {},
 	"lab/offsite":         {},
 	"lab/install":         {},
 	"lab/fields":          {},
