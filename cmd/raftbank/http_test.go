@@ -45,10 +45,10 @@ func (n *network) serveHTTP(flags ...string) (addr string) {
 	}
 }
 
-// wantPython runs the example that knows the bank by its key, and then has another key for it.
-func (n *network) wantPython(token, addr string) {
+// wantPinned checks with curl that the printed pin identifies the client server, and another does not.
+func (n *network) wantPinned(token, addr string) {
 	n.t.Helper()
-	if _, err := exec.LookPath("python3"); err != nil {
+	if _, err := exec.LookPath("curl"); err != nil {
 		n.t.Log(err)
 		return
 	}
@@ -58,9 +58,9 @@ func (n *network) wantPython(token, addr string) {
 		n.t.Fatal(err)
 	}
 	pin := regexp.MustCompile(`sha256//\S+`).FindString(string(log))
-	for _, x := range []struct{ pin, want string }{{pin, "available "}, {"sha256//no", "does not match RAFTBANK_PIN"}} {
-		cmd := exec.CommandContext(n.t.Context(), "python3", "../../examples/http/keys.py", "https://"+addr, "1")
-		cmd.Env = append(os.Environ(), "RAFTBANK_TOKEN="+token, "RAFTBANK_PIN="+x.pin)
+	for _, x := range []struct{ pin, want string }{{pin, `"available"`}, {"sha256//no", "curl: (90)"}} {
+		cmd := exec.CommandContext(n.t.Context(), "curl", "-sSk", "--pinnedpubkey", x.pin,
+			"--header", "Authorization: Bearer "+token, "https://"+addr+"/v1/accounts/1")
 		if out, _ := cmd.CombinedOutput(); !strings.Contains(string(out), x.want) {
 			n.t.Errorf("pin %q: want %q, got %s", x.pin, x.want, out)
 		}
@@ -114,7 +114,7 @@ func TestHTTPOfABankWithKeys(t *testing.T) {
 			}
 		}
 	}
-	n.wantPython(reader, secure)
+	n.wantPinned(reader, secure)
 	n.want(0, []string{"performance", "--client", secure}, "committed")
 	n.want(0, []string{"performance", "--client", "http://" + plain}, "committed")
 	good := n.token

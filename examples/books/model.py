@@ -7,11 +7,13 @@ receipt. Sending the same event again therefore moves no money.
 from dataclasses import dataclass
 from datetime import date
 
+from raftbank.types import BatchTransfer, CompanyAccountType, TransferPart
+
 CURRENCY = "EUR"
 TIME_ZONE = "Europe/Berlin"
 VAT_PERCENT = 19
 
-CHART = {
+CHART: dict[str, CompanyAccountType] = {
     "@bank:main": "asset",  # the company's real bank account
     "@processor": "asset",  # card payments that the processor has not paid out yet
     "@payouts": "asset",  # payouts under way, which will reduce @bank:main; the right refund cannot undo them
@@ -40,13 +42,14 @@ class Payment:
     day: date | None  # the effective date; None: the day of the commit
     parts: list[Part]
 
-    def body(self) -> dict[str, object]:
-        parts = [{"from": p.debit, "to": p.credit, "amount": str(p.cents), "currency": CURRENCY} for p in self.parts]
-        return {"reference": self.reference, "parts": parts} | dated(self.day)
+    def transfer_parts(self) -> list[TransferPart]:
+        return [{"from": p.debit, "to": p.credit, "amount": p.cents, "currency": CURRENCY} for p in self.parts]
 
-
-def dated(day: date | None) -> dict[str, object]:
-    return {"effective_date": day.isoformat()} if day else {}
+    def batch_transfer(self) -> BatchTransfer:
+        transfer: BatchTransfer = {"id": self.id, "reference": self.reference, "parts": self.transfer_parts()}
+        if self.day:
+            transfer["effective_date"] = self.day.isoformat()
+        return transfer
 
 
 def wallet(customer: str) -> str:

@@ -5,11 +5,11 @@ from collections import Counter
 from collections.abc import Iterable
 from dataclasses import replace
 from datetime import date, datetime
-from decimal import Decimal
 from typing import NamedTuple
 
+from raftbank import RefusedError, to_minor
+
 import model
-from bank import BankError
 from company import Company, Period
 from model import Part, Payment, promo, wallet
 
@@ -30,8 +30,14 @@ def bill_plan(company: Company, customer: str, net: int, start: date, today: dat
 
 def keep_minimum(company: Company, customer: str, cents: int) -> None:
     """Makes a part of a wallet unavailable, with a hold that is never captured."""
-    hold = {"from": wallet(customer), "to": "@world", "amount": str(cents), "expires_at": "2099-01-01T00:00:00Z"}
-    company.bank.put(f"/v1/holds/minimum-{customer}", hold | {"reference": "Minimum balance"})
+    company.bank.hold(
+        f"minimum-{customer}",
+        from_=wallet(customer),
+        to="@world",
+        amount=cents,
+        expires_at="2099-01-01T00:00:00Z",
+        reference="Minimum balance",
+    )
 
 
 def charge_promo_first(company: Company, customer: str, sale: Payment) -> str:
@@ -54,8 +60,8 @@ def charge_promo_first(company: Company, customer: str, sale: Payment) -> str:
         try:
             company.post(replace(sale, id=attempt_id, parts=funding + sale.parts))
             return attempt_id
-        except BankError as error:
-            credit_was_spent = error.code == "insufficient_funds" and error.account == promo(customer)
+        except RefusedError as error:
+            credit_was_spent = error.code == "insufficient_funds" and error.problem.get("account") == promo(customer)
             if not credit_was_spent and error.code != "id_conflict":  # a conflict: another copy came first
                 raise
 
@@ -74,11 +80,13 @@ def reconcile(
     company: Company, statement: Iterable[str], period: Period, known_at: datetime | None = None
 ) -> Unmatched:
     """Matches the lines of the real bank's CSV file with those of @bank:main, by reference and amount."""
-    theirs = Counter(Movement(row["reference"], int(Decimal(row["amount"]) * 100)) for row in csv.DictReader(statement))
-    query = period.query(known_at, prefix="effective_") | {"currency": model.CURRENCY}
+    theirs = Counter(Movement(row["reference"], to_minor(row["amount"], 2)) for row in csv.DictReader(statement))
+    entries = company.bank.iter_entries(
+        "@bank:main", currency=model.CURRENCY, effective_from=period.first, effective_to=period.last, known_at=known_at
+    )
     ours = Counter(
-        Movement(entry.get("reference", ""), -int(entry["amount"]))  # money arrives in an asset as a debit
-        for entry in company.bank.items("/v1/accounts/@bank:main/entries", "entries", query)
+        Movement(entry.get("reference", ""), -entry["amount"])  # money arrives in an asset as a debit
+        for entry in entries
         if entry["result"] == "posted"
     )
     return Unmatched(sorted((theirs - ours).elements()), sorted((ours - theirs).elements()))

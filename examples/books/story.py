@@ -5,12 +5,12 @@ import json
 import os
 from collections.abc import Callable, Iterator
 from datetime import date, datetime, timedelta
-from decimal import Decimal
 from pathlib import Path
+
+from raftbank import Bank, RefusedError, to_decimal
 
 import expected
 import model
-from bank import Bank, BankError
 from company import Company, Period
 from model import Payment
 from recipes import Movement, add_months, bill_plan, charge_promo_first, keep_minimum, reconcile
@@ -29,13 +29,13 @@ def refusal(call: Callable[[], object]) -> str:
     """Returns the code with which the bank refuses a call."""
     try:
         call()
-    except BankError as error:
+    except RefusedError as error:
         return error.code
     raise AssertionError("the bank accepted the call")
 
 
 def euros(cents: int) -> str:
-    return f"{Decimal(cents) / 100:,.2f}"
+    return f"{to_decimal(cents, 2):,.2f}"
 
 
 def history(first: date) -> Iterator[Payment]:
@@ -163,20 +163,24 @@ class Story:
     def export(self, directory: Path) -> None:
         """Writes the files for the accountant, and the expected figures for comparisons with other tools."""
         directory.mkdir(parents=True, exist_ok=True)
-        download = self.company.bank.download
-        (directory / "books.journal").write_bytes(download("/v1/books/journal", {"format": "hledger"}))
-        for report in "trial-balance", "income-statement":
-            workbook = download(f"/v1/books/{report}", self.last_month.query() | {"format": "xlsx"})
-            (directory / f"{report}.xlsx").write_bytes(workbook)
+        bank = self.company.bank
+        files = {
+            "books.journal": bank.export_journal(format="hledger"),
+            "trial-balance.xlsx": bank.export_trial_balance(from_=self.start, to=self.end, format="xlsx"),
+            "income-statement.xlsx": bank.export_income_statement(from_=self.start, to=self.end, format="xlsx"),
+        }
+        for name, content in files.items():
+            (directory / name).write_bytes(content)
         figures = [
-            period.query()
-            | {
+            {
+                "from": period.first,
+                "to": period.last,
                 "lines": {name: line._asdict() for name, line in lines.items()},
                 "net_income": expected.net_income(lines),
             }
             for period, lines in zip(self.periods, expected.trial_balances(), strict=True)
         ]
-        (directory / "expected.json").write_text(json.dumps(figures, indent=1) + "\n")
+        (directory / "expected.json").write_text(json.dumps(figures, indent=1, default=date.isoformat) + "\n")
 
 
 def main() -> None:
@@ -184,7 +188,7 @@ def main() -> None:
     parser.add_argument("url", nargs="?", default="http://127.0.0.1:9000", help="of the bank's client server")
     parser.add_argument("--export", type=Path, metavar="DIR", help="write the journal and the reports there")
     args = parser.parse_args()
-    story = Story(Company(Bank(args.url, os.environ.get("RAFTBANK_TOKEN", ""))))
+    story = Story(Company(Bank(args.url, os.environ.get("RAFTBANK_TOKEN"))))
     story.import_year()
     story.sell()
     story.pay_out()

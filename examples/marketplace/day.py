@@ -1,7 +1,8 @@
 """Plays one day of a marketplace and checks every result. See README.md."""
 
 import argparse
-import json
+import csv
+import io
 import os
 import secrets
 import tempfile
@@ -14,7 +15,9 @@ from http import HTTPStatus
 from http.client import HTTPConnection
 from pathlib import Path
 
-from bank import Bank, BankError, Transfer
+from raftbank import Bank, RefusedError
+from raftbank.types import Transfer
+
 from market import Marketplace, Order
 from receiver import Inbox, listen
 
@@ -23,8 +26,8 @@ def refusal(call: Callable[[], object]) -> str:
     """Returns the code with which the bank refuses a call."""
     try:
         call()
-    except BankError as error:
-        assert error.applied == "no", error
+    except RefusedError as error:
+        assert error.problem["applied"] == "no", error
         return error.code
     raise AssertionError("the bank accepted the call")
 
@@ -46,7 +49,7 @@ class Day:
         self.market.top_up(f"{self.tag}-1", self.mia, 20_000)
 
     def available(self, account: str) -> int:
-        return int(self.bank.get(f"/v1/accounts/{account}")["available"])
+        return self.bank.get_account(account)["available"]
 
     def split_and_refund(self) -> None:
         order = Order(f"{self.tag}-4711", self.mia, self.shop)
@@ -59,7 +62,7 @@ class Day:
         refund = self.market.refund(payment, f"{self.tag}-1", 1000, "Damaged cover")
         assert amounts(refund) == [810, 100, 90] and refund["refund_of"] == payment["key"]
         assert refusal(lambda: self.market.refund(payment, f"{self.tag}-2", 4001, "Typo")) == "refund_exceeded"
-        assert [found["refundable"] for found in self.market.find(order)] == [["3240", "400", "360"]]
+        assert [found["refundable"] for found in self.market.find(order)] == [[3240, 400, 360]]
         print("She got 10.00 back; a refund of more than the remaining 40.00 was refused")
 
     def ship_in_parcels(self) -> None:
@@ -88,7 +91,8 @@ class Day:
         assert books.balances == {self.mia: 12_000, self.mia_usd: 1100, self.shop: 0, self.courier: 400}
         self.market.top_up(f"{self.tag}-2", self.mia, 500)
         assert self.market.close(end, self.tag) == books
-        statement = self.bank.export(f"/v1/accounts/{self.shop}/entries", {"to": end.isoformat()})
+        export = self.bank.export_entries(self.shop, to=end, format="csv")
+        statement = list(csv.DictReader(io.StringIO(export.decode("utf-8-sig"))))
         moved = [line["amount"] for line in statement if Decimal(line["amount"])]
         assert moved == ["40.50", "-8.10", "27.00", "18.00", "-18.00", "-59.40"], statement
         print("The books closed to zero, and a later payment did not change them")
@@ -105,7 +109,8 @@ class Day:
 
         # After a restore, a payment that is resent arrives again under another event id.
         before = inbox.payments()
-        again = json.dumps({"id": "evt_resent", "type": "committed", "transfer": before[0]})
+        again = next(event for event in inbox.events() if event["type"] == "committed")
+        again["id"] = "evt_resent"
         inbox.add("", again)
         inbox.add("bookshop", again)  # for another owner, it is not a duplicate
         assert inbox.payments().count(before[0]) == 1 and inbox.payments("bookshop") == before[:1]
@@ -130,7 +135,7 @@ def main() -> None:
         with listen(args.port, {"": args.secret_file.read_text().strip()}, inbox) as server:
             threading.Thread(target=server.serve_forever, daemon=True).start()
             check_wrong_signature(args.port)
-            day = Day(Bank(args.url, os.environ.get("RAFTBANK_TOKEN", "")))
+            day = Day(Bank(args.url, os.environ.get("RAFTBANK_TOKEN")))
             day.split_and_refund()
             day.ship_in_parcels()
             day.exchange_and_pay_out()

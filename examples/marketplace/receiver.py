@@ -8,9 +8,8 @@ from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-from standardwebhooks.webhooks import Webhook, WebhookVerificationError
-
-from bank import Transfer
+from raftbank import WebhookVerificationError, verify_webhook
+from raftbank.types import Event, Transfer
 
 MAX_BODY_BYTES = 64 * 1024
 
@@ -27,15 +26,16 @@ class Inbox:
         self._path = path
         self._execute("CREATE TABLE IF NOT EXISTS events (owner TEXT, id TEXT, body TEXT, PRIMARY KEY (owner, id))")
 
-    def add(self, owner: str, body: str) -> None:
-        event = json.loads(body)
+    def add(self, owner: str, event: Event) -> None:
         identity = event["transfer"]["key"] if event["type"] == "committed" else event["id"]
-        self._execute("INSERT OR IGNORE INTO events VALUES (?, ?, ?)", owner, identity, body)
+        self._execute("INSERT OR IGNORE INTO events VALUES (?, ?, ?)", owner, identity, json.dumps(event))
+
+    def events(self, owner: str = "") -> list[Event]:
+        rows = self._execute("SELECT body FROM events WHERE owner = ? ORDER BY rowid", owner)
+        return [json.loads(body) for (body,) in rows]
 
     def payments(self, owner: str = "") -> list[Transfer]:
-        rows = self._execute("SELECT body FROM events WHERE owner = ? ORDER BY rowid", owner)
-        events = [json.loads(body) for (body,) in rows]
-        return [event["transfer"] for event in events if event["type"] == "committed"]
+        return [event["transfer"] for event in self.events(owner) if event["type"] == "committed"]
 
     def _execute(self, statement: str, *values: str) -> list[tuple[str]]:
         with closing(sqlite3.connect(self._path)) as db, db:
@@ -48,7 +48,6 @@ def listen(port: int, secrets: Mapping[str, str], inbox: Inbox) -> ThreadingHTTP
     Each owner's endpoint posts to /OWNER and has its own secret, because the path is not signed.
     An endpoint without an owner posts to /, and its secret is secrets[""].
     """
-    webhooks = {owner: Webhook(secret) for owner, secret in secrets.items()}
 
     class Handler(BaseHTTPRequestHandler):
         timeout = 10
@@ -63,13 +62,13 @@ def listen(port: int, secrets: Mapping[str, str], inbox: Inbox) -> ThreadingHTTP
                 return HTTPStatus.BAD_REQUEST
             body = self.rfile.read(int(length))
             owner = self.path.removeprefix("/")
-            if owner not in webhooks:
+            if owner not in secrets:
                 return HTTPStatus.NOT_FOUND
             try:  # on the bytes as they arrived; it also refuses an old timestamp
-                webhooks[owner].verify(body, dict(self.headers.items()))
+                event = verify_webhook(body, dict(self.headers.items()), secrets[owner])
             except WebhookVerificationError:
                 return HTTPStatus.UNAUTHORIZED
-            inbox.add(owner, body.decode())
+            inbox.add(owner, event)
             return HTTPStatus.NO_CONTENT
 
         def log_request(self, code: int | str = "-", size: int | str = "-") -> None:

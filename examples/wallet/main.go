@@ -5,7 +5,7 @@
 //	go run ./examples/wallet      # then open http://127.0.0.1:8080/ann
 //
 // Every form carries a transfer id and a timestamp, both generated when the page is rendered, so a
-// customer who clicks twice pays once. wallet.py is the same shop written against the HTTP API.
+// customer who clicks twice pays once. wallet.py is the same shop written with the Python SDK.
 package main
 
 import (

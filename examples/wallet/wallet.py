@@ -1,136 +1,174 @@
-"""The shop of main.go, written against the HTTP API with only Python's standard library.
+"""The shop of main.go, written with the Python SDK. In this directory, run:
 
-    raftbank start                                    # in another terminal
-    python3 examples/wallet/wallet.py                 # then open http://127.0.0.1:8081/ann
+    python3 -m venv .venv && .venv/bin/pip install ../../sdk/python
+    raftbank start &
+    .venv/bin/python wallet.py    # then open http://127.0.0.1:8081/ann
+
+Each form carries the id of its payment, so a customer who clicks twice pays once.
 """
-import html, http.client, http.server, itertools, json, os, sys, time, urllib.error, urllib.parse, urllib.request, uuid
-from datetime import datetime, timedelta, timezone
 
-BANK = sys.argv[1] if len(sys.argv) > 1 else "http://127.0.0.1:9000"
-PORT = int(sys.argv[2]) if len(sys.argv) > 2 else 8081
-TOP_UP, PRICE, FEE, DEPOSIT, RENT = "5000", "1250", "25", "2000", "800"  # cents
+import argparse
+import html
+import os
+import re
+import urllib.parse
+import uuid
+from datetime import UTC, datetime, timedelta
+from http import HTTPStatus
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from raftbank import Bank, RaftbankError, RefusedError
+from raftbank.types import TransferPart
+
+SHOP = "shop:eur"
+TOP_UP = 50_00  # cents
+PRICE = 12_50
+FEE = 25
+DEPOSIT = 20_00
+RENT = 8_00
 
 
-class Refused(Exception):
-    """The request was refused, and retrying it will not help."""
+class NotAllowedError(Exception):
+    """The shop itself refuses a request."""
 
 
-def bank(method, path, body=None):
-    """Sends a request, and retries it while the outcome is unknown. A retry with the same id is always safe."""
-    headers = {"Content-Type": "application/json"} if body else {}
-    if token := os.environ.get("RAFTBANK_TOKEN"):
-        headers["Authorization"] = "Bearer " + token
-    for attempt in range(5):
-        time.sleep(attempt / 5)
+def part(payer: str, payee: str, cents: int) -> TransferPart:
+    """Returns one movement of a transfer."""
+    return {"from": payer, "to": payee, "amount": cents}
+
+
+class Customer:
+    """What one customer can see and do."""
+
+    def __init__(self, bank: Bank, user: str) -> None:
+        self._bank = bank
+        self._user = user
+        self._wallet = f"{user}:eur"
+        for account in self._wallet, SHOP:
+            bank.open_account(account, currency="EUR")  # returns the account if it exists
+
+    def act(self, action: str, form_id: str, drawn: str) -> None:
+        """Carries out a form. drawn is the time at which its page was made."""
+        match action:
+            case "top-up":  # after charging the customer's card
+                self._bank.transfer(form_id, parts=[part("@world", self._wallet, TOP_UP)], reference="Card top-up")
+            case "buy":  # the price and the fee are paid atomically
+                parts = [part(self._wallet, SHOP, PRICE), part(SHOP, "@fees", FEE)]
+                self._bank.transfer(form_id, parts=parts, reference="A book")
+            case "refund":
+                self._refund(form_id)
+            case "rent":
+                self._rent(form_id, datetime.fromisoformat(drawn).astimezone(UTC))
+            case "return":  # captures the rent and releases the rest
+                capture_id = self._attempt(f"rent:{form_id}")
+                self._bank.capture(form_id, capture_id, amount=RENT, release_rest=True, reference="A bicycle")
+            case _:
+                raise ValueError(f"unknown action {action!r}")
+
+    def page(self) -> str:
+        """Returns the balance, the forms and the latest entries as HTML."""
+        account = self._bank.get_account(self._wallet)
+        out = [
+            "<!doctype html><title>Shop</title>",
+            f"<h1>{self._user} has {account['balance']} cents, {account['available']} to spend</h1>",
+            self._form("top-up", str(uuid.uuid4()), "Top up 50.00"),
+            self._form("buy", str(uuid.uuid4()), "Buy a book for 12.50"),
+            self._form("rent", str(uuid.uuid4()), "Rent a bicycle, deposit 20.00"),
+        ]
+        for hold in self._bank.iter_holds(self._wallet):
+            out.append(self._form("return", hold["id"], "Return the bicycle, pay 8.00"))
+        out.append("<table>")
+        for entry in self._bank.list_entries(self._wallet)["entries"]:
+            reference = entry.get("reference", "")
+            out.append(f"<tr><td>{html.escape(reference)}<td>{entry['amount']}<td>{entry['balance']}<td>")
+            if reference == "A book" and entry["result"] == "posted":
+                out.append(self._form("refund", entry["id"], "Refund"))
+        return "\n".join(out)
+
+    def _refund(self, order_id: str) -> None:
+        order = self._bank.get_transfer(order_id)
+        purchase = part(self._wallet, SHOP, PRICE)
+        if order["status"] != "committed" or not purchase.items() <= order["parts"][0].items():
+            raise NotAllowedError(f"transfer {order_id} is not a book purchase by {self._user}")
+        refund_id = self._attempt(f"refund:{order['key']}")
+        self._bank.transfer(refund_id, parts=[part(SHOP, self._wallet, PRICE)], reference="Refund")
+
+    def _rent(self, hold_id: str, drawn: datetime) -> None:
+        if not timedelta(minutes=-1) < datetime.now(UTC) - drawn < timedelta(days=1):
+            raise NotAllowedError("this page has expired. Reload it and check whether the deposit is already held")
+        end = drawn + timedelta(days=8)  # a retry must send the same expiry
+        self._bank.hold(hold_id, from_=self._wallet, to=SHOP, amount=DEPOSIT, expires_at=end)
+
+    def _attempt(self, purpose: str) -> str:
+        """Returns the first of the ids purpose:1, purpose:2, ... that has not been refused."""
+        number = 1
         try:
-            data = json.dumps(body).encode() if body else None
-            with urllib.request.urlopen(urllib.request.Request(BANK + "/v1" + path, data, headers, method=method), timeout=20) as answer:
-                return json.load(answer)
-        except urllib.error.HTTPError as error:
-            text = error.read().decode(errors="replace")
-            if error.headers.get_content_type() != "application/problem+json":  # an error from a proxy
-                doubt = OSError(text[:200])
-            elif (problem := json.loads(text))["retry"] == "same_id":
-                doubt = OSError(problem["detail"])
-            else:
-                raise Refused(problem["detail"]) from None
-        except (OSError, http.client.HTTPException, ValueError) as error:  # a broken connection or an invalid response
-            doubt = OSError(str(error))
-    raise doubt
+            while self._bank.get_transfer(f"{purpose}:{number}")["status"] == "aborted":
+                number += 1
+        except RefusedError as error:
+            if error.code != "transfer_not_found":
+                raise
+        return f"{purpose}:{number}"
+
+    def _form(self, action: str, form_id: str, label: str) -> str:
+        drawn = datetime.now(UTC).isoformat(timespec="seconds")
+        return (
+            f'<form method=post action="/{self._user}/{action}"><input type=hidden name=id value="{form_id}">'
+            f'<input type=hidden name=drawn value="{drawn}"><button>{label}</button></form>'
+        )
 
 
-def attempt(what):
-    """Returns the id for a payment that must be made only once: the first of what:1, what:2, ... that has not been refused."""
-    for n in itertools.count(1):
-        try:
-            if bank("GET", f"/transfers/{what}:{n}")["status"] != "aborted":
-                return f"{what}:{n}"
-        except Refused:  # the id has not been used yet
-            return f"{what}:{n}"
+def listen(bank: Bank, port: int) -> ThreadingHTTPServer:
+    """Returns the shop's server on the loopback interface."""
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            user, _, action = self.path.strip("/").partition("/")
+            status, text = self.serve(user, action)
+            self.send_response(status)
+            if status == HTTPStatus.SEE_OTHER:
+                self.send_header("Location", f"/{user}")
+            self.send_header("Content-Type", "text/html; charset=utf-8")
+            self.end_headers()
+            self.wfile.write(text.encode())
+
+        def do_POST(self) -> None:
+            self.do_GET()
+
+        def serve(self, user: str, action: str) -> tuple[HTTPStatus, str]:
+            if not re.fullmatch("[a-z][a-z0-9]*", user):
+                return HTTPStatus.NOT_FOUND, ""
+            try:
+                customer = Customer(bank, user)
+                if self.command == "GET":
+                    return HTTPStatus.OK, customer.page()
+                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                form = dict(urllib.parse.parse_qsl(body.decode()))
+                customer.act(action, form.get("id", ""), form.get("drawn", ""))
+                return HTTPStatus.SEE_OTHER, ""
+            except (RefusedError, NotAllowedError) as error:
+                return HTTPStatus.CONFLICT, html.escape(f"Nothing was paid: {error}")
+            except ValueError as error:
+                return HTTPStatus.BAD_REQUEST, html.escape(str(error))
+            except RaftbankError as error:  # it may have been paid, so the same id must come again
+                return HTTPStatus.SERVICE_UNAVAILABLE, html.escape(f"Please submit the form again: {error}")
+
+        def log_request(self, code: int | str = "-", size: int | str = "-") -> None:
+            """Keeps the output of the example short."""
+
+    return ThreadingHTTPServer(("127.0.0.1", port), Handler)
 
 
-def pay(id, reference, *parts):
-    parts = [dict(zip(("from", "to", "amount"), part)) for part in parts]
-    bank("PUT", "/transfers/" + id, {"reference": reference, "parts": parts})
-
-
-def act(user, what, id, drawn):
-    mine, shop = user + ":eur", "shop:eur"
-    if what == "top-up":  # after charging the customer's card
-        pay(id, "Card top-up", ("@world", mine, TOP_UP))
-    elif what == "buy":  # the price and the fee are paid atomically
-        pay(id, "A book", (mine, shop, PRICE), (shop, "@fees", FEE))
-    elif what == "refund":  # each purchase is refunded at most once
-        order = bank("GET", "/transfers/" + id)
-        if order["status"] != "committed" or tuple(order["parts"][0][of] for of in ("from", "to", "amount")) != (mine, shop, PRICE):
-            raise Refused(f"transfer {id} is not a book purchase by {user}")
-        pay(attempt("refund:" + order["key"]), "Refund", (shop, mine, PRICE))
-    elif what == "rent":  # a retry must send the same expiry
-        age = datetime.now(timezone.utc) - datetime.fromisoformat(drawn)
-        if not timedelta(minutes=-1) < age < timedelta(days=1):
-            raise Refused("this page has expired. Reload it and check whether the deposit is already held")
-        end = datetime.fromisoformat(drawn) + timedelta(days=8)
-        bank("PUT", "/holds/" + id, {"from": mine, "to": shop, "amount": DEPOSIT, "expires_at": end.isoformat()})
-    elif what == "return":  # captures the rent and releases the rest
-        bank("PUT", f"/holds/{id}/captures/{attempt('rent:' + id)}", {"amount": RENT, "release_rest": True, "reference": "A bicycle"})
-
-
-def page(user):
-    def form(what, id, text):
-        drawn = datetime.now(timezone.utc).isoformat(timespec="seconds")
-        return (f'<form method=post action="/{user}/{what}"><input type=hidden name=id value="{id}">'
-                f'<input type=hidden name=drawn value="{drawn}"><button>{text}</button></form>')
-
-    account = f"/accounts/{user}:eur"
-    now, lines, holds = bank("GET", account), bank("GET", account + "/entries")["entries"], bank("GET", account + "/holds")["holds"]
-    out = [f"<!doctype html><title>Shop</title><h1>{user} has {now['balance']} cents, {now['available']} to spend</h1>"]
-    out += [form("top-up", uuid.uuid4(), "Top up 50.00"), form("buy", uuid.uuid4(), "Buy a book for 12.50"),
-            form("rent", uuid.uuid4(), "Rent a bicycle, deposit 20.00")]
-    out += [form("return", hold["id"], "Return the bicycle, pay 8.00") for hold in holds] + ["<table>"]
-    for line in lines:
-        reference = line.get("reference", "")
-        refund = form("refund", line["id"], "Refund") if reference == "A book" and line["result"] == "posted" else ""
-        out.append(f"<tr><td>{html.escape(reference)}<td>{line['amount']}<td>{line['balance']}<td>{refund}")
-    return "\n".join(out)
-
-
-class Shop(http.server.BaseHTTPRequestHandler):
-    def answer(self, status, text="", location=None):
-        self.send_response(status)
-        if location:
-            self.send_header("Location", location)
-        self.send_header("Content-Type", "text/html; charset=utf-8")
-        self.send_header("Content-Length", str(len(text.encode())))
-        self.end_headers()
-        self.wfile.write(text.encode())
-
-    def serve(self, do):
-        user, _, what = self.path.strip("/").partition("/")
-        if not user.isalnum() or not user.islower():
-            return self.answer(404)
-        try:
-            for name in user, "shop":
-                bank("PUT", f"/accounts/{name}:eur", {"currency": "EUR"})  # returns the account if it exists
-            do(user, what)
-        except Refused as why:
-            self.answer(409, "Nothing was paid: " + html.escape(str(why)))
-        except ValueError as why:
-            self.answer(400, html.escape(str(why)))
-        except OSError as why:
-            self.answer(503, "Please submit the form again: " + html.escape(str(why)))
-
-    def do_GET(self):
-        self.serve(lambda user, _: self.answer(200, page(user)))
-
-    def do_POST(self):
-        form = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
-        self.serve(lambda user, what: (act(user, what, form.get("id", ""), form.get("drawn", "")), self.answer(303, location="/" + user)))
-
-    def log_message(self, *_):
-        pass
+def main() -> None:
+    """Serves the shop until it is interrupted."""
+    parser = argparse.ArgumentParser(description="A small web shop.")
+    parser.add_argument("url", nargs="?", default="http://127.0.0.1:9000", help="of the bank's client server")
+    parser.add_argument("port", nargs="?", type=int, default=8081, help="of the shop")
+    args = parser.parse_args()
+    with Bank(args.url, os.environ.get("RAFTBANK_TOKEN"), deadline=20) as bank, listen(bank, args.port) as server:
+        print(f"http://127.0.0.1:{server.server_port}/ann", flush=True)
+        server.serve_forever()
 
 
 if __name__ == "__main__":
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", PORT), Shop)
-    print(f"http://127.0.0.1:{server.server_address[1]}/ann", flush=True)
-    server.serve_forever()
+    main()

@@ -18,7 +18,6 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/lab/process"
 )
 
 // figures are a period's trial balance and net income, in cents. Lines have raftbank's names.
@@ -36,12 +35,9 @@ type period struct{ From, To string }
 // TestBooks runs examples/books, and compares three sources of its reports: raftbank, hledger with
 // the exported journal, and the example's own arithmetic.
 func TestBooks(t *testing.T) {
-	program, err := process.Build(t.TempDir(), "raftbank")
-	if err != nil {
-		t.Fatal(err)
-	}
-	b := startEmptyBank(t, program)
-	w := newWorkspace(t, t.TempDir(), "../../examples/books/*.py").with("NO_PROXY=127.0.0.1", "no_proxy=127.0.0.1", "LC_ALL=C.UTF-8")
+	t.Parallel()
+	b := startEmptyBank(t, builtProgram(t))
+	w := example(t, "books")
 	read := func(name string) string {
 		text, err := os.ReadFile(filepath.Join(w.dir, name))
 		if err != nil {

@@ -86,13 +86,11 @@ func TestClients(t *testing.T) {
 	const examples = "../../examples/clients/"
 	python := newWorkspace(t, filepath.Join(tools, "python"), document, examples+"python/*.py", examples+"python/*.t*", "testdata/*.py", "testdata/*.t[ox]*").
 		with(toolsEnv("venv")...)
-	market := newWorkspace(t, filepath.Join(tools, "marketplace"), "../../examples/marketplace/*.py", "../../examples/marketplace/*.txt").with(python.env...)
 	node := newWorkspace(t, filepath.Join(tools, "typescript"), document, examples+"typescript/*.[jt]s*", "testdata/*.ts")
 	installPython := sync.OnceValue(func() error {
 		_, err := python.try(t.Context(), "python3", "-m", "venv", "../venv")
 		if err == nil {
-			_, err = python.try(t.Context(), "pip", "install", "--quiet", "--no-compile", "-r", "requirements.txt", "-r", "tools.txt",
-				"-r", "../marketplace/requirements.txt")
+			_, err = python.try(t.Context(), "pip", "install", "--quiet", "--no-compile", "-r", "requirements.txt", "-r", "tools.txt")
 		}
 		return err
 	})
@@ -130,12 +128,6 @@ func TestClients(t *testing.T) {
 			python.run(t, "mypy", "--strict", "pay.py", "drive.py")
 			drive(t, python, b, "python", "drive.py")
 			payOnce(t, python, b, "python", "pay.py")
-		})
-		t.Run("marketplace", func(t *testing.T) {
-			if err := installPython(); err != nil {
-				t.Fatal(err)
-			}
-			runMarketplace(t, market, b, program)
 		})
 	})
 }

@@ -11,8 +11,8 @@
 // responses to test the example's retries, and plays a later version with new fields and values.
 // Schemathesis then sends generated requests, and compares the responses with the document.
 //
-// TestBooks runs examples/books, and compares its reports with those that hledger computes from the
-// exported journal. It needs hledger.
+// Further tests run the examples that use the Python SDK. Those of examples/books and
+// examples/importer compare their figures with hledger's, and so need hledger.
 //
 // Read first: TestClients.
 package clients

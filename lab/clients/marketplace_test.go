@@ -12,9 +12,13 @@ import (
 	"raftbank/lab/process"
 )
 
-// runMarketplace runs examples/marketplace as its README says, but with a protected bank and free
+// TestMarketplace runs examples/marketplace as its README says, but with a protected bank and free
 // ports. The example checks its own results.
-func runMarketplace(t *testing.T, w workspace, b bank, program string) {
+func TestMarketplace(t *testing.T) {
+	t.Parallel()
+	w := example(t, "marketplace")
+	program := builtProgram(t)
+	b := startBank(t, program)
 	endpoints, err := os.ReadFile("../../examples/marketplace/webhooks.toml")
 	if err != nil {
 		t.Fatal(err)

@@ -141,6 +141,7 @@ var layers = map[string]layer{
 	// goroutines and looks at the time, its verdict does not depend on either.
 	"lab/linear":          {Pure: true, Own: []string{"client"}, Outside: []string{"github.com/anishathalye/porcupine"}},
 	"lab/sessiontest":     {},
+	"lab/wallettest":      {},
 	"lab/clienttest":      {},
 	"lab/sim":             {Ordered: true},
 	"lab/planted":         {Pure: true},
