@@ -38,10 +38,10 @@ type Events struct {
 	Events []Event  `json:"events" doc:"Each event is delivered at least once. Events are ordered within a cluster only, so two transfers of one account can arrive in a different order than in its statement."`
 	Next   string   `json:"next" doc:"The position to pass as 'after' in the next request."`
 	Silent []string `json:"silent,omitempty" doc:"Clusters that did not respond. Their events are delivered later."`
+	More   bool     `json:"more,omitempty" doc:"True if the reader may not have caught up with the clusters that responded, even if this page is empty."`
 
 	// Resume is set only beside client.ErrOtherBank, as in client.Events.
 	Resume string `json:"-"`
-	More   bool   `json:"-"` // the reader has not caught up with the clusters that responded
 }
 
 // EventQuery selects a page of events.

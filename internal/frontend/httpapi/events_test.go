@@ -42,6 +42,17 @@ func TestPageOfEvents(t *testing.T) {
 	})
 }
 
+func TestEmptyPageSaysIfMoreRowsFollow(t *testing.T) {
+	var reads []client.Events
+	for i := range 100 {
+		reads = append(reads, client.Events{Next: strings.Repeat("a", i+1), More: true})
+	}
+	_, text, _ := send(t, newAPI(&fake{events: reads}), request("GET", "/v1/events/page?after=start", ""))
+	if !strings.Contains(text, `"events":[]`) || !strings.Contains(text, `"more":true`) {
+		t.Errorf("got %s, want an empty page with more", text)
+	}
+}
+
 // A webhook whose first page had events would have no position until its receiver accepts one, and
 // each retry would start at a later "now".
 func TestTheFeedReturnsNowAsAPositionWithoutEvents(t *testing.T) {
