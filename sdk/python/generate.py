@@ -75,7 +75,7 @@ def argument_annotation(schema: Schema) -> str:
         return "str | datetime.datetime"
     if schema.get("format") == "date" or "[0-9]{4}-" in schema.get("pattern", ""):
         return "str | datetime.date"
-    return re.sub(r"^list\[", "Sequence[", annotation(schema, "types."))
+    return re.sub(r"^list\[", "Sequence[", annotation(schema, "t."))
 
 
 def wrapped(text: str, first: str = "", rest: str = "") -> str:
@@ -180,7 +180,7 @@ class Operation:
     def methods(self, flavor: str) -> list[str]:
         """Returns the method, and its iterator and export if it has them. flavor is "" or "Async"."""
         define, wait = ("async def", "await") if flavor else ("def", "")
-        result = annotation(self.response, "types.")
+        result = annotation(self.response, "t.")
         signature, doc, values = self.spell(self.arguments, self.description)
         call = f"cast({result}, {wait} self._call({values}))"
         methods = [f"{define} {self.name}({signature}) -> {result}:\n{doc}\n    return {call}"]
@@ -189,7 +189,7 @@ class Operation:
         if "after" in self.arguments and short != "events":
             fields = SCHEMAS[referenced(self.response)]["properties"]
             [key] = [name for name, field in fields.items() if "$ref" in field.get("items", {})]
-            item = annotation(fields[key]["items"], "types.")
+            item = annotation(fields[key]["items"], "t.")
             signature, doc, values = self.spell(self.arguments, "Fetches each page when it is needed.")
             call = f"{flavor}Items(self._call, {values}, {key!r})"
             methods.append(
@@ -266,7 +266,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from typing import Any, Literal, cast
 
-from . import types
+from . import types as t
 from ._paging import {flavor}Items
 
 class {flavor}Methods(ABC):

@@ -6,7 +6,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from typing import Any, Literal, cast
 
-from . import types
+from . import types as t
 from ._paging import AsyncItems
 
 
@@ -29,7 +29,7 @@ class AsyncMethods(ABC):
         at: str | datetime.datetime | None = None,
         after: str | None = None,
         limit: int | None = None,
-    ) -> types.AccountPage:
+    ) -> t.AccountPage:
         """List accounts (GET /v1/accounts).
 
         Lists accounts by name. Founding accounts have no name and are not included.
@@ -51,7 +51,7 @@ class AsyncMethods(ABC):
             limit: The maximum number of accounts per page.
         """
         return cast(
-            types.AccountPage,
+            t.AccountPage,
             await self._call(
                 "list_accounts",
                 {
@@ -82,7 +82,7 @@ class AsyncMethods(ABC):
         at: str | datetime.datetime | None = None,
         after: str | None = None,
         limit: int | None = None,
-    ) -> AsyncItems[types.AccountSummary, types.AccountPage]:
+    ) -> AsyncItems[t.AccountSummary, t.AccountPage]:
         """List accounts (GET /v1/accounts).
 
         Fetches each page when it is needed.
@@ -173,7 +173,7 @@ class AsyncMethods(ABC):
             ),
         )
 
-    async def get_account(self, account: str, *, at: str | datetime.datetime | None = None) -> types.Account:
+    async def get_account(self, account: str, *, at: str | datetime.datetime | None = None) -> t.Account:
         """Get an account (GET /v1/accounts/{account}).
 
         The read is linearizable: the balances include every transfer that was reported as committed
@@ -184,7 +184,7 @@ class AsyncMethods(ABC):
             at: Return the account as it was at this time, by the bank's clock: with the payments
                 that were committed at or before it.
         """
-        return cast(types.Account, await self._call("get_account", {"account": account, "at": at}))
+        return cast(t.Account, await self._call("get_account", {"account": account, "at": at}))
 
     async def change_account(
         self,
@@ -193,9 +193,9 @@ class AsyncMethods(ABC):
         version: int,
         credit_line: int | None = None,
         max_balance: int | Literal["none"] | None = None,
-        metadata: types.Metadata | None = None,
-        state: types.AccountState | None = None,
-    ) -> types.Account:
+        metadata: t.Metadata | None = None,
+        state: t.AccountState | None = None,
+    ) -> t.Account:
         """Change an account (PATCH /v1/accounts/{account}).
 
         Changes the credit line, the maximum balance, the state or the metadata. New metadata
@@ -218,7 +218,7 @@ class AsyncMethods(ABC):
                 closed is permanent, and requires a zero balance with nothing held or pending.
         """
         return cast(
-            types.Account,
+            t.Account,
             await self._call(
                 "change_account",
                 {
@@ -239,8 +239,8 @@ class AsyncMethods(ABC):
         currency: str,
         credit_line: int | None = None,
         max_balance: int | None = None,
-        metadata: types.Metadata | None = None,
-    ) -> types.Account:
+        metadata: t.Metadata | None = None,
+    ) -> t.Account:
         """Open an account (PUT /v1/accounts/{account}).
 
         Repeating the request returns the existing account, or 409 if the settings differ. The part
@@ -257,7 +257,7 @@ class AsyncMethods(ABC):
                 units. Refunds and forced payments are exempt. If it is absent, there is no maximum.
         """
         return cast(
-            types.Account,
+            t.Account,
             await self._call(
                 "open_account",
                 {
@@ -276,7 +276,7 @@ class AsyncMethods(ABC):
         *,
         effective_date: str | datetime.date | None = None,
         known_at: str | datetime.datetime | None = None,
-    ) -> types.DatedBalance:
+    ) -> t.DatedBalance:
         """Get a balance by effective date (GET /v1/accounts/{account}/balance).
 
         Returns the balance at the end of a day. A payment counts on its effective date, or else on
@@ -290,7 +290,7 @@ class AsyncMethods(ABC):
                 amounts are as they stood then.
         """
         return cast(
-            types.DatedBalance,
+            t.DatedBalance,
             await self._call(
                 "get_dated_balance", {"account": account, "effective_date": effective_date, "known_at": known_at}
             ),
@@ -298,7 +298,7 @@ class AsyncMethods(ABC):
 
     async def list_account_changes(
         self, account: str, *, after: str | None = None, limit: int | None = None
-    ) -> types.AccountChangePage:
+    ) -> t.AccountChangePage:
         """List an account's changes (GET /v1/accounts/{account}/changes).
 
         Lists when the credit line, the maximum balance, the state or the metadata changed, ending
@@ -310,13 +310,13 @@ class AsyncMethods(ABC):
             limit: The maximum number of changes per page.
         """
         return cast(
-            types.AccountChangePage,
+            t.AccountChangePage,
             await self._call("list_account_changes", {"account": account, "after": after, "limit": limit}),
         )
 
     def iter_account_changes(
         self, account: str, *, after: str | None = None, limit: int | None = None
-    ) -> AsyncItems[types.AccountChange, types.AccountChangePage]:
+    ) -> AsyncItems[t.AccountChange, t.AccountChangePage]:
         """List an account's changes (GET /v1/accounts/{account}/changes).
 
         Fetches each page when it is needed.
@@ -360,7 +360,7 @@ class AsyncMethods(ABC):
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
         known_at: str | datetime.datetime | None = None,
-    ) -> types.StatementPage:
+    ) -> t.StatementPage:
         """Get an account's statement (GET /v1/accounts/{account}/entries).
 
         Only entries with the result 'posted' or 'opening' change the balance. A cross-cluster
@@ -387,7 +387,7 @@ class AsyncMethods(ABC):
                 payments that were committed later.
         """
         return cast(
-            types.StatementPage,
+            t.StatementPage,
             await self._call(
                 "list_entries",
                 {
@@ -418,7 +418,7 @@ class AsyncMethods(ABC):
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
         known_at: str | datetime.datetime | None = None,
-    ) -> AsyncItems[types.StatementEntry, types.StatementPage]:
+    ) -> AsyncItems[t.StatementEntry, t.StatementPage]:
         """Get an account's statement (GET /v1/accounts/{account}/entries).
 
         Fetches each page when it is needed.
@@ -513,7 +513,7 @@ class AsyncMethods(ABC):
             ),
         )
 
-    async def list_holds(self, account: str, *, after: str | None = None) -> types.HoldPage:
+    async def list_holds(self, account: str, *, after: str | None = None) -> t.HoldPage:
         """List an account's holds (GET /v1/accounts/{account}/holds).
 
         Lists the active holds of which the account is the payer.
@@ -522,9 +522,9 @@ class AsyncMethods(ABC):
             account: The account's name or number.
             after: The 'next' value of the previous page.
         """
-        return cast(types.HoldPage, await self._call("list_holds", {"account": account, "after": after}))
+        return cast(t.HoldPage, await self._call("list_holds", {"account": account, "after": after}))
 
-    def iter_holds(self, account: str, *, after: str | None = None) -> AsyncItems[types.Hold, types.HoldPage]:
+    def iter_holds(self, account: str, *, after: str | None = None) -> AsyncItems[t.Hold, t.HoldPage]:
         """List an account's holds (GET /v1/accounts/{account}/holds).
 
         Fetches each page when it is needed.
@@ -553,7 +553,7 @@ class AsyncMethods(ABC):
 
     async def list_incoming_holds(
         self, account: str, *, after: str | None = None, limit: int | None = None
-    ) -> types.HoldPage:
+    ) -> t.HoldPage:
         """List the holds for a payee (GET /v1/accounts/{account}/incoming-holds).
 
         Lists the active holds of which the account is the payee, from payers on all clusters. It
@@ -565,13 +565,12 @@ class AsyncMethods(ABC):
             limit: The maximum number of holds to return.
         """
         return cast(
-            types.HoldPage,
-            await self._call("list_incoming_holds", {"account": account, "after": after, "limit": limit}),
+            t.HoldPage, await self._call("list_incoming_holds", {"account": account, "after": after, "limit": limit})
         )
 
     def iter_incoming_holds(
         self, account: str, *, after: str | None = None, limit: int | None = None
-    ) -> AsyncItems[types.Hold, types.HoldPage]:
+    ) -> AsyncItems[t.Hold, t.HoldPage]:
         """List the holds for a payee (GET /v1/accounts/{account}/incoming-holds).
 
         Fetches each page when it is needed.
@@ -602,7 +601,7 @@ class AsyncMethods(ABC):
             await self._call("list_incoming_holds", {"account": account, "format": format, "time_zone": time_zone}),
         )
 
-    async def erase_account_metadata(self, account: str) -> types.Account:
+    async def erase_account_metadata(self, account: str) -> t.Account:
         """Erase an account's metadata (DELETE /v1/accounts/{account}/metadata).
 
         Permanently erases the metadata, also that of a closed account. Earlier backups still
@@ -611,9 +610,9 @@ class AsyncMethods(ABC):
         Args:
             account: The account's name or number.
         """
-        return cast(types.Account, await self._call("erase_account_metadata", {"account": account}))
+        return cast(t.Account, await self._call("erase_account_metadata", {"account": account}))
 
-    async def erase_account_text(self, account: str) -> types.AccountErasure:
+    async def erase_account_text(self, account: str) -> t.AccountErasure:
         """Erase all text about an account (DELETE /v1/accounts/{account}/text).
 
         Permanently erases the account's metadata, and the reference, date, metadata and id text of
@@ -625,9 +624,9 @@ class AsyncMethods(ABC):
         Args:
             account: The account's name or number.
         """
-        return cast(types.AccountErasure, await self._call("erase_account_text", {"account": account}))
+        return cast(t.AccountErasure, await self._call("erase_account_text", {"account": account}))
 
-    async def get_past_audit(self, *, at: str | datetime.datetime) -> types.PastAudit:
+    async def get_past_audit(self, *, at: str | datetime.datetime) -> t.PastAudit:
         """Audit a past time (GET /v1/audit).
 
         Adds up all accounts as they were at a past time. The result never changes. The request
@@ -638,11 +637,11 @@ class AsyncMethods(ABC):
             at: The time. Payments that were committed at or before it count. To close a day, pass
                 its last instant with your time zone's offset.
         """
-        return cast(types.PastAudit, await self._call("get_past_audit", {"at": at}))
+        return cast(t.PastAudit, await self._call("get_past_audit", {"at": at}))
 
     async def list_past_balances(
         self, *, at: str | datetime.datetime, after: str | None = None
-    ) -> types.ClosingBalancePage:
+    ) -> t.ClosingBalancePage:
         """List all balances at a past time (GET /v1/audit/balances).
 
         Returns every account as it was at a past time, including founding accounts and company
@@ -654,11 +653,11 @@ class AsyncMethods(ABC):
                 its last instant with your time zone's offset.
             after: The 'next' value of the previous page.
         """
-        return cast(types.ClosingBalancePage, await self._call("list_past_balances", {"at": at, "after": after}))
+        return cast(t.ClosingBalancePage, await self._call("list_past_balances", {"at": at, "after": after}))
 
     def iter_past_balances(
         self, *, at: str | datetime.datetime, after: str | None = None
-    ) -> AsyncItems[types.ClosingBalance, types.ClosingBalancePage]:
+    ) -> AsyncItems[t.ClosingBalance, t.ClosingBalancePage]:
         """List all balances at a past time (GET /v1/audit/balances).
 
         Fetches each page when it is needed.
@@ -685,16 +684,16 @@ class AsyncMethods(ABC):
         """
         return cast(bytes, await self._call("list_past_balances", {"at": at, "format": format, "time_zone": time_zone}))
 
-    async def audit(self) -> types.Audit:
+    async def audit(self) -> t.Audit:
         """Run an audit (POST /v1/audits).
 
         Adds up all accounts at one consistent point in time, while transfers continue. 'ok' is true
         if the books balance in every currency. All responses of the bank are delayed by about one
         round trip.
         """
-        return cast(types.Audit, await self._call("audit", {}))
+        return cast(t.Audit, await self._call("audit", {}))
 
-    async def get_closing(self, audit: int) -> list[types.ClosingBalance]:
+    async def get_closing(self, audit: int) -> list[t.ClosingBalance]:
         """Download the closing balances of an audit (GET /v1/audits/{audit}/accounts).
 
         Returns all accounts of listClosingBalances in one response, as newline-delimited JSON with
@@ -703,11 +702,11 @@ class AsyncMethods(ABC):
         Args:
             audit: The audit's number: 'epoch' in the response to POST /v1/audits.
         """
-        return cast(list[types.ClosingBalance], await self._call("get_closing", {"audit": audit}))
+        return cast(list[t.ClosingBalance], await self._call("get_closing", {"audit": audit}))
 
     async def list_closing_balances(
         self, audit: int, *, after: str | None = None, limit: int | None = None
-    ) -> types.ClosingBalancePage:
+    ) -> t.ClosingBalancePage:
         """List the closing balances of an audit (GET /v1/audits/{audit}/balances).
 
         Returns every account's balance at the time of an audit, one page at a time, while transfers
@@ -719,13 +718,13 @@ class AsyncMethods(ABC):
             limit: The maximum number of accounts per page.
         """
         return cast(
-            types.ClosingBalancePage,
+            t.ClosingBalancePage,
             await self._call("list_closing_balances", {"audit": audit, "after": after, "limit": limit}),
         )
 
     def iter_closing_balances(
         self, audit: int, *, after: str | None = None, limit: int | None = None
-    ) -> AsyncItems[types.ClosingBalance, types.ClosingBalancePage]:
+    ) -> AsyncItems[t.ClosingBalance, t.ClosingBalancePage]:
         """List the closing balances of an audit (GET /v1/audits/{audit}/balances).
 
         Fetches each page when it is needed.
@@ -755,9 +754,7 @@ class AsyncMethods(ABC):
             bytes, await self._call("list_closing_balances", {"audit": audit, "format": format, "time_zone": time_zone})
         )
 
-    async def batch(
-        self, *, transfers: Sequence[types.BatchTransfer], ordered: bool | None = None
-    ) -> types.BatchResult:
+    async def batch(self, *, transfers: Sequence[t.BatchTransfer], ordered: bool | None = None) -> t.BatchResult:
         """Send a batch of transfers (POST /v1/batches).
 
         Sends up to 10,000 transfers, each with its own id. The batch is not atomic: each transfer
@@ -774,15 +771,15 @@ class AsyncMethods(ABC):
             ordered: If true, the results are those of sending each transfer after the previous one
                 has ended. A refusal does not stop the others.
         """
-        return cast(types.BatchResult, await self._call("batch", {"transfers": transfers, "ordered": ordered}))
+        return cast(t.BatchResult, await self._call("batch", {"transfers": transfers, "ordered": ordered}))
 
-    async def get_books(self) -> types.Chart:
+    async def get_books(self) -> t.Chart:
         """Get the chart of accounts (GET /v1/books).
 
         Returns the company's accounts with their types, the bank's time zone, and the day through
         which the books are closed.
         """
-        return cast(types.Chart, await self._call("get_books", {}))
+        return cast(t.Chart, await self._call("get_books", {}))
 
     async def export_books(self, *, format: Literal["csv", "xlsx"] = "csv", time_zone: str | None = None) -> bytes:
         """Get the chart of accounts (GET /v1/books).
@@ -795,7 +792,7 @@ class AsyncMethods(ABC):
         """
         return cast(bytes, await self._call("get_books", {"format": format, "time_zone": time_zone}))
 
-    async def open_company_account(self, *, name: str, type: types.CompanyAccountType) -> types.CompanyAccount:
+    async def open_company_account(self, *, name: str, type: t.CompanyAccountType) -> t.CompanyAccount:
         """Open a company account (POST /v1/books/accounts).
 
         A company account takes every currency and has no limit. If it exists with this type, it is
@@ -806,9 +803,9 @@ class AsyncMethods(ABC):
             name: It begins with @ and a letter, and can have segments, as in @revenue:usage.
             type: Where reports show the account.
         """
-        return cast(types.CompanyAccount, await self._call("open_company_account", {"name": name, "type": type}))
+        return cast(t.CompanyAccount, await self._call("open_company_account", {"name": name, "type": type}))
 
-    async def change_company_account(self, name: str, *, type: types.CompanyAccountType) -> types.CompanyAccount:
+    async def change_company_account(self, name: str, *, type: t.CompanyAccountType) -> t.CompanyAccount:
         """Change a company account's type (PATCH /v1/books/accounts/{name}).
 
         The type says where reports show the account. Closed periods keep the type that it had at
@@ -820,7 +817,7 @@ class AsyncMethods(ABC):
             name: The company account's name.
             type: Where reports show the account.
         """
-        return cast(types.CompanyAccount, await self._call("change_company_account", {"name": name, "type": type}))
+        return cast(t.CompanyAccount, await self._call("change_company_account", {"name": name, "type": type}))
 
     async def get_balance_sheet(
         self,
@@ -832,7 +829,7 @@ class AsyncMethods(ABC):
         year_start: str | None = None,
         subtotals: bool | None = None,
         gross: bool | None = None,
-    ) -> types.BalanceSheet:
+    ) -> t.BalanceSheet:
         """Get the balance sheet (GET /v1/books/balance-sheet).
 
         Returns, per currency, the assets, liabilities and equity at the end of the day 'to'. The
@@ -856,7 +853,7 @@ class AsyncMethods(ABC):
                 liabilities.
         """
         return cast(
-            types.BalanceSheet,
+            t.BalanceSheet,
             await self._call(
                 "get_balance_sheet",
                 {
@@ -924,7 +921,7 @@ class AsyncMethods(ABC):
             ),
         )
 
-    async def close_period(self, *, through: str | datetime.date) -> types.Chart:
+    async def close_period(self, *, through: str | datetime.date) -> t.Chart:
         """Close a period (POST /v1/books/close).
 
         Locks the books through a day: a payment with an effective date up to it is refused with
@@ -935,7 +932,7 @@ class AsyncMethods(ABC):
         Args:
             through: The last day to close. It must have ended in the bank's time zone.
         """
-        return cast(types.Chart, await self._call("close_period", {"through": through}))
+        return cast(t.Chart, await self._call("close_period", {"through": through}))
 
     async def list_group_accounts(
         self,
@@ -948,7 +945,7 @@ class AsyncMethods(ABC):
         overdrawn: bool | None = None,
         after: str | None = None,
         limit: int | None = None,
-    ) -> types.GroupPage:
+    ) -> t.GroupPage:
         """List the accounts of a group (GET /v1/books/group).
 
         Returns the customers' accounts behind a group's line of the trial balance. With that
@@ -969,7 +966,7 @@ class AsyncMethods(ABC):
             limit: The maximum number of accounts per page.
         """
         return cast(
-            types.GroupPage,
+            t.GroupPage,
             await self._call(
                 "list_group_accounts",
                 {
@@ -996,7 +993,7 @@ class AsyncMethods(ABC):
         overdrawn: bool | None = None,
         after: str | None = None,
         limit: int | None = None,
-    ) -> AsyncItems[types.TrialBalanceLine, types.GroupPage]:
+    ) -> AsyncItems[t.TrialBalanceLine, t.GroupPage]:
         """List the accounts of a group (GET /v1/books/group).
 
         Fetches each page when it is needed.
@@ -1087,7 +1084,7 @@ class AsyncMethods(ABC):
         groups: str | None = None,
         year_start: str | None = None,
         subtotals: bool | None = None,
-    ) -> types.IncomeStatement:
+    ) -> t.IncomeStatement:
         """Get the income statement (GET /v1/books/income-statement).
 
         Returns, per currency, the revenue and the expenses of a period. Groups do not change it.
@@ -1108,7 +1105,7 @@ class AsyncMethods(ABC):
                 whose names begin alike.
         """
         return cast(
-            types.IncomeStatement,
+            t.IncomeStatement,
             await self._call(
                 "get_income_statement",
                 {
@@ -1179,7 +1176,7 @@ class AsyncMethods(ABC):
         known_at: str | datetime.datetime | None = None,
         after: str | None = None,
         limit: int | None = None,
-    ) -> types.JournalPage:
+    ) -> t.JournalPage:
         """Get the journal (GET /v1/books/journal).
 
         Returns the payments of a period with their postings, in the order in which the bank
@@ -1194,7 +1191,7 @@ class AsyncMethods(ABC):
             limit: The maximum number of payments per page.
         """
         return cast(
-            types.JournalPage,
+            t.JournalPage,
             await self._call(
                 "list_journal", {"from": from_, "to": to, "known_at": known_at, "after": after, "limit": limit}
             ),
@@ -1208,7 +1205,7 @@ class AsyncMethods(ABC):
         known_at: str | datetime.datetime | None = None,
         after: str | None = None,
         limit: int | None = None,
-    ) -> AsyncItems[types.JournalPayment, types.JournalPage]:
+    ) -> AsyncItems[t.JournalPayment, t.JournalPage]:
         """Get the journal (GET /v1/books/journal).
 
         Fetches each page when it is needed.
@@ -1257,7 +1254,7 @@ class AsyncMethods(ABC):
             ),
         )
 
-    async def reopen_period(self, *, from_: str | datetime.date) -> types.Chart:
+    async def reopen_period(self, *, from_: str | datetime.date) -> t.Chart:
         """Reopen a period (POST /v1/books/reopen).
 
         Unlocks a day and all later ones. The reopening is recorded in the chart's changes. Every
@@ -1266,9 +1263,9 @@ class AsyncMethods(ABC):
         Args:
             from_: The first day to reopen. All later days are reopened too.
         """
-        return cast(types.Chart, await self._call("reopen_period", {"from": from_}))
+        return cast(t.Chart, await self._call("reopen_period", {"from": from_}))
 
-    async def set_time_zone(self, *, time_zone: str) -> types.Chart:
+    async def set_time_zone(self, *, time_zone: str) -> t.Chart:
         """Set the bank's time zone (PUT /v1/books/time-zone).
 
         A payment without an effective date counts on the day of its commit in this zone, which is
@@ -1278,7 +1275,7 @@ class AsyncMethods(ABC):
         Args:
             time_zone: An IANA time zone name.
         """
-        return cast(types.Chart, await self._call("set_time_zone", {"time_zone": time_zone}))
+        return cast(t.Chart, await self._call("set_time_zone", {"time_zone": time_zone}))
 
     async def get_trial_balance(
         self,
@@ -1289,7 +1286,7 @@ class AsyncMethods(ABC):
         groups: str | None = None,
         year_start: str | None = None,
         subtotals: bool | None = None,
-    ) -> types.TrialBalance:
+    ) -> t.TrialBalance:
         """Get the trial balance (GET /v1/books/trial-balance).
 
         Returns, per currency, the opening balance, debits, credits and closing balance of each
@@ -1311,7 +1308,7 @@ class AsyncMethods(ABC):
                 whose names begin alike.
         """
         return cast(
-            types.TrialBalance,
+            t.TrialBalance,
             await self._call(
                 "get_trial_balance",
                 {
@@ -1374,15 +1371,15 @@ class AsyncMethods(ABC):
             ),
         )
 
-    async def list_clusters(self) -> types.ClusterList:
+    async def list_clusters(self) -> t.ClusterList:
         """List the clusters with their load and size (GET /v1/clusters).
 
         Returns each cluster's load, accounts and disk use. It takes about a second, during which
         the load is measured. It fails if no server of some cluster responds.
         """
-        return cast(types.ClusterList, await self._call("list_clusters", {}))
+        return cast(t.ClusterList, await self._call("list_clusters", {}))
 
-    async def get_currency(self, currency: str) -> types.Currency:
+    async def get_currency(self, currency: str) -> t.Currency:
         """Get a currency's decimal places (GET /v1/currencies/{currency}).
 
         Returns the number of decimal places that this bank uses for a currency. Use it to convert
@@ -1391,9 +1388,9 @@ class AsyncMethods(ABC):
         Args:
             currency: The currency's code.
         """
-        return cast(types.Currency, await self._call("get_currency", {"currency": currency}))
+        return cast(t.Currency, await self._call("get_currency", {"currency": currency}))
 
-    async def erase_accounts(self, *, accounts: Sequence[str]) -> types.Erasure:
+    async def erase_accounts(self, *, accounts: Sequence[str]) -> t.Erasure:
         """Erase all text about several accounts (POST /v1/erasures).
 
         Erases the same as DELETE /v1/accounts/{account}/text for each account, but searches the
@@ -1403,7 +1400,7 @@ class AsyncMethods(ABC):
         Args:
             accounts: The names or numbers of customers' accounts.
         """
-        return cast(types.Erasure, await self._call("erase_accounts", {"accounts": accounts}))
+        return cast(t.Erasure, await self._call("erase_accounts", {"accounts": accounts}))
 
     async def get_events(
         self,
@@ -1424,7 +1421,7 @@ class AsyncMethods(ABC):
         | None = None,
         limit: int | None = None,
         wait: int | None = None,
-    ) -> types.EventPage:
+    ) -> t.EventPage:
         """Stream events (GET /v1/events).
 
         Streams committed transfers, or the events in 'types', as server-sent events whose data is
@@ -1442,8 +1439,7 @@ class AsyncMethods(ABC):
                 empty page is returned at once.
         """
         return cast(
-            types.EventPage,
-            await self._call("get_events", {"after": after, "types": types, "limit": limit, "wait": wait}),
+            t.EventPage, await self._call("get_events", {"after": after, "types": types, "limit": limit, "wait": wait})
         )
 
     async def list_events(
@@ -1465,7 +1461,7 @@ class AsyncMethods(ABC):
         | None = None,
         limit: int | None = None,
         wait: int | None = None,
-    ) -> types.EventPage:
+    ) -> t.EventPage:
         """Get a page of events (GET /v1/events/page).
 
         Returns the events after a position: committed transfers, unless 'types' asks for others.
@@ -1481,8 +1477,7 @@ class AsyncMethods(ABC):
                 your HTTP client's timeout.
         """
         return cast(
-            types.EventPage,
-            await self._call("list_events", {"after": after, "types": types, "limit": limit, "wait": wait}),
+            t.EventPage, await self._call("list_events", {"after": after, "types": types, "limit": limit, "wait": wait})
         )
 
     async def export_events(
@@ -1535,7 +1530,7 @@ class AsyncMethods(ABC):
         related: bool | None = None,
         limit: int | None = None,
         after: str | None = None,
-    ) -> types.HoldSearchPage:
+    ) -> t.HoldSearchPage:
         """Search holds (GET /v1/holds).
 
         Finds active and ended holds with the filters of searchTransfers. 'from' and 'to' refer to
@@ -1558,7 +1553,7 @@ class AsyncMethods(ABC):
                 set them again.
         """
         return cast(
-            types.HoldSearchPage,
+            t.HoldSearchPage,
             await self._call(
                 "search_holds",
                 {
@@ -1589,7 +1584,7 @@ class AsyncMethods(ABC):
         related: bool | None = None,
         limit: int | None = None,
         after: str | None = None,
-    ) -> AsyncItems[types.Hold, types.HoldSearchPage]:
+    ) -> AsyncItems[t.Hold, t.HoldSearchPage]:
         """Search holds (GET /v1/holds).
 
         Fetches each page when it is needed.
@@ -1680,7 +1675,7 @@ class AsyncMethods(ABC):
             ),
         )
 
-    async def cancel_hold(self, id: str, *, from_: str) -> types.Hold:
+    async def cancel_hold(self, id: str, *, from_: str) -> t.Hold:
         """Cancel a hold (DELETE /v1/holds/{id}).
 
         Releases the hold if it is active. If it has not arrived yet, it will be refused with
@@ -1691,9 +1686,9 @@ class AsyncMethods(ABC):
                 named by its key.
             from_: The payer's account.
         """
-        return cast(types.Hold, await self._call("cancel_hold", {"id": id, "from": from_}))
+        return cast(t.Hold, await self._call("cancel_hold", {"id": id, "from": from_}))
 
-    async def get_hold(self, id: str, *, from_: str | None = None) -> types.Hold:
+    async def get_hold(self, id: str, *, from_: str | None = None) -> t.Hold:
         """Get a hold (GET /v1/holds/{id}).
 
         Returns the hold with its adjustments, also if it has ended or was declined or cancelled.
@@ -1704,7 +1699,7 @@ class AsyncMethods(ABC):
                 named by its key.
             from_: The payer's account. It is required only if holds of several payers have this id.
         """
-        return cast(types.Hold, await self._call("get_hold", {"id": id, "from": from_}))
+        return cast(t.Hold, await self._call("get_hold", {"id": id, "from": from_}))
 
     async def hold(
         self,
@@ -1716,10 +1711,10 @@ class AsyncMethods(ABC):
         to: str,
         date: str | datetime.date | None = None,
         force: bool | None = None,
-        metadata: types.Metadata | None = None,
+        metadata: t.Metadata | None = None,
         reference: str | None = None,
         up_to: bool | None = None,
-    ) -> types.Hold:
+    ) -> t.Hold:
         """Place a hold (PUT /v1/holds/{id}).
 
         Sets money aside for a payee. The payer's available amount decreases and its balance is
@@ -1743,7 +1738,7 @@ class AsyncMethods(ABC):
                 refused only if that is nothing. It cannot be combined with force.
         """
         return cast(
-            types.Hold,
+            t.Hold,
             await self._call(
                 "hold",
                 {
@@ -1771,9 +1766,9 @@ class AsyncMethods(ABC):
         decrease: int | None = None,
         force: bool | None = None,
         increase: int | None = None,
-        metadata: types.Metadata | None = None,
+        metadata: t.Metadata | None = None,
         reference: str | None = None,
-    ) -> types.Adjustment:
+    ) -> t.Adjustment:
         """Increase or decrease a hold (PUT /v1/holds/{id}/adjustments/{adjustment}).
 
         Changes the hold's amount, at most once per id. A refused increase leaves the hold as it
@@ -1797,7 +1792,7 @@ class AsyncMethods(ABC):
             reference: Free text shown in statements, such as an order number.
         """
         return cast(
-            types.Adjustment,
+            t.Adjustment,
             await self._call(
                 "adjust_hold",
                 {
@@ -1824,12 +1819,12 @@ class AsyncMethods(ABC):
         date: str | datetime.date | None = None,
         effective_date: str | datetime.date | None = None,
         force: bool | None = None,
-        metadata: types.Metadata | None = None,
-        parts: Sequence[types.TransferPart] | None = None,
+        metadata: t.Metadata | None = None,
+        parts: Sequence[t.TransferPart] | None = None,
         reference: str | None = None,
         release_rest: bool | None = None,
         to: str | None = None,
-    ) -> types.Transfer:
+    ) -> t.Transfer:
         """Capture a hold (PUT /v1/holds/{id}/captures/{capture}).
 
         Pays all or part of the held amount. A hold can be captured several times, and ends when
@@ -1858,7 +1853,7 @@ class AsyncMethods(ABC):
             to: The account to pay. The default is the hold's payee.
         """
         return cast(
-            types.Transfer,
+            t.Transfer,
             await self._call(
                 "capture",
                 {
@@ -1878,9 +1873,7 @@ class AsyncMethods(ABC):
             ),
         )
 
-    async def extend_hold(
-        self, id: str, *, expires_at: str | datetime.datetime, from_: str | None = None
-    ) -> types.Hold:
+    async def extend_hold(self, id: str, *, expires_at: str | datetime.datetime, from_: str | None = None) -> t.Hold:
         """Extend a hold (PUT /v1/holds/{id}/expiry).
 
         Makes an active hold expire later. Repeating the request changes nothing. A hold that has
@@ -1895,9 +1888,9 @@ class AsyncMethods(ABC):
                 current one.
             from_: The payer's account. It is required only if holds of several payers have this id.
         """
-        return cast(types.Hold, await self._call("extend_hold", {"id": id, "expires_at": expires_at, "from": from_}))
+        return cast(t.Hold, await self._call("extend_hold", {"id": id, "expires_at": expires_at, "from": from_}))
 
-    async def release_hold(self, id: str, *, from_: str | None = None) -> types.Hold:
+    async def release_hold(self, id: str, *, from_: str | None = None) -> t.Hold:
         """Release a hold (PUT /v1/holds/{id}/release).
 
         Ends the hold and makes the uncaptured amount available to the payer again. It waits for
@@ -1908,9 +1901,9 @@ class AsyncMethods(ABC):
                 named by its key.
             from_: The payer's account. It is required only if holds of several payers have this id.
         """
-        return cast(types.Hold, await self._call("release_hold", {"id": id, "from": from_}))
+        return cast(t.Hold, await self._call("release_hold", {"id": id, "from": from_}))
 
-    async def erase_hold_text(self, id: str, *, from_: str | None = None) -> types.Hold:
+    async def erase_hold_text(self, id: str, *, from_: str | None = None) -> t.Hold:
         """Erase a hold's reference and metadata (DELETE /v1/holds/{id}/text).
 
         Permanently erases the reference, date and metadata. The text of the id is erased too, so
@@ -1926,15 +1919,15 @@ class AsyncMethods(ABC):
                 named by its key.
             from_: The payer's account. It is required only if holds of several payers have this id.
         """
-        return cast(types.Hold, await self._call("erase_hold_text", {"id": id, "from": from_}))
+        return cast(t.Hold, await self._call("erase_hold_text", {"id": id, "from": from_}))
 
-    async def get_status(self) -> types.BankStatus:
+    async def get_status(self) -> t.BankStatus:
         """Get the bank's status (GET /v1/status).
 
         Returns every cluster with its leader and the state of its servers, and the progress of a
         split that is under way.
         """
-        return cast(types.BankStatus, await self._call("get_status", {}))
+        return cast(t.BankStatus, await self._call("get_status", {}))
 
     async def get_totals(
         self,
@@ -1944,7 +1937,7 @@ class AsyncMethods(ABC):
         time_zone: str | None = None,
         interval: Literal["day", "hour", "15m"] | None = None,
         owner: str | None = None,
-    ) -> types.PaymentTotals:
+    ) -> t.PaymentTotals:
         """Get daily totals (GET /v1/totals).
 
         Adds up the payments of the bank or of one owner by day and currency. The volume is what
@@ -1962,7 +1955,7 @@ class AsyncMethods(ABC):
                 that owner.
         """
         return cast(
-            types.PaymentTotals,
+            t.PaymentTotals,
             await self._call(
                 "get_totals", {"from": from_, "to": to, "time_zone": time_zone, "interval": interval, "owner": owner}
             ),
@@ -2024,7 +2017,7 @@ class AsyncMethods(ABC):
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
-    ) -> types.TransferPage:
+    ) -> t.TransferPage:
         """Search transfers (GET /v1/transfers).
 
         Finds transfers on all clusters, newest first. All filters must match; without any, it lists
@@ -2056,7 +2049,7 @@ class AsyncMethods(ABC):
             effective_to: Return only what counts on this day or earlier.
         """
         return cast(
-            types.TransferPage,
+            t.TransferPage,
             await self._call(
                 "search_transfers",
                 {
@@ -2095,7 +2088,7 @@ class AsyncMethods(ABC):
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
-    ) -> AsyncItems[types.Transfer, types.TransferPage]:
+    ) -> AsyncItems[t.Transfer, t.TransferPage]:
         """Search transfers (GET /v1/transfers).
 
         Fetches each page when it is needed.
@@ -2210,7 +2203,7 @@ class AsyncMethods(ABC):
             ),
         )
 
-    async def cancel_transfer(self, id: str) -> types.Transfer:
+    async def cancel_transfer(self, id: str) -> t.Transfer:
         """Cancel a transfer (DELETE /v1/transfers/{id}).
 
         Guarantees that no money will ever move under this id, even if a request is still in flight.
@@ -2219,9 +2212,9 @@ class AsyncMethods(ABC):
         Args:
             id: The transfer's id (1 to 64 letters, digits and . _ - : @) or its key.
         """
-        return cast(types.Transfer, await self._call("cancel_transfer", {"id": id}))
+        return cast(t.Transfer, await self._call("cancel_transfer", {"id": id}))
 
-    async def get_transfer(self, id: str) -> types.Transfer:
+    async def get_transfer(self, id: str) -> t.Transfer:
         """Get a transfer (GET /v1/transfers/{id}).
 
         Queries every cluster for the transfer's outcome. 404 means that no cluster has seen the id
@@ -2230,20 +2223,20 @@ class AsyncMethods(ABC):
         Args:
             id: The transfer's id (1 to 64 letters, digits and . _ - : @) or its key.
         """
-        return cast(types.Transfer, await self._call("get_transfer", {"id": id}))
+        return cast(t.Transfer, await self._call("get_transfer", {"id": id}))
 
     async def transfer(
         self,
         id: str,
         *,
-        parts: Sequence[types.TransferPart],
+        parts: Sequence[t.TransferPart],
         date: str | datetime.date | None = None,
         effective_date: str | datetime.date | None = None,
         force: bool | None = None,
-        metadata: types.Metadata | None = None,
+        metadata: t.Metadata | None = None,
         overdraw: bool | None = None,
         reference: str | None = None,
-    ) -> types.Transfer:
+    ) -> t.Transfer:
         """Send a transfer (PUT /v1/transfers/{id}).
 
         Moves money between accounts atomically. If the outcome is unknown, retry the same request
@@ -2264,7 +2257,7 @@ class AsyncMethods(ABC):
             reference: Free text shown in statements, such as an order number.
         """
         return cast(
-            types.Transfer,
+            t.Transfer,
             await self._call(
                 "transfer",
                 {
@@ -2293,11 +2286,11 @@ class AsyncMethods(ABC):
         date: str | datetime.date | None = None,
         effective_date: str | datetime.date | None = None,
         force: bool | None = None,
-        metadata: types.Metadata | None = None,
+        metadata: t.Metadata | None = None,
         overdraw: bool | None = None,
         reference: str | None = None,
         total: int | None = None,
-    ) -> types.Transfer:
+    ) -> t.Transfer:
         """Refund a payment (PUT /v1/transfers/{id}/refunds/{refund}).
 
         Pays back all or part of a committed payment. Send exactly one of amount, total, amounts and
@@ -2340,7 +2333,7 @@ class AsyncMethods(ABC):
                 them in proportion.
         """
         return cast(
-            types.Transfer,
+            t.Transfer,
             await self._call(
                 "refund",
                 {
@@ -2362,7 +2355,7 @@ class AsyncMethods(ABC):
             ),
         )
 
-    async def erase_transfer_text(self, id: str) -> types.Transfer:
+    async def erase_transfer_text(self, id: str) -> t.Transfer:
         """Erase a transfer's reference and metadata (DELETE /v1/transfers/{id}/text).
 
         Permanently erases the reference, date and metadata. The text of the id is erased too, so
@@ -2374,4 +2367,4 @@ class AsyncMethods(ABC):
         Args:
             id: The transfer's id (1 to 64 letters, digits and . _ - : @) or its key.
         """
-        return cast(types.Transfer, await self._call("erase_transfer_text", {"id": id}))
+        return cast(t.Transfer, await self._call("erase_transfer_text", {"id": id}))

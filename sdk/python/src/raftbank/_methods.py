@@ -6,7 +6,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from typing import Any, Literal, cast
 
-from . import types
+from . import types as t
 from ._paging import Items
 
 
@@ -29,7 +29,7 @@ class Methods(ABC):
         at: str | datetime.datetime | None = None,
         after: str | None = None,
         limit: int | None = None,
-    ) -> types.AccountPage:
+    ) -> t.AccountPage:
         """List accounts (GET /v1/accounts).
 
         Lists accounts by name. Founding accounts have no name and are not included.
@@ -51,7 +51,7 @@ class Methods(ABC):
             limit: The maximum number of accounts per page.
         """
         return cast(
-            types.AccountPage,
+            t.AccountPage,
             self._call(
                 "list_accounts",
                 {
@@ -82,7 +82,7 @@ class Methods(ABC):
         at: str | datetime.datetime | None = None,
         after: str | None = None,
         limit: int | None = None,
-    ) -> Items[types.AccountSummary, types.AccountPage]:
+    ) -> Items[t.AccountSummary, t.AccountPage]:
         """List accounts (GET /v1/accounts).
 
         Fetches each page when it is needed.
@@ -173,7 +173,7 @@ class Methods(ABC):
             ),
         )
 
-    def get_account(self, account: str, *, at: str | datetime.datetime | None = None) -> types.Account:
+    def get_account(self, account: str, *, at: str | datetime.datetime | None = None) -> t.Account:
         """Get an account (GET /v1/accounts/{account}).
 
         The read is linearizable: the balances include every transfer that was reported as committed
@@ -184,7 +184,7 @@ class Methods(ABC):
             at: Return the account as it was at this time, by the bank's clock: with the payments
                 that were committed at or before it.
         """
-        return cast(types.Account, self._call("get_account", {"account": account, "at": at}))
+        return cast(t.Account, self._call("get_account", {"account": account, "at": at}))
 
     def change_account(
         self,
@@ -193,9 +193,9 @@ class Methods(ABC):
         version: int,
         credit_line: int | None = None,
         max_balance: int | Literal["none"] | None = None,
-        metadata: types.Metadata | None = None,
-        state: types.AccountState | None = None,
-    ) -> types.Account:
+        metadata: t.Metadata | None = None,
+        state: t.AccountState | None = None,
+    ) -> t.Account:
         """Change an account (PATCH /v1/accounts/{account}).
 
         Changes the credit line, the maximum balance, the state or the metadata. New metadata
@@ -218,7 +218,7 @@ class Methods(ABC):
                 closed is permanent, and requires a zero balance with nothing held or pending.
         """
         return cast(
-            types.Account,
+            t.Account,
             self._call(
                 "change_account",
                 {
@@ -239,8 +239,8 @@ class Methods(ABC):
         currency: str,
         credit_line: int | None = None,
         max_balance: int | None = None,
-        metadata: types.Metadata | None = None,
-    ) -> types.Account:
+        metadata: t.Metadata | None = None,
+    ) -> t.Account:
         """Open an account (PUT /v1/accounts/{account}).
 
         Repeating the request returns the existing account, or 409 if the settings differ. The part
@@ -257,7 +257,7 @@ class Methods(ABC):
                 units. Refunds and forced payments are exempt. If it is absent, there is no maximum.
         """
         return cast(
-            types.Account,
+            t.Account,
             self._call(
                 "open_account",
                 {
@@ -276,7 +276,7 @@ class Methods(ABC):
         *,
         effective_date: str | datetime.date | None = None,
         known_at: str | datetime.datetime | None = None,
-    ) -> types.DatedBalance:
+    ) -> t.DatedBalance:
         """Get a balance by effective date (GET /v1/accounts/{account}/balance).
 
         Returns the balance at the end of a day. A payment counts on its effective date, or else on
@@ -290,7 +290,7 @@ class Methods(ABC):
                 amounts are as they stood then.
         """
         return cast(
-            types.DatedBalance,
+            t.DatedBalance,
             self._call(
                 "get_dated_balance", {"account": account, "effective_date": effective_date, "known_at": known_at}
             ),
@@ -298,7 +298,7 @@ class Methods(ABC):
 
     def list_account_changes(
         self, account: str, *, after: str | None = None, limit: int | None = None
-    ) -> types.AccountChangePage:
+    ) -> t.AccountChangePage:
         """List an account's changes (GET /v1/accounts/{account}/changes).
 
         Lists when the credit line, the maximum balance, the state or the metadata changed, ending
@@ -310,13 +310,13 @@ class Methods(ABC):
             limit: The maximum number of changes per page.
         """
         return cast(
-            types.AccountChangePage,
+            t.AccountChangePage,
             self._call("list_account_changes", {"account": account, "after": after, "limit": limit}),
         )
 
     def iter_account_changes(
         self, account: str, *, after: str | None = None, limit: int | None = None
-    ) -> Items[types.AccountChange, types.AccountChangePage]:
+    ) -> Items[t.AccountChange, t.AccountChangePage]:
         """List an account's changes (GET /v1/accounts/{account}/changes).
 
         Fetches each page when it is needed.
@@ -359,7 +359,7 @@ class Methods(ABC):
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
         known_at: str | datetime.datetime | None = None,
-    ) -> types.StatementPage:
+    ) -> t.StatementPage:
         """Get an account's statement (GET /v1/accounts/{account}/entries).
 
         Only entries with the result 'posted' or 'opening' change the balance. A cross-cluster
@@ -386,7 +386,7 @@ class Methods(ABC):
                 payments that were committed later.
         """
         return cast(
-            types.StatementPage,
+            t.StatementPage,
             self._call(
                 "list_entries",
                 {
@@ -417,7 +417,7 @@ class Methods(ABC):
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
         known_at: str | datetime.datetime | None = None,
-    ) -> Items[types.StatementEntry, types.StatementPage]:
+    ) -> Items[t.StatementEntry, t.StatementPage]:
         """Get an account's statement (GET /v1/accounts/{account}/entries).
 
         Fetches each page when it is needed.
@@ -512,7 +512,7 @@ class Methods(ABC):
             ),
         )
 
-    def list_holds(self, account: str, *, after: str | None = None) -> types.HoldPage:
+    def list_holds(self, account: str, *, after: str | None = None) -> t.HoldPage:
         """List an account's holds (GET /v1/accounts/{account}/holds).
 
         Lists the active holds of which the account is the payer.
@@ -521,9 +521,9 @@ class Methods(ABC):
             account: The account's name or number.
             after: The 'next' value of the previous page.
         """
-        return cast(types.HoldPage, self._call("list_holds", {"account": account, "after": after}))
+        return cast(t.HoldPage, self._call("list_holds", {"account": account, "after": after}))
 
-    def iter_holds(self, account: str, *, after: str | None = None) -> Items[types.Hold, types.HoldPage]:
+    def iter_holds(self, account: str, *, after: str | None = None) -> Items[t.Hold, t.HoldPage]:
         """List an account's holds (GET /v1/accounts/{account}/holds).
 
         Fetches each page when it is needed.
@@ -548,9 +548,7 @@ class Methods(ABC):
         """
         return cast(bytes, self._call("list_holds", {"account": account, "format": format, "time_zone": time_zone}))
 
-    def list_incoming_holds(
-        self, account: str, *, after: str | None = None, limit: int | None = None
-    ) -> types.HoldPage:
+    def list_incoming_holds(self, account: str, *, after: str | None = None, limit: int | None = None) -> t.HoldPage:
         """List the holds for a payee (GET /v1/accounts/{account}/incoming-holds).
 
         Lists the active holds of which the account is the payee, from payers on all clusters. It
@@ -561,13 +559,11 @@ class Methods(ABC):
             after: The 'next' value of the previous page.
             limit: The maximum number of holds to return.
         """
-        return cast(
-            types.HoldPage, self._call("list_incoming_holds", {"account": account, "after": after, "limit": limit})
-        )
+        return cast(t.HoldPage, self._call("list_incoming_holds", {"account": account, "after": after, "limit": limit}))
 
     def iter_incoming_holds(
         self, account: str, *, after: str | None = None, limit: int | None = None
-    ) -> Items[types.Hold, types.HoldPage]:
+    ) -> Items[t.Hold, t.HoldPage]:
         """List the holds for a payee (GET /v1/accounts/{account}/incoming-holds).
 
         Fetches each page when it is needed.
@@ -595,7 +591,7 @@ class Methods(ABC):
             bytes, self._call("list_incoming_holds", {"account": account, "format": format, "time_zone": time_zone})
         )
 
-    def erase_account_metadata(self, account: str) -> types.Account:
+    def erase_account_metadata(self, account: str) -> t.Account:
         """Erase an account's metadata (DELETE /v1/accounts/{account}/metadata).
 
         Permanently erases the metadata, also that of a closed account. Earlier backups still
@@ -604,9 +600,9 @@ class Methods(ABC):
         Args:
             account: The account's name or number.
         """
-        return cast(types.Account, self._call("erase_account_metadata", {"account": account}))
+        return cast(t.Account, self._call("erase_account_metadata", {"account": account}))
 
-    def erase_account_text(self, account: str) -> types.AccountErasure:
+    def erase_account_text(self, account: str) -> t.AccountErasure:
         """Erase all text about an account (DELETE /v1/accounts/{account}/text).
 
         Permanently erases the account's metadata, and the reference, date, metadata and id text of
@@ -618,9 +614,9 @@ class Methods(ABC):
         Args:
             account: The account's name or number.
         """
-        return cast(types.AccountErasure, self._call("erase_account_text", {"account": account}))
+        return cast(t.AccountErasure, self._call("erase_account_text", {"account": account}))
 
-    def get_past_audit(self, *, at: str | datetime.datetime) -> types.PastAudit:
+    def get_past_audit(self, *, at: str | datetime.datetime) -> t.PastAudit:
         """Audit a past time (GET /v1/audit).
 
         Adds up all accounts as they were at a past time. The result never changes. The request
@@ -631,9 +627,9 @@ class Methods(ABC):
             at: The time. Payments that were committed at or before it count. To close a day, pass
                 its last instant with your time zone's offset.
         """
-        return cast(types.PastAudit, self._call("get_past_audit", {"at": at}))
+        return cast(t.PastAudit, self._call("get_past_audit", {"at": at}))
 
-    def list_past_balances(self, *, at: str | datetime.datetime, after: str | None = None) -> types.ClosingBalancePage:
+    def list_past_balances(self, *, at: str | datetime.datetime, after: str | None = None) -> t.ClosingBalancePage:
         """List all balances at a past time (GET /v1/audit/balances).
 
         Returns every account as it was at a past time, including founding accounts and company
@@ -645,11 +641,11 @@ class Methods(ABC):
                 its last instant with your time zone's offset.
             after: The 'next' value of the previous page.
         """
-        return cast(types.ClosingBalancePage, self._call("list_past_balances", {"at": at, "after": after}))
+        return cast(t.ClosingBalancePage, self._call("list_past_balances", {"at": at, "after": after}))
 
     def iter_past_balances(
         self, *, at: str | datetime.datetime, after: str | None = None
-    ) -> Items[types.ClosingBalance, types.ClosingBalancePage]:
+    ) -> Items[t.ClosingBalance, t.ClosingBalancePage]:
         """List all balances at a past time (GET /v1/audit/balances).
 
         Fetches each page when it is needed.
@@ -676,16 +672,16 @@ class Methods(ABC):
         """
         return cast(bytes, self._call("list_past_balances", {"at": at, "format": format, "time_zone": time_zone}))
 
-    def audit(self) -> types.Audit:
+    def audit(self) -> t.Audit:
         """Run an audit (POST /v1/audits).
 
         Adds up all accounts at one consistent point in time, while transfers continue. 'ok' is true
         if the books balance in every currency. All responses of the bank are delayed by about one
         round trip.
         """
-        return cast(types.Audit, self._call("audit", {}))
+        return cast(t.Audit, self._call("audit", {}))
 
-    def get_closing(self, audit: int) -> list[types.ClosingBalance]:
+    def get_closing(self, audit: int) -> list[t.ClosingBalance]:
         """Download the closing balances of an audit (GET /v1/audits/{audit}/accounts).
 
         Returns all accounts of listClosingBalances in one response, as newline-delimited JSON with
@@ -694,11 +690,11 @@ class Methods(ABC):
         Args:
             audit: The audit's number: 'epoch' in the response to POST /v1/audits.
         """
-        return cast(list[types.ClosingBalance], self._call("get_closing", {"audit": audit}))
+        return cast(list[t.ClosingBalance], self._call("get_closing", {"audit": audit}))
 
     def list_closing_balances(
         self, audit: int, *, after: str | None = None, limit: int | None = None
-    ) -> types.ClosingBalancePage:
+    ) -> t.ClosingBalancePage:
         """List the closing balances of an audit (GET /v1/audits/{audit}/balances).
 
         Returns every account's balance at the time of an audit, one page at a time, while transfers
@@ -710,13 +706,12 @@ class Methods(ABC):
             limit: The maximum number of accounts per page.
         """
         return cast(
-            types.ClosingBalancePage,
-            self._call("list_closing_balances", {"audit": audit, "after": after, "limit": limit}),
+            t.ClosingBalancePage, self._call("list_closing_balances", {"audit": audit, "after": after, "limit": limit})
         )
 
     def iter_closing_balances(
         self, audit: int, *, after: str | None = None, limit: int | None = None
-    ) -> Items[types.ClosingBalance, types.ClosingBalancePage]:
+    ) -> Items[t.ClosingBalance, t.ClosingBalancePage]:
         """List the closing balances of an audit (GET /v1/audits/{audit}/balances).
 
         Fetches each page when it is needed.
@@ -744,7 +739,7 @@ class Methods(ABC):
             bytes, self._call("list_closing_balances", {"audit": audit, "format": format, "time_zone": time_zone})
         )
 
-    def batch(self, *, transfers: Sequence[types.BatchTransfer], ordered: bool | None = None) -> types.BatchResult:
+    def batch(self, *, transfers: Sequence[t.BatchTransfer], ordered: bool | None = None) -> t.BatchResult:
         """Send a batch of transfers (POST /v1/batches).
 
         Sends up to 10,000 transfers, each with its own id. The batch is not atomic: each transfer
@@ -761,15 +756,15 @@ class Methods(ABC):
             ordered: If true, the results are those of sending each transfer after the previous one
                 has ended. A refusal does not stop the others.
         """
-        return cast(types.BatchResult, self._call("batch", {"transfers": transfers, "ordered": ordered}))
+        return cast(t.BatchResult, self._call("batch", {"transfers": transfers, "ordered": ordered}))
 
-    def get_books(self) -> types.Chart:
+    def get_books(self) -> t.Chart:
         """Get the chart of accounts (GET /v1/books).
 
         Returns the company's accounts with their types, the bank's time zone, and the day through
         which the books are closed.
         """
-        return cast(types.Chart, self._call("get_books", {}))
+        return cast(t.Chart, self._call("get_books", {}))
 
     def export_books(self, *, format: Literal["csv", "xlsx"] = "csv", time_zone: str | None = None) -> bytes:
         """Get the chart of accounts (GET /v1/books).
@@ -782,7 +777,7 @@ class Methods(ABC):
         """
         return cast(bytes, self._call("get_books", {"format": format, "time_zone": time_zone}))
 
-    def open_company_account(self, *, name: str, type: types.CompanyAccountType) -> types.CompanyAccount:
+    def open_company_account(self, *, name: str, type: t.CompanyAccountType) -> t.CompanyAccount:
         """Open a company account (POST /v1/books/accounts).
 
         A company account takes every currency and has no limit. If it exists with this type, it is
@@ -793,9 +788,9 @@ class Methods(ABC):
             name: It begins with @ and a letter, and can have segments, as in @revenue:usage.
             type: Where reports show the account.
         """
-        return cast(types.CompanyAccount, self._call("open_company_account", {"name": name, "type": type}))
+        return cast(t.CompanyAccount, self._call("open_company_account", {"name": name, "type": type}))
 
-    def change_company_account(self, name: str, *, type: types.CompanyAccountType) -> types.CompanyAccount:
+    def change_company_account(self, name: str, *, type: t.CompanyAccountType) -> t.CompanyAccount:
         """Change a company account's type (PATCH /v1/books/accounts/{name}).
 
         The type says where reports show the account. Closed periods keep the type that it had at
@@ -807,7 +802,7 @@ class Methods(ABC):
             name: The company account's name.
             type: Where reports show the account.
         """
-        return cast(types.CompanyAccount, self._call("change_company_account", {"name": name, "type": type}))
+        return cast(t.CompanyAccount, self._call("change_company_account", {"name": name, "type": type}))
 
     def get_balance_sheet(
         self,
@@ -819,7 +814,7 @@ class Methods(ABC):
         year_start: str | None = None,
         subtotals: bool | None = None,
         gross: bool | None = None,
-    ) -> types.BalanceSheet:
+    ) -> t.BalanceSheet:
         """Get the balance sheet (GET /v1/books/balance-sheet).
 
         Returns, per currency, the assets, liabilities and equity at the end of the day 'to'. The
@@ -843,7 +838,7 @@ class Methods(ABC):
                 liabilities.
         """
         return cast(
-            types.BalanceSheet,
+            t.BalanceSheet,
             self._call(
                 "get_balance_sheet",
                 {
@@ -911,7 +906,7 @@ class Methods(ABC):
             ),
         )
 
-    def close_period(self, *, through: str | datetime.date) -> types.Chart:
+    def close_period(self, *, through: str | datetime.date) -> t.Chart:
         """Close a period (POST /v1/books/close).
 
         Locks the books through a day: a payment with an effective date up to it is refused with
@@ -922,7 +917,7 @@ class Methods(ABC):
         Args:
             through: The last day to close. It must have ended in the bank's time zone.
         """
-        return cast(types.Chart, self._call("close_period", {"through": through}))
+        return cast(t.Chart, self._call("close_period", {"through": through}))
 
     def list_group_accounts(
         self,
@@ -935,7 +930,7 @@ class Methods(ABC):
         overdrawn: bool | None = None,
         after: str | None = None,
         limit: int | None = None,
-    ) -> types.GroupPage:
+    ) -> t.GroupPage:
         """List the accounts of a group (GET /v1/books/group).
 
         Returns the customers' accounts behind a group's line of the trial balance. With that
@@ -956,7 +951,7 @@ class Methods(ABC):
             limit: The maximum number of accounts per page.
         """
         return cast(
-            types.GroupPage,
+            t.GroupPage,
             self._call(
                 "list_group_accounts",
                 {
@@ -983,7 +978,7 @@ class Methods(ABC):
         overdrawn: bool | None = None,
         after: str | None = None,
         limit: int | None = None,
-    ) -> Items[types.TrialBalanceLine, types.GroupPage]:
+    ) -> Items[t.TrialBalanceLine, t.GroupPage]:
         """List the accounts of a group (GET /v1/books/group).
 
         Fetches each page when it is needed.
@@ -1074,7 +1069,7 @@ class Methods(ABC):
         groups: str | None = None,
         year_start: str | None = None,
         subtotals: bool | None = None,
-    ) -> types.IncomeStatement:
+    ) -> t.IncomeStatement:
         """Get the income statement (GET /v1/books/income-statement).
 
         Returns, per currency, the revenue and the expenses of a period. Groups do not change it.
@@ -1095,7 +1090,7 @@ class Methods(ABC):
                 whose names begin alike.
         """
         return cast(
-            types.IncomeStatement,
+            t.IncomeStatement,
             self._call(
                 "get_income_statement",
                 {
@@ -1166,7 +1161,7 @@ class Methods(ABC):
         known_at: str | datetime.datetime | None = None,
         after: str | None = None,
         limit: int | None = None,
-    ) -> types.JournalPage:
+    ) -> t.JournalPage:
         """Get the journal (GET /v1/books/journal).
 
         Returns the payments of a period with their postings, in the order in which the bank
@@ -1181,7 +1176,7 @@ class Methods(ABC):
             limit: The maximum number of payments per page.
         """
         return cast(
-            types.JournalPage,
+            t.JournalPage,
             self._call("list_journal", {"from": from_, "to": to, "known_at": known_at, "after": after, "limit": limit}),
         )
 
@@ -1193,7 +1188,7 @@ class Methods(ABC):
         known_at: str | datetime.datetime | None = None,
         after: str | None = None,
         limit: int | None = None,
-    ) -> Items[types.JournalPayment, types.JournalPage]:
+    ) -> Items[t.JournalPayment, t.JournalPage]:
         """Get the journal (GET /v1/books/journal).
 
         Fetches each page when it is needed.
@@ -1242,7 +1237,7 @@ class Methods(ABC):
             ),
         )
 
-    def reopen_period(self, *, from_: str | datetime.date) -> types.Chart:
+    def reopen_period(self, *, from_: str | datetime.date) -> t.Chart:
         """Reopen a period (POST /v1/books/reopen).
 
         Unlocks a day and all later ones. The reopening is recorded in the chart's changes. Every
@@ -1251,9 +1246,9 @@ class Methods(ABC):
         Args:
             from_: The first day to reopen. All later days are reopened too.
         """
-        return cast(types.Chart, self._call("reopen_period", {"from": from_}))
+        return cast(t.Chart, self._call("reopen_period", {"from": from_}))
 
-    def set_time_zone(self, *, time_zone: str) -> types.Chart:
+    def set_time_zone(self, *, time_zone: str) -> t.Chart:
         """Set the bank's time zone (PUT /v1/books/time-zone).
 
         A payment without an effective date counts on the day of its commit in this zone, which is
@@ -1263,7 +1258,7 @@ class Methods(ABC):
         Args:
             time_zone: An IANA time zone name.
         """
-        return cast(types.Chart, self._call("set_time_zone", {"time_zone": time_zone}))
+        return cast(t.Chart, self._call("set_time_zone", {"time_zone": time_zone}))
 
     def get_trial_balance(
         self,
@@ -1274,7 +1269,7 @@ class Methods(ABC):
         groups: str | None = None,
         year_start: str | None = None,
         subtotals: bool | None = None,
-    ) -> types.TrialBalance:
+    ) -> t.TrialBalance:
         """Get the trial balance (GET /v1/books/trial-balance).
 
         Returns, per currency, the opening balance, debits, credits and closing balance of each
@@ -1296,7 +1291,7 @@ class Methods(ABC):
                 whose names begin alike.
         """
         return cast(
-            types.TrialBalance,
+            t.TrialBalance,
             self._call(
                 "get_trial_balance",
                 {
@@ -1359,15 +1354,15 @@ class Methods(ABC):
             ),
         )
 
-    def list_clusters(self) -> types.ClusterList:
+    def list_clusters(self) -> t.ClusterList:
         """List the clusters with their load and size (GET /v1/clusters).
 
         Returns each cluster's load, accounts and disk use. It takes about a second, during which
         the load is measured. It fails if no server of some cluster responds.
         """
-        return cast(types.ClusterList, self._call("list_clusters", {}))
+        return cast(t.ClusterList, self._call("list_clusters", {}))
 
-    def get_currency(self, currency: str) -> types.Currency:
+    def get_currency(self, currency: str) -> t.Currency:
         """Get a currency's decimal places (GET /v1/currencies/{currency}).
 
         Returns the number of decimal places that this bank uses for a currency. Use it to convert
@@ -1376,9 +1371,9 @@ class Methods(ABC):
         Args:
             currency: The currency's code.
         """
-        return cast(types.Currency, self._call("get_currency", {"currency": currency}))
+        return cast(t.Currency, self._call("get_currency", {"currency": currency}))
 
-    def erase_accounts(self, *, accounts: Sequence[str]) -> types.Erasure:
+    def erase_accounts(self, *, accounts: Sequence[str]) -> t.Erasure:
         """Erase all text about several accounts (POST /v1/erasures).
 
         Erases the same as DELETE /v1/accounts/{account}/text for each account, but searches the
@@ -1388,7 +1383,7 @@ class Methods(ABC):
         Args:
             accounts: The names or numbers of customers' accounts.
         """
-        return cast(types.Erasure, self._call("erase_accounts", {"accounts": accounts}))
+        return cast(t.Erasure, self._call("erase_accounts", {"accounts": accounts}))
 
     def get_events(
         self,
@@ -1409,7 +1404,7 @@ class Methods(ABC):
         | None = None,
         limit: int | None = None,
         wait: int | None = None,
-    ) -> types.EventPage:
+    ) -> t.EventPage:
         """Stream events (GET /v1/events).
 
         Streams committed transfers, or the events in 'types', as server-sent events whose data is
@@ -1427,7 +1422,7 @@ class Methods(ABC):
                 empty page is returned at once.
         """
         return cast(
-            types.EventPage, self._call("get_events", {"after": after, "types": types, "limit": limit, "wait": wait})
+            t.EventPage, self._call("get_events", {"after": after, "types": types, "limit": limit, "wait": wait})
         )
 
     def list_events(
@@ -1449,7 +1444,7 @@ class Methods(ABC):
         | None = None,
         limit: int | None = None,
         wait: int | None = None,
-    ) -> types.EventPage:
+    ) -> t.EventPage:
         """Get a page of events (GET /v1/events/page).
 
         Returns the events after a position: committed transfers, unless 'types' asks for others.
@@ -1465,7 +1460,7 @@ class Methods(ABC):
                 your HTTP client's timeout.
         """
         return cast(
-            types.EventPage, self._call("list_events", {"after": after, "types": types, "limit": limit, "wait": wait})
+            t.EventPage, self._call("list_events", {"after": after, "types": types, "limit": limit, "wait": wait})
         )
 
     def export_events(
@@ -1517,7 +1512,7 @@ class Methods(ABC):
         related: bool | None = None,
         limit: int | None = None,
         after: str | None = None,
-    ) -> types.HoldSearchPage:
+    ) -> t.HoldSearchPage:
         """Search holds (GET /v1/holds).
 
         Finds active and ended holds with the filters of searchTransfers. 'from' and 'to' refer to
@@ -1540,7 +1535,7 @@ class Methods(ABC):
                 set them again.
         """
         return cast(
-            types.HoldSearchPage,
+            t.HoldSearchPage,
             self._call(
                 "search_holds",
                 {
@@ -1571,7 +1566,7 @@ class Methods(ABC):
         related: bool | None = None,
         limit: int | None = None,
         after: str | None = None,
-    ) -> Items[types.Hold, types.HoldSearchPage]:
+    ) -> Items[t.Hold, t.HoldSearchPage]:
         """Search holds (GET /v1/holds).
 
         Fetches each page when it is needed.
@@ -1662,7 +1657,7 @@ class Methods(ABC):
             ),
         )
 
-    def cancel_hold(self, id: str, *, from_: str) -> types.Hold:
+    def cancel_hold(self, id: str, *, from_: str) -> t.Hold:
         """Cancel a hold (DELETE /v1/holds/{id}).
 
         Releases the hold if it is active. If it has not arrived yet, it will be refused with
@@ -1673,9 +1668,9 @@ class Methods(ABC):
                 named by its key.
             from_: The payer's account.
         """
-        return cast(types.Hold, self._call("cancel_hold", {"id": id, "from": from_}))
+        return cast(t.Hold, self._call("cancel_hold", {"id": id, "from": from_}))
 
-    def get_hold(self, id: str, *, from_: str | None = None) -> types.Hold:
+    def get_hold(self, id: str, *, from_: str | None = None) -> t.Hold:
         """Get a hold (GET /v1/holds/{id}).
 
         Returns the hold with its adjustments, also if it has ended or was declined or cancelled.
@@ -1686,7 +1681,7 @@ class Methods(ABC):
                 named by its key.
             from_: The payer's account. It is required only if holds of several payers have this id.
         """
-        return cast(types.Hold, self._call("get_hold", {"id": id, "from": from_}))
+        return cast(t.Hold, self._call("get_hold", {"id": id, "from": from_}))
 
     def hold(
         self,
@@ -1698,10 +1693,10 @@ class Methods(ABC):
         to: str,
         date: str | datetime.date | None = None,
         force: bool | None = None,
-        metadata: types.Metadata | None = None,
+        metadata: t.Metadata | None = None,
         reference: str | None = None,
         up_to: bool | None = None,
-    ) -> types.Hold:
+    ) -> t.Hold:
         """Place a hold (PUT /v1/holds/{id}).
 
         Sets money aside for a payee. The payer's available amount decreases and its balance is
@@ -1725,7 +1720,7 @@ class Methods(ABC):
                 refused only if that is nothing. It cannot be combined with force.
         """
         return cast(
-            types.Hold,
+            t.Hold,
             self._call(
                 "hold",
                 {
@@ -1753,9 +1748,9 @@ class Methods(ABC):
         decrease: int | None = None,
         force: bool | None = None,
         increase: int | None = None,
-        metadata: types.Metadata | None = None,
+        metadata: t.Metadata | None = None,
         reference: str | None = None,
-    ) -> types.Adjustment:
+    ) -> t.Adjustment:
         """Increase or decrease a hold (PUT /v1/holds/{id}/adjustments/{adjustment}).
 
         Changes the hold's amount, at most once per id. A refused increase leaves the hold as it
@@ -1779,7 +1774,7 @@ class Methods(ABC):
             reference: Free text shown in statements, such as an order number.
         """
         return cast(
-            types.Adjustment,
+            t.Adjustment,
             self._call(
                 "adjust_hold",
                 {
@@ -1806,12 +1801,12 @@ class Methods(ABC):
         date: str | datetime.date | None = None,
         effective_date: str | datetime.date | None = None,
         force: bool | None = None,
-        metadata: types.Metadata | None = None,
-        parts: Sequence[types.TransferPart] | None = None,
+        metadata: t.Metadata | None = None,
+        parts: Sequence[t.TransferPart] | None = None,
         reference: str | None = None,
         release_rest: bool | None = None,
         to: str | None = None,
-    ) -> types.Transfer:
+    ) -> t.Transfer:
         """Capture a hold (PUT /v1/holds/{id}/captures/{capture}).
 
         Pays all or part of the held amount. A hold can be captured several times, and ends when
@@ -1840,7 +1835,7 @@ class Methods(ABC):
             to: The account to pay. The default is the hold's payee.
         """
         return cast(
-            types.Transfer,
+            t.Transfer,
             self._call(
                 "capture",
                 {
@@ -1860,7 +1855,7 @@ class Methods(ABC):
             ),
         )
 
-    def extend_hold(self, id: str, *, expires_at: str | datetime.datetime, from_: str | None = None) -> types.Hold:
+    def extend_hold(self, id: str, *, expires_at: str | datetime.datetime, from_: str | None = None) -> t.Hold:
         """Extend a hold (PUT /v1/holds/{id}/expiry).
 
         Makes an active hold expire later. Repeating the request changes nothing. A hold that has
@@ -1875,9 +1870,9 @@ class Methods(ABC):
                 current one.
             from_: The payer's account. It is required only if holds of several payers have this id.
         """
-        return cast(types.Hold, self._call("extend_hold", {"id": id, "expires_at": expires_at, "from": from_}))
+        return cast(t.Hold, self._call("extend_hold", {"id": id, "expires_at": expires_at, "from": from_}))
 
-    def release_hold(self, id: str, *, from_: str | None = None) -> types.Hold:
+    def release_hold(self, id: str, *, from_: str | None = None) -> t.Hold:
         """Release a hold (PUT /v1/holds/{id}/release).
 
         Ends the hold and makes the uncaptured amount available to the payer again. It waits for
@@ -1888,9 +1883,9 @@ class Methods(ABC):
                 named by its key.
             from_: The payer's account. It is required only if holds of several payers have this id.
         """
-        return cast(types.Hold, self._call("release_hold", {"id": id, "from": from_}))
+        return cast(t.Hold, self._call("release_hold", {"id": id, "from": from_}))
 
-    def erase_hold_text(self, id: str, *, from_: str | None = None) -> types.Hold:
+    def erase_hold_text(self, id: str, *, from_: str | None = None) -> t.Hold:
         """Erase a hold's reference and metadata (DELETE /v1/holds/{id}/text).
 
         Permanently erases the reference, date and metadata. The text of the id is erased too, so
@@ -1906,15 +1901,15 @@ class Methods(ABC):
                 named by its key.
             from_: The payer's account. It is required only if holds of several payers have this id.
         """
-        return cast(types.Hold, self._call("erase_hold_text", {"id": id, "from": from_}))
+        return cast(t.Hold, self._call("erase_hold_text", {"id": id, "from": from_}))
 
-    def get_status(self) -> types.BankStatus:
+    def get_status(self) -> t.BankStatus:
         """Get the bank's status (GET /v1/status).
 
         Returns every cluster with its leader and the state of its servers, and the progress of a
         split that is under way.
         """
-        return cast(types.BankStatus, self._call("get_status", {}))
+        return cast(t.BankStatus, self._call("get_status", {}))
 
     def get_totals(
         self,
@@ -1924,7 +1919,7 @@ class Methods(ABC):
         time_zone: str | None = None,
         interval: Literal["day", "hour", "15m"] | None = None,
         owner: str | None = None,
-    ) -> types.PaymentTotals:
+    ) -> t.PaymentTotals:
         """Get daily totals (GET /v1/totals).
 
         Adds up the payments of the bank or of one owner by day and currency. The volume is what
@@ -1942,7 +1937,7 @@ class Methods(ABC):
                 that owner.
         """
         return cast(
-            types.PaymentTotals,
+            t.PaymentTotals,
             self._call(
                 "get_totals", {"from": from_, "to": to, "time_zone": time_zone, "interval": interval, "owner": owner}
             ),
@@ -2004,7 +1999,7 @@ class Methods(ABC):
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
-    ) -> types.TransferPage:
+    ) -> t.TransferPage:
         """Search transfers (GET /v1/transfers).
 
         Finds transfers on all clusters, newest first. All filters must match; without any, it lists
@@ -2036,7 +2031,7 @@ class Methods(ABC):
             effective_to: Return only what counts on this day or earlier.
         """
         return cast(
-            types.TransferPage,
+            t.TransferPage,
             self._call(
                 "search_transfers",
                 {
@@ -2075,7 +2070,7 @@ class Methods(ABC):
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
-    ) -> Items[types.Transfer, types.TransferPage]:
+    ) -> Items[t.Transfer, t.TransferPage]:
         """Search transfers (GET /v1/transfers).
 
         Fetches each page when it is needed.
@@ -2190,7 +2185,7 @@ class Methods(ABC):
             ),
         )
 
-    def cancel_transfer(self, id: str) -> types.Transfer:
+    def cancel_transfer(self, id: str) -> t.Transfer:
         """Cancel a transfer (DELETE /v1/transfers/{id}).
 
         Guarantees that no money will ever move under this id, even if a request is still in flight.
@@ -2199,9 +2194,9 @@ class Methods(ABC):
         Args:
             id: The transfer's id (1 to 64 letters, digits and . _ - : @) or its key.
         """
-        return cast(types.Transfer, self._call("cancel_transfer", {"id": id}))
+        return cast(t.Transfer, self._call("cancel_transfer", {"id": id}))
 
-    def get_transfer(self, id: str) -> types.Transfer:
+    def get_transfer(self, id: str) -> t.Transfer:
         """Get a transfer (GET /v1/transfers/{id}).
 
         Queries every cluster for the transfer's outcome. 404 means that no cluster has seen the id
@@ -2210,20 +2205,20 @@ class Methods(ABC):
         Args:
             id: The transfer's id (1 to 64 letters, digits and . _ - : @) or its key.
         """
-        return cast(types.Transfer, self._call("get_transfer", {"id": id}))
+        return cast(t.Transfer, self._call("get_transfer", {"id": id}))
 
     def transfer(
         self,
         id: str,
         *,
-        parts: Sequence[types.TransferPart],
+        parts: Sequence[t.TransferPart],
         date: str | datetime.date | None = None,
         effective_date: str | datetime.date | None = None,
         force: bool | None = None,
-        metadata: types.Metadata | None = None,
+        metadata: t.Metadata | None = None,
         overdraw: bool | None = None,
         reference: str | None = None,
-    ) -> types.Transfer:
+    ) -> t.Transfer:
         """Send a transfer (PUT /v1/transfers/{id}).
 
         Moves money between accounts atomically. If the outcome is unknown, retry the same request
@@ -2244,7 +2239,7 @@ class Methods(ABC):
             reference: Free text shown in statements, such as an order number.
         """
         return cast(
-            types.Transfer,
+            t.Transfer,
             self._call(
                 "transfer",
                 {
@@ -2273,11 +2268,11 @@ class Methods(ABC):
         date: str | datetime.date | None = None,
         effective_date: str | datetime.date | None = None,
         force: bool | None = None,
-        metadata: types.Metadata | None = None,
+        metadata: t.Metadata | None = None,
         overdraw: bool | None = None,
         reference: str | None = None,
         total: int | None = None,
-    ) -> types.Transfer:
+    ) -> t.Transfer:
         """Refund a payment (PUT /v1/transfers/{id}/refunds/{refund}).
 
         Pays back all or part of a committed payment. Send exactly one of amount, total, amounts and
@@ -2320,7 +2315,7 @@ class Methods(ABC):
                 them in proportion.
         """
         return cast(
-            types.Transfer,
+            t.Transfer,
             self._call(
                 "refund",
                 {
@@ -2342,7 +2337,7 @@ class Methods(ABC):
             ),
         )
 
-    def erase_transfer_text(self, id: str) -> types.Transfer:
+    def erase_transfer_text(self, id: str) -> t.Transfer:
         """Erase a transfer's reference and metadata (DELETE /v1/transfers/{id}/text).
 
         Permanently erases the reference, date and metadata. The text of the id is erased too, so
@@ -2354,4 +2349,4 @@ class Methods(ABC):
         Args:
             id: The transfer's id (1 to 64 letters, digits and . _ - : @) or its key.
         """
-        return cast(types.Transfer, self._call("erase_transfer_text", {"id": id}))
+        return cast(t.Transfer, self._call("erase_transfer_text", {"id": id}))

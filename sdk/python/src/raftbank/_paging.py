@@ -106,13 +106,19 @@ class _Feed(_Cursor[Event, EventPage]):
         """The position after the last event that was returned. Store it once that is handled."""
         return self._delivered if self._items else self._arguments["after"]
 
+    def _fetch(self) -> Any:
+        if self._arguments["after"] == "now":
+            # Get a position first: a retry of a long wait for "now" would skip that wait's events.
+            return self._call(self._operation, self._arguments | {"wait": 0})
+        return super()._fetch()
+
     def _take(self) -> Event:
         event = super()._take()
         self._delivered = event["after"]
         return event
 
     def _is_last(self, page: EventPage) -> bool:
-        return not self._arguments["wait"] and not page["events"]
+        return not self._arguments["wait"] and not page["events"] and not page.get("more")
 
     def _missing_clusters(self, page: EventPage) -> list[str]:
         # The events of a silent cluster come later, so they are missing only if we stop here.

@@ -2107,6 +2107,9 @@ class EventPage(TypedDict):
     # Each event is delivered at least once. Events are ordered within a cluster only, so two
     # transfers of one account can arrive in a different order than in its statement.
     events: list[Event]
+    # True if the reader may not have caught up with the clusters that responded, even if this
+    # page is empty.
+    more: NotRequired[bool]
     # The position to pass as 'after' in the next request.
     next: str
     # Clusters that did not respond. Their events are delivered later.

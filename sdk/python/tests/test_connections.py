@@ -1,0 +1,151 @@
+"""Tests the client's settings, and its use of real sockets against a server on loopback."""
+
+import base64
+import datetime
+import hashlib
+import json
+import socket
+import ssl
+import threading
+from contextlib import contextmanager, suppress
+from types import SimpleNamespace
+
+import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
+
+from raftbank import Bank, InvalidArgumentError, UnverifiedServerError
+
+OK = b"HTTP/1.1 200 OK\r\nConnection: close\r\n"
+ACCOUNT = OK + b'\r\n{"account":"1"}'
+CSV = OK + b"Content-Type: text/csv\r\n"
+
+
+@contextmanager
+def serving(*responses, context=None):
+    """Sends one raw response per connection. Yields the port and the requests that have arrived."""
+    requests = []
+    done = threading.Event()
+
+    def serve():
+        while True:
+            connection, _ = listener.accept()
+            with connection, suppress(OSError):
+                if done.is_set():
+                    return
+                with context.wrap_socket(connection, server_side=True) if context else connection as stream:
+                    if request := stream.recv(65536):
+                        requests.append(request)
+                        stream.sendall(responses[len(requests) - 1])
+
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        thread = threading.Thread(target=serve)
+        thread.start()
+        try:
+            yield listener.getsockname()[1], requests
+        finally:
+            done.set()
+            socket.create_connection(listener.getsockname()).close()
+            thread.join()
+
+
+def token_for(pin):
+    claims = json.dumps({"servers": base64.b64encode(pin).decode()}).encode()
+    return f"header.{base64.urlsafe_b64encode(claims).decode().rstrip('=')}.signature"
+
+
+@pytest.fixture
+def tls(tmp_path):
+    """A server's context with a self-signed certificate for localhost."""
+    key = ec.generate_private_key(ec.SECP256R1())
+    name = x509.Name.from_rfc4514_string("CN=localhost")
+    now = datetime.datetime.now(datetime.UTC)
+    day = datetime.timedelta(days=1)
+    builder = x509.CertificateBuilder(name, name, key.public_key(), 1, now - day, now + day)
+    builder = builder.add_extension(x509.SubjectAlternativeName([x509.DNSName("localhost")]), critical=False)
+    certificate = builder.sign(key, hashes.SHA256()).public_bytes(Encoding.PEM)
+    file = tmp_path / "server.pem"
+    file.write_bytes(certificate + key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
+    names = []
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(file)
+    context.sni_callback = lambda _socket, name, _context: names.append(name)
+    pin = hashlib.sha256(key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)).digest()
+    return SimpleNamespace(context=context, file=file, pin=pin, names=names)
+
+
+def test_token_selects_and_verifies_the_key(connect, tls):
+    with serving(ACCOUNT, context=tls.context) as (port, _):
+        connect(f"https://127.0.0.1:{port}", token_for(tls.pin) + "\n").get_account("1")
+    assert tls.names == ["bank-" + tls.pin[:16].hex()]
+
+
+def test_other_key_needs_a_trusted_certificate_for_the_host(connect, tls):
+    token = token_for(bytes(32))
+    with serving(ACCOUNT, context=tls.context) as (port, requests):
+        for host, ca_file in ("localhost", None), ("127.0.0.1", tls.file):
+            with pytest.raises(UnverifiedServerError):
+                connect(f"https://{host}:{port}", token, ca_file=ca_file).get_account("1")
+        connect(f"https://localhost:{port}", token, ca_file=tls.file).get_account("1")
+    assert len(requests) == 1
+
+
+@pytest.mark.parametrize(
+    "broken",
+    [
+        CSV + b"Content-Length: 4\r\n\r\na\n",
+        CSV + b"Transfer-Encoding: chunked\r\n\r\n2\r\na\n\r\n",
+        CSV + b"\r\na\n",
+        OK + b"Content-Type: text/html\r\nContent-Length: 2\r\n\r\nhi",
+    ],
+)
+def test_truncated_or_foreign_export_is_not_returned(connect, broken):
+    with serving(broken, CSV + b"Content-Length: 4\r\n\r\na\nb\n") as (port, _):
+        assert connect(f"http://127.0.0.1:{port}").export_accounts() == b"a\nb\n"
+
+
+def test_closing_that_breaks_between_lines_is_not_returned(connect):
+    line = b'{"account":"1","balance":"5","state":"open"}\n'
+    chunk = b"%x\r\n%s\r\n" % (len(line), line)
+    broken = OK + b"Transfer-Encoding: chunked\r\n\r\n" + chunk
+    with serving(broken, broken + chunk + b"0\r\n\r\n") as (port, _):
+        assert [row["balance"] for row in connect(f"http://127.0.0.1:{port}").get_closing(1)] == [5, 5]
+
+
+def test_proxy_variables_are_ignored(connect, monkeypatch):
+    with serving(ACCOUNT) as (port, _), serving(ACCOUNT) as (proxy, proxied):
+        monkeypatch.setenv("http_proxy", f"http://127.0.0.1:{proxy}")
+        monkeypatch.setenv("no_proxy", "")
+        connect(f"http://127.0.0.1:{port}").get_account("1")
+    assert not proxied
+
+
+@pytest.mark.usefixtures("script")
+def test_token_over_plain_http_needs_loopback_or_consent():
+    with pytest.raises(InvalidArgumentError, match="unencrypted"):
+        Bank("http://bank.invalid", "secret")
+    Bank("http://bank.invalid", "secret", plain_http=True)
+    assert repr(Bank("http://[::1]", "secret")) == "Bank('http://[::1]')"
+
+
+@pytest.mark.usefixtures("script")
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"url": "secret"},
+        {"url": "http://user:secret@localhost"},
+        {"url": "http://localhost?secret"},
+        {"url": "http://localhost:99999"},
+        {"url": "https://localhost", "token": "secret"},
+        {"token": "secret\nmore"},
+        {"ca_file": "ca.pem"},
+        {"deadline": 0},
+        {"timeout": float("nan")},
+    ],
+)
+def test_invalid_setting_is_refused_without_showing_secrets(options):
+    with pytest.raises(InvalidArgumentError) as raised:
+        Bank(**{"url": "http://localhost"} | options)
+    assert "secret" not in str(raised.value)
