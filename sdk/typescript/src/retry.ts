@@ -1,0 +1,165 @@
+// The retry rule. Once a copy of a write may have been sent, only the bank can settle its outcome.
+// Every other way in which the call ends is an unknown outcome, whatever happened to later copies.
+import {
+  AlreadyCommittedError,
+  BatchError,
+  type Details,
+  messageOf,
+  outcomeOf,
+  type RaftbankError,
+  RefusedError,
+  UnavailableError,
+  UnknownOutcomeError,
+  UnverifiedServerError,
+} from "./errors.js";
+import type { BatchResult, Problem, Transfer } from "./generated/types.js";
+import type { Request } from "./request.js";
+import { problemOf, type Response, resultOf } from "./response.js";
+
+const FIRST_DELAY_MS = 100;
+const MAX_DELAY_MS = 2000;
+
+// The bank records the outcome of these writes under their ids, so a retry gets the first outcome.
+const RECORDED = ["transfer", "refund", "hold", "capture", "adjustHold", "batch"];
+
+// A server that does not have the route cannot know what another one did with an earlier copy.
+const MISROUTED = ["no_such_path", "method_not_allowed"];
+
+// The most certain outcome comes first.
+const OUTCOMES = ["committed", "refused", "unknown"];
+
+/** How an attempt ended. sent is false only if no byte of the request was written. */
+export type Reply = Response | { error: unknown; sent: boolean };
+
+/** The network and the clock. send and sleep never throw, and return early on the signal. */
+export interface Environment {
+  signal: AbortSignal;
+  send(remainingMs: number): Promise<Reply>;
+  nowMs(): number;
+  sleep(ms: number): Promise<void>;
+}
+
+/** One call of an operation with all its attempts. */
+export class Call {
+  readonly #request: Request;
+  readonly #details: Details;
+  #copies = 0; // of a write, that may have reached the bank
+  #results: Transfer[] = []; // of a batch, combined over all attempts
+  #reason = "the deadline has passed";
+
+  constructor(request: Request) {
+    this.#request = request;
+    this.#details = { id: request.id, ids: request.ids };
+  }
+
+  /** Returns the result. Throws a RaftbankError, or the signal's reason if nothing has changed. */
+  async run(environment: Environment, deadlineMs: number): Promise<unknown> {
+    const { signal } = environment;
+    const endMs = environment.nowMs() + deadlineMs;
+    let backoffMs = FIRST_DELAY_MS;
+    while (!signal.aborted && environment.nowMs() < endMs) {
+      const reply = await environment.send(endMs - environment.nowMs());
+      const result = this.#receive(reply);
+      if (result !== undefined) return result;
+      const delayMs = Math.max((backoffMs * (1 + Math.random())) / 2, retryAfterMs(reply));
+      if (environment.nowMs() + delayMs >= endMs) break;
+      await environment.sleep(delayMs);
+      backoffMs = Math.min(2 * backoffMs, MAX_DELAY_MS);
+    }
+    if (this.#copies === 0) signal.throwIfAborted();
+    if (signal.aborted) this.#recordCause(signal.reason);
+    throw this.#unsettled(UnavailableError);
+  }
+
+  /** Returns the result, or undefined for a retry, and throws any other outcome. */
+  #receive(reply: Reply): unknown {
+    const sent = "status" in reply || reply.sent;
+    if (sent && this.#request.route.method !== "GET") this.#copies++;
+    if ("error" in reply) {
+      this.#recordCause(reply.error);
+      if (reply.error instanceof UnverifiedServerError) throw this.#unsettled(UnverifiedServerError);
+      return undefined;
+    }
+    this.#details.status = reply.status;
+    if (reply.status !== 200) {
+      this.#throwIfFinal(reply);
+      return undefined;
+    }
+    let result;
+    try {
+      result = resultOf(this.#request, reply);
+    } catch (error) {
+      this.#recordCause(error);
+      return undefined;
+    }
+    return this.#request.operation === "batch" ? this.#receiveBatch(result as BatchResult) : result;
+  }
+
+  #throwIfFinal(response: Response): void {
+    const problem = problemOf(response);
+    if (!problem) {
+      const { status } = response;
+      this.#reason = `HTTP status ${String(status)} without an error of the bank`;
+      if (status >= 300 && status < 500 && status !== 408 && status !== 429) throw this.#unsettled(UnavailableError);
+      return;
+    }
+    this.#details.problem = problem;
+    this.#reason = describe(problem);
+    if (problem.retry === "same_id") return;
+    if (problem.applied === "yes") throw new AlreadyCommittedError(this.#message("has already committed"), this.#details);
+    if (this.#isRefusal(problem)) throw new RefusedError(this.#message("was refused"), this.#details);
+    throw this.#unsettled(UnavailableError);
+  }
+
+  #isRefusal(problem: Problem): boolean {
+    if (this.#request.route.method === "GET") return true;
+    if (problem.applied !== "no" || this.#results.length > 0) return false;
+    if (this.#copies === 1) return true;
+    // Unless the bank recorded the outcome, it may refuse this copy after applying another.
+    return RECORDED.includes(this.#request.operation) && !MISROUTED.includes(problem.code);
+  }
+
+  #receiveBatch(batch: BatchResult): BatchResult | undefined {
+    this.#results = batch.results.map((later, i) => moreCertain(this.#results[i] ?? later, later));
+    const failed = this.#results.filter((result) => outcomeOf(result) !== "committed");
+    const [first] = failed;
+    if (!first) return { ...batch, results: this.#results };
+    this.#reason = `${first.id}: ${first.problem ? describe(first.problem) : first.status}`;
+    if (failed.some((result) => result.problem?.retry === "same_id")) return undefined;
+    throw this.#unsettled(UnavailableError);
+  }
+
+  /** Returns the error of a call that gives up, which is Harmless if it changed nothing. */
+  #unsettled(Harmless: typeof RaftbankError): RaftbankError {
+    if (this.#results.length > 0) {
+      const count = (outcome: string) => this.#results.filter((result) => outcomeOf(result) === outcome).length;
+      const summary = OUTCOMES.map((outcome) => `${String(count(outcome))} ${outcome}`).join(", ");
+      return new BatchError(this.#message(`ended with ${summary}`), this.#results, this.#details);
+    }
+    if (this.#copies === 0) return new Harmless(this.#message("failed and changed nothing"), this.#details);
+    return new UnknownOutcomeError(this.#message("has an unknown outcome, so repeat the same request later"), this.#details);
+  }
+
+  #recordCause(error: unknown): void {
+    this.#details.cause = error;
+    this.#reason = messageOf(error);
+  }
+
+  #message(verdict: string): string {
+    const { operation, id } = this.#request;
+    return `${id ? `${operation} ${id}` : operation} ${verdict}: ${this.#reason}`;
+  }
+}
+
+function moreCertain(earlier: Transfer, later: Transfer): Transfer {
+  return OUTCOMES.indexOf(outcomeOf(earlier)) < OUTCOMES.indexOf(outcomeOf(later)) ? earlier : later;
+}
+
+function describe(problem: Problem): string {
+  return `${problem.detail ?? problem.title} (${problem.code})`;
+}
+
+function retryAfterMs(reply: Reply): number {
+  const seconds = "headers" in reply ? reply.headers["retry-after"] : undefined;
+  return seconds && /^\d+$/.test(seconds) ? 1000 * Number(seconds) : 0;
+}
