@@ -158,6 +158,7 @@ var layers = map[string]layer{
 	"lab/compat":          {},
 	"lab/browser":         {},
 	"lab/clients":         {},
+	"lab/kube":            {},
 	"lab/machines":        {},
 	"lab/packages":        {},
 	"lab/chart":           {},
