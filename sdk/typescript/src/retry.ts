@@ -22,9 +22,6 @@ const MAX_DELAY_MS = 2000;
 // The bank records the outcome of these writes under their ids, so a retry gets the first outcome.
 const RECORDED = ["transfer", "refund", "hold", "capture", "adjustHold", "batch"];
 
-// A server that does not have the route cannot know what another one did with an earlier copy.
-const MISROUTED = ["no_such_path", "method_not_allowed"];
-
 // The most certain outcome comes first.
 const OUTCOMES = ["committed", "refused", "unknown"];
 
@@ -115,8 +112,9 @@ export class Call {
     if (this.#request.route.method === "GET") return true;
     if (problem.applied !== "no" || this.#results.length > 0) return false;
     if (this.#copies === 1) return true;
-    // Unless the bank recorded the outcome, it may refuse this copy after applying another.
-    return RECORDED.includes(this.#request.operation) && !MISROUTED.includes(problem.code);
+    // Only a recorded outcome covers the earlier copies. For example, an older client server may
+    // reject this copy as invalid after a newer one has applied the first.
+    return RECORDED.includes(this.#request.operation) && (problem.retry === "new_id" || problem.code === "id_conflict");
   }
 
   #receiveBatch(batch: BatchResult): BatchResult | undefined {

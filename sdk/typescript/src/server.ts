@@ -21,7 +21,7 @@ export class Server {
   readonly url: URL;
   readonly token: string;
   readonly #address: { host: string; port: number };
-  #trusts: Trust[] = []; // starts with the one that worked last
+  #trusts: Trust[] = []; // ends with the one that failed last
 
   constructor(url: string | URL, options: BankOptions) {
     this.url = parseUrl(url);
@@ -49,10 +49,9 @@ export class Server {
     for (const trust of this.#trusts) {
       signal.throwIfAborted();
       try {
-        const socket = await this.#handshake(trust, signal);
-        this.#trusts = [trust, ...this.#trusts.filter((other) => other !== trust)];
-        return socket;
+        return await this.#handshake(trust, signal);
       } catch (error) {
+        this.#trusts = [...this.#trusts.filter((other) => other !== trust), trust];
         failures.push(error);
       }
     }
