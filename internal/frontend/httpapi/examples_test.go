@@ -38,7 +38,7 @@ func TestPlainHTTPExample(t *testing.T) {
 			}
 			api.ServeHTTP(w, r)
 		})
-		pay(t, httptest.NewServer(lossy), "", 0, `"amount":"-1"`)
+		pay(t, httptest.NewServer(lossy), "", 0, `"amount":"-1","result":"posted"`)
 	})
 	t.Run("does not retry a refusal", func(t *testing.T) {
 		pay(t, httptest.NewServer(api), "invalid!", 3, "invalid_request")
