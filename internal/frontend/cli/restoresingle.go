@@ -46,5 +46,8 @@ func (o *restoreArgs) parseSingle(f *pflag.FlagSet) (*restore.Single, error) {
 	if err != nil {
 		return nil, exit.Usagef("--new-key-file: %v", err)
 	}
-	return &restore.Single{Server: shard.ServerID(s.server), Key: key, Time: began}, nil
+	if key.Open {
+		return nil, exit.Usagef("--new-key-file: %s is the key of an open bank", s.keyFile).Hint("create one with: raftbank init --key-file FILE")
+	}
+	return &restore.Single{Server: shard.ServerID(s.server), Bank: key.Bank, Time: began}, nil
 }

@@ -23,6 +23,9 @@ func TestRestoreOfOneServer(t *testing.T) {
 	restore(2, "invalid --restore-time", "--restore-time=2026-12-26T13:30")
 	restore(2, "cannot be used together", "--hosts=a.example")
 	restore(2, "does not exist", "--new-key-file", key+".missing")
+	open := t.TempDir()
+	g.run(0, "needs no token", "restore", backups, "--to", open)
+	restore(2, "key of an open bank", "--new-key-file", filepath.Join(open, "bank.key"))
 	restore(0, "Only server 1 was restored")
 	if !exists(filepath.Join(volume, "1")) || exists(filepath.Join(volume, "bank.key")) {
 		t.Error("the volume must have the server's directory, and no key")

@@ -21,7 +21,6 @@ import (
 	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/txn"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
@@ -226,15 +225,15 @@ func (b *books) write(to string, r *Restored) error {
 		}
 	}
 	r.Topology = b.topology
+	r.Open = b.single == nil && b.point.Open && onLoopback(b.topology)
 	if b.chart.Closed > 0 {
 		r.Closed = time.Unix(0, int64(b.chart.Closed)*ledger.DayNs).UTC().Format(time.DateOnly)
 	}
-	ring, err := b.newKey(to)
+	bank, err := b.newBank(to, r.Open)
 	if err != nil {
 		return err
 	}
-	r.Open = ring.Open
-	r.Bank = hex.EncodeToString(ring.Bank[:])
+	r.Bank = hex.EncodeToString(bank[:])
 	name := filepath.Join(to, "bank.toml") // every user may read it, though this process makes other files private
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -249,10 +248,10 @@ func (b *books) write(to string, r *Restored) error {
 		cluster := r.Topology.Cluster(shard.ID(s.Shard))
 		ids, members := make([]datadir.Identity, len(cluster.Servers)), make([]uint64, len(cluster.Servers))
 		for j, server := range cluster.Servers {
-			ids[j] = datadir.Identity{Bank: ring.Bank, Shard: cluster.Shard, Server: server.ID, Incarnation: b.incarnation(server.ID)}
+			ids[j] = datadir.Identity{Bank: bank, Shard: cluster.Shard, Server: server.ID, Incarnation: b.incarnation(server.ID)}
 			members[j] = uint64(server.ID)<<32 | uint64(ids[j].Incarnation)
 		}
-		genesis := b.genesis(s, ring.Bank, members)
+		genesis := b.genesis(s, bank, members)
 		if err := each(len(ids), func(j int) error {
 			if !b.single.includes(ids[j].Server) {
 				return nil
@@ -281,14 +280,16 @@ func (b *books) gap() time.Duration {
 	return mrand.N(clockGap)
 }
 
-// newKey returns the new bank's key. Unless it was given, it is created in a directory.
-func (b *books) newKey(dir string) (*txn.KeyRing, error) {
+// newBank returns the new bank's id. Unless that was given, it creates a key in a directory.
+func (b *books) newBank(dir string, open bool) (id [16]byte, err error) {
 	if b.single != nil {
-		return b.single.Key, nil
+		return b.single.Bank, nil
 	}
-	open := b.point.Open && onLoopback(b.topology)
 	ring, _, err := datadir.NewKeyFile(vfs.Default, filepath.Join(dir, "bank.key"), "", open, rand.Reader)
-	return ring, err
+	if err != nil {
+		return id, err
+	}
+	return ring.Bank, nil
 }
 
 // incarnation returns the incarnation of a server of the new bank.

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/txn"
 )
 
 // maxTimeLead allows for the difference between the operator's clock and this machine's.
@@ -24,8 +23,8 @@ const maxTimeLead = 10 * time.Minute
 // cluster. Nothing compares different clusters: the caller must give them the same backup.
 type Single struct {
 	Server shard.ServerID
-	// Key is that of the new bank, which must never have run. It is not written to the directory.
-	Key *txn.KeyRing
+	// Bank is the id in the key of the new bank, which is protected and must never have run.
+	Bank [16]byte
 	// Time is when the restore of the bank began.
 	Time time.Time
 }
@@ -35,9 +34,7 @@ func (s *Single) check(b *books, now time.Time) error {
 	switch {
 	case !slices.ContainsFunc(b.topology.Servers(), func(other shard.Server) bool { return other.ID == s.Server }):
 		return fmt.Errorf("the clusters of backup %s have no server %s", b.point.Name(), s.Server)
-	case s.Key.Open:
-		return errors.New("the new key is that of an open bank: create one with raftbank init --key-file FILE")
-	case hex.EncodeToString(s.Key.Bank[:]) == b.point.Bank:
+	case hex.EncodeToString(s.Bank[:]) == b.point.Bank:
 		return errors.New("the key is that of the old bank: create a new one with raftbank init --key-file FILE")
 	case s.Time.After(now.Add(maxTimeLead)) || s.Time.Before(now.Add(-holdsLast)):
 		return fmt.Errorf("the time of the restore, %s, must be within the last 24 hours", s.Time.UTC().Format(time.RFC3339))
@@ -47,7 +44,7 @@ func (s *Single) check(b *books, now time.Time) error {
 
 // derive returns a number that depends only on the new bank's id and on some values.
 func (s *Single) derive(values ...any) uint64 {
-	sum := sha256.Sum256(fmt.Appendln(nil, s.Key.Bank, values))
+	sum := sha256.Sum256(fmt.Appendln(nil, s.Bank, values))
 	return binary.LittleEndian.Uint64(sum[:])
 }
 

@@ -14,7 +14,6 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/txn"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/datadir"
 )
@@ -24,7 +23,7 @@ func singleOptions(t *testing.T) Options {
 	b := newGrownBank(t)
 	from, point := b.backUp()
 	b.grown.Place("a", "b", "c")
-	single := &Single{Server: 1, Key: &txn.KeyRing{Bank: txn.BankID{9}}, Time: time.Now().Add(-time.Hour)}
+	single := &Single{Server: 1, Bank: [16]byte{9}, Time: time.Now().Add(-time.Hour)}
 	return Options{From: backup.Dir(from), Point: point, Topology: b.grown, Single: single}
 }
 
@@ -41,7 +40,7 @@ func restoreSingle(t *testing.T, o Options) *member {
 	}
 	path := filepath.Join(o.To, o.Single.Server.String())
 	id, err := datadir.Whose(vfs.Default, path)
-	if err != nil || id.Bank != o.Single.Key.Bank {
+	if err != nil || id.Bank != o.Single.Bank {
 		t.Fatalf("the directory belongs to %+v: %v", id, err)
 	}
 	m, err := openMember(path, id, r.Topology.Map())
@@ -85,7 +84,7 @@ func TestServersRestoredWithDifferentTimesShareNoMember(t *testing.T) {
 
 func TestAccountNumbersDependOnTheKeyIfTheTimeIsBehind(t *testing.T) {
 	numbersFrom := func(bank byte) uint64 {
-		b := &books{newest: numbersSince.AddDate(1, 0, 0).UnixNano(), single: &Single{Key: &txn.KeyRing{Bank: txn.BankID{bank}}}}
+		b := &books{newest: numbersSince.AddDate(1, 0, 0).UnixNano(), single: &Single{Bank: [16]byte{bank}}}
 		if err := b.mark(numbersSince); err != nil {
 			t.Fatal(err)
 		}
@@ -106,8 +105,7 @@ func TestRestoreOfOneServerRefusesBadInput(t *testing.T) {
 		change func(*Single)
 	}{
 		{"no server 10", func(s *Single) { s.Server = shard.ServerID(10) }},
-		{"open bank", func(s *Single) { s.Key = &txn.KeyRing{Open: true} }},
-		{"old bank", func(s *Single) { s.Key = &txn.KeyRing{Bank: txn.BankID(old)} }},
+		{"old bank", func(s *Single) { s.Bank = [16]byte(old) }},
 		{"24 hours", func(s *Single) { s.Time = time.Now().Add(time.Hour) }},
 		{"24 hours", func(s *Single) { s.Time = time.Now().Add(-25 * time.Hour) }},
 	} {
