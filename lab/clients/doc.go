@@ -14,5 +14,9 @@
 // Further tests run the examples that use the Python SDK. Those of examples/books and
 // examples/importer compare their figures with hledger's, and so need hledger.
 //
-// Read first: TestClients.
+// TestSDKScenarios runs the table in scenarios_test.go through sdk/python and sdk/typescript. The
+// drivers in testdata/sdk only make the calls, faults_test.go is the proxy, and oracle_test.go
+// checks the outcomes.
+//
+// Read first: TestClients and TestSDKScenarios.
 package clients
