@@ -1,6 +1,6 @@
 // A real, temporary bank for the tests of an application.
 import { spawn } from "node:child_process";
-import type { Socket } from "node:net";
+import { Socket } from "node:net";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { Bank } from "./bank.js";
@@ -65,7 +65,10 @@ export async function temporaryBank(options: TemporaryBankOptions = {}): Promise
     throw new RaftbankError(`the temporary bank did not start: ${log.trim()}`);
   }
   // A test that fails before it closes the bank must not hang.
-  for (const handle of [child, child.stdout as Socket, child.stderr as Socket]) handle.unref();
+  child.unref();
+  for (const pipe of child.stdio) {
+    if (pipe instanceof Socket) pipe.unref();
+  }
 
   class TemporaryBank extends Bank {
     override async close(): Promise<void> {

@@ -867,6 +867,8 @@ interface components {
         EventPage: {
             /** @description Each event is delivered at least once. Events are ordered within a cluster only, so two transfers of one account can arrive in a different order than in its statement. */
             events: components["schemas"]["Event"][];
+            /** @description True if the reader may not have caught up with the clusters that responded, even if this page is empty. */
+            more?: boolean;
             /** @description The position to pass as 'after' in the next request. */
             next: string;
             /** @description Clusters that did not respond. Their events are delivered later. */
