@@ -73,6 +73,8 @@ def test_retry_repeats_the_same_request(bank, script, failure):
         ([DOWN, NO_PATH], RefusedError),
         ([problem(422, "future_code", "no", "new_id")], RefusedError),
         ([LOST, NO_PATH], UnknownOutcomeError),
+        ([LOST, problem(400, "invalid_request", "no", "no")], UnknownOutcomeError),
+        ([LOST, problem(409, "id_conflict", "no", "no")], RefusedError),
         ([EXPIRED], UnknownOutcomeError),
         ([httpx.Response(403)], UnknownOutcomeError),
         ([httpx.Response(307, headers={"Location": "/"})], UnknownOutcomeError),

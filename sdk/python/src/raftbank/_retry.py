@@ -32,9 +32,6 @@ MAX_DELAY_SECONDS = 2.0
 # httpx raises these before it writes any part of a request.
 NOT_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout)
 
-# A server that does not have the route cannot know what another one did with an earlier copy.
-MISROUTED = ("no_such_path", "method_not_allowed")
-
 
 class Timing(NamedTuple):
     """The limits of a call in seconds, and the clock that measures them."""
@@ -157,8 +154,10 @@ class Call:
             return False
         if self._copies == 1:
             return True
-        # Unless the bank recorded the outcome, it may refuse this copy after applying another.
-        return self._request.operation in RECORDED and problem["code"] not in MISROUTED
+        # Only the ledger's verdict on the id covers the earlier copies. For example, an older
+        # client server can reject a field of a request that a newer one has already applied.
+        from_ledger = problem["retry"] == "new_id" or problem["code"] == "id_conflict"
+        return from_ledger and self._request.operation in RECORDED
 
     def _batch_succeeded(self) -> bool:
         latest: list[Transfer] = self.result["results"]
