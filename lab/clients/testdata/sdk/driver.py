@@ -1,0 +1,112 @@
+"""Makes the calls on standard input through the SDK: python driver.py sync|async.
+
+driver_test.go describes the input and the output.
+"""
+
+import asyncio
+import itertools
+import json
+import re
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+import raftbank
+
+Json = dict[str, Any]
+
+ERRORS = {
+    "refused": raftbank.RefusedError,
+    "unknown": raftbank.UnknownOutcomeError,
+    "committed": raftbank.AlreadyCommittedError,
+    "batch": raftbank.BatchError,
+    "invalid": raftbank.InvalidArgumentError,
+    "unverified": raftbank.UnverifiedServerError,
+    "unavailable": raftbank.UnavailableError,
+    "webhook": raftbank.WebhookVerificationError,
+}
+
+
+def _parse(line: str) -> Json:
+    call: Json = json.loads(re.sub(r'"(-?\d+)n"', r"\1", line))
+    return call
+
+
+def _mark_integers(report: Json) -> Json:
+    marked: Json = json.loads(json.dumps(report), parse_int=lambda digits: digits + "n")
+    return marked
+
+
+def _options(call: Json) -> Json:
+    return {"deadline": call["deadline_ms"] / 1000, "ca_file": call.get("ca_file")}
+
+
+def _invoke(target: object, call: Json) -> Any:
+    name = re.sub("([A-Z])", r"_\1", call["method"]).lower()
+    fields = {"from_" if k == "from" else k: v for k, v in call["fields"].items()}
+    return getattr(target, name)(*call["arguments"], **fields)
+
+
+def _call_sync(call: Json) -> object:
+    with raftbank.Bank(call["url"], call["token"], **_options(call)) as bank:
+        result = _invoke(bank, call)
+        if call["method"].startswith("iter"):
+            return list(itertools.islice(result, call.get("take")))
+        return result
+
+
+async def _call_async(call: Json) -> object:
+    async with raftbank.AsyncBank(call["url"], call["token"], **_options(call)) as bank:
+        result = _invoke(bank, call)
+        if not call["method"].startswith("iter"):
+            return await result
+        items = []
+        async for item in result:
+            items.append(item)
+            if len(items) == call.get("take"):
+                break
+        return items
+
+
+async def _result(call: Json) -> object:
+    if call["method"] == "verifyWebhook":
+        body, secret = call["arguments"]
+        return raftbank.verify_webhook(body.encode(), call["fields"], secret)
+    if sys.argv[1] == "async":
+        return await _call_async(call)
+    return await asyncio.to_thread(_call_sync, call)
+
+
+def _describe(error: raftbank.RaftbankError) -> Json:
+    kinds = [kind for kind, cls in ERRORS.items() if isinstance(error, cls)]
+    report: Json = {
+        "error": "+".join(kinds),
+        "id": error.id,
+        "problem": error.problem,
+        "text": f"{error!r} {error.__cause__!r}",
+    }
+    if isinstance(error, raftbank.BatchError):
+        for group in ("committed", "refused", "unknown"):
+            report[group] = [item["id"] for item in getattr(error, group)]
+    return report
+
+
+async def _answer(call: Json) -> None:
+    try:
+        report = {"result": await _result(call)}
+    except raftbank.RaftbankError as error:
+        report = _describe(error)
+    except Exception as error:  # noqa: BLE001 - it fails one scenario, and not all
+        report = {"error": repr(error)}
+    print(json.dumps({"number": call["number"], **_mark_integers(report)}), flush=True)
+
+
+async def _main() -> None:
+    asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(32))
+    async with asyncio.TaskGroup() as calls:
+        while line := await asyncio.to_thread(sys.stdin.readline):
+            calls.create_task(_answer(_parse(line)))
+
+
+if __name__ == "__main__":
+    asyncio.run(_main())
