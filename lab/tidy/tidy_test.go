@@ -46,7 +46,7 @@ func load(t *testing.T, root string, document func(name, text string)) *tree {
 		}
 		if d.IsDir() {
 			_, notModule := os.Stat(filepath.Join(name, "go.mod"))
-			if name != root && (d.Name() == "testdata" || strings.HasPrefix(d.Name(), ".") || notModule == nil) {
+			if name != root && (d.Name() == "testdata" || d.Name() == "node_modules" || strings.HasPrefix(d.Name(), ".") || notModule == nil) {
 				return filepath.SkipDir
 			}
 			return nil
