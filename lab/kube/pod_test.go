@@ -196,10 +196,10 @@ func (p *pod) runContainer(ctx context.Context, c container, phase string) (int,
 	return 0, err
 }
 
-// terminate sends SIGTERM. It is an error if a kubelet would have had to kill the container.
+// terminate runs the preStop hook and sends SIGTERM. It fails where a kubelet would send SIGKILL.
 func (p *pod) terminate(c container, running *instance) error {
 	grace := time.After(time.Duration(p.spec.TerminationGracePeriodSeconds) * time.Second)
-	pause(p.nodes.t.Context(), time.Duration(c.Lifecycle.PreStop.Sleep.Seconds)*time.Second)
+	pause(p.nodes.t.Context(), time.Duration(c.Lifecycle.PreStop.Delay.Seconds)*time.Second)
 	_ = running.cmd.Process.Signal(syscall.SIGTERM) // it may just have ended
 	select {
 	case <-running.ended:

@@ -41,7 +41,7 @@ type container struct {
 	Env                     []variable
 	EnvFrom                 []struct{ SecretRef struct{ Name string } }
 	Lifecycle               struct {
-		PreStop struct{ Sleep struct{ Seconds int } }
+		PreStop hook
 	}
 	Ports []struct {
 		Name, Protocol string
@@ -56,6 +56,10 @@ type container struct {
 
 	// These are accepted, but have no effect.
 	Resources, ImagePullPolicy, TerminationMessagePath, TerminationMessagePolicy any
+}
+
+type hook struct {
+	Delay struct{ Seconds int } `json:"sleep"`
 }
 
 type variable struct {
