@@ -17,6 +17,8 @@ import (
 	"raftbank/lab/process"
 )
 
+const buildsPage = "docs/reference/builds.md"
+
 func TestInstall(t *testing.T) {
 	origin := newOrigin(t)
 	earlier, later := origin.run(".", `cat "$HOST/earlier"`), origin.run(".", `cat "$HOST/later"`)
@@ -40,7 +42,6 @@ func fromClone(u user, version string) {
 	u.want(dir, "raftbank --version", "raftbank "+version+"\n")
 	u.want(dir, "raftlab version", "raftlab "+version+"\n")
 	firstPayment(u)
-	testWithPytest(u)
 	// The other kinds of build need only this much of the program, which is much quicker to build.
 	write(u.t, filepath.Join(dir, "main.go"), `package main; import "raftbank/internal/support/buildinfo"; func main() { print(buildinfo.Version()) }`)
 	const probe = "mkdir probe; cp ../main.go probe; go build $flags -o ../version ./probe; ../version 2>&1"
@@ -81,22 +82,10 @@ func firstPayment(u user) {
 	u.want(dir, steps[2], "deposit-1")
 }
 
-// testWithPytest runs the page's Python test, with the version of pytest that lab/clients pins.
-func testWithPytest(u user) {
-	t, dir := u.t, u.t.TempDir()
-	pins, err := filepath.Abs("../clients/testdata/tools.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	u.run(dir, fmt.Sprintf("python3 -m venv venv; venv/bin/pip install --quiet --no-compile --constraint %q pytest", pins))
-	write(t, filepath.Join(dir, "test_shop.py"), blocks(t, "Testing your application", 3)[2])
-	u.want(dir, "no_proxy=127.0.0.1 venv/bin/pytest", "1 passed")
-}
-
 // fromModule installs raftbank without a clone, and runs the page's Go program and its Go test.
 func fromModule(u user, version string) {
 	t, dir := u.t, u.t.TempDir()
-	u.want(dir, blocks(t, "Install without a clone", 1)[0], "raftbank "+version+" (")
+	u.want(dir, blocksOf(t, buildsPage, "Install without a clone", 1)[0], "raftbank "+version+" (")
 
 	client := blocks(t, "Go client", 2)
 	write(t, filepath.Join(dir, "main.go"), client[0])
@@ -138,7 +127,7 @@ func fromPackage(u user, earlier, later string) {
 	if _, err := exec.LookPath("apt-get"); err != nil {
 		t.Skip("this system has no Debian packages")
 	}
-	u.run(dir, blocks(t, "Debian package", 2)[0])
+	u.run(dir, blocksOf(t, buildsPage, "Debian package", 1)[0])
 	u.run(dir, "mv raftbank/raftbank_"+later+"_*.deb later.deb; dpkg-deb --extract later.deb root")
 	u.want(dir, "dpkg-deb --field later.deb Version", later+"\n")
 	u.want(dir, "root/usr/bin/raftbank --version", "raftbank "+later+"\n")

@@ -62,6 +62,38 @@ func (u user) in(t *testing.T) user {
 	return user{t: t, env: slices.Concat(u.env, []string{"GOBIN=" + bin, "PATH=" + bin + ":" + os.Getenv("PATH")})}
 }
 
+// without returns a user whose PATH has all programs except the named ones.
+func (u user) without(programs ...string) user {
+	u.t.Helper()
+	bin := u.t.TempDir()
+	for _, dir := range filepath.SplitList(os.Getenv("PATH")) {
+		entries, _ := os.ReadDir(dir) // a PATH may name directories that do not exist
+		for _, entry := range entries {
+			if slices.Contains(programs, entry.Name()) {
+				continue
+			}
+			err := os.Symlink(filepath.Join(dir, entry.Name()), filepath.Join(bin, entry.Name()))
+			if err != nil && !os.IsExist(err) {
+				u.t.Fatal(err)
+			}
+		}
+	}
+	return u.with("PATH=" + bin)
+}
+
+// with returns a user who has further environment variables, each given as NAME=VALUE.
+func (u user) with(variables ...string) user {
+	return user{t: u.t, env: slices.Concat(u.env, variables)}
+}
+
+// parallel runs a parallel subtest as this user.
+func (u user) parallel(name string, test func(user)) {
+	u.t.Run(name, func(t *testing.T) {
+		t.Parallel()
+		test(user{t: t, env: u.env})
+	})
+}
+
 // run runs shell commands in dir, fails the test if one fails, and returns their standard output.
 func (u user) run(dir, commands string) string {
 	u.t.Helper()
@@ -85,10 +117,16 @@ func (u user) want(dir, commands, text string) {
 	}
 }
 
-// blocks returns the code blocks under a heading of the page, of which there must be count.
+// blocks returns the code blocks under a heading of the manual's page, of which there must be count.
 func blocks(t *testing.T, heading string, count int) []string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/manual/01-install.md")
+	return blocksOf(t, "docs/manual/01-install.md", heading, count)
+}
+
+// blocksOf is like blocks, for any page of the repository.
+func blocksOf(t *testing.T, path, heading string, count int) []string {
+	t.Helper()
+	page, err := os.ReadFile("../../" + path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +137,7 @@ func blocks(t *testing.T, heading string, count int) []string {
 		all = append(all, m[1])
 	}
 	if len(all) != count {
-		t.Fatalf("docs/manual/01-install.md has %d code blocks under %q, and the test expects %d", len(all), heading, count)
+		t.Fatalf("%s has %d code blocks under %q, and the test expects %d", path, len(all), heading, count)
 	}
 	return all
 }

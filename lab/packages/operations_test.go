@@ -363,7 +363,8 @@ func TestOperations(t *testing.T) {
 	needDebian(t)
 	blocks := blocksByTitle(t)
 	dir := t.TempDir()
-	packaging(t, "packaging/deb.sh '' "+dir+" && mv "+dir+"/*.deb "+dir+"/raftbank.deb")
+	debianPackage(t, dir)
+	packaging(t, "mv "+dir+"/*.deb "+dir+"/raftbank.deb")
 	s := newSite(t, filepath.Join(dir, "raftbank.deb"))
 	for _, title := range order {
 		o := occasions[title]

@@ -131,6 +131,17 @@ func packaging(t *testing.T, line string) string {
 	return strings.TrimSpace(string(out))
 }
 
+// debianPackage puts this machine's package into dir. It builds one unless $RELEASE_DIR has the
+// files of packaging/release.sh.
+func debianPackage(t *testing.T, dir string) {
+	t.Helper()
+	if os.Getenv("RELEASE_DIR") == "" {
+		packaging(t, "packaging/deb.sh '' "+dir)
+		return
+	}
+	packaging(t, `cp "$RELEASE_DIR"/*_"$(dpkg --print-architecture)".deb `+dir)
+}
+
 func needDebian(t *testing.T) {
 	if _, err := exec.LookPath("dpkg"); err != nil {
 		t.Skip("this system has no Debian packages")
@@ -140,7 +151,7 @@ func needDebian(t *testing.T) {
 func TestDebianPackage(t *testing.T) {
 	needDebian(t)
 	m := boot(t)
-	packaging(t, "packaging/deb.sh '' "+m.files)
+	debianPackage(t, m.files)
 	m.want("if command -v lintian; then lintian --allow-root --fail-on error,warning /packages/*.deb; fi")
 
 	// The package replaces that of the first packaged release, and starts nothing.
