@@ -222,11 +222,12 @@ done
 cd "$staging"
 sha256sum raftbank* | LC_ALL=C sort -k 2 >SHA256SUMS
 mv raftbank* SHA256SUMS "$out"
+cd "$out"
+rmdir "$staging"
 
 if $native || [ ${#parts[@]} -lt ${#all_parts[@]} ]; then
   echo "Built a subset of the files of raftbank $version in $out:"
 else
   echo "Built all files of raftbank $version in $out:"
 fi
-cd "$out"
 printf '  %s\n' *

@@ -6,4 +6,4 @@ cd "$(dirname "$0")/.."
 commit=${COMMIT:-$(packaging/commit.sh)}
 GOOS=$(go env GOHOSTOS) GOARCH=$(go env GOHOSTARCH) CGO_ENABLED=0 \
   go run -trimpath -buildvcs=false -tags packaged \
-  -ldflags="-X 'raftbank/internal/support/buildinfo.linked=$commit'" packaging/version.go
+  -ldflags="-X 'raftbank/internal/support/buildinfo.linked=$commit'" ./packaging/version

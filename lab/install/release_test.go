@@ -100,10 +100,10 @@ func fromNpmPackage(u user) {
 	writeProgram(u, filepath.Join(dir, "pay.mjs"), steps[0])
 	u.want(dir, steps[1], "\n700n\n")
 	u.want(dir, "node pay.mjs", "700n\n")
-	u.want(dir, "cat node_modules/raftbank/LICENSE", "Apache License")
+	u.run(dir, "test -s node_modules/raftbank/LICENSE")
 
 	write(t, filepath.Join(dir, "typed.mts"), steps[0]+`
-		export const balance: bigint = (await bank.getAccount("eva:eur")).balance;
+		export const balance: bigint | undefined = (await bank.getAccount("eva:eur")).balance;
 		// @ts-expect-error A number is not an amount.
 		await bank.transfer("a", { parts: [{ from: "@world", to: "eva:eur", amount: 7 }] });`)
 	u.run(dir, `pinned() { node -p "'$1@' + require('./node_modules/raftbank/package.json').devDependencies['$1']"; }

@@ -136,6 +136,7 @@ var layers = map[string]layer{
 
 	// The version of this build.
 	"internal/support/buildinfo": {},
+	"packaging/version":          {Own: own("support/buildinfo")},
 
 	// The laboratory may import the whole product; nothing of the product imports it. The search is Porcupine's: it starts
 	// goroutines and looks at the time, its verdict does not depend on either.

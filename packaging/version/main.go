@@ -1,6 +1,3 @@
-//go:build ignore
-
-// This program prints its version, for version.sh.
 package main
 
 import (

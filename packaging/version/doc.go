@@ -1,0 +1,2 @@
+// Command version prints its own version, for packaging/version.sh.
+package main
