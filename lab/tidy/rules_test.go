@@ -176,6 +176,7 @@ var layers = map[string]layer{
 var folders = []string{
 	"internal/support", "internal/text", "internal/core", "api", "internal/api", "internal/config", "internal/network",
 	"internal/storage", "internal/server", "internal/client", "client", "internal/bank", "internal/frontend", "raftbanktest", "cmd",
+	"packaging",
 }
 
 // TestFoldersPointOneWay checks that the table of layers allows no import from a higher folder.
