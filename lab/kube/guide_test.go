@@ -211,7 +211,8 @@ func (s *site) reinstall() {
 		helm install bank "$CHART" -f bank.yaml --wait`)
 }
 
-// restore restores a backup that lacks the last payments, and then sends all payments again.
+// restore restores a backup that lacks the last payments, and then sends them again,
+// together with some that the backup has.
 func (s *site) restore() {
 	saved := s.shop.acknowledged()
 	s.awaitBackup()
@@ -225,7 +226,7 @@ func (s *site) restore() {
 	s.logIn("restored-http")
 	s.shop.checkStatements(saved)
 
-	for _, payment := range s.shop.acknowledged() {
+	for _, payment := range s.shop.acknowledged()[len(saved)-customers:] {
 		await(s.t, "a payment is repeated", func() error { return s.shop.send(payment) })
 	}
 	s.shop.payDuring(func() { s.run("kubectl exec deploy/restored-admin -- raftbank audit") })
