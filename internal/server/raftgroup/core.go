@@ -47,6 +47,8 @@ type core struct {
 	alarm string
 	// Counters are shown by status, under their names; monotonic since the start of the process.
 	Counters map[string]uint64
+	// commits are the commit indexes at the ticks of the last second, the newest first.
+	commits [reportTicks]uint64
 }
 
 // evidence is what a replica has on disk: its log, and the applied state, which knows the terms of what the log has cut.

@@ -60,19 +60,24 @@ func TestOneStallOfManyReadsIsNotDistance(t *testing.T) {
 	}
 }
 
-func TestDistantReplacementMayLackMoreEntries(t *testing.T) {
-	for _, tripMs := range []int64{1, 30} {
+func TestDistantReplacementMayLackOnlyRecentEntries(t *testing.T) {
+	for _, tc := range []struct {
+		tripMs   int64
+		ageTicks int
+		promoted bool
+	}{{1, 0, false}, {30, 0, true}, {30, inFlightTicks, true}, {30, inFlightTicks + 1, false}} {
 		c := newCluster(t, 3).boot()
-		c.measure(100, tripMs, 0)
+		c.measure(100, tc.tripMs, 0)
 		leader := c.members[c.leader()]
 		far := c.leader()%3 + 1
 		c.cut[far] = true
 		for range 2 * mayLack {
 			c.commit()
 		}
+		c.measure(tc.ageTicks, tc.tripMs, 0)
 		leader.replacement.promote(c.members[far].id)
-		if promoted := leader.replacement.changeAt != 0; promoted != (tripMs == 30) {
-			t.Errorf("at %d ms, promoted is %t", tripMs, promoted)
+		if promoted := leader.replacement.changeAt != 0; promoted != tc.promoted {
+			t.Errorf("at %d ms and after %d ticks, promoted is %t", tc.tripMs, tc.ageTicks, promoted)
 		}
 	}
 }

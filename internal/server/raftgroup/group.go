@@ -156,6 +156,8 @@ func (g *Group) Tick() {
 	}
 	g.feeder.tick()
 	g.fetcher.tick()
+	copy(g.commits[1:], g.commits[:])
+	g.commits[0] = g.commit()
 	g.handover.tick()
 	g.tickLearner()
 	g.tickFitness()

@@ -36,8 +36,6 @@ var forSplit = []byte{1}
 type handover struct {
 	*core
 	reports map[shard.ServerID]report
-	// commits are the commit indexes at the ticks of the last second, the newest first.
-	commits [reportTicks]uint64
 	// plan is the number of the plan that the reports are about. An entry up to planAt has accepted it.
 	plan   uint32
 	planAt uint64
@@ -64,8 +62,6 @@ type report struct {
 type gain struct{ behind, at uint64 }
 
 func (h *handover) tick() {
-	copy(h.commits[1:], h.commits[:])
-	h.commits[0] = h.commit()
 	if plan, _ := h.disk.state.Handover(); plan.Stage != ledger.HandoverSplit {
 		h.waited = 0
 	} else if h.waited++; h.waited == overdueTicks {

@@ -26,8 +26,8 @@ const (
 	changeTicks = 40
 	// mayLack is how many entries a learner may lack when it is made a voter.
 	mayLack = 16
-	// distantMayLack replaces it while several entries are in flight: half a second of them.
-	distantMayLack = 128
+	// inFlightTicks: a distant learner may also lack the entries that were committed this recently, 0.5 s.
+	inFlightTicks = 10
 )
 
 // replacement is what a leader knows of servers that are being replaced.
@@ -332,11 +332,11 @@ func (r *replacement) promote(id uint64) (phase string, percent int) {
 	if commit > 0 {
 		percent = int(100 * min(pr.Match, commit) / commit)
 	}
-	lack := uint64(mayLack)
+	target := commit
 	if r.distance.long() {
-		lack = distantMayLack
+		target = r.commits[inFlightTicks]
 	}
-	caughtUp := pr.State == tracker.StateReplicate && pr.Match+lack >= commit && r.members.alive(id)
+	caughtUp := pr.State == tracker.StateReplicate && pr.Match+mayLack >= target && r.members.alive(id)
 	if !caughtUp {
 		return Learner, percent
 	}
