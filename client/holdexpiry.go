@@ -62,7 +62,8 @@ func (c *Client) placeAgain(ctx context.Context, t *Transfer, lasts time.Duratio
 		t.UserData, *res = first.UserData, Result{}
 		return c.carryOut(ctx, t, ledger.KindHold, res)
 	case first.Entries[0].Kind == ledger.RowHold.String():
-		res.why = fmt.Sprintf("this id belongs to a hold that was placed with a different duration, until %s; extend that hold if it should last longer",
+		res.why = fmt.Sprintf("this id belongs to a hold that was placed with a different duration, until %s; "+
+			"a retry must repeat the first request's expiry, and an active hold can be extended",
 			timeText(time.Unix(int64(first.UserData), 0)))
 	}
 	return res.Err()

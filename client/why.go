@@ -39,7 +39,7 @@ func (r *Result) WhyIn(account func(Account) string, amount func(Amount) string)
 	case !r.Already.IsZero(), r.refusedUnsent():
 		return why + "; use a new id to try again"
 	case r.Reason == ReasonIDConflict && r.why != "":
-		return why + ", or use a new id"
+		return why + "; a new id would repeat the operation"
 	case r.Reason == ReasonIDConflict:
 		return why + r.conflictAdvice()
 	case r.Reason == ReasonTimedOut:

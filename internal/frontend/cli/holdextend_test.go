@@ -34,6 +34,7 @@ func TestHoldFromPlacementToEnd(t *testing.T) {
 	}{
 		{"hold 1 1002 8 --id a --for 29000d", exit.OK, "committed"},
 		{"hold 1 1002 8 --id a --for 58000d", exit.Refused, "different duration"},
+		{"hold 1 1002 8 --id a --for 58000d", exit.Refused, "a retry must repeat"},
 		{"hold extend a --until 2200-01-01T00:00:00Z -o csv", exit.OK, "held,2200-01-01T00:00:00Z"},
 		{"hold extend a --until 2200-01-01T00:00:00Z -o csv", exit.OK, "held,2200-01-01T00:00:00Z"},
 		{"hold extend a --for 1d", exit.Usage, "already lasts until 2200"},

@@ -112,7 +112,7 @@ func explain(err error) error {
 		}
 	}
 	if strings.HasSuffix(at, "amount") || strings.HasPrefix(at, "/amounts/") || strings.HasSuffix(at, "credit_line") || at == "/max_balance" || at == "/increase" || at == "/decrease" {
-		err = errors.New("must be a whole number of minor units in quotes, such as \"1250\", and below 2^127")
+		err = errors.New("must be a whole number of minor units in quotes, such as \"1250\", not negative and below 2^127")
 	}
 	if at = strings.ReplaceAll(strings.Trim(at, "/"), "/", "."); at != "" {
 		return fmt.Errorf("%s: %w", at, err)

@@ -15,7 +15,7 @@ func parseMaxBalance(text *string) (limit *client.Amount, remove bool, err error
 	}
 	limit = new(client.Amount)
 	if limit.UnmarshalText([]byte(*text)) != nil {
-		return nil, false, invalid(`max_balance: must be "none", or a whole number of minor units in quotes, such as "1250", and below 2^127`)
+		return nil, false, invalid(`max_balance: must be "none", or a whole number of minor units in quotes, such as "1250", not negative and below 2^127`)
 	}
 	return limit, false, nil
 }
