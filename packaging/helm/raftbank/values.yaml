@@ -57,7 +57,7 @@ servers:
   topologyKey: kubernetes.io/hostname
   # With OnDelete, a server is updated only when you delete its pod.
   updateStrategy: RollingUpdate
-  # Allow 1 GiB, plus 1 GiB per million accounts of the cluster.
+  # Allow 1 GiB, plus 1 GiB per million accounts of the cluster. Change both values.
   resources:
     requests: {cpu: 500m, memory: 2Gi}
     limits: {memory: 2Gi}
@@ -72,7 +72,8 @@ http:
   tokenSecret: ""
   # The name of a Secret with tls.crt and tls.key. By default, callers pin the bank's key.
   tlsSecret: ""
-  # Serves without TLS, behind a proxy or service mesh that provides it.
+  # Serves without TLS, behind a proxy or service mesh that provides it. A plain LoadBalancer
+  # does not, and would expose the callers' tokens.
   plain: false
   service:
     type: ClusterIP

@@ -160,3 +160,9 @@ def test_batch_without_results_is_unknown_with_all_ids(bank, script):
     with pytest.raises(UnknownOutcomeError) as raised:
         bank.batch(transfers=BATCH)
     assert raised.value.ids == ["a", "b", "c"]
+
+
+def test_plain_request_to_a_tls_port_suggests_https(bank, script):
+    script.replies = [httpx.Response(400, text="Client sent an HTTP request to an HTTPS server.")]
+    with pytest.raises(UnknownOutcomeError, match="https://"):
+        bank.transfer("x", parts=PARTS)

@@ -97,6 +97,7 @@ export class Call {
     if (!problem) {
       const { status } = response;
       this.#reason = `HTTP status ${String(status)} without an error of the bank`;
+      if (status === 400 && response.body.includes("HTTPS")) this.#reason += "; the server may need an https:// URL";
       if (status >= 300 && status < 500 && status !== 408 && status !== 429) throw this.#unsettled(UnavailableError);
       return;
     }
@@ -135,7 +136,7 @@ export class Call {
       return new BatchError(this.#message(`ended with ${summary}`), this.#results, this.#details);
     }
     if (this.#copies === 0) return new Harmless(this.#message("failed and changed nothing"), this.#details);
-    return new UnknownOutcomeError(this.#message("has an unknown outcome, so repeat the same request later"), this.#details);
+    return new UnknownOutcomeError(this.#message("has an unknown outcome; fix any cause and repeat the same request"), this.#details);
   }
 
   #recordCause(error: unknown): void {

@@ -95,3 +95,8 @@ test("a batch keeps its results when a retry fails as a whole", async () => {
   assert.match(outcome.message, /1 committed, 1 refused, 1 unknown/);
   assert.deepEqual([outcome.committed[0].id, outcome.refused[0].id, outcome.unknown[0].id], ["a", "b", "c"]);
 });
+
+test("a plain request to a TLS port suggests https", async () => {
+  const { outcome } = await run("transfer", [reply(400, "Client sent an HTTP request to an HTTPS server.")]);
+  assert.match(outcome.message, /https:\/\//);
+});

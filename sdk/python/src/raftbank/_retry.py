@@ -134,6 +134,8 @@ class Call:
         problem = response.problem()
         if problem is None:
             self._reason = f"HTTP status {response.status} without an error of the bank"
+            if response.status == 400 and b"HTTPS" in response.body:
+                self._reason += "; the server may need an https:// URL"
             if 300 <= response.status < 500 and response.status not in (408, 429):
                 raise self._unsettled(UnavailableError)
             return
@@ -179,7 +181,7 @@ class Call:
             summary = ", ".join(f"{counts[word]} {word}" for word in ("committed", "refused", "unknown"))
             return self._error(BatchError, f"ended with {summary}", results=self._results)
         if self._request.is_write and self._copies:
-            return self._error(UnknownOutcomeError, "has an unknown outcome, so repeat the same request later")
+            return self._error(UnknownOutcomeError, "has an unknown outcome; fix any cause and repeat the same request")
         return self._error(harmless, f"{'failed at' if self._copies else 'was not sent to'} {self._server.url}")
 
     def _error(self, kind: type[RaftbankError], verdict: str, **details: Any) -> RaftbankError:
