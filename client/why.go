@@ -39,7 +39,7 @@ func (r *Result) WhyIn(account func(Account) string, amount func(Amount) string)
 	case !r.Already.IsZero(), r.refusedUnsent():
 		return why + "; use a new id to try again"
 	case r.Reason == ReasonIDConflict && r.why != "":
-		return why + "; a new id would repeat the operation"
+		return why + "; a new id would place a second hold"
 	case r.Reason == ReasonIDConflict:
 		return why + r.conflictAdvice()
 	case r.Reason == ReasonTimedOut:
