@@ -171,8 +171,6 @@ func (r *guideReader) startProtected() {
 // shown the page's output.
 func (r *guideReader) send(e pageExample, token string) (status, output string) {
 	r.t.Helper()
-	ctx, cancel := context.WithTimeout(r.t.Context(), 2*wait)
-	defer cancel()
 	options := "silent\nshow-error\nnoproxy = *\nwrite-out = \"%{stderr}%{http_code}\"\n"
 	if r.pin != "" && !strings.Contains(e.code, "--pinnedpubkey") {
 		options += fmt.Sprintf("insecure\npinnedpubkey = %q\n", r.pin)
@@ -185,6 +183,8 @@ func (r *guideReader) send(e pageExample, token string) (status, output string) 
 	if e.language == "go" {
 		script = fmt.Sprintf("RAFTBANK_TOKEN=%s %s && printf 200 >&2", token, r.build(e.code))
 	}
+	ctx, cancel := context.WithTimeout(r.t.Context(), 2*wait)
+	defer cancel()
 	var stderr bytes.Buffer
 	cmd := r.command(ctx, script)
 	cmd.Stderr, cmd.WaitDelay = &stderr, time.Second
