@@ -11,6 +11,12 @@
 // money. Lists of accounts, searches, events and the trial balance contain only what the test has
 // done. Open accounts with [client.Client.OpenAccount], and fund them from [client.World].
 //
+// Currencies have the decimal places of ISO 4217. [NewWith] sets others, and defines custom currencies:
+//
+//	bank, url := raftbanktest.NewWith(t, raftbanktest.Options{
+//		Decimals: map[client.Currency]int{"USD": 9, "PTS": 0},
+//	})
+//
 // As in production, balances and searches show a payment as soon as the call has returned. The event
 // of a payment between clusters can follow a moment later, so poll for events.
 //

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/frontend/tempbank"
 	"raftbank/internal/support/buildinfo"
@@ -24,9 +25,31 @@ const deadline = 30 * time.Second
 // servers' warnings are added to its log. New fails the test if the bank cannot start.
 func New(t testing.TB) (bank *client.Client, url string) {
 	t.Helper()
+	return NewWith(t, Options{})
+}
+
+// Options describe a bank. The zero value describes the bank of [New].
+type Options struct {
+	// Decimals gives the decimal places, 0 to 18, of custom currencies and of those that the bank
+	// counts differently from ISO 4217, like "raftbank start --decimals".
+	Decimals map[client.Currency]int
+}
+
+// NewWith is [New] with options. It fails the test if they are invalid.
+func NewWith(t testing.TB, o Options) (bank *client.Client, url string) {
+	t.Helper()
+	digits := map[string]int{}
+	for code, n := range o.Decimals {
+		digits[string(code)] = n
+	}
+	decimals, err := shard.ParseNamedDigits(digits)
+	if err != nil {
+		t.Fatalf("raftbanktest: Options.Decimals: %v", err)
+	}
 	var log strings.Builder // its handler serializes the writes
 	servers, err := tempbank.Start(context.Background(), tempbank.Options{
-		Clusters: 2, Empty: true, Logger: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn})),
+		Clusters: 2, Empty: true, Decimals: decimals,
+		Logger: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn})),
 	})
 	if err != nil {
 		t.Fatalf("raftbanktest: %v\n%s", err, &log)

@@ -123,8 +123,16 @@ func TestTemporaryBankRefusesFlags(t *testing.T) {
 		"--output=csv":       "--temporary prints only JSON",
 		"--clusters=0":       "--clusters must be between 1 and 16",
 		"--log-level=loud":   "--log-level must be",
+
+		"--decimals=USD":                    `--decimals: invalid KEY=NUMBER value "USD"`,
+		"--decimals=USD=19":                 "--decimals: USD has 19 decimal places: must be between 0 and 18",
+		"--decimals=USD=-1":                 "must be between 0 and 18",
+		"--decimals=usd=9":                  "must consist of capital letters",
+		"--decimals==9":                     "the code is empty",
+		"--decimals=USD=9,USD=2":            "--decimals: USD is given with both 9 and 2 decimal places",
+		"--decimals=USD=0 --decimals=USD=2": "USD is given with both 0 and 2 decimal places",
 	} {
-		cmd := programIn(t.TempDir(), "start", "--temporary", flag)
+		cmd := programIn(t.TempDir(), strings.Fields("start --temporary "+flag)...)
 		late := time.AfterFunc(wait, func() { _ = cmd.Process.Kill() })
 		out, err := cmd.CombinedOutput()
 		if late.Stop(); cmd.ProcessState.ExitCode() != 2 || !strings.Contains(string(out), want) {

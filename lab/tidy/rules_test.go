@@ -100,7 +100,7 @@ var layers = map[string]layer{
 	"internal/frontend/backuploop": {Own: append(own("storage/backup"), "client")},
 	// A bank in one process, for users' tests.
 	"internal/frontend/tempbank": {Own: append(own("client/clienthook", "core/shard", "server/daemon", "storage/datadir", "support/buildinfo"), "client")},
-	"raftbanktest":               {Own: append(own("frontend/httpapi", "frontend/tempbank", "support/buildinfo"), "client")},
+	"raftbanktest":               {Own: append(own("core/shard", "frontend/httpapi", "frontend/tempbank", "support/buildinfo"), "client")},
 	// The bank in a browser.
 	"internal/frontend/console": {Own: []string{"client", "internal/bank"}},
 	// What commands print beside the client's own answers.

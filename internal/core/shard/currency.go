@@ -93,6 +93,15 @@ func ParseDigits(digits map[string]int) (table []Decimals, err error) {
 	return table, nil
 }
 
+// ParseNamedDigits is ParseDigits for the table of a configuration, which cannot list the currency
+// without a name.
+func ParseNamedDigits(digits map[string]int) ([]Decimals, error) {
+	if _, unnamed := digits[""]; unnamed {
+		return nil, fmt.Errorf("%w: the code is empty, but must have 1 to 4 letters", ErrCurrency)
+	}
+	return ParseDigits(digits)
+}
+
 // CurrencyOf is ParseCurrency for a code that the caller has not checked: an invalid one gives a
 // currency that no account has.
 func CurrencyOf[Code ~string](code Code) Currency {

@@ -44,10 +44,11 @@ type startArgs struct {
 	NoFounding bool
 	Clusters   *int  // nil: as in the configuration
 	Empty      *bool // nil: as in the configuration
+	Decimals   []shard.Decimals
 
 	certificate *portCertificate // loaded from TLS; nil: none was given
 	requests    *requestlog.Log  // opened from RequestLog; nil: it is off
-	unsaved     bool             // Clusters or Empty has changed the configuration
+	unsaved     bool             // Clusters, Empty or Decimals has changed the configuration
 }
 
 // newStartCmd builds the command start.
@@ -56,6 +57,7 @@ func newStartCmd(a *App) *cobra.Command {
 	var clusters int
 	var empty, temporary bool
 	var allowFounding *bool
+	var decimals *decimalsFlag
 	var given []string // flags on the command line, as opposed to the environment
 	var cmd *cobra.Command
 	cmd = a.newCommand("start", "Run a bank on this machine, with HTTP API and console",
@@ -66,12 +68,14 @@ func newStartCmd(a *App) *cobra.Command {
 			"--clusters chooses the size of a new bank, and saves it in bank.toml. On one machine, a single cluster is the fastest "+
 			"and takes the least disk, and \"raftbank grow\" can add clusters later.\n\n"+
 			"By default, a new bank has numbered accounts with play money. --empty creates one without them, for real books. This cannot be changed later.\n\n"+
+			"--decimals gives a new bank a custom currency, or other decimal places than ISO 4217, and saves them in bank.toml. "+
+			"It never changes an existing bank or a configuration file, and is refused if it contradicts them.\n\n"+
 			"On a loopback address, a new bank is open: requests need no token. With any other --listen address, a new bank is "+
 			"protected: it uses TLS and requires tokens, and the first token is written to admin.token in the data directory. "+
 			"An existing open bank is never served beyond loopback.\n\n"+
 			"--temporary runs a new, open bank for tests: in memory, on free loopback ports, with one server per cluster, all in this process. "+
 			"Once payments work, it prints one line of JSON with url (the HTTP address), servers (for the Go client) and config (a file for --config). "+
-			"SIGINT, SIGTERM or SIGHUP stops the bank and discards it. Of this command's flags, only --clusters, --empty and --log-level apply: "+
+			"SIGINT, SIGTERM or SIGHUP stops the bank and discards it. Of this command's flags, only --clusters, --decimals, --empty and --log-level apply: "+
 			"the others and --config are refused, and their environment variables are ignored.",
 		func(ctx context.Context, _ []string) error {
 			if cmd.Flags().Changed("clusters") {
@@ -79,6 +83,10 @@ func newStartCmd(a *App) *cobra.Command {
 			}
 			if cmd.Flags().Changed("empty") {
 				s.Empty = &empty
+			}
+			var err error
+			if s.Decimals, err = decimals.table(); err != nil {
+				return err
 			}
 			if temporary {
 				return runTemporary(ctx, a, s, given)
@@ -89,13 +97,14 @@ func newStartCmd(a *App) *cobra.Command {
 	cmd.PreRun = func(*cobra.Command, []string) { // before the environment is applied
 		cmd.Flags().Visit(func(f *pflag.Flag) { given = append(given, f.Name) })
 	}
-	cmd.Example = "  raftbank start\n  raftbank start --empty --clusters 1\n  raftbank start --data-dir /srv/bank --port 8080\n  raftbank start --listen 0.0.0.0\n  raftbank start --temporary --empty"
+	cmd.Example = "  raftbank start\n  raftbank start --empty --clusters 1\n  raftbank start --data-dir /srv/bank --port 8080\n  raftbank start --listen 0.0.0.0\n  raftbank start --temporary --empty\n  raftbank start --temporary --decimals USD=9 --decimals PTS=0"
 	// The default configuration depends on --data-dir.
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
 	f := cmd.Flags()
 	f.StringVar(&s.DataDir, "data-dir", defaultDataDir, "`DIR` for the bank's key and one subdirectory per server")
 	f.IntVar(&clusters, "clusters", 0, "create a new bank with `N` clusters of 3 servers and 1,000 accounts each (default: as in the configuration, normally 3)")
 	f.BoolVar(&empty, "empty", false, emptyUsage)
+	decimals = addDecimalsFlag(f)
 	f.BoolVar(&temporary, "temporary", false, "run a bank for tests, in memory and on free ports, and print its addresses as JSON")
 	f.StringVar(&s.Listen, "listen", "127.0.0.1", "serve HTTP on interface `HOST`")
 	f.IntVar(&s.Port, "port", clientPort, "serve HTTP on port `N`")
@@ -152,7 +161,7 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 		return err
 	}
 	defer servers.Stop()
-	err = a.startServers(ctx, servers, access)
+	err = a.startServers(ctx, s, servers, access)
 	if err == nil {
 		err = a.serveStarted(ctx, s, access, servers)
 	}
@@ -165,8 +174,8 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 	return nil
 }
 
-// startServers starts the servers and waits until the bank is ready.
-func (a *App) startServers(ctx context.Context, servers *supervisor.Bank, access *bankAccess) error {
+// startServers starts the servers, waits until the bank is ready, and checks its decimal places.
+func (a *App) startServers(ctx context.Context, s startArgs, servers *supervisor.Bank, access *bankAccess) error {
 	token, err := access.ownToken()
 	if err != nil {
 		return err
@@ -176,7 +185,10 @@ func (a *App) startServers(ctx context.Context, servers *supervisor.Bank, access
 		return err
 	}
 	defer done()
-	return servers.Start(ctx, c)
+	if err := servers.Start(ctx, c); err != nil {
+		return err
+	}
+	return confirmDecimals(ctx, c, s)
 }
 
 // configureStart checks the flags and loads the configuration.
@@ -203,9 +215,12 @@ func (a *App) configureStart(s *startArgs) (err error) {
 		}
 	}
 	if s.Empty != nil && *s.Empty != a.Topology.Empty() {
-		s.unsaved, err = true, a.chooseEmpty(s.DataDir)
+		if err = a.chooseEmpty(s.DataDir); err != nil {
+			return err
+		}
+		s.unsaved = true
 	}
-	return err
+	return a.chooseDecimals(s)
 }
 
 // watchConfig returns a function that reads a configuration file if it has changed since the last

@@ -22,7 +22,7 @@ type temporaryReport struct {
 }
 
 // temporaryFlags are the flags that start --temporary accepts.
-var temporaryFlags = []string{"temporary", "clusters", "empty", "log-level", "output", "quiet", "no-color"}
+var temporaryFlags = []string{"temporary", "clusters", "decimals", "empty", "log-level", "output", "quiet", "no-color"}
 
 // runTemporary runs a bank in memory until ctx ends. given are the flags on the command line.
 func runTemporary(ctx context.Context, a *App, s startArgs, given []string) error {
@@ -46,7 +46,7 @@ func runTemporary(ctx context.Context, a *App, s startArgs, given []string) erro
 
 // temporaryOptions checks the flags.
 func temporaryOptions(a *App, s startArgs, given []string) (tempbank.Options, error) {
-	o := tempbank.Options{Clusters: len(shard.DefaultTopology().Clusters), Empty: s.Empty != nil && *s.Empty}
+	o := tempbank.Options{Clusters: len(shard.DefaultTopology().Clusters), Empty: s.Empty != nil && *s.Empty, Decimals: s.Decimals}
 	for _, name := range given {
 		if !slices.Contains(temporaryFlags, name) {
 			return o, exit.Usagef("--%s cannot be used with --temporary, which runs a new, open bank in memory and on free ports", name).

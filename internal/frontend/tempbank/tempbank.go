@@ -33,9 +33,10 @@ const (
 
 // Options describe a bank.
 type Options struct {
-	Clusters int          // at least 1
-	Empty    bool         // leaves out the 1,000 numbered accounts of each cluster
-	Logger   *slog.Logger // of the servers; nil: nothing is logged
+	Clusters int              // at least 1
+	Empty    bool             // leaves out the 1,000 numbered accounts of each cluster
+	Decimals []shard.Decimals // the [decimals] table of the configuration
+	Logger   *slog.Logger     // of the servers; nil: nothing is logged
 }
 
 // Bank is a running bank. It is open: clients need no token.
@@ -59,6 +60,7 @@ func Start(ctx context.Context, o Options) (*Bank, error) {
 	if b.Topology.Clusters = shard.NewClusters(o.Clusters); o.Empty {
 		b.Topology.MakeEmpty()
 	}
+	b.Topology.Decimals = o.Decimals
 	listeners, err := listen(b.Topology)
 	if err != nil {
 		return nil, err
