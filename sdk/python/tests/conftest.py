@@ -2,12 +2,15 @@
 
 import asyncio
 import inspect
+import json
 from contextlib import ExitStack
+from types import SimpleNamespace
 
-import httpx
 import pytest
 
 import raftbank
+from raftbank._dialer import Dialer, VerificationError
+from raftbank._messages import Response
 
 
 class Blocking:
@@ -52,21 +55,29 @@ def connect(request):
 
 
 class Script:
-    """Replaces the network and the clock. The last reply repeats, and a dict is a JSON body."""
+    """Replaces the network and the clock. The last reply repeats. A dict is JSON, and an int a status."""
 
     def __init__(self):
         self.replies = []
         self.requests = []
         self.pauses = []
 
-    def handle(self, request):
-        self.requests.append(request)
-        reply = self.replies.pop(0) if len(self.replies) > 1 else self.replies[0]
+    async def connect(self, deadline):
+        self.requests.append(SimpleNamespace(timeout=deadline.next_wait()))
+        self._reply = self.replies.pop(0) if len(self.replies) > 1 else self.replies[0]
+        if isinstance(self._reply, ConnectionRefusedError | VerificationError):
+            raise self._reply
+        return SimpleNamespace(exchange=self._exchange, reset=lambda: False, close=lambda: None)
+
+    async def _exchange(self, server, request, _deadline):
+        self.requests[-1].target = server.prefix + request.target
+        self.requests[-1].body = request.body
+        reply = self._reply
         if isinstance(reply, BaseException):
             raise reply
         if isinstance(reply, dict):
-            return httpx.Response(reply["status"] if "applied" in reply else 200, json=reply)
-        return reply
+            return Response(reply["status"] if "applied" in reply else 200, {}, json.dumps(reply).encode())
+        return Response(reply, {}, b"") if isinstance(reply, int) else reply
 
     def now(self):
         return sum(self.pauses)
@@ -78,10 +89,10 @@ class Script:
 @pytest.fixture
 def script(monkeypatch):
     script = Script()
-    for client, sleep in (raftbank.Bank, script.pauses.append), (raftbank.AsyncBank, script.pause):
-        monkeypatch.setattr(client, "_new_transport", lambda _, verify: httpx.MockTransport(script.handle))
+    monkeypatch.setattr(Dialer, "connect", script.connect)
+    for client in raftbank.Bank, raftbank.AsyncBank:
         monkeypatch.setattr(client, "_clock", script.now)
-        monkeypatch.setattr(client, "_sleep", sleep)
+        monkeypatch.setattr(type(client._runtime), "sleep", script.pause)
     return script
 
 

@@ -2,11 +2,14 @@
 
 import base64
 import datetime
+import gzip
 import hashlib
 import json
+import pickle
 import socket
 import ssl
 import threading
+import traceback
 from contextlib import contextmanager, suppress
 from types import SimpleNamespace
 
@@ -16,7 +19,7 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 
-from raftbank import Bank, InvalidArgumentError, UnverifiedServerError
+from raftbank import Bank, InvalidArgumentError, UnavailableError, UnverifiedServerError
 
 OK = b"HTTP/1.1 200 OK\r\nConnection: close\r\n"
 ACCOUNT = OK + b'\r\n{"account":"1"}'
@@ -142,6 +145,8 @@ def test_token_over_plain_http_needs_loopback_or_consent():
         {"token": "secret\nmore"},
         {"ca_file": "ca.pem"},
         {"deadline": 0},
+        {"max_connections": 0},
+        {"wait_for_hold": "no"},
         {"timeout": float("nan")},
     ],
 )
@@ -149,3 +154,51 @@ def test_invalid_setting_is_refused_without_showing_secrets(options):
     with pytest.raises(InvalidArgumentError) as raised:
         Bank(**{"url": "http://localhost"} | options)
     assert "secret" not in str(raised.value)
+
+
+@pytest.mark.parametrize(
+    ("given", "url"),
+    [
+        ("HTTP://Bank.Invalid:80/a/../b c/", "http://bank.invalid/b%20c"),
+        ("http://[::1]:9000/a%2Fb", "http://[::1]:9000/a%2Fb"),
+        ("http://stra\u00dfe.invalid", "http://xn--strae-oqa.invalid"),
+    ],
+)
+def test_url_is_normalized(given, url):
+    assert Bank(given).url == url
+
+
+def test_interrupted_handshake_is_retried_and_sends_nothing(connect):
+    with serving(*[b""] * 100) as (port, _), pytest.raises(UnavailableError, match="not sent"):
+        connect(f"https://127.0.0.1:{port}", token_for(bytes(32)), deadline=0.2).cancel_transfer("x")
+
+
+def test_next_address_of_a_host_is_tried(connect, monkeypatch):
+    with serving(ACCOUNT) as (port, _), socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        addresses = [
+            (socket.AF_INET, socket.SOCK_STREAM, 0, "", to) for to in (closed.getsockname(), ("127.0.0.1", port))
+        ]
+        with monkeypatch.context() as patch:
+            patch.setattr(socket, "getaddrinfo", lambda *_, **__: addresses)
+            assert connect(f"http://localhost:{port}").get_account("1") == {"account": "1"}
+
+
+def test_export_that_a_proxy_has_compressed_is_decompressed(connect):
+    body = gzip.compress(b"a\n")
+    with serving(CSV + b"Content-Encoding: gzip\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body)) as (port, _):
+        assert connect(f"http://127.0.0.1:{port}").export_accounts() == b"a\n"
+
+
+def test_error_report_lacks_the_token_even_if_the_server_repeats_it(connect):
+    with serving(b"Bearer s3cret\r\n\r\n", b"HTTP/1.1 404 Not Found\r\n\r\n") as (port, _):
+        bank = connect(f"http://127.0.0.1:{port}", "s3cret")
+        with pytest.raises(UnavailableError) as raised:
+            bank.get_account("1")
+    report = traceback.TracebackException.from_exception(raised.value.__cause__, capture_locals=True)
+    assert "s3cret" not in "".join(report.format())
+
+
+def test_client_cannot_be_pickled_into_a_queue():
+    with pytest.raises(TypeError, match="token"):
+        pickle.dumps(Bank("http://localhost", "secret").get_account)

@@ -1,11 +1,12 @@
-import httpx
+from urllib.parse import parse_qsl, urlsplit
+
 import pytest
 
 from raftbank import IncompleteError, UnavailableError
 
 
 def sent(script, name):
-    return [request.url.params.get(name) for request in script.requests]
+    return [dict(parse_qsl(urlsplit(request.target).query)).get(name) for request in script.requests]
 
 
 def test_pages_are_fetched_lazily_with_their_filters_and_past_empty_ones(bank, script):
@@ -53,7 +54,7 @@ def test_feed_does_not_end_quietly_while_a_cluster_is_silent(bank, script):
 def test_follower_fixes_its_position_before_waiting_and_resumes_after_an_error(bank, script):
     script.replies = [
         {"events": [], "next": "1", "silent": ["C2"]},
-        httpx.Response(404),
+        404,
         {"events": [{"after": "2"}], "next": "2"},
     ]
     events = bank.with_options(deadline=1).iter_events(after="now", follow=True)
@@ -62,4 +63,4 @@ def test_follower_fixes_its_position_before_waiting_and_resumes_after_an_error(b
     assert next(events) == {"after": "2"}
     assert sent(script, "after") == ["now", "1", "1"]
     assert sent(script, "wait") == ["0", "25", "25"]
-    assert script.requests[-1].extensions["timeout"]["read"] == 26
+    assert script.requests[-1].timeout == 26

@@ -171,16 +171,41 @@ def test_response_is_recognized_for_every_form_of_id(raftbank_bank):
     expiry = datetime.datetime.now(datetime.UTC) + datetime.timedelta(hours=1)
     for id in "A.b_c-d:e@f", "0B6E7C1A-52F1-4C0E-9D7B-3A1F2E4D5C6B", "01jq3v5w7x9y1z3a5b7c9d1e3f", "007":
         key = bank.transfer(id, parts=parts("1", "2", 1))["key"]
+        for spelling in id, key, key.lower():
+            assert bank.get_transfer(spelling)["key"] == key
         bank.erase_transfer_text(key)
         bank.transfer(id, parts=parts("1", "2", 1))
         bank.batch(transfers=[{"id": id, "parts": parts("1", "2", 1)}])
         hold = bank.hold(id[:-1] + "0", from_="1", to="2", amount=1, expires_at=expiry)
+        for spelling in hold["id"], hold["key"], hold["key"].lower():
+            assert bank.get_hold(spelling)["key"] == hold["key"]
         assert bank.release_hold(hold["key"])["status"] == "ended"
+    assert bank.get_transfer("0b6e7c1a-52f1-4c0e-9d7b-3a1f2e4d5c6b")["status"] == "committed"
+
+
+def test_response_is_recognized_for_every_form_of_account(raftbank_bank):
+    bank = raftbank_bank
+    bank.open_account("ana:eur", currency="EUR")
+    bank.open_company_account(name="@vat", type="liability")
+    paid = bank.transfer("x", parts=parts("@world", "ana:eur", 2) + parts("ana:eur", "@vat", 1))
+    for name in "7", "ana:eur", "@world", "@vat":
+        number = bank.get_account(name)["account"]
+        for spelling in name, number, "0" + number:
+            assert bank.get_account(spelling, at=paid["committed_at"])["account"] == number
+            assert bank.get_dated_balance(spelling, effective_date="2020-01-01")["account"] == number
+            assert bank.list_entries(spelling)["account"] == number
+
+
+@pytest.mark.raftbank(clusters=1, decimals={"USD": 9, "GEM": 0})
+def test_fixture_takes_decimal_places(raftbank_bank):
+    assert raftbank_bank.to_minor("0.000000001", "USD") == 1
+    assert raftbank_bank.open_account("ana:gem", currency="GEM")["currency"] == "GEM"
 
 
 def test_readme_runs(raftbank_bank, capsys):
     readme = (Path(__file__).parent.parent / "README.md").read_text(encoding="utf-8")
-    code = "\n".join(re.findall(r"```python\n(.*?)```", readme, re.DOTALL))
+    # lab/clients runs the blocks that begin with a file name, in real servers.
+    code = "\n".join(re.findall(r"```python\n(?!# \w+\.py)(.*?)```", readme, re.DOTALL))
     exec(code.replace("http://127.0.0.1:9000", raftbank_bank.url), {})
     output = capsys.readouterr().out
     assert "declined: insufficient_funds 5000" in output

@@ -1,8 +1,6 @@
 import asyncio
 import pickle
-import ssl
 
-import httpx
 import pytest
 
 from raftbank import (
@@ -13,6 +11,8 @@ from raftbank import (
     UnknownOutcomeError,
     UnverifiedServerError,
 )
+from raftbank._dialer import VerificationError
+from raftbank._messages import Response
 
 
 def problem(status, code, applied, retry):
@@ -25,17 +25,11 @@ def result(id, problem=None):
     return {"id": id, "key": "K", "status": "committed"}
 
 
-def failed_handshake(cause):
-    error = httpx.ConnectError("handshake")
-    error.__cause__ = cause
-    return error
-
-
 PARTS = [{"from": "a", "to": "b", "amount": 1}]
 BATCH = [{"id": id, "parts": PARTS} for id in "abc"]
-LOST = httpx.ReadError("lost")
-DOWN = httpx.ConnectError("down")
-UNTRUSTED = failed_handshake(ssl.SSLCertVerificationError())
+LOST = ConnectionResetError("lost")
+DOWN = ConnectionRefusedError("down")
+UNTRUSTED = VerificationError("another key")
 BUSY = problem(503, "unavailable", "unknown", "same_id")
 NO_FUNDS = problem(422, "insufficient_funds", "no", "new_id")
 EXPIRED = problem(401, "unauthorized", "unknown", "no")
@@ -46,12 +40,11 @@ NO_PATH = problem(404, "no_such_path", "no", "no")
     "failure",
     [
         LOST,
-        DOWN,
         BUSY,
-        failed_handshake(ssl.SSLEOFError()),
-        httpx.Response(502),
-        httpx.Response(429),
-        httpx.Response(200, text="<html>"),
+        NO_FUNDS | {"id": "other"},
+        502,
+        429,
+        Response(200, {}, b"<html>"),
         {},
         result("other"),
         result("x") | {"status": "in-doubt"},
@@ -61,8 +54,8 @@ def test_retry_repeats_the_same_request(bank, script, failure):
     script.replies = [failure, result("x")]
     assert bank.transfer("x", parts=PARTS) == result("x")
     first, second = script.requests
-    assert first.url == second.url == "http://localhost/prefix/v1/transfers/x"
-    assert first.content == second.content == b'{"parts":[{"from":"a","to":"b","amount":"1"}]}'
+    assert first.target == second.target == "/prefix/v1/transfers/x"
+    assert first.body == second.body == b'{"parts":[{"from":"a","to":"b","amount":"1"}]}'
 
 
 @pytest.mark.parametrize(
@@ -76,8 +69,8 @@ def test_retry_repeats_the_same_request(bank, script, failure):
         ([LOST, problem(400, "invalid_request", "no", "no")], UnknownOutcomeError),
         ([LOST, problem(409, "id_conflict", "no", "no")], RefusedError),
         ([EXPIRED], UnknownOutcomeError),
-        ([httpx.Response(403)], UnknownOutcomeError),
-        ([httpx.Response(307, headers={"Location": "/"})], UnknownOutcomeError),
+        ([403], UnknownOutcomeError),
+        ([Response(307, {"location": "/"}, b"")], UnknownOutcomeError),
         ([UNTRUSTED], UnverifiedServerError),
         ([LOST, UNTRUSTED], UnknownOutcomeError),
         ([problem(409, "committed", "yes", "no")], AlreadyCommittedError),
@@ -106,11 +99,11 @@ def test_deadline_is_an_unknown_outcome_once_a_copy_was_sent(bank, script, repli
     assert raised.value.code == code
     assert raised.value.__cause__ is DOWN
     assert 8 <= script.now() < 10
-    assert script.requests[-1].extensions["timeout"]["read"] <= 2
+    assert script.requests[-1].timeout <= 2
 
 
 def test_retry_after_sets_the_pause(bank, script):
-    script.replies = [httpx.Response(503, headers={"Retry-After": "7"}), result("x")]
+    script.replies = [Response(503, {"retry-after": "7"}, b""), result("x")]
     bank.transfer("x", parts=PARTS)
     assert script.pauses == [7]
 
@@ -163,6 +156,14 @@ def test_batch_without_results_is_unknown_with_all_ids(bank, script):
 
 
 def test_plain_request_to_a_tls_port_suggests_https(bank, script):
-    script.replies = [httpx.Response(400, text="Client sent an HTTP request to an HTTPS server.")]
+    script.replies = [Response(400, {}, b"Client sent an HTTP request to an HTTPS server.")]
     with pytest.raises(UnknownOutcomeError, match="https://"):
         bank.transfer("x", parts=PARTS)
+
+
+def test_early_adjustment_can_be_reported_at_once_without_changing_other_retries(bank, script):
+    script.replies = [BUSY, LOST, problem(409, "hold_not_placed", "unknown", "same_id")]
+    with pytest.raises(UnknownOutcomeError) as raised:
+        bank.with_options(wait_for_hold=False).adjust_hold("hold", "x", increase=1)
+    assert raised.value.code == "hold_not_placed"
+    assert len(script.requests) == 3

@@ -1,4 +1,5 @@
 import datetime
+import enum
 from decimal import Decimal, localcontext
 
 import pytest
@@ -20,9 +21,26 @@ def test_id_that_cannot_be_one_path_segment_is_refused(bank, id):
 
 
 def test_path_is_escaped(bank, script):
-    script.replies = [{"account": "1"}]
+    script.replies = [{"account": "1", "name": "a?b#%2F"}]
     bank.get_account("a?b#%2F")
-    assert script.requests[0].url.raw_path == b"/prefix/v1/accounts/a%3Fb%23%252F"
+    assert script.requests[0].target == "/prefix/v1/accounts/a%3Fb%23%252F"
+
+
+def test_enum_is_sent_as_its_value_in_path_query_and_body(bank, script):
+    def calls(text, number):
+        script.replies = [
+            {"transfers": []},
+            {"accounts": [], "epoch": 7},
+            {"id": "web", "key": "K", "status": "committed"},
+        ]
+        bank.search_transfers(owner=text, metadata={text: text}, limit=number)
+        bank.list_closing_balances(number)
+        bank.transfer(text, parts=[{"from": text, "to": "b", "amount": number}], metadata={text: text})
+        return script.requests[-3:]
+
+    channel = enum.Enum("Channel", {"WEB": "web"}, type=str)
+    count = enum.Enum("Count", {"SEVEN": 7}, type=int)
+    assert calls(channel.WEB, count.SEVEN) == calls("web", 7)
 
 
 def test_time_without_a_zone_is_refused(bank):

@@ -38,7 +38,7 @@ def to_decimal(amount: int, places: int) -> Decimal:
     _check_places(places)
     if not is_integer(amount):
         raise InvalidArgumentError(f"invalid amount {amount!r}: must be an int in minor units")
-    return Decimal(f"{amount:d}E-{places}")
+    return Decimal(f"{int(amount)}E-{int(places)}")
 
 
 def _check_places(places: int) -> None:
@@ -62,7 +62,7 @@ def encode(value: Any, shape: str | list[str], where: str = "") -> Any:
         return [encode(item, shape, f"{where}[{index}]") for index, item in enumerate(value)]
     if isinstance(shape, list):
         if is_integer(value):
-            return f"{value:d}"
+            return str(int(value))
         if value in shape:
             return value
         raise InvalidArgumentError(

@@ -1,39 +1,32 @@
-"""The two clients, which do the I/O that the retry rule asks for.
+"""The two clients. They differ only in how they wait; see _runtime.py."""
 
-They use the transports of httpx without its Client, so there are no redirects, no cookies, and no
-proxies or credentials from the environment.
-"""
-
-import asyncio
 import copy
 import os
 import threading
 import time
-from collections.abc import Callable, Sequence
-from contextlib import aclosing, closing
+from collections.abc import Sequence
 from decimal import Decimal
-from typing import Any, Generic, Self, TypeVar
+from typing import Any, Self
 
-import httpx
-
-from ._amounts import to_decimal, to_minor
+from ._amounts import is_integer, to_decimal, to_minor
 from ._async_methods import AsyncMethods
+from ._deadline import Deadline
 from ._errors import InvalidArgumentError
-from ._messages import Request, Response
+from ._messages import Request
 from ._methods import Methods
 from ._paging import AsyncEvents, Events
-from ._retry import Attempt, Call, Timing
+from ._retry import Call
+from ._runtime import Asyncio, Blocking, Runtime, run_blocking
 from ._server import Server
+from ._transport import Delivery, Transport
 from .types import EventType
 
 # This is below the idle timeout of common proxies.
 FOLLOW_WAIT_SECONDS = 25
 
-Transport = TypeVar("Transport")
 
-
-class _Client(Generic[Transport]):
-    _new_transport: Callable[..., Transport]
+class _Client:
+    _runtime: Runtime
     _clock = staticmethod(time.monotonic)
 
     def __init__(
@@ -45,21 +38,28 @@ class _Client(Generic[Transport]):
         timeout: float = 35.0,
         ca_file: str | os.PathLike[str] | None = None,
         plain_http: bool = False,
+        max_connections: int = 100,
+        wait_for_hold: bool = True,
     ) -> None:
         """Checks the arguments. The first call connects.
 
         Args:
             url: The address of a client server, with any path prefix.
             token: The token for a protected bank. It also identifies the bank's TLS key.
-            deadline: The seconds after which a call stops retrying.
+            deadline: The seconds after which a call ends, including all waits and retries.
             timeout: The seconds of silence after which an attempt counts as lost.
             ca_file: A PEM file with the certificate authorities to trust instead of the system's.
             plain_http: Allows sending the token unencrypted to a host other than loopback.
+            max_connections: The limit for each process, or for each event loop. Further calls wait.
+            wait_for_hold: If False, an adjustment that precedes its hold is not retried. It raises
+                UnknownOutcomeError with the code "hold_not_placed" at once.
         """
+        if not is_integer(max_connections) or max_connections < 1:
+            raise InvalidArgumentError(f"invalid max_connections {max_connections!r}: must be a positive int")
         self._deadline = _seconds("deadline", deadline)
         self._timeout = _seconds("timeout", timeout)
-        self._server = Server(url, token, ca_file, plain_http)
-        self._transports = {trust: self._new_transport(verify=trust.context) for trust in self._server.trusts}
+        self._wait_for_hold = _flag("wait_for_hold", wait_for_hold)
+        self._transport = Transport(Server(url, token, ca_file, plain_http), self._runtime, max_connections)
         self._places: dict[str, int] = {}
 
     def __repr__(self) -> str:
@@ -68,27 +68,31 @@ class _Client(Generic[Transport]):
     @property
     def url(self) -> str:
         """The address of the client server."""
-        return self._server.url
+        return self._transport.server.url
 
-    def with_options(self, *, deadline: float | None = None, timeout: float | None = None) -> Self:
-        """Returns a client with other time limits that shares the connections of this one."""
+    def with_options(
+        self, *, deadline: float | None = None, timeout: float | None = None, wait_for_hold: bool | None = None
+    ) -> Self:
+        """Returns a client with other options that shares the connections of this one."""
         other = copy.copy(self)
         if deadline is not None:
             other._deadline = _seconds("deadline", deadline)
         if timeout is not None:
             other._timeout = _seconds("timeout", timeout)
+        if wait_for_hold is not None:
+            other._wait_for_hold = _flag("wait_for_hold", wait_for_hold)
         return other
 
     def _begin(self, operation: str, arguments: dict[str, Any]) -> Call:
-        timing = Timing(self._deadline, self._timeout, self._clock)
-        return Call(Request(operation, arguments), self._server, timing)
+        request = Request(operation, arguments)
+        deadline = Deadline(self._deadline + request.wait_seconds, self._timeout + request.wait_seconds, self._clock)
+        return Call(Delivery(request, deadline), self._transport, self._wait_for_hold)
 
 
-class Bank(_Client[httpx.BaseTransport], Methods):
-    """A client of a bank, which threads can share. Close it, or use it in a `with` statement."""
+class Bank(_Client, Methods):
+    """A client that threads, greenlets and forked processes can share. Close it, or use `with`."""
 
-    _new_transport = httpx.HTTPTransport
-    _sleep = staticmethod(time.sleep)
+    _runtime = Blocking()
 
     def __enter__(self) -> Self:
         return self
@@ -97,9 +101,8 @@ class Bank(_Client[httpx.BaseTransport], Methods):
         self.close()
 
     def close(self) -> None:
-        """Closes the connections."""
-        for transport in self._transports.values():
-            transport.close()
+        """Closes this process's connections. Calls in progress continue."""
+        self._transport.close()
 
     def iter_events(
         self,
@@ -135,35 +138,13 @@ class Bank(_Client[httpx.BaseTransport], Methods):
         return to_decimal(amount, self.decimal_places(currency))
 
     def _call(self, operation: str, arguments: dict[str, Any]) -> Any:
-        call = self._begin(operation, arguments)
-        try:
-            for step in call.steps():
-                if isinstance(step, Attempt):
-                    call.reply = self._send(step, call)
-                else:
-                    self._sleep(step)
-        except BaseException as error:
-            call.annotate(error)
-            raise
-        return call.result
-
-    def _send(self, attempt: Attempt, call: Call) -> Response | Exception:
-        chunks = []
-        try:
-            with closing(self._transports[attempt.trust].handle_request(attempt.request)) as response:
-                for chunk in response.iter_bytes():
-                    call.check_deadline()
-                    chunks.append(chunk)
-        except (httpx.HTTPError, OSError) as error:
-            return error
-        return Response(response.status_code, response.headers, b"".join(chunks))
+        return run_blocking(self._begin(operation, arguments).run())
 
 
-class AsyncBank(_Client[httpx.AsyncBaseTransport], AsyncMethods):
-    """Like Bank, for the tasks of one asyncio loop. A cancelled write has an unknown outcome."""
+class AsyncBank(_Client, AsyncMethods):
+    """Like Bank, for the tasks of any asyncio loops. A cancelled write may have been applied."""
 
-    _new_transport = httpx.AsyncHTTPTransport
-    _sleep = staticmethod(asyncio.sleep)
+    _runtime = Asyncio()
 
     async def __aenter__(self) -> Self:
         return self
@@ -172,9 +153,8 @@ class AsyncBank(_Client[httpx.AsyncBaseTransport], AsyncMethods):
         await self.aclose()
 
     async def aclose(self) -> None:
-        """Closes the connections."""
-        for transport in self._transports.values():
-            await transport.aclose()
+        """Closes this process's connections. Calls in progress continue."""
+        self._transport.close()
 
     def iter_events(
         self,
@@ -203,29 +183,13 @@ class AsyncBank(_Client[httpx.AsyncBaseTransport], AsyncMethods):
         return to_decimal(amount, await self.decimal_places(currency))
 
     async def _call(self, operation: str, arguments: dict[str, Any]) -> Any:
-        call = self._begin(operation, arguments)
-        try:
-            for step in call.steps():
-                if isinstance(step, Attempt):
-                    call.reply = await self._send(step, call)
-                else:
-                    await self._sleep(step)
-        except BaseException as error:
-            call.annotate(error)
-            raise
-        return call.result
+        return await self._begin(operation, arguments).run()
 
-    async def _send(self, attempt: Attempt, call: Call) -> Response | Exception:
-        chunks = []
-        try:
-            response = await self._transports[attempt.trust].handle_async_request(attempt.request)
-            async with aclosing(response):
-                async for chunk in response.aiter_bytes():
-                    call.check_deadline()
-                    chunks.append(chunk)
-        except (httpx.HTTPError, OSError) as error:
-            return error
-        return Response(response.status_code, response.headers, b"".join(chunks))
+
+def _flag(name: str, value: bool) -> bool:
+    if not isinstance(value, bool):
+        raise InvalidArgumentError(f"invalid {name} {value!r}: must be True or False")
+    return value
 
 
 def _seconds(name: str, value: float) -> float:

@@ -96,3 +96,8 @@ def outcome(result: Transfer) -> str:
     if "problem" in result:
         return "refused" if result["problem"]["applied"] == "no" else "unknown"
     return "committed" if result["status"] == "committed" else "unknown"
+
+
+def message_of(error: Exception) -> str:
+    """Describes the cause of a failed attempt. The timeouts of asyncio have no text."""
+    return str(error) or ("timed out" if isinstance(error, TimeoutError) else type(error).__name__)

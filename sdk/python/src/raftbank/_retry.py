@@ -1,4 +1,4 @@
-"""The retry rule. It does no I/O, so Bank and AsyncBank share it.
+"""The retry rule, which Bank and AsyncBank share.
 
 Once a copy of a write may have been sent, only the bank can settle its outcome. Every other way
 in which the call ends is an unknown outcome, whatever happened to the later copies.
@@ -7,11 +7,10 @@ in which the call ends is an unknown outcome, whatever happened to the later cop
 import random
 import re
 from collections import Counter
-from collections.abc import Callable, Generator
-from typing import Any, NamedTuple
+from typing import Any
 
-import httpx
-
+from ._deadline import PASSED
+from ._dialer import VerificationError
 from ._errors import (
     AlreadyCommittedError,
     BatchError,
@@ -20,118 +19,80 @@ from ._errors import (
     UnavailableError,
     UnknownOutcomeError,
     UnverifiedServerError,
+    message_of,
     outcome,
 )
-from ._messages import RECORDED, Request, Response
-from ._server import Server, Trust, failed_verification
-from .types import Problem, Transfer
+from ._messages import RECORDED, Response
+from ._replies import Reply
+from ._transport import Delivery, Transport
+from .types import BatchResult, Problem, Transfer
 
 FIRST_DELAY_SECONDS = 0.1
 MAX_DELAY_SECONDS = 2.0
 
-# httpx raises these before it writes any part of a request.
-NOT_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout)
-
-
-class Timing(NamedTuple):
-    """The limits of a call in seconds, and the clock that measures them."""
-
-    deadline: float
-    timeout: float
-    clock: Callable[[], float]
-
-
-class Attempt(NamedTuple):
-    """A request to send over the connections of trust."""
-
-    request: httpx.Request
-    trust: Trust
-
 
 class Call:
-    """One call of an operation with all its attempts.
+    """One call of an operation with all its attempts."""
 
-    The driver iterates over steps(). For a float, it sleeps that many seconds. For an Attempt, it
-    sends the request and sets reply. If the iteration ends without an error, result is set.
-    """
-
-    reply: Response | Exception
-    result: Any
-
-    def __init__(self, request: Request, server: Server, timing: Timing) -> None:
-        self._request = request
-        self._server = server
-        self._clock = timing.clock
-        self._timeout = timing.timeout + request.wait_seconds
-        self._end = timing.clock() + timing.deadline + request.wait_seconds
-        self._copies = 0  # that may have reached the bank
+    def __init__(self, delivery: Delivery, transport: Transport, wait_for_hold: bool) -> None:
+        self._delivery = delivery
+        self._request = delivery.request
+        self._transport = transport
+        self._wait_for_hold = wait_for_hold
         self._results: list[Transfer] = []  # of a batch, combined over all attempts
-        self._reason = "the deadline has passed"
+        self._reason = PASSED
         self._problem: Problem | None = None
         self._status: int | None = None
         self._cause: Exception | None = None
 
-    def steps(self) -> Generator[Attempt | float, None, None]:
-        """Yields what the driver must do next, and raises a RaftbankError if the call fails."""
-        backoff = FIRST_DELAY_SECONDS
-        while True:
-            response = yield from self._send()
-            if response and self._succeeded(response):
-                return
-            delay = max(backoff * random.uniform(0.5, 1), _retry_after(response))
-            if self._clock() + delay >= self._end:
-                raise self._unsettled(UnavailableError)
-            yield delay
-            backoff = min(2 * backoff, MAX_DELAY_SECONDS)
-
-    def check_deadline(self) -> None:
-        """Ends an attempt whose response is still arriving at the deadline."""
-        if self._clock() > self._end:
-            raise httpx.ReadTimeout("the response was not complete by the deadline")
-
-    def annotate(self, interruption: BaseException) -> None:
-        """Adds the id of a write to a cancellation, which must keep its type to take effect."""
-        if self._request.is_write and not isinstance(interruption, RaftbankError):
-            interruption.add_note(f"{self._subject()}: the outcome is unknown; repeat the same request")
-
-    def _send(self) -> Generator[Attempt, None, Response | None]:
-        """Sends at most one copy, using the first way of verifying the server that works."""
-        failures: list[Exception] = []
-        for trust in self._server.trusts:
-            remaining = self._end - self._clock()
-            if remaining <= 0:
-                return None
-            yield Attempt(self._server.build(self._request, trust, min(self._timeout, remaining)), trust)
-            if isinstance(self.reply, Exception):
-                failures.append(self.reply)
-                self._cause = self.reply
-                self._reason = "; ".join(dict.fromkeys(str(error) or type(error).__name__ for error in failures))
-            if not isinstance(self.reply, NOT_SENT):
-                self._copies += 1
-                self._server.prefer(trust)
-                return self.reply if isinstance(self.reply, Response) else None
-        # A handshake that was only interrupted may be the one that would have verified the server.
-        if all(map(failed_verification, failures)):
-            self._reason = f"cannot verify the server, so check the URL, the token and ca_file: {self._reason}"
-            raise self._unsettled(UnverifiedServerError)
-        return None
-
-    def _succeeded(self, response: Response) -> bool:
-        """Returns True for a success and False for a retry, and raises any other outcome."""
-        self._status = response.status
-        if response.status != 200:
-            self._raise_if_final(response)
-            return False
+    async def run(self) -> Any:
+        """Returns the result, or raises a RaftbankError. Cancellations pass through."""
         try:
-            self.result = self._request.result(response)
-        except ValueError as error:
-            self._cause = error
-            self._reason = f"invalid response: {error}"
-            return False
-        return self._request.operation != "batch" or self._batch_succeeded()
+            return await self._retry()
+        except BaseException as error:
+            # A cancellation must keep its type to take effect.
+            if self._request.is_write and not isinstance(error, RaftbankError):
+                state = "the outcome is unknown" if self._delivery.copies else "this call sent nothing"
+                error.add_note(f"{self._subject()}: {state}; repeat the same request")
+            raise
 
-    def _raise_if_final(self, response: Response) -> None:
-        problem = response.problem()
+    async def _retry(self) -> Any:
+        deadline = self._delivery.deadline
+        backoff = FIRST_DELAY_SECONDS
+        while deadline.remaining():
+            reply = await self._send()
+            if reply and self._succeeded(reply):
+                return reply.result
+            delay = max(backoff * random.uniform(0.5, 1), _retry_after(reply))
+            if delay >= deadline.remaining():
+                break
+            await self._transport.runtime.sleep(delay)
+            backoff = min(2 * backoff, MAX_DELAY_SECONDS)
+        raise self._unsettled(UnavailableError)
+
+    async def _send(self) -> Reply | None:
+        try:
+            return await self._transport.send(self._delivery)
+        except OSError as error:
+            self._cause = error
+            self._reason = message_of(error)
+            if isinstance(error, VerificationError):
+                raise self._unsettled(UnverifiedServerError) from error
+            return None
+
+    def _succeeded(self, reply: Reply) -> bool:
+        """Returns True for a success and False for a retry, and raises any other outcome."""
+        self._status = reply.response.status
+        if reply.invalid:
+            self._cause = reply.invalid
+            self._reason = f"invalid response: {reply.invalid}"
+            return False
+        if self._status != 200:
+            self._raise_if_final(reply.response, reply.problem)
+            return False
+        return self._request.operation != "batch" or self._batch_succeeded(reply.result)
+
+    def _raise_if_final(self, response: Response, problem: Problem | None) -> None:
         if problem is None:
             self._reason = f"HTTP status {response.status} without an error of the bank"
             if response.status == 400 and b"HTTPS" in response.body:
@@ -141,6 +102,8 @@ class Call:
             return
         self._problem = problem
         self._reason = _describe(problem)
+        if problem["code"] == "hold_not_placed" and not self._wait_for_hold:
+            raise self._unsettled(UnavailableError)
         if problem["retry"] == "same_id":
             return
         if problem["applied"] == "yes":
@@ -154,17 +117,17 @@ class Call:
             return True
         if problem["applied"] != "no" or self._results:
             return False
-        if self._copies == 1:
+        if self._delivery.copies == 1:
             return True
         # Only the ledger's verdict on the id covers the earlier copies. For example, an older
         # client server can reject a field of a request that a newer one has already applied.
         from_ledger = problem["retry"] == "new_id" or problem["code"] == "id_conflict"
         return from_ledger and self._request.operation in RECORDED
 
-    def _batch_succeeded(self) -> bool:
-        latest: list[Transfer] = self.result["results"]
+    def _batch_succeeded(self, batch: BatchResult) -> bool:
+        latest = batch["results"]
         self._results = list(map(_more_certain, self._results or latest, latest))
-        self.result["results"] = self._results
+        batch["results"] = self._results
         failed = [result for result in self._results if outcome(result) != "committed"]
         if not failed:
             return True
@@ -180,9 +143,10 @@ class Call:
             counts = Counter(map(outcome, self._results))
             summary = ", ".join(f"{counts[word]} {word}" for word in ("committed", "refused", "unknown"))
             return self._error(BatchError, f"ended with {summary}", results=self._results)
-        if self._request.is_write and self._copies:
+        if self._request.is_write and self._delivery.copies:
             return self._error(UnknownOutcomeError, "has an unknown outcome; fix any cause and repeat the same request")
-        return self._error(harmless, f"{'failed at' if self._copies else 'was not sent to'} {self._server.url}")
+        verdict = "failed at" if self._delivery.copies else "was not sent to"
+        return self._error(harmless, f"{verdict} {self._transport.server.url}")
 
     def _error(self, kind: type[RaftbankError], verdict: str, **details: Any) -> RaftbankError:
         error = kind(
@@ -210,6 +174,6 @@ def _describe(problem: Problem) -> str:
     return f"{problem.get('detail') or problem['title']} ({problem['code']})"
 
 
-def _retry_after(response: Response | None) -> float:
-    seconds = response.headers.get("retry-after", "") if response else ""
+def _retry_after(reply: Reply | None) -> float:
+    seconds = reply.response.headers.get("retry-after", "") if reply else ""
     return float(seconds) if re.fullmatch("[0-9]+", seconds) else 0.0

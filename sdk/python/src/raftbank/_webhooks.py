@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from typing import Protocol, cast
 
 from ._errors import InvalidArgumentError, WebhookVerificationError
-from ._messages import parse
+from ._replies import parse
 from .types import Event
 
 MIN_SECRET_BYTES = 24

@@ -2,14 +2,15 @@
 
 import json
 import os
-import select
+import selectors
 import subprocess
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 
 from ._bank import Bank
 from ._errors import RaftbankError
+from ._messages import text_of
 
 __all__ = ["temporary_bank"]
 
@@ -19,7 +20,11 @@ _STOP_SECONDS = 30
 
 @contextmanager
 def temporary_bank(
-    program: str | os.PathLike[str] | None = None, *, clusters: int | None = None, empty: bool = False
+    program: str | os.PathLike[str] | None = None,
+    *,
+    clusters: int | None = None,
+    empty: bool = False,
+    decimals: Mapping[str, int] | None = None,
 ) -> Iterator[Bank]:
     """Runs `raftbank start --temporary`, yields a client, and discards the bank afterwards.
 
@@ -29,12 +34,15 @@ def temporary_bank(
         program: The raftbank program. The default is $RAFTBANK_PROGRAM, or raftbank on the PATH.
         clusters: The number of clusters. The default is three.
         empty: Leaves out the numbered founding accounts.
+        decimals: The decimal places of currencies, such as {"USD": 9, "GEM": 0}.
     """
     command = [program or os.environ.get("RAFTBANK_PROGRAM") or "raftbank", "start", "--temporary"]
     if clusters is not None:
         command.append(f"--clusters={clusters}")
     if empty:
         command.append("--empty")
+    for code, places in (decimals or {}).items():
+        command.append(f"--decimals={text_of(code)}={text_of(places)}")
     # A pipe for the log could fill up and block the bank.
     with tempfile.TemporaryFile() as log:
         try:
@@ -54,10 +62,10 @@ def temporary_bank(
 
 def _read_url(process: subprocess.Popen[bytes]) -> str | None:
     assert process.stdout is not None
-    output = select.poll()
-    output.register(process.stdout, select.POLLIN)
-    if not output.poll(1000 * _START_SECONDS):
-        return None
+    with selectors.DefaultSelector() as output:
+        output.register(process.stdout, selectors.EVENT_READ)
+        if not output.select(_START_SECONDS):
+            return None
     try:
         return str(json.loads(process.stdout.readline())["url"])
     except (KeyError, TypeError, ValueError):
