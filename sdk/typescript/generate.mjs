@@ -22,6 +22,10 @@ const streams = { getClosing: "ClosingBalance", getEvents: "EventPage" };
 // Every paged list has an export, and so do these.
 const reports = ["getBalanceSheet", "getBooks", "getIncomeStatement", "getTotals", "getTrialBalance"];
 
+// Callers copy these required fields from a result in which they are optional. For example, a
+// company account has no version. The server refuses a request without them.
+const copied = { changeAccount: "version" };
+
 const nameOf = (schema) => schema?.$ref?.split("/").at(-1);
 const jsonType = (message) => nameOf(message?.content["application/json"]?.schema);
 const capitalized = (name) => name[0].toUpperCase() + name.slice(1);
@@ -80,10 +84,11 @@ function addOperation(path, method, operation) {
     return `${segment}: ${schema.type === "integer" ? "number" : "string"}, `;
   });
   const optional = schemas[params].required.length > 0 || body ? "" : "?";
+  const copiedKey = name in copied ? `, "${copied[name]}"` : "";
   const declare = (method, comment, fields, returned) =>
     methods.push(
       `  /** ${comment.replaceAll("*/", "*\\/").replaceAll(/\s+/g, " ").trim()} */`,
-      `  ${method}(${positional.join("")}fields${optional}: ${fields}, options?: CallOptions): ${returned};`,
+      `  ${method}(${positional.join("")}fields${optional}: Fields<${fields}${copiedKey}>, options?: CallOptions): ${returned};`,
     );
   const returned = `Promise<T.${result}${name === "getClosing" ? "[]" : ""}>`;
   const description = name === "getEvents" ? "Wait for a page of events." : `${summary}. ${operation.description ?? ""}`;
@@ -144,6 +149,10 @@ write("operations.ts", [
   'import type { CallOptions } from "../options.js";',
   'import type { Items } from "../paging.js";',
   'import type * as T from "./types.js";',
+  "/** Allows undefined for optional fields, even with exactOptionalPropertyTypes, and for Copied. */",
+  "export type Fields<P, Copied = never> = {",
+  "  [K in keyof P]: P[K] | (undefined extends P[K] ? undefined : K extends Copied ? undefined : never);",
+  "};",
   "export interface Operations {",
   ...methods,
   "}",

@@ -1,17 +1,18 @@
 import { setTimeout } from "node:timers/promises";
 import { toDecimal, toMinor } from "./decimals.js";
 import { InvalidArgumentError, UnavailableError } from "./errors.js";
-import type { Operations } from "./generated/operations.js";
+import type { Fields, Operations } from "./generated/operations.js";
 import { routes } from "./generated/tables.js";
 import { isRecord } from "./json.js";
-import { type BankOptions, type CallOptions, checkOptions, type Limits, limitsOf } from "./options.js";
+import { type BankOptions, type CallOptions, checkOptions, type Limits, limitsOf, maxConnectionsOf } from "./options.js";
 import { type AnyPage, Events, Items, type IterEventsParams } from "./paging.js";
 import { newRequest, parametersOf, type Route } from "./request.js";
 import { Call, type Environment } from "./retry.js";
 import { Server } from "./server.js";
+import { follow } from "./signals.js";
 import { Transport } from "./transport.js";
 
-const DEFAULT_LIMITS = { deadlineMs: 60_000, timeoutMs: 35_000 };
+const DEFAULT_LIMITS = { deadlineMs: 60_000, timeoutMs: 35_000, waitForHold: true };
 const CLOSED = "the client is closed";
 
 interface Arguments {
@@ -62,14 +63,14 @@ export class Bank extends WithOperations {
   /** Checks the arguments; the first call connects. The URL can have a path prefix. */
   constructor(url: string | URL, options: BankOptions = {}) {
     super();
-    checkOptions(options, ["token", "deadlineMs", "timeoutMs", "caFile", "plainHttp"]);
+    checkOptions(options, ["token", "deadlineMs", "timeoutMs", "caFile", "plainHttp", "maxConnections", "waitForHold"]);
     this.#limits = limitsOf(options, DEFAULT_LIMITS);
-    this.#transport = new Transport(new Server(url, options));
+    this.#transport = new Transport(new Server(url, options), maxConnectionsOf(options));
     this.url = this.#transport.url;
   }
 
   /** Iterates over the event feed. The time limits apply to each page. */
-  iterEvents(fields: IterEventsParams = {}, options: CallOptions = {}): Events {
+  iterEvents(fields: Fields<IterEventsParams> = {}, options: CallOptions = {}): Events {
     checkOptions(fields, ["after", "types", "limit", "follow"]);
     return new Events((query) => this.listEvents(query, options), fields, options.signal);
   }
@@ -110,7 +111,7 @@ export class Bank extends WithOperations {
 
   async #call(operation: string, route: Route, { path, fields, options }: Arguments): Promise<unknown> {
     const request = newRequest(operation, route, path, fields);
-    const { deadlineMs, timeoutMs } = limitsOf(options, this.#limits);
+    const { deadlineMs, timeoutMs, waitForHold } = limitsOf(options, this.#limits);
     if (this.#closed) throw new UnavailableError(CLOSED, { id: request.id, ids: request.ids });
     options.signal?.throwIfAborted();
 
@@ -122,16 +123,13 @@ export class Bank extends WithOperations {
       nowMs: () => performance.now(),
       sleep: (ms) => setTimeout(ms, undefined, { signal }).catch(() => undefined),
     };
-    const abort = () => {
-      controller.abort(options.signal?.reason);
-    };
-    options.signal?.addEventListener("abort", abort);
+    const unfollow = options.signal && follow(options.signal, controller);
     this.#calls.add(controller);
     try {
-      return await new Call(request).run(environment, deadlineMs + request.waitMs);
+      return await new Call(request, waitForHold).run(environment, deadlineMs + request.waitMs);
     } finally {
       this.#calls.delete(controller);
-      options.signal?.removeEventListener("abort", abort);
+      unfollow?.();
     }
   }
 }
@@ -142,6 +140,6 @@ function split(route: Route, args: unknown[]): Arguments {
   if (!isRecord(fields) || "signal" in fields || extra.length > 0) {
     throw new InvalidArgumentError(`the arguments must be (${[...names, "{ fields }", "{ options }"].join(", ")})`);
   }
-  checkOptions(options, ["signal", "deadlineMs", "timeoutMs"]);
+  checkOptions(options, ["signal", "deadlineMs", "timeoutMs", "waitForHold"]);
   return { path: args.slice(0, names.length), fields: { ...fields }, options: options as CallOptions };
 }

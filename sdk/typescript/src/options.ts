@@ -4,12 +4,20 @@ import { isRecord } from "./json.js";
 // Node fires a timer of more than 2^31 milliseconds at once.
 const MAX_DURATION_MS = 24 * 24 * 60 * 60 * 1000;
 
-/** The time limits of a call. */
+// A client server accepts 4,096 connections from all its callers together.
+const DEFAULT_MAX_CONNECTIONS = 1000;
+
+/** How long a call keeps trying. */
 export interface Limits {
   /** The time after which a call ends, including all retries. The default is 60,000. */
   deadlineMs?: number;
   /** The length of silence after which an attempt counts as lost. The default is 35,000. */
   timeoutMs?: number;
+  /**
+   * If false, an adjustment that precedes its hold is not retried. It throws UnknownOutcomeError
+   * with the code "hold_not_placed" at once. The default is true.
+   */
+  waitForHold?: boolean;
 }
 
 /** The settings of a client. */
@@ -20,6 +28,8 @@ export interface BankOptions extends Limits {
   caFile?: string | undefined;
   /** Allows sending the token unencrypted to a host other than loopback. */
   plainHttp?: boolean;
+  /** The most connections that the client opens. Further calls wait. The default is 1,000. */
+  maxConnections?: number;
 }
 
 /** The settings of one call, which override the client's. */
@@ -48,5 +58,14 @@ export function limitsOf(options: Limits, defaults: Required<Limits>): Required<
       throw new InvalidArgumentError(`${name} must be a positive number of milliseconds, up to 24 days`);
     }
   }
-  return limits;
+  const waitForHold = options.waitForHold ?? defaults.waitForHold;
+  if (typeof waitForHold !== "boolean") throw new InvalidArgumentError("waitForHold must be true or false");
+  return { ...limits, waitForHold };
+}
+
+/** Returns the validated limit of connections. */
+export function maxConnectionsOf(options: BankOptions): number {
+  const limit = options.maxConnections ?? DEFAULT_MAX_CONNECTIONS;
+  if (!Number.isSafeInteger(limit) || limit < 1) throw new InvalidArgumentError("maxConnections must be a positive integer");
+  return limit;
 }

@@ -33,6 +33,9 @@ export interface Request {
   body: string | undefined;
   id: string | undefined;
   ids: string[];
+  /** The one account or currency that the result must be about. */
+  account: unknown;
+  currency: unknown;
   /** How long the server may wait for events. It is added to the time limits. */
   waitMs: number;
 }
@@ -49,12 +52,13 @@ export function newRequest(operation: string, route: Route, path: unknown[], fie
   const names = parametersOf(route);
   const last = path[names.length - 1];
   const id = names.includes("id") && typeof last === "string" ? last : undefined;
+  const parameter = (name: string) => path[names.indexOf(name)];
   try {
     const entries = Object.entries(encode(fields, route.body ?? "", "fields") as Fields);
     const inQuery = (name: string) => route.query?.includes(name) ?? true;
     const query = entries.filter(([name]) => inQuery(name)).flatMap(queryPairs);
     const body = Object.fromEntries(entries.filter(([name]) => !inQuery(name)));
-    const target = route.path.replace(/{(\w+)}/g, (_, name: string) => segment(name, path[names.indexOf(name)]));
+    const target = route.path.replace(/{(\w+)}/g, (_, name: string) => segment(name, parameter(name)));
     return {
       operation,
       route,
@@ -63,6 +67,8 @@ export function newRequest(operation: string, route: Route, path: unknown[], fie
       body: route.body ? JSON.stringify(body) : undefined,
       id,
       ids: operation === "batch" ? batchIds(body.transfers) : [],
+      account: operation === "openCompanyAccount" ? body.name : (parameter("account") ?? parameter("name")),
+      currency: parameter("currency"),
       waitMs: 1000 * waitSeconds(operation, fields.wait),
     };
   } catch (error) {

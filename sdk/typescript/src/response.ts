@@ -1,24 +1,36 @@
 // Tells the bank's response to a request from anything else that may arrive.
 import type { IncomingHttpHeaders } from "node:http";
-import type { BatchResult, Problem, Transfer } from "./generated/types.js";
+import type { Account, BatchResult, Currency, Problem, Transfer } from "./generated/types.js";
 import { checkFields, parse } from "./json.js";
 import { JSON_TYPE, NDJSON_TYPE, type Request } from "./request.js";
+
+// These have the name of their account, if it has one. Lists and erasures have only its number.
+const NAMED_ACCOUNTS = ["Account", "CompanyAccount", "DatedBalance"];
 
 /** An HTTP response that has been read to its end. */
 export interface Response {
   status: number;
   headers: IncomingHttpHeaders;
   body: Buffer;
+  /** Closes its connection. After a foreign response, the next one may be wrong too. */
+  disconnect?(): void;
 }
 
-/** Returns the bank's error, or undefined if the response is something else, such as a proxy's. */
-export function problemOf(response: Response): Problem | undefined {
+/**
+ * Returns the bank's error, or undefined if the response is something else, such as a proxy's.
+ * Throws if it is the error of another request.
+ */
+export function problemOf(request: Request, response: Response): Problem | undefined {
+  let problem;
   try {
-    const problem = parse(response.body.toString(), "Problem") as Problem;
-    return problem.status === response.status ? problem : undefined;
+    problem = parse(response.body.toString(), "Problem") as Problem;
   } catch {
     return undefined;
   }
+  if (problem.status !== response.status) return undefined;
+  // Its account is the one that caused the refusal, which need not be the one in the path.
+  checkId(problem, request.id);
+  return problem;
 }
 
 /** Returns the result in a response with status 200. Throws if it does not answer the request. */
@@ -26,7 +38,11 @@ export function resultOf(request: Request, response: Response): unknown {
   if (request.accept !== JSON_TYPE) return download(request, response);
   const result = parse(response.body.toString(), request.route.result);
   if (request.operation === "batch") checkBatch(result as BatchResult, request.ids);
-  if (request.route.method !== "GET" && request.id !== undefined) checkId(result as Transfer, request.id);
+  if (request.id !== undefined) checkId(result as Transfer, request.id);
+  if (!hasAccount(result as Partial<Account>, request)) throw new TypeError("the response is about another account");
+  if (request.currency !== undefined && (result as Currency).currency !== request.currency) {
+    throw new TypeError("the response is about another currency");
+  }
   const movesMoney = ["transfer", "refund", "capture"].includes(request.operation);
   const { status } = result as Transfer;
   if (movesMoney && ["aborted", "in-doubt", "unknown"].includes(status)) throw new TypeError(`the status is ${status}`);
@@ -44,8 +60,15 @@ function download(request: Request, { headers, body }: Response): unknown {
   return lines.map((line) => parse(line, request.route.result));
 }
 
-function checkId(result: Pick<Transfer, "id" | "key">, id: string): void {
-  if (result.id !== id && result.key !== id.toUpperCase()) throw new TypeError("the result has another id");
+function checkId(body: { id?: string; key?: string }, id: string | undefined): void {
+  if (body.id === undefined || body.id === id) return;
+  if (id === undefined || body.key !== id.toUpperCase()) throw new TypeError("the response has another id");
+}
+
+function hasAccount(result: Partial<Account>, { account, route }: Request): boolean {
+  if (typeof account !== "string" || result.account === undefined) return true;
+  if (/^\d+$/.test(account)) return result.account === String(BigInt(account));
+  return !NAMED_ACCOUNTS.includes(route.result) || result.name === account;
 }
 
 function checkBatch({ results }: BatchResult, ids: string[]): void {

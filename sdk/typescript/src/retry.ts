@@ -39,13 +39,15 @@ export interface Environment {
 /** One call of an operation with all its attempts. */
 export class Call {
   readonly #request: Request;
+  readonly #waitForHold: boolean;
   readonly #details: Details;
   #copies = 0; // of a write, that may have reached the bank
   #results: Transfer[] = []; // of a batch, combined over all attempts
   #reason = "the deadline has passed";
 
-  constructor(request: Request) {
+  constructor(request: Request, waitForHold = true) {
     this.#request = request;
+    this.#waitForHold = waitForHold;
     this.#details = { id: request.id, ids: request.ids };
   }
 
@@ -78,22 +80,24 @@ export class Call {
       return undefined;
     }
     this.#details.status = reply.status;
-    if (reply.status !== 200) {
-      this.#throwIfFinal(reply);
+    let result;
+    let problem;
+    try {
+      if (reply.status === 200) result = resultOf(this.#request, reply);
+      else problem = problemOf(this.#request, reply);
+    } catch (error) {
+      reply.disconnect?.();
+      this.#recordCause(error);
       return undefined;
     }
-    let result;
-    try {
-      result = resultOf(this.#request, reply);
-    } catch (error) {
-      this.#recordCause(error);
+    if (reply.status !== 200) {
+      this.#throwIfFinal(reply, problem);
       return undefined;
     }
     return this.#request.operation === "batch" ? this.#receiveBatch(result as BatchResult) : result;
   }
 
-  #throwIfFinal(response: Response): void {
-    const problem = problemOf(response);
+  #throwIfFinal(response: Response, problem: Problem | undefined): void {
     if (!problem) {
       const { status } = response;
       this.#reason = `HTTP status ${String(status)} without an error of the bank`;
@@ -103,6 +107,7 @@ export class Call {
     }
     this.#details.problem = problem;
     this.#reason = describe(problem);
+    if (problem.code === "hold_not_placed" && !this.#waitForHold) throw this.#unsettled(UnavailableError);
     if (problem.retry === "same_id") return;
     if (problem.applied === "yes") throw new AlreadyCommittedError(this.#message("has already committed"), this.#details);
     if (this.#isRefusal(problem)) throw new RefusedError(this.#message("was refused"), this.#details);

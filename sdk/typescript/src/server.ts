@@ -30,8 +30,7 @@ export class Server {
     const host = this.url.hostname.replace(/^\[|\]$/g, "");
     this.#address = { host, port: Number(this.url.port || (secure ? 443 : 80)) };
     if (secure) {
-      if (this.token) this.#trusts.push(pinnedKey(this.token));
-      this.#trusts.push(authorities(host, options.caFile));
+      this.#trusts = trustsFor(host, this.token, options.caFile);
     } else if (options.caFile !== undefined) {
       throw new InvalidArgumentError("caFile needs an https:// URL");
     } else if (this.token && options.plainHttp !== true && !isLoopback(host)) {
@@ -95,7 +94,17 @@ function hasKey(socket: tls.TLSSocket, pin: Buffer): boolean {
   return key !== undefined && createHash("sha256").update(key).digest().equals(pin);
 }
 
-function pinnedKey(token: string): Trust {
+function trustsFor(host: string, token: string, caFile: string | undefined): Trust[] {
+  const hostName = net.isIP(host) ? undefined : host;
+  if (!token) return [authorities(hostName, caFile)];
+  const pin = pinOf(token);
+  const pinned = (servername?: string): Trust => ({ pin, options: { servername, minVersion: "TLSv1.3" } });
+  // During a key rotation the server has several keys, and the first name selects the token's.
+  // A proxy that routes by name knows only the host.
+  return [pinned(`bank-${pin.toString("hex", 0, 16)}`), authorities(hostName, caFile), pinned(hostName)];
+}
+
+function pinOf(token: string): Buffer {
   let pin;
   try {
     const payload = Buffer.from(token.split(".")[1] ?? "", "base64url");
@@ -105,12 +114,10 @@ function pinnedKey(token: string): Trust {
     throw new InvalidArgumentError(INVALID_TOKEN);
   }
   if (pin.length !== PIN_BYTES) throw new InvalidArgumentError(INVALID_TOKEN);
-  // During a key rotation the server has several keys, and this name selects the token's.
-  return { pin, options: { servername: `bank-${pin.toString("hex", 0, 16)}`, minVersion: "TLSv1.3" } };
+  return pin;
 }
 
-function authorities(host: string, caFile: string | undefined): Trust {
-  const servername = net.isIP(host) ? undefined : host;
+function authorities(servername: string | undefined, caFile: string | undefined): Trust {
   if (caFile === undefined) return { options: { servername } };
   try {
     const ca = readFileSync(caFile, "utf8");

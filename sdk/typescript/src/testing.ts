@@ -4,7 +4,8 @@ import { Socket } from "node:net";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { Bank } from "./bank.js";
-import { RaftbankError } from "./errors.js";
+import { InvalidArgumentError, RaftbankError } from "./errors.js";
+import { isRecord } from "./json.js";
 import { checkOptions } from "./options.js";
 
 const START_MS = 120_000;
@@ -19,6 +20,8 @@ export interface TemporaryBankOptions {
   clusters?: number;
   /** Leaves out the numbered founding accounts. */
   empty?: boolean;
+  /** The decimal places of currencies, such as { USD: 9, GEM: 0 }. */
+  decimals?: Record<string, number>;
 }
 
 /**
@@ -27,10 +30,13 @@ export interface TemporaryBankOptions {
  * does not start.
  */
 export async function temporaryBank(options: TemporaryBankOptions = {}): Promise<Bank> {
-  checkOptions(options, ["program", "clusters", "empty"]);
+  checkOptions(options, ["program", "clusters", "empty", "decimals"]);
   const args = ["start", "--temporary"];
   if (options.clusters !== undefined) args.push(`--clusters=${String(options.clusters)}`);
   if (options.empty) args.push("--empty");
+  const { decimals = {} } = options;
+  if (!isRecord(decimals)) throw new InvalidArgumentError("decimals must be an object such as { USD: 9 }");
+  for (const [code, places] of Object.entries(decimals)) args.push(`--decimals=${code}=${String(places)}`);
   const child = spawn(options.program ?? (process.env.RAFTBANK_PROGRAM || "raftbank"), args, {
     stdio: ["ignore", "pipe", "pipe"],
   });

@@ -1,21 +1,21 @@
 // Sends single attempts. Unlike fetch, node:http lets us verify a connection before the request
-// gets it, and tells us whether a failed request ever had one.
+// is written, and tells us whether a failed request ever was.
 import http from "node:http";
 import https from "node:https";
-import type { Socket } from "node:net";
-import { messageOf } from "./errors.js";
+import type { Duplex } from "node:stream";
+import { TLSSocket } from "node:tls";
+import { ConnectError, Connection } from "./connection.js";
+import { messageOf, UnverifiedServerError } from "./errors.js";
 import { JSON_TYPE, type Request } from "./request.js";
 import type { Response } from "./response.js";
 import type { Reply } from "./retry.js";
 import type { Server } from "./server.js";
+import { Slots } from "./slots.js";
 
 // This is below the idle timeout of common proxies, so that requests rarely meet a closing socket.
 const IDLE_TIMEOUT_MS = 4000;
 
-/** The agent passes a request's options to createConnection, except for its signal. */
-interface AttemptOptions extends http.RequestOptions {
-  connectSignal: AbortSignal;
-}
+const FOREIGN_AGENT = "cannot verify the server, because a library has replaced the client's HTTPS agent";
 
 /** A pool of verified connections to one server. */
 export class Transport {
@@ -23,41 +23,29 @@ export class Transport {
   readonly #server: Server;
   readonly #protocol: typeof http | typeof https;
   readonly #agent: http.Agent;
+  readonly #slots: Slots; // the agent's own queue would keep aborted requests waiting
 
-  constructor(server: Server) {
+  constructor(server: Server, maxConnections: number) {
     this.url = server.url.href.replace(/\/+$/, "");
     this.#server = server;
     this.#protocol = server.url.protocol === "https:" ? https : http;
-    this.#agent = Object.assign(new this.#protocol.Agent({ keepAlive: true, timeout: IDLE_TIMEOUT_MS }), {
-      createConnection(options: AttemptOptions, done: (error: unknown, socket?: Socket) => void) {
-        server.connect(options.connectSignal).then((socket) => {
-          done(null, socket);
-        }, done);
-      },
-    });
+    this.#agent = new this.#protocol.Agent({ keepAlive: true, timeout: IDLE_TIMEOUT_MS, maxFreeSockets: maxConnections });
+    this.#agent.createConnection = () => new Connection(server);
+    this.#slots = new Slots(maxConnections);
   }
 
   /** Sends at most one copy of a request, and reads the whole response. */
   async send(request: Request, signal: AbortSignal, timeoutMs: number, remainingMs: number): Promise<Reply> {
     const attempt = new AbortController();
-    const abortWith = (reason: string) => () => {
-      attempt.abort(new Error(reason));
-    };
-    const silence = setTimeout(abortWith(`${this.url} was silent for ${String(timeoutMs)} ms`), timeoutMs);
-    const deadline = setTimeout(abortWith(`${this.url} did not finish by the deadline`), remainingMs);
-    const cancel = abortWith("the call was aborted");
+    const deadline = setTimeout(aborter(attempt, `${this.url} did not finish by the deadline`), remainingMs);
+    const cancel = aborter(attempt, "the call was aborted");
     signal.addEventListener("abort", cancel);
-    let sent = false;
+    const admitted = await this.#slots.enter(attempt.signal);
     try {
-      const outgoing = this.#open(request, attempt.signal);
-      outgoing.on("socket", () => {
-        sent = true;
-      });
-      return await exchange(outgoing, request.body, silence);
-    } catch (error) {
-      return { error: attempt.signal.aborted ? attempt.signal.reason : withoutPacket(error), sent };
+      if (!admitted) return { error: new Error("no connection became free by the deadline; see maxConnections"), sent: false };
+      return await this.#exchange(request, attempt, timeoutMs);
     } finally {
-      clearTimeout(silence);
+      if (admitted) this.#slots.leave();
       clearTimeout(deadline);
       signal.removeEventListener("abort", cancel);
     }
@@ -68,6 +56,33 @@ export class Transport {
     this.#agent.destroy();
   }
 
+  async #exchange(request: Request, attempt: AbortController, timeoutMs: number): Promise<Reply> {
+    const silence = setTimeout(aborter(attempt, `${this.url} was silent for ${String(timeoutMs)} ms`), timeoutMs);
+    let socket: Duplex | undefined;
+    try {
+      attempt.signal.throwIfAborted();
+      const outgoing = this.#open(request, attempt.signal);
+      outgoing.once("socket", (given) => {
+        // We never give node:http a TLSSocket, so this one has not been verified. A mock's socket
+        // is accepted: it answers by itself, or gets a Connection from our agent.
+        if (this.#protocol === https && given instanceof TLSSocket) {
+          attempt.abort(new UnverifiedServerError(FOREIGN_AGENT));
+          return;
+        }
+        socket = given;
+        outgoing.end(request.body);
+      });
+      const response = await receive(outgoing, silence);
+      return { ...response, disconnect: () => socket?.destroy() };
+    } catch (error) {
+      if (error instanceof ConnectError) return { error: error.cause, sent: false };
+      const sent = socket instanceof Connection ? socket.hasWritten : socket !== undefined;
+      return { error: attempt.signal.aborted ? attempt.signal.reason : withoutPacket(error), sent };
+    } finally {
+      clearTimeout(silence);
+    }
+  }
+
   #open(request: Request, signal: AbortSignal): http.ClientRequest {
     const headers: http.OutgoingHttpHeaders = {
       accept: request.accept,
@@ -76,19 +91,32 @@ export class Transport {
     };
     if (request.body !== undefined) headers["content-type"] = JSON_TYPE;
     if (this.#server.token) headers.authorization = `Bearer ${this.#server.token}`;
-    const options: AttemptOptions = { method: request.route.method, headers, agent: this.#agent, signal, connectSignal: signal };
+    const options: https.RequestOptions = {
+      method: request.route.method,
+      headers,
+      agent: this.#agent,
+      signal,
+      // Our agent ignores these two. They stop a mock that forwards through another agent.
+      rejectUnauthorized: true,
+      checkServerIdentity: () => new UnverifiedServerError(FOREIGN_AGENT),
+    };
     return this.#protocol.request(this.url + request.target, options);
   }
 }
 
-async function exchange(outgoing: http.ClientRequest, body: string | undefined, silence: NodeJS.Timeout): Promise<Response> {
+function aborter(attempt: AbortController, reason: string): () => void {
+  return () => {
+    attempt.abort(new Error(reason));
+  };
+}
+
+async function receive(outgoing: http.ClientRequest, silence: NodeJS.Timeout): Promise<Response> {
   const incoming = await new Promise<http.IncomingMessage>((resolve, reject) => {
     outgoing.on("response", resolve);
     outgoing.on("error", reject);
     outgoing.on("close", () => {
       reject(new Error("the connection closed without a response"));
     });
-    outgoing.end(body);
   });
   silence.refresh();
   const chunks: Buffer[] = [];

@@ -129,3 +129,10 @@ test("a temporary bank says why it did not start", async () => {
   await assert.rejects(temporaryBank({ program: "./missing" }), /ENOENT.*RAFTBANK_PROGRAM/);
   await assert.rejects(temporaryBank({ clusters: -1 }), /did not start.*clusters/s);
 });
+
+test("a temporary bank takes decimal places", async (t) => {
+  const bank = await temporaryBank({ clusters: 1, decimals: { USD: 9, GEM: 0 } });
+  t.after(() => bank.close());
+  assert.equal(await bank.toMinor("0.000000001", "USD"), 1n);
+  assert.equal((await bank.openAccount("ana:gem", { currency: "GEM" })).currency, "GEM");
+});

@@ -13,6 +13,11 @@ for await (const entry of bank.iterEntries("ana")) {
 }
 await bank.transfer("t", { parts: [{ ...accounts, amount: "all" }] }, { signal: AbortSignal.timeout(1) });
 await bank.exportBooks({ format: "xlsx" });
+const account = await bank.getAccount("ana");
+await bank.changeAccount("ana", { version: account.version, credit_line: account.credit_line, metadata: account.metadata });
+await bank.listAccounts({ after: (await bank.listAccounts()).next });
+bank.iterEvents({ after: bank.iterEvents().after });
+await bank.adjustHold("h", "a", { increase: 1n }, { waitForHold: false });
 
 // @ts-expect-error A number is not an amount.
 await bank.transfer("t", { parts: [{ ...accounts, amount: 1250 }] });
@@ -24,3 +29,7 @@ await bank.cancelHold("h");
 await bank.getStatus({ deadlineMs: 1 });
 // @ts-expect-error Only the journal has this format.
 await bank.exportAccounts({ format: "hledger" });
+// @ts-expect-error The version is required.
+await bank.changeAccount("ana", { state: "frozen" });
+// @ts-expect-error A required amount cannot be undefined.
+await bank.capture("h", "c", { amount: undefined });

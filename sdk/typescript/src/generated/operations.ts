@@ -2,161 +2,165 @@
 import type { CallOptions } from "../options.js";
 import type { Items } from "../paging.js";
 import type * as T from "./types.js";
+/** Allows undefined for optional fields, even with exactOptionalPropertyTypes, and for Copied. */
+export type Fields<P, Copied = never> = {
+  [K in keyof P]: P[K] | (undefined extends P[K] ? undefined : K extends Copied ? undefined : never);
+};
 export interface Operations {
   /** List accounts. Lists accounts by name. Founding accounts have no name and are not included. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are name, account, currency, state, balance, available, held, credit_line, metadata, max_balance. */
-  listAccounts(fields?: T.ListAccountsParams, options?: CallOptions): Promise<T.AccountPage>;
+  listAccounts(fields?: Fields<T.ListAccountsParams>, options?: CallOptions): Promise<T.AccountPage>;
   /** Iterates over all pages of {@link listAccounts}. */
-  iterAccounts(fields?: T.ListAccountsParams, options?: CallOptions): Items<T.AccountSummary, T.AccountPage>;
+  iterAccounts(fields?: Fields<T.ListAccountsParams>, options?: CallOptions): Items<T.AccountSummary, T.AccountPage>;
   /** Returns all of {@link listAccounts} as a file, by default CSV. */
-  exportAccounts(fields?: Omit<T.ListAccountsParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportAccounts(fields?: Fields<Omit<T.ListAccountsParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** Get an account. The read is linearizable: the balances include every transfer that was reported as committed before the request. */
-  getAccount(account: string, fields?: T.GetAccountParams, options?: CallOptions): Promise<T.Account>;
+  getAccount(account: string, fields?: Fields<T.GetAccountParams>, options?: CallOptions): Promise<T.Account>;
   /** Change an account. Changes the credit line, the maximum balance, the state or the metadata. New metadata replaces all of the previous one, which is permanently erased. It is safe to repeat the request. With the content type application/merge-patch+json, the metadata is merged instead (RFC 7396): other keys are kept, and null removes a key, all metadata or the maximum balance. The version is then optional, and concurrent patches of different keys are all kept. The right support allows only a state that blocks debits, credits or both, and keeps the blocks that the account has. */
-  changeAccount(account: string, fields: T.ChangeAccountParams, options?: CallOptions): Promise<T.Account>;
+  changeAccount(account: string, fields: Fields<T.ChangeAccountParams, "version">, options?: CallOptions): Promise<T.Account>;
   /** Open an account. Repeating the request returns the existing account, or 409 if the settings differ. The part of the name before the first colon is the owner. All accounts of one owner are on the same cluster. Metadata is stored as version 1 of a new account, and is ignored if the account exists. */
-  openAccount(account: string, fields: T.OpenAccountParams, options?: CallOptions): Promise<T.Account>;
+  openAccount(account: string, fields: Fields<T.OpenAccountParams>, options?: CallOptions): Promise<T.Account>;
   /** Get a balance by effective date. Returns the balance at the end of a day. A payment counts on its effective date, or else on the day of its commit in the bank's time zone. */
-  getDatedBalance(account: string, fields?: T.GetDatedBalanceParams, options?: CallOptions): Promise<T.DatedBalance>;
+  getDatedBalance(account: string, fields?: Fields<T.GetDatedBalanceParams>, options?: CallOptions): Promise<T.DatedBalance>;
   /** List an account's changes. Lists when the credit line, the maximum balance, the state or the metadata changed, ending with the opening. Earlier metadata is not kept. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are time, version, state, credit_line, changed, currency, max_balance. */
-  listAccountChanges(account: string, fields?: T.ListAccountChangesParams, options?: CallOptions): Promise<T.AccountChangePage>;
+  listAccountChanges(account: string, fields?: Fields<T.ListAccountChangesParams>, options?: CallOptions): Promise<T.AccountChangePage>;
   /** Iterates over all pages of {@link listAccountChanges}. */
-  iterAccountChanges(account: string, fields?: T.ListAccountChangesParams, options?: CallOptions): Items<T.AccountChange, T.AccountChangePage>;
+  iterAccountChanges(account: string, fields?: Fields<T.ListAccountChangesParams>, options?: CallOptions): Items<T.AccountChange, T.AccountChangePage>;
   /** Returns all of {@link listAccountChanges} as a file, by default CSV. */
-  exportAccountChanges(account: string, fields?: Omit<T.ListAccountChangesParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportAccountChanges(account: string, fields?: Fields<Omit<T.ListAccountChangesParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** Get an account's statement. Only entries with the result 'posted' or 'opening' change the balance. A cross-cluster transfer first appears as 'reserved' (payer) or 'announced' (payee), and then as 'posted' or 'released'. A hold appears as 'held' and later as 'hold_ended'. A company account has one statement for the whole bank, with the entries that moved money. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are time, id, counterparty, amount, currency, balance, reference, value_date, metadata, refund_of, key, hold, result, available, committed_at, effective_date, overdraw, forced. */
-  listEntries(account: string, fields?: T.ListEntriesParams, options?: CallOptions): Promise<T.StatementPage>;
+  listEntries(account: string, fields?: Fields<T.ListEntriesParams>, options?: CallOptions): Promise<T.StatementPage>;
   /** Iterates over all pages of {@link listEntries}. */
-  iterEntries(account: string, fields?: T.ListEntriesParams, options?: CallOptions): Items<T.StatementEntry, T.StatementPage>;
+  iterEntries(account: string, fields?: Fields<T.ListEntriesParams>, options?: CallOptions): Items<T.StatementEntry, T.StatementPage>;
   /** Returns all of {@link listEntries} as a file, by default CSV. */
-  exportEntries(account: string, fields?: Omit<T.ListEntriesParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportEntries(account: string, fields?: Fields<Omit<T.ListEntriesParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** List an account's holds. Lists the active holds of which the account is the payer. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are id, from, to, amount, captured, rest, currency, expires_at, reference, value_date, metadata, status, key, time, sent_id, ended_by, forced, requested, initial. */
-  listHolds(account: string, fields?: T.ListHoldsParams, options?: CallOptions): Promise<T.HoldPage>;
+  listHolds(account: string, fields?: Fields<T.ListHoldsParams>, options?: CallOptions): Promise<T.HoldPage>;
   /** Iterates over all pages of {@link listHolds}. */
-  iterHolds(account: string, fields?: T.ListHoldsParams, options?: CallOptions): Items<T.Hold, T.HoldPage>;
+  iterHolds(account: string, fields?: Fields<T.ListHoldsParams>, options?: CallOptions): Items<T.Hold, T.HoldPage>;
   /** Returns all of {@link listHolds} as a file, by default CSV. */
-  exportHolds(account: string, fields?: Omit<T.ListHoldsParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportHolds(account: string, fields?: Fields<Omit<T.ListHoldsParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** List the holds for a payee. Lists the active holds of which the account is the payee, from payers on all clusters. It fails if a cluster does not answer, so the list is never incomplete. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are id, from, to, amount, captured, rest, currency, expires_at, reference, value_date, metadata, status, key, time, sent_id, ended_by, forced, requested, initial. */
-  listIncomingHolds(account: string, fields?: T.ListIncomingHoldsParams, options?: CallOptions): Promise<T.HoldPage>;
+  listIncomingHolds(account: string, fields?: Fields<T.ListIncomingHoldsParams>, options?: CallOptions): Promise<T.HoldPage>;
   /** Iterates over all pages of {@link listIncomingHolds}. */
-  iterIncomingHolds(account: string, fields?: T.ListIncomingHoldsParams, options?: CallOptions): Items<T.Hold, T.HoldPage>;
+  iterIncomingHolds(account: string, fields?: Fields<T.ListIncomingHoldsParams>, options?: CallOptions): Items<T.Hold, T.HoldPage>;
   /** Returns all of {@link listIncomingHolds} as a file, by default CSV. */
-  exportIncomingHolds(account: string, fields?: Omit<T.ListIncomingHoldsParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportIncomingHolds(account: string, fields?: Fields<Omit<T.ListIncomingHoldsParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** Erase an account's metadata. Permanently erases the metadata, also that of a closed account. Earlier backups still contain it. */
-  eraseAccountMetadata(account: string, fields?: T.EraseAccountMetadataParams, options?: CallOptions): Promise<T.Account>;
+  eraseAccountMetadata(account: string, fields?: Fields<T.EraseAccountMetadataParams>, options?: CallOptions): Promise<T.Account>;
   /** Erase all text about an account. Permanently erases the account's metadata, and the reference, date, metadata and id text of every transfer and hold that names the account, including refused ones, and of their captures and refunds. The account's name and all amounts are kept. Earlier backups still contain the text. It reads the whole history of every cluster, which takes long in a large bank. After an error, repeat the request. */
-  eraseAccountText(account: string, fields?: T.EraseAccountTextParams, options?: CallOptions): Promise<T.AccountErasure>;
+  eraseAccountText(account: string, fields?: Fields<T.EraseAccountTextParams>, options?: CallOptions): Promise<T.AccountErasure>;
   /** Audit a past time. Adds up all accounts as they were at a past time. The result never changes. The request waits up to 5 seconds for the time to become final on all clusters, and otherwise gets 503 with the name of the cluster. A time in the future or before the bank existed gets 400. */
-  getPastAudit(fields: T.GetPastAuditParams, options?: CallOptions): Promise<T.PastAudit>;
+  getPastAudit(fields: Fields<T.GetPastAuditParams>, options?: CallOptions): Promise<T.PastAudit>;
   /** List all balances at a past time. Returns every account as it was at a past time, including founding accounts and company accounts, up to 256 customer accounts per page. A page can be empty and still have 'next'. If the time is not final yet, the request gets 503. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are name, currency, balance, credit_line, state, max_balance. */
-  listPastBalances(fields: T.ListPastBalancesParams, options?: CallOptions): Promise<T.ClosingBalancePage>;
+  listPastBalances(fields: Fields<T.ListPastBalancesParams>, options?: CallOptions): Promise<T.ClosingBalancePage>;
   /** Iterates over all pages of {@link listPastBalances}. */
-  iterPastBalances(fields: T.ListPastBalancesParams, options?: CallOptions): Items<T.ClosingBalance, T.ClosingBalancePage>;
+  iterPastBalances(fields: Fields<T.ListPastBalancesParams>, options?: CallOptions): Items<T.ClosingBalance, T.ClosingBalancePage>;
   /** Returns all of {@link listPastBalances} as a file, by default CSV. */
-  exportPastBalances(fields: Omit<T.ListPastBalancesParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportPastBalances(fields: Fields<Omit<T.ListPastBalancesParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** Run an audit. Adds up all accounts at one consistent point in time, while transfers continue. 'ok' is true if the books balance in every currency. All responses of the bank are delayed by about one round trip. */
-  audit(fields?: T.AuditParams, options?: CallOptions): Promise<T.Audit>;
+  audit(fields?: Fields<T.AuditParams>, options?: CallOptions): Promise<T.Audit>;
   /** Download the closing balances of an audit. Returns all accounts of listClosingBalances in one response, as newline-delimited JSON with one ClosingBalance per line. If the connection breaks, the list is incomplete. */
-  getClosing(audit: number, fields?: T.GetClosingParams, options?: CallOptions): Promise<T.ClosingBalance[]>;
+  getClosing(audit: number, fields?: Fields<T.GetClosingParams>, options?: CallOptions): Promise<T.ClosingBalance[]>;
   /** List the closing balances of an audit. Returns every account's balance at the time of an audit, one page at a time, while transfers continue. The last 16 audits are available. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are name, currency, balance, credit_line, state, max_balance. */
-  listClosingBalances(audit: number, fields?: T.ListClosingBalancesParams, options?: CallOptions): Promise<T.ClosingBalancePage>;
+  listClosingBalances(audit: number, fields?: Fields<T.ListClosingBalancesParams>, options?: CallOptions): Promise<T.ClosingBalancePage>;
   /** Iterates over all pages of {@link listClosingBalances}. */
-  iterClosingBalances(audit: number, fields?: T.ListClosingBalancesParams, options?: CallOptions): Items<T.ClosingBalance, T.ClosingBalancePage>;
+  iterClosingBalances(audit: number, fields?: Fields<T.ListClosingBalancesParams>, options?: CallOptions): Items<T.ClosingBalance, T.ClosingBalancePage>;
   /** Returns all of {@link listClosingBalances} as a file, by default CSV. */
-  exportClosingBalances(audit: number, fields?: Omit<T.ListClosingBalancesParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportClosingBalances(audit: number, fields?: Fields<Omit<T.ListClosingBalancesParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** Send a batch of transfers. Sends up to 10,000 transfers, each with its own id. The batch is not atomic: each transfer commits or is refused on its own, so status 200 does not mean that all have committed. Unless the batch is ordered, they may be applied in any order. The whole batch is refused, and nothing is sent, if a transfer is malformed, an id is repeated, the token may not pay from one of the accounts, or a name cannot be looked up because its cluster is unreachable. A transfer that names an unknown account is refused with no_account. It is always safe to retry the same batch. The body can also be newline-delimited JSON (application/x-ndjson) with one BatchTransfer per line; the response then has one Transfer per line. */
-  batch(fields: T.BatchParams, options?: CallOptions): Promise<T.BatchResult>;
+  batch(fields: Fields<T.BatchParams>, options?: CallOptions): Promise<T.BatchResult>;
   /** Get the chart of accounts. Returns the company's accounts with their types, the bank's time zone, and the day through which the books are closed. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are name, type, account, refundable. */
-  getBooks(fields?: T.GetBooksParams, options?: CallOptions): Promise<T.Chart>;
+  getBooks(fields?: Fields<T.GetBooksParams>, options?: CallOptions): Promise<T.Chart>;
   /** Returns all of {@link getBooks} as a file, by default CSV. */
-  exportBooks(fields?: { format?: "csv" | "xlsx"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportBooks(fields?: Fields<{ format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** Open a company account. A company account takes every currency and has no limit. If it exists with this type, it is returned; with another type, the response is 409. Every cluster must be available. After an error, repeat the request to complete the change. */
-  openCompanyAccount(fields: T.OpenCompanyAccountParams, options?: CallOptions): Promise<T.CompanyAccount>;
+  openCompanyAccount(fields: Fields<T.OpenCompanyAccountParams>, options?: CallOptions): Promise<T.CompanyAccount>;
   /** Change a company account's type. The type says where reports show the account. Closed periods keep the type that it had at their close. Reports and journals that end later use the new type for all earlier payments too, which can change the retained earnings that they bring forward. No balance changes. Every cluster must be available. After an error, repeat the request to complete the change. */
-  changeCompanyAccount(name: string, fields: T.ChangeCompanyAccountParams, options?: CallOptions): Promise<T.CompanyAccount>;
+  changeCompanyAccount(name: string, fields: Fields<T.ChangeCompanyAccountParams>, options?: CallOptions): Promise<T.CompanyAccount>;
   /** Get the balance sheet. Returns, per currency, the assets, liabilities and equity at the end of the day 'to'. The first day does not change it. The servers add up their whole history for it, which can take a minute in a large bank. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are currency, section, kind, account, amount, from, to, closed, known_at. */
-  getBalanceSheet(fields?: T.GetBalanceSheetParams, options?: CallOptions): Promise<T.BalanceSheet>;
+  getBalanceSheet(fields?: Fields<T.GetBalanceSheetParams>, options?: CallOptions): Promise<T.BalanceSheet>;
   /** Returns all of {@link getBalanceSheet} as a file, by default CSV. */
-  exportBalanceSheet(fields?: Omit<T.GetBalanceSheetParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportBalanceSheet(fields?: Fields<Omit<T.GetBalanceSheetParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** Close a period. Locks the books through a day: a payment with an effective date up to it is refused with period_locked. The request waits for the transfers that are under way, and the period's amounts are then final. Closing a closed day changes nothing. Every cluster must be available. After an error, repeat the request to complete the change. */
-  closePeriod(fields: T.ClosePeriodParams, options?: CallOptions): Promise<T.Chart>;
+  closePeriod(fields: Fields<T.ClosePeriodParams>, options?: CallOptions): Promise<T.Chart>;
   /** List the accounts of a group. Returns the customers' accounts behind a group's line of the trial balance. With that report's known_at, the lines of all pages add up to the group's line. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are currency, type, kind, account, opening_debit, opening_credit, debits, credits, closing_debit, closing_credit, from, to, closed, known_at. */
-  listGroupAccounts(fields?: T.ListGroupAccountsParams, options?: CallOptions): Promise<T.GroupPage>;
+  listGroupAccounts(fields?: Fields<T.ListGroupAccountsParams>, options?: CallOptions): Promise<T.GroupPage>;
   /** Iterates over all pages of {@link listGroupAccounts}. */
-  iterGroupAccounts(fields?: T.ListGroupAccountsParams, options?: CallOptions): Items<T.TrialBalanceLine, T.GroupPage>;
+  iterGroupAccounts(fields?: Fields<T.ListGroupAccountsParams>, options?: CallOptions): Items<T.TrialBalanceLine, T.GroupPage>;
   /** Returns all of {@link listGroupAccounts} as a file, by default CSV. */
-  exportGroupAccounts(fields?: Omit<T.ListGroupAccountsParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportGroupAccounts(fields?: Fields<Omit<T.ListGroupAccountsParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** Get the income statement. Returns, per currency, the revenue and the expenses of a period. Groups do not change it. The servers add up their whole history for it, which can take a minute in a large bank. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are currency, section, kind, account, amount, from, to, closed, known_at. */
-  getIncomeStatement(fields?: T.GetIncomeStatementParams, options?: CallOptions): Promise<T.IncomeStatement>;
+  getIncomeStatement(fields?: Fields<T.GetIncomeStatementParams>, options?: CallOptions): Promise<T.IncomeStatement>;
   /** Returns all of {@link getIncomeStatement} as a file, by default CSV. */
-  exportIncomeStatement(fields?: Omit<T.GetIncomeStatementParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportIncomeStatement(fields?: Fields<Omit<T.GetIncomeStatementParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** Get the journal. Returns the payments of a period with their postings, in the order in which the bank recorded them. All pages together have each payment once. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are id, key, effective_date, committed_at, account, type, amount, currency, reference, refund_of, overdraw, value_date, metadata, forced. With format=hledger, the file is a journal for hledger. */
-  listJournal(fields?: T.ListJournalParams, options?: CallOptions): Promise<T.JournalPage>;
+  listJournal(fields?: Fields<T.ListJournalParams>, options?: CallOptions): Promise<T.JournalPage>;
   /** Iterates over all pages of {@link listJournal}. */
-  iterJournal(fields?: T.ListJournalParams, options?: CallOptions): Items<T.JournalPayment, T.JournalPage>;
+  iterJournal(fields?: Fields<T.ListJournalParams>, options?: CallOptions): Items<T.JournalPayment, T.JournalPage>;
   /** Returns all of {@link listJournal} as a file, by default CSV. */
-  exportJournal(fields?: Omit<T.ListJournalParams, "limit" | "after"> & { format?: "csv" | "xlsx" | "hledger"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportJournal(fields?: Fields<Omit<T.ListJournalParams, "limit" | "after"> & { format?: "csv" | "xlsx" | "hledger"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** Reopen a period. Unlocks a day and all later ones. The reopening is recorded in the chart's changes. Every cluster must be available. After an error, repeat the request to complete the change. */
-  reopenPeriod(fields: T.ReopenPeriodParams, options?: CallOptions): Promise<T.Chart>;
+  reopenPeriod(fields: Fields<T.ReopenPeriodParams>, options?: CallOptions): Promise<T.Chart>;
   /** Set the bank's time zone. A payment without an effective date counts on the day of its commit in this zone, which is UTC until it is set. It can be set once, before the first close. Every cluster must be available. After an error, repeat the request to complete the change. */
-  setTimeZone(fields: T.SetTimeZoneParams, options?: CallOptions): Promise<T.Chart>;
+  setTimeZone(fields: Fields<T.SetTimeZoneParams>, options?: CallOptions): Promise<T.Chart>;
   /** Get the trial balance. Returns, per currency, the opening balance, debits, credits and closing balance of each company account and of each group of customers. The servers add up their whole history for it, which can take a minute in a large bank. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are currency, type, kind, account, opening_debit, opening_credit, debits, credits, closing_debit, closing_credit, from, to, closed, known_at. */
-  getTrialBalance(fields?: T.GetTrialBalanceParams, options?: CallOptions): Promise<T.TrialBalance>;
+  getTrialBalance(fields?: Fields<T.GetTrialBalanceParams>, options?: CallOptions): Promise<T.TrialBalance>;
   /** Returns all of {@link getTrialBalance} as a file, by default CSV. */
-  exportTrialBalance(fields?: Omit<T.GetTrialBalanceParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportTrialBalance(fields?: Fields<Omit<T.GetTrialBalanceParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** List the clusters with their load and size. Returns each cluster's load, accounts and disk use. It takes about a second, during which the load is measured. It fails if no server of some cluster responds. */
-  listClusters(fields?: T.ListClustersParams, options?: CallOptions): Promise<T.ClusterList>;
+  listClusters(fields?: Fields<T.ListClustersParams>, options?: CallOptions): Promise<T.ClusterList>;
   /** Get a currency's decimal places. Returns the number of decimal places that this bank uses for a currency. Use it to convert between decimal amounts and minor units. */
-  getCurrency(currency: string, fields?: T.GetCurrencyParams, options?: CallOptions): Promise<T.Currency>;
+  getCurrency(currency: string, fields?: Fields<T.GetCurrencyParams>, options?: CallOptions): Promise<T.Currency>;
   /** Erase all text about several accounts. Erases the same as DELETE /v1/accounts/{account}/text for each account, but searches the history for all of them at once. If an account does not exist or is a company account, nothing is erased. After any other error, repeat the request. */
-  eraseAccounts(fields: T.EraseAccountsParams, options?: CallOptions): Promise<T.Erasure>;
+  eraseAccounts(fields: Fields<T.EraseAccountsParams>, options?: CallOptions): Promise<T.Erasure>;
   /** Wait for a page of events. */
-  getEvents(fields?: T.GetEventsParams, options?: CallOptions): Promise<T.EventPage>;
+  getEvents(fields?: Fields<T.GetEventsParams>, options?: CallOptions): Promise<T.EventPage>;
   /** Get a page of events. Returns the events after a position: committed transfers, unless 'types' asks for others. The feed has no end, so every page has a 'next', even an empty one. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and wait. Its columns are time, type, from, to, amount, currency, detail, id, total, key, refund_of, hold, reference, value_date, metadata, event_id, after, effective_date, overdraw, expires_at, forced, captured, rest, requested. */
-  listEvents(fields?: T.ListEventsParams, options?: CallOptions): Promise<T.EventPage>;
+  listEvents(fields?: Fields<T.ListEventsParams>, options?: CallOptions): Promise<T.EventPage>;
   /** Returns all of {@link listEvents} as a file, by default CSV. */
-  exportEvents(fields?: Omit<T.ListEventsParams, "limit" | "wait"> & { format?: "csv" | "xlsx"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportEvents(fields?: Fields<Omit<T.ListEventsParams, "limit" | "wait"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** Search holds. Finds active and ended holds with the filters of searchTransfers. 'from' and 'to' refer to the time when a hold was placed. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are id, from, to, amount, captured, rest, currency, expires_at, reference, value_date, metadata, status, key, time, sent_id, ended_by, forced, requested, initial. */
-  searchHolds(fields?: T.SearchHoldsParams, options?: CallOptions): Promise<T.HoldSearchPage>;
+  searchHolds(fields?: Fields<T.SearchHoldsParams>, options?: CallOptions): Promise<T.HoldSearchPage>;
   /** Iterates over all pages of {@link searchHolds}. */
-  iterSearchHolds(fields?: T.SearchHoldsParams, options?: CallOptions): Items<T.Hold, T.HoldSearchPage>;
+  iterSearchHolds(fields?: Fields<T.SearchHoldsParams>, options?: CallOptions): Items<T.Hold, T.HoldSearchPage>;
   /** Returns all of {@link searchHolds} as a file, by default CSV. */
-  exportSearchHolds(fields?: Omit<T.SearchHoldsParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportSearchHolds(fields?: Fields<Omit<T.SearchHoldsParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** Cancel a hold. Releases the hold if it is active. If it has not arrived yet, it will be refused with cancelled. A token with an owner can only release a hold of which that owner is the payee. */
-  cancelHold(id: string, fields: T.CancelHoldParams, options?: CallOptions): Promise<T.Hold>;
+  cancelHold(id: string, fields: Fields<T.CancelHoldParams>, options?: CallOptions): Promise<T.Hold>;
   /** Get a hold. Returns the hold with its adjustments, also if it has ended or was declined or cancelled. Only the status held means that money is set aside. */
-  getHold(id: string, fields?: T.GetHoldParams, options?: CallOptions): Promise<T.Hold>;
+  getHold(id: string, fields?: Fields<T.GetHoldParams>, options?: CallOptions): Promise<T.Hold>;
   /** Place a hold. Sets money aside for a payee. The payer's available amount decreases and its balance is unchanged. A hold for a payee that is closed or does not allow credits is accepted; only a capture to that payee is refused. If the outcome is unknown, retry with the same id. */
-  hold(id: string, fields: T.HoldParams, options?: CallOptions): Promise<T.Hold>;
+  hold(id: string, fields: Fields<T.HoldParams>, options?: CallOptions): Promise<T.Hold>;
   /** Increase or decrease a hold. Changes the hold's amount, at most once per id. A refused increase leaves the hold as it was. If the hold has not arrived yet, the response is hold_not_placed and the id stays unused. A token with an owner can increase a hold only as its payer, and decrease it only as its payee. */
-  adjustHold(id: string, adjustment: string, fields: T.AdjustHoldParams, options?: CallOptions): Promise<T.Adjustment>;
+  adjustHold(id: string, adjustment: string, fields: Fields<T.AdjustHoldParams>, options?: CallOptions): Promise<T.Adjustment>;
   /** Capture a hold. Pays all or part of the held amount. A hold can be captured several times, and ends when nothing is left. A token with an owner can capture only holds of which that owner is the payee. A capture is a transfer, so GET /v1/transfers/{capture} returns it. */
-  capture(id: string, capture: string, fields: T.CaptureParams, options?: CallOptions): Promise<T.Transfer>;
+  capture(id: string, capture: string, fields: Fields<T.CaptureParams>, options?: CallOptions): Promise<T.Transfer>;
   /** Extend a hold. Makes an active hold expire later. Repeating the request changes nothing. A hold that has ended or expired cannot be extended, but a request for the expiry that it already has returns 200 with its status, which can be ended. A token with an owner can extend only holds of which that owner is the payer. */
-  extendHold(id: string, fields: T.ExtendHoldParams, options?: CallOptions): Promise<T.Hold>;
+  extendHold(id: string, fields: Fields<T.ExtendHoldParams>, options?: CallOptions): Promise<T.Hold>;
   /** Release a hold. Ends the hold and makes the uncaptured amount available to the payer again. It waits for captures that are in progress. */
-  releaseHold(id: string, fields?: T.ReleaseHoldParams, options?: CallOptions): Promise<T.Hold>;
+  releaseHold(id: string, fields?: Fields<T.ReleaseHoldParams>, options?: CallOptions): Promise<T.Hold>;
   /** Erase a hold's reference and metadata. Permanently erases the reference, date and metadata. The text of the id is erased too, so lists show the key instead, but the id still works for lookups and retries. The amounts and accounts are kept. Earlier backups still contain the erased fields. It reads the history since then, which takes long in a large bank. After an error, repeat the request. It includes the hold's adjustments, its captures and their refunds, also refused ones. If several holds have this id, it applies to all of them. The text of a hold that was refused is erased too, but the response is 404. */
-  eraseHoldText(id: string, fields?: T.EraseHoldTextParams, options?: CallOptions): Promise<T.Hold>;
+  eraseHoldText(id: string, fields?: Fields<T.EraseHoldTextParams>, options?: CallOptions): Promise<T.Hold>;
   /** Get the bank's status. Returns every cluster with its leader and the state of its servers, and the progress of a split that is under way. */
-  getStatus(fields?: T.GetStatusParams, options?: CallOptions): Promise<T.BankStatus>;
+  getStatus(fields?: Fields<T.GetStatusParams>, options?: CallOptions): Promise<T.BankStatus>;
   /** Get daily totals. Adds up the payments of the bank or of one owner by day and currency. The volume is what customers paid to other customers, minus refunds. Fees, top-ups and payouts are reported separately, and so is what customers paid to and received from each type of company account. Exchanges do not count. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are date, currency, payments, refunds, paid, refunded, volume, fees, top_ups, payouts, to_asset, from_asset, to_liability, from_liability, to_equity, from_equity, to_revenue, from_revenue, to_expense, from_expense, to_unclassified, from_unclassified. */
-  getTotals(fields?: T.GetTotalsParams, options?: CallOptions): Promise<T.PaymentTotals>;
+  getTotals(fields?: Fields<T.GetTotalsParams>, options?: CallOptions): Promise<T.PaymentTotals>;
   /** Returns all of {@link getTotals} as a file, by default CSV. */
-  exportTotals(fields?: Omit<T.GetTotalsParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportTotals(fields?: Fields<Omit<T.GetTotalsParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** Search transfers. Finds transfers on all clusters, newest first. All filters must match; without any, it lists the newest transfers. Words match as a whole, ignoring case, accents and punctuation. Words that are joined by punctuation, as in an e-mail address, must be adjacent and in order. Refused transfers and erased text are not found. Unless 'silent' or 'behind' names a cluster, the result includes every transfer that was acknowledged before the request. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are time, id, key, status, from, to, amount, currency, reference, value_date, metadata, parts, hold, refund_of, total, sent_id, effective_date, overdraw, forced. */
-  searchTransfers(fields?: T.SearchTransfersParams, options?: CallOptions): Promise<T.TransferPage>;
+  searchTransfers(fields?: Fields<T.SearchTransfersParams>, options?: CallOptions): Promise<T.TransferPage>;
   /** Iterates over all pages of {@link searchTransfers}. */
-  iterSearchTransfers(fields?: T.SearchTransfersParams, options?: CallOptions): Items<T.Transfer, T.TransferPage>;
+  iterSearchTransfers(fields?: Fields<T.SearchTransfersParams>, options?: CallOptions): Items<T.Transfer, T.TransferPage>;
   /** Returns all of {@link searchTransfers} as a file, by default CSV. */
-  exportSearchTransfers(fields?: Omit<T.SearchTransfersParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }, options?: CallOptions): Promise<Uint8Array>;
+  exportSearchTransfers(fields?: Fields<Omit<T.SearchTransfersParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** Cancel a transfer. Guarantees that no money will ever move under this id, even if a request is still in flight. Returns 409 if the transfer has already committed. */
-  cancelTransfer(id: string, fields?: T.CancelTransferParams, options?: CallOptions): Promise<T.Transfer>;
+  cancelTransfer(id: string, fields?: Fields<T.CancelTransferParams>, options?: CallOptions): Promise<T.Transfer>;
   /** Get a transfer. Queries every cluster for the transfer's outcome. 404 means that no cluster has seen the id yet, but a request in flight can still commit. To rule that out, cancel the transfer. */
-  getTransfer(id: string, fields?: T.GetTransferParams, options?: CallOptions): Promise<T.Transfer>;
+  getTransfer(id: string, fields?: Fields<T.GetTransferParams>, options?: CallOptions): Promise<T.Transfer>;
   /** Send a transfer. Moves money between accounts atomically. If the outcome is unknown, retry the same request with the same id: the money moves at most once. */
-  transfer(id: string, fields: T.TransferParams, options?: CallOptions): Promise<T.Transfer>;
+  transfer(id: string, fields: Fields<T.TransferParams>, options?: CallOptions): Promise<T.Transfer>;
   /** Refund a payment. Pays back all or part of a committed payment. Send exactly one of amount, total, amounts and all. The refunds of a part never add up to more than that part. A token with an owner can refund only the parts that this owner received. Refunding a part that a company account received, such as a fee, requires the right accounts, or the right refund if that account is refundable and has not passed money on, in this payment, to one that is not. Refunding a part between two company accounts requires accounts. A refund is a transfer, so GET /v1/transfers/{refund} returns it. */
-  refund(id: string, refund: string, fields: T.RefundParams, options?: CallOptions): Promise<T.Transfer>;
+  refund(id: string, refund: string, fields: Fields<T.RefundParams>, options?: CallOptions): Promise<T.Transfer>;
   /** Erase a transfer's reference and metadata. Permanently erases the reference, date and metadata. The text of the id is erased too, so lists show the key instead, but the id still works for lookups and retries. The amounts and accounts are kept. Earlier backups still contain the erased fields. It reads the history since then, which takes long in a large bank. After an error, repeat the request. It includes the payment's refunds and reversals, also refused ones. */
-  eraseTransferText(id: string, fields?: T.EraseTransferTextParams, options?: CallOptions): Promise<T.Transfer>;
+  eraseTransferText(id: string, fields?: Fields<T.EraseTransferTextParams>, options?: CallOptions): Promise<T.Transfer>;
 }
