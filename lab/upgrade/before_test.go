@@ -22,9 +22,15 @@ type release struct {
 	program func() (string, error) // builds it once for all tests
 }
 
+// beforeLevel4 is the last release of format level 3.
+const beforeLevel4 = "4514a13"
+
 var (
 	newProgram func() (string, error)
 	releases   []release
+	// acrossLevels is like releases, but has beforeLevel4 even with -short. An upgrade from a release
+	// of the current format level neither refuses a new request nor raises the level.
+	acrossLevels []release
 )
 
 func TestMain(m *testing.M) {
@@ -42,12 +48,15 @@ func TestMain(m *testing.M) {
 	for _, commit := range strings.Fields(string(commits))[1:] { // 0.1.0 has no rolling upgrade
 		releases = append(releases, release{commit[:7], sync.OnceValues(func() (string, error) { return process.BuildRelease(dir, commit) })})
 	}
+	acrossLevels = releases
 	if testing.Short() {
+		acrossLevels = []release{releaseNamed(beforeLevel4), releases[len(releases)-1]}
 		releases = releases[len(releases)-1:]
 		*pace /= 4
 	}
 	if *oldProgram != "" {
 		releases = []release{{"given", func() (string, error) { return *oldProgram, nil }}}
+		acrossLevels = releases
 	}
 	m.Run()
 }
@@ -59,15 +68,24 @@ func beforeLevel3(t *testing.T) release {
 		return releases[0]
 	}
 	if testing.Short() {
-		t.Skip("-short builds only the newest release")
+		t.Skip("-short builds no release before format level 3")
 	}
-	return releases[slices.IndexFunc(releases, func(r release) bool { return r.name == "718673a" })]
+	return releaseNamed("718673a")
+}
+
+func releaseNamed(name string) release {
+	return releases[slices.IndexFunc(releases, func(r release) bool { return r.name == name })]
 }
 
 // fromEachRelease runs a test once for each release, on a running bank of that release whose servers
 // have these flags. If a release cannot be built, this version stands in for it.
 func fromEachRelease(t *testing.T, test func(*testing.T, *upgrade), flags ...string) {
-	for _, r := range releases {
+	fromReleases(t, releases, test, flags...)
+}
+
+// fromReleases is fromEachRelease for a list of releases.
+func fromReleases(t *testing.T, list []release, test func(*testing.T, *upgrade), flags ...string) {
+	for _, r := range list {
 		t.Run(r.name, func(t *testing.T) {
 			u := &upgrade{t: t}
 			var err error

@@ -13,7 +13,9 @@ import (
 
 // TestCompanyPartsOfAReleaseAreReversed reverses payments that a release has stored. Its client must
 // then report each refund as committed, or fail.
-func TestCompanyPartsOfAReleaseAreReversed(t *testing.T) { fromEachRelease(t, reverseCompanyParts) }
+func TestCompanyPartsOfAReleaseAreReversed(t *testing.T) {
+	fromReleases(t, acrossLevels, reverseCompanyParts)
+}
 
 func reverseCompanyParts(t *testing.T, u *upgrade) {
 	old := func(line string) (code int, out string) {

@@ -8,8 +8,9 @@
 // TestOldClientKeepsCommitTimes also reports on the release's history, and lets the release use a bank
 // with company accounts and effective dates.
 // TestUpgradeThenGrow splits a cluster that the release has written. TestUpgradeThenPack packs the
-// history of a release of format level 2 under load. With -short, only the newest release is built,
-// and the tests that need an older one are skipped.
+// history of a release of format level 2 under load. With -short, the tests start from the newest
+// release. TestUpgrade and the tests of format level 4 then also start from 0.3.0, and the tests
+// that need an older release are skipped.
 //
 //	go test -tags upgrade -count=1 -v ./lab/upgrade
 //	go test -tags upgrade -count=1 -v -timeout 0 ./lab/upgrade -pace 1m

@@ -11,7 +11,9 @@ import (
 	"raftbank/lab/process"
 )
 
-func TestReleasedClientsKeepAndObeyCaps(t *testing.T) { fromEachRelease(t, useCappedAccounts) }
+func TestReleasedClientsKeepAndObeyCaps(t *testing.T) {
+	fromReleases(t, acrossLevels, useCappedAccounts)
+}
 
 func useCappedAccounts(t *testing.T, u *upgrade) {
 	wantOld := func(code int, line, says string) {

@@ -13,7 +13,7 @@ import (
 // TestFinishRecordsOffsetsOfEarlierCloses also checks that the release can still use the chart, and
 // what this version reports before the servers are upgraded.
 func TestFinishRecordsOffsetsOfEarlierCloses(t *testing.T) {
-	fromEachRelease(t, func(t *testing.T, u *upgrade) {
+	fromReleases(t, acrossLevels, func(t *testing.T, u *upgrade) {
 		if u.oldLevel != ledger.LevelNames {
 			t.Skip("the release does not close periods without offsets")
 		}

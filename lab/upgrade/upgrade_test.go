@@ -41,7 +41,7 @@ type upgrade struct {
 // TestUpgrade upgrades a bank server by server while customers pay. Nobody may get another answer than yes, no, or "try again", and nothing that was
 // acknowledged may be lost.
 func TestUpgrade(t *testing.T) {
-	fromEachRelease(t, upgradeUnderLoad, "--log-segment", "1", "--checkpoint-size", "1")
+	fromReleases(t, acrossLevels, upgradeUnderLoad, "--log-segment", "1", "--checkpoint-size", "1")
 }
 
 func upgradeUnderLoad(t *testing.T, u *upgrade) {
