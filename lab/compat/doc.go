@@ -4,7 +4,8 @@
 //	go test -tags compat ./lab/compat
 //
 // With -short, it still checks the stored data, commands and Go API of every release, but builds
-// only the newest release. Only that release's session script runs, with mixed versions.
+// only the newest release, and 0.3.0 for the tests of card operations. Only the newest release's
+// session script runs, with mixed versions.
 //
 // Each directory of testdata that is named by a commit holds what that release did:
 //

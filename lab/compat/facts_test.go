@@ -22,7 +22,9 @@ var stable = strings.Fields(`
 	reason reference date rest result retry retryable rights shard skipped state status strong to total
 	type unavailable unknown
 	amounts claims closed closed_through closing_credit closing_debit credits debits effective_date
-	net_income opening_credit opening_debit overdraw owed_to_customers proven refund_of refundable refunded`)
+	net_income opening_credit opening_debit overdraw owed_to_customers proven refund_of refundable refunded
+	company_amounts decrease forced increase initial max_balance overdrawn owed_gross
+	refundable_with_company_parts requested shortfall year_from`)
 
 // unstable matches the paths of fields that have a stable name but vary all the same.
 var unstable = regexp.MustCompile(`\.(steps|events|counters|hash|hashes|timeline|runs|kinds)\b|\.(servers|replicas|shards)\[\]\.applied$|^\.applied$`)

@@ -93,12 +93,18 @@ func tool(t *testing.T, dir, program string, args ...string) string {
 	return string(out)
 }
 
-// source returns a directory with the release's source. A shallow clone fetches it, and skips the
-// test if that fails. -short skips every test that needs the source of an older release.
+// source returns a directory with the release's source. With -short, it skips the test unless the
+// release is the newest.
 func (r release) source(t *testing.T) string {
 	if all := releases(t); testing.Short() && r != all[len(all)-1] {
-		t.Skip("-short builds only the newest release")
+		t.Skip("-short runs this test only with the newest release")
 	}
+	return r.checkOut(t)
+}
+
+// checkOut returns a directory with the release's source, even with -short. A shallow clone fetches
+// it, and skips the test if that fails.
+func (r release) checkOut(t *testing.T) string {
 	dir := filepath.Join(scratch, string(r))
 	if _, err := os.Stat(dir); err == nil {
 		return dir
@@ -112,10 +118,12 @@ func (r release) source(t *testing.T) string {
 	return dir
 }
 
-// build returns the release's own raftbank. The build inherits CGO_ENABLED and GOFLAGS, so with
+// build returns the release's own raftbank. It skips the test if source does.
+func (r release) build(t *testing.T) programs { return compile(t, r.source(t)) }
+
+// compile builds the raftbank of a source tree. The build inherits CGO_ENABLED and GOFLAGS, so with
 // -trimpath it shares the build cache, although its directory is new.
-func (r release) build(t *testing.T) programs {
-	dir := r.source(t)
+func compile(t *testing.T, dir string) programs {
 	binary := filepath.Join(dir, "bin", "raftbank")
 	if _, err := os.Stat(binary); err != nil {
 		tool(t, dir, "go", "build", "-buildvcs=false", "-o", filepath.Dir(binary)+"/", "./cmd/raftbank")
