@@ -13,6 +13,7 @@ import { follow } from "./signals.js";
 import { Transport } from "./transport.js";
 
 const DEFAULT_LIMITS = { deadlineMs: 60_000, timeoutMs: 35_000, waitForHold: true };
+const CALL_OPTIONS = ["signal", "deadlineMs", "timeoutMs", "waitForHold"];
 const CLOSED = "the client is closed";
 
 interface Arguments {
@@ -137,9 +138,9 @@ export class Bank extends WithOperations {
 function split(route: Route, args: unknown[]): Arguments {
   const names = parametersOf(route);
   const [fields = {}, options = {}, ...extra] = args.slice(names.length);
-  if (!isRecord(fields) || "signal" in fields || extra.length > 0) {
+  if (!isRecord(fields) || CALL_OPTIONS.some((name) => fields[name] !== undefined) || extra.length > 0) {
     throw new InvalidArgumentError(`the arguments must be (${[...names, "{ fields }", "{ options }"].join(", ")})`);
   }
-  checkOptions(options, ["signal", "deadlineMs", "timeoutMs", "waitForHold"]);
+  checkOptions(options, CALL_OPTIONS);
   return { path: args.slice(0, names.length), fields: { ...fields }, options: options as CallOptions };
 }

@@ -37,6 +37,7 @@ export function encode(value: unknown, kind: Kind, where: string): unknown {
   }
   if (types.isDate(value)) return value.toISOString();
   if (typeof value === "string" || typeof value === "boolean" || Number.isSafeInteger(value)) return value;
+  if (typeof value === "bigint") throw new TypeError(`${where} is not an amount of this operation, so it cannot be a bigint`);
   throw new TypeError(`${where} cannot be ${inspect(value, { depth: -1 })}`);
 }
 

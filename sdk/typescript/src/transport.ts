@@ -17,6 +17,16 @@ const IDLE_TIMEOUT_MS = 4000;
 
 const FOREIGN_AGENT = "cannot verify the server, because a library has replaced the client's HTTPS agent";
 
+// Our agent ignores these options. If a mock forwards through another agent, they make its handshake
+// fail. That agent may turn verification off, so the range of versions is empty too.
+const NO_OTHER_AGENT: https.RequestOptions = {
+  rejectUnauthorized: true,
+  checkServerIdentity: () => new UnverifiedServerError(FOREIGN_AGENT),
+  minVersion: "TLSv1.3",
+  maxVersion: "TLSv1",
+};
+const EMPTY_RANGE = /no protocols available/; // OpenSSL's error, whose code is only EPROTO
+
 /** A pool of verified connections to one server. */
 export class Transport {
   readonly url: string;
@@ -76,6 +86,7 @@ export class Transport {
       return { ...response, disconnect: () => socket?.destroy() };
     } catch (error) {
       if (error instanceof ConnectError) return { error: error.cause, sent: false };
+      if (EMPTY_RANGE.test(messageOf(error))) return { error: new UnverifiedServerError(FOREIGN_AGENT), sent: false };
       const sent = socket instanceof Connection ? socket.hasWritten : socket !== undefined;
       return { error: attempt.signal.aborted ? attempt.signal.reason : withoutPacket(error), sent };
     } finally {
@@ -91,15 +102,7 @@ export class Transport {
     };
     if (request.body !== undefined) headers["content-type"] = JSON_TYPE;
     if (this.#server.token) headers.authorization = `Bearer ${this.#server.token}`;
-    const options: https.RequestOptions = {
-      method: request.route.method,
-      headers,
-      agent: this.#agent,
-      signal,
-      // Our agent ignores these two. They stop a mock that forwards through another agent.
-      rejectUnauthorized: true,
-      checkServerIdentity: () => new UnverifiedServerError(FOREIGN_AGENT),
-    };
+    const options = { method: request.route.method, headers, agent: this.#agent, signal, ...NO_OTHER_AGENT };
     return this.#protocol.request(this.url + request.target, options);
   }
 }

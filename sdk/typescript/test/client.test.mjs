@@ -43,6 +43,7 @@ test("invalid arguments send nothing", async (t) => {
     ["a", { ...pay(1n), metadata: new Map([["a", "b"]]) }],
     ["a", { ...pay(1n), metadata: { order: undefined } }],
     ["a", pay(1n), { deadline: 5 }],
+    ["a", { ...pay(1n), waitForHold: false }],
     ["a", pay(1n), { deadlineMs: Infinity }],
   ];
   for (const args of calls) await assert.rejects(bank.transfer(...args), InvalidArgumentError, inspect(args));
