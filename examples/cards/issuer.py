@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from http import HTTPStatus
 from typing import Literal, assert_never
 
-from raftbank import Bank, RefusedError
+from raftbank import Bank, RefusedError, UnknownOutcomeError
 from raftbank.types import TransferPart
 
 NETWORK = "@network"  # what the issuer owes the card network
@@ -46,7 +46,8 @@ class Issuer:
     """Any number of issuers can work on the same wallets at once."""
 
     def __init__(self, bank: Bank) -> None:
-        self._bank = bank
+        # An early adjustment must not block the messages behind it.
+        self._bank = bank.with_options(wait_for_hold=False)
         bank.open_company_account(name=NETWORK, type="liability")
 
     def open_wallet(self, wallet: str, cents: int) -> None:
@@ -61,6 +62,10 @@ class Issuer:
         """
         try:
             return self._send(message)
+        except UnknownOutcomeError as error:
+            if error.code != "hold_not_placed":
+                raise
+            return Answer("later")
         except RefusedError as error:
             moves_money = message.kind in ("clearing", "force-post", "credit")
             if moves_money or error.status != HTTPStatus.UNPROCESSABLE_ENTITY:  # not a business refusal
@@ -79,8 +84,6 @@ class Issuer:
         match message.kind:
             case "authorization":
                 return self._authorize(hold_id, message)
-            case "increment" | "partial-reversal" if not self._has_arrived(hold_id, wallet):
-                return Answer("later")
             case "increment":
                 self._bank.adjust_hold(hold_id, request_id, from_=wallet, increase=message.cents, force=message.advice)
             case "partial-reversal":
@@ -109,16 +112,6 @@ class Issuer:
         )
         # A duplicate gets the hold as it is now, which may have been adjusted.
         return Answer("accepted", approved=hold.get("initial", hold["amount"]))
-
-    def _has_arrived(self, hold_id: str, wallet: str) -> bool:
-        """The SDK would retry an early adjustment, which would block the messages behind it."""
-        try:
-            self._bank.get_hold(hold_id, from_=wallet)
-        except RefusedError as error:
-            if error.code != "hold_not_found":
-                raise
-            return False
-        return True
 
     def _clear(self, hold_id: str, capture_id: str, message: Message) -> None:
         self._bank.capture(
