@@ -38,6 +38,7 @@ compat:
 # Adds a release to the compatibility suite: make compat-record COMMIT=1a2b3c4
 compat-record:
 	$(GO) test -tags compat -count=1 -timeout 30m -v -run TestRecord ./lab/compat -record $(or $(COMMIT),$(error name the release: COMMIT=...))
+	$(GO) test -tags clients -count=1 -run TestSDKKeepsReleasedNames ./lab/clients -record
 
 # Checks the console's JavaScript, and presses every button in Chromium.
 console:
@@ -46,7 +47,7 @@ console:
 
 # The HTTP API through generated clients, and schemathesis.
 clients:
-	$(GO) test -tags clients -count=1 -timeout 10m ./lab/clients
+	$(GO) test -tags clients -count=1 -timeout 30m ./lab/clients
 
 # The documents' pictures of the console, from a running demo. They use the font Inter if it is installed.
 screenshots:

@@ -16,7 +16,10 @@
 //
 // TestSDKScenarios runs the table in scenarios_test.go through sdk/python and sdk/typescript. The
 // drivers in testdata/sdk only make the calls, faults_test.go is the proxy, and oracle_test.go
-// checks the outcomes.
+// checks the outcomes. The released SDKs run it too; see released_test.go.
+//
+// TestSDKInHosts runs a shop in real web servers and pools, and compares each of its answers with
+// the ledger. With -short, it uses fewer hosts and payments.
 //
 // Read first: TestClients and TestSDKScenarios.
 package clients

@@ -28,6 +28,8 @@ type call struct {
 	Arguments  []string        `json:"arguments"`
 	Fields     json.RawMessage `json:"fields"`
 	Take       int             `json:"take,omitempty"`
+
+	NoWaitForHold bool `json:"no_wait_for_hold,omitempty"`
 }
 
 // driver is a process that makes concurrent calls through an SDK. It knows no scenario.

@@ -186,6 +186,11 @@ func respond(status int, body string, headers ...string) fault {
 	}
 }
 
+// answerWith sends the bank's response to a GET of another path.
+func answerWith(path string) fault {
+	return func(x exchange) { respond(http.StatusOK, x.run.direct("GET "+path), jsonHeader)(x) }
+}
+
 // become changes what the proxy presents to new connections.
 func become(name frontName) fault {
 	return func(x exchange) { x.front.Store(x.run.fronts[name]) }

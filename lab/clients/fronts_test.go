@@ -47,6 +47,8 @@ const (
 	proxyWithOtherCA
 	proxyWithWrongHost
 	proxyWithExpiredCertificate
+	routerWithStrictNames // passes only the URL's name to the bank
+	routerWithDefault
 	serverWithBankKey
 	serverWithRotatedKey
 	serverWithCA
@@ -76,19 +78,15 @@ func startFronts(t *testing.T, b bank) (fronts map[frontName]*front, caFile stri
 	check(t, err)
 	certFlag := "--tls-cert=" + writePEM(t, "CERTIFICATE", own.Leaf.Raw)
 	keyFlag := "--tls-key=" + writePEM(t, "PRIVATE KEY", ownKey)
-	strict := func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-		if hello.ServerName != "localhost" {
-			return nil, errors.New("unknown server name")
-		}
-		return own, nil
-	}
 	return map[frontName]*front{
 		proxyWithBankKey:             {tls: bankTLS},
 		proxyWithOtherBankKey:        {tls: keys.New(&txn.KeyRing{Keys: []txn.Key{newKey}}).ServerTLS(), untrusted: true},
 		proxyWithCopiedCertificate:   untrusted(&tls.Certificate{Certificate: genuine.Certificate, PrivateKey: foreign.PrivateKey}),
 		proxyWithAppendedCertificate: untrusted(&tls.Certificate{Certificate: [][]byte{foreign.Leaf.Raw, genuine.Leaf.Raw}, PrivateKey: foreign.PrivateKey}),
 		proxyWithCA:                  {tls: &tls.Config{Certificates: []tls.Certificate{*own}, MaxVersion: tls.VersionTLS12}},
-		proxyWithCAAndStrictNames:    {tls: &tls.Config{GetCertificate: strict}},
+		proxyWithCAAndStrictNames:    byName(own, nil),
+		routerWithStrictNames:        byName(genuine, nil),
+		routerWithDefault:            byName(genuine, foreign),
 		proxyWithOtherCA:             untrusted(foreign),
 		// The pin's server name must not take the place of the URL's host.
 		proxyWithWrongHost:          untrusted(issue(t, ca, tomorrow, genuine.Leaf.Subject.CommonName)),
@@ -99,6 +97,20 @@ func startFronts(t *testing.T, b bank) (fronts map[frontName]*front, caFile stri
 		serverWithCAAndBankKey:      startClientServer(t, b, certFlag, keyFlag),
 		closedPort:                  {url: "https://127.0.0.1:" + freePort(t)},
 	}, writePEM(t, "CERTIFICATE", ca.Leaf.Raw)
+}
+
+// byName has one certificate for localhost. Other names get the fallback, or an error if it is nil.
+func byName(localhost, fallback *tls.Certificate) *front {
+	choose := func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+		if hello.ServerName == "localhost" {
+			return localhost, nil
+		}
+		if fallback == nil {
+			return nil, errors.New("unknown server name")
+		}
+		return fallback, nil
+	}
+	return &front{tls: &tls.Config{GetCertificate: choose}}
 }
 
 func untrusted(c *tls.Certificate) *front {

@@ -75,6 +75,7 @@ func (r *scenarioRun) play(d *driver, deadline time.Duration) (string, *faultPro
 	c := call{
 		URL: r.fronts[r.front].url, Token: r.token, DeadlineMs: deadline.Milliseconds(),
 		Method: words[0], Arguments: words[1:], Fields: json.RawMessage("{" + fields), Take: r.take,
+		NoWaitForHold: r.noWaitForHold,
 	}
 	if c.URL == "" {
 		c.URL = strings.Replace(proxy.server.URL, "http://127.0.0.1", "https://localhost", 1) + prefix

@@ -16,14 +16,16 @@ type scenario struct {
 	name  string
 	given []string // requests that go directly to the bank first, as "METHOD PATH BODY"
 	alone bool     // it changes the books of the whole bank
+	after string   // the last release whose SDKs fail it, if any
 
-	call    string // "METHOD ARGUMENT... FIELDS"
-	take    int    // the most items to take from an iterator, or 0 for all
-	owner   string // to which the token is restricted, if any
-	front   frontName
-	trustCA bool
-	faults  []fault // one for each request; the last one repeats
-	expires bool    // the call has a short deadline, which it reaches
+	call          string // "METHOD ARGUMENT... FIELDS"
+	take          int    // the most items to take from an iterator, or 0 for all
+	owner         string // to which the token is restricted, if any
+	noWaitForHold bool
+	front         frontName
+	trustCA       bool
+	faults        []fault // one for each request; the last one repeats
+	expires       bool    // the call has a short deadline, which it reaches
 
 	want     string        // the driver's report
 	requests int           // how many reach the proxy; the minimum if the call expires
@@ -56,7 +58,7 @@ const (
 
 // scenarios is the table that every SDK runs.
 func scenarios() []scenario {
-	return slices.Concat(lostResponses(), proxyFailures(), refusals(), changesBetweenCopies(),
+	return slices.Concat(lostResponses(), proxyFailures(), foreignResponses(), refusals(), changesBetweenCopies(),
 		batches(), values(), lists(), certificates())
 }
 
@@ -185,6 +187,36 @@ func proxyFailures() []scenario {
 	return all
 }
 
+// foreignResponses are the bank's own responses to other requests, as on a socket that two processes
+// share. Each counts as lost. The last scenarios look similar, but are not foreign.
+func foreignResponses() []scenario {
+	const otherRefusal = `{"title":"No funds","status":422,"code":"insufficient_funds","applied":"no","retry":"new_id","id":"$h"}`
+	refusal := applied(respond(422, otherRefusal, problemHeader))
+	lost := func(name, call string, foreign fault, want, state string) scenario {
+		return scenario{name: name + " counts as lost", after: firstSDKs, given: []string{payment, hold}, call: call,
+			faults: []fault{foreign, pass}, want: want, requests: 2, state: state}
+	}
+	const ownAccount = `{"result":{"name":"$b:eur"}}`
+	return []scenario{
+		lost("another id's refusal", pay, refusal, committed, paidTwo),
+		lost("the hold's refusal for its capture", `capture $h $t {"amount":"100n"}`, refusal, committed, paidTwo),
+		lost("an id's refusal for a batch", payTwo, refusal, `{"result":{}}`, `accounts/$b:eur {"balance":"300"}`),
+		lost("an id's refusal for an account", `getAccount $b:eur`, refusal, ownAccount, paidOnce),
+		lost("another transfer", `getTransfer $t`, answerWith("transfers/$p"), `{"error":"refused"}`, paidOnce),
+		lost("another hold", `getHold $t`, answerWith("holds/$h"), `{"error":"refused"}`, paidOnce),
+		lost("another account", `getAccount $b:eur`, answerWith("accounts/$a:eur"), ownAccount, paidOnce),
+		lost("an account without a name", `getAccount $b:eur`, answerWith("accounts/7"), ownAccount, paidOnce),
+		lost("another account for an opening", `openAccount $b:eur {"currency":"EUR"}`, answerWith("accounts/$a:eur"), ownAccount, paidOnce),
+		lost("another account number", `getAccount 70`, answerWith("accounts/7"), `{"result":{"account":"70"}}`, paidOnce),
+		lost("another number's statement", `listEntries 70`, answerWith("accounts/7/entries"), `{"result":{"account":"70"}}`, paidOnce),
+		lost("another currency", `getCurrency EUR`, answerWith("currencies/JPY"), `{"result":{"currency":"EUR"}}`, paidOnce),
+
+		{name: "an account number matches by its value", call: `getAccount 007`, want: `{"result":{"account":"7"}}`, requests: 1, state: unpaid},
+		{name: "a problem may name another account", call: `getAccount $c:eur`, faults: []fault{rewrite(`"code"`, `"account":"7","code"`)},
+			want: `{"error":"refused","problem":{"account":"7"}}`, requests: 1, state: unpaid},
+	}
+}
+
 func refusals() []scenario {
 	const noFunds = `{"error":"refused","problem":{"code":"insufficient_funds","id":"$t","available":"1000n"}}`
 	const adjust = `adjustHold $h $t {"increase":"5n","from":"$a:eur"}`
@@ -209,6 +241,8 @@ func refusals() []scenario {
 				pass(x)
 			}},
 			want: `{"result":{"increase":"5n"}}`, requests: 2, state: `accounts/$a:eur {"held":"305"}`},
+		{name: "an early adjustment can be reported at once", after: firstSDKs, call: adjust, noWaitForHold: true, faults: []fault{drop, pass},
+			want: `{"error":"unknown","id":"$t","problem":{"code":"hold_not_placed"}}`, requests: 2, state: `accounts/$a:eur {"held":"0"}`},
 		{name: "an adjustment whose hold never arrives is unknown", call: adjust, expires: true,
 			want: unknown, requests: 1, state: `accounts/$a:eur {"held":"0"}`},
 	}
@@ -315,6 +349,8 @@ func certificates() []scenario {
 		{name: "an own certificate is verified by its authority", front: serverWithCA, trustCA: true, want: committed},
 		{name: "a TLS proxy is verified by its authority", front: proxyWithCA, trustCA: true, want: committed, requests: 1},
 		{name: "a TLS proxy may reject unknown names", front: proxyWithCAAndStrictNames, trustCA: true, want: committed, requests: 1},
+		{name: "the pin passes a router that rejects unknown names", after: firstSDKs, front: routerWithStrictNames, want: committed, requests: 1},
+		{name: "the pin passes a router with a default certificate", after: firstSDKs, front: routerWithDefault, want: committed, requests: 1},
 		{name: "a retry may reach a TLS proxy instead of the bank", faults: []fault{applied(become(proxyWithCA), hangUp), pass},
 			trustCA: true, want: committed, requests: 2},
 

@@ -42,35 +42,44 @@ func (b bank) createToken(t *testing.T, flags ...string) string {
 	return strings.TrimSpace(out.Out)
 }
 
-func TestSDKScenarios(t *testing.T) {
-	t.Parallel()
+func startSDKBank(t *testing.T) *sdkBank {
 	b := &sdkBank{bank: startBank(t, builtProgram(t))}
 	b.fronts, b.caFile = startFronts(t, b.bank)
 	b.readToken = b.createToken(t, "--rights", "read")
 	b.must(t, "PUT", "/v1/books/time-zone", `{"time_zone":"Europe/Paris"}`) // impossible after the first close
+	return b
+}
 
+func TestSDKScenarios(t *testing.T) {
+	t.Parallel()
+	b := startSDKBank(t)
+	t.Run("the program in the manual pays once", b.followManual)
+	b.runDrivers(t, currentSDKs, scenarios())
+}
+
+// runDrivers runs a table through the three clients at once.
+func (b *sdkBank) runDrivers(t *testing.T, version sdks, table []scenario) {
 	var drivers sync.WaitGroup
 	for _, mode := range []string{"sync", "async"} {
 		drivers.Go(func() {
 			t.Run("python-"+mode, func(t *testing.T) {
 				// Each call has a new client, which would be slow to load the system's authorities.
-				w := workspace{env: pythonSDK(t)}.with("SSL_CERT_FILE=" + os.DevNull)
-				b.runAll(t, startDriver(t, w, "python", "testdata/sdk/driver.py", mode))
+				w := workspace{env: version.python(t)}.with("SSL_CERT_FILE=" + os.DevNull)
+				b.runAll(t, startDriver(t, w, "python", "testdata/sdk/driver.py", mode), table)
 			})
 		})
 	}
 	t.Run("typescript", func(t *testing.T) {
-		b.runAll(t, startDriver(t, typescriptSDK(t), "node", "driver/dist/driver.mjs"))
+		b.runAll(t, startDriver(t, version.typescript(t), "node", "driver/dist/driver.mjs"), table)
 	})
-	t.Run("the program in the manual pays once", b.followManual)
 	drivers.Wait()
 	wantJSON(t, "the last audit", b.must(t, "POST", "/v1/audits", ""), `{"ok":true}`)
 }
 
-func (b *sdkBank) runAll(t *testing.T, d *driver) {
+func (b *sdkBank) runAll(t *testing.T, d *driver, table []scenario) {
 	var running sync.WaitGroup
 	slots := make(chan struct{}, scenariosAtOnce)
-	for _, s := range scenarios() {
+	for _, s := range table {
 		slots <- struct{}{}
 		running.Go(func() {
 			defer func() { <-slots }()

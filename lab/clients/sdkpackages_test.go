@@ -3,28 +3,10 @@
 package clients
 
 import (
-	"context"
 	"os"
-	"path/filepath"
 	"regexp"
 	"testing"
 )
-
-// typescriptSDK returns a built copy of sdk/typescript, with the driver in its folder "driver".
-// The stage "javascript" of .ci/run checks the types of both.
-var typescriptSDK = shared(func() (workspace, error) {
-	w := workspace{dir: filepath.Join(tools, "sdk", "typescript"), env: toolsEnv("sdk-venv")}
-	const script = `
-		mkdir -p "$1/driver"
-		tar -C ../../sdk/typescript --exclude=node_modules --exclude=dist -cf - . | tar -C "$1" -xf -
-		cp testdata/sdk/driver.mts testdata/sdk/tsconfig.json "$1/driver"
-		cd "$1"
-		npm ci --ignore-scripts --no-audit --no-fund --prefer-offline
-		npm run build -- --noCheck
-		node_modules/.bin/tsc -p driver --noCheck`
-	_, err := workspace{}.try(context.Background(), "sh", "-ec", script, "sh", w.dir)
-	return w, err
-})
 
 func TestSDKForTypeScriptPassesItsOwnTests(t *testing.T) {
 	t.Parallel()

@@ -60,13 +60,46 @@ func toolsEnv(venv string) []string {
 	}
 }
 
-// pythonSDK returns the environment of a workspace whose python has pytest and sdk/python.
-var pythonSDK = shared(func() ([]string, error) {
-	w := workspace{env: toolsEnv("sdk-venv")}
-	if _, err := w.try(context.Background(), "python3", "-m", "venv", filepath.Join(tools, "sdk-venv")); err != nil {
+// sdks are the two SDKs of one version. Each is installed when a test first needs it.
+type sdks struct {
+	python     func(*testing.T) []string  // an environment whose python has it, and pytest
+	typescript func(*testing.T) workspace // a built copy, with testdata/sdk in its folder "driver"
+}
+
+var (
+	currentSDKs   = newSDKs("sdk", "../../sdk")
+	pythonSDK     = currentSDKs.python
+	typescriptSDK = currentSDKs.typescript
+)
+
+func newSDKs(name, source string) sdks {
+	return sdks{
+		python:     shared(func() ([]string, error) { return newVenv(name+"-venv", "pytest", source+"/python") }),
+		typescript: shared(func() (workspace, error) { return buildTypeScript(name, source+"/typescript") }),
+	}
+}
+
+func newVenv(venv string, packages ...string) ([]string, error) {
+	w := workspace{env: toolsEnv(venv)}
+	if _, err := w.try(context.Background(), "python3", "-m", "venv", filepath.Join(tools, venv)); err != nil {
 		return nil, err
 	}
-	_, err := w.try(context.Background(), "pip", "install", "--quiet", "--no-compile",
-		"--constraint", "testdata/tools.txt", "pytest", "../../sdk/python")
+	install := []string{"pip", "install", "--quiet", "--no-compile", "--constraint", "testdata/tools.txt"}
+	_, err := w.try(context.Background(), append(install, packages...)...)
 	return w.env, err
-})
+}
+
+// buildTypeScript leaves the checking of types to the stage "javascript" of .ci/run.
+func buildTypeScript(name, source string) (workspace, error) {
+	w := workspace{dir: filepath.Join(tools, name, "typescript"), env: toolsEnv(name + "-venv")}
+	const script = `
+		mkdir -p "$1/driver"
+		tar -C "$2" --exclude=node_modules --exclude=dist -cf - . | tar -C "$1" -xf -
+		cp testdata/sdk/*.mts testdata/sdk/tsconfig.json "$1/driver"
+		cd "$1"
+		npm ci --ignore-scripts --no-audit --no-fund --prefer-offline
+		npm run build -- --noCheck
+		node_modules/.bin/tsc -p driver --noCheck`
+	_, err := workspace{}.try(context.Background(), "sh", "-ec", script, "sh", w.dir, source)
+	return w, err
+}

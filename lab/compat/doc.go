@@ -15,6 +15,7 @@
 //	*.tar.zst         data directories and backups that the script of the same name left behind
 //	superseded.txt    facts that a later release contradicts, with the reason
 //	*.api             the exported API of packages client, api and raftbanktest, for apidiff
+//	python.txt        the public names of an SDK, which lab/clients checks; likewise typescript.txt
 //	program/          a Go program that uses them, and its output; its generated declarations.go
 //	                  names what the release added with exact types, for the compiler to check
 //

@@ -13,6 +13,7 @@ interface Call {
   arguments: string[];
   fields: Record<string, unknown>;
   take?: number;
+  no_wait_for_hold?: boolean;
 }
 
 const ERRORS = {
@@ -42,7 +43,7 @@ async function resultOf(call: Call): Promise<unknown> {
   const bank = new raftbank.Bank(call.url, { token: call.token, deadlineMs: call.deadline_ms, caFile: call.ca_file });
   try {
     const method = Reflect.get(bank, call.method) as (...args: unknown[]) => unknown;
-    const result = method.call(bank, ...call.arguments, call.fields);
+    const result = method.call(bank, ...call.arguments, call.fields, call.no_wait_for_hold ? { waitForHold: false } : {});
     if (!call.method.startsWith("iter")) return await result;
     const items = [];
     for await (const item of result as AsyncIterable<unknown>) {

@@ -38,7 +38,10 @@ def _mark_integers(report: Json) -> Json:
 
 
 def _options(call: Json) -> Json:
-    return {"deadline": call["deadline_ms"] / 1000, "ca_file": call.get("ca_file")}
+    options = {"deadline": call["deadline_ms"] / 1000, "ca_file": call.get("ca_file")}
+    if call.get("no_wait_for_hold"):
+        options["wait_for_hold"] = False
+    return options
 
 
 def _invoke(target: object, call: Json) -> Any:

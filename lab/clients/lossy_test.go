@@ -1,0 +1,83 @@
+//go:build clients
+
+package clients
+
+import (
+	"context"
+	"crypto/tls"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"sync"
+	"testing"
+)
+
+// dropEvery is the number of requests per lost response.
+const dropEvery = 11
+
+// lossyProxy forwards all requests of an application, and loses some responses after the commit.
+type lossyProxy struct {
+	url     string
+	server  *httptest.Server
+	forward http.Handler
+
+	mu       sync.Mutex // guards the following, until the proxy is closed
+	stalls   map[string]context.CancelFunc
+	copies   map[string]int // by the last segment of the path
+	requests int
+	dropped  int
+}
+
+func startLossyProxy(t *testing.T, b *sdkBank, scheme string) *lossyProxy {
+	connections := &http.Transport{MaxConnsPerHost: 100, MaxIdleConnsPerHost: 100}
+	t.Cleanup(connections.CloseIdleConnections)
+	forward := forwarder(t, b.bank)
+	forward.Transport = connections
+	p := &lossyProxy{forward: forward, stalls: map[string]context.CancelFunc{}, copies: map[string]int{}}
+	p.server = httptest.NewUnstartedServer(p)
+	p.server.Config.ErrorLog = log.New(io.Discard, "", 0) // cancelled calls interrupt their handshakes
+	if scheme == "https" {
+		p.server.Listener = tls.NewListener(p.server.Listener, b.fronts[proxyWithBankKey].tls)
+	}
+	p.server.Start()
+	t.Cleanup(p.close)
+	p.url = scheme + "://" + p.server.Listener.Addr().String()
+	return p
+}
+
+// close waits for the requests that the bank is still working on.
+func (p *lossyProxy) close() {
+	p.server.CloseClientConnections()
+	p.server.Close()
+}
+
+// stall withholds every response for an id. The context ends when the bank has given the first.
+func (p *lossyProxy) stall(id string) context.Context {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	ctx, cancel := context.WithCancel(context.Background())
+	p.stalls[id] = cancel
+	return ctx
+}
+
+func (p *lossyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	handle := p.faultFor(path.Base(r.URL.Path))
+	handle(exchange{&faultProxy{forward: p.forward}, w, r})
+}
+
+func (p *lossyProxy) faultFor(id string) fault {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.copies[id]++
+	p.requests++
+	if notify, stalled := p.stalls[id]; stalled {
+		return applied(func(exchange) { notify() }, stall)
+	}
+	if p.requests%dropEvery == 0 {
+		p.dropped++
+		return drop
+	}
+	return pass
+}
