@@ -78,7 +78,7 @@ type disk struct {
 	misread, misled bool
 }
 
-// diskNote is told of every operation that changes something: what, the file, and for a write where and how much.
+// diskNote is told of every read and change: what, the file, and for a read or write where and how much.
 type diskNote func(op byte, name string, offset int64, size int)
 
 // The operations of a disk, in the trace hash.
@@ -88,6 +88,7 @@ const (
 	opRename    = 'n'
 	opRemove    = 'm'
 	opRemoveAll = 'M'
+	opRead      = 'R'
 	opWrite     = 'w'
 	opSync      = 's'
 	opApply     = 'A' // of the table, with what is not flushed

@@ -33,6 +33,7 @@ func (f *file) Read(p []byte) (int, error) {
 
 // ReadAt implements vfs.File.
 func (f *file) ReadAt(p []byte, off int64) (int, error) {
+	f.disk.note(opRead, f.name, off, len(p))
 	if due(&f.disk.failReadAt) {
 		return 0, pathError("read", f.name, errIO)
 	}

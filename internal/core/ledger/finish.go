@@ -64,9 +64,18 @@ func (s *State) peerOf(n *node) shard.ID {
 	return n.peer
 }
 
+// Concluded is how a prepared transfer has ended.
+type Concluded struct {
+	ID     TransferID
+	State  TransferState
+	Reason Reason
+}
+
 // Finished returns the prepared transfers that the last applied entry finished, and those that it could not finish since its facts
 // did not suffice.
-func (s *State) Finished() (done, insufficient []TransferID) { return s.finished, s.insufficient }
+func (s *State) Finished() (done []Concluded, insufficient []TransferID) {
+	return s.finished, s.insufficient
+}
 
 // finishVote gives a transfer in P its outcome, if the facts suffice. vote is as in preparedSet.remove.
 // last is what f decided for another transfer, if it did, and becomes what it decides for this one.

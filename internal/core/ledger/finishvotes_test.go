@@ -52,7 +52,7 @@ func TestFinishVotesIsManyFinishes(t *testing.T) {
 		if len(got) != int(v.Count) {
 			t.Fatalf("seed %d: %d results for %d votes", seed, len(got), v.Count)
 		}
-		var ids []TransferID
+		var ended []Concluded
 		for i, ok := range in {
 			if !ok {
 				if left++; got[i] != (Result{Code: ResultNoEffect}) {
@@ -65,12 +65,12 @@ func TestFinishVotesIsManyFinishes(t *testing.T) {
 			}
 			if want[0].Code == ResultState {
 				finished++
-				ids = append(ids, single.Finishes[0].ID)
+				ended = append(ended, Concluded{ID: single.Finishes[0].ID, State: want[0].State, Reason: want[0].Reason})
 			}
 			want, single.Finishes = want[1:], single.Finishes[1:]
 		}
-		if done, _ := a.Finished(); !slices.Equal(done, ids) {
-			t.Fatalf("seed %d: finished %v, want %v", seed, done, ids)
+		if done, _ := a.Finished(); !slices.Equal(done, ended) {
+			t.Fatalf("seed %d: finished %v, want %v", seed, done, ended)
 		}
 		if a.Hash() != b.Hash() || !slices.Equal(a.Prepared(), b.Prepared()) || a.RowCount() != b.RowCount() {
 			t.Fatalf("seed %d: the states differ", seed)

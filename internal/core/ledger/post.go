@@ -156,7 +156,7 @@ func (s *State) conclude(v *preparedOp, state TransferState, reason Reason, epoc
 	if !n.record.Linked() {
 		row.Digest = n.digest
 	}
-	s.finished = append(s.finished, n.record.ID())
+	s.finished = append(s.finished, Concluded{ID: n.record.ID(), State: state, Reason: reason})
 	s.unprepare(v, state == Committed)
 	s.write(row, v.op.WithoutText(), v.postings)
 	return row.result()

@@ -43,7 +43,8 @@ type State struct {
 	// item is the position in the entry that is being applied.
 	item uint32
 	// finished and insufficient are the prepared transfers that the last entry finished, and that it could not finish.
-	finished, insufficient []TransferID
+	finished     []Concluded
+	insufficient []TransferID
 
 	scratch scratch
 }

@@ -73,17 +73,17 @@ func (r *Replica) apply(e raftgroup.Entry) {
 func (r *Replica) followFinished(index uint64) {
 	done, insufficient := r.state.Finished()
 	if r.lead.part != nil {
-		for _, id := range done {
-			r.lead.part.Finished(id)
+		for _, c := range done {
+			r.lead.part.Finished(c.ID)
 		}
 		for _, id := range insufficient {
 			r.lead.part.Insufficient(id)
 		}
 	}
 	if r.options.Debug {
-		for _, id := range done {
-			o, _ := r.state.Lookup(id)
-			r.out.Event(raftgroup.LevelDebug, "finish", "txn", id.String(), "index", index, "state", o.State.String(), "reason", o.Reason.String())
+		// Logging must not read stored data: a read can meet damage, and changes what is cached.
+		for _, c := range done {
+			r.out.Event(raftgroup.LevelDebug, "finish", "txn", c.ID.String(), "index", index, "state", c.State.String(), "reason", c.Reason.String())
 		}
 	}
 }
