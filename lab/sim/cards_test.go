@@ -1,6 +1,12 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/txn"
+)
 
 func TestSeedsWithCardsAdjustClearAndMeetCaps(t *testing.T) {
 	totals := Counts{}
@@ -15,5 +21,16 @@ func TestSeedsWithCardsAdjustClearAndMeetCaps(t *testing.T) {
 		if totals["cards"][what] == 0 {
 			t.Errorf("the count %q is zero: %v", what, totals["cards"])
 		}
+	}
+}
+
+func TestCheckerExpectsARefusalOfAnAdjustmentWithoutAShard(t *testing.T) {
+	b := newSteadyBank(t, millisecond)
+	op := ledger.Operation{ledger.Transfer{ID: b.load.newID(), Kind: ledger.KindIncrease, Debit: 999_999, Credit: 1}.Record()}
+	b.check.cards.toldAmount(op, &session.Result{Decision: txn.DecidedAborted})
+	b.requireNoViolation()
+	b.check.cards.toldAmount(op, &session.Result{Decision: txn.DecidedCommitted})
+	if !b.fired[CheckCards] {
+		t.Error("the checker accepted a commit")
 	}
 }

@@ -190,7 +190,10 @@ func (k *cardChecker) sameWallets(t *shardTruth, state *ledger.State, whose stri
 // toldAmount: every copy of an adjustment or of a hold of up to an amount gets the first one's
 // outcome, with the amount that was applied.
 func (k *cardChecker) toldAmount(request ledger.Operation, r *session.Result) {
-	o := k.w.check.truth(k.w.home(request[0].Debit())).ref.ids[request.ID()]
+	var o *refOutcome
+	if t := k.w.check.truth(k.w.home(request[0].Debit())); t != nil { // garbage may name any account
+		o = t.ref.ids[request.ID()]
+	}
 	accepted := o != nil && o.state == ledger.Committed && o.op.Same(request)
 	if r.Decision == txn.DecidedAborted && accepted || r.Decision == txn.DecidedCommitted && (!accepted || r.Available != o.applied) {
 		k.w.fail(CheckCards, "%s was answered as %s with the amount %s, the model has %+v", operationText(request), r.Decision, r.Available, o)

@@ -4,59 +4,10 @@ import (
 	"slices"
 	"testing"
 
-	"raftbank/internal/client/session"
-	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/txn"
 	"raftbank/internal/support/invariant"
 )
 
 const pipelinedMark = "replica: several entries were in flight to distant followers"
-
-// steadyBank has three clusters, no faults, a fixed round trip, and only the test's payments.
-type steadyBank struct {
-	*world
-	t      *testing.T
-	tookUs []int64
-}
-
-func newSteadyBank(t *testing.T, roundTripUs int64) *steadyBank {
-	o := Options{Seed: 1, Shards: 3, Replicas: 3, Clients: 1, IDCheck: true, Faults: []string{noFaults}}
-	p := drawPlan(o, newRandom(o.Seed, "plan"))
-	p.delayMinUs, p.delayMaxUs = roundTripUs/2, roundTripUs/2
-	p.fsyncUs = millisecond
-	p.opening = 1000
-	p.thinkUs = 1e6 * second
-	b := &steadyBank{world: newWorld(o, p, nil), t: t}
-	b.build()
-	b.runFor(8 * second)
-	return b
-}
-
-func (b *steadyBank) runFor(us int64) {
-	b.until(b.now+us, func() bool { return false })
-	if v := b.report.Violation; v != nil {
-		b.t.Fatalf("%s: %s", v.Check, v.Text)
-	}
-}
-
-// pay makes a payment with a chosen id between two random accounts.
-func (b *steadyBank) pay(then func()) {
-	l, c := b.load, b.clients[0]
-	order := l.rng.Perm(len(l.accounts))
-	k := l.content(ledger.Transfer{
-		ID: l.newID(), Debit: l.accounts[order[0]], Credit: l.accounts[order[1]], Amount: ledger.Units(1),
-	}.Record())
-	k.asks++
-	s := &submission{kind: askTransfer, content: k, id: k.ID}
-	s.answered = func(r *session.Result) {
-		if r.Decision != txn.DecidedCommitted {
-			b.t.Errorf("a payment ended as %s", r.Decision)
-		}
-		b.tookUs = append(b.tookUs, b.now-s.start)
-		b.after(0, then)
-	}
-	l.begun(c, c.driver.Transfer(k.op, session.Chosen), s)
-}
 
 // measure runs the planned payments, and returns their median latency and the entries per payment.
 func (b *steadyBank) measure(payments int) (medianUs int64, entries float64) {

@@ -18,10 +18,12 @@
 //
 // With Options.Splits the bank grows while it runs: grow.go has the new servers, operator.go drives
 // the split, and checksplit.go lets the checkers follow it. A run without that option draws nothing for
-// splits, because planted bugs and regression tests are recorded by seed. The same holds for
+// splits, so that a change to them leaves the other runs as they were. The same holds for
 // Options.IDCheck, whose workload is in reuse.go and whose checker is in checkids.go, and for
 // Options.Books: accountant.go, terms.go and checkbooks.go, for Options.Cards: cards.go and
 // checkcards.go, and for Options.Rot: rot.go, historyfiles.go and checkhistory.go.
+//
+// A scenario scripts its faults instead of drawing them: see steadybank_test.go.
 //
 // What a fault may do follows docs/internals/protocol.md: at most a minority of a shard's replicas loses its
 // disk, each block of its history stays intact on one replica, and everything else may happen to everybody.

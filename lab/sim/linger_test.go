@@ -1,6 +1,12 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+)
 
 // TestLateLeaderExcusesItsShardAlone, and only one that has led late does.
 func TestLateLeaderExcusesItsShardAlone(t *testing.T) {
@@ -32,6 +38,26 @@ func TestQuestionsToASlowLeaderHaveTheirRounds(t *testing.T) {
 	for open, rounds := range map[int]int64{0: 0, 1: 1, 64: 1, 65: 2, 6400: 100} {
 		if got := (&workload{open: open}).slowResolveUs(); got != slowResolveUs+rounds*lateRoundUs {
 			t.Errorf("%d open: %d us", open, got)
+		}
+	}
+}
+
+// The last transfers go round the shards: the first one is from C1 to C2, and C4 pays into its account.
+func TestLateLeaderExcusesOnlyTheTransfersThatWaitForIt(t *testing.T) {
+	for _, tc := range []struct {
+		late             shard.ID
+		idCheck, excused bool
+	}{{1, false, true}, {2, false, true}, {3, false, false}, {4, false, true}, {3, true, true}} {
+		b := newSteadyBank(t, millisecond, func(p *plan) { p.shards = 4 })
+		b.o.IDCheck = tc.idCheck
+		b.load.lastTransfers()
+		leader := b.leader(tc.late)
+		leader.trouble = troubleSlow
+		leader.ledLate = true
+		first := &submission{kind: askTransfer, content: b.load.last.sent[0]}
+		b.load.lastDone(first, &session.Result{Decision: txn.DecidedUnknown})
+		if b.fired[CheckProgress] == tc.excused {
+			t.Errorf("%+v: the violation is %v", tc, b.report.Violation)
 		}
 	}
 }

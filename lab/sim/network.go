@@ -35,7 +35,7 @@ type network struct {
 // stormBytes ends a run: servers that send so much in stormUs answer each other without end, and not only the run would never be over.
 const (
 	stormBytes = 1 << 30
-	stormUs    = defaultMs * millisecond
+	stormUs    = DefaultMs * millisecond
 )
 
 // conn is one connection of a client to a server. Its two ends learn of its end by themselves.

@@ -32,14 +32,33 @@ type Options struct {
 	Books bool
 	// Cards lets clients book the messages of a card network. Without it, a seed draws nothing for them.
 	Cards bool
+	// Choose lets the seed add any of the options from Splits to Cards, and choose a missing DurationMs.
+	Choose bool
 	// KeepGoing gathers every checker that fires, instead of ending the run at the first violation.
 	KeepGoing bool
 	// Planted names a bug of package planted that the run has; empty: none.
 	Planted string
 }
 
-// defaultMs is the safety phase's length if the options name none.
-const defaultMs = 60_000
+// DefaultMs is the safety phase's length if the options name none.
+const DefaultMs = 60_000
+
+// chosen returns the options with those that the seed adds. Each seed first draws how likely an
+// option is, so that plain banks and banks with every option are both common.
+func (o Options) chosen() Options {
+	rng := newRandom(o.Seed, "options")
+	chance := pick(rng, []float64{0, 0.2, 0.2, 0.4, 0.6, 0.9})
+	for _, option := range []*bool{&o.Splits, &o.IDCheck, &o.Pack, &o.Rot, &o.Books, &o.Cards} {
+		if rng.chance(chance) {
+			*option = true
+		}
+	}
+	if o.DurationMs == 0 {
+		o.DurationMs = pick(rng, []int64{20_000, 20_000, 20_000, DefaultMs})
+	}
+	o.Choose = false
+	return o
+}
 
 // Validate says whether the options are in range.
 func (o Options) Validate() error {
@@ -192,7 +211,7 @@ func drawPlan(o Options, rng random) plan {
 		p.clients = o.Clients
 	}
 	if p.durationUs == 0 {
-		p.durationUs = defaultMs * millisecond
+		p.durationUs = DefaultMs * millisecond
 	}
 	p.calendar = drawCalendar(o, p.durationUs)
 	return p

@@ -50,21 +50,26 @@ func (n *nemesis) replaceLater(s *server) {
 		return
 	}
 	n.w.after(r.rng.between(0, 8*second), func() {
-		if n.w.calm {
-			return
-		}
-		n.w.struck(faultReplace)
-		n.w.say(s.name(), "gets an empty disk, to be replaced")
-		s.disk.wipe()
-		r.attempt++
-		s.lost, s.suspect, s.replacing, s.attempt, s.synced = false, "", true, r.attempt, synced{}
-		r.servers = append(r.servers, s)
-		s.start()
-		if len(r.servers) == 1 {
-			n.askToReplace()
-			n.missReplacement(s)
+		if !n.w.calm {
+			n.replace(s)
 		}
 	})
+}
+
+// replace gives a stopped server an empty disk, and asks its cluster to take it in.
+func (n *nemesis) replace(s *server) {
+	r := &n.replacing
+	n.w.struck(faultReplace)
+	n.w.say(s.name(), "gets an empty disk, to be replaced")
+	s.disk.wipe()
+	r.attempt++
+	s.lost, s.suspect, s.replacing, s.attempt, s.synced = false, "", true, r.attempt, synced{}
+	r.servers = append(r.servers, s)
+	s.start()
+	if len(r.servers) == 1 {
+		n.askToReplace()
+		n.missReplacement(s)
+	}
 }
 
 // askToReplace asks every server of the shards concerned for the next step; the leader takes it.

@@ -49,8 +49,15 @@ func (w *world) count(what, item string, n int) { w.report.Counts.add(what, item
 
 // Line returns the command that repeats a run.
 func (o Options) Line() string {
+	return fmt.Sprintf("raftlab sim --seed %d --seeds 1%s", o.Seed, o.Flags())
+}
+
+// Flags returns the options other than the seed as flags of raftlab sim, each after a space.
+func (o Options) Flags() string {
+	if o.Choose {
+		o = o.chosen()
+	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "raftlab sim --seed %d --seeds 1", o.Seed)
 	for _, f := range []struct {
 		name  string
 		value int
@@ -59,7 +66,7 @@ func (o Options) Line() string {
 			fmt.Fprintf(&b, " --%s %d", f.name, f.value)
 		}
 	}
-	if o.DurationMs != 0 && o.DurationMs != defaultMs {
+	if o.DurationMs != 0 && o.DurationMs != DefaultMs {
 		fmt.Fprintf(&b, " --duration %dms", o.DurationMs)
 	}
 	if o.Splits {

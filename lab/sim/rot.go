@@ -105,7 +105,7 @@ func (r *rot) damage(s *server) {
 	what := r.change(s, b)
 	// A start refuses a file of which it can read neither the header nor any extent. In these small
 	// files, one sector has all extents.
-	refused := !b.node.hasHeader() && !b.node.readable(plainBlockBytes, extentBytes)
+	refused := !b.node.readable(0, 1) && !b.node.readable(plainBlockBytes, extentBytes)
 	if refused || !r.w.keepsEveryBlock(s.shard, nil) {
 		*b.node = before
 		s.disk.names[b.name], s.disk.platter[b.name] = b.node, b.node

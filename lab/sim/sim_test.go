@@ -1,23 +1,17 @@
 package sim
 
 import (
-	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"runtime/debug"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 )
 
 // shortMs keeps a run of the ordinary tests small.
 const shortMs = 10_000
-
-var regressions = flag.Bool("regressions", false, "run the seeds of testdata/seeds.txt, as CI does")
 
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(800) // as in raftlab: a simulated bank is small and makes much garbage
@@ -107,86 +101,29 @@ func TestSeedsWithBooks(t *testing.T) {
 	}
 }
 
-// TestSeedsThatFoundSomething runs the seeds of testdata/seeds.txt. Without -regressions it only
-// checks the file's syntax.
-func TestSeedsThatFoundSomething(t *testing.T) {
-	text, err := os.ReadFile("testdata/seeds.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	listed := 0
-	for line := range strings.Lines(string(text)) {
-		fields := strings.Fields(line)
-		if len(fields) == 0 || fields[0] == "#" {
-			continue
-		}
-		o, err := regression(fields)
-		if err != nil {
-			t.Fatalf("testdata/seeds.txt: %q: %v", line, err)
-		}
-		listed++
-		if !*regressions {
-			continue
-		}
-		r := Run(o, nil)
-		if v := r.Violation; v != nil {
-			t.Errorf("seed %d: %s at %d ms: %s\nrepeat: %s --trace", o.Seed, v.Check, v.AtMs, v.Text, r.Repeat)
+func TestSeedsChooseEveryCombinationOfOptions(t *testing.T) {
+	seen := map[string]bool{}
+	for seed := range uint64(1000) {
+		seen[Options{Seed: seed, Choose: true, DurationMs: shortMs}.Flags()] = true
+		given := Options{Seed: seed, Choose: true, DurationMs: shortMs, Cards: true}
+		if o := given.chosen(); !o.Cards || o.DurationMs != shortMs {
+			t.Fatalf("seed %d has replaced a given option: %+v", seed, o)
 		}
 	}
-	if listed == 0 {
-		t.Error("testdata/seeds.txt names no seed")
+	if len(seen) != 64 {
+		t.Errorf("%d combinations of six options, want 64", len(seen))
 	}
 }
 
-// regression reads seed, flags and what was found.
-func regression(fields []string) (Options, error) {
-	if len(fields) < 3 {
-		return Options{}, errors.New("want a seed, flags or -, and what it found")
+func TestTracingChangesNothingWithAllOptions(t *testing.T) {
+	o := Options{Seed: 1, DurationMs: shortMs, Splits: true, IDCheck: true, Rot: true, Books: true, Cards: true}
+	r := Run(o, nil)
+	if v := r.Violation; v != nil {
+		t.Errorf("%s at %d ms: %s\nrepeat: %s --trace", v.Check, v.AtMs, v.Text, r.Repeat)
 	}
-	seed, err := strconv.ParseUint(fields[0], 10, 64)
-	if err != nil {
-		return Options{}, err
+	if traced := Run(o, io.Discard); traced.TraceHash != r.TraceHash {
+		t.Errorf("trace hash %s, and %s with tracing", r.TraceHash, traced.TraceHash)
 	}
-	o := Options{Seed: seed}
-	if fields[1] == "-" {
-		return o, nil
-	}
-	for _, flag := range strings.Split(fields[1], "--")[1:] {
-		name, value, _ := strings.Cut(flag, "=")
-		n, err := strconv.Atoi(value)
-		switch {
-		case name == "faults":
-			o.Faults, err = strings.Split(value, ","), nil
-		case name == "splits":
-			o.Splits, err = true, nil
-		case name == "id-check":
-			o.IDCheck, err = true, nil
-		case name == "books":
-			o.Books, err = true, nil
-		case name == "cards":
-			o.Cards, err = true, nil
-		case name == "rot":
-			o.Rot, err = true, nil
-		case name == "pack":
-			o.Pack, err = true, nil
-		case name == "shards":
-			o.Shards = n
-		case name == "replicas":
-			o.Replicas = n
-		case name == "clients":
-			o.Clients = n
-		case name == "duration":
-			var d time.Duration
-			d, err = time.ParseDuration(value)
-			o.DurationMs = d.Milliseconds()
-		default:
-			return o, fmt.Errorf("unknown flag %q", flag)
-		}
-		if err != nil {
-			return o, err
-		}
-	}
-	return o, o.Validate()
 }
 
 // TestDocumentsNameCheckers keeps the table of the documents complete.

@@ -140,9 +140,7 @@ type workload struct {
 	plans       []api.Plan  // likewise
 	traps       map[ledger.TransferID]*trap
 	open        int // resolveAll: what is not resolved yet
-	last        int // lastTransfers: what is not answered yet
-	// lastUnknown are those of them whose outcome a late leader has left unknown.
-	lastUnknown []ledger.TransferID
+	last        lastRound
 	// unaudited: the audit of resolveAll came to nothing, and is due again.
 	unaudited bool
 	pending   []ledger.TransferID

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
@@ -11,6 +12,13 @@ import (
 
 // lastUs bounds the last transfers: a client's deadline, and a little more.
 const lastUs = 5 * second
+
+// lastRound is the state of the last transfers.
+type lastRound struct {
+	sent    []*content
+	open    int                 // how many are not answered yet
+	unknown []ledger.TransferID // those whose outcome a late leader has left unknown
+}
 
 // lastTransfers lets the first client spend the whole of one account in each shard, twice at once, on the bank
 // at rest. The second transfer has to be deferred until the first is settled; both must be answered by what the
@@ -30,8 +38,10 @@ func (l *workload) lastTransfers() {
 			r := ledger.Transfer{
 				ID: l.newID(), Debit: from, Credit: shards[(i+1)%len(shards)].Range.First, Amount: left,
 			}.Record()
-			l.last++
-			l.submit(c, l.content(r))
+			k := l.content(r)
+			l.last.sent = append(l.last.sent, k)
+			l.last.open++
+			l.submit(c, k)
 		}
 	}
 }
@@ -50,21 +60,37 @@ func (l *workload) richest(id shard.ID) (richest shard.Account, left ledger.Amou
 
 // lastDone takes the outcome of one of the last transfers.
 func (l *workload) lastDone(s *submission, r *session.Result) {
-	if l.last == 0 {
+	if l.last.open == 0 {
 		return
 	}
-	l.last--
-	// Any late leader counts: a deferred transfer also waits for those that pay into its account,
-	// and the id check spends up to half of the deadline on the other shards.
-	if l.w.nemesis.lateLeader() {
+	l.last.open--
+	if l.w.nemesis.lateLeader(l.awaitedShards(s.content)...) {
 		if !definite(r) {
-			l.lastUnknown = append(l.lastUnknown, s.id)
+			l.last.unknown = append(l.last.unknown, s.id)
 		}
 		return // whatever it is
 	}
 	if r.Decision != txn.DecidedCommitted && (r.Decision != txn.DecidedAborted || r.Reason != ledger.ReasonInsufficientFunds) {
 		l.w.fail(CheckProgress, "%s on a bank at rest: told %s %s: %s", s.name(), r.Decision, reasonText(r.Reason), r.Detail)
 	}
+}
+
+// awaitedShards returns the shards whose answers one of the last transfers may wait for. If it is
+// deferred, those include the shards of the transfers that pay into its payer's account. The id check
+// asks every shard, for up to half of the deadline.
+func (l *workload) awaitedShards(k *content) []shard.ID {
+	awaited := slices.Clone(k.parts)
+	for _, other := range l.last.sent {
+		if other.Credit == k.Debit {
+			awaited = append(awaited, other.parts...)
+		}
+	}
+	if l.w.o.IDCheck {
+		for _, c := range l.w.topology.Clusters {
+			awaited = append(awaited, c.Shard)
+		}
+	}
+	return awaited
 }
 
 // definite says whether a result tells what became of a transfer.
@@ -75,8 +101,8 @@ func definite(r *session.Result) bool {
 // askAgain asks, when nothing is in trouble any more, for what late leaders have left open: the outcomes of last transfers, and the
 // audit of resolveAll. Now a definite answer is demanded.
 func (l *workload) askAgain() {
-	l.open += len(l.lastUnknown)
-	l.pending, l.lastUnknown = append(l.pending, l.lastUnknown...), nil
+	l.open += len(l.last.unknown)
+	l.pending, l.last.unknown = append(l.pending, l.last.unknown...), nil
 	if l.unaudited {
 		l.open++
 		l.audit(l.w.clients[0])
@@ -84,6 +110,8 @@ func (l *workload) askAgain() {
 	l.resolveMore()
 }
 
-func (l *workload) lastEnded() bool { return l.last == 0 }
+func (l *workload) lastEnded() bool { return l.last.open == 0 }
 
-func (l *workload) lastOpen() string { return fmt.Sprintf("%d transfers were not answered", l.last) }
+func (l *workload) lastOpen() string {
+	return fmt.Sprintf("%d transfers were not answered", l.last.open)
+}

@@ -117,14 +117,14 @@ type world struct {
 // Run simulates one bank and reports what it found. story, if not nil, gets one line per happening.
 // It replaces crypto/rand.Reader while it runs.
 func Run(o Options, story io.Writer) *Report {
-	random := newRandom(o.Seed, "crypto")
-	before := rand.Reader
-	rand.Reader = random
-	defer func() { rand.Reader = before }()
+	defer seedElections(o.Seed)()
 	bug, _ := planted.Named(o.Planted)
 	planted.Plant(bug.Bug)
 	defer planted.Plant(planted.None)
 
+	if o.Choose {
+		o = o.chosen()
+	}
 	o.Rot = o.Rot || slices.Contains(o.Faults, string(faultRot))
 	o.Pack = o.Pack || o.Rot
 	w := newWorld(o, drawPlan(o, newRandom(o.Seed, "plan")), story)
@@ -134,6 +134,13 @@ func Run(o Options, story io.Writer) *Report {
 	w.report.TraceHash = hex.EncodeToString(w.hash.Sum(nil))
 	w.count("bank", "simulated seconds", int(w.now/second))
 	return w.report
+}
+
+// seedElections replaces crypto/rand.Reader, from which raft draws its election timeouts.
+func seedElections(seed uint64) (restore func()) {
+	before := rand.Reader
+	rand.Reader = newRandom(seed, "crypto")
+	return func() { rand.Reader = before }
 }
 
 // newWorld returns a bank that is not built yet.
@@ -321,12 +328,17 @@ func (w *world) until(end int64, done func() bool) bool {
 			w.now = end
 			return done()
 		}
-		e := w.queue.pop()
-		w.now = e.at
-		w.report.Events++
-		w.step(e)
+		w.runNext()
 	}
 	return true
+}
+
+// runNext advances the clock to the next event, and runs it.
+func (w *world) runNext() {
+	e := w.queue.pop()
+	w.now = e.at
+	w.report.Events++
+	w.step(e)
 }
 
 // step runs one event. A panic of the code under test is a violation.
@@ -408,7 +420,7 @@ func (w *world) noteResults(id shard.ID, index uint64, results []ledger.Result) 
 	w.hash.Write(h)
 }
 
-// noteDisk adds an operation of a server's disk: a write, or what the names of files become.
+// noteDisk adds an operation of a server's disk. Reads count too, because a read can meet damage.
 func (w *world) noteDisk(id shard.ServerID, op byte, name string, offset int64, size int) {
 	h := w.noteHead(op, uint64(id), uint64(offset), size)
 	w.noted = append(h, name...)

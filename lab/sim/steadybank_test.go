@@ -1,0 +1,189 @@
+package sim
+
+import (
+	"flag"
+	"io"
+	"slices"
+	"testing"
+
+	"raftbank/internal/client/session"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/support/invariant"
+)
+
+var (
+	scenarioSeed  = flag.Uint64("scenario-seed", 1, "vary the timing of the scenarios, which must pass with any seed")
+	scenarioTrace = flag.Bool("scenario-trace", false, "print every event of a scenario")
+)
+
+// patienceUs bounds each wait of a scenario.
+const patienceUs = 60 * second
+
+// steadyBank has three clusters, a fixed round trip, and only the test's payments and faults. A
+// scenario names servers by their roles and waits for conditions or marks, so it does not depend on
+// timing. The checkers watch it as they watch any seed.
+type steadyBank struct {
+	*world
+	t      *testing.T
+	tookUs []int64
+}
+
+func newSteadyBank(t *testing.T, roundTripUs int64, changes ...func(*plan)) *steadyBank {
+	o := Options{Seed: 1, Shards: 3, Replicas: 3, Clients: 1, IDCheck: true, Faults: []string{noFaults}}
+	p := drawPlan(o, newRandom(o.Seed, "plan"))
+	p.delayMinUs, p.delayMaxUs = roundTripUs/2, roundTripUs/2
+	p.fsyncUs = millisecond
+	p.opening = 1000
+	p.thinkUs = 1e6 * second
+	for _, change := range changes {
+		change(&p)
+	}
+	o.Seed = *scenarioSeed
+	t.Cleanup(seedElections(o.Seed))
+	var story io.Writer
+	if *scenarioTrace {
+		story = t.Output()
+	}
+	b := &steadyBank{world: newWorld(o, p, story), t: t}
+	b.build()
+	b.runFor(8 * second)
+	invariant.Forget()
+	return b
+}
+
+func (b *steadyBank) requireNoViolation() {
+	b.t.Helper()
+	if v := b.report.Violation; v != nil {
+		b.t.Fatalf("%s: %s", v.Check, v.Text)
+	}
+}
+
+func (b *steadyBank) runFor(us int64) {
+	b.t.Helper()
+	b.until(b.now+us, func() bool { return false })
+	b.requireNoViolation()
+}
+
+// runUntil stops right after the event that makes a condition true.
+func (b *steadyBank) runUntil(what string, done func() bool) {
+	b.t.Helper()
+	for deadline := b.now + patienceUs; !done(); {
+		if b.now > deadline {
+			b.t.Fatalf("waited %d s for this: %s\n%s", patienceUs/second, what, b.check.unsettled())
+		}
+		b.runNext()
+		b.requireNoViolation()
+	}
+}
+
+// runUntilMark waits for a line with invariant.Sometimes. It counts if it was reached after the
+// scenario's previous mark.
+func (b *steadyBank) runUntilMark(mark string) {
+	b.t.Helper()
+	b.runUntil(mark, func() bool { return slices.Contains(invariant.Reached(), mark) })
+	invariant.Forget()
+}
+
+// finish heals the bank, lets it settle, and runs the checkers that look at a whole run.
+func (b *steadyBank) finish() {
+	b.t.Helper()
+	b.nemesis.release()
+	b.rest()
+	b.requireNoViolation()
+}
+
+// leader waits until a shard has a leader that is not cut off, and returns it.
+func (b *steadyBank) leader(id shard.ID) *server {
+	b.t.Helper()
+	leads := func(s *server) bool { return s.trouble == "" && s.machine != nil && s.machine.Group.IsLeader() }
+	servers := b.of(id)
+	b.runUntil("a leader", func() bool { return slices.ContainsFunc(servers, leads) })
+	return servers[slices.IndexFunc(servers, leads)]
+}
+
+// follower returns the first server of a shard that is not its leader.
+func (b *steadyBank) follower(id shard.ID) *server {
+	b.t.Helper()
+	leader, servers := b.leader(id), b.of(id)
+	return servers[slices.IndexFunc(servers, func(s *server) bool { return s != leader })]
+}
+
+// cut separates a server from its peers until heal. Clients still reach it.
+func (b *steadyBank) cut(s *server) {
+	s.trouble = troublePeer
+	b.nemesis.keepCutOff()
+}
+
+// kill keeps a server down until heal.
+func (b *steadyBank) kill(s *server) {
+	s.trouble = troubleDown
+	s.die(false, "killed")
+}
+
+// wipe kills a server and empties its disk.
+func (b *steadyBank) wipe(s *server) {
+	b.kill(s)
+	s.suspect = string(faultWipe)
+	s.disk.wipe()
+}
+
+// damageLog kills a server and flips a bit in a synced block of its log.
+func (b *steadyBank) damageLog(s *server) {
+	b.kill(s)
+	s.disk.damageLog(faultBitFlip, s.synced.generation)
+}
+
+// damageHistory kills a server and lets change damage a block of its history, or that block's file.
+func (b *steadyBank) damageHistory(s *server, block int, change func(storedBlock)) {
+	b.kill(s)
+	s.disk.historyHit = true
+	change(s.storedBlocks()[block])
+}
+
+// heal reconnects a server, and starts it if it is down. Its disk stays as it is.
+func (b *steadyBank) heal(s *server) {
+	s.trouble = ""
+	b.nemesis.mend(b.nemesis.fromPeers(s))
+	b.nemesis.keepCutOff()
+	s.start()
+}
+
+// payUntil makes one payment after another until a condition is true.
+func (b *steadyBank) payUntil(what string, done func() bool) {
+	b.t.Helper()
+	stopped := false
+	var next func()
+	next = func() {
+		stopped = done()
+		if !stopped {
+			b.pay(next)
+		}
+	}
+	next()
+	b.runUntil(what, func() bool { return stopped })
+}
+
+// pay makes a payment between two random accounts.
+func (b *steadyBank) pay(then func()) {
+	accounts := b.load.accounts
+	order := b.load.rng.Perm(len(accounts))
+	b.transfer(accounts[order[0]], accounts[order[1]], then)
+}
+
+// transfer pays one unit with a chosen id. The payment must commit.
+func (b *steadyBank) transfer(from, to shard.Account, then func()) {
+	l, c := b.load, b.clients[0]
+	k := l.content(ledger.Transfer{ID: l.newID(), Debit: from, Credit: to, Amount: ledger.Units(1)}.Record())
+	k.asks++
+	s := &submission{kind: askTransfer, content: k, id: k.ID}
+	s.answered = func(r *session.Result) {
+		if r.Decision != txn.DecidedCommitted {
+			b.t.Errorf("a payment ended as %s", r.Decision)
+		}
+		b.tookUs = append(b.tookUs, b.now-s.start)
+		b.after(0, then)
+	}
+	l.begun(c, c.driver.Transfer(k.op, session.Chosen), s)
+}
