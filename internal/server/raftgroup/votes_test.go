@@ -1,0 +1,104 @@
+package raftgroup
+
+import (
+	"slices"
+	"testing"
+
+	"go.etcd.io/raft/v3/raftpb"
+
+	"raftbank/internal/core/wire"
+)
+
+// sendsType reports whether an output contains a Raft message of the given type.
+func (c *cluster) sendsType(out Output, typ raftpb.MessageType) bool {
+	c.t.Helper()
+	for _, s := range out.Sends {
+		frame, ok := c.copied(s.Message).(*wire.Raft)
+		if !ok {
+			continue
+		}
+		for _, data := range frame.Messages {
+			m, err := decodeRaft(data, frame.From, frame.To)
+			if err != nil {
+				c.t.Fatal(err)
+			}
+			if m.GetType() == typ {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// TestVotesAndAcknowledgementsWaitForTheWrite checks that a follower promises nothing that a crash
+// could still make it forget.
+func TestVotesAndAcknowledgementsWaitForTheWrite(t *testing.T) {
+	for request, response := range map[raftpb.MessageType]raftpb.MessageType{
+		raftpb.MsgVote: raftpb.MsgVoteResp,
+		raftpb.MsgApp:  raftpb.MsgAppResp,
+	} {
+		t.Run(request.String(), func(t *testing.T) {
+			c := newCluster(t, 3)
+			c.logs[1] = newMemoryLog()
+			c.start(1)
+			c.settle()
+			follower := c.members[1]
+			peer := c.founders()[1]
+			term := follower.Term() + 1
+			m := &raftpb.Message{Type: &request, From: &peer, To: &follower.id, Term: &term}
+			if request == raftpb.MsgApp {
+				m.Entries = []*raftpb.Entry{{Index: new(uint64(1)), Term: &term}}
+			}
+			head, data := encodeRaft(m)
+			encoded := slices.Concat(head, slices.Concat(data...))
+			follower.Step(ServerOf(peer), &wire.Raft{Shard: 1, From: peer, To: follower.id, Messages: [][]byte{encoded}})
+
+			follower.Turn(follower.apply)
+			out := follower.output.Take()
+			if !out.Sync {
+				t.Fatal("the follower does not request a durable write")
+			}
+			if c.sendsType(out, response) {
+				t.Fatalf("%s is sent before the write", response)
+			}
+			if err := c.logs[1].Append(out.HardState, out.Entries); err != nil {
+				t.Fatal(err)
+			}
+			follower.Persisted(follower.apply)
+			if !c.sendsType(follower.output.Take(), response) {
+				t.Errorf("%s is not sent after the write", response)
+			}
+		})
+	}
+}
+
+// TestRefusedCandidateDoesNotLead lets a server that lacks a committed entry request votes.
+func TestRefusedCandidateDoesNotLead(t *testing.T) {
+	c := newCluster(t, 3)
+	for _, s := range c.shard.Servers {
+		c.logs[s.ID] = newMemoryLog()
+		c.start(s.ID)
+	}
+	campaign := func(m *member) {
+		if err := m.node.Campaign(); err != nil {
+			t.Fatal(err)
+		}
+		c.settle()
+	}
+	c.cut[3] = true
+	campaign(c.members[1])
+	c.commit()
+
+	// A server that knows a leader ignores candidates. After a restart it answers them.
+	c.kill(1)
+	c.start(2)
+	delete(c.cut, 3)
+	campaign(c.members[3])
+	if c.members[3].IsLeader() {
+		t.Fatal("server 3 was elected although it lacks a committed entry")
+	}
+	campaign(c.members[2])
+	if !c.members[2].IsLeader() {
+		t.Fatal("server 2 was not elected although it has every entry")
+	}
+}
