@@ -1,0 +1,22 @@
+package raftgroup
+
+import (
+	"testing"
+
+	"raftbank/internal/core/wire"
+)
+
+// TestPeerBehindTheFirstEntryIsNotRolledBack: where a log begins proves nothing about what the
+// other servers have acknowledged. It may have been cut without them, or have lost a segment.
+func TestPeerBehindTheFirstEntryIsNotRolledBack(t *testing.T) {
+	c, leader, follower, _, _ := behind(t)
+	for _, m := range c.answer(leader, follower, c.members[follower].probe()) {
+		if reply, ok := m.(*wire.ProbeReply); ok {
+			if reply.Verdict != wire.VerdictOK {
+				t.Errorf("a follower with all that it acknowledged is refused: %+v", reply)
+			}
+			return
+		}
+	}
+	t.Fatal("the probe was not answered")
+}
