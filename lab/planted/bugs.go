@@ -346,6 +346,25 @@ const (
 	PayeeIncreases
 	PayerDecreases
 	OwnerCancelsAnyHold
+	MisplacedBlockRead
+	FirstBlockMisreported
+	CutProvesRollback
+	LeaderRollbackMissed
+	AttemptsShareProof
+	LateMessageProvesLife
+	UnusedSegmentIsLog
+	HeartbeatUnchecked
+	LostMembersIgnored
+	SilentServerSuffices
+	NewVoterUncounted
+	SplitDropsCommitTime
+	SplitInventsCommitTime
+	LevelHidesLostEntry
+	LevelHidesLostSplit
+	SplitsUngreeted
+	UnreadableFileRefused
+	ZeroTimeJoined
+	DistantLearnerLacks
 )
 
 // Info describes a planted bug.
@@ -700,6 +719,25 @@ func All() []Info {
 		{PayeeIncreases, "payee-increases", "an owner can increase a hold as its payee", ""},
 		{PayerDecreases, "payer-decreases", "an owner can decrease a hold as its payer", ""},
 		{OwnerCancelsAnyHold, "owner-cancels-any-hold", "an owner can cancel a hold that is unknown, or that it pays", ""},
+		{MisplacedBlockRead, "misplaced-block-read", "old entries are read from an intact block that is in another block's place", ""},
+		{FirstBlockMisreported, "first-block-misreported", "a segment that begins without the HardState is not reported as damaged", ""},
+		{CutProvesRollback, "cut-proves-rollback", "a peer whose log ends before this server's log begins counts as rolled back", ""},
+		{LeaderRollbackMissed, "leader-rollback-missed", "a follower does not remember what its leader has committed, and so accepts its older directory", ""},
+		{AttemptsShareProof, "attempts-share-proof", "a second replacement of a server is reported as done because the first one was", ""},
+		{LateMessageProvesLife, "late-message-proves-life", "a late message of a lost server completes its replacement", ""},
+		{UnusedSegmentIsLog, "unused-segment-is-log", "if only an unused segment is left, the log counts as ending at the checkpoint", ""},
+		{HeartbeatUnchecked, "heartbeat-unchecked", "a heartbeat that commits beyond the end of the log reaches raft, which panics", ""},
+		{LostMembersIgnored, "lost-members-ignored", "a directory that has lost its MEMBERS file counts as new", ""},
+		{SilentServerSuffices, "silent-server-suffices", "a client whose only connection is to a silent server does not dial the others", ""},
+		{NewVoterUncounted, "new-voter-uncounted", "a server reports a lost majority without counting a voter whose promotion it has not applied", ""},
+		{SplitDropsCommitTime, "split-drops-commit-time", "a single-shard commit is reported without its time if a split overtakes the answer", ""},
+		{SplitInventsCommitTime, "split-invents-commit-time", "a transfer that a split made cross-shard is reported with a commit time although it has none", ""},
+		{LevelHidesLostEntry, "level-hides-lost-entry", "a shard whose format level is too low for a greeting's table does not look for lost entries", ""},
+		{LevelHidesLostSplit, "level-hides-lost-split", "a parent whose format level is too low for a table does not look for its lost SPLIT", ""},
+		{SplitsUngreeted, "splits-ungreeted", "a leader proposes SPLIT before every shard has answered its greeting", ""},
+		{UnreadableFileRefused, "unreadable-file-refused", "a start refuses a history file whose header is damaged and whose blocks are unreadable", ""},
+		{ZeroTimeJoined, "zero-time-joined", "an answer with the commit time 0 gets the time of the next answer in its reply", ""},
+		{DistantLearnerLacks, "distant-learner-lacks", "a distant learner is promoted while it lacks up to 128 entries, however old they are", ""},
 	}
 }
 
