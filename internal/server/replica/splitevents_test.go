@@ -1,0 +1,35 @@
+package replica
+
+import (
+	"encoding/json"
+	"testing"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// TestTransferAcrossASplitHasOneEvent commits a transfer on C2 before a split, and on C4 after it.
+// C2 has left the event to C1, so C1's child must report it although its id is higher than C2's.
+func TestTransferAcrossASplitHasOneEvent(t *testing.T) {
+	b := patientBank(t)
+	rec := record(1, 600, 1001, 4)
+	votes := b.prepare(1, rec).Blocks
+	votes = append(votes, b.prepare(2, rec).Blocks...)
+	b.finish(2, votes...)
+	b.split(1)
+	// A strong read makes the child finish the transfer.
+	read := &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{600}}
+	wantRead(t, b.ask(b.leader(4), read), 10, 4, 0, 0)
+
+	for s, want := range map[shard.ID]int{1: 0, 2: 0, 4: 1} {
+		r := b.ask(b.leader(s), &wire.QueryRequest{Kind: wire.QueryEvents, Strong: true, Cursor: "0"})
+		var page api.Events
+		if err := json.Unmarshal(r.Body, &page); err != nil {
+			t.Fatalf("%s: status %d %s: %v", s, r.Status, r.Text, err)
+		}
+		if len(page.Entries) != want {
+			t.Errorf("%s reports %d events, want %d", s, len(page.Entries), want)
+		}
+	}
+}
