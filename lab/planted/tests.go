@@ -1,13 +1,13 @@
 package planted
 
-// Test names the package test that catches a bug.
+// Test names the package test or scenario that catches a bug.
 type Test struct {
 	Package string // directory, from the root of the repository
 	Run     string // as for go test -run
 }
 
 // CaughtBy returns the test that catches a bug which simulations meet rarely or never, because it
-// needs an exact order of events or only causes a delay. Such a bug has no recorded seed.
+// needs an exact order of events or only causes a delay. Such a bug needs no profile.
 func CaughtBy(b Bug) (Test, bool) {
 	t, ok := caughtBy[b]
 	return t, ok
@@ -18,10 +18,12 @@ const (
 	eventloop = "internal/server/eventloop"
 	ledger    = "internal/core/ledger"
 	raftgroup = "internal/server/raftgroup"
+	raftlog   = "internal/storage/raftlog"
 	refund    = "internal/client/refund"
 	replica   = "internal/server/replica"
 	restore   = "internal/storage/restore"
 	session   = "internal/client/session"
+	sim       = "lab/sim"
 	store     = "internal/storage/store"
 	transport = "internal/network/transport"
 	txn       = "internal/core/txn"
@@ -150,4 +152,65 @@ var caughtBy = map[Bug]Test{
 	CopyJoinsOldScan:      {replica, "TestCopiesOfAQueryShareAScan"},
 	StrandedKeepalive:     {replica, "TestPartitionedLeaderSendsNoKeepalives"},
 	AccountantReopens:     {transport, "TestRightsOfChartEntries"},
+
+	AckBeforeSync:           {raftgroup, "TestVotesAndAcknowledgementsWaitForTheWrite"},
+	RefusedVoteCounts:       {raftgroup, "TestRefusedCandidateDoesNotLead"},
+	CheckpointTermUnchecked: {raftgroup, "TestCheckpointOfAnotherTerm"},
+	LearnerPromotedEarly:    {raftgroup, "TestDistantReplacementMayLackOnlyRecentEntries"},
+	RemovedReadmitted:       {raftgroup, "TestRemovedMemberStops"},
+	ReplacedEarly:           {raftgroup, "TestDoneOnceTheOthersKnow"},
+	LostByStaleLog:          {raftgroup, "TestTwoOfFiveLostDuringReplacement"},
+	TermsUsedTwice:          {raftgroup, "TestStartAsksForWhatIsKnown"},
+	RepairNotWritten:        {raftlog, "TestRecoveryRewritesWhatAFailedSyncDropped"},
+	SyncRetried:             {raftlog, "TestFailedSyncIsNotRetried"},
+	ReuseUnsynced:           {raftlog, "TestCrashAtEveryStepOfReuse"},
+	HistoryKept:             {store, "TestHistoryBehindTheCheckpointGoes"},
+	PagesBeforeHead:         {store, "TestCrashInStreamedCheckpoint"},
+	SnapshotUnchecked:       {store, "TestFetchOnPebble"},
+	ErasedComesBack:         {store, "TestFetchErasesTextInRowsThatItAlreadyHas"},
+	SettingsUnscanned:       {store, "TestSettingsIndexSurvivesRestarts"},
+	EarlyNone:               {replica, "TestEarlierNoneDoesNotServeALaterRead"},
+	AuditStaleConfirm:       {replica, "TestDeposedLeaderConfirmsNoAudit"},
+	StaleJudge:              {replica, "TestUnconfirmedLeaderRaisesNoAlarm"},
+	EventsByLowestID:        {replica, "TestTransferAcrossASplitHasOneEvent"},
+	LostAsRefused:           {replica, "TestLostLeadershipLeavesTheOutcomeOpen"},
+	RefusalOfDebit:          {replica, "TestDeferredRefusalFreesAbortedReservations"},
+	DeferralRevived:         {replica, "TestDeferralIsBounded"},
+	DeferredOnce:            {replica, "TestAbortedDebitThatCameMeanwhileJustifiesNoRefusal"},
+	DeferredForNew:          {replica, "TestAbortedDebitThatCameMeanwhileJustifiesNoRefusal"},
+	NoReadIndex:             {replica, "TestNoStaleReadFromADeposedLeader"},
+	ReadAtEnd:               {replica, "TestStrongReadShowsItsReadPoint"},
+	ReadPerTransfer:         {replica, "TestStrongReadKeepsWhatItFoundUndecided"},
+	StaleNone:               {replica, "TestInquiry$"},
+	LoneTombstone:           {session, "TestScripts/settle"},
+	TombstoneTwice:          {session, "TestTwoAnswersOfOneShardAreOneTombstone"},
+	LateCapture:             {ledger, "TestCaptureIsRefusedOnceItsHoldIsDue"},
+	HoldEndsBusy:            {ledger, "TestEndOfAHoldWaitsForItsPreparedCapture"},
+	CapturesUnclaimed:       {ledger, "TestCaptureWaitsForWhatAnotherHasReserved"},
+	NameBeforeLevel:         {ledger, "TestNameWithADigitNeedsTheLevel"},
+	VotesLeftOut:            {ledger, "TestRestoreKeepsCommitTimes"},
+	EmptyHoldEndsUnraised:   {ledger, "TestEmptyHoldsAreReleasedAfterTheUpgrade"},
+	SplitDropsHolds:         {ledger, "TestScripts/split_child"},
+	JumpFollowed:            {eventloop, "TestSteadyClock"},
+
+	// The bugs of mutations/regressions.txt.
+	MisplacedBlockRead:     {raftlog, "TestMisplacedBlockDoesNotReviveAReplacedEntry"},
+	FirstBlockMisreported:  {raftlog, "TestMisplacedFirstBlockIsDamage"},
+	CutProvesRollback:      {raftgroup, "TestPeerBehindTheFirstEntryIsNotRolledBack"},
+	LeaderRollbackMissed:   {raftgroup, "TestRolledBackDirectoryIsRefused"},
+	AttemptsShareProof:     {raftgroup, "TestReplacedAndLostAgain"},
+	UnusedSegmentIsLog:     {raftlog, "TestUnusedSegmentIsNoLog"},
+	HeartbeatUnchecked:     {raftgroup, "TestHeartbeatShowsRollBack"},
+	LateMessageProvesLife:  {raftgroup, "TestReplacedAndLostAgain"},
+	LostMembersIgnored:     {raftlog, "TestMembersFileLostThoughLogIsThere"},
+	SilentServerSuffices:   {session, "TestALoneSilentServerIsNotEnough"},
+	NewVoterUncounted:      {raftgroup, "TestNewVoterCounts"},
+	SplitDropsCommitTime:   {txn, "TestCommitTimeAfterASplit"},
+	SplitInventsCommitTime: {txn, "TestCommitTimeAfterASplit"},
+	LevelHidesLostEntry:    {replica, "TestLostEntryIsNoticedBelowTheLevel"},
+	LevelHidesLostSplit:    {replica, "TestLostSplitIsNoticedBelowTheLevel"},
+	SplitsUngreeted:        {replica, "TestSplitWaitsForGreetings"},
+	UnreadableFileRefused:  {sim, "TestScenarioDamagedHeaderAndUnreadableBlock"},
+	ZeroTimeJoined:         {replica, "TestCommitTimeOfZeroHasItsOwnReply"},
+	DistantLearnerLacks:    {sim, "TestScenarioStalledReplacementDoesNotVote"},
 }

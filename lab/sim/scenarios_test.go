@@ -61,8 +61,8 @@ func TestScenarioDamagedLogIsRefused(t *testing.T) {
 }
 
 func TestScenarioWipedServerIsRefusedUntilItIsReplaced(t *testing.T) {
-	b := newSteadyBank(t, 30*millisecond, wholeLog)
-	b.payUntil("a long log", func() bool { return len(b.check.truth(1).entries) > 2*promotionSlack })
+	b := newSteadyBank(t, millisecond)
+	b.payUntil("20 payments", func() bool { return len(b.tookUs) == 20 })
 	s := b.follower(1)
 	b.wipe(s)
 	b.heal(s)
@@ -74,6 +74,37 @@ func TestScenarioWipedServerIsRefusedUntilItIsReplaced(t *testing.T) {
 
 	// The cluster now depends on the new server's vote.
 	b.wipe(b.leader(1))
+	b.finish()
+}
+
+// A distant learner may lack the entries that are in flight, but not older ones. The checker
+// identity fails if it votes without them.
+func TestScenarioStalledReplacementDoesNotVote(t *testing.T) {
+	b := newSteadyBank(t, 30*millisecond, wholeLog)
+	s := b.follower(1)
+	b.wipe(s)
+	b.nemesis.replace(s)
+	b.heal(s)
+	b.runUntil("the learner", func() bool { return s.machine != nil })
+
+	b.nemesis.replacing.servers = nil // the operator stops asking for the next step
+	b.runUntil("the learner catches up", b.check.settled)
+	b.runFor(second) // for its acknowledgement
+	b.runUntil("the leader measures the distance", b.leader(1).machine.Group.Distant)
+
+	// The gap must open, and become old, within the 2 s for which a silent learner counts as alive.
+	b.cut(s)
+	for range 2 * promotionSlack {
+		b.transfer(1, 2, func() {})
+		b.runFor(5 * millisecond)
+	}
+	b.runFor(800 * millisecond)
+	b.nemesis.replacing.servers = []*server{s}
+	b.nemesis.askToReplace()
+	b.runFor(second)
+
+	b.heal(s)
+	b.runUntilMark("replica: made a learner a voter")
 	b.finish()
 }
 

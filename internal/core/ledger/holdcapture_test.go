@@ -48,3 +48,17 @@ func TestEndOfAHoldWaitsForItsPreparedCapture(t *testing.T) {
 		})
 	}
 }
+
+// The second capture would take the same money, so it waits for the outcome of the first.
+func TestCaptureWaitsForWhatAnotherHasReserved(t *testing.T) {
+	m := open(1, 10)
+	m.raiseToFacts()
+	capture := m.holdTwo(t, 1, 11)
+	if r := m.prepare(capture); r.State != Prepared {
+		t.Fatalf("the first capture is %s, want prepared", r.State)
+	}
+	capture.SetID(testID(999))
+	if r := m.prepare(capture); r.Code != ResultDefer {
+		t.Errorf("the second capture is %s, want it deferred", r.State)
+	}
+}
