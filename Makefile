@@ -57,7 +57,7 @@ screenshots:
 chaos:
 	$(GO) test -tags chaos -count=1 -timeout 0 -v ./lab/chaos $(CHAOS)
 
-# Plants every bug in turn and looks for the first seed that catches it; CI replays what this writes.
+# Measures every planted bug's budget of seeds again. ".ci/run full planted" only checks them.
 planted:
 	$(GO) run ./cmd/raftlab planted --record lab/sim/testdata/planted.txt
 

@@ -17,8 +17,8 @@ import (
 	"raftbank/lab/sim"
 )
 
-// workerCommand makes this program a worker: one job per line on its input, each the options of a run, one report per
-// line on its output.
+// workerCommand makes this program a worker: one job per line on its input, one report per line on
+// its output.
 const workerCommand = "worker"
 
 // workerGCPercent lets a worker's heap grow to a multiple: a simulated bank is small and makes much garbage.
@@ -30,6 +30,12 @@ type worker struct {
 	cmd *exec.Cmd
 	in  io.WriteCloser
 	out *json.Decoder
+}
+
+// job is one simulation for a worker.
+type job struct {
+	sim.Options
+	Traced bool // as with --trace, but the text is discarded
 }
 
 func (a *App) startWorker(ctx context.Context) (*worker, error) {
@@ -49,14 +55,14 @@ func (a *App) startWorker(ctx context.Context) (*worker, error) {
 }
 
 // run lets the worker run one simulation.
-func (w *worker) run(o sim.Options) (*sim.Report, error) {
-	err := json.NewEncoder(w.in).Encode(o)
+func (w *worker) run(j job) (*sim.Report, error) {
+	err := json.NewEncoder(w.in).Encode(j)
 	r := &sim.Report{}
 	if err == nil {
 		err = w.out.Decode(r)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("a worker process failed while running %s: %w", o.Line(), err)
+		return nil, fmt.Errorf("a worker process failed while running %s: %w", j.Line(), err)
 	}
 	return r, nil
 }
@@ -99,11 +105,15 @@ func (a *App) work(ctx context.Context) error {
 	lines := bufio.NewScanner(a.In)
 	out := json.NewEncoder(a.Out)
 	for lines.Scan() && ctx.Err() == nil {
-		var o sim.Options
-		if err := json.Unmarshal(lines.Bytes(), &o); err != nil {
+		var j job
+		if err := json.Unmarshal(lines.Bytes(), &j); err != nil {
 			return usageError("invalid job: %v", err)
 		}
-		if err := out.Encode(sim.Run(o, nil)); err != nil {
+		var story io.Writer
+		if j.Traced {
+			story = io.Discard
+		}
+		if err := out.Encode(sim.Run(j.Options, story)); err != nil {
 			return err
 		}
 	}

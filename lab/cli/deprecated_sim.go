@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -206,9 +207,9 @@ func (a *oldApp) oldPlanted(ctx context.Context, p *plantedArgs) error {
 	v := oldPlantedResult{OK: err == nil, Seconds: time.Since(started).Seconds(), Seeds: p.seeds, Checkers: []oldChecker{}}
 	for _, c := range found {
 		info, _ := planted.Named(c.bug)
-		b := oldBug{Name: c.bug, What: info.What, Model: info.Model, Tried: c.tried, DurationMs: c.ms, Faults: list(c.faults), Checkers: list(c.fired)}
+		b := oldBug{Name: c.bug, What: info.What, Model: info.Model, Tried: c.tried, DurationMs: c.options.DurationMs, Faults: list(c.options.Faults), Checkers: list(c.fired())}
 		if c.report != nil {
-			b.Caught, b.Seed, b.Violation, b.Repeat = true, c.seed, c.report.Violation, c.report.Repeat
+			b.Caught, b.Seed, b.Violation, b.Repeat = true, c.report.Seed, c.report.Violation, c.report.Repeat
 		}
 		v.Bugs = append(v.Bugs, b)
 	}
@@ -232,14 +233,28 @@ func (a *oldApp) oldPlanted(ctx context.Context, p *plantedArgs) error {
 	})
 }
 
-// currentCatchLine converts a line that sim --record wrote in version 0.1.0, which begins with its
-// kind. Only lines of caught bugs are kept. A line in today's format is returned as it is.
-func currentCatchLine(line string) string {
-	switch kind, rest, _ := strings.Cut(line, "\t"); kind {
-	case "bug":
-		return rest
-	case "checker", "open":
+// releasedBudget is how many seeds a replay tried up to version 0.4.0: the recorded one, and 40 more.
+const releasedBudget = 41
+
+// currentProfileLine converts a line that --record wrote up to version 0.4.0. Its fields are the bug,
+// seed, duration, seeds tried and checkers, and then any faults and options. In version 0.1.0, a line
+// began with its kind; only those of caught bugs are kept. Any other line is returned as it is.
+func currentProfileLine(line string) string {
+	fields := strings.Split(strings.TrimPrefix(line, "bug\t"), "\t")
+	if fields[0] == "checker" || fields[0] == "open" {
 		return ""
+	}
+	if len(fields) < 5 || strings.Contains(line, "--") {
+		return line
+	}
+	line = fmt.Sprintf("%s %d --seed %s --duration %sms", fields[0], releasedBudget, fields[1], fields[2])
+	for _, field := range fields[5:] {
+		switch field {
+		case "splits", "id-check", "books", "cards":
+			line += " --" + field
+		default:
+			line += " --faults " + field
+		}
 	}
 	return line
 }

@@ -69,8 +69,8 @@ func TestOldSim(t *testing.T) {
 }
 
 func TestOldCatchFile(t *testing.T) {
-	known, err := readCatches(writeFile(t, "bug\tearly-ack\t4\t20000\t4\tdurable\nopen\tstale-read\t0\t20000\t2000\nchecker\tdurable\t4\t20000\tearly-ack\n"))
-	if err != nil || len(known) != 1 || known["early-ack"].seed != 4 {
+	known, err := readProfiles(writeFile(t, "bug\tearly-ack\t4\t20000\t4\tdurable\nopen\tstale-read\t0\t20000\t2000\nchecker\tdurable\t4\t20000\tearly-ack\n"))
+	if err != nil || len(known) != 1 || known["early-ack"].firstSeed() != 4 {
 		t.Errorf("%+v, %v", known, err)
 	}
 }

@@ -3,14 +3,10 @@ package cli
 import (
 	"context"
 	"os"
-	"path/filepath"
-	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
 	"raftbank/lab/planted"
-	"raftbank/lab/sim"
 )
 
 // TestMain lets this binary be a worker of its own tests.
@@ -66,35 +62,11 @@ func TestSimulate(t *testing.T) {
 	}
 }
 
-func TestKnownSeeds(t *testing.T) {
-	name := filepath.Join(t.TempDir(), "planted.txt")
-	found := []catch{
-		{bug: "early-ack", seed: 7, ms: 20_000, tried: 3, fired: []string{"durable", "agreement"}, faults: []string{"kill", "pause"}},
-		{bug: "stale-read", seed: 9, ms: 60_000, tried: 1, fired: []string{"reads"}},
-	}
-	for _, more := range [][]catch{found, found[1:], {{bug: "early-ack", tried: 2000}}} { // what is known is kept
-		if err := recordCatches(name, more); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want := map[string]catch{"early-ack": found[0], "stale-read": found[1]}
-	if known, err := readCatches(name); err != nil || !reflect.DeepEqual(known, want) {
-		t.Errorf("%+v, %v", known, err)
-	}
-	for _, bad := range []string{"early-ack\t7", "early-ack\tx\t1\t1\tdurable", "early-ack\t1\tx\t1\tdurable", "early-ack\t1\t1\tx\tdurable"} {
-		if _, err := parseCatch(bad); err == nil {
-			t.Errorf("%q was accepted", bad)
-		}
-	}
-}
-
-// TestUncaught: a bug that nobody catches is told, and so is a checker that catches none once all bugs were planted.
-func TestUncaught(t *testing.T) {
-	found := []catch{{bug: "early-ack", fired: []string{"durable"}}, {bug: "stale-read"}}
-	if got := uncaught(found, false); !slices.Equal(got, []string{"stale-read"}) {
-		t.Errorf("%q", got)
-	}
-	if got := uncaught(found, true); len(got) != len(sim.Checks()) || slices.Contains(got, "checker durable") {
-		t.Errorf("%q", got)
+func TestTraceHashIsTheSameWithTrace(t *testing.T) {
+	args := strings.Fields("sim --seed 3 --seeds 1 --duration 2s --choose-options")
+	_, _, plain := run(args...)
+	_, _, traced := run(append(args, "--trace")...)
+	if !strings.Contains(plain, "trace hash ") || plain != traced {
+		t.Errorf("without --trace: %swith it: %s", plain, traced)
 	}
 }

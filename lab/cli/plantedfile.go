@@ -1,115 +1,105 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
+	"flag"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"strconv"
 	"strings"
 
 	"raftbank/lab/planted"
+	"raftbank/lab/sim"
 )
 
-// catchHeader heads the file of known catching seeds.
-const catchHeader = `# Planted bugs, with a seed that catches each, and the checkers that fire at it. Written by ` + "`make planted`" + `, replayed by CI.
-# name	seed	ms under faults	seeds tried	checkers	the only kinds of faults, if it is not what the seed draws	"splits", if the bank grows	"id-check", if clients check their ids	"books", if they keep books	"cards", if they book card messages
+// profilesHeader heads the file of profiles.
+const profilesHeader = `# Each line has a planted bug, its budget of seeds, and the flags of raftlab sim under which one of
+# those seeds must catch it. Seeds count from 1; only a rare bug names a --seed to start from.
+# Written by raftlab planted --record. See "Planted bugs" in docs/internals/testing.md.
 `
 
-// The last fields of a catch that needs sim.Options.Splits, IDCheck, Books or Cards, in this order.
-const (
-	withSplits  = "splits"
-	withIDCheck = "id-check"
-	withBooks   = "books"
-	withCards   = "cards"
-)
-
-// line is a catch in the file.
-func (c *catch) line() string {
-	line := fmt.Sprintf("%s\t%d\t%d\t%d\t%s", c.bug, c.seed, c.ms, c.tried, strings.Join(c.fired, ","))
-	if len(c.faults) > 0 {
-		line += "\t" + strings.Join(c.faults, ",")
-	}
-	if c.splits {
-		line += "\t" + withSplits
-	}
-	if c.ids {
-		line += "\t" + withIDCheck
-	}
-	if c.books {
-		line += "\t" + withBooks
-	}
-	if c.cards {
-		line += "\t" + withCards
-	}
-	return line + "\n"
+// profile says how the simulator searches for a planted bug.
+type profile struct {
+	bug     string
+	budget  int // seeds to try at most
+	options sim.Options
 }
 
-// parseCatch reads a line of the file.
-func parseCatch(line string) (c catch, err error) {
-	fields := strings.Split(line, "\t")
-	if len(fields) < 5 {
-		return c, fmt.Errorf("expected at least 5 fields, got %d: %q", len(fields), line)
+func (p profile) firstSeed() uint64 { return cmp.Or(p.options.Seed, 1) }
+
+// line returns the profile as the file has it.
+func (p profile) line() string {
+	flags := p.options.Flags()
+	if p.firstSeed() > 1 {
+		flags = fmt.Sprintf(" --seed %d%s", p.firstSeed(), flags)
 	}
-	var seedErr, msErr, triedErr error
-	c.bug, c.fired = fields[0], strings.Split(fields[4], ",")
-	c.seed, seedErr = strconv.ParseUint(fields[1], 10, 64)
-	c.ms, msErr = strconv.ParseInt(fields[2], 10, 64)
-	c.tried, triedErr = strconv.Atoi(fields[3])
-	if c.cards = len(fields) > 5 && fields[len(fields)-1] == withCards; c.cards {
-		fields = fields[:len(fields)-1]
-	}
-	if c.books = len(fields) > 5 && fields[len(fields)-1] == withBooks; c.books {
-		fields = fields[:len(fields)-1]
-	}
-	if c.ids = len(fields) > 5 && fields[len(fields)-1] == withIDCheck; c.ids {
-		fields = fields[:len(fields)-1]
-	}
-	if c.splits = len(fields) > 5 && fields[len(fields)-1] == withSplits; c.splits {
-		fields = fields[:len(fields)-1]
-	}
-	if len(fields) > 5 {
-		c.faults = strings.Split(fields[5], ",")
-	}
-	return c, errors.Join(seedErr, msErr, triedErr)
+	return fmt.Sprintf("%-26s %4d%s\n", p.bug, p.budget, flags)
 }
 
-// readCatches reads the file, by the names of the bugs.
-func readCatches(name string) (map[string]catch, error) {
+// parseProfile reads a line of the file.
+func parseProfile(line string) (profile, error) {
+	fields := strings.Fields(line)
+	if len(fields) < 2 {
+		return profile{}, errors.New("expected a bug, a budget of seeds, and flags")
+	}
+	budget, err := strconv.Atoi(fields[1])
+	if err != nil || budget < 1 {
+		return profile{}, fmt.Errorf("invalid budget %q: must be a number of seeds", fields[1])
+	}
+	p := profile{bug: fields[0], budget: budget, options: sim.Options{DurationMs: sim.DefaultMs}}
+	flags := flag.NewFlagSet(p.bug, flag.ContinueOnError)
+	flags.SetOutput(io.Discard)
+	simFlags(flags, &p.options, "")
+	if err := flags.Parse(fields[2:]); err != nil {
+		return profile{}, err
+	}
+	if flags.NArg() > 0 {
+		return profile{}, fmt.Errorf("%q is not a flag", flags.Arg(0))
+	}
+	return p, p.options.Validate()
+}
+
+// readProfiles reads the file, by the names of the bugs.
+func readProfiles(name string) (map[string]profile, error) {
 	text, err := os.ReadFile(name)
 	if err != nil {
 		return nil, err
 	}
-	known := map[string]catch{}
-	for line := range strings.Lines(string(text)) {
-		if line = currentCatchLine(strings.TrimSuffix(line, "\n")); line == "" || line[0] == '#' {
+	known := map[string]profile{}
+	for i, line := range strings.Split(string(text), "\n") {
+		line = currentProfileLine(strings.TrimSpace(line))
+		if line == "" || line[0] == '#' {
 			continue
 		}
-		c, err := parseCatch(line)
+		p, err := parseProfile(line)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
+			return nil, fmt.Errorf("%s:%d: %w", name, i+1, err)
 		}
-		known[c.bug] = c
+		known[p.bug] = p
 	}
 	return known, nil
 }
 
-// recordCatches writes the file. What is known of bugs that were not planted this time, or not caught, is kept.
-func recordCatches(name string, found []catch) error {
-	known, err := readCatches(name)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+// recordProfiles writes the file. Bugs that were not planted this time, or not caught, keep their lines.
+func recordProfiles(name string, found []catch) error {
+	known, err := readProfiles(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		known = map[string]profile{}
+	} else if err != nil {
 		return err
 	}
-	text := catchHeader
-	for _, b := range planted.All() {
-		c := known[b.Name]
-		for _, f := range found {
-			if f.bug == b.Name && len(f.fired) > 0 {
-				c = f
-			}
+	for _, c := range found {
+		if c.report != nil {
+			known[c.bug] = c.profile
 		}
-		if c.bug != "" {
-			text += c.line()
+	}
+	text := profilesHeader
+	for _, b := range planted.All() {
+		if p, ok := known[b.Name]; ok {
+			text += p.line()
 		}
 	}
 	return os.WriteFile(name, []byte(text), 0o644)

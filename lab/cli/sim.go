@@ -40,30 +40,30 @@ func simCommand() command {
 		define: func(a *App, f *flag.FlagSet) func(context.Context, []string) error {
 			var p simArgs
 			f.IntVar(&p.seeds, "seeds", 10, "run `COUNT` consecutive seeds")
-			f.IntVar(&p.options.Shards, "shards", 0, "number of shards (default: chosen by the seed)")
-			f.IntVar(&p.options.Replicas, "replicas", 0, "replicas per shard: 1, 3 or 5 (default: chosen by the seed)")
-			f.IntVar(&p.options.Clients, "clients", 0, "number of clients (default: chosen by the seed)")
-			listFlag(f, &p.options.Checkers, "checkers", "comma-separated `NAMES` of the checkers to run (default: all)")
 			f.StringVar(&p.options.Planted, "planted", "", "run with the planted bug `NAME`; works only in a checkout of raftbank")
-			f.BoolVar(&p.options.Rot, "rot", false, "damage different blocks of the history on all replicas; implies --pack")
-			f.BoolVar(&p.options.Pack, "pack", false, "let servers pack their full history files")
+			f.BoolVar(&p.options.Choose, "choose-options", false, "let each seed choose its duration, and add any of --splits, --id-check, --pack, --rot, --books and --cards")
 			f.BoolVar(&p.trace, "trace", false, "print every event: time, actor, message and state change")
-			f.UintVar(&p.twice, "twice", 0, "rerun the first `COUNT` seeds in new processes and compare trace hashes")
-			simFlags(f, &p.options, 60*time.Second)
+			f.UintVar(&p.twice, "twice", 0, "rerun the first `COUNT` seeds in new processes with tracing on, and compare trace hashes")
+			simFlags(f, &p.options, "1m0s")
 			return func(ctx context.Context, _ []string) error { return a.simulate(ctx, p) }
 		}}
 }
 
-// simFlags defines what sim and planted have in common.
-func simFlags(f *flag.FlagSet, o *sim.Options, duration time.Duration) {
+// simFlags defines what sim, planted and a bug's profile have in common.
+func simFlags(f *flag.FlagSet, o *sim.Options, defaultDuration string) {
 	f.Uint64Var(&o.Seed, "seed", 0, "`FIRST` seed (default: random)")
 	listFlag(f, &o.Faults, "faults", "comma-separated `KINDS` of faults, or none (default: chosen by the seed)")
+	f.IntVar(&o.Shards, "shards", 0, "number of shards (default: chosen by the seed)")
+	f.IntVar(&o.Replicas, "replicas", 0, "replicas per shard: 1, 3 or 5 (default: chosen by the seed)")
+	f.IntVar(&o.Clients, "clients", 0, "number of clients (default: chosen by the seed)")
+	listFlag(f, &o.Checkers, "checkers", "comma-separated `NAMES` of the checkers to run (default: all)")
+	f.BoolVar(&o.Rot, "rot", false, "damage different blocks of the history on all replicas; implies --pack")
+	f.BoolVar(&o.Pack, "pack", false, "let servers pack their full history files")
 	f.BoolVar(&o.Splits, "splits", false, "add clusters at random moments while the bank runs")
 	f.BoolVar(&o.IDCheck, "id-check", false, "let clients check their ids on all clusters, and reuse more of them")
 	f.BoolVar(&o.Books, "books", false, "let clients date payments, overdraw, open company accounts, close periods and read trial balances")
 	f.BoolVar(&o.Cards, "cards", false, "let clients book duplicated and reordered card messages, and freeze and cap wallets")
-	o.DurationMs = duration.Milliseconds()
-	f.Func("duration", fmt.Sprintf("simulated `TIME` under faults (default %s)", duration), func(s string) error {
+	f.Func("duration", fmt.Sprintf("simulated `TIME` under faults (default %s)", defaultDuration), func(s string) error {
 		d, err := time.ParseDuration(s)
 		if err == nil && d < time.Millisecond {
 			err = errors.New("must be at least 1ms")
@@ -81,6 +81,7 @@ type simOutcome struct {
 	counts   sim.Counts
 	failures []*sim.Report
 	reached  map[string]bool
+	hash     string // the trace hash of the last report
 }
 
 // simulate runs the seeds on all cores and prints what came out.
@@ -104,6 +105,9 @@ func (a *App) simulate(ctx context.Context, p simArgs) error {
 		return err
 	}
 	a.simTables(p, out, time.Since(started))
+	if out.seeds == 1 {
+		a.notef("trace hash %s", out.hash)
+	}
 	return out.ending(p, err != nil)
 }
 
@@ -116,7 +120,7 @@ func (a *App) runSeeds(ctx context.Context, p simArgs) (out *simOutcome, err err
 		err = a.inParallel(ctx, p.seeds, func(w *worker, i int) error {
 			o := p.options
 			o.Seed += uint64(i)
-			r, err := w.run(o)
+			r, err := w.run(job{Options: o})
 			if err == nil && uint(i) < p.twice {
 				err = a.again(ctx, o, r)
 			}
@@ -154,15 +158,15 @@ func (a *App) tell(ctx context.Context, p simArgs, out *simOutcome) error {
 	return ctx.Err()
 }
 
-// again runs a seed once more, in a new process. A run with another trace hash is a violation. What seeds leave behind in a process would show,
-// too: the first run came after others.
+// again runs a seed once more, in a new process and with tracing on. Another trace hash is a
+// violation: either tracing has an effect, or earlier seeds left something behind in the first process.
 func (a *App) again(ctx context.Context, o sim.Options, r *sim.Report) error {
 	other, err := a.startWorker(ctx)
 	if err != nil {
 		return err
 	}
 	defer other.end()
-	next, err := other.run(o)
+	next, err := other.run(job{Options: o, Traced: true})
 	if err == nil && next.TraceHash != r.TraceHash && r.Violation == nil {
 		r.Violation = &sim.Violation{Check: "same-hash", Text: fmt.Sprintf("trace hash %s, then %s", r.TraceHash, next.TraceHash)}
 	}
@@ -174,6 +178,7 @@ func (a *App) collect(out *simOutcome, r *sim.Report) {
 	out.mu.Lock()
 	defer out.mu.Unlock()
 	out.seeds++
+	out.hash = r.TraceHash
 	out.events += r.Events
 	out.counts.Add(r.Counts)
 	for _, m := range r.Marks {

@@ -1,0 +1,120 @@
+package cli
+
+import (
+	"maps"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftbank/lab/sim"
+)
+
+// failed is the report of a seed in which the checker durable has fired.
+func failed(seed uint64) *sim.Report {
+	v := &sim.Violation{Check: sim.CheckDurable}
+	return &sim.Report{Seed: seed, Violation: v, Fired: []*sim.Violation{v}}
+}
+
+func TestSearch(t *testing.T) {
+	for name, tc := range map[string]struct {
+		detections, budget int
+		catching, broken   []uint64 // seeds that fail with the bug, and also without it
+		wantSeed, wantLast uint64   // the first detection, and the last seed that is run
+		wantBudget         int
+	}{
+		"stops at the first detection": {1, 50, []uint64{4, 9}, nil, 4, 4, 50},
+		"uses the whole budget":        {1, 4, []uint64{4}, nil, 4, 4, 4},
+		"gives up after the budget":    {1, 3, []uint64{4}, nil, 0, 3, 3},
+		"ignores another failure":      {1, 50, []uint64{4}, []uint64{2}, 4, 4, 50},
+		"measures ten times the mean":  {3, 2000, []uint64{4, 9, 21, 22}, nil, 4, 21, 70},
+		"measures with one detection":  {3, 20, []uint64{4}, nil, 4, 20, 200},
+		"keeps a minimum":              {3, 2000, []uint64{1, 2, 3}, nil, 1, 3, minBudget},
+	} {
+		var seed, last uint64
+		simulate := func(j job) (*sim.Report, error) {
+			last = j.Seed
+			if slices.Contains(tc.broken, j.Seed) || j.Planted != "" && slices.Contains(tc.catching, j.Seed) {
+				return failed(j.Seed), nil
+			}
+			return &sim.Report{}, nil
+		}
+		h := &hunt{detections: tc.detections}
+		c, err := h.search(simulate, profile{bug: "early-ack", budget: tc.budget})
+		if c.report != nil {
+			seed = c.report.Seed
+		}
+		if err != nil || seed != tc.wantSeed || last != tc.wantLast || c.budget != tc.wantBudget {
+			t.Errorf("%s: caught by seed %d, ran up to %d, budget %d, error %v", name, seed, last, c.budget, err)
+		}
+	}
+}
+
+func TestRecordKeepsOtherProfiles(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "planted.txt")
+	rare := profile{"early-ack", 70, sim.Options{
+		Seed: 7, DurationMs: 20_000, Shards: 2, Replicas: 5, Clients: 4, Faults: []string{"kill", "pause"}, Checkers: []string{"durable"},
+		Splits: true, IDCheck: true, Pack: true, Rot: true, Books: true, Cards: true,
+	}}
+	plain := profile{"stale-read", 30, sim.Options{DurationMs: sim.DefaultMs}}
+	survivor := profile{bug: "early-ack", budget: 2000}
+	for _, c := range []catch{{profile: rare, report: failed(7)}, {profile: plain, report: failed(1)}, {profile: survivor}} {
+		if err := recordProfiles(name, []catch{c}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want := map[string]profile{"early-ack": rare, "stale-read": plain}
+	if known, err := readProfiles(name); err != nil || !reflect.DeepEqual(known, want) {
+		t.Errorf("%+v, %v", known, err)
+	}
+	for _, got := range []sim.Options{amend(rare.options, sim.Options{}), amend(plain.options, rare.options)} {
+		if !reflect.DeepEqual(got, rare.options) {
+			t.Errorf("amended to %+v, want %+v", got, rare.options)
+		}
+	}
+}
+
+func TestInvalidProfileNamesItsLine(t *testing.T) {
+	for _, line := range []string{"early-ack", "early-ack x", "early-ack 0", "early-ack 30 splits", "early-ack 30 --nope", "early-ack 30 --faults nope"} {
+		if _, err := readProfiles(writeFile(t, "# comment\n"+line)); err == nil || !strings.Contains(err.Error(), ":2: ") {
+			t.Errorf("%q: %v", line, err)
+		}
+	}
+}
+
+func TestReleasedFileOfSeedsIsRead(t *testing.T) {
+	known, err := readProfiles(writeFile(t, "# name\tseed\tms\ttried\tcheckers\nanchor-unchecked\t3\t10000\t2\tmodel\tdelay,kill\tsplits\tbooks\r\n"))
+	options := sim.Options{Seed: 3, DurationMs: 10_000, Faults: []string{"delay", "kill"}, Splits: true, Books: true}
+	want := map[string]profile{"anchor-unchecked": {"anchor-unchecked", 41, options}}
+	if err != nil || !reflect.DeepEqual(known, want) {
+		t.Errorf("%+v, %v", known, err)
+	}
+}
+
+func TestEveryBugHasAProfileOrATest(t *testing.T) {
+	known, err := readProfiles("../sim/testdata/planted.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range simulatedBugs(known) {
+		if _, ok := known[name]; !ok {
+			t.Errorf("%s has neither a profile nor a package test", name)
+		}
+		delete(known, name)
+	}
+	if len(known) > 0 {
+		t.Errorf("profiles of unknown bugs: %q", slices.Sorted(maps.Keys(known)))
+	}
+}
+
+// A bug that survives is reported. So is a checker that catches nothing, once all bugs were planted.
+func TestUncaught(t *testing.T) {
+	found := []catch{{profile: profile{bug: "early-ack"}, report: failed(1)}, {profile: profile{bug: "stale-read"}}}
+	if got := uncaught(found, false); !slices.Equal(got, []string{"stale-read"}) {
+		t.Errorf("%q", got)
+	}
+	if got := uncaught(found, true); len(got) != len(sim.Checks()) || slices.Contains(got, "checker durable") {
+		t.Errorf("%q", got)
+	}
+}
