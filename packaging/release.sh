@@ -100,6 +100,14 @@ check_manifest() {
   [ "$found" = "$version" ] || fail "$2 in $1 is \"$found\", but the release is $version"
 }
 
+# Later commits keep a release's version until a maintainer raises it. They must not be built as that release.
+check_release_commit() {
+  local file=internal/support/buildinfo/version.go
+  if [ "$(git log -1 --no-show-signature --format=%H -G '^const base ' -- "$file")" != "$(git rev-parse HEAD)" ]; then
+    fail "there are commits after the release $version; check out the release, or raise base in $file"
+  fi
+}
+
 # choose_versions sets the programs' version, and its forms for npm and Helm and for Python. Package
 # managers ignore what follows a "+", so any build but a release gets a pre-release version.
 choose_versions() {
@@ -117,6 +125,7 @@ choose_versions() {
       check_manifest sdk/typescript/package.json version
       check_manifest packaging/helm/raftbank/Chart.yaml version
       check_manifest packaging/helm/raftbank/Chart.yaml appVersion
+      check_release_commit
       ;;
   esac
 }

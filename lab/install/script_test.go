@@ -29,7 +29,7 @@ func TestReleaseScriptFailsWithoutLeavingFiles(t *testing.T) {
 		return "sed -i '/^" + line + "/s/0.2.2/0.2.4/' " + file + "; git commit -q -a -m other"
 	}
 	replaceDeb := func(script string) string {
-		return "echo '" + script + "' >packaging/deb.sh; git commit -q -a -m other"
+		return "echo '" + script + "' >packaging/deb.sh; git commit -q -a --amend --no-edit"
 	}
 	release := origin.run(dir, "git rev-parse HEAD")
 	for _, c := range []struct {
@@ -46,6 +46,7 @@ func TestReleaseScriptFailsWithoutLeavingFiles(t *testing.T) {
 		{name: "npm version", before: change(`  "version"`, "sdk/typescript/package.json"), arguments: "dist chart", want: `package.json is "0.2.4"`},
 		{name: "chart version", before: change("version", chart), arguments: "dist chart", want: " version in " + chart},
 		{name: "chart appVersion", before: change("appVersion", chart), arguments: "dist chart", want: "appVersion in " + chart},
+		{name: "commit after the release", before: "git commit -q --allow-empty -m other", arguments: "dist chart", want: "commits after the release 0.2.2"},
 		{name: "later part fails", before: replaceDeb("exit 1"), arguments: "dist chart deb", want: "building deb"},
 		{name: "tree changes", before: replaceDeb("echo >>LICENSE"), arguments: "dist chart deb", want: "changed during the build"},
 	} {

@@ -113,8 +113,8 @@ func compareSemver(t *testing.T, a, b string) int {
 	return cmp.Or(fields(x[1], y[1]), fields(x[2], y[2]))
 }
 
-// TestBaseFollowsChangelog catches the mistakes in cutting a release that would give two commits
-// the same version, or a later commit a lower one.
+// TestBaseFollowsChangelog catches a version that would sort below an earlier one. A commit on top of
+// a release may still have the release's base; packaging/release.sh refuses to build that.
 func TestBaseFollowsChangelog(t *testing.T) {
 	changelog, err := os.ReadFile("../../../CHANGELOG.md")
 	if err != nil {
@@ -129,17 +129,7 @@ func TestBaseFollowsChangelog(t *testing.T) {
 	if patch%2 != 0 {
 		t.Errorf("dpkg sorts the release %s below the builds %[1]s-dev that came before it: skip that number", release)
 	}
-	if base != release {
-		if base != next {
-			t.Errorf("base is %s, want %s: the last release in CHANGELOG.md is %s", base, next, release)
-		}
-		return
-	}
-	// An archive has no history to check, and in a shallow clone the only commit changes every file.
-	if changed, err := exec.Command("git", "log", "-1", "--format=%H", "--", "version.go").Output(); err == nil {
-		head, _ := exec.Command("git", "rev-parse", "HEAD").Output()
-		if edits, _ := exec.Command("git", "status", "--porcelain", "version.go").Output(); len(edits) == 0 && string(head) != string(changed) {
-			t.Errorf("there are commits after the release %s: set base to %s", release, next)
-		}
+	if base != release && base != next {
+		t.Errorf("base is %s, want %s: the last release in CHANGELOG.md is %s", base, next, release)
 	}
 }
