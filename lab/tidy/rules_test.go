@@ -163,6 +163,7 @@ var layers = map[string]layer{
 	"lab/machines":        {},
 	"lab/packages":        {},
 	"lab/chart":           {},
+	"lab/ci":              {},
 	"lab/offsite":         {},
 	"lab/install":         {},
 	"lab/fields":          {},
