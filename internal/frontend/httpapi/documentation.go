@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
 )
@@ -48,23 +49,30 @@ func (a *API) document(api huma.API) {
 		}
 		list = append(list, d)
 	}
-	text, err := json.Marshal(doc)
-	if err != nil {
-		panic("httpapi: the description is no JSON: " + err.Error())
-	}
-	var page bytes.Buffer
-	err = docsPage.Execute(&page, map[string]any{"Info": doc.Info, "Requests": list, "Problems": meanings, "Open": a.verify == nil})
-	if err != nil {
-		panic("httpapi: the page of the documentation: " + err.Error())
-	}
+	// Rendering takes most of the time of New, and few processes are ever asked for either document.
+	text := sync.OnceValue(func() []byte {
+		text, err := json.Marshal(doc)
+		if err != nil {
+			panic("httpapi: the description is no JSON: " + err.Error())
+		}
+		return text
+	})
+	page := sync.OnceValue(func() []byte {
+		var page bytes.Buffer
+		err := docsPage.Execute(&page, map[string]any{"Info": doc.Info, "Requests": list, "Problems": meanings, "Open": a.verify == nil})
+		if err != nil {
+			panic("httpapi: the page of the documentation: " + err.Error())
+		}
+		return page.Bytes()
+	})
 	a.HandleFunc("GET /v1/openapi.json", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write(text)
+		_, _ = w.Write(text())
 	})
 	a.HandleFunc("GET /docs", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'")
-		_, _ = w.Write(page.Bytes())
+		_, _ = w.Write(page())
 	})
 }
 

@@ -366,22 +366,27 @@ type parsedDocument struct {
 	Paths map[string]map[string]struct{ Responses map[string]any }
 }
 
-// parsedDocuments caches a *parsedDocument by its text. Parsing takes much longer than a request.
+// parsedDocuments caches the *parsedDocument of an open bank and of a protected one. Rendering and
+// parsing take much longer than a request.
 var parsedDocuments sync.Map
 
 // documentedAt returns the statuses that the description has for a request; nil if it does not have the request.
 func documentedAt(api *API, r *http.Request) (statuses []string) {
 	_, pattern := api.mux.Handler(r)
 	method, path, _ := strings.Cut(pattern, " ")
-	w := httptest.NewRecorder()
-	api.ServeHTTP(w, httptest.NewRequest("GET", "/v1/openapi.json", nil))
-	doc, ok := parsedDocuments.Load(w.Body.String())
+	open := api.verify == nil
+	doc, ok := parsedDocuments.Load(open)
 	if !ok {
+		w := httptest.NewRecorder()
+		api.ServeHTTP(w, httptest.NewRequest("GET", "http://localhost/v1/openapi.json", nil))
 		doc = &parsedDocument{}
 		if err := json.Unmarshal(w.Body.Bytes(), doc); err != nil {
 			panic(err)
 		}
-		parsedDocuments.Store(w.Body.String(), doc)
+		if w.Code != http.StatusOK {
+			return nil // this API refuses every request
+		}
+		parsedDocuments.Store(open, doc)
 	}
 	for status := range doc.(*parsedDocument).Paths[path][strings.ToLower(method)].Responses {
 		statuses = append(statuses, status)
