@@ -7,7 +7,7 @@ usage() {
 	cat <<'EOF'
 usage: models/run.sh [-j JOBS] [-w] [smoke|small|full] [WORD]
 
-  smoke    the first small configuration, variant and probe of each model (as in .ci/run)
+  smoke    the first small configuration, variant and probe of each model (as in .ci/run models)
   small    the small configurations and all variants (default, as in .ci/run full)
   full     these and the big configurations (minutes, up to 4 GB each)
   WORD     only the cases whose line contains WORD, such as cancel.pml or BYSTANDER

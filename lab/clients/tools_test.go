@@ -55,6 +55,9 @@ var builtProgram = shared(func() (string, error) {
 func toolsEnv(venv string) []string {
 	return []string{
 		"PATH=" + filepath.Join(tools, venv, "bin") + ":" + filepath.Join(tools, "bin") + ":" + os.Getenv("PATH"),
+		// Python compiles each module once, and writes nothing into the repository.
+		"PYTHONDONTWRITEBYTECODE=",
+		"PYTHONPYCACHEPREFIX=" + filepath.Join(tools, "pycache"),
 		"NO_PROXY=127.0.0.1,localhost",
 		"no_proxy=127.0.0.1,localhost",
 	}
