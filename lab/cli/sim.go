@@ -81,7 +81,7 @@ type simOutcome struct {
 	counts   sim.Counts
 	failures []*sim.Report
 	reached  map[string]bool
-	hash     string // the trace hash of the last report
+	last     *sim.Report
 }
 
 // simulate runs the seeds on all cores and prints what came out.
@@ -106,7 +106,7 @@ func (a *App) simulate(ctx context.Context, p simArgs) error {
 	}
 	a.simTables(p, out, time.Since(started))
 	if out.seeds == 1 {
-		a.notef("trace hash %s", out.hash)
+		a.notef("trace hash %s of: %s", out.last.TraceHash, out.last.Repeat)
 	}
 	return out.ending(p, err != nil)
 }
@@ -178,7 +178,7 @@ func (a *App) collect(out *simOutcome, r *sim.Report) {
 	out.mu.Lock()
 	defer out.mu.Unlock()
 	out.seeds++
-	out.hash = r.TraceHash
+	out.last = r
 	out.events += r.Events
 	out.counts.Add(r.Counts)
 	for _, m := range r.Marks {

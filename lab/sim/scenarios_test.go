@@ -95,7 +95,7 @@ func TestScenarioStalledReplacementDoesNotVote(t *testing.T) {
 	// The gap must open, and become old, within the 2 s for which a silent learner counts as alive.
 	b.cut(s)
 	for range 2 * promotionSlack {
-		b.transfer(1, 2, func() {})
+		b.transfer(1, 2, nil)
 		b.runFor(5 * millisecond)
 	}
 	b.runFor(800 * millisecond)
@@ -110,10 +110,10 @@ func TestScenarioStalledReplacementDoesNotVote(t *testing.T) {
 
 func TestScenarioLeaderIsCutOffWithAPayment(t *testing.T) {
 	b := newSteadyBank(t, millisecond)
-	b.transfer(1, 2, func() {})
+	b.transfer(1, 2, nil)
 	b.runUntil("the client knows the leader", func() bool { return len(b.tookUs) == 1 })
 	b.cut(b.leader(1))
-	b.transfer(1, 2, func() {})
+	b.transfer(1, 2, nil)
 	b.runUntilMark("replica: lost leadership with a caller's proposal in the log")
 	b.runUntil("the payment commits", func() bool { return len(b.tookUs) == 2 })
 	b.finish()

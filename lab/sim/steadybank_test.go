@@ -71,7 +71,7 @@ func (b *steadyBank) runUntil(what string, done func() bool) {
 	b.t.Helper()
 	for deadline := b.now + patienceUs; !done(); {
 		if b.now > deadline {
-			b.t.Fatalf("waited %d s for this: %s\n%s", patienceUs/second, what, b.check.unsettled())
+			b.t.Fatalf("waited %d simulated seconds for this: %s\n%s", patienceUs/second, what, b.check.unsettled())
 		}
 		b.runNext()
 		b.requireNoViolation()
@@ -82,6 +82,9 @@ func (b *steadyBank) runUntil(what string, done func() bool) {
 // scenario's previous mark.
 func (b *steadyBank) runUntilMark(mark string) {
 	b.t.Helper()
+	if !slices.Contains(marks, mark) {
+		b.t.Fatalf("unknown mark %q: marks.go lists them", mark)
+	}
 	b.runUntil(mark, func() bool { return slices.Contains(invariant.Reached(), mark) })
 	invariant.Forget()
 }
@@ -99,15 +102,19 @@ func (b *steadyBank) leader(id shard.ID) *server {
 	b.t.Helper()
 	leads := func(s *server) bool { return s.trouble == "" && s.machine != nil && s.machine.Group.IsLeader() }
 	servers := b.of(id)
-	b.runUntil("a leader", func() bool { return slices.ContainsFunc(servers, leads) })
+	b.runUntil("a leader of "+id.String(), func() bool { return slices.ContainsFunc(servers, leads) })
 	return servers[slices.IndexFunc(servers, leads)]
 }
 
-// follower returns the first server of a shard that is not its leader.
+// follower returns a running server of a shard that is neither its leader nor cut off.
 func (b *steadyBank) follower(id shard.ID) *server {
 	b.t.Helper()
 	leader, servers := b.leader(id), b.of(id)
-	return servers[slices.IndexFunc(servers, func(s *server) bool { return s != leader })]
+	at := slices.IndexFunc(servers, func(s *server) bool { return s != leader && s.up && s.trouble == "" })
+	if at < 0 {
+		b.t.Fatalf("%s has no healthy follower", id)
+	}
+	return servers[at]
 }
 
 // cut separates a server from its peers until heal. Clients still reach it.
@@ -122,16 +129,24 @@ func (b *steadyBank) kill(s *server) {
 	s.die(false, "killed")
 }
 
+// killForDiskLoss kills a server whose disk is about to be lost. The checkers allow that for a minority.
+func (b *steadyBank) killForDiskLoss(s *server) {
+	if !s.broken() && !b.plan.beyond && b.nemesis.broken(s.shard) >= b.minority(s.shard) {
+		b.t.Fatalf("a majority of %s would lose its disks, which exceeds the fault model: set plan.beyond", s.shard)
+	}
+	b.kill(s)
+}
+
 // wipe kills a server and empties its disk.
 func (b *steadyBank) wipe(s *server) {
-	b.kill(s)
+	b.killForDiskLoss(s)
 	s.suspect = string(faultWipe)
 	s.disk.wipe()
 }
 
 // damageLog kills a server and flips a bit in a synced block of its log.
 func (b *steadyBank) damageLog(s *server) {
-	b.kill(s)
+	b.killForDiskLoss(s)
 	s.disk.damageLog(faultBitFlip, s.synced.generation)
 }
 
@@ -165,14 +180,14 @@ func (b *steadyBank) payUntil(what string, done func() bool) {
 	b.runUntil(what, func() bool { return stopped })
 }
 
-// pay makes a payment between two random accounts.
+// pay is transfer between two random accounts.
 func (b *steadyBank) pay(then func()) {
 	accounts := b.load.accounts
 	order := b.load.rng.Perm(len(accounts))
 	b.transfer(accounts[order[0]], accounts[order[1]], then)
 }
 
-// transfer pays one unit with a chosen id. The payment must commit.
+// transfer starts a payment of one unit, which must commit. then, if not nil, runs after its answer.
 func (b *steadyBank) transfer(from, to shard.Account, then func()) {
 	l, c := b.load, b.clients[0]
 	k := l.content(ledger.Transfer{ID: l.newID(), Debit: from, Credit: to, Amount: ledger.Units(1)}.Record())
@@ -180,10 +195,12 @@ func (b *steadyBank) transfer(from, to shard.Account, then func()) {
 	s := &submission{kind: askTransfer, content: k, id: k.ID}
 	s.answered = func(r *session.Result) {
 		if r.Decision != txn.DecidedCommitted {
-			b.t.Errorf("a payment ended as %s", r.Decision)
+			b.t.Errorf("the payment from %d to %d ended as %s %s", from, to, r.Decision, reasonText(r.Reason))
 		}
 		b.tookUs = append(b.tookUs, b.now-s.start)
-		b.after(0, then)
+		if then != nil {
+			b.after(0, then)
+		}
 	}
 	l.begun(c, c.driver.Transfer(k.op, session.Chosen), s)
 }
