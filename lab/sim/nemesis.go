@@ -200,6 +200,7 @@ func (n *nemesis) heal() {
 	n.w.net.heal()
 	for _, s := range n.w.servers {
 		s.disk.heal()
+		s.dieInJob = false
 		s.dieSteps, s.starvedUntil, s.slowSyncUntil = 0, 0, 0
 		s.resume()
 		s.start()

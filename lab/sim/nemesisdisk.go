@@ -83,6 +83,7 @@ func (n *nemesis) rollBack(s *server) {
 	n.rolledBack, s.copied = true, true
 	for _, t := range n.w.of(s.shard) {
 		t.disk.heal()
+		t.dieInJob = false
 		t.dieSteps, t.starvedUntil, t.slowSyncUntil = 0, 0, 0
 	}
 	n.w.net.heal()
