@@ -126,6 +126,15 @@ func TestTracingChangesNothingWithAllOptions(t *testing.T) {
 	}
 }
 
+func TestPanicOutsideAnEventIsAViolation(t *testing.T) {
+	b := newSteadyBank(t, millisecond, func(p *plan) { p.durationUs = shortMs * millisecond })
+	b.load.order = []*content{nil} // the liveness phase reads it
+	b.run()
+	if !b.fired[CheckPanic] {
+		t.Errorf("the violation is %v, want a panic", b.report.Violation)
+	}
+}
+
 // TestDocumentsNameCheckers keeps the table of the documents complete.
 func TestDocumentsNameCheckers(t *testing.T) {
 	text, err := os.ReadFile("../../docs/internals/testing.md")

@@ -189,6 +189,12 @@ func (w *world) healedBy(t int64) int64 { return max(w.now, min(t, w.plan.durati
 
 // run is the safety phase, then the liveness phase.
 func (w *world) run() {
+	// The final checkers run outside any event, and a faulty bank can make them panic.
+	defer func() {
+		if v := recover(); v != nil {
+			w.violated(CheckPanic, "%v\n%s", v, shortStack())
+		}
+	}()
 	w.after(w.rng.between(200*millisecond, 2*second), w.nemesis.strike)
 	if w.loss.kind != "" {
 		w.lose()
