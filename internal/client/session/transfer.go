@@ -312,12 +312,12 @@ func (e *Engine) giveUp(t *transfer) {
 	e.act(t, t.coord.GiveUp(actions[:0]))
 }
 
-// expire ends a transfer's wait. A transfer that may have been applied is poisoned first.
+// expire ends a transfer's wait. If its coordinator poisons it, a grace period follows.
 func (e *Engine) expire(t *transfer) {
 	if t.coord.Settling() && e.now < t.endTick {
 		return // a refusal started the poisoning early, and its grace period is still running
 	}
-	if t.coord.MayBeApplied() && !t.coord.Settling() {
+	if t.coord.PoisonsAtDeadline() && !t.coord.Settling() {
 		e.stepOf(t, Step{Text: "deadline passed: forcing a decision"})
 		invariant.Sometimes("session: poisoned a transfer at its deadline")
 		t.endTick = e.now + e.o.GraceTicks

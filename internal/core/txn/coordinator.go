@@ -267,17 +267,23 @@ func (c *Coordinator) ask(actions []Action) []Action {
 	return actions
 }
 
+// PoisonsAtDeadline reports whether the transfer's deadline forces a decision. That is not needed if
+// no copy can have been appended. A forced request of one shard must not be refused, and reserves
+// nothing while it is undecided, so its outcome stays unknown until a retry (models/deadline.pml).
+func (c *Coordinator) PoisonsAtDeadline() bool {
+	return c.MayBeApplied() && (c.Cross() || !c.op[0].Forced())
+}
+
 // Expire ends the present wait. At the deadline the coordinator poisons every participant whose
-// vote it does not know; after the grace it gives up. A transfer of which no copy can have been
-// appended ends at once.
+// vote it does not know; after the grace it gives up. Unless PoisonsAtDeadline, it gives up at once.
 func (c *Coordinator) Expire(actions []Action) []Action {
 	switch c.phase {
 	case phaseRun:
 		if c.refusedForGood() {
 			return c.decide(actions, DecidedAborted)
 		}
-		if !c.MayBeApplied() {
-			return c.decide(actions, DecidedUnavailable)
+		if !c.PoisonsAtDeadline() {
+			return c.GiveUp(actions)
 		}
 		c.phase = phaseSettle
 		return c.inquire(actions)
