@@ -24,8 +24,6 @@ func (t *Transfer) terms() (ledger.Terms, error) {
 	switch {
 	case day != 0 && t.Code != 0:
 		err = badBooks("a transfer cannot have both an effective date and a code")
-	case t.Force && t.All:
-		err = badBooks("a transfer of everything available cannot be forced; give an amount")
 	case t.Overdraw && t.All:
 		err = badBooks("a transfer of everything available cannot overdraw; give an amount")
 	}
@@ -121,6 +119,12 @@ func (b Books) admitOperation(ctx context.Context, op ledger.Operation) error {
 	}
 	if op.AdjustsHold() || op.UpTo() {
 		return b.requireLevel(ctx, ledger.LevelCorrections, "adjustments and holds of up to an amount are", participants)
+	}
+	if op.AwaitsAmount() && op.Terms().Force {
+		err := b.requireLevel(ctx, ledger.LevelControls, "a forced transfer of everything available is", participants)
+		if err != nil {
+			return err
+		}
 	}
 	return b.admit(ctx, op.Terms(), participants)
 }

@@ -59,7 +59,8 @@ func (s *State) applyWithCap(r *codec.Reader) Result {
 	return Result{Code: ResultNoEffect, Reason: ReasonSettings}
 }
 
-// ignoresCaps reports whether the operation is forced or a refund.
+// ignoresCaps reports whether decide skips the caps: the operation is forced, or it is a refund and
+// left to decideRefundCaps.
 func (o Operation) ignoresCaps() bool {
 	_, refund := o.RefundOf()
 	return refund || o[0].Forced()

@@ -21,7 +21,7 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 	if s.marks.Level < LevelNames && op.Terms() != (Terms{}) {
 		return Result{Code: ResultNoEffect, Reason: ReasonBadFlags} // as a replica of an earlier release decides
 	}
-	if s.marks.Level < LevelCorrections && op.Level() >= LevelCorrections {
+	if s.marks.Level < Level && op.Level() > max(s.marks.Level, LevelNames) {
 		return Result{Code: ResultNoEffect, Reason: ReasonBadFlags}
 	}
 	if op.EndsHold() {
@@ -61,7 +61,7 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 		return s.refuse(op, digest, refusal{reason: ReasonPeriodLocked})
 	}
 	if no.reason == ReasonNone {
-		no = s.frozenCapture(op, postings)
+		no = s.decideControls(op, postings)
 	}
 	if payment, ok := op.RefundOf(); ok {
 		if s.marks.Level < LevelFacts {

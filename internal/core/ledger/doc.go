@@ -22,7 +22,8 @@
 //
 // A request to transfer everything available takes the same steps in submitAll (all.go), which first
 // fixes its amount. For a refund (refund.go), submit also applies the rules of refundtally.go, whose
-// refusals come before those of decide. The period lock (chartrows.go) comes before all of them.
+// refusals come before those of decide. The period lock (chartrows.go) comes before all of them,
+// and the rules of controls.go come last.
 //
 // A prepared operation later gets its outcome in finish.go. Audits cut the log by numbered barriers,
 // and compute what a cut contains from the history (audit.go).

@@ -83,8 +83,8 @@ type posting struct {
 	slot    int
 	missing bool // the bank has no such account
 	capped  bool // the account has a cap that applies to the operation
-	// overdraw skips the check of funds. forced implies it, and also skips freezes and the maximum
-	// balance. Both come from the operation's Terms, and only a vote needs them.
+	// overdraw skips the check of funds. forced skips freezes and the maximum balance, and implies
+	// overdraw except in a transfer of everything available. Only a vote needs them.
 	overdraw, forced bool
 	// part and side say where the operation first names the account. The row of that part is linked
 	// to the account's previous row. Side 0 is the debit, 1 the credit.
@@ -120,7 +120,7 @@ func (s *State) postings(op Operation, route *Routing) []posting {
 				p.slot = s.accounts.Find(a, p.currency)
 				p.capped = p.slot != accounts.NoSlot && s.accounts.At(p.slot).Capped && !op.ignoresCaps()
 				p.forced = r.Forced()
-				p.overdraw = r.Terms().Overdraw || p.forced
+				p.overdraw = r.Terms().Overdraw || p.forced && !r.all()
 				p.missing = unknown || p.slot == accounts.NoSlot && !a.OfBank()
 			}
 			list[i].add(r, side == 0)

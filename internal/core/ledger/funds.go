@@ -8,7 +8,8 @@ type Funds struct {
 	number  shard.Account
 	account Account
 	need    effect
-	limit   Cap    // if it applies to the operation
+	capped  effect // as much of need as must fit under limit
+	limit   Cap
 	all     bool   // the operation takes whatever there is
 	rest    Amount // of the hold, less what was reserved
 	// lowered says that a forced capture has committed, and may have freed held money.
@@ -24,9 +25,8 @@ func (s *State) FundsFor(op Operation, a shard.Account) Funds {
 	}
 	f := Funds{number: a, need: op.net(a), all: op.AwaitsAmount() && a == op[0].Debit()}
 	f.account, _ = s.Account(a)
-	if !op.ignoresCaps() {
-		f.limit = s.CapOf(a)
-	}
+	f.capped = s.cappedEffect(op, a)
+	f.limit = s.CapOf(a)
 	if op.UpTo() {
 		f.need.held = Units(1) // it is refused only if there is nothing
 	}
@@ -57,7 +57,7 @@ func (f *Funds) Short() bool {
 	if f.lowered {
 		return false // the operation is decided again, with the hold as it is by then
 	}
-	if f.need.exceeds(f.limit, &f.account.Sums) {
+	if f.capped.exceeds(f.limit, &f.account.Sums) {
 		return true
 	}
 	if f.all {

@@ -52,7 +52,7 @@ func checkLink(parts Operation, link *Record, more bool) Reason {
 	switch {
 	case link.ID().IsZero() || link.ID() == parts.ID():
 		return ReasonBadID
-	case *link != want || !parts[0].Forced():
+	case *link != want || !parts[0].Forced() || parts[0].all():
 		return ReasonBadFlags
 	case len(parts) > MaxForcedCaptureParts || parts[0].kind() != KindTransfer:
 		return ReasonBadParts

@@ -31,8 +31,10 @@ const (
 
 	// LevelCorrections has everything that release 4514a136 cannot read or decides differently.
 	LevelCorrections uint32 = 4
+	// LevelControls has everything that release 27d0dd9a cannot read or decides differently.
+	LevelControls uint32 = 5
 
-	Level = LevelCorrections
+	Level = LevelControls
 )
 
 // NewerError says that a newer program wrote what is read.

@@ -187,6 +187,9 @@ func (o Operation) Level() uint32 {
 		if o[i].Forced() || o[i].upTo() {
 			level = max(level, LevelCorrections)
 		}
+		if o[i].Forced() && o[i].all() {
+			level = max(level, LevelControls)
+		}
 	}
 	return level
 }

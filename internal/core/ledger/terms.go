@@ -34,6 +34,7 @@ type Terms struct {
 	// Overdraw skips the check of the payers' funds, and no other.
 	Overdraw bool
 	// Force skips the checks of funds, freezes and maximum balances. It needs LevelCorrections.
+	// With FlagAll it needs LevelControls, and never overdraws.
 	Force bool
 }
 
@@ -91,7 +92,7 @@ func (r *Record) termsFit() bool {
 		return t == Terms{Force: true}
 	}
 	if t.Overdraw || t.Force {
-		return r.kind().transfers() && !r.all()
+		return r.kind().transfers() && !(r.all() && t.Overdraw)
 	}
 	return r.kind().transfers() || r.kind() == KindCapture
 }

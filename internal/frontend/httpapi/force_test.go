@@ -30,7 +30,26 @@ func TestOnlyTheRightAccountsForces(t *testing.T) {
 	}
 	m.want("clerk", "GET /v1/accounts/ann:eur", "", 200, `"balance":"-39136"`, `"held":"10000"`)
 	m.want("platform", "PUT /v1/transfers/post", orderOf("ann:eur bob:eur 50000"), 409, "with force")
-	m.want("platform", "PUT /v1/transfers/sweep", withForce(orderOf("ann:eur bob:eur all")), 400, "cannot be forced")
+}
+
+func TestForcedSweepLeavesNoExpiredCreditToSpend(t *testing.T) {
+	t.Parallel()
+	for _, payee := range []string{"@world", "bob:eur"} {
+		m := newMarketplace(t)
+		sweep := withForce(orderOf("ann:eur " + payee + " all"))
+		m.want("platform", "PUT /v1/holds/job", strings.Replace(cardHold, "10000", "200", 1), 200)
+		m.want("platform", "PATCH /v1/accounts/ann:eur", `{"state":"no_debits","version":0}`, 200)
+		m.want("ann", "PUT /v1/transfers/sweep", sweep, 403)
+		m.want("platform", "PUT /v1/transfers/sweep", withFields(sweep, `"overdraw":true`), 400, "cannot overdraw")
+		first := m.want("platform", "PUT /v1/transfers/sweep", sweep, 200, `"amount":"9800"`, `"forced":true`)
+		m.want("platform", "PUT /v1/holds/job/release", "", 200)
+		m.want("platform", "PUT /v1/transfers/sweep", sweep, 200, first)
+		m.want("platform", "PUT /v1/transfers/sweep", orderOf("ann:eur "+payee+" all"), 409, "with force")
+		m.want("ann", "PUT /v1/transfers/spend", orderOf("ann:eur bob:eur 1"), 422, "no_debits")
+		m.want("platform", "PUT /v1/transfers/sweep-2", sweep, 200, `"amount":"200"`)
+		m.want("platform", "PUT /v1/transfers/sweep-3", sweep, 422, "insufficient_funds")
+		m.want("clerk", "GET /v1/accounts/ann:eur", "", 200, `"balance":"0"`)
+	}
 }
 
 func TestForcedCaptureWithAFeeCanBeRefundedAndErased(t *testing.T) {

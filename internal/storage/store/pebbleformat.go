@@ -17,6 +17,7 @@ var pebbleFormats = [ledger.Level + 1]pebble.FormatMajorVersion{
 	ledger.LevelNames: pebble.FormatValueSeparation,
 
 	ledger.LevelCorrections: pebble.FormatValueSeparation,
+	ledger.LevelControls:    pebble.FormatValueSeparation,
 }
 
 // leveledTable is a Table whose files have a format that depends on the format level.

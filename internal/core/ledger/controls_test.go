@@ -1,0 +1,178 @@
+package ledger
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"raftbank/internal/core/shard"
+)
+
+// owners is a bank of one shard whose named accounts begin with 100 each.
+type owners struct {
+	*machine
+	numbers map[string]shard.Account
+	lastID  uint64
+}
+
+func newOwners(t *testing.T, level uint32) *owners {
+	o := &owners{machine: openIn(mapOf(1), 1, 100)}
+	o.numbers = map[string]shard.Account{"@world": shard.World, "@fees": shard.Fees, "1": 1, "2": 2}
+	o.do(changeCommand(RaiseLevel(level)))
+	for _, name := range []string{"eva:eur", "eva:save", "eva", "hotel:eur", "bob:eur"} {
+		o.numbers[name] = o.do(changeCommand(Opening{Name: name}.Change())).Account
+		o.wantCommitted(t, o.operation("@world "+name+" 100"))
+	}
+	return o
+}
+
+func (o *owners) nextID() uint64 {
+	o.lastID++
+	return o.lastID
+}
+
+// operation reads "FROM TO AMOUNT, ...". For a part that ends with "held", it places a hold to capture.
+func (o *owners) operation(text string) (op Operation) {
+	id := testID(o.nextID())
+	for part := range strings.SplitSeq(text, ",") {
+		words := strings.Fields(part)
+		units, _ := strconv.ParseUint(words[2], 10, 64)
+		x := Transfer{ID: id, Debit: o.numbers[words[0]], Credit: o.numbers[words[1]], Amount: Units(units)}
+		if len(words) > 3 {
+			hold := Transfer{ID: testID(o.nextID()), Debit: x.Debit, Credit: x.Credit, Amount: x.Amount, UserData: 100, Kind: KindHold}
+			x.Kind = KindCapture
+			x.UserData = o.transfer(hold.Record()).Row + 1
+		}
+		op = append(op, x.Record())
+	}
+	return Link(op...)
+}
+
+func (o *owners) blockDebits(names ...string) {
+	for _, name := range names {
+		o.do(changeCommand(Freeze{Account: o.numbers[name], State: AccountNoDebits}.Change()))
+	}
+}
+
+func TestMoneyDoesNotPassThroughAFrozenAccount(t *testing.T) {
+	for parts, want := range map[string]Reason{
+		"eva:eur eva:save 9 held":                                       ReasonNone,
+		"eva:eur eva:save 9 held, eva:save hotel:eur 9":                 ReasonNoDebits,
+		"eva:eur eva:save 9 held, eva:save @fees 9":                     ReasonNoDebits,
+		"eva:eur eva:save 9 held, eva:save eva 9":                       ReasonNoDebits,
+		"eva:eur hotel:eur 9 held, hotel:eur bob:eur 9":                 ReasonNone,
+		"bob:eur eva:eur 9, eva:eur hotel:eur 1":                        ReasonNoDebits,
+		"bob:eur eva:eur 9, eva:eur @fees 9":                            ReasonNone,
+		"bob:eur eva:eur 9 held, eva:eur @fees 1":                       ReasonNone,
+		"@world eva:eur 9, eva:eur @fees 1":                             ReasonNone,
+		"eva eva:eur 9, eva:eur @fees 1":                                ReasonNoDebits,
+		"eva eva:eur 9, 2 eva:eur 2, eva:eur @fees 1, eva:eur @world 1": ReasonNone,
+		"eva eva:eur 9, 2 eva:eur 2, eva:eur @fees 1, eva:eur @world 2": ReasonNoDebits,
+		"2 1 9, 1 @fees 1":                                              ReasonNone,
+	} {
+		for level, want := range map[uint32]Reason{LevelCorrections: ReasonNone, LevelControls: want} {
+			o := newOwners(t, level)
+			op, reversed := o.operation(parts), o.operation(parts)
+			slices.Reverse(reversed)
+			o.blockDebits("eva:eur", "eva:save", "1")
+			for _, op := range []Operation{op, Link(reversed...)} {
+				if got := o.send(op, 0); got.Code != ResultState || got.Reason != want {
+					t.Errorf("level %d, %s: %s %s, want %s", level, parts, got.Code, got.Reason, want)
+				}
+			}
+			o.do(changeCommand(RaiseLevel(Level)))
+			if got := o.send(op, 0); got.Reason != want {
+				t.Errorf("level %d, %s: a retry after the upgrade gets %s, want %s", level, parts, got.Reason, want)
+			}
+			o.wantReplayable(t)
+		}
+	}
+}
+
+func TestForcedMoneyPassesThroughAFrozenAccount(t *testing.T) {
+	o := newOwners(t, Level)
+	o.blockDebits("eva:eur")
+	op := o.operation("bob:eur eva:eur 9, eva:eur hotel:eur 9")
+	op.SetTerms(Terms{Force: true})
+	o.wantCommitted(t, op)
+}
+
+func TestRefundWithinOneOwnerObeysCaps(t *testing.T) {
+	const circle = "eva:save eva:eur 50, eva:eur eva:save 50"
+	for name, c := range map[string]struct {
+		payment string
+		amounts []uint64
+		terms   Terms
+		want    Reason
+	}{
+		"up to the cap":         {circle, []uint64{10}, Terms{}, ReasonNone},
+		"one more":              {circle, []uint64{11}, Terms{}, ReasonMaxBalance},
+		"the whole circle":      {circle, []uint64{50, 50}, Terms{}, ReasonNone},
+		"with overdraw":         {circle, []uint64{11}, Terms{Overdraw: true}, ReasonMaxBalance},
+		"forced":                {circle, []uint64{50}, Terms{Force: true}, ReasonNone},
+		"from a shop":           {"eva:save hotel:eur 50, @world eva:save 50", []uint64{50}, Terms{}, ReasonNone},
+		"beside a shop's":       {"eva:save hotel:eur 50, eva:save eva 20, @world eva:save 70", []uint64{50, 10}, Terms{}, ReasonNone},
+		"too much beside it":    {"eva:save hotel:eur 50, eva:save eva 20, @world eva:save 70", []uint64{50, 11}, Terms{}, ReasonMaxBalance},
+		"passed on to a payer":  {"bob:eur eva:save 50, eva:save eva 50", []uint64{50, 50}, Terms{}, ReasonNone},
+		"more than the payment": {circle, []uint64{51}, Terms{}, ReasonRefundExceeded},
+	} {
+		o := newOwners(t, Level)
+		o.setCap(o.numbers["eva:save"], capAt(110))
+		payment := o.operation(c.payment)
+		o.wantCommitted(t, payment)
+		refund := mustRefund(t, o.nextID(), payment, c.amounts...)
+		refund.SetTerms(c.terms)
+		funds := o.FundsFor(refund, o.numbers["eva:save"])
+		if got := o.send(refund, 0); got.Code != ResultState || got.Reason != c.want {
+			t.Errorf("%s: %s %s, want %s", name, got.Code, got.Reason, c.want)
+		}
+		if funds.Short() != (c.want != ReasonNone) {
+			t.Errorf("%s: a leader that had deferred it would find it short: %t", name, funds.Short())
+		}
+		o.wantReplayable(t)
+	}
+}
+
+func TestRefundAboveACapFromAnEarlierLevelReplays(t *testing.T) {
+	o := newOwners(t, LevelCorrections)
+	o.setCap(o.numbers["eva:save"], capAt(100))
+	payment := o.operation("eva:save eva:eur 50, eva:eur eva:save 50")
+	o.wantCommitted(t, payment)
+	refund := mustRefund(t, o.nextID(), payment, 50)
+	o.wantCommitted(t, refund)
+	o.do(changeCommand(RaiseLevel(Level)))
+	o.wantCommitted(t, refund)
+	o.wantReplayable(t)
+}
+
+func forcedSweep(id uint64, to shard.Account) Record {
+	return Transfer{ID: testID(id), Debit: 1, Credit: to, All: true, Terms: Terms{Force: true}}.Record()
+}
+
+func TestForcedSweepSkipsStatesAndNeverOverdraws(t *testing.T) {
+	m := forcingShard(1)
+	m.transfer(authorize(1, 2))
+	m.do(changeCommand(Settings{Account: 1, State: AccountFrozen, CreditLine: Units(50)}.Change()))
+	m.do(changeCommand(Settings{Account: 2, State: AccountFrozen, SetsCap: true, Cap: capAt(0)}.Change()))
+	wantOutcome(t, m.transfer(forcedSweep(1, 2)), ResultNoEffect, None, ReasonBadFlags)
+
+	m.do(changeCommand(RaiseLevel(LevelControls)))
+	m.wantCommitted(t, Link(forcedSweep(1, 2)))
+	wantWallet(t, m.State, 2, 2)
+	wantOutcome(t, m.transfer(forcedSweep(2, 2)), ResultState, Aborted, ReasonInsufficientFunds)
+	invented := Link(forcedSweep(3, 2)).WithAmount(Units(51))
+	wantOutcome(t, m.send(invented, 0), ResultState, Aborted, ReasonInsufficientFunds)
+
+	m.transfer(Transfer{ID: testID(authorization), Debit: 1, Kind: KindRelease}.Record())
+	wantOutcome(t, m.transfer(forcedSweep(4, 11)), ResultState, Prepared, ReasonNone)
+	m.decideBy(Link(forcedSweep(4, 11)).WithAmount(Units(2)), 2, FactCommitted)
+	wantWallet(t, m.State, 0, 0)
+}
+
+func TestForcedCaptureCannotTakeEverything(t *testing.T) {
+	op := Link(forcedSweep(1, 2)).WithHoldLink(HoldLink{Hold: testID(authorization)})
+	if got := Check(op); got != ReasonBadFlags {
+		t.Errorf("got %s, want %s", got, ReasonBadFlags)
+	}
+}
