@@ -124,6 +124,17 @@ small fail force.pml -DBUG_RESERVED
 small fail force.pml -DBUG_ABORT
 small fail force.pml -DBUG_LATEHOLD
 small fail force.pml -DBUG_KEEPS
+small pass controls.pml
+small fail controls.pml -DBUG_NET
+small fail controls.pml -DBUG_OWNFEE
+small fail controls.pml -DBUG_REFUND
+small fail controls.pml -DBUG_SWEEP
+small reach controls.pml -DREACH1
+small reach controls.pml -DREACH2
+small pass deadline.pml
+small fail deadline.pml -DBUG_POISON
+small fail deadline.pml -DBUG_UNRECORDED
+small reach deadline.pml -DREACH1
 small pass refuse_debit.pml -DFIXED
 small fail refuse_debit.pml
 small pass justify.pml

@@ -331,6 +331,12 @@ const (
 	ClearingRefusesTwice
 	ClearingReadTwice
 	FrozenPaysAnyone
+	FrozenPassesOn
+	FeeFromOwnMoney
+	OwnRefundPassesCap
+	ControlsBeforeLevel
+	ForcedSweepOverdraws
+	ForcedTimesOut
 	AdjustedAgain
 	IncreaseUnfunded
 	IncreaseIgnoresFreeze
@@ -704,6 +710,12 @@ func All() []Info {
 		{ClearingRefusesTwice, "clearing-refuses-twice", "a refusal counts a committed forced capture as both paid and held", ""},
 		{ClearingReadTwice, "clearing-read-twice", "a strong read shows a committed forced capture as both paid and held", ""},
 		{FrozenPaysAnyone, "frozen-pays-anyone", "a frozen account's hold can be captured to any payee", ""},
+		{FrozenPassesOn, "frozen-passes-on", "a frozen account can pass money on to a customer", "controls.pml BUG_NET"},
+		{FeeFromOwnMoney, "fee-from-own-money", "a frozen account can pass its owner's money on to the company", "controls.pml BUG_OWNFEE"},
+		{OwnRefundPassesCap, "own-refund-passes-cap", "a refund between accounts of one owner ignores the cap", "controls.pml BUG_REFUND"},
+		{ControlsBeforeLevel, "controls-before-level", "money that passes through a frozen account is refused below format level 5", ""},
+		{ForcedSweepOverdraws, "forced-sweep-overdraws", "a forced transfer of everything available skips the check of funds", "controls.pml BUG_SWEEP"},
+		{ForcedTimesOut, "forced-times-out", "a forced request of one shard is poisoned at its deadline", "deadline.pml BUG_POISON"},
 		{AdjustedAgain, "adjusted-again", "a retry of an adjustment is applied again", "adjust.pml BUG_AGAIN"},
 		{IncreaseUnfunded, "increase-unfunded", "an increase does not check the funds", "adjust.pml BUG_UNFUNDED"},
 		{IncreaseIgnoresFreeze, "increase-ignores-freeze", "the hold of a frozen account can be increased", "adjust.pml BUG_FROZEN"},

@@ -46,6 +46,9 @@ func (n *cardNetwork) act() bool {
 	if _, a := n.model(wallet); a.available().Sign() <= 0 && n.rng.chance(0.7) {
 		n.payOff(wallet, -a.available().Int64())
 	}
+	if n.rng.chance(0.2) {
+		n.evade()
+	}
 	switch draw := n.rng.IntN(100); {
 	case draw < 40:
 		n.purchase(wallet)
@@ -84,10 +87,10 @@ func (n *cardNetwork) request(op ledger.Operation) cardMessage {
 	return func(c *clientProc) { n.submit(c, n.content(op...)) }
 }
 
-// precedesItsLevel reports whether an operation needs ledger.LevelCorrections, and one of its shards
-// lacks that. Package client would not send it, but a faulty client may.
+// precedesItsLevel reports whether an operation needs ledger.LevelCorrections or more, and one of its
+// shards lacks that. Package client would not send it, but a faulty client may.
 func (k *checker) precedesItsLevel(c *content) bool {
-	lacks := func(id shard.ID) bool { return k.truth(id).ref.level < ledger.LevelCorrections }
+	lacks := func(id shard.ID) bool { return k.truth(id).ref.level < c.op.Level() }
 	return c.op.Level() >= ledger.LevelCorrections && slices.ContainsFunc(c.parts, lacks)
 }
 
@@ -349,7 +352,8 @@ func (n *cardNetwork) leavePrepared(op ledger.Operation, wallet shard.Account) {
 // openWallets opens a few wallets, half of them with a cap. Some exist already, with another cap.
 func (n *cardNetwork) openWallets() {
 	for range 4 {
-		o := ledger.Opening{Name: fmt.Sprintf("holder-%d:card", n.rng.IntN(8)), Currency: clerkCurrencies[0], CreditLine: ledger.Units(40)}
+		name := fmt.Sprintf("holder-%d:card-%d", n.rng.IntN(4), n.rng.IntN(2))
+		o := ledger.Opening{Name: name, Currency: clerkCurrencies[0], CreditLine: ledger.Units(40)}
 		if n.rng.chance(0.5) {
 			o.Cap = ledger.Cap{Set: true, Max: n.amount(60)}
 		}

@@ -10,7 +10,7 @@ import (
 
 // followBooks takes the first row of an operation or of a change.
 func (k *checker) followBooks(t *shardTruth, r *ledger.Row) {
-	if !r.Later && r.State != ledger.Aborted && r.Record.Forced() {
+	if !r.Later && r.State != ledger.Aborted && r.Record.Forced() && !ledger.TransferOf(&r.Record).All {
 		for _, part := range t.state.OperationOf(r).Parts() {
 			k.belowFloor[part.Debit()] = true
 		}

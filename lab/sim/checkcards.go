@@ -128,7 +128,10 @@ func (k *cardChecker) row(t *shardTruth, r *ledger.Row) {
 // refused: nothing forced is refused for funds, a freeze or a cap, and no clearing for its hold.
 func (k *cardChecker) refused(r *ledger.Outcome, op ledger.Operation) {
 	k.shortages.refused(r, op)
-	skipped := []ledger.Reason{ledger.ReasonInsufficientFunds, ledger.ReasonNoDebits, ledger.ReasonNoCredits, ledger.ReasonMaxBalance}
+	skipped := []ledger.Reason{ledger.ReasonNoDebits, ledger.ReasonNoCredits, ledger.ReasonMaxBalance}
+	if !ledger.TransferOf(&op[0]).All {
+		skipped = append(skipped, ledger.ReasonInsufficientFunds)
+	}
 	if _, clearing := op.HoldLink(); clearing {
 		skipped = append(skipped, ledger.ReasonNoHold, ledger.ReasonHoldExceeded)
 	}
@@ -137,8 +140,24 @@ func (k *cardChecker) refused(r *ledger.Outcome, op ledger.Operation) {
 	}
 	if r.Reason == ledger.ReasonMaxBalance {
 		k.w.count("cards", "refused for a cap", 1)
-		if !obeysCaps(op) || !r.Available.IsZero() {
+		if !obeysCaps(op) {
+			k.w.count("cards", "refunds refused for a cap", 1)
+		}
+		if !r.Available.IsZero() {
 			k.w.fail(CheckCaps, "%s was refused for a cap, with the figure %s", operationText(op), r.Available)
+		}
+	}
+}
+
+// sparesForced: no timer of an honest client poisons a forced request that one shard has yet to decide.
+func (k *cardChecker) sparesForced(by string, m *wire.InquireRequest) {
+	for _, item := range m.Items {
+		c := k.w.load.contents[item.Digest]
+		if c == nil || !forces(c.op) || len(c.parts) != 1 || !m.Poison || m.Reason != ledger.ReasonTimedOut {
+			continue
+		}
+		if k.w.check.truth(c.parts[0]).stateOf(c) == ledger.None {
+			k.w.fail(CheckCards, "%s poisons %s at its deadline", by, operationText(c.op))
 		}
 	}
 }

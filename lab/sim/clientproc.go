@@ -116,8 +116,11 @@ func (c *clientProc) Dial(id shard.ServerID) *conn { return c.w.net.dial(c, id) 
 // Send implements session.Host.
 func (c *clientProc) Send(k *conn, ms []wire.Message) {
 	for _, m := range ms {
-		if prepare, ok := m.(*wire.PrepareRequest); ok {
-			c.w.check.asksInOrder(c.name(), prepare)
+		switch m := m.(type) {
+		case *wire.PrepareRequest:
+			c.w.check.asksInOrder(c.name(), m)
+		case *wire.InquireRequest:
+			c.w.check.cards.sparesForced(c.name(), m)
 		}
 		c.ids.sent(m)
 		c.w.net.request(k, m)

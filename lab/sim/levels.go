@@ -19,8 +19,8 @@ func drawUpgrade(w *world) upgrade {
 		if len(w.plan.bankAccounts) > 0 && rng.chance(0.7) {
 			u.from = ledger.LevelFacts
 		}
-		if rng.chance(0.25) {
-			u.from = ledger.LevelNames
+		if rng.chance(0.35) {
+			u.from = pick(rng, []uint32{ledger.LevelNames, ledger.LevelCorrections})
 		}
 		return u
 	}

@@ -100,7 +100,8 @@ func (s *refShard) shares(op ledger.Operation) (shares []*refShare, mine, others
 			}
 		}
 		if share == nil {
-			share = &refShare{number: side.of, account: a, net: new(big.Int), held: new(big.Int), captured: new(big.Int), overdraw: overdraws(op), forced: forces(op)}
+			share = &refShare{number: side.of, account: a, net: new(big.Int), held: new(big.Int), captured: new(big.Int), forced: forces(op)}
+			share.overdraw = overdraws(op) || forces(op) && !side.All
 			shares = append(shares, share)
 		}
 		amount := side.Amount.Big()
@@ -141,7 +142,7 @@ func (h *refShare) refuses(timeNs int64) (reason ledger.Reason, wait bool) {
 			return ledger.ReasonHoldExceeded, a.pending > 0
 		}
 	}
-	if !a.bank && !h.overdraw && !h.forced && leaves.Sign() > 0 && a.available().Cmp(leaves) < 0 {
+	if !a.bank && !h.overdraw && leaves.Sign() > 0 && a.available().Cmp(leaves) < 0 {
 		return ledger.ReasonInsufficientFunds, a.pending > 0
 	}
 	out := new(big.Int).Add(a.out, a.reserved)
@@ -187,10 +188,7 @@ func (s *refShard) refusesShares(op ledger.Operation, shares []*refShare, settle
 	if h := s.overCap(op, shares); h != nil {
 		return ledger.ReasonMaxBalance, h.account.pending > 0 && settled != h.number
 	}
-	if s.divertsFrozenMoney(op, shares) {
-		return ledger.ReasonNoDebits, false
-	}
-	return ledger.ReasonNone, false
+	return s.refusesParts(op, shares, settled)
 }
 
 // submit replays a TRANSFER, or a PREPARE if the operation has other participants.

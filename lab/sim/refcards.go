@@ -18,7 +18,7 @@ func adjusts(op ledger.Operation) bool {
 	return kind == ledger.KindIncrease || kind == ledger.KindDecrease
 }
 
-// obeysCaps reports whether maximum balances apply to an operation.
+// obeysCaps reports whether maximum balances apply to all parts of an operation.
 func obeysCaps(op ledger.Operation) bool {
 	_, refund := op.RefundOf()
 	return !refund && !forces(op)
@@ -70,21 +70,6 @@ func (s *refShard) overCap(op ledger.Operation, shares []*refShare) *refShare {
 		}
 	}
 	return nil
-}
-
-// divertsFrozenMoney reports whether a capture pays a frozen account's hold to another payee.
-func (s *refShard) divertsFrozenMoney(op ledger.Operation, shares []*refShare) bool {
-	for _, h := range shares {
-		if h.hold == nil || h.account.state&ledger.AccountNoDebits == 0 || s.level < ledger.LevelCorrections {
-			continue
-		}
-		for _, side := range s.sides(op) {
-			if side.Kind == ledger.KindCapture && side.Credit != h.hold.payee {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // clear applies a committed operation to its hold, if it is a forced capture of a payer of this shard.

@@ -45,6 +45,8 @@ func (l *workload) drawSweep(c *clientProc) bool {
 		return false
 	}
 	t.Debit, t.Credit, t.Currency = from.Number, to.Number, from.Currency
+	upgraded := func(a shard.Account) bool { return l.w.check.truth(l.w.home(a)).ref.level >= ledger.LevelControls }
+	t.Terms.Force = l.w.o.Cards && upgraded(t.Debit) && upgraded(t.Credit) && rng.chance(0.5)
 	s := &sweep{request: l.withTerms(ledger.Operation{t.Record()})}
 	if rng.chance(0.3) {
 		s.request = s.request.WithText("closing the account")

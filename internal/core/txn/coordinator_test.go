@@ -222,3 +222,32 @@ func TestEarlierDecision(t *testing.T) {
 		}
 	}
 }
+
+func TestDeadlinePoisonsNoForcedRequestOfOneShard(t *testing.T) {
+	for _, c := range []struct {
+		payee        shard.Account
+		forced, sent bool
+		want         Decision
+		first        ActionKind
+	}{
+		{payee: 2, forced: true, sent: true, want: DecidedUnknown, first: ActDone},
+		{payee: shard.Fees, forced: true, sent: true, want: DecidedUnknown, first: ActDone},
+		{payee: 2, forced: true, want: DecidedUnavailable, first: ActDone},
+		{payee: 2, sent: true, want: Undecided, first: ActInquire},
+		{payee: 1001, forced: true, sent: true, want: Undecided, first: ActInquire},
+	} {
+		x := ledger.Transfer{ID: ledger.TransferID{1}, Debit: 1, Credit: c.payee, Amount: ledger.Units(5)}
+		x.Terms.Force = c.forced
+		op := ledger.Link(x.Record())
+		routing, _ := ledger.Route(threeShards, op)
+		coordinator := NewCoordinator(op, &routing)
+		coordinator.Start(nil)
+		if c.sent {
+			coordinator.Sent()
+		}
+		actions := coordinator.Expire(nil)
+		if got, _ := coordinator.Decision(); got != c.want || actions[0].Kind != c.first {
+			t.Errorf("%+v: %s, with the actions %+v", c, got, actions)
+		}
+	}
+}
