@@ -35,7 +35,7 @@ type Opening struct {
 	// Metadata is stored as version 1 of a new account. It is ignored if the account exists.
 	Metadata *Metadata
 	// MaxBalance, if set, makes the bank refuse payments that would take the balance above it, with
-	// ErrMaxBalance. Refunds and forced payments are exempt.
+	// ErrMaxBalance. Forced payments and refunds from other owners are exempt.
 	MaxBalance *Amount
 }
 

@@ -30,6 +30,7 @@ type Transfer struct {
 	Overdraw bool
 	// Force skips the checks of funds, freezes and maximum balances, for a payment that has already
 	// happened elsewhere. Closed accounts and closed periods still refuse it. It needs the right accounts.
+	// With All, it never overdraws.
 	Force bool
 
 	upTo bool // of a Hold

@@ -24,7 +24,7 @@ func newAccountSetCmd(a *App) *cobra.Command {
 	cmd = a.newCommand("set ACCOUNT", "Change an account's limits, state, metadata or type",
 		"The credit line may be set lower than the amount the account currently owes. The account then cannot pay "+
 			"until its balance is back within the limit.\n\n"+
-			"A maximum balance below the current balance only stops further credits. Refunds and forced payments may exceed it.\n\n"+
+			"A maximum balance below the current balance only stops further credits. Forced payments and refunds from other owners may exceed it.\n\n"+
 			"The state determines what the account allows: open (everything), no_debits (no outgoing payments), "+
 			"no_credits (no incoming payments), frozen (neither) or closed. An account can be closed only when its "+
 			"balance is zero and nothing is held or pending. Closing is permanent. A token with the right support can only add blocks.\n\n"+

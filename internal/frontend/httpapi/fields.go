@@ -78,7 +78,7 @@ var fieldRules = map[string]fieldRule{
 	"held":                {doc: "The amount set aside by active holds.", pattern: unsignedForm},
 	"pending_in":          {doc: "The amount of incoming cross-cluster transfers that are in progress.", pattern: unsignedForm},
 	"pending_out":         {doc: "The amount reserved by outgoing cross-cluster transfers that are in progress.", pattern: unsignedForm},
-	"max_balance":         {doc: "The balance above which payments to the account are refused, in minor units. Refunds and forced payments are exempt. If it is absent, there is no maximum.", pattern: unsignedForm},
+	"max_balance":         {doc: "The balance above which payments to the account are refused, in minor units. Forced payments and refunds from other owners are exempt. If it is absent, there is no maximum.", pattern: unsignedForm},
 	"credit_line":         {doc: "How far the balance may go below zero, in minor units.", pattern: unsignedForm},
 	"from":                {doc: "The name or number of the payer's account.", pattern: accountForm},
 	"to":                  {doc: "The name or number of the payee's account.", pattern: accountForm},
