@@ -36,8 +36,8 @@ func sendInOrder(who Caller, ts []client.Transfer, capped map[client.Account]boo
 	rounds, waitsFor := planRounds(ts, capped)
 	all := sentBatch{results: make([]client.Result, len(ts))}
 	// open has, for each transfer without an outcome, the one that was sent and is the cause.
-	open, openRounds := make([]*client.Transfer, len(ts)), 0
-	var lastOpen *client.Transfer
+	open, openRounds := make([]*client.Result, len(ts)), 0
+	var lastOpen *client.Result
 	for _, round := range rounds {
 		var positions []int
 		var transfers []client.Transfer
@@ -68,7 +68,7 @@ func sendInOrder(who Caller, ts []client.Transfer, capped map[client.Account]boo
 				*r = sent.results[n]
 			}
 			if r.Outcome != client.Committed && r.Outcome != client.Aborted && (r.Outcome == client.Unknown || !isInvalid(r.Err())) {
-				open[i], lastOpen = &r.Transfer, &r.Transfer
+				open[i], lastOpen = r, r
 			}
 		}
 		if lastOpen != before {
@@ -98,8 +98,13 @@ func planRounds(ts []client.Transfer, capped map[client.Account]bool) (rounds, w
 }
 
 // heldBack returns the result of a transfer that is not sent because another has no outcome.
-func heldBack(who Caller, t, cause *client.Transfer) client.Result {
-	return client.Result{Transfer: *t, Outcome: client.Unavailable,
-		Detail: fmt.Sprintf("the transfer was not sent, because transfer %s of this ordered batch has no outcome yet. Send the same batch again",
-			cause.Note.SentID(who.Owner, cause.ID.String()))}
+func heldBack(who Caller, t *client.Transfer, cause *client.Result) client.Result {
+	r := client.Result{Transfer: *t, Outcome: client.Unavailable}
+	why := "has no outcome yet. Send the same batch again"
+	if cause.Cause == client.CauseUnauthorised {
+		r.Cause, why = cause.Cause, "is "+cause.Detail
+	}
+	id := cause.Transfer.Note.SentID(who.Owner, cause.Transfer.ID.String())
+	r.Detail = fmt.Sprintf("the transfer was not sent, because transfer %s of this ordered batch %s", id, why)
+	return r
 }

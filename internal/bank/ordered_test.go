@@ -110,3 +110,13 @@ func TestOrderedBatchFillsACapInOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestHeldBackByAMissingRight(t *testing.T) {
+	ts := []client.Transfer{{From: client.World, To: 1}, {From: 1, To: 2}}
+	sent := sendInOrder(operator, ts, nil, func(round []client.Transfer) (sentBatch, error) {
+		return sentBatch{results: []client.Result{{Transfer: round[0], Outcome: client.Unavailable, Cause: client.CauseUnauthorised}}}, nil
+	})
+	if err := sent.results[1].Err(); !errors.Is(err, client.ErrUnauthorised) {
+		t.Errorf("the dependent transfer: %v", err)
+	}
+}

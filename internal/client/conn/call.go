@@ -110,6 +110,9 @@ func (v *View) Do(ctx context.Context, k *Call) (*session.Result, error) {
 	return &k.result, nil
 }
 
+// Forbidden says why the client's token does not allow an operation; "" if it does.
+func (c *Conn) Forbidden(op ledger.Operation) string { return c.forbidden(&Call{Op: op}) }
+
 // forbidden says why the client's token does not allow a call; "" if it does. The servers would say the same, each of them.
 func (c *Conn) forbidden(k *Call) string {
 	if c.Options.Claims == nil {

@@ -24,7 +24,7 @@ var (
 )
 
 // NotAuthorised begins the text of everything that a client may not do, or not without another token.
-const NotAuthorised = "not authorised: "
+const NotAuthorised = route.NotAuthorised
 
 const configurationHint = "use the configuration of the bank's servers: --config FILE"
 

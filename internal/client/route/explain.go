@@ -22,6 +22,9 @@ const (
 	CauseOtherBank                // the servers have founded a new bank
 )
 
+// NotAuthorised begins the messages for CauseUnauthorised.
+const NotAuthorised = "not authorised: "
+
 // MemoryFull is the message for CauseMemoryFull.
 func MemoryFull(id shard.ID) string {
 	return fmt.Sprintf("%s has no memory for more accounts or holds: raise the memory limit of its servers or add a cluster, and then retry", id)

@@ -29,6 +29,9 @@ func (e *Engine) blame(o *op) (shard.ID, route.Cause, string) {
 
 // blameTransfer returns the participant that kept a transfer from ending, and why.
 func (e *Engine) blameTransfer(t *transfer) (shard.ID, route.Cause, string) {
+	if r := t.forbidden; r != nil {
+		return r.Shard, r.Cause, r.Detail
+	}
 	participants := t.coord.Participants()
 	if !t.admitted {
 		return participants[0], route.CauseOverloaded, fmt.Sprintf("this client has reached its limit of %d transfers in flight", e.inFlight)

@@ -148,7 +148,9 @@ func splitRequests(kind itemKind, items []*item, size int) iter.Seq[[]*item] {
 				records, level := 0, items[0].transfer.coord.Level()
 				for i, it := range items[:n] {
 					c := &it.transfer.coord
-					if records += len(c.Operation()); records > wire.MaxBatch || c.Level() != level {
+					records += len(c.Operation())
+					apart := i > 0 && (it.alone || items[0].alone)
+					if records > wire.MaxBatch || c.Level() != level || apart {
 						n = i
 						break
 					}

@@ -61,6 +61,7 @@ type item struct {
 	queued   bool
 	closed   bool // must not be sent again
 	sent     bool // to this cluster, whatever was sent to other participants
+	alone    bool // must not share a request
 }
 
 // over reports whether an answer no longer matters.

@@ -194,11 +194,14 @@ func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 		e.onOtherVersion(r, reply)
 		return
 	}
-	r.server.Refused(e.now, reply)
+	lacksRight := reply.LacksRight()
+	if !lacksRight { // which says nothing about the cluster
+		r.server.Refused(e.now, reply)
+	}
 	if reply.Status == wire.StatusBusy {
 		r.cluster.lane.Busy(e.now)
 	}
-	if r.kind == itemFinish {
+	if r.kind == itemFinish && !lacksRight { // without the right, recovery finishes the transfers
 		e.resend(r)
 		return
 	}
@@ -214,6 +217,8 @@ func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 		switch {
 		case it.requestKind() != r.kind: // the item asks for something else by now
 		case it.closed && it.transfer != nil && it.transfer.rerouted: // a new item has replaced it
+		case lacksRight:
+			e.lacksRight(r, it, reply)
 		case r.direct():
 			e.complete(it.op, Result{Reply: reply, Server: r.server.ID()})
 		case permanent && r.kind == itemRefuse: // until the upgrade is finished, a shard can only cancel

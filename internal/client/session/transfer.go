@@ -25,6 +25,8 @@ type transfer struct {
 	reported bool // the caller has its result, but the protocol may continue
 	over     bool
 	endTick  uint64 // when its grace period ends, once that has begun
+
+	forbidden *Result // set once a server has refused it for a missing right
 }
 
 // item returns the transfer's item for one of its participants.
@@ -216,6 +218,9 @@ func (e *Engine) decided(t *transfer) {
 	}
 	if t.check.phase == checkReused && d == txn.DecidedAborted && reason == ledger.ReasonCancelled {
 		res.Reason, res.TimeNs, res.Reused = ledger.ReasonIDConflict, 0, true // the tombstone is the id check's
+	}
+	if t.forbidden != nil && d == txn.DecidedAborted && reason == ledger.ReasonTimedOut {
+		res = *t.forbidden // it was poisoned for that, and not at its deadline
 	}
 	e.endTransfer(t, &res)
 }

@@ -127,7 +127,11 @@ func (a *App) outcomeText(w io.Writer, t report.Transfer) {
 	if short := a.ids.note(id); a.width() < 100 {
 		id = short
 	}
-	a.paymentLines(w, &t, headline{verdict: strings.ToUpper(string(t.Outcome)), right: cmp.Or(t.SentID, id) + "  " + human.Millis(float64(t.LatencyUs))})
+	verdict := string(t.Outcome)
+	if t.Error != nil && t.Error.Code == client.CodeUnauthorised {
+		verdict = t.Error.Code
+	}
+	a.paymentLines(w, &t, headline{verdict: strings.ToUpper(verdict), right: cmp.Or(t.SentID, id) + "  " + human.Millis(float64(t.LatencyUs))})
 	switch {
 	case t.Outcome == client.Aborted:
 		_, _ = fmt.Fprintf(w, "  %s. Nothing moved\n", t.Detail)

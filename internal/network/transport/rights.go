@@ -233,6 +233,7 @@ func queryName(kind wire.QueryKind) string {
 }
 
 // Refusal says why the holder of a token may not send a request; "" if it may. Clients ask it too, so that they need not try.
+// wire.Reply.LacksRight depends on its first words.
 func Refusal(name string, held keys.Rights, m wire.Message) string {
 	need, what, ok := rightFor(held, m)
 	switch {

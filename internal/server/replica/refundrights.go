@@ -1,8 +1,6 @@
 package replica
 
 import (
-	"fmt"
-
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 )
@@ -25,8 +23,7 @@ func (r *Replica) mayDebit(c call, records []ledger.Record) bool {
 			continue
 		}
 		if _, known := r.state.Lookup(op.ID()); !known {
-			r.answers.status(c, wire.StatusBadRequest,
-				fmt.Sprintf("transfer %s: the right refund cannot pay from %s; that requires the right accounts", op.ID(), what))
+			r.answers.status(c, wire.StatusBadRequest, wire.ForbiddenRefund(op.ID(), what))
 			return false
 		}
 	}

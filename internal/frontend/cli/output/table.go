@@ -132,7 +132,7 @@ func TextWidth(text string) int {
 // Spread prints a line with one text at its left end and another at its right end.
 func (s Style) Spread(w io.Writer, left, right string) {
 	blanks := min(s.Width, 100) - TextWidth(left) - TextWidth(right)
-	for _, word := range []string{"COMMITTED", "ABORTED", "UNAVAILABLE", "UNKNOWN"} {
+	for _, word := range []string{"COMMITTED", "ABORTED", "UNAVAILABLE", "UNAUTHORISED", "UNKNOWN"} {
 		left = strings.Replace(left, word, s.Color(word), 1)
 	}
 	_, _ = fmt.Fprintln(w, strings.TrimRight(left+strings.Repeat(" ", max(blanks, 2))+s.Color(right), " "))
@@ -149,7 +149,7 @@ func (s Style) Color(word string) string {
 		color = 32
 	case "down", "unknown", "violation":
 		color = 31
-	case "aborted", "unavailable", "no", "waiting":
+	case "aborted", "unavailable", "unauthorised", "no", "waiting":
 		color = 33
 	default:
 		return word
