@@ -18,7 +18,7 @@ const (
 	ReasonNoDebits          Reason = "no_debits"       // the account's state lets nothing leave
 	ReasonNoCredits         Reason = "no_credits"      // ... or come in
 	ReasonBadParts          Reason = "bad_parts"       // movements that cannot be one transfer
-	ReasonTooManyShards     Reason = "too_many_shards" // more than two clusters, before FinishUpgrade; the id stays unused
+	ReasonTooManyShards     Reason = "too_many_shards" // more than two clusters, before FinishUpgrade
 	ReasonPayersApart       Reason = "payers_apart"    // payers on several clusters, likewise
 	ReasonFull              Reason = "full"            // the account has as many holds as it can have
 	ReasonNoHold            Reason = "no_hold"         // there is none, or it has ended

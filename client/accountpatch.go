@@ -46,7 +46,15 @@ func (p AccountPatch) Apply(ctx context.Context, c AccountChanger, a Account) (e
 			break
 		}
 	}
+	e, _ := errors.AsType[*Error](err)
+	if e != nil && p.Version == nil && (e.Reason == ReasonOtherSettings || e.Reason == ReasonAccountClosed) {
+		return overtakenIf(p.mayHaveApplied(ctx, c, a), e)
+	}
 	return err
+}
+
+func (p *AccountPatch) setsMetadata() bool {
+	return p.ClearMetadata || len(p.RemoveMetadata) > 0 || len(p.SetMetadata) > 0
 }
 
 func (p *AccountPatch) applyOnce(ctx context.Context, c AccountChanger, a Account) error {
@@ -69,7 +77,7 @@ func (p *AccountPatch) applyOnce(ctx context.Context, c AccountChanger, a Accoun
 	if v.Version > now.Version {
 		return refused(ReasonOtherSettings, fmt.Sprintf(" is not at version %d. Read it again and retry", v.Version))
 	}
-	if p.ClearMetadata || len(p.RemoveMetadata) > 0 || len(p.SetMetadata) > 0 {
+	if p.setsMetadata() {
 		merged := Metadata{}
 		if !p.ClearMetadata {
 			maps.Copy(merged, now.Metadata.Map())

@@ -180,7 +180,8 @@ type Settings struct {
 
 // ChangeAccount changes an account's credit line, maximum balance, state and metadata. The same again
 // changes nothing. A token with the right support can change only the state; see Settings.OnlyFreezes.
-// Errors: ErrClosed; *Error: usage, ErrNoAccount, ErrOtherSettings if the account was changed meanwhile, ErrNotEmpty, unavailable.
+// Errors: ErrClosed; *Error: usage, ErrNoAccount, ErrOtherSettings if the account was changed meanwhile (see
+// CauseOvertaken), ErrNotEmpty, unavailable.
 func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error {
 	if err := c.following(func(c *Client) error { return c.changeAccount(ctx, a, v) }); err != nil || v.Metadata == nil {
 		return err
@@ -229,7 +230,8 @@ func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error
 	case res.Reason == ledger.ReasonAccountClosed:
 		return conn.RefusedChange(res, "account %s is permanently closed", c.Names(ctx, a)[a])
 	}
-	return conn.RefusedChange(res, "%s is not at version %d: it may have been changed concurrently. Read it again and retry", accountText(a.String()), v.Version)
+	stale := conn.RefusedChange(res, "%s is not at version %d: it may have been changed concurrently. Read it again and retry", accountText(a.String()), v.Version)
+	return overtakenIf(v.mayHaveApplied(ctx, c, a), stale)
 }
 
 // askAccounts asks a cluster for accounts, and remembers them.

@@ -36,7 +36,8 @@ func (c *Client) AdjustHold(ctx context.Context, q Adjustment) (res Result, err 
 	}
 	h, err := q.hold(ctx, c)
 	if err != nil {
-		err = unsent(&res, &t, err)
+		_ = unsent(&res, &t, err) // res keeps it
+		err = recordRefusal(ctx, c, &res)
 		return res, err
 	}
 	t.From, t.To = h.from, h.to

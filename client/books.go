@@ -256,7 +256,7 @@ func (b Books) send(ctx context.Context, u *chart.Update, step chart.Step) error
 		results, err := b.c.view.Changes(ctx, session.Call{Shard: s.Shard}, s.Changes)
 		switch {
 		case errors.Is(err, ErrUnauthorised) && u.Entry.Kind != ledger.ChartReopen && slices.ContainsFunc(s.Changes, reopens):
-			err = &Error{Code: CodeUnavailable, Phase: "change", Shard: int(s.Shard), Retryable: true,
+			err = &Error{Code: CodeUnauthorised, Cause: CauseUnauthorised, Phase: "change", Shard: int(s.Shard),
 				Message: fmt.Sprintf("a reopening of the books has not reached %s. If it was interrupted, repeat it with a token that has the right operate", s.Shard)}
 		case err != nil:
 		case results[0].Code == ledger.ResultNoEffect: // the same step would follow again
@@ -313,7 +313,7 @@ func (b Books) recordOffsets(ctx context.Context) error {
 
 // updateError converts an error of package chart.
 func updateError(err error, e ledger.ChartEntry, c *ledger.Chart) error {
-	refused := func(reason Reason, format string, args ...any) error {
+	refused := func(reason Reason, format string, args ...any) *Error {
 		return &Error{Code: CodeRefused, Phase: "change", Reason: reason, Message: fmt.Sprintf(format, args...)}
 	}
 	switch {
@@ -322,11 +322,14 @@ func updateError(err error, e ledger.ChartEntry, c *ledger.Chart) error {
 	case errors.Is(err, chart.ErrNoAccount):
 		return noCompanyAccount(e.Text, c)
 	case errors.Is(err, chart.ErrOtherType):
-		return refused(ReasonOtherSettings, "account %s already exists with the type %s. To change it: raftbank account set %s --type %s", e.Text, c.Named(e.Text).Type, e.Text, e.Type)
+		openedSo := slices.ContainsFunc(c.Entries, func(old ledger.ChartEntry) bool {
+			return old.Kind == ledger.ChartOpen && old.Text == e.Text && old.Type == e.Type
+		})
+		return overtakenIf(openedSo, refused(ReasonOtherSettings, "account %s already exists with the type %s. To change it: raftbank account set %s --type %s", e.Text, c.Named(e.Text).Type, e.Text, e.Type))
 	case errors.Is(err, chart.ErrZoneFixed):
 		return refused(ReasonOtherSettings, "the bank's time zone is %s. It can be set only once, and only before the first close", chart.ZoneOf(c))
 	case errors.Is(err, chart.ErrReopened):
-		return refused(ReasonOtherSettings, "%s was reopened while it was being closed", dateOf(e.Day))
+		return overtakenIf(true, refused(ReasonOtherSettings, "%s was reopened while it was being closed", dateOf(e.Day)))
 	case errors.Is(err, chart.ErrFull) && e.Kind == ledger.ChartOpen && len(c.Entries) < ledger.MaxChartEntries:
 		return refused(ReasonFull, "cannot open account %s: a bank can have at most %d company accounts beside @world, @fees and @fx", e.Text, shard.MaxBankAccounts)
 	case errors.Is(err, chart.ErrFull):

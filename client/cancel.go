@@ -1,11 +1,13 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
+	"raftbank/internal/api/errcode"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
@@ -25,21 +27,21 @@ func (c *Client) Cancel(ctx context.Context, id ID) (Result, error) {
 	return c.cancel(ctx, id, ledger.ReasonCancelled)
 }
 
-// Refuse is Cancel for the id of a request that was not sent because an account or a hold does not
-// exist. why is ReasonNoAccount or ReasonNoHold. If the id was unused, everything that is sent under
-// it later is refused for that reason, even after the account has been opened. In a bank whose
-// upgrade from 0.2.0 is not finished, the recorded reason is ReasonCancelled.
+// missingReasons are those that a tombstone can keep.
+var missingReasons = map[Reason]ledger.Reason{
+	ReasonNoAccount: ledger.ReasonNoAccount, ReasonNoHold: ledger.ReasonNoHold, ReasonNoPayment: ledger.ReasonNoPayment,
+}
+
+// Refuse is Cancel for the id of a request that got a final refusal without being sent. If the id was
+// unused, everything that is sent under it later is refused, even after the cause has gone away. The
+// bank keeps the reasons ReasonNoAccount, ReasonNoHold and ReasonNoPayment. For any other, and until
+// an upgrade from 0.2.0 is finished, it records ReasonCancelled.
 // Errors: as those of Cancel.
 func (c *Client) Refuse(ctx context.Context, id ID, why Reason) (Result, error) {
-	switch why {
-	case ReasonNoAccount:
-		return c.cancel(ctx, id, ledger.ReasonNoAccount)
-	case ReasonNoHold:
-		return c.cancel(ctx, id, ledger.ReasonNoHold)
-	case ReasonNoPayment:
-		return c.cancel(ctx, id, ledger.ReasonNoPayment)
+	if !errcode.Of(why).Final() || why == ReasonCancelled {
+		return Result{}, &Error{Code: CodeUsage, Message: fmt.Sprintf("an id cannot be refused for %q; give a reason such as %s, or call Cancel", why, ReasonNoAccount)}
 	}
-	return Result{}, &Error{Code: CodeUsage, Message: fmt.Sprintf("an id can be refused only for %s, %s or %s, not for %q", ReasonNoAccount, ReasonNoHold, ReasonNoPayment, why)}
+	return c.cancel(ctx, id, cmp.Or(missingReasons[why], ledger.ReasonCancelled))
 }
 
 func (c *Client) cancel(ctx context.Context, id ID, why ledger.Reason) (Result, error) {

@@ -139,8 +139,8 @@ func (c *Client) ExtendHold(ctx context.Context, q Extension) (HoldInfo, error) 
 	case err != nil || h.End == end:
 		return h, err
 	case h.End > end && h.Status == "held":
-		return h, &Error{Code: CodeUsage, Phase: "route", ID: h.ID, Message: fmt.Sprintf(
-			"the hold already lasts until %s, which is later than %s; to end it sooner, release it", timeText(time.Unix(h.End, 0)), timeText(q.End))}
+		return h, overtakenIf(q.mayHaveApplied(ctx, c, &h), &Error{Code: CodeUsage, Phase: "route", ID: h.ID, Message: fmt.Sprintf(
+			"the hold already lasts until %s, which is later than %s; to end it sooner, release it", timeText(time.Unix(h.End, 0)), timeText(q.End))})
 	}
 	res, err := follow(c, func(c *Client) (wire.Result, error) { return c.sendExtension(ctx, q.Hold, h.Payer(), q.End) })
 	switch {
@@ -155,8 +155,8 @@ func (c *Client) ExtendHold(ctx context.Context, q Extension) (HoldInfo, error) 
 			refused.why = "it has expired or was released; place a new hold"
 		}
 	}
-	return h, &Error{Code: CodeRefused, Phase: "extend", ID: h.ID, Reason: refused.Reason, Account: refused.Account,
-		Message: "cannot extend the hold: " + refused.Why()}
+	return h, overtakenIf(q.mayHaveApplied(ctx, c, &h), &Error{Code: CodeRefused, Phase: "extend", ID: h.ID, Reason: refused.Reason, Account: refused.Account,
+		Message: "cannot extend the hold: " + refused.Why()})
 }
 
 // sendExtension returns the answer of the payer's cluster. The request is repeated until it answers.

@@ -57,16 +57,9 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 	if h.From.OfBank() {
 		return unsent(res, &t, &Error{Code: CodeUsage, Phase: "route", Message: "a hold can be placed only on a customer account, not on a company account"})
 	}
-	if h.To.Opened() { // its shard is not asked, and who is not there, or has another currency, can never capture
-		payee, err := c.infoOf(ctx, h.To)
-		if err != nil {
-			return unsent(res, &t, err)
-		}
-		own := Currency(payee.Currency)
-		if t.Currency = cmp.Or(t.Currency, own); t.Currency != own && shard.CurrencyOf(t.Currency) != shard.CurrencyOf(own) {
-			return unsent(res, &t, &Error{Code: CodeRefused, Phase: "route", Reason: ReasonBadCurrency, Account: h.To,
-				Message: fmt.Sprintf("account %s has a different currency: %s", payee.Name, own)})
-		}
+	if err := checkPayee(ctx, c, &t); err != nil {
+		_ = unsent(res, &t, err) // res keeps it
+		return recordRefusal(ctx, c, res)
 	}
 	var err error
 	if t.Currency, err = c.currencyOf(ctx, t.Currency, t.From, t.To); err != nil {
@@ -97,6 +90,25 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 		err = res.Err()
 	}
 	return err
+}
+
+// checkPayee refuses a hold whose payee could never capture it, because it does not exist or has
+// another currency. The payee's cluster takes no part in a hold. It fills in a missing currency.
+func checkPayee(ctx context.Context, c *Client, t *Transfer) error {
+	if !t.To.Opened() {
+		return nil
+	}
+	payee, err := c.infoOf(ctx, t.To)
+	if err != nil {
+		return err
+	}
+	own := Currency(payee.Currency)
+	t.Currency = cmp.Or(t.Currency, own)
+	if shard.CurrencyOf(t.Currency) != shard.CurrencyOf(own) {
+		return &Error{Code: CodeRefused, Phase: "route", Reason: ReasonBadCurrency, Account: t.To,
+			Message: fmt.Sprintf("account %s has a different currency: %s", payee.Name, own)}
+	}
+	return nil
 }
 
 // heldAt is what a capture names of its hold. It never changes. The id and the payer together
@@ -140,6 +152,9 @@ func (c *Client) CaptureHold(ctx context.Context, q Capture) (res Result, err er
 	h, ok := c.accounts.hold(q.Hold, q.From)
 	if !ok {
 		info, err := c.SelectHold(ctx, HoldQuery{ID: q.Hold, From: q.From, Capture: q.ID, Amount: q.Amount, PayTo: q.To})
+		if !q.ID.IsZero() {
+			err = RefuseMissing(ctx, c, q.ID, err)
+		}
 		if err != nil {
 			return Result{}, err
 		}

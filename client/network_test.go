@@ -29,6 +29,8 @@ type network struct {
 	conns map[*memoryConn]bool
 	// founding changes the answer to the query with which a connection begins.
 	founding func(*wire.Reply)
+	// refuse returns the text with which a server rejects a request, or "".
+	refuse func(to shard.ServerID, m wire.Message) string
 }
 
 // smallTopology has two clusters of three servers, accounts 1-10 and 11-20 with 10 each.
@@ -130,6 +132,12 @@ func (c *memoryConn) Send(ms ...wire.Message) error {
 	for _, m := range ms {
 		if c.n.mute[c.server] {
 			continue
+		}
+		if c.n.refuse != nil {
+			if why := c.n.refuse(c.server, m); why != "" {
+				c.replies <- &wire.Reply{Request: wire.HeaderOf(m).Request, Status: wire.StatusBadRequest, Text: why}
+				continue
+			}
 		}
 		r := c.n.bank.Handle(c.server, m)
 		if isFounding(r) && c.n.founding != nil {

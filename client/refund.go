@@ -50,6 +50,9 @@ type Refund struct {
 	// refund then fails with ErrNeedsAccounts if it includes a part between two company accounts, or
 	// pays from one that passed money on, in this payment, to a company account that is not refundable.
 	Restricted bool
+
+	// tentative leaves the id unused after ErrNoPayment, so that a Gateway can try another payment.
+	tentative bool
 }
 
 // ErrNeedsAccounts is wrapped by the error of a refund that Refund.Restricted rules out.
@@ -75,6 +78,10 @@ func (c *Client) Refund(ctx context.Context, q Refund) (res Result, err error) {
 		err = unsent(&res, &res.Transfer, err)
 		if res.Outcome == Aborted && res.Reason != ReasonIDConflict {
 			res.why = err.Error()
+		}
+		mayTryAnother := q.tentative && res.Reason == ReasonNoPayment
+		if !drawn && !mayTryAnother {
+			err = recordRefusal(ctx, c, &res)
 		}
 	}
 	res.RefundOf, res.Latency = q.Payment, time.Since(start)
@@ -146,6 +153,7 @@ func (g Gateway) Refund(ctx context.Context, c Refunder, payment string, q Refun
 		return r, err
 	}
 	q.Owner = g.Owner
+	q.tentative = true
 	r, err = c.Refund(ctx, q)
 	if key, ok := asKey(payment, q.Payment); ok && errors.Is(err, ErrNoPayment) {
 		q.Payment = key

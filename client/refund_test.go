@@ -191,6 +191,7 @@ func TestRefundOfAmbiguousID(t *testing.T) {
 		if _, err := c.Refund(t.Context(), q); !errors.Is(err, ErrNoPayment) {
 			t.Errorf("with another account: %v", err)
 		}
+		q.ID = NewID() // that refusal was final
 		q.From = 11
 		if r, err := c.Refund(t.Context(), q); err != nil || r.Transfer.From != 12 || r.Transfer.Amount != Units(4) {
 			t.Errorf("with the payer: %+v, %v", r, err)

@@ -3,6 +3,8 @@ package client
 import (
 	"context"
 	"errors"
+
+	"raftbank/internal/api/errcode"
 )
 
 // Refuser is what RefuseMissing needs from a client. *Client implements it.
@@ -12,16 +14,27 @@ type Refuser interface {
 
 // RefuseMissing makes a refusal final if its cause is ErrNoAccount, ErrNoHold or ErrNoPayment, by
 // using up the id of the request that was not sent. Otherwise a copy of the request could still move
-// money once the account, the hold or the payment exists.
+// money once the account, the hold or the payment exists. It does the same for any other final
+// refusal that a lookup has returned, such as ErrNotRefundable from Client.Refunds.
 //
 // It returns the error to report for the request. That is cause itself if the refusal is now final
 // or has another reason, ErrIDConflict if money has moved under the id, and otherwise the error of
 // Client.Refuse.
 func RefuseMissing(ctx context.Context, c Refuser, id ID, cause error) error {
-	var e *Error
-	if !errors.As(cause, &e) || e.Reason != ReasonNoAccount && e.Reason != ReasonNoHold && e.Reason != ReasonNoPayment {
+	e, ok := errors.AsType[*Error](cause)
+	if !ok || e.Code != CodeRefused || !errcode.Of(e.Reason).UsesUpID() {
 		return cause
 	}
+	_, missing := missingReasons[e.Reason]
+	if !missing && e.ID != "" { // the answer to a request, which is final already
+		return cause
+	}
+	return useUpID(ctx, c, id, cause)
+}
+
+// useUpID records a refusal, which must be an *Error, and returns what RefuseMissing does.
+func useUpID(ctx context.Context, c Refuser, id ID, cause error) error {
+	e, _ := errors.AsType[*Error](cause)
 	switch r, err := c.Refuse(ctx, id, e.Reason); {
 	case errors.Is(err, ErrCommitted):
 		conflict := Result{Transfer: Transfer{ID: id}, Outcome: Aborted, Reason: ReasonIDConflict}
@@ -30,4 +43,30 @@ func RefuseMissing(ctx context.Context, c Refuser, id ID, cause error) error {
 		return err
 	}
 	return cause
+}
+
+// recordRefusal uses up the id of a request that the client has refused for what it read from the
+// bank. If that fails, the refusal is not final, and the failure replaces it in the result. Other
+// results stay as they are. It returns the result's error.
+func recordRefusal(ctx context.Context, c Refuser, res *Result) error {
+	cause := res.Err()
+	if res.Transfer.ID.IsZero() || !errcode.Of(res.Reason).Final() {
+		return cause
+	}
+	err := useUpID(ctx, c, res.Transfer.ID, cause)
+	switch {
+	case err == cause:
+	case errors.Is(err, ErrIDConflict):
+		*res = Result{Transfer: res.Transfer, Outcome: Aborted, Reason: ReasonIDConflict}
+	case errors.Is(err, ErrUnauthorised):
+		*res = Result{Transfer: res.Transfer, Outcome: Unavailable, Cause: CauseUnauthorised, Detail: err.Error()}
+	default:
+		*res = Result{Transfer: res.Transfer, Outcome: Unknown, Detail: err.Error(), err: err}
+	}
+	return err
+}
+
+// refusedForLevel reports whether the engine did not send a transfer because of the format level.
+func (r *Result) refusedForLevel() bool {
+	return r.Reason == ReasonTooManyShards || r.Reason == ReasonPayersApart
 }

@@ -61,7 +61,7 @@ func TestLookUpOfAnAbandonedTransferAll(t *testing.T) {
 	})
 }
 
-// Only the refusal before an upgrade is the client's own; later ones are the bank's and final.
+// Only the refusal before an upgrade is the client's own; later ones are the bank's.
 func TestRefusalWithPayersApart(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
 		other := Account(c.topology.Clusters[1].Range.First)
@@ -70,6 +70,7 @@ func TestRefusalWithPayersApart(t *testing.T) {
 			t.Errorf("before the upgrade: %+v", r)
 		}
 		raiseLevel(t, c)
+		order.ID = NewID()
 		if r, _ := c.Transfer(t.Context(), order); r.Reason != ReasonInsufficientFunds || r.Kind != Cross || r.RefusedLocally() {
 			t.Errorf("after the upgrade: %+v", r)
 		}

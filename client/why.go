@@ -15,6 +15,9 @@ const alreadyTime = "2006-01-02 at 15:04 UTC"
 // needsUpgrade ends the refusals of transfers that clusters of version 0.2.0 cannot take part in.
 const needsUpgrade = ", which is possible only after an upgrade: run " + conn.FinishUpgrade + ", then send the transfer again; its id is still unused"
 
+// refusedUntilUpgrade replaces needsUpgrade in a final refusal.
+const refusedUntilUpgrade = ", which is possible only after an upgrade: run " + conn.FinishUpgrade + ", then send the transfer again with a new id"
+
 // cancelledHoldText gets no advice to use a new id, which would undo the cancellation.
 const cancelledHoldText = "the hold was cancelled before it was placed"
 
@@ -133,9 +136,9 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 	case ReasonBadParts:
 		return "these parts cannot be combined in one transfer"
 	case ReasonTooManyShards:
-		return "the accounts are on more than two clusters" + needsUpgrade
+		return "the accounts are on more than two clusters" + refusedUntilUpgrade
 	case ReasonPayersApart:
-		return "the paying customer accounts are on several clusters" + needsUpgrade
+		return "the paying customer accounts are on several clusters" + refusedUntilUpgrade
 	case ReasonFull:
 		return fmt.Sprintf("%s has reached the limit of %d active holds", about, ledger.MaxHolds)
 	case ReasonNoHold:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"raftbank/client"
@@ -51,6 +52,10 @@ func (b *Bank) AdjustHold(ctx context.Context, who Caller, o AdjustmentOrder) (A
 		}
 	}
 	q, err := o.request(ctx, b, who)
+	if errors.Is(err, client.ErrNoHold) {
+		refused, err := b.unsent(ctx, o.ID, err)
+		return Adjustment{Result: refused.Result}, err
+	}
 	if err != nil {
 		return Adjustment{}, err
 	}
@@ -129,6 +134,9 @@ func (b *Bank) HoldDetails(ctx context.Context, who Caller, ref HoldRef) (Hold, 
 		return Hold{}, err
 	}
 	info, key, err := b.selectHold(ctx, who, ref, client.HoldQuery{Unplaced: true})
+	if err == nil && info.From == "" && ref.namesTransfer(ctx, b.client, &info) {
+		return Hold{}, &HoldNotFoundError{missing(client.ReasonNoHold, "there is no hold %s", ref.ID)}
+	}
 	found := client.AdjustedHold{Hold: info}
 	if err == nil && info.Initial != "" {
 		found, err = b.client.HoldAdjustments(ctx, key, info.Payer())
@@ -139,6 +147,32 @@ func (b *Bank) HoldDetails(ctx context.Context, who Caller, ref HoldRef) (Hold, 
 	}
 	h.MoreAdjustments = found.More
 	return h, err
+}
+
+// tombstonesTimeout bounds how long the lookup of a hold waits for clusters other than its payer's.
+const tombstonesTimeout = 2 * time.Second
+
+// namesTransfer reports whether a tombstone, which a cluster has described as a hold without accounts,
+// is that of a transfer. Holds and transfers share only the ids that are not hashed. A transfer is
+// cancelled on every cluster, and a hold on its payer's. With one cluster, the two look the same, and
+// only a request that names the payer gets the hold.
+func (ref HoldRef) namesTransfer(ctx context.Context, c client.GatewayBank, h *client.HoldInfo) bool {
+	id, err := client.ParseID(ref.ID)
+	if err != nil || id.String() != h.ID {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, tombstonesTimeout)
+	defer cancel()
+	r, err := c.GetTransfer(ctx, id)
+	switch {
+	case err != nil:
+		return false
+	case len(r.Parts) > 0 && ref.From == "", r.Reason == client.ReasonNoPayment:
+		return true
+	case h.Status != client.HoldCancelled, len(r.Shards) == 1 && ref.From != "":
+		return false
+	}
+	return !slices.ContainsFunc(r.Shards, func(s client.ShardTransfer) bool { return s.State != string(client.Aborted) })
 }
 
 // eraseDeclined erases the text of a hold that was refused, if there is one.

@@ -1,6 +1,7 @@
 package bank
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"testing"
@@ -79,5 +80,21 @@ func TestCancellationOvertakesItsHold(t *testing.T) {
 	_, err := m.holdForBob("h", 100)
 	if !errors.Is(err, client.ErrRefused) || !strings.HasSuffix(err.Error(), "the hold was cancelled before it was placed") {
 		t.Errorf("the hold after its cancellation: %v", err)
+	}
+}
+
+// oneTombstone is a bank of one cluster in which every id is cancelled.
+type oneTombstone struct{ client.GatewayBank }
+
+func (oneTombstone) GetTransfer(context.Context, client.ID) (client.TransferRecord, error) {
+	return client.TransferRecord{Outcome: client.Aborted, Shards: []client.ShardTransfer{{State: "aborted"}}}, nil
+}
+
+func TestCancelledIDInABankOfOneCluster(t *testing.T) {
+	h := client.HoldInfo{ID: client.NewID().String(), Status: client.HoldCancelled}
+	for ref, want := range map[HoldRef]bool{{ID: h.ID}: true, {ID: h.ID, From: "ann:eur"}: false, {ID: "text"}: false} {
+		if got := ref.namesTransfer(t.Context(), oneTombstone{}, &h); got != want {
+			t.Errorf("%+v names a transfer: %t", ref, got)
+		}
 	}
 }

@@ -123,7 +123,7 @@ func isMalformed(id ID, r *client.Result) bool {
 }
 
 // refuse returns the result of a transfer that was not sent because of an error, and the error to
-// report. If an account, a hold or a payment does not exist, it first uses up the id. Otherwise the
+// report. If the error is a final refusal, it first uses up the id. Otherwise the
 // caller could pay under a new id, and a copy of this request could later pay as well.
 //
 // The result has no outcome if the error is neither a refusal nor a failure to use up the id.

@@ -24,6 +24,7 @@ type layer struct {
 var layers = map[string]layer{
 	"internal/support/invariant": {Pure: true, Allow: []string{"sync/atomic"}}, // the register of reached lines
 	"api":                        {Pure: true, Own: own("core/shard", "core/ledger", "text/iso4217"), Allow: []string{"time"}},
+	"internal/api/errcode":       {Pure: true},
 	"internal/api":               {Pure: true, Own: append(own("core/shard", "core/ledger"), "api")},
 	"internal/core/shard":        {Pure: true, Own: own("support/invariant")},
 	"internal/support/codec":     {Pure: true},
@@ -67,7 +68,7 @@ var layers = map[string]layer{
 	"internal/server/eventloop": {Pure: true, Own: own("api", "storage/scrub", "server/repair", "core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/server/search":    {Own: own("storage/scrub", "support/codec", "support/mix", "api", "core/shard", "core/ledger", "server/view")},
 	"internal/server/daemon":    {Own: own("storage/scrub", "support/requestlog", "server/search", "support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
-	"client":                    {Own: append(own("client/admin", "client/audit", "client/backups", "client/chart", "client/clienthook", "client/conn", "client/decimals", "client/inspect", "client/pastaudit", "client/refund", "client/route", "client/session", "api", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport", "storage/backup"), "api")},
+	"client":                    {Own: append(own("api/errcode", "client/admin", "client/audit", "client/backups", "client/chart", "client/clienthook", "client/conn", "client/decimals", "client/inspect", "client/pastaudit", "client/refund", "client/route", "client/session", "api", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport", "storage/backup"), "api")},
 	"internal/client/conn":      {Own: append(own("support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "client/clienthook", "client/route", "client/session", "network/keys", "network/transport", "text/excerpt"), "api")},
 	"internal/client/inspect":   {Own: append(own("client/conn", "api", "core/shard", "core/wire"), "api")},
 	"internal/client/audit":     {Own: append(own("client/conn", "client/session", "api", "core/ledger", "core/shard", "core/wire"), "api")},
@@ -79,7 +80,7 @@ var layers = map[string]layer{
 	// The rules of payments, between the frontends and the public client.
 	"internal/bank": {Own: append(own("core/shard"), "client")},
 	// The bank over HTTP, through the public client.
-	"internal/frontend/httpapi": {Own: append(own("support/requestlog", "bank", "frontend/lists", "text/workbook", "support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
+	"internal/frontend/httpapi": {Own: append(own("api/errcode", "support/requestlog", "bank", "frontend/lists", "text/workbook", "support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
 
 	"internal/text/iso4217": {},
 	// Tables of payments and accounts, and the temporary storage that they are read into.
@@ -111,7 +112,7 @@ var layers = map[string]layer{
 	"internal/frontend/loadtest": {Own: append(own("core/shard", "core/ledger", "frontend/report", "client/clienthook", "support/buildinfo"), "client")},
 	// The page of the deprecated bench --report.
 	"internal/frontend/benchpage": {Own: own("frontend/report")},
-	"internal/frontend/cli": {Own: append(own("support/requestlog", "bank", "frontend/lists", "frontend/cli/bookstable", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo", "frontend/tempbank",
+	"internal/frontend/cli": {Own: append(own("api/errcode", "support/requestlog", "bank", "frontend/lists", "frontend/cli/bookstable", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo", "frontend/tempbank",
 		"text/human", "text/wrap", "frontend/payfile", "text/safetext", "text/workbook", "frontend/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "api", "frontend/report", "client/clienthook", "config", "server/daemon", "frontend/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/backuploop", "frontend/console", "frontend/webhook", "network/keys", "storage/datadir", "storage/agestore", "storage/s3store", "storage/prune", "storage/backup", "storage/proof", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
 		"client", "examples")},
 	"internal/frontend/cli/exit":       {Own: []string{"client"}},
@@ -119,7 +120,7 @@ var layers = map[string]layer{
 	"internal/frontend/cli/bookstable": {Own: append(own("frontend/cli/output", "frontend/lists", "text/human"), "client")},
 	"internal/frontend/cli/shell":      {Own: own("frontend/cli/exit", "text/safetext", "text/textenc", "text/wrap")},
 	"internal/frontend/cli/precheck":   {Own: append(own("core/shard", "frontend/report"), "client")},
-	"internal/frontend/cli/payrun":     {Own: append(own("bank", "core/shard", "text/workbook", "frontend/cli/output", "frontend/cli/exit", "frontend/cli/precheck", "frontend/report", "storage/legacy", "text/excerpt", "text/human", "frontend/payfile", "text/safetext", "text/spool"), "client")},
+	"internal/frontend/cli/payrun":     {Own: append(own("api/errcode", "bank", "core/shard", "text/workbook", "frontend/cli/output", "frontend/cli/exit", "frontend/cli/precheck", "frontend/report", "storage/legacy", "text/excerpt", "text/human", "frontend/payfile", "text/safetext", "text/spool"), "client")},
 	"internal/frontend/cli/deploy":     {Own: append(own("core/shard", "frontend/cli/exit", "frontend/report", "server/daemon", "storage/datadir", "config", "text/human", "text/safetext"), "client")},
 	"internal/frontend/cli/supervisor": {Own: append(own("core/shard", "frontend/cli/exit"), "client")},
 	"internal/frontend/cli/sandbox":    {Own: append(own("client/clienthook", "core/ledger", "core/shard", "frontend/cli/deploy", "frontend/cli/exit", "frontend/cli/precheck", "frontend/cli/supervisor", "frontend/report", "network/transport", "config", "support/freeport", "text/human", "frontend/payfile"), "client")},

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"raftbank/client"
+	"raftbank/internal/api/errcode"
 	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
@@ -147,9 +148,6 @@ func (a *App) amountOrAll(word string) bank.Amount {
 // wasSent reports whether a result describes a transfer, and not just the id of a request.
 func wasSent(r *client.Result) bool { return r != nil && r.Transfer.From != 0 }
 
-// missingReasons are the refusals of a request that was not sent, and whose id is used up all the same.
-var missingReasons = []client.Reason{client.ReasonNoAccount, client.ReasonNoHold, client.ReasonNoPayment}
-
 // printUnsent prints the error of a request that was not sent. v has what the user typed, and r may be nil.
 func (a *App) printUnsent(v report.Transfer, r *client.Result, err error) error {
 	e := exit.From(err)
@@ -164,7 +162,7 @@ func (a *App) printUnsent(v report.Transfer, r *client.Result, err error) error 
 		v.Outcome = client.Unavailable
 	case r != nil && r.Outcome == client.Aborted:
 		v.Outcome = r.Outcome
-		if v.ID != "" && slices.Contains(missingReasons, r.Reason) {
+		if v.ID != "" && errcode.Of(r.Reason).UsesUpID() {
 			e = e.Hint("%s", strings.TrimPrefix(e.Err.Hint+"; another attempt needs a new --id", "; "))
 		}
 	}

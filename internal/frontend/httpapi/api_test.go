@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/api/errcode"
 	"raftbank/internal/bank"
 	"raftbank/lab/clienttest"
 )
@@ -148,7 +149,7 @@ func TestErrorsOfTheBank(t *testing.T) {
 		t.Errorf("the caller is not told whose token was rejected: %+v", p)
 	}
 	down := client.Result{Outcome: client.Unavailable, Detail: "C2 has no leader"}
-	if p := problemOf(down.Err()); p.Applied != appliedUnknown || p.Detail != "C2 has no leader" {
+	if p := problemOf(down.Err()); p.Applied != errcode.AppliedUnknown || p.Detail != "C2 has no leader" {
 		t.Errorf("the detail says more than the field: %+v", p)
 	}
 	_, text, p := send(t, newAPI(&fake{err: refused(client.ReasonInsufficientFunds)}), request("PUT", "/v1/transfers/"+idB, five))
@@ -221,9 +222,9 @@ func TestUnlistedAccount(t *testing.T) {
 		code, applied string
 	}{
 		{"paid", []client.Known{{Result: paid}}, 200, client.Committed, "", ""},
-		{"another transfer", []client.Known{{Other: &client.Result{}}}, 409, client.Aborted, codeIDConflict, appliedNo},
-		{"never seen", []client.Known{{}}, 422, client.Aborted, "no_account", appliedNo},
-		{"no answer", nil, 503, client.Unknown, codeConfigurations, appliedUnknown},
+		{"another transfer", []client.Known{{Other: &client.Result{}}}, 409, client.Aborted, codeIDConflict, errcode.AppliedNo},
+		{"never seen", []client.Known{{}}, 422, client.Aborted, "no_account", errcode.AppliedNo},
+		{"no answer", nil, 503, client.Unknown, codeConfigurations, errcode.AppliedUnknown},
 	} {
 		var seen []client.Outcome
 		api := New(Options{Bank: &fake{known: x.known}, Listen: loopback, Observe: func(r client.Result) { seen = append(seen, r.Outcome) }})
@@ -345,7 +346,7 @@ func TestDocumentation(t *testing.T) {
 			t.Errorf("the page has %s", bad)
 		}
 	}
-	for _, want := range append(codes(), "/v1/accounts/{account}/entries", "parts[].amount", "/v1/batches", "1 to 64 letters") {
+	for _, want := range append(errcode.Codes(), "/v1/accounts/{account}/entries", "parts[].amount", "/v1/batches", "1 to 64 letters") {
 		if !strings.Contains(strings.ToLower(page), strings.ToLower(want)) {
 			t.Errorf("the page lacks %s", want)
 		}

@@ -14,6 +14,8 @@ import (
 	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
+
+	"raftbank/internal/api/errcode"
 )
 
 //go:embed docs.html
@@ -59,7 +61,11 @@ func (a *API) document(api huma.API) {
 	})
 	page := sync.OnceValue(func() []byte {
 		var page bytes.Buffer
-		err := docsPage.Execute(&page, map[string]any{"Info": doc.Info, "Requests": list, "Problems": meanings, "Open": a.verify == nil})
+		problems := map[string]errcode.Row{}
+		for _, code := range errcode.Codes() {
+			problems[code] = errcode.Of(code)
+		}
+		err := docsPage.Execute(&page, map[string]any{"Info": doc.Info, "Requests": list, "Problems": problems, "Open": a.verify == nil})
 		if err != nil {
 			panic("httpapi: the page of the documentation: " + err.Error())
 		}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/api/errcode"
 	"raftbank/lab/sessiontest"
 )
 
@@ -352,7 +353,11 @@ func send(t *testing.T, api *API, r *http.Request) (int, string, *Problem) {
 	if err := json.Unmarshal(text, &p); err != nil || a.Header.Get("Content-Type") != problemContentType {
 		t.Fatalf("%s %s: %v, %s: %s", r.Method, r.URL, err, a.Header.Get("Content-Type"), text)
 	}
-	if m := meanings[p.Code]; p.Status != a.StatusCode || m != (meaning{p.Status, p.Title, p.Applied, p.Retry}) {
+	m := errcode.Of(p.Code)
+	if strings.Contains(p.Detail, "applied and then replaced") {
+		m = m.Overtaken()
+	}
+	if p.Status != a.StatusCode || p.Status != m.Status || p.Title != m.Title || p.Applied != m.Applied || p.Retry != m.Retry {
 		t.Errorf("%s %s: status %d, and not what the table has for its code: %s", r.Method, r.URL, a.StatusCode, text)
 	}
 	if op := documentedAt(api, r); op != nil && p.Code != codeNoRoute && !slices.Contains(op, strconv.Itoa(p.Status)) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/api/errcode"
 	"raftbank/lab/clienttest"
 )
 
@@ -201,7 +202,7 @@ func (unsettled) Refuse(_ context.Context, id client.ID, _ client.Reason) (clien
 // TestHoldForAnUnlistedAccount: what this server's configuration alone refuses may have been placed through another one.
 func TestHoldForAnUnlistedAccount(t *testing.T) {
 	const order = `{"from":"20","to":"2600","amount":"5","expires_at":"2030-01-01T00:00:00Z"}`
-	if _, text, p := send(t, newAPI(unsettled{&fake{}}), request("PUT", "/v1/holds/h", order)); p == nil || p.Applied != appliedUnknown {
+	if _, text, p := send(t, newAPI(unsettled{&fake{}}), request("PUT", "/v1/holds/h", order)); p == nil || p.Applied != errcode.AppliedUnknown {
 		t.Errorf("nobody was asked: %s", text)
 	}
 }

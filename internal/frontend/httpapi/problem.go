@@ -3,34 +3,19 @@ package httpapi
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
+	"raftbank/internal/api/errcode"
 	"raftbank/internal/bank"
 	"raftbank/internal/text/excerpt"
 )
 
-// Answers to "has this request moved money?".
-const (
-	appliedNo      = "no"      // it has not, and never will
-	appliedYes     = "yes"     // it is too late to stop it
-	appliedUnknown = "unknown" // perhaps when it was sent before: the same request again tells
-)
-
-// What to do next.
-const (
-	retrySame = "same_id" // send the same request again, with the same id
-	retryNew  = "new_id"  // the request never commits, so another attempt needs a new id
-	retryNo   = "no"      // the same request will fail again
-)
-
-// Codes of problems that have no client.Reason.
+// Codes of problems that have no client.Reason. Package errcode says what each means.
 const (
 	codeInvalid          = "invalid_request"
 	codeUnauthorized     = "unauthorized"
@@ -67,77 +52,6 @@ const (
 	maxProblemsInDetail  = 5
 )
 
-// meaning is what all problems of one code have in common.
-type meaning struct {
-	Status  int
-	Title   string
-	Applied string
-	Retry   string
-}
-
-// meanings is the one table of problems. Whoever sends a transfer a second time, since he got no answer, may meet any of them, so
-// "no" stands only where every copy of the request gets the same answer.
-var meanings = map[string]meaning{
-	codeInvalid:          {400, "Invalid request", appliedNo, retryNo},
-	codeUnauthorized:     {401, "A valid token is required", appliedUnknown, retryNo},
-	codeForbidden:        {403, "Not allowed", appliedUnknown, retryNo},
-	codeNoRoute:          {404, "Path not found", appliedNo, retryNo},
-	codeNoAccount:        {404, "Account not found", appliedNo, retryNo},
-	codeNoHold:           {404, "Hold not found", appliedUnknown, retryNo},
-	codeNoCurrency:       {404, "Currency not found", appliedNo, retryNo},
-	codeNoTransfer:       {404, "Transfer not found", appliedUnknown, retryNo},
-	codeNoAudit:          {404, "Audit not found", appliedNo, retryNo},
-	codeMethod:           {405, "Method not allowed", appliedNo, retryNo},
-	codeNotAcceptable:    {406, "No acceptable media type", appliedNo, retryNo},
-	codeSlow:             {408, "The request did not arrive in time", appliedUnknown, retrySame},
-	codeIDConflict:       {409, "The id was already used for a different transfer", appliedNo, retryNo},
-	codeHoldAmbiguous:    {409, "More than one hold has this id", appliedUnknown, retryNo},
-	codePaymentAmbiguous: {409, "More than one payment has this id", appliedUnknown, retryNo},
-	codeAmountAmbiguous:  {409, "The amount of the refund has several readings", appliedUnknown, retryNo},
-	codeCommitted:        {409, "The transfer has already committed", appliedYes, retryNo},
-	codeOtherBank:        {410, "The event position belongs to another bank", appliedNo, retryNo},
-	codePrecondition:     {412, "The If-Match condition is not met", appliedUnknown, retryNo},
-	codeTooLarge:         {413, "The request is too large", appliedNo, retryNo},
-	codeMediaType:        {415, "Unsupported content type", appliedNo, retryNo},
-	codeBusy:             {429, "Too many concurrent requests", appliedUnknown, retrySame},
-	codeHeadersTooLarge:  {431, "The request headers are too large", appliedUnknown, retryNo},
-	codeInternal:         {500, "Internal server error", appliedUnknown, retrySame},
-	codeMoneyIsMissing:   {500, "A consistency check failed", appliedUnknown, retryNo},
-	codeConfigurations:   {503, "This server's configuration does not match the bank's", appliedUnknown, retrySame},
-	codeUnavailable:      {503, "The service is unavailable", appliedUnknown, retrySame},
-	codeHoldNotPlaced:    {409, "The hold has not been placed yet", appliedUnknown, retrySame},
-	codeOutcomeUnknown:   {504, "The outcome is not known yet", appliedUnknown, retrySame},
-
-	string(client.ReasonInsufficientFunds): {422, "Insufficient funds", appliedNo, retryNew},
-	string(client.ReasonNoAccount):         {422, "An account does not exist", appliedNo, retryNew},
-	string(client.ReasonAccountClosed):     {422, "An account is closed", appliedNo, retryNew},
-	string(client.ReasonSameAccount):       {422, "An account cannot pay itself", appliedNo, retryNew},
-	string(client.ReasonBadAmount):         {422, "Invalid amount", appliedNo, retryNew},
-	string(client.ReasonOverflow):          {422, "The payee's balance would exceed the maximum", appliedNo, retryNew},
-	string(client.ReasonCancelled):         {422, "The transfer was cancelled", appliedNo, retryNew},
-	string(client.ReasonTimedOut):          {422, "The transfer timed out and was aborted", appliedNo, retryNew},
-	string(client.ReasonBadCurrency):       {422, "An account has a different currency", appliedNo, retryNew},
-	string(client.ReasonNoDebits):          {422, "The account does not allow outgoing payments", appliedNo, retryNew},
-	string(client.ReasonMaxBalance):        {422, "The payee would exceed its maximum balance", appliedNo, retryNew},
-	string(client.ReasonNoCredits):         {422, "The account does not allow incoming payments", appliedNo, retryNew},
-	string(client.ReasonBadParts):          {422, "The parts cannot be combined in one transfer", appliedNo, retryNew},
-	string(client.ReasonTooManyShards):     {422, "A transfer over more than two clusters needs a finished upgrade", appliedNo, retryNew},
-	string(client.ReasonPayersApart):       {422, "A transfer with payers on several clusters needs a finished upgrade", appliedNo, retryNew},
-	string(client.ReasonFull):              {422, "The limit on active holds or accounts is reached", appliedNo, retryNew},
-	string(client.ReasonNoHold):            {422, "The hold has ended or does not exist", appliedNo, retryNew},
-	string(client.ReasonHoldExceeded):      {422, "The capture exceeds the amount still held", appliedNo, retryNew},
-	string(client.ReasonNoPayment):         {422, "The payment does not exist or has not committed", appliedNo, retryNew},
-	string(client.ReasonNotRefundable):     {422, "The transfer cannot be refunded", appliedNo, retryNew},
-	string(client.ReasonRefundExceeded):    {422, "The refund exceeds what is left of the payment", appliedNo, retryNew},
-	string(client.ReasonPartialExchange):   {422, "A payment in several currencies can only be refunded whole", appliedNo, retryNew},
-	string(client.ReasonTooManyRefunds):    {422, "The limit on partial refunds of the payment is reached", appliedNo, retryNew},
-	string(client.ReasonPeriodLocked):      {422, "The effective date is in a closed period", appliedNo, retryNew},
-	string(client.ReasonBadRefund):         {422, "The refund does not match the payment", appliedNo, retryNew},
-
-	string(client.ReasonOtherSettings): {409, "The existing settings or their version are different", appliedNo, retryNo},
-	string(client.ReasonNotEmpty):      {409, "The account is not empty", appliedNo, retryNo},
-}
-
 // Problem is an error as RFC 9457 has it.
 type Problem struct {
 	Title   string `json:"title" doc:"A short description of the code. The wording can change."`
@@ -160,8 +74,8 @@ type Problem struct {
 
 // newProblem makes the problem of a code.
 func newProblem(code, format string, args ...any) *Problem {
-	m, ok := meanings[code]
-	if !ok {
+	m := errcode.Of(code)
+	if !m.Known() {
 		panic("httpapi: no meaning for the code " + code)
 	}
 	return &Problem{Title: m.Title, Status: m.Status, Code: code, Detail: excerpt.Message(fmt.Sprintf(format, args...)), Applied: m.Applied, Retry: m.Retry}
@@ -199,6 +113,10 @@ func problemOf(err error) *Problem {
 	p = newProblem(codeOf(e), "%s", e.Message)
 	if e.Detail != "" && (e.Code == client.CodeUnavailable || e.Code == client.CodeUsage) {
 		p.Detail = excerpt.Message(e.Detail) // without "not applied", which is true of this attempt alone: an earlier one may have been
+	}
+	if e.Cause == client.CauseOvertaken {
+		row := errcode.Of(p.Code).Overtaken()
+		p.Applied, p.Retry = row.Applied, row.Retry
 	}
 	if e.Code == client.CodeUnauthorised {
 		p.Detail = "the bank rejected the client server's own token, not yours; its operator must replace that token: " + p.Detail
@@ -245,7 +163,7 @@ func codeOf(e *client.Error) string {
 		if e.Reason == "" {
 			return codeInvalid
 		}
-		if _, ok := meanings[string(e.Reason)]; ok {
+		if errcode.Of(e.Reason).Known() {
 			return string(e.Reason)
 		}
 	}
@@ -264,7 +182,7 @@ func (p *Problem) ContentType(string) string { return problemContentType }
 // GetHeaders implements huma.HeadersError.
 func (p *Problem) GetHeaders() http.Header {
 	h := http.Header{}
-	if p.Retry == retrySame && p.Status != http.StatusInternalServerError {
+	if p.Retry == errcode.RetrySame && p.Status != http.StatusInternalServerError {
 		h.Set("Retry-After", retryAfterSeconds)
 	}
 	if p.allow != "" {
@@ -312,6 +230,3 @@ var speakOurWay = sync.OnceFunc(func() {
 		return newProblem(code, "%s", text)
 	}
 })
-
-// codes returns every code, sorted.
-func codes() []string { return slices.Sorted(maps.Keys(meanings)) }

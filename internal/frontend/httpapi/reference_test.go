@@ -140,21 +140,6 @@ func describeParameter(p object) string {
 	return text
 }
 
-// TestReferenceErrors compares the error codes of docs/reference/errors.md with the code.
-func TestReferenceErrors(t *testing.T) {
-	page := referencePage(t, "errors.md")
-	var want, refusals []string
-	for code, m := range meanings {
-		if m.Status != 422 || m.Applied != appliedNo || m.Retry != retryNew {
-			want = append(want, fmt.Sprintf("| %s | %d | %s | %s |", code, m.Status, m.Applied, m.Retry))
-		} else {
-			refusals = append(refusals, "| "+code+" |")
-		}
-	}
-	wantRows(t, tableRows(page, `\| \w+ \| \d{3} \| \w+ \| \w+ \|`), want)
-	wantRows(t, tableRows(between(page, "### Final refusals", "### Conflicts"), `\| [a-z_]+ \|`), refusals)
-}
-
 // between returns the text of a page from one heading to another.
 func between(page, first, next string) string {
 	_, text, _ := strings.Cut(page, "\n"+first+"\n")

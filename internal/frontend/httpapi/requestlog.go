@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"raftbank/client"
+	"raftbank/internal/api/errcode"
 	"raftbank/internal/bank"
 	"raftbank/internal/support/requestlog"
 )
@@ -78,7 +79,7 @@ func logEntry(ctx context.Context) *requestlog.Entry {
 func countInBatch(e *requestlog.Entry, p *Problem) {
 	if p == nil {
 		e.Committed++
-	} else if p.Applied == appliedNo {
+	} else if p.Applied == errcode.AppliedNo {
 		e.Refused++
 	}
 }
@@ -101,7 +102,7 @@ func (l *loggedRequest) Write(b []byte) (int, error) {
 	} else if e.Status >= http.StatusBadRequest && e.Reason == "" {
 		_, rest, _ := bytes.Cut(b, []byte(`"code":"`))
 		code, _, _ := bytes.Cut(rest, []byte(`"`))
-		if _, known := meanings[string(code)]; known {
+		if errcode.Of(string(code)).Known() {
 			e.Reason = string(code)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/api/errcode"
 	"raftbank/lab/sessiontest"
 )
 
@@ -171,7 +172,7 @@ func checkMovements(t *testing.T, c *client.Client, requests []reuseRequest) {
 				moved[pair] &^= q.amount
 			}
 		}
-		if got := q.responses[0]; first != "" && got.Applied == appliedNo {
+		if got := q.responses[0]; first != "" && got.Applied == errcode.AppliedNo {
 			t.Errorf("%s: money moved after %s", q.path, got.text)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
+	"raftbank/internal/api/errcode"
 	"raftbank/internal/bank"
 )
 
@@ -143,9 +144,9 @@ var (
 	serverRoles    = &valueSet{name: "ServerRole", doc: "A server's role in its cluster.", values: strings.Fields("leader follower candidate learner unknown")}
 	splitStages    = &valueSet{name: "SplitStage", doc: "How far a split is.", values: strings.Fields("planned copying handover cancelled")}
 	learnerPhases  = &valueSet{name: "LearnerPhase", doc: "How far a new server is.", values: strings.Fields("waiting streaming learner caught_up promoted")}
-	problemCodes   = &valueSet{name: "ProblemCode", doc: "Identifies an error.", values: codes()}
-	appliedAnswers = &valueSet{name: "ProblemApplied", doc: "Whether a failed request moved money.", values: []string{appliedNo, appliedYes, appliedUnknown}, final: true}
-	retryAnswers   = &valueSet{name: "ProblemRetry", doc: "What to do after an error.", values: []string{retrySame, retryNew, retryNo}, final: true}
+	problemCodes   = &valueSet{name: "ProblemCode", doc: "Identifies an error.", values: errcode.Codes()}
+	appliedAnswers = &valueSet{name: "ProblemApplied", doc: "Whether a failed request moved money.", values: []string{errcode.AppliedNo, errcode.AppliedYes, errcode.AppliedUnknown}, final: true}
+	retryAnswers   = &valueSet{name: "ProblemRetry", doc: "What to do after an error.", values: []string{errcode.RetrySame, errcode.RetryNew, errcode.RetryNo}, final: true}
 )
 
 // describeSchemas completes the schemas that the library has derived from the Go types.

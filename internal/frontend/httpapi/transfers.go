@@ -7,6 +7,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
+	"raftbank/internal/api/errcode"
 	"raftbank/internal/bank"
 )
 
@@ -52,8 +53,8 @@ const eraseDescription = "Permanently erases the reference, date and metadata. T
 
 // refusals are the codes with which the bank refuses a transfer for good.
 func refusals() (list []string) {
-	for _, code := range codes() {
-		if meanings[code].Retry == retryNew {
+	for _, code := range errcode.Codes() {
+		if errcode.Of(code).Final() {
 			list = append(list, code)
 		}
 	}

@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"slices"
 	"strings"
 
 	"raftbank/client"
+	"raftbank/internal/api/errcode"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/payfile"
@@ -139,7 +139,7 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 		switch {
 		case p.refused.Reason == client.ReasonIDConflict:
 			text = "# " + text + "   (another run sent a different version of this line, and may have paid it)"
-		case slices.Contains(refusedLocally, p.refused.Reason) && !p.missing(): // a user who fixes the line in both files must not pay it twice
+		case errcode.Of(p.refused.Reason).MayBeUnrecorded() && !p.missing(): // a user who fixes the line in both files must not pay it twice
 			if !unreachable {
 				_, err := r.bank.transfers.Cancel(ctx, p.transfer.ID)
 				unreachable = err != nil && !errors.Is(err, client.ErrCommitted)
@@ -161,6 +161,3 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 	}
 	return err
 }
-
-// refusedLocally lists the reasons for which a line is refused without the bank learning its id.
-var refusedLocally = []client.Reason{client.ReasonNoAccount, client.ReasonBadAmount, client.ReasonSameAccount}
