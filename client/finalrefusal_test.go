@@ -209,9 +209,10 @@ func TestFinalRefusalsStayFinal(t *testing.T) {
 
 func TestRefusalThatCannotBeRecorded(t *testing.T) {
 	inScene(t, func(s scene) {
-		send := s.transfer(2, 1, Part{From: 11, To: 2, Amount: Units(1)})
+		s.upgrade()
 		s.n.set(func() { s.n.down[7] = true })
-		if err := send(); !errors.Is(err, ErrUnknownOutcome) {
+		_, err := s.c.CaptureHold(s.t.Context(), Capture{ID: s.id, Hold: NewID(), From: 1, Amount: Units(1)})
+		if !errors.Is(err, ErrUnknownOutcome) {
 			s.t.Errorf("while a cluster is down: %v", err)
 		}
 	})

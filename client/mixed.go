@@ -18,9 +18,6 @@ const (
 	chunksAtOnce   = 2
 )
 
-// recordRefusalsTimeout bounds how long a chunk takes to use up the ids of its unsent transfers.
-const recordRefusalsTimeout = 30 * time.Second
-
 // usualTextRecords is how many records an id and a short reference take.
 const usualTextRecords = 2
 
@@ -102,17 +99,6 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 			res.err = err
 		}
 		return
-	}
-	var unrecorded []*Result
-	for i, res := range sent {
-		if !drawn[i] && res.refusedForLevel() {
-			unrecorded = append(unrecorded, res)
-		}
-	}
-	if unrecorded != nil {
-		ctx, cancel := context.WithTimeout(ctx, recordRefusalsTimeout)
-		eachConcurrently(unrecorded, func(res *Result) { _ = recordRefusal(ctx, c, res) }) // res has the error
-		cancel()
 	}
 	b.recognise(ctx, func(at int) bool { return !drawn[at] })
 	b.completeRefusals(ctx)

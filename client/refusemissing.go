@@ -65,8 +65,3 @@ func recordRefusal(ctx context.Context, c Refuser, res *Result) error {
 	}
 	return err
 }
-
-// refusedForLevel reports whether the engine did not send a transfer because of the format level.
-func (r *Result) refusedForLevel() bool {
-	return r.Reason == ReasonTooManyShards || r.Reason == ReasonPayersApart
-}

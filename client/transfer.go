@@ -60,9 +60,6 @@ func (c *Client) execute(ctx context.Context, k *call, t *Transfer, res *Result)
 	}
 	c.fill(res, r)
 	res.Transfer, res.Latency, res.Steps, res.row = *t, time.Since(k.Start), stepsOf(&k.Call), r.Row
-	if !drawn && res.refusedForLevel() {
-		_ = recordRefusal(ctx, c, res) // res has the error
-	}
 	if drawn {
 		res.Already = time.Time{} // an earlier copy of this very call, if any, decided it
 	} else if res.Reason == ReasonIDConflict && !res.reused {
@@ -155,7 +152,7 @@ func (c *Client) fill(res *Result, r *session.Result) {
 	switch {
 	case res.Outcome == Committed:
 		res.Kind, res.CommittedAt = kindWhen(r.Cross), decidedAt(r.CommitNs).UTC()
-	case !res.refusedForLevel():
+	case res.Reason != ReasonTooManyShards && res.Reason != ReasonPayersApart: // those are never sent
 		res.Kind = c.latest().kindOf(r.Operation)
 	}
 	if res.Already = decidedAt(r.TimeNs); len(r.Operation) > 1 {

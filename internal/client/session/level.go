@@ -20,9 +20,9 @@ func (c *cluster) noteLevel(probe *op, reply *wire.Reply) {
 }
 
 // awaitsLevel reports whether a transfer's first PREPARE must wait because a participant is not
-// known to have the format level that the transfer needs. If some participants voted and another
-// could not, the id would be used up. A transfer is refused here, without a trace, once a probe that
-// began after it has found a level too low.
+// known to have the format level that the transfer needs. Once a probe that began after the transfer
+// has found a level too low, the transfer is poisoned. If it were only refused here, a copy could
+// commit after the upgrade, when its caller has paid under a new id.
 func (e *Engine) awaitsLevel(t *transfer) bool {
 	waits := false
 	for _, id := range t.coord.Participants() {
@@ -31,9 +31,10 @@ func (e *Engine) awaitsLevel(t *transfer) bool {
 			continue
 		}
 		if c.level.probe > t.op.serial {
-			op := t.coord.Operation()
-			routing, _ := ledger.Route(e.placement, op)
-			e.endTransfer(t, &Result{Decision: txn.DecidedAborted, Operation: op, Cross: true, Reason: routing.RefusalAt(c.level.value)})
+			routing, _ := ledger.Route(e.placement, t.coord.Operation())
+			t.belowLevel = routing.RefusalAt(c.level.value)
+			var actions [txn.MaxActions]txn.Action
+			e.act(t, t.coord.Poison(actions[:0], ledger.ReasonCancelled))
 			return true
 		}
 		e.probe(c)

@@ -38,8 +38,8 @@ func (w *world) raise(id shard.ID) {
 	w.bank.Handle(w.bank.Leaders[id], &wire.ChangeRequest{Changes: []ledger.Change{ledger.RaiseLevel(ledger.LevelFacts)}})
 }
 
-// TestTransferWaitsForEveryLevel: until all participants are upgraded no PREPARE is sent, so the
-// same id commits afterwards, through the same engine.
+// TestTransferWaitsForEveryLevel: until all participants are upgraded no PREPARE is sent. The
+// refusal stays final, and a new id commits afterwards, through the same engine.
 func TestTransferWaitsForEveryLevel(t *testing.T) {
 	w, op := payersApart(t, Options{})
 	for _, next := range []shard.ID{1, 2} {
@@ -52,6 +52,11 @@ func TestTransferWaitsForEveryLevel(t *testing.T) {
 		w.raise(next)
 	}
 	w.e.Transfer(op, Drawn)
+	w.live(5)
+	if out := w.out.String(); !strings.Contains(out, "cancelled") || strings.Contains(out, "committed") {
+		t.Fatalf("the same id after the upgrade:\n%s", out)
+	}
+	w.e.Transfer(ledger.Link(record(w.id("b"), 11, 2, 1), record(w.id("b"), 1, 2, 1)), Drawn)
 	if w.live(5); !strings.Contains(w.out.String(), "committed") {
 		t.Fatalf("after the upgrade:\n%s", &w.out)
 	}

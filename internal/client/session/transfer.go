@@ -24,7 +24,9 @@ type transfer struct {
 	rerouted bool // a split has changed its participants
 	reported bool // the caller has its result, but the protocol may continue
 	over     bool
-	endTick  uint64 // when its grace period ends, once that has begun
+	// belowLevel is the refusal to report if it was poisoned for the format level.
+	belowLevel ledger.Reason
+	endTick    uint64 // when its grace period ends, once that has begun
 
 	forbidden *Result // set once a server has refused it for a missing right
 }
@@ -218,6 +220,9 @@ func (e *Engine) decided(t *transfer) {
 	}
 	if t.check.phase == checkReused && d == txn.DecidedAborted && reason == ledger.ReasonCancelled {
 		res.Reason, res.TimeNs, res.Reused = ledger.ReasonIDConflict, 0, true // the tombstone is the id check's
+	}
+	if t.belowLevel != ledger.ReasonNone && d == txn.DecidedAborted && reason == ledger.ReasonCancelled {
+		res.Reason, res.TimeNs = t.belowLevel, 0
 	}
 	if t.forbidden != nil && d == txn.DecidedAborted && reason == ledger.ReasonTimedOut {
 		res = *t.forbidden // it was poisoned for that, and not at its deadline
