@@ -337,6 +337,8 @@ const (
 	ControlsBeforeLevel
 	ForcedSweepOverdraws
 	ForcedTimesOut
+	TimeoutUnrecorded
+	LevelRefusalUnrecorded
 	AdjustedAgain
 	IncreaseUnfunded
 	IncreaseIgnoresFreeze
@@ -716,6 +718,8 @@ func All() []Info {
 		{ControlsBeforeLevel, "controls-before-level", "money that passes through a frozen account is refused below format level 5", ""},
 		{ForcedSweepOverdraws, "forced-sweep-overdraws", "a forced transfer of everything available skips the check of funds", "controls.pml BUG_SWEEP"},
 		{ForcedTimesOut, "forced-times-out", "a forced request of one shard is poisoned at its deadline", "deadline.pml BUG_POISON"},
+		{TimeoutUnrecorded, "timeout-unrecorded", "a forced request that is not poisoned is still reported as refused", "deadline.pml BUG_UNRECORDED"},
+		{LevelRefusalUnrecorded, "level-refusal-unrecorded", "a refusal for the format level leaves the id unused", ""},
 		{AdjustedAgain, "adjusted-again", "a retry of an adjustment is applied again", "adjust.pml BUG_AGAIN"},
 		{IncreaseUnfunded, "increase-unfunded", "an increase does not check the funds", "adjust.pml BUG_UNFUNDED"},
 		{IncreaseIgnoresFreeze, "increase-ignores-freeze", "the hold of a frozen account can be increased", "adjust.pml BUG_FROZEN"},

@@ -9,6 +9,7 @@ import (
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 )
 
@@ -161,6 +162,9 @@ func (n *cardNetwork) authorization(hold ledger.Transfer) cardMessage {
 	return func(c *clientProc) {
 		n.begun(c, c.driver.Transfer(op, session.Drawn), &submission{kind: askHold, id: hold.ID, answered: func(r *session.Result) {
 			n.w.check.cards.toldAmount(op, r)
+			if r.Decision == txn.DecidedAborted {
+				n.w.check.final.told(op, c.name())
+			}
 		}})
 	}
 }

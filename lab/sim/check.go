@@ -27,6 +27,7 @@ type checker struct {
 	refunds  refundFacts
 	payments payments
 	cards    *cardChecker
+	final    *finalRefusals
 	// belowFloor has the accounts that have a reason to be below their floor.
 	belowFloor map[shard.Account]bool
 }
@@ -70,6 +71,7 @@ func newChecker(w *world) *checker {
 		series: map[shard.Account][]spendable{}, effect: map[*content][]int64{}, reserved: map[shard.Account][]*content{},
 	}}
 	k.cards = newCardChecker(w)
+	k.final = newFinalRefusals(w)
 	k.belowFloor = map[shard.Account]bool{}
 	for _, c := range w.topology.Clusters {
 		t := &shardTruth{
@@ -297,6 +299,7 @@ func (k *checker) followRows(t *shardTruth) {
 		k.rowIsInTime(t, &rows[i])
 		k.holdKeepsItsTime(t, &rows[i])
 		k.postedOnce(t, &rows[i])
+		k.final.follow(t, &rows[i])
 		k.notePayment(t, &rows[i])
 		if _, known := t.voted[rows[i].Record.ID()]; !known {
 			t.voted[rows[i].Record.ID()] = rows[i].Index
@@ -480,7 +483,9 @@ func (k *checker) told(c *content, d txn.Decision, by string) {
 	case txn.DecidedUnavailable:
 		c.unavailable = true
 		return
-	case txn.DecidedCommitted, txn.DecidedAborted:
+	case txn.DecidedAborted:
+		k.final.told(c.op, by)
+	case txn.DecidedCommitted:
 	default:
 		return
 	}

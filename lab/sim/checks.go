@@ -15,6 +15,7 @@ const (
 	CheckAtomicity    Check = "atomicity"
 	CheckDurable      Check = "durable"
 	CheckFailure      Check = "failure"
+	CheckFinal        Check = "final"
 	CheckAgreement    Check = "agreement"
 	CheckOnce         Check = "once"
 	CheckIDs          Check = "ids"
@@ -56,7 +57,7 @@ const (
 // Checks lists the checkers in the order of the invariants. docs/internals/testing.md says what each holds.
 func Checks() []Check {
 	return []Check{
-		CheckConservation, CheckFloor, CheckAtomicity, CheckDurable, CheckFailure, CheckAgreement, CheckOnce, CheckIDs, CheckPendingAge,
+		CheckConservation, CheckFloor, CheckAtomicity, CheckDurable, CheckFailure, CheckFinal, CheckAgreement, CheckOnce, CheckIDs, CheckPendingAge,
 		CheckReservations, CheckLinear, CheckReads, CheckSnapshot, CheckBackup, CheckSession, CheckRefusal, CheckOrder, CheckHolds, CheckRefunds, CheckTime, CheckPast, CheckBooks,
 		CheckCards, CheckCaps,
 		CheckPlacement, CheckEvents, CheckHash, CheckReplay, CheckChain, CheckLeader, CheckLog, CheckModel, CheckCertificates, CheckRecovery, CheckIdentity, CheckFrames, CheckStop, CheckProgress,

@@ -19,7 +19,7 @@ func (k *checker) belowLevel(c *content) bool {
 
 // asksInOrder checks a PREPARE that an honest client sends. A payer shard is asked only after all
 // earlier payer shards have voted, and no shard is asked while another one's level is too low to
-// vote, because that would use up the id.
+// vote, because that would reserve money in vain.
 func (k *checker) asksInOrder(by string, m *wire.PrepareRequest) {
 	for _, digest := range m.Digests {
 		c := k.w.load.contents[digest]
@@ -41,11 +41,9 @@ func (k *checker) asksInOrder(by string, m *wire.PrepareRequest) {
 	}
 }
 
-// refusedForLevel checks an answer that says that the upgrade is not finished. It is no outcome:
-// the id stays unused, and the same operation may commit later.
+// refusedForLevel checks an answer that says that the upgrade is not finished.
 func (k *checker) refusedForLevel(s *submission, by string, reason ledger.Reason) {
 	k.w.count("transfer", "refused until the upgrade is finished", 1)
-	s.content.unavailable = true
 	p := s.content.placedBy(k.w.founding.Map()) // a bank splits only when all its shards have the level
 	if reason != p.oldRefusal() || !s.belowLevel || k.w.load.clerks.upgrade.from == 0 {
 		k.w.fail(CheckRefusal, "%s was told %s for %s, with participants %v and payers on %v (one was below the level: %t)",

@@ -77,6 +77,7 @@ func (l *workload) sweepAnswered(c *clientProc, asked *submission, r *session.Re
 	accepted := o != nil && o.hasRecord && o.state != ledger.Aborted && o.op.Request().Same(s.request)
 	switch r.Decision {
 	case txn.DecidedAborted:
+		l.w.check.final.told(s.request, c.name())
 		// A payer that is still prepared cannot know of an abort, so it never reports one.
 		if accepted {
 			l.w.fail(CheckFailure, "%s was told that %s aborted; it is %s on %s", c.name(), asked.id, o.state, home)

@@ -496,12 +496,14 @@ func (l *workload) done(c *clientProc, s *submission, r *session.Result) {
 	case askTransfer:
 		l.w.count("transfer", r.Decision.String(), 1)
 		l.w.say(c.name(), "%s: told %s %s", s.name(), r.Decision, reasonText(r.Reason))
-		if s.content.toldReason = r.Reason; r.Reason == ledger.ReasonTooManyShards || r.Reason == ledger.ReasonPayersApart {
+		s.content.toldReason = r.Reason
+		if r.Reason == ledger.ReasonTooManyShards || r.Reason == ledger.ReasonPayersApart {
 			l.w.check.refusedForLevel(s, c.name(), r.Reason)
-			return
+			l.w.check.final.sendAgain(s.content, 0.8)
 		}
 		if r.Decision == txn.DecidedAborted {
 			l.w.check.abortIsRecorded(s.content, c.name())
+			l.w.check.final.sendAgain(s.content, 0.05)
 		}
 		if r.Decision == txn.DecidedCommitted {
 			l.w.check.toldTheTime(s.content, r.CommitNs, c.name())
