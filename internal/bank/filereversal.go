@@ -19,6 +19,8 @@ type PaidLine struct {
 	From, To client.Account
 	Left     client.Amount // not refunded yet
 	Refusals uint64        // of its reversals, as far as they have been seen
+	// Reversal is the last committed refund, if ReadLeft has found that nothing is left.
+	Reversal *client.RefundInfo
 }
 
 // customer returns the account that selects the payment if several have its key, or 0.
@@ -47,6 +49,11 @@ func (f Files) ReadLeft(ctx context.Context, p *PaidLine) error {
 	refunds, err := f.bank.client.Refunds(ctx, client.RefundQuery{Payment: p.Key, From: p.customer()})
 	if err == nil && len(refunds.Refundable) == 1 {
 		p.Left = refunds.Refundable[0]
+	}
+	for _, r := range refunds.Refunds {
+		if p.Left.IsZero() && r.Outcome == client.Committed {
+			p.Reversal = &r
+		}
 	}
 	return err
 }

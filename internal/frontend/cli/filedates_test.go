@@ -25,6 +25,7 @@ func TestFileDates(t *testing.T) {
 	for name, test := range map[string]func(reversalBank){
 		"reversal on the line's date": testReversalOnOwnDate,
 		"reversal of a closed period": func(b reversalBank) { testReversalOfClosedPeriod(b, closed) },
+		"reversal on another day":     testReversalOnAnotherDay,
 		"rights":                      testRightsOfAFile,
 		"two date columns":            testTwoDateColumns,
 		"unused dates":                testUnusedDates,
@@ -66,6 +67,31 @@ func testReversalOfClosedPeriod(b reversalBank, file string) {
 	b.want(exit.OK, command+" -q", "1 line will be reversed in today's books", "closed through 2019-12-31")
 	b.had("old:eur", "2020-06-01", "5.00")
 	b.has(map[string]string{"old:eur": "0"})
+}
+
+func testReversalOnAnotherDay(b reversalBank) {
+	b.open("da:eur", "db:eur")
+	b.want(exit.OK, "transfer @world da:eur 10")
+	const first = datedHeader + "da:eur,db:eur,1,2022-03-01\n"
+	file := b.file(first+"da:eur,db:eur,2,2022-04-01\nda:eur,db:eur,3,\n") + " --batch days"
+	b.want(exit.OK, "file-transfer "+file)
+	// Like 0.3.0, a clerk reverses a dated line today.
+	clerk := reversalBank{b.T, withRights{b.c}}
+	clerk.want(exit.Refused, "reverse --batch days --file "+b.file(first)+" --token-file "+b.file("read,transfer"))
+	for _, flags := range []string{" --dry-run", " -q", " -o json"} {
+		b.want(exit.OK, "reverse --file "+file+flags, "reversal of 1 line is booked on another day", ":2: reversed on 20", "instead of 2022-03-01")
+	}
+	b.want(exit.OK, "reverse --effective-date 2022-04-01 --file "+file, "reversal of 2 lines", ":2: reversed", ":4: reversed")
+
+	file = b.file("da:eur,db:eur,1\n") + " --batch undated"
+	b.want(exit.OK, "file-transfer "+file)
+	for range 2 {
+		code, out := runLine(b.T, b.c, "reverse --effective-date 2022-05-01 --file "+file)
+		if code != exit.OK || strings.Contains(out, "another day") {
+			b.Errorf("want no warning of another day: exit %d\n%s", code, out)
+		}
+	}
+	b.want(exit.OK, "reverse --file "+file, ":1: reversed on 2022-05-01 instead of 20")
 }
 
 // withRights confirms every token, with the rights that its text lists.

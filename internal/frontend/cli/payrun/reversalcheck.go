@@ -32,6 +32,7 @@ func (v *Reversal) Check(ctx context.Context) error {
 		e.Err.Message += "; nothing was reversed"
 		return e
 	}
+	v.warnOfOtherDays()
 	if v.early > 0 {
 		v.run.host.Warnf("warning: with --effective-date %s, the reversal of %s is dated before the payment", v.o.Terms.EffectiveDate, human.Plural(v.early, "line"))
 	}
@@ -118,6 +119,9 @@ func (v *Reversal) survey(ctx context.Context) error {
 			return err
 		}
 		for _, p := range payments {
+			if err := v.compareDay(ctx, p); err != nil {
+				return err
+			}
 			if err := v.chooseTerms(ctx, p); err != nil {
 				return err
 			}
