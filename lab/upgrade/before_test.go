@@ -28,8 +28,8 @@ const beforeLevel4 = "4514a13"
 var (
 	newProgram func() (string, error)
 	releases   []release
-	// acrossLevels is like releases, but has beforeLevel4 even with -short. An upgrade from a release
-	// of the current format level neither refuses a new request nor raises the level.
+	// acrossLevels is like releases, but has beforeLevel4 even with -short. No later release refuses
+	// the requests of format level 4, and an upgrade from it raises several levels at once.
 	acrossLevels []release
 )
 

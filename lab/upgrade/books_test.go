@@ -13,7 +13,7 @@ import (
 	"raftbank/lab/process"
 )
 
-// booksAreRefused checks that whatever needs the newest format level names the command that raises it.
+// booksAreRefused checks that whatever needs format level 3 names the command that raises it.
 func (u *upgrade) booksAreRefused() {
 	u.t.Helper()
 	if u.oldLevel >= ledger.LevelNames {

@@ -96,8 +96,24 @@ func (u *upgrade) work() { <-time.After(*pace) }
 // run runs a command, which must end with a code and print words.
 func (u *upgrade) run(code int, line string, words ...string) {
 	u.t.Helper()
-	o, err := process.Command(u.new, "", runBound, append(strings.Fields(line), "--config", u.Config)...)
+	u.expect(u.command(u.new, line), code, words)
+}
+
+// runOld is run with the release's program.
+func (u *upgrade) runOld(code int, line string, words ...string) {
+	u.t.Helper()
+	u.expect(u.command(u.old, line), code, words)
+}
+
+func (u *upgrade) command(program, line string) process.Output {
+	u.t.Helper()
+	o, err := process.Command(program, "", runBound, append(strings.Fields(line), "--config", u.Config)...)
 	u.must(err)
+	return o
+}
+
+func (u *upgrade) expect(o process.Output, code int, words []string) {
+	u.t.Helper()
 	for _, word := range append(words, "") {
 		if o.Code != code || !strings.Contains(o.Out+o.Err, word) {
 			u.t.Fatalf("want exit %d and %q\n%s", code, word, o)
