@@ -55,13 +55,16 @@ type bank struct {
 	stored   bool              // the data is from an archive
 }
 
-func newBank(t *testing.T, p programs) *bank {
+func newBank(t *testing.T, p programs) *bank { return newBankOf(t, p, founding) }
+
+// newBankOf is newBank with other servers in the three founding clusters.
+func newBankOf(t *testing.T, p programs, clusters [][]int) *bank {
 	ports, err := freeport.Take(childServer + 2)
 	must(t, err)
-	b := &bank{t: t, programs: p, dir: t.TempDir(), config: filepath.Join(t.TempDir(), "bank.toml"), clusters: founding, ports: ports, data: "data", servers: map[int]*process.Process{}}
+	b := &bank{t: t, programs: p, dir: t.TempDir(), config: filepath.Join(t.TempDir(), "bank.toml"), clusters: clusters, ports: ports, data: "data", servers: map[int]*process.Process{}}
 	b.helps = map[string]string{}
 	text := "opening_balance = 1000000\n"
-	for i, servers := range founding {
+	for i, servers := range clusters {
 		text += fmt.Sprintf("[[cluster]]\nshard = %d\naccounts = \"%d-%d\"\n", i+1, 10*i+1, 10*i+10)
 		for _, n := range servers {
 			text += fmt.Sprintf("[[cluster.server]]\nid = %d\naddr = \"%s\"\n", n, b.addr(n))

@@ -4,8 +4,8 @@
 //	go test -tags compat ./lab/compat
 //
 // With -short, it still checks the stored data, commands and Go API of every release, but builds
-// only the newest release, and 0.3.0 for the tests of card operations. Only the newest release's
-// session script runs, with mixed versions.
+// only the newest release, and 0.3.0 for TestAnswers and the tests of card operations. Only the newest
+// release's session script runs, with mixed versions.
 //
 // Each directory of testdata that is named by a commit holds what that release did:
 //
@@ -27,6 +27,9 @@
 //
 // A new release starts with the scripts and the program of the latest one. Add to the scripts, but
 // replace what the program does with what is new, since the earlier programs keep running.
+//
+// TestAnswers needs no recording: it sends testdata/answers/requests.txt to each release, and again
+// after an upgrade. Add a request there whenever a change accepts or refuses something new.
 //
 // TestOldClientDuringSplit checks the one exception: after a split, clients of 0.2.0 get an error.
 //

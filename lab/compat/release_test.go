@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -59,6 +60,12 @@ func releases(t *testing.T) (all []release) {
 		all = append(all, release(commit[:7]))
 	}
 	return all
+}
+
+// before reports whether r is older than another release.
+func (r release) before(t *testing.T, other release) bool {
+	all := releases(t)
+	return slices.Index(all, r) < slices.Index(all, other)
 }
 
 func (r release) file(name string) string { return filepath.Join("testdata", string(r), name) }
