@@ -22,7 +22,8 @@ const erasedAtOnce = 64
 // Erasure says what Client.Erase erases. Set any of IDs, Account and Accounts.
 type Erasure struct {
 	// IDs are transfers and holds. The erasure includes the refunds and reversals of a payment, and the
-	// captures of a hold with their refunds, also those that were refused.
+	// captures of a hold with their refunds, also those that were refused. Forced captures are included
+	// even if their hold came later, was declined or cancelled, or never arrived.
 	IDs []ID
 	// Account is a customer's account. The erasure includes its metadata, and every transfer and hold
 	// that names it, as if IDs had them all.
@@ -37,7 +38,7 @@ type Erasure struct {
 
 // Erased says what an erasure has covered. It counts operations whether or not they had text.
 type Erased struct {
-	Unknown         []ID // those of Erasure.IDs that no cluster knows
+	Unknown         []ID // those of Erasure.IDs that no cluster knows, not even as the hold of a capture
 	Operations      int  // the others of Erasure.IDs, and the operations that name any of the accounts
 	Related         int  // further captures and refunds of those
 	AccountMetadata bool // any of the accounts had metadata
@@ -49,8 +50,8 @@ type Erased struct {
 // text of the sender's id. Amounts, accounts and the ID are kept. The text remains in the clusters'
 // logs until they are truncated, and in earlier backups.
 //
-// It reads the history that follows a payment or hold, and the whole history for accounts, so only
-// ctx bounds its time. If the error is nil, everything that existed when the call began is erased.
+// It reads the whole history for accounts, and for ids whatever the search index lacks, so only ctx
+// bounds its time. If the error is nil, everything that existed when the call began is erased.
 // Otherwise some of it may be: repeat the call.
 // Errors: ErrClosed, ErrNoAccount; ErrUnavailable, which names a cluster that may still have text;
 // *Error, usage, for a company account. Nothing is erased if an account is found to be missing or
@@ -99,13 +100,30 @@ func (e *eraser) run(ctx context.Context, q *Erasure, done *Erased) (err error) 
 		return err
 	}
 	done.Operations = len(e.found)
-	if err = e.lookUp(ctx, known); err == nil {
-		err = e.followLeads(ctx)
+	for _, id := range q.IDs {
+		if !id.IsZero() {
+			e.addLead(ledger.Target{ID: ledger.TransferID(id)})
+		}
 	}
-	if err == nil {
-		done.Related = len(e.found) - done.Operations
+	if err := e.lookUp(ctx, known); err != nil {
+		return err
 	}
-	return err
+	if err := e.followLeads(ctx); err != nil {
+		return err
+	}
+	done.Related = len(e.found) - done.Operations
+	absent := done.Unknown
+	done.Unknown = nil
+	for _, id := range absent {
+		switch {
+		case !e.captured[id]:
+			done.Unknown = append(done.Unknown, id)
+		case !e.found[id]: // a hold that never arrived
+			e.found[id] = true
+			done.Operations++
+		}
+	}
+	return nil
 }
 
 // eraseIDs erases some operations, and returns the ids that no cluster knows.

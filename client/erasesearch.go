@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"sync"
-	"time"
 
 	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
@@ -24,11 +23,8 @@ import (
 const (
 	// accountsPerPass is how many accounts one pass over the history looks for.
 	accountsPerPass = 1024
-	// leadsAtOnce is how many payments and holds one pass over the history looks for.
+	// leadsAtOnce is how many payments and holds one search looks for.
 	leadsAtOnce = 1024
-	// clockMargin is how far a cluster's time may be behind that of a hold's cluster. It matters only
-	// for a capture that never reached the hold's cluster.
-	clockMargin = time.Hour
 	// rawRowsAtOnce is the most rows that a server of an earlier release returns for one wire.QueryRows.
 	rawRowsAtOnce = 4096
 )
@@ -42,39 +38,27 @@ type eraser struct {
 	mu sync.Mutex
 	// guarded by mu
 	found map[ID]bool // true once its erasure has been sent
-	leads map[leadKey]*lead
-}
-
-// leadKey identifies a payment, or a hold if it has a payer.
-type leadKey struct {
-	id   ID
-	hold ledger.HoldPlace
-}
-
-// lead is a payment or a hold whose refunds or captures have not been searched for yet.
-type lead struct {
-	leadKey
-	rows   map[shard.ID]uint64 // its first row on each cluster that has it
-	timeNs int64
+	// leads are the payments and holds whose refunds and captures have not been searched for yet.
+	leads []ledger.Target
+	// seen has all that have ever been leads. Forced captures can name each other as their holds.
+	seen map[ledger.Target]bool
+	// captured has the holds that a forced capture names.
+	captured map[ID]bool
 }
 
 func newEraser(c *Client) *eraser {
-	return &eraser{c: c, found: map[ID]bool{}, leads: map[leadKey]*lead{}}
+	return &eraser{c: c, found: map[ID]bool{}, seen: map[ledger.Target]bool{}, captured: map[ID]bool{}}
 }
 
-// addLead notes an operation that a cluster has. The caller holds mu.
-func (e *eraser) addLead(cluster shard.ID, r *ledger.Related) {
-	key := leadKey{id: ID(r.ID)}
-	if r.Payer != 0 {
-		key.hold = ledger.HoldPlace{Payer: r.Payer, Row: r.Row}
+// addLead notes a payment or a hold. While searches run, the caller holds mu.
+func (e *eraser) addLead(target ledger.Target) {
+	if !e.seen[target] {
+		e.seen[target] = true
+		e.leads = append(e.leads, target)
 	}
-	if e.leads[key] == nil {
-		e.leads[key] = &lead{leadKey: key, rows: map[shard.ID]uint64{}, timeNs: r.TimeNs}
-	}
-	e.leads[key].rows[cluster] = r.Row
 }
 
-// lookUp makes leads of the payments and holds that have some ids.
+// lookUp makes leads of the places of the holds that have some ids.
 func (e *eraser) lookUp(ctx context.Context, ids []ID) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -87,18 +71,14 @@ func (e *eraser) lookUp(ctx context.Context, ids []ID) error {
 			if err != nil {
 				fail(unsearched(cluster, err))
 			}
-			if len(t.Entries) == 0 || t.State == string(Aborted) || t.RefundOf != "" {
+			if len(t.Entries) == 0 || t.Entries[0].Kind != ledger.RowHold.String() {
 				return
 			}
 			first := &t.Entries[0]
-			r := ledger.Related{ID: ledger.TransferID(id), Row: first.Row, TimeNs: first.TimeNs}
-			if first.Kind == ledger.RowHold.String() {
-				payer, _ := ParseAccount(first.From)
-				r.Payer = shard.Account(payer)
-			}
+			payer, _ := ParseAccount(first.From)
 			e.mu.Lock()
 			defer e.mu.Unlock()
-			e.addLead(cluster, &r)
+			e.addLead(ledger.Target{Hold: ledger.HoldPlace{Payer: shard.Account(payer), Row: first.Row}})
 		})
 	}
 	return context.Cause(ctx)
@@ -112,7 +92,7 @@ func (e *eraser) searchAccounts(ctx context.Context, accounts []Account) error {
 		for _, a := range some {
 			q.Accounts[shard.Account(a)] = true
 		}
-		if err := e.onAllClusters(ctx, func(shard.ID) historySearch { return q }); err != nil {
+		if err := e.onAllClusters(ctx, q); err != nil {
 			return err
 		}
 	}
@@ -120,13 +100,18 @@ func (e *eraser) searchAccounts(ctx context.Context, accounts []Account) error {
 }
 
 // followLeads erases captures and refunds until no lead is left. Holds lead to captures, and payments
-// and captures to refunds, which lead to nothing.
+// and captures to refunds, which lead to nothing. A forced capture can precede its hold by any time, so
+// every search begins at the first row. Servers answer it from their index.
 func (e *eraser) followLeads(ctx context.Context) error {
 	for len(e.leads) > 0 {
-		leads := slices.SortedFunc(maps.Values(e.leads), func(a, b *lead) int { return cmp.Compare(a.timeNs, b.timeNs) })
-		clear(e.leads)
+		leads := e.leads
+		e.leads = nil
 		for some := range slices.Chunk(leads, leadsAtOnce) {
-			if err := e.onAllClusters(ctx, func(s shard.ID) historySearch { return searchAfter(some, s) }); err != nil {
+			q := historySearch{Subjects: ledger.Subjects{Targets: map[ledger.Target]bool{}}}
+			for _, target := range some {
+				q.Targets[target] = true
+			}
+			if err := e.onAllClusters(ctx, q); err != nil {
 				return err
 			}
 		}
@@ -137,47 +122,22 @@ func (e *eraser) followLeads(ctx context.Context) error {
 // historySearch is api.RelatedQuery with the types of the ledger.
 type historySearch struct {
 	ledger.Subjects
-	from    uint64
-	sinceNs int64
+	from uint64
 }
 
-// nowhere is the row at which a search begins that has nothing to read.
-const nowhere = math.MaxUint64
+// unknownEnd stands for the length of a history that a cluster has not reported yet.
+const unknownEnd = math.MaxUint64
 
-// searchAfter returns what a cluster must be searched for. Refunds are only on clusters that have
-// their payment, but a capture can pay an account on any cluster.
-func searchAfter(leads []*lead, cluster shard.ID) historySearch {
-	q := historySearch{Subjects: ledger.Subjects{Payments: map[ledger.TransferID]bool{}, Holds: map[ledger.HoldPlace]bool{}}, from: nowhere}
-	for _, l := range leads {
-		row, here := l.rows[cluster]
-		if here {
-			q.from = min(q.from, row)
-		}
-		q.Payments[ledger.TransferID(l.id)] = true // forced captures name a hold by its id too
-		if l.hold.Payer == 0 {
-			continue
-		}
-		q.Holds[l.hold] = true
-		if since := max(1, l.timeNs-int64(clockMargin)); !here && (q.sinceNs == 0 || since < q.sinceNs) {
-			q.sinceNs = since
-		}
-	}
-	return q
-}
-
-func (e *eraser) onAllClusters(ctx context.Context, search func(shard.ID) historySearch) error {
+func (e *eraser) onAllClusters(ctx context.Context, q historySearch) error {
 	_, errs := conn.Gather(ctx, e.c.routes.Shards(), func(ctx context.Context, s shard.ID) (struct{}, error) {
-		return struct{}{}, e.search(ctx, s, search(s))
+		return struct{}{}, e.search(ctx, s, q)
 	})
 	return cmp.Or(errs...)
 }
 
 // search erases what a search finds among the rows that a cluster has when it begins.
 func (e *eraser) search(ctx context.Context, cluster shard.ID, q historySearch) error {
-	if q.from == nowhere && q.sinceNs == 0 {
-		return nil
-	}
-	read, end := e.c.relatedPage, uint64(nowhere)
+	read, end := e.c.relatedPage, uint64(unknownEnd)
 	for {
 		page, err := read(ctx, cluster, &q)
 		if refused, ok := errors.AsType[*Error](err); ok && refused.Code == CodeRefused { // it does not know the query
@@ -190,12 +150,14 @@ func (e *eraser) search(ctx context.Context, cluster shard.ID, q historySearch) 
 		if page.ignoredAccounts {
 			return e.searchEachAccount(ctx, cluster, q)
 		}
-		for some := range slices.Chunk(e.take(cluster, page.found), erasedAtOnce) {
+		for some := range slices.Chunk(e.take(page.found), erasedAtOnce) {
 			if _, err := e.c.eraseSome(ctx, some); err != nil {
 				return err
 			}
 		}
-		if q.from, q.sinceNs, end = page.next, 0, min(end, page.end); q.from >= end {
+		q.from = page.next
+		end = min(end, page.end)
+		if q.from >= end {
 			return nil
 		}
 	}
@@ -214,7 +176,7 @@ func (e *eraser) searchEachAccount(ctx context.Context, cluster shard.ID, q hist
 }
 
 // take notes what a cluster has found, and returns the ids that must be erased now.
-func (e *eraser) take(cluster shard.ID, found []ledger.Related) (erase []ID) {
+func (e *eraser) take(found []ledger.Related) (erase []ID) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for i := range found {
@@ -222,8 +184,15 @@ func (e *eraser) take(cluster shard.ID, found []ledger.Related) (erase []ID) {
 		if r.HasText && !e.found[id] {
 			erase = append(erase, id)
 		}
-		if e.found[id] = e.found[id] || r.HasText; r.Leads {
-			e.addLead(cluster, r)
+		e.found[id] = e.found[id] || r.HasText
+		if r.Leads || r.Payer != 0 { // even a declined hold can have forced captures, of any payer
+			e.addLead(ledger.Target{ID: r.ID})
+		}
+		if r.Leads && r.Payer != 0 {
+			e.addLead(ledger.Target{Hold: ledger.HoldPlace{Payer: r.Payer, Row: r.Row}})
+		}
+		if !r.Hold.IsZero() {
+			e.captured[ID(r.Hold)] = true
 		}
 	}
 	return erase
@@ -238,7 +207,7 @@ type relatedPage struct {
 }
 
 func (c *Client) relatedPage(ctx context.Context, cluster shard.ID, q *historySearch) (relatedPage, error) {
-	query := api.RelatedQuery{From: q.from, SinceNs: q.sinceNs}
+	query := api.RelatedQuery{From: q.from}
 	for a := range q.Accounts {
 		if len(q.Accounts) == 1 {
 			query.Account = uint64(a)
@@ -246,11 +215,12 @@ func (c *Client) relatedPage(ctx context.Context, cluster shard.ID, q *historySe
 			query.Accounts = append(query.Accounts, uint64(a))
 		}
 	}
-	for id := range q.Payments {
-		query.Payments = append(query.Payments, id.String())
-	}
-	for h := range q.Holds {
-		query.Holds = append(query.Holds, [2]uint64{uint64(h.Payer), h.Row})
+	for o := range q.Targets {
+		if o.Hold.Payer == 0 {
+			query.Payments = append(query.Payments, o.ID.String())
+		} else {
+			query.Holds = append(query.Holds, [2]uint64{uint64(o.Hold.Payer), o.Hold.Row})
+		}
 	}
 	text, _ := json.Marshal(query) // it has only strings and numbers
 	got, err := conn.Query[api.RelatedPage](ctx, c.view, cluster, 0, &wire.QueryRequest{Kind: wire.QueryRelated, Text: string(text)})
@@ -258,7 +228,9 @@ func (c *Client) relatedPage(ctx context.Context, cluster shard.ID, q *historySe
 	for _, r := range got.Found {
 		id, invalid := ledger.ParseTransferID(r.ID)
 		err = cmp.Or(err, invalid)
-		page.found = append(page.found, ledger.Related{ID: id, Row: r.Row, TimeNs: r.TimeNs, Payer: shard.Account(r.Payer), HasText: r.HasText, Leads: r.Leads})
+		page.found = append(page.found, ledger.Related{
+			ID: id, Row: r.Row, Payer: shard.Account(r.Payer), Hold: ledger.TransferID(r.Hold), HasText: r.HasText, Leads: r.Leads,
+		})
 	}
 	return page, err
 }
@@ -266,12 +238,8 @@ func (c *Client) relatedPage(ctx context.Context, cluster shard.ID, q *historySe
 // relatedInRows is relatedPage for a leader of an earlier release. It fetches the rows as a backup
 // does, which needs the right operate, and searches them here.
 func (c *Client) relatedInRows(ctx context.Context, cluster shard.ID, q *historySearch) (relatedPage, error) {
-	from := q.from
-	if q.sinceNs != 0 {
-		from = 0
-	}
 	r, err := c.view.Ask(ctx, session.Call{Shard: cluster, Build: func(h wire.Header) wire.Message {
-		return &wire.QueryRequest{Header: h, Kind: wire.QueryRows, Strong: true, Cursor: strconv.FormatUint(from, 10), Limit: rawRowsAtOnce}
+		return &wire.QueryRequest{Header: h, Kind: wire.QueryRows, Strong: true, Cursor: strconv.FormatUint(q.from, 10), Limit: rawRowsAtOnce}
 	}}, "read")
 	if errors.Is(err, ErrUnauthorised) {
 		err = &Error{Code: CodeUnavailable, Phase: "read", Shard: int(cluster), Retryable: true,
@@ -281,8 +249,8 @@ func (c *Client) relatedInRows(ctx context.Context, cluster shard.ID, q *history
 		return relatedPage{}, err
 	}
 	rows := uint64(len(r.Reply.Body) / ledger.RowSize)
-	page := relatedPage{end: nowhere}
-	if page.found, page.next = q.Find(nil, r.Reply.Body[:rows*ledger.RowSize], from); rows < rawRowsAtOnce {
+	page := relatedPage{end: unknownEnd}
+	if page.found, page.next = q.Find(nil, r.Reply.Body[:rows*ledger.RowSize], q.from); rows < rawRowsAtOnce {
 		page.end = page.next
 	}
 	return page, nil

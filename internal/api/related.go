@@ -5,13 +5,13 @@ import public "raftbank/api"
 // RelatedQuery asks a shard for the operations that an erasure covers.
 type RelatedQuery struct {
 	// The search begins at row From, or at the first row that was written at SinceNs or later if that
-	// is set and comes first.
+	// is set and comes first. Only clients up to 0.4.0 set SinceNs.
 	From    uint64 `json:"from"`
 	SinceNs int64  `json:"since_ns,omitempty"`
 
 	Account  uint64      `json:"account,omitempty"`  // the operations that name it
 	Accounts []uint64    `json:"accounts,omitempty"` // likewise; see RelatedPage.Accounts
-	Payments []string    `json:"payments,omitempty"` // the refunds of these ids
+	Payments []string    `json:"payments,omitempty"` // the refunds and forced captures of these ids
 	Holds    [][2]uint64 `json:"holds,omitempty"`    // the captures of these holds, each a payer and a row
 }
 
@@ -26,12 +26,13 @@ type RelatedPage struct {
 
 // Related is ledger.Related.
 type Related struct {
-	ID      string `json:"id"`
-	Row     uint64 `json:"row"`
-	TimeNs  int64  `json:"time_ns"`
-	Payer   uint64 `json:"payer,omitempty"`
-	HasText bool   `json:"has_text,omitempty"`
-	Leads   bool   `json:"leads,omitempty"`
+	ID      string    `json:"id"`
+	Row     uint64    `json:"row"`
+	TimeNs  int64     `json:"time_ns"`
+	Payer   uint64    `json:"payer,omitempty"`
+	Hold    public.ID `json:"hold,omitzero"` // servers up to 0.4.0 leave it out
+	HasText bool      `json:"has_text,omitempty"`
+	Leads   bool      `json:"leads,omitempty"`
 }
 
 // Kinds of an ErasedText.

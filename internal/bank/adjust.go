@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"raftbank/client"
@@ -147,46 +146,6 @@ func (b *Bank) HoldDetails(ctx context.Context, who Caller, ref HoldRef) (Hold, 
 	}
 	h.MoreAdjustments = found.More
 	return h, err
-}
-
-// tombstonesTimeout bounds how long the lookup of a hold waits for clusters other than its payer's.
-const tombstonesTimeout = 2 * time.Second
-
-// namesTransfer reports whether a tombstone, which a cluster has described as a hold without accounts,
-// is that of a transfer. Holds and transfers share only the ids that are not hashed. A transfer is
-// cancelled on every cluster, and a hold on its payer's. With one cluster, the two look the same, and
-// only a request that names the payer gets the hold.
-func (ref HoldRef) namesTransfer(ctx context.Context, c client.GatewayBank, h *client.HoldInfo) bool {
-	id, err := client.ParseID(ref.ID)
-	if err != nil || id.String() != h.ID {
-		return false
-	}
-	ctx, cancel := context.WithTimeout(ctx, tombstonesTimeout)
-	defer cancel()
-	r, err := c.GetTransfer(ctx, id)
-	switch {
-	case err != nil:
-		return false
-	case len(r.Parts) > 0 && ref.From == "", r.Reason == client.ReasonNoPayment:
-		return true
-	case h.Status != client.HoldCancelled, len(r.Shards) == 1 && ref.From != "":
-		return false
-	}
-	return !slices.ContainsFunc(r.Shards, func(s client.ShardTransfer) bool { return s.State != string(client.Aborted) })
-}
-
-// eraseDeclined erases the text of a hold that was refused, if there is one.
-func (b *Bank) eraseDeclined(ctx context.Context, who Caller, ref HoldRef) error {
-	info, key, err := b.selectHold(ctx, who, ref, client.HoldQuery{Unplaced: true})
-	if err != nil && !errors.Is(err, client.ErrNoHold) {
-		return err
-	}
-	// Older servers do not report such a hold. Its id is enough, but a key may be a transfer's.
-	if _, notKey := client.ParseID(ref.ID); info.From == "" && (notKey == nil || ref.From != "") {
-		return nil
-	}
-	_, err = b.client.EraseText(ctx, key)
-	return err
 }
 
 func adjustmentOf(who Caller, h *client.HoldInfo, a *client.AdjustmentInfo) Adjustment {

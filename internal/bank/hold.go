@@ -159,7 +159,7 @@ func (b *Bank) EraseHoldText(ctx context.Context, who Caller, ref HoldRef) (Hold
 	if err == nil {
 		_, err = b.client.EraseText(ctx, key)
 	} else if errors.As(err, new(*HoldNotFoundError)) {
-		err = cmp.Or(b.eraseDeclined(ctx, who, ref), err)
+		err = cmp.Or(b.eraseUnplaced(ctx, who, ref), err)
 	}
 	if err == nil {
 		info, err = b.client.SelectHold(ctx, client.HoldQuery{ID: key, From: info.Payer()})

@@ -1,13 +1,13 @@
 package ledger
 
 import (
+	"iter"
 	"slices"
 
 	"raftbank/internal/core/shard"
 )
 
-// This file finds the operations that an erasure covers. It reads the history, because no index has
-// refused operations, the captures of a hold, or the holds for a payee that have ended.
+// This file finds the operations that an erasure covers.
 
 // HoldPlace identifies a hold as its captures name it, on every shard.
 type HoldPlace struct {
@@ -15,11 +15,44 @@ type HoldPlace struct {
 	Row   uint64 // that placed it, on the payer's shard
 }
 
+// Target is a payment or a hold as another operation names it. One of the fields is set.
+type Target struct {
+	ID   TransferID // named by a refund or a forced capture
+	Hold HoldPlace  // named by any other capture, or by an adjustment
+}
+
+// Targets yields what the operation refunds, captures or adjusts.
+func (o Operation) Targets() iter.Seq[Target] {
+	return func(yield func(Target) bool) {
+		for i := range o {
+			var target Target
+			switch r := &o[i]; {
+			case r.kind() == KindText:
+				return
+			case r.isLink():
+				target.ID = r.ID()
+			case r.kind() == KindCapture || r.kind() == KindIncrease || r.kind() == KindDecrease:
+				target.Hold = HoldPlace{r.Debit(), r.data() - 1}
+			default:
+				continue
+			}
+			if !yield(target) {
+				return
+			}
+		}
+	}
+}
+
+// BeginsOperation reports whether rows of this kind are the first that a shard writes about an
+// operation, and therefore have its text.
+func (k RowKind) BeginsOperation() bool {
+	return k == RowIntra || k == RowPrepare || k == RowHold || k == RowAdjust
+}
+
 // Subjects selects operations, whatever their outcome.
 type Subjects struct {
 	Accounts map[shard.Account]bool // those that name any of them
-	Payments map[TransferID]bool    // their refunds; for the id of a hold, its forced captures
-	Holds    map[HoldPlace]bool     // their captures and adjustments
+	Targets  map[Target]bool        // their refunds, captures and adjustments
 }
 
 // Related is an operation that Subjects selects.
@@ -28,6 +61,7 @@ type Related struct {
 	Row    uint64
 	TimeNs int64
 	Payer  shard.Account // of a hold, and otherwise 0
+	Hold   TransferID    // that a forced capture names
 	// HasText says that this shard has a copy of its text that is not erased.
 	HasText bool
 	// Leads says that it may have refunds or captures which the same Subjects does not select.
@@ -41,8 +75,8 @@ func (q *Subjects) Find(found []Related, rows []byte, position uint64) (_ []Rela
 	var head RowHead
 	for ; len(rows) > 0; rows, position = rows[len(op)*RowSize:], position+uint64(len(op)) {
 		op = SkimOperation(op[:0], rows, &head)
-		if rows[99]&rowLater != 0 || head.Kind != RowIntra && head.Kind != RowPrepare && head.Kind != RowHold && head.Kind != RowAdjust {
-			continue // only those are the first rows of an operation on a shard
+		if rows[99]&rowLater != 0 || !head.Kind.BeginsOperation() {
+			continue
 		}
 		if len(rows) == len(op)*RowSize && op[len(op)-1].Linked() {
 			break
@@ -55,26 +89,27 @@ func (q *Subjects) Find(found []Related, rows []byte, position uint64) (_ []Rela
 		if op.PlacesHold() {
 			r.Payer = op[0].Debit()
 		}
+		if link, ok := op.HoldLink(); ok {
+			r.Hold = link.Hold
+		}
 		found = append(found, r)
 	}
 	return found, position
 }
 
+// FindAt appends the operation that begins at a row, if it is selected.
+func (q *Subjects) FindAt(found []Related, a *Archive, row uint64) []Related {
+	rows := a.Raw(nil, row, len(a.rows.operationAt(row)))
+	found, _ = q.Find(found, rows, row)
+	return found
+}
+
 func (q *Subjects) selects(op Operation) (selected, leads bool) {
 	parts := op.Parts()
-	payment, refund := op.RefundOf()
-	if refund && q.Payments[payment] {
-		return true, false
-	}
-	if link, ok := op.HoldLink(); ok && q.Payments[link.Hold] {
-		return true, true
-	}
-	if op.AdjustsHold() && q.Holds[HoldPlace{op[0].Debit(), op[0].data() - 1}] {
-		return true, false
-	}
-	for i := range parts {
-		if p := &parts[i]; p.kind() == KindCapture && q.Holds[HoldPlace{p.Debit(), p.data() - 1}] {
-			return true, true
+	_, refund := op.RefundOf()
+	for target := range op.Targets() {
+		if q.Targets[target] {
+			return true, !refund && !op.AdjustsHold()
 		}
 	}
 	names := func(p Record) bool { return q.Accounts[p.Debit()] || q.Accounts[p.Credit()] }

@@ -24,8 +24,8 @@ func newEraseCmd(a *App) *cobra.Command {
 			"exact id still works for lookups and retries. Amounts and accounts are kept, and account names cannot be erased.\n\n"+
 			"Specify either ids or --account. An id includes the refunds and reversals of a payment, and the captures of a hold "+
 			"with their refunds. --account includes the account's metadata, and every transfer and hold that names the account, with "+
-			"their captures and refunds. Refused attempts are included too. To find all this, the clusters read their history since "+
-			"the payment or hold, or their whole history for an account, which takes long in a large bank. Repeat --account "+
+			"their captures and refunds. Refused attempts are included too, and so are the forced captures of a hold that never arrived. "+
+			"For an account, the clusters read their whole history, which takes long in a large bank. Repeat --account "+
 			"to search for many accounts at once. If the command fails or "+
 			"is interrupted, run it again.\n\n"+
 			"The text remains in the Raft logs until they are truncated, which takes up to about 128 MiB of new "+

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -50,4 +51,41 @@ func TestOwnersGetTheErasuresOfWhatTheySee(t *testing.T) {
 	longest := `"eve:eur"` + strings.Repeat(`,"bob:eur"`, maxErasedAccounts-1)
 	expect(t, api, `POST /v1/erasures {"accounts":[`+longest+`]}`, 200)
 	expect(t, api, `POST /v1/erasures {"accounts":[`+longest+`,"ann:eur"]}`, 400, "must have 1 to 1000")
+}
+
+func TestErasureOfAHoldThatWasNeverPlaced(t *testing.T) {
+	t.Parallel()
+	m := newMarketplace(t)
+	key := client.NewID().String()
+	for i, c := range []struct{ hold, query, releaseRest string }{
+		{"missing", "", "false"},
+		{"missing", "?from=ann:eur", "false"},
+		{key, "", "false"},
+		{key, "", "true"},
+		{"cancelled", "?from=ann:eur", "true"},
+	} {
+		id := fmt.Sprint("early-", i)
+		m.want("platform", "PUT /v1/holds/"+c.hold+"/captures/"+id, withFields(withForce(cardClearing), `"release_rest":`+c.releaseRest), 200)
+		m.want("platform", "DELETE /v1/holds/"+c.hold+"/text"+c.query, "", 404)
+		if got := m.want("clerk", "GET /v1/transfers/"+id, "", 200); strings.Contains(got, "dinner") {
+			t.Errorf("%+v: the capture still has its text", c)
+		}
+	}
+
+	// The hold of another payer is not erased.
+	m.want("platform", "PUT /v1/holds/kept", withFields(withForce(cardHold), `"reference":"dinner"`), 200)
+	m.want("platform", "DELETE /v1/holds/kept/text?from=bob:eur", "", 404)
+	m.want("platform", "DELETE /v1/holds/kept/text?from=nobody", "", 404)
+	m.want("clerk", "GET /v1/holds/kept", "", 200, "dinner")
+}
+
+func TestRequestsBeforeTheirSubjectStoreNoText(t *testing.T) {
+	t.Parallel()
+	m := newMarketplace(t)
+	for id, route := range map[string]string{"r": "/v1/transfers/later/refunds/", "c": "/v1/holds/later/captures/"} {
+		m.want("platform", "PUT "+route+id, `{"amount":"1","reference":"dinner"}`, 422)
+		if got := m.want("clerk", "GET /v1/transfers/"+id, "", 200); strings.Contains(got, "dinner") {
+			t.Errorf("%s has stored its text: %s", route, got)
+		}
+	}
 }

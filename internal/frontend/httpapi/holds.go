@@ -82,7 +82,7 @@ func (a *API) holdRoutes(api huma.API) {
 	route(api, huma.Operation{
 		OperationID: "eraseHoldText", Method: http.MethodDelete, Path: "/v1/holds/{id}/text", Summary: "Erase a hold's reference and metadata",
 		Description: eraseDescription + " It includes the hold's adjustments, its captures and their refunds, also refused ones. If several holds have this id, it applies to all of them. " +
-			"The text of a hold that was refused is erased too, but the response is 404.",
+			"If the hold was declined or cancelled, or never arrived, its text and that of its forced captures are erased too, but the response is 404.",
 		Middlewares: huma.Middlewares{mayTakeLong},
 	}, append(rare, codeNoHold), a.eraseHoldText)
 	route(api, huma.Operation{

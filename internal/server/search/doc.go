@@ -16,6 +16,8 @@
 //   - A segment and the record of how far the index reaches are written in one batch. After a
 //     crash the index therefore covers some prefix of the history exactly.
 //   - An answer that may lack rows says so (Behind).
+//   - Every copy of a refund, capture or adjustment is indexed under its payment or hold, whatever its
+//     outcome (links.go). Erasures rely on that.
 //
 // # Layout
 //

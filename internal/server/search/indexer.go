@@ -47,6 +47,9 @@ func (x *indexer) addChunk(s *segment, a *ledger.Archive) {
 }
 
 func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *ledger.RowHead) {
+	if head.Kind.BeginsOperation() {
+		x.postLinks(s, row)
+	}
 	if head.Kind == ledger.RowErase {
 		s.noteErasure(a, x.op[0])
 		return

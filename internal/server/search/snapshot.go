@@ -24,6 +24,11 @@ type snapshot struct {
 // slices that the query needs. take runs under the lock and must not read the database.
 func (x *Index) snapshot(a *ledger.Archive, take func(s *snapshot, recent []*segment)) *snapshot {
 	x.catchUp(a)
+	return x.currentSnapshot(take)
+}
+
+// currentSnapshot is snapshot for the rows that are already indexed.
+func (x *Index) currentSnapshot(take func(s *snapshot, recent []*segment)) *snapshot {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	s := &snapshot{}

@@ -20,13 +20,16 @@ const spanRows = 1 << 22
 const (
 	seriesLists   listID = 1 << 12                        // opened accounts, by series
 	foundingLists        = seriesLists + shard.Series + 1 // founding accounts
-	bankLists            = foundingLists + numberLists    // the bank's own accounts
+	linkLists            = foundingLists + numberLists    // payments and holds that others name (links.go)
+	bankLists            = linkLists + linkListCount      // the bank's own accounts
 	paymentList          = bankLists + numberLists        // marks: every payment is less than markRows after one
 	holdList             = paymentList + 1                // every hold
 	listCount            = holdList + 1
 
 	numberLists = 1 << 10
 	markRows    = 64
+
+	linkListCount = 1 << 8
 )
 
 func newTerm(list listID, tag uint16) term { return term(list)<<16 | term(tag) }

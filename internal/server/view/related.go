@@ -1,9 +1,11 @@
 package view
 
 import (
-	"cmp"
+	"maps"
+	"slices"
 	"sort"
 
+	public "raftbank/api"
 	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -17,30 +19,28 @@ const relatedRows = 1024
 func (v *View) Related(m *wire.QueryRequest) *Scan {
 	var page *api.RelatedPage
 	var err error
-	budget := uint64(v.budget())
+	finder := relatedFinder{index: v.Index, budget: uint64(v.budget())}
 	return &Scan{
-		Run:    func(a *ledger.Archive) { page, err = findRelated(a, m.Text, budget) },
+		Run:    func(a *ledger.Archive) { page, err = finder.page(a, m.Text) },
 		Answer: func(*View) (any, error) { return page, err },
 	}
 }
 
-func findRelated(a *ledger.Archive, query string, budget uint64) (*api.RelatedPage, error) {
+// relatedFinder answers an api.RelatedQuery. It reads the history wherever the index cannot help,
+// so its answers are complete whatever the state of the index.
+type relatedFinder struct {
+	index  SearchIndex // may be nil
+	budget uint64      // of rows to read for a page
+}
+
+func (f relatedFinder) page(a *ledger.Archive, query string) (*api.RelatedPage, error) {
 	q, err := Decode[api.RelatedQuery]([]byte(query))
-	subjects := ledger.Subjects{Accounts: map[shard.Account]bool{}, Payments: map[ledger.TransferID]bool{}, Holds: map[ledger.HoldPlace]bool{}}
-	for _, text := range q.Payments {
-		id, invalid := ledger.ParseTransferID(text)
-		subjects.Payments[id], err = true, cmp.Or(err, invalid)
-	}
 	if err != nil {
 		return nil, err
 	}
-	for _, a := range append(q.Accounts, q.Account) {
-		if a != 0 {
-			subjects.Accounts[shard.Account(a)] = true
-		}
-	}
-	for _, h := range q.Holds {
-		subjects.Holds[ledger.HoldPlace{Payer: shard.Account(h[0]), Row: h[1]}] = true
+	subjects, err := subjectsOf(&q)
+	if err != nil {
+		return nil, err
 	}
 	first := min(q.From, a.Len())
 	if q.SinceNs != 0 {
@@ -50,19 +50,62 @@ func findRelated(a *ledger.Archive, query string, budget uint64) (*api.RelatedPa
 			return row.TimeNs >= q.SinceNs
 		}))
 	}
-	page := &api.RelatedPage{Next: first, Rows: a.Len(), Accounts: len(q.Accounts)}
-	var found []ledger.Related
-	var rows []byte
-	for page.Next < page.Rows && page.Next-first < budget && len(found) < relatedRows {
-		rows = a.Raw(rows[:0], page.Next, int(min(relatedRows, page.Rows-page.Next)))
-		from := page.Next
-		found, page.Next = subjects.Find(found, rows, from)
-		page.Next = max(page.Next, from+1) // the loop must end whatever the rows are
+	found, next := f.lookUp(a, subjects, first)
+	if next == first {
+		found, next = f.scan(a, subjects, first)
 	}
+	page := &api.RelatedPage{Next: next, Rows: a.Len(), Accounts: len(q.Accounts)}
 	for _, r := range found {
 		page.Found = append(page.Found, api.Related{
-			ID: r.ID.String(), Row: r.Row, TimeNs: r.TimeNs, Payer: uint64(r.Payer), HasText: r.HasText, Leads: r.Leads,
+			ID: r.ID.String(), Row: r.Row, TimeNs: r.TimeNs, Payer: uint64(r.Payer), Hold: public.ID(r.Hold), HasText: r.HasText, Leads: r.Leads,
 		})
 	}
 	return page, nil
+}
+
+// lookUp reads the rows that the index proposes. next is first if the index cannot help.
+func (f relatedFinder) lookUp(a *ledger.Archive, q *ledger.Subjects, first uint64) (found []ledger.Related, next uint64) {
+	if f.index == nil || len(q.Accounts) > 0 { // the index of accounts lacks refused transfers
+		return nil, first
+	}
+	rows, next := f.index.Linked(slices.Collect(maps.Keys(q.Targets)), first, a.Len())
+	for i, row := range rows {
+		if i == relatedRows {
+			return found, row
+		}
+		found = q.FindAt(found, a, row)
+	}
+	return found, next
+}
+
+// scan reads every row from the first on, until the page is full.
+func (f relatedFinder) scan(a *ledger.Archive, q *ledger.Subjects, first uint64) (found []ledger.Related, next uint64) {
+	var rows []byte
+	for next = first; next < a.Len() && next-first < f.budget && len(found) < relatedRows; {
+		from := next
+		rows = a.Raw(rows[:0], from, int(min(relatedRows, a.Len()-from)))
+		found, next = q.Find(found, rows, from)
+		next = max(next, from+1) // the loop must end whatever the rows are
+	}
+	return found, next
+}
+
+func subjectsOf(q *api.RelatedQuery) (*ledger.Subjects, error) {
+	subjects := &ledger.Subjects{Accounts: map[shard.Account]bool{}, Targets: map[ledger.Target]bool{}}
+	for _, text := range q.Payments {
+		id, err := ledger.ParseTransferID(text)
+		if err != nil {
+			return nil, err
+		}
+		subjects.Targets[ledger.Target{ID: id}] = true
+	}
+	for _, h := range q.Holds {
+		subjects.Targets[ledger.Target{Hold: ledger.HoldPlace{Payer: shard.Account(h[0]), Row: h[1]}}] = true
+	}
+	for _, a := range append(q.Accounts, q.Account) {
+		if a != 0 {
+			subjects.Accounts[shard.Account(a)] = true
+		}
+	}
+	return subjects, nil
 }

@@ -21,6 +21,9 @@ type SearchIndex interface {
 	Search(a *ledger.Archive, q *api.SearchQuery, named []uint64, oldestPrepared uint64) Matches
 	// Totals returns the totals of a query.
 	Totals(a *ledger.Archive, q *api.TotalsQuery) *api.PaymentTotals
+	// Linked returns, in ascending order, the first row of every operation in [from, end) that has one
+	// of some targets, and possibly of others. end is at most to, and is from if the index cannot tell.
+	Linked(targets []ledger.Target, from, to uint64) (rows []uint64, end uint64)
 	// MetadataFilter returns a function that reports whether an account's metadata matches a query.
 	// That function reads nothing, so the event loop may call it too.
 	MetadataFilter(q *api.AccountSearch) func(metadata map[string]string) bool

@@ -1,0 +1,102 @@
+package client
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
+)
+
+// captureEarly sends forced captures of the hold ID{1} of account 9: one to another cluster, which is
+// refunded, and one that is refused. All have the text "secret". Another hold's has the text "kept".
+func captureEarly(t *testing.T, c *Client) {
+	ctx, note := t.Context(), Note{Reference: "secret"}
+	must(c.CaptureHold(ctx, Capture{ID: ID{2}, Hold: ID{1}, From: 9, To: 11, Amount: Units(5), Force: true, Note: note}))
+	must(c.Refund(ctx, Refund{ID: ID{3}, Payment: ID{2}, Amount: Units(1), Note: note}))
+	must(c.CaptureHold(ctx, Capture{ID: ID{4}, Hold: ID{8}, From: 9, To: 11, Amount: Units(5), Force: true, Note: Note{Reference: "kept"}}))
+	inEuros := []Part{{From: 9, To: Fees, Amount: Units(1), Currency: "EUR"}}
+	r, err := c.CaptureHold(ctx, Capture{ID: ID{5}, Hold: ID{1}, From: 9, To: 2, Amount: Units(5), And: inEuros, Force: true, Note: note})
+	if r.Outcome != Aborted || r.RefusedLocally() {
+		t.Fatalf("the bank did not refuse the capture: %v", err)
+	}
+}
+
+// catchUp brings every search index up to date.
+func (b *indexedBank) catchUp() {
+	b.set(func() {
+		for s, index := range b.bank.Search {
+			index.Totals(b.bank.State(s).Archive(), &api.TotalsQuery{Bounds: []int64{0, 1}})
+		}
+	})
+}
+
+func TestErasureOfAHoldIncludesEarlierCaptures(t *testing.T) {
+	indexes := map[string]func(*indexedBank){
+		"indexed":  (*indexedBank).catchUp,
+		"behind":   func(*indexedBank) {},
+		"no index": func(b *indexedBank) { b.set(func() { clear(b.bank.Search) }) },
+		"split":    func(b *indexedBank) { b.set(func() { b.split(1, true) }) },
+	}
+	byID, byPayee := Erasure{IDs: []ID{{1}}}, Erasure{Account: 1}
+	for name, hold := range map[string]struct {
+		amount  uint64
+		cancel  bool
+		erasure Erasure
+	}{
+		"placed":            {amount: 9, erasure: byID},
+		"placed by payee":   {amount: 9, erasure: byPayee},
+		"declined":          {amount: 1 << 40, erasure: byID},
+		"declined by payee": {amount: 1 << 40, erasure: byPayee},
+		"cancelled":         {cancel: true, erasure: byID},
+		"never sent":        {erasure: byID},
+	} {
+		for index, prepare := range indexes {
+			inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+				b.set(func() { b.bank.RaiseTo(ledger.Level) })
+				captureEarly(t, c)
+				prepare(b)
+				if hold.cancel {
+					must(c.CancelHold(t.Context(), ID{1}, 9))
+				} else if hold.amount > 0 {
+					end := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+					_, _ = c.PlaceHold(t.Context(), Hold{ID: ID{1}, From: 9, To: 1, Amount: Units(hold.amount), End: end})
+				}
+				done := must(c.Erase(t.Context(), hold.erasure))
+				if done.Operations != 1 || done.Related != 3 || len(done.Unknown) > 0 {
+					t.Errorf("%s, %s: %+v", name, index, done)
+				}
+				if text := b.storedText(); strings.Contains(text, "secret") || !strings.Contains(text, "kept") {
+					t.Errorf("%s, %s: the clusters have %.60s", name, index, text)
+				}
+			})
+		}
+	}
+}
+
+func TestErasureEndsIfCapturesNameEachOther(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+		b.set(func() { b.bank.RaiseTo(ledger.Level) })
+		for id, hold := range map[ID]ID{{1}: {2}, {2}: {1}} {
+			must(c.CaptureHold(t.Context(), Capture{ID: id, Hold: hold, From: 9, To: 1, Amount: Units(1), Force: true, Note: Note{Reference: "secret"}}))
+		}
+		must(c.EraseText(t.Context(), ID{2}))
+		if text := b.storedText(); strings.Contains(text, "secret") {
+			t.Errorf("the clusters still have %s", text)
+		}
+	})
+}
+
+func TestErasureFindsEveryKindOfLinkInTheIndex(t *testing.T) {
+	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+		b.set(func() { b.bank.RaiseTo(ledger.Level) })
+		hold := orderAcrossClusters(t, c)
+		_, _ = c.AdjustHold(t.Context(), Adjustment{Hold: hold, From: 9, Increase: Units(1), Note: Note{Reference: "secret"}})
+		b.catchUp()
+		done := must(c.Erase(t.Context(), Erasure{IDs: []ID{hold}}))
+		if text := b.storedText(); strings.Contains(text, "secret") || done.Related != 3 {
+			t.Errorf("%+v, and the clusters have %s", done, text)
+		}
+	})
+}

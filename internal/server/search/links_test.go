@@ -1,0 +1,72 @@
+package search
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/view"
+)
+
+// capture writes a forced capture of a hold, and returns its first row.
+func (b *testBank) capture(hold ledger.TransferID, outcome ledger.TransferState) uint64 {
+	op := b.operation("", leg{mia, books, 1}).WithHoldLink(ledger.HoldLink{Hold: hold}).WithText("dinner")
+	return b.write(ledger.Row{Kind: ledger.RowIntra, State: outcome}, op)
+}
+
+// related returns the rows that an erasure of a hold finds, and how many requests that takes. A
+// request that the index does not answer reads only 1,024 rows.
+func (b *testBank) related(hold ledger.TransferID) (rows []uint64, requests int) {
+	v := &view.View{State: b.state, Index: b.index, ScanBudget: 1}
+	for from := uint64(0); from < b.history.Len(); requests++ {
+		scan := v.Related(&wire.QueryRequest{Text: fmt.Sprintf(`{"from":%d,"payments":["%s"]}`, from, hold)})
+		scan.Run(b.state.Archive())
+		answer, err := scan.Answer(v)
+		if err != nil {
+			b.Fatal(err)
+		}
+		page := answer.(*api.RelatedPage)
+		for _, r := range page.Found {
+			rows = append(rows, r.Row)
+		}
+		from = page.Next
+	}
+	return rows, requests
+}
+
+func TestErasureReadsOnlyWhatTheIndexLacks(t *testing.T) {
+	b := newTestBank(t)
+	hold := ledger.TransferID{1}
+	var want []uint64
+	for range 1100 { // more than a page
+		want = append(want, b.capture(hold, ledger.Aborted))
+		b.capture(ledger.TransferID{2}, ledger.Committed)
+	}
+	b.skip(spanRows - 1 - b.history.Len())
+	want = append(want, b.capture(hold, ledger.Committed)) // across two spans
+	b.flush()
+	want = append(want, b.capture(hold, ledger.Committed)) // in memory
+	b.catchUp()
+	want = append(want, b.capture(hold, ledger.Committed)) // not indexed
+
+	if err := b.index.db.sweepSpan(t.Context(), 0, want[:1]); err != nil {
+		t.Fatal(err)
+	}
+	if got, requests := b.related(hold); !slices.Equal(got, want) || requests != 4 {
+		t.Errorf("found %d of %d captures with %d requests, want 4", len(got), len(want), requests)
+	}
+}
+
+func TestErasureDoesNotTrustADamagedIndex(t *testing.T) {
+	b := newTestBank(t)
+	hold := ledger.TransferID{1}
+	want := []uint64{b.capture(hold, ledger.Committed)}
+	b.flush()
+	b.flip(".sst", func(int) int { return 5 })
+	if got, _ := b.related(hold); !slices.Equal(got, want) {
+		t.Errorf("found %v, want %v", got, want)
+	}
+}
