@@ -3,6 +3,8 @@ package client
 import (
 	"context"
 	"iter"
+
+	"raftbank/internal/core/ledger"
 )
 
 // TypeTotals has an amount in minor units for each type that company accounts have at present.
@@ -35,6 +37,20 @@ func (t *TypeTotals) add(byName map[string]string) {
 	for i, amount := range t.amounts() {
 		*amount = plus(*amount, byName[string(typeOrder[i])])
 	}
+}
+
+// AccountTypes returns the types of the company accounts, by name. Unlike Chart it uses a cache, so
+// a change can take five seconds to show. Errors: as those of Chart.
+func (b Books) AccountTypes(ctx context.Context) (map[string]AccountType, error) {
+	c, err := b.cached(ctx, func(*ledger.Chart) bool { return true })
+	if err != nil {
+		return nil, err
+	}
+	types := make(map[string]AccountType, len(c.Chart.Accounts))
+	for _, a := range c.Chart.Accounts {
+		types[a.Name] = AccountType(a.Type.String())
+	}
+	return types, nil
 }
 
 // types returns the present types for an api.TotalsQuery, so that all clusters use the same ones.

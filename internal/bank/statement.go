@@ -33,6 +33,7 @@ type Statement struct {
 	OpeningBalance string         `json:"opening_balance,omitempty" doc:"With from or to, on the last page: the balance at the start of the period."`
 	ClosingBalance string         `json:"closing_balance,omitempty" doc:"With from or to, from the first page with entries on: opening_balance plus the amounts of all posted and opening entries."`
 	Provisional    bool           `json:"provisional,omitempty" doc:"True if the end of the period was not final, so the period may still get more entries."`
+	Roles
 
 	Name string `json:"-"` // of the account, if the page has entries
 	// Head is the page as the cluster returned it, without its lines. Its Error is set if the page
@@ -107,7 +108,18 @@ func (b *Bank) statementOf(ctx context.Context, who Caller, account client.Accou
 		}
 		out.Entries = append(out.Entries, e)
 	}
+	roles := roleFinder{client: b.client}
+	out.Roles = roles.of(ctx, out.parts())
 	return out, nil
+}
+
+// parts returns parts that name every account on the page.
+func (s *Statement) parts() (parts []Part) {
+	for i := range s.Entries {
+		parts = append(parts, Part{From: s.Entries[i].Counterparty, To: s.Name})
+		parts = append(parts, s.Entries[i].Parts...)
+	}
+	return parts
 }
 
 // entryOf converts a line of a statement, except for its counterparty and its parts, which need names.

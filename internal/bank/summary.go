@@ -1,6 +1,7 @@
 package bank
 
 import (
+	"context"
 	"math/big"
 	"slices"
 	"strings"
@@ -10,12 +11,13 @@ import (
 )
 
 // Summary says who paid how much. It is made of the parts that the caller sees, so it reveals
-// nothing more than they do.
+// nothing about the others.
 type Summary struct {
 	Currency client.Currency `json:"currency,omitempty" doc:"The currency of the first part that counts. Parts in other currencies are left out."`
 	Payers   []string        `json:"payers" nullable:"false" doc:"The accounts that pay more than they receive."`
 	Amount   string          `json:"amount" pattern:"^(0|[1-9][0-9]*)$" doc:"What the payers pay in net, in minor units."`
 	Owner    *OwnerShare     `json:"owner,omitempty" doc:"Only for a token with an owner. It is absent while the names of the accounts cannot be read."`
+	Roles
 }
 
 // OwnerShare is how a payment changes the balances of one owner, in the currency of its Summary.
@@ -23,15 +25,31 @@ type OwnerShare struct {
 	Gross string `json:"gross" pattern:"^-?(0|[1-9][0-9]*)$" doc:"What the owner receives minus what it pays, before fees."`
 	Fees  string `json:"fees" pattern:"^-?(0|[1-9][0-9]*)$" doc:"What it receives from @fees minus what it pays to @fees."`
 	Net   string `json:"net" pattern:"^-?(0|[1-9][0-9]*)$" doc:"The sum of gross and fees."`
+
+	AllFees       string `json:"all_fees,omitempty" pattern:"^-?(0|[1-9][0-9]*)$" doc:"Like fees, but for all fee_accounts. It is absent if it equals fees."`
+	BeforeAllFees string `json:"before_all_fees,omitempty" pattern:"^-?(0|[1-9][0-9]*)$" doc:"With all_fees: net minus all_fees."`
 }
 
-// Summarize returns the summary of a stored payment's parts, or nil if there are none.
-func Summarize(who Caller, parts []Part) *Summary {
+// Summarize sets the Summary of payments that a caller has read. Error: *ForbiddenError.
+func (s Sums) Summarize(ctx context.Context, payments []Payment) error {
+	if err := s.who.need(rightRead); err != nil {
+		return err
+	}
+	roles := roleFinder{client: s.bank.client}
+	for i := range payments {
+		p := &payments[i]
+		p.Summary = summarize(s.who, p.Parts, roles.of(ctx, p.Parts))
+	}
+	return nil
+}
+
+// summarize returns the summary of a stored payment's parts, or nil if there are none.
+func summarize(who Caller, parts []Part, roles Roles) *Summary {
 	if len(parts) == 0 {
 		return nil
 	}
 	parts = countedParts(parts, parts)
-	s := &Summary{Currency: parts[0].Currency, Payers: []string{}}
+	s := &Summary{Currency: parts[0].Currency, Payers: []string{}, Roles: roles}
 	for _, p := range parts {
 		if !slices.Contains(s.Payers, p.From) && netChange(parts, s.Currency, p.From).Sign() < 0 {
 			s.Payers = append(s.Payers, p.From)
@@ -40,7 +58,7 @@ func Summarize(who Caller, parts []Part) *Summary {
 	change := netChange(parts, s.Currency, s.Payers...)
 	s.Amount = change.Neg(change).String()
 	if who.Owner != "" {
-		s.Owner = ownerShare(who.Owner, parts, s.Currency)
+		s.Owner = ownerShare(who.Owner, parts, s.Currency, roles.FeeAccounts)
 	}
 	return s
 }
@@ -71,7 +89,7 @@ func netChange(parts []Part, currency client.Currency, accounts ...string) *big.
 
 // ownerShare returns nil if a part names none of the owner's accounts. An owner sees only its own
 // parts, so a number then stands in for a name, and the share would be wrong.
-func ownerShare(owner string, parts []Part, currency client.Currency) *OwnerShare {
+func ownerShare(owner string, parts []Part, currency client.Currency, feeAccounts []string) *OwnerShare {
 	var own []string
 	for _, p := range parts {
 		sides := slices.DeleteFunc([]string{p.From, p.To}, func(name string) bool { return shard.OwnerOf(name) != owner })
@@ -83,5 +101,12 @@ func ownerShare(owner string, parts []Part, currency client.Currency) *OwnerShar
 	net := netChange(parts, currency, own...)
 	fees := netChange(parts, currency, "@fees")
 	fees.Neg(fees)
-	return &OwnerShare{Gross: new(big.Int).Sub(net, fees).String(), Fees: fees.String(), Net: net.String()}
+	share := &OwnerShare{Gross: new(big.Int).Sub(net, fees).String(), Fees: fees.String(), Net: net.String()}
+	all := netChange(parts, currency, feeAccounts...)
+	all.Neg(all)
+	if all.Cmp(fees) != 0 {
+		share.AllFees = all.String()
+		share.BeforeAllFees = new(big.Int).Sub(net, all).String()
+	}
+	return share
 }

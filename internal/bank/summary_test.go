@@ -30,11 +30,12 @@ func TestSummaryHasWhatItsPayersPaid(t *testing.T) {
 		{"", "ana shop 10, shop post 15", "[ana shop] 15 <nil>"},
 		{"", "ana:eur @fx 10 EUR, @fx ana:usd 11 USD", "[ana:eur] 10EUR <nil>"},
 		{"", "ana bo 5, bo ana 5", "[] 0 <nil>"},
-		{"shop", "shopper shop:a 60, shop:a @fees 2, shop:a shop:b 9", "[shopper] 60 &{60 -2 58}"},
-		{"shop", "shop ana 60, @fees shop 2", "[shop @fees] 60 &{-60 2 -58}"},
+		{"shop", "shopper shop:a 60, shop:a @fees 2, shop:a shop:b 9", "[shopper] 60 &{60 -2 58  }"},
+		{"shop", "shop ana 60, @fees shop 2", "[shop @fees] 60 &{-60 2 -58  }"},
+		{"shop", "ana shop 60, shop @fees 2, shop @sales 3", "[ana] 60 &{57 -2 55 -5 60}"},
 		{"shop", "ana 3001 60", "[ana] 60 <nil>"},
 	} {
-		s := Summarize(Caller{Owner: c.owner}, partsFrom(c.parts))
+		s := summarize(Caller{Owner: c.owner}, partsFrom(c.parts), Roles{FeeAccounts: []string{"@fees", "@sales"}})
 		if got := fmt.Sprintf("%v %s%s %v", s.Payers, s.Amount, s.Currency, s.Owner); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.parts, got, c.want)
 		}
@@ -65,6 +66,19 @@ func TestPaymentSumsCountEachCommittedTransferOnce(t *testing.T) {
 	}
 }
 
+func TestTotalsByRoleCountTheBuiltInAccountsOnce(t *testing.T) {
+	day := client.PeriodTotal{Payouts: "5", Fees: "1",
+		ToCompany: client.TypeTotals{Asset: "50", Revenue: "12"}, FromCompany: client.TypeTotals{Revenue: "2"}}
+	for want, types := range map[string]map[string]client.AccountType{
+		"50 10": {"@world": client.Asset, "@fees": client.Revenue},
+		"55 11": {"@world": client.Equity, "@fees": client.Liability},
+	} {
+		if payouts, fees := totalsByRole(&day, types); payouts+" "+fees != want {
+			t.Errorf("%v: got %s %s, want %s", types, payouts, fees, want)
+		}
+	}
+}
+
 func TestOwnersBalanceIsWholeOrAbsent(t *testing.T) {
 	accounts := []client.AccountInfo{{Currency: "EUR", Balance: "50"}, {Currency: "USD", Balance: "7"}, {Currency: "EUR", Balance: "-8"}}
 	days := []client.PeriodTotal{
@@ -72,7 +86,7 @@ func TestOwnersBalanceIsWholeOrAbsent(t *testing.T) {
 		{Date: "2026-05-04", Currency: "EUR", Volume: "30", Fees: "1", Payouts: "5"},
 	}
 	for copies, want := range map[int]string{1: "[{EUR 42 29 25} {USD 7 0 0}]", maxSummedAccounts: "[{EUR  29 25} {USD  0 0}]"} {
-		if got := fmt.Sprint(ownerMoney(slices.Repeat(accounts, copies), days, "2026-05-04")); got != want {
+		if got := fmt.Sprint(ownerMoney(slices.Repeat(accounts, copies), days, "2026-05-04", nil)); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

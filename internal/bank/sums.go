@@ -85,7 +85,7 @@ func sumPayments(payments []Payment, payer string) PaymentSums {
 			continue
 		}
 		if first == nil {
-			first = Summarize(Caller{}, p.Parts)
+			first = summarize(Caller{}, p.Parts, Roles{})
 		}
 		byKey[p.Key] = p.Parts
 		paid = append(paid, p.Parts...)
@@ -173,10 +173,14 @@ func (s Sums) OfOwner(ctx context.Context, now time.Time) (OwnerSums, error) {
 	if err != nil {
 		return OwnerSums{}, err
 	}
-	return OwnerSums{ownerMoney(accounts, totals.Totals, today), payoutDays, totals.Coverage}, nil
+	types, err := s.bank.client.Books().AccountTypes(ctx)
+	if err != nil {
+		return OwnerSums{}, err
+	}
+	return OwnerSums{ownerMoney(accounts, totals.Totals, today, types), payoutDays, totals.Coverage}, nil
 }
 
-func ownerMoney(accounts []client.AccountInfo, days []client.PeriodTotal, today string) []OwnerMoney {
+func ownerMoney(accounts []client.AccountInfo, days []client.PeriodTotal, today string, types map[string]client.AccountType) []OwnerMoney {
 	all := []OwnerMoney{}
 	in := func(currency client.Currency) *OwnerMoney {
 		i := slices.IndexFunc(all, func(m OwnerMoney) bool { return m.Currency == currency })
@@ -195,9 +199,10 @@ func ownerMoney(accounts []client.AccountInfo, days []client.PeriodTotal, today 
 	for i := range days {
 		day := &days[i]
 		m := in(day.Currency)
-		m.PaidOut = Plus(m.PaidOut, day.Payouts)
+		payouts, fees := totalsByRole(day, types)
+		m.PaidOut = Plus(m.PaidOut, payouts)
 		if day.Date == today {
-			m.EarnedToday = Minus(day.Volume, day.Fees)
+			m.EarnedToday = Minus(day.Volume, fees)
 		}
 	}
 	return all

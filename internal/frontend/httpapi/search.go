@@ -95,10 +95,8 @@ func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[tr
 	case errors.Is(err, client.ErrPaymentAmbiguous):
 		return nil, newProblem(codePaymentAmbiguous, "query.refund_of: %v with the query parameter account", err)
 	}
-	if ctx.Value(exportKey{}) == nil {
-		for i := range found.Items {
-			found.Items[i].Summary = bank.Summarize(callerOf(ctx), found.Items[i].Parts)
-		}
+	if err == nil && ctx.Value(exportKey{}) == nil {
+		err = a.payments.Sums(callerOf(ctx)).Summarize(ctx, found.Items)
 	}
 	return answerRead(transfersAnswer{Transfers: found.Items, Next: found.Next, Coverage: found.Coverage}, err)
 }

@@ -205,14 +205,14 @@ function storyCard({ hold, payments, partial }, steps) {
  * Lists a transfer's parts: "38.00 to bookshop, 4.90 to courier, fee 0.76".
  * @param {api.Transfer} transfer
  */
-function describeParts({ parts: all, refund_of }) {
+function describeParts({ parts: all, refund_of, summary }) {
   const parts = all ?? [];
   const mixed = parts.some((p) => p.currency !== parts[0].currency);
   const side = refund_of ? "to" : "from";
   return parts.map((p) => {
     const amount = (mixed ? moneyIn : money)(p.amount, p.currency);
     const [from, to] = [`from ${shortName(p.from, p.currency)}`, `to ${shortName(p.to, p.currency)}`];
-    if (isPayeesFee(p, parts)) return refund_of ? `${amount} of the fee returned` : `fee ${amount}`;
+    if (isPayeesFee(p, parts, summary)) return refund_of ? `${amount} of the fee returned` : `fee ${amount}`;
     return `${amount} ${p[side] !== parts[0][side] ? `${from} ${to}` : refund_of ? from : to}`;
   }).join(", ");
 }

@@ -67,7 +67,7 @@ function choicesOf(payment) {
   const whole = limit && limit.left !== "0" && parts.length > 0 && parts.every(mayRefund)
     ? [{ payment, parts, optional, label: "The whole payment", left: BigInt(limit.left), currency: limit.currency ?? "", body: (/** @type {string} */ amount) => ({ [limit.field]: amount }) }]
     : [];
-  const single = whole.length > 0 && parts.length === 1 ? [] : parts.filter((part) => !isPayeesFee(part, all));
+  const single = whole.length > 0 && parts.length === 1 ? [] : parts.filter((part) => !isPayeesFee(part, all, payment.summary));
   return [...whole, ...[...single, ...optional].filter(mayRefund).map((part) => ({
     payment, parts: [part], optional: [], left: part.left, currency: part.currency ?? "",
     label: partLabel(part),
@@ -200,11 +200,11 @@ export function openRefundDialog({ key, payments, opened }) {
   const company = companyQuestion(preview);
   const early = earlyDateQuestion();
   const choose = () => {
-    const { left, currency, parts, optional } = choices[choice.selectedIndex];
+    const { payment, left, currency, parts, optional } = choices[choice.selectedIndex];
     company.ask(optional);
     field.value = limit.textContent = money(left, currency);
     fill(code, currency);
-    fill(payer, summarize({ parts }).payers);
+    fill(payer, summarize({ parts }, payment.summary).payers);
     preview();
   };
   choice.addEventListener("change", choose);

@@ -7,7 +7,7 @@ import { holdsCard } from "./holds.js";
 import { openPayDialog } from "./pay.js";
 import { inUse, searchPayments } from "./payments.js";
 import { may, session } from "./session.js";
-import { accountLink, amountCells, leadingCells, stateMark, summarize, titleOf, transferAddress } from "./summary.js";
+import { accountLink, amountCells, leadingCells, outsideKind, stateMark, summarize, titleOf, transferAddress } from "./summary.js";
 import { figure } from "./totals.js";
 import { downloadButtons, every, incomplete, PagedList, showPage } from "./view.js";
 
@@ -17,7 +17,7 @@ import { downloadButtons, every, incomplete, PagedList, showPage } from "./view.
 const isRefund = (transfer) => !!transfer.refund_of;
 
 /** @param {api.Transfer} transfer */
-const isPayout = (transfer) => !isRefund(transfer) && (transfer.parts ?? []).some((p) => p.to === "@world");
+const isPayout = (transfer) => !isRefund(transfer) && (transfer.parts ?? []).some((p) => outsideKind(p, transfer.summary) === "Payout");
 
 /** @param {View} view */
 export async function shopPage(view) {
@@ -93,10 +93,19 @@ function shopList(signal, { keep, row, size, empty }) {
   return { body, list };
 }
 
+/**
+ * Returns the owner's share of a transfer, with the fees of all fee accounts.
+ * @param {api.Transfer} transfer
+ */
+function shareOf({ summary }) {
+  const share = summary?.owner;
+  return share && { gross: share.before_all_fees ?? share.gross, fees: share.all_fees ?? share.fees, net: share.net };
+}
+
 /** @param {api.Transfer} transfer */
 function leadOf(transfer) {
   const { payers, payees, currency } = summarize(transfer);
-  const { net = "0", fees = "0" } = transfer.summary?.owner ?? {};
+  const { net = "0", fees = "0" } = shareOf(transfer) ?? {};
   const party = isPayout(transfer) ? "" : BigInt(net) < 0n ? `to ${payees}` : `from ${payers === "@world" ? "outside the bank" : payers}`;
   const detail = [!isRefund(transfer) && stateMark(transfer), party, BigInt(fees) > 0n && `, ${money(fees, currency)} of the fee returned`].filter(Boolean);
   return { time: transfer.committed_at, address: transferAddress(transfer), title: titleOf(transfer), detail: detail.length > 0 && detail };
@@ -104,7 +113,8 @@ function leadOf(transfer) {
 
 /** @param {api.Transfer} transfer */
 function paymentRow(transfer) {
-  const { owner, currency } = transfer.summary ?? {};
+  const owner = shareOf(transfer);
+  const currency = transfer.summary?.currency;
   return el("tr", {}, leadingCells(leadOf(transfer)),
     el("td", "n wide", owner && money(owner.gross, currency)),
     el("td", "n wide", owner && owner.fees !== "0" && money(owner.fees, currency)),

@@ -3,7 +3,7 @@
 import { get, invalid, prepare, withQuery } from "./api.js";
 import { card, columns, el, input, labelled, select, update } from "./dom.js";
 import { abs, counted, date, listed, moment, money, signed, when } from "./format.js";
-import { effectiveNote, holdAddress, leadingCells, plainUnits, shortName, termsMark, titleOf, transferAddress } from "./summary.js";
+import { effectiveNote, holdAddress, leadingCells, outsideKind, plainUnits, shortName, termsMark, titleOf, transferAddress } from "./summary.js";
 import { downloadButtons, filterForm, PagedList, period } from "./view.js";
 
 const kinds = { "": "All kinds", payment: "Payments", refund: "Refunds", world: "Top-ups, payouts", pending: "Holds, pending" };
@@ -11,8 +11,14 @@ const kinds = { "": "All kinds", payment: "Payments", refund: "Refunds", world: 
 /** @type {Record<string, string | undefined>} the words for entries that do not change the balance */
 const pendingWords = { reserved: "reserved for", announced: "expected from", released: "aborted transfer with", held: "held for", hold_adjusted: "hold decreased for", hold_ended: "hold ended for", hold_lowered: "hold lowered for" };
 
-/** @param {api.Entry} entry */
-const kindOf = (entry) => (pendingWords[entry.result] ? "pending" : entry.refund_of ? "refund" : entry.counterparty === "@world" || entry.result === "opening" ? "world" : "payment");
+/** @typedef {api.Entry & {account: string, roles: api.Roles}} Line an entry with what its page says */
+
+/** @param {Line} line */
+function kindOf({ result, refund_of, counterparty = "", account, roles }) {
+  if (pendingWords[result]) return "pending";
+  if (refund_of) return "refund";
+  return result === "opening" || outsideKind({ from: counterparty, to: account }, roles) ? "world" : "payment";
+}
 
 /** Precedes every effective date. Without any period, the API would go by commit time. */
 const earliestDay = "1971-01-01";
@@ -55,7 +61,7 @@ export function statementCard(view, name, currencies) {
   const table = el("table", {}, columns(["Time", "wide"], ["What"], ["Amount", "n"], ["Balance", "n"]), body);
   /** @type {string | undefined} the balance at the end of a period */
   let closing;
-  /** @param {api.Entry} entry */
+  /** @param {Line} entry */
   const matches = (entry) => {
     const { title, detail } = describe(entry, name, currency);
     const text = [title, detail, entry.id, money(entry.amount, currency), ...Object.values(entry.metadata ?? {})].join(" ").toLowerCase();
@@ -72,7 +78,9 @@ export function statementCard(view, name, currencies) {
       if (!after) closing = undefined;
       closing ??= page.closing_balance;
       update(balances, [page.opening_balance && `Opening balance ${money(page.opening_balance, currency)}. `, closing && `Closing balance ${money(closing, currency)}.`]);
-      return { items: page.entries.filter(matches), next: page.next, warning: page.provisional && query.get("to") ? "Provisional: this period can still get more entries." : "" };
+      const roles = { outside_accounts: page.outside_accounts ?? [] };
+      const lines = page.entries.map((entry) => ({ ...entry, account: name, roles }));
+      return { items: lines.filter(matches), next: page.next, warning: page.provisional && query.get("to") ? "Provisional: this period can still get more entries." : "" };
     },
     show(entries, complete) {
       update(count, entries.length > 0 && `${complete ? "" : "Latest "}${counted(entries.length, "line")}`);
@@ -114,7 +122,7 @@ function entryCells(entry, row, effective) {
 }
 
 /**
- * @param {api.Entry} entry
+ * @param {Line} entry
  * @param {string} account
  * @param {string} currency
  */
@@ -132,7 +140,7 @@ function describe(entry, account, currency) {
   return {
     time,
     address: hold ? holdAddress({ id: entry.hold ?? id, from: account }) : transferAddress({ id }),
-    title: titleOf({ id, reference: entry.reference, refund_of: entry.refund_of, parts }).replace(/^Payment$/, hold ? "Hold" : "Payment"),
+    title: titleOf({ id, reference: entry.reference, refund_of: entry.refund_of, parts }, entry.roles).replace(/^Payment$/, hold ? "Hold" : "Payment"),
     detail: `${entry.refund_of ? "refund " : ""}${words ?? (pays ? "to" : "from")} ${listed(names)}`,
   };
 }

@@ -42,13 +42,27 @@ export const holdAddress = ({ id, from }) => url`#/holds/${id}?from=${from}`;
  */
 export const isReadable = (id) => !/^[0-9A-Z]{26}$/.test(id);
 
+/** @type {api.Roles} for a transfer that comes without a summary, such as the response to a payment */
+const builtInRoles = { outside_accounts: ["@world"], fee_accounts: ["@fees"] };
+
+/**
+ * Names a part that moves a customer's money into or out of the bank. It returns "" for any other.
+ * @param {Pick<api.Part, "from" | "to">} part
+ * @param {api.Roles} roles
+ */
+export function outsideKind({ from, to }, { outside_accounts: outside = [] } = builtInRoles) {
+  if (outside.includes(from) && !isBanks(to)) return "Top-up";
+  return outside.includes(to) && !isBanks(from) ? "Payout" : "";
+}
+
 /**
  * Reports whether a part is a fee that a payee of the same transfer pays, or gets back in a refund.
  * @param {api.Part} part
  * @param {api.Part[]} parts
+ * @param {api.Roles} roles
  */
-export const isPayeesFee = (part, parts) =>
-  (part.to === "@fees" && parts.some((p) => p.to === part.from)) || (part.from === "@fees" && parts.some((p) => p.from === part.to));
+export const isPayeesFee = ({ from, to }, parts, { fee_accounts: fees = [] } = builtInRoles) =>
+  (fees.includes(to) && parts.some((p) => p.to === from)) || (fees.includes(from) && parts.some((p) => p.from === to));
 
 /** @param {string[]} names */
 const distinct = (names) => [...new Set(names)];
@@ -57,11 +71,12 @@ const distinct = (names) => [...new Set(names)];
  * Describes a transfer by the API's summary. The response to a payment has only a total, and the
  * amount is empty if there is neither.
  * @param {Pick<api.Transfer, "parts" | "refund_of" | "total" | "summary">} transfer
+ * @param {api.Roles | undefined} roles
  */
-export function summarize({ parts: all, refund_of, total, summary }) {
+export function summarize({ parts: all, refund_of, total, summary }, roles = summary) {
   const customers = (all ?? []).filter((p) => !isBanks(p.from) || !isBanks(p.to));
   const parts = summary && customers.length ? customers : all ?? [];
-  const main = parts.filter((p) => !isPayeesFee(p, parts));
+  const main = parts.filter((p) => !isPayeesFee(p, parts, roles));
   const currency = (summary ?? main.at(0))?.currency ?? "";
   // A refund mirrors the parts of its payment, so there it is the receiving side that passes nothing on.
   const first = main.filter((p, i) => !main.slice(0, i).some((earlier) => (refund_of ? earlier.from === p.to : earlier.to === p.from)));
@@ -79,15 +94,17 @@ export function summarize({ parts: all, refund_of, total, summary }) {
 
 /**
  * Returns the reference of a transfer, or else its sender's id, or else what kind of transfer it is.
- * @param {Pick<api.Transfer, "id" | "reference" | "parts" | "refund_of">} transfer
+ * @param {Pick<api.Transfer, "id" | "reference" | "parts" | "refund_of" | "summary">} transfer
+ * @param {api.Roles | undefined} roles
  */
-export function titleOf(transfer) {
+export function titleOf(transfer, roles = transfer.summary) {
   if (transfer.reference) return transfer.reference;
   if (isReadable(transfer.id)) return transfer.id;
   if (transfer.refund_of) return "Refund";
   if (summarize(transfer).exchange) return "Exchange";
   const first = transfer.parts?.at(0);
-  return first?.from === "@world" ? "Top-up" : first?.to === "@world" ? "Payout" : "Payment";
+  const kind = first ? outsideKind(first, roles) : "";
+  return kind || "Payment";
 }
 
 /** @param {api.Hold} hold */

@@ -25,6 +25,7 @@ declare namespace api {
   type Problem = Schemas["Problem"];
   type RefundRequest = Schemas["RefundRequest"];
   type ReportSection = IncomeStatement["currencies"][number]["revenue"];
+  type Roles = Pick<NonNullable<Transfer["summary"]>, "outside_accounts" | "fee_accounts">;
   type Server = Schemas["ServerStatus"];
   type Split = Schemas["SplitStatus"];
   type Status = Schemas["BankStatus"];

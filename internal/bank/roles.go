@@ -1,0 +1,72 @@
+package bank
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"raftbank/client"
+)
+
+// Roles says what payments with some company accounts mean to a customer. It names only accounts
+// that the same answer has, so an owner, which cannot read the chart, may see it.
+type Roles struct {
+	OutsideAccounts []string `json:"outside_accounts,omitempty" doc:"Those of its accounts from which top-ups come and to which payouts go: @world, and the asset accounts that the company has added."`
+	FeeAccounts     []string `json:"fee_accounts,omitempty" doc:"Those of its accounts that receive fees: @fees, and the revenue accounts that the company has added."`
+}
+
+// roleFinder finds the roles for one answer. It reads the chart at most once, and not at all for
+// the built-in accounts.
+type roleFinder struct {
+	client Client
+	types  map[string]client.AccountType
+	read   bool
+}
+
+// of returns the roles of the accounts of some parts.
+func (f *roleFinder) of(ctx context.Context, parts []Part) (r Roles) {
+	for i := range parts {
+		for _, name := range [2]string{parts[i].From, parts[i].To} {
+			switch t := f.typeOf(ctx, name); {
+			case t == client.Asset && !slices.Contains(r.OutsideAccounts, name):
+				r.OutsideAccounts = append(r.OutsideAccounts, name)
+			case t == client.Revenue && !slices.Contains(r.FeeAccounts, name):
+				r.FeeAccounts = append(r.FeeAccounts, name)
+			}
+		}
+	}
+	return r
+}
+
+// typeOf returns the type that decides an account's role, or "" if it has none.
+func (f *roleFinder) typeOf(ctx context.Context, name string) client.AccountType {
+	switch {
+	case name == "@fx" || !strings.HasPrefix(name, "@"):
+		return ""
+	case name == "@world":
+		return client.Asset
+	case name == "@fees":
+		return client.Revenue
+	case !f.read:
+		f.types, _ = f.client.Books().AccountTypes(ctx) // the payments must be reported all the same
+		f.read = true
+	}
+	return f.types[name]
+}
+
+// totalsByRole returns a period's payouts, and its fees net of those that were returned. The
+// built-in accounts keep their roles whatever their types.
+func totalsByRole(p *client.PeriodTotal, types map[string]client.AccountType) (payouts, fees string) {
+	if p.ToCompany == (client.TypeTotals{}) { // a leader runs an earlier release
+		return p.Payouts, p.Fees
+	}
+	payouts = p.ToCompany.Asset
+	if types["@world"] != client.Asset {
+		payouts = Plus(payouts, p.Payouts)
+	}
+	fees = Minus(p.ToCompany.Revenue, p.FromCompany.Revenue)
+	if types["@fees"] != client.Revenue {
+		fees = Plus(fees, p.Fees)
+	}
+	return payouts, fees
+}
