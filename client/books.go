@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"raftbank/internal/client/chart"
@@ -135,52 +133,6 @@ func (c *Chart) Named(name string) (a CompanyAccount, ok bool) {
 	return a, false
 }
 
-// OpenAccount adds a company account, such as @vat or @revenue:usage, or finds the one that has this
-// name and type. A bank can have 1,000 of them beside @world, @fees and @fx.
-// Errors: ErrClosed; *Error: usage, ErrOtherSettings if it exists with another type, unavailable.
-func (b Books) OpenAccount(ctx context.Context, name string, t AccountType) (CompanyAccount, error) {
-	if _, builtIn := b.c.topology.BankAccount(name); !builtIn && (!shard.IsBankName(name) || len(name) > shard.MaxName) {
-		return CompanyAccount{}, badBooks("invalid company account name %.100q: must be @ and a letter, followed by at most %d lower-case letters, digits "+
-			"and . _ -, with : between segments, for example %s", name, shard.MaxName-2, similarCompanyName(name))
-	}
-	return b.updateAccount(ctx, ledger.ChartOpen, name, t)
-}
-
-// numberFirst matches a name that begins with an account code, such as @4000:sales.
-var numberFirst = regexp.MustCompile(`^@([0-9][0-9.]*)[:_ -]?(.*)$`)
-
-// similarCompanyName returns a valid name to suggest for an invalid one.
-func similarCompanyName(name string) string {
-	name = strings.ToLower(name)
-	if m := numberFirst.FindStringSubmatch(name); m != nil {
-		name = "@" + cmp.Or(m[2], "account") + ":" + m[1]
-	}
-	if shard.IsBankName(name) && len(name) <= shard.MaxName {
-		return name
-	}
-	return "@revenue:usage"
-}
-
-// SetType gives a company account another type. Reports that end on a closed day keep the type that
-// the account had at that close, unless it had none.
-// Errors: ErrClosed; *Error: usage, ErrNoAccount, unavailable.
-func (b Books) SetType(ctx context.Context, name string, t AccountType) (CompanyAccount, error) {
-	if _, err := b.find(ctx, name); err != nil {
-		return CompanyAccount{}, err
-	}
-	return b.updateAccount(ctx, ledger.ChartType, name, t)
-}
-
-func (b Books) updateAccount(ctx context.Context, kind ledger.ChartKind, name string, t AccountType) (CompanyAccount, error) {
-	parsed, err := t.parse()
-	if err != nil {
-		return CompanyAccount{}, err
-	}
-	c, err := b.update(ctx, ledger.ChartEntry{Kind: kind, Type: parsed, Text: name})
-	a, _ := c.Named(name)
-	return a, err
-}
-
 // SetTimeZone sets the zone, such as Europe/Berlin, in which a payment without an effective date gets its
 // day. It applies to earlier payments too. It is UTC until then, and can be set once, before the first Close.
 // Errors: ErrClosed; *Error: usage, ErrOtherSettings, unavailable.
@@ -217,9 +169,14 @@ func (b Books) Reopen(ctx context.Context, from string) (Chart, error) {
 	return b.update(ctx, ledger.ChartEntry{Kind: ledger.ChartReopen, Day: day - 1})
 }
 
-// update carries out the steps of a chart.Update.
+// update adds an entry to the chart of every cluster.
 func (b Books) update(ctx context.Context, e ledger.ChartEntry) (Chart, error) {
-	u, unchanged := &chart.Update{Entry: e}, true
+	return b.run(ctx, &chart.Update{Entry: e})
+}
+
+// run carries out the steps of an update.
+func (b Books) run(ctx context.Context, u *chart.Update) (Chart, error) {
+	unchanged := true
 	return follow(b.c, func(c *Client) (Chart, error) {
 		b, wait := c.Books(), finalWait{since: time.Now()}
 		for step := (chart.Step{}); ; {
@@ -232,7 +189,7 @@ func (b Books) update(ctx context.Context, e ledger.ChartEntry) (Chart, error) {
 			}
 			switch step, err = u.Next(copies); {
 			case err != nil:
-				return Chart{}, updateError(err, e, chart.Longest(copies).Chart)
+				return Chart{}, updateError(err, u.Entry, chart.Longest(copies).Chart)
 			case step.Done():
 				out := b.chartOf(copies[0])
 				out.Unchanged = unchanged
@@ -261,8 +218,8 @@ func (b Books) send(ctx context.Context, u *chart.Update, step chart.Step) error
 		case err != nil:
 		case results[0].Code == ledger.ResultNoEffect: // the same step would follow again
 			err = conn.RefusedChange(&results[0], "%s refused the change of the chart of accounts", s.Shard)
-		case results[0].Code == ledger.ResultChanged && step.Adds:
-			u.Added = true
+		case results[0].Code == ledger.ResultChanged:
+			u.Accepted(step)
 		}
 		return none, err
 	})
@@ -319,6 +276,12 @@ func updateError(err error, e ledger.ChartEntry, c *ledger.Chart) error {
 	switch {
 	case errors.Is(err, chart.ErrLevel):
 		return needsBooksLevel("changes to the company's books are")
+	case errors.Is(err, chart.ErrRefundLevel):
+		return needsBooksLevel("setting an account to not refundable is")
+	case errors.Is(err, chart.ErrNeverRefundable):
+		return badBooks("%s cannot be refundable: %s", e.Text, WhyNotRefundable)
+	case errors.Is(err, chart.ErrNoRefund):
+		return overtakenIf(true, refused(ReasonOtherSettings, "account %s already exists and is not refundable. To change it: raftbank account set %s --refundable true", e.Text, e.Text))
 	case errors.Is(err, chart.ErrNoAccount):
 		return noCompanyAccount(e.Text, c)
 	case errors.Is(err, chart.ErrOtherType):
@@ -330,7 +293,7 @@ func updateError(err error, e ledger.ChartEntry, c *ledger.Chart) error {
 		return refused(ReasonOtherSettings, "the bank's time zone is %s. It can be set only once, and only before the first close", chart.ZoneOf(c))
 	case errors.Is(err, chart.ErrReopened):
 		return overtakenIf(true, refused(ReasonOtherSettings, "%s was reopened while it was being closed", dateOf(e.Day)))
-	case errors.Is(err, chart.ErrFull) && e.Kind == ledger.ChartOpen && len(c.Entries) < ledger.MaxChartEntries:
+	case errors.Is(err, chart.ErrFull) && e.Kind == ledger.ChartOpen && c.Named(e.Text) == nil && len(c.Entries) < ledger.MaxChartEntries:
 		return refused(ReasonFull, "cannot open account %s: a bank can have at most %d company accounts beside @world, @fees and @fx", e.Text, shard.MaxBankAccounts)
 	case errors.Is(err, chart.ErrFull):
 		return refused(ReasonFull, "the company's books have reached their limit of %d changes", ledger.MaxChartEntries)

@@ -14,7 +14,7 @@ func (n *network) addToChart(entries ...ledger.ChartEntry) {
 	n.set(func() {
 		for _, e := range entries {
 			for s, leader := range map[shard.ID]shard.ServerID{1: 1, 2: 4} {
-				change := e.Change(len(n.bank.State(s).Chart().ListOf(e.Kind)))
+				change := e.Change(len(n.bank.State(s).Chart().List(e.Kind.List())))
 				n.bank.Handle(leader, &wire.ChangeRequest{Header: wire.Header{Shard: s}, Changes: []ledger.Change{change}})
 			}
 		}

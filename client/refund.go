@@ -48,7 +48,8 @@ type Refund struct {
 	CompanyParts bool
 	// Restricted is for programs that execute the request of a caller without the right accounts. The
 	// refund then fails with ErrNeedsAccounts if it includes a part between two company accounts, or
-	// pays from one that passed money on, in this payment, to a company account that is not refundable.
+	// pays from one that is not refundable or that passed money on to such an account in this payment.
+	// A refund that the bank has already accepted still gets its outcome.
 	Restricted bool
 
 	// tentative leaves the id unused after ErrNoPayment, so that a Gateway can try another payment.

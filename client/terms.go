@@ -148,26 +148,25 @@ func needsBooksLevel(subject string) *Error {
 	return e
 }
 
-// mayRefundFrom returns an error if the client's own token may not refund what an account has received.
+// mayRefundFrom returns an error if the client's own token has no right to refund from company
+// accounts. The limits of the right refund are left to refund.Attempt.Restrict, which recognizes retries.
 func (b Books) mayRefundFrom(ctx context.Context, from Account) error {
 	claims := b.c.view.Options.Claims
-	if !from.OfBank() || claims == nil || claims().Rights.Allow(keys.Accounts) {
+	if !from.OfBank() || claims == nil || claims().Rights.Allow(keys.Accounts) || claims().Rights.Allow(keys.Refund) {
 		return nil // the general check of the token's rights applies
 	}
 	c, err := b.current(ctx, 0)
 	if err != nil {
 		return err
 	}
-	need := "accounts: " + WhyNotRefundable
+	need := "accounts, because it is not refundable"
 	if c.Chart.Refundable(shard.Account(from)) {
-		if claims().Rights.Allow(keys.Refund) {
-			return nil
-		}
 		need = "the right refund"
 	}
 	return conn.Unauthorised(fmt.Sprintf("%stoken %s has the rights %s, but a refund from %s requires %s",
 		conn.NotAuthorised, claims().Name, claims().Rights, b.c.NameOf(ctx, from), need), "route")
 }
 
-// WhyNotRefundable explains, for messages, why a CompanyAccount is not Refundable.
+// WhyNotRefundable says, for messages, which company accounts are never Refundable. Others can be set
+// to not refundable with CompanySettings.
 const WhyNotRefundable = "the right refund cannot pay from @world, @fx, an asset account or an account without a type"

@@ -347,6 +347,10 @@ small pass offsets.pml
 small fail offsets.pml -DBUG_REPLACE
 small fail offsets.pml -DBUG_NOCOPY
 small fail offsets.pml -DBUG_OWNEND
+
+small pass refundable.pml
+small fail refundable.pml -DBUG_NOCOPY
+small fail refundable.pml -DBUG_TYPEFIRST
 small pass open.pml
 small fail open.pml -DBUG_ANYSHARD
 small fail open.pml -DBUG_NOINDEX

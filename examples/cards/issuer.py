@@ -48,7 +48,7 @@ class Issuer:
     def __init__(self, bank: Bank) -> None:
         # An early adjustment must not block the messages behind it.
         self._bank = bank.with_options(wait_for_hold=False)
-        bank.open_company_account(name=NETWORK, type="liability")
+        bank.open_company_account(name=NETWORK, type="liability", refundable=False)
 
     def open_wallet(self, wallet: str, cents: int) -> None:
         """Opens a cardholder's account with its first top-up."""

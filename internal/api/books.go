@@ -20,7 +20,8 @@ type ChartCopy struct {
 	Level   uint32 `json:"level"`
 	Entries []byte `json:"entries,omitempty"`  // for ledger.ReadChart
 	TimesNs []byte `json:"times_ns,omitempty"` // when the shard wrote each entry, in 8 little-endian bytes
-	Offsets []byte `json:"offsets,omitempty"`  // the entries of kind ledger.ChartOffset
+	Offsets []byte `json:"offsets,omitempty"`  // the ledger.OffsetList
+	Refunds []byte `json:"refunds,omitempty"`  // the ledger.RefundList
 	// FoundedNs is the time of the shard's first row. The first Rows rows have every payment that is
 	// committed before FinalBeforeNs.
 	FoundedNs     int64  `json:"founded_ns"`

@@ -64,20 +64,20 @@ func (b Books) Journal(ctx context.Context, q client.JournalQuery) (client.Journ
 	return b.client.Books().Journal(ctx, q)
 }
 
-// OpenAccount opens a company account.
-func (b Books) OpenAccount(ctx context.Context, name string, t client.AccountType) (client.CompanyAccount, error) {
+// OpenAccountWith opens a company account.
+func (b Books) OpenAccountWith(ctx context.Context, name string, s client.CompanySettings) (client.CompanyAccount, error) {
 	if err := b.who.needBankWide(rightAccounts); err != nil {
 		return client.CompanyAccount{}, err
 	}
-	return b.client.Books().OpenAccount(ctx, name, t)
+	return b.client.Books().OpenAccountWith(ctx, name, s)
 }
 
-// SetType changes a company account's type.
-func (b Books) SetType(ctx context.Context, name string, t client.AccountType) (client.CompanyAccount, error) {
+// ChangeAccount changes a company account's settings.
+func (b Books) ChangeAccount(ctx context.Context, name string, s client.CompanySettings) (client.CompanyAccount, error) {
 	if err := b.who.needBankWide(rightAccounts); err != nil {
 		return client.CompanyAccount{}, err
 	}
-	return b.client.Books().SetType(ctx, name, t)
+	return b.client.Books().ChangeAccount(ctx, name, s)
 }
 
 // SetTimeZone sets the bank's time zone.

@@ -151,18 +151,22 @@ func (b *Bank) mayRefund(ctx context.Context, who Caller, from client.Account) e
 	return err
 }
 
-// refundable returns a *ForbiddenError unless the caller may refund from a company account without
-// the right accounts.
+// refundable returns a *ForbiddenError unless the caller may refund from company accounts without
+// the right accounts. client.Refund.Restricted applies the limits of the right refund, because they
+// must not refuse the retry of an accepted refund.
 func (b *Bank) refundable(ctx context.Context, who Caller, from client.Account) error {
-	chart, err := b.client.Books().Chart(ctx)
+	if who.has(rightRefund) {
+		return nil
+	}
+	chart, err := b.client.Books().Chart(ctx) // to name the right that is missing
 	if err != nil {
 		return err
 	}
 	if slices.ContainsFunc(chart.Accounts, func(a client.CompanyAccount) bool { return a.Account == from && a.Refundable }) {
 		return who.mayRefundFromCompany()
 	}
-	return forbidden("token %s has the rights %s, but a refund from %s requires the right %s: %s",
-		who.Name, strings.Join(who.Rights, ","), b.name(ctx, from), rightAccounts, client.WhyNotRefundable)
+	return forbidden("token %s has the rights %s, but a refund from %s requires the right %s, because it is not refundable",
+		who.Name, strings.Join(who.Rights, ","), b.name(ctx, from), rightAccounts)
 }
 
 // mayRefundFromCompany returns a *ForbiddenError unless the caller may refund from a refundable

@@ -28,7 +28,7 @@ var needs = []struct {
 	{rightTransfer, true, "Transfers.Send Transfers.RefuseMissing Transfers.Resolve Transfers.Cancel Files.Start Files.MaySend"},
 	{rightAccounts, true, `EraseText EraseHoldText Import.Add Import.Permitted
 		Accounts.Open Accounts.Update Accounts.Patch Accounts.EraseMetadata Accounts.Erase
-		Books.OpenAccount Books.SetType Books.SetTimeZone Books.Close`},
+		Books.OpenAccountWith Books.ChangeAccount Books.SetTimeZone Books.Close`},
 	{rightOperate, true, "Books.Reopen"},
 }
 

@@ -128,7 +128,7 @@ func TestBooksRights(t *testing.T) {
 	for _, part := range []struct {
 		name string
 		test func()
-	}{{"client", b.throughTheClient}, {"frames", b.withRawFrames}, {"http", b.overHTTP}} {
+	}{{"client", b.throughTheClient}, {"frames", b.withRawFrames}, {"http", b.overHTTP}, {"settings", b.whenNoLongerRefundable}} {
 		t.Run(part.name, func(t *testing.T) {
 			defer func(outer testing.TB) { b.t = outer }(b.t)
 			b.t = t

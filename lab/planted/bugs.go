@@ -289,6 +289,9 @@ const (
 	LockAtFinish
 	ClosedBeforeMidnight
 	OffsetsUncopied
+	NoRefundUncopied
+	NoRefundAfterType
+	NoRefundIgnored
 	ClosedWhilePrepared
 	ConfirmedUncopied
 	ChartAddedAnywhere
@@ -670,6 +673,9 @@ func All() []Info {
 		{LockAtFinish, "lock-at-finish", "FINISH aborts a transfer whose period was locked after its votes", "lock.pml BUG_ATFINISH"},
 		{ClosedBeforeMidnight, "closed-before-midnight", "a day is locked before its end is final on every shard", "lock.pml BUG_NOEND"},
 		{OffsetsUncopied, "offsets-uncopied", "a day is locked before every shard has its zone offsets", "offsets.pml BUG_NOCOPY"},
+		{NoRefundUncopied, "no-refund-uncopied", "an account is reported as not refundable before every shard has the setting", "refundable.pml BUG_NOCOPY"},
+		{NoRefundAfterType, "no-refund-after-type", "an account gets its new type before it is set to not refundable", "refundable.pml BUG_TYPEFIRST"},
+		{NoRefundIgnored, "no-refund-ignored", "the right refund may pay from an account that is set to not refundable", ""},
 		{ClosedWhilePrepared, "closed-while-prepared", "a lock is confirmed before the transfers that were prepared before it have ended", "lock.pml BUG_NOWAIT"},
 		{ConfirmedUncopied, "confirmed-uncopied", "an account or a lock is confirmed before every shard has it", "lock.pml BUG_NOCOPY, open.pml BUG_NOCOPY"},
 		{ChartAddedAnywhere, "chart-added-anywhere", "a new entry of the chart goes to the last shard instead of the first", "open.pml BUG_ANYSHARD"},

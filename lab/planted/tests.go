@@ -15,6 +15,7 @@ func CaughtBy(b Bug) (Test, bool) {
 
 const (
 	bank      = "internal/bank"
+	chart     = "internal/client/chart"
 	eventloop = "internal/server/eventloop"
 	ledger    = "internal/core/ledger"
 	raftgroup = "internal/server/raftgroup"
@@ -130,6 +131,9 @@ var caughtBy = map[Bug]Test{
 	StretchPassesTime:     {"client", "TestCachedSumsEqualTheFullScan"},
 	CompanyPartsEarly:     {ledger, "TestCompanyPartsOfAnExchangeFollowTheRest"},
 	PassedOnRefunded:      {replica, "TestRestrictedRefundTakesNothingThatWasPassedOn"},
+	NoRefundIgnored:       {replica, "TestLeaderEnforcesTheRefundSetting"},
+	NoRefundUncopied:      {chart, "TestAccountIsNeverRefundableOnTheWay"},
+	NoRefundAfterType:     {chart, "TestAccountIsNeverRefundableOnTheWay"},
 	RefundDebitsAsset:     {replica, "TestRestrictedRequestDebitsNoAsset"},
 	FutureDateAccepted:    {replica, "TestLeaderRefusesImplausibleDates"},
 	RefundUnrestricted:    {transport, "TestRefundRightIsRestricted"},

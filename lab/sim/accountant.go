@@ -51,11 +51,24 @@ func (l *workload) keepBooks(c *clientProc) bool {
 		l.beginTrial(c, l.drawTrial(c.name()), maxChartRounds)
 		return true
 	}
-	l.updateChart(c, &chart.Update{Entry: l.drawChartEntry()}, 0, maxChartRounds)
+	l.updateChart(c, l.drawChartUpdate(), 0, maxChartRounds)
 	if other := pick(rng, l.w.clients); rng.chance(0.3) {
-		l.soon(other, 20*millisecond, func() { l.updateChart(other, &chart.Update{Entry: l.drawChartEntry()}, 0, maxChartRounds) })
+		l.soon(other, 20*millisecond, func() { l.updateChart(other, l.drawChartUpdate(), 0, maxChartRounds) })
 	}
 	return true
+}
+
+func (l *workload) drawChartUpdate() *chart.Update {
+	rng := l.accountants.rng
+	u := &chart.Update{Entry: l.drawChartEntry()}
+	switch {
+	case u.Entry.Kind == ledger.ChartOpen && rng.chance(0.3):
+		u.Refundable = new(false)
+	case u.Entry.Kind == ledger.ChartType && rng.chance(0.7):
+		u.Refundable = new(rng.chance(0.5))
+		u.Entry.Type = pick(rng, []ledger.AccountType{u.Entry.Type, ledger.TypeUnclassified})
+	}
+	return u
 }
 
 func (l *workload) drawChartEntry() ledger.ChartEntry {
@@ -122,7 +135,7 @@ func (l *workload) updateChart(c *clientProc, u *chart.Update, finalNs int64, ro
 		case err != nil:
 			l.w.count("books", "updates refused", 1)
 		case step.Done():
-			l.updated(u.Entry, copies[0].Chart)
+			l.updated(u, copies[0].Chart)
 		case step.Waiting != 0:
 			l.w.count("books", "waits for a final time", 1)
 			again(400*millisecond, step.FinalNs)
@@ -145,7 +158,10 @@ func (l *workload) sendStep(c *clientProc, u *chart.Update, step chart.Step, ver
 		l.begun(c, op, &submission{kind: askChart, shard: s.Shard, change: s.Changes[0], answered: func(r *session.Result) {
 			if r.Reply != nil && len(r.Reply.Results) > 0 {
 				code := r.Reply.Results[0].Code
-				if u.Added = u.Added || step.Adds && code == ledger.ResultChanged; code == ledger.ResultConflict {
+				if code == ledger.ResultChanged {
+					u.Accepted(step)
+				}
+				if code == ledger.ResultConflict {
 					l.w.count("books", "entries that lost a race", 1)
 				}
 			}
@@ -157,7 +173,12 @@ func (l *workload) sendStep(c *clientProc, u *chart.Update, step chart.Step, ver
 }
 
 // updated takes an update that has completed, and the chart that its client would return.
-func (l *workload) updated(e ledger.ChartEntry, result *ledger.Chart) {
+func (l *workload) updated(u *chart.Update, result *ledger.Chart) {
+	if u.Refundable != nil {
+		l.w.count("books", "completed: refund setting", 1)
+		l.w.check.refundSettingsAreEverywhere(result)
+	}
+	e := u.Entry
 	l.w.count("books", "completed: "+chartKindNames[e.Kind], 1)
 	switch a := result.Named(e.Text); {
 	case e.Kind == ledger.ChartLock && result.Closed < e.Day:

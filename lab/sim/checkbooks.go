@@ -76,8 +76,26 @@ func (k *checker) sameChart(t *shardTruth, state *ledger.State, whose string) {
 	want, got := &t.ref.chart, state.Chart()
 	encoded, _ := state.EncodedChart()
 	if string(encoded) != strings.Join(want.entries, "") || got.Zone != want.zone || got.Locked != want.locked || got.Closed != want.closed ||
-		len(got.Accounts)-got.Usable != len(want.opened)-want.confirmed || string(state.EncodedOffsets()) != strings.Join(want.offsets, "") {
+		len(got.Accounts)-got.Usable != len(want.opened)-want.confirmed || string(state.EncodedList(ledger.OffsetList)) != strings.Join(want.offsets, "") {
 		k.w.fail(CheckBooks, "%s has the chart %+v, the model says %+v", whose, got, want)
+	}
+	differs := func(a ledger.CompanyAccount) bool { return a.NoRefund != want.noRefund(a.Number) }
+	if string(state.EncodedList(ledger.RefundList)) != strings.Join(want.refundSettings, "") || slices.ContainsFunc(got.Accounts, differs) {
+		k.w.fail(CheckBooks, "%s has the accounts %+v, the model has the refund settings %q", whose, got.Accounts, want.refundSettings)
+	}
+}
+
+// refundSettingsAreEverywhere: when a change of an account completes, every shard has the refund
+// settings that its client reports.
+func (k *checker) refundSettingsAreEverywhere(reported *ledger.Chart) {
+	var encoded []byte
+	for _, e := range reported.RefundSettings {
+		encoded = e.AppendTo(encoded)
+	}
+	for _, t := range k.shards {
+		if own := t.ref.chart.refundSettings; !strings.HasPrefix(strings.Join(own, ""), string(encoded)) {
+			k.w.fail(CheckBooks, "the refund settings %+v are reported as complete, but %s has %q", reported.RefundSettings, t.id, own)
+		}
 	}
 }
 

@@ -21,6 +21,7 @@ type refChart struct {
 	zoneFixed      bool
 	locked, closed ledger.Day
 	offsets        []string // entries, which have their own indexes
+	refundSettings []string // likewise
 }
 
 // offsetAt returns the recorded offset of a time, or else that of the simulated zone.
@@ -33,6 +34,16 @@ func (c *refChart) offsetAt(timeNs int64) (seconds int32, recorded bool) {
 		}
 	}
 	return zoneSeconds[c.zone], false
+}
+
+// noRefund reports whether an account is set to not refundable.
+func (c *refChart) noRefund(a shard.Account) bool {
+	for _, entry := range slices.Backward(c.refundSettings) {
+		if shard.Account(binary.LittleEndian.Uint64([]byte(entry[1:]))) == a {
+			return ledger.ChartKind(entry[0]) == ledger.ChartNoRefund
+		}
+	}
+	return false
 }
 
 // dateOfTerms returns an operation's effective date, or 0.
@@ -70,6 +81,10 @@ func (s *refShard) changeChart(change ledger.Change) verdict {
 	if kind == ledger.ChartOffset {
 		list, level = &c.offsets, ledger.LevelCorrections
 	}
+	setting := kind == ledger.ChartNoRefund || kind == ledger.ChartAllowRefund
+	if setting {
+		list, level = &c.refundSettings, ledger.LevelControls
+	}
 	switch {
 	case s.level < level || index > len(*list):
 		return unfit
@@ -81,7 +96,7 @@ func (s *refShard) changeChart(change ledger.Change) verdict {
 		return unfit
 	case kind == ledger.ChartOpen && int(account-shard.World) == s.bankAccounts() && !slices.Contains(c.opened, text):
 		c.opened = append(c.opened, text)
-	case kind == ledger.ChartType && !s.lacksBankAccount(account):
+	case (kind == ledger.ChartType || setting) && !s.lacksBankAccount(account):
 	case kind == ledger.ChartOffset && c.zone != "":
 	case kind == ledger.ChartZone && !c.zoneFixed:
 		c.zone, c.zoneFixed = text, true

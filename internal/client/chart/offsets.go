@@ -1,11 +1,6 @@
 package chart
 
-import (
-	"fmt"
-	"slices"
-
-	"raftbank/internal/core/ledger"
-)
+import "raftbank/internal/core/ledger"
 
 // OffsetsThrough returns the last day whose offsets the update must leave recorded in a chart, or 0.
 func (u *Update) OffsetsThrough(chart *ledger.Chart) ledger.Day {
@@ -19,23 +14,13 @@ func (u *Update) OffsetsThrough(chart *ledger.Chart) ledger.Day {
 // time, because each begins where the previous one ends, and that may be another client's.
 func (u *Update) recordOffsets(copies []Copy) (Step, error) {
 	day := u.OffsetsThrough(copies[0].Chart)
-	upgrading := slices.ContainsFunc(copies, func(c Copy) bool { return c.Level < ledger.LevelCorrections })
-	if day == 0 || u.Calendar == nil || upgrading {
+	if day == 0 || u.Calendar == nil || !accept(copies, ledger.OffsetList) {
 		return Step{}, nil
 	}
-	chart := slices.MaxFunc(copies, func(a, b Copy) int { return len(a.Chart.Offsets.Entries) - len(b.Chart.Offsets.Entries) }).Chart
-	var step Step
-	for _, c := range copies {
-		own, all := c.Chart.Offsets.Entries, chart.Offsets.Entries
-		if !slices.Equal(own, all[:len(own)]) {
-			return Step{}, fmt.Errorf("%s: %w", c.Shard, ErrInvalid)
-		}
-		if len(own) < len(all) {
-			step.Send = append(step.Send, Send{c.Shard, changesFrom(all, len(own))})
-		}
-	}
-	if !step.Done() || !chart.NeedsZoneData(day) {
-		return step, nil
+	chart := copies[0].Chart
+	behind, err := missing(copies, ledger.OffsetList)
+	if err != nil || behind != nil || !chart.NeedsZoneData(day) {
+		return Step{Send: behind}, err
 	}
 	seconds, untilNs := u.Calendar.OffsetAt(chart.Offsets.UntilNs)
 	return propose(copies, ledger.OffsetEntry(seconds, min(untilNs, day.OverNs())))

@@ -20,6 +20,10 @@ var (
 	ErrZoneFixed = errors.New("the time zone can no longer change")
 	ErrFull      = errors.New("the chart is full")
 	ErrReopened  = errors.New("the period was reopened meanwhile")
+
+	ErrRefundLevel     = errors.New("a cluster's format level is too low for refund settings")
+	ErrNeverRefundable = errors.New("the account cannot be refundable with its type")
+	ErrNoRefund        = errors.New("the account exists and is set to not refundable")
 )
 
 // Copy is one shard's answer to wire.QueryChart.
@@ -31,7 +35,7 @@ type Copy struct {
 
 // Read decodes a shard's answer. configured is the bank's list bank_accounts. Errors: ErrInvalid.
 func Read(s shard.ID, answer api.ChartCopy, configured []string) (Copy, error) {
-	c, ok := ledger.ReadChart(configured, slices.Concat(answer.Entries, answer.Offsets))
+	c, ok := ledger.ReadChart(configured, slices.Concat(answer.Entries, answer.Offsets, answer.Refunds))
 	if !ok || len(answer.TimesNs) != 8*len(c.Entries) {
 		return Copy{}, fmt.Errorf("%s: %w", s, ErrInvalid)
 	}
@@ -51,22 +55,37 @@ type Update struct {
 	// Entry is what is wanted. For ledger.ChartOpen and ledger.ChartType, Text names the account and
 	// Account is zero. ledger.ChartOffset stands for the offsets of the days that are locked already.
 	Entry ledger.ChartEntry
+	// Refundable, if not nil, is the refund setting that the account is to have. A ledger.ChartType
+	// without a Type changes only this. An opening never makes an existing account refundable.
+	Refundable *bool
 	// EndNs is, for a lock, the first moment after its day in the zone of the longest copy.
 	EndNs int64
 	// Calendar has that zone's offsets until the day of OffsetsThrough is over. Without it, the update
 	// records none, like a client of level 3.
 	Calendar ledger.Calendar
-	// Added is set by the caller when a Step with Adds has succeeded. The update then adds its entry
-	// no more, so it never undoes a later change by another client.
-	Added bool
+
+	added, settingAdded bool // see Accepted
+}
+
+// Accepted notes that a shard has accepted the changes of a step. The update adds each of its entries
+// only once, so it never undoes a later change by another client. The calls for one step may be
+// concurrent, because a step that adds an entry has only one Send.
+func (u *Update) Accepted(step Step) {
+	switch {
+	case step.Adds:
+		u.added = true
+	case step.addsSetting:
+		u.settingAdded = true
+	}
 }
 
 // Step is what the caller does next. If it is zero, the update is complete.
 type Step struct {
 	// Send has changes for some shards. A refusal by a shard is no error: the next step follows from
 	// the copies that are read afterwards.
-	Send []Send
-	Adds bool // Send has only the update's own entry
+	Send        []Send
+	Adds        bool // Send has only the update's own entry
+	addsSetting bool // Send has only its refund setting
 	// Waiting, if not 0, is a shard on which FinalNs must become final first.
 	Waiting shard.ID
 	FinalNs int64
@@ -89,20 +108,18 @@ func (u *Update) Next(copies []Copy) (Step, error) {
 	if u.Entry.Kind == ledger.ChartOffset {
 		return u.recordOffsets(copies)
 	}
-	chart := Longest(copies).Chart
-	var behind []Send
-	for _, c := range copies {
-		have := len(c.Chart.Entries)
-		switch {
-		case c.Level < ledger.LevelNames:
-			return Step{}, ErrLevel
-		case !slices.Equal(c.Chart.Entries, chart.Entries[:have]):
-			return Step{}, fmt.Errorf("%s: %w", c.Shard, ErrInvalid)
-		case have < len(chart.Entries):
-			behind = append(behind, Send{c.Shard, changesFrom(chart.Entries, have)})
-		}
+	if !accept(copies, ledger.MainList) {
+		return Step{}, ErrLevel
 	}
+	behind, err := missing(copies, ledger.MainList)
+	if err != nil {
+		return Step{}, err
+	}
+	chart := Longest(copies).Chart
 	entry, needed, err := u.entryFor(chart)
+	if err == nil {
+		err = u.checkRefundable(copies, chart)
+	}
 	switch {
 	case err != nil:
 		return Step{}, err
@@ -112,6 +129,9 @@ func (u *Update) Next(copies []Copy) (Step, error) {
 	if step, err := u.recordOffsets(copies); err != nil || !step.Done() {
 		return step, err
 	}
+	if step, err := u.setRefundable(copies); err != nil || !step.Done() {
+		return step, err
+	}
 	switch {
 	case needed:
 		return u.add(copies, entry)
@@ -119,6 +139,27 @@ func (u *Update) Next(copies []Copy) (Step, error) {
 		return confirm(copies)
 	}
 	return Step{}, nil
+}
+
+// accept reports whether all shards have the format level of a list.
+func accept(copies []Copy, list ledger.ChartList) bool {
+	return !slices.ContainsFunc(copies, func(c Copy) bool { return c.Level < list.Level() })
+}
+
+// missing returns the entries of a list that some shards lack. Errors: ErrInvalid.
+func missing(copies []Copy, list ledger.ChartList) (behind []Send, err error) {
+	longest := slices.MaxFunc(copies, func(a, b Copy) int { return len(a.Chart.List(list)) - len(b.Chart.List(list)) })
+	all := longest.Chart.List(list)
+	for _, c := range copies {
+		own := c.Chart.List(list)
+		if !slices.Equal(own, all[:len(own)]) {
+			return nil, fmt.Errorf("%s: %w", c.Shard, ErrInvalid)
+		}
+		if len(own) < len(all) {
+			behind = append(behind, Send{c.Shard, changesFrom(all, len(own))})
+		}
+	}
+	return behind, nil
 }
 
 func changesFrom(entries []ledger.ChartEntry, index int) (changes []ledger.Change) {
@@ -133,7 +174,7 @@ func (u *Update) entryFor(chart *ledger.Chart) (e ledger.ChartEntry, needed bool
 	e = u.Entry
 	switch there := chart.Named(e.Text); e.Kind {
 	case ledger.ChartOpen:
-		if there != nil && there.Type != e.Type && !u.Added {
+		if there != nil && there.Type != e.Type && !u.added {
 			return e, false, ErrOtherType
 		}
 		e.Account, needed = chart.NextNumber(), there == nil
@@ -141,13 +182,14 @@ func (u *Update) entryFor(chart *ledger.Chart) (e ledger.ChartEntry, needed bool
 		if there == nil {
 			return e, false, ErrNoAccount
 		}
-		e.Account, e.Text, needed = there.Number, "", there.Type != e.Type
+		e.Account, e.Text = there.Number, ""
+		needed = e.Type != ledger.TypeUnclassified && e.Type != there.Type
 	case ledger.ChartZone:
 		if needed = !chart.ZoneFixed; !needed && e.Text != ZoneOf(chart) {
 			return e, false, ErrZoneFixed
 		}
 	case ledger.ChartLock:
-		if needed = chart.Locked < e.Day; needed && u.Added {
+		if needed = chart.Locked < e.Day; needed && u.added {
 			return e, false, ErrReopened
 		}
 	case ledger.ChartReopen:
@@ -155,7 +197,7 @@ func (u *Update) entryFor(chart *ledger.Chart) (e ledger.ChartEntry, needed bool
 	default:
 		panic("unreachable: kind of an update")
 	}
-	return e, needed && !u.Added, nil
+	return e, needed && !u.added, nil
 }
 
 // ZoneOf returns the name of a chart's time zone.
@@ -196,7 +238,7 @@ func propose(copies []Copy, e ledger.ChartEntry) (Step, error) {
 	first := &copies[0]
 	switch first.Chart.Refusal(e) {
 	case ledger.ReasonNone:
-		return Step{Send: []Send{{first.Shard, []ledger.Change{e.Change(len(first.Chart.ListOf(e.Kind)))}}}}, nil
+		return Step{Send: []Send{{first.Shard, []ledger.Change{e.Change(len(first.Chart.List(e.Kind.List())))}}}}, nil
 	case ledger.ReasonFull:
 		return Step{}, ErrFull
 	}

@@ -50,10 +50,16 @@ func (b *bank) send(u *Update, step Step) {
 	for _, send := range step.Send {
 		s := &b.shards[send.Shard-1]
 		for _, change := range send.Changes {
-			if e, index, _ := change.ChartEntry(); index == len(s.TimesNs)/8 {
+			e, index, _ := change.ChartEntry()
+			switch list := e.Kind.List(); {
+			case index != len(b.read()[send.Shard-1].Chart.List(list)):
+				continue
+			case list == ledger.RefundList:
+				s.Refunds = e.AppendTo(s.Refunds)
+			default:
 				s.Entries, s.TimesNs = e.AppendTo(s.Entries), binary.LittleEndian.AppendUint64(s.TimesNs, uint64(s.BookNs))
-				u.Added = u.Added || step.Adds
 			}
+			u.Accepted(step)
 		}
 	}
 }

@@ -56,7 +56,7 @@ type Attempt struct {
 	refused [][]ledger.Amount // the copies that this attempt has sent
 	err     error
 
-	forbidden []int // the parts that Restrict has excluded
+	forbidden []forbiddenPart
 }
 
 // NewAttempt starts an attempt.

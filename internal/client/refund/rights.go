@@ -16,30 +16,57 @@ var ErrNeedsAccounts = errors.New("this refund requires the right accounts")
 
 // NeedsChart reports whether Attempt.Restrict can have any effect on the request.
 func (plan *Plan) NeedsChart() bool {
-	parts := plan.payment.Parts
-	return slices.ContainsFunc(plan.scope, func(i int) bool {
-		return parts[i].To.OfBank() && slices.ContainsFunc(parts, func(p Part) bool { return p.From == parts[i].To || p.company() })
-	})
+	return slices.ContainsFunc(plan.scope, func(i int) bool { return plan.payment.Parts[i].To.OfBank() })
+}
+
+// forbiddenPart is a part of the payment that Restrict has excluded.
+type forbiddenPart struct {
+	index int
+	err   error
 }
 
 // Restrict limits the attempt to what a caller without the right accounts may refund: no company
-// part, and nothing from an account that has passed money on (ledger.Chart.PassedOn). A refund that
-// the bank has already accepted still gets its outcome, or its caller might pay again.
+// part, and nothing from an account that is not refundable or has passed money on
+// (ledger.Chart.PassedOn). A refund that the bank has already accepted still gets its outcome, or its
+// caller might pay again.
 func (a *Attempt) Restrict(chart *ledger.Chart) {
 	p := a.plan.payment
 	for _, i := range a.plan.scope {
-		if p.Parts[i].company() || chart.PassedOn(p.operation(), p.Parts[i].To) {
-			a.forbidden = append(a.forbidden, i)
+		why := p.whyForbidden(&p.Parts[i], chart)
+		if why == "" {
+			continue
 		}
+		if len(a.plan.scope) > 1 {
+			why += "; to refund only the other parts, send amounts with a 0 for this one"
+		}
+		err := fmt.Errorf("%w, because part %d of the payment %s", ErrNeedsAccounts, slices.Index(p.visible(), i)+1, why)
+		a.forbidden = append(a.forbidden, forbiddenPart{i, err})
 	}
+}
+
+// whyForbidden returns why refunding a part requires the right accounts, or "".
+func (p *Payment) whyForbidden(part *Part, chart *ledger.Chart) string {
+	switch {
+	case part.company():
+		return "is between two company accounts"
+	case part.To.OfBank() && !chart.Refundable(part.To) && positive(part.left()): // as in Plan.Payers
+		name := part.To.String()
+		if account := chart.Account(part.To); account != nil {
+			name = account.Name
+		}
+		return "paid " + name + ", which is not refundable"
+	case chart.PassedOn(p.operation(), part.To):
+		return "paid a company account that passed money on to one that is not refundable"
+	}
+	return ""
 }
 
 // mayBegin returns why the caller may not send a new copy with some amounts. As in Plan.Payers, a
 // part counts even if its share rounds to zero.
 func (a *Attempt) mayBegin(amounts []ledger.Amount) error {
-	for _, i := range a.forbidden {
-		if part := &a.plan.payment.Parts[i]; part.company() || positive(part.left()) || positive(amounts[i]) {
-			return a.needsAccounts(i)
+	for _, f := range a.forbidden {
+		if part := &a.plan.payment.Parts[f.index]; part.company() || positive(part.left()) || positive(amounts[f.index]) {
+			return f.err
 		}
 	}
 	return nil
@@ -48,20 +75,11 @@ func (a *Attempt) mayBegin(amounts []ledger.Amount) error {
 // mayResend returns why the caller may not send a stored copy. The vote of another shard is no
 // permission, because only a keeper checks the payment. answers are those of the shards in asked.
 func (a *Attempt) mayResend(m shard.Map, amounts []ledger.Amount, asked []shard.ID, answers []wire.Result) error {
-	for _, i := range a.forbidden {
-		keeper := slices.Index(asked, a.plan.payment.operation().Keeper(m, i))
-		if positive(amounts[i]) && answers[keeper].StoredState() == ledger.None {
-			return a.needsAccounts(i)
+	for _, f := range a.forbidden {
+		keeper := slices.Index(asked, a.plan.payment.operation().Keeper(m, f.index))
+		if positive(amounts[f.index]) && answers[keeper].StoredState() == ledger.None {
+			return f.err
 		}
 	}
 	return nil
-}
-
-func (a *Attempt) needsAccounts(part int) error {
-	p := a.plan.payment
-	why := "paid a company account that passed money on to one that is not refundable"
-	if p.Parts[part].company() {
-		why = "is between two company accounts"
-	}
-	return fmt.Errorf("%w, because part %d of the payment %s", ErrNeedsAccounts, slices.Index(p.visible(), part)+1, why)
 }

@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"cmp"
 	"encoding/binary"
 	"slices"
 
@@ -54,9 +53,12 @@ const (
 	// it had prepared before them.
 	ChartConfirm ChartKind = 6
 	ChartOffset  ChartKind = 7 // Text has an offset of the time zone (chartoffsets.go)
+
+	ChartNoRefund    ChartKind = 8 // the right refund may not pay from Account, whatever its type
+	ChartAllowRefund ChartKind = 9 // undoes ChartNoRefund
 )
 
-// MaxChartEntries bounds the entries of a chart.
+// MaxChartEntries bounds the entries of each list of a chart.
 const MaxChartEntries = 1 << 16
 
 // ChartEntry is one change of the chart. Fields that its kind does not use are zero.
@@ -104,12 +106,21 @@ type CompanyAccount struct {
 	Number shard.Account
 	Name   string
 	Type   AccountType
+	// NoRefund is set by ChartNoRefund. A change of the type keeps it.
+	NoRefund bool
+}
+
+// CanBeRefundable reports whether the account is refundable unless it has NoRefund. An asset stands for
+// money outside the bank, so a refund from it would create money. An account without a type may be one.
+func (a *CompanyAccount) CanBeRefundable() bool {
+	return a.Number != shard.World && a.Number != shard.Exchange && a.Type != TypeAsset && a.Type != TypeUnclassified
 }
 
 // Chart is the result of some entries. Only Add changes it.
 type Chart struct {
-	Entries []ChartEntry // without those in Offsets
-	Offsets RecordedOffsets
+	Entries        []ChartEntry // the MainList
+	Offsets        RecordedOffsets
+	RefundSettings []ChartEntry // the RefundList
 	// Accounts are all of the bank's own accounts, in the order of their numbers. The first Usable
 	// ones are known to exist on every shard.
 	Accounts []CompanyAccount
@@ -145,11 +156,6 @@ func ReadChart(configured []string, encoded []byte) (c *Chart, ok bool) {
 	return c, true
 }
 
-// CompareLength orders two copies of a bank's chart by their entries, and then by their offsets.
-func (c *Chart) CompareLength(other *Chart) int {
-	return cmp.Or(len(c.Entries)-len(other.Entries), len(c.Offsets.Entries)-len(other.Offsets.Entries))
-}
-
 // Account returns the account with a number, or nil.
 func (c *Chart) Account(a shard.Account) *CompanyAccount {
 	if i := a - shard.World; i < shard.Account(len(c.Accounts)) { // below World, i wraps to a large number
@@ -170,11 +176,9 @@ func (c *Chart) Named(name string) *CompanyAccount {
 func (c *Chart) NextNumber() shard.Account { return shard.World + shard.Account(len(c.Accounts)) }
 
 // Refundable reports whether the right refund may take money from one of the bank's own accounts.
-// An asset stands for money outside the bank, so a refund from it would create money. An account
-// without a type may be one.
 func (c *Chart) Refundable(a shard.Account) bool {
 	own := c.Account(a)
-	return own != nil && a != shard.World && a != shard.Exchange && own.Type != TypeAsset && own.Type != TypeUnclassified
+	return own != nil && own.CanBeRefundable() && !own.NoRefund
 }
 
 // Refusal returns why an entry cannot be the next one, or ReasonNone.
@@ -196,6 +200,8 @@ func (c *Chart) Refusal(e ChartEntry) Reason {
 		valid = e.Day < c.Locked && e == ChartEntry{Kind: e.Kind, Day: e.Day}
 	case ChartConfirm:
 		valid = e == ChartEntry{Kind: e.Kind}
+	case ChartNoRefund, ChartAllowRefund:
+		valid = c.Account(e.Account) != nil && e == ChartEntry{Kind: e.Kind, Account: e.Account}
 	case ChartOffset:
 		if c.Zone != "" {
 			return c.Offsets.refusal(e)
@@ -204,7 +210,7 @@ func (c *Chart) Refusal(e ChartEntry) Reason {
 	switch {
 	case !valid:
 		return ReasonSettings
-	case len(c.Entries) == MaxChartEntries:
+	case len(c.List(e.Kind.List())) == MaxChartEntries:
 		return ReasonFull
 	}
 	return ReasonNone
@@ -220,11 +226,9 @@ func (c *Chart) Add(e ChartEntry) Reason {
 	if reason := c.Refusal(e); reason != ReasonNone {
 		return reason
 	}
-	if e.Kind == ChartOffset {
-		c.Offsets.add(e)
-		return ReasonNone
-	}
-	switch c.Entries = append(c.Entries, e); e.Kind {
+	list := c.list(e.Kind.List())
+	*list = append(*list, e)
+	switch e.Kind {
 	case ChartOpen:
 		c.Accounts = append(c.Accounts, CompanyAccount{Number: e.Account, Name: e.Text, Type: e.Type})
 	case ChartType:
@@ -237,6 +241,10 @@ func (c *Chart) Add(e ChartEntry) Reason {
 		c.Locked, c.Closed = e.Day, min(c.Closed, e.Day)
 	case ChartConfirm:
 		c.Usable, c.Closed = len(c.Accounts), c.Locked
+	case ChartOffset:
+		c.Offsets.add(e)
+	case ChartNoRefund, ChartAllowRefund:
+		c.Account(e.Account).NoRefund = e.Kind == ChartNoRefund
 	}
 	return ReasonNone
 }

@@ -34,7 +34,7 @@ func withChart(t *testing.T, entries ...ChartEntry) *machine {
 func (m *machine) addEntries(t *testing.T, entries ...ChartEntry) {
 	t.Helper()
 	for _, e := range entries {
-		if r := m.do(changeCommand(e.Change(len(m.Chart().Entries)))); r.Code != ResultChanged {
+		if r := m.do(changeCommand(e.Change(len(m.Chart().List(e.Kind.List()))))); r.Code != ResultChanged {
 			t.Fatalf("entry %+v: %+v", e, r)
 		}
 	}
@@ -65,7 +65,7 @@ func TestChartFollowsItsEntries(t *testing.T) {
 		"a lock that is not new":  {Kind: ChartLock, Day: 90},
 		"a reopening that locks":  {Kind: ChartReopen, Day: 91},
 		"a field that is not its": {Kind: ChartConfirm, Day: 1},
-		"an unknown kind":         {Kind: ChartOffset + 1},
+		"an unknown kind":         {Kind: ChartAllowRefund + 1},
 	} {
 		if got := c.Refusal(e); got != ReasonSettings {
 			t.Errorf("%s: %s, want a refusal", name, got)

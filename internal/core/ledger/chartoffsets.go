@@ -6,8 +6,7 @@ import (
 )
 
 // A close records the time zone's offsets from UTC, so that a closed day has the same payments
-// whatever zone data a reader has. They are chart entries in a list of their own, with its own
-// indexes, because clients of level 3 reject a chart that has an unknown kind. The list only grows.
+// whatever zone data a reader has. They are the chart's OffsetList.
 
 // OffsetEntry returns the entry which says that the zone is some seconds east of UTC from the end of
 // the previous such entry, or from the beginning, until a time.
@@ -55,7 +54,6 @@ func (r *RecordedOffsets) add(e ChartEntry) {
 	if n := len(r.calendar); n == 0 || r.calendar[n-1].Seconds != seconds {
 		r.calendar = append(r.calendar, ZoneOffset{SinceNs: r.UntilNs, Seconds: seconds})
 	}
-	r.Entries = append(r.Entries, e)
 	r.UntilNs = untilNs
 }
 
@@ -68,12 +66,4 @@ func (r *RecordedOffsets) At(timeNs int64) (seconds int32, untilNs int64) {
 // NeedsZoneData reports whether it takes zone data to tell the payments of a day and all earlier ones.
 func (c *Chart) NeedsZoneData(d Day) bool {
 	return c.Zone != "" && c.Zone != "UTC" && c.Offsets.UntilNs < d.OverNs()
-}
-
-// ListOf returns the list in which entries of a kind have their indexes.
-func (c *Chart) ListOf(kind ChartKind) []ChartEntry {
-	if kind == ChartOffset {
-		return c.Offsets.Entries
-	}
-	return c.Entries
 }

@@ -11,11 +11,10 @@ import (
 // chartRows is a shard's copy of the chart. Each entry is a RowChart, so splits, backups and restores
 // carry it.
 type chartRows struct {
-	chart   *Chart   // nil until the first entry
-	rows    []uint64 // the entries' positions; a checkpoint has only these
-	encoded []byte   // for ReadChart
-	timesNs []byte   // the times of the entries' rows, in 8 bytes each
-	offsets []byte   // the ChartOffset entries, which encoded and timesNs leave out
+	chart   *Chart             // nil until the first entry
+	rows    []uint64           // the entries' positions; a checkpoint has only these
+	encoded [chartLists][]byte // for ReadChart
+	timesNs []byte             // the times of the MainList's rows, in 8 bytes each
 }
 
 // Chart returns the shard's copy of the chart. The caller must not change or keep it.
@@ -26,13 +25,15 @@ func (s *State) Chart() *Chart {
 	return s.chart.chart
 }
 
-// EncodedChart returns the entries for ReadChart, and the time of each one's row as 8 little-endian
+// EncodedChart returns the encoded MainList, and the time of each entry's row as 8 little-endian
 // bytes. The caller must not change them.
-func (s *State) EncodedChart() (entries, timesNs []byte) { return s.chart.encoded, s.chart.timesNs }
+func (s *State) EncodedChart() (entries, timesNs []byte) {
+	return s.chart.encoded[MainList], s.chart.timesNs
+}
 
-// EncodedOffsets returns the ChartOffset entries, which ReadChart takes after the others. The caller
+// EncodedList returns the entries of a list. ReadChart takes the lists in their order. The caller
 // must not change them.
-func (s *State) EncodedOffsets() []byte { return s.chart.offsets }
+func (s *State) EncodedList(l ChartList) []byte { return s.chart.encoded[l] }
 
 // hasBankAccount reports whether a number of the bank's own accounts is in use.
 func (s *State) hasBankAccount(a shard.Account) bool {
@@ -49,7 +50,7 @@ func (s *State) locked(op Operation) bool {
 // changeChart applies a ChangeChart. The result is ResultConflict if another entry has the index.
 func (s *State) changeChart(c Change) Result {
 	e, index, ok := c.ChartEntry()
-	list := s.Chart().ListOf(e.Kind)
+	list := s.Chart().List(e.Kind.List())
 	switch count := len(list); {
 	case !ok || s.marks.Level < c.Level() || index > count:
 		return Result{Code: ResultNoEffect, Reason: ReasonSettings}
@@ -90,12 +91,11 @@ func (s *State) noteChart(e ChartEntry, position uint64, timeNs int64) Reason {
 	}
 	t.chart = chart
 	t.rows = append(t.rows, position)
-	if e.Kind == ChartOffset {
-		t.offsets = e.AppendTo(t.offsets)
-		return ReasonNone
+	list := e.Kind.List()
+	t.encoded[list] = e.AppendTo(t.encoded[list])
+	if list == MainList {
+		t.timesNs = binary.LittleEndian.AppendUint64(t.timesNs, uint64(timeNs))
 	}
-	t.encoded = e.AppendTo(t.encoded)
-	t.timesNs = binary.LittleEndian.AppendUint64(t.timesNs, uint64(timeNs))
 	return ReasonNone
 }
 
@@ -119,23 +119,25 @@ func (p *Replay) CompleteChart(longest *Chart) { p.chart = longest }
 
 func (p *Replay) completeChart() error {
 	s := p.state
-	if p.chart == nil || len(p.chart.Entries) == 0 {
+	if p.chart == nil || p.chart.CompareLength(&Chart{}) == 0 { // no list has entries
 		return nil
 	}
 	for i := len(s.bankNames.names) + int(firstNamed-shard.World); i < s.genesis.BankAccounts; i++ {
 		s.item++
 		s.writeName(p.chart.Accounts[i].Number, p.chart.Accounts[i].Name)
 	}
-	if err := p.completeEntries(p.chart.Entries); err != nil {
-		return err
+	for l := range chartLists {
+		if err := p.completeEntries(p.chart.List(l)); err != nil {
+			return err
+		}
 	}
-	return p.completeEntries(p.chart.Offsets.Entries)
+	return nil
 }
 
 func (p *Replay) completeEntries(entries []ChartEntry) error {
 	s := p.state
 	for i, e := range entries {
-		own := s.Chart().ListOf(e.Kind)
+		own := s.Chart().List(e.Kind.List())
 		if i < len(own) && own[i] == e {
 			continue
 		}

@@ -81,15 +81,15 @@ func (v Backup) Change() Change {
 
 // Level returns from which level on a shard's log may hold the change.
 func (c Change) Level() uint32 {
-	if e, _, _ := c.ChartEntry(); e.Kind == ChartOffset {
-		return LevelCorrections
-	}
 	switch c.Kind() {
 	case ChangeBackup, ChangeErase:
 		return LevelMarks
 	case ChangeRefuse, ChangeConfirmDecimals, ChangeAddDecimals, ChangeOpenWithMetadata, ChangeSetWithMetadata, ChangeEraseMetadata:
 		return LevelFacts
-	case ChangeName, ChangeBackupCut, ChangeChart:
+	case ChangeChart:
+		e, _, _ := c.ChartEntry()
+		return e.Kind.List().Level()
+	case ChangeName, ChangeBackupCut:
 		return LevelNames
 	case ChangeCap, ChangeFreeze:
 		return LevelCorrections

@@ -31,14 +31,15 @@ func newAccountSetCmd(a *App) *cobra.Command {
 			"--metadata replaces all of the account's metadata, and --clear-metadata removes it. --merge-metadata and "+
 			"--remove-metadata change single keys and keep the others, also those that another caller sets at the same time. "+
 			"Values that are replaced or removed are permanently erased.\n\n"+
-			"A company account has only a type. Closed periods keep the type that it had at their close. Reports and journals that end later use the new type for all earlier payments too, which can change the retained earnings that they bring forward.",
+			"A company account has only --type and --refundable. Closed periods keep the type that it had at their close. Reports and journals that end later use the new type for all earlier payments too, which can change the retained earnings that they bring forward.",
 		func(ctx context.Context, args []string) error {
-			if isCompanyName(args[0]) || cmd.Flags().Changed("type") {
-				return companyAccounts{a}.change(cmd, args[0], companyAccounts{a}.setType)
+			if meansCompany(cmd, args[0]) {
+				return companyAccounts{a}.change(cmd, args[0], companyAccounts{a}.set)
 			}
 			return a.setAccount(ctx, args[0], &f)
 		})
 	cmd.Flags().String("type", "", "new "+typeUsage)
+	addRefundableFlag(cmd)
 	cmd.Flags().StringVar(&f.state, "state", "", "new `STATE`: open, no_debits, no_credits, frozen or closed")
 	cmd.Flags().StringVar(&f.creditLine, "credit-line", "", "let the balance go below zero by up to `AMT`")
 	cmd.Flags().Var(&f.maxBalance, "max-balance", maxBalanceUsage)
@@ -48,7 +49,8 @@ func newAccountSetCmd(a *App) *cobra.Command {
 	cmd.Flags().BoolVar(&f.clear, "clear-metadata", false, "erase the metadata")
 	cmd.Example = "  raftbank account set user-42:eur --credit-line 500 --state no_credits\n" +
 		"  raftbank account set user-42:eur --merge-metadata tier=gold --remove-metadata trial\n" +
-		"  raftbank account set @salaries --type expense"
+		"  raftbank account set @salaries --type expense\n" +
+		"  raftbank account set @network --refundable false"
 	return cmd
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -28,42 +29,71 @@ func isCompanyName(word string) bool { return strings.HasPrefix(word, "@") }
 // companyAccounts runs the subcommands of account for the bank's own accounts.
 type companyAccounts struct{ app *App }
 
-// change runs account open or account set. The name begins with @, or --type was given.
-func (k companyAccounts) change(cmd *cobra.Command, name string, do func(bank.Books, context.Context, string, client.AccountType) (client.CompanyAccount, error)) error {
-	t := cmd.Flag("type").Value.String()
-	var err error
+// addRefundableFlag adds --refundable to account open or account set. No variable sets it, because a
+// forgotten one would undo the setting with the next change of a type.
+func addRefundableFlag(cmd *cobra.Command) {
+	cmd.Flags().String("refundable", "", "whether the right refund may pay from a company account; `VALUE` is true or false")
+	cmd.Flag("refundable").Annotations = map[string][]string{noVariable: nil}
+}
+
+// meansCompany reports whether account open or account set is meant for a company account.
+func meansCompany(cmd *cobra.Command, name string) bool {
+	return isCompanyName(name) || cmd.Flags().Changed("type") || cmd.Flags().Changed("refundable")
+}
+
+// settings reads the flags of account open or account set.
+func (k companyAccounts) settings(cmd *cobra.Command, name string) (s client.CompanySettings, err error) {
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		// A variable such as RAFTBANK_CURRENCY is meant for customers' accounts.
-		if f.Changed && f.Name != "type" && k.app.Getenv(envName(f.Name)) == "" {
-			err = exit.Usagef("--%s does not apply to %s: a company account takes every currency, has no limit, and has no settings but its --type", f.Name, name)
+		if f.Changed && f.Name != "type" && f.Name != "refundable" && k.app.Getenv(envName(f.Name)) == "" {
+			err = exit.Usagef("--%s does not apply to %s: a company account takes every currency, has no limit, and has no settings but its --type and --refundable", f.Name, name)
 		}
 	})
+	s.Type = client.AccountType(cmd.Flag("type").Value.String())
+	if f := cmd.Flag("refundable"); f.Changed {
+		refundable, err := strconv.ParseBool(f.Value.String())
+		if err != nil {
+			return s, exit.Usagef("invalid --refundable %.100q: must be true or false", f.Value)
+		}
+		s.Refundable = &refundable
+	}
 	switch {
+	case !isCompanyName(name) && s.Refundable != nil:
+		err = exit.Usagef("--refundable applies only to company accounts, whose names begin with @")
 	case !isCompanyName(name):
 		err = exit.Usagef("--type applies only to company accounts, whose names begin with @; a customer's account is always a liability")
-	case err == nil && t == "":
+	case err != nil || s.Type != "":
+	case cmd.Name() == "open":
 		err = exit.Usagef("--type is required for a company account: asset, liability, equity, revenue or expense")
+	case s.Refundable == nil:
+		err = exit.Usagef("nothing to change: specify --type or --refundable")
 	}
+	return s, err
+}
+
+// change runs account open or account set, if meansCompany.
+func (k companyAccounts) change(cmd *cobra.Command, name string, do func(bank.Books, context.Context, string, client.CompanySettings) (client.CompanyAccount, error)) error {
+	settings, err := k.settings(cmd, name)
 	if err != nil {
 		return k.print(client.CompanyAccount{Name: name}, err)
 	}
 	account, err := ask(cmd.Context(), k.app, func(c backend) (client.CompanyAccount, error) {
-		return do(booksOf(c), cmd.Context(), name, client.AccountType(t))
+		return do(booksOf(c), cmd.Context(), name, settings)
 	})
 	account.Name = name
 	return k.print(account, err)
 }
 
-// setType is bank.Books.SetType, with a warning about what that does to closed periods.
-func (k companyAccounts) setType(books bank.Books, ctx context.Context, name string, t client.AccountType) (client.CompanyAccount, error) {
+// set is bank.Books.ChangeAccount, with a warning about what a new type does to closed periods.
+func (k companyAccounts) set(books bank.Books, ctx context.Context, name string, s client.CompanySettings) (client.CompanyAccount, error) {
 	chart, err := books.Chart(ctx)
 	if err != nil {
 		return client.CompanyAccount{}, err
 	}
 	old, _ := chart.Named(name)
-	account, err := books.SetType(ctx, name, t)
-	switch {
-	case err != nil || chart.ClosedThrough == "" || old.Type == t:
+	account, err := books.ChangeAccount(ctx, name, s)
+	switch t := s.Type; {
+	case err != nil || chart.ClosedThrough == "" || t == "" || old.Type == t:
 	case old.Type == client.Unclassified:
 		k.app.tellf("warning: %s had no type, so the reports of the periods closed through %s now show it as %s too", name, chart.ClosedThrough, t)
 	default:
@@ -99,7 +129,11 @@ func (k companyAccounts) print(account client.CompanyAccount, err error) error {
 	v := report.CompanyAccount{CompanyAccount: account}
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
 		if a.Format == output.Table {
-			_, _ = fmt.Fprintf(w, "  %s: company account, type %s\n", account.Name, account.Type)
+			note := ""
+			if !account.Refundable {
+				note = ", not refundable"
+			}
+			_, _ = fmt.Fprintf(w, "  %s: company account, type %s%s\n", account.Name, account.Type, note)
 		} else {
 			booksCommands{a}.printer().Accounts(w, []client.CompanyAccount{account})
 		}

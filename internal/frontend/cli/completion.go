@@ -14,6 +14,7 @@ import (
 var flagValues = map[string][]string{
 	"output":     {string(output.Table), string(output.Plain), string(output.CSV), string(output.XLSX), string(output.JSON), string(output.JSONL)},
 	"type":       accountTypes,
+	"refundable": {"true", "false"},
 	"state":      accountStates,
 	"log-level":  {"debug", "info", "warn", "error"},
 	"log-format": {"text", "json"},

@@ -108,7 +108,7 @@ func newTokenCmd(a *App) *cobra.Command {
 		"The token is printed on standard output. Anyone who has it can use its rights until it expires, so keep it in a file that others cannot "+
 			"read. Commands take it from --token-file FILE or the variable RAFTBANK_TOKEN, and Go programs from client.Options.\n\n"+
 			"The rights are:\n\n- read: read accounts, statements, transfers and status, and the company's reports\n"+
-			"- refund: read, and refund payments, also what revenue and tax accounts received; it never pays from @world, @fx, an asset account or an account without a type\n"+
+			"- refund: read, and refund payments, also what revenue and tax accounts received; it never pays from @world, @fx, an asset account, an account without a type or one that is set to not refundable\n"+
 			"- support: read, release holds and freeze accounts; it cannot unfreeze, close or pay\n"+
 			"- transfer: read, and move customers' money\n"+
 			"- accounts: transfer, and also open and change accounts, create money, backdate, overdraw, force and close the books\n"+

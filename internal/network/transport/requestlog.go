@@ -202,7 +202,7 @@ var changeNames = map[ledger.ChangeKind]string{
 var chartNames = map[ledger.ChartKind]string{
 	ledger.ChartOpen: "open_company_account", ledger.ChartType: "set_account_type", ledger.ChartZone: "set_time_zone",
 	ledger.ChartLock: "close_books", ledger.ChartReopen: "reopen_books", ledger.ChartConfirm: "confirm_chart",
-	ledger.ChartOffset: "record_zone_offset",
+	ledger.ChartOffset: "record_zone_offset", ledger.ChartNoRefund: "set_not_refundable", ledger.ChartAllowRefund: "set_refundable",
 }
 
 // describeChanges names every kind of change, so that one cannot hide behind another, and the subject

@@ -155,6 +155,9 @@ var chartChanges = map[ledger.ChartKind]string{
 	ledger.ChartReopen:  "reopening the books",
 	ledger.ChartConfirm: "completing a change of the books",
 	ledger.ChartOffset:  "closing the books",
+
+	ledger.ChartNoRefund:    "setting an account to not refundable",
+	ledger.ChartAllowRefund: "setting an account to refundable",
 }
 
 // changeRight returns the right that a change needs. ok is false if no right allows it.

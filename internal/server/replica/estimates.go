@@ -91,7 +91,8 @@ func (r *Replica) workOf(m wire.Message) int {
 		}
 		if m.Kind == wire.QueryChart {
 			entries, timesNs := r.state.EncodedChart()
-			return jsonWork + (len(entries)+len(timesNs)+len(r.state.EncodedOffsets()))/encodedBytesWork
+			others := len(r.state.EncodedList(ledger.OffsetList)) + len(r.state.EncodedList(ledger.RefundList))
+			return jsonWork + (len(entries)+len(timesNs)+others)/encodedBytesWork
 		}
 		if m.Kind == wire.QueryOverdrawn {
 			return reportWork + len(m.Text)/jsonBytesWork + min(r.state.Customers(), view.OverdrawnSlots)/filterWork

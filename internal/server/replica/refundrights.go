@@ -11,7 +11,7 @@ func (r *Replica) mayDebit(c call, records []ledger.Record) bool {
 	if !r.leading(c) {
 		return false
 	}
-	if !r.Group.OwnTermApplied() { // an account's type may have changed
+	if !r.Group.OwnTermApplied() { // the chart may have changed
 		r.busy(c, "the new leader is still applying its log")
 		return false
 	}
@@ -39,7 +39,7 @@ func forbiddenDebit(s *ledger.State, op ledger.Operation) string {
 		switch from := part.Accounts()[0]; {
 		case !from.OfBank():
 		case !chart.Refundable(from):
-			return "@world, @fx, an asset account or an account without a type"
+			return "@world, @fx, an asset account, an account without a type or one that is set to not refundable"
 		case i < ledger.MaxParts && route.Side(i, true) == s.Shard():
 			kept = append(kept, part)
 		}

@@ -41,3 +41,30 @@ func TestRestrictedRefundTakesNothingThatWasPassedOn(t *testing.T) {
 		wantResult(t, refund(true), "committed")
 	}
 }
+
+func TestLeaderEnforcesTheRefundSetting(t *testing.T) {
+	const network = shard.Exchange + 1
+	for why, payment := range map[string]ledger.Operation{
+		"set to not refundable": {record(1, 1, network, 5)},
+		"passed money on":       {record(1, 1, shard.Fees, 5), record(1, shard.Fees, network, 5)},
+	} {
+		b := newBank(t).boot()
+		add := func(index int, e ledger.ChartEntry) {
+			b.ask(b.leader(1), &wire.ChangeRequest{Changes: []ledger.Change{e.Change(index)}})
+		}
+		refund := func(n byte) *wire.Reply {
+			op, _ := ledger.NewRefund(id(n), payment, []ledger.Amount{ledger.Units(1)})
+			return b.askLocally(&wire.TransferRequest{Records: op, Restricted: true})
+		}
+		add(0, ledger.ChartEntry{Kind: ledger.ChartOpen, Account: network, Type: ledger.TypeLiability, Text: "@network"})
+		wantResult(t, b.ask(b.leader(1), &wire.TransferRequest{Records: ledger.Link(payment...)}), "committed")
+		wantResult(t, refund(2), "committed")
+
+		add(0, ledger.ChartEntry{Kind: ledger.ChartNoRefund, Account: network})
+		wantBadRequest(t, refund(3), why)
+		wantResult(t, refund(2), "committed")
+
+		add(1, ledger.ChartEntry{Kind: ledger.ChartAllowRefund, Account: network})
+		wantResult(t, refund(3), "committed")
+	}
+}

@@ -18,7 +18,8 @@ func (v *View) Chart() *api.ChartCopy {
 		FoundedNs: s.Rows(0, 1)[0].TimeNs, BookNs: s.BookNs(), FinalBeforeNs: s.FinalBeforeNs(), Rows: s.RowCount(),
 	}
 	c.Entries, c.TimesNs = s.EncodedChart()
-	c.Offsets = s.EncodedOffsets()
+	c.Offsets = s.EncodedList(ledger.OffsetList)
+	c.Refunds = s.EncodedList(ledger.RefundList)
 	return c
 }
 
@@ -42,6 +43,10 @@ func describeChartRow(e *api.Entry, c ledger.ChartEntry) {
 		e.Text = "confirmed by every cluster"
 	case ledger.ChartOffset:
 		e.Text = "offset of the time zone"
+	case ledger.ChartNoRefund:
+		e.Text = "set to not refundable"
+	case ledger.ChartAllowRefund:
+		e.Text = "set to refundable"
 	}
 }
 

@@ -51,7 +51,7 @@ type books struct {
 	newest  int64                           // Unix nanoseconds of the newest row: no single clock can move it
 	bookNs  int64                           // the latest book time of any cluster
 	marks   ledger.Marks
-	chart   *ledger.Chart // the longest of any cluster
+	chart   *ledger.Chart // the longest lists of any cluster
 	// shared has, for each cluster, the rows that the old bank is known to have had as they are here.
 	// It is nil in a migration, which renumbers the rows.
 	shared     []uint64
@@ -135,13 +135,11 @@ func (b *books) work() error {
 				return fmt.Errorf("%s: %w", shard.ID(p.Shards[i].Shard), err)
 			}
 		}
-		if chart := replays[i].State().Chart(); b.chart == nil || chart.CompareLength(b.chart) > 0 {
-			b.chart = chart
-		}
 		votes[shard.ID(p.Shards[i].Shard)] = replays[i].Votes()
 		b.last, b.newest = max(b.last, replays[i].State().LastNumber()), max(b.newest, replays[i].State().TimeNs())
 		b.bookNs = max(b.bookNs, b.newest, p.Shards[i].BookNs)
 	}
+	b.chart = ledger.LongestChart(replays)
 	committed, err := b.committed(votes)
 	if err != nil {
 		return err

@@ -1,4 +1,4 @@
-// The chart of accounts, and the dialogs that open a company account and set its type.
+// The chart of accounts, and the dialogs that open a company account and change its settings.
 
 import { call } from "./api.js";
 import { openDialog } from "./dialog.js";
@@ -16,9 +16,19 @@ const types = {
 export const chartCard = ({ accounts }) => card("Company accounts",
   may("accounts") && button("open-company-account", "Open an account", openCompanyAccountDialog, { class: "main" }),
   el("p", "soft lead", "Each takes every currency and has no limit. Its type says where reports show it. Customers' accounts are liabilities."),
-  el("table", {}, columns(["Account"], ["Type"], [""]), el("tbody", {}, accounts.map(({ name, type }) => el("tr", {},
-    el("td", {}, accountLink(name)), el("td", "whole", capital(type)),
+  el("table", {}, columns(["Account"], ["Type"], ["Refundable"], [""]), el("tbody", {}, accounts.map(({ name, type, refundable }) => el("tr", {},
+    el("td", {}, accountLink(name)), el("td", "whole", capital(type)), el("td", {}, refundableCell(name, refundable)),
     el("td", "n", may("accounts") && button("set-type", "Set type", () => { openTypeDialog(name, type); }, { "aria-label": `Set the type of ${name}` })))))));
+
+/**
+ * @param {string} name
+ * @param {boolean} refundable
+ */
+function refundableCell(name, refundable) {
+  const text = refundable ? "Yes" : "No";
+  if (!may("accounts")) return text;
+  return button("set-refundable", text, () => { openRefundableDialog(name, refundable); }, { "aria-label": `${text}: set whether ${name} is refundable` });
+}
 
 /** @param {string} selected */
 function typeField(selected) {
@@ -33,13 +43,15 @@ const chosenType = (field) => /** @type {keyof typeof types} */ (field.value);
 function openCompanyAccountDialog() {
   const name = input("name", { required: true, placeholder: "@vat or @revenue:usage" });
   const type = typeField("");
+  const notRefundable = input("not_refundable", { type: "checkbox" });
   openDialog({
     title: "Open a company account",
     intro: "Its name begins with @. It cannot be renamed or removed later.",
-    body: [labelled("Name", name), labelled("Type", type)],
+    body: [labelled("Name", name), labelled("Type", type), el("label", "check", notRefundable, "Not refundable: the right refund cannot pay from it")],
     submit: button("confirm-open-company-account", "Open", null),
     async run({ signal }) {
-      const opened = await call("POST", "/v1/books/accounts", { body: { name: name.value.trim(), type: chosenType(type) }, signal });
+      const refundable = notRefundable.checked ? false : undefined;
+      const opened = await call("POST", "/v1/books/accounts", { body: { name: name.value.trim(), type: chosenType(type), refundable }, signal });
       return ["Opened ", accountLink(opened.name), "."];
     },
   });
@@ -59,6 +71,24 @@ function openTypeDialog(name, current) {
     async run({ signal }) {
       const changed = await call("PATCH", "/v1/books/accounts/{name}", { path: { name }, body: { type: chosenType(type) }, signal });
       return `${changed.name} has the type ${changed.type}.`;
+    },
+  });
+}
+
+/**
+ * @param {string} name
+ * @param {boolean} current
+ */
+function openRefundableDialog(name, current) {
+  const choice = select("refundable", { yes: "Yes", no: "No" }, current ? "yes" : "no");
+  openDialog({
+    title: `Set whether ${name} is refundable`,
+    intro: "The right refund can pay only from refundable accounts. Choose No if money leaves the company through this one. @world, @fx, assets and accounts without a type are never refundable.",
+    body: labelled("Refundable", choice),
+    submit: button("confirm-set-refundable", "Save", null),
+    async run({ signal }) {
+      const changed = await call("PATCH", "/v1/books/accounts/{name}", { path: { name }, body: { refundable: choice.value === "yes" }, signal });
+      return `${changed.name} is ${changed.refundable ? "refundable" : "not refundable"}.`;
     },
   });
 }

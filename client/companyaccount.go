@@ -1,0 +1,84 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"regexp"
+	"strings"
+
+	"raftbank/internal/client/chart"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// CompanySettings are the settings of a company account. A zero field leaves its setting as it is.
+type CompanySettings struct {
+	Type AccountType // required to open an account
+	// Refundable, if false, keeps the right refund from paying from the account, also after a change
+	// of its type. True undoes that, and is a usage error for the accounts in WhyNotRefundable.
+	Refundable *bool
+}
+
+// OpenAccount adds a company account, such as @vat or @revenue:usage, or finds the one that has this
+// name and type. A bank can have 1,000 of them beside @world, @fees and @fx.
+// Errors: ErrClosed; *Error: usage, ErrOtherSettings if it exists with another type, unavailable.
+func (b Books) OpenAccount(ctx context.Context, name string, t AccountType) (CompanyAccount, error) {
+	return b.OpenAccountWith(ctx, name, CompanySettings{Type: t})
+}
+
+// OpenAccountWith is OpenAccount with all settings. It can set an existing account to not refundable,
+// but the reverse is ErrOtherSettings: use ChangeAccount.
+func (b Books) OpenAccountWith(ctx context.Context, name string, s CompanySettings) (CompanyAccount, error) {
+	if _, builtIn := b.c.topology.BankAccount(name); !builtIn && (!shard.IsBankName(name) || len(name) > shard.MaxName) {
+		return CompanyAccount{}, badBooks("invalid company account name %.100q: must be @ and a letter, followed by at most %d lower-case letters, digits "+
+			"and . _ -, with : between segments, for example %s", name, shard.MaxName-2, similarCompanyName(name))
+	}
+	return b.updateAccount(ctx, ledger.ChartOpen, name, s)
+}
+
+// numberFirst matches a name that begins with an account code, such as @4000:sales.
+var numberFirst = regexp.MustCompile(`^@([0-9][0-9.]*)[:_ -]?(.*)$`)
+
+// similarCompanyName returns a valid name to suggest for an invalid one.
+func similarCompanyName(name string) string {
+	name = strings.ToLower(name)
+	if m := numberFirst.FindStringSubmatch(name); m != nil {
+		name = "@" + cmp.Or(m[2], "account") + ":" + m[1]
+	}
+	if shard.IsBankName(name) && len(name) <= shard.MaxName {
+		return name
+	}
+	return "@revenue:usage"
+}
+
+// SetType gives a company account another type. Reports that end on a closed day keep the type that
+// the account had at that close, unless it had none.
+// Errors: ErrClosed; *Error: usage, ErrNoAccount, unavailable.
+func (b Books) SetType(ctx context.Context, name string, t AccountType) (CompanyAccount, error) {
+	return b.ChangeAccount(ctx, name, CompanySettings{Type: t})
+}
+
+// ChangeAccount changes a company account's type as SetType does, whether it is refundable, or both.
+// When it succeeds, every cluster applies the settings to new refunds.
+// Errors: ErrClosed; *Error: usage, ErrNoAccount, unavailable.
+func (b Books) ChangeAccount(ctx context.Context, name string, s CompanySettings) (CompanyAccount, error) {
+	if _, err := b.find(ctx, name); err != nil {
+		return CompanyAccount{}, err
+	}
+	if s == (CompanySettings{}) {
+		return CompanyAccount{}, badBooks("nothing to change: give the account's type, or whether it is refundable")
+	}
+	return b.updateAccount(ctx, ledger.ChartType, name, s)
+}
+
+func (b Books) updateAccount(ctx context.Context, kind ledger.ChartKind, name string, s CompanySettings) (_ CompanyAccount, err error) {
+	e := ledger.ChartEntry{Kind: kind, Text: name}
+	if kind == ledger.ChartOpen || s.Type != "" {
+		if e.Type, err = s.Type.parse(); err != nil {
+			return CompanyAccount{}, err
+		}
+	}
+	c, err := b.run(ctx, &chart.Update{Entry: e, Refundable: s.Refundable})
+	a, _ := c.Named(name)
+	return a, err
+}
