@@ -26,6 +26,7 @@ type network struct {
 	mute  map[shard.ServerID]bool                      // takes requests and answers nothing
 	named map[shard.ServerID]shard.ServerID            // says hello as another server
 	twist func(to shard.ServerID, r *wire.Reply) error // changes replies
+	lose  func(wire.Message) bool                      // selects requests that never arrive
 	conns map[*memoryConn]bool
 	// founding changes the answer to the query with which a connection begins.
 	founding func(*wire.Reply)
@@ -130,7 +131,7 @@ func (c *memoryConn) Send(ms ...wire.Message) error {
 		return io.ErrClosedPipe
 	}
 	for _, m := range ms {
-		if c.n.mute[c.server] {
+		if c.n.mute[c.server] || c.n.lose != nil && c.n.lose(m) {
 			continue
 		}
 		if c.n.refuse != nil {
