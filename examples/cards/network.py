@@ -14,7 +14,7 @@ import expected
 from issuer import NETWORK, Answer, Issuer, Kind, Message
 
 TOP_UP = 200_00
-OWED_TO_NETWORK = 90_00 + 20_00 + 15_00 + 41_20 + 12_00 + 4_50 - 15_00
+OWED_TO_NETWORK = 90_00 + 20_00 + 15_00 + 41_20 + 12_00 + 4_50 - 15_00 + 6_00 + 4_00
 FEES = 1_35
 
 
@@ -26,14 +26,22 @@ def trip(customer: str) -> list[Message]:
         return Message(kind, secrets.token_hex(8), f"{customer}-{merchant}", f"{customer}:eur", now, cents)
 
     return [
+        message("app", "authorization", 0),
+        message("parking", "authorization", 8_00),
+        replace(message("parking", "authorization", 0), advice=True),
         message("hotel", "authorization", 60_00),
         message("hotel", "increment", 20_00),
+        replace(message("hotel", "authorization", 60_00), advice=True),
         message("taxi", "authorization", 30_00),
+        replace(message("taxi", "authorization", 25_00), advice=True),
         message("taxi", "reversal"),
         message("jeweller", "authorization", 900_00),
+        replace(message("jeweller", "authorization", 900_00), advice=True),
+        message("jeweller", "reversal"),
         message("shop", "authorization", 70_00),
         message("shop", "partial-reversal", 10_00),
         replace(message("fuel", "authorization", 75_00), allows_partial=True),
+        replace(message("fuel", "authorization", 75_00), advice=True),
         replace(message("airline", "authorization", 12_00), advice=True),
         replace(message("hotel", "increment", 5_00), advice=True),
         replace(message("hotel", "clearing", 90_00), fee=1_35, final=True),
@@ -43,6 +51,11 @@ def trip(customer: str) -> list[Message]:
         replace(message("airline", "clearing", 12_00), final=True),
         message("toll", "force-post", 4_50),
         message("shop", "credit", 15_00),
+        message("rental", "authorization", 300_00),
+        replace(message("rental", "authorization", 300_00), advice=True),
+        message("rental", "partial-reversal", 250_00),
+        message("rental", "clearing", 6_00),
+        replace(message("rental", "clearing", 4_00), final=True),
     ]
 
 
@@ -80,7 +93,8 @@ def play(bank: Bank, trips: int, chance: random.Random) -> None:
     for message, answer in zip(messages, deliver(bank, messages), strict=True):
         merchant = message.authorization.removeprefix(f"{tag}-")
         approved = f" for {to_decimal(answer.approved, 2)}" if answer.approved else ""
-        print(f"{merchant:10}{message.kind:17}{to_decimal(message.cents, 2):>7}  {answer.status}{approved}")
+        kind = f"{message.kind} advice" if message.advice else message.kind
+        print(f"{merchant:10}{kind:21}{to_decimal(message.cents, 2):>7}  {answer.status}{approved}")
 
     owed_before = company_balance(bank, NETWORK)
     fees_before = company_balance(bank, "@fees")

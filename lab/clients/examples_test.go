@@ -64,8 +64,11 @@ func TestWalletPaysOnceForEachForm(t *testing.T) {
 func TestCardIssuerBooksTheSameInAnyOrder(t *testing.T) {
 	t.Parallel()
 	b := startEmptyBank(t, builtProgram(t))
-	out := runReadme(t, example(t, "cards"), b.url)
-	for _, want := range []string{"75.00  accepted for 60.00", " declined, ", " later, ", " obsolete", "ended at 30.95"} {
+	w := example(t, "cards")
+	newWorkspace(t, w.dir, "testdata/cards/rare.py")
+	w.run(t, "python", "rare.py", b.url)
+	out := runReadme(t, w, b.url)
+	for _, want := range []string{"75.00  accepted for 60.00", " declined, ", " later, ", " obsolete", "accepted for 900.00", "ended at 20.95"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the output lacks %q:\n%s", want, out)
 		}

@@ -1,0 +1,42 @@
+"""Checks the example issuer in the cases that its own trips do not reach."""
+
+import sys
+from dataclasses import replace
+from datetime import UTC, datetime
+
+from issuer import HOLD_LIFETIME, NETWORK, Answer, Issuer, Message
+from raftbank import Bank
+
+WALLET = "rare:eur"
+NOW = datetime.now(UTC)
+END = NOW + HOLD_LIFETIME
+
+with Bank(sys.argv[1]) as bank:
+    issuer = Issuer(bank)
+    issuer.open_wallet(WALLET, 100)
+
+    # After a restore, a declined hold is cancelled, and that of its advice is resent.
+    advice = Message("authorization", "1", "hotel", WALLET, NOW, 500, advice=True)
+    bank.cancel_hold(advice.first_hold, from_=WALLET)
+    bank.hold(
+        advice.second_hold,
+        from_=WALLET,
+        to=NETWORK,
+        amount=500,
+        expires_at=END,
+        force=True,
+    )
+    assert issuer.handle(advice) == Answer("obsolete")
+    assert bank.get_account(WALLET)["held"] == 500
+    issuer.handle(Message("clearing", "2", "hotel", WALLET, NOW, 10, final=True))
+    assert bank.get_account(WALLET)["held"] == 0
+
+    # A partial approval is resent with the amount that was granted.
+    fuel = Message("authorization", "3", "fuel", WALLET, NOW, 500, allows_partial=True)
+    bank.hold(fuel.first_hold, from_=WALLET, to=NETWORK, amount=60, expires_at=END)
+    assert issuer.handle(fuel) == Answer("accepted", 60)
+
+    zero = Message("authorization", "4", "app", WALLET, NOW)
+    assert issuer.handle(replace(zero, wallet="missing:eur")) == Answer("declined")
+    bank.change_account(WALLET, version=0, state="frozen")
+    assert issuer.handle(zero) == Answer("declined")
