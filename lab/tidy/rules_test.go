@@ -57,7 +57,7 @@ var layers = map[string]layer{
 	"internal/storage/backup":    {Own: own("api")},
 	"internal/storage/agestore":  {Own: own("storage/backup")},
 	"internal/storage/s3store":   {Own: own("storage/backup")},
-	"internal/storage/restore":   {Own: own("text/iso4217", "text/spool", "api", "core/shard", "core/ledger", "config", "storage/backup", "storage/datadir", "storage/raftlog", "storage/store", "storage/legacy")},
+	"internal/storage/restore":   {Own: own("text/human", "text/iso4217", "text/spool", "api", "core/shard", "core/ledger", "config", "storage/backup", "storage/datadir", "storage/raftlog", "storage/store", "storage/legacy")},
 	"internal/storage/proof":     {Own: own("api", "text/iso4217", "core/shard", "core/ledger", "config", "storage/backup")},
 	"internal/storage/prune":     {Own: own("core/ledger", "storage/backup", "storage/proof", "storage/restore")},
 	"internal/storage/legacy":    {Own: own("support/codec", "core/shard", "core/ledger", "storage/datadir", "storage/raftlog", "storage/store")},

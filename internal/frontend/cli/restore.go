@@ -50,7 +50,9 @@ func newRestoreCmd(a *App) *cobra.Command {
 			"new bank has the same accounts, statements, holds and ids, but needs new tokens. Repeat the requests made since the "+
 			"backup in their original order, including those that opened accounts, and with the same ids: nothing is applied twice. "+
 			"Leave out those that were refused or cancelled, because the new bank may pay them. No hold expires during the first 24 "+
-			"hours after the restore, so resend captures within that time.\n\n"+
+			"hours after the restore, so resend captures within that time. The command lists the holds that are overdue, also in "+
+			"overdue-holds.csv: release each when the resent requests reach its expiry. Resend \"all\" and --up-to with the "+
+			"amounts that were first answered.\n\n"+
 			"A backup contains its own configuration. Use --config to give the new bank different addresses or a "+
 			"different number of servers; its clusters, accounts and currencies must stay the same. A backup from "+
 			"before a split restores the clusters of that time.\n\n"+
@@ -181,6 +183,11 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 	a.progress("")
 	v.Bank, v.ElapsedMs = r.Bank, a.now().Sub(began).Milliseconds()
 	v.Closed = r.Closed
+	// A job that restores one server leaves its file on that server's volume, so its log has all.
+	overdue := overdueList{holds: r.Overdue, dir: v.To, whole: notes.single != nil && !isTerminal(a.screen) && !isTerminal(a.Err)}
+	if err == nil {
+		v.Overdue = overdue.report()
+	}
 	for _, warning := range r.Warnings {
 		a.tellf("warning: %s", warning.Message)
 	}
@@ -208,7 +215,7 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 		if a.Format == output.Table {
 			a.style().Spread(w, fmt.Sprintf("  Created a new bank in %s from %s in %s", v.To, notes.source, human.Duration(time.Duration(v.ElapsedMs)*time.Millisecond)), "OK")
 		} else {
-			a.grid(w, "point bank to #elapsed_ms", "", [][]string{{v.Point, v.Bank, v.To, fmt.Sprint(v.ElapsedMs)}})
+			a.grid(w, "point bank to #elapsed_ms #overdue_holds", "", [][]string{{v.Point, v.Bank, v.To, fmt.Sprint(v.ElapsedMs), fmt.Sprint(len(v.Overdue))}})
 			w = a.Err // people read what comes next, also if the data goes elsewhere
 		}
 		var b strings.Builder
@@ -227,9 +234,12 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 		if v.Point != "" {
 			b.WriteString("Repeat the requests made since the backup in their original order: opened and changed accounts, payments and erasures.\n" +
 				"Leave out those that were refused or cancelled, because this bank may pay them.\n" +
+				"Cancel their ids first if they can arrive again, as after a card clearing that timed out.\n" +
+				"Resend \"all\" and holds of up to an amount with the amounts that were first answered.\n" +
 				"A resent payment is booked on the day on which you resend it, unless it has an effective date.\n")
 		}
 		b.WriteString(closedText(r.Closed))
+		b.WriteString(overdue.text(a.style()))
 		if notes.more != nil {
 			notes.more(&b)
 		}

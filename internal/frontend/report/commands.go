@@ -347,5 +347,15 @@ type Restored struct {
 	Closed    string        `json:"closed_through,omitempty"` // the last day of its closed periods
 	To        string        `json:"to"`
 	ElapsedMs int64         `json:"elapsed_ms"`
+	Overdue   []OverdueHold `json:"overdue_holds"`
 	Error     *client.Error `json:"error,omitempty"`
+}
+
+// OverdueHold is a restore.OverdueHold.
+type OverdueHold struct {
+	Key       string    `json:"key"`
+	From      string    `json:"from"`
+	Rest      string    `json:"rest"`
+	Currency  string    `json:"currency,omitempty"`
+	ExpiresAt time.Time `json:"expires_at"`
 }

@@ -240,6 +240,7 @@ func IsDataDir(path string) bool {
 func (l *Left) Restore(ctx context.Context, to string, progress Progress) (r Restored, err error) {
 	err = into(to, func(to string) error {
 		l.books.progress, l.books.rows, l.books.chosen = progress, until(ctx, l.rows), l.Choices
+		l.books.overdue.at = l.books.now()
 		if err := l.books.work(); err != nil {
 			return err
 		}

@@ -64,6 +64,8 @@ type Restored struct {
 	Closed string
 	// Warnings are about claims of the backup that the new bank has adopted.
 	Warnings []Warning
+	// Overdue are the holds that OverdueFile lists, in the order of their expiry.
+	Overdue []OverdueHold
 }
 
 // Restore writes the data directories of a new bank, with everything that a backup holds. Every balance is worked out and checked on the way.
@@ -91,6 +93,7 @@ func Restore(ctx context.Context, o Options) (r Restored, err error) {
 				return InputError{err}
 			}
 		}
+		b.overdue.at = b.now()
 		if err := b.work(); err != nil {
 			return err
 		}
@@ -207,6 +210,10 @@ func (b *books) write(to string, r *Restored) error {
 	}
 	var err error
 	if r.Decimals, err = b.settleDecimals(); err != nil {
+		return err
+	}
+	r.Overdue = b.overdue.sorted(b.decimals)
+	if err := writeOverdue(to, r.Overdue); err != nil {
 		return err
 	}
 	if len(b.chosen.Hosts) > 0 {

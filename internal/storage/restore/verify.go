@@ -59,6 +59,7 @@ type books struct {
 	chosen     Choices
 	single     *Single          // nil: all servers are written
 	decimals   []shard.Decimals // that the new bank records
+	overdue    overdueHolds
 
 	// onCommit, unless it is nil, gets each committed transfer of the bank once. The clusters call it
 	// concurrently.
@@ -161,6 +162,7 @@ func (b *books) work() error {
 		if err := b.end(replays[i], &p.Shards[i]); err != nil {
 			return err
 		}
+		b.overdue.add(replays[i].State())
 		for _, t := range replays[i].State().Totals() {
 			if sums[t.Currency] == nil {
 				sums[t.Currency], b.currencies = new(big.Int), append(b.currencies, t.Currency)

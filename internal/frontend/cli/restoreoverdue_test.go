@@ -1,0 +1,101 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/report"
+)
+
+// newOverdueBank returns a bank in which eva:eur has 100.00. It was restored itself, so it accepts
+// holds whose expiry has passed, and no backup has to race against their end.
+func newOverdueBank(t *testing.T) generation {
+	g := newGeneration(t)
+	g = g.restore(g.backUp(), "")
+	g.run(0, "", "account", "open", "eva:eur", "--currency", "EUR")
+	g.run(0, "", "transfer", "@world", "eva:eur", "100")
+	return g
+}
+
+// holdUntil places a hold and returns its key.
+func (g generation) holdUntil(payer string, units uint64, end time.Time) string {
+	g.Helper()
+	from, err := find(g.Context(), g.c, payer)
+	g.must(err)
+	to, err := find(g.Context(), g.c, "@world")
+	g.must(err)
+	r, err := g.c.PlaceHold(g.Context(), client.Hold{From: from, To: to, Amount: client.Units(units), End: end})
+	g.must(err)
+	return r.Transfer.ID.String()
+}
+
+func TestResentPayoutAfterAnOverdueHold(t *testing.T) {
+	g := newOverdueBank(t)
+	key := g.holdUntil("eva:eur", 60_00, time.Now().Add(-time.Minute))
+	backups := g.backUp()
+	payout := func(amount string) []string {
+		return []string{"transfer", "eva:eur", "@world", amount, "--id", "payout"}
+	}
+	g.run(0, "", "hold", "release", key) // in place of its expiry
+	g.run(0, "100.00", payout("all")...)
+	g.run(3, "id_conflict", append(payout("100.00"), "-o", "json")...)
+
+	careless := g.restore(backups, "1 overdue hold,")
+	careless.run(0, "40.00", payout("all")...)
+
+	careful := g.restore(backups, key)
+	careful.run(0, "", "hold", "release", key, "--from", "eva:eur")
+	careful.run(0, "100.00", payout("100.00")...)
+	careful.run(3, "id_conflict", append(payout("all"), "-o", "json")...)
+}
+
+func TestRestoreListsOverdueHolds(t *testing.T) {
+	g := newOverdueBank(t)
+	first := time.Now().Add(-time.Hour).UTC().Truncate(time.Second)
+	g.holdUntil("eva:eur", 1, first.Add(2*time.Hour))
+	g.run(0, "", "hold", "release", g.holdUntil("eva:eur", 1, first))
+	keys := []string{g.holdUntil("eva:eur", 60_00, first)}
+	g.run(0, "", "hold", "capture", keys[0], "10")
+	for i := 1; i < maxOverdueShown+2; i++ {
+		payer := []string{"1", "11"}[i%2] // on both clusters
+		keys = append(keys, g.holdUntil(payer, 1, first.Add(time.Duration(i)*time.Second)))
+	}
+	backups := g.backUp()
+	firstLines := fmt.Sprintf("key,from,rest,currency,expires_at\n%s,eva:eur,50.00,EUR,%s\n", keys[0], first.Format(time.RFC3339))
+	restore := func(listed int, flags ...string) string {
+		t.Helper()
+		to := t.TempDir()
+		code, out, errs := runFake(staysOpen{g.c}, "", nil, append([]string{"restore", backups, "--to", to}, flags...)...)
+		for i, key := range keys {
+			if code != 0 || strings.Contains(out+errs, key) != (i < listed) {
+				t.Fatalf("%v: exit %d, want the first %d holds:\n%s%s", flags, code, listed, out, errs)
+			}
+		}
+		file, err := os.ReadFile(filepath.Join(to, "overdue-holds.csv"))
+		g.must(err)
+		if !strings.HasPrefix(string(file), firstLines) || strings.Count(string(file), "\n") != 1+len(keys) {
+			t.Errorf("%v: the file has:\n%s", flags, file)
+		}
+		return out
+	}
+	for format, want := range map[string]string{"table": "and 2 more", "plain": "\t12\n", "csv": ",12"} {
+		if out := restore(maxOverdueShown, "-o", format); !strings.Contains(out, want) {
+			t.Errorf("%s lacks %q:\n%s", format, want, out)
+		}
+	}
+	var v report.Restored
+	g.must(json.Unmarshal([]byte(restore(len(keys), "-o", "json")), &v))
+	want := report.OverdueHold{Key: keys[0], From: "eva:eur", Rest: "5000", Currency: "EUR", ExpiresAt: first}
+	if v.Overdue[0] != want {
+		t.Errorf("got %+v, want %+v", v.Overdue[0], want)
+	}
+	keyFile := filepath.Join(t.TempDir(), "new.key")
+	g.run(0, "", "init", "--key-file", keyFile)
+	restore(len(keys), "--only-server", "1", "--point", v.Point, "--new-key-file", keyFile, "--restore-time", time.Now().Format(time.RFC3339))
+}
