@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // metadataText returns the metadata as it is stored. Error: *Error, usage.
@@ -127,8 +127,8 @@ func (c *Client) changeRows(ctx context.Context, a Account, q ChangesQuery) ([]a
 	case q.After != "" && (err != nil || before == 0):
 		return nil, badCursor(q.After)
 	}
-	request := &wire.QueryRequest{Kind: wire.QueryAccountChanges, Account: shard.Account(a), Cursor: q.After, Limit: uint32(min(max(q.Limit, 0), maxAccountsPage))}
-	switch page, err := conn.Query[api.AccountChanges](ctx, c.view, home, 0, request); {
+	request := query.AccountChanges.With(query.AccountPage{Account: shard.Account(a), Cursor: q.After, Limit: uint32(min(max(q.Limit, 0), maxAccountsPage))})
+	switch page, err := conn.Query(ctx, c.view, home, 0, request); {
 	case err != nil:
 		return nil, needsLevel(err, "the list of an account's changes")
 	case page.Indexing:

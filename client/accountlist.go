@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -70,10 +71,10 @@ func (c *Client) listAccounts(ctx context.Context, q AccountQuery) (infos []Acco
 			return nil, "", nil
 		}
 		if len(q.Prefix) <= len(q.Owner) {
-			request.Text = q.Owner + ":"
+			request.Prefix = q.Owner + ":"
 		}
 		if q.After < q.Owner && len(q.Prefix) <= len(q.Owner) {
-			page, err := c.askFiltered(ctx, clusters[0], &q, wire.QueryRequest{Names: []string{q.Owner}, Account: request.Account})
+			page, err := c.askFiltered(ctx, clusters[0], &q, query.AccountsArgs{Names: []string{q.Owner}, AccountList: query.AccountList{Options: request.Options}})
 			if err != nil {
 				return nil, "", err
 			}
@@ -96,7 +97,7 @@ func (c *Client) listAccounts(ctx context.Context, q AccountQuery) (infos []Acco
 }
 
 // request validates and normalizes the query, and returns the request for its first page.
-func (q *AccountQuery) request() (r wire.QueryRequest, err error) {
+func (q *AccountQuery) request() (r query.AccountsArgs, err error) {
 	if q.Limit <= 0 || q.Limit > maxAccountsPage {
 		q.Limit = maxAccountsPage
 	}
@@ -108,7 +109,8 @@ func (q *AccountQuery) request() (r wire.QueryRequest, err error) {
 	}
 	o := wire.AccountOptions{Metadata: true, ByState: q.State != "", Overdrawn: q.Overdrawn}
 	o.State, err = parseState(cmp.Or(q.State, AccountOpen), "read")
-	return wire.QueryRequest{Text: q.Prefix, Cursor: q.After, Currency: shard.CurrencyOf(q.Currency), Account: o.Encode()}, err
+	list := query.AccountList{Options: o, Currency: shard.CurrencyOf(q.Currency), Cursor: q.After}
+	return query.AccountsArgs{Prefix: q.Prefix, AccountList: list}, err
 }
 
 // keep applies the filters that older servers and lookups by name ignore.
@@ -134,7 +136,7 @@ func (c *Client) clustersWith(q *AccountQuery) (clusters []shard.ID) {
 
 // mergedPage sends a request to some clusters and merges their pages. The result ends at the first
 // name at which one of them stopped, since that cluster may have further accounts after it.
-func (c *Client) mergedPage(ctx context.Context, clusters []shard.ID, q *AccountQuery, request wire.QueryRequest) (merged api.Accounts, err error) {
+func (c *Client) mergedPage(ctx context.Context, clusters []shard.ID, q *AccountQuery, request query.AccountsArgs) (merged api.Accounts, err error) {
 	pages, errs := conn.Gather(ctx, clusters, func(ctx context.Context, s shard.ID) (*api.Accounts, error) {
 		return c.askFiltered(ctx, s, q, request)
 	})

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
@@ -235,9 +236,8 @@ func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error
 }
 
 // askAccounts asks a cluster for accounts, and remembers them.
-func (c *Client) askAccounts(ctx context.Context, s shard.ID, q *wire.QueryRequest) (*api.Accounts, error) {
-	q.Kind = wire.QueryAccounts
-	page, err := conn.Query[api.Accounts](ctx, c.view, s, 0, q)
+func (c *Client) askAccounts(ctx context.Context, s shard.ID, q query.AccountsArgs) (*api.Accounts, error) {
+	page, err := conn.Query(ctx, c.view, s, 0, query.Accounts.With(q))
 	if err != nil {
 		return nil, err
 	}
@@ -268,7 +268,7 @@ func (c *Client) describeInView(ctx context.Context, o wire.AccountOptions, acco
 	}
 	for s, numbers := range byShard {
 		for part := range slices.Chunk(numbers, wire.MaxAsked) {
-			page, err := c.askAccounts(ctx, s, &wire.QueryRequest{Accounts: part, Account: o.Encode()})
+			page, err := c.askAccounts(ctx, s, query.AccountsArgs{Accounts: part, AccountList: query.AccountList{Options: o}})
 			if err != nil {
 				return nil, err
 			}

@@ -8,9 +8,9 @@ import (
 	"errors"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // search returns the query's filters on metadata, or nil if it has none.
@@ -48,17 +48,17 @@ func (q *AccountQuery) resumeSearch(field string) bool {
 
 // askFiltered is askAccounts for a page or one name, with the query's filters on metadata. Those
 // travel in a query of another kind, which older servers refuse instead of ignoring the filters.
-func (c *Client) askFiltered(ctx context.Context, s shard.ID, q *AccountQuery, r wire.QueryRequest) (*api.Accounts, error) {
+func (c *Client) askFiltered(ctx context.Context, s shard.ID, q *AccountQuery, r query.AccountsArgs) (*api.Accounts, error) {
 	search := q.search()
 	if search == nil {
-		return c.askAccounts(ctx, s, &r)
+		return c.askAccounts(ctx, s, r)
 	}
-	if search.Prefix = r.Text; len(r.Names) > 0 {
+	search.Prefix = r.Prefix
+	if len(r.Names) > 0 {
 		search.Prefix, search.Exact = r.Names[0], true
 	}
-	text, _ := json.Marshal(search) // as above
-	r.Kind, r.Names, r.Text = wire.QueryAccountSearch, nil, string(text)
-	page, err := conn.Query[api.Accounts](ctx, c.view, s, 0, &r)
+	request := query.AccountSearch.With(query.AccountSearchArgs{Query: query.Encode(*search), AccountList: r.AccountList})
+	page, err := conn.Query(ctx, c.view, s, 0, request)
 	if e, ok := errors.AsType[*Error](err); ok && e.Code == CodeRefused {
 		explained := *e
 		explained.Message, explained.Detail = "cannot find accounts by their metadata until the servers of "+s.String()+" are upgraded", e.Message

@@ -8,9 +8,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/server/replica"
 	"raftbank/internal/server/view"
 )
 
@@ -104,7 +106,7 @@ func TestAnAccountThatChangesDuringASearchIsCheckedAgain(t *testing.T) {
 		}
 		home := b.c.homeOf("m")
 		v := &view.View{State: b.bank.State(home), Index: b.bank.Search[home]}
-		scan := must(v.Query(&wire.QueryRequest{Kind: wire.QueryAccountSearch, Strong: true, Text: `{"metadata":{"crm":"1"}}`})).(*view.Scan)
+		scan := must(replica.HandleQuery(v, &wire.QueryRequest{Kind: query.AccountSearch.Number, Strong: true, Text: `{"metadata":{"crm":"1"}}`})).(*view.Scan)
 		change := func(a Account, m Metadata) {
 			if err := b.c.ChangeAccount(t.Context(), a, Settings{Version: 1, State: AccountOpen, Metadata: &m}); err != nil {
 				t.Fatal(err)

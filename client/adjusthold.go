@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )
@@ -99,9 +100,8 @@ func (c *Client) HoldAdjustments(ctx context.Context, id ID, from Account) (Adju
 	if err := c.checkHoldOf(id, from); err != nil {
 		return AdjustedHold{}, err
 	}
-	q := holdRequest(id)
-	q.Limit = api.MaxAdjustments
-	page, err := askHome[api.Holds](ctx, c, from, q)
+	q := query.Holds.With(query.HoldsArgs{ID: ledger.TransferID(id), AccountPage: query.AccountPage{Limit: api.MaxAdjustments}})
+	page, err := askHome(ctx, c, from, q)
 	if err != nil {
 		return AdjustedHold{}, err
 	}

@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/chart"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // Period selects the payments of a report by the day on which they count: their effective date, or else
@@ -145,14 +145,9 @@ func (b Books) resume(ctx context.Context, m *moment, p Period, cursor string) e
 	return err
 }
 
-// askReport asks a cluster for a page of a report. m has the kind, and the account if the kind needs one.
-func askReport[T any](ctx context.Context, c *Client, s shard.ID, m wire.QueryRequest, q *api.ReportQuery) (T, error) {
-	text, err := json.Marshal(q)
-	if err != nil {
-		panic("unreachable: numbers and strings always marshal: " + err.Error())
-	}
-	m.Text = string(text)
-	return conn.Query[T](ctx, c.view, s, 0, &m)
+// askReport asks a cluster for a page of a report.
+func askReport[T any](ctx context.Context, c *Client, s shard.ID, kind query.Kind[query.ReportArgs, T], q *api.ReportQuery) (T, error) {
+	return conn.Query(ctx, c.view, s, 0, kind.With(query.ReportArgs{Query: query.Encode(*q)}))
 }
 
 // sealCursor returns a value as one word that begins with a prefix. Its checksum detects a mistyped

@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/server/replica"
 	"raftbank/internal/server/view"
 )
 
@@ -131,7 +133,7 @@ func (k *sumsCheck) someTime() int64 {
 }
 
 func scanPage[T any](t *testing.T, v *view.View, m wire.QueryRequest) T {
-	scan := ok[any](t)(v.Query(&m)).(*view.Scan)
+	scan := ok[any](t)(replica.HandleQuery(v, &m)).(*view.Scan)
 	scan.Run(v.State.Archive())
 	return ok[T](t)(view.Decode[T](view.Encode(ok[any](t)(scan.Answer(v)))))
 }
@@ -140,7 +142,7 @@ func scanPage[T any](t *testing.T, v *view.View, m wire.QueryRequest) T {
 func (k *sumsCheck) trial(q api.ReportQuery) map[api.TrialKey][3]int64 {
 	lines := map[api.TrialKey][3]int64{}
 	for more := true; more; more = q.Row != 0 {
-		page := scanPage[api.TrialPage](k.t, &k.cached, wire.QueryRequest{Kind: wire.QueryTrialBalance, Text: string(view.Encode(q))})
+		page := scanPage[api.TrialPage](k.t, &k.cached, wire.QueryRequest{Kind: query.TrialBalance.Number, Text: string(view.Encode(q))})
 		for _, s := range page.Sums {
 			l := lines[s.TrialKey]
 			lines[s.TrialKey] = [3]int64{l[0] + s.Opening.Int64(), l[1] + s.Debits.Int64(), l[2] + s.Credits.Int64()}
@@ -193,7 +195,7 @@ func withSide(sums [3]int64, side ledger.Side, during bool) [3]int64 {
 
 // dated returns an account's net debit after a span, and its debits and credits in it.
 func (k *sumsCheck) dated(a shard.Account, q api.ReportQuery) (sums [3]int64) {
-	m := wire.QueryRequest{Kind: wire.QueryDated, Account: a, Currency: shard.CurrencyOf(Currency("EUR"))}
+	m := wire.QueryRequest{Kind: query.Dated.Number, Account: a, Currency: shard.CurrencyOf(Currency("EUR"))}
 	for more := true; more; more = q.Row != 0 {
 		m.Text = string(view.Encode(q))
 		page := scanPage[api.DatedPage](k.t, &k.cached, m)
@@ -220,7 +222,7 @@ func scannedBalance(s *ledger.State, account shard.Account, span *ledger.Span) (
 
 // past returns some accounts as they were at a time, in JSON.
 func (k *sumsCheck) past(v *view.View, accounts []shard.Account, atNs int64) string {
-	m := wire.QueryRequest{Kind: wire.QueryPastAccounts, Accounts: accounts, Text: fmt.Sprint(atNs)}
+	m := wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: accounts, Text: fmt.Sprint(atNs)}
 	for {
 		page := scanPage[api.PastAccounts](k.t, v, m)
 		if page.Next == "" {

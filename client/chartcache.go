@@ -6,17 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 
-	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/chart"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
-	"raftbank/internal/core/wire"
 )
 
 // chartMaxAge is how long payments use a cached chart. A restored bank can give a company account's
@@ -67,11 +65,11 @@ func (k *chartCache) unready(shards []shard.ID, level uint32) []shard.ID {
 // askChart reads one cluster's copy strongly. Unless finalNs is 0, the cluster first waits briefly for
 // that time to be final. A server of an earlier release has an empty chart at level 0.
 func (b Books) askChart(ctx context.Context, s shard.ID, finalNs int64) (chart.Copy, error) {
-	q := &wire.QueryRequest{Kind: wire.QueryChart}
+	var q query.AtTime
 	if finalNs != 0 {
-		q.Text = strconv.FormatInt(finalNs, 10)
+		q.At = query.At(finalNs)
 	}
-	answer, err := conn.Query[api.ChartCopy](ctx, b.c.view, s, 0, q)
+	answer, err := conn.Query(ctx, b.c.view, s, 0, query.Chart.With(q))
 	if err != nil && !errors.Is(err, ErrRefused) {
 		return chart.Copy{}, err
 	}

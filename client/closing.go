@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -52,11 +53,11 @@ func (c *Client) closingStep(ctx context.Context, epoch uint32, at closingCursor
 			c.view.Refresh(ctx) // the cursor may be from a newer table
 			return nil, at, badClosingCursor(at.String(), epoch)
 		}
-		q, start := wire.QueryRequest{Kind: wire.QueryClosing, Limit: uint32(limit), Cursor: position}, fmt.Sprint(epoch)
-		page, err := conn.Query[api.Accounts](ctx, c.view, cluster, 0, &q)
+		q, start := query.ClosingArgs{Limit: uint32(limit), Cursor: position}, fmt.Sprint(epoch)
+		page, err := conn.Query(ctx, c.view, cluster, 0, query.Closing.With(q))
 		if errors.Is(err, ErrRefused) && position != start { // either the audit or the position is unknown
 			q.Limit, q.Cursor = 1, start
-			if _, err = conn.Query[api.Accounts](ctx, c.view, cluster, 0, &q); err == nil {
+			if _, err = conn.Query(ctx, c.view, cluster, 0, query.Closing.With(q)); err == nil {
 				err = badClosingCursor(at.String(), epoch)
 			}
 		}
@@ -70,10 +71,10 @@ func (c *Client) closingStep(ctx context.Context, epoch uint32, at closingCursor
 func (c *Client) bankClosing(ctx context.Context, epoch uint32) ([]AccountInfo, error) {
 	return follow(c, func(c *Client) ([]AccountInfo, error) {
 		return c.sumShares(ctx, func(ctx context.Context, cluster shard.Cluster) (shares []AccountInfo, err error) {
-			q := wire.QueryRequest{Kind: wire.QueryClosing, Limit: closingPage, Cursor: fmt.Sprint(epoch), Text: wire.BankOnly}
+			q := query.ClosingArgs{Limit: closingPage, Cursor: fmt.Sprint(epoch), Only: wire.BankOnly}
 			for q.Cursor != "" && err == nil {
 				var page api.Accounts
-				page, err = conn.Query[api.Accounts](ctx, c.view, cluster.Shard, 0, &q)
+				page, err = conn.Query(ctx, c.view, cluster.Shard, 0, query.Closing.With(q))
 				shares, q.Cursor = append(shares, page.Accounts...), page.Next
 			}
 			return shares, err
@@ -130,7 +131,7 @@ func (c *Client) BankAccount(ctx context.Context, a Account) ([]AccountInfo, err
 
 func (c *Client) bankAccount(ctx context.Context, a Account) ([]AccountInfo, error) {
 	return c.sumShares(ctx, func(ctx context.Context, cluster shard.Cluster) ([]AccountInfo, error) {
-		page, err := conn.Query[api.Accounts](ctx, c.view, cluster.Shard, 0, &wire.QueryRequest{Kind: wire.QueryAccounts, Accounts: []shard.Account{shard.Account(a)}})
+		page, err := conn.Query(ctx, c.view, cluster.Shard, 0, query.Accounts.With(query.AccountsArgs{Accounts: []shard.Account{shard.Account(a)}}))
 		return page.Accounts, err
 	})
 }

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // This file reads one account by effective date. Its rows are in the order of their commits, so each
@@ -54,10 +54,10 @@ func (b Books) dated(ctx context.Context, a Account, currency Currency, q api.Re
 	} else if !a.OfBank() {
 		return nil, b.c.noAccount(a)
 	}
-	m := wire.QueryRequest{Kind: wire.QueryDated, Account: shard.Account(a), Currency: shard.CurrencyOf(currency)}
 	pages, errs := conn.Gather(ctx, shards, func(ctx context.Context, s shard.ID) (pages []api.DatedPage, _ error) {
 		for q := q; ; {
-			page, err := askReport[api.DatedPage](ctx, b.c, s, m, &q)
+			args := query.DatedArgs{Query: query.Encode(q), Account: shard.Account(a), Currency: shard.CurrencyOf(currency)}
+			page, err := conn.Query(ctx, b.c.view, s, 0, query.Dated.With(args))
 			if pages, q.Row = append(pages, page), page.Next; err != nil || page.Next == 0 {
 				return pages, err
 			}

@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -13,6 +12,7 @@ import (
 	"sync"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
@@ -25,7 +25,7 @@ const (
 	accountsPerPass = 1024
 	// leadsAtOnce is how many payments and holds one search looks for.
 	leadsAtOnce = 1024
-	// rawRowsAtOnce is the most rows that a server of an earlier release returns for one wire.QueryRows.
+	// rawRowsAtOnce is the most rows that a server of an earlier release returns for one query.Rows.
 	rawRowsAtOnce = 4096
 )
 
@@ -222,8 +222,7 @@ func (c *Client) relatedPage(ctx context.Context, cluster shard.ID, q *historySe
 			query.Holds = append(query.Holds, [2]uint64{uint64(o.Hold.Payer), o.Hold.Row})
 		}
 	}
-	text, _ := json.Marshal(query) // it has only strings and numbers
-	got, err := conn.Query[api.RelatedPage](ctx, c.view, cluster, 0, &wire.QueryRequest{Kind: wire.QueryRelated, Text: string(text)})
+	got, err := conn.Query(ctx, c.view, cluster, 0, relatedRequest(query))
 	page := relatedPage{next: got.Next, end: got.Rows, ignoredAccounts: got.Accounts < len(query.Accounts)}
 	for _, r := range got.Found {
 		id, invalid := ledger.ParseTransferID(r.ID)
@@ -235,11 +234,15 @@ func (c *Client) relatedPage(ctx context.Context, cluster shard.ID, q *historySe
 	return page, err
 }
 
+func relatedRequest(q api.RelatedQuery) query.Request[api.RelatedPage] {
+	return query.Related.With(query.RelatedArgs{Query: query.Encode(q)})
+}
+
 // relatedInRows is relatedPage for a leader of an earlier release. It fetches the rows as a backup
 // does, which needs the right operate, and searches them here.
 func (c *Client) relatedInRows(ctx context.Context, cluster shard.ID, q *historySearch) (relatedPage, error) {
 	r, err := c.view.Ask(ctx, session.Call{Shard: cluster, Build: func(h wire.Header) wire.Message {
-		return &wire.QueryRequest{Header: h, Kind: wire.QueryRows, Strong: true, Cursor: strconv.FormatUint(q.from, 10), Limit: rawRowsAtOnce}
+		return query.Rows.With(query.RowsArgs{Cursor: strconv.FormatUint(q.from, 10), Limit: rawRowsAtOnce}).Message(h, true)
 	}}, "read")
 	if errors.Is(err, ErrUnauthorised) {
 		err = &Error{Code: CodeUnavailable, Phase: "read", Shard: int(cluster), Retryable: true,

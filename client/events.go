@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // Now is the position behind all that has happened.
@@ -83,8 +83,8 @@ func (c *Client) eventsOf(ctx context.Context, q EventQuery) (Events, error) {
 
 // askAncestors returns the bank's id and ancestors from the first cluster that answers.
 func (c *Client) askAncestors(ctx context.Context) (*api.Events, error) {
-	pages, errs := conn.QueryAll(ctx, c.view, 0, func(int) *wire.QueryRequest {
-		return &wire.QueryRequest{Kind: wire.QueryEvents}
+	pages, errs := conn.QueryAll(ctx, c.view, 0, func(int) query.Request[api.Events] {
+		return query.Events.With(query.EventsArgs{})
 	}, func(*api.Events) bool { return true })
 	if i := slices.Index(errs, nil); i >= 0 {
 		return &pages[i], nil
@@ -111,8 +111,8 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 	if c.silent.Load()%16 == 0 { // a cluster that was silent may have come back, and be far away
 		wait = c.o.Deadline
 	}
-	told, errs := conn.QueryAll(ctx, c.view, wait, func(i int) *wire.QueryRequest {
-		return &wire.QueryRequest{Kind: wire.QueryEvents, Cursor: p.rows[i], Names: types, Limit: q.clusterLimit(len(clusters))}
+	told, errs := conn.QueryAll(ctx, c.view, wait, func(i int) query.Request[api.Events] {
+		return query.Events.With(query.EventsArgs{Cursor: p.rows[i], Types: types, Limit: q.clusterLimit(len(clusters))})
 	}, func(*api.Events) bool { return after != Now })
 	for i := range clusters {
 		name := clusters[i].Shard.String()

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -107,13 +108,13 @@ func (c *Client) findNames(ctx context.Context, names []string) (map[string]Acco
 
 // learn asks a cluster which accounts have some names. If it has no leader, a replica that has them all will do: a name keeps its account for ever.
 func (c *Client) learn(ctx context.Context, home shard.ID, names []string) (*api.Accounts, error) {
-	q := &wire.QueryRequest{Kind: wire.QueryAccounts, Names: names, Account: identityOnly.Encode()}
+	q := query.AccountsArgs{Names: names, AccountList: query.AccountList{Options: identityOnly}}
 	page, err := c.askAccounts(ctx, home, q)
 	if !errors.Is(err, ErrUnavailable) {
 		return page, err
 	}
 	for _, s := range c.topology.Cluster(home).Servers {
-		if page, silent := conn.Query[api.Accounts](ctx, c.view, home, s.ID, q); silent == nil && len(page.Accounts) == len(names) {
+		if page, silent := conn.Query(ctx, c.view, home, s.ID, query.Accounts.With(q)); silent == nil && len(page.Accounts) == len(names) {
 			c.accounts.note(page.Accounts)
 			return &page, nil
 		}

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
-	"raftbank/internal/core/wire"
 )
 
 // GetTransfer returns all that the bank knows under a transfer's id: the record, its outcome, and every row of it at every
@@ -129,7 +129,7 @@ func (c *Client) otherPayments(r *TransferRecord) (others []TransferRecord) {
 // askTransfer returns what a shard has recorded under an id. If server is 0, the leader answers
 // strongly. If the request fails, the state is "unknown". Errors: ErrClosed, *Error.
 func (c *Client) askTransfer(ctx context.Context, s shard.ID, server shard.ServerID, id ID) (ShardTransfer, error) {
-	t, err := conn.Query[ShardTransfer](ctx, c.view, s, server, &wire.QueryRequest{Kind: wire.QueryTransfer, ID: ledger.TransferID(id)})
+	t, err := conn.Query(ctx, c.view, s, server, query.Transfer.With(query.ByID{ID: ledger.TransferID(id)}))
 	if err != nil {
 		t = unanswered(s)
 	}

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // GroupQuery asks for the accounts behind a group's line of a trial balance.
@@ -121,7 +121,7 @@ func (b Books) groupNames(ctx context.Context, at *groupCursor, limit int) (name
 	}
 	pages, errs := conn.Gather(ctx, b.c.routes.Shards(), func(ctx context.Context, s shard.ID) (api.GroupPage, error) {
 		q := &api.ReportQuery{Patterns: at.Groups, Group: at.Group, AfterName: at.After, Limit: limit}
-		return askReport[api.GroupPage](ctx, b.c, s, wire.QueryRequest{Kind: wire.QueryGroup}, q)
+		return askReport(ctx, b.c, s, query.Group, q)
 	})
 	for _, page := range pages {
 		names = append(names, page.Names...)

@@ -10,9 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // Bounds of a History call's lines.
@@ -47,6 +48,14 @@ type History struct {
 	Provisional bool `json:"provisional,omitempty"`
 }
 
+func historyFrom(p *api.Period) History {
+	return History{
+		Account: p.Account, Shard: p.Shard, Cluster: p.Cluster, Freshness: p.Freshness, Name: p.Name, Currency: p.Currency,
+		Balance: p.Balance, Available: p.Available, Held: p.Held, PendingIn: p.PendingIn, PendingOut: p.PendingOut,
+		Lines: p.Lines, Next: p.Next, OpeningBalance: p.OpeningBalance, ClosingBalance: p.ClosingBalance, Provisional: p.Provisional,
+	}
+}
+
 // HistoryOptions choose a page of a statement, and who answers. The zero value asks the leader for the newest lines,
 // linearizably: the answer contains all that anybody had been told before the call.
 type HistoryOptions struct {
@@ -70,7 +79,7 @@ type HistoryOptions struct {
 	// Deprecated: Set Stale and Server directly.
 	ReadOptions
 
-	period string // wire.QueryRequest.Text of a wire.QueryPeriod; empty for a wire.QueryStatement
+	period query.Interval // empty for the whole statement
 }
 
 // History reads a page of an account's statement: every change of its sums, newest first, with the running balance
@@ -139,7 +148,7 @@ func (c *Client) historyOfPeriod(ctx context.Context, cluster *shard.Cluster, a 
 	if !o.To.IsZero() {
 		toNs = unixNs(o.To)
 	}
-	period.period = fmt.Sprint(unixNs(o.From), toNs)
+	period.period = query.Between(unixNs(o.From), toNs)
 	out, err := c.historyPage(ctx, cluster, a, period)
 	if !errors.Is(err, ErrRefused) {
 		return out, err
@@ -157,11 +166,13 @@ func (c *Client) historyOfPeriod(ctx context.Context, cluster *shard.Cluster, a 
 func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Account, o HistoryOptions) (out History, err error) {
 	out = History{Account: a.String(), Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Lines: []HistoryLine{}}
 	page := func(server shard.ServerID, limit int, cursor string) (History, error) {
-		q := &wire.QueryRequest{Kind: wire.QueryStatement, Account: shard.Account(a), Limit: uint32(limit), Cursor: cursor, Currency: shard.CurrencyOf(o.Currency)}
+		q := query.StatementArgs{Account: shard.Account(a), Limit: uint32(limit), Cursor: cursor, Currency: shard.CurrencyOf(o.Currency)}
 		if o.period != "" {
-			q.Kind, q.Text = wire.QueryPeriod, o.period
+			p, err := conn.Query(ctx, c.view, cluster.Shard, server, query.Period.With(query.PeriodArgs{StatementArgs: q, Period: o.period}))
+			return historyFrom(&p), err
 		}
-		return conn.Query[History](ctx, c.view, cluster.Shard, server, q)
+		h, err := conn.Query(ctx, c.view, cluster.Shard, server, query.Statement.With(q))
+		return historyFrom(&api.Period{History: h}), err
 	}
 	var first History
 	from, err := c.view.ReadFrom(ctx, cluster, conn.Replicas{Stale: o.Stale, Server: o.Server}, func(server shard.ServerID) (_ *Freshness, err error) {

@@ -102,7 +102,7 @@ func (c *Client) explainNoHold(ctx context.Context, id ID, payer Account, end in
 	var home shard.ID
 	page, err := follow(c, func(c *Client) (api.Holds, error) {
 		home, _ = c.routes.Shard(shard.Account(payer))
-		return conn.Query[api.Holds](ctx, c.view, home, 0, holdRequest(id))
+		return conn.Query(ctx, c.view, home, 0, holdRequest(id))
 	})
 	if err != nil {
 		return why
@@ -162,7 +162,7 @@ func (c *Client) ExtendHold(ctx context.Context, q Extension) (HoldInfo, error) 
 // sendExtension returns the answer of the payer's cluster. The request is repeated until it answers.
 func (c *Client) sendExtension(ctx context.Context, id ID, payer Account, end time.Time) (wire.Result, error) {
 	home, _ := c.routes.Shard(shard.Account(payer))
-	if page, err := conn.Query[api.Holds](ctx, c.view, home, 0, holdRequest(id)); err != nil {
+	if page, err := conn.Query(ctx, c.view, home, 0, holdRequest(id)); err != nil {
 		return wire.Result{}, err
 	} else if page.TimeNs == 0 { // a server of 0.2.0 would take the new kind of record for a broken request
 		return wire.Result{}, &Error{Code: CodeRefused, Phase: "extend", ID: id.String(),

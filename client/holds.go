@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -211,10 +211,10 @@ func (c *Client) Holds(ctx context.Context, a Account, before uint64) (holds []H
 	if _, ok := c.routes.Shard(shard.Account(a)); !ok {
 		return nil, 0, c.noAccount(a)
 	}
-	q := &wire.QueryRequest{Kind: wire.QueryHolds, Account: shard.Account(a)}
+	q := query.AccountPage{Account: shard.Account(a)}
 	if before > 0 {
 		q.Cursor = strconv.FormatUint(before, 10)
 	}
-	page, err := askHome[api.Holds](ctx, c, a, q)
+	page, err := askHome(ctx, c, a, query.Holds.With(query.HoldsArgs{AccountPage: q}))
 	return page.Holds, page.Next, err
 }

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // maxIncomingHolds is the largest page of IncomingHolds, and its default size.
@@ -42,8 +42,8 @@ func (c *Client) incomingHolds(ctx context.Context, q IncomingQuery) (holds []Ho
 		return nil, "", err
 	}
 	limit := min(cmp.Or(max(q.Limit, 0), maxIncomingHolds), maxIncomingHolds)
-	pages, errs := conn.QueryAll(ctx, c.view, 0, func(i int) *wire.QueryRequest {
-		return &wire.QueryRequest{Kind: wire.QueryHoldsFor, Account: shard.Account(q.Payee), Limit: uint32(limit), Cursor: before[i]}
+	pages, errs := conn.QueryAll(ctx, c.view, 0, func(i int) query.Request[api.Holds] {
+		return query.HoldsFor.With(query.AccountPage{Account: shard.Account(q.Payee), Limit: uint32(limit), Cursor: before[i]})
 	}, func(*api.Holds) bool { return false })
 	if err := cmp.Or(errs...); err != nil {
 		if e := (*Error)(nil); errors.As(err, &e) && e.Code == CodeRefused { // it does not know the query

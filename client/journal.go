@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // MaxJournalPage is the most payments of a JournalPage, and its default size.
@@ -119,7 +119,7 @@ func (b Books) journalRound(ctx context.Context, at *journalCursor, limit int) (
 	shards := slices.Sorted(maps.Keys(at.Next))
 	pages, errs := conn.Gather(ctx, shards, func(ctx context.Context, s shard.ID) (api.JournalPage, error) {
 		q := &api.ReportQuery{Span: at.Moment.Span, Row: at.Next[s], End: at.Moment.Rows[s], Limit: limit}
-		return askReport[api.JournalPage](ctx, b.c, s, wire.QueryRequest{Kind: wire.QueryJournal}, q)
+		return askReport(ctx, b.c, s, query.Journal, q)
 	})
 	if err := cmp.Or(errs...); err != nil {
 		return nil, err

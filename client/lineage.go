@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // A child has its parent's rows up to the split, under the same numbers. This file has what paged
@@ -64,9 +64,9 @@ func (c *Client) listedBefore(a, b rowPlace) bool {
 }
 
 // askHome sends a query to the leader of the cluster that has an account now. Errors: ErrClosed, *Error.
-func askHome[T any](ctx context.Context, c *Client, a Account, q *wire.QueryRequest) (T, error) {
+func askHome[T any](ctx context.Context, c *Client, a Account, q query.Request[T]) (T, error) {
 	return follow(c, func(c *Client) (T, error) {
 		home, _ := c.routes.Shard(shard.Account(a))
-		return conn.Query[T](ctx, c.view, home, 0, q)
+		return conn.Query(ctx, c.view, home, 0, q)
 	})
 }

@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -11,9 +10,9 @@ import (
 	"time"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 const reasonCurrencyNeeded Reason = "currency_needed"
@@ -29,7 +28,7 @@ var ErrCurrencyNeeded error = &Error{Code: CodeUsage, Reason: reasonCurrencyNeed
 func (b Books) shares(ctx context.Context, a Account, given Currency) (Currency, map[shard.ID]string, error) {
 	shards := b.c.routes.Shards()
 	pages, errs := conn.Gather(ctx, shards, func(ctx context.Context, s shard.ID) (api.Accounts, error) {
-		return conn.Query[api.Accounts](ctx, b.c.view, s, 0, &wire.QueryRequest{Kind: wire.QueryAccounts, Accounts: []shard.Account{shard.Account(a)}})
+		return conn.Query(ctx, b.c.view, s, 0, query.Accounts.With(query.AccountsArgs{Accounts: []shard.Account{shard.Account(a)}}))
 	})
 	if err := cmp.Or(errs...); err != nil {
 		return "", nil, err
@@ -93,7 +92,7 @@ const mergedPrefix = "M"
 // shareReader has the unread lines of a page of one cluster's statement.
 type shareReader struct {
 	shard shard.ID
-	page  *History // nil before the first
+	page  *api.Period // nil before the first
 }
 
 func (r *shareReader) key() api.LineKey {
@@ -156,7 +155,7 @@ func (b Books) mergedStart(ctx context.Context, a Account, o *HistoryOptions) (a
 		return at, b.requireClusters(ctx, slices.Collect(maps.Keys(at.Cursors)), o.Cursor)
 	}
 	finalities, errs := conn.Gather(ctx, b.c.routes.Shards(), func(ctx context.Context, s shard.ID) (api.Finality, error) {
-		return conn.Query[api.Finality](ctx, b.c.view, s, 0, &wire.QueryRequest{Kind: wire.QueryFinality, Text: "0"})
+		return conn.Query(ctx, b.c.view, s, 0, query.Finality.With(query.AtTime{At: query.At(0)}))
 	})
 	if err := cmp.Or(errs...); err != nil {
 		return at, explainOldServer(err)
@@ -199,11 +198,11 @@ func (b Books) refill(ctx context.Context, at *mergedCursor, readers []*shareRea
 		if empty == nil {
 			return readers, nil
 		}
-		pages, errs := conn.Gather(ctx, empty, func(ctx context.Context, r *shareReader) (History, error) {
-			return conn.Query[History](ctx, b.c.view, r.shard, 0, &wire.QueryRequest{
-				Kind: wire.QueryPeriod, Account: shard.Account(at.Account), Currency: shard.CurrencyOf(at.Currency),
-				Text: fmt.Sprint(at.FromNs, at.ToNs), Cursor: at.Cursors[r.shard], Limit: uint32(2 * limit),
-			})
+		pages, errs := conn.Gather(ctx, empty, func(ctx context.Context, r *shareReader) (api.Period, error) {
+			page := query.StatementArgs{
+				Account: shard.Account(at.Account), Currency: shard.CurrencyOf(at.Currency), Cursor: at.Cursors[r.shard], Limit: uint32(2 * limit),
+			}
+			return conn.Query(ctx, b.c.view, r.shard, 0, query.Period.With(query.PeriodArgs{StatementArgs: page, Period: query.Between(at.FromNs, at.ToNs)}))
 		})
 		if err := cmp.Or(errs...); err != nil {
 			return nil, err

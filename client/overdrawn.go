@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // CustomerBalances adds up the customers' balances in one currency, in minor units.
@@ -26,7 +26,7 @@ type CustomerBalances struct {
 func (b Books) CustomerBalances(ctx context.Context) (map[Currency]CustomerBalances, error) {
 	return follow(b.c, func(c *Client) (map[Currency]CustomerBalances, error) {
 		sums, errs := conn.Gather(ctx, c.routes.Shards(), func(ctx context.Context, s shard.ID) ([]api.CustomerSum, error) {
-			sums, err := conn.Query[[]api.CustomerSum](ctx, c.view, s, 0, &wire.QueryRequest{Kind: wire.QueryCustomerSums})
+			sums, err := conn.Query(ctx, c.view, s, 0, query.CustomerSums.With(struct{}{}))
 			return sums, overdrawnError(s, err)
 		})
 		if err := cmp.Or(errs...); err != nil {
@@ -89,7 +89,7 @@ func (d debts) add(key api.TrialKey, amount *big.Int) {
 func (b Books) debts(ctx context.Context, s shard.ID, q api.ReportQuery) (debts, error) {
 	found := debts{}
 	for {
-		page, err := askReport[api.OverdrawnPage](ctx, b.c, s, wire.QueryRequest{Kind: wire.QueryOverdrawn}, &q)
+		page, err := askReport(ctx, b.c, s, query.Overdrawn, &q)
 		if err != nil {
 			return nil, overdrawnError(s, err)
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -50,7 +50,7 @@ func (b Books) companyBalances(ctx context.Context, accounts []Account) ([]Accou
 	}
 	return b.c.sumShares(ctx, func(ctx context.Context, cluster shard.Cluster) (shares []AccountInfo, _ error) {
 		for some := range slices.Chunk(numbers, wire.MaxAsked) {
-			page, err := conn.Query[api.Accounts](ctx, b.c.view, cluster.Shard, 0, &wire.QueryRequest{Kind: wire.QueryAccounts, Accounts: some})
+			page, err := conn.Query(ctx, b.c.view, cluster.Shard, 0, query.Accounts.With(query.AccountsArgs{Accounts: some}))
 			if err != nil {
 				return nil, err
 			}

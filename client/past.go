@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // unixNs returns a time in Unix nanoseconds. Unlike UnixNano, it saturates.
@@ -119,7 +119,7 @@ func explainOldServer(err error) error {
 // bank's own accounts it returns the share of each cluster.
 func (c *Client) rewind(ctx context.Context, accounts []Account, at time.Time) ([]AccountInfo, error) {
 	infos, errs := conn.Gather(ctx, c.topology.Clusters, func(ctx context.Context, cluster shard.Cluster) ([]AccountInfo, error) {
-		q := wire.QueryRequest{Kind: wire.QueryPastAccounts, Text: strconv.FormatInt(unixNs(at), 10)}
+		q := query.PastAccountsArgs{At: query.At(unixNs(at))}
 		for _, a := range accounts {
 			if home, _ := c.routes.Shard(shard.Account(a)); home == cluster.Shard || a.OfBank() {
 				q.Accounts = append(q.Accounts, shard.Account(a))
@@ -137,9 +137,9 @@ func (c *Client) rewind(ctx context.Context, accounts []Account, at time.Time) (
 }
 
 // rewindOn repeats a query for past accounts until the cluster has gone back far enough.
-func (c *Client) rewindOn(ctx context.Context, s shard.ID, q wire.QueryRequest) ([]AccountInfo, error) {
+func (c *Client) rewindOn(ctx context.Context, s shard.ID, q query.PastAccountsArgs) ([]AccountInfo, error) {
 	for {
-		page, err := conn.Query[api.PastAccounts](ctx, c.view, s, 0, &q)
+		page, err := conn.Query(ctx, c.view, s, 0, query.PastAccounts.With(q))
 		if err != nil {
 			return nil, err
 		}
@@ -155,15 +155,14 @@ func (c *Client) rewindOn(ctx context.Context, s shard.ID, q wire.QueryRequest) 
 
 // bankAccountsAt returns some of the company accounts at a time, added up over all clusters.
 func (c *Client) bankAccountsAt(ctx context.Context, accounts []Account, at time.Time) ([]AccountInfo, error) {
-	type finality struct{ Final bool }
 	// Every cluster is asked, because one without a share can still get one.
-	finalities, errs := conn.Gather(ctx, c.topology.Clusters, func(ctx context.Context, cluster shard.Cluster) (finality, error) {
-		return conn.Query[finality](ctx, c.view, cluster.Shard, 0, &wire.QueryRequest{Kind: wire.QueryFinality, Text: strconv.FormatInt(unixNs(at), 10)})
+	finalities, errs := conn.Gather(ctx, c.topology.Clusters, func(ctx context.Context, cluster shard.Cluster) (api.Finality, error) {
+		return conn.Query(ctx, c.view, cluster.Shard, 0, query.Finality.With(query.AtTime{At: query.At(unixNs(at))}))
 	})
 	if err := cmp.Or(errs...); err != nil {
 		return nil, explainOldServer(err)
 	}
-	own, provisional := bankSums{}, slices.Contains(finalities, finality{Final: false})
+	own, provisional := bankSums{}, slices.ContainsFunc(finalities, func(f api.Finality) bool { return !f.Final })
 	for some := range slices.Chunk(accounts, closingPage) {
 		shares, err := c.rewind(ctx, some, at)
 		if err != nil {

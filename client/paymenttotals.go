@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // Interval is the length of the periods of PaymentTotals.
@@ -137,8 +137,8 @@ func (s *totalsShare) read(ctx context.Context, c *Client, q api.TotalsQuery) (s
 	sum.ByType = true
 	for _, accounts := range s.accounts {
 		q.Accounts = accounts
-		request := &wire.QueryRequest{Kind: wire.QueryPaymentTotals}
-		got, err := askIndex[api.PaymentTotals](ctx, c, s.shard, request, &q)
+		request := query.PaymentTotals.With(query.TotalsArgs{Query: query.Encode(q)})
+		got, err := askIndex(ctx, c, s.shard, request)
 		if err != nil {
 			return sum, err
 		}

@@ -9,11 +9,11 @@ import (
 	"strings"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/refund"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // RefundQuery describes the payment whose refunds are wanted. Only Payment is required.
@@ -134,8 +134,8 @@ func (p *payment) selector() Account {
 	return p.parts[p.visible[max(first, 0)]].Customer()
 }
 
-func refundsRequest(payment ID) *wire.QueryRequest {
-	return &wire.QueryRequest{Kind: wire.QueryRefunds, ID: ledger.TransferID(payment)}
+func refundsRequest(payment ID) query.Request[api.Refunds] {
+	return query.Refunds.With(query.ByID{ID: ledger.TransferID(payment)})
 }
 
 // findPayment returns the one payment that matches q, with the sums of its visible parts.
@@ -203,10 +203,10 @@ func (c *Client) refundPages(ctx context.Context, q RefundQuery) (pages []api.Re
 	case q.Payment.IsZero():
 		return nil, &Error{Code: CodeUsage, Phase: "route", Message: "the payment's id is zero"}
 	case customer:
-		page, err := conn.Query[api.Refunds](ctx, c.view, home, 0, refundsRequest(q.Payment))
+		page, err := conn.Query(ctx, c.view, home, 0, refundsRequest(q.Payment))
 		pages, errs = []api.Refunds{page}, []error{err}
 	default:
-		pages, errs = conn.QueryAll(ctx, c.view, c.holdWait, func(int) *wire.QueryRequest { return refundsRequest(q.Payment) },
+		pages, errs = conn.QueryAll(ctx, c.view, c.holdWait, func(int) query.Request[api.Refunds] { return refundsRequest(q.Payment) },
 			func(p *api.Refunds) bool { return p.State == string(Committed) })
 	}
 	for _, err := range errs {
@@ -273,7 +273,7 @@ func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []api.Refun
 		}
 		at := slices.IndexFunc(pages, func(page api.Refunds) bool { return shard.ID(page.Shard) == p.keepers[i] })
 		if at < 0 {
-			page, err := conn.Query[api.Refunds](ctx, c.view, p.keepers[i], 0, refundsRequest(ID(p.ID)))
+			page, err := conn.Query(ctx, c.view, p.keepers[i], 0, refundsRequest(ID(p.ID)))
 			if err != nil {
 				return orNeedsUpgrade(err)
 			}

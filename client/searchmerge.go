@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"maps"
 	"slices"
@@ -11,9 +10,9 @@ import (
 	"time"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 const (
@@ -65,7 +64,7 @@ func (c *Client) mergeHits(ctx context.Context, q SearchQuery, holds bool) (out 
 	if at.RefundOf != "" {
 		return c.searchRefunds(ctx, &at, limit)
 	}
-	query, err := c.serverQuery(ctx, &at)
+	filters, err := c.serverQuery(ctx, &at)
 	if err != nil {
 		return out, err
 	}
@@ -78,8 +77,8 @@ func (c *Client) mergeHits(ctx context.Context, q SearchQuery, holds bool) (out 
 			if time.Now().After(end) {
 				break
 			}
-			query.Limit = limit - len(out.hits) + 1 // one more shows whether a next page exists
-			c.readStarved(ctx, streams, query, at.Owner)
+			filters.Limit = limit - len(out.hits) + 1 // one more shows whether a next page exists
+			c.readStarved(ctx, streams, filters, at.Owner)
 			continue
 		}
 		newest := c.newestStream(streams)
@@ -146,7 +145,7 @@ func (c *Client) readStarved(ctx context.Context, streams []*searchStream, q api
 
 func (c *Client) readStream(ctx context.Context, s *searchStream, q api.SearchQuery, owner string) error {
 	q.Before = s.before
-	page, err := askIndex[api.SearchPage](ctx, c, s.shard, &wire.QueryRequest{Kind: wire.QuerySearch, Limit: uint32(q.Limit)}, &q)
+	page, err := askIndex(ctx, c, s.shard, query.Search.With(query.SearchArgs{Query: query.Encode(q), Limit: uint32(q.Limit)}))
 	if err != nil {
 		return err
 	}
@@ -167,12 +166,10 @@ func (c *Client) readStream(ctx context.Context, s *searchStream, q api.SearchQu
 }
 
 // askIndex sends a query to the search index of a cluster's leader, and waits at most indexWait.
-func askIndex[T any](ctx context.Context, c *Client, cluster shard.ID, request *wire.QueryRequest, query any) (T, error) {
-	text, _ := json.Marshal(query) // it has only strings and numbers
-	request.Text = string(text)
+func askIndex[T any](ctx context.Context, c *Client, cluster shard.ID, request query.Request[T]) (T, error) {
 	limited, cancel := context.WithTimeout(ctx, indexWait)
 	defer cancel()
-	v, err := conn.Query[T](limited, c.view, cluster, 0, request)
+	v, err := conn.Query(limited, c.view, cluster, 0, request)
 	if e := (*Error)(nil); errors.As(err, &e) && e.Code == CodeRefused {
 		e.Message += ". If the bank has servers of version 0.2.0, upgrade them and run raftbank upgrade finish"
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
@@ -93,12 +94,12 @@ func noHold(id ID) error {
 }
 
 // request returns the query for a cluster. Only one with a limit is told of a hold that was not placed.
-func (q *HoldQuery) request() *wire.QueryRequest {
-	m := holdRequest(q.ID)
+func (q *HoldQuery) request() query.Request[api.Holds] {
+	m := query.HoldsArgs{ID: ledger.TransferID(q.ID)}
 	if q.Unplaced {
 		m.Limit = 1
 	}
-	return m
+	return query.Holds.With(m)
 }
 
 // holdsIn returns the hold in a cluster's answer about an id, placed or not.
@@ -109,8 +110,8 @@ func holdsIn(page *api.Holds) []HoldInfo {
 	return page.Holds
 }
 
-func holdRequest(id ID) *wire.QueryRequest {
-	return &wire.QueryRequest{Kind: wire.QueryHolds, ID: ledger.TransferID(id)}
+func holdRequest(id ID) query.Request[api.Holds] {
+	return query.Holds.With(query.HoldsArgs{ID: ledger.TransferID(id)})
 }
 
 // holdsWithID returns the holds that have q.ID and, unless q.From is zero, that payer. The error is
@@ -124,10 +125,10 @@ func (c *Client) holdsWithID(ctx context.Context, q *HoldQuery) (holds []HoldInf
 		if !ok || from.OfBank() {
 			return nil, nil
 		}
-		page, err := conn.Query[api.Holds](ctx, c.view, home, 0, q.request())
+		page, err := conn.Query(ctx, c.view, home, 0, q.request())
 		return slices.DeleteFunc(holdsIn(&page), func(h HoldInfo) bool { return h.From != "" && h.Payer() != from }), err
 	}
-	pages, errs := conn.QueryAll(ctx, c.view, c.holdWait, func(int) *wire.QueryRequest { return q.request() },
+	pages, errs := conn.QueryAll(ctx, c.view, c.holdWait, func(int) query.Request[api.Holds] { return q.request() },
 		func(p *api.Holds) bool { return len(p.Holds) > 0 })
 	for i := range pages {
 		holds = append(holds, holdsIn(&pages[i])...)
@@ -206,7 +207,7 @@ func placedElsewhere(ctx context.Context, c *Client, id ID, home shard.ID) bool 
 	}
 	check, cancel := context.WithTimeout(ctx, 3*c.holdWait) // in case no cluster answers
 	defer cancel()
-	pages, _ := conn.QueryAll(check, c.view, c.holdWait, func(int) *wire.QueryRequest { return holdRequest(id) },
+	pages, _ := conn.QueryAll(check, c.view, c.holdWait, func(int) query.Request[api.Holds] { return holdRequest(id) },
 		func(*api.Holds) bool { return true })
 	for i := range pages {
 		if len(pages[i].Holds) > 0 && c.topology.Clusters[i].Shard != home {

@@ -10,10 +10,10 @@ import (
 	"sync"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // ReportQuery asks for a trial balance, an income statement or a balance sheet.
@@ -154,7 +154,7 @@ type trialSums struct {
 // read adds all pages of one cluster.
 func (t *trialSums) read(ctx context.Context, c *Client, s shard.ID, q api.ReportQuery) error {
 	for {
-		page, err := askReport[api.TrialPage](ctx, c, s, wire.QueryRequest{Kind: wire.QueryTrialBalance}, &q)
+		page, err := askReport(ctx, c, s, query.TrialBalance, &q)
 		switch {
 		case err != nil:
 			return err

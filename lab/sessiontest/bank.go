@@ -6,10 +6,12 @@ import (
 	"strconv"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/server/replica"
 	"raftbank/internal/server/view"
 )
 
@@ -436,7 +438,7 @@ const pageLines = 4
 
 // query answers a question about the history.
 func (b *Bank) query(to shard.ServerID, s shard.ID, m *wire.QueryRequest, reply *wire.Reply) {
-	if m.Kind == wire.QueryStatement || m.Kind == wire.QueryPeriod {
+	if m.Kind == query.Statement.Number || m.Kind == query.Period.Number {
 		if m.Strong && m.Cursor == "" {
 			b.settle(s, m.Account)
 		}
@@ -444,10 +446,10 @@ func (b *Bank) query(to shard.ServerID, s shard.ID, m *wire.QueryRequest, reply 
 			m.Limit = pageLines
 		}
 	}
-	if m.Kind == wire.QueryRefunds {
+	if m.Kind == query.Refunds.Number {
 		b.settleAll(s, b.states[s].PreparedAbout(m.ID))
 	}
-	if atNs, ok := view.Moment(m); ok && m.Kind == wire.QueryChart { // as a leader does, if its clock has passed that time
+	if atNs, err := query.Chart.Args(m).At.Ns(); err == nil && m.Kind == query.Chart.Number { // as a leader does, if its clock has passed that time
 		b.settleAll(s, b.states[s].Prepared())
 		if now := b.NowNs; !b.states[s].Final(atNs) && (now == 0 || atNs <= now) {
 			b.NowNs = max(now, atNs+1)
@@ -456,12 +458,12 @@ func (b *Bank) query(to shard.ServerID, s shard.ID, m *wire.QueryRequest, reply 
 			}
 		}
 	}
-	if m.Kind == wire.QueryDecimals {
+	if m.Kind == query.Decimals.Number {
 		recorded, confirmed := b.states[s].Decimals()
 		answer(reply)(api.Decimals{Confirmed: confirmed, Recorded: shard.DigitsByCode(recorded)}, nil)
 		return
 	}
-	if m.Kind == wire.QueryRows {
+	if m.Kind == query.Rows.Number {
 		first, _ := strconv.ParseUint(m.Cursor, 10, 64)
 		reply.Body = b.states[s].RawRows(first, int(m.Limit))
 		return
@@ -472,7 +474,7 @@ func (b *Bank) query(to shard.ServerID, s shard.ID, m *wire.QueryRequest, reply 
 	}
 	v.Sums = cmp.Or(b.sums[v.State], new(view.SumCache))
 	b.sums[v.State] = v.Sums
-	body, err := v.Query(m)
+	body, err := replica.HandleQuery(v, m)
 	body = counted(v, body)
 	if scan, ok := body.(*view.Scan); ok && err == nil {
 		scan.Run(v.State.Archive())

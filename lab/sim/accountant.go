@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/chart"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
@@ -89,7 +90,7 @@ func (l *workload) drawChartEntry() ledger.ChartEntry {
 
 // readCharts reads every shard's copy under the client's table. then gets nil if one has not answered.
 func (l *workload) readCharts(c *clientProc, finalNs int64, then func([]chart.Copy, shard.Version)) {
-	table, q := c.view().Map(), wire.QueryRequest{Kind: wire.QueryChart}
+	table, q := c.view().Map(), wire.QueryRequest{Kind: query.Chart.Number}
 	if finalNs != 0 {
 		q.Text = strconv.FormatInt(finalNs, 10)
 	}

@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
 )
 
@@ -58,9 +58,9 @@ func (k *checker) eventsComeOnce() {
 
 // eventsOf reads a shard's events from the beginning, and returns the type and the subject of each.
 func (k *checker) eventsOf(t *shardTruth) (keys []string) {
-	q := wire.QueryRequest{Cursor: "0", Names: []string{api.EventCommitted, api.EventHoldPlaced, api.EventHoldAdjusted, api.EventHoldEnded, api.EventAccountOpened}}
+	q := query.EventsArgs{Cursor: "0", Types: []string{api.EventCommitted, api.EventHoldPlaced, api.EventHoldAdjusted, api.EventHoldEnded, api.EventAccountOpened}}
 	for more := t.ref.opened; more; {
-		page, err := (&view.View{State: t.state}).Events(&q)
+		page, err := (&view.View{State: t.state}).Events(q)
 		if err != nil {
 			k.w.fail(CheckEvents, "the events of %s from row %s: %v", t.id, q.Cursor, err)
 			return keys

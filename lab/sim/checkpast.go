@@ -12,6 +12,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/server/replica"
 	"raftbank/internal/server/view"
 	"raftbank/internal/support/invariant"
 )
@@ -106,7 +107,7 @@ func (k *checker) auditOn(states map[shard.ID]*ledger.State, atNs int64) (result
 // queryState answers a query without a server.
 func queryState(state *ledger.State, q *wire.QueryRequest) ([]byte, error) {
 	v := &view.View{State: state}
-	answer, err := v.Query(q)
+	answer, err := replica.HandleQuery(v, q)
 	if after, counts := answer.(view.AfterCount); counts && err == nil {
 		answer = after(v, state.Count())
 	}

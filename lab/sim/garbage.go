@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 )
@@ -53,7 +54,7 @@ func (l *workload) pester() {
 	for range 100 {
 		h.Request++
 		s.receive(input{Conn: liarConn, Message: &wire.QueryRequest{
-			Header: h, Kind: wire.QueryStatement, Strong: l.rng.chance(0.5), Account: pick(l.rng, l.accounts), Limit: 50,
+			Header: h, Kind: query.Statement.Number, Strong: l.rng.chance(0.5), Account: pick(l.rng, l.accounts), Limit: 50,
 		}})
 	}
 }

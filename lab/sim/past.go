@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/pastaudit"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/shard"
@@ -153,7 +154,7 @@ func (l *workload) queried(c *clientProc, s *submission, r *session.Result) {
 	if r.Reply != nil && r.Reply.Status == wire.StatusOK {
 		body = r.Reply.Body
 	}
-	if r.Reply != nil && r.Reply.Status == wire.StatusBadRequest && !(s.query.Kind == wire.QueryPeriod && s.query.Account.OfBank() && s.query.Cursor == "") {
+	if r.Reply != nil && r.Reply.Status == wire.StatusBadRequest && !(s.query.Kind == query.Period.Number && s.query.Account.OfBank() && s.query.Cursor == "") {
 		l.w.fail(CheckPast, "%s: %s was refused: %s", c.name(), s.name(), r.Reply.Text) // only a share of the bank's may be missing
 	}
 	if !l.w.calm {
@@ -187,7 +188,7 @@ func (l *workload) auditPast(c *clientProc, a *pastAudit, waits int) {
 
 // balancesPast asks for balances at a time, and records them if they are said to be final.
 func (l *workload) balancesPast(c *clientProc, f pastBalanceFact, cursor string) {
-	q := wire.QueryRequest{Kind: wire.QueryPastAccounts, Accounts: f.asked, Text: strconv.FormatInt(f.atNs, 10), Cursor: cursor}
+	q := wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: f.asked, Text: strconv.FormatInt(f.atNs, 10), Cursor: cursor}
 	l.query(c, f.place, q, func(body []byte) {
 		var page api.PastAccounts
 		switch {
@@ -207,7 +208,7 @@ func (l *workload) balancesPast(c *clientProc, f pastBalanceFact, cursor string)
 // statementPast reads the next page of the statement of a period, and records it once it is whole.
 func (l *workload) statementPast(c *clientProc, f *periodFact, cursor string) {
 	q := wire.QueryRequest{
-		Kind: wire.QueryPeriod, Account: f.account.account, Currency: f.account.currency, Cursor: cursor,
+		Kind: query.Period.Number, Account: f.account.account, Currency: f.account.currency, Cursor: cursor,
 		Text: fmt.Sprint(f.fromNs, f.toNs), Limit: uint32(l.historians.rng.between(1, 40)),
 	}
 	l.query(c, f.place, q, func(body []byte) {

@@ -3,6 +3,7 @@ package sim
 import (
 	"slices"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/txn"
@@ -232,7 +233,7 @@ func (l *workload) falseRefund(payment *content) *content {
 func (l *workload) askRefunds(c *clientProc, payment *content) {
 	s := pick(l.refunder.rng, payment.placedBy(c.view().Map()).parts)
 	op := c.call(session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
-		return &wire.QueryRequest{Header: h, Kind: wire.QueryRefunds, Strong: true, ID: payment.ID}
+		return &wire.QueryRequest{Header: h, Kind: query.Refunds.Number, Strong: true, ID: payment.ID}
 	}})
 	l.begun(c, op, &submission{kind: askRefunds, shard: s, id: payment.ID, version: c.view().Version()})
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -34,7 +35,7 @@ func (t *trial) setZone(zone string) {
 func (t *trial) request(row, end uint64) wire.QueryRequest {
 	q := t.query
 	q.Row, q.End = row, end
-	return wire.QueryRequest{Kind: wire.QueryTrialBalance, Text: string(view.Encode(q))}
+	return wire.QueryRequest{Kind: query.TrialBalance.Number, Text: string(view.Encode(q))}
 }
 
 // take adds a page, and returns the row of the next one. ok is false if the query has failed.

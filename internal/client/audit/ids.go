@@ -14,6 +14,7 @@ import (
 
 	"raftbank/api"
 	coreapi "raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
@@ -58,7 +59,7 @@ func (s *idScan) run(ctx context.Context) (api.IDCheck, error) {
 // scan checks the payments that one cluster reports, up to the end that its history has at the start.
 func (s *idScan) scan(ctx context.Context, c shard.Cluster) (none struct{}, err error) {
 	events := func(cursor string) (coreapi.Events, error) {
-		return conn.Query[coreapi.Events](ctx, s.view, c.Shard, 0, &wire.QueryRequest{Kind: wire.QueryEvents, Cursor: cursor, Limit: coreapi.PageEvents})
+		return conn.Query(ctx, s.view, c.Shard, 0, query.Events.With(query.EventsArgs{Cursor: cursor, Limit: coreapi.PageEvents}))
 	}
 	end, err := events("")
 	if err != nil {

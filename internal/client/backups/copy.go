@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"raftbank/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
@@ -178,13 +179,11 @@ func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 	var last error
 	for began := time.Now(); time.Since(began) < backupPatience; {
 		for i, s := range r.servers {
-			q := &wire.QueryRequest{Kind: wire.QueryRows, Cursor: strconv.FormatUint(first, 10), Limit: uint32(min(n, r.pageRows))}
+			q := query.Rows.With(query.RowsArgs{Cursor: strconv.FormatUint(first, 10), Limit: uint32(min(n, r.pageRows))})
 			asked := time.Now()
 			res, err := conn.Follow(r.c.View, func(v *conn.View) (*session.Result, error) { // a split changes no row
 				return v.Ask(ctx, session.Call{Shard: shard.ID(r.shard.Shard), Server: s, Ticks: conn.SurveyTicks, Build: func(h wire.Header) wire.Message {
-					m := *q
-					m.Header = h
-					return &m
+					return q.Message(h, false)
 				}}, phaseBackup)
 			})
 			switch {

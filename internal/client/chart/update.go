@@ -26,7 +26,7 @@ var (
 	ErrNoRefund        = errors.New("the account exists and is set to not refundable")
 )
 
-// Copy is one shard's answer to wire.QueryChart.
+// Copy is one shard's answer to query.Chart.
 type Copy struct {
 	api.ChartCopy
 	Shard shard.ID

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"raftbank/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -60,16 +61,12 @@ func decode(r *session.Result, v any, phase string) error {
 }
 
 // Query puts a question to a shard's leader, which answers strongly, or to one server. Errors: ErrClosed, *api.Error.
-func Query[T any](ctx context.Context, v *View, s shard.ID, server shard.ServerID, q *wire.QueryRequest) (T, error) {
-	call := session.Call{Shard: s, Server: server, Build: func(h wire.Header) wire.Message {
-		m := *q
-		m.Header, m.Strong = h, server == 0
-		return &m
-	}}
+func Query[T any](ctx context.Context, v *View, s shard.ID, server shard.ServerID, q query.Request[T]) (T, error) {
+	call := session.Call{Shard: s, Server: server, Build: func(h wire.Header) wire.Message { return q.Message(h, server == 0) }}
 	if server != 0 {
 		call.Ticks = SurveyTicks
-	} else if q.Kind >= wire.QueryTrialBalance && q.Kind <= wire.QueryCustomerSums { // a page of a report, or a count
-		call.Slow = true
+	} else {
+		call.LongDeadline = q.Pace() == query.Report
 	}
 	return AskFor[T](ctx, v, call, "read")
 }
@@ -88,14 +85,14 @@ func (v *View) AskResults(ctx context.Context, s shard.ID, ids int, request func
 	return r.Reply.Results, nil
 }
 
-// QueryAll sends a query to the leaders of all clusters at once. query gets a cluster's index in the
+// QueryAll sends a query to the leaders of all clusters at once. request gets a cluster's index in the
 // topology, and the answers and errors are in that order. Once one answer is enough, the other
 // clusters have at most wait longer.
-func QueryAll[T any](ctx context.Context, v *View, wait time.Duration, query func(i int) *wire.QueryRequest, enough func(*T) bool) ([]T, []error) {
+func QueryAll[T any](ctx context.Context, v *View, wait time.Duration, request func(i int) query.Request[T], enough func(*T) bool) ([]T, []error) {
 	clusters := v.Topology.Clusters
 	values, errs := GatherUntil(ctx, clusters, func(ctx context.Context, cluster shard.Cluster) (T, error) {
 		i := slices.IndexFunc(clusters, func(other shard.Cluster) bool { return other.Shard == cluster.Shard })
-		return Query[T](ctx, v, cluster.Shard, 0, query(i))
+		return Query(ctx, v, cluster.Shard, 0, request(i))
 	}, func(_ int, value *T, err error) (time.Duration, bool) { return wait, err == nil && enough(value) })
 	for i, err := range errs {
 		if err == ErrNotAwaited {

@@ -9,6 +9,7 @@ import (
 	"math"
 	"time"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/route"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -40,7 +41,7 @@ type foundingCheck struct {
 
 // foundingQuery asks any replica when its cluster was founded.
 func foundingQuery(h wire.Header) wire.Message {
-	return &wire.QueryRequest{Header: h, Kind: wire.QueryFinality, Text: "0"}
+	return query.Finality.With(query.AtTime{At: query.At(0)}).Message(h, false)
 }
 
 func (f *foundingCheck) query() wire.Message {

@@ -11,6 +11,7 @@ import (
 
 	"raftbank/api"
 	coreapi "raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/shard"
@@ -208,7 +209,7 @@ func (tab Table) collectDecimals(ctx context.Context, code *api.Currency) *bankT
 func askCluster(ctx context.Context, v *conn.View, s shard.ID, strong bool) decimalsAnswer {
 	a := decimalsAnswer{cluster: s, strong: strong}
 	a.Decimals, a.err = conn.AskFor[coreapi.Decimals](ctx, v, session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
-		return &wire.QueryRequest{Header: h, Kind: wire.QueryDecimals, Strong: strong}
+		return query.Decimals.With(query.DecimalsArgs{}).Message(h, strong)
 	}}, phaseDecimals)
 	return a
 }

@@ -10,6 +10,7 @@ import (
 
 	"raftbank/api"
 	coreapi "raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
@@ -88,7 +89,7 @@ func (tab Table) serverDecimals(ctx context.Context) (map[int]*coreapi.Decimals,
 	answers, errs := conn.Gather(ctx, servers, func(ctx context.Context, s shard.Server) (coreapi.Decimals, error) {
 		_, cluster, _ := tab.Topology.Server(s.ID)
 		return conn.AskFor[coreapi.Decimals](ctx, tab.View, session.Call{Shard: cluster.Shard, Server: s.ID, Build: func(h wire.Header) wire.Message {
-			return &wire.QueryRequest{Header: h, Kind: wire.QueryDecimals, Limit: 1}
+			return query.Decimals.With(query.DecimalsArgs{InUse: 1}).Message(h, false)
 		}}, "upgrade")
 	})
 	byServer := map[int]*coreapi.Decimals{}

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -19,6 +19,10 @@ import (
 type Query struct {
 	Shard   shard.ID
 	Request wire.QueryRequest
+}
+
+func queryFor[R any](s shard.ID, r query.Request[R]) Query {
+	return Query{s, *r.Message(wire.Header{}, true)}
 }
 
 // LevelError means that a shard does not record commit times yet.
@@ -104,12 +108,12 @@ func (a *Audit) Waiting() *Wait { return a.wait }
 // Round returns the queries to send next, or none if the audit is finished. If a query fails, the
 // caller can call Round again and repeat the round.
 func (a *Audit) Round() (queries []Query) {
-	text := strconv.FormatInt(a.atNs, 10)
+	at := query.At(a.atNs)
 	a.asked = a.asked[:0]
 	if a.stage == lookUp {
 		for _, u := range a.nextCandidates() {
 			for _, s := range u.Shards {
-				queries = append(queries, Query{s, wire.QueryRequest{Kind: wire.QueryTransfer, Strong: true, ID: u.ID}})
+				queries = append(queries, queryFor(s, query.Transfer.With(query.ByID{ID: u.ID})))
 			}
 		}
 		return queries
@@ -118,11 +122,11 @@ func (a *Audit) Round() (queries []Query) {
 		if s.done || a.isAhead(s) {
 			continue
 		}
-		q := wire.QueryRequest{Kind: wire.QueryFinality, Strong: true, Text: text}
+		q := queryFor(s.id, query.Finality.With(query.AtTime{At: at}))
 		if a.stage == addUp {
-			q.Kind, q.Cursor = wire.QueryPastTotals, s.cursor
+			q = queryFor(s.id, query.PastTotals.With(query.PastTotalsArgs{At: at, Cursor: s.cursor}))
 		}
-		queries, a.asked = append(queries, Query{s.id, q}), append(a.asked, s)
+		queries, a.asked = append(queries, q), append(a.asked, s)
 	}
 	return queries
 }

@@ -14,8 +14,8 @@ type Call struct {
 	Shard  shard.ID       // its leader is asked, unless Server is set
 	Server shard.ServerID // the only server to ask, whatever its role
 	Ticks  uint64         // how long to wait: default DeadlineTicks
-	// Slow makes the call wait at least AuditTicks.
-	Slow bool
+	// LongDeadline makes the call wait at least AuditTicks.
+	LongDeadline bool
 	// Version is that of the placement table by which the caller chose the shard. If the engine has
 	// or learns a newer table, the call ends with Result.Outdated. 0: the call suits any version.
 	Version shard.Version
@@ -26,7 +26,7 @@ type Call struct {
 // Call sends one request to a shard's leader or to a specific server.
 func (e *Engine) Call(c Call) OpID {
 	ticks := cmp.Or(c.Ticks, e.o.DeadlineTicks)
-	if c.Slow {
+	if c.LongDeadline {
 		ticks = max(ticks, e.o.AuditTicks)
 	}
 	return e.beginOp(&op{kind: opCall, call: &c}, ticks)

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/route"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -168,7 +169,7 @@ func splitRequests(kind itemKind, items []*item, size int) iter.Seq[[]*item] {
 func (e *Engine) sendItems(to *route.Server, kind itemKind, items []*item) {
 	r := &request{kind: kind, cluster: items[0].cluster, server: to, items: items, open: len(items)}
 	m := r.message(e.track(r))
-	r.slow = wire.IsSlow(m)
+	r.slow = query.IsSlow(m)
 	e.out.send(to.ID(), m)
 	for _, it := range items {
 		it.sent = true

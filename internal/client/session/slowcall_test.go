@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -12,7 +13,7 @@ import (
 // answered. Other requests get the reply that answer returns, if any. It returns the servers that got the call.
 func slowCall(t *testing.T, answer func(first, to shard.ServerID) *wire.Reply) (asked []shard.ServerID) {
 	e := New(Options{Topology: smallBank()})
-	e.Call(Call{Shard: 1, Slow: true, Build: func(h wire.Header) wire.Message { return &wire.QueryRequest{Header: h, Kind: wire.QuerySearch} }})
+	e.Call(Call{Shard: 1, LongDeadline: true, Build: func(h wire.Header) wire.Message { return &wire.QueryRequest{Header: h, Kind: query.Search.Number} }})
 	e.Flush()
 	for _, s := range smallBank().Clusters[0].Servers {
 		e.ConnUp(s.ID)

@@ -5,7 +5,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// AccountOptions are the options of a QueryAccounts. They travel in QueryRequest.Account, which that
+// AccountOptions are the options of a query.Accounts. They travel in QueryRequest.Account, which that
 // query does not otherwise use. Servers of 0.2.0 ignore them, as they do the filter in Currency, so a
 // client must also filter the answer itself.
 type AccountOptions struct {
@@ -45,7 +45,7 @@ func (o AccountOptions) Encode() shard.Account {
 	return bits
 }
 
-// AccountOptions returns the options of a QueryAccounts.
+// AccountOptions returns the options of a query.Accounts.
 func (m *QueryRequest) AccountOptions() AccountOptions {
 	return AccountOptions{
 		Metadata: m.Account&optionMetadata != 0, Identity: m.Account&optionIdentity != 0,

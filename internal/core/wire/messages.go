@@ -294,7 +294,7 @@ type InquireRequest struct {
 }
 
 // StatusRequest asks a shard, linearizably, for the states and records that it has under many ids.
-// Clients compare the records with their own. QueryTransfer describes one id for display instead.
+// Clients compare the records with their own. query.Transfer describes one id for display instead.
 type StatusRequest struct {
 	Header
 	IDs []ledger.TransferID
@@ -307,7 +307,7 @@ type CancelRequest struct {
 }
 
 // BalanceRequest reads accounts: strongly (section 7, leader only), or from what the asked replica
-// has applied. Unlike QueryAccounts, a strong read first settles the transfers that are prepared on
+// has applied. Unlike query.Accounts, a strong read first settles the transfers that are prepared on
 // the accounts, which needs their other shards.
 type BalanceRequest struct {
 	Header
@@ -336,63 +336,23 @@ type AuditRequest struct {
 	Blocks []txn.Block // AuditBarrier: the first shard's certificate of the number
 }
 
-// QueryKind says what a QueryRequest asks for.
+// QueryKind says what a QueryRequest asks for. Package internal/api/query declares the kinds.
 type QueryKind uint8
 
-// Kinds of a QueryRequest: reply body.
-const (
-	QueryStatement QueryKind = 1  // api.History: a page of the statement of Account
-	QueryTransfer  QueryKind = 2  // api.ShardTransfer: what the shard holds under ID
-	QueryEvents    QueryKind = 3  // api.Events: transfers that committed, from the row on whose number is in Cursor; empty: from now on
-	QueryAccounts  QueryKind = 4  // api.Accounts: of Names and Accounts; without them those whose names begin with Text, behind Cursor
-	QueryHolds     QueryKind = 5  // api.Holds: the one of ID; without it those of Account, placed before the row in Cursor
-	QueryClosing   QueryKind = 6  // api.Accounts: all, as an audit's cut found them. Cursor is the audit's number, or an answer's Next
-	QueryRows      QueryKind = 7  // ledger.RowSize bytes for each of Limit rows, fewer if the server has no more. Cursor is the first one's number
-	QueryDecimals  QueryKind = 8  // api.Decimals; with the currencies in use if Limit is not 0
-	QueryHoldsFor  QueryKind = 20 // api.Holds: those whose payee is Account, placed before the row in Cursor
-	QueryRefunds   QueryKind = 30 // api.Refunds: those of the payment with ID
-
-	QueryAccountChanges QueryKind = 40 // api.AccountChanges: the versions of Account below the one in Cursor
-	QueryRelated        QueryKind = 45 // api.RelatedPage: of the api.RelatedQuery in Text
-
-	// Queries about a past time, which Text has in Unix nanoseconds. Cursor is "" or an answer's Next.
-	QueryFinality     QueryKind = 50 // api.Finality
-	QueryPastAccounts QueryKind = 51 // api.PastAccounts: of Accounts
-	QueryPastTotals   QueryKind = 52 // api.PastTotals; the time must be final
-	QueryPeriod       QueryKind = 53 // api.Period: as QueryStatement. Text has the period's start, a space, and its end
-
-	QuerySearch        QueryKind = 60 // api.SearchPage: up to Limit matches of the api.SearchQuery in Text
-	QueryPaymentTotals QueryKind = 61 // api.PaymentTotals: those of the api.TotalsQuery in Text
-	QueryAccountSearch QueryKind = 62 // api.Accounts: as QueryAccounts, those that match the api.AccountSearch in Text
-
-	// QueryChart is answered by an api.ChartCopy. If Text has a time, the leader waits for it to be final.
-	QueryChart QueryKind = 70
-	// The company's reports. Text is an api.ReportQuery.
-	QueryTrialBalance QueryKind = 71 // api.TrialPage
-	QueryJournal      QueryKind = 72 // api.JournalPage
-	QueryDated        QueryKind = 73 // api.DatedPage: of Account, and Currency if it is the bank's own
-	QueryGroup        QueryKind = 74 // api.GroupPage
-	QueryOverdrawn    QueryKind = 75 // api.OverdrawnPage
-
-	QueryCustomerSums QueryKind = 76 // []api.CustomerSum; it takes no arguments
-)
-
-// QueryRequest asks a shard for rows of its history: linearizably, then the leader answers, or of what the asked
-// replica has applied. The reply's Body is JSON of the type that Kind names.
+// QueryRequest reads from a shard: linearizably from the leader if it is Strong, and otherwise what
+// the asked replica has applied. The kind's declaration says what the later fields mean.
 type QueryRequest struct {
 	Header
-	Kind    QueryKind
-	Strong  bool
-	Account shard.Account     // QueryStatement
-	Limit   uint32            // QueryStatement: lines; 0, or more than a page may have: a full page. QueryEvents: events
-	Cursor  string            // QueryStatement: where to go on; empty: at the newest row
-	ID      ledger.TransferID // QueryTransfer, QueryHolds
-	// Currency of Account, if it is one of the bank's own. For QueryAccounts it is a filter.
+	Kind     QueryKind
+	Strong   bool
+	Account  shard.Account
+	Limit    uint32
+	Cursor   string
+	ID       ledger.TransferID
 	Currency shard.Currency
-	Names    []string        // QueryAccounts; for QueryEvents the types, by default api.EventCommitted
-	Accounts []shard.Account // QueryAccounts
-	// Text is a prefix for QueryAccounts. Queries about the past have their time in it.
-	Text string
+	Names    []string
+	Accounts []shard.Account
+	Text     string
 }
 
 // TableRequest delivers a placement table to a shard that has an older one. The leader verifies it
@@ -414,7 +374,7 @@ type AdminRequest struct {
 const (
 	AdminStatus    = "status"    // none -> api.ServerStatus
 	AdminDatastore = "datastore" // api.DatastoreQuery -> api.ServerDatastore
-	AdminExplain   = "explain"   // api.ExplainQuery -> api.ShardTransfer; unlike QueryTransfer, also during a replay or an alarm
+	AdminExplain   = "explain"   // api.ExplainQuery -> api.ShardTransfer; unlike query.Transfer, also during a replay or an alarm
 	AdminInDoubt   = "in-doubt"  // none -> api.ServerInDoubt
 	AdminCheck     = "check"     // none -> api.ServerCheck
 	AdminFault     = "fault"     // transport.Faults -> the same; only with --allow-faults

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"raftbank/client"
+	"raftbank/internal/api/query"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
@@ -68,7 +69,7 @@ func newRecords(t *testing.T, served *sessiontest.Bank, seen map[string]bool) st
 	var lines []string
 	for _, cluster := range served.Topology.Clusters {
 		header := wire.Header{Request: 1, Shard: cluster.Shard, Placement: served.Topology.Version()}
-		reply, err := clienthook.Ask(t.Context(), cluster.Servers[0].Addr, &wire.QueryRequest{Header: header, Kind: wire.QueryRows, Limit: 1000})
+		reply, err := clienthook.Ask(t.Context(), cluster.Servers[0].Addr, &wire.QueryRequest{Header: header, Kind: query.Rows.Number, Limit: 1000})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
@@ -28,40 +29,40 @@ var rights = map[any]keys.Rights{
 	wire.TypeAudit:    keys.Operate,
 	wire.TypeTable:    keys.Read, // a table is signed, and a reader must be able to bring a shard up to date
 
-	wire.QueryStatement: keys.Read,
-	wire.QueryTransfer:  keys.Read,
-	wire.QueryEvents:    keys.Read,
-	wire.QueryAccounts:  keys.Read,
-	wire.QueryHolds:     keys.Read,
-	wire.QueryRefunds:   keys.Read,
-	wire.QueryHoldsFor:  keys.Read,
-	wire.QueryDecimals:  keys.Read,
-	wire.QueryClosing:   keys.Operate, // may read all that has happened since the audit
-	wire.QueryRows:      keys.Operate, // the whole history, for backups
+	query.Statement.Number: keys.Read,
+	query.Transfer.Number:  keys.Read,
+	query.Events.Number:    keys.Read,
+	query.Accounts.Number:  keys.Read,
+	query.Holds.Number:     keys.Read,
+	query.Refunds.Number:   keys.Read,
+	query.HoldsFor.Number:  keys.Read,
+	query.Decimals.Number:  keys.Read,
+	query.Closing.Number:   keys.Operate, // may read all that has happened since the audit
+	query.Rows.Number:      keys.Operate, // the whole history, for backups
 
-	wire.QueryAccountChanges: keys.Read,
-	wire.QueryRelated:        keys.Read,
+	query.AccountChanges.Number: keys.Read,
+	query.Related.Number:        keys.Read,
 
 	ledger.ChangeOpenWithMetadata: keys.Accounts,
 	ledger.ChangeSetWithMetadata:  keys.Accounts,
 	ledger.ChangeEraseMetadata:    keys.Accounts,
 
-	wire.QueryFinality:     keys.Read,
-	wire.QueryPastAccounts: keys.Read,
-	wire.QueryPeriod:       keys.Read,
-	wire.QueryPastTotals:   keys.Operate, // like an audit
+	query.Finality.Number:     keys.Read,
+	query.PastAccounts.Number: keys.Read,
+	query.Period.Number:       keys.Read,
+	query.PastTotals.Number:   keys.Operate, // like an audit
 
-	wire.QuerySearch:        keys.Read,
-	wire.QueryPaymentTotals: keys.Read,
-	wire.QueryAccountSearch: keys.Read,
+	query.Search.Number:        keys.Read,
+	query.PaymentTotals.Number: keys.Read,
+	query.AccountSearch.Number: keys.Read,
 
-	wire.QueryChart:        keys.Read,
-	wire.QueryTrialBalance: keys.Read,
-	wire.QueryJournal:      keys.Read,
-	wire.QueryDated:        keys.Read,
-	wire.QueryGroup:        keys.Read,
-	wire.QueryOverdrawn:    keys.Read,
-	wire.QueryCustomerSums: keys.Read,
+	query.Chart.Number:        keys.Read,
+	query.TrialBalance.Number: keys.Read,
+	query.Journal.Number:      keys.Read,
+	query.Dated.Number:        keys.Read,
+	query.Group.Number:        keys.Read,
+	query.Overdrawn.Number:    keys.Read,
+	query.CustomerSums.Number: keys.Read,
 
 	ledger.ChangeChart: keys.Accounts, // but see changeRight
 
@@ -225,11 +226,11 @@ func Restrict(held keys.Rights, m wire.Message) {
 // queryName names the queries that need more than the right to read.
 func queryName(kind wire.QueryKind) string {
 	switch kind {
-	case wire.QueryClosing:
+	case query.Closing.Number:
 		return "closing"
-	case wire.QueryPastTotals:
+	case query.PastTotals.Number:
 		return "audit"
-	case wire.QueryRows:
+	case query.Rows.Number:
 		return "rows"
 	}
 	return "query"

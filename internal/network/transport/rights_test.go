@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
@@ -27,10 +28,13 @@ func rightsByKind[K comparable]() map[K]keys.Rights {
 	return some
 }
 
-// declaredKinds returns the query and admin kinds that the source of package wire declares, by name.
+// declaredKinds returns the kinds of query, and the admin kinds that the source of package wire declares, by name.
 func declaredKinds(t *testing.T) map[string]any {
 	t.Helper()
 	kinds := map[string]any{}
+	for _, kind := range query.Numbers() {
+		kinds["query kind "+strconv.Itoa(int(kind))] = kind
+	}
 	files, _ := filepath.Glob("../../core/wire/*.go")
 	for _, name := range files {
 		file, err := parser.ParseFile(gotoken.NewFileSet(), name, nil, parser.SkipObjectResolution)
@@ -42,15 +46,8 @@ func declaredKinds(t *testing.T) map[string]any {
 			if !ok {
 				continue
 			}
-			name := spec.Names[0].Name
-			if !strings.HasPrefix(name, "Query") && !strings.HasPrefix(name, "Admin") {
-				continue
-			}
-			text := spec.Values[0].(*ast.BasicLit).Value
-			if number, err := strconv.Atoi(text); err == nil {
-				kinds[name] = wire.QueryKind(number)
-			} else {
-				kinds[name] = strings.Trim(text, `"`)
+			if name := spec.Names[0].Name; strings.HasPrefix(name, "Admin") {
+				kinds[name] = strings.Trim(spec.Values[0].(*ast.BasicLit).Value, `"`)
 			}
 		}
 	}
@@ -86,7 +83,7 @@ func TestEveryRequestHasARight(t *testing.T) {
 func TestRightsOfQueries(t *testing.T) {
 	const unknown = wire.QueryKind(255)
 	for kind, want := range map[wire.QueryKind]keys.Rights{
-		wire.QueryStatement: keys.Read, wire.QueryClosing: keys.Operate, wire.QueryRows: keys.Operate, unknown: keys.Read,
+		query.Statement.Number: keys.Read, query.Closing.Number: keys.Operate, query.Rows.Number: keys.Operate, unknown: keys.Read,
 	} {
 		if got, _, ok := rightFor(keys.Read, &wire.QueryRequest{Kind: kind}); !ok || got != want {
 			t.Errorf("query kind %d needs %s (allowed: %t), want %s", kind, got, ok, want)

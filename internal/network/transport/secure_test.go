@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -68,7 +69,7 @@ func requests() (all []wire.Message) {
 	for kind := range adminRights {
 		all = append(all, &wire.AdminRequest{Kind: kind})
 	}
-	all = append(all, &wire.QueryRequest{Kind: wire.QueryClosing})
+	all = append(all, &wire.QueryRequest{Kind: query.Closing.Number})
 	for kind := range changeRights {
 		all = append(all, &wire.ChangeRequest{Changes: []ledger.Change{{byte(kind)}}})
 	}

@@ -3,6 +3,7 @@ package eventloop
 import (
 	"testing"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -43,5 +44,5 @@ func TestDamagedFirstRowDoesNotDelayNewConnections(t *testing.T) {
 	s.damageRow(1, 0)
 	s.restartAll()
 	s.wantReply(s.ask(s.nodes[1], allRows()), wire.StatusBusy, "")
-	s.wantReply(s.ask(s.nodes[1], &wire.QueryRequest{Kind: wire.QueryFinality, Text: "0"}), wire.StatusOK, "")
+	s.wantReply(s.ask(s.nodes[1], &wire.QueryRequest{Kind: query.Finality.Number, Text: "0"}), wire.StatusOK, "")
 }

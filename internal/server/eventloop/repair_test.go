@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -89,7 +90,7 @@ func (s *agedSite) rowOf(payment int) uint64 {
 }
 
 func allRows() wire.Message {
-	return &wire.QueryRequest{Kind: wire.QueryRows, Cursor: "0", Limit: 1600}
+	return &wire.QueryRequest{Kind: query.Rows.Number, Cursor: "0", Limit: 1600}
 }
 
 // wantRows reads every server's history, as a backup does, and checks the bank.
@@ -136,10 +137,10 @@ func TestReadsWaitForTheRepair(t *testing.T) {
 	replica := n.server.Replica()
 	for _, m := range []wire.Message{
 		allRows(),
-		&wire.QueryRequest{Kind: wire.QueryTransfer, Strong: true, ID: id},
-		&wire.QueryRequest{Kind: wire.QueryStatement, Strong: true, Account: 21},
-		&wire.QueryRequest{Kind: wire.QueryEvents, Cursor: "0", Limit: 100},
-		&wire.QueryRequest{Kind: wire.QueryRelated, Strong: true, Text: `{"accounts":[21]}`},
+		&wire.QueryRequest{Kind: query.Transfer.Number, Strong: true, ID: id},
+		&wire.QueryRequest{Kind: query.Statement.Number, Strong: true, Account: 21},
+		&wire.QueryRequest{Kind: query.Events.Number, Cursor: "0", Limit: 100},
+		&wire.QueryRequest{Kind: query.Related.Number, Strong: true, Text: `{"accounts":[21]}`},
 		&wire.StatusRequest{IDs: []ledger.TransferID{agedPayment(100).ID(), id}},
 		&wire.InquireRequest{Items: []wire.Inquiry{{ID: id}}},
 		&wire.CancelRequest{IDs: []ledger.TransferID{id}},

@@ -2,12 +2,10 @@ package replica
 
 import (
 	"fmt"
-	"strconv"
 
 	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
 )
@@ -22,6 +20,7 @@ const maxAdminBody = 4 << 10
 func (r *Replica) view() *view.View {
 	st := r.Group.Status()
 	v := &view.View{State: r.state, Server: r.options.Server, Role: st.RoleText(), Term: st.Term, Commit: st.Commit}
+	v.Topology = r.options.Topology
 	v.Index = r.options.Search
 	v.Statements = &r.jobs.statements
 	v.ScanBudget = r.options.Limits.ScanBudget
@@ -117,85 +116,4 @@ func (r *Replica) status() *api.ServerStatus {
 		r.options.MoreStatus(s)
 	}
 	return s
-}
-
-// query answers a question about the history, at once from what is applied, or linearizably.
-func (r *Replica) query(c call, m *wire.QueryRequest) {
-	unsettled := false
-	answer := func() {
-		if m.Kind == wire.QueryRows {
-			r.answerRows(c, m)
-			return
-		}
-		if m.Kind == wire.QueryDecimals {
-			r.answerDecimals(c, m)
-			return
-		}
-		now := r.view()
-		now.Unsettled = unsettled
-		v, err := now.Query(m)
-		if after, ok := v.(view.AfterCount); ok {
-			r.answerAfterCount(c, m.Kind, after)
-			return
-		}
-		if s, ok := v.(*view.Scan); ok && err == nil {
-			r.scanOnce(c, m, s, unsettled)
-			return
-		}
-		r.tell(c, v, err)
-	}
-	switch {
-	case !r.open(c):
-	case isFoundingQuery(m):
-		r.answerFounding(c, m)
-	case !m.Strong:
-		answer()
-	case r.leading(c) && r.roomToRead(c):
-		r.reads.add(c, func() {
-			if atNs, ok := view.Moment(m); ok {
-				r.answerPast(c, m, atNs, answer)
-				return
-			}
-			if m.Kind == wire.QueryPaymentTotals {
-				r.settleForTotals(c, answer, func() {
-					unsettled = true
-					answer()
-				})
-				return
-			}
-			if m.Kind == wire.QueryRefunds { // an acknowledged payment or refund may still be prepared here
-				if r.roomToSettle(c) {
-					r.settleForRead(c, r.state.PreparedAbout(m.ID), func(*txn.Settlement) { answer() })
-				}
-				return
-			}
-			if captures := forcedCapturesFor(r.state, m); len(captures) > 0 {
-				if r.roomToSettle(c) {
-					r.settleForRead(c, captures, func(*txn.Settlement) { answer() })
-				}
-				return
-			}
-			if m.Kind != wire.QueryStatement || m.Cursor != "" {
-				answer()
-				return
-			}
-			// The newest page of a statement first settles what is prepared on the account, as a strong read of its balance does
-			// (docs/internals/protocol.md, section 7): a transfer that was answered before must be told as posted, not as reserved. An outcome
-			// needs no settling: the votes of all participants are one. Nor does a page behind a cursor, whose rows are what they are.
-			r.settlePrepared(c, []shard.Account{m.Account}, func(*txn.Settlement) { answer() })
-		})
-	}
-}
-
-// maxRawRows bounds the rows of history that are told at once, as they are: 2 MiB.
-const maxRawRows = 16384
-
-// answerRows tells rows of history as they are. Rows never change, so any replica has the same.
-func (r *Replica) answerRows(c call, m *wire.QueryRequest) {
-	first, err := strconv.ParseUint(m.Cursor, 10, 64)
-	if err != nil {
-		r.tell(c, nil, fmt.Errorf("invalid row number %q", m.Cursor))
-		return
-	}
-	r.answers.ok(c).Body = r.state.RawRows(first, min(int(m.Limit), maxRawRows))
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -24,7 +25,7 @@ func TestGreedyReaderStarvesNobody(t *testing.T) {
 	r.Identify(1, "shop")
 	for conn := uint64(100); conn < 150; conn++ {
 		r.Identify(conn, "greedy")
-		for _, m := range []wire.Message{eventPage("0"), rowPage("0"), &wire.QueryRequest{Kind: wire.QueryAccounts}} {
+		for _, m := range []wire.Message{eventPage("0"), rowPage("0"), &wire.QueryRequest{Kind: query.Accounts.Number}} {
 			b.nextCall++
 			*wire.HeaderOf(m) = wire.Header{Request: b.nextCall, Shard: 1, Placement: 1}
 			r.StepClient(conn, m)

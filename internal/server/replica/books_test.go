@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -80,5 +81,5 @@ func TestChartOfAnOlderTableIsRefused(t *testing.T) {
 	old := wire.Header{Placement: shard.FirstVersion}
 	lock := ledger.ChartEntry{Kind: ledger.ChartLock, Day: 1}.Change(0)
 	b.wantWrongShard("an entry", b.ask(b.leader(1), &wire.ChangeRequest{Header: old, Changes: []ledger.Change{lock}}), 2)
-	b.wantWrongShard("a query", b.ask(b.leader(1), &wire.QueryRequest{Header: old, Kind: wire.QueryChart, Strong: true}), 2)
+	b.wantWrongShard("a query", b.ask(b.leader(1), &wire.QueryRequest{Header: old, Kind: query.Chart.Number, Strong: true}), 2)
 }

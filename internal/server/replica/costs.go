@@ -86,20 +86,7 @@ func (r *Replica) classOf(m wire.Message) queryClass {
 		return cheapQuery
 	}
 	if q, ok := m.(*wire.QueryRequest); ok {
-		switch {
-		case isNameLookup(q):
-			return nameQuery
-		case q.Kind == wire.QueryEvents:
-			return eventQuery
-		case q.Kind == wire.QueryRows:
-			return rowQuery
-		}
+		return rowFor(q.Kind).cost(r, q).class
 	}
 	return expensiveQuery
-}
-
-// isNameLookup reports whether a query finds accounts by name or number, as a payment has to.
-// Clients of earlier releases do so without AccountOptions.Identity.
-func isNameLookup(m *wire.QueryRequest) bool {
-	return m.Kind == wire.QueryAccounts && len(m.Names)+len(m.Accounts) > 0 && !m.AccountOptions().Metadata
 }

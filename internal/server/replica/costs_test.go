@@ -3,9 +3,11 @@ package replica
 import (
 	"testing"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/server/view"
 	"raftbank/internal/support/quota"
 )
 
@@ -41,11 +43,11 @@ func (w workload) rates(r *Replica, m wire.Message, tokens int) []float64 {
 }
 
 func eventPage(cursor string) *wire.QueryRequest {
-	return &wire.QueryRequest{Kind: wire.QueryEvents, Strong: true, Cursor: cursor, Limit: 1000}
+	return &wire.QueryRequest{Kind: query.Events.Number, Strong: true, Cursor: cursor, Limit: 1000}
 }
 
 func rowPage(cursor string) *wire.QueryRequest {
-	return &wire.QueryRequest{Kind: wire.QueryRows, Cursor: cursor, Limit: maxRawRows}
+	return &wire.QueryRequest{Kind: query.Rows.Number, Cursor: cursor, Limit: view.MaxRawRows}
 }
 
 // Events and backups outrun the payments on a machine of any speed, also beside a greedy token.
@@ -61,7 +63,7 @@ func TestReadersOfTheHistoryOutrunAnyLoad(t *testing.T) {
 			catchUp int // pages a second
 		}{
 			{"events", eventPage("0"), min(1000*w.rowsEach, 4000), 8},
-			{"rows", rowPage("0"), maxRawRows, 15},
+			{"rows", rowPage("0"), view.MaxRawRows, 15},
 		} {
 			written := float64(w.perSecond*w.rowsEach) / float64(x.rows)
 			for token, got := range w.rates(r, x.query, 2) {
@@ -85,14 +87,14 @@ func TestRatesOfReads(t *testing.T) {
 	}{
 		{"events", eventPage("0"), 45},
 		{"backup", rowPage("0"), 25},
-		{"statement", &wire.QueryRequest{Kind: wire.QueryStatement, Limit: 50}, 1500},
-		{"period", &wire.QueryRequest{Kind: wire.QueryPeriod}, 350},
-		{"accounts", &wire.QueryRequest{Kind: wire.QueryAccounts}, 90},
-		{"holds", &wire.QueryRequest{Kind: wire.QueryHolds}, 90},
+		{"statement", &wire.QueryRequest{Kind: query.Statement.Number, Limit: 50}, 1500},
+		{"period", &wire.QueryRequest{Kind: query.Period.Number}, 350},
+		{"accounts", &wire.QueryRequest{Kind: query.Accounts.Number}, 90},
+		{"holds", &wire.QueryRequest{Kind: query.Holds.Number}, 90},
 		{"balances", &wire.BalanceRequest{Accounts: make([]shard.Account, 1000)}, 45},
-		{"search", &wire.QueryRequest{Kind: wire.QuerySearch, Limit: 50}, 800},
-		{"account search", &wire.QueryRequest{Kind: wire.QueryAccountSearch, Limit: 100}, 150},
-		{"report", &wire.QueryRequest{Kind: wire.QueryTrialBalance}, 900},
+		{"search", &wire.QueryRequest{Kind: query.Search.Number, Limit: 50}, 800},
+		{"account search", &wire.QueryRequest{Kind: query.AccountSearch.Number, Limit: 100}, 150},
+		{"report", &wire.QueryRequest{Kind: query.TrialBalance.Number}, 900},
 		{"ids", fullLookup(), 450},
 		{"names", fullNameLookup(), 150},
 		{"aborts", &wire.InquireRequest{Poison: true, Items: make([]wire.Inquiry, 100)}, 45},
@@ -118,7 +120,7 @@ func TestStatementsAreChargedByTheirLines(t *testing.T) {
 		b.makeBusy()
 		var requests []uint64
 		for range 30 {
-			requests = append(requests, b.call(b.leader(1), &wire.QueryRequest{Kind: wire.QueryStatement, Account: account}))
+			requests = append(requests, b.call(b.leader(1), &wire.QueryRequest{Kind: query.Statement.Number, Account: account}))
 		}
 		b.settle()
 		if got, _ := b.answered(requests); got != want {

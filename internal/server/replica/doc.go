@@ -27,5 +27,6 @@
 //   - placement.go: the version of the placement table, and what happens when it changes
 //   - grow.go: the plan for a split; handover.go: how the parent's leader carries it out
 //   - audit.go, auditpace.go: the steps of an audit, and how often there may be one
+//   - querytable.go: the cost and handler of each kind of query; package query says how to add one
 //   - queries.go, allowance.go, costs.go: how time and memory for queries are divided among clients
 package replica

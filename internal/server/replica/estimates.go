@@ -2,7 +2,6 @@ package replica
 
 import (
 	"raftbank/internal/api"
-	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
 )
@@ -62,68 +61,7 @@ func (r *Replica) workOf(m wire.Message) int {
 			return askWork + len(m.IDs)/unknownIDsWork
 		}
 	case *wire.QueryRequest:
-		if isNameLookup(m) && m.AccountOptions().Identity {
-			return jsonWork + identityWork*(len(m.Names)+len(m.Accounts))
-		}
-		if m.Kind == wire.QueryPastAccounts { // the scans themselves run outside the loop
-			return jsonWork + rowsWork*wire.Items(m)
-		}
-		if m.Kind == wire.QueryStatement || m.Kind == wire.QueryPeriod {
-			return jsonWork + lineWork*view.Lines(m)
-		}
-		if m.Kind == wire.QueryAccountChanges {
-			return jsonWork + 2*lookupWork*view.Lines(m)
-		}
-		if m.Kind == wire.QueryRefunds {
-			return jsonWork + 4*lookupWork + rowsWork*r.state.RefundCount(m.ID)
-		}
-		if m.Kind == wire.QueryDecimals {
-			return r.decimalsWork()
-		}
-		if m.Kind == wire.QuerySearch { // the search itself runs outside the loop
-			return jsonWork + len(m.Text)/jsonBytesWork + lookupWork*view.Lines(m)
-		}
-		if m.Kind == wire.QueryAccountSearch { // the metadata is read outside the loop
-			return jsonWork + len(m.Text)/jsonBytesWork + rowsWork*view.Lines(m) + min(r.state.Customers(), ledger.MaxAccountsScanned)/placesWork
-		}
-		if m.Kind == wire.QueryPaymentTotals { // the answer grows with the periods in the request
-			return jsonWork + len(m.Text)/periodBytesWork + min(r.state.PreparedCount(), maxSettledForTotals)/settledWork
-		}
-		if m.Kind == wire.QueryChart {
-			entries, timesNs := r.state.EncodedChart()
-			others := len(r.state.EncodedList(ledger.OffsetList)) + len(r.state.EncodedList(ledger.RefundList))
-			return jsonWork + (len(entries)+len(timesNs)+others)/encodedBytesWork
-		}
-		if m.Kind == wire.QueryOverdrawn {
-			return reportWork + len(m.Text)/jsonBytesWork + min(r.state.Customers(), view.OverdrawnSlots)/filterWork
-		}
-		if m.Kind >= wire.QueryTrialBalance && m.Kind <= wire.QueryGroup { // all but this runs outside the loop
-			return reportWork + len(m.Text)/jsonBytesWork
-		}
-		if m.Kind == wire.QueryRows {
-			return askWork + min(int(m.Limit), maxRawRows)/rawRowsWork
-		}
-		if m.Kind == wire.QueryEvents {
-			_, rows, _ := view.EventRows(r.state, m)
-			return jsonWork + eventRowWork*rows
-		}
-		if list := m.Kind == wire.QueryAccounts || m.Kind == wire.QueryHolds || m.Kind == wire.QueryHoldsFor || m.Kind == wire.QueryClosing; list {
-			rows := 0
-			if cut, known := r.state.Cut(view.CutOf(m)); known && m.Kind == wire.QueryClosing {
-				rows = int(min(r.state.RowCount()-cut.Rows, ledger.MaxClosingRows)) / cutRowsWork
-			}
-			named := len(m.Names) + len(m.Accounts)
-			if named == 0 && m.ID.IsZero() {
-				named = view.Lines(m)
-			} else if !m.ID.IsZero() {
-				named += view.Adjustments(m)
-			}
-			if m.Kind == wire.QueryAccounts && len(m.Names) == 0 && (m.Currency != 0 || m.AccountOptions().ByState || m.AccountOptions().Overdrawn) {
-				rows = min(r.state.Customers(), ledger.MaxAccountsScanned) / filterWork
-			}
-			return jsonWork + rowsWork*max(1, named) + rows
-		}
-		return jsonWork + 4*lookupWork
+		return rowFor(m.Kind).cost(r, m).work
 	case *wire.AuditRequest:
 		if m.Step == wire.AuditCollect { // counts have their own pace (recount.go)
 			return jsonWork

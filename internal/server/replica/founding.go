@@ -2,17 +2,13 @@ package replica
 
 import (
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/wire"
-	"raftbank/internal/server/view"
 )
 
 // isFoundingQuery reports whether a query asks any replica about the time 0.
 func isFoundingQuery(m *wire.QueryRequest) bool {
-	if m.Strong || m.Kind != wire.QueryFinality {
-		return false
-	}
-	atNs, _ := view.Moment(m)
-	return atNs == 0
+	return !m.Strong && m.Kind == query.Finality.Number && query.Finality.Args(m).At == query.At(0)
 }
 
 // answerFounding answers the query with which every connection of a client begins. If the first row
@@ -21,6 +17,6 @@ func isFoundingQuery(m *wire.QueryRequest) bool {
 func (r *Replica) answerFounding(c call, m *wire.QueryRequest) {
 	answer := &api.Finality{}
 	var err error
-	_ = tryRead(r.options.Damage, func() { answer, err = r.view().Finality(m) })
+	_ = tryRead(r.options.Damage, func() { answer, err = r.view().Finality(query.Finality.Args(m)) })
 	r.tell(c, answer, err)
 }

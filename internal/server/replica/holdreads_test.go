@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"testing"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -29,7 +30,7 @@ func TestStrongReadsLowerTheHoldOfAnAcknowledgedCapture(t *testing.T) {
 	b.doom(forcedCaptureOfHold(3, true))
 	wantHeld(7)
 	b.acknowledge(forcedCaptureOfHold(4, false))
-	hold := b.ask(b.leader(1), &wire.QueryRequest{Kind: wire.QueryHolds, Strong: true, ID: id(1)}).Body
+	hold := b.ask(b.leader(1), &wire.QueryRequest{Kind: query.Holds.Number, Strong: true, ID: id(1)}).Body
 	if !bytes.Contains(hold, []byte(`"captured":"4"`)) {
 		t.Errorf("the hold is %s", hold)
 	}

@@ -3,6 +3,7 @@ package replica
 import (
 	"testing"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -11,7 +12,7 @@ import (
 func TestScansAreSharedAmongCallers(t *testing.T) {
 	b := newBank(t).boot()
 	a := newAsker(b, b.leader(1))
-	scan := &wire.QueryRequest{Kind: wire.QueryPastAccounts, Accounts: []shard.Account{1}, Text: "0"}
+	scan := &wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: []shard.Account{1}, Text: "0"}
 	for i := range 4 {
 		scan.Accounts[0] = shard.Account(1 + i)
 		a.ask(1, 20, scan)
@@ -41,7 +42,7 @@ func TestScansAreSharedAmongCallers(t *testing.T) {
 func TestScanDoesNotCrossASplit(t *testing.T) {
 	b := newBank(t).boot()
 	leader := b.leader(1)
-	n := b.call(leader, &wire.QueryRequest{Kind: wire.QueryPastAccounts, Accounts: []shard.Account{600}, Text: "0"})
+	n := b.call(leader, &wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: []shard.Account{600}, Text: "0"})
 	b.tick(1)
 	b.split(1)
 	job := b.replicas[leader].NextJob()

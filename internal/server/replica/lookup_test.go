@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"testing"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -130,7 +131,7 @@ func (b *bank) answered(requests []uint64) (ok, busy int) {
 
 // fullNameLookup returns a lookup of 1,000 names.
 func fullNameLookup() *wire.QueryRequest {
-	m := &wire.QueryRequest{Kind: wire.QueryAccounts, Strong: true, Account: wire.AccountOptions{Identity: true}.Encode()}
+	m := &wire.QueryRequest{Kind: query.Accounts.Number, Strong: true, Account: wire.AccountOptions{Identity: true}.Encode()}
 	for i := range 1000 {
 		m.Names = append(m.Names, "customer-"+strconv.Itoa(i))
 	}

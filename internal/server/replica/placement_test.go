@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
@@ -74,7 +75,7 @@ func requestsOfEveryKind() []wire.Message {
 		&wire.ChangeRequest{Changes: []ledger.Change{ledger.RefuseID(id(6), ledger.ReasonNoAccount)}},
 		&wire.StatusRequest{IDs: []ledger.TransferID{id(1)}},
 		&wire.BalanceRequest{Strong: true, Accounts: []shard.Account{600}},
-		&wire.QueryRequest{Strong: true, Kind: wire.QueryStatement, Account: 600},
+		&wire.QueryRequest{Strong: true, Kind: query.Statement.Number, Account: 600},
 		&wire.AuditRequest{Step: wire.AuditConfirm, Number: 1},
 	}
 }

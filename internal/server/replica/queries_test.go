@@ -3,6 +3,7 @@ package replica
 import (
 	"testing"
 
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -115,9 +116,9 @@ func TestManyQuestionsTakeTurns(t *testing.T) {
 	const each = 3000
 	kinds := []wire.Message{
 		&wire.BalanceRequest{Accounts: []shard.Account{1}},
-		&wire.QueryRequest{Kind: wire.QueryTransfer, ID: id(1)},
+		&wire.QueryRequest{Kind: query.Transfer.Number, ID: id(1)},
 		&wire.AdminRequest{Kind: wire.AdminExplain, Body: []byte(`{"id":"00000000000000000000000001"}`)},
-		&wire.QueryRequest{Kind: wire.QueryStatement, Account: 1, Limit: 1},
+		&wire.QueryRequest{Kind: query.Statement.Number, Account: 1, Limit: 1},
 	}
 	for i, m := range kinds {
 		a.ask(uint64(i+1), each, m)

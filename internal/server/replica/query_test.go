@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -31,7 +32,7 @@ func queried[T any](b *bank, s shard.ServerID, m *wire.QueryRequest) (v T) {
 // pagesOf reads a statement in pages of n lines, each from the next of the servers given.
 func (b *bank) pagesOf(a shard.Account, strong bool, n uint32, servers ...shard.ServerID) []api.HistoryLine {
 	b.t.Helper()
-	m := &wire.QueryRequest{Kind: wire.QueryStatement, Strong: strong, Account: a, Limit: n}
+	m := &wire.QueryRequest{Kind: query.Statement.Number, Strong: strong, Account: a, Limit: n}
 	var all []api.HistoryLine
 	for i := 0; ; i++ {
 		h := queried[api.History](b, servers[i%len(servers)], m)
@@ -87,7 +88,7 @@ func TestStatement(t *testing.T) {
 			t.Errorf("strong: %s", linesText(strong))
 		}
 	}
-	h := queried[api.History](b, 2, &wire.QueryRequest{Kind: wire.QueryStatement, Account: 3, Limit: 1})
+	h := queried[api.History](b, 2, &wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Limit: 1})
 	applied, _ := b.replicas[2].state.Applied()
 	if h.Balance != "7" || h.PendingIn != "9" || h.Applied != applied || h.Server != 2 || h.Strong || h.Cluster != "C1" || h.Account != "3" {
 		t.Errorf("%+v", h)
@@ -101,11 +102,11 @@ func TestStrongStatementSettles(t *testing.T) {
 	rec := record(1, 3, 1003, 4)
 	b.prepare(1, rec)
 	b.prepare(2, rec)
-	stale := queried[api.History](b, b.leader(1), &wire.QueryRequest{Kind: wire.QueryStatement, Account: 3})
+	stale := queried[api.History](b, b.leader(1), &wire.QueryRequest{Kind: query.Statement.Number, Account: 3})
 	if got := linesText(stale.Lines); got != "reserved -4 1003 = 10/6, opening 10  = 10/10" || stale.PendingOut != "4" {
 		t.Errorf("stale: %s", got)
 	}
-	n := b.call(b.leader(1), &wire.QueryRequest{Kind: wire.QueryStatement, Strong: true, Account: 3})
+	n := b.call(b.leader(1), &wire.QueryRequest{Kind: query.Statement.Number, Strong: true, Account: 3})
 	b.tick(6)
 	var strong api.History
 	if err := json.Unmarshal(b.one(n).Body, &strong); err != nil {
@@ -127,7 +128,7 @@ func TestShardTransfer(t *testing.T) {
 	t4 := ledger.TransferOf(&plain)
 	t4.UserData, t4.Code = 1<<63, 7
 	rec := t4.Record()
-	ask := &wire.QueryRequest{Kind: wire.QueryTransfer, ID: rec.ID()}
+	ask := &wire.QueryRequest{Kind: query.Transfer.Number, ID: rec.ID()}
 	if got := queried[api.ShardTransfer](b, 2, ask); got.State != "none" || len(got.Entries) != 0 || !got.Up || got.Applied == 0 {
 		t.Errorf("before: %+v", got)
 	}
@@ -147,7 +148,7 @@ func TestShardTransfer(t *testing.T) {
 			t.Errorf("server %s: %+v", s, got)
 		}
 	}
-	strong := &wire.QueryRequest{Kind: wire.QueryTransfer, ID: rec.ID(), Strong: true}
+	strong := &wire.QueryRequest{Kind: query.Transfer.Number, ID: rec.ID(), Strong: true}
 	if got := queried[api.ShardTransfer](b, b.leader(2), strong); got.State != "committed" || !got.Strong || got.Role != "leader" {
 		t.Errorf("strong: %+v", got)
 	}
@@ -159,7 +160,7 @@ func TestQueriesAreRefused(t *testing.T) {
 	b.transfer(record(1, 3, 4, 2))
 	lead := b.leader(1)
 	follower := lead%3 + 1
-	page := queried[api.History](b, lead, &wire.QueryRequest{Kind: wire.QueryStatement, Account: 3, Limit: 1})
+	page := queried[api.History](b, lead, &wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Limit: 1})
 	for _, c := range []struct {
 		name   string
 		server shard.ServerID
@@ -167,12 +168,12 @@ func TestQueriesAreRefused(t *testing.T) {
 		want   wire.Status
 	}{
 		{"an unknown kind", lead, wire.QueryRequest{Kind: 9}, wire.StatusBadRequest},
-		{"another shard's account", lead, wire.QueryRequest{Kind: wire.QueryStatement, Account: 1003}, wire.StatusBadRequest},
-		{"no cursor", lead, wire.QueryRequest{Kind: wire.QueryStatement, Account: 3, Cursor: "x"}, wire.StatusBadRequest},
-		{"another account's cursor", lead, wire.QueryRequest{Kind: wire.QueryStatement, Account: 4, Cursor: page.Next}, wire.StatusBadRequest},
-		{"strong, of a follower", follower, wire.QueryRequest{Kind: wire.QueryStatement, Account: 3, Strong: true}, wire.StatusNotLeader},
-		{"a transfer, strong, of a follower", follower, wire.QueryRequest{Kind: wire.QueryTransfer, Strong: true}, wire.StatusNotLeader},
-		{"another shard", lead, wire.QueryRequest{Header: wire.Header{Shard: 2}, Kind: wire.QueryTransfer}, wire.StatusWrongShard},
+		{"another shard's account", lead, wire.QueryRequest{Kind: query.Statement.Number, Account: 1003}, wire.StatusBadRequest},
+		{"no cursor", lead, wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Cursor: "x"}, wire.StatusBadRequest},
+		{"another account's cursor", lead, wire.QueryRequest{Kind: query.Statement.Number, Account: 4, Cursor: page.Next}, wire.StatusBadRequest},
+		{"strong, of a follower", follower, wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Strong: true}, wire.StatusNotLeader},
+		{"a transfer, strong, of a follower", follower, wire.QueryRequest{Kind: query.Transfer.Number, Strong: true}, wire.StatusNotLeader},
+		{"another shard", lead, wire.QueryRequest{Header: wire.Header{Shard: 2}, Kind: query.Transfer.Number}, wire.StatusWrongShard},
 	} {
 		if r := b.ask(c.server, &c.m); r.Status != c.want || len(r.Body) != 0 {
 			t.Errorf("%s: status %d (%s), want %d", c.name, r.Status, r.Text, c.want)
@@ -191,7 +192,7 @@ func TestQueriesAreBounded(t *testing.T) {
 	}
 	b.ask(b.leader(1), m)
 	b.tick(6) // a follower hears of the commit with a later message
-	page := queried[api.History](b, 2, &wire.QueryRequest{Kind: wire.QueryStatement, Account: 1, Limit: 1 << 30})
+	page := queried[api.History](b, 2, &wire.QueryRequest{Kind: query.Statement.Number, Account: 1, Limit: 1 << 30})
 	if len(page.Lines) != view.MaxLines || page.Next == "" {
 		t.Errorf("a page of %d lines, next %q", len(page.Lines), page.Next)
 	}

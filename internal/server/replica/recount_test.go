@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -48,8 +49,8 @@ func decodeBody[T any](t *testing.T, reply *wire.Reply) T {
 func TestAccountsAreCountedInSlices(t *testing.T) {
 	b, r, _ := waitingAudit(t)
 	b.call(b.leader(1), &wire.AdminRequest{Kind: wire.AdminCheck})
-	b.call(b.leader(1), &wire.QueryRequest{Kind: wire.QueryPastTotals, Text: "0"})
-	b.call(b.leader(1), &wire.QueryRequest{Kind: wire.QueryDecimals, Limit: 1})
+	b.call(b.leader(1), &wire.QueryRequest{Kind: query.PastTotals.Number, Text: "0"})
+	b.call(b.leader(1), &wire.QueryRequest{Kind: query.Decimals.Number, Limit: 1})
 	b.tick(1)
 	r.options.Limits.CountSlice = 100
 	r.recounts.restsTo = 0

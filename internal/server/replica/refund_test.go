@@ -7,6 +7,7 @@ import (
 
 	public "raftbank/api"
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 )
@@ -69,7 +70,7 @@ func TestQueryShowsAcknowledgedRefunds(t *testing.T) {
 	b.prepare(1, refundOf(t, 4, 2)...)
 	var keeper, other api.Refunds
 	for s, into := range []*api.Refunds{&keeper, &other} {
-		reply := b.ask(b.leader(b.topology.Clusters[s].Shard), &wire.QueryRequest{Kind: wire.QueryRefunds, Strong: true, ID: id(1)})
+		reply := b.ask(b.leader(b.topology.Clusters[s].Shard), &wire.QueryRequest{Kind: query.Refunds.Number, Strong: true, ID: id(1)})
 		if err := json.Unmarshal(reply.Body, into); err != nil {
 			t.Fatal(err)
 		}

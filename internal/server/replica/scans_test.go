@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
@@ -23,7 +24,7 @@ func newScanner(t *testing.T) scanner {
 
 // statement asks for all lines of an account, and returns the request's number.
 func (s scanner) statement(a shard.Account) uint64 {
-	n := s.call(s.r.options.Server, &wire.QueryRequest{Kind: wire.QueryPeriod, Account: a, Limit: 10, Text: fmt.Sprint(0, int64(1)<<62)})
+	n := s.call(s.r.options.Server, &wire.QueryRequest{Kind: query.Period.Number, Account: a, Limit: 10, Text: fmt.Sprint(0, int64(1)<<62)})
 	s.settle()
 	return n
 }
@@ -102,7 +103,7 @@ func TestScansOfAClosedConnectionAreDropped(t *testing.T) {
 	running := s.r.NextJob()
 	s.statement(2)
 	s.cut[s.r.options.Server] = true
-	s.call(s.r.options.Server, &wire.QueryRequest{Kind: wire.QueryPastAccounts, Strong: true, Accounts: []shard.Account{3}, Text: "0"})
+	s.call(s.r.options.Server, &wire.QueryRequest{Kind: query.PastAccounts.Number, Strong: true, Accounts: []shard.Account{3}, Text: "0"})
 	s.settle() // it waits for its read point
 	s.r.CloseConn(1)
 	clear(s.cut)

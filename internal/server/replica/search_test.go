@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
@@ -55,7 +56,7 @@ func TestSearchesAndTotalsDoNotHideAnUnfinishedTransfer(t *testing.T) {
 	s := b.replicas[b.leader(1)].state
 	voteNs := s.Rows(s.OldestVoteRow(), 1)[0].TimeNs
 
-	if page := askIndex[api.SearchPage](b, wire.QuerySearch, api.SearchQuery{FromNs: voteNs + 1}); len(page.Hits) != 1 {
+	if page := askIndex[api.SearchPage](b, query.Search.Number, api.SearchQuery{FromNs: voteNs + 1}); len(page.Hits) != 1 {
 		t.Errorf("a search from after the vote found %+v", page)
 	}
 	for _, c := range []struct {
@@ -67,7 +68,7 @@ func TestSearchesAndTotalsDoNotHideAnUnfinishedTransfer(t *testing.T) {
 		{api.TotalsQuery{Bounds: []int64{0, math.MaxInt64}, Accounts: []uint64{4}}, false},
 		{api.TotalsQuery{Bounds: []int64{0, voteNs}}, false},
 	} {
-		if got := askIndex[api.PaymentTotals](b, wire.QueryPaymentTotals, c.query); got.Behind != c.behind {
+		if got := askIndex[api.PaymentTotals](b, query.PaymentTotals.Number, c.query); got.Behind != c.behind {
 			t.Errorf("%+v: behind is %v", c.query, got.Behind)
 		}
 	}

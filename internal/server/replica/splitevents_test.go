@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 )
@@ -23,7 +24,7 @@ func TestTransferAcrossASplitHasOneEvent(t *testing.T) {
 	wantRead(t, b.ask(b.leader(4), read), 10, 4, 0, 0)
 
 	for s, want := range map[shard.ID]int{1: 0, 2: 0, 4: 1} {
-		r := b.ask(b.leader(s), &wire.QueryRequest{Kind: wire.QueryEvents, Strong: true, Cursor: "0"})
+		r := b.ask(b.leader(s), &wire.QueryRequest{Kind: query.Events.Number, Strong: true, Cursor: "0"})
 		var page api.Events
 		if err := json.Unmarshal(r.Body, &page); err != nil {
 			t.Fatalf("%s: status %d %s: %v", s, r.Status, r.Text, err)

@@ -8,6 +8,7 @@ import (
 
 	public "raftbank/api"
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -29,7 +30,7 @@ func stateOf(s ledger.AccountState) public.AccountState {
 
 // closingCursor reads the audit's number, and the place from which to go on: number.slot.rest, of which the last two may be missing,
 // or the result of wire.ClosingFromRank.
-func (v *View) closingCursor(m *wire.QueryRequest) (number uint32, from ledger.ClosingPlace, err error) {
+func (v *View) closingCursor(m query.ClosingArgs) (number uint32, from ledger.ClosingPlace, err error) {
 	text, place, more := strings.Cut(m.Cursor, ".")
 	n, err := strconv.ParseUint(text, 10, 32)
 	if digits, ranked := strings.CutPrefix(place, wire.RankMark); err == nil && ranked {
@@ -44,24 +45,24 @@ func (v *View) closingCursor(m *wire.QueryRequest) (number uint32, from ledger.C
 			from.Rest, err = ledger.ParseCursor(rest)
 		}
 	}
-	from.BankOnly = m.Text == wire.BankOnly
+	from.BankOnly = m.Only == wire.BankOnly
 	return uint32(n), from, err
 }
 
-// CutOf returns the number of the audit that a QueryClosing is about.
-func CutOf(m *wire.QueryRequest) uint32 {
+// CutOf returns the number of the audit that a query.Closing is about.
+func CutOf(m query.ClosingArgs) uint32 {
 	text, _, _ := strings.Cut(m.Cursor, ".")
 	number, _ := strconv.ParseUint(text, 10, 32)
 	return uint32(number)
 }
 
 // Closing returns a page of all accounts, with the balances that an audit's cut found. Credit line and state are those of now.
-func (v *View) Closing(m *wire.QueryRequest) (*api.Accounts, error) {
+func (v *View) Closing(m query.ClosingArgs) (*api.Accounts, error) {
 	number, from, err := v.closingCursor(m)
 	if err != nil {
 		return nil, fmt.Errorf("invalid audit cursor %q", m.Cursor)
 	}
-	list, next, ok := v.State.Closing(number, from, Lines(m))
+	list, next, ok := v.State.Closing(number, from, Lines(m.Limit))
 	if !ok || v.State.HasPreparedBefore(number) {
 		return nil, fmt.Errorf("%s has no completed audit %d: run a new audit", v.State.Shard(), number)
 	}
@@ -84,11 +85,14 @@ func (v *View) Closing(m *wire.QueryRequest) (*api.Accounts, error) {
 
 // Accounts returns the accounts with some names and numbers, leaving out those that do not exist.
 // Without either, it returns a page of the accounts that match the filters, sorted by name.
-func (v *View) Accounts(m *wire.QueryRequest) *api.Accounts {
-	out, o := &api.Accounts{Accounts: []api.Account{}}, m.AccountOptions()
+func (v *View) Accounts(m query.AccountsArgs) (any, error) {
+	if m.Options.Identity {
+		return v.identities(m), nil
+	}
+	out, o := &api.Accounts{Accounts: []api.Account{}}, m.Options
 	list := v.named(m)
 	if len(m.Names)+len(m.Accounts) == 0 {
-		list, out.Next = v.State.Filter(m.Text, m.Cursor, Lines(m), accountFilter(m))
+		list, out.Next = v.State.Filter(m.Prefix, m.Cursor, Lines(m.Limit), accountFilter(m.AccountList))
 	}
 	for i := range list {
 		a := accountOf(&list[i])
@@ -97,11 +101,11 @@ func (v *View) Accounts(m *wire.QueryRequest) *api.Accounts {
 		}
 		out.Accounts = append(out.Accounts, a)
 	}
-	return out
+	return out, nil
 }
 
-// Identities returns what never changes of the accounts with some names and numbers.
-func (v *View) Identities(m *wire.QueryRequest) *api.Identities {
+// identities returns what never changes of the accounts with some names and numbers.
+func (v *View) identities(m query.AccountsArgs) *api.Identities {
 	list := v.named(m)
 	out := &api.Identities{Accounts: make([]api.Identity, len(list))}
 	for i := range list {
@@ -112,7 +116,7 @@ func (v *View) Identities(m *wire.QueryRequest) *api.Identities {
 }
 
 // named returns the accounts that a request gives by name or number, if they exist.
-func (v *View) named(m *wire.QueryRequest) []ledger.Named {
+func (v *View) named(m query.AccountsArgs) []ledger.Named {
 	list := make([]ledger.Named, 0, len(m.Names)+len(m.Accounts))
 	for _, name := range m.Names {
 		if n, ok := v.State.Find(name); ok {
@@ -128,8 +132,8 @@ func (v *View) named(m *wire.QueryRequest) []ledger.Named {
 }
 
 // accountFilter returns a request's filter on currency, state and balance.
-func accountFilter(m *wire.QueryRequest) func(*ledger.Account) bool {
-	o := m.AccountOptions()
+func accountFilter(m query.AccountList) func(*ledger.Account) bool {
+	o := m.Options
 	return func(a *ledger.Account) bool {
 		if o.Overdrawn && a.DebitsPosted.Cmp(a.CreditsPosted) <= 0 {
 			return false
@@ -152,7 +156,7 @@ func metadataOf(text string) *public.Metadata {
 }
 
 // AccountChanges returns a page of the versions of an account, newest first.
-func (v *View) AccountChanges(m *wire.QueryRequest) (*api.AccountChanges, error) {
+func (v *View) AccountChanges(m query.AccountPage) (*api.AccountChanges, error) {
 	out := &api.AccountChanges{Changes: []api.AccountChange{}}
 	now, ok := v.State.Account(m.Account)
 	if !ok || m.Account.OfBank() {
@@ -166,7 +170,7 @@ func (v *View) AccountChanges(m *wire.QueryRequest) (*api.AccountChanges, error)
 		}
 		end = min(end, before)
 	}
-	for ; end > 0 && len(out.Changes) < Lines(m); end-- {
+	for ; end > 0 && len(out.Changes) < Lines(m.Limit); end-- {
 		c, ok := v.accountChange(m.Account, uint32(end-1))
 		if !ok {
 			return &api.AccountChanges{Indexing: true}, nil
@@ -202,28 +206,33 @@ func changeOf(c *ledger.AccountChange, version uint32) api.AccountChange {
 	return out
 }
 
-// Holds returns the hold of an id, ended or not, or the active holds of a payer or a payee.
-func (v *View) Holds(m *wire.QueryRequest) *api.Holds {
-	out := &api.Holds{Holds: []api.Hold{}, TimeNs: v.State.TimeNs()}
+// Holds returns the hold of an id, ended or not, or the active holds of a payer.
+func (v *View) Holds(m query.HoldsArgs) (*api.Holds, error) {
 	if m.ID.IsZero() {
-		before, err := strconv.ParseUint(m.Cursor, 10, 64)
-		if err != nil {
-			before = v.State.RowCount()
-		}
-		list := v.State.HoldsOf
-		if m.Kind == wire.QueryHoldsFor {
-			list = v.State.HoldsFor
-		}
-		holds := list(m.Account, before, Lines(m)+1)
-		for i := range holds[:min(len(holds), Lines(m))] {
-			out.Holds = append(out.Holds, v.hold(&holds[i], "held"))
-		}
-		if len(holds) > Lines(m) {
-			out.Next = out.Holds[len(out.Holds)-1].Row
-		}
-		return out
+		return v.holdPage(m.AccountPage, v.State.HoldsOf), nil
 	}
-	v.holdByID(m, out)
+	return v.holdByID(m), nil
+}
+
+// HoldsFor returns the active holds for a payee.
+func (v *View) HoldsFor(m query.AccountPage) (*api.Holds, error) {
+	return v.holdPage(m, v.State.HoldsFor), nil
+}
+
+func (v *View) holdPage(m query.AccountPage, list func(a shard.Account, before uint64, limit int) []ledger.Hold) *api.Holds {
+	out := &api.Holds{Holds: []api.Hold{}, TimeNs: v.State.TimeNs()}
+	before, err := strconv.ParseUint(m.Cursor, 10, 64)
+	if err != nil {
+		before = v.State.RowCount()
+	}
+	limit := Lines(m.Limit)
+	holds := list(m.Account, before, limit+1)
+	for i := range holds[:min(len(holds), limit)] {
+		out.Holds = append(out.Holds, v.hold(&holds[i], "held"))
+	}
+	if len(holds) > limit {
+		out.Next = out.Holds[limit-1].Row
+	}
 	return out
 }
 

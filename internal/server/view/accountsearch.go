@@ -5,8 +5,8 @@ import (
 	"unicode/utf8"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/wire"
 )
 
 // Metadata is in the history, so a search by it is a Scan. One request examines at most
@@ -18,28 +18,28 @@ const (
 	maxRechecked = 16
 )
 
-// accountSearch is a QueryAccountSearch in progress.
+// accountSearch is a query.AccountSearch in progress.
 type accountSearch struct {
-	request *wire.QueryRequest
+	request query.AccountList
 	matches func(metadata map[string]string) bool
 	places  []ledger.MetadataPlace
 	matched []bool // for each place that the scan has read
 	next    string // the name to continue after if all places are read
 }
 
-// SearchAccounts returns the scan that answers a QueryAccountSearch.
-func (v *View) SearchAccounts(m *wire.QueryRequest) (any, error) {
-	q, err := indexQuery[api.AccountSearch](v, m)
+// SearchAccounts returns the scan that answers a query.AccountSearch.
+func (v *View) SearchAccounts(m query.AccountSearchArgs) (*Scan, error) {
+	q, err := indexQuery(v, m.Query)
 	if err != nil {
 		return nil, err
 	}
 	if utf8.RuneCountInString(q.Text) > api.MaxSearchText || len(q.Metadata) > api.MaxSearchPairs {
 		return nil, errors.New("the search has too much text, or too many metadata pairs")
 	}
-	s, index := &accountSearch{request: m}, v.Index
+	s, index := &accountSearch{request: m.AccountList}, v.Index
 	if !q.Exact {
-		s.places, s.next = v.State.MetadataPlaces(q.Prefix, m.Cursor, ledger.MaxAccountsScanned, accountFilter(m))
-	} else if first, _ := v.State.MetadataPlaces(q.Prefix, "", 1, accountFilter(m)); len(first) == 1 && first[0].Name == q.Prefix {
+		s.places, s.next = v.State.MetadataPlaces(q.Prefix, m.Cursor, ledger.MaxAccountsScanned, accountFilter(s.request))
+	} else if first, _ := v.State.MetadataPlaces(q.Prefix, "", 1, accountFilter(s.request)); len(first) == 1 && first[0].Name == q.Prefix {
 		s.places = first
 	}
 	return &Scan{Answer: s.answer, Run: func(a *ledger.Archive) {
@@ -50,7 +50,7 @@ func (v *View) SearchAccounts(m *wire.QueryRequest) (any, error) {
 
 // read checks the places in order, until it has one more match than a page holds.
 func (s *accountSearch) read(a *ledger.Archive) {
-	for i, found, bytes := 0, 0, 0; i < len(s.places) && found <= Lines(s.request) && bytes < maxMetadataBytes; i++ {
+	for i, found, bytes := 0, 0, 0; i < len(s.places) && found <= Lines(s.request.Limit) && bytes < maxMetadataBytes; i++ {
 		text := a.MetadataAt(&s.places[i])
 		s.matched, bytes = append(s.matched, s.matchesText(text)), bytes+len(text)
 		if s.matched[i] {
@@ -80,7 +80,7 @@ func (s *accountSearch) answer(v *View) (any, error) {
 				rechecked++
 			}
 			if keep(&n.Account) && (!changed || s.matchesText(text)) {
-				if len(out.Accounts) == Lines(s.request) {
+				if len(out.Accounts) == Lines(s.request.Limit) {
 					return out, nil
 				}
 				a := accountOf(&n)

@@ -6,8 +6,8 @@ import (
 
 	public "raftbank/api"
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/wire"
 )
 
 // Chart returns the shard's copy of the chart.
@@ -53,9 +53,12 @@ func describeChartRow(e *api.Entry, c ledger.ChartEntry) {
 // maxZoneOffsets bounds a calendar, which is searched for each payment. It allows for two centuries.
 const maxZoneOffsets = 400
 
-// Report returns a scan for a page of one of the company's reports.
-func (v *View) Report(m *wire.QueryRequest) (*Scan, error) {
-	q, err := Decode[api.ReportQuery]([]byte(m.Text))
+// ChartCopy is Chart for a query.
+func (v *View) ChartCopy(query.AtTime) (*api.ChartCopy, error) { return v.Chart(), nil }
+
+// report decodes and checks the query for a page of one of the company's reports.
+func (v *View) report(text query.JSON[api.ReportQuery]) (*api.ReportQuery, error) {
+	q, err := text.Decode()
 	if err == nil {
 		err = q.Patterns.Check()
 	}
@@ -66,18 +69,35 @@ func (v *View) Report(m *wire.QueryRequest) (*Scan, error) {
 		return nil, fmt.Errorf("a page of a report has at most %d lines, and its calendar at most %d offsets", api.MaxReportLines, maxZoneOffsets)
 	case q.End > s.RowCount():
 		return nil, fmt.Errorf("%w: %s has %d rows, not %d", ledger.ErrCursor, s.Shard(), s.RowCount(), q.End)
-	case m.Kind == wire.QueryGroup:
-		names := s.SortedNames()
-		return scanOnly(func(*ledger.Archive) (*api.GroupPage, error) { return groupPage(names.From, &q), nil }), nil
-	case !s.Final(q.KnownNs):
-		return nil, fmt.Errorf("time %d is not final on %s: wait until it is", q.KnownNs, s.Shard())
-	case m.Kind == wire.QueryOverdrawn:
-		return v.overdrawn(&q), nil
-	case m.Kind == wire.QueryDated:
-		return v.dated(m, &q), nil
-	case m.Kind == wire.QueryJournal:
-		first, budget := s.FirstOwnRow(), v.budget()
-		return scanOnly(func(a *ledger.Archive) (*api.JournalPage, error) { return journalPage(a, &q, first, budget), nil }), nil
 	}
-	return v.trialBalance(&q), nil
+	return &q, nil
+}
+
+// finalReport is report for a query whose time must be final.
+func (v *View) finalReport(text query.JSON[api.ReportQuery]) (*api.ReportQuery, error) {
+	q, err := v.report(text)
+	if err == nil && !v.State.Final(q.KnownNs) {
+		return nil, fmt.Errorf("time %d is not final on %s: wait until it is", q.KnownNs, v.State.Shard())
+	}
+	return q, err
+}
+
+// Group returns a scan for a page of the names in a group.
+func (v *View) Group(m query.ReportArgs) (*Scan, error) {
+	q, err := v.report(m.Query)
+	if err != nil {
+		return nil, err
+	}
+	names := v.State.SortedNames()
+	return scanOnly(func(*ledger.Archive) (*api.GroupPage, error) { return groupPage(names.From, q), nil }), nil
+}
+
+// Journal returns a scan for a page of the journal.
+func (v *View) Journal(m query.ReportArgs) (*Scan, error) {
+	q, err := v.finalReport(m.Query)
+	if err != nil {
+		return nil, err
+	}
+	first, budget := v.State.FirstOwnRow(), v.budget()
+	return scanOnly(func(a *ledger.Archive) (*api.JournalPage, error) { return journalPage(a, q, first, budget), nil }), nil
 }

@@ -7,14 +7,18 @@ import (
 
 	public "raftbank/api"
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
-// dated returns a scan for a page of an account's statement by effective date. The first page starts
+// Dated returns a scan for a page of an account's statement by effective date. The first page starts
 // from the account's present balance, and the pages go back to where no row can count in the period.
-func (v *View) dated(m *wire.QueryRequest, q *api.ReportQuery) *Scan {
+func (v *View) Dated(m query.DatedArgs) (*Scan, error) {
+	q, err := v.finalReport(m.Query)
+	if err != nil {
+		return nil, err
+	}
 	at := ledger.Cursor{}
 	for _, c := range v.State.Rewind([]shard.Account{m.Account}) {
 		if !m.Account.OfBank() || c.Currency == m.Currency {
@@ -23,12 +27,12 @@ func (v *View) dated(m *wire.QueryRequest, q *api.ReportQuery) *Scan {
 	}
 	var head *api.History
 	if at.Account != 0 && q.Row == 0 {
-		head, _ = v.statementHead(m) // it fails only for a missing account
+		head, _ = v.statementHead(query.StatementArgs{Account: m.Account, Currency: m.Currency}) // it fails only for a missing account
 	} else if at.Account != 0 {
 		at.Row = q.Row
 	}
 	if q.Limit == 0 {
-		return v.datedBalance(at, &q.Span, head)
+		return v.datedBalance(at, &q.Span, head), nil
 	}
 	cache := cmp.Or(v.Statements, new(StatementCache))
 	id := statementOf(&at, &q.Span, v.State.Version())
@@ -39,7 +43,7 @@ func (v *View) dated(m *wire.QueryRequest, q *api.ReportQuery) *Scan {
 			cache.add(cachedRun{r.read, id, q.Below})
 		}
 		return scan.Answer(v)
-	}}
+	}}, nil
 }
 
 // datedReader makes a page from any number of cached runs, and at most one that it reads itself.

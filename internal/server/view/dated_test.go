@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -62,7 +63,7 @@ func (s *feeStatement) checkPage(b *feeBank, first, limit int) {
 	var closing, credits big.Int
 	for more := true; more; more = q.Row != 0 {
 		var page api.DatedPage
-		b.mustScan(wire.QueryRequest{Kind: wire.QueryDated, Account: shard.Fees, Text: string(Encode(q))}, &page)
+		b.mustScan(wire.QueryRequest{Kind: query.Dated.Number, Account: shard.Fees, Text: string(Encode(q))}, &page)
 		if page.Head != nil {
 			closing.SetString(page.Head.Balance, 10)
 		}
@@ -154,7 +155,7 @@ func TestPeriodAndJournalAreLinear(t *testing.T) {
 		b.ScanBudget = 32
 		b.payFees(lines, atRandom)
 		b.rows.read = 0
-		m := wire.QueryRequest{Kind: wire.QueryPeriod, Account: shard.Fees, Limit: 20, Text: fmt.Sprint(0, b.nowNs)}
+		m := wire.QueryRequest{Kind: query.Period.Number, Account: shard.Fees, Limit: 20, Text: fmt.Sprint(0, b.nowNs)}
 		for more := true; more; more = m.Cursor != "" {
 			var page api.Period
 			b.mustScan(m, &page)
@@ -164,7 +165,7 @@ func TestPeriodAndJournalAreLinear(t *testing.T) {
 		q := api.ReportQuery{Span: ledger.Span{To: feeBankDay, KnownNs: b.nowNs - 1}, End: b.State.RowCount(), Limit: 20}
 		for more := true; more; more = q.Row != 0 {
 			var page api.JournalPage
-			b.mustScan(wire.QueryRequest{Kind: wire.QueryJournal, Text: string(Encode(q))}, &page)
+			b.mustScan(wire.QueryRequest{Kind: query.Journal.Number, Text: string(Encode(q))}, &page)
 			q.Row = page.Next
 		}
 		return period, b.rows.read - period

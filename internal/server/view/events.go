@@ -8,9 +8,9 @@ import (
 
 	public "raftbank/api"
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // RowsPerEvent is how many rows a page covers for each event in its limit. A payment with a fee and
@@ -19,11 +19,11 @@ const RowsPerEvent = 4
 
 // eventLimit returns the number of events at which a page ends, once it has covered MaxRows rows.
 // Clients up to version 0.3.0 send no limit, and get just those rows.
-func eventLimit(m *wire.QueryRequest) int { return int(min(m.Limit, api.PageEvents)) }
+func eventLimit(m query.EventsArgs) int { return int(min(m.Limit, api.PageEvents)) }
 
 // EventRows returns the rows that a question for events looks at: n from first on. ok is false if there is no such first row.
 // A child skips the rows that it inherited, because its parent reports those.
-func EventRows(s *ledger.State, m *wire.QueryRequest) (first uint64, n int, ok bool) {
+func EventRows(s *ledger.State, m query.EventsArgs) (first uint64, n int, ok bool) {
 	count := s.RowCount()
 	if m.Cursor == "" {
 		return count, 0, true
@@ -38,12 +38,12 @@ func EventRows(s *ledger.State, m *wire.QueryRequest) (first uint64, n int, ok b
 }
 
 // Events returns the events of the requested types in some rows, oldest first.
-func (v *View) Events(m *wire.QueryRequest) (*api.Events, error) {
+func (v *View) Events(m query.EventsArgs) (*api.Events, error) {
 	first, n, ok := EventRows(v.State, m)
 	if !ok {
 		return nil, fmt.Errorf("row %q does not exist in the history", m.Cursor)
 	}
-	types := m.Names
+	types := m.Types
 	if len(types) == 0 {
 		types = []string{api.EventCommitted}
 	}

@@ -8,9 +8,9 @@ import (
 
 	public "raftbank/api"
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 	"raftbank/internal/server/raftgroup"
 )
 
@@ -104,16 +104,25 @@ func parseAccount(text string) (shard.Account, error) {
 	return shard.Account(n), nil
 }
 
-// Lines returns how many lines the answer to a question for a statement has at most.
-func Lines(m *wire.QueryRequest) int {
-	if m.Limit == 0 || m.Limit > MaxLines {
+// Rows returns rows of the history as they are stored. Any replica has the same.
+func (v *View) Rows(m query.RowsArgs) (any, error) {
+	first, err := strconv.ParseUint(m.Cursor, 10, 64)
+	if err != nil {
+		return nil, fmt.Errorf("invalid row number %q", m.Cursor)
+	}
+	return encoded(v.State.RawRows(first, int(min(m.Limit, MaxRawRows)))), nil
+}
+
+// Lines returns how many lines a page has at most, given the limit in its query.
+func Lines(limit uint32) int {
+	if limit == 0 || limit > MaxLines {
 		return MaxLines
 	}
-	return int(m.Limit)
+	return int(limit)
 }
 
 // Statement returns a page of an account's history, and the account as it is.
-func (v *View) Statement(m *wire.QueryRequest) (*api.History, error) {
+func (v *View) Statement(m query.StatementArgs) (*api.History, error) {
 	h, err := v.statementHead(m)
 	if err != nil {
 		return nil, err
@@ -126,7 +135,7 @@ func (v *View) Statement(m *wire.QueryRequest) (*api.History, error) {
 	if err != nil {
 		return nil, err
 	}
-	lines, next, err := v.State.Statement(m.Account, m.Currency, from, Lines(m))
+	lines, next, err := v.State.Statement(m.Account, m.Currency, from, Lines(m.Limit))
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +150,7 @@ func (v *View) Statement(m *wire.QueryRequest) (*api.History, error) {
 }
 
 // statementHead returns a statement without its lines.
-func (v *View) statementHead(m *wire.QueryRequest) (*api.History, error) {
+func (v *View) statementHead(m query.StatementArgs) (*api.History, error) {
 	s := v.State.Shard()
 	now, ok := v.State.Part(m.Account, m.Currency)
 	switch {
@@ -153,7 +162,7 @@ func (v *View) statementHead(m *wire.QueryRequest) (*api.History, error) {
 		return nil, fmt.Errorf("%s does not hold account %s", s, m.Account)
 	}
 	return &api.History{
-		Account: m.Account.String(), Shard: int(s), Cluster: s.String(), Freshness: v.freshness(m.Strong),
+		Account: m.Account.String(), Shard: int(s), Cluster: s.String(), Freshness: v.freshness(v.Strong),
 		Name: v.State.NameOf(m.Account), Currency: now.Currency.String(), Held: now.Held.String(),
 		Balance: now.Balance().String(), Available: availableOf(&now),
 		PendingIn: now.CreditsPending.String(), PendingOut: now.DebitsPending.String(), Lines: []api.HistoryLine{},
@@ -162,7 +171,7 @@ func (v *View) statementHead(m *wire.QueryRequest) (*api.History, error) {
 
 // emptyOnChild reports whether a query is for one of the bank's own accounts that has no entries on
 // this new cluster yet. Its earlier entries stayed on the parent.
-func (v *View) emptyOnChild(m *wire.QueryRequest) bool {
+func (v *View) emptyOnChild(m query.StatementArgs) bool {
 	_, child := v.State.Origin()
 	_, has := v.State.Part(m.Account, m.Currency)
 	return child && !has && m.Account.OfBank()

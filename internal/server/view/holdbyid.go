@@ -3,15 +3,16 @@ package view
 import (
 	public "raftbank/api"
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/wire"
 )
 
 // Adjustments returns how many adjustments the answer to a query for one hold has at most.
-func Adjustments(m *wire.QueryRequest) int { return int(min(m.Limit, api.MaxAdjustments)) }
+func Adjustments(m query.HoldsArgs) int { return int(min(m.Limit, api.MaxAdjustments)) }
 
-// holdByID adds what the shard knows about the id of a hold to an answer.
-func (v *View) holdByID(m *wire.QueryRequest, out *api.Holds) {
+// holdByID returns what the shard knows about the id of a hold.
+func (v *View) holdByID(m query.HoldsArgs) *api.Holds {
+	out := &api.Holds{Holds: []api.Hold{}, TimeNs: v.State.TimeNs()}
 	h, ok := v.State.Hold(m.ID)
 	if ok {
 		out.Holds = append(out.Holds, v.hold(&h, "held"))
@@ -21,13 +22,14 @@ func (v *View) holdByID(m *wire.QueryRequest, out *api.Holds) {
 		if m.Limit > 0 {
 			out.Unplaced = v.unplacedHold(m.ID)
 		}
-		return
+		return out
 	}
 	rows, more := v.State.Adjustments(&h, Adjustments(m))
 	for _, row := range rows {
 		out.Adjustments = append(out.Adjustments, v.adjustment(row))
 	}
 	out.MoreAdjustments = more
+	return out
 }
 
 // unplacedHold returns the declined or cancelled hold with an id, or nil. A tombstone has neither

@@ -4,6 +4,7 @@ import (
 	"math/big"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )
@@ -11,7 +12,9 @@ import (
 // OverdrawnSlots is the most accounts that the event loop copies for an api.OverdrawnPage.
 const OverdrawnSlots = 2048
 
-// customerSums answers a QueryCustomerSums.
+// CustomerSums adds up the customers' balances in each currency.
+func (*View) CustomerSums(struct{}) (AfterCount, error) { return customerSums, nil }
+
 func customerSums(_ *View, count *ledger.Count) any {
 	sums := []api.CustomerSum{}
 	for _, t := range count.Totals() {
@@ -20,12 +23,16 @@ func customerSums(_ *View, count *ledger.Count) any {
 	return sums
 }
 
-// overdrawn returns a scan that takes some accounts back to the end of a span, and adds up those
+// Overdrawn returns a scan that takes some accounts back to the end of a span, and adds up those
 // that were overdrawn then.
-func (v *View) overdrawn(q *api.ReportQuery) *Scan {
+func (v *View) Overdrawn(m query.ReportArgs) (*Scan, error) {
+	q, err := v.finalReport(m.Query)
+	if err != nil {
+		return nil, err
+	}
 	s := &overdrawnScan{query: q, budget: v.budget()}
 	s.payers, s.next = v.State.Payers(q.Row, OverdrawnSlots)
-	return scanOnly(s.page)
+	return scanOnly(s.page), nil
 }
 
 type overdrawnScan struct {

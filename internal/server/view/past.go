@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
-	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/wire"
 )
 
 // defaultScanBudget bounds the rows that one request about a past time reads, outside the event
@@ -23,41 +21,9 @@ func (v *View) budget() int { return cmp.Or(v.ScanBudget, defaultScanBudget) }
 // provisionalMark begins the cursor of accounts whose time was not final at the first request.
 const provisionalMark = "~"
 
-// Moment returns the time that should be final before a query is answered. ok is false if the query
-// does not depend on that, or only continues an earlier one.
-func Moment(m *wire.QueryRequest) (atNs int64, ok bool) {
-	var err error
-	switch m.Kind {
-	case wire.QueryPastAccounts, wire.QueryFinality, wire.QueryChart:
-		atNs, err = parseNs(m.Text)
-	case wire.QueryPeriod:
-		_, atNs, err = parsePeriod(m.Text)
-		atNs-- // the period excludes its end
-	default:
-		return 0, false
-	}
-	return atNs, err == nil && m.Cursor == ""
-}
-
-func parseNs(text string) (int64, error) {
-	ns, err := strconv.ParseInt(text, 10, 64)
-	if err != nil {
-		return 0, fmt.Errorf("invalid time %.40q: must be Unix nanoseconds", text)
-	}
-	return ns, nil
-}
-
-func parsePeriod(text string) (fromNs, toNs int64, err error) {
-	from, to, _ := strings.Cut(text, " ")
-	if fromNs, err = parseNs(from); err == nil {
-		toNs, err = parseNs(to)
-	}
-	return fromNs, max(toNs, math.MinInt64+1), err
-}
-
 // Finality reports whether a time is final.
-func (v *View) Finality(m *wire.QueryRequest) (*api.Finality, error) {
-	atNs, err := parseNs(m.Text)
+func (v *View) Finality(m query.AtTime) (*api.Finality, error) {
+	atNs, err := m.At.Ns()
 	if err != nil {
 		return nil, err
 	}
@@ -76,8 +42,8 @@ func (v *View) Finality(m *wire.QueryRequest) (*api.Finality, error) {
 }
 
 // PastAccounts returns a scan for accounts as they were at a time.
-func (v *View) PastAccounts(m *wire.QueryRequest) (*Scan, error) {
-	atNs, err := parseNs(m.Text)
+func (v *View) PastAccounts(m query.PastAccountsArgs) (*Scan, error) {
+	atNs, err := m.At.Ns()
 	if err != nil {
 		return nil, err
 	}
@@ -118,8 +84,8 @@ func (v *View) PastAccounts(m *wire.QueryRequest) (*Scan, error) {
 
 // PastTotals returns a page of the shard's totals at a final time, as an AfterCount or a *Scan. The
 // first page has the counted totals, and every page subtracts a range of the rows before that count.
-func (v *View) PastTotals(m *wire.QueryRequest) (any, error) {
-	atNs, err := parseNs(m.Text)
+func (v *View) PastTotals(m query.PastTotalsArgs) (any, error) {
+	atNs, err := m.At.Ns()
 	if err != nil {
 		return nil, err
 	}
@@ -161,16 +127,16 @@ func (v *View) subtract(tally *ledger.Tally, atNs int64, rows ledger.RowRange) *
 }
 
 // Period returns a scan for a page of the statement of a period.
-func (v *View) Period(m *wire.QueryRequest) (*Scan, error) {
-	fromNs, toNs, err := parsePeriod(m.Text)
+func (v *View) Period(m query.PeriodArgs) (*Scan, error) {
+	fromNs, toNs, err := m.Period.Ns()
 	if err != nil {
 		return nil, err
 	}
-	head, err := v.statementHead(m)
+	head, err := v.statementHead(m.StatementArgs)
 	if err != nil {
 		return nil, err
 	}
-	if v.emptyOnChild(m) {
+	if v.emptyOnChild(m.StatementArgs) {
 		out := &api.Period{History: *head, Provisional: !v.State.Final(toNs - 1), OpeningBalance: "0", ClosingBalance: "0"}
 		return &Scan{Run: func(*ledger.Archive) {}, Answer: func(*View) (any, error) { return out, nil }}, nil
 	}
@@ -187,7 +153,7 @@ func (v *View) Period(m *wire.QueryRequest) (*Scan, error) {
 	}
 	var page ledger.PeriodPage
 	run := func(a *ledger.Archive) {
-		page, err = a.Period(from, ledger.Period{FromNs: fromNs, ToNs: toNs, Lines: Lines(m), Budget: v.budget()})
+		page, err = a.Period(from, ledger.Period{FromNs: fromNs, ToNs: toNs, Lines: Lines(m.Limit), Budget: v.budget()})
 	}
 	return &Scan{Run: run, Answer: func(v *View) (any, error) {
 		if err != nil {

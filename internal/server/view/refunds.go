@@ -3,20 +3,21 @@ package view
 import (
 	public "raftbank/api"
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 )
 
 // Refunds returns the refunds of a payment that this shard knows, and what is left of the legs that
 // it keeps.
-func (v *View) Refunds(id ledger.TransferID, strong bool) *api.Refunds {
+func (v *View) Refunds(m query.ByID) (*api.Refunds, error) {
 	here := v.State.Shard()
-	o, _ := v.State.Lookup(id)
+	o, _ := v.State.Lookup(m.ID)
 	out := &api.Refunds{
-		Shard: int(here), Freshness: v.freshness(strong), Level: v.State.Marks().Level, State: o.State.String(),
+		Shard: int(here), Freshness: v.freshness(v.Strong), Level: v.State.Marks().Level, State: o.State.String(),
 		Legs: []api.RefundLeg{}, Refunds: []api.Refund{},
 	}
 	if !o.HasRecord {
-		return out
+		return out, nil
 	}
 	payment := o.Operation()
 	refundable := payment.Refundable()
@@ -36,7 +37,7 @@ func (v *View) Refunds(id ledger.TransferID, strong bool) *api.Refunds {
 		out.Participants = append(out.Participants, int(s))
 	}
 	var refunded, pending [ledger.MaxParts]ledger.Amount
-	for _, r := range v.State.RefundsOf(id) {
+	for _, r := range v.State.RefundsOf(m.ID) {
 		sums := &refunded
 		if r.Row.State == ledger.Prepared {
 			sums = &pending
@@ -64,7 +65,7 @@ func (v *View) Refunds(id ledger.TransferID, strong bool) *api.Refunds {
 		}
 		out.Legs = append(out.Legs, leg)
 	}
-	return out
+	return out, nil
 }
 
 // legNumbers returns the legs that a refund mirrors, numbered from 1.

@@ -7,23 +7,23 @@ import (
 
 	public "raftbank/api"
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // relatedRows is how many rows Related reads at once. A page ends when it has as many operations.
 const relatedRows = 1024
 
 // Related returns a scan for a page of the operations that an erasure covers.
-func (v *View) Related(m *wire.QueryRequest) *Scan {
+func (v *View) Related(m query.RelatedArgs) (*Scan, error) {
 	var page *api.RelatedPage
 	var err error
 	finder := relatedFinder{index: v.Index, budget: uint64(v.budget())}
 	return &Scan{
-		Run:    func(a *ledger.Archive) { page, err = finder.page(a, m.Text) },
+		Run:    func(a *ledger.Archive) { page, err = finder.page(a, m.Query) },
 		Answer: func(*View) (any, error) { return page, err },
-	}
+	}, nil
 }
 
 // relatedFinder answers an api.RelatedQuery. It reads the history wherever the index cannot help,
@@ -33,8 +33,8 @@ type relatedFinder struct {
 	budget uint64      // of rows to read for a page
 }
 
-func (f relatedFinder) page(a *ledger.Archive, query string) (*api.RelatedPage, error) {
-	q, err := Decode[api.RelatedQuery]([]byte(query))
+func (f relatedFinder) page(a *ledger.Archive, text query.JSON[api.RelatedQuery]) (*api.RelatedPage, error) {
+	q, err := text.Decode()
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,7 @@ package view
 
 import "raftbank/internal/core/ledger"
 
-// Scan is what Query returns in place of an answer if the query has to read more than the event
+// Scan is what a handler returns in place of an answer if the query has to read more than the event
 // loop has time for.
 type Scan struct {
 	// Run does the reading, on another goroutine. It must be bounded, and must not touch the State.

@@ -8,9 +8,9 @@ import (
 	"unicode/utf8"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
-	"raftbank/internal/core/wire"
 )
 
 // SearchIndex is the server's search index. It is called outside the event loop, with an archive
@@ -48,20 +48,20 @@ type Match struct {
 const maxTotals = 8192
 
 // indexQuery decodes the query in a request for the search index.
-func indexQuery[T any](v *View, m *wire.QueryRequest) (q T, err error) {
-	if v.Index == nil || !m.Strong {
+func indexQuery[T any](v *View, text query.JSON[T]) (q T, err error) {
+	if v.Index == nil || !v.Strong {
 		return q, fmt.Errorf("server %s answers searches only as a leader with a search index", v.Server)
 	}
-	return Decode[T]([]byte(m.Text))
+	return text.Decode()
 }
 
-// Search returns the scan that answers a QuerySearch.
-func (v *View) Search(m *wire.QueryRequest) (any, error) {
-	q, err := indexQuery[api.SearchQuery](v, m)
+// Search returns the scan that answers a query.Search.
+func (v *View) Search(m query.SearchArgs) (*Scan, error) {
+	q, err := indexQuery(v, m.Query)
 	if err != nil {
 		return nil, err
 	}
-	q.Limit = Lines(m) // which the request was charged for
+	q.Limit = Lines(m.Limit) // which the request was charged for
 	if max(utf8.RuneCountInString(q.Text), utf8.RuneCountInString(q.Reference)) > api.MaxSearchText ||
 		len(q.Metadata) > api.MaxSearchPairs || len(q.Accounts) > api.MaxSearchAccounts || len(q.IDs) > 2 || q.Series > shard.Series {
 		return nil, errors.New("the search has too much text, or too many metadata pairs, accounts or ids")
@@ -115,7 +115,7 @@ func (v *View) searchHit(q *api.SearchQuery, m *Match) (api.SearchHit, bool) {
 		}
 	}
 	if row.Kind == ledger.RowHold {
-		holds := v.Holds(&wire.QueryRequest{ID: op.ID()}).Holds
+		holds := v.holdByID(query.HoldsArgs{ID: op.ID()}).Holds
 		if len(holds) == 0 {
 			return hit, false
 		}
@@ -125,9 +125,9 @@ func (v *View) searchHit(q *api.SearchQuery, m *Match) (api.SearchHit, bool) {
 	return hit, true
 }
 
-// PaymentTotals returns the scan that answers a QueryPaymentTotals.
-func (v *View) PaymentTotals(m *wire.QueryRequest) (any, error) {
-	q, err := indexQuery[api.TotalsQuery](v, m)
+// PaymentTotals returns the scan that answers a query.PaymentTotals.
+func (v *View) PaymentTotals(m query.TotalsArgs) (*Scan, error) {
+	q, err := indexQuery(v, m.Query)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -112,15 +113,31 @@ func (b *feeBank) pay(days, daily int) {
 	b.open(fmt.Sprintf("new-%d:wallet", b.payments))
 }
 
+func (b *feeBank) handle(m *wire.QueryRequest) (*Scan, error) {
+	switch m.Kind {
+	case query.TrialBalance.Number:
+		return b.TrialBalance(query.TrialBalance.Args(m))
+	case query.Journal.Number:
+		return b.Journal(query.Journal.Args(m))
+	case query.Dated.Number:
+		return b.Dated(query.Dated.Args(m))
+	case query.Period.Number:
+		return b.Period(query.Period.Args(m))
+	case query.PastAccounts.Number:
+		return b.PastAccounts(query.PastAccounts.Args(m))
+	}
+	panic("unreachable: these tests send no other kind")
+}
+
 // scan runs one query and decodes its answer.
 func (b *feeBank) scan(m wire.QueryRequest, page any) error {
-	answer, err := b.Query(&m)
+	scan, err := b.handle(&m)
 	if err != nil {
 		return err
 	}
-	scan := answer.(*Scan)
 	scan.Run(b.State.Archive())
-	if answer, err = scan.Answer(&b.View); err != nil {
+	answer, err := scan.Answer(&b.View)
+	if err != nil {
 		return err
 	}
 	return json.Unmarshal(Encode(answer), page)
@@ -148,7 +165,7 @@ func (b *feeBank) trial(q api.ReportQuery) (r feeReading) {
 	b.rows.read = 0
 	for ; r.pages == 0 || q.Row != 0; r.pages++ {
 		var page api.TrialPage
-		b.mustScan(wire.QueryRequest{Kind: wire.QueryTrialBalance, Text: string(Encode(q))}, &page)
+		b.mustScan(wire.QueryRequest{Kind: query.TrialBalance.Number, Text: string(Encode(q))}, &page)
 		for _, s := range page.Sums {
 			if s.Account == shard.Fees {
 				r.fees += int(s.Credits.Int64())
@@ -164,7 +181,7 @@ func (b *feeBank) datedFees(q api.ReportQuery) (r feeReading) {
 	b.rows.read = 0
 	for ; r.pages == 0 || q.Row != 0; r.pages++ {
 		var page api.DatedPage
-		b.mustScan(wire.QueryRequest{Kind: wire.QueryDated, Account: shard.Fees, Text: string(Encode(q))}, &page)
+		b.mustScan(wire.QueryRequest{Kind: query.Dated.Number, Account: shard.Fees, Text: string(Encode(q))}, &page)
 		r.fees += int(page.Credits.Int64())
 		q.Row = page.Next
 	}
@@ -174,7 +191,7 @@ func (b *feeBank) datedFees(q api.ReportQuery) (r feeReading) {
 
 func (b *feeBank) pastFees(q api.ReportQuery) (r feeReading) {
 	b.rows.read = 0
-	m := wire.QueryRequest{Kind: wire.QueryPastAccounts, Accounts: []shard.Account{shard.Fees}, Text: fmt.Sprint(int64(q.To) * ledger.DayNs)}
+	m := wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: []shard.Account{shard.Fees}, Text: fmt.Sprint(int64(q.To) * ledger.DayNs)}
 	for ; r.pages == 0 || m.Cursor != ""; r.pages++ {
 		var page api.PastAccounts
 		b.mustScan(m, &page)
@@ -274,7 +291,7 @@ func TestForgedCursorDoesNotSpoilCachedSums(t *testing.T) {
 	forge := func(credits uint64) error {
 		w := b.State.Rewind([]shard.Account{shard.Fees})
 		w[0].Sums.CreditsPosted = ledger.Units(credits)
-		return b.scan(wire.QueryRequest{Kind: wire.QueryPastAccounts, Text: "1", Cursor: w.String()}, new(api.PastAccounts))
+		return b.scan(wire.QueryRequest{Kind: query.PastAccounts.Number, Text: "1", Cursor: w.String()}, new(api.PastAccounts))
 	}
 	if err := forge(1 << 40); err != nil || b.Sums.bytes == 0 {
 		t.Fatalf("%d bytes cached: %v", b.Sums.bytes, err)

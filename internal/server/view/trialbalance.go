@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/support/invariant"
@@ -12,15 +13,19 @@ import (
 // fullTrialLines ends a page early, which bounds the size of a reply that covers many blocks.
 const fullTrialLines = 4096
 
-// trialBalance returns a scan for a page of a trial balance.
-func (v *View) trialBalance(q *api.ReportQuery) *Scan {
+// TrialBalance returns a scan for a page of a trial balance.
+func (v *View) TrialBalance(m query.ReportArgs) (*Scan, error) {
+	q, err := v.finalReport(m.Query)
+	if err != nil {
+		return nil, err
+	}
 	t := &trialScan{
 		query:  q,
 		names:  v.State.Names(),
 		budget: v.budget(),
 		cached: snapshotSums[trialBlock](v, "trial "+strings.Join(q.Patterns, " ")),
 	}
-	return t.cached.savedAfter(scanOnly(func(a *ledger.Archive) (*api.TrialPage, error) { return t.trialPage(a), nil }))
+	return t.cached.savedAfter(scanOnly(func(a *ledger.Archive) (*api.TrialPage, error) { return t.trialPage(a), nil })), nil
 }
 
 // trialScan computes one page. It divides the history into blocks of budget rows. A payment belongs

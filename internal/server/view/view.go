@@ -7,6 +7,7 @@ import (
 
 	public "raftbank/api"
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -20,6 +21,7 @@ const (
 	MaxLines      = 256    // of a statement
 	MaxUnfinished = 10_000 // prepared transfers
 	MaxScanned    = 4096   // rows of a datastore that are looked at
+	MaxRawRows    = 16384  // 2 MiB
 	maxHashes     = 64
 )
 
@@ -39,6 +41,10 @@ type View struct {
 	Sums *SumCache
 	// Statements caches the order of statements by effective date; nil: each page reads its period.
 	Statements *StatementCache
+	// Topology is the server's configuration.
+	Topology *shard.Topology
+	// Strong says that the query is answered linearizably.
+	Strong bool
 	// Unsettled says that the leader could not learn the outcomes of the prepared transfers in time.
 	Unsettled bool
 }
@@ -85,54 +91,6 @@ func (v *View) Admin(m *wire.AdminRequest) (any, error) {
 	return nil, fmt.Errorf("server %s does not support requests of kind %q", v.Server, m.Kind)
 }
 
-// Query answers a question about the history.
-func (v *View) Query(m *wire.QueryRequest) (any, error) {
-	switch m.Kind {
-	case wire.QueryStatement:
-		return v.Statement(m)
-	case wire.QueryTransfer:
-		return v.Transfer(m.ID, m.Strong), nil
-	case wire.QueryRefunds:
-		return v.Refunds(m.ID, m.Strong), nil
-	case wire.QueryRelated:
-		return v.Related(m), nil
-	case wire.QueryEvents:
-		return v.Events(m)
-	case wire.QueryAccounts:
-		if m.AccountOptions().Identity {
-			return v.Identities(m), nil
-		}
-		return v.Accounts(m), nil
-	case wire.QueryAccountSearch:
-		return v.SearchAccounts(m)
-	case wire.QueryAccountChanges:
-		return v.AccountChanges(m)
-	case wire.QueryHolds, wire.QueryHoldsFor:
-		return v.Holds(m), nil
-	case wire.QueryFinality:
-		return v.Finality(m)
-	case wire.QueryPastAccounts:
-		return v.PastAccounts(m)
-	case wire.QueryPastTotals:
-		return v.PastTotals(m)
-	case wire.QueryPeriod:
-		return v.Period(m)
-	case wire.QuerySearch:
-		return v.Search(m)
-	case wire.QueryPaymentTotals:
-		return v.PaymentTotals(m)
-	case wire.QueryClosing:
-		return v.Closing(m)
-	case wire.QueryChart:
-		return v.Chart(), nil
-	case wire.QueryTrialBalance, wire.QueryJournal, wire.QueryDated, wire.QueryGroup, wire.QueryOverdrawn:
-		return v.Report(m)
-	case wire.QueryCustomerSums:
-		return AfterCount(customerSums), nil
-	}
-	return nil, fmt.Errorf("server %s does not support queries of kind %d", v.Server, m.Kind)
-}
-
 func (v *View) applied() uint64 {
 	applied, _ := v.State.Applied()
 	return applied
@@ -140,6 +98,11 @@ func (v *View) applied() uint64 {
 
 func (v *View) freshness(strong bool) api.Freshness {
 	return api.Freshness{Server: int(v.Server), Role: v.Role, Strong: strong, Term: v.Term, Applied: v.applied()}
+}
+
+// TransferByID is Transfer for a query.
+func (v *View) TransferByID(m query.ByID) (*api.ShardTransfer, error) {
+	return v.Transfer(m.ID, v.Strong), nil
 }
 
 // Transfer tells what the shard knows under an id.

@@ -1,0 +1,115 @@
+package replica
+
+import (
+	"raftbank/internal/api/query"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/server/view"
+)
+
+// cost is the estimated work of a query in the event loop, without its scan or count, and the class
+// whose time it uses unless it is cheap.
+type cost struct {
+	work  int
+	class queryClass
+}
+
+// readCost is the cost of an ordinary read that does some work and answers in JSON.
+func readCost(work int) cost { return cost{jsonWork + work, expensiveQuery} }
+
+// fixedCost is for a query that makes a few lookups in the loop, whatever its arguments are.
+func fixedCost[A any](*Replica, A) cost { return readCost(4 * lookupWork) }
+
+func pageCost(_ *Replica, a query.AccountPage) cost { return readCost(rowsWork * view.Lines(a.Limit)) }
+
+func statementCost(_ *Replica, a query.StatementArgs) cost {
+	return readCost(lineWork * view.Lines(a.Limit))
+}
+
+func periodCost(r *Replica, a query.PeriodArgs) cost { return statementCost(r, a.StatementArgs) }
+
+func eventsCost(r *Replica, a query.EventsArgs) cost {
+	_, rows, _ := view.EventRows(r.state, a)
+	return cost{jsonWork + eventRowWork*rows, eventQuery}
+}
+
+func rowsCost(_ *Replica, a query.RowsArgs) cost {
+	return cost{askWork + int(min(a.Limit, view.MaxRawRows))/rawRowsWork, rowQuery}
+}
+
+// accountsCost gives lookups by name or number their own class, because payments wait for them.
+func accountsCost(r *Replica, a query.AccountsArgs) cost {
+	named := len(a.Names) + len(a.Accounts)
+	switch o := a.Options; {
+	case named > 0 && o.Metadata:
+		return readCost(rowsWork * named)
+	case named > 0 && o.Identity:
+		return cost{jsonWork + identityWork*named, nameQuery}
+	case named > 0: // as clients of earlier releases look up names
+		return cost{jsonWork + rowsWork*named, nameQuery}
+	case a.Currency != 0 || o.ByState || o.Overdrawn:
+		return readCost(rowsWork*view.Lines(a.Limit) + min(r.state.Customers(), ledger.MaxAccountsScanned)/filterWork)
+	}
+	return readCost(rowsWork * view.Lines(a.Limit))
+}
+
+func holdsCost(r *Replica, a query.HoldsArgs) cost {
+	if a.ID.IsZero() {
+		return pageCost(r, a.AccountPage)
+	}
+	return readCost(rowsWork * max(1, view.Adjustments(a)))
+}
+
+func closingCost(r *Replica, a query.ClosingArgs) cost {
+	work := rowsWork * view.Lines(a.Limit)
+	if cut, known := r.state.Cut(view.CutOf(a)); known {
+		work += int(min(r.state.RowCount()-cut.Rows, ledger.MaxClosingRows)) / cutRowsWork
+	}
+	return readCost(work)
+}
+
+func decimalsCost(r *Replica, _ query.DecimalsArgs) cost {
+	recorded, _ := r.state.Decimals()
+	return readCost((len(recorded) + len(r.options.Topology.Decimals)) / 4)
+}
+
+func refundsCost(r *Replica, a query.ByID) cost {
+	return readCost(4*lookupWork + rowsWork*r.state.RefundCount(a.ID))
+}
+
+func pastAccountsCost(_ *Replica, a query.PastAccountsArgs) cost {
+	return readCost(rowsWork * len(a.Accounts))
+}
+
+func searchCost(_ *Replica, a query.SearchArgs) cost {
+	return readCost(len(a.Query)/jsonBytesWork + lookupWork*view.Lines(a.Limit))
+}
+
+// totalsCost allows for the answer, which grows with the periods in the request.
+func totalsCost(r *Replica, a query.TotalsArgs) cost {
+	return readCost(len(a.Query)/periodBytesWork + min(r.state.PreparedCount(), maxSettledForTotals)/settledWork)
+}
+
+func accountSearchCost(r *Replica, a query.AccountSearchArgs) cost {
+	scanned := min(r.state.Customers(), ledger.MaxAccountsScanned)
+	return readCost(len(a.Query)/jsonBytesWork + rowsWork*view.Lines(a.Limit) + scanned/placesWork)
+}
+
+func chartCost(r *Replica, _ query.AtTime) cost {
+	entries, timesNs := r.state.EncodedChart()
+	others := len(r.state.EncodedList(ledger.OffsetList)) + len(r.state.EncodedList(ledger.RefundList))
+	return readCost((len(entries) + len(timesNs) + others) / encodedBytesWork)
+}
+
+func reportCost(_ *Replica, a query.ReportArgs) cost {
+	return cost{reportWork + len(a.Query)/jsonBytesWork, expensiveQuery}
+}
+
+func datedCost(r *Replica, a query.DatedArgs) cost {
+	return reportCost(r, query.ReportArgs{Query: a.Query})
+}
+
+func overdrawnCost(r *Replica, a query.ReportArgs) cost {
+	c := reportCost(r, a)
+	c.work += min(r.state.Customers(), view.OverdrawnSlots) / filterWork
+	return c
+}

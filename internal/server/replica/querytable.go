@@ -1,0 +1,129 @@
+package replica
+
+import (
+	"fmt"
+
+	"raftbank/internal/api/query"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/server/view"
+)
+
+// queryTable has a row for each kind of query: its cost (querycosts.go), what a strong query waits
+// for (querywaits.go), and its handler.
+var queryTable = byKind(
+	serves(query.Statement, statementCost, awaitStatement, (*view.View).Statement),
+	serves(query.Transfer, fixedCost, noWait, (*view.View).TransferByID),
+	serves(query.Events, eventsCost, noWait, (*view.View).Events),
+	serves(query.Accounts, accountsCost, noWait, (*view.View).Accounts),
+	serves(query.Holds, holdsCost, awaitForcedCaptures, (*view.View).Holds),
+	serves(query.Closing, closingCost, noWait, (*view.View).Closing),
+	serves(query.Rows, rowsCost, noWait, (*view.View).Rows),
+	serves(query.Decimals, decimalsCost, noWait, (*view.View).Decimals),
+	serves(query.HoldsFor, pageCost, noWait, (*view.View).HoldsFor),
+	serves(query.Refunds, refundsCost, awaitRefunds, (*view.View).Refunds),
+	serves(query.AccountChanges, pageCost, noWait, (*view.View).AccountChanges),
+	serves(query.Related, fixedCost, noWait, (*view.View).Related),
+
+	serves(query.Finality, fixedCost, awaitTime, (*view.View).Finality),
+	serves(query.PastAccounts, pastAccountsCost, awaitPastAccounts, (*view.View).PastAccounts),
+	serves(query.PastTotals, fixedCost, noWait, (*view.View).PastTotals),
+	serves(query.Period, periodCost, awaitPeriod, (*view.View).Period),
+
+	serves(query.Search, searchCost, noWait, (*view.View).Search),
+	serves(query.PaymentTotals, totalsCost, awaitTotals, (*view.View).PaymentTotals),
+	serves(query.AccountSearch, accountSearchCost, noWait, (*view.View).SearchAccounts),
+
+	serves(query.Chart, chartCost, awaitTime, (*view.View).ChartCopy),
+	serves(query.TrialBalance, reportCost, noWait, (*view.View).TrialBalance),
+	serves(query.Journal, reportCost, noWait, (*view.View).Journal),
+	serves(query.Dated, datedCost, noWait, (*view.View).Dated),
+	serves(query.Group, reportCost, noWait, (*view.View).Group),
+	serves(query.Overdrawn, overdrawnCost, noWait, (*view.View).Overdrawn),
+	serves(query.CustomerSums, fixedCost, noWait, (*view.View).CustomerSums),
+)
+
+// queryRow says how a server treats one kind of query.
+type queryRow struct {
+	kind   wire.QueryKind
+	cost   func(*Replica, *wire.QueryRequest) cost
+	wait   func(*pendingQuery)
+	handle func(*view.View, *wire.QueryRequest) (any, error)
+}
+
+// serves returns a row. Its handler returns the kind's answer, or a *view.Scan or view.AfterCount
+// that leads to it.
+func serves[A, R, H any](k query.Kind[A, R], estimate func(*Replica, A) cost, wait func(*pendingQuery, A),
+	handle func(*view.View, A) (H, error)) queryRow {
+	return queryRow{
+		kind: k.Number,
+		cost: func(r *Replica, m *wire.QueryRequest) cost { return estimate(r, k.Args(m)) },
+		wait: func(q *pendingQuery) { wait(q, k.Args(q.request)) },
+		handle: func(v *view.View, m *wire.QueryRequest) (any, error) {
+			v.Strong = m.Strong
+			return handle(v, k.Args(m))
+		},
+	}
+}
+
+func byKind(rows ...queryRow) map[wire.QueryKind]queryRow {
+	table := map[wire.QueryKind]queryRow{}
+	for _, row := range rows {
+		table[row.kind] = row
+	}
+	return table
+}
+
+// rowFor returns the row of a kind. For a kind of a later release, it returns one that refuses it.
+func rowFor(kind wire.QueryKind) queryRow {
+	if row, ok := queryTable[kind]; ok {
+		return row
+	}
+	return serves(query.Kind[struct{}, any]{}, fixedCost, noWait, func(v *view.View, _ struct{}) (any, error) {
+		return nil, fmt.Errorf("server %s does not support queries of kind %d", v.Server, kind)
+	})
+}
+
+// HandleQuery calls the handler of a query at once. It is for tests that have a state but no replica.
+func HandleQuery(v *view.View, m *wire.QueryRequest) (any, error) { return rowFor(m.Kind).handle(v, m) }
+
+// query answers a query, at once from what is applied, or linearizably.
+func (r *Replica) query(c call, m *wire.QueryRequest) {
+	q := &pendingQuery{r: r, call: c, request: m, row: rowFor(m.Kind)}
+	switch {
+	case !r.open(c):
+	case isFoundingQuery(m):
+		r.answerFounding(c, m)
+	case !m.Strong:
+		q.answer()
+	case r.leading(c) && r.roomToRead(c):
+		r.reads.add(c, func() { q.row.wait(q) })
+	}
+}
+
+// pendingQuery is a query that has had its turn and is not answered yet.
+type pendingQuery struct {
+	r         *Replica
+	call      call
+	request   *wire.QueryRequest
+	row       queryRow
+	unsettled bool // as in view.View
+}
+
+// answer calls the handler, and replies or queues the rest of the work.
+func (q *pendingQuery) answer() {
+	now := q.r.view()
+	now.Unsettled = q.unsettled
+	result, err := q.row.handle(now, q.request)
+	if err != nil {
+		q.r.tell(q.call, nil, err)
+		return
+	}
+	switch result := result.(type) {
+	case view.AfterCount:
+		q.r.answerAfterCount(q.call, q.request.Kind, result)
+	case *view.Scan:
+		q.r.scanOnce(q.call, q.request, result, q.unsettled)
+	default:
+		q.r.tell(q.call, result, nil)
+	}
+}

@@ -1,0 +1,99 @@
+package replica
+
+import (
+	"raftbank/internal/api/query"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+)
+
+// This file has what strong queries wait for after their read point. An answer must include every
+// transfer that was acknowledged, and such a transfer may still be prepared on this shard
+// (docs/internals/protocol.md, section 7). Only the first page of a list waits.
+
+func noWait[A any](q *pendingQuery, _ A) { q.answer() }
+
+func awaitStatement(q *pendingQuery, a query.StatementArgs) {
+	if a.Cursor != "" {
+		q.answer()
+		return
+	}
+	q.afterAccounts(a.Account)
+}
+
+func awaitRefunds(q *pendingQuery, a query.ByID) {
+	q.afterTransfers(q.r.state.PreparedAbout(a.ID))
+}
+
+// awaitForcedCaptures settles the prepared forced captures of a payer's holds. They reserve nothing,
+// so a hold would show no trace of one that was acknowledged.
+func awaitForcedCaptures(q *pendingQuery, a query.HoldsArgs) {
+	payer := a.Account
+	if h, ok := q.r.state.Hold(a.ID); ok {
+		payer = h.Payer
+	}
+	var captures []ledger.TransferID
+	for id, link := range q.r.state.PreparedLinks(payer) {
+		if a.ID.IsZero() || link.Hold == a.ID {
+			captures = append(captures, id)
+		}
+	}
+	if len(captures) == 0 {
+		q.answer()
+		return
+	}
+	q.afterTransfers(captures)
+}
+
+func awaitTotals(q *pendingQuery, _ query.TotalsArgs) {
+	q.r.settleForTotals(q.call, q.answer, func() {
+		q.unsettled = true
+		q.answer()
+	})
+}
+
+func awaitTime(q *pendingQuery, a query.AtTime) {
+	awaitPastAccounts(q, query.PastAccountsArgs{At: a.At})
+}
+
+func awaitPastAccounts(q *pendingQuery, a query.PastAccountsArgs) {
+	atNs, err := a.At.Ns()
+	if err != nil || a.Cursor != "" {
+		q.answer()
+		return
+	}
+	q.afterFinal(atNs, a.Accounts...)
+}
+
+func awaitPeriod(q *pendingQuery, a query.PeriodArgs) {
+	_, toNs, err := a.Period.Ns()
+	if err != nil || a.Cursor != "" {
+		q.answer()
+		return
+	}
+	q.afterFinal(toNs-1, a.Account)
+}
+
+// afterFinal answers once a time is final. If it does not become final soon, the answer is
+// provisional, and the accounts are settled as for any strong read.
+func (q *pendingQuery) afterFinal(atNs int64, accounts ...shard.Account) {
+	q.r.whenFinal(q.call, atNs, func() {
+		if q.r.state.Final(atNs) || len(accounts) == 0 {
+			q.answer()
+			return
+		}
+		q.afterAccounts(accounts...)
+	})
+}
+
+// afterAccounts answers once the transfers that are prepared on some accounts are settled.
+func (q *pendingQuery) afterAccounts(accounts ...shard.Account) {
+	q.r.settlePrepared(q.call, accounts, func(*txn.Settlement) { q.answer() })
+}
+
+// afterTransfers answers once some prepared transfers are settled.
+func (q *pendingQuery) afterTransfers(prepared []ledger.TransferID) {
+	if q.r.roomToSettle(q.call) {
+		q.r.settleForRead(q.call, prepared, func(*txn.Settlement) { q.answer() })
+	}
+}

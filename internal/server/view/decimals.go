@@ -1,0 +1,27 @@
+package view
+
+import (
+	"raftbank/internal/api"
+	"raftbank/internal/api/query"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// Decimals returns the decimal places of the currencies, as an AfterCount if those in use are wanted.
+func (v *View) Decimals(m query.DecimalsArgs) (any, error) {
+	if m.InUse == 0 {
+		return v.decimals(), nil
+	}
+	return AfterCount(func(v *View, count *ledger.Count) any {
+		out := v.decimals()
+		for _, t := range count.Totals() {
+			out.InUse = append(out.InUse, t.Currency.String())
+		}
+		return out
+	}), nil
+}
+
+func (v *View) decimals() *api.Decimals {
+	recorded, confirmed := v.State.Decimals()
+	return &api.Decimals{Confirmed: confirmed, Recorded: shard.DigitsByCode(recorded), Configured: shard.DigitsByCode(v.Topology.AllDecimals())}
+}
