@@ -16,10 +16,13 @@ import (
 // Cursors grant no access: a caller could set the same filters directly.
 
 // cursorAt returns the cursor POSITION.FROM.TO.CLUSTER.CURRENCY of a statement. A position never
-// contains a dot.
+// contains a dot, and may follow postedPrefix.
 func (o *HistoryOptions) cursorAt(a Account, position string) string {
 	if position == "" {
 		return ""
+	}
+	if o.Posted {
+		position = postedPrefix + position
 	}
 	fields := []string{position, formatInstant(o.From), formatInstant(o.To), "", ""}
 	if a.OfBank() {
@@ -36,6 +39,9 @@ const cursorEnd = ".0"
 
 // resume moves the filters from o.Cursor into the options. Error: *Error, refused.
 func (o *HistoryOptions) resume() error {
+	if rest, ok := strings.CutPrefix(o.Cursor, postedPrefix); ok && rest != "" {
+		o.Cursor, o.Posted = rest, true
+	}
 	if !strings.Contains(o.Cursor, ".") {
 		return nil
 	}

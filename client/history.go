@@ -75,6 +75,9 @@ type HistoryOptions struct {
 	// Cluster, it has all lines of that cluster's share instead.
 	Cluster  int
 	Currency Currency
+	// Posted limits the statement to its posted and opening lines, whose amounts add up to the balance.
+	// As with a period, a page can then be short and still have a Next.
+	Posted bool
 
 	// Deprecated: Set Stale and Server directly.
 	ReadOptions
@@ -86,7 +89,7 @@ type HistoryOptions struct {
 // (in minor units) after each. The pages that Next leads to make, with the first, the statement of the moment at which the
 // first was asked, whatever happens meanwhile. A transfer that was refused changed nothing and is no line.
 //
-// Next remembers From, To, Cluster and Currency. They apply to the next page unless that call sets
+// Next remembers From, To, Cluster, Currency and Posted. They apply to the next page unless that call sets
 // them itself.
 //
 // A strong statement contains every transfer that anybody had been told to be committed before the call. Of transfers
@@ -133,10 +136,16 @@ func (c *Client) clusterHistory(ctx context.Context, a Account, o HistoryOptions
 		}
 		return out, err
 	}
-	if o.From.IsZero() && o.To.IsZero() {
-		out, err = c.historyPage(ctx, cluster, a, o)
+	read := func(o HistoryOptions) (History, error) {
+		if o.From.IsZero() && o.To.IsZero() {
+			return c.historyPage(ctx, cluster, a, o)
+		}
+		return c.historyOfPeriod(ctx, cluster, a, o)
+	}
+	if o.Posted {
+		out, err = postedLines(o, read)
 	} else {
-		out, err = c.historyOfPeriod(ctx, cluster, a, o)
+		out, err = read(o)
 	}
 	out.Next = o.cursorAt(a, out.Next)
 	return out, err

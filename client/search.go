@@ -45,6 +45,9 @@ type SearchQuery struct {
 	Limit                      int // per page, up to MaxSearchLimit; 0 means DefaultSearchLimit
 	// Cursor is the Next of the previous page. It keeps that page's filters, unless they are set again.
 	Cursor string
+	// Declined makes SearchHolds find the holds that were declined instead of those that were placed.
+	// Account and Owner then select the payer only. Search does not accept it.
+	Declined bool
 }
 
 // Coverage names the clusters whose payments may be missing from an answer. If both lists are
@@ -90,7 +93,8 @@ func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) 
 }
 
 // SearchHolds is Search for holds, whether they are active or have ended. From and To refer to the
-// time when a hold was placed.
+// time when a hold was placed or declined.
+// Errors: also ErrRefused for Declined if a leader runs version 0.4.0 or earlier.
 func (c *Client) SearchHolds(ctx context.Context, q SearchQuery) (HoldSearchPage, error) {
 	found, err := c.search(ctx, q, true)
 	if err != nil {

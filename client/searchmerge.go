@@ -149,6 +149,10 @@ func (c *Client) readStream(ctx context.Context, s *searchStream, q api.SearchQu
 	if err != nil {
 		return err
 	}
+	if q.Declined && !page.Declined {
+		return &Error{Code: CodeRefused, Phase: "read", Shard: int(s.shard),
+			Message: "cannot list declined holds until the servers of " + s.shard.String() + " are upgraded"}
+	}
 	var hits []api.SearchHit
 	for _, h := range c.completeOutcomes(ctx, page.Hits) {
 		visible := q.Includes(h.DateNs()) && countsIn(&h, q.Days)
@@ -215,7 +219,7 @@ func (c *Client) completeOutcomes(ctx context.Context, hits []api.SearchHit) []a
 func (c *Client) restrictHit(ctx context.Context, h *api.SearchHit, q *api.SearchQuery, owner string) (visible bool, err error) {
 	note, key := ParseNote(h.Text), h.ID.String()
 	sender := note.SentID(owner, key) != key
-	h.Parts, err = visibleParts(h.Parts, standing{committed: h.CommitNs != 0, sender: sender}, func(a Account) (bool, error) {
+	h.Parts, err = visibleParts(h.Parts, standing{committed: h.CommitNs != 0 && !q.Declined, sender: sender}, func(a Account) (bool, error) {
 		if q.Accounts != nil || shard.Account(a).Series() != q.Series {
 			return slices.Contains(q.Accounts, uint64(a)), nil
 		}

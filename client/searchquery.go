@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -44,21 +45,26 @@ func (c *searchCursor) inherit(splits []shard.Split) {
 	c.Splits = uint(len(splits))
 }
 
-// daysPrefix begins a cursor with a filter on days. Earlier versions refuse such a cursor, and so cannot
-// continue the search without its filter. Other cursors begin with "ey", the encoding of {".
-const daysPrefix = "D"
+// These begin a cursor with a filter on days or declines. Earlier versions refuse such a cursor, and so
+// cannot continue the search without its filter. Other cursors begin with "ey", the encoding of {".
+const (
+	daysPrefix     = "D"
+	declinedPrefix = "N"
+)
 
 func (c *searchCursor) String() string {
 	b, _ := json.Marshal(c) // it has only strings and numbers
 	prefix := ""
 	if c.Filters.Days != nil {
 		prefix = daysPrefix
+	} else if c.Filters.Declined {
+		prefix = declinedPrefix
 	}
 	return prefix + base64.RawURLEncoding.EncodeToString(binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE(b)))
 }
 
 func parseSearchCursor(text string) (c searchCursor, err error) {
-	b, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(text, daysPrefix))
+	b, err := base64.RawURLEncoding.DecodeString(strings.TrimLeft(text, daysPrefix+declinedPrefix))
 	n := len(b) - 4
 	if err != nil || n < 0 || binary.LittleEndian.Uint32(b[n:]) != crc32.ChecksumIEEE(b[:n]) || json.Unmarshal(b[:n], &c) != nil ||
 		(len(c.Before) == 0) != (c.RefundOf != "" && c.LastRefund != nil) {
@@ -105,7 +111,7 @@ func (c *Client) startOf(ctx context.Context, q *SearchQuery, holds bool) (at se
 	at.Owner, at.Hold = cmp.Or(q.Owner, at.Owner), cmp.Or(q.Hold, at.Hold)
 	at.Filters = api.SearchQuery{
 		Text: cmp.Or(q.Text, kept.Text), Reference: cmp.Or(q.Reference, kept.Reference), Metadata: q.Metadata,
-		Account: cmp.Or(uint64(q.Account), kept.Account), Holds: holds,
+		Account: cmp.Or(uint64(q.Account), kept.Account), Holds: holds, Declined: q.Declined || kept.Declined,
 		FromNs: cmp.Or(boundNs(q.From), kept.FromNs), ToNs: cmp.Or(boundNs(q.To), kept.ToNs),
 	}
 	if at.Filters.Days, err = searchDays(q, kept.Days); err != nil {
@@ -147,6 +153,8 @@ func (c *searchCursor) check() error {
 		return badQuery("the metadata to search for takes %d bytes; the limit is %d", metadataBytes, MaxNote)
 	case f.ToNs != 0 && f.FromNs > f.ToNs:
 		return badQuery("the period ends before it begins: from must not be later than to")
+	case f.Declined && !f.Holds:
+		return badQuery("only a search for holds can select the declined ones")
 	case f.Holds && c.Hold != "":
 		return badQuery("a search for holds cannot select the captures of a hold")
 	case f.Holds && f.Days != nil:
@@ -160,6 +168,9 @@ func (c *Client) serverQuery(ctx context.Context, at *searchCursor) (q api.Searc
 	q = at.Filters
 	if q.Days, err = c.Books().withTimes(ctx, q.Days); err != nil {
 		return q, err
+	}
+	if home, ok := c.routes.Shard(shard.Account(q.Account)); ok && q.Declined { // no other cluster lists them
+		maps.DeleteFunc(at.Before, func(id shard.ID, _ uint64) bool { return id != home })
 	}
 	if at.Owner != "" {
 		q.Series = shard.SeriesOf(at.Owner)

@@ -34,9 +34,10 @@ type SearchQuery struct {
 	// Hold and HoldPayer select the captures of a hold: its row plus 1, and its payer.
 	Hold      uint64 `json:"hold,omitempty"`
 	HoldPayer uint64 `json:"hold_payer,omitempty"`
-	Holds     bool   `json:"holds,omitempty"`  // search holds instead of payments
-	Before    uint64 `json:"before,omitempty"` // only rows below this one
-	Limit     int    `json:"-"`                // travels in the request, whose cost depends on it
+	Holds     bool   `json:"holds,omitempty"`    // search holds instead of payments
+	Declined  bool   `json:"declined,omitempty"` // with Holds: the declined ones, by their payers
+	Before    uint64 `json:"before,omitempty"`   // only rows below this one
+	Limit     int    `json:"-"`                  // travels in the request, whose cost depends on it
 }
 
 // Includes reports whether a time is in the query's period.
@@ -79,6 +80,8 @@ type SearchPage struct {
 	Hits   []SearchHit `json:"hits"`             // newest first
 	Next   uint64      `json:"next,omitempty"`   // the Before that continues the search; 0: it has ended
 	Behind bool        `json:"behind,omitempty"` // the index lacks rows, so hits may be missing
+	// Declined confirms SearchQuery.Declined, which servers of 0.4.0 and earlier ignore.
+	Declined bool `json:"declined,omitempty"`
 }
 
 // SearchHit is a payment or a hold.

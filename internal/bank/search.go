@@ -66,6 +66,9 @@ func (b *Bank) SearchHolds(ctx context.Context, who Caller, s Search) (Found[Hol
 	if err := b.restrict(ctx, who, &s); err != nil {
 		return Found[Hold]{}, err
 	}
+	if s.Declined && s.Related {
+		return Found[Hold]{}, &client.Error{Code: client.CodeUsage, Message: "declined cannot be combined with related"}
+	}
 	page, err := b.client.SearchHolds(ctx, s.SearchQuery)
 	namesCtx, cancel := namesContext(ctx, page.Coverage)
 	defer cancel()

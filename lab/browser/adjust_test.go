@@ -9,6 +9,8 @@ func testAdjustedHolds(p *page, b *proxiedBank) {
 	b.put(p.t, "holds/fuel-1", hold)
 	_, _, err := b.try("PUT", "/v1/holds/fuel-2", hold)
 	must(p.t, err)
+	p.visit("#/accounts/uma:eur")
+	p.shows("Declined holds", "Insufficient funds", "90.00")
 	p.visit("#/holds/fuel-2")
 	p.shows("Declined: insufficient funds", "Diesel", "90.00")
 

@@ -44,10 +44,12 @@ func newFindCmd(a *App) *cobra.Command {
 			if q.Text = strings.Join(args, " "); a.exportsAll(cmd) {
 				q.Limit = allRows
 			}
-			return a.runFind(ctx, q, &flags, givenFlags(cmd, "holds", "related", "limit", "output"))
+			flags.holds = flags.holds || q.Declined
+			return a.runFind(ctx, q, &flags, givenFlags(cmd, "holds", "declined", "related", "limit", "output"))
 		})
 	cmd.Args = cobra.ArbitraryArgs
-	cmd.Example = "  raftbank find 4711\n  raftbank find --metadata order=4711 --related\n  raftbank find book --account mia:eur --from 2026-12-01 -o csv"
+	cmd.Example = "  raftbank find 4711\n  raftbank find --metadata order=4711 --related\n  raftbank find book --account mia:eur --from 2026-12-01 -o csv\n" +
+		"  raftbank find --declined --account mia:eur"
 	f := cmd.Flags()
 	f.StringVar(&q.Reference, "reference", "", "only payments with these `WORDS` in their reference")
 	f.StringArrayVar(&flags.metadata, "metadata", nil, "only payments with exactly this `KEY=VALUE` in their metadata; may be repeated")
@@ -59,6 +61,7 @@ func newFindCmd(a *App) *cobra.Command {
 	f.StringVar(&flags.to, "to", "", "omit payments from `TIME` on; a date includes the whole day")
 	effectiveFlags(f, &q.EffectiveFrom, &q.EffectiveTo)
 	f.BoolVar(&flags.holds, "holds", false, "find holds instead of payments")
+	f.BoolVar(&q.Declined, "declined", false, "find declined holds with their reasons; --account and --owner then select the payer")
 	f.BoolVar(&flags.related, "related", false, "add the refunds of each payment and the captures of each hold, in table or JSON output")
 	f.IntVar(&q.Limit, "limit", client.DefaultSearchLimit, "show the newest `N` results (default: all in plain, CSV and xlsx output, otherwise 50)")
 	cmd.Flag("limit").DefValue = "0" // the text says it
@@ -96,7 +99,7 @@ func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlag
 				return err
 			}
 		}
-		wanted, printed, columns := q.Limit, 0, a.foundColumns(flags.holds)
+		wanted, printed, columns := q.Limit, 0, a.foundColumns(flags.holds, q.Declined)
 		for ; !e.begun || v.Next != "" && printed < wanted && e.err == nil; q.Cursor = v.Next {
 			q.Limit = min(wanted-printed, client.MaxSearchLimit)
 			page, err := a.findPage(ctx, c, q, flags)
@@ -147,7 +150,7 @@ func (a *App) suggestRelated(ctx context.Context, c backend, q client.SearchQuer
 	if a.Format != output.Table || q.Text == "" && q.Reference == "" && len(q.Metadata) == 0 || q.Hold != "" || q.RefundOf != "" {
 		return
 	}
-	if found && !flags.related {
+	if found && !flags.related && !q.Declined {
 		a.notef("to see captures and refunds too, add --related")
 	}
 	if q.Limit, q.Cursor = 1, ""; !flags.holds {
@@ -205,10 +208,12 @@ func convertPage[T any](page bank.Found[T], convert func(*T) searchResult) bank.
 	return out
 }
 
-func (a *App) foundColumns(holds bool) lists.Columns {
+func (a *App) foundColumns(holds, declined bool) lists.Columns {
 	switch {
 	case a.Format == output.Table:
 		return strings.Fields("time effective_date from to #amount .currency status reference id")
+	case declined:
+		return lists.DeclinedHolds.Command
 	case holds:
 		return lists.FoundHolds.Command
 	}
@@ -232,7 +237,7 @@ func (a *App) printFound(e *export, columns lists.Columns, f *searchResult) {
 // foundLines prints a result in the table format, followed by its captures and refunds.
 func (a *App) foundLines(e *export, f *report.FoundItem) {
 	for i, p := range f.Parts {
-		at, amount := "", a.decimals(p.Amount, client.Currency(p.Currency))
+		at, amount := "", a.decimals(cmp.Or(f.Requested, p.Amount), client.Currency(p.Currency))
 		switch {
 		case i > 0:
 			e.row([]string{"", "", p.From, p.To, amount, p.Currency, "", "", ""})
@@ -241,6 +246,9 @@ func (a *App) foundLines(e *export, f *report.FoundItem) {
 				at = f.Time.Local().Format(time.DateTime)
 			}
 			status := cmp.Or(f.EndedBy, f.Status)
+			if f.Reason != "" {
+				status += ": " + string(f.Reason)
+			}
 			if status == string(client.Committed) { // the usual case needs no word
 				if status = ""; f.RefundOf != "" {
 					status = "refund"

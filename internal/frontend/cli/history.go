@@ -34,7 +34,7 @@ func newHistoryCmd(a *App) *cobra.Command {
 			"With --from or --to, payments are selected and sorted by their commit times, and the opening balance plus "+
 			"their amounts is the closing balance.\n\n"+
 			"A transfer that this account's cluster refused does not appear in its statement. To see those, "+
-			"run \"raftbank datastore --account ACCOUNT\".\n\n"+
+			"run \"raftbank datastore --account ACCOUNT\", or for holds \"raftbank find --declined --account ACCOUNT\".\n\n"+
 			"If there are older lines, the command for the next page is printed on stderr. All pages show the "+
 			"statement as it was when the first page was read.\n\n"+
 			"With --effective-from, --effective-to or --known-at, payments are selected and sorted by the day on which they "+
@@ -72,6 +72,7 @@ func newHistoryCmd(a *App) *cobra.Command {
 	f.StringVar(&o.Cursor, "cursor", "", "continue from the `CURSOR` printed with the previous page")
 	f.BoolVar(&o.Stale, "stale", false, "read from any replica, and report how far behind it is")
 	f.IntVar(&o.Server, "server", 0, "read from server `N`, and report how far behind it is")
+	f.BoolVar(&o.Posted, "posted", false, "show only the posted lines and the opening, without holds and pending transfers")
 	f.StringVar(&from, "from", "", "omit lines before `TIME`, such as 2026-12-01 or 2026-12-01T18:00:00Z")
 	f.StringVar(&to, "to", "", "omit lines after `TIME`; a date includes the whole day")
 	effectiveFlags(f, &o.Effective.From, &o.Effective.To)

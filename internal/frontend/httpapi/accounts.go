@@ -71,11 +71,12 @@ type accountsAnswer struct {
 type entriesRequest struct {
 	AccountPath
 	Limit    int       `query:"limit" default:"50" minimum:"1" maximum:"1000" doc:"The maximum number of entries per page."`
-	After    string    `query:"after" maxLength:"16000" doc:"The 'next' value of the previous page. It keeps that page's from, to, cluster and currency, unless you set them again."`
+	After    string    `query:"after" maxLength:"16000" doc:"The 'next' value of the previous page. It keeps that page's from, to, cluster, currency and posted, unless you set them again."`
 	From     time.Time `query:"from" doc:"Return only entries at or after this time. With from or to, posted entries are selected and sorted by committed_at."`
 	To       time.Time `query:"to" doc:"Return only entries before this time."`
 	Cluster  int       `query:"cluster" minimum:"1" doc:"Only for a company account: return the statement of this cluster's share, instead of the one for the whole bank."`
 	Currency string    `query:"currency" minLength:"1" maxLength:"4" doc:"The currency of a company account's statement, such as EUR. It is required if the account has several, and is ignored for customers' accounts."`
+	Posted   bool      `query:"posted" doc:"Return only the posted entries and the opening, without holds and pending transfers."`
 
 	EffectiveFrom string    `query:"effective_from" format:"date" doc:"The first day of a statement by effective date, which has only the entries that moved money. It cannot be combined with from, to or cluster."`
 	EffectiveTo   string    `query:"effective_to" format:"date" doc:"The last day of a statement by effective date, which is included."`
@@ -233,6 +234,6 @@ func (a *API) getEntries(ctx context.Context, in *entriesRequest) (*body[bank.St
 	if !in.From.IsZero() && !in.To.IsZero() && !in.From.Before(in.To) {
 		return nil, invalid("query.from: must be earlier than query.to")
 	}
-	return answerRead(a.payments.Statement(ctx, callerOf(ctx), in.Account, client.HistoryOptions{Limit: in.Limit, Cursor: in.After, From: in.From, To: in.To,
+	return answerRead(a.payments.Statement(ctx, callerOf(ctx), in.Account, client.HistoryOptions{Limit: in.Limit, Cursor: in.After, From: in.From, To: in.To, Posted: in.Posted,
 		Cluster: in.Cluster, Currency: client.Currency(in.Currency), Effective: client.Period{From: in.EffectiveFrom, To: in.EffectiveTo, KnownAt: in.KnownAt}}))
 }

@@ -67,7 +67,7 @@ type exportKey struct{}
 
 // serveExport is the middleware that answers requests for an export, and passes on all others.
 func (a *API) serveExport(c huma.Context, next func(huma.Context)) {
-	form, ok := exportForms[c.Operation().OperationID]
+	form, ok := exportFormOf(c)
 	if !ok {
 		next(c)
 		return

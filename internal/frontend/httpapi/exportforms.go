@@ -3,7 +3,10 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"strconv"
 	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
 	"raftbank/internal/bank"
@@ -54,6 +57,19 @@ var exportForms = map[string]exportForm{
 	"getBalanceSheet":     {List: lists.BalanceSheet, name: "balance-sheet", convert: typed(balanceRows)},
 	"listGroupAccounts":   {List: lists.GroupAccounts, name: "group", pageSize: client.MaxGroupPage, convert: typed(groupRows)},
 	"listJournal":         {List: lists.Journal, name: "journal", pageSize: client.MaxJournalPage, hledger: true, convert: typed(journalRows)},
+}
+
+// exportFormOf returns the form for a request, if its route has one.
+func exportFormOf(c huma.Context) (exportForm, bool) {
+	id := c.Operation().OperationID
+	form, ok := exportForms[id]
+	if id != "searchHolds" {
+		return form, ok
+	}
+	if declined, _ := strconv.ParseBool(c.Query("declined")); declined { // the route refuses an invalid value
+		form.List, form.name = lists.DeclinedHolds, "declined-holds"
+	}
+	return form, ok
 }
 
 // typed adapts a function that takes the route's response type.

@@ -35,6 +35,11 @@ type transferSearch struct {
 	EffectiveTo   string `query:"effective_to" format:"date" doc:"Return only what counts on this day or earlier."`
 }
 
+type holdSearch struct {
+	SearchFilter
+	Declined bool `query:"declined" doc:"Return the holds that were declined, with their reasons, instead of those that were placed. The filters account and owner then select the payer only, and related is refused. An export has the additional column reason."`
+}
+
 // transfersAnswer is a page of a search for transfers.
 type transfersAnswer struct {
 	Transfers []bank.Payment `json:"transfers" nullable:"false" doc:"The transfers, newest first. Their status is committed or in-doubt."`
@@ -44,7 +49,7 @@ type transfersAnswer struct {
 
 // foundHoldsAnswer is a page of a search for holds.
 type foundHoldsAnswer struct {
-	Holds []bank.Hold `json:"holds" nullable:"false" doc:"The holds, active or ended, newest first."`
+	Holds []bank.Hold `json:"holds" nullable:"false" doc:"The holds, newest first."`
 	Next  string      `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
 	client.Coverage
 }
@@ -60,7 +65,7 @@ func (a *API) searchRoutes(api huma.API) {
 	}, append([]string{codeNoHold, codeHoldAmbiguous, codeNoTransfer, codePaymentAmbiguous}, problems...), a.searchTransfers)
 	route(api, huma.Operation{
 		OperationID: "searchHolds", Method: http.MethodGet, Path: "/v1/holds", Summary: "Search holds",
-		Description: "Finds active and ended holds with the filters of searchTransfers. 'from' and 'to' refer to the time when a hold was placed.",
+		Description: "Finds active and ended holds, or declined ones, with the filters of searchTransfers. 'from' and 'to' refer to the time when a hold was placed or declined.",
 	}, problems, a.searchHolds)
 	a.totalsRoute(api)
 }
@@ -101,10 +106,12 @@ func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[tr
 	return answerRead(transfersAnswer{Transfers: found.Items, Next: found.Next, Coverage: found.Coverage}, err)
 }
 
-func (a *API) searchHolds(ctx context.Context, in *SearchFilter) (*body[foundHoldsAnswer], error) {
+func (a *API) searchHolds(ctx context.Context, in *holdSearch) (*body[foundHoldsAnswer], error) {
 	if err := in.check(ctx); err != nil {
 		return nil, err
 	}
-	found, err := a.payments.SearchHolds(ctx, callerOf(ctx), in.search())
+	s := in.search()
+	s.Declined = in.Declined
+	found, err := a.payments.SearchHolds(ctx, callerOf(ctx), s)
 	return answerRead(foundHoldsAnswer{Holds: found.Items, Next: found.Next, Coverage: found.Coverage}, err)
 }

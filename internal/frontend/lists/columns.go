@@ -55,6 +55,8 @@ var (
 	Closing     = define(closingFields, "", "")
 	Totals      = define(totalFields, "", "")
 	Events      = define(eventFields, "", "")
+
+	DeclinedHolds = define(holdFields+" reason", findColumns, "")
 )
 
 // The columns of get-transfer, which HTTP does not export. They must not be modified.

@@ -34,12 +34,12 @@ func (f Format) Entry(x *bank.Entry, currency string) Row {
 	return row.withText(x.SenderText).withTerms(x.EffectiveDate, x.Overdraw, x.Forced)
 }
 
-// Hold returns a row of FoundHolds or ActiveHolds.
+// Hold returns a row of FoundHolds, ActiveHolds or DeclinedHolds.
 func (f Format) Hold(x *bank.Hold) Row {
 	money, note := f.money(x.Currency), client.ParseNote(x.Info.Text)
-	return Row{"time": f.time(x.PlacedAt), "id": x.ID, "key": x.Key, "sent_id": f.Caller.VisibleSentID(&note, x.Key), "status": x.Status, "ended_by": x.EndedBy,
+	return Row{"time": f.time(cmp.Or(x.PlacedAt, x.RefusedAt)), "id": x.ID, "key": x.Key, "sent_id": f.Caller.VisibleSentID(&note, x.Key), "status": x.Status, "ended_by": x.EndedBy,
 		"from": x.From, "to": x.To, "amount": money(x.Amount), "captured": money(x.Captured), "rest": money(x.Rest), "currency": x.Currency, "part": "1",
-		"requested": money(x.Requested), "initial": money(x.Initial),
+		"requested": money(x.Requested), "initial": money(x.Initial), "reason": string(x.Reason),
 		"forced": flagCell(x.Forced), "expires_at": f.time(x.ExpiresAt), "until": x.ExpiresAt.UTC().Format(time.RFC3339)}.withText(x.SenderText)
 }
 

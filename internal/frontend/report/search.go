@@ -20,8 +20,8 @@ type FoundItem struct {
 	ID     string         `json:"id"` // as other commands accept it
 	Key    string         `json:"key"`
 	SentID string         `json:"sent_id,omitempty"` // the sender's own id, even if it has an owner
-	Status string         `json:"status"`            // committed or in-doubt; of a hold, held or ended
-	Time   time.Time      `json:"time,omitzero"`     // when it committed or was placed
+	Status string         `json:"status"`            // committed or in-doubt; of a hold, held, ended or declined
+	Time   time.Time      `json:"time,omitzero"`     // when it committed, or was placed or declined
 	Parts  []Part         `json:"parts"`
 	Total  []client.Money `json:"total,omitempty"` // of a payment: what its accounts pay in net, per currency
 	bank.Details
@@ -29,6 +29,10 @@ type FoundItem struct {
 	RefundOf  string    `json:"refund_of,omitempty"`
 	EndedBy   string    `json:"ended_by,omitempty"`  // of a hold that has ended
 	ExpiresAt time.Time `json:"expires_at,omitzero"` // of a hold
+
+	// These are set for a declined hold, whose amount is 0.
+	Reason    client.Reason `json:"reason,omitempty"`
+	Requested string        `json:"requested,omitempty"`
 
 	// These are set by --related.
 	Refunds      []FoundItem `json:"refunds,omitempty"`
@@ -55,6 +59,10 @@ func FoundHold(h *bank.Hold) FoundItem {
 	out := FoundItem{ID: h.ID, Key: h.Key, SentID: client.ParseNote(h.Info.Text).ID, Status: h.Status, EndedBy: h.EndedBy, Time: h.PlacedAt,
 		Parts:   []Part{{From: h.From, To: h.To, Amount: h.Amount, Currency: h.Currency}},
 		Details: bank.Details{SenderText: h.SenderText, Terms: bank.Terms{Forced: h.Forced}}, ExpiresAt: h.ExpiresAt, MoreCaptures: h.MoreCaptures}
+	if !h.Info.Placed() {
+		out.Time = h.RefusedAt
+		out.Reason, out.Requested = h.Reason, h.Requested
+	}
 	for i := range h.Captures {
 		out.Captures = append(out.Captures, FoundPayment(&h.Captures[i]))
 	}

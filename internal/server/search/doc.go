@@ -10,6 +10,7 @@
 //     hash collision or erased text never produces a result.
 //   - A payment is indexed at its first row, and only on the cluster whose text counts. Between
 //     clusters that row is the vote, so the caller looks up the outcome.
+//   - A declined hold is indexed and matched by its payer alone, so its payee cannot find it.
 //   - A row is indexed under the placement table of its time, so a learner's index stays valid when
 //     it becomes a child's. After a split, a payment is listed by the side that has the first part's
 //     debit side now, and counts in the bank's totals on the shard that wrote its commit.

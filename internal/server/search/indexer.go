@@ -54,6 +54,12 @@ func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *
 		s.noteErasure(a, x.op[0])
 		return
 	}
+	if isDecline(head.Kind, head.State, x.op) {
+		s.queue(newTerm(declineList, 0), row)
+		s.queue(accountTerm(x.op[0].Debit()), row)
+		x.postWords(s, row)
+		return
+	}
 	listed := isListed(head.Kind, head.State)
 	committed := head.State == ledger.Committed && (head.Kind == ledger.RowIntra || head.Kind == ledger.RowCommit)
 	if !listed && !committed {
@@ -94,6 +100,11 @@ func isListed(kind ledger.RowKind, state ledger.TransferState) bool {
 	return kind == ledger.RowIntra && state == ledger.Committed || kind == ledger.RowPrepare && state == ledger.Prepared || kind == ledger.RowHold
 }
 
+// isDecline reports whether the first row of an operation records a hold that was declined.
+func isDecline(kind ledger.RowKind, state ledger.TransferState, op ledger.Operation) bool {
+	return kind == ledger.RowIntra && state == ledger.Aborted && op.PlacesHold()
+}
+
 // post adds the postings of the current operation.
 func (x *indexer) post(s *segment, row uint64, hold bool) {
 	switch {
@@ -118,6 +129,11 @@ func (x *indexer) post(s *segment, row uint64, hold bool) {
 			}
 		}
 	}
+	x.postWords(s, row)
+}
+
+// postWords adds the postings of the current operation's text.
+func (x *indexer) postWords(s *segment, row uint64) {
 	// A word that the text repeats is posted again, which costs less than looking for repetitions.
 	x.text = x.op.AppendText(x.text[:0])
 	x.hashes = x.notes.read(x.text).appendHashes(x.hashes[:0])
@@ -132,7 +148,7 @@ func (s *segment) noteErasure(a *ledger.Archive, erasure ledger.Record) {
 	for a.Read(ledger.TransferOf(&erasure).UserData, &r); r.Later; {
 		a.Read(r.Position-1, &r)
 	}
-	if !isListed(r.Kind, r.State) {
+	if !isListed(r.Kind, r.State) && !isDecline(r.Kind, r.State, ledger.Operation{r.Record}) {
 		return
 	}
 	if len(s.erased) == 0 {

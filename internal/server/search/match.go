@@ -57,7 +57,7 @@ func (m *matcher) listsAll() bool {
 func (m *matcher) match(a *ledger.Archive, position uint64) (found view.Match, ok bool) {
 	q, r := m.query, &found.Row
 	a.Read(position, r)
-	if r.Later || !isListed(r.Kind, r.State) || q.Holds != (r.Kind == ledger.RowHold) {
+	if r.Later || !m.matchKind(r) {
 		return found, false
 	}
 	if r.Kind != ledger.RowPrepare && !q.Includes(r.DateNs()) {
@@ -93,10 +93,22 @@ func (m *matcher) match(a *ledger.Archive, position uint64) (found view.Match, o
 	return found, !found.ByID || m.text.matches(append(texts, string(n.id))...)
 }
 
+// matchKind reports whether a first row is of what the query lists: payments, holds or declines.
+func (m *matcher) matchKind(r *ledger.Row) bool {
+	if m.query.Declined {
+		return isDecline(r.Kind, r.State, ledger.Operation{r.Record})
+	}
+	return isListed(r.Kind, r.State) && m.query.Holds == (r.Kind == ledger.RowHold)
+}
+
 // matchParts reports whether one part passes all filters on accounts. It must be the same part, or
 // an owner could learn of the parts that it may not see.
 func (m *matcher) matchParts(op ledger.Operation) bool {
 	q, parts := m.query, op.Parts()
+	if q.Declined {
+		payer := op[0].Debit()
+		return (q.Series == 0 || m.owns(payer)) && (q.Account == 0 || q.Account == uint64(payer))
+	}
 	for i := range parts {
 		t := ledger.TransferOf(&parts[i])
 		switch {

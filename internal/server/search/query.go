@@ -89,6 +89,8 @@ func (l lookup) candidates(m *matcher) rowSet {
 		}
 	}
 	switch {
+	case q.Declined:
+		require(newTerm(declineList, 0))
 	case q.Holds:
 		require(newTerm(holdList, 0))
 	case m.listsAll():

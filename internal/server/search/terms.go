@@ -24,7 +24,8 @@ const (
 	bankLists            = linkLists + linkListCount      // the bank's own accounts
 	paymentList          = bankLists + numberLists        // marks: every payment is less than markRows after one
 	holdList             = paymentList + 1                // every hold
-	listCount            = holdList + 1
+	declineList          = holdList + 1                   // every declined hold
+	listCount            = declineList + 1
 
 	numberLists = 1 << 10
 	markRows    = 64

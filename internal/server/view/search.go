@@ -85,7 +85,7 @@ func (v *View) Search(m query.SearchArgs) (*Scan, error) {
 
 func (v *View) searchPage(q *api.SearchQuery, matches *Matches) *api.SearchPage {
 	bank := v.State.Genesis().Bank
-	page := &api.SearchPage{Bank: hex.EncodeToString(bank[:]), Next: matches.Next, Behind: matches.Behind}
+	page := &api.SearchPage{Bank: hex.EncodeToString(bank[:]), Next: matches.Next, Behind: matches.Behind, Declined: q.Declined}
 	for i := range matches.Found {
 		if hit, ok := v.searchHit(q, &matches.Found[i]); ok {
 			page.Hits = append(page.Hits, hit)
@@ -120,6 +120,13 @@ func (v *View) searchHit(q *api.SearchQuery, m *Match) (api.SearchHit, bool) {
 			return hit, false
 		}
 		hit.HoldInfo = holds[0]
+	}
+	if q.Declined {
+		declined := v.unplacedHold(op.ID())
+		if declined == nil || declined.Row != row.Position {
+			return hit, false
+		}
+		hit.HoldInfo = *declined
 	}
 	hit.Hold = holdOf(v.State, op)
 	return hit, true

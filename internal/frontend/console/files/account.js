@@ -2,6 +2,7 @@
 
 import { asProblem, call, find, get, invalid, url } from "./api.js";
 import { accountsTable, openAccountDialog, parseMaxBalance, states } from "./accounts.js";
+import { declinesCard } from "./declines.js";
 import { openDialog } from "./dialog.js";
 import { button, card, dot, el, fill, heading, input, labelled, select, update } from "./dom.js";
 import { capital, invalidAmount, localTime, moment, money, moneyIn, parseMoney, words } from "./format.js";
@@ -31,7 +32,7 @@ export async function accountPage(view, asked) {
   const title = account.name ?? `Account ${name}`;
   const [state, equation, settings] = [el("span"), el("section", { class: "card equation", "aria-label": "Balance" }), el("div", "stack")];
   const statement = statementCard(view, name, [currency]);
-  const lists = [holdsCard(name, "holds", signal), holdsCard(name, "incoming-holds", signal)];
+  const lists = [holdsCard(name, "holds", signal), holdsCard(name, "incoming-holds", signal), declinesCard(name, signal)];
   const changes = changesCard(path, currency, signal);
   const others = account.name ? [otherAccountsCard(account.name, signal)] : [];
   showPage(view, title,
