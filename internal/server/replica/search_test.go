@@ -26,6 +26,8 @@ func (oldestVoteIndex) Totals(*ledger.Archive, *api.TotalsQuery) *api.PaymentTot
 	return &api.PaymentTotals{}
 }
 
+func (oldestVoteIndex) Linked(_ []ledger.Target, from, _ uint64) ([]uint64, uint64) { return nil, from }
+
 func (oldestVoteIndex) MetadataFilter(*api.AccountSearch) func(map[string]string) bool { return nil }
 
 // askIndex sends a query for the search index to the leader of the first shard.

@@ -1,13 +1,12 @@
 package search
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
 )
 
@@ -22,7 +21,7 @@ func (b *testBank) capture(hold ledger.TransferID, outcome ledger.TransferState)
 func (b *testBank) related(hold ledger.TransferID) (rows []uint64, requests int) {
 	v := &view.View{State: b.state, Index: b.index, ScanBudget: 1}
 	for from := uint64(0); from < b.history.Len(); requests++ {
-		scan := v.Related(&wire.QueryRequest{Text: fmt.Sprintf(`{"from":%d,"payments":["%s"]}`, from, hold)})
+		scan, _ := v.Related(query.RelatedArgs{Query: query.Encode(api.RelatedQuery{From: from, Payments: []string{hold.String()}})})
 		scan.Run(b.state.Archive())
 		answer, err := scan.Answer(v)
 		if err != nil {
