@@ -254,7 +254,8 @@ class Methods(ABC):
                 cannot be changed later.
             credit_line: How far the balance may go below zero, in minor units. The default is 0.
             max_balance: The balance above which payments to the account are refused, in minor
-                units. Refunds and forced payments are exempt. If it is absent, there is no maximum.
+                units. Forced payments and refunds from other owners are exempt. If it is absent,
+                there is no maximum.
         """
         return cast(
             t.Account,
@@ -356,6 +357,7 @@ class Methods(ABC):
         to: str | datetime.datetime | None = None,
         cluster: int | None = None,
         currency: str | None = None,
+        posted: bool | None = None,
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
         known_at: str | datetime.datetime | None = None,
@@ -370,8 +372,8 @@ class Methods(ABC):
         Args:
             account: The account's name or number.
             limit: The maximum number of entries per page.
-            after: The 'next' value of the previous page. It keeps that page's from, to, cluster and
-                currency, unless you set them again.
+            after: The 'next' value of the previous page. It keeps that page's from, to, cluster,
+                currency and posted, unless you set them again.
             from_: Return only entries at or after this time. With from or to, posted entries are
                 selected and sorted by committed_at.
             to: Return only entries before this time.
@@ -379,6 +381,8 @@ class Methods(ABC):
                 instead of the one for the whole bank.
             currency: The currency of a company account's statement, such as EUR. It is required if
                 the account has several, and is ignored for customers' accounts.
+            posted: Return only the posted entries and the opening, without holds and pending
+                transfers.
             effective_from: The first day of a statement by effective date, which has only the
                 entries that moved money. It cannot be combined with from, to or cluster.
             effective_to: The last day of a statement by effective date, which is included.
@@ -397,6 +401,7 @@ class Methods(ABC):
                     "to": to,
                     "cluster": cluster,
                     "currency": currency,
+                    "posted": posted,
                     "effective_from": effective_from,
                     "effective_to": effective_to,
                     "known_at": known_at,
@@ -414,6 +419,7 @@ class Methods(ABC):
         to: str | datetime.datetime | None = None,
         cluster: int | None = None,
         currency: str | None = None,
+        posted: bool | None = None,
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
         known_at: str | datetime.datetime | None = None,
@@ -425,8 +431,8 @@ class Methods(ABC):
         Args:
             account: The account's name or number.
             limit: The maximum number of entries per page.
-            after: The 'next' value of the previous page. It keeps that page's from, to, cluster and
-                currency, unless you set them again.
+            after: The 'next' value of the previous page. It keeps that page's from, to, cluster,
+                currency and posted, unless you set them again.
             from_: Return only entries at or after this time. With from or to, posted entries are
                 selected and sorted by committed_at.
             to: Return only entries before this time.
@@ -434,6 +440,8 @@ class Methods(ABC):
                 instead of the one for the whole bank.
             currency: The currency of a company account's statement, such as EUR. It is required if
                 the account has several, and is ignored for customers' accounts.
+            posted: Return only the posted entries and the opening, without holds and pending
+                transfers.
             effective_from: The first day of a statement by effective date, which has only the
                 entries that moved money. It cannot be combined with from, to or cluster.
             effective_to: The last day of a statement by effective date, which is included.
@@ -451,6 +459,7 @@ class Methods(ABC):
                 "to": to,
                 "cluster": cluster,
                 "currency": currency,
+                "posted": posted,
                 "effective_from": effective_from,
                 "effective_to": effective_to,
                 "known_at": known_at,
@@ -468,6 +477,7 @@ class Methods(ABC):
         to: str | datetime.datetime | None = None,
         cluster: int | None = None,
         currency: str | None = None,
+        posted: bool | None = None,
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
         known_at: str | datetime.datetime | None = None,
@@ -487,6 +497,8 @@ class Methods(ABC):
                 instead of the one for the whole bank.
             currency: The currency of a company account's statement, such as EUR. It is required if
                 the account has several, and is ignored for customers' accounts.
+            posted: Return only the posted entries and the opening, without holds and pending
+                transfers.
             effective_from: The first day of a statement by effective date, which has only the
                 entries that moved money. It cannot be combined with from, to or cluster.
             effective_to: The last day of a statement by effective date, which is included.
@@ -505,6 +517,7 @@ class Methods(ABC):
                     "to": to,
                     "cluster": cluster,
                     "currency": currency,
+                    "posted": posted,
                     "effective_from": effective_from,
                     "effective_to": effective_to,
                     "known_at": known_at,
@@ -777,7 +790,9 @@ class Methods(ABC):
         """
         return cast(bytes, self._call("get_books", {"format": format, "time_zone": time_zone}))
 
-    def open_company_account(self, *, name: str, type: t.CompanyAccountType) -> t.CompanyAccount:
+    def open_company_account(
+        self, *, name: str, type: t.CompanyAccountType, refundable: bool | None = None
+    ) -> t.CompanyAccount:
         """Open a company account (POST /v1/books/accounts).
 
         A company account takes every currency and has no limit. If it exists with this type, it is
@@ -787,22 +802,36 @@ class Methods(ABC):
         Args:
             name: It begins with @ and a letter, and can have segments, as in @revenue:usage.
             type: Where reports show the account.
+            refundable: False keeps the right refund from paying from the account, also if it exists
+                already. Opening an account again never undoes that: with true, the response is then
+                409.
         """
-        return cast(t.CompanyAccount, self._call("open_company_account", {"name": name, "type": type}))
+        return cast(
+            t.CompanyAccount, self._call("open_company_account", {"name": name, "type": type, "refundable": refundable})
+        )
 
-    def change_company_account(self, name: str, *, type: t.CompanyAccountType) -> t.CompanyAccount:
-        """Change a company account's type (PATCH /v1/books/accounts/{name}).
+    def change_company_account(
+        self, name: str, *, refundable: bool | None = None, type: t.CompanyAccountType | None = None
+    ) -> t.CompanyAccount:
+        """Change a company account (PATCH /v1/books/accounts/{name}).
 
-        The type says where reports show the account. Closed periods keep the type that it had at
-        their close. Reports and journals that end later use the new type for all earlier payments
-        too, which can change the retained earnings that they bring forward. No balance changes.
-        Every cluster must be available. After an error, repeat the request to complete the change.
+        Send type, refundable or both. The type says where reports show the account. Closed periods
+        keep the type that it had at their close. Reports and journals that end later use the new
+        type for all earlier payments too, which can change the retained earnings that they bring
+        forward. No balance changes. Every cluster must be available. After an error, repeat the
+        request to complete the change.
 
         Args:
             name: The company account's name.
+            refundable: False keeps the right refund from paying from the account, also after a
+                change of its type. True undoes that, and is invalid for @world, @fx, an asset
+                account or an account without a type.
             type: Where reports show the account.
         """
-        return cast(t.CompanyAccount, self._call("change_company_account", {"name": name, "type": type}))
+        return cast(
+            t.CompanyAccount,
+            self._call("change_company_account", {"name": name, "refundable": refundable, "type": type}),
+        )
 
     def get_balance_sheet(
         self,
@@ -1512,11 +1541,12 @@ class Methods(ABC):
         related: bool | None = None,
         limit: int | None = None,
         after: str | None = None,
+        declined: bool | None = None,
     ) -> t.HoldSearchPage:
         """Search holds (GET /v1/holds).
 
-        Finds active and ended holds with the filters of searchTransfers. 'from' and 'to' refer to
-        the time when a hold was placed.
+        Finds active and ended holds, or declined ones, with the filters of searchTransfers. 'from'
+        and 'to' refer to the time when a hold was placed or declined.
 
         Args:
             q: Words that must all occur in the reference, the metadata values or the sender's id.
@@ -1533,6 +1563,9 @@ class Methods(ABC):
             limit: The maximum number of results per page.
             after: The 'next' value of the previous page. It keeps that page's filters, unless you
                 set them again.
+            declined: Return the holds that were declined, with their reasons, instead of those that
+                were placed. The filters account and owner then select the payer only, and related
+                is refused. An export has the additional column reason.
         """
         return cast(
             t.HoldSearchPage,
@@ -1549,6 +1582,7 @@ class Methods(ABC):
                     "related": related,
                     "limit": limit,
                     "after": after,
+                    "declined": declined,
                 },
             ),
         )
@@ -1566,6 +1600,7 @@ class Methods(ABC):
         related: bool | None = None,
         limit: int | None = None,
         after: str | None = None,
+        declined: bool | None = None,
     ) -> Items[t.Hold, t.HoldSearchPage]:
         """Search holds (GET /v1/holds).
 
@@ -1586,6 +1621,9 @@ class Methods(ABC):
             limit: The maximum number of results per page.
             after: The 'next' value of the previous page. It keeps that page's filters, unless you
                 set them again.
+            declined: Return the holds that were declined, with their reasons, instead of those that
+                were placed. The filters account and owner then select the payer only, and related
+                is refused. An export has the additional column reason.
         """
         return Items(
             self._call,
@@ -1601,6 +1639,7 @@ class Methods(ABC):
                 "related": related,
                 "limit": limit,
                 "after": after,
+                "declined": declined,
             },
             "holds",
         )
@@ -1618,6 +1657,7 @@ class Methods(ABC):
         from_: str | datetime.datetime | None = None,
         to: str | datetime.datetime | None = None,
         related: bool | None = None,
+        declined: bool | None = None,
     ) -> bytes:
         """Search holds (GET /v1/holds).
 
@@ -1637,6 +1677,9 @@ class Methods(ABC):
             to: Return only what was committed before this time.
             related: Add the refunds of each transfer, and the captures of each hold with their
                 refunds. A page then has at most 10 results. Exports refuse it.
+            declined: Return the holds that were declined, with their reasons, instead of those that
+                were placed. The filters account and owner then select the payer only, and related
+                is refused. An export has the additional column reason.
         """
         return cast(
             bytes,
@@ -1653,6 +1696,7 @@ class Methods(ABC):
                     "from": from_,
                     "to": to,
                     "related": related,
+                    "declined": declined,
                 },
             ),
         )
@@ -1893,8 +1937,9 @@ class Methods(ABC):
         accounts are kept. Earlier backups still contain the erased fields. It reads the history
         since then, which takes long in a large bank. After an error, repeat the request. It
         includes the hold's adjustments, its captures and their refunds, also refused ones. If
-        several holds have this id, it applies to all of them. The text of a hold that was refused
-        is erased too, but the response is 404.
+        several holds have this id, it applies to all of them. If the hold was declined or
+        cancelled, or never arrived, its text and that of its forced captures are erased too, but
+        the response is 404.
 
         Args:
             id: The hold's id: 1 to 64 letters, digits and . _ - : @. An existing hold can also be

@@ -32,7 +32,7 @@ ROUTES = {
     "list_entries": Route(
         "GET",
         "/v1/accounts/{account}/entries",
-        ["limit", "after", "from", "to", "cluster", "currency", "effective_from", "effective_to", "known_at"],
+        ["limit", "after", "from", "to", "cluster", "currency", "posted", "effective_from", "effective_to", "known_at"],
         "",
         "StatementPage",
     ),
@@ -91,7 +91,7 @@ ROUTES = {
     "search_holds": Route(
         "GET",
         "/v1/holds",
-        ["q", "reference", "metadata", "account", "owner", "from", "to", "related", "limit", "after"],
+        ["q", "reference", "metadata", "account", "owner", "from", "to", "related", "limit", "after", "declined"],
         "",
         "HoldSearchPage",
     ),
@@ -217,7 +217,7 @@ AMOUNTS: dict[str, dict[str, str | list[str]]] = {
     "Money": {"amount": []},
     "OpenAccountRequest": {"credit_line": [], "max_balance": []},
     "OtherPayment": {"parts": "TransferPart", "total": "Money"},
-    "OwnerShare": {"fees": [], "gross": [], "net": []},
+    "OwnerShare": {"all_fees": [], "before_all_fees": [], "fees": [], "gross": [], "net": []},
     "PastAudit": {"in_transit": "TransferInTransit", "shards": "ClusterPastAudit", "totals": "PastTotal"},
     "PastTotal": {"bank": [], "customers": [], "in_transit": []},
     "PaymentTotals": {"totals": "PeriodTotal"},

@@ -171,8 +171,8 @@ class AccountChange(TypedDict):
     changed: list[str]
     # How far the balance may go below zero, in minor units.
     credit_line: int
-    # The balance above which payments to the account are refused, in minor units. Refunds and
-    # forced payments are exempt. If it is absent, there is no maximum.
+    # The balance above which payments to the account are refused, in minor units. Forced
+    # payments and refunds from other owners are exempt. If it is absent, there is no maximum.
     max_balance: NotRequired[int]
     # What an account allows. Known values (AccountState): open, no_debits, no_credits, frozen,
     # closed. Later versions may add values.
@@ -247,8 +247,8 @@ class ChangedAccount(TypedDict):
     credit_line: int
     # The currency code, such as EUR.
     currency: NotRequired[str]
-    # The balance above which payments to the account are refused, in minor units. Refunds and
-    # forced payments are exempt. If it is absent, there is no maximum.
+    # The balance above which payments to the account are refused, in minor units. Forced
+    # payments and refunds from other owners are exempt. If it is absent, there is no maximum.
     max_balance: NotRequired[int]
     # The account name. Founding accounts have none.
     name: NotRequired[str]
@@ -279,8 +279,8 @@ class ClosingBalance(TypedDict):
     credit_line: NotRequired[int]
     # The currency code, such as EUR.
     currency: NotRequired[str]
-    # The balance above which payments to the account are refused, in minor units. Refunds and
-    # forced payments are exempt. If it is absent, there is no maximum.
+    # The balance above which payments to the account are refused, in minor units. Forced
+    # payments and refunds from other owners are exempt. If it is absent, there is no maximum.
     max_balance: NotRequired[int]
     # The account name. Founding accounts have none.
     name: NotRequired[str]
@@ -446,6 +446,10 @@ class Money(TypedDict):
 class OwnerShare(TypedDict):
     """How a transfer changes one owner's balances, in minor units of its summary's currency."""
 
+    # Like fees, but for all fee_accounts. It is absent if it equals fees.
+    all_fees: NotRequired[int]
+    # With all_fees: net minus all_fees.
+    before_all_fees: NotRequired[int]
     # What it receives from @fees minus what it pays to @fees.
     fees: int
     # What the owner receives minus what it pays, before fees.
@@ -758,8 +762,8 @@ class Account(TypedDict):
     currency: NotRequired[str]
     # The amount set aside by active holds.
     held: NotRequired[int]
-    # The balance above which payments to the account are refused, in minor units. Refunds and
-    # forced payments are exempt. If it is absent, there is no maximum.
+    # The balance above which payments to the account are refused, in minor units. Forced
+    # payments and refunds from other owners are exempt. If it is absent, there is no maximum.
     max_balance: NotRequired[int]
     metadata: NotRequired[Metadata]
     # The account name. Founding accounts have none.
@@ -798,8 +802,8 @@ class AccountSummary(TypedDict):
     currency: NotRequired[str]
     # The amount set aside by active holds.
     held: int
-    # The balance above which payments to the account are refused, in minor units. Refunds and
-    # forced payments are exempt. If it is absent, there is no maximum.
+    # The balance above which payments to the account are refused, in minor units. Forced
+    # payments and refunds from other owners are exempt. If it is absent, there is no maximum.
     max_balance: NotRequired[int]
     metadata: NotRequired[Metadata]
     # The account name. Founding accounts have none.
@@ -899,8 +903,8 @@ class OpenAccountRequest(TypedDict):
     # The account's currency: an ISO 4217 code, or one that the bank has defined. It cannot be
     # changed later.
     currency: str
-    # The balance above which payments to the account are refused, in minor units. Refunds and
-    # forced payments are exempt. If it is absent, there is no maximum.
+    # The balance above which payments to the account are refused, in minor units. Forced
+    # payments and refunds from other owners are exempt. If it is absent, there is no maximum.
     max_balance: NotRequired[int]
     metadata: NotRequired[Metadata]
 
@@ -960,10 +964,14 @@ class ChangeAccountRequest(TypedDict):
 
 
 class ChangeCompanyAccountRequest(TypedDict):
-    """The new type of a company account."""
+    """The new settings of a company account."""
 
+    # False keeps the right refund from paying from the account, also after a change of its
+    # type. True undoes that, and is invalid for @world, @fx, an asset account or an account
+    # without a type.
+    refundable: NotRequired[bool]
     # Where reports show the account.
-    type: CompanyAccountType
+    type: NotRequired[CompanyAccountType]
 
 
 class OpenCompanyAccountRequest(TypedDict):
@@ -971,6 +979,9 @@ class OpenCompanyAccountRequest(TypedDict):
 
     # It begins with @ and a letter, and can have segments, as in @revenue:usage.
     name: str
+    # False keeps the right refund from paying from the account, also if it exists already.
+    # Opening an account again never undoes that: with true, the response is then 409.
+    refundable: NotRequired[bool]
     # Where reports show the account.
     type: CompanyAccountType
 
@@ -1112,6 +1123,12 @@ class TransferSummary(TypedDict):
     amount: int
     # The currency of the first part that counts. Parts in other currencies are left out.
     currency: NotRequired[str]
+    # Those of its accounts that receive fees: @fees, and the revenue accounts that the company
+    # has added.
+    fee_accounts: NotRequired[list[str]]
+    # Those of its accounts from which top-ups come and to which payouts go: @world, and the
+    # asset accounts that the company has added.
+    outside_accounts: NotRequired[list[str]]
     # Only for a token with an owner. It is absent while the names of the accounts cannot be
     # read.
     owner: NotRequired[OwnerShare]
@@ -1344,8 +1361,8 @@ class StatementEntry(TypedDict):
     # The key of the transfer or hold, by which refund_of and hold refer to it. It is absent for
     # the opening.
     key: NotRequired[str]
-    # The balance above which payments to the account are refused, in minor units. Refunds and
-    # forced payments are exempt. If it is absent, there is no maximum.
+    # The balance above which payments to the account are refused, in minor units. Forced
+    # payments and refunds from other owners are exempt. If it is absent, there is no maximum.
     max_balance: NotRequired[int]
     metadata: NotRequired[Metadata]
     # If true, the payer's funds are not checked, as for a chargeback. Setting it requires the
@@ -1798,11 +1815,17 @@ class StatementPage(TypedDict):
     currency: NotRequired[str]
     # The entries, newest first.
     entries: list[StatementEntry]
+    # Those of its accounts that receive fees: @fees, and the revenue accounts that the company
+    # has added.
+    fee_accounts: NotRequired[list[str]]
     # Pass it as 'after' to get the next page. It is absent on the last page; a short page is
     # not necessarily the last.
     next: NotRequired[str]
     # With from or to, on the last page: the balance at the start of the period.
     opening_balance: NotRequired[int]
+    # Those of its accounts from which top-ups come and to which payouts go: @world, and the
+    # asset accounts that the company has added.
+    outside_accounts: NotRequired[list[str]]
     # True if the end of the period was not final, so the period may still get more entries.
     provisional: NotRequired[bool]
 
@@ -2092,7 +2115,7 @@ class HoldSearchPage(TypedDict):
     # totals, also clusters with unfinished transfers that could count. Some of their payments
     # may be missing.
     behind: NotRequired[list[str]]
-    # The holds, active or ended, newest first.
+    # The holds, newest first.
     holds: list[Hold]
     # Pass it as 'after' to get the next page. It is absent on the last page; a short page is
     # not necessarily the last.

@@ -34,7 +34,7 @@ interface components {
             currency?: string;
             /** @description The amount set aside by active holds. */
             held?: (bigint);
-            /** @description The balance above which payments to the account are refused, in minor units. Refunds and forced payments are exempt. If it is absent, there is no maximum. */
+            /** @description The balance above which payments to the account are refused, in minor units. Forced payments and refunds from other owners are exempt. If it is absent, there is no maximum. */
             max_balance?: (bigint);
             metadata?: components["schemas"]["Metadata"];
             /** @description The account name. Founding accounts have none. */
@@ -68,7 +68,7 @@ interface components {
             changed: string[];
             /** @description How far the balance may go below zero, in minor units. */
             credit_line: (bigint);
-            /** @description The balance above which payments to the account are refused, in minor units. Refunds and forced payments are exempt. If it is absent, there is no maximum. */
+            /** @description The balance above which payments to the account are refused, in minor units. Forced payments and refunds from other owners are exempt. If it is absent, there is no maximum. */
             max_balance?: (bigint);
             /** @description What an account allows. Known values (AccountState): open, no_debits, no_credits, frozen, closed. Later versions may add values. */
             state: (AccountState | (string & {}));
@@ -143,7 +143,7 @@ interface components {
             currency?: string;
             /** @description The amount set aside by active holds. */
             held: (bigint);
-            /** @description The balance above which payments to the account are refused, in minor units. Refunds and forced payments are exempt. If it is absent, there is no maximum. */
+            /** @description The balance above which payments to the account are refused, in minor units. Forced payments and refunds from other owners are exempt. If it is absent, there is no maximum. */
             max_balance?: (bigint);
             metadata?: components["schemas"]["Metadata"];
             /** @description The account name. Founding accounts have none. */
@@ -464,10 +464,12 @@ interface components {
              */
             version: number;
         };
-        /** @description The new type of a company account. */
+        /** @description The new settings of a company account. */
         ChangeCompanyAccountRequest: {
+            /** @description False keeps the right refund from paying from the account, also after a change of its type. True undoes that, and is invalid for @world, @fx, an asset account or an account without a type. */
+            refundable?: boolean;
             /** @description Where reports show the account. */
-            type: components["schemas"]["CompanyAccountType"];
+            type?: components["schemas"]["CompanyAccountType"];
         };
         /** @description An account with the version that an event created. */
         ChangedAccount: {
@@ -479,7 +481,7 @@ interface components {
             credit_line: (bigint);
             /** @description The currency code, such as EUR. */
             currency?: string;
-            /** @description The balance above which payments to the account are refused, in minor units. Refunds and forced payments are exempt. If it is absent, there is no maximum. */
+            /** @description The balance above which payments to the account are refused, in minor units. Forced payments and refunds from other owners are exempt. If it is absent, there is no maximum. */
             max_balance?: (bigint);
             /** @description The account name. Founding accounts have none. */
             name?: string;
@@ -542,7 +544,7 @@ interface components {
             credit_line?: (bigint);
             /** @description The currency code, such as EUR. */
             currency?: string;
-            /** @description The balance above which payments to the account are refused, in minor units. Refunds and forced payments are exempt. If it is absent, there is no maximum. */
+            /** @description The balance above which payments to the account are refused, in minor units. Forced payments and refunds from other owners are exempt. If it is absent, there is no maximum. */
             max_balance?: (bigint);
             /** @description The account name. Founding accounts have none. */
             name?: string;
@@ -1026,7 +1028,7 @@ interface components {
         HoldSearchPage: {
             /** @description Clusters whose search index is not up to date, for example while it is rebuilt. For totals, also clusters with unfinished transfers that could count. Some of their payments may be missing. */
             behind?: string[];
-            /** @description The holds, active or ended, newest first. */
+            /** @description The holds, newest first. */
             holds: components["schemas"]["Hold"][];
             /** @description Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last. */
             next?: string;
@@ -1181,7 +1183,7 @@ interface components {
              */
             currency: string;
             /**
-             * @description The balance above which payments to the account are refused, in minor units. Refunds and forced payments are exempt. If it is absent, there is no maximum.
+             * @description The balance above which payments to the account are refused, in minor units. Forced payments and refunds from other owners are exempt. If it is absent, there is no maximum.
              * @example 15000
              */
             max_balance?: (bigint);
@@ -1194,6 +1196,8 @@ interface components {
              * @example @vat
              */
             name: string;
+            /** @description False keeps the right refund from paying from the account, also if it exists already. Opening an account again never undoes that: with true, the response is then 409. */
+            refundable?: boolean;
             /** @description Where reports show the account. */
             type: components["schemas"]["CompanyAccountType"];
         };
@@ -1224,6 +1228,10 @@ interface components {
         };
         /** @description How a transfer changes one owner's balances, in minor units of its summary's currency. */
         OwnerShare: {
+            /** @description Like fees, but for all fee_accounts. It is absent if it equals fees. */
+            all_fees?: (bigint);
+            /** @description With all_fees: net minus all_fees. */
+            before_all_fees?: (bigint);
             /** @description What it receives from @fees minus what it pays to @fees. */
             fees: (bigint);
             /** @description What the owner receives minus what it pays, before fees. */
@@ -1734,7 +1742,7 @@ interface components {
             index: number;
             /** @description The key of the transfer or hold, by which refund_of and hold refer to it. It is absent for the opening. */
             key?: string;
-            /** @description The balance above which payments to the account are refused, in minor units. Refunds and forced payments are exempt. If it is absent, there is no maximum. */
+            /** @description The balance above which payments to the account are refused, in minor units. Forced payments and refunds from other owners are exempt. If it is absent, there is no maximum. */
             max_balance?: (bigint);
             metadata?: components["schemas"]["Metadata"];
             /** @description If true, the payer's funds are not checked, as for a chargeback. Setting it requires the right accounts. */
@@ -1784,10 +1792,14 @@ interface components {
             currency?: string;
             /** @description The entries, newest first. */
             entries: components["schemas"]["StatementEntry"][];
+            /** @description Those of its accounts that receive fees: @fees, and the revenue accounts that the company has added. */
+            fee_accounts?: string[];
             /** @description Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last. */
             next?: string;
             /** @description With from or to, on the last page: the balance at the start of the period. */
             opening_balance?: (bigint);
+            /** @description Those of its accounts from which top-ups come and to which payouts go: @world, and the asset accounts that the company has added. */
+            outside_accounts?: string[];
             /** @description True if the end of the period was not final, so the period may still get more entries. */
             provisional?: boolean;
         } & {
@@ -2106,6 +2118,10 @@ interface components {
             amount: (bigint);
             /** @description The currency of the first part that counts. Parts in other currencies are left out. */
             currency?: string;
+            /** @description Those of its accounts that receive fees: @fees, and the revenue accounts that the company has added. */
+            fee_accounts?: string[];
+            /** @description Those of its accounts from which top-ups come and to which payouts go: @world, and the asset accounts that the company has added. */
+            outside_accounts?: string[];
             /** @description Only for a token with an owner. It is absent while the names of the accounts cannot be read. */
             owner?: components["schemas"]["OwnerShare"];
             /** @description The accounts that pay more than they receive. */
@@ -2288,7 +2304,7 @@ interface components {
              */
             currency: string;
             /**
-             * @description The balance above which payments to the account are refused, in minor units. Refunds and forced payments are exempt. If it is absent, there is no maximum.
+             * @description The balance above which payments to the account are refused, in minor units. Forced payments and refunds from other owners are exempt. If it is absent, there is no maximum.
              * @example 15000
              */
             max_balance?: (bigint);
@@ -2323,7 +2339,7 @@ interface components {
              * @default 50
              */
             limit?: number;
-            /** @description The 'next' value of the previous page. It keeps that page's from, to, cluster and currency, unless you set them again. */
+            /** @description The 'next' value of the previous page. It keeps that page's from, to, cluster, currency and posted, unless you set them again. */
             after?: string;
             /**
              * Format: date-time
@@ -2342,6 +2358,8 @@ interface components {
             cluster?: number;
             /** @description The currency of a company account's statement, such as EUR. It is required if the account has several, and is ignored for customers' accounts. */
             currency?: string;
+            /** @description Return only the posted entries and the opening, without holds and pending transfers. */
+            posted?: boolean;
             /**
              * Format: date
              * @description The first day of a statement by effective date, which has only the entries that moved money. It cannot be combined with from, to or cluster.
@@ -2415,12 +2433,16 @@ interface components {
              * @example @vat
              */
             name: string;
+            /** @description False keeps the right refund from paying from the account, also if it exists already. Opening an account again never undoes that: with true, the response is then 409. */
+            refundable?: boolean;
             /** @description Where reports show the account. */
             type: components["schemas"]["CompanyAccountType"];
         };
         ChangeCompanyAccountParams: {
+            /** @description False keeps the right refund from paying from the account, also after a change of its type. True undoes that, and is invalid for @world, @fx, an asset account or an account without a type. */
+            refundable?: boolean;
             /** @description Where reports show the account. */
-            type: components["schemas"]["CompanyAccountType"];
+            type?: components["schemas"]["CompanyAccountType"];
         };
         GetBalanceSheetParams: {
             /**
@@ -2644,6 +2666,8 @@ interface components {
             limit?: number;
             /** @description The 'next' value of the previous page. It keeps that page's filters, unless you set them again. */
             after?: string;
+            /** @description Return the holds that were declined, with their reasons, instead of those that were placed. The filters account and owner then select the payer only, and related is refused. An export has the additional column reason. */
+            declined?: boolean;
         };
         CancelHoldParams: {
             /** @description The payer's account. */
