@@ -147,9 +147,9 @@ class Issuer:
         try:
             return self._hold(message.first_hold, message)
         except RefusedError as error:
-            if error.code not in ("id_conflict", "timed_out"):
+            if error.code != "id_conflict" and error.status != HTTPStatus.UNPROCESSABLE_ENTITY:
                 raise
-        # We have answered this authorization ourselves.
+        # We have answered this authorization ourselves. If its purchase has ended, both holds are cancelled.
         first = self._bank.get_hold(message.first_hold, from_=message.wallet)
         if not was_placed(first):
             return self._hold(message.second_hold, message)

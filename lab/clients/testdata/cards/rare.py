@@ -15,18 +15,11 @@ with Bank(sys.argv[1]) as bank:
     issuer = Issuer(bank)
     issuer.open_wallet(WALLET, 100)
 
-    # After a restore, a declined hold is cancelled, and that of its advice is resent.
+    # After a restore, a declined hold is cancelled, which must not stop its advice.
     advice = Message("authorization", "1", "hotel", WALLET, NOW, 500, advice=True)
     bank.cancel_hold(advice.first_hold, from_=WALLET)
-    bank.hold(
-        advice.second_hold,
-        from_=WALLET,
-        to=NETWORK,
-        amount=500,
-        expires_at=END,
-        force=True,
-    )
-    assert issuer.handle(advice) == Answer("obsolete")
+    for _ in range(2):
+        assert issuer.handle(advice) == Answer("accepted", 500)
     assert bank.get_account(WALLET)["held"] == 500
     issuer.handle(Message("clearing", "2", "hotel", WALLET, NOW, 10, final=True))
     assert bank.get_account(WALLET)["held"] == 0
@@ -35,6 +28,11 @@ with Bank(sys.argv[1]) as bank:
     fuel = Message("authorization", "3", "fuel", WALLET, NOW, 500, allows_partial=True)
     bank.hold(fuel.first_hold, from_=WALLET, to=NETWORK, amount=60, expires_at=END)
     assert issuer.handle(fuel) == Answer("accepted", 60)
+
+    early = Message("authorization", "5", "cafe", "late:eur", NOW, 70)
+    assert issuer.handle(early) == Answer("declined")
+    issuer.open_wallet(early.wallet, 1)
+    assert issuer.handle(replace(early, advice=True)) == Answer("accepted", 70)
 
     zero = Message("authorization", "4", "app", WALLET, NOW)
     assert issuer.handle(replace(zero, wallet="missing:eur")) == Answer("declined")
