@@ -67,6 +67,9 @@ func (au Auditor) audit(ctx context.Context) (out api.Audit, numbers []uint32, e
 // noCut says why an audit came to nothing, and what to do.
 func (au Auditor) noCut(ctx context.Context, r *session.Result) *api.Error {
 	e := au.Unavailable(r, Phase)
+	if e.Code == api.CodeUnauthorised { // the servers are not at fault
+		return e
+	}
 	what := "the audit could not take a consistent snapshot: "
 	if ctx.Err() != nil {
 		what = "the audit was cancelled or timed out: "
