@@ -39,10 +39,19 @@ func newCustomer(m marketplace, seed uint64) *customer {
 	m.want("platform", "PUT /v1/accounts/"+c.accounts[1], `{"currency":"EUR"}`, 200)
 	funding := orderOf("@world bob:eur 1000", "bob:eur "+c.accounts[0]+" 15", "bob:eur "+c.accounts[1]+" 200")
 	c.send("platform", sentRequest{"PUT /v1/transfers/" + c.newID(), funding})
-	c.send("bob", c.hold("bob:eur", c.accounts[1]))
-	c.send(c.name, c.hold(c.accounts[1], c.accounts[0]))
 	c.send(c.name, c.hold(c.accounts[1], "carl:eur"))
 	return c
+}
+
+// refill fills her wallet to its cap and her pot, and gives her new holds to capture.
+func (c *customer) refill() {
+	parts := []string{"@world " + c.accounts[1] + " 100"}
+	if room := walletCap - c.positionOf(c.accounts[0]).Balance; room > 0 {
+		parts = append(parts, fmt.Sprint("@world ", c.accounts[0], " ", room))
+	}
+	c.want("platform", "PUT /v1/transfers/refill-"+c.newID(), orderOf(parts...), 200)
+	c.send(c.name, c.hold(c.accounts[1], c.accounts[0]))
+	c.send("bob", c.hold("bob:eur", c.accounts[1]))
 }
 
 func oneOf[T any](rng *rand.Rand, choices ...T) T { return choices[rng.IntN(len(choices))] }
@@ -91,6 +100,9 @@ func (c *customer) draw() sentRequest {
 	amount := oneOf(c.rng, "1", "2", "5")
 	hold := "/v1/holds/" + oneOf(c.rng, c.holds...)
 	switch n := c.rng.IntN(20); {
+	case n < 1:
+		circle := orderOf(c.accounts[0]+" "+c.accounts[1]+" 16", c.accounts[1]+" "+c.accounts[0]+" 16")
+		return sentRequest{"PUT /v1/transfers/" + c.newID(), circle}
 	case n < 4:
 		return sentRequest{"PUT /v1/transfers/" + c.newID(), c.parts(c.own(), oneOf(c.rng, amount, "16"))}
 	case n < 10:
@@ -195,9 +207,12 @@ func TestOwnTokenGetsAroundNoFreezeOrCap(t *testing.T) {
 	for seed := range *customerSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			c := newCustomer(marketplace{t, api}, seed)
-			forCarl := c.holds[2]
-			for range 20 + c.rng.IntN(40) {
-				c.act()
+			forCarl := c.holds[0]
+			for range 8 {
+				for range 8 {
+					c.act()
+				}
+				c.refill()
 			}
 			state := oneOf(c.rng, "no_debits", "frozen")
 			for _, name := range c.accounts {
