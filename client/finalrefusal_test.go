@@ -190,7 +190,7 @@ func TestFinalRefusalsStayFinal(t *testing.T) {
 				for range 2 {
 					wantError(s.t, "the request", send(), refusedFor(test.reason))
 				}
-				if r, err := s.c.GetTransfer(s.t.Context(), s.id); r.Outcome != Aborted {
+				if r, err := s.c.Resolve(s.t.Context(), s.id); r.Outcome != Aborted {
 					s.t.Errorf("the bank has the id as %s: %v", r.Outcome, err)
 				}
 				if fix != nil {

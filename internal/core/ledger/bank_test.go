@@ -143,6 +143,9 @@ func (b *bank) want(op Operation) bool {
 		if state == AccountClosed || n.Sign() < 0 && state&AccountNoDebits != 0 || n.Sign() > 0 && state&AccountNoCredits != 0 {
 			return false
 		}
+		if state&AccountNoDebits != 0 && b.shards[1].Marks().Level == Level && !b.frozenMayPay(op, a) {
+			return false
+		}
 		left := new(big.Int).Add(b.of(a, b.currency[a]), n)
 		if left.Sub(left, b.held(a)); b.line[a] != nil {
 			left.Add(left, b.line[a])
@@ -152,6 +155,28 @@ func (b *bank) want(op Operation) bool {
 		}
 	}
 	return true
+}
+
+// frozenMayPay reports whether an account pays only its hold's payee, and fees out of other owners' money.
+func (b *bank) frozenMayPay(op Operation, a shard.Account) bool {
+	owners := map[shard.Account]string{}
+	for _, n := range b.names {
+		owners[n.Number] = shard.OwnerOf(n.Name)
+	}
+	forFees := int64(0)
+	for i := range op.Parts() {
+		r := TransferOf(&op[i])
+		switch {
+		case r.Credit == a && owners[r.Debit] != owners[a]:
+			forFees += int64(r.Amount.Lo)
+		case r.Debit != a, r.Kind == KindCapture && r.Credit == b.byRow(a, r.UserData-1).Payee:
+		case r.Kind == KindTransfer && r.Credit.OfBank():
+			forFees -= int64(r.Amount.Lo)
+		default:
+			return false
+		}
+	}
+	return forFees >= 0
 }
 
 func (b *bank) byRow(payer shard.Account, row uint64) *Hold {

@@ -68,7 +68,8 @@ func (f relatedFinder) lookUp(a *ledger.Archive, q *ledger.Subjects, first uint6
 	if f.index == nil || len(q.Accounts) > 0 { // the index of accounts lacks refused transfers
 		return nil, first
 	}
-	rows, next := f.index.Linked(slices.Collect(maps.Keys(q.Targets)), first, a.Len())
+	targets := slices.Collect(maps.Keys(q.Targets)) // order does not show: the rows are sorted
+	rows, next := f.index.Linked(targets, first, a.Len())
 	for i, row := range rows {
 		if i == relatedRows {
 			return found, row
