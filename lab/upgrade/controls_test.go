@@ -103,6 +103,7 @@ func (u *upgrade) restoreFromBackup() {
 		u.must(os.RemoveAll(u.DataDir(n)))
 		u.must(os.Rename(filepath.Join(restored, fmt.Sprint(n)), u.DataDir(n)))
 	}
+	u.must(os.Rename(filepath.Join(restored, "bank.key"), filepath.Join(u.Dir, "bank.key")))
 	u.must(u.Start(u.All()...))
 	_, err := process.Await(runBound, "the restored bank passes an audit", func() (bool, string) {
 		o := u.command(u.new, "audit")
