@@ -56,7 +56,7 @@ type idWatch struct {
 	open     map[ledger.TransferID][]*submission // those whose id is checked, oldest first
 	running  map[ledger.TransferID]sending       // the last one that was sent, until a submission of it ends
 	sending  []sending                           // in this flush
-	statuses map[uint64]bool                     // STATUS requests without a reply
+	statuses map[uint64]int64                    // when each STATUS request without a reply was sent
 	steady   map[shard.ID]span                   // when each cluster has last answered them without a break
 }
 
@@ -72,7 +72,7 @@ type span struct{ first, last int64 }
 func newIDWatch(c *clientProc) *idWatch {
 	return &idWatch{
 		c: c, open: map[ledger.TransferID][]*submission{}, running: map[ledger.TransferID]sending{},
-		statuses: map[uint64]bool{}, steady: map[shard.ID]span{},
+		statuses: map[uint64]int64{}, steady: map[shard.ID]span{},
 	}
 }
 
@@ -121,7 +121,7 @@ func (w *idWatch) sent(m wire.Message) {
 	var records []ledger.Record
 	switch m := m.(type) {
 	case *wire.StatusRequest:
-		w.statuses[m.Request] = true
+		w.statuses[m.Request] = w.c.w.now
 	case *wire.TransferRequest:
 		records = m.Records
 	case *wire.PrepareRequest:
@@ -139,9 +139,12 @@ func (w *idWatch) received(from shard.ID, m wire.Message) {
 	if !ok {
 		return
 	}
-	if now := w.c.w.now; reply.Status != wire.StatusOK {
+	now := w.c.w.now
+	sentAt, asked := w.statuses[reply.Request]
+	prompt := asked && now-sentAt < promptUs // the client ignores a reply that it has given up
+	if reply.Status != wire.StatusOK {
 		w.interrupted(from)
-	} else if s, known := w.steady[from]; w.statuses[reply.Request] {
+	} else if s, known := w.steady[from]; prompt {
 		if !known || now-s.last >= promptUs {
 			s.first = now
 		}

@@ -579,6 +579,9 @@ func (l *workload) settled(c *clientProc, s *submission, r *session.Result) {
 	if k == nil && ledger.TransferOf(&r.Operation[0]).Debit == 0 && len(l.byID[s.id]) == 1 {
 		k = l.byID[s.id][0]
 	}
+	if _, placed := l.w.check.cards.placedAt[s.id]; k == nil && placed && r.Operation.UpTo() {
+		return // such a hold is no content, but garbage may have its id
+	}
 	if k == nil && r.Decision == txn.DecidedCommitted {
 		l.w.fail(CheckAgreement, "%s was told that %s committed, with a content that nobody submitted: %+v",
 			c.name(), s.id, r.Operation)

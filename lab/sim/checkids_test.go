@@ -1,0 +1,21 @@
+package sim
+
+import (
+	"testing"
+
+	"raftbank/internal/core/wire"
+)
+
+func TestOnlyAPromptReplyEndsTheSkippingOfACluster(t *testing.T) {
+	for delayUs, want := range map[int64]bool{millisecond: true, 600 * millisecond: false} {
+		w := &world{o: Options{IDCheck: true}}
+		watch := newIDWatch(&clientProc{w: w})
+		watch.sent(&wire.StatusRequest{Header: wire.Header{Request: 1}})
+		w.now += delayUs
+		watch.received(1, &wire.Reply{Request: 1, Status: wire.StatusOK})
+		w.now += millisecond
+		if got := watch.answers(1, w.now); got != want {
+			t.Errorf("after a reply that took %d µs, the cluster counts as answering: %t", delayUs, got)
+		}
+	}
+}
