@@ -217,6 +217,14 @@ small fail torn.pml -DROLL -DCUTS=0 -DBUG_CUT
 small reach torn.pml -DROLL -DSPLITS=0 -DREACH1
 small reach torn.pml -DROLL -DCUTS=0 -DREACH2
 small reach torn.pml -DROLL -DCUTS=0 -DREACH3
+small pass doubt.pml
+small fail doubt.pml -DBUG_NODOUBT
+small fail doubt.pml -DBUG_NOMARK
+small fail doubt.pml -DBUG_FORGET
+small fail doubt.pml -DBUG_STALE
+small fail doubt.pml -DBUG_MAJORITY
+small reach doubt.pml -DREACH1
+small reach doubt.pml -DREACH2
 small pass greet.pml
 small pass greet.pml -DRESTORED
 small pass greet.pml -DROLL=1 -DNT=1
