@@ -72,6 +72,9 @@ type ServerStatus struct {
 	// server refuses new ones beyond StateLimitBytes, unless that is 0.
 	StateBytes      uint64 `json:"state_bytes,omitempty" doc:"An estimate of the memory that the cluster's accounts and holds take."`
 	StateLimitBytes uint64 `json:"state_limit_bytes,omitempty" doc:"The value of state_bytes beyond which the server, as leader, refuses new accounts and holds."`
+	// AwaitedServers are absent, and may have the only copy of a block that this server has discarded
+	// from its log. The cluster elects no leader until they return or are abandoned.
+	AwaitedServers []int `json:"awaited_servers,omitempty" doc:"Absent servers that may have the only copy of a block that this server has discarded from its log. The cluster waits for them."`
 	// OldClients counts the connected clients that cannot follow a split.
 	OldClients int `json:"old_clients,omitempty"`
 	// Split is the unfinished split in which the server's cluster has a part.

@@ -51,6 +51,14 @@ func (c *Client) Replace(ctx context.Context, q ReplaceRequest) (ReplaceReply, e
 	return c.operator().Replace(ctx, q)
 }
 
+// Abandon gives up absent servers for which their cluster waits (see ServerStatus.AwaitedServers), and
+// so accepts that the last payments before the outage may be lost. It returns once the cluster has a
+// leader and has removed them. Replace brings them back, with empty data directories.
+// Errors: ErrClosed; ErrRefused unless each of their clusters waits for exactly these; ErrUnavailable.
+func (c *Client) Abandon(ctx context.Context, servers ...int) error {
+	return c.operator().Abandon(ctx, servers)
+}
+
 // Upgrade asks every server which version it runs. Errors: ErrClosed.
 func (c *Client) Upgrade(ctx context.Context) (Upgrade, error) {
 	s, err := c.Status(ctx)

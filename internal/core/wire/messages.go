@@ -378,6 +378,7 @@ const (
 	AdminInDoubt   = "in-doubt"  // none -> api.ServerInDoubt
 	AdminCheck     = "check"     // none -> api.ServerCheck
 	AdminFault     = "fault"     // transport.Faults -> the same; only with --allow-faults
+	AdminAbandon   = "abandon"   // api.AbandonRequest -> api.AbandonReply
 	AdminReplace   = "replace"   // api.ReplaceRequest -> api.ReplaceReply
 	AdminGrow      = "grow"      // the steps of a split: see grow.go in package api
 )

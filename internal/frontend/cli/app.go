@@ -65,6 +65,7 @@ type backend interface {
 	CheckConservation(ctx context.Context) (client.Check, error)
 	CheckIDs(ctx context.Context) (client.IDCheck, error)
 	CheckStorage(ctx context.Context, progress func(client.StorageCheck)) (client.StorageCheck, error)
+	Abandon(ctx context.Context, servers ...int) error
 	Replace(ctx context.Context, q client.ReplaceRequest) (client.ReplaceReply, error)
 	Upgrade(ctx context.Context) (client.Upgrade, error)
 	FinishUpgradeWith(ctx context.Context, o client.UpgradeOptions) (client.Upgrade, error)

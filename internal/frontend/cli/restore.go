@@ -396,6 +396,9 @@ func (a *App) leftText(left *restore.Left) {
 		if len(c.Without) > 0 {
 			missing = ". Servers not included: " + human.List(c.Without)
 		}
+		if c.InDoubt {
+			missing += ". The last block of its log was torn or damaged: send the last payments again with the same ids"
+		}
 		if c.Repaired > 0 {
 			missing += fmt.Sprintf(". Damaged blocks taken from other directories: %d", c.Repaired)
 		}

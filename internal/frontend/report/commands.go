@@ -185,6 +185,11 @@ type InitServer struct {
 	Command string `json:"command"` // starts it
 }
 
+// Abandoned lists absent servers that their clusters have removed.
+type Abandoned struct {
+	Servers []int `json:"servers"`
+}
+
 // Replaced is a machine whose servers all take part again.
 type Replaced struct {
 	Host    string                `json:"host"`

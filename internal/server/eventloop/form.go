@@ -7,6 +7,7 @@ import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/server/replica"
+	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/store"
 )
 
@@ -35,6 +36,8 @@ func (s *Server) probe() (Step, error) {
 	switch {
 	case s.members != nil:
 		o.Self.State, o.Log = wire.ReplicaInitialised, s.log
+		o.DoubtTerm = s.log.Doubt().Term
+		s.logDoubt()
 	case s.o.Replace:
 		o.Self.State = wire.ReplicaJoining
 	}
@@ -111,6 +114,10 @@ func (s *Server) begin() (Step, error) {
 
 // serve puts a replica on the state that the disk has. After an install it follows the one before it.
 func (s *Server) serve() (Step, error) {
+	// The last block may have a term or a vote: see raftgroup.Output.Mark.
+	if err := s.log.Mark(); err != nil {
+		return Step{}, err
+	}
 	alarm, err := s.o.Dir.Alarm()
 	if err != nil {
 		return Step{}, err
@@ -124,6 +131,7 @@ func (s *Server) serve() (Step, error) {
 	o.Log, o.State, o.Alarm, o.Source, o.Intake = s.log, s.state, alarm, s.repairs, s.intake
 	o.Damage = s.repairs
 	o.Random = s.o.Random
+	o.DoubtTerm = s.log.Doubt().Term
 	if s.o.Scrub != nil {
 		s.scrubber = s.store.Scrubber(s.o.Scrub.Pace)
 		o.Scrub = s.hurryScrub
@@ -143,6 +151,15 @@ func (s *Server) serve() (Step, error) {
 	}
 	s.next = (*Server).turn
 	return Step{Do: Serve}, nil
+}
+
+// logDoubt logs that the log may lack acknowledged entries.
+func (s *Server) logDoubt() {
+	if d := s.log.Doubt(); d.Term != 0 {
+		s.event(raftgroup.LevelWarn, "discarded the last block of the raft log, which was torn or damaged and may have been acknowledged",
+			"file", datadir.Segments.Name(d.Segment), "offset", d.Offset, "term", raftgroup.Elections(d.Term),
+			raftgroup.EventKey, raftgroup.EventInDoubt)
+	}
 }
 
 // tellFormed tells of a group that was formed, or joined.

@@ -223,6 +223,12 @@ func (s *Server) event(level int, text string, attrs ...any) {
 func (s *Server) tell(next part) (Step, error) {
 	o := &s.out
 	s.repairs.flush(o)
+	if o.Mark {
+		o.Fail(s.log.Mark())
+	}
+	if o.DoubtEnded {
+		o.Fail(s.log.EndDoubt())
+	}
 	if o.Alarm != "" {
 		if err := s.o.Dir.SetAlarm(o.Alarm); err != nil { // it is in force all the same, until the process ends
 			s.event(raftgroup.LevelError, "cannot write the alarm to disk", "alarm", o.Alarm, "err", err)

@@ -50,7 +50,8 @@ type cluster struct {
 	shard    *shard.Cluster
 	members  map[shard.ServerID]*member // nil: down
 	logs     map[shard.ServerID]*memoryLog
-	cut      map[shard.ServerID]bool // no messages in or out
+	cut      map[shard.ServerID]bool   // no messages in or out
+	doubts   map[shard.ServerID]uint64 // Options.DoubtTerm
 	bus      []letter
 	fatal    map[shard.ServerID]error
 	drop     func(letter) bool
@@ -66,7 +67,7 @@ type letter struct {
 
 func newCluster(t *testing.T, servers int) *cluster {
 	c := &cluster{t: t, shard: &shard.Cluster{Shard: 1}, members: map[shard.ServerID]*member{}, logs: map[shard.ServerID]*memoryLog{},
-		cut: map[shard.ServerID]bool{}, fatal: map[shard.ServerID]error{}}
+		cut: map[shard.ServerID]bool{}, fatal: map[shard.ServerID]error{}, doubts: map[shard.ServerID]uint64{}}
 	for i := range servers {
 		c.shard.Servers = append(c.shard.Servers, shard.Server{ID: shard.ServerID(i + 1)})
 	}
@@ -98,6 +99,7 @@ func (c *cluster) startAs(s shard.ServerID, incarnation uint32) {
 	var err error
 	m.Group, err = New(Options{
 		Server: s, Cluster: c.shard, Incarnation: incarnation, Founders: c.founders(), Log: c.logs[s], State: m.state, SilentTicks: c.silent,
+		DoubtTerm: c.doubts[s],
 	}, m.output)
 	if err != nil {
 		c.t.Fatal(err)
@@ -161,6 +163,9 @@ func (c *cluster) copied(m wire.Message) wire.Message {
 }
 
 func (c *cluster) take(from shard.ServerID, out Output) {
+	if out.DoubtEnded {
+		delete(c.doubts, from)
+	}
 	if out.Install {
 		c.installs = append(c.installs, from)
 	}

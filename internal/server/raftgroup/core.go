@@ -49,7 +49,15 @@ type core struct {
 	Counters map[string]uint64
 	// commits are the commit indexes at the ticks of the last second, the newest first.
 	commits [reportTicks]uint64
+	// ballot is the term and vote on disk.
+	ballot ballot
+	// ledTerm is the last term that this Group has led; 0: none.
+	ledTerm uint64
 }
+
+type ballot struct{ term, vote uint64 }
+
+func ballotOf(hs *raftpb.HardState) ballot { return ballot{hs.GetTerm(), hs.GetVote()} }
 
 // evidence is what a replica has on disk: its log, and the applied state, which knows the terms of what the log has cut.
 type evidence struct {
@@ -150,16 +158,8 @@ func (c *core) progress(id uint64) (pr tracker.Progress) {
 
 // Adopt lets raft follow a term that somebody else has told. A leader of an earlier one steps down.
 func (c *core) Adopt(term uint64) {
-	// A response of an unknown member would be refused; this one is of the replica itself, and says nothing but its term.
-	_ = c.node.Step(&raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: &c.id, To: &c.id, Term: &term})
-}
-
-// probe is what this replica says of itself.
-func (c *core) probe() *wire.Probe {
-	return &wire.Probe{
-		Shard: c.options.Cluster.Shard, Server: c.options.Server, Incarnation: c.options.Incarnation, State: wire.ReplicaInitialised,
-		Term: c.Term(), LastIndex: c.disk.last(), Known: c.disk.known(), Founding: c.options.Founders,
-	}
+	// A response of an unknown member would be refused; this one is local, and says nothing but its term.
+	_ = c.node.Step(&raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(raft.LocalAppendThread), To: &c.id, Term: &term})
 }
 
 // has reports whether a server belongs to the cluster.

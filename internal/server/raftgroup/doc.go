@@ -14,8 +14,9 @@
 //
 // Committed entries come out of both, once they are on this replica's own disk.
 //
-// Invariants: nothing is acknowledged that is not durable here. A replica that may have forgotten a promise does not vote. Index and
-// term name one entry for ever. Whoever finds that a committed entry is lost raises an alarm, which stops the shard.
+// Invariants: nothing is acknowledged that is not durable here. A replica that may have forgotten a promise does not vote, or only
+// for a log that keeps the promise (doubt.go). Index and term name one entry for ever. Whoever finds that a committed entry is lost
+// raises an alarm, which stops the shard.
 //
 // A raft id is server << 32 | incarnation. The incarnation is drawn with the data directory, so a new directory is a new member: an
 // emptied server has forgotten its votes. MEMBERS on disk keeps the founders, by which a cluster is known. Who takes part now is

@@ -53,7 +53,7 @@ type fitReport struct {
 func (g *Group) selfFit() bool {
 	f := &g.fitness
 	current := g.disk.known().Index+maxFitLag >= g.commit()
-	return current && !f.syncs.slow && g.now >= f.restUntil && g.OwnAlarm() == ""
+	return current && !g.InDoubt() && !f.syncs.slow && g.now >= f.restUntil && g.OwnAlarm() == ""
 }
 
 // addFitReport adds this server's report to an answer to a heartbeat. It uses a field that Raft

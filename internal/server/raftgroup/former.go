@@ -24,6 +24,8 @@ type FormerOptions struct {
 	// Log and State are what the directory holds; nil if it is empty.
 	Log   raft.Storage
 	State State
+	// DoubtTerm is that of Options.
+	DoubtTerm uint64
 	// Others are the other clusters of the bank: an empty one asks them before it opens.
 	Others []shard.Cluster
 	// Parent is the cluster that this one is split from; nil for a founding cluster.
@@ -92,6 +94,9 @@ func (f *Former) describe() {
 	invariant.Check(err == nil, "an open log has an initial state")
 	o.Self.Founding, o.Self.Term = o.Members, hs.GetTerm()
 	o.Self.LastIndex, _ = o.Log.LastIndex()
+	if o.DoubtTerm != 0 {
+		o.Self.LastIndex = unknownIndex
+	}
 	o.Self.Known = f.evidence().entryAt(hs.GetCommit())
 	if !f.following() {
 		f.voters = votersAt(o.Log, o.State, o.Members, o.Self.Known.Index)
@@ -191,7 +196,7 @@ func (f *Former) answer(from shard.ServerID, m *wire.Probe) {
 	}
 	if m.Shard == s.Shard {
 		f.term = highest(f.term, m.Term)
-		if !f.empty() && f.evidence().lacks(m.Known) {
+		if !f.empty() && m.Known.Term > f.options.DoubtTerm && f.evidence().lacks(m.Known) {
 			reply.Lacks = m.Known
 		}
 	}

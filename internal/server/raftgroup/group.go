@@ -36,6 +36,9 @@ type Options struct {
 	Random uint64
 	// Alarm is the alarm that a former process of this server raised (Output.Alarm), "" for none.
 	Alarm string
+	// DoubtTerm is the last term in which the server can have acknowledged a block that its log has
+	// discarded; 0: there is no such block.
+	DoubtTerm uint64
 	// Source is read by replicas that are too far behind for the log, Intake takes what this one fetches when it is. nil: not
 	// possible.
 	Source Source
@@ -69,6 +72,7 @@ type Group struct {
 	learner     *learner
 	feeder      *feeder
 	fetcher     *fetcher
+	doubt       *doubt
 	peers       peerMemory
 	checkpoints checkpoints
 	states      comparison
@@ -98,6 +102,7 @@ func New(o Options, out *Output) (*Group, error) {
 		appends: appends{core: c, sent: map[uint64]sentAppend{}}, disks: disks{told: map[shard.ServerID]scarce{}}}
 	g.fetcher.members, g.fetcher.disks = g.members, &g.disks
 	g.fitness.reports = map[shard.ServerID]fitReport{}
+	g.doubt = &doubt{core: c, abandoned: &abandoned{}, term: o.DoubtTerm, reports: map[uint64]logReport{}}
 	g.replacement = newReplacement(g.members, g.feeder, &g.reads.distance)
 	g.handover, g.learner = &handover{core: c, reports: map[shard.ServerID]report{}, gains: map[uint64]gain{}}, newLearner(c)
 	if slices.Contains(g.members.current.Removed, g.id) {
@@ -108,6 +113,7 @@ func New(o Options, out *Output) (*Group, error) {
 		return nil, fmt.Errorf("read the log's initial state: %w", err)
 	}
 	g.startCommit, g.durable = hs.GetCommit(), g.disk.last()
+	g.ballot = ballotOf(hs)
 	if err := g.startNode(); err != nil {
 		return nil, err
 	}
@@ -148,6 +154,8 @@ func (g *Group) Tick() {
 		}
 		return
 	}
+	g.tickAbandoned()
+	g.tickDoubt()
 	g.node.Tick()
 	g.reads.retry()
 	if g.now%checkpointEveryTicks == 0 {
@@ -255,6 +263,10 @@ func (g *Group) Persisted(apply func(Entry)) {
 	}
 	g.apply(apply)
 	g.sendRaft(rd.Messages, func(m *raftpb.Message) bool { return !early(m.GetType()) })
+	if !raft.IsEmptyHardState(rd.HardState) && ballotOf(rd.HardState) != g.ballot {
+		g.ballot = ballotOf(rd.HardState)
+		g.out.Mark = true
+	}
 	g.ready = nil
 	g.node.Advance(*rd)
 	if g.learner.restart {
@@ -297,13 +309,16 @@ func (g *Group) Propose(data []byte) error {
 
 // TransferLeadership asks the most advanced healthy follower to take over, if this replica leads.
 // It does nothing while a handover is in progress, so it may be called on every tick.
-func (g *Group) TransferLeadership() {
+func (g *Group) TransferLeadership() { g.transferLeadership(raft.None) }
+
+// transferLeadership is TransferLeadership to any follower but one.
+func (g *Group) transferLeadership(except uint64) {
 	if !g.IsLeader() || g.node.BasicStatus().LeadTransferee != raft.None {
 		return
 	}
 	var best, match uint64
 	g.node.WithProgress(func(id uint64, typ raft.ProgressType, pr tracker.Progress) {
-		if id != g.id && typ == raft.ProgressTypePeer && pr.RecentActive && (best == 0 || pr.Match > match) {
+		if id != g.id && id != except && typ == raft.ProgressTypePeer && pr.RecentActive && (best == 0 || pr.Match > match) {
 			best, match = id, pr.Match
 		}
 	})

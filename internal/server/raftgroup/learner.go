@@ -150,6 +150,7 @@ func (l *learner) apply(e Entry, do func(Entry)) {
 func (g *Group) changeSides() {
 	l := g.learner
 	l.restart = false
+	g.out.Mark = true // so that a server which has acknowledged entries after SPLIT never starts as a learner
 	now, _ := g.disk.state.Members()
 	g.members.set(now)
 	g.out.Fail(g.startNode())

@@ -62,7 +62,7 @@ func (m *members) lost() []uint64 {
 	}
 	var lost, others []uint64
 	newest := uint64(0)
-	voters := votersAt(m.disk.log, m.disk.state, m.options.Founders, m.disk.last())
+	voters := m.lastVoters()
 	for _, id := range voters {
 		switch since, emptied := m.emptied[ServerOf(id)]; {
 		case id == m.id:

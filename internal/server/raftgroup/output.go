@@ -31,6 +31,7 @@ const (
 	EventWaiting        = "waiting"           // a starting server cannot join its cluster yet
 	EventWaitingForPeer = "waiting_for_peers" // the same, because some of its peers have not answered
 	EventLostMajority   = "lost_majority"
+	EventInDoubt        = "log_in_doubt" // the log may lack entries that the server has acknowledged
 	EventJoined         = "joined"
 	EventElected        = "elected"
 	EventFollowing      = "following"
@@ -55,6 +56,11 @@ type Output struct {
 	Sync      bool // the write must be durable before Persisted is called
 	Events    []Event
 	Fatal     error // the process must stop: cause and remedy
+	// Mark says that a synced mark block must follow the log's last block before Sends leave. A term
+	// or vote that others rely on is then never in the last block, which a start may discard.
+	Mark bool
+	// DoubtEnded says that later starts need no Options.DoubtTerm.
+	DoubtEnded bool
 	// Pause names clients' connections, some more than once, whose questions were refused: nothing more should be read from them
 	// before the next tick.
 	Pause []uint64

@@ -78,6 +78,18 @@ func (g *Group) refuses(id uint64) bool {
 	return p != nil
 }
 
+// probe is what this replica says of itself.
+func (g *Group) probe() *wire.Probe {
+	p := &wire.Probe{
+		Shard: g.options.Cluster.Shard, Server: g.options.Server, Incarnation: g.options.Incarnation, State: wire.ReplicaInitialised,
+		Term: g.Term(), LastIndex: g.disk.last(), Known: g.disk.known(), Founding: g.options.Founders,
+	}
+	if g.InDoubt() {
+		p.LastIndex = unknownIndex
+	}
+	return p
+}
+
 // answer is what this replica tells another one about itself and about that one.
 func (g *Group) answer(about uint64) *wire.ProbeReply {
 	known := g.peers.seen[about]
@@ -113,7 +125,7 @@ func (g *Group) stepProbe(from shard.ServerID, m *wire.Probe) {
 	}
 	asker := RaftID(m.Server, m.Incarnation)
 	reply := g.answer(asker)
-	if g.disk.lacks(m.Known) {
+	if m.Known.Term > g.doubt.term && g.disk.lacks(m.Known) {
 		reply.Lacks = m.Known
 	}
 	if m.Server == from {

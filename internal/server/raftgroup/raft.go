@@ -35,10 +35,17 @@ func (g *Group) sendRaft(ms []*raftpb.Message, chosen func(*raftpb.Message) bool
 			g.send(m.GetTo(), frames[i])
 		}
 		g.addFitReport(m)
+		g.addLogReport(m)
 		head, data := encodeRaft(m)
 		frames[i].Messages = append(frames[i].Messages, head)
 		frames[i].Data = append(frames[i].Data, data)
 	}
+}
+
+// sendMessage sends a raft message that the library has not produced.
+func (g *Group) sendMessage(to uint64, m *raftpb.Message) {
+	m.From, m.To = &g.id, &to
+	g.sendRaft([]*raftpb.Message{m}, func(*raftpb.Message) bool { return true })
 }
 
 // stepRaft takes raft messages of a peer. Those for or from another incarnation are refused.
@@ -66,7 +73,11 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 			g.Counters["bad_messages"]++
 			continue
 		}
-		if !g.learner.admit(from, msg) {
+		if msg.GetType() == msgAskReport {
+			g.stepAskReport(msg)
+			continue
+		}
+		if !g.doubt.admit(msg) || !g.learner.admit(from, msg) {
 			continue
 		}
 		if g.contradicts(msg) {
@@ -94,7 +105,7 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 func peerMaySend(m *raftpb.Message) bool {
 	switch m.GetType() {
 	case raftpb.MsgApp, raftpb.MsgAppResp, raftpb.MsgVote, raftpb.MsgVoteResp, raftpb.MsgPreVote,
-		raftpb.MsgPreVoteResp, raftpb.MsgTimeoutNow:
+		raftpb.MsgPreVoteResp, raftpb.MsgTimeoutNow, msgAskReport:
 		return true
 	case raftpb.MsgSnap:
 		_, ok := manifestOf(m)
@@ -119,6 +130,7 @@ func (g *Group) tellRole(soft *raft.SoftState) {
 			g.out.Event(LevelInfo, "following leader", "leader", uint64(ServerOf(soft.Lead)), "term", term, EventKey, EventFollowing)
 		}
 	case raft.StateLeader:
+		g.ledTerm = g.Term()
 		g.Counters["elections"]++
 		g.out.Event(LevelInfo, "elected leader", "term", term, EventKey, EventElected)
 	}

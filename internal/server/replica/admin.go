@@ -63,6 +63,8 @@ func (r *Replica) admin(c call, m *wire.AdminRequest) {
 		v = r.status()
 	case wire.AdminReplace:
 		v, err = r.replace(m)
+	case wire.AdminAbandon:
+		v, err = r.abandon(m)
 	case wire.AdminScrub:
 		v, err = r.scrub(m)
 	case wire.AdminGrow:
@@ -94,6 +96,14 @@ func (r *Replica) replace(m *wire.AdminRequest) (any, error) {
 	return &api.ReplaceReply{Server: q.Server, Leader: int(p.Leader), Phase: p.Phase, Percent: p.Percent}, err
 }
 
+func (r *Replica) abandon(m *wire.AdminRequest) (any, error) {
+	q, err := view.Decode[api.AbandonRequest](m.Body)
+	if err != nil {
+		return nil, err
+	}
+	return &api.AbandonReply{Removed: r.Group.Abandon(q.Servers)}, nil
+}
+
 func (r *Replica) status() *api.ServerStatus {
 	v := r.view()
 	applied, _ := r.state.Applied()
@@ -110,6 +120,9 @@ func (r *Replica) status() *api.ServerStatus {
 	s.Addr = configured.Addr
 	if l := int(r.Group.Status().Leader); l != 0 {
 		s.Leader = &l
+	}
+	for _, server := range r.Group.Awaited() {
+		s.AwaitedServers = append(s.AwaitedServers, int(server))
 	}
 	r.describePlacement(s)
 	if r.options.MoreStatus != nil {

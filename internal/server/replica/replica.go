@@ -76,11 +76,12 @@ type Options struct {
 	FoundingLevel uint32
 	// FoundingDecimals are the decimal places that a new bank records. They include the founding currency.
 	FoundingDecimals []shard.Decimals
-	// Alarm, Random, Source and Intake are those of raftgroup.Options.
-	Alarm  string
-	Random uint64
-	Source raftgroup.Source
-	Intake raftgroup.Intake
+	// Alarm, DoubtTerm, Random, Source and Intake are those of raftgroup.Options.
+	Alarm     string
+	DoubtTerm uint64
+	Random    uint64
+	Source    raftgroup.Source
+	Intake    raftgroup.Intake
 	// Damage recognizes damaged blocks of the history; nil: every failed read panics.
 	Damage Damage
 	// Search answers searches and totals; nil: they are refused.
@@ -166,7 +167,7 @@ func New(o Options) (*Replica, error) {
 	r.Group, err = raftgroup.New(raftgroup.Options{
 		Server: o.Server, Cluster: o.Topology.Cluster(o.Shard), Incarnation: o.Incarnation, Founders: o.Members,
 		Log: o.Log, State: r.state, Alarm: o.Alarm, Source: o.Source, Intake: o.Intake,
-		Parent: o.Topology.Cluster(o.Topology.Cluster(o.Shard).Parent), Random: o.Random,
+		Parent: o.Topology.Cluster(o.Topology.Cluster(o.Shard).Parent), Random: o.Random, DoubtTerm: o.DoubtTerm,
 		PartBytes: o.Limits.PartBytes, PartsPerTick: o.Limits.PartsPerTick, SilentTicks: o.Limits.SilentTicks,
 	}, r.out)
 	if err != nil {

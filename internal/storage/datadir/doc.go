@@ -9,7 +9,7 @@
 //	MEMBERS              the group's founders. Body: their raft ids, 8 bytes each. Without it, the server was never in a group
 //	PARENT               only on a server that joined a cluster made by a split. Body: the parent's shard, 4 bytes
 //	ALARM                the cluster has lost data, and serves nothing. Body: a text
-//	log-*.seg            package raftlog
+//	log-*.seg, DOUBT     package raftlog
 //	CURRENT, state*      package store
 //	search/              package search; it may be deleted
 //	../bank.key          TOML: the bank's id and its keys, the same file on every server

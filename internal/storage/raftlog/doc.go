@@ -5,7 +5,7 @@
 //
 //   - What Append returned nil for, with sync, survives any crash. After a failed write or sync nothing
 //     is trusted any more: every later Append fails, and the process must end.
-//   - A start serves what was acknowledged, or fails with datadir.ErrDamaged.
+//   - A start serves what was acknowledged, reports a Doubt, or fails with datadir.ErrDamaged.
 //   - A block is never followed by another segment's without a sync between.
 //
 // It must not know what entries mean, and must not read back configuration changes: Options.Voters is the configuration.
@@ -42,14 +42,15 @@
 //
 //   - A later block may have the missing number, or say that this position was synced. Then the log is damaged. The start fails with
 //     datadir.ErrDamaged, which names segment, offset and block. Nothing is cut.
-//   - Else the rest is a torn tail: writes of a crash that nobody relied on. It is zeroed, so that it can never come back.
+//   - Else the rest is zeroed, so that it can never come back. If it has the remains of a block, the file DOUBT
+//     records that first. Its body is the term 8, the segment's number 8 and the offset 8.
 //   - What was read, but is not proven synced, is written and synced again. After a failed sync the kernel may show what the disk
 //     never got.
 //   - A missing or short segment is damage. So is one of another server.
 //   - A block with a correct checksum and an unknown kind or unknown flags is neither damage nor a torn
 //     tail: a newer version wrote it. The start fails with datadir.ErrNewerFormat and changes nothing.
 //
-// Damage to the very last block looks like a torn tail. So an idle log writes a mark block (Log.Mark), which proves the one before
+// Damage to the very last block looks like a torn tail, hence the doubt. A mark block (Log.Mark) proves the one before
 // it. A full segment ends with a seal block, which proves the next segment. A checkpoint from another replica may reach beyond the
 // log. Then a reset block lets the log begin anew behind the checkpoint's last entry.
 //

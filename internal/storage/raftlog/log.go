@@ -60,6 +60,7 @@ type Log struct {
 	pool      []string // files of segments that were cut
 	next      uint64   // number of the next block
 	lastKind  blockKind
+	doubt     Doubt
 
 	hs hardState
 	// pending says that hs has not been written: a HardState without entries that needs no sync
@@ -100,6 +101,10 @@ func Open(d *datadir.Dir, o Options) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
+	doubt, err := recordDoubt(d, s, gens[skip+s.endImage])
+	if err != nil {
+		return nil, err
+	}
 	for _, r := range s.repairs {
 		if err := r.write(d, gens[skip+r.image]); err != nil {
 			return nil, err
@@ -112,7 +117,7 @@ func Open(d *datadir.Dir, o Options) (*Log, error) {
 	seg.off, seg.syncedEnd = s.end, s.end
 	l := &Log{
 		dir: d, segmentBytes: size, memoryBytes: o.MemoryBytes, voters: slices.Clone(o.Voters),
-		segment: seg, spare: s.spare == size, next: s.next, lastKind: s.lastKind, hs: s.hs, said: s.hs,
+		segment: seg, spare: s.spare == size, next: s.next, lastKind: s.lastKind, hs: s.hs, said: s.hs, doubt: doubt,
 	}
 	if err := l.takeScan(s, gens[:skip]); err != nil {
 		return nil, errors.Join(err, seg.file.Close())
@@ -164,6 +169,10 @@ func scan(d *datadir.Dir, gens []uint64, start Start) (s *scanner, skip int, err
 	if err == nil && (s == nil || start.Segment > relied && !s.reset) {
 		// Nothing but a log that was begun anew may lack that segment: not one of which an unused segment is left.
 		err = datadir.Damaged(datadir.Segments.Name(relied), "is missing, but the checkpoint depends on it")
+	}
+	if err == nil && start.Segment > 1 && s.endImage == 0 && s.end == segmentHeaderSize {
+		// That block had the only copy of the term and vote that a start reads.
+		err = datadir.Damaged(s.endName, "has no valid first block, but the checkpoint depends on it")
 	}
 	return s, skip, err
 }
@@ -259,8 +268,7 @@ func (l *Log) Append(hs *raftpb.HardState, entries []*raftpb.Entry, sync bool) e
 }
 
 // Mark writes and syncs a mark block if the last block is not one, or if a HardState waits to be
-// written. The node calls it when the log has been idle: from then on damage to the last
-// block that matters can be told from a torn tail.
+// written. From then on, damage to the block before it can be told from a torn tail.
 func (l *Log) Mark() error {
 	if err := l.usable(); err != nil {
 		return err
@@ -355,7 +363,7 @@ func (l *Log) write(kind blockKind, entries []*raftpb.Entry, sync bool) error {
 func (l *Log) putBlock(b []byte, kind blockKind, sync bool) error {
 	s := l.segment
 	finishBlock(b, l.dir.Identity().Seed(), blockMeta{kind: kind, segment: s.number, number: l.next, syncedEnd: s.syncedEnd})
-	if _, err := s.file.WriteAt(b, s.off); err != nil {
+	if err := s.writeBlock(b); err != nil {
 		return l.fail("write", err)
 	}
 	l.written.add(uint64(len(b)), 0)

@@ -42,6 +42,7 @@ type scanner struct {
 	reset  bool // a block let the log begin anew behind base
 
 	ended    bool // a position without the next block was found
+	discards bool // an unreadable block is there
 	endImage int
 	endName  string
 	end      int64 // offset of that position
@@ -191,7 +192,7 @@ func (s *scanner) resetTo(entries []*raftpb.Entry) error {
 // judgeTail looks for blocks behind the position where the log seems to end. One that proves that the
 // position was synced, or that bears the number missing there, makes it damage; others are the
 // remains of writes that no sync confirmed.
-func (s *scanner) judgeTail(img segmentImage, v *segmentView) error {
+func (s *scanner) judgeTail(img segmentImage, v *segmentView) (err error) {
 	for off := s.end; off < v.size; off += blockAlign {
 		m, _, ok, err := v.block(off, s.seed, img.number)
 		if err != nil {
@@ -204,7 +205,8 @@ func (s *scanner) judgeTail(img segmentImage, v *segmentView) error {
 			return s.damage(img.name, m.number, off)
 		}
 	}
-	return nil
+	s.discards, err = v.hasRemains(s.end, img.number, s.next)
+	return err
 }
 
 // afterEnd checks a segment behind the end of the log: one may be prepared, and it must be empty.

@@ -31,6 +31,18 @@ type segment struct {
 	syncedEnd int64 // everything below it is synced
 }
 
+// writeBlock writes a block at the current offset, its first sector last. A kill can interrupt a
+// long write, and without a header the remains cause no doubt.
+func (s *segment) writeBlock(b []byte) error {
+	if len(b) > blockAlign {
+		if _, err := s.file.WriteAt(b[blockAlign:], s.off+blockAlign); err != nil {
+			return err
+		}
+	}
+	_, err := s.file.WriteAt(b[:min(len(b), blockAlign)], s.off)
+	return err
+}
+
 // segmentHeader returns the first bytes of a segment.
 func segmentHeader(d *datadir.Dir, number uint64, capacity int64) []byte {
 	body := binary.LittleEndian.AppendUint64(nil, number)

@@ -1,6 +1,8 @@
 package restore
 
 import (
+	"bytes"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -77,5 +79,30 @@ func TestUncommittedRowsOfAMinorityAreNotShared(t *testing.T) {
 		if err := l.Close(); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+// A log that has discarded a block does not complete a majority.
+func TestUncommittedRowsAreNotSharedDespiteAServerInDoubt(t *testing.T) {
+	b := newGrownBank(t)
+	paths := []string{b.whole(1), b.whole(3)}
+	b.voters = []uint64{raftID(1), raftID(2), raftID(9)} // two of them are given
+	damaged := b.dir(2, len(b.logs[2]), len(b.logs[2])-2)
+	name := filepath.Join(damaged, datadir.Segments.Name(1))
+	raw, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	raw[bytes.LastIndex(raw, []byte("RBLK"))] ^= 1
+	if err := os.WriteFile(name, raw, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	l, err := OpenLeft(append(paths, damaged), b.grown)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	if rows := l.books.point.Shards[1].Rows; l.books.shared[1] != rows-2 || !l.Clusters[1].InDoubt {
+		t.Errorf("%d of %d rows are shared, want all but 2: %+v", l.books.shared[1], rows, l.Clusters[1])
 	}
 }

@@ -19,6 +19,7 @@ type inventory struct {
 	bank     [16]byte
 	best     map[shard.ID]*member    // the one with the most up-to-date log
 	given    map[shard.ServerID]bool // servers with a usable directory
+	inDoubt  []shard.ServerID        // those of them that have discarded the last block of their log
 	unusable map[shard.ID]bool       // clusters with a directory that was left out because it lacks a split
 	known    []knowledge
 	leftOut  []error
@@ -146,6 +147,9 @@ func (in *inventory) leaveOutForkedParent(child *member, table shard.Map) {
 // keep notes what a member knows, and closes it or the one that it outdoes.
 func (in *inventory) keep(m *member, id datadir.Identity) {
 	in.given[id.Server] = true
+	if m.log.Doubt().Term != 0 {
+		in.inDoubt = append(in.inDoubt, id.Server)
+	}
 	in.known = append(in.known, knowledge{m.path, id.Shard, m.committed(), false})
 	if origin, ok := m.state.Origin(); ok {
 		in.known = append(in.known, knowledge{m.path, origin.Parent, origin.Entry, true})

@@ -42,6 +42,8 @@ type LeftCluster struct {
 	Index   uint64    // of the log's last entry
 	Time    time.Time // of the newest row of its history
 	Without []string  // servers whose directories are not given
+	// InDoubt says that the log has discarded its last block, which may have been acknowledged.
+	InDoubt bool
 	// From is set if the directory is that of another cluster, with which this one had its history
 	// in common until a split.
 	From shard.ID
@@ -100,7 +102,7 @@ func OpenLeft(paths []string, t *shard.Topology) (l *Left, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := l.add(&t.Clusters[i], h, in.given); err != nil {
+		if err := l.add(&t.Clusters[i], h, in); err != nil {
 			return nil, err
 		}
 	}
@@ -109,7 +111,7 @@ func OpenLeft(paths []string, t *shard.Topology) (l *Left, err error) {
 }
 
 // add notes the history that counts for a cluster.
-func (l *Left) add(c *shard.Cluster, h history, given map[shard.ServerID]bool) error {
+func (l *Left) add(c *shard.Cluster, h history, in *inventory) error {
 	at := LeftCluster{Shard: c.Shard, Server: h.member.dir.Identity().Server, Path: h.member.path, Index: h.end.Index, Repaired: h.member.repaired}
 	g, t := h.State.Genesis(), l.books.topology
 	if recorded := h.State.BankAccounts(); len(recorded) > 0 {
@@ -121,10 +123,11 @@ func (l *Left) add(c *shard.Cluster, h history, given map[shard.ServerID]bool) e
 		return fmt.Errorf("%s was created with a different configuration: specify the bank's configuration with --config", at.Path)
 	}
 	for _, s := range c.Servers {
-		if !given[s.ID] {
+		if !in.given[s.ID] {
 			at.Without = append(at.Without, s.ID.String())
 		}
 	}
+	at.InDoubt = slices.Contains(in.inDoubt, at.Server)
 	if !h.own() {
 		at.From = h.State.Shard()
 	}
@@ -133,7 +136,7 @@ func (l *Left) add(c *shard.Cluster, h history, given map[shard.ServerID]bool) e
 	}
 	l.Clusters, l.histories = append(l.Clusters, at), append(l.histories, h)
 	l.books.point.Shards = append(l.books.point.Shards, backup.Shard{Shard: int(c.Shard), Rows: h.Rows, BookNs: h.State.BookNs()})
-	l.books.shared = append(l.books.shared, min(h.Rows, h.member.certainRows(given)))
+	l.books.shared = append(l.books.shared, min(h.Rows, h.member.certainRows(in)))
 	l.books.point.Cut = max(l.books.point.Cut, h.State.Epoch()+1)
 	return nil
 }

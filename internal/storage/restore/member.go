@@ -54,14 +54,21 @@ func (m *member) committed() (e ledger.EntryID) {
 // certainRows returns how many rows the old bank cannot have had differently. The most up-to-date log
 // of a majority has every committed entry. With fewer servers, a later leader may have replaced the
 // end of the log, and readers may have seen its rows instead.
-func (m *member) certainRows(given map[shard.ServerID]bool) uint64 {
-	voters, n := m.members().Voters, 0
+// Servers in doubt count only if all servers are given.
+func (m *member) certainRows(in *inventory) uint64 {
+	voters := m.members().Voters
+	given, intact := 0, 0
 	for _, id := range voters {
-		if given[shard.ServerID(id>>32)] {
-			n++
+		server := shard.ServerID(id >> 32)
+		if !in.given[server] {
+			continue
+		}
+		given++
+		if !slices.Contains(in.inDoubt, server) {
+			intact++
 		}
 	}
-	if 2*n > len(voters) {
+	if given == len(voters) || 2*intact > len(voters) {
 		return m.state.RowCount()
 	}
 	return m.committedRows

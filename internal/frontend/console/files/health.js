@@ -64,7 +64,8 @@ export function health(status) {
   const electing = clusters.filter((c) => c.majority && !c.led);
   const away = clusters.flatMap((c) => c.away);
   const late = clusters.flatMap((c) => c.late);
-  const alarm = stopped.flatMap((c) => c.away).find((s) => s.up && s.note); // data may be lost
+  const noted = stopped.flatMap((c) => c.away).filter((s) => s.up && s.note);
+  const alarm = noted.find((s) => s.awaited_servers) ?? noted.at(0); // data may be lost
   const { split } = status;
   const halted = [...stopped, ...electing];
   if (split?.stage === "handover" && halted.length === 1 && halted[0].shard === split.child) {

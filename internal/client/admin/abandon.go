@@ -1,0 +1,129 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"raftbank/api"
+	coreapi "raftbank/internal/api"
+	"raftbank/internal/client/conn"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+const (
+	abandonEvery   = 200 * time.Millisecond
+	abandonTimeout = 30 * time.Second
+)
+
+// abandonment is the part of an Abandon that concerns one cluster.
+type abandonment struct {
+	cluster         string
+	absent, running []shard.ServerID
+}
+
+// Abandon implements Client.Abandon of package client, which documents it.
+func (op Operator) Abandon(ctx context.Context, servers []int) error {
+	status, err := op.status(ctx)
+	if err != nil {
+		return err
+	}
+	if status.Error != nil && status.Error.Code == api.CodeUnauthorised {
+		return status.Error
+	}
+	plan, err := planAbandon(status, servers)
+	if err != nil {
+		return err
+	}
+	for _, a := range plan {
+		if err := a.run(ctx, op.View); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func abandonError(code, format string, args ...any) error {
+	return &api.Error{Code: code, Phase: wire.AdminAbandon, Message: fmt.Sprintf(format, args...)}
+}
+
+// planAbandon checks that the clusters of the servers wait for exactly these.
+func planAbandon(status api.Status, servers []int) (plan []abandonment, err error) {
+	if len(servers) == 0 {
+		return nil, abandonError(api.CodeUsage, "name the servers to abandon")
+	}
+	unknown := slices.Clone(servers)
+	for _, c := range status.Shards {
+		a := abandonment{cluster: c.Cluster}
+		var named []int
+		for _, s := range c.Servers {
+			switch {
+			case slices.Contains(servers, s.Server):
+				named = append(named, s.Server)
+				a.absent = append(a.absent, shard.ServerID(s.Server))
+			case s.Up:
+				a.running = append(a.running, shard.ServerID(s.Server))
+			}
+		}
+		if named == nil {
+			continue
+		}
+		if err := checkAwaited(c, named); err != nil {
+			return nil, err
+		}
+		unknown = slices.DeleteFunc(unknown, func(s int) bool { return slices.Contains(named, s) })
+		plan = append(plan, a)
+	}
+	if len(unknown) > 0 {
+		return nil, abandonError(api.CodeUsage, "the configuration has no server %d", unknown[0])
+	}
+	return plan, nil
+}
+
+func checkAwaited(c api.ShardStatus, named []int) error {
+	var awaited []int
+	for _, s := range c.Servers {
+		if s.Up && slices.Contains(named, s.Server) {
+			return abandonError(api.CodeRefused, "server %d is running with its data, so it cannot be abandoned", s.Server)
+		}
+		awaited = append(awaited, s.AwaitedServers...)
+	}
+	slices.Sort(awaited)
+	awaited = slices.Compact(awaited)
+	switch {
+	case c.Leader != nil:
+		return abandonError(api.CodeRefused, "%s has a leader and is not waiting for server %d. If that server has lost its data, "+
+			"or was abandoned earlier, start it with an empty data directory and run: raftbank replace %[2]d", c.Cluster, named[0])
+	case len(awaited) == 0:
+		return abandonError(api.CodeRefused, "abandoning server %d would not help %s: a majority of its servers must be running, "+
+			"and raftbank status must say that they are waiting for that server", named[0], c.Cluster)
+	case !slices.Equal(awaited, slices.Sorted(slices.Values(named))):
+		return abandonError(api.CodeRefused, "name exactly the servers for which %s is waiting: raftbank abandon %s",
+			c.Cluster, strings.Trim(fmt.Sprint(awaited), "[]"))
+	}
+	return nil
+}
+
+// run repeats the request until the cluster's new leader has removed the absent servers.
+func (a abandonment) run(ctx context.Context, view *conn.View) error {
+	for deadline := time.Now().Add(abandonTimeout); time.Now().Before(deadline); {
+		for _, s := range a.running {
+			reply, err := conn.AskServer[coreapi.AbandonReply](ctx, view, s, wire.AdminAbandon, coreapi.AbandonRequest{Servers: a.absent})
+			var e *api.Error
+			if reply.Removed || errors.Is(err, conn.ErrClosed) || errors.As(err, &e) && e.Code == api.CodeUnauthorised {
+				return err
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(abandonEvery):
+		}
+	}
+	return abandonError(api.CodeUnavailable, "%s has not removed server %s. If raftbank status shows a leader, do not start that server "+
+		"with its old data directory: replace it. Otherwise run this command again", a.cluster, a.absent[0])
+}

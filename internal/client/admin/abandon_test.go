@@ -1,0 +1,35 @@
+package admin
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"raftbank/api"
+)
+
+func TestPlanAbandon(t *testing.T) {
+	up := func(n int, awaited ...int) api.ServerStatus {
+		return api.ServerStatus{Server: n, Up: true, AwaitedServers: awaited}
+	}
+	status := api.Status{Shards: []api.ShardStatus{
+		{Cluster: "C1", Servers: []api.ServerStatus{{Server: 1}, up(2, 1), up(3)}},
+		{Cluster: "C2", Servers: []api.ServerStatus{{Server: 4}, {Server: 5}, up(6, 4, 5), up(7, 4, 5), up(8)}},
+		{Cluster: "C3", Servers: []api.ServerStatus{{Server: 9}, up(10), up(11)}, Leader: new(10)},
+		{Cluster: "C4", Servers: []api.ServerStatus{{Server: 12}, {Server: 13}, up(14)}},
+	}}
+	for want, servers := range map[string][]int{
+		"[{C1 [1] [2 3]}]":                    {1, 1},
+		"[{C1 [1] [2 3]} {C2 [4 5] [6 7 8]}]": {5, 1, 4},
+		"[] name the servers":                 nil,
+		"raftbank abandon 4 5":                {1, 4},
+		"[] server 2 is running":              {2},
+		"raftbank replace 9":                  {9},
+		"would not help C4":                   {12, 13},
+		"has no server 99":                    {1, 99},
+	} {
+		if got := fmt.Sprint(planAbandon(status, servers)); !strings.Contains(got, want) {
+			t.Errorf("%v: got %s, want %s", servers, got, want)
+		}
+	}
+}

@@ -1,0 +1,59 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/report"
+)
+
+func newAbandonCmd(a *App) *cobra.Command {
+	cmd := a.newCommand("abandon SERVER...", "Stop waiting for absent servers, at the risk of losing payments",
+		"Use this command only if raftbank status names it, and the absent servers cannot be started with their data. "+
+			"A running server has then discarded the unreadable last block of its log, and an absent one may have the only other copy. "+
+			"If a power failure tore that block, nothing is lost. If the disk damaged it, its payments may be lost although they were acknowledged.\n\n"+
+			"The running servers elect a leader and remove the absent ones from their cluster. The bank keeps its key and tokens. "+
+			"Afterwards, send the last payments before the outage again with the same ids, and replace the abandoned servers.\n\n"+
+			"Exit code 3 means that a cluster is not waiting for exactly these servers, and that nothing was changed. "+
+			"Exit code 4 means that they were not removed within 30 seconds.",
+		func(ctx context.Context, args []string) error { return runAbandon(ctx, a, args) })
+	cmd.Args = cobra.MinimumNArgs(1)
+	cmd.Example = "  raftbank abandon 3"
+	return cmd
+}
+
+func runAbandon(ctx context.Context, a *App, args []string) error {
+	var servers []int
+	for _, arg := range args {
+		n, err := strconv.Atoi(arg)
+		if err != nil {
+			return exit.Usagef("invalid server number %q", arg).Hint("for example: raftbank abandon 3")
+		}
+		servers = append(servers, n)
+	}
+	slices.Sort(servers)
+	servers = slices.Compact(servers)
+	c, done, err := a.open(clienthook.Hook{})
+	if err != nil {
+		return err
+	}
+	defer done()
+	if err := c.Abandon(ctx, servers...); err != nil {
+		return exit.From(err)
+	}
+	a.notef("the last payments before the outage may be lost: send them again with the same ids, and run: raftbank audit")
+	if a.Format.IsJSON() {
+		return a.print(&report.Abandoned{Servers: servers})
+	}
+	for _, n := range servers {
+		_, _ = fmt.Fprintf(a.Out, "server %d: removed from its cluster. Move its data directory aside, start it with an empty one, "+
+			"and run: raftbank replace %[1]d\n", n)
+	}
+	return nil
+}

@@ -1,0 +1,209 @@
+package raftgroup
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/support/invariant"
+)
+
+// A server that has discarded the last block of its log may have lost entries that it acknowledged
+// in its term. It has not lost the term or a vote (see Output.Mark). While it is in doubt, it takes
+// no part in that term, does not become a candidate, and votes only for a log that covers the doubt.
+// docs/internals/protocol.md, section 10, has the reasons, and models/doubt.pml checks them.
+
+const (
+	// doubtTicks is how long a server in doubt waits for a handover, and for reports before it calls
+	// their senders absent. A report counts for as long: 2 s.
+	doubtTicks = 40
+	// unknownIndex is the last index in the probes of a server in doubt. Peers therefore take its
+	// directory for an old copy only if it has an old term.
+	unknownIndex = math.MaxUint64
+)
+
+// doubt is the state of a server whose log may lack acknowledged entries.
+type doubt struct {
+	*core
+	abandoned *abandoned
+	// term is the doubted term; 0: there is no doubt.
+	term uint64
+	// reports are those of peers that had left term, by raft id.
+	reports map[uint64]logReport
+	ticks   uint64 // since the end of the replay
+	// leaderless counts the ticks since the server last had a leader.
+	leaderless uint64
+}
+
+// newest returns the newest of the reported logs and this server's own, and its voters.
+func (d *doubt) newest() (last ledger.EntryID, voters []uint64) {
+	last = d.disk.entryAt(d.disk.last())
+	for _, id := range slices.Sorted(maps.Keys(d.reports)) {
+		if r := d.reports[id]; compareLogs(r.last, last) > 0 {
+			last, voters = r.last, r.voters
+		}
+	}
+	if voters == nil {
+		voters = d.lastVoters()
+	}
+	return last, voters
+}
+
+// missing returns the voters that may have a committed entry which no reported log has.
+func (d *doubt) missing(voters []uint64) (ids []uint64) {
+	for _, r := range d.reports { // order does not show: any one suffices
+		if r.ledTerm >= d.term {
+			return nil // a leader has every entry that was committed up to its term
+		}
+	}
+	for _, id := range voters {
+		if _, reported := d.reports[id]; !reported && id != d.id {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// covers reports whether a log that ends with last has every committed entry of the discarded block.
+func (d *doubt) covers(last ledger.EntryID) bool {
+	if last.Term > d.term {
+		return true
+	}
+	newest, voters := d.newest()
+	missing := slices.DeleteFunc(d.missing(voters), d.abandoned.has)
+	return len(voters) > 0 && len(missing) == 0 && compareLogs(last, newest) >= 0
+}
+
+// admit takes the report in a raft message, and says whether raft may see the message.
+func (d *doubt) admit(m *raftpb.Message) bool {
+	if d.term == 0 {
+		return true
+	}
+	if m.GetType() == raftpb.MsgPreVote {
+		d.take(m.GetFrom(), logReportOf(m, d.now))
+	}
+	switch {
+	case m.GetTerm() < d.Term():
+		m.Commit = nil // it may be beyond the log; raft answers only with its own term
+		return true
+	case m.GetTerm() <= d.term:
+		return false // that leader would never send the acknowledged entries again
+	}
+	switch m.GetType() {
+	case raftpb.MsgPreVote, raftpb.MsgVote:
+		return d.covers(candidateLog(m))
+	case raftpb.MsgPreVoteResp:
+		return m.GetReject()
+	}
+	return m.GetType() != raftpb.MsgTimeoutNow
+}
+
+// take keeps a report if its sender can no longer acknowledge entries of the doubted term.
+func (d *doubt) take(from uint64, r logReport) {
+	if r.term > d.term {
+		d.reports[from] = r
+	}
+}
+
+// tickDoubt ends the doubt if it can, and otherwise asks for reports.
+func (g *Group) tickDoubt() {
+	d := g.doubt
+	if d.term == 0 || g.Replaying() {
+		return
+	}
+	// order does not show: entries are only deleted
+	maps.DeleteFunc(d.reports, func(_ uint64, r logReport) bool { return g.now-r.at > doubtTicks })
+	// Before its SPLIT, a new server has acknowledged nothing that counted for a commit.
+	if g.following() || d.covers(g.disk.entryAt(g.disk.last())) {
+		d.end()
+		return
+	}
+	d.ticks++
+	d.leaderless++
+	if g.lead() != raft.None {
+		d.leaderless = 0
+	}
+	if d.ticks == doubtTicks && g.Term() <= d.term {
+		g.Adopt(freshTerm(d.term, g.options.Random)) // deposes a leader that has not handed over
+	}
+	if d.leaderless%probeEveryTicks == 1 {
+		g.askForReports()
+	}
+	if d.leaderless == 2*doubtTicks {
+		g.out.Event(LevelWarn, "this server "+d.text(), EventKey, EventInDoubt)
+	}
+}
+
+func (g *Group) askForReports() {
+	_, voters := g.doubt.newest()
+	for _, id := range voters {
+		if id != g.id && g.has(ServerOf(id)) {
+			g.sendMessage(id, &raftpb.Message{Type: msgAskReport.Enum(), Term: new(g.Term()), LogTerm: new(g.doubt.term)})
+		}
+	}
+}
+
+// end ends the doubt, and logs why.
+func (d *doubt) end() {
+	_, voters := d.newest()
+	switch {
+	case d.following() || d.disk.entryAt(d.disk.last()).Term > d.term:
+		d.out.Event(LevelInfo, "the discarded block is no longer needed: this server follows a leader's log")
+	case len(d.missing(voters)) > 0:
+		d.out.Event(LevelWarn, "continuing without the abandoned servers: payments in the discarded block may be lost")
+	case slices.Equal(voters, []uint64{d.id}):
+		d.out.Event(LevelWarn, "no other server has a copy of the discarded block. It is harmless if a power failure interrupted its write. "+
+			"Otherwise the last payments before the crash may be lost: send them again with the same ids")
+	default:
+		invariant.Sometimes("replica: ended a doubt by comparing logs")
+		d.out.Event(LevelInfo, "the discarded block is no longer needed: no other server has a newer log")
+	}
+	d.term = 0
+	d.out.DoubtEnded = true
+}
+
+// InDoubt reports whether this server's log may lack entries that it has acknowledged.
+func (g *Group) InDoubt() bool { return g.doubt.term != 0 }
+
+// Awaited returns the absent servers for which a server in doubt waits although a majority is present.
+func (g *Group) Awaited() []shard.ServerID { return g.doubt.awaited() }
+
+func (d *doubt) awaited() (servers []shard.ServerID) {
+	if d.term == 0 || d.leaderless < doubtTicks {
+		return nil
+	}
+	_, voters := d.newest()
+	for _, id := range d.missing(voters) {
+		servers = append(servers, ServerOf(id))
+	}
+	if 2*len(servers) >= len(voters) || !slices.Contains(voters, d.id) {
+		return nil
+	}
+	slices.Sort(servers)
+	return servers
+}
+
+// text says what a server in doubt waits for.
+func (d *doubt) text() string {
+	const cause = "has discarded the unreadable last block of its log, and "
+	var names []string
+	for _, s := range d.awaited() {
+		names = append(names, s.String())
+	}
+	switch {
+	case d.lead() != raft.None:
+		return cause + "is catching up with its leader"
+	case names == nil:
+		return cause + "is waiting to compare logs with the other servers"
+	}
+	return cause + fmt.Sprintf("%s is waiting for server %s, which may have the only copy of acknowledged payments. "+
+		"Start what is missing, with its data. If that is impossible, accept the risk of losing those payments: raftbank abandon %s",
+		d.options.Cluster.Shard, strings.Join(names, " and server "), strings.Join(names, " "))
+}
