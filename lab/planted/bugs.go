@@ -76,6 +76,11 @@ const (
 	EntriesUnsynced
 	DamageCut
 	TailKept
+	DiscardedWithoutDoubt
+	DoubtForgotten
+	VoteInLastBlock
+	StaleLogReport
+	DoubtEndsByMajority
 	HistoryUnsynced
 	HistoryKept
 	CheckpointTorn
@@ -460,6 +465,11 @@ func All() []Info {
 		{EntriesUnsynced, "entries-unsynced", "log entries, the votes on transfers, are written and not synced", ""},
 		{DamageCut, "damage-cut", "damage in the middle of the log is cut off like a torn tail", ""},
 		{TailKept, "tail-kept", "a torn tail is not cut: the log goes on behind it", ""},
+		{DiscardedWithoutDoubt, "discarded-without-doubt", "a damaged last block is cut off like a torn write, and the server votes as usual", "doubt.pml BUG_NODOUBT"},
+		{DoubtForgotten, "doubt-forgotten", "the doubt about a discarded block is not written to disk", "doubt.pml BUG_FORGET"},
+		{VoteInLastBlock, "vote-in-last-block", "a vote is sent before a mark block follows it", "doubt.pml BUG_NOMARK"},
+		{StaleLogReport, "stale-log-report", "a server in doubt counts a report from the doubted term", "doubt.pml BUG_STALE"},
+		{DoubtEndsByMajority, "doubt-ends-by-majority", "a server in doubt compares logs with only a majority", "doubt.pml BUG_MAJORITY"},
 		{HistoryUnsynced, "history-unsynced", "a checkpoint is written before the history that it counts on is synced", ""},
 		{HistoryKept, "history-kept", "at a start the history keeps what lies behind the checkpoint's end", ""},
 		{CheckpointTorn, "checkpoint-torn", "a checkpoint's applied index is written before its accounts, in a batch of its own", ""},

@@ -47,6 +47,11 @@ var caughtBy = map[Bug]Test{
 	PayerDecreases:         {bank, "TestOwnerIncreasesAsPayerAndDecreasesAsPayee"},
 	OwnerCancelsAnyHold:    {bank, "TestOwnerCancelsOnlyAKnownHoldAsPayee"},
 
+	DoubtForgotten:      {raftlog, "TestDoubtOutlastsCrashesUntilItEnds"},
+	VoteInLastBlock:     {sim, "TestScenarioLastBlockDamagedAfterAVote"},
+	StaleLogReport:      {raftgroup, "TestReportFromTheDoubtedTermDoesNotCount"},
+	DoubtEndsByMajority: {raftgroup, "TestClusterWaitsForTheLastCopy"},
+
 	PaysBeforeNames:       {replica, "TestUpgradeRecordsBankNames"},
 	RepairOverclaims:      {store, "TestCopyDoesNotClaimAnErasureThatFailed"},
 	RepairKeepsJournal:    {store, "TestRepairLeavesNoOlderFormOfABlock"},

@@ -77,6 +77,10 @@ type synced struct {
 	generation uint64
 	// installing is the index, and its term, of a checkpoint of another replica that is being put on disk, or was; 0: none.
 	installing, installingTerm uint64
+	// toldTerm and toldVote were synced when the server last sent messages, and must outlast lostBlock.
+	toldTerm, toldVote uint64
+	// lostBlock says that the last block was damaged, and that the server's doubt has not ended.
+	lostBlock bool
 }
 
 // writing notes that a write has begun: entries that it replaces may be gone from now on.
@@ -136,6 +140,10 @@ func (k *checker) recovered(s *server, hs *raftpb.HardState) {
 			continue // cut
 		}
 		if got, err := s.log.Term(uint64(i) + 1); err != nil || got != want {
+			if y.lostBlock {
+				y.terms = y.terms[:i]
+				return
+			}
 			k.w.fail(CheckRecovery, "%s comes back with term %d at index %d (%v); it had synced %d entries, that one of term %d",
 				s.name(), got, i+1, err, len(y.terms), want)
 			return

@@ -231,15 +231,24 @@ const (
 )
 
 // provenBlocks lists the blocks of a segment that a later one, itself on the platter, shows to have been synced. Damage to the last
-// block alone is a torn write to every reader; a block that no sync has confirmed may be torn already, and proves nothing.
+// block is a fault of its own (lastblock.go); a block that no sync has confirmed may be torn already, and proves nothing.
 func provenBlocks(segment []byte, n *inode) []block {
+	blocks := durableBlocks(segment, n)
+	if len(blocks) == 0 {
+		return nil
+	}
+	proven := blocks[len(blocks)-1].synced
+	return slices.DeleteFunc(blocks, func(b block) bool { return b.from >= proven })
+}
+
+// durableBlocks lists the intact blocks of a segment, as far as they are on the platter.
+func durableBlocks(segment []byte, n *inode) []block {
 	if len(segment) < 2*sectorBytes {
 		return nil
 	}
 	le, table := binary.LittleEndian, crc32.MakeTable(crc32.Castagnoli)
 	seed := crc32.Checksum(segment[identityAt:identityEnd], table)
 	var blocks []block
-	proven := 0
 	for from := sectorBytes; from+sectorBytes <= len(segment); {
 		raw := segment[from:]
 		length := int64(le.Uint32(raw[blockLengthAt:]))
@@ -252,11 +261,7 @@ func provenBlocks(segment []byte, n *inode) []block {
 			break
 		}
 		blocks = append(blocks, block{from, from + end, int(le.Uint64(raw[blockSyncedAt:]))})
-		proven = blocks[len(blocks)-1].synced
 		from += (end + sectorBytes - 1) / sectorBytes * sectorBytes
-	}
-	for len(blocks) > 0 && blocks[len(blocks)-1].from >= proven {
-		blocks = blocks[:len(blocks)-1]
 	}
 	return blocks
 }

@@ -45,6 +45,7 @@ const (
 	faultScarce     fault = "scarce"
 	faultNoFiles    fault = "no-files"
 	faultBitFlip    fault = "bit-flip"
+	faultLastBlock  fault = "last-block"
 	faultTruncate   fault = "truncate"
 	faultZero       fault = "zero"
 	faultMissing    fault = "missing"
@@ -124,6 +125,7 @@ func Faults() []FaultInfo {
 		{string(faultScarce), "only if named: disks are nearly full at times, and servers have memory for few accounts and holds", false},
 		{string(faultNoFiles), "no file can be opened (EMFILE) for a while", true},
 		{string(faultBitFlip), "a bit of the log flips", true},
+		{string(faultLastBlock), "a bit flips in the last synced block of a log, often when the other copies are down", false},
 		{string(faultTruncate), "a file is cut short", true},
 		{string(faultZero), "a file is full of zeros", true},
 		{string(faultMissing), "a file is gone", true},

@@ -88,6 +88,7 @@ type process struct {
 	dieSteps  int
 	stepPower bool
 	dieInJob  bool // in the next checkpoint's job
+	awaited   bool // it has waited in doubt for an absent server
 	stopping  bool // in an orderly way
 	reordered bool // it was started with bank_accounts in another order
 }
@@ -126,7 +127,9 @@ func (s *server) suspected() string {
 }
 
 // broken says whether the server counts as one that has lost its disk.
-func (s *server) broken() bool { return s.lost || s.replacing || s.copied || s.suspected() != "" }
+func (s *server) broken() bool {
+	return s.lost || s.replacing || s.copied || s.synced.lostBlock || s.suspected() != ""
+}
 
 // raftID returns the id with which a running server takes part in its group.
 func (s *server) raftID() uint64 { return raftgroup.RaftID(s.id, s.dir.Identity().Incarnation) }
@@ -223,6 +226,7 @@ func (s *server) open() {
 func (s *server) tick() {
 	s.after(tickUs+s.driftUs, s.tick)
 	s.tickDue = true
+	s.watchDoubt()
 	s.wake()
 }
 
@@ -397,6 +401,9 @@ func (s *server) written() {
 func (s *server) opened() error {
 	s.log, s.store = s.life.Log(), s.life.Store()
 	s.disk.opened()
+	if s.log.Doubt().Term != 0 {
+		s.w.recovery("started in doubt " + s.doubtCause())
+	}
 	hs, _, err := s.log.InitialState()
 	s.w.check.recovered(s, hs)
 	return err
@@ -485,6 +492,9 @@ func (s *server) prepare(next *raftlog.Preparation) {
 
 // send looks at the replica before anything is disclosed, then sends.
 func (s *server) send(out *replica.Output) {
+	if s.machine != nil && out.Fatal == nil {
+		s.synced.toldTerm, s.synced.toldVote = s.synced.term, s.synced.vote
+	}
 	if s.machine != nil {
 		s.w.check.observe(s)
 		s.w.check.keepsToTheNames(s, out)

@@ -179,6 +179,7 @@ func (w *world) build() {
 	w.planBriefJumps()
 	w.planGrowth()
 	w.planRot()
+	w.nemesis.planLastBlock()
 	if w.plan.beyond {
 		w.struck(faultBeyond)
 	}

@@ -1,0 +1,148 @@
+package sim
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"raftbank/internal/core/shard"
+)
+
+// The kind of a block, as package raftlog has it.
+const (
+	blockKindAt = 36
+	resetBlock  = 4
+)
+
+// planLastBlock lets a third of the seeds damage the last blocks of logs. It draws from its own
+// generator, so the other seeds are unaffected.
+func (n *nemesis) planLastBlock() {
+	rng, chance := drawChance(n.w, faultLastBlock, "last block", 0, 0, 1)
+	if chance == 0 && !slices.Contains(n.w.o.Faults, string(faultLastBlock)) || n.w.loss.kind != "" {
+		return
+	}
+	for at := rng.between(2*second, 8*second); at < n.w.plan.durationUs; at += rng.between(second, 12*second) {
+		n.w.after(at, func() { n.aimAtLastBlock(rng) })
+	}
+}
+
+// aimAtLastBlock cuts off a minority, so that a bare majority has the newest entries. It then kills
+// one server of that majority, or all, and damages the last block of one. The others return late.
+func (n *nemesis) aimAtLastBlock(rng random) {
+	w := n.w
+	servers := slices.Clone(w.of(pick(rng, w.servers).shard))
+	if len(servers) < 3 || w.now < n.shieldUntil {
+		return
+	}
+	rng.Shuffle(len(servers), func(i, j int) { servers[i], servers[j] = servers[j], servers[i] })
+	behind, ahead := servers[:len(servers)/2], servers[len(servers)/2:]
+	for _, s := range behind {
+		n.cut(n.fromPeers(s))
+	}
+	w.after(rng.between(0, 1500*millisecond), func() {
+		if w.calm {
+			return
+		}
+		for _, s := range behind {
+			n.mend(n.fromPeers(s))
+		}
+		if w.now < n.shieldUntil || !n.damageLastBlock(ahead[0]) || rng.chance(0.3) {
+			return
+		}
+		for _, s := range ahead[1:] {
+			s.die(false, "killed")
+			s.notBefore = max(s.notBefore, w.healedBy(w.now+rng.between(0, 5*second)))
+		}
+	})
+}
+
+// damageLastBlock kills a server and flips a bit in the last synced block of its log, if the fault
+// model allows it. The disk counts as damaged until the server's doubt ends.
+func (n *nemesis) damageLastBlock(s *server) bool {
+	forming := slices.ContainsFunc(n.w.of(s.shard), func(t *server) bool { return !t.joined })
+	if forming || s.broken() || !n.w.mayDoWithout(s) || n.broken(s.shard) >= n.w.minority(s.shard) {
+		return false
+	}
+	s.die(false, "its disk breaks: "+string(faultLastBlock))
+	if !s.disk.flipLastBlock() {
+		return false
+	}
+	n.w.struck(faultLastBlock)
+	s.synced.lostBlock = true
+	s.synced.term, s.synced.vote = s.synced.toldTerm, s.synced.toldVote
+	n.w.after(100*millisecond, s.start)
+	return true
+}
+
+// flipLastBlock flips a bit in the log's last block, unless a write is still unsynced.
+func (d *disk) flipLastBlock() bool {
+	for _, name := range slices.Backward(slices.Sorted(maps.Keys(d.names))) {
+		if _, ok := segmentOf(name); !ok {
+			continue
+		}
+		n := d.names[name]
+		if len(n.old)+len(n.lost) > 0 {
+			return false
+		}
+		blocks := durableBlocks(n.data, n)
+		if len(blocks) == 0 {
+			continue
+		}
+		last, before := blocks[len(blocks)-1], bytes.Clone(n.data)
+		n.data[last.from+d.rng.IntN(last.to-last.from)] ^= 1 << d.rng.IntN(8)
+		if len(blocks) == 1 || before[last.from+blockKindAt] == resetBlock {
+			// The checkpoint may depend on this block, and then the server refuses to start.
+			d.damages = append(d.damages, &damage{fault: faultLastBlock, name: name, node: n, before: before, after: bytes.Clone(n.data)})
+		}
+		return true
+	}
+	return false
+}
+
+// watchDoubt counts the waits of a server in doubt, and plays the operator: once the faults are over,
+// it brings back the awaited servers, or abandons them if they have lost their disks.
+func (s *server) watchDoubt() {
+	if s.machine == nil || !s.waiting || s.paused {
+		return
+	}
+	s.synced.lostBlock = s.synced.lostBlock && s.machine.Group.InDoubt()
+	awaited := s.machine.Group.Awaited()
+	if len(awaited) == 0 {
+		return
+	}
+	if !s.awaited {
+		s.awaited = true
+		s.w.recovery("waited for an absent server " + s.doubtCause())
+	}
+	if s.w.calm {
+		s.w.nemesis.endWait(s.shard, awaited)
+	}
+}
+
+func (s *server) doubtCause() string {
+	if s.synced.lostBlock {
+		return "after a damaged last block"
+	}
+	return "after a torn write"
+}
+
+func (n *nemesis) endWait(id shard.ID, awaited []shard.ServerID) {
+	allLost := true
+	for _, server := range awaited {
+		s := n.w.server(server)
+		allLost = allLost && (s.lost || s.replacing)
+		if s.trouble != "" && !s.trouble.late() {
+			n.w.say(s.name(), "is brought back, because its cluster waits for it")
+			s.trouble = ""
+			n.mend(n.fromAll(s))
+			n.keepCutOff()
+			s.resume()
+			s.start()
+		}
+	}
+	for _, s := range n.w.of(id) {
+		if allLost && s.machine != nil && s.waiting {
+			s.machine.Group.Abandon(awaited)
+		}
+	}
+}
