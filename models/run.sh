@@ -440,6 +440,11 @@ small fail handover.pml -DBUG_ELECTED
 small fail handover.pml -DBUG_RESUME
 small reach handover.pml -DREACH1
 small reach handover.pml -DREACH2
+small pass restorepoint.pml
+small fail restorepoint.pml -DBUG_NOWAIT
+small fail restorepoint.pml -DBUG_ANYSERVER
+small fail restorepoint.pml -DBUG_OTHERS
+small fail restorepoint.pml -DBUG_SILENT
 small pass restore.pml
 small pass restore.pml -DNS=3
 small fail restore.pml -DBUG_LEFTOUT

@@ -193,6 +193,10 @@ const (
 	NamesUnchecked
 	NamesUncheckedAtStart
 	PaysBeforeNames
+	BackupNotCompared
+	MinorityConfirms
+	OwnClusterSkipped
+	ConfirmationUnsynced
 	HitAnsweredLocally
 	IDsUnordered
 	TombstoneIsHit
@@ -582,6 +586,10 @@ func All() []Info {
 		{NamesUnchecked, "names-unchecked", "a server does not compare its bank_accounts with the names that it applies", "names.pml BUG_UNCHECKED"},
 		{NamesUncheckedAtStart, "names-unchecked-at-start", "a server does not compare its bank_accounts with the names in its checkpoint", "names.pml BUG_UNCHECKED"},
 		{PaysBeforeNames, "pays-before-names", "a new leader accepts operations before it has applied the recorded names", "names.pml BUG_EARLY"},
+		{BackupNotCompared, "backup-not-compared", "a separately restored server serves without comparing its backup", "restorepoint.pml BUG_NOWAIT"},
+		{MinorityConfirms, "minority-confirms", "one waiting server confirms a backup for its whole cluster", "restorepoint.pml BUG_ANYSERVER"},
+		{OwnClusterSkipped, "own-cluster-skipped", "a restored server compares its backup only with other clusters", "restorepoint.pml BUG_OTHERS"},
+		{ConfirmationUnsynced, "confirmation-unsynced", "a crash undoes the confirmation of a restore", ""},
 		{HitAnsweredLocally, "hit-answered-locally", "the client refuses a reused id itself, without poisoning its content", "idcheck.pml BUG_LOCAL"},
 		{IDsUnordered, "ids-unordered", "a client checks and sends two payments with one id at once", "idcheck.pml BUG_UNORDERED"},
 		{TombstoneIsHit, "tombstone-is-hit", "the id check takes a tombstone or a refusal for another payment", "idcheck.pml BUG_TOMBSTONE"},

@@ -74,6 +74,7 @@ var heldByTests = map[string]string{
 	"decimals.pml BUG_OPENFIRST":  "TestDecimalsPrecedeAccounts",
 	"decimals.pml BUG_STALE":      "TestMissingDecimalsNeedTheFirstLeader",
 	"time.pml BUG_RESUME":         "TestRestoreKeepsCommitTimes",
+	"restorepoint.pml BUG_SILENT": "TestMixedRestoresUnderFaults",
 	"text.pml BUG_SILENT":         "TestOneTextCounts",
 	"torn.pml BUG_LEARNER":        "TestReplacedServerLacksNothing",
 	"torn.pml BUG_CUT":            "TestCutLogStillTells",

@@ -66,7 +66,7 @@ var layers = map[string]layer{
 	"internal/network/transport": {Own: own("api/query", "support/requestlog", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "network/keys")},
 	// It accesses the disk through the storage packages, and does no other I/O.
 	"internal/server/repair":    {Pure: true, Own: own("support/codec", "core/shard", "core/wire", "server/raftgroup", "storage/store")},
-	"internal/server/eventloop": {Pure: true, Own: own("api", "storage/scrub", "server/repair", "core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
+	"internal/server/eventloop": {Pure: true, Own: own("api", "storage/scrub", "server/repair", "server/restorepoint", "core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/server/search":    {Own: own("storage/scrub", "support/codec", "support/mix", "api", "core/shard", "core/ledger", "server/view")},
 	"internal/server/daemon":    {Own: own("storage/scrub", "support/requestlog", "server/search", "support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
 	"client":                    {Own: append(own("api/errcode", "api/query", "client/admin", "client/audit", "client/backups", "client/chart", "client/clienthook", "client/conn", "client/decimals", "client/inspect", "client/pastaudit", "client/refund", "client/route", "client/session", "api", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport", "storage/backup"), "api")},
@@ -82,6 +82,8 @@ var layers = map[string]layer{
 	"internal/bank": {Own: append(own("core/shard"), "client")},
 	// The bank over HTTP, through the public client.
 	"internal/frontend/httpapi": {Own: append(own("api/errcode", "support/requestlog", "bank", "frontend/lists", "text/workbook", "support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
+
+	"internal/server/restorepoint": {Pure: true, Own: own("support/codec", "core/shard", "core/ledger", "core/wire", "server/raftgroup")},
 
 	"internal/text/iso4217": {},
 	// Tables of payments and accounts, and the temporary storage that they are read into.

@@ -107,7 +107,7 @@ func (f *figures) serving() error {
 	case f.Figures == nil && f.learner:
 		return errors.New("the server belongs to a new cluster and is waiting for the split to start: run raftbank grow")
 	case f.Figures == nil:
-		return errors.New("the server is waiting for other servers of its cluster: see its log")
+		return errors.New("the server is waiting for other servers: see its log")
 	case f.NotServing != "":
 		return fmt.Errorf("server %s: %s", f.server, f.NotServing)
 	}

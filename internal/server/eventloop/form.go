@@ -52,6 +52,9 @@ func (s *Server) probe() (Step, error) {
 		}
 	}
 	s.former = raftgroup.NewFormer(o)
+	if s.restore.Pending() {
+		return s.compareRestore()
+	}
 	return s.form()
 }
 
@@ -192,6 +195,9 @@ func (s *Server) waiting() wire.Notice {
 	}
 	if s.repairs.stall != nil {
 		return say("has paused: %s", s.Repairs().Text)
+	}
+	if s.restore.Pending() {
+		return say("%s", s.restore.Waiting())
 	}
 	if text := s.former.WaitingForSplit(); text != "" {
 		return say("%s", text)

@@ -9,6 +9,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/server/replica"
+	"raftbank/internal/server/restorepoint"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
 	"raftbank/internal/storage/scrub"
@@ -92,6 +93,7 @@ type Server struct {
 	members []uint64          // founders of the group; nil until it is formed
 	former  *raftgroup.Former // nil once the server serves
 	answers []raftgroup.Send  // to clients that come too early
+	restore restorepoint.Comparison
 
 	log     *raftlog.Log
 	store   *store.Store
@@ -185,7 +187,10 @@ func (s *Server) open() (err error) {
 		}
 	}
 	s.state, err = s.store.State(s.cluster.Shard)
-	return err
+	if err != nil {
+		return err
+	}
+	return s.loadRestorePoint()
 }
 
 func (s *Server) openFiles() (err error) {
@@ -229,6 +234,7 @@ func (s *Server) tell(next part) (Step, error) {
 	if o.DoubtEnded {
 		o.Fail(s.log.EndDoubt())
 	}
+	o.Sends = append(o.Sends, s.restore.Sends()...)
 	if o.Alarm != "" {
 		if err := s.o.Dir.SetAlarm(o.Alarm); err != nil { // it is in force all the same, until the process ends
 			s.event(raftgroup.LevelError, "cannot write the alarm to disk", "alarm", o.Alarm, "err", err)

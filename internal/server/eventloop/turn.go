@@ -8,6 +8,7 @@ import (
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/server/repair"
 	"raftbank/internal/server/replica"
+	"raftbank/internal/server/restorepoint"
 )
 
 const (
@@ -40,6 +41,9 @@ func (s *Server) take(in *Input) {
 		if s.replica == nil || s.replica.Group.Alarm() == "" {
 			s.repairs.exchange.Step(in.Peer, in.Message)
 		}
+	case in.Peer != 0 && restorepoint.IsMessage(in.Message):
+		s.restore.Step(in.Peer, in.Message)
+	case in.Peer != 0 && s.restore.Pending() && !isProbeOfEmptyServer(in.Message): // see restored.go
 	case s.replica == nil:
 		s.stepForming(in)
 	case in.Peer != 0:
@@ -62,6 +66,7 @@ func (s *Server) Tick() error {
 	}
 	yield := s.repairs.tick()
 	if s.replica == nil {
+		s.restore.Tick()
 		if s.former != nil {
 			s.former.Tick()
 		}
@@ -104,7 +109,7 @@ func (s *Server) Stop() {
 // turn is the first half of a turn of the replica, if it has work.
 func (s *Server) turn() (Step, error) {
 	s.replica.SetClock(s.nowNs, s.clock.ignoredNs())
-	if !s.replica.HasWork() && len(s.events) == 0 && s.repairs.out.Empty() {
+	if !s.replica.HasWork() && len(s.events) == 0 && s.repairs.out.Empty() && !s.restore.HasSends() {
 		return s.keep()
 	}
 	s.out = s.replica.Turn(s.nowNs)

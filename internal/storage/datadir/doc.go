@@ -8,6 +8,8 @@
 //	IDENTITY             whose directory it is. Body: 1 byte, 1 if there was ever a raft log
 //	MEMBERS              the group's founders. Body: their raft ids, 8 bytes each. Without it, the server was never in a group
 //	PARENT               only on a server that joined a cluster made by a split. Body: the parent's shard, 4 bytes
+//	UNCONFIRMED          the server was restored separately, and waits for the others. Body: the backup's name
+//	RESTORED             the same file, renamed once they have confirmed that backup; it may be deleted
 //	ALARM                the cluster has lost data, and serves nothing. Body: a text
 //	log-*.seg, DOUBT     package raftlog
 //	CURRENT, state*      package store

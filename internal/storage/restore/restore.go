@@ -341,6 +341,11 @@ func (b *books) server(path string, id datadir.Identity, g ledger.Genesis, s *ba
 		return err
 	}
 	defer func() { err = cmp.Or(err, d.Close()) }()
+	if b.single != nil {
+		if err := d.SetUnconfirmed(b.point.Name()); err != nil {
+			return err
+		}
+	}
 	if err := d.SetMembers(g.Members); err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ const maxTimeLead = 10 * time.Minute
 // The servers of a cluster must start from identical states. So the key and the time are given, and
 // what a restore would otherwise draw at random is derived from them. The members' incarnations
 // depend on every input, so servers that were restored differently are not members of each other's
-// cluster. Nothing compares different clusters: the caller must give them the same backup.
+// cluster. The servers compare their backups at their first start: see package restorepoint.
 type Single struct {
 	Server shard.ServerID
 	// Bank is the id in the key of the new bank, which is protected and must never have run.

@@ -65,6 +65,9 @@ func TestServersRestoredSeparatelyAreIdentical(t *testing.T) {
 		if a.state.Hash() != b.state.Hash() || !bytes.Equal(history(a), history(b)) {
 			t.Errorf("the servers of %s have different states", c.Shard)
 		}
+		if name, confirmed, err := a.dir.Restored(); name != o.Point.Name() || confirmed || err != nil {
+			t.Errorf("%s would not compare its backup: %q, %v, %v", c.Shard, name, confirmed, err)
+		}
 		if got := a.state.Marks().HoldsUntil; got != o.Single.Time.Add(holdsLast).Unix() {
 			t.Errorf("%s keeps holds until %d, which is not a day after the given time", c.Shard, got)
 		}

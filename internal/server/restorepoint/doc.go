@@ -1,0 +1,14 @@
+// Package restorepoint makes sure that servers which were restored one by one have the same backup.
+// Clusters from different backups would disagree about the transfers in between, and so create or
+// destroy money.
+//
+// Such a server stays out of Raft until every cluster, including its own, agrees with it. A cluster
+// agrees if one of its confirmed servers has the same point, or a majority of its servers has. One
+// unconfirmed server is not enough, because it may be the only one of its cluster with that point.
+// Servers answer while they wait, so they never wait for each other in a circle. A different point
+// ends no process: it only does not count. models/restorepoint.pml checks these rules.
+//
+// The package is pure. Package eventloop delivers its messages and records its result.
+//
+// Read first: Comparison in comparison.go.
+package restorepoint

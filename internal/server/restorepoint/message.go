@@ -1,0 +1,81 @@
+package restorepoint
+
+import (
+	"encoding/binary"
+	"math"
+
+	"raftbank/internal/core/wire"
+	"raftbank/internal/support/codec"
+)
+
+// envelope is the request number of a wire.Reply whose body is a message of this package. As in
+// package repair, that needs no new frame version.
+const envelope = math.MaxUint64 - 16
+
+// Claim is what a server says about its own data.
+type Claim struct {
+	Point Point
+	// Founders are the raft ids that founded the server's cluster. A restore derives them from its
+	// flags, so they differ within a cluster if those did.
+	Founders []uint64
+	// Confirmed says that the server has completed its comparison, or never needed one.
+	Confirmed bool
+}
+
+// message has the sender's claim. A request also asks for the receiver's.
+type message struct {
+	Claim
+	request bool
+}
+
+// IsMessage reports whether a peer's message is for Comparison.Step.
+func IsMessage(m wire.Message) bool {
+	reply, ok := m.(*wire.Reply)
+	return ok && reply.Request == envelope
+}
+
+// encode writes, little endian: request 1, confirmed 1, the old bank 16, number of clusters 4, their
+// rows 8 each, number of founders 4, founders 8 each, the backup's name.
+func (m message) encode() *wire.Reply {
+	b := appendBool(nil, m.request)
+	b = appendBool(b, m.Confirmed)
+	b = append(b, m.Point.Bank[:]...)
+	b = appendNumbers(b, m.Point.Rows)
+	b = appendNumbers(b, m.Founders)
+	b = append(b, m.Point.Name...)
+	return &wire.Reply{Request: envelope, Status: wire.StatusOK, Body: b}
+}
+
+// decode reads the body that encode wrote. ok is false for anything else.
+func decode(body []byte) (m message, ok bool) {
+	r := codec.NewReader(body)
+	m.request = r.Bool()
+	m.Confirmed = r.Bool()
+	r.Fill(m.Point.Bank[:])
+	m.Point.Rows = readNumbers(r)
+	m.Founders = readNumbers(r)
+	m.Point.Name = string(r.Rest())
+	return m, r.End() == nil
+}
+
+func appendBool(b []byte, v bool) []byte {
+	if v {
+		return append(b, 1)
+	}
+	return append(b, 0)
+}
+
+func appendNumbers(b []byte, numbers []uint64) []byte {
+	b = binary.LittleEndian.AppendUint32(b, uint32(len(numbers)))
+	for _, n := range numbers {
+		b = binary.LittleEndian.AppendUint64(b, n)
+	}
+	return b
+}
+
+func readNumbers(r *codec.Reader) (numbers []uint64) {
+	for range r.Count(8) {
+		numbers = append(numbers, r.Uint64())
+	}
+	return numbers
+}
