@@ -3,7 +3,6 @@
 package offsite
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,20 +10,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
-
-	"raftbank/internal/support/freeport"
 	"raftbank/lab/process"
+	"raftbank/lab/seaweed"
 )
 
 const (
 	// bound limits every wait. Only a failing test reaches it.
 	bound = 5 * time.Minute
 
-	accessKey = "tester"
-	secretKey = "not-to-be-printed"
-	bucket    = "backups"
+	accessKey = seaweed.AccessKey
+	secretKey = seaweed.SecretKey
+	bucket    = seaweed.Bucket
 )
 
 // binary is the raftbank program under test.
@@ -68,37 +64,7 @@ func await(t testing.TB, what string, done func() (bool, string)) {
 
 // startS3 starts SeaweedFS with one empty bucket, and returns the proxy through which it is reached.
 func startS3(t *testing.T) *process.Proxy {
-	dir := t.TempDir()
-	identities := filepath.Join(dir, "s3.json")
-	must(t, os.WriteFile(identities, fmt.Appendf(nil,
-		`{"identities": [{"name": "tester", "credentials": [{"accessKey": %q, "secretKey": %q}], "actions": ["Admin", "Read", "Write", "List"]}]}`, accessKey, secretKey), 0o600))
-	ports, err := freeport.Take(8)
-	must(t, err)
-	args := []string{"-logdir=" + dir, "server", "-dir=" + dir, "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-master.peers=none",
-		"-master.volumeSizeLimitMB=64", "-volume.max=32", "-volume.minFreeSpace=0", "-s3", "-s3.config=" + identities, "-s3.port.iceberg=0",
-		"-filer.localSocket=" + filepath.Join(dir, "filer.sock"), "-s3.localSocket=" + filepath.Join(dir, "s3.sock")}
-	for i, part := range []string{"s3", "master", "volume", "filer"} {
-		args = append(args, fmt.Sprintf("-%s.port=%d", part, ports[2*i]), fmt.Sprintf("-%s.port.grpc=%d", part, ports[2*i+1]))
-	}
-	weed, err := process.Start("weed", filepath.Join(dir, "weed.out"), nil, args...)
-	if err != nil {
-		t.Fatalf("cannot start SeaweedFS; put weed on the PATH, or use .ci/run offsite: %v", err)
-	}
-	t.Cleanup(weed.Kill)
-	addr := fmt.Sprint("127.0.0.1:", ports[0])
-	admin, err := minio.New(addr, &minio.Options{Creds: credentials.NewStaticV4(accessKey, secretKey, ""), MaxRetries: 1})
-	must(t, err)
-	await(t, "SeaweedFS stores an object", func() (bool, string) {
-		if !weed.Running() {
-			t.Fatalf("SeaweedFS has ended:\n%s", weed.Log())
-		}
-		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-		defer cancel()
-		_ = admin.MakeBucket(ctx, bucket, minio.MakeBucketOptions{}) // it may exist already
-		_, err := admin.PutObject(ctx, bucket, "ready", strings.NewReader("x"), 1, minio.PutObjectOptions{})
-		return err == nil, fmt.Sprint(err)
-	})
-	proxy, err := process.NewProxy(addr)
+	proxy, err := process.NewProxy(seaweed.Start(t).EndpointURL().Host)
 	must(t, err)
 	t.Cleanup(proxy.Close)
 	return proxy

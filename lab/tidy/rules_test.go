@@ -157,6 +157,7 @@ var layers = map[string]layer{
 	"lab/cli":             {},
 	"lab/process":         {},
 	"lab/certs":           {},
+	"lab/seaweed":         {},
 	"lab/e2e":             {},
 	"lab/chaos":           {},
 	"lab/upgrade":         {},
