@@ -20,7 +20,11 @@ const chartDir = "../../packaging/helm/raftbank"
 // helm runs a command on the chart, with the required values and those of a YAML text. Unlike --set,
 // a file turns numbers into floats.
 func helm(t *testing.T, values string, args ...string) (string, error) {
-	cmd := exec.CommandContext(t.Context(), "helm", append(args, chartDir, "--namespace=money", "-f", "testdata/required.yaml", "-f", "-")...)
+	return runHelm(t, values, append(args, chartDir, "-f", "testdata/required.yaml")...)
+}
+
+func runHelm(t *testing.T, values string, args ...string) (string, error) {
+	cmd := exec.CommandContext(t.Context(), "helm", append(args, "--namespace=money", "-f", "-")...)
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+os.DevNull)
 	cmd.Stdin = strings.NewReader(values)
 	var stderr strings.Builder
@@ -39,6 +43,11 @@ func render(t *testing.T, values string) map[string]node {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return parseResources(t, out)
+}
+
+func parseResources(t *testing.T, out string) map[string]node {
+	t.Helper()
 	resources := map[string]node{}
 	decoder := yaml.NewDecoder(strings.NewReader(out))
 	for {
@@ -85,7 +94,12 @@ func (n node) text(path string) string { return fmt.Sprint(n.at(path).value) }
 
 func (n node) has(path string) bool { return n.at(path).value != nil }
 
-func (n node) pod() node { return n.at("spec.template.spec") }
+func (n node) pod() node {
+	if n.has("spec.jobTemplate") {
+		n = n.at("spec.jobTemplate")
+	}
+	return n.at("spec.template.spec")
+}
 
 func (n node) want(t *testing.T, path, want string) {
 	t.Helper()

@@ -14,6 +14,7 @@ const (
 	allServices = `
 http: {tlsSecret: certificate, rights: [transfer]}
 backup: {to: "s3://a/b", envSecret: s3, recipients: [age1a, age1b], serviceAccountName: backup}
+prune: {schedule: "0 3 * * *", keep: {within: 2d, last: 1000000}, identitySecret: identity, envSecret: deleter}
 webhooks: {endpointsSecret: endpoints}
 monitoring: {podMonitor: true, prometheusRule: true, labels: {release: prometheus}}`
 
@@ -58,7 +59,9 @@ func TestPodsAreRestrictedAndHaveTheirVolumes(t *testing.T) {
 			for _, c := range slices.Concat(pod.at("initContainers").items(), pod.at("containers").items()) {
 				pod.want(t, "automountServiceAccountToken", "false")
 				pod.want(t, "securityContext.runAsNonRoot", "true")
-				pod.want(t, "volumes.key.secret.defaultMode", fmt.Sprint(0o440))
+				if pod.has("volumes.key") {
+					pod.want(t, "volumes.key.secret.defaultMode", fmt.Sprint(0o440))
+				}
 				c.want(t, "securityContext", "map[allowPrivilegeEscalation:false capabilities:map[drop:[ALL]] readOnlyRootFilesystem:true]")
 				for _, mount := range c.at("volumeMounts").items() {
 					volume := mount.text("name")
@@ -113,7 +116,7 @@ func TestRestoreFillsEachVolumeWhereItsServerCanRun(t *testing.T) {
 		}
 	}
 	for name, r := range resources {
-		if r.has("spec.replicas") {
+		if r.has("spec.replicas") || r.has("spec.schedule") {
 			t.Errorf("%s runs during the restore", name)
 		}
 	}

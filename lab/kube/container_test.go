@@ -63,7 +63,7 @@ func (p *pod) environment(c container) (map[string]string, error) {
 		return nil, err
 	}
 	for _, source := range c.EnvFrom {
-		values, err := p.fetchFiles(&projection{SecretName: source.SecretRef.Name})
+		values, err := p.fetchFiles(&projection{SecretName: source.SecretRef.Name, Name: source.ConfigMapRef.Name})
 		if err != nil {
 			return nil, err
 		}

@@ -4,6 +4,7 @@ package kube
 
 import (
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -40,7 +41,7 @@ func TestChartGuideKeepsEveryPayment(t *testing.T) {
 	s.checkNoBankWithoutFounding()
 	steps := []func(){s.upgrade, s.checkFixedValues, s.evict, s.loseVolume}
 	if !testing.Short() {
-		steps = append(steps, s.crash, s.rotateKey, s.grow, s.reinstall)
+		steps = append(steps, s.crash, s.moveLeader, s.rotateKey, s.grow, s.reinstall)
 	}
 	for _, step := range steps {
 		s.shop.payDuring(step)
@@ -48,11 +49,15 @@ func TestChartGuideKeepsEveryPayment(t *testing.T) {
 	s.run(admin + "audit")
 	s.receiver.await(s.shop.acknowledged())
 	s.restore()
+	if !testing.Short() {
+		s.shop.payDuring(s.useOwnCertificate)
+	}
+	s.pruneEncryptedBackups()
+	s.restoreFromBucket()
 	if testing.Short() {
 		return
 	}
 
-	s.shop.payDuring(s.useOwnCertificate)
 	for heading, blocks := range s.blocks {
 		if len(blocks) > 0 {
 			t.Errorf("these blocks under %q have not run: %q", heading, blocks)
@@ -85,6 +90,7 @@ func (s *site) install() {
 	s.logIn("bank-http")
 	s.shop.openAccounts()
 	s.follow("Backups")
+	s.follow("Verifying and pruning backups")
 	s.follow("Webhooks")
 	s.receiver = startReceiver(s.t, s.read("webhooks.toml"))
 }
@@ -119,6 +125,7 @@ func (s *site) checkFixedValues() {
 		"founding=true":           "founding cannot be turned on",
 		"keySecret=missing":       "does not have a key of the same bank",
 		"decimals.BTC=6":          "decimals.BTC cannot be changed",
+		"instanceOverride=other":  "instanceOverride cannot be changed",
 		"clusters=2":              "clusters cannot be changed",
 		"serversPerCluster=5":     "serversPerCluster cannot be changed",
 		"servers.volume.size=1Ti": "servers.volume cannot be changed",
@@ -178,6 +185,20 @@ func (s *site) crash() {
 		s.nodes.find("default", name).instance("server").kill()
 	}
 	s.run(admin + "status --wait")
+}
+
+func (s *site) moveLeader() {
+	leader := func() int {
+		var status struct{ Shards []struct{ Leader int } }
+		must(s.t, json.Unmarshal([]byte(s.run(admin+"status -o json 2>/dev/null")), &status))
+		return status.Shards[0].Leader
+	}
+	before := leader()
+	s.env = append(s.env, fmt.Sprint("POD=bank-c1-", before))
+	s.follow("Moving a leader")
+	if leader() == before {
+		s.t.Fatalf("server %d still leads", before)
+	}
 }
 
 func (s *site) rotateKey() {

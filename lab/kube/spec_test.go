@@ -30,7 +30,7 @@ type podSpec struct {
 
 // controlPlaneFields have had their effect before a pod reaches a node.
 type controlPlaneFields struct {
-	Affinity, Tolerations, TopologySpreadConstraints                 any
+	Affinity, NodeSelector, Tolerations, TopologySpreadConstraints   any
 	SchedulerName, Priority, PreemptionPolicy                        any
 	ServiceAccount, ServiceAccountName, AutomountServiceAccountToken any
 }
@@ -39,7 +39,7 @@ type container struct {
 	Name, Image, WorkingDir string
 	Command, Args           []string
 	Env                     []variable
-	EnvFrom                 []struct{ SecretRef struct{ Name string } }
+	EnvFrom                 []struct{ SecretRef, ConfigMapRef struct{ Name string } }
 	Lifecycle               struct {
 		PreStop hook
 	}

@@ -35,7 +35,7 @@ splits: []
 # Decimal places of currencies that are not in ISO 4217, such as {BTC: 8}.
 decimals: {}
 
-# Each of servers, http, admin, backup, webhooks and restore also accepts:
+# Each of servers, http, admin, backup, prune, webhooks and restore also accepts:
 #   env         variables by name; any flag is one, such as {RAFTBANK_LOG_FORMAT: json}
 #   envSecret   the name of a Secret with further variables
 #   podLabels, podAnnotations
@@ -103,6 +103,20 @@ backup:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 2Gi}
 
+# A CronJob that verifies the newest backup, and removes old backups and erased text. For a bucket,
+# prune and restore default to the S3 settings of backup; see "Access to the bucket" in README.md.
+prune:
+  # Enables it: a cron schedule in UTC, such as "0 3 * * *".
+  schedule: ""
+  # The --keep flags of "raftbank backup prune", such as {within: 2d, daily: 30, monthly: 12}.
+  # The others are last, hourly, weekly and yearly. Without any, all backups are kept.
+  keep: {}
+  # For encrypted backups, the name of a Secret with the entry backup.identity.
+  identitySecret: ""
+  # It needs about as much memory as one server of every cluster together.
+  resources:
+    requests: {cpu: 500m, memory: 2Gi}
+
 webhooks:
   # Enables webhooks: the name of a Secret with webhooks.toml and any secret_file that it names.
   endpointsSecret: ""
@@ -117,7 +131,7 @@ webhooks:
     requests: {cpu: 50m, memory: 128Mi}
     limits: {memory: 1Gi}
 
-# The Jobs are placed like the servers, so restore accepts no values that select nodes.
+# The Jobs are placed like the servers, so of the values that select nodes, restore has only nodes.
 restore:
   # Makes a new release restore a backup instead of running a bank. It has the form of backup.to.
   from: ""
@@ -128,6 +142,9 @@ restore:
   time: ""
   # For encrypted backups, the name of a Secret with the entry backup.identity.
   identitySecret: ""
+  # For volumes that are bound to a node or a zone: the nodes that get servers 1, 2, 3 and so on, by
+  # their label kubernetes.io/hostname. The list is repeated for further servers.
+  nodes: []
   # Each Job needs about as much memory as one server of every cluster together.
   resources:
     requests: {cpu: 500m, memory: 2Gi}
@@ -158,3 +175,8 @@ podSecurityContext:
 
 # The prefix of all resources' names, in place of the release's name. Do not change it later.
 fullnameOverride: ""
+# Replaces the release's name in labels too, for several banks in one release. Do not change it later.
+instanceOverride: ""
+
+# The chart ignores enabled, tags and global, which are for a parent chart. enabled has no default
+# because a condition that is set overrides the parent's tags.

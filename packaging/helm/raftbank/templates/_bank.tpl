@@ -3,8 +3,13 @@ The bank's layout and configuration. Helm reads numbers as floats and prints a m
 every number goes through int or int64.
 */}}
 
+{{/* An alias is not part of this, because the selectors of an installed bank cannot change. */}}
+{{- define "raftbank.instance" -}}
+{{ .Values.instanceOverride | default .Release.Name }}
+{{- end }}
+
 {{- define "raftbank.name" -}}
-{{ .Values.fullnameOverride | default .Release.Name }}
+{{ .Values.fullnameOverride | default (include "raftbank.instance" .) }}
 {{- end }}
 
 {{/* A JSON array of all clusters, each with its shard, name, servers' ids, and parent or 0. */}}
@@ -28,6 +33,7 @@ every number goes through int or int64.
 {{/* The values that an installed bank depends on, as JSON. */}}
 {{- define "raftbank.fixedValues" -}}
 {{- $fixed := pick .Values "clusters" "serversPerCluster" "numberedAccounts" "bankAccounts" "clusterDomain" "fullnameOverride" }}
+{{- $_ := set $fixed "instanceOverride" (.Values.instanceOverride | default "") }}
 {{- set $fixed "servers.volume" .Values.servers.volume | toJson }}
 {{- end }}
 

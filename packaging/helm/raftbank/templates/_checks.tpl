@@ -8,7 +8,7 @@
   {{- fail "keySecret is required: name a Secret with the file that \"raftbank init --key-file bank.key\" creates" }}
 {{- end }}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,39}$" (include "raftbank.name" .)) }}
-  {{- fail "the release's name, or fullnameOverride, must begin with a letter and have at most 40 letters, digits and hyphens" }}
+  {{- fail "the release's name, instanceOverride or fullnameOverride must begin with a letter and have at most 40 letters, digits and hyphens" }}
 {{- end }}
 {{- range include "raftbank.clusters" . | fromJsonArray }}
   {{- if ge .parent .shard }}
@@ -33,6 +33,17 @@
 {{- if and (not $v.backup.to) (or $v.backup.recipients $v.backup.envSecret $v.backup.tokenSecret) }}
   {{- fail "backup.to is missing, so no backups would be taken" }}
 {{- end }}
+{{- with $v.prune }}
+  {{- if and .schedule (not $v.backup.to) }}
+    {{- fail "prune.schedule needs backup.to" }}
+  {{- end }}
+  {{- if and .schedule (ne (empty .identitySecret) (empty $v.backup.recipients)) }}
+    {{- fail "to prune encrypted backups, set both prune.identitySecret and backup.recipients" }}
+  {{- end }}
+  {{- if and (not .schedule) (or .keep .identitySecret .envSecret .serviceAccountName) }}
+    {{- fail "prune.schedule is missing, so the backups would not be pruned" }}
+  {{- end }}
+{{- end }}
 {{- if and (not $v.webhooks.endpointsSecret) (or $v.webhooks.claim $v.webhooks.tokenSecret) }}
   {{- fail "webhooks.endpointsSecret is missing, so no events would be sent" }}
 {{- end }}
@@ -45,13 +56,32 @@
 {{- if and $v.restore.from (eq $v.restore.from $v.backup.to) (eq $v.restore.claim $v.backup.claim) }}
   {{- fail "backup.to must differ from restore.from: a restored bank needs a new location" }}
 {{- end }}
+{{- if and $v.restore.nodes (lt (len $v.restore.nodes) (int $v.serversPerCluster)) }}
+  {{- fail (printf "restore.nodes needs at least %v nodes, one for each server of a cluster" $v.serversPerCluster) }}
+{{- end }}
+{{- end }}
+
+{{/*
+Refuses two banks of one release whose Services would select each other's pods. A dependency cannot
+see the others' values, so each leaves a mark in .Release, which they share.
+*/}}
+{{- define "raftbank.checkAliases" -}}
+{{- $mark := print "raftbank/" (include "raftbank.instance" .) }}
+{{- $path := dir .Template.BasePath }}
+{{- $other := get .Release $mark }}
+{{- if and $other (ne $other $path) }}
+  {{- fail (printf "%s and %s are banks of one release, so they need different values of instanceOverride" $path $other) }}
+{{- end }}
+{{- $_ := set .Release $mark $path }}
 {{- end }}
 
 {{/* Refuses changes that would break the installed bank. With "helm template", lookup finds nothing. */}}
 {{- define "raftbank.checkChanges" -}}
 {{- range (lookup "v1" "ConfigMap" .Release.Namespace "").items }}
-  {{- $labels := .metadata.labels | default dict }}
-  {{- if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (dig "data" "fixed-values" "" .) }}
+  {{- $sameInstance := eq (dig "metadata" "labels" "app.kubernetes.io/instance" "" .) (include "raftbank.instance" $) }}
+  {{- $sameRelease := eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" .) $.Release.Name }}
+  {{- $sameChart := eq (dig "data" "chart-path" "" .) (dir $.Template.BasePath) }}
+  {{- if and (or $sameInstance (and $sameRelease $sameChart)) (dig "data" "fixed-values" "" .) }}
     {{- if eq .data.stage "running" }}
       {{- include "raftbank.checkRunning" (dict "root" $ "installed" .data) }}
     {{- else if not $.Values.restore.from }}

@@ -2,15 +2,16 @@
 What the workloads share. Unless noted, these templates take a dict with:
   root        the chart's context
   component   the value of the label app.kubernetes.io/component
-  values      the component's values
+  values      the component's values; for a Job, those from raftbank.jobValues
   cluster     only for servers and their restore: an entry of raftbank.clusters
+  server      only for a restore: the server's id
   rights      only for clients of the bank: the rights of their token
   key         whether the main container needs the bank's key
 */}}
 
 {{- define "raftbank.selector" -}}
 app.kubernetes.io/name: raftbank
-app.kubernetes.io/instance: {{ quote .root.Release.Name }}
+app.kubernetes.io/instance: {{ include "raftbank.instance" .root | quote }}
 {{- with .component }}
 app.kubernetes.io/component: {{ . }}
 {{- end }}
@@ -68,9 +69,16 @@ initContainers:
 {{- end }}
 {{- end }}
 
-{{/* A restore is placed like the servers, because a new volume is created where it is first used. */}}
+{{/*
+A restore is placed like the servers, because a new volume is created where it is first used.
+Anti-affinity ignores Jobs that have finished, so only restore.nodes keeps their volumes apart.
+*/}}
 {{- define "raftbank.placement" -}}
 {{- $values := eq .component "restore" | ternary .root.Values.servers .values }}
+{{- if and .server .values.nodes }}
+  {{- $node := len .values.nodes | mod (sub .server 1) | index .values.nodes }}
+  {{- $values = merge (dict "nodeSelector" (dict "kubernetes.io/hostname" $node)) $values }}
+{{- end }}
 {{- $domain := $values.topologyKey | default "kubernetes.io/hostname" -}}
 affinity:
   {{- with $values.nodeAffinity }}
@@ -111,9 +119,18 @@ securityContext:
 {{- define "raftbank.mainContainer" -}}
 {{ include "raftbank.container" . }}
 resources: {{- toYaml .values.resources | nindent 2 }}
-{{- with .values.envSecret }}
+{{- if or .values.defaultEnvSecret .values.defaultEnv .values.envSecret }}
 envFrom:
+  {{- /* Later sources take precedence. */}}
+  {{- with .values.defaultEnvSecret }}
   - secretRef: {name: {{ quote . }}}
+  {{- end }}
+  {{- if .values.defaultEnv }}
+  - configMapRef: {name: {{ include "raftbank.name" .root }}-{{ .component }}-env}
+  {{- end }}
+  {{- with .values.envSecret }}
+  - secretRef: {name: {{ quote . }}}
+  {{- end }}
 {{- end }}
 {{- end }}
 
@@ -158,6 +175,9 @@ readinessProbe:
 {{- if .rights }}
 - {name: token, mountPath: /etc/raftbank/token, readOnly: {{ ne .component "admin" }}}
 {{- end }}
+{{- if .values.identitySecret }}
+- {name: identity, mountPath: /etc/raftbank/identity, readOnly: true}
+{{- end }}
 {{- with .values.volumeMounts }}
 {{ toYaml . }}
 {{- end }}
@@ -182,6 +202,10 @@ group-writable. raftbank refuses such a key.
 {{- else if .rights }}
 - name: token
   emptyDir: {medium: Memory, sizeLimit: 8Mi}
+{{- end }}
+{{- with .values.identitySecret }}
+- name: identity
+  secret: {{ include "raftbank.secret" . }}
 {{- end }}
 {{- with .values.volumes }}
 {{ toYaml . }}

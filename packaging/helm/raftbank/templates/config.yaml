@@ -1,4 +1,5 @@
 {{- include "raftbank.checkValues" . }}
+{{- include "raftbank.checkAliases" . }}
 {{- include "raftbank.checkChanges" . -}}
 apiVersion: v1
 kind: ConfigMap
@@ -11,6 +12,7 @@ data:
   # A server reads this whenever its container starts, so turning it off needs no restart.
   founding: {{ quote .Values.founding }}
   # The next upgrade is checked against these.
+  chart-path: {{ dir .Template.BasePath | quote }}
   fixed-values: {{ include "raftbank.fixedValues" . | quote }}
   key-secret: {{ quote .Values.keySecret }}
   decimals: {{ toJson .Values.decimals | quote }}

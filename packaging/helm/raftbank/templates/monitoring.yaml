@@ -1,5 +1,5 @@
 {{- $name := include "raftbank.name" . }}
-{{- $bank := printf "%s/%s" .Release.Namespace .Release.Name }}
+{{- $bank := printf "%s/%s" .Release.Namespace (include "raftbank.instance" .) }}
 {{- $metadata := include "raftbank.metadata" (dict "root" .) | fromYaml }}
 {{- $metadata = merge $metadata (dict "name" $name "labels" .Values.monitoring.labels) }}
 {{- if .Values.monitoring.podMonitor }}

@@ -45,9 +45,6 @@ spec:
             {{- if .values.claim }}
             - {name: backups, mountPath: /backups, readOnly: true}
             {{- end }}
-            {{- if .values.identitySecret }}
-            - {name: identity, mountPath: /etc/raftbank/identity, readOnly: true}
-            {{- end }}
       volumes:
         {{- include "raftbank.volumes" . | nindent 8 }}
         {{- if .server }}
@@ -58,12 +55,10 @@ spec:
         - name: backups
           persistentVolumeClaim: {claimName: {{ quote . }}, readOnly: true}
         {{- end }}
-        {{- with .values.identitySecret }}
-        - name: identity
-          secret: {{ include "raftbank.secret" . }}
-        {{- end }}
 {{- end }}
 
+{{- $restore := include "raftbank.jobValues" (dict "root" . "values" .Values.restore "location" .Values.restore.from) | fromJson }}
+{{- $pod := dict "root" . "component" "restore" "values" $restore }}
 {{- if .Values.restore.point }}
 {{- range $cluster := include "raftbank.clusters" . | fromJsonArray }}
 {{- range .servers }}
@@ -78,9 +73,10 @@ metadata:
   annotations: {{- include "raftbank.keep" . | nindent 4 }}
 spec: {{- include "raftbank.claimSpec" $.Values.servers.volume | nindent 2 }}
 ---
-{{ include "raftbank.restoreJob" (dict "root" $ "component" "restore" "values" $.Values.restore "cluster" $cluster "key" true "server" (int .) "claim" $claim) }}
+{{ include "raftbank.restoreJob" (dict "root" $ "component" "restore" "values" $restore "cluster" $cluster "key" true "server" (int .) "claim" $claim) }}
 {{- end }}
 {{- end }}
 {{- else if .Values.restore.from }}
-{{ include "raftbank.restoreJob" (dict "root" . "component" "restore" "values" .Values.restore) }}
+{{ include "raftbank.restoreJob" $pod }}
 {{- end }}
+{{ include "raftbank.defaultEnv" $pod }}
