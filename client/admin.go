@@ -92,3 +92,12 @@ func (c *Client) FinishUpgradeWith(ctx context.Context, o UpgradeOptions) (Upgra
 func (c *Client) RevokeToken(ctx context.Context, id string, until time.Time) error {
 	return c.operator().RevokeToken(ctx, id, until)
 }
+
+// RevokeTokensNamed revokes all tokens of a name, wherever they were created. To allow for clock
+// skew, it covers those created before the returned cutoff, which is about a minute ahead of the
+// bank's clock. Tokens created from then on work, and another call sets a new cutoff.
+// It needs format level 5. Verify of releases up to 0.4.0 still accepts the tokens.
+// Errors: as for RevokeToken.
+func (c *Client) RevokeTokensNamed(ctx context.Context, name string) (cutoff time.Time, err error) {
+	return c.operator().RevokeTokensNamed(ctx, name)
+}

@@ -11,6 +11,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/network/transport"
 )
 
 const (
@@ -39,10 +40,10 @@ type verifier struct {
 	// guarded by mu
 	keys    *keys.Verifier           // nil: no server has told them yet; never changed in place
 	known   map[[32]byte]*keys.Token // by the token's SHA-256: those that were good under these keys
-	revoked map[string]bool          // by the token's id
-	told    time.Time                // when a server last answered
-	asked   time.Time                // when servers were asked last
-	asking  chan struct{}            // closed with the first answer; nil: nobody is asked
+	revoked transport.Revocations
+	told    time.Time     // when a server last answered
+	asked   time.Time     // when servers were asked last
+	asking  chan struct{} // closed with the first answer; nil: nobody is asked
 	closed  bool
 }
 
@@ -73,8 +74,8 @@ func (c *Client) Verify(token string) (Holder, error) {
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if err == nil && v.revoked[t.ID] {
-		err = t.Revoked()
+	if err == nil {
+		err = v.revoked.Check(t)
 	}
 	if err != nil {
 		return Holder{}, &Error{Code: CodeUnauthorised, Message: err.Error(), Phase: "token"}
@@ -115,11 +116,6 @@ func (v *verifier) take(hello *wire.HelloReply) {
 	if v.keys == nil || !slices.Equal(v.keys.Keys, hello.Keys) {
 		v.keys, v.known = &keys.Verifier{Bank: hello.Bank, Keys: hello.Keys}, map[[32]byte]*keys.Token{}
 	}
-	if v.revoked == nil {
-		v.revoked = map[string]bool{}
-	}
-	for _, id := range hello.Revoked {
-		v.revoked[id] = true
-	}
+	v.revoked.Add(hello.Revoked)
 	v.told = time.Now()
 }

@@ -3,11 +3,18 @@
 package e2e
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/network/keys"
+	"raftbank/internal/server/daemon"
 )
 
 // TestRevokeFromAnotherMachine revokes tokens whose list was lost with the machine that created them.
@@ -55,4 +62,55 @@ func TestRevokeFromAnotherMachine(t *testing.T) {
 	for token, code := range map[string]int{byID: 6, byKey: 6, byOperator: 6, kept: 0} {
 		b.want(code, "balance 1 --token-file "+b.write("tried.token", token))
 	}
+}
+
+// TestRevokeName revokes tokens that this machine's list does not have.
+func TestRevokeName(t *testing.T) {
+	b := newProtectedBank(t)
+	withKey := " --key-file " + b.keyFile
+	authority, err := daemon.Authority(b.keyFile)
+	b.must(err)
+	from := time.Now().Add(keys.Skew) // the fastest clock that servers accept
+	remote, err := authority.Sign(keys.Token{Name: "bob", ID: "remote", Rights: keys.Operate, From: from, Until: from.Add(time.Hour)})
+	b.must(err)
+	asRemote := " --token-file " + b.write("remote.token", remote)
+	open := func(token string) *client.Client {
+		c, err := client.OpenWith(t.Context(), b.Topology.Servers()[0].Addr, client.Options{Token: token})
+		b.must(err)
+		t.Cleanup(func() { _ = c.Close() })
+		return c
+	}
+
+	b.token("bob")
+	b.want(0, "token revoke bob"+withKey, "cannot know", "--all")
+	connected := open(remote)
+	_, err = connected.Balance(t.Context(), 1)
+	b.must(err)
+
+	config, err := os.ReadFile(b.Config)
+	b.must(err)
+	withoutKey := filepath.Join(t.TempDir(), "bank.toml")
+	b.must(os.WriteFile(withoutKey, config, 0o600))
+	want(t, command(t, "", strings.Fields("token revoke bob --all --config "+withoutKey+asRemote)...), 2, "own token")
+	reader := b.want(0, "token create reader --rights accounts -q"+withKey).Out
+	if _, err := open(keys.Clean(reader)).RevokeTokensNamed(t.Context(), "bob"); err == nil || !strings.Contains(err.Error(), "requires operate") {
+		t.Errorf("without the right operate: %v", err)
+	}
+	b.want(2, "token revoke --all "+remote+withKey, "needs a name")
+	b.want(2, "token revoke --all b*b"+withKey, "invalid token name")
+	b.want(0, "token revoke token-revoke --all --no-wait"+withKey, "mistyped")
+	b.want(0, "token revoke bob --all --no-wait"+withKey, "all tokens named bob", "0.4.0 or earlier still accept")
+
+	b.want(6, "balance 1"+asRemote, "like all tokens named bob")
+	if _, err := connected.Balance(t.Context(), 1); !errors.Is(err, client.ErrUnauthorised) {
+		t.Errorf("on an open connection: %v", err)
+	}
+	renewed := b.token("bob")
+	verifier := open(b.token("verifier"))
+	b.until("only the new token is accepted", func() (bool, string) {
+		_, errOld := verifier.Verify(remote)
+		_, errNew := verifier.Verify(renewed)
+		return errors.Is(errOld, client.ErrUnauthorised) && errNew == nil, fmt.Sprint(errOld, errNew)
+	})
+	b.want(0, "balance 1 --token-file "+b.write("renewed.token", renewed))
 }

@@ -136,6 +136,7 @@ const (
 	StaleJudge
 	GreetedFirst
 	RevocationForgotten
+	CutoffKept
 	BackupForgotten
 	ErasedComesBack
 	RepairMisplaced
@@ -529,6 +530,7 @@ func All() []Info {
 		{StaleJudge, "stale-judge", "a leader compares a greeting's answer with its log without asking the others whether it still leads", "greet.pml BUG_STALEJUDGE"},
 		{GreetedFirst, "greeted-first", "a leader answers greetings only when its own were answered", "greet.pml BUG_BLOCK"},
 		{RevocationForgotten, "revocation-forgotten", "a checkpoint lacks the revoked tokens", ""},
+		{CutoffKept, "cutoff-kept", "revoking a name again spares the tokens that were created since the first time", ""},
 		{BackupForgotten, "backup-forgotten", "a checkpoint lacks the note of the last backup", ""},
 		{ErasedComesBack, "erased-comes-back", "a replica that fetches a checkpoint keeps rows from before a text was erased", ""},
 		{RepairMisplaced, "repair-misplaced", "a repair writes the first block of a copy at the position of every block", "repair.pml BUG_POSITION"},

@@ -31,6 +31,7 @@ const (
 )
 
 var caughtBy = map[Bug]Test{
+	CutoffKept:             {ledger, "TestRevokeName"},
 	AdjustedAgain:          {ledger, "TestAdjustmentAppliesOnce"},
 	IncreaseUnfunded:       {ledger, "TestRefusedIncreaseLeavesTheHold"},
 	IncreaseIgnoresFreeze:  {ledger, "TestRefusedIncreaseLeavesTheHold"},

@@ -3,7 +3,6 @@ package sim
 import (
 	"encoding/binary"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -99,9 +98,8 @@ func (l *workload) clerk(c *clientProc) {
 		}.Change())
 	case n < 20:
 		n := k.rng.IntN(100)
-		v := ledger.Revocation{Token: fmt.Sprintf("token-%d", n), Until: 1 << 40}
 		for _, cluster := range c.view().Clusters {
-			l.change(c, cluster.Shard, v.Change())
+			l.change(c, cluster.Shard, revocation(n))
 		}
 		l.change(c, l.w.table.First(), ledger.Backup{Cut: uint32(1 + n), TimeNs: 1}.Change())
 		if len(k.texts) > 0 {
@@ -220,7 +218,7 @@ func (k *clerks) changed(s *submission, r *wire.Result) {
 	}
 	change, _ := unwrapCap(s.change)
 	switch change.Kind() {
-	case ledger.ChangeRevoke:
+	case ledger.ChangeRevoke, ledger.ChangeRevokeName:
 		k.revoked = append(k.revoked, s)
 	case ledger.ChangeErase:
 		k.erased = append(k.erased, s)
@@ -273,13 +271,7 @@ func (k *checker) clerksAreRight() {
 			k.factsAreRight(t, s)
 			k.metadataIsRight(t, s)
 			k.cutsAreRight(t, s)
-			revoked := map[string]bool{}
-			for _, v := range s.machine.State().Revoked() {
-				revoked[v.Token] = true
-			}
-			if want := slices.Sorted(maps.Keys(t.ref.revoked)); !slices.Equal(slices.Sorted(maps.Keys(revoked)), want) {
-				k.w.fail(CheckModel, "%s takes %q for revoked, revoked were %q", s.name(), slices.Sorted(maps.Keys(revoked)), want)
-			}
+			k.revocationsAreRight(t, s)
 			if noted := s.machine.State().Marks().Backup.Cut; noted != t.ref.backup {
 				k.w.fail(CheckModel, "%s says that the last backup stands at cut %d, it was noted at %d", s.name(), noted, t.ref.backup)
 			}
@@ -287,11 +279,6 @@ func (k *checker) clerksAreRight() {
 				id := ledger.TransferID(erasure.change[1:])
 				if o, ok := s.machine.State().Lookup(id); k.w.ancestor(t.id, erasure.version) == erasure.shard && (!ok || o.Operation().Text() != "") {
 					k.w.fail(CheckDurable, "%s still has the text of %s: %q", s.name(), id, o.Operation().Text())
-				}
-			}
-			for _, revocation := range k.w.load.clerks.revoked {
-				if token := string(revocation.change[9:]); k.w.ancestor(t.id, revocation.version) == revocation.shard && !revoked[token] {
-					k.w.fail(CheckDurable, "%s has forgotten that %s was revoked", s.name(), token)
 				}
 			}
 		}

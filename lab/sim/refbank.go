@@ -342,7 +342,9 @@ func (s *refShard) change(c ledger.Change) verdict {
 	case ledger.ChangeFreeze:
 		return s.freeze(c)
 	case ledger.ChangeRevoke:
-		s.revoked[string(c[9:])] = true
+		s.revoked[string(c[9:])] = refRevocation{}
+	case ledger.ChangeRevokeName:
+		s.revokeName(c)
 	case ledger.ChangeLevel:
 		s.level = max(s.level, le.Uint32(c[1:]))
 	case ledger.ChangeConfirmDecimals, ledger.ChangeAddDecimals:

@@ -40,11 +40,16 @@ func (v *View) Changes(ctx context.Context, q session.Call, changes []ledger.Cha
 // ChangeAll has every cluster do what moves no money. lack are those that did not answer, which is an error that can be retried.
 // Errors: ErrClosed, *Error, refused with the reason.
 func (v *View) ChangeAll(ctx context.Context, change ledger.Change) (lack []string, err error) {
-	return Follow(v, func(v *View) ([]string, error) { return v.changeEach(ctx, change) })
+	return v.ChangeAllWith(ctx, change, func(*wire.Result) {})
 }
 
-func (v *View) changeEach(ctx context.Context, change ledger.Change) (lack []string, err error) {
-	_, errs := Gather(ctx, v.Topology.Clusters, func(ctx context.Context, cluster shard.Cluster) (*wire.Result, error) {
+// ChangeAllWith is ChangeAll, and calls done with each successful result, one at a time.
+func (v *View) ChangeAllWith(ctx context.Context, change ledger.Change, done func(*wire.Result)) (lack []string, err error) {
+	return Follow(v, func(v *View) ([]string, error) { return v.changeEach(ctx, change, done) })
+}
+
+func (v *View) changeEach(ctx context.Context, change ledger.Change, done func(*wire.Result)) (lack []string, err error) {
+	results, errs := Gather(ctx, v.Topology.Clusters, func(ctx context.Context, cluster shard.Cluster) (*wire.Result, error) {
 		res, err := v.Change(ctx, session.Call{Shard: cluster.Shard}, change)
 		if err == nil && res.Code != ledger.ResultChanged {
 			err = RefusedChange(res, "%s refused the change", cluster.Shard)
@@ -55,6 +60,7 @@ func (v *View) changeEach(ctx context.Context, change ledger.Change) (lack []str
 		var e *api.Error
 		switch {
 		case one == nil:
+			done(results[i])
 		case !errors.As(one, &e) || !e.Retryable:
 			return nil, one
 		default:

@@ -2,8 +2,6 @@ package ledger
 
 import (
 	"encoding/binary"
-	"slices"
-	"strings"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/support/codec"
@@ -44,6 +42,8 @@ const (
 
 	ChangeCap    ChangeKind = 16 // cap 16, then a change that opens or sets an account (cap.go)
 	ChangeFreeze ChangeKind = 17 // account 8, version 4, state 1 (freeze.go)
+
+	ChangeRevokeName ChangeKind = 18 // request 8, name (revoke.go)
 )
 
 // MaxChangeBytes bounds a Change.
@@ -71,7 +71,7 @@ func (c Change) Subject() (id TransferID, account string) {
 }
 
 // Known reports whether this program knows the kind. A replica that meets another one stops, as with records.
-func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeFreeze }
+func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeRevokeName }
 
 func (s *State) applyChange(c Change) Result {
 	r := codec.NewReader(c)
@@ -82,6 +82,8 @@ func (s *State) applyChange(c Change) Result {
 	switch c.Kind() {
 	case ChangeRevoke:
 		return s.revoke(r)
+	case ChangeRevokeName:
+		return s.revokeName(r)
 	case ChangeOpen, ChangeOpenWithMetadata:
 		return s.openAccount(r, c.Kind() == ChangeOpenWithMetadata, Cap{})
 	case ChangeSet, ChangeSetWithMetadata:
@@ -110,70 +112,4 @@ func (s *State) applyChange(c Change) Result {
 		return s.changeChart(c)
 	}
 	panic("unreachable: change kind")
-}
-
-// Revocation ends a client's token before its time. Servers look at the list; the ledger only keeps it.
-type Revocation struct {
-	Token string // its id
-	Until int64  // its end, in Unix seconds
-}
-
-const (
-	// MaxRevoked bounds the tokens that are revoked and have not ended.
-	MaxRevoked = 1000
-	// maxTokenID bounds the id of a token in bytes.
-	maxTokenID = 64
-)
-
-// Change returns the revocation as a change.
-func (v Revocation) Change() Change {
-	return append(binary.LittleEndian.AppendUint64([]byte{byte(ChangeRevoke)}, uint64(v.Until)), v.Token...)
-}
-
-func compareRevocations(a, b Revocation) int { return strings.Compare(a.Token, b.Token) }
-
-// revoke notes a revocation. Over the bound, those of tokens that have ended make room.
-func (s *State) revoke(r *codec.Reader) Result {
-	v := Revocation{Until: int64(r.Uint64())}
-	v.Token = string(r.Rest())
-	if r.Err() != nil || v.Token == "" || len(v.Token) > maxTokenID {
-		return Result{Code: ResultNoEffect, Reason: ReasonBadID}
-	}
-	at, known := slices.BinarySearchFunc(s.revoked, v, compareRevocations)
-	if known {
-		return Result{Code: ResultChanged}
-	}
-	if len(s.revoked) >= MaxRevoked {
-		s.revoked = slices.DeleteFunc(s.revoked, func(o Revocation) bool { return o.Until < s.timeNs/1e9 })
-		if at, _ = slices.BinarySearchFunc(s.revoked, v, compareRevocations); len(s.revoked) >= MaxRevoked {
-			return Result{Code: ResultNoEffect, Reason: ReasonFull}
-		}
-	}
-	s.revoked = slices.Insert(s.revoked, at, v)
-	return Result{Code: ResultChanged}
-}
-
-// Revoked returns the tokens that are revoked, by id. The caller must not change them.
-func (s *State) Revoked() []Revocation { return s.revoked }
-
-// appendRevoked encodes number 4, and for each until 8, length of the id 1, id.
-func (s *State) appendRevoked(b []byte) []byte {
-	b = binary.LittleEndian.AppendUint32(b, uint32(len(s.revoked)))
-	for _, v := range s.revoked {
-		b = binary.LittleEndian.AppendUint64(b, uint64(v.Until))
-		b = append(append(b, byte(len(v.Token))), v.Token...)
-	}
-	return b
-}
-
-func (s *State) decodeRevoked(r *codec.Reader) {
-	for range r.Count(8 + 1) {
-		v := Revocation{Until: int64(r.Uint64())}
-		v.Token = string(r.Bytes(uint64(r.Byte())))
-		if n := len(s.revoked); n >= MaxRevoked || v.Token == "" || n > 0 && compareRevocations(s.revoked[n-1], v) >= 0 {
-			r.Invalid("invalid list of revoked tokens")
-			return
-		}
-		s.revoked = append(s.revoked, v)
-	}
 }

@@ -28,7 +28,7 @@ func TestRevocations(t *testing.T) {
 	if got := revoke("a", 5); got.Code != ResultChanged {
 		t.Errorf("an ended token makes no room: %+v", got)
 	}
-	if got := m.Revoked(); len(got) != MaxRevoked || got[0] != (Revocation{"a", 5}) || got[1].Token != "t0000" {
+	if got := m.Revoked(); len(got) != MaxRevoked || got[0] != (Revocation{Token: "a", Until: 5}) || got[1].Token != "t0000" {
 		t.Errorf("%d are revoked: %+v", len(got), got[:2])
 	}
 	if back := again(t, m.State); !slices.Equal(back.Revoked(), m.Revoked()) {

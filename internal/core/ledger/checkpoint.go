@@ -189,7 +189,7 @@ func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	}
 	s.decodeMembers(r)
 	s.decodeWitnesses(r)
-	s.decodeRevoked(r)
+	s.decodeRevoked(r, level)
 	s.decodeAudit(r, level)
 	if level >= LevelMarks {
 		s.decodeMarks(r)

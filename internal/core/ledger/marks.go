@@ -93,6 +93,8 @@ func (c Change) Level() uint32 {
 		return LevelNames
 	case ChangeCap, ChangeFreeze:
 		return LevelCorrections
+	case ChangeRevokeName:
+		return LevelControls
 	}
 	return LevelFirst // the change of the level itself, too: whoever does not know it must stop
 }

@@ -31,7 +31,7 @@ type State struct {
 	// terms says with which entry each term began, the newest last; witnesses is what is known of other shards, by their ids.
 	terms     []EntryID
 	witnesses []Witness
-	revoked   []Revocation // by token
+	revoked   []Revocation // sorted by compareRevocations
 	marks     Marks
 	decimals  decimalsTable
 	bankNames bankNames

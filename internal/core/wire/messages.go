@@ -77,7 +77,7 @@ type HelloReply struct {
 	Proof     [32]byte
 	Refuse    string          // why the connection is refused; empty if it is not. With it nothing else is said
 	Keys      []txn.PublicKey // of the server's key file, in its order
-	// Revoked are the ids of tokens that are good no more, as far as the server knows.
+	// Revoked has the ledger.Revocation.Text of each revocation that the server knows.
 	Revoked []string
 	// Topology is the server's configuration without splits: the dialling side compares it with its
 	// own, or learns it.

@@ -71,6 +71,7 @@ type backend interface {
 	FinishUpgradeWith(ctx context.Context, o client.UpgradeOptions) (client.Upgrade, error)
 	DecimalPlaces(ctx context.Context, code client.Currency) (int, error)
 	RevokeToken(ctx context.Context, id string, until time.Time) error
+	RevokeTokensNamed(ctx context.Context, name string) (time.Time, error)
 	BackupTo(ctx context.Context, store client.BackupStore, o client.BackupOptions) (client.Backup, error)
 	Topology() *shard.Topology
 	Capacity(ctx context.Context) (client.Capacity, error)

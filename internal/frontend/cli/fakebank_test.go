@@ -460,6 +460,10 @@ func fakeTotals(customers, bank string, underWay ...string) []client.Total {
 
 func (b *fakeBank) RevokeToken(context.Context, string, time.Time) error { return nil }
 
+func (b *fakeBank) RevokeTokensNamed(context.Context, string) (time.Time, error) {
+	return time.Now().UTC().Truncate(time.Second).Add(cutoffAhead), nil
+}
+
 func (b *fakeBank) Upgrade(ctx context.Context) (client.Upgrade, error) {
 	s, err := b.Status(ctx)
 	return s.Upgrade(), err

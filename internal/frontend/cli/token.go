@@ -139,7 +139,8 @@ func newTokenCmd(a *App) *cobra.Command {
 	addTokenListFlag(create.Flags(), &tokenList)
 
 	list := a.newCommand("list", "List the tokens created with this key file",
-		"Only tokens created with this copy of the key file are listed. They are recorded next to it, or in the file of --token-list, without their signatures.",
+		"Only tokens created with this copy of the key file are listed. They are recorded next to it, or in the file of --token-list, without their signatures. "+
+			"The list does not show revocations that were made on other machines.",
 		func(context.Context, []string) error {
 			all, err := daemon.Tokens(listFile(), tokenList)
 			if err != nil {
@@ -185,6 +186,9 @@ func (a *App) createToken(o daemon.NewToken) (string, keys.Token, error) {
 		a.tellf("warning: %v. The token works, but to revoke it you need the token or its id, %s. To keep the list elsewhere, use --token-list FILE", err, t.ID)
 	} else if err != nil {
 		return "", t, a.keyUseFailure(err, o.KeyFile)
+	}
+	if works := t.From.Add(-keys.Skew); works.After(time.Now()) {
+		a.tellf("All earlier tokens named %s were revoked. This one works from %s", t.Name, works.Format(time.RFC3339))
 	}
 	return text, t, nil
 }

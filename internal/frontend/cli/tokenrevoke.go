@@ -23,19 +23,33 @@ var tokenID = regexp.MustCompile(`^[A-Z2-7]{26}$`)
 func newRevokeCmd(a *App) *cobra.Command {
 	var keyFile func() string
 	var list string
+	var all, noWait bool
 	cmd := a.newCommand("revoke NAME|ID|TOKEN", "Revoke a token before it expires",
 		"An id, or the token itself, works on any machine that has the key file or a token with the right operate. "+
-			"A name works only with the key file that created the token, and revokes all valid tokens that raftbank token list shows under it.\n\n"+
+			"A name alone revokes only the valid tokens that raftbank token list shows under it on this machine.\n\n"+
+			"With --all, a name revokes its tokens wherever they were created. To allow for clock skew, that includes tokens created in the next minute. "+
+			"The revocation takes effect at once, and the command then waits until new tokens of that name work.\n\n"+
 			"Every cluster records the revocation in its log. Servers refuse the token from then on, and client servers within 10 seconds. "+
 			"If a cluster cannot be reached, the command names it and exits with 4; run it again.",
 		func(ctx context.Context, args []string) error {
+			if noWait && !all {
+				return exit.Usagef("--no-wait needs --all")
+			}
 			r, err := newRevoker(a, keyFile(), list)
 			if err != nil {
 				return err
 			}
+			if all {
+				return r.revokeName(ctx, keys.Clean(args[0]), !noWait)
+			}
 			return r.revoke(ctx, keys.Clean(args[0]))
 		})
-	cmd.Example = "  raftbank token revoke shop\n  raftbank token revoke \"$(cat shop.token)\" --token-file admin.token"
+	cmd.Example = "  raftbank token revoke shop --all\n  raftbank token revoke \"$(cat shop.token)\" --token-file admin.token"
+	cmd.Flags().BoolVar(&all, "all", false, "revoke all tokens of the name, including those created on other machines")
+	cmd.Flags().BoolVar(&noWait, "no-wait", false, "with --all, do not wait until new tokens of the name work")
+	for _, name := range []string{"all", "no-wait"} { // their variables may be set for other commands
+		cmd.Flag(name).Annotations = map[string][]string{noVariable: nil}
+	}
 	keyFile = a.keyFileFlag(cmd.Flags())
 	addTokenListFlag(cmd.Flags(), &list)
 	return cmd
@@ -48,6 +62,7 @@ type revoker struct {
 	list    string             // of --token-list
 	created []daemon.TokenNote // with the key file
 	own     string             // the token with which it uses the bank
+	hasKey  bool               // own was signed with the key file
 }
 
 func newRevoker(a *App, keyFile, list string) (r *revoker, err error) {
@@ -66,6 +81,7 @@ func newRevoker(a *App, keyFile, list string) (r *revoker, err error) {
 	case r.own == "":
 		return nil, exit.Usagef("%s is the key of an open bank, which does not use tokens", keyFile)
 	}
+	r.hasKey = true
 	return r, nil
 }
 
@@ -99,7 +115,7 @@ func (r *revoker) find(arg string) ([]keys.Token, error) {
 		return []keys.Token{{ID: arg, Until: r.app.now().Add(keys.MaxAge + day)}}, nil
 	}
 	return nil, exit.Usagef("no valid token %s was created with this key file", arg).
-		Hint("if it was created on another machine, give its id or the token itself. Without either, invalidate all tokens with: raftbank key change")
+		Hint("if it was created on another machine, give its id or the token itself, or revoke all tokens of its name with --all")
 }
 
 func (r *revoker) revoke(ctx context.Context, arg string) error {
@@ -113,6 +129,17 @@ func (r *revoker) revoke(ctx context.Context, arg string) error {
 	}
 	defer done()
 	var v report.Tokens
+	if err := r.revokeIDs(ctx, c, tokens, &v); err != nil {
+		return err
+	}
+	if tokens[0].Name == arg {
+		r.app.tellf("This machine cannot know whether tokens named %s were also created elsewhere. Any such tokens still work; to revoke them, repeat the command with --all", arg)
+	}
+	return r.printJSON(&v)
+}
+
+// revokeIDs revokes tokens one by one, and adds them to v.
+func (r *revoker) revokeIDs(ctx context.Context, c backend, tokens []keys.Token, v *report.Tokens) error {
 	for _, t := range tokens {
 		if err := c.RevokeToken(ctx, t.ID, t.Until); err != nil {
 			return exit.From(err)
@@ -124,8 +151,12 @@ func (r *revoker) revoke(ctx context.Context, arg string) error {
 		}
 		v.Tokens = append(v.Tokens, r.report(t))
 	}
+	return nil
+}
+
+func (r *revoker) printJSON(v *report.Tokens) error {
 	if r.app.Format.IsJSON() {
-		return r.app.print(&v)
+		return r.app.print(v)
 	}
 	return nil
 }

@@ -212,6 +212,8 @@ type Token struct {
 // Tokens are those that were made where the key file lies.
 type Tokens struct {
 	Tokens []Token `json:"tokens"`
+	// Cutoff is set by token revoke --all: the name's tokens that are created before it are revoked.
+	Cutoff string `json:"cutoff,omitempty"` // RFC 3339
 }
 
 // KeyChange is how far the change of a bank's key is.

@@ -30,10 +30,12 @@ var (
 const (
 	// MaxAge is the longest time for which a token is good.
 	MaxAge = 400 * 24 * time.Hour
+	// CommandAge is the lifetime of the token that a command signs for itself with the key file.
+	CommandAge = time.Minute
 	// MaxTokenBytes bounds a token: a longer one is not read.
 	MaxTokenBytes = 2048
-	// skew is by how much the clocks of two machines may differ when a new token is used.
-	skew = time.Minute
+	// Skew is by how much the clocks of two machines may differ when a new token is used.
+	Skew = time.Minute
 	// header begins every token: {"alg":"EdDSA","typ":"JWT"}.
 	header = "eyJhbGciOiJFZERTQSIsInR5cCI6IkpXVCJ9."
 )
@@ -62,11 +64,20 @@ type claims struct {
 
 var nameForm = regexp.MustCompile(`^[A-Za-z0-9._@-]{1,64}$`)
 
+// CheckName returns an error if no token can have a name.
+func CheckName(name string) error {
+	if !nameForm.MatchString(name) {
+		return fmt.Errorf("invalid token name %q: must be 1 to 64 letters, digits or the characters . _ @ -", name)
+	}
+	return nil
+}
+
 // Validate reports what is wrong with a token that is to be made, or was read.
 func (t *Token) Validate() error {
+	if err := CheckName(t.Name); err != nil {
+		return err
+	}
 	switch {
-	case !nameForm.MatchString(t.Name):
-		return fmt.Errorf("invalid token name %q: must be 1 to 64 letters, digits or the characters . _ @ -", t.Name)
 	case t.Rights == 0:
 		return errors.New("a token needs at least one right: read, refund, support, transfer, accounts or operate")
 	case t.Owner != "" && t.Rights.Allow(Refund):
@@ -119,7 +130,7 @@ func (v *Verifier) Check(token string, now time.Time) (*Token, error) {
 	switch {
 	case err != nil:
 		return nil, again(fmt.Errorf("%w: %w", ErrMalformed, err), c)
-	case now.Add(skew).Before(t.From):
+	case now.Add(Skew).Before(t.From):
 		return nil, fmt.Errorf("%w: it is valid from %s, but the time on this machine is %s. Check the clocks of this machine and of the one that created the token",
 			ErrEarly, t.From.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 	case !now.Before(t.Until):

@@ -76,6 +76,7 @@ var rights = map[any]keys.Rights{
 	ledger.ChangeAddDecimals:     keys.Accounts,
 	ledger.ChangeConfirmDecimals: keys.Operate,
 	ledger.ChangeRevoke:          keys.Operate,
+	ledger.ChangeRevokeName:      keys.Operate,
 	ledger.ChangeLevel:           keys.Operate,
 	ledger.ChangeName:            keys.Operate,
 	ledger.ChangeBackup:          keys.Operate,
@@ -262,24 +263,14 @@ func (s *Server) admit(h *wire.Hello) (*keys.Token, error) {
 		return nil, fmt.Errorf("%s", noToken)
 	}
 	t, err := s.o.Authority.Check(h.Token, time.Now())
-	if err == nil && s.isRevoked(t) {
-		return nil, t.Revoked()
+	if err != nil {
+		return nil, err
 	}
-	if err == nil && t.Owner != "" {
+	if err := s.revocations().Check(t); err != nil {
+		return nil, err
+	}
+	if t.Owner != "" {
 		return nil, fmt.Errorf("token %s is restricted to the accounts of %s: it works only with the HTTP API, not on a server's port", t.Name, t.Owner)
 	}
-	return t, err
+	return t, nil
 }
-
-// Revoke says which tokens are good no more, by their ids. It replaces what was said before.
-func (s *Server) Revoke(ids []string) { s.revoked.Store(&ids) }
-
-// revokedIDs returns what Revoke said last.
-func (s *Server) revokedIDs() []string {
-	if ids := s.revoked.Load(); ids != nil {
-		return *ids
-	}
-	return nil
-}
-
-func (s *Server) isRevoked(t *keys.Token) bool { return slices.Contains(s.revokedIDs(), t.ID) }

@@ -85,12 +85,12 @@ type Server struct {
 	table        atomic.Pointer[txn.Table]
 	peerTable    atomic.Pointer[txn.Table] // the newest of a peer's handshake
 	faults       atomic.Pointer[Faults]
-	revoked      atomic.Pointer[[]string] // ids of tokens
-	budget       atomic.Int64             // bytes of all client connections, at most ClientsBytes
-	working      chan struct{}            // has a token for each client that reads a large request
-	dropped      atomic.Uint64            // client connections ended for what they held
-	displaced    atomic.Uint64            // likewise, to make room for newcomers
-	legacyHellos atomic.Uint64            // of clients that cannot follow a split
+	revoked      atomic.Pointer[revokedList]
+	budget       atomic.Int64  // bytes of all client connections, at most ClientsBytes
+	working      chan struct{} // has a token for each client that reads a large request
+	dropped      atomic.Uint64 // client connections ended for what they held
+	displaced    atomic.Uint64 // likewise, to make room for newcomers
+	legacyHellos atomic.Uint64 // of clients that cannot follow a split
 	stop         context.CancelFunc
 	wg           sync.WaitGroup
 
@@ -403,7 +403,7 @@ func (s *Server) readClient(in *meter, id uint64, token *keys.Token) error {
 			return fmt.Errorf("a client may not send a %s message", wire.TypeOf(m))
 		}
 		if token != nil {
-			if s.isRevoked(token) {
+			if s.revocations().Check(token) != nil {
 				return keys.ErrRevoked
 			}
 			if why := Refusal(token.Name, token.Rights, m); why != "" {

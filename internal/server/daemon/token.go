@@ -37,7 +37,8 @@ type NewToken struct {
 // ErrUnlisted says that the list of tokens cannot be written.
 var ErrUnlisted = errors.New("cannot write the list of tokens")
 
-// CreateToken makes a token with the bank's key, and notes it in the list of tokens.
+// CreateToken makes a token with the bank's key, and notes it in the list of tokens. If the list
+// has a future cutoff for its name, the token begins then.
 // Errors: ErrUnlisted, which comes with a valid token;
 // datadir.ErrKeyFile, ErrNoKey, ErrKeyLost; those of keys.Authority.Sign.
 func CreateToken(o NewToken) (text string, t keys.Token, err error) {
@@ -62,6 +63,9 @@ func CreateToken(o NewToken) (text string, t keys.Token, err error) {
 		}
 	}
 	from := time.Now().UTC().Truncate(time.Second)
+	if cutoff := notedCutoff(tokenList(o.KeyFile, o.List), o.Name); cutoff.After(from) {
+		from = cutoff
+	}
 	t = keys.Token{Name: o.Name, ID: rand.Text(), Rights: rights, Owner: o.Owner, From: from, Until: from.Add(o.Age)}
 	if text, err = keys.New(ring).Sign(t); err != nil {
 		return "", t, err
@@ -77,7 +81,7 @@ func ShortToken(keyFile, name string, rights keys.Rights) (string, error) {
 		return "", err
 	}
 	now := time.Now()
-	return keys.New(ring).Sign(keys.Token{Name: name, ID: rand.Text(), Rights: rights, From: now, Until: now.Add(time.Minute)})
+	return keys.New(ring).Sign(keys.Token{Name: name, ID: rand.Text(), Rights: rights, From: now, Until: now.Add(keys.CommandAge)})
 }
 
 // TokenNote is a line of the list of tokens.
@@ -93,6 +97,29 @@ func NoteRevoked(keyFile, list string, t TokenNote) error {
 	return note(tokenList(keyFile, list), t)
 }
 
+// cutoffNote is a line of the list of tokens that records the revocation of a name. It has no id.
+type cutoffNote struct {
+	Name   string    `json:"name"`
+	Cutoff time.Time `json:"cutoff"`
+}
+
+// NoteCutoff notes that the tokens of a name are revoked if they begin before a cutoff.
+func NoteCutoff(keyFile, list, name string, cutoff time.Time) error {
+	return note(tokenList(keyFile, list), cutoffNote{Name: name, Cutoff: cutoff})
+}
+
+// notedCutoff returns the latest cutoff of a name in a list, or the zero time.
+func notedCutoff(list, name string) (cutoff time.Time) {
+	raw, _ := os.ReadFile(list) // a token can be created without the list
+	for line := range bytes.Lines(raw) {
+		var n cutoffNote
+		if json.Unmarshal(line, &n) == nil && n.Name == name && n.Cutoff.After(cutoff) {
+			cutoff = n.Cutoff
+		}
+	}
+	return cutoff
+}
+
 // Authority returns what the bank's key file is good for. Errors: datadir.ErrKeyFile, ErrNoKey, ErrKeyLost.
 func Authority(keyFile string) (*keys.Authority, error) {
 	ring, err := datadir.KeyFile(vfs.Default, keyFile, "")
@@ -102,10 +129,10 @@ func Authority(keyFile string) (*keys.Authority, error) {
 	return keys.New(ring), nil
 }
 
-// tokenList is where the tokens that were made with a key file are noted, without what proves them. Nothing depends on it.
+// tokenList is where the tokens that were made with a key file are noted, without what proves them. Servers do not read it.
 func tokenList(keyFile, list string) string { return cmp.Or(list, keyFile+".tokens") }
 
-func note(list string, t TokenNote) error {
+func note(list string, t any) error {
 	line, err := json.Marshal(t)
 	if err != nil {
 		return fmt.Errorf("record the token: %w", err)
@@ -140,6 +167,9 @@ func Tokens(keyFile, list string) ([]TokenNote, error) {
 		var t TokenNote
 		if err := json.Unmarshal(line, &t); err != nil {
 			return nil, fmt.Errorf("%s is not a list of tokens: %w", tokenList(keyFile, list), err)
+		}
+		if t.ID == "" { // a cutoffNote
+			continue
 		}
 		if i := slices.IndexFunc(all, func(o TokenNote) bool { return o.ID == t.ID }); i >= 0 {
 			all[i] = t

@@ -66,7 +66,7 @@ type Output struct {
 	Pause []uint64
 	// Install says that Options.Intake is complete and goes on disk now: see Group.StillBehind.
 	Install bool
-	// Revoked, if not nil, are the ids of all tokens that are good no more.
+	// Revoked, if not nil, has the ledger.Revocation.Text of every revocation.
 	Revoked []string
 	// Placement, if not nil, replaces the last one. The first output of a replica has it.
 	Placement *Placement

@@ -13,6 +13,7 @@ const maxChanges = 1024
 // change takes what moves no money into the log. It may come twice.
 func (r *Replica) change(c call, m *wire.ChangeRequest) {
 	opens, level := false, ledger.LevelFirst
+	needsTime := false
 	var refused []ledger.TransferID
 	for i, change := range m.Changes {
 		if err := change.Check(); err != nil {
@@ -21,6 +22,7 @@ func (r *Replica) change(c call, m *wire.ChangeRequest) {
 		}
 		kind := change.WithoutCap().Kind()
 		opens = opens || kind == ledger.ChangeOpen || kind == ledger.ChangeOpenWithMetadata
+		needsTime = needsTime || kind == ledger.ChangeRevokeName
 		level = max(level, change.Level())
 		if id, _, ok := change.Refused(); ok {
 			refused = append(refused, id)
@@ -31,6 +33,10 @@ func (r *Replica) change(c call, m *wire.ChangeRequest) {
 		return
 	}
 	if !r.leading(c) || !r.open(c) || !r.atLevel(c, level) || !r.room(c, 0) || opens && !r.roomOnDisk(c) {
+		return
+	}
+	if needsTime && r.Group.Time() == 0 {
+		r.busy(c, "the new leader does not know the time yet")
 		return
 	}
 	if refused != nil && !r.mayCancel(c, refused) {
@@ -84,6 +90,6 @@ func (r *Replica) atLevel(c call, level uint32) bool {
 func (r *Replica) tellRevoked() {
 	r.out.Revoked = nil
 	for _, v := range r.state.Revoked() {
-		r.out.Revoked = append(r.out.Revoked, v.Token)
+		r.out.Revoked = append(r.out.Revoked, v.Text())
 	}
 }

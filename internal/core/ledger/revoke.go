@@ -1,0 +1,157 @@
+package ledger
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"raftbank/internal/support/codec"
+)
+
+// Revocation ends one token before it expires, or all tokens of a name that begin before a cutoff.
+// Servers enforce the list of revocations; the ledger only keeps it.
+type Revocation struct {
+	Token string // the token's id; "" if Name is set
+	Until int64  // when the last token that it covers expires, in Unix seconds
+
+	Name    string
+	request uint64 // the last one that revoked the name
+}
+
+const (
+	// MaxRevoked bounds the revocations whose tokens have not expired.
+	MaxRevoked = 1000
+	// CutoffAheadSeconds is how far a new cutoff is ahead of the shard's clock. Servers accept a
+	// token 60 s before it begins. The rest allows for rounding, and for the age of the clock.
+	CutoffAheadSeconds = 62
+	// MaxTokenAgeSeconds is the longest lifetime of a token.
+	MaxTokenAgeSeconds = 400 * 24 * 60 * 60
+	// maxTokenID bounds the id and the name of a token in bytes.
+	maxTokenID = 64
+)
+
+// Change returns the revocation of an id as a change.
+func (v Revocation) Change() Change {
+	return append(binary.LittleEndian.AppendUint64([]byte{byte(ChangeRevoke)}, uint64(v.Until)), v.Token...)
+}
+
+// RevokeName returns the change that revokes all tokens of a name. The shard chooses the cutoff, so
+// that a caller's wrong clock can neither miss tokens nor block the name, and returns it in
+// Result.TimeNs. request is a random number that keeps a duplicate from moving the cutoff.
+func RevokeName(name string, request uint64) Change {
+	return append(binary.LittleEndian.AppendUint64([]byte{byte(ChangeRevokeName)}, request), name...)
+}
+
+// Cutoff returns the earliest start, in Unix seconds, of a token that a name's revocation spares.
+func (v Revocation) Cutoff() int64 { return v.Until - MaxTokenAgeSeconds }
+
+// Text returns the revocation as servers report it: an id, or a padded name and its cutoff. The
+// latter is longer than any id, so earlier releases take it for an id that no token has.
+func (v Revocation) Text() string {
+	if v.Name == "" {
+		return v.Token
+	}
+	return fmt.Sprint(v.Name, strings.Repeat(" ", maxTokenID-len(v.Name)), v.Cutoff())
+}
+
+// ParseRevokedName reads the Text of a name's revocation. ok is false for an id.
+func ParseRevokedName(text string) (name string, cutoff int64, ok bool) {
+	if len(text) <= maxTokenID {
+		return "", 0, false
+	}
+	cutoff, err := strconv.ParseInt(text[maxTokenID:], 10, 64)
+	return strings.TrimRight(text[:maxTokenID], " "), cutoff, err == nil
+}
+
+func compareRevocations(a, b Revocation) int {
+	return cmp.Or(strings.Compare(a.Token, b.Token), strings.Compare(a.Name, b.Name))
+}
+
+func (v Revocation) valid() bool {
+	n := len(v.Token) + len(v.Name)
+	return n > 0 && n <= maxTokenID
+}
+
+// revoke applies a ChangeRevoke.
+func (s *State) revoke(r *codec.Reader) Result {
+	v := Revocation{Until: int64(r.Uint64())}
+	v.Token = string(r.Rest())
+	if r.Err() != nil || !v.valid() {
+		return Result{Code: ResultNoEffect, Reason: ReasonBadID}
+	}
+	if s.listRevocation(v) == nil {
+		return Result{Code: ResultNoEffect, Reason: ReasonFull}
+	}
+	return Result{Code: ResultChanged}
+}
+
+// revokeName applies a ChangeRevokeName. Like the shard's clock, a cutoff never decreases.
+func (s *State) revokeName(r *codec.Reader) Result {
+	v := Revocation{request: r.Uint64(), Until: s.timeNs/1e9 + CutoffAheadSeconds + MaxTokenAgeSeconds}
+	v.Name = string(r.Rest())
+	if r.Err() != nil || !v.valid() || s.marks.Level < LevelControls {
+		return Result{Code: ResultNoEffect, Reason: ReasonBadID}
+	}
+	listed := s.listRevocation(v)
+	if listed == nil {
+		return Result{Code: ResultNoEffect, Reason: ReasonFull}
+	}
+	if listed.request != v.request {
+		*listed = v
+	}
+	return Result{Code: ResultChanged, TimeNs: listed.Cutoff() * 1e9}
+}
+
+// listRevocation returns the list's entry for an id or name, and adds v if there is none. A full
+// list drops the revocations whose tokens have expired. If that frees no space, it returns nil.
+func (s *State) listRevocation(v Revocation) *Revocation {
+	if at, known := slices.BinarySearchFunc(s.revoked, v, compareRevocations); known {
+		return &s.revoked[at]
+	}
+	if len(s.revoked) >= MaxRevoked {
+		s.revoked = slices.DeleteFunc(s.revoked, func(o Revocation) bool { return o.Until < s.timeNs/1e9 })
+	}
+	if len(s.revoked) >= MaxRevoked {
+		return nil
+	}
+	at, _ := slices.BinarySearchFunc(s.revoked, v, compareRevocations)
+	s.revoked = slices.Insert(s.revoked, at, v)
+	return &s.revoked[at]
+}
+
+// Revoked returns the revocations, sorted by id and name. The caller must not change them.
+func (s *State) Revoked() []Revocation { return s.revoked }
+
+// appendRevoked encodes number 4, and for each until 8, length of the id 1, id. From LevelControls
+// on, an empty id is followed by request 8, length of the name 1, name.
+func (s *State) appendRevoked(b []byte) []byte {
+	b = binary.LittleEndian.AppendUint32(b, uint32(len(s.revoked)))
+	for _, v := range s.revoked {
+		b = binary.LittleEndian.AppendUint64(b, uint64(v.Until))
+		b = append(append(b, byte(len(v.Token))), v.Token...)
+		if v.Token == "" {
+			b = binary.LittleEndian.AppendUint64(b, v.request)
+			b = append(append(b, byte(len(v.Name))), v.Name...)
+		}
+	}
+	return b
+}
+
+func (s *State) decodeRevoked(r *codec.Reader, level uint32) {
+	for range r.Count(8 + 1) {
+		v := Revocation{Until: int64(r.Uint64())}
+		v.Token = string(r.Bytes(uint64(r.Byte())))
+		if v.Token == "" && level >= LevelControls {
+			v.request = r.Uint64()
+			v.Name = string(r.Bytes(uint64(r.Byte())))
+		}
+		if n := len(s.revoked); n >= MaxRevoked || !v.valid() || n > 0 && compareRevocations(s.revoked[n-1], v) >= 0 {
+			r.Invalid("invalid list of revoked tokens")
+			return
+		}
+		s.revoked = append(s.revoked, v)
+	}
+}

@@ -1,0 +1,95 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/report"
+	"raftbank/internal/network/keys"
+	"raftbank/internal/server/daemon"
+)
+
+// cutoffAhead is how long the bank's clock takes to reach a new cutoff.
+const cutoffAhead = ledger.CutoffAheadSeconds * time.Second
+
+// revokeName implements token revoke --all.
+func (r *revoker) revokeName(ctx context.Context, name string, wait bool) error {
+	if err := r.checkName(name); err != nil {
+		return err
+	}
+	c, done, err := r.app.openAs(r.own, clienthook.Hook{})
+	if err != nil {
+		return err
+	}
+	cutoff, err := r.revokeEverywhere(ctx, c, name)
+	done()
+	if err != nil {
+		return err
+	}
+	r.awaitCutoff(ctx, name, cutoff, wait)
+	return nil
+}
+
+// checkName refuses what is no name, and the name of the command's own token, because the command
+// could not be repeated after it has reached only some clusters.
+func (r *revoker) checkName(name string) error {
+	if keys.LooksLikeToken(name) || tokenID.MatchString(name) {
+		return exit.Usagef("--all needs a name, not an id or a token: nothing was revoked")
+	}
+	own, err := keys.Unproven(r.own)
+	if err == nil && own.Name == name && !r.hasKey {
+		return exit.Usagef("this command's own token is named %s: nothing was revoked", name).
+			Hint("give --key-file FILE, or --token-file FILE with a token of another name")
+	}
+	return nil
+}
+
+// revokeEverywhere revokes a name, and then the ids that the list has for it, which older client
+// servers understand too.
+func (r *revoker) revokeEverywhere(ctx context.Context, c backend, name string) (time.Time, error) {
+	cutoff, err := c.RevokeTokensNamed(ctx, name)
+	if err != nil {
+		return cutoff, exit.From(err)
+	}
+	v := report.Tokens{Tokens: []report.Token{}, Cutoff: cutoff.Format(time.RFC3339)}
+	if !r.app.Format.IsJSON() {
+		_, _ = fmt.Fprintf(r.app.Out, "revoked: all tokens named %s that are created before %s\n", name, v.Cutoff)
+	}
+	r.app.tellf("warning: client servers of release 0.4.0 or earlier still accept these tokens, except those revoked by id. Upgrade any that are still running")
+	if r.hasKey {
+		if err := daemon.NoteCutoff(r.keyFile, r.list, name, cutoff); err != nil {
+			r.app.tellf("warning: the tokens were revoked, but this machine has no record of that: %v", err)
+		}
+	}
+	listed, err := r.find(name)
+	if err != nil {
+		r.app.tellf("This machine has no record of a valid token named %s, so a mistyped name would go unnoticed. Names are case-sensitive", name)
+	}
+	if err := r.revokeIDs(ctx, c, listed, &v); err != nil {
+		return cutoff, err
+	}
+	return cutoff, r.printJSON(&v)
+}
+
+// awaitCutoff waits until new tokens of a name work, or says when they will. token create does not
+// contact the bank, so on another machine it would create a revoked token without noticing.
+func (r *revoker) awaitCutoff(ctx context.Context, name string, cutoff time.Time, wait bool) {
+	left := time.Until(cutoff)
+	switch {
+	case left > cutoffAhead+keys.Skew:
+		r.app.tellf("warning: the bank's time is %v ahead of this machine's clock", (left - cutoffAhead).Round(time.Second))
+	case wait:
+		left = max(left, cutoffAhead)
+		r.app.notef("The revocation is in effect. Waiting %.0f s until new tokens named %s work; it is safe to interrupt", left.Seconds(), name)
+		select {
+		case <-time.After(left):
+			return
+		case <-ctx.Done():
+		}
+	}
+	r.app.tellf("Create new tokens named %s after %s, or use another name", name, cutoff.Format(time.RFC3339))
+}

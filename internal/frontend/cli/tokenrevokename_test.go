@@ -1,0 +1,47 @@
+package cli
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/network/keys"
+	"raftbank/internal/server/daemon"
+)
+
+func TestTokensCreatedAfterRevokingAName(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		key := filepath.Join(t.TempDir(), "bank.key")
+		if _, err := daemon.Init(daemon.InitOptions{KeyFile: key}); err != nil {
+			t.Fatal(err)
+		}
+		run := func(line, says string, more ...string) string {
+			t.Helper()
+			args := append(strings.Fields("token -q "+line), "--key-file", key)
+			code, out, errs := runFake(newFakeBank(""), "", nil, append(args, more...)...)
+			if code != exit.OK || !strings.Contains(out+errs, says) {
+				t.Fatalf("%s: exit %d, want %q in\n%s%s", line, code, says, out, errs)
+			}
+			return out
+		}
+		begins := func(text, want string) {
+			t.Helper()
+			made, err := keys.Unproven(keys.Clean(text))
+			if err != nil || made.From.UTC().Format(time.TimeOnly) != want {
+				t.Errorf("got %+v, %v; want a token from %s", made, err, want)
+			}
+		}
+		run("revoke bob --all --no-wait", "after 2000-01-01T00:01:02Z")
+		begins(run("create bob --rights=read", "works from 2000-01-01T00:00:02Z"), "00:01:02")
+		begins(run("create ann --rights=read", ""), "00:00:00")
+		if list := run("list", "good"); strings.Count(list, "bob") != 1 {
+			t.Errorf("the list:\n%s", list)
+		}
+
+		run("revoke bob --all -o json", `"2000-01-01T00:01:02Z"`)
+		begins(run("create bob --rights=read", "", "--token-list", key+".elsewhere"), "00:01:02")
+	})
+}

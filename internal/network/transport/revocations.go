@@ -1,0 +1,72 @@
+package transport
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/network/keys"
+)
+
+// Revocations decides which tokens are revoked, in servers and client servers. The zero value is
+// empty. Add must not run concurrently with another call.
+type Revocations struct {
+	ids     map[string]bool
+	cutoffs map[string]int64 // by name, in Unix seconds
+}
+
+// Add takes the revocations of a wire.HelloReply. It undoes none, because a server may be behind.
+func (r *Revocations) Add(texts []string) {
+	if r.ids == nil {
+		r.ids = map[string]bool{}
+		r.cutoffs = map[string]int64{}
+	}
+	for _, text := range texts {
+		if name, cutoff, ok := ledger.ParseRevokedName(text); ok {
+			r.cutoffs[name] = max(r.cutoffs[name], cutoff)
+		} else {
+			r.ids[text] = true
+		}
+	}
+}
+
+// Check returns an error that wraps keys.ErrRevoked if a token is revoked.
+//
+// A name does not cover the tokens that commands sign for themselves. Otherwise a stolen token with
+// the right operate could block its own revocation, and the rotation of the key.
+func (r Revocations) Check(t *keys.Token) error {
+	cutoff, named := r.cutoffs[t.Name]
+	if named && t.From.Unix() < cutoff && t.Until.Sub(t.From) > keys.CommandAge {
+		return fmt.Errorf("%w, like all tokens named %s that are created before %s. "+
+			"After that time, create a new token on a machine that has bank.key: raftbank token create %s --rights %s",
+			keys.ErrRevoked, t.Name, time.Unix(cutoff, 0).UTC().Format(time.RFC3339), t.Name, t.Rights)
+	}
+	if r.ids[t.ID] {
+		return t.Revoked()
+	}
+	return nil
+}
+
+// revokedList is what a server enforces and reports. It is never changed in place.
+type revokedList struct {
+	Revocations
+	texts []string
+}
+
+// Revoke replaces the server's revocations. Each is a ledger.Revocation.Text.
+func (s *Server) Revoke(texts []string) {
+	if slices.Equal(texts, s.revocations().texts) {
+		return
+	}
+	list := &revokedList{texts: texts}
+	list.Add(texts)
+	s.revoked.Store(list)
+}
+
+func (s *Server) revocations() revokedList {
+	if list := s.revoked.Load(); list != nil {
+		return *list
+	}
+	return revokedList{}
+}
