@@ -198,6 +198,11 @@ small fail repair.pml -DBUG_SILENT
 small fail repair.pml -DBUG_REFUSE
 small reach repair.pml -DREACH1
 small reach repair.pml -DREACH2
+small pass repair.pml -DBACKUP
+small fail repair.pml -DBACKUP -DBUG_ORIGIN
+small fail repair.pml -DBACKUP -DBUG_NOSCAN
+small fail repair.pml -DBACKUP -DBUG_EARLY
+small reach repair.pml -DBACKUP -DREACH3
 small pass torn.pml -DN=1
 small pass torn.pml
 small pass torn.pml -DREPLACE

@@ -24,17 +24,20 @@ import (
 // smallFileBlocks is the size of the history files in these tests, so that some are packed.
 const smallFileBlocks = 64
 
-// agedBank is one cluster of three servers whose history tests damage.
+// agedBank is one cluster whose history tests damage.
 type agedBank struct {
 	*bank
 	paid   int
 	random *rand.Rand
 }
 
-func newAgedBank(t *testing.T, flags ...string) *agedBank {
+func newAgedBank(t *testing.T, flags ...string) *agedBank { return newAgedBankOf(t, 3, flags...) }
+
+func newAgedBankOf(t *testing.T, servers int, flags ...string) *agedBank {
 	topology := shard.DefaultTopology()
 	topology.Clusters, topology.OpeningBalance = topology.Clusters[:1], 1e9
-	ports, err := freeport.Take(3)
+	topology.Clusters[0].Servers = topology.Clusters[0].Servers[:servers]
+	ports, err := freeport.Take(servers)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -217,7 +220,7 @@ func TestCheckStorage(t *testing.T) {
 
 	b.flip(100, 1, 2, 3)
 	check(7, client.StorageDamaged, client.StorageDamaged, client.StorageDamaged)
-	b.want(0, "status -o table", "rows 3100 to 3130", "raftbank restore", "may be stopped now: no")
+	b.want(0, "status -o table", "rows 3100 to 3130", "raftbank repair", "may be stopped now: no")
 	b.pay(1)
 }
 
@@ -248,7 +251,7 @@ func TestBackupsOfABankWithLostHistory(t *testing.T) {
 	b.flip(100, 1, 2, 3)
 	b.want(7, "check storage")
 	b.pay(1)
-	b.want(0, "status -o table", "may be stopped now: no", "take a backup to the existing location")
+	b.want(0, "status -o table", "may be stopped now: no", "raftbank repair")
 	b.want(3, "backup "+t.TempDir(), "no server has an intact copy", "existing location")
 	b.want(0, "backup "+plain)
 	b.want(0, "backup verify "+plain)

@@ -127,6 +127,7 @@ func testCommands(t *testing.T) {
 	if len(names) != len(head.Shards)+2 {
 		t.Errorf("want one file for each cluster, one point and the head: %q", names)
 	}
+	run(t, "repair"+secret+config+identity, 0, "")
 	run(t, "backup redact"+secret+" s3://backups/redacted"+identity, 0, "")
 	run(t, "backup verify s3://backups/redacted", 0, "")
 

@@ -144,6 +144,9 @@ const (
 	RepairOverclaims
 	RepairKeepsJournal
 	RepairUnsynced
+	RepairTrustsBackup
+	RepairKeepsBackupText
+	RepairLostEarly
 	FinishDelaysAnswers
 	OnlyOldestEntryLost
 	LostPartNotResent
@@ -538,6 +541,9 @@ func All() []Info {
 		{RepairOverclaims, "repair-overclaims", "a copy claims an erasure that its source has not completed", "repair.pml BUG_HALF"},
 		{RepairKeepsJournal, "repair-keeps-journal", "a repair leaves an older form of its block in ERASING", ""},
 		{RepairUnsynced, "repair-unsynced", "a repaired packed file replaces the original before it is durable", ""},
+		{RepairTrustsBackup, "repair-trusts-backup", "a repair does not compare the row that follows a backup's blocks", "repair.pml BUG_ORIGIN"},
+		{RepairKeepsBackupText, "repair-keeps-backup-text", "a repair keeps text that was erased after the backup", "repair.pml BUG_NOSCAN"},
+		{RepairLostEarly, "repair-lost-early", "a peer that has not replayed its log counts as having no copy", "repair.pml BUG_EARLY"},
 		{FinishDelaysAnswers, "finish-delays-answers", "a FINISH waits for a write although a read or a refusal waits for it", ""},
 		{OnlyOldestEntryLost, "only-oldest-entry-lost", "a deposed leader reports all but its oldest entry in flight as never logged", ""},
 		{LostPartNotResent, "lost-part-not-resent", "a repeated request for a part of a checkpoint counts as an acknowledgement", ""},

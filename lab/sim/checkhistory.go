@@ -115,3 +115,9 @@ func (k *checker) keepsNoOldBlocks(s *server) {
 		}
 	}
 }
+
+// needsBackup reports whether a server without peers has stalled on a damaged block. No backup is
+// simulated, so it is switched off.
+func (s *server) needsBackup() bool {
+	return s.mayHaveRot() && len(s.w.of(s.shard)) == 1 && s.life.Repairs().Stalled && s.hasDamagedBlock()
+}

@@ -341,6 +341,9 @@ func (s *server) pass() {
 func (s *server) carryOut(step *eventloop.Step) error {
 	switch step.Do {
 	case eventloop.Wait:
+		if s.needsBackup() {
+			return datadir.Explain(datadir.ErrDamaged, "%s", s.life.Repairs().Text)
+		}
 		s.waiting = true
 		if step.Busy || len(s.inbox) > 0 || s.tickDue || s.saved || len(s.worked) > 0 {
 			s.wake()

@@ -27,7 +27,7 @@ var allowedCalls = []allowance{
 	{
 		why:   "operating the servers moves no money",
 		where: "cli/",
-		calls: "Client.BackupTo Client.Replace Client.Abandon Client.RevokeToken Client.RevokeTokensNamed Client.Upgrade Client.FinishUpgradeWith Client.CheckGrow Client.Grow Client.CancelGrow",
+		calls: "Client.BackupTo Client.RepairFrom Client.Replace Client.Abandon Client.RevokeToken Client.RevokeTokensNamed Client.Upgrade Client.FinishUpgradeWith Client.CheckGrow Client.Grow Client.CancelGrow",
 	},
 	{
 		why:   "the overview's sums over all customers are the same for every caller",

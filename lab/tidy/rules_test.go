@@ -65,7 +65,7 @@ var layers = map[string]layer{
 	"internal/network/keys":      {Own: own("core/txn", "text/textenc")},
 	"internal/network/transport": {Own: own("api/query", "support/requestlog", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "network/keys")},
 	// It accesses the disk through the storage packages, and does no other I/O.
-	"internal/server/repair":    {Pure: true, Own: own("support/codec", "core/shard", "core/wire", "server/raftgroup", "storage/store")},
+	"internal/server/repair":    {Pure: true, Own: own("api", "support/codec", "core/shard", "core/wire", "server/raftgroup", "storage/store")},
 	"internal/server/eventloop": {Pure: true, Own: own("api", "storage/scrub", "server/repair", "server/restorepoint", "core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/server/search":    {Own: own("storage/scrub", "support/codec", "support/mix", "api", "core/shard", "core/ledger", "server/view")},
 	"internal/server/daemon":    {Own: own("storage/scrub", "support/requestlog", "server/search", "support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
@@ -75,7 +75,8 @@ var layers = map[string]layer{
 	"internal/client/audit":     {Own: append(own("api/query", "client/conn", "client/session", "api", "core/ledger", "core/shard", "core/wire"), "api")},
 	"internal/client/decimals":  {Own: append(own("api/query", "client/conn", "client/session", "api", "core/ledger", "core/shard", "core/wire"), "api")},
 	"internal/client/admin":     {Own: append(own("client/conn", "client/decimals", "client/growth", "client/inspect", "client/session", "core/ledger", "core/shard", "core/wire", "network/keys", "text/excerpt"), "api")},
-	"internal/client/backups":   {Own: append(own("api/query", "client/audit", "client/conn", "client/decimals", "client/session", "core/ledger", "core/shard", "core/wire", "storage/backup", "storage/proof", "config"), "api")},
+	"internal/client/repairer":  {Own: own("api", "core/ledger", "storage/backup")},
+	"internal/client/backups":   {Own: append(own("api", "api/query", "client/repairer", "client/inspect", "client/audit", "client/conn", "client/decimals", "client/session", "core/ledger", "core/shard", "core/wire", "storage/backup", "storage/proof", "config"), "api")},
 	// What tests, the demo and the command line may do with a client, and others may not.
 	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "api", "network/transport")},
 	// The rules of payments, between the frontends and the public client.

@@ -243,5 +243,5 @@ func (r *rowCopy) findLost(ctx context.Context, first, n uint64) (api.RowRange, 
 func (r *rowCopy) lostHistory(lost api.RowRange) error {
 	return &api.Error{Code: api.CodeRefused, Phase: phaseBackup, Shard: r.shard.Shard,
 		Message: fmt.Sprintf("a backup to %s needs rows %d to %d of C%d, of which no server has an intact copy", r.earlier.store, lost.First, lost.Last, r.shard.Shard),
-		Hint:    "keep the servers running, and back up to an existing location that already has those rows"}
+		Hint:    "keep the servers running, and take those rows from an existing location of backups: raftbank repair DIR"}
 }

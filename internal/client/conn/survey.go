@@ -18,7 +18,8 @@ import (
 // SurveyTicks is how long a server may take to answer a question that is put to every server.
 const SurveyTicks = 100
 
-// checkTicks replaces SurveyTicks for the conservation check, for which a server adds up all accounts.
+// checkTicks replaces SurveyTicks for the conservation check, for which a server adds up all accounts,
+// and for a repair, for which it may rewrite a file.
 const checkTicks = 300
 
 // AskServer puts an administrative question to one server. Errors: ErrClosed, *Error.
@@ -34,7 +35,7 @@ func answerOf[T any](ctx context.Context, v *View, s shard.Server, kind string, 
 		encoded, _ = json.Marshal(body) // requests have only strings, numbers and booleans
 	}
 	ticks := uint64(SurveyTicks)
-	if kind == wire.AdminCheck {
+	if kind == wire.AdminCheck || kind == wire.AdminRepair {
 		ticks = checkTicks
 	}
 	r, err := v.Ask(ctx, session.Call{Server: s.ID, Ticks: ticks, Build: func(h wire.Header) wire.Message {

@@ -64,6 +64,7 @@ type backend interface {
 	InDoubt(ctx context.Context) (client.InDoubt, error)
 	CheckConservation(ctx context.Context) (client.Check, error)
 	CheckIDs(ctx context.Context) (client.IDCheck, error)
+	RepairFrom(ctx context.Context, store client.BackupStore, o client.RepairOptions) (client.Repair, error)
 	CheckStorage(ctx context.Context, progress func(client.StorageCheck)) (client.StorageCheck, error)
 	Abandon(ctx context.Context, servers ...int) error
 	Replace(ctx context.Context, q client.ReplaceRequest) (client.ReplaceReply, error)

@@ -361,7 +361,7 @@ func spare(v client.Status) (text string, settled bool) {
 		why = append(why, "damaged history awaits repair on "+serversText(damaged))
 	}
 	if len(lost) > 0 {
-		why = append(why, serversText(lost)+" may not start again without the lost history (first take a backup to the existing location)")
+		why = append(why, serversText(lost)+" may not start again without the lost history (first take it from a backup: raftbank repair DIR)")
 	}
 	if len(full) > 0 {
 		why = append(why, "disk space is nearly used up on "+serversText(full))

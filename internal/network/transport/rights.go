@@ -92,6 +92,7 @@ var rights = map[any]keys.Rights{
 	wire.AdminReplace:   keys.Operate,
 	wire.AdminGrow:      keys.Operate,
 	wire.AdminScrub:     keys.Operate,
+	wire.AdminRepair:    keys.Operate,
 	wire.AdminFault:     keys.Operate,
 }
 

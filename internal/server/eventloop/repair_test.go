@@ -13,7 +13,6 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/repair"
-	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/store"
 )
 
@@ -263,7 +262,7 @@ func TestPaymentsContinueBesideALostBlock(t *testing.T) {
 		}
 		s.tick(2)
 		s.wantReply(s.ask(n, allRows()), wire.StatusBusy, want)
-		s.wantReply(s.erase(20), wire.StatusBusy, "raftbank restore")
+		s.wantReply(s.erase(20), wire.StatusBusy, "raftbank repair")
 		if got := n.server.Repairs(); got.Lost != 1 || got.Repairing != 0 || got.Stalled {
 			t.Errorf("got %+v, want one lost block", got)
 		}
@@ -275,9 +274,11 @@ func TestSingleServerNamesTheRowsThatItCannotApplyWithout(t *testing.T) {
 	s := newAgedSite(t, 1, 0)
 	s.damageRow(1, s.rowOf(20))
 	s.erase(20)
-	if err := s.nodes[1].failed; !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "rows 31 to 61") {
-		t.Errorf("the server ended with %v", err)
-	}
+	s.wantSays(1, "has paused: rows 31 to 61")
+	s.wantSays(1, "raftbank repair")
+	s.damageRow(1, s.rowOf(20)) // the bit flips back
+	s.checkBank()
+	s.wantRows()
 }
 
 func TestRestartIsUnsafeIfItNeedsALostBlock(t *testing.T) {
@@ -304,8 +305,8 @@ func TestRestartIsUnsafeIfItNeedsALostBlock(t *testing.T) {
 		s.kill(1)
 		s.startAll(1)
 		s.tick(100)
-		if err := s.nodes[1].failed; unsafe != c.unsafe || errors.Is(err, datadir.ErrDamaged) != c.unsafe {
-			t.Errorf("%s: reported as unsafe: %t; the restart ended with %v", name, unsafe, err)
+		if stalled := s.nodes[1].server.Repairs().Stalled; unsafe != c.unsafe || stalled != c.unsafe {
+			t.Errorf("%s: reported as unsafe: %t; stalled after the restart: %t", name, unsafe, stalled)
 		}
 	}
 }

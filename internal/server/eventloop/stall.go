@@ -5,14 +5,13 @@ import (
 
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/server/replica"
-	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/store"
 )
 
 // stall is a server that has met a damaged block while it loaded or changed its state. An entry may
-// be half applied, so the replica is discarded. The server only exchanges blocks with its peers
-// until that block is repaired, and then starts again from its checkpoint. To Raft, this is a crash
-// and a restart.
+// be half applied, so the replica is discarded. The server only exchanges blocks with its peers,
+// and takes them from a backup, until that block is repaired. It then starts again from its
+// checkpoint. To Raft, this is a crash and a restart.
 type stall struct {
 	damage *store.HistoryDamage
 	// dirty says that the store has served a state, and must be opened again.
@@ -79,11 +78,19 @@ func (s *Server) resume() (Step, error) {
 		// The replay writes these rows again. It gets one attempt, since the disk may fail there.
 		r.replayed = rows
 		return s.reload()
-	case len(s.cluster.Servers) == 1:
-		return Step{}, datadir.Explain(datadir.ErrDamaged, "%s: %s", r.stall.damage.File, progress.Text)
 	}
 	s.next = (*Server).stalled
 	return Step{Do: Wait}, nil
+}
+
+// readAgain reads the block on which a server without peers has stalled. If the read error has
+// passed, that ends the stall without a backup.
+func (s *Server) readAgain() error {
+	if s.repairs.stall == nil || len(s.cluster.Servers) > 1 {
+		return nil
+	}
+	_, err := s.store.Copy(s.repairs.stall.damage.Rows)
+	return err
 }
 
 // reload starts the server again from its checkpoint, and remembers the damage that is left.

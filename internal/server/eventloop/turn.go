@@ -44,6 +44,8 @@ func (s *Server) take(in *Input) {
 	case in.Peer != 0 && restorepoint.IsMessage(in.Message):
 		s.restore.Step(in.Peer, in.Message)
 	case in.Peer != 0 && s.restore.Pending() && !isProbeOfEmptyServer(in.Message): // see restored.go
+	case in.Peer == 0 && repair.IsRequest(in.Message):
+		s.repairs.exchange.Serve(in.Conn, in.Message)
 	case s.replica == nil:
 		s.stepForming(in)
 	case in.Peer != 0:
@@ -72,6 +74,7 @@ func (s *Server) Tick() error {
 		}
 		if s.ticks.forming++; s.ticks.forming%waitingEveryTicks == 0 {
 			s.logWaiting()
+			return s.readAgain()
 		}
 		return nil
 	}

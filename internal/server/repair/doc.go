@@ -1,11 +1,11 @@
 // Package repair replaces damaged blocks of a server's history with copies from the other servers
 // of its cluster, and sends them the copies that they need (docs/internals/protocol.md,
-// "Repairing the history").
+// "Repairing the history"). It also takes blocks from a client that reads a backup (frombackup.go).
 //
 // It needs no leader, no log and no ledger, so it also runs on a server that cannot load its state.
 // It reads no clock and starts no goroutine, and reaches the disk only through a History.
 //
-// Invariants: rows travel only between servers of one cluster that have the same founders; a copy
+// Invariants: servers exchange rows only within a cluster, and with the same founders; a copy
 // carries the number of rows whose erasures its source had applied; a range is requested for as
 // long as it is damaged, even if every peer has said that it has no copy.
 //

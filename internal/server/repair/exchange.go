@@ -30,6 +30,9 @@ type History interface {
 	Damage() []store.RowRange
 	Copy(want store.RowRange) (store.Copy, error)
 	Repair(c store.Copy) (blocks int, err error)
+	Rows() uint64
+	Erasures(rows store.RowRange) (erased []uint64, next uint64, err error)
+	CheckOrigin(c store.Copy, previous, next []byte) error
 }
 
 // Options configure an Exchange.
@@ -49,17 +52,8 @@ type Exchange struct {
 	now      uint64
 	fetches  []*fetch // one for each damaged range, ascending
 	repaired uint64   // blocks
-}
-
-// fetch is the search for a copy of one damaged range. A range that changes gets a new one.
-type fetch struct {
-	rows     store.RowRange
-	foundAt  uint64 // tick
-	dueAt    uint64 // tick of the next request
-	requests int
-	// lacking are the peers whose latest answer had none of the rows.
-	lacking map[shard.ServerID]bool
-	refusal error // why the latest copy was not used
+	// busyUntil is the tick until which this server counts as advancing, after a repair of its own.
+	busyUntil uint64
 }
 
 // New returns an Exchange that adds its messages, events and fatal errors to out.
@@ -88,6 +82,7 @@ func (x *Exchange) Tick() {
 	}
 	f.dueAt = x.now + retryTicks
 	f.requests++
+	clear(f.answered)
 	for _, peer := range x.o.Peers {
 		x.send(peer, message{kind: kindRequest, wanted: f.rows})
 	}
@@ -105,7 +100,7 @@ func (x *Exchange) followDamage() {
 			x.event(raftgroup.LevelWarn, "found damage in the history", rows, EventDamaged)
 		}
 		if f == nil || f.rows != rows {
-			f = &fetch{rows: rows, foundAt: x.now, lacking: map[shard.ServerID]bool{}}
+			f = newFetch(rows, x.now)
 			x.logIfLost(f)
 		}
 		fetches = append(fetches, f)
@@ -160,6 +155,9 @@ func (x *Exchange) answer(to shard.ServerID, wanted store.RowRange) {
 		x.out.Fail(err)
 		return
 	}
+	if len(c.Rows) == 0 && c.Applied < wanted.End && x.now < x.busyUntil {
+		return // during a long repair before its replay, this server would seem stuck
+	}
 	x.send(to, message{kind: kindAnswer, wanted: wanted, copy: c})
 }
 
@@ -171,8 +169,12 @@ func (x *Exchange) take(from shard.ServerID, m *message) {
 		return
 	}
 	if len(m.copy.Rows) == 0 {
-		if f.rows == m.wanted && !f.lacking[from] {
-			f.lacking[from] = true
+		if f.rows != m.wanted {
+			return
+		}
+		wasLost := x.lost(f)
+		f.noteLacking(from, m.copy.Applied, len(x.o.Peers))
+		if !wasLost {
 			x.logIfLost(f)
 		}
 		return
@@ -184,16 +186,23 @@ func (x *Exchange) take(from shard.ServerID, m *message) {
 	} else {
 		x.out.Fail(err)
 	}
-	if blocks > 0 {
-		x.repaired += uint64(blocks)
-		x.out.Event(raftgroup.LevelInfo, "repaired the history", "first_row", m.copy.First, "blocks", blocks,
-			"from", uint64(from), raftgroup.EventKey, EventRepaired)
-		x.followDamage()
-	}
+	x.noteRepaired(m.copy.First, blocks, uint64(from))
 }
 
-// lost reports whether every peer has said that it has no copy. A silent peer may have one.
-func (x *Exchange) lost(f *fetch) bool { return len(f.lacking) == len(x.o.Peers) }
+func (x *Exchange) noteRepaired(first uint64, blocks int, from any) {
+	if blocks == 0 {
+		return
+	}
+	x.repaired += uint64(blocks)
+	x.busyUntil = x.now + overdueRequests*retryTicks
+	x.out.Event(raftgroup.LevelInfo, "repaired the history", "first_row", first, "blocks", blocks,
+		"from", from, raftgroup.EventKey, EventRepaired)
+	x.followDamage()
+}
+
+// lost reports whether every peer has said that it has no copy, and none is about to get one. A
+// silent peer may have one.
+func (x *Exchange) lost(f *fetch) bool { return len(f.lacking) == len(x.o.Peers) && !f.catchingUp() }
 
 func (x *Exchange) logIfLost(f *fetch) {
 	if x.lost(f) {

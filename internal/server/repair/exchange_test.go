@@ -15,6 +15,7 @@ import (
 
 // countingHistory has no intact block, and refuses every copy.
 type countingHistory struct {
+	History
 	damage []store.RowRange
 	calls  int
 }
@@ -44,7 +45,7 @@ func newExchange(damage ...store.RowRange) (*Exchange, *countingHistory) {
 }
 
 func answerWith(rows []byte) *message {
-	return &message{kind: kindAnswer, shard: 1, founders: []uint64{7}, wanted: block(1), copy: store.Copy{Rows: rows}}
+	return &message{kind: kindAnswer, shard: 1, founders: []uint64{7}, wanted: block(1), copy: store.Copy{Rows: rows, Applied: 1 << 20}}
 }
 
 func TestRowsTravelOnlyWithinOneLog(t *testing.T) {
@@ -81,12 +82,55 @@ func TestRowsAreLostOnlyWhileEveryPeerSaysSo(t *testing.T) {
 	}{
 		{2, nil, 0, "waiting for server 3:"},
 		{2, nil, 0, "waiting for server 3:"},
-		{3, nil, 1, "raftbank restore"},
+		{3, nil, 1, "raftbank repair"},
 		{3, []byte{1}, 0, "cannot be used yet"},
 	} {
 		x.Step(step.from, answerWith(step.rows).encode())
 		if got := x.Status(); got.Lost != step.lost || got.Repairing != 1-step.lost || !strings.Contains(got.Text, step.text) {
 			t.Errorf("after %+v: got %+v", step, got)
+		}
+	}
+}
+
+func TestPeerThatIsBehindCountsOnlyOnceItIsStuck(t *testing.T) {
+	x, _ := newExchange(block(1))
+	for _, step := range []struct {
+		what     string
+		peers    []shard.ServerID
+		advances uint64
+		lost     int
+	}{
+		{"advancing", []shard.ServerID{2, 3}, 1, 0},
+		{"waiting for a silent peer", []shard.ServerID{3, 3}, 0, 0},
+		{"stuck", []shard.ServerID{2, 3}, 0, 1},
+	} {
+		for round := range uint64(2 * stuckRounds) {
+			for range retryTicks {
+				x.Tick()
+			}
+			m := answerWith(nil)
+			m.copy.Applied = round * step.advances
+			for _, peer := range step.peers {
+				x.Step(peer, m.encode())
+			}
+		}
+		reports := slices.DeleteFunc(x.out.Take().Events, func(e raftgroup.Event) bool { return e.Level != raftgroup.LevelError })
+		if got := x.Status(); got.Lost != step.lost || len(reports) != step.lost {
+			t.Errorf("%s: got %+v and %v", step.what, got, reports)
+		}
+	}
+}
+
+func TestServerUnderRepairDoesNotDenyRowsThatItHasNotReached(t *testing.T) {
+	x, _ := newExchange()
+	x.noteRepaired(0, 1, "backup")
+	for want := range 2 {
+		x.answer(2, block(1))
+		if got := len(x.out.Sends); got != want {
+			t.Errorf("sent %d answers, want %d", got, want)
+		}
+		for range overdueRequests * retryTicks {
+			x.Tick()
 		}
 	}
 }

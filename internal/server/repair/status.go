@@ -83,16 +83,17 @@ func (x *Exchange) describe(f *fetch) string {
 	damaged := x.name(f.rows) + " are damaged"
 	switch {
 	case x.lost(f):
-		return damaged + ", and no server has an intact copy. Before you stop any server, take a backup to the existing location. " +
-			"Then keep the data directories, and run raftbank restore"
+		return damaged + ", and no server has an intact copy. Keep the servers running, and take the rows from a backup: raftbank repair DIR"
 	case f.requests < overdueRequests:
 		return damaged + ", and are being repaired from another server"
 	case f.refusal != nil:
 		return fmt.Sprintf("%s, and another server's copy cannot be used yet: %v", damaged, f.refusal)
+	case len(f.lacking) == len(x.o.Peers):
+		return damaged + ", and their repair is waiting for another server to catch up"
 	}
 	var silent []string
 	for _, peer := range x.o.Peers {
-		if !f.lacking[peer] {
+		if _, answered := f.lacking[peer]; !answered {
 			silent = append(silent, peer.String())
 		}
 	}

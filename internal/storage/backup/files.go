@@ -37,3 +37,15 @@ func (f File) Read(ctx context.Context, store Store, bank string, each func(raw 
 
 // FileName returns the name of the point's file.
 func (p *Point) FileName() string { return p.Name() + pointSuffix }
+
+// FileStart returns the first row of the file that has a row of a point's cluster, or that row if
+// no file has it.
+func (r *Rows) FileStart(p *Point, shard int, row uint64) uint64 {
+	if s := p.Shard(shard); row < s.Inherited {
+		return r.FileStart(p, s.Parent, row)
+	}
+	if s, ok := r.at(shard, row); ok {
+		return s.first
+	}
+	return row
+}

@@ -128,7 +128,7 @@ func repairAcrossSplits(chosen []*member, table shard.Map) error {
 		}
 		if damage := m.store.Damage(); len(damage) > 0 {
 			lost := datadir.Explain(datadir.ErrDamaged, "rows %d to %d of the history in %s are damaged, and no other directory has a usable copy. "+
-				"Add the directory of another server of %s, or restore from a backup", damage[0].First, damage[0].End-1, m.path, m.state.Shard())
+				"Add the directory of another server of %s, start the servers and run raftbank repair, or restore from a backup", damage[0].First, damage[0].End-1, m.path, m.state.Shard())
 			return errors.Join(lost, m.refusal)
 		}
 	}

@@ -87,6 +87,7 @@
 //	historyopen.go    opens damaged, short and missing files
 //	historyheader.go  reads headers, and repairs them without a peer
 //	repair.go         copies rows for a peer, checks a peer's copy, and erases the text that it still has
+//	frombackup.go     lists erasures for a repair from a backup, and checks the origin of its rows
 //	repairfile.go     writes the repaired blocks
 //
 // Read first: Store in store.go, then Index in index.go and Intake in intake.go. Keeper says when checkpoints are made,

@@ -16,7 +16,7 @@ func (h *History) checkLinked(file uint64) error {
 func historyGone(name string) error {
 	return datadir.Explain(datadir.ErrGone, "history file %s was removed, moved or replaced while the server was running: "+
 		"put it back if you have it, or else move aside any file in its place. Then restart the server, "+
-		"which fetches the missing rows from the other servers of its cluster", name)
+		"which fetches the missing rows from the other servers of its cluster. If none has them, take them from a backup: raftbank repair DIR", name)
 }
 
 // GoneError is datadir.Dir.GoneError, but knows that a start repairs a file of the history.

@@ -1,0 +1,87 @@
+package repairer
+
+import (
+	"context"
+	"math"
+	"slices"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
+)
+
+// erasures is what a server's history is known to erase. Those rows are committed, so it stays true
+// if the server restarts.
+type erasures struct {
+	from, to uint64            // the rows that were scanned
+	erased   map[uint64]uint64 // a bit for each position of erased text
+}
+
+func (e *erasures) add(positions []uint64) {
+	if e.erased == nil {
+		e.erased = map[uint64]uint64{}
+	}
+	for _, p := range positions {
+		e.erased[p/64] |= 1 << (p % 64)
+	}
+}
+
+func (e *erasures) has(position uint64) bool { return e.erased[position/64]>>(position%64)&1 == 1 }
+
+// learn scans all of the server's rows after a damaged range that it has not scanned before.
+func (e *erasures) learn(ctx context.Context, ask Ask, damaged api.RowRange) (err error) {
+	first := damaged.Last + 1
+	if first < e.from {
+		reached, err := e.scan(ctx, ask, damaged, api.RowRange{First: first, Last: e.from - 1})
+		if err != nil {
+			return err
+		}
+		if reached < e.from { // the server has restarted from a checkpoint
+			e.to = reached
+		}
+		e.from = first
+	}
+	if first > e.to {
+		e.from, e.to = first, first
+	}
+	e.to, err = e.scan(ctx, ask, damaged, api.RowRange{First: e.to, Last: math.MaxInt64})
+	return err
+}
+
+// scan adds the erasures among rows, as far as the server has them, and returns where it has stopped.
+func (e *erasures) scan(ctx context.Context, ask Ask, damaged, rows api.RowRange) (uint64, error) {
+	for {
+		reply, err := ask(ctx, api.RepairRequest{Before: damaged.Last + 1, Scan: &rows})
+		if err != nil {
+			return rows.First, err
+		}
+		e.add(reply.Erased)
+		switch {
+		case reply.Needed == nil || reply.Needed.Last < damaged.First:
+			return rows.First, errNotNeeded
+		case reply.Scanned > rows.Last || reply.Scanned >= reply.Rows:
+			return reply.Scanned, nil
+		case reply.Scanned == rows.First:
+			return rows.First, refusef("row %d is damaged too, and may erase their text", rows.First)
+		}
+		rows.First = reply.Scanned
+	}
+}
+
+// apply blanks the erased text of a backup's rows. It returns the positions of the other blank ones.
+func (e *erasures) apply(b *api.BackupRows) (unexplained []uint64) {
+	rows := slices.Collect(slices.Chunk(b.Rows, ledger.RowSize))
+	var own erasures // which do not count for other rows, because the server may refuse these
+	for i, row := range slices.Backward(rows) {
+		own.add(ledger.ErasedBy(row))
+		switch position := b.First + uint64(i); {
+		case !ledger.Erasable(row):
+		case e.has(position) || own.has(position):
+			ledger.EraseRow(row)
+		case !hasText(row):
+			unexplained = append(unexplained, position)
+		}
+	}
+	b.Applied = e.to
+	slices.Reverse(unexplained)
+	return unexplained
+}

@@ -1,0 +1,234 @@
+package eventloop
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftbank/internal/api"
+	"raftbank/internal/client/repairer"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/storage/backup"
+	"raftbank/internal/storage/store"
+)
+
+// history returns all of the leader's rows.
+func (s *agedSite) history() []byte { return s.leader(1).state().RawRows(0, math.MaxInt32) }
+
+// backUp stores rows as a backup in a directory, and returns server 1 as the target of a repair.
+func (s *agedSite) backUp(dir string, raw []byte) *repairer.Target {
+	ctx := s.t.Context()
+	p := &backup.Point{Bank: strings.Repeat("01", 16), Shards: []backup.Shard{{Shard: 1, Rows: uint64(len(raw) / ledger.RowSize)}}}
+	w := backup.NewWriter(backup.Dir(dir), p.Bank, 1, 0)
+	writeErr := errors.Join(w.Write(ctx, raw), w.Close(ctx))
+	rows, err := backup.ListRows(ctx, backup.Dir(dir))
+	if err := errors.Join(writeErr, err); err != nil {
+		s.t.Fatal(err)
+	}
+	return &repairer.Target{Source: &repairer.Source{Rows: rows, Point: p}, Lineage: []int{1}, Ask: s.askRepair}
+}
+
+func (s *agedSite) askRepair(_ context.Context, q api.RepairRequest) (reply api.RepairReply, err error) {
+	body, _ := json.Marshal(q)
+	err = json.Unmarshal(s.ask(s.nodes[1], &wire.AdminRequest{Kind: wire.AdminRepair, Body: body}).Body, &reply)
+	return reply, err
+}
+
+// lose damages the blocks of some rows on all servers, and lets them know.
+func (s *agedSite) lose(rows ...uint64) {
+	for _, id := range s.servers(1) {
+		for _, row := range rows {
+			s.damageRow(id, row)
+			s.nodes[id].server.store.Suspect(store.RowRange{First: row, End: row + 1})
+		}
+	}
+	s.tick(30)
+}
+
+// wantRepair repairs server 1 until it knows of no damage, and checks all servers.
+func (s *agedSite) wantRepair(target *repairer.Target) {
+	s.t.Helper()
+	s.until("the backup has repaired server 1", func() bool {
+		if err := target.Repair(s.t.Context()); err != nil {
+			s.t.Fatal(err)
+		}
+		return target.Blocks > 0 && s.nodes[1].serves() && !s.nodes[1].server.repairs.Known()
+	})
+	s.checkBank()
+	s.wantRows()
+}
+
+func TestBackupRepairsALostBlock(t *testing.T) {
+	for name, strike := range map[string]func(*agedSite){
+		"running": func(s *agedSite) { s.lose(0, s.rowOf(20), s.rowOf(400)) },
+		"stalled within an erasure": func(s *agedSite) {
+			s.history() // which replaces the cached block
+			for _, id := range s.servers(1) {
+				s.damageRow(id, s.rowOf(21))
+			}
+			s.erase(21)
+		},
+		"unable to start": func(s *agedSite) {
+			s.ask(s.leader(1), &wire.TransferRequest{Records: agedPayment(200)}) // the replay reads its row
+			s.lose(s.rowOf(200))
+			for _, id := range s.servers(1) {
+				s.kill(id)
+			}
+			s.startAll(1)
+			s.tick(30)
+			s.wantStalled(1)
+		},
+	} {
+		for _, servers := range []int{1, 3} {
+			if testing.Short() && servers > 1 {
+				continue
+			}
+			t.Run(fmt.Sprint(name, servers), func(t *testing.T) {
+				s := newAgedSite(t, servers, 0)
+				target := s.backUp(t.TempDir(), s.rows)
+				s.erase(20, 400)
+				s.pay(5)
+				strike(s)
+				s.wantRepair(target)
+			})
+		}
+	}
+}
+
+// The backup has the erasure. The server has it only in its log.
+func TestBackupRepairsAMissingFile(t *testing.T) {
+	s := newAgedSite(t, 1, 0)
+	s.erase(0)
+	target := s.backUp(t.TempDir(), s.history())
+	s.kill(1)
+	if err := s.nodes[1].fs.Remove("data/state/history-0000000000.seg"); err != nil {
+		t.Fatal(err)
+	}
+	s.start(1)
+	s.wantStalled(1)
+	s.wantRepair(target)
+}
+
+func TestBackupThatEndsWithTheLostBlock(t *testing.T) {
+	s := newAgedSite(t, 1, 0)
+	s.lose(40)
+	s.wantRepair(s.backUp(t.TempDir(), s.rows[:62*ledger.RowSize]))
+}
+
+func TestErasureDuringARepairFromABackup(t *testing.T) {
+	s := newAgedSite(t, 1, 0)
+	target := s.backUp(t.TempDir(), s.rows)
+	s.lose(s.rowOf(20))
+	target.Ask = func(ctx context.Context, q api.RepairRequest) (api.RepairReply, error) {
+		if q.Write != nil { // it is delayed, while the block is repaired, erased and lost again
+			s.wantRepair(s.backUp(t.TempDir(), s.rows))
+			s.erase(20)
+			s.lose(s.rowOf(20))
+		}
+		return s.askRepair(ctx, q)
+	}
+	s.wantRepair(target)
+}
+
+func TestUnfitBackupRepairsNothing(t *testing.T) {
+	s := newAgedSite(t, 1, 0)
+	s.lose(40)
+	changed := func(first int, change func(row []byte)) []byte {
+		rows := bytes.Clone(s.rows)
+		for row := range slices.Chunk(rows[first*ledger.RowSize:], ledger.RowSize) {
+			change(row)
+		}
+		return rows
+	}
+	otherTerm := func(row []byte) { row[72]++ }
+	redact := func(row []byte) { _ = ledger.Erasable(row) && ledger.EraseRow(row) }
+	wantRefusal := func(target *repairer.Target, want string) {
+		t.Helper()
+		err := target.Repair(t.Context())
+		if got := fmt.Sprint(err, target.Refusal); !strings.Contains(got, want) || s.nodes[1].server.Repairs().Repaired > 0 {
+			t.Fatalf("got %q and %d blocks, want %q", got, target.Blocks, want)
+		}
+	}
+	for want, rows := range map[string][]byte{
+		"is too old":        s.rows[:61*ledger.RowSize],
+		"row 30 differs":    changed(0, otherTerm),
+		"row 62 differs":    changed(50, otherTerm),
+		"cannot be matched": changed(50, otherTerm)[:62*ledger.RowSize],
+		"is a redacted":     changed(0, redact),
+	} {
+		wantRefusal(s.backUp(t.TempDir(), rows), want)
+	}
+
+	dir := t.TempDir()
+	target := s.backUp(dir, s.rows)
+	name := filepath.Join(dir, target.Source.Rows.Files()[0].Name)
+	content, _ := os.ReadFile(name)
+	content[len(content)-1] ^= 1 // the checksum, which is read long after the rows
+	if err := os.WriteFile(name, content, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	wantRefusal(target, ".rows is damaged")
+
+	s.lose(1000) // it may have an erasure
+	wantRefusal(s.backUp(t.TempDir(), s.rows[:500*ledger.RowSize]), "rows 992 to 1022 of C1 remain damaged")
+	s.wantRepair(s.backUp(t.TempDir(), s.rows))
+}
+
+func TestInvalidRepairRequestsHarmNothing(t *testing.T) {
+	s := newAgedSite(t, 1, 0)
+	s.lose(40)
+	s.wantReply(s.ask(s.nodes[1], &wire.AdminRequest{Kind: wire.AdminRepair, Body: []byte("[")}), wire.StatusBadRequest, "invalid")
+	for _, first := range []uint64{0, 31, 32, 1 << 40, math.MaxUint64} {
+		for _, size := range []int{0, 1, 129, 31 * ledger.RowSize} {
+			write := &api.BackupRows{First: first, Rows: s.rows[:size], Previous: []byte{1}, Next: []byte{1}}
+			if reply, err := s.askRepair(t.Context(), api.RepairRequest{Write: write}); err != nil || reply.Refusal == "" {
+				t.Errorf("%d bytes at row %d: got %+v, %v", size, first, reply, err)
+			}
+			if _, err := s.askRepair(t.Context(), api.RepairRequest{Scan: &api.RowRange{First: first, Last: uint64(size) - 2}}); err != nil {
+				t.Error(err)
+			}
+		}
+	}
+}
+
+// The server with the newest checkpoint needs a block that its peers write only after their own repair.
+func TestStartingPeerIsNoLoss(t *testing.T) {
+	s := newAgedSite(t, 3, 0)
+	ids := s.servers(1)
+	saved := func(id shard.ServerID) uint64 { return s.nodes[id].server.store.Last().Rows }
+	s.until("the checkpoints differ", func() bool {
+		slices.SortFunc(ids, func(a, b shard.ServerID) int { return int(saved(a)) - int(saved(b)) })
+		return saved(ids[2]) > saved(ids[1])+store.BlockRows
+	})
+	for _, id := range ids {
+		s.damageRow(id, saved(id)-store.BlockRows)
+		s.kill(id)
+	}
+	s.startAll(1)
+	s.crash = func(n *node) bool {
+		if lost := n.server.repairs.exchange.Lost(); lost != nil {
+			t.Fatalf("server %s reports the rows %v as lost", n.id, lost)
+		}
+		return false
+	}
+	s.drop = func(_, _ shard.ServerID, m wire.Message) bool { // copies take longer than other messages
+		reply, ok := m.(*wire.Reply)
+		return ok && len(reply.Body) > store.BlockRows*ledger.RowSize
+	}
+	s.tick(30)
+	s.wantStalled(ids...)
+	s.wantSays(ids[2], "waiting for another server to catch up")
+	s.drop = nil
+	s.checkBank()
+	s.wantRows()
+}
