@@ -100,7 +100,7 @@ func (d *disk) flipLastBlock() bool {
 }
 
 // watchDoubt counts the waits of a server in doubt, and plays the operator: once the faults are over,
-// it brings back the awaited servers, or abandons them if they have lost their disks.
+// it brings back the awaited servers, or abandons and replaces them if they have lost their disks.
 func (s *server) watchDoubt() {
 	if s.machine == nil || !s.waiting || s.paused {
 		return
@@ -130,7 +130,7 @@ func (n *nemesis) endWait(id shard.ID, awaited []shard.ServerID) {
 	allLost := true
 	for _, server := range awaited {
 		s := n.w.server(server)
-		allLost = allLost && (s.lost || s.replacing)
+		allLost = allLost && (s.lost || s.replacing) && s.suspect != string(faultReturn)
 		if s.trouble != "" && !s.trouble.late() {
 			n.w.say(s.name(), "is brought back, because its cluster waits for it")
 			s.trouble = ""
@@ -140,8 +140,15 @@ func (n *nemesis) endWait(id shard.ID, awaited []shard.ServerID) {
 			s.start()
 		}
 	}
+	if !allLost {
+		return
+	}
 	for _, s := range n.w.of(id) {
-		if allLost && s.machine != nil && s.waiting {
+		switch {
+		case s.lost:
+			n.w.recovery("abandoned a server")
+			n.replace(s)
+		case s.machine != nil && s.waiting:
 			s.machine.Group.Abandon(awaited)
 		}
 	}

@@ -132,7 +132,7 @@ func (n *nemesis) breakNext(leader *server) {
 func (n *nemesis) missReplacement(s *server) {
 	r, peers := &n.replacing, n.w.of(s.shard)
 	absent := pick(r.rng, peers)
-	if len(peers) < 5 || !n.w.o.may(faultMissed) || r.absent != nil || absent == s || n.broken(s.shard) > 1 || n.w.now < n.shieldUntil {
+	if n.w.calm || len(peers) < 5 || !n.w.o.may(faultMissed) || r.absent != nil || absent == s || n.broken(s.shard) > 1 || n.w.now < n.shieldUntil {
 		return
 	}
 	r.absent = absent
