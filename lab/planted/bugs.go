@@ -147,6 +147,8 @@ const (
 	RepairTrustsBackup
 	RepairKeepsBackupText
 	RepairLostEarly
+	MoveDropsUncommitted
+	MoveSkipsCheckpoint
 	FinishDelaysAnswers
 	OnlyOldestEntryLost
 	LostPartNotResent
@@ -544,6 +546,8 @@ func All() []Info {
 		{RepairTrustsBackup, "repair-trusts-backup", "a repair does not compare the row that follows a backup's blocks", "repair.pml BUG_ORIGIN"},
 		{RepairKeepsBackupText, "repair-keeps-backup-text", "a repair keeps text that was erased after the backup", "repair.pml BUG_NOSCAN"},
 		{RepairLostEarly, "repair-lost-early", "a peer that has not replayed its log counts as having no copy", "repair.pml BUG_EARLY"},
+		{MoveDropsUncommitted, "move-drops-uncommitted", "a log that moves past damage leaves its uncommitted entries behind", ""},
+		{MoveSkipsCheckpoint, "move-skips-checkpoint", "damaged log segments are removed before a checkpoint has replaced them", ""},
 		{FinishDelaysAnswers, "finish-delays-answers", "a FINISH waits for a write although a read or a refusal waits for it", ""},
 		{OnlyOldestEntryLost, "only-oldest-entry-lost", "a deposed leader reports all but its oldest entry in flight as never logged", ""},
 		{LostPartNotResent, "lost-part-not-resent", "a repeated request for a part of a checkpoint counts as an acknowledgement", ""},

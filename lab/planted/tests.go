@@ -60,6 +60,8 @@ var caughtBy = map[Bug]Test{
 	RepairTrustsBackup:    {eventloop, "TestUnfitBackupRepairsNothing"},
 	RepairKeepsBackupText: {eventloop, "TestBackupRepairsALostBlock"},
 	RepairLostEarly:       {eventloop, "TestStartingPeerIsNoLoss"},
+	MoveDropsUncommitted:  {raftlog, "TestCrashAtEveryStepOfMovingPastDamage"},
+	MoveSkipsCheckpoint:   {raftlog, "TestCrashAtEveryStepOfMovingPastDamage"},
 	FinishDelaysAnswers:   {replica, "TestFinishIsProposedAtOnceIfAnAnswerWaits"},
 	OnlyOldestEntryLost:   {replica, "TestEveryEntryInFlightIsLostWithLeadership"},
 	LostPartNotResent:     {raftgroup, "TestOldReceiverPausesOnceForALostPart"},

@@ -52,7 +52,7 @@ var layers = map[string]layer{
 
 	"internal/config":            {Own: own("core/shard", "text/textenc")},
 	"internal/storage/datadir":   {Own: own("text/textenc", "core/shard", "core/txn")},
-	"internal/storage/raftlog":   {Own: own("support/codec", "support/invariant", "storage/datadir")},
+	"internal/storage/raftlog":   {Own: own("storage/scrub", "support/codec", "support/invariant", "storage/datadir")},
 	"internal/storage/store":     {Own: own("storage/scrub", "support/codec", "support/invariant", "core/shard", "core/ledger", "core/wire", "storage/datadir", "storage/raftlog")},
 	"internal/storage/scrub":     {Own: own("storage/datadir")},
 	"internal/storage/backup":    {Own: own("api")},

@@ -32,6 +32,7 @@ type Dir struct {
 	// without segments has lost them.
 	hadLog  bool
 	members []uint64 // nil: the directory is empty
+	small   smallFiles
 }
 
 // Open opens the data directory at path for the server named by want, and locks it. A missing
@@ -83,6 +84,7 @@ func (d *Dir) load(want Identity) error {
 		return err
 	}
 	d.id, d.hadLog = id, body[0] == 1
+	d.small.remember(identityName, identityMagic, body)
 	return d.loadMembers()
 }
 

@@ -42,6 +42,7 @@
 //   - A file that appears under its final name is complete: it was written under a temporary name, synced and renamed, and
 //     the directory was synced. So a file of the wrong size, or a missing one, is damage and not a crash.
 //   - A wrong byte gives an error. It never gives a different content.
+//   - An open Dir has a copy of each small file that it has read or written, for the scrub (smallfiles.go).
 //   - A directory that has been in a group never passes for an empty one.
 //
 // It must not know what raftlog and store write. Everything goes through pebble's vfs.FS, so that the simulator can put a

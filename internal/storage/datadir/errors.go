@@ -3,6 +3,10 @@ package datadir
 import (
 	"errors"
 	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"syscall"
 )
 
 // Errors that callers tell apart. The errors returned wrap them and name the file, both values,
@@ -44,6 +48,13 @@ func What(err error) string {
 		return damage.what
 	}
 	return err.Error()
+}
+
+// IsDamage reports whether the failed read of a file that was once valid shows it to be wrong,
+// missing or unreadable. Other errors, such as a lack of file descriptors, say nothing about it.
+func IsDamage(err error) bool {
+	kinds := []error{ErrDamaged, ErrForeignDir, ErrNewerFormat, fs.ErrNotExist, io.ErrUnexpectedEOF, syscall.EIO}
+	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
 }
 
 // damageError is an ErrDamaged whose message ends with restoreHint.

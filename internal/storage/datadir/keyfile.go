@@ -5,7 +5,9 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -63,6 +65,27 @@ func KeyFile(fsys vfs.FS, path, dataDir string) (*txn.KeyRing, error) {
 	return nil, Explain(ErrKeyLost,
 		"key file %s is missing, but data directory %s already belongs to %s: copy the key file from another server of that bank",
 		path, owned[0].path, owned[0].bankText())
+}
+
+// VerifyKeyFile returns as damage why a server of a bank could not start with the key file at path.
+// Other keys of that bank are no damage, because the file is replaced before a restart.
+// Errors: those of the disk that say nothing about the file.
+func VerifyKeyFile(fsys vfs.FS, path string, bank txn.BankID) (damage, err error) {
+	const remedy = "copy it from another server of this bank"
+	_, err = readSmall(fsys, path)
+	if err != nil && !IsDamage(err) && !errors.Is(err, fs.ErrPermission) {
+		return nil, err
+	}
+	ring, damage := readKeyFile(fsys, path)
+	switch {
+	case isNotExist(damage):
+		return keyFileError(path, "is missing", remedy), nil
+	case errors.Is(damage, ErrNewerFormat):
+		return keyFileError(path, "has an unknown format", remedy), nil
+	case damage == nil && ring.Bank != bank:
+		return keyFileError(path, "belongs to another bank", remedy), nil
+	}
+	return damage, nil
 }
 
 // ReplaceKeyFile puts other keys into the key file at path.

@@ -18,12 +18,17 @@ func (d *Dir) Sync() error { return SyncDir(d.fs, d.path) }
 
 // Write puts a small file that bears the directory's identity under a name, complete and durable, or leaves what was there.
 func (d *Dir) Write(name string, magic Magic, body []byte) error {
+	d.small.mu.Lock()
+	defer d.small.mu.Unlock()
+	d.small.remember(name, magic, body)
 	return WriteAtomic(d.fs, d.File(name), d.Header(magic, body))
 }
 
 // Read returns the body of a file that Write wrote. The error is an fs.ErrNotExist if there is none.
 // Errors: ErrDamaged, ErrForeignDir, ErrNewerFormat.
 func (d *Dir) Read(name string, magic Magic) (body []byte, err error) {
+	d.small.mu.Lock()
+	defer d.small.mu.Unlock()
 	id, body, err := d.read(name, magic)
 	if err == nil {
 		err = d.Belongs(d.File(name), id)
@@ -31,13 +36,17 @@ func (d *Dir) Read(name string, magic Magic) (body []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
+	d.small.remember(name, magic, body)
 	return body, nil
 }
 
 // read is Read for a file of any identity.
 func (d *Dir) read(name string, magic Magic) (id Identity, body []byte, err error) {
-	name = d.File(name)
-	raw, err := readSmall(d.fs, name)
+	return readHeaderFile(d.fs, d.File(name), magic)
+}
+
+func readHeaderFile(fsys vfs.FS, name string, magic Magic) (id Identity, body []byte, err error) {
+	raw, err := readSmall(fsys, name)
 	if err != nil {
 		return id, nil, err
 	}

@@ -46,9 +46,10 @@ func (w *Watch) Look(files []Watched) (lost string) {
 		}
 		w.seen[f] = number
 	}
-	// This file is replaced by the server itself, so its content counts.
+	// This file is replaced by the server itself, so its content counts. Damage is left to the scrub,
+	// which can repair it only while the server runs.
 	id, _, err := w.dir.read(identityName, identityMagic)
-	if isGone(err) || errors.Is(err, ErrDamaged) || err == nil && id != w.dir.id {
+	if isGone(err) || err == nil && id != w.dir.id {
 		return w.dir.File(identityName)
 	}
 	return ""

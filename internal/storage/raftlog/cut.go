@@ -22,15 +22,14 @@ func (l *Log) Trim(applied uint64) {
 		n++
 	}
 	l.forget(n)
+	l.followFloor()
 }
 
 // SegmentFor returns the number of the segment from which a start must read if a checkpoint at index is its beginning. The log may
 // end before it, if the checkpoint comes from another replica.
 func (l *Log) SegmentFor(index uint64) uint64 {
-	if k, err := l.segmentOf(min(index, l.last())); err == nil {
-		return l.segments[k].number
-	}
-	return l.segment.number
+	k, _ := l.segmentOf(min(index, l.last())) // if no segment has that entry, all of them follow it
+	return max(l.segments[k].number, l.health.firstSegment(index))
 }
 
 // BytesFrom returns about how many bytes of segments a member needs whose checkpoint reaches to an index.

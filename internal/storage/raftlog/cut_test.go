@@ -286,17 +286,12 @@ func TestOldBlockInAnothersPlace(t *testing.T) {
 	}
 }
 
-func readOldEntries(l *Log, lo uint64) (got []*raftpb.Entry, damage error) {
-	defer func() {
-		if v := recover(); v != nil {
-			damage = v.(*datadir.ReadError)
-		}
-	}()
+func readOldEntries(l *Log, lo uint64) ([]*raftpb.Entry, error) {
 	got, err := l.Entries(lo, 8, 1<<20)
-	if err != nil {
-		return nil, err
+	if err == raft.ErrCompacted && l.Damage() != "" {
+		return got, datadir.ErrDamaged
 	}
-	return got, nil
+	return got, err
 }
 
 // TestCheckpointBehindReset opens a log at a checkpoint whose segment lies behind that in which the log began anew: what

@@ -54,5 +54,7 @@
 // it. A full segment ends with a seal block, which proves the next segment. A checkpoint from another replica may reach beyond the
 // log. Then a reset block lets the log begin anew behind the checkpoint's last entry.
 //
+// While the log is open, the scrub verifies it (check.go), and it moves past damage (move.go).
+//
 // Read first: Log.Append in log.go, then scanLog in recover.go.
 package raftlog

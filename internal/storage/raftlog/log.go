@@ -47,7 +47,8 @@ var (
 )
 
 // Log is the raft log of one replica: blocks on disk, the newest entries in memory. It implements
-// raft.Storage. It belongs to one goroutine. A read of old entries that fails panics with a *datadir.ReadError.
+// raft.Storage. It belongs to one goroutine. A read of old entries that fails panics with a *datadir.ReadError,
+// unless it has met damage: see MovePastDamage.
 type Log struct {
 	dir          *datadir.Dir
 	segmentBytes int64
@@ -71,6 +72,7 @@ type Log struct {
 	span                      // in memory; base is at least first
 	segments []segmentContent // on disk, ascending; the last is the current one
 	old      *scanner         // of a segment that was read back
+	health   health
 
 	written  Written
 	appended uint64
@@ -186,6 +188,9 @@ func (l *Log) takeScan(s *scanner, earlier []uint64) error {
 	for k := range l.segments {
 		// The first entry stands for what was cut or given up: its term is known, what comes before it is not.
 		c, err := l.content(k)
+		if datadir.IsDamage(err) {
+			return l.skipDamagedSegments(s)
+		}
 		if err != nil {
 			return err
 		}

@@ -55,8 +55,13 @@ func (l *Log) segmentOf(i uint64) (int, error) {
 }
 
 // readOld reads the k-th segment back. The last one is kept: who asks for old entries asks for the next ones soon.
-func (l *Log) readOld(k int) (*scanner, error) {
+func (l *Log) readOld(k int) (_ *scanner, err error) {
 	number := l.segments[k].number
+	defer func() {
+		if datadir.IsDamage(err) {
+			l.health.note(number, err)
+		}
+	}()
 	if l.old != nil && l.old.segments[0].number == number {
 		return l.old, nil
 	}
@@ -77,7 +82,8 @@ func (l *Log) readOld(k int) (*scanner, error) {
 }
 
 // oldRange returns entries from lo up to but without hi that are not in memory: at least one, and perhaps not
-// all. A disk that cannot be read any more is a *datadir.ReadError, as a panic: raft would wait for ever.
+// all. After damage, all such entries count as compacted, so that raft sends a checkpoint instead.
+// Any other failure is a *datadir.ReadError, as a panic: raft would wait for ever.
 func (l *Log) oldRange(lo, hi uint64) ([]*raftpb.Entry, error) {
 	if lo <= l.gone.Index {
 		return nil, raft.ErrCompacted
@@ -89,6 +95,10 @@ func (l *Log) oldRange(lo, hi uint64) ([]*raftpb.Entry, error) {
 			l.old = nil // the segment may have grown since
 		}
 		old, err = l.readOld(k)
+	}
+	if datadir.IsDamage(err) {
+		l.gone = Start{Index: l.base, Term: l.baseTerm}
+		return nil, raft.ErrCompacted
 	}
 	if err == nil && !old.holds(lo) {
 		err = datadir.Damaged(l.dir.File(datadir.Segments.Name(l.segments[k].number)), "does not contain entry %d", lo)

@@ -1,9 +1,9 @@
 // Package scrub reads a server's stored data in the background, so that damage is found while other
 // replicas still have a good copy.
 //
-// A pass reads the history, the tables of the id index and those of the search index, as far as
-// they existed when it began. It consists of short steps that run outside the event loop. The
-// package reads no clock and starts no goroutine, so the simulator runs it too.
+// A pass reads everything that a start reads, the whole history and the tables of the search index,
+// as far as they existed when it began. It consists of short steps that run outside the event loop.
+// The package reads no clock and starts no goroutine, so the simulator runs it too.
 //
 // # Invariants
 //

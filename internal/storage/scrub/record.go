@@ -38,6 +38,7 @@ type file struct {
 // load returns the saved record, or an empty one.
 func (f file) load() (r record) {
 	body, err := f.dir.Read(f.name, magic)
+	f.dir.Forget(f.name)
 	if err != nil || json.Unmarshal(body, &r) != nil {
 		return record{}
 	}

@@ -136,7 +136,7 @@ type Status struct {
 	// Running says that a pass is under way, which has read Percent of its bytes.
 	Running bool
 	Percent int
-	// IndexDamage describes a damaged table of the id index, or is "".
+	// IndexDamage describes a damaged file of the id index, or is "".
 	IndexDamage string
 	// SearchRebuilds is how often the search index was found damaged since Open.
 	SearchRebuilds uint64

@@ -14,19 +14,26 @@ type Span struct{ From, To uint64 }
 
 // Result is the outcome of Source.Verify.
 type Result struct {
-	Next    uint64 // the unit at which to continue
-	Bytes   uint64 // that were read
-	Damage  string // describes a damaged table; the history keeps its own list
-	Headers int    // of history files, that were damaged and have been written again
+	Next      uint64   // the unit at which to continue
+	Bytes     uint64   // that were read
+	Damage    string   // describes a damaged table; the history keeps its own list
+	Headers   int      // of history files, that were damaged and have been written again
+	Rewritten []string // whole files, likewise
 }
 
-// The sources of a server, in the order of a pass.
+// The sources of a server. Their numbers are in the saved record.
 const (
 	History = iota
 	IDIndex
 	SearchIndex
+	SmallFiles
+	RaftLog
+	IndexManifest
 	sourceCount
 )
+
+// passOrder begins with what is quick to read and needed by every start.
+var passOrder = [sourceCount]int{SmallFiles, IndexManifest, RaftLog, History, IDIndex, SearchIndex}
 
 // Sources has each source of a server, or nil if it is not on a disk.
 type Sources [sourceCount]Source
@@ -40,11 +47,15 @@ type Step struct {
 	budget  uint64
 	recheck bool // the record's damaged blocks are still to be read
 
-	bytes    uint64
-	rebuilds uint64
-	headers  int
-	failure  error
+	bytes     uint64
+	rebuilds  uint64
+	headers   int
+	failure   error
+	rewritten []string
 }
+
+// Rewritten returns the files that the sources have repaired during Run.
+func (s *Step) Rewritten() []string { return s.rewritten }
 
 // Run reads and verifies data, and saves the position. It may run on any goroutine.
 func (s *Step) Run(from Sources) {
@@ -70,7 +81,8 @@ func (s *Step) read(from Sources) error {
 	if r.Pass == r.LastPass {
 		return nil
 	}
-	for i, source := range from {
+	for _, i := range passOrder {
+		source := from[i]
 		for source != nil && r.Unread[i].From < r.Unread[i].To {
 			if s.bytes >= s.budget {
 				return nil
@@ -116,9 +128,10 @@ func (s *Step) advance(source int, result Result) {
 	r.ReadBytes += result.Bytes
 	s.bytes += result.Bytes
 	s.headers += result.Headers
+	s.rewritten = append(s.rewritten, result.Rewritten...)
 	switch {
 	case result.Damage == "":
-	case source == IDIndex:
+	case source == IDIndex, source == IndexManifest:
 		r.IndexDamage, r.IndexDamagePass = result.Damage, r.Pass
 	case source == SearchIndex:
 		s.rebuilds++

@@ -83,6 +83,8 @@
 // a file of another server is datadir.ErrForeignDir.
 //
 //	damage.go         the error, and the set of known damage
+//	pebblefiles.go    verifies the manifest and the options of the table
+//	pebbledamage.go   keeps a damaged table in service
 //	checker.go        verifies the files on another goroutine
 //	historyopen.go    opens damaged, short and missing files
 //	historyheader.go  reads headers, and repairs them without a peer

@@ -75,6 +75,7 @@ func currentGeneration(d *datadir.Dir) (uint64, error) {
 	case !slices.Contains(gens, current):
 		return 0, datadir.Damaged(d.File(generationName(current)), "is missing, although %s refers to it", currentName)
 	}
+	d.Require(currentName)
 	return current, nil
 }
 

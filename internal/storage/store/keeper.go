@@ -85,7 +85,13 @@ func (k *Keeper) Step(needless, live uint64) (*Job, error) {
 		return nil, err
 	}
 	due := k.log.Appended() >= k.next || k.store.last.Index < k.due || k.store.packingWaits()
-	if !k.store.Busy() && due && !k.paused && applied > k.store.last.Index && applied >= k.known {
+	due = due && applied > k.store.last.Index
+	pastDamage, err := k.log.MovePastDamage(k.store.last.Start)
+	if err != nil {
+		return nil, err
+	}
+	due = due || pastDamage != 0 && applied >= pastDamage
+	if !k.store.Busy() && due && !k.paused && applied >= k.known {
 		k.began = k.log.Appended()
 		k.next = k.began + uint64(k.every)
 		// Saving begins at the next step: this one has copied what is not paged.
@@ -99,7 +105,7 @@ func (k *Keeper) Step(needless, live uint64) (*Job, error) {
 
 // cut gives up what nobody needs. Segments go as a whole, so it is tried when an index has moved on.
 func (k *Keeper) cut(index uint64) error {
-	if index <= k.cutTo {
+	if index <= k.cutTo || k.log.Checking() {
 		return nil
 	}
 	invariant.Check(index <= k.store.last.Index, "the log is cut behind a durable checkpoint alone")

@@ -49,6 +49,7 @@ type PebbleOptions struct {
 type pebbleTable struct {
 	db      *pebble.DB
 	options *pebble.Options
+	files   *pebbleFiles
 	path    string
 	run     string // the file of a run in the making
 	failure *pebbleFailure
@@ -77,8 +78,12 @@ func OpenPebble(fsys vfs.FS, path string, o PebbleOptions) (Table, error) {
 	}
 	t := &pebbleTable{path: path, run: fsys.PathJoin(path, runName), failure: newPebbleFailure(path), grace: failureGrace}
 	t.stagedFileBytes = cmp.Or(o.StagedFileBytes, defaultStagedFileBytes)
-	t.options = pebbleOptions(fsys, o, t.failure)
+	t.files = &pebbleFiles{FS: fsys, dir: path, manifests: map[string]prefixSum{}}
+	t.options = pebbleOptions(t.files, o, t.failure)
 	err := t.call("open id index", func() (err error) {
+		if err := t.files.rememberManifest(); err != nil {
+			return err
+		}
 		t.db, err = pebble.Open(path, t.options)
 		return openError(path, err)
 	})
@@ -87,6 +92,9 @@ func OpenPebble(fsys vfs.FS, path string, o PebbleOptions) (Table, error) {
 	}
 	if err := t.removeTemporary(); err != nil {
 		return nil, errors.Join(stoppingError(path, "remove temporary files", err), t.Close())
+	}
+	if err := t.files.rememberOptions(); err != nil {
+		return nil, errors.Join(stoppingError(path, "read the options of the id index", err), t.Close())
 	}
 	return t, nil
 }
@@ -100,8 +108,12 @@ func pebbleOptions(fsys vfs.FS, o PebbleOptions, failure *pebbleFailure) *pebble
 		MaxOpenFiles:       200,
 		FormatMajorVersion: pebbleFormats[ledger.LevelFirst], // a table that has a higher one keeps it
 		EventListener: &pebble.EventListener{
-			BackgroundError: func(err error) { failure.note(pebbleError(failure.path, "flush or compact id index", err)) },
-			DataCorruption:  func(info pebble.DataCorruptionInfo) { failure.note(damagedTable(info.Path, info.Details)) },
+			BackgroundError: func(err error) {
+				failure.noteUnlessTolerated(pebbleError(failure.path, "flush or compact id index", err))
+			},
+			DataCorruption: func(info pebble.DataCorruptionInfo) {
+				failure.noteUnlessTolerated(damagedTable(info.Path, info.Details))
+			},
 		},
 	}
 	for i := range options.Levels {
@@ -112,7 +124,7 @@ func pebbleOptions(fsys vfs.FS, o PebbleOptions, failure *pebbleFailure) *pebble
 	options.Experimental.ReadSamplingMultiplier = -1
 	// The default scheduler wakes ten times a second to see whether the limit on concurrent
 	// compactions has risen. Ours is always 1, so this is the same scheduler without that timer.
-	options.Experimental.CompactionScheduler = pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest()
+	options.Experimental.CompactionScheduler = haltingScheduler{pebble.NewConcurrencyLimitSchedulerWithNoPeriodicGrantingForTest(), &failure.damage}
 	// Ids do not compress.
 	options.ApplyCompressionSettings(func() pebble.DBCompressionSettings { return pebble.DBCompressionNone })
 	return options

@@ -28,6 +28,8 @@ type pebbleFailure struct {
 
 	last  sync.Once
 	fatal chan struct{} // closed by Fatalf: what waits for pebble now may wait for ever
+
+	damage pebbleDamage
 }
 
 func newPebbleFailure(path string) *pebbleFailure {
@@ -39,6 +41,13 @@ func (p *pebbleFailure) note(err error) {
 		p.err = err
 		close(p.seen)
 	})
+}
+
+// noteUnlessTolerated is note for a failure after which Pebble itself can continue.
+func (p *pebbleFailure) noteUnlessTolerated(err error) {
+	if !p.damage.tolerate(err) {
+		p.note(err)
+	}
 }
 
 func (p *pebbleFailure) get() error {

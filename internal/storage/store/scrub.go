@@ -17,6 +17,7 @@ func (s *Store) ScrubSources() (sources scrub.Sources) {
 	sources[scrub.History] = historySource{s.Checker()}
 	if t, ok := s.table.(*pebbleTable); ok {
 		sources[scrub.IDIndex] = scrub.Tables{DB: t.db, FS: s.dir.FS(), Dir: t.path}
+		sources[scrub.IndexManifest] = t.files
 	}
 	return sources
 }

@@ -1,0 +1,94 @@
+package datadir
+
+import (
+	"bytes"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+// smallFiles has a copy of every file that went through Dir.Read or Dir.Write, so that a running
+// server can verify it and write it again.
+type smallFiles struct {
+	// mu guards copies. It is also held while a file is in use, so that a repair never undoes a write.
+	mu     sync.Mutex
+	copies map[string]smallFile // by name
+}
+
+type smallFile struct {
+	magic    Magic
+	body     []byte
+	required bool
+}
+
+func (s *smallFiles) remember(name string, magic Magic, body []byte) {
+	if s.copies == nil {
+		s.copies = map[string]smallFile{}
+	}
+	s.copies[name] = smallFile{magic: magic, body: bytes.Clone(body), required: s.copies[name].required}
+}
+
+// Require says that it is damage if a small file that was read goes missing. Others may be removed.
+func (d *Dir) Require(name string) {
+	d.small.mu.Lock()
+	defer d.small.mu.Unlock()
+	if f, ok := d.small.copies[name]; ok {
+		f.required = true
+		d.small.copies[name] = f
+	}
+}
+
+// Forget exempts a file that was read from DamagedFiles, because it is not written with Write.
+func (d *Dir) Forget(name string) {
+	d.small.mu.Lock()
+	defer d.small.mu.Unlock()
+	delete(d.small.copies, name)
+}
+
+// DamagedFiles returns the names of the small files that a start would refuse. It reads them through
+// fsys, which may bypass a cache. Any goroutine may call it.
+// Errors: those of the disk that are not damage.
+func (d *Dir) DamagedFiles(fsys vfs.FS) (names []string, err error) {
+	d.small.mu.Lock()
+	defer d.small.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(d.small.copies)) {
+		err := d.verify(fsys, name)
+		if IsDamage(err) {
+			names = append(names, name)
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	return names, nil
+}
+
+func (d *Dir) verify(fsys vfs.FS, name string) error {
+	f := d.small.copies[name]
+	id, _, err := readHeaderFile(fsys, d.File(name), f.magic)
+	switch {
+	case isNotExist(err) && !f.required:
+		return nil
+	case err != nil:
+		return err
+	}
+	return d.Belongs(d.File(name), id)
+}
+
+// Rewrite writes one of DamagedFiles again from memory, unless it has been replaced or removed since.
+// It belongs to the goroutine that removes small files, or a removed one could come back.
+// Errors: ErrForeignDir, because another server's files are never overwritten; those of the disk.
+func (d *Dir) Rewrite(name string) error {
+	d.small.mu.Lock()
+	defer d.small.mu.Unlock()
+	if err := d.verify(d.fs, identityName); errors.Is(err, ErrForeignDir) {
+		return err
+	}
+	if err := d.verify(d.fs, name); !IsDamage(err) || errors.Is(err, ErrForeignDir) {
+		return err
+	}
+	f := d.small.copies[name]
+	return WriteAtomic(d.fs, d.File(name), d.Header(f.magic, f.body))
+}

@@ -1,0 +1,125 @@
+package raftlog
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+	"go.etcd.io/raft/v3/raftpb"
+
+	"raftbank/internal/storage/datadir"
+	"raftbank/internal/storage/scrub"
+)
+
+// runCheck reads all that a check covers.
+func runCheck(t *testing.T, c *Check) {
+	t.Helper()
+	end, _, _ := c.Size()
+	for span := (scrub.Span{To: end}); span.From < span.To; {
+		result, err := c.Verify(span, 0)
+		must(t, err)
+		span.From = result.Next
+	}
+}
+
+// flipDurably changes a bit of a segment in place.
+func flipDurably(t *testing.T, d *datadir.Dir, segment uint64, offset int64) {
+	t.Helper()
+	name := d.File(datadir.Segments.Name(segment))
+	f, err := d.FS().OpenReadWrite(name, vfs.WriteCategoryUnspecified)
+	must(t, err)
+	_, err = f.WriteAt([]byte{readAll(t, d.FS(), name)[offset] ^ 4}, offset)
+	must(t, errors.Join(err, f.Sync(), f.Close()))
+}
+
+// appendAndPrepare appends entry i, and makes the next segment if that is due.
+func appendAndPrepare(t *testing.T, l *Log, i, commit uint64) {
+	t.Helper()
+	must(t, l.Append(hard(2, 3, commit), []*raftpb.Entry{ent(i, 2, fmt.Sprint("entry ", i))}, true))
+	p, err := l.Prepare()
+	must(t, err)
+	if p != nil {
+		p.Run()
+	}
+}
+
+func TestCheckRaisesNoFalseAlarmWhileSegmentsFillAndAreReused(t *testing.T) {
+	l := mustLog(t, mustDir(t, vfs.NewMem()), minSegmentBytes)
+	for round := range 60 {
+		c := l.BeginCheck()
+		for range round % 17 {
+			appendAndPrepare(t, l, l.last()+1, l.last())
+		}
+		runCheck(t, c)
+		l.EndCheck(c)
+		must(t, l.Cut(l.hs.commit))
+	}
+	if l.Damage() != "" {
+		t.Error(l.Damage())
+	}
+}
+
+// The log has two full segments, a current one with three blocks, and a spare one. Each header and
+// each block is damaged in turn.
+func TestCrashAtEveryStepOfMovingPastDamage(t *testing.T) {
+	for _, commit := range []uint64{10, 15} {
+		for k, sectors := range []int64{8, 8, 4, 1} {
+			for sector := range sectors {
+				t.Run(fmt.Sprint(commit, k+1, sector), func(t *testing.T) {
+					crashWhileMoving(t, commit, uint64(k+1), sector*blockAlign+9)
+				})
+			}
+		}
+	}
+}
+
+func crashWhileMoving(t *testing.T, commit, segment uint64, offset int64) {
+	const last = 15
+	mem, random := vfs.NewCrashableMem(), rand.New(rand.NewPCG(segment, uint64(offset)))
+	var checkpoint Start
+	crash := func() {}
+	d := mustDir(t, errorfs.Wrap(mem, errorfs.InjectorFunc(func(errorfs.Op) error { crash(); return nil })))
+	l := mustLog(t, d, minSegmentBytes)
+	for i := uint64(1); i <= last; i++ {
+		appendAndPrepare(t, l, i, min(i, commit))
+	}
+	flipDurably(t, d, segment, offset)
+	c := l.BeginCheck()
+	runCheck(t, c)
+	l.EndCheck(c)
+	if l.Damage() == "" {
+		t.Fatal("the damage was not found")
+	}
+	must(t, l.Mark()) // a damaged end of the log has tests of its own
+
+	crash = func() {
+		disk := mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 50, RNG: random})
+		after, err := Open(mustDir(t, disk), Options{SegmentBytes: minSegmentBytes, Start: checkpoint})
+		if datadir.IsDamage(err) && checkpoint.Index == 0 && l.Damage() != "" {
+			return
+		}
+		must(t, err)
+		if after.hs != l.hs || after.last() != last {
+			t.Fatalf("after a crash: %+v and %d entries; want %+v and %d", after.hs, after.last(), l.hs, last)
+		}
+	}
+	for range 3 {
+		due, err := l.MovePastDamage(checkpoint)
+		must(t, err)
+		if due != 0 {
+			checkpoint = Start{Index: due, Term: 2, Segment: l.SegmentFor(due)}
+		}
+		crash()
+	}
+	if got := stateOf(t, l); l.Damage() != "" || len(got.entries) != last {
+		t.Errorf("damage %q; %d entries are left for followers", l.Damage(), len(got.entries))
+	}
+	l.memoryBytes = 1
+	l.Trim(commit)
+	if first, _ := l.FirstIndex(); first != commit+1 {
+		t.Errorf("without its memory, the log begins at %d", first)
+	}
+}
