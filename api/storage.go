@@ -7,7 +7,7 @@ type StorageStatus struct {
 	RepairingBlocks int        `json:"repairing_blocks" doc:"Damaged blocks of the history that the server is trying to fetch from another replica."`
 	LostBlocks      int        `json:"lost_blocks" doc:"Damaged blocks of the history of which no replica has an intact copy."`
 	LostRows        []RowRange `json:"lost_rows,omitempty" doc:"The rows of the lost blocks, as up to 64 ranges."`
-	RestartUnsafe   bool       `json:"restart_unsafe,omitempty" doc:"True if a start may need a lost block, so that the server may not serve again once it is stopped."`
+	RestartUnsafe   bool       `json:"restart_unsafe,omitempty" doc:"True if a start may need a lost block or a damaged file, so that the server may not serve again once it is stopped."`
 	RepairedBlocks  uint64     `json:"repaired_blocks" doc:"Blocks of the history that were repaired since the process started."`
 	HistoryDamage   string     `json:"history_damage,omitempty" doc:"Which rows are damaged, and what to do."`
 	IndexDamage     string     `json:"index_damage,omitempty" doc:"A damaged file of the id index. The server must be replaced."`
@@ -18,6 +18,15 @@ type StorageStatus struct {
 	Scrubbing    bool   `json:"scrubbing" doc:"True if a pass is under way."`
 	ScrubPercent int    `json:"scrub_percent" doc:"How much the pass under way has read."`
 	ScrubFailure string `json:"scrub_failure,omitempty" doc:"Why the pass cannot continue at the moment."`
+
+	LogDamage     string `json:"log_damage,omitempty" doc:"A damaged part of the Raft log, which the server is replacing with a checkpoint."`
+	FileDamage    string `json:"file_damage,omitempty" doc:"Another file that a start needs and the server cannot repair, such as the key file, and what to do."`
+	RepairedFiles uint64 `json:"repaired_files,omitempty" doc:"Repairs of the Raft log and of small files since the process started."`
+}
+
+// HasDamagedFiles reports whether there is damage outside the history that may prevent a restart.
+func (s *StorageStatus) HasDamagedFiles() bool {
+	return s.IndexDamage != "" || s.LogDamage != "" || s.FileDamage != ""
 }
 
 // RowRange is consecutive rows of a cluster's history.
@@ -54,10 +63,12 @@ func (c ShardStatus) AwaitingRepair() (servers []int) {
 	return servers
 }
 
-// UnsafeToRestart returns the servers whose next start may need history that no replica has.
+// UnsafeToRestart returns the servers whose next start may need a damaged file, or history that no
+// replica has.
 func (c ShardStatus) UnsafeToRestart() (servers []int) {
 	for i := range c.Servers {
-		if s := &c.Servers[i]; s.Storage != nil && s.Storage.RestartUnsafe {
+		// Servers of 0.4.0 do not set RestartUnsafe for their id index.
+		if s := &c.Servers[i]; s.Storage != nil && (s.Storage.RestartUnsafe || s.Storage.HasDamagedFiles()) {
 			servers = append(servers, s.Server)
 		}
 	}
@@ -71,7 +82,13 @@ func (s *StorageStatus) Problems(server int) (problems []string) {
 	}
 	if s.IndexDamage != "" {
 		problems = append(problems, fmt.Sprintf("its id index is damaged (%s). Stop the server, move its data directory aside, "+
-			"start it again, and run raftbank replace %d", s.IndexDamage, server))
+			"start it again, and run raftbank replace %d. Keep the other servers of its cluster running until that is done", s.IndexDamage, server))
+	}
+	if s.LogDamage != "" {
+		problems = append(problems, fmt.Sprintf("its Raft log is damaged (%s). Keep the server running until a checkpoint has replaced that part", s.LogDamage))
+	}
+	if s.FileDamage != "" {
+		problems = append(problems, "it would not start again: "+s.FileDamage)
 	}
 	if s.ScrubFailure != "" {
 		problems = append(problems, "its scrub cannot continue: "+s.ScrubFailure)
@@ -114,6 +131,8 @@ type ServerStorageCheck struct {
 	DamagedBlocks  int           `json:"damaged_blocks"`  // of the history, that remain
 	SearchRebuilt  bool          `json:"search_rebuilt"`  // its search index was damaged
 	Note           string        `json:"note,omitempty"`  // what is damaged, or why it was not checked
+	// RepairedFiles counts the repairs of its Raft log and small files during the check.
+	RepairedFiles uint64 `json:"repaired_files,omitempty"`
 }
 
 // StorageResult is the verdict on one server's data.

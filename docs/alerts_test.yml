@@ -289,6 +289,8 @@ tests:
       - {series: 'raftbank_server_history_lost_blocks{server="1", shard="C1"}', values: "0x9 1x10"}
       - {series: 'raftbank_server_history_repaired_blocks_total{server="1", shard="C1"}', values: "0x9 1x10"}
       - {series: 'raftbank_server_id_index_damaged{server="1", shard="C1"}', values: "0x9 1x10"}
+      - {series: 'raftbank_server_restart_unsafe{server="1", shard="C1"}', values: "0x8 1x11"}
+      - {series: 'raftbank_server_repaired_files_total{server="1", shard="C1"}', values: "0x8 1x11"}
       - {series: 'raftbank_server_scrub_age_seconds{server="1", shard="C1"}', values: "1209000+60x20"}
     alert_rule_test:
       - {eval_time: 1m, alertname: RaftbankRepairStuck}
@@ -319,6 +321,20 @@ tests:
           - exp_labels: {severity: page, server: "1", shard: C1}
             exp_annotations:
               summary: "Server 1 of C1 has a damaged id index, and will stop when it needs that part. Run raftbank status to see how to replace it."
+      - {eval_time: 1m, alertname: RaftbankRestartUnsafe}
+      - eval_time: 15m
+        alertname: RaftbankRestartUnsafe
+        exp_alerts:
+          - exp_labels: {severity: page, server: "1", shard: C1}
+            exp_annotations:
+              summary: "Server 1 of C1 has damaged data, and may not start again. Run raftbank status before you stop any server."
+      - {eval_time: 1m, alertname: RaftbankFileRepaired}
+      - eval_time: 15m
+        alertname: RaftbankFileRepaired
+        exp_alerts:
+          - exp_labels: {severity: ticket, server: "1", shard: C1}
+            exp_annotations:
+              summary: "Server 1 of C1 has repaired its Raft log or a small file. Check its disk, and run raftbank check storage."
       - {eval_time: 1m, alertname: RaftbankScrubOverdue}
       - eval_time: 15m
         alertname: RaftbankScrubOverdue

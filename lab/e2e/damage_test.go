@@ -109,6 +109,21 @@ func (b *agedBank) flip(block int, servers ...int) {
 	}
 }
 
+// overwrite damages files at an offset, unless their server has just removed them.
+func (b *agedBank) overwrite(files []string, offset int64) {
+	b.t.Helper()
+	for _, name := range files {
+		f, err := os.OpenFile(name, os.O_WRONLY, 0)
+		if os.IsNotExist(err) {
+			continue
+		}
+		b.must(err)
+		_, err = f.WriteAt([]byte("damage"), offset)
+		b.must(err)
+		b.must(f.Close())
+	}
+}
+
 func (b *agedBank) roles() (leader int, followers []int) {
 	leader, err := b.Leader(1, 0)
 	b.must(err)
@@ -206,17 +221,21 @@ func TestCheckStorage(t *testing.T) {
 	b.serving(3)
 	b.want(0, "status -o table", "Last complete scrub of servers 1, 2 and 3")
 
+	for _, n := range []int{1, 3} {
+		segments, err := filepath.Glob(filepath.Join(b.DataDir(n), "log-*.seg"))
+		b.must(err)
+		b.overwrite(segments, 520)
+	}
+	check(0, client.StorageRepaired, client.StorageIntact, client.StorageRepaired)
+	b.must(b.Kill(1, 3))
+	b.must(b.Start(1, 3))
+	b.serving(b.All()...)
+
 	tables, err := filepath.Glob(filepath.Join(b.DataDir(2), "state", "index", "*.sst"))
 	b.must(err)
-	for _, name := range tables {
-		f, err := os.OpenFile(name, os.O_WRONLY, 0)
-		b.must(err)
-		_, err = f.WriteAt([]byte("damage"), 10)
-		b.must(err)
-		b.must(f.Close())
-	}
+	b.overwrite(tables, 10)
 	check(7, client.StorageIntact, client.StorageDamaged, client.StorageIntact)
-	b.want(0, "status -o table", "raftbank replace 2", "may be stopped now: yes")
+	b.want(0, "status -o table", "raftbank replace 2", "may be stopped now: no, server 2 may not start again")
 
 	b.flip(100, 1, 2, 3)
 	check(7, client.StorageDamaged, client.StorageDamaged, client.StorageDamaged)

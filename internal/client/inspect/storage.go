@@ -105,7 +105,7 @@ func newServerCheck(cluster string, s *api.ServerStatus, now time.Time) *serverC
 
 func (c *serverCheck) running() bool { return c.Result == api.StorageChecking }
 
-func (c *serverCheck) damaged() bool { return c.DamagedBlocks > 0 || c.last.Storage.IndexDamage != "" }
+func (c *serverCheck) damaged() bool { return c.DamagedBlocks > 0 || c.last.Storage.HasDamagedFiles() }
 
 func (c *serverCheck) failed(err error, now time.Time) {
 	c.Note = strings.Join(append(c.last.Storage.Problems(c.Server), err.Error()), "; ")
@@ -117,6 +117,7 @@ func (c *serverCheck) answered(reply coreapi.ScrubReply, now time.Time) {
 	c.last = reply
 	repaired := increase(was.RepairedBlocks, s.RepairedBlocks)
 	c.RepairedBlocks += repaired
+	c.RepairedFiles += increase(was.RepairedFiles, s.RepairedFiles)
 	c.SearchRebuilt = c.SearchRebuilt || increase(was.SearchRebuilds, s.SearchRebuilds) > 0
 	c.DamagedBlocks = s.RepairingBlocks + s.LostBlocks
 	c.Note = strings.Join(s.Problems(c.Server), "; ")
@@ -128,11 +129,11 @@ func (c *serverCheck) answered(reply coreapi.ScrubReply, now time.Time) {
 		c.progressAt = now
 	}
 	switch {
-	case !reply.Done || s.RepairingBlocks > 0:
+	case !reply.Done || s.RepairingBlocks > 0 || s.LogDamage != "":
 		c.giveUpIfStuck(now)
 	case c.damaged():
 		c.Result = api.StorageDamaged
-	case c.RepairedBlocks > 0 || c.SearchRebuilt:
+	case c.RepairedBlocks > 0 || c.RepairedFiles > 0 || c.SearchRebuilt:
 		c.Result = api.StorageRepaired
 	default:
 		c.Result = api.StorageIntact

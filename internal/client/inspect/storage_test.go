@@ -34,6 +34,8 @@ func TestStorageVerdict(t *testing.T) {
 		"finds no peer":        {up, replies{done(repairing), done(repairing)}, api.StorageDamaged},
 		"a lost block":         {up, replies{done(storage{LostBlocks: 1})}, api.StorageDamaged},
 		"the id index":         {up, replies{done(storage{IndexDamage: "a file"})}, api.StorageDamaged},
+		"the log":              {up, replies{done(storage{LogDamage: "a file"}), done(storage{RepairedFiles: 1})}, api.StorageRepaired},
+		"the key file":         {up, replies{done(storage{FileDamage: "a file"})}, api.StorageDamaged},
 		"the search index":     {up, replies{done(storage{SearchRebuilds: 1})}, api.StorageRepaired},
 	} {
 		t.Run(name, func(t *testing.T) {

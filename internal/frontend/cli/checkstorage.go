@@ -17,9 +17,10 @@ import (
 const storageNoteEvery = 10 * time.Second
 
 func newCheckStorageCmd(a *App) *cobra.Command {
-	return a.newCommand("storage", "Verify every server's stored data now, and repair its history",
-		"Every server reads its whole history and the tables of its indexes from disk, at up to 160 MiB/s, while payments continue. "+
-			"It repairs damaged history from the other replicas, and rebuilds a damaged search index. Servers do the same slowly in the "+
+	return a.newCommand("storage", "Verify every server's stored data now, and repair what it can",
+		"Every server reads its whole history, its indexes, its Raft log, its small files and the key file from disk, at up to 160 MiB/s, while payments continue. "+
+			"It repairs damaged history from the other replicas, replaces a damaged part of the log with a checkpoint, "+
+			"rewrites damaged small files, and rebuilds a damaged search index. Servers do the same slowly in the "+
 			"background, and return to that pace if you interrupt the command. The token needs the right operate.\n\n"+
 			"Exit codes: 0 every server was checked and no damage remains, 4 a server could not be checked because it is down or "+
 			"runs an earlier release, 7 damage remains.",
@@ -74,6 +75,9 @@ func storageTable(a *App, w io.Writer, v client.StorageCheck) {
 	for _, s := range v.Servers {
 		if s.SearchRebuilt && s.Note == "" {
 			s.Note = "its search index was damaged, and is being rebuilt"
+		}
+		if s.RepairedFiles > 0 && s.Note == "" {
+			s.Note = "its Raft log or a small file was damaged, and has been repaired"
 		}
 		row := []string{s.Cluster, fmt.Sprint(s.Server), string(s.Result), fmt.Sprint(s.RepairedBlocks), fmt.Sprint(s.DamagedBlocks)}
 		if a.Format != output.Table {

@@ -40,7 +40,9 @@ func TestDamageForbidsAStopOnlyIfARepairOrAStartIsAtRisk(t *testing.T) {
 		{repairing, nil, true, "rows 0 to 30"}, // both peers await their upgrade
 		{client.StorageStatus{LostBlocks: 1, HistoryDamage: "no copy"}, current, true, "no copy"},
 		{client.StorageStatus{LostBlocks: 1, RestartUnsafe: true, HistoryDamage: "no copy"}, current, false, "no copy"},
-		{client.StorageStatus{IndexDamage: "a file"}, current, true, "raftbank replace 1"},
+		{client.StorageStatus{IndexDamage: "a file"}, current, false, "raftbank replace 1"},
+		{client.StorageStatus{LogDamage: "a file"}, current, false, "Keep the server running"},
+		{client.StorageStatus{FileDamage: "the key"}, current, false, "would not start again: the key"},
 	} {
 		v, err := onMachines().Status(t.Context())
 		if err != nil {

@@ -318,9 +318,8 @@ func spare(v client.Status) (text string, settled bool) {
 		what, host = "server", func(s client.ServerStatus) string { return s.Addr }
 	}
 	var leaderless, why []string
-	var needed, damaged, lost, full []int // servers
+	var needed, damaged, full []int // servers
 	for _, sh := range v.Shards {
-		lost = append(lost, sh.UnsafeToRestart()...)
 		leader := sh.LeadingServer()
 		if leader == nil {
 			leaderless = append(leaderless, sh.Cluster)
@@ -360,9 +359,8 @@ func spare(v client.Status) (text string, settled bool) {
 	if len(damaged) > 0 {
 		why = append(why, "damaged history awaits repair on "+serversText(damaged))
 	}
-	if len(lost) > 0 {
-		why = append(why, serversText(lost)+" may not start again without the lost history (first take it from a backup: raftbank repair DIR)")
-	}
+	risks := restartRisks(v)
+	why = append(why, risks...)
 	if len(full) > 0 {
 		why = append(why, "disk space is nearly used up on "+serversText(full))
 	}
@@ -371,7 +369,7 @@ func spare(v client.Status) (text string, settled bool) {
 		why = append(why, fmt.Sprintf("server %d cannot reach server %d", l.Server, l.Peer))
 	}
 	if len(why) > 0 {
-		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, human.List(why)), len(leaderless)+len(needed)+len(damaged)+len(lost)+len(full)+len(v.BrokenLinks) == 0
+		return fmt.Sprintf("Any one %s may be stopped now: no, %s", what, human.List(why)), len(leaderless)+len(needed)+len(damaged)+len(risks)+len(full)+len(v.BrokenLinks) == 0
 	}
 	return fmt.Sprintf("Any one %s may be stopped now: yes", what), true
 }

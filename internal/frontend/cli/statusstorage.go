@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"raftbank/client"
@@ -32,6 +33,30 @@ func storageNotes(v client.Status) []string {
 		notes = append(notes, "No complete scrub yet of "+serversText(never))
 	}
 	return notes
+}
+
+// restartRisks says which servers may not start again, and why.
+func restartRisks(v client.Status) (risks []string) {
+	var lost, damaged []int
+	for _, c := range v.Shards {
+		unsafe := c.UnsafeToRestart()
+		for _, s := range c.Servers {
+			switch {
+			case !slices.Contains(unsafe, s.Server):
+			case s.Storage.LostBlocks > 0:
+				lost = append(lost, s.Server)
+			default:
+				damaged = append(damaged, s.Server)
+			}
+		}
+	}
+	if len(lost) > 0 {
+		risks = append(risks, serversText(lost)+" may not start again without the lost history (first take it from a backup: raftbank repair DIR)")
+	}
+	if len(damaged) > 0 {
+		risks = append(risks, serversText(damaged)+" may not start again because of damaged files")
+	}
+	return risks
 }
 
 // ageBound rounds an age up to minutes, hours or days.

@@ -86,7 +86,8 @@ func (m *Monitor) wrote(since time.Time) {
 	}
 }
 
-// Ready returns nil if the server takes part in its cluster and has no alarm of its own, or says why not.
+// Ready returns nil if the server takes part in its cluster, has no alarm of its own and could be
+// restarted, or says why not.
 func (m *Monitor) Ready() error {
 	f := m.look()
 	if err := f.serving(); err != nil {
@@ -94,6 +95,9 @@ func (m *Monitor) Ready() error {
 	}
 	if f.ownAlarm != "" {
 		return errors.New(f.ownAlarm)
+	}
+	if f.storage.RestartUnsafe {
+		return errors.New("the server has damaged data, and may not start again if it is stopped: see raftbank status")
 	}
 	return nil
 }

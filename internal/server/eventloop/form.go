@@ -138,6 +138,7 @@ func (s *Server) serve() (Step, error) {
 	if s.o.Scrub != nil {
 		s.scrubber = s.store.Scrubber(s.o.Scrub.Pace)
 		o.Scrub = s.hurryScrub
+		s.store.TolerateIndexDamage()
 	}
 	r, err := replica.New(o)
 	if err != nil {

@@ -63,7 +63,12 @@ func (s *agedSite) ask(n *node, m wire.Message) *wire.Reply {
 // flip changes a bit of the first history file. A negative offset counts from its end.
 func (s *agedSite) flip(id shard.ServerID, offset int64) {
 	s.t.Helper()
-	f, err := s.nodes[id].fs.OpenReadWrite("data/state/history-0000000000.seg", vfs.WriteCategoryUnspecified)
+	s.flipIn(id, "data/state/history-0000000000.seg", offset)
+}
+
+func (s *site) flipIn(id shard.ServerID, file string, offset int64) {
+	s.t.Helper()
+	f, err := s.nodes[id].fs.OpenReadWrite(file, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		s.t.Fatal(err)
 	}

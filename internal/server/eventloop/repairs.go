@@ -1,10 +1,13 @@
 package eventloop
 
 import (
+	"errors"
+
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/server/repair"
+	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/store"
 )
 
@@ -25,6 +28,8 @@ type repairs struct {
 	// overdue says that a request has met an overdue repair since the last tick.
 	overdue    bool
 	yieldTicks int // until leadership may be handed over again
+
+	files fileDamage
 }
 
 func newRepairs(cluster *shard.Cluster, self shard.ServerID) *repairs {
@@ -92,7 +97,24 @@ func (r *repairs) Part(kind wire.PartKind, position uint64, max int) ([]byte, bo
 		r.Delays(cause)
 		return nil, false, raftgroup.ErrPartDamaged
 	}
+	if r.isIndexDamage(err) {
+		return nil, false, raftgroup.ErrPartDamaged
+	}
 	return data, ok, err
+}
+
+// Pin implements raftgroup.Source. A damaged checkpoint is not offered; the next leader's is.
+func (r *repairs) Pin() (wire.Manifest, bool, error) {
+	m, ok, err := r.Store.Pin()
+	if r.isIndexDamage(err) {
+		return wire.Manifest{}, false, nil
+	}
+	return m, ok, err
+}
+
+// isIndexDamage reports whether a read has failed because of damage that status shows.
+func (r *repairs) isIndexDamage(err error) bool {
+	return errors.Is(err, datadir.ErrDamaged) && r.IndexDamage() != ""
 }
 
 // Repairs returns the state of the repairs of the history.

@@ -16,6 +16,8 @@ const maxLostRanges = 64
 type ScrubOptions struct {
 	Pace   scrub.Options
 	Search scrub.Source // the search index; may be nil
+	// KeyFile is datadir.VerifyKeyFile for this server. It may be nil.
+	KeyFile func() (damage, err error)
 }
 
 // tickScrub queues the scrub's next step, if one is due.
@@ -30,7 +32,15 @@ func (s *Server) tickScrub() {
 	}
 	sources := s.store.ScrubSources()
 	sources[scrub.SearchIndex] = s.o.Scrub.Search
+	log, files := s.log.BeginCheck(), s.newFileCheck()
+	sources[scrub.RaftLog], sources[scrub.SmallFiles] = log, files
 	s.replica.Background(func(*ledger.Archive) { step.Run(sources) }, func() {
+		s.log.EndCheck(log)
+		s.followLogDamage()
+		s.repairFiles(files)
+		for _, file := range step.Rewritten() {
+			s.noteRewritten(file)
+		}
 		was := scrubber.Status()
 		scrubber.Done(step)
 		s.logScrub(was, scrubber.Status())
@@ -38,9 +48,6 @@ func (s *Server) tickScrub() {
 }
 
 func (s *Server) logScrub(was, now scrub.Status) {
-	if now.IndexDamage != "" && now.IndexDamage != was.IndexDamage {
-		s.event(raftgroup.LevelError, "the id index is damaged: replace this server (see raftbank replace --help)", "err", now.IndexDamage)
-	}
 	if now.Failure != nil && was.Failure == nil {
 		s.event(raftgroup.LevelWarn, "the scrub cannot continue; retrying", "err", now.Failure)
 	}
@@ -60,7 +67,11 @@ func (s *Server) Storage() *api.StorageStatus {
 	r := s.Repairs()
 	v := &api.StorageStatus{RepairingBlocks: r.Repairing, LostBlocks: r.Lost, RepairedBlocks: r.Repaired, HistoryDamage: r.Text}
 	lost := s.repairs.exchange.Lost()
-	v.RestartUnsafe = slices.ContainsFunc(lost, s.store.StartMayRead)
+	files := &s.repairs.files
+	v.LogDamage, v.FileDamage = files.log, files.small
+	v.IndexDamage = s.indexDamage()
+	v.RepairedFiles = files.repaired
+	v.RestartUnsafe = v.HasDamagedFiles() || slices.ContainsFunc(lost, s.store.StartMayRead)
 	for _, rows := range lost[:min(len(lost), maxLostRanges)] {
 		v.LostRows = append(v.LostRows, api.RowRange{First: rows.First, Last: rows.End - 1})
 	}
@@ -68,7 +79,7 @@ func (s *Server) Storage() *api.StorageStatus {
 		return v
 	}
 	p := s.scrubber.Status()
-	v.IndexDamage, v.SearchRebuilds = p.IndexDamage, p.SearchRebuilds
+	v.SearchRebuilds = p.SearchRebuilds
 	v.Scrubbing, v.ScrubPercent = p.Running, p.Percent
 	v.Scrubbed = p.LastPass != 0
 	if p.SinceNs != 0 {

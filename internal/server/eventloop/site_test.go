@@ -50,6 +50,9 @@ type site struct {
 	leaders map[[2]uint64]uint64
 	// historyBytes is the size of the files of a history that begins from now on.
 	historyBytes int64
+	// logMemoryBytes and scrub are options of the servers that start from now on.
+	logMemoryBytes int64
+	scrub          *ScrubOptions
 	// reply is the last of the replies to askConn.
 	reply   *wire.Reply
 	replies int
@@ -150,7 +153,8 @@ func (s *site) start(id shard.ServerID) {
 	n.server, n.failed = New(Options{
 		Dir: dir, Random: s.random.Uint64(), Replace: n.replace, Force: n.force, NoFounding: s.noFounding,
 		Store:   store.Options{Table: n.table, Window: 64, CacheBytes: 4096, FilterBytes: 4096, HistoryBytes: s.historyBytes},
-		Log:     raftlog.Options{SegmentBytes: s.segmentBytes},
+		Log:     raftlog.Options{SegmentBytes: s.segmentBytes, MemoryBytes: s.logMemoryBytes},
+		Scrub:   s.scrub,
 		Keeper:  store.KeeperOptions{EveryBytes: 16 << 10, MaxLogBytes: s.maxLogBytes},
 		Replica: replica.Options{Server: id, Topology: n.topology, Keys: s.keys, Limits: replica.Limits{PartBytes: 8 << 10, PartsPerTick: 64 << 10}},
 	})

@@ -82,6 +82,7 @@ func (s *Server) Tick() error {
 	s.replica.Tick()
 	s.store.Tick()
 	s.tickScrub()
+	s.tickFileDamage()
 	if s.ticks.stopping > 0 || yield {
 		// Just after a quorum check no follower counts as active, so the first attempt can find none.
 		s.replica.Group.TransferLeadership()
@@ -149,6 +150,7 @@ func (s *Server) keep() (Step, error) {
 	if err != nil {
 		return Step{}, fmt.Errorf("checkpoint: %w", err)
 	}
+	s.followLogDamage()
 	if job == nil {
 		return s.prepare()
 	}

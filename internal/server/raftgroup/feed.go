@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// ErrPartDamaged says that a Source cannot read a part until its history is repaired.
+// ErrPartDamaged says that a Source cannot read a part because of damage.
 var ErrPartDamaged = errors.New("a part of the checkpoint is damaged")
 
 // Source reads a checkpoint that other replicas fetch. Errors are fatal, except for ErrPartDamaged.
@@ -95,11 +95,11 @@ func (f *feeder) unpin() {
 	clear(f.streams)
 }
 
-// dropOvertakenPin ends the copy of a checkpoint behind which the log has been cut for lack of room.
-// The receivers continue with the newest checkpoint, and keep the rows that they have.
+// dropOvertakenPin ends the copy of a checkpoint behind which the log has been cut for lack of room
+// or because of damage. The receivers continue with the newest checkpoint, and keep their rows.
 func (f *feeder) dropOvertakenPin() {
 	if first, err := f.disk.log.FirstIndex(); f.pins && err == nil && f.pinned.Index+1 < first {
-		f.out.Event(LevelWarn, "cancelled the copy of a checkpoint, because the disk has no room for the log behind it", "index", f.pinned.Index)
+		f.out.Event(LevelWarn, "cancelled the copy of a checkpoint, because the log behind it is damaged or the disk has no room for it", "index", f.pinned.Index)
 		f.unpin()
 	}
 }

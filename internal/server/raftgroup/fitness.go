@@ -25,6 +25,8 @@ const (
 	confirmSyncs = 5
 	// retryYieldTicks is the pause after an attempt, which delays payments if it fails: 30 s.
 	retryYieldTicks = 600
+	// retryDamagedTicks is that pause on a damaged server, for which a replacement may wait: 5 s.
+	retryDamagedTicks = 100
 	// restTicks is how long a server is not fit after it has handed over: 10 minutes.
 	restTicks = 12_000
 	// maxFitLag is how many committed entries a fit server may still have to store, and to apply.
@@ -35,6 +37,7 @@ const (
 type fitness struct {
 	syncs     syncTimes
 	repairing bool
+	damaged   bool
 	reports   map[shard.ServerID]fitReport // of followers
 	// outpaced counts the consecutive slow syncs at which this leader had a successor.
 	outpaced           int
@@ -53,7 +56,7 @@ type fitReport struct {
 func (g *Group) selfFit() bool {
 	f := &g.fitness
 	current := g.disk.known().Index+maxFitLag >= g.commit()
-	return current && !g.InDoubt() && !f.syncs.slow && g.now >= f.restUntil && g.OwnAlarm() == ""
+	return current && !g.InDoubt() && !f.damaged && !f.syncs.slow && g.now >= f.restUntil && g.OwnAlarm() == ""
 }
 
 // addFitReport adds this server's report to an answer to a heartbeat. It uses a field that Raft
@@ -80,7 +83,7 @@ func (g *Group) noteFitReport(from shard.ServerID, m *raftpb.Message) {
 	g.fitness.reports[from] = fitReport{fit: value > 0, syncNs: max(value, 1) - 1, at: g.now}
 }
 
-// FitToLead reports whether a server is a voter that is up to date, has no alarm and no slow disk,
+// FitToLead reports whether a server is a voter that is up to date, has no alarm, damage or slow disk,
 // and has not recently handed over because of its disk. Only a leader knows this of other servers.
 func (g *Group) FitToLead(s shard.ServerID) bool {
 	id, voter := g.members.of(s)
@@ -122,6 +125,7 @@ func (g *Group) compareDisks() {
 func (g *Group) tickFitness() {
 	f := &g.fitness
 	f.syncs.expire(g.now)
+	g.yieldIfDamaged()
 	if f.outpaced < confirmSyncs {
 		return
 	}
@@ -151,3 +155,22 @@ func (g *Group) OwnAlarm() string {
 // SetRepairing tells whether the history has damage that another server may repair. Damage that
 // all servers share is no reason to prefer one of them.
 func (g *Group) SetRepairing(repairing bool) { g.fitness.repairing = repairing }
+
+// SetDamaged tells whether this server may be unable to supply followers with its checkpoint or log.
+// It then leads only while no other server is fit to.
+func (g *Group) SetDamaged(damaged bool) { g.fitness.damaged = damaged }
+
+func (g *Group) yieldIfDamaged() {
+	f := &g.fitness
+	if !f.damaged || g.now < f.retryAt || g.node.BasicStatus().LeadTransferee != raft.None {
+		return
+	}
+	for _, id := range g.members.current.Voters {
+		if g.FitToLead(ServerOf(id)) {
+			f.retryAt = g.now + retryDamagedTicks
+			g.out.Event(LevelWarn, "handing over leadership to a server without damage", "to", uint64(ServerOf(id)))
+			g.node.TransferLeader(id)
+			return
+		}
+	}
+}

@@ -19,7 +19,7 @@ const clusterNames = (clusters) => listed(clusters.map((c) => c.cluster));
 export const serves = (server) => server.up && !server.note;
 
 /** @param {api.Server} server */
-export const hasDamage = ({ storage }) => Boolean(storage?.history_damage ?? storage?.index_damage);
+export const hasDamage = ({ storage }) => Boolean(storage?.history_damage ?? storage?.index_damage ?? storage?.restart_unsafe);
 
 /**
  * Describes how long ago a server last verified all its data.

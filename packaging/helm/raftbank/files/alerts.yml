@@ -114,6 +114,19 @@ groups:
         annotations:
           summary: "Server {{ $labels.server }} of {{ $labels.shard }} has a damaged id index, and will stop when it needs that part. Run raftbank status to see how to replace it."
 
+      - alert: RaftbankRestartUnsafe
+        expr: raftbank_server_restart_unsafe == 1
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "Server {{ $labels.server }} of {{ $labels.shard }} has damaged data, and may not start again. Run raftbank status before you stop any server."
+
+      - alert: RaftbankFileRepaired
+        expr: increase(raftbank_server_repaired_files_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "Server {{ $labels.server }} of {{ $labels.shard }} has repaired its Raft log or a small file. Check its disk, and run raftbank check storage."
+
       - alert: RaftbankScrubOverdue
         expr: raftbank_server_scrub_age_seconds > 14 * 86400
         labels: {severity: ticket}

@@ -1,0 +1,249 @@
+package daemon
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// outcome is what check storage makes of a flipped bit.
+type outcome string
+
+const (
+	restarts outcome = "restarts" // it is repaired, or a start does not depend on it
+	reported outcome = "reported" // status says that the server may not start again
+	empty    outcome = "empty"    // the file has no bits
+)
+
+// fileKinds has every kind of file in a data directory, with N for a number.
+var fileKinds = map[string]outcome{
+	"../bank.key":                         reported,
+	"CURRENT":                             restarts,
+	"IDENTITY":                            restarts,
+	"LOCK":                                empty,
+	"MEMBERS":                             restarts,
+	"clock":                               restarts,
+	"log-N.seg":                           restarts,
+	"search/LOCK":                         empty,
+	"search/MANIFEST-N":                   restarts,
+	"search/N.log":                        empty,
+	"search/N.sst":                        restarts,
+	"search/OPTIONS-N":                    restarts,
+	"search/marker.format-version.N.N":    empty,
+	"search/marker.manifest.N.MANIFEST-N": empty,
+	"state-N/CHECKPOINT":                  restarts,
+	"state-N/ERASING":                     restarts,
+	"state-N/SCRUB":                       restarts,
+	"state-N/history-N.seg":               restarts,
+	"state-N/index/LOCK":                  empty,
+	"state-N/index/MANIFEST-N":            reported,
+	"state-N/index/N.log":                 empty,
+	"state-N/index/N.sst":                 reported,
+	"state-N/index/OPTIONS-N":             restarts,
+	"state-N/index/marker.format-version.N.N":    empty,
+	"state-N/index/marker.manifest.N.MANIFEST-N": empty,
+}
+
+func (c *cluster) must(err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// filesByKind lists a server's files, except for the temporary ones, which a start removes unread.
+func (c *cluster) filesByKind(id shard.ServerID) map[string][]string {
+	dir, number := c.options(id).DataDir, regexp.MustCompile(`\d+`)
+	files := map[string][]string{"../bank.key": {KeyFileOf(dir)}}
+	c.must(fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() && !strings.HasSuffix(name, "tmp") {
+			kind := number.ReplaceAllString(name, "N")
+			files[kind] = append(files[kind], filepath.Join(dir, name))
+		}
+		return nil // the server may remove files meanwhile
+	}))
+	return files
+}
+
+// flip changes a bit in each file that has any, and returns those. A second call undoes it.
+func (c *cluster) flip(files []string) (flipped []string) {
+	for _, name := range files {
+		f, err := os.OpenFile(name, os.O_RDWR, 0)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		c.must(err)
+		offset := int64(0)
+		switch prefix, _, _ := strings.Cut(filepath.Base(name), "-"); prefix { // past the header
+		case "log":
+			offset = 512
+		case "history":
+			offset = 4096
+		}
+		b := []byte{0}
+		if n, _ := f.ReadAt(b, offset); n == 1 {
+			_, err = f.WriteAt([]byte{b[0] ^ 1}, offset)
+			flipped = append(flipped, name)
+		}
+		c.must(errors.Join(err, f.Close()))
+	}
+	return flipped
+}
+
+// checkStorage does for one server what the command does.
+func (c *cluster) checkStorage(id shard.ServerID) api.StorageStatus {
+	c.t.Helper()
+	var last api.ScrubReply
+	c.waitFor("the check ends", func() (bool, string) {
+		body, _ := json.Marshal(api.ScrubRequest{Pass: last.Pass})
+		reply, err := c.ask(id, &wire.AdminRequest{Kind: wire.AdminScrub, Body: body})
+		if err != nil || reply.Status != wire.StatusOK {
+			return false, fmt.Sprint(reply, err)
+		}
+		last = api.ScrubReply{}
+		c.must(json.Unmarshal(reply.Body, &last))
+		return last.Done && last.Storage.RepairingBlocks == 0 && last.Storage.LogDamage == "", string(reply.Body)
+	})
+	return last.Storage
+}
+
+// newScrubbedCluster returns a cluster that has cut its logs, and the next number for load.
+func newScrubbedCluster(t *testing.T, pace ScrubPace) (c *cluster, next int) {
+	c = newCluster(t)
+	c.storage = Storage{SegmentSize: 128 << 10, CheckpointSize: 128 << 10, MaxLogSize: 1, SearchBytes: 64 << 10, Scrub: pace}
+	c.storage.IndexBytes = 1 // a cache would hide damage
+	c.silentAfter = 200 * time.Millisecond
+	c.monitors = map[shard.ServerID]*Monitor{1: NewMonitor(), 2: NewMonitor(), 3: NewMonitor()}
+	for id := range c.monitors {
+		c.start(id)
+	}
+	c.transfer(1, 10)
+	c.waitFor("the logs are cut", func() (bool, string) {
+		next++
+		c.load(next, 1)
+		first, _ := filepath.Glob(filepath.Join(c.dir, "*", "log-0000000001.seg"))
+		return len(first) == 0, ""
+	})
+	return c, next + 1
+}
+
+func (c *cluster) restartUntilReady(id shard.ServerID) {
+	c.t.Helper()
+	c.running[id].cancel()
+	c.must(c.ended(id))
+	c.start(id)
+	c.waitFor("the server is ready again", func() (bool, string) {
+		err := c.monitors[id].Ready()
+		return err == nil, fmt.Sprint(err)
+	})
+}
+
+// eraseText makes a payment with a text, and erases that once it is in a history file.
+func (c *cluster) eraseText(load int) {
+	payment := ledger.Transfer{ID: ledger.TransferID{9, byte(load)}, Debit: 5, Credit: 6, Amount: ledger.Units(1)}
+	c.askLeader(&wire.TransferRequest{Records: ledger.Operation{payment.Record()}.WithText("private")})
+	c.load(load, 2)
+	c.askLeader(&wire.ChangeRequest{Changes: []ledger.Change{ledger.EraseText(payment.ID)}})
+}
+
+func TestDamageToAnyKindOfFileIsHarmlessRepairedOrReported(t *testing.T) {
+	t.Parallel()
+	c, next := newScrubbedCluster(t, ScrubPace{})
+	c.wipe(3)
+	c.replaced(3) // a fetched checkpoint adds kinds of files
+	for _, kind := range slices.Sorted(maps.Keys(fileKinds)) {
+		if kind == "clock" && bootID() == "" {
+			continue
+		}
+		c.waitFor("there is a file "+kind, func() (bool, string) {
+			if len(c.filesByKind(3)[kind]) > 0 {
+				return true, ""
+			}
+			c.eraseText(next)
+			next += 2
+			return false, ""
+		})
+		files := c.filesByKind(3)
+		for other := range files {
+			if fileKinds[other] == "" {
+				t.Fatalf("%s is a new kind of file: make the scrub cover it, and add it to fileKinds", other)
+			}
+		}
+		// A compaction may replace a table that would have been reported.
+		if got := c.damageAndRestart(3, files[kind]); got != fileKinds[kind] && got != restarts {
+			t.Errorf("%s: %s, want %s", kind, got, fileKinds[kind])
+		}
+	}
+	c.transfer(2, 10)
+	c.wantBalance(3, 20)
+}
+
+// damageAndRestart restarts a server after a flipped bit. If that was reported, it is undone instead.
+func (c *cluster) damageAndRestart(id shard.ServerID, files []string) outcome {
+	files = c.flip(files)
+	if len(files) == 0 {
+		return empty
+	}
+	if c.checkStorage(id).RestartUnsafe {
+		if c.monitors[id].Ready() == nil {
+			c.t.Errorf("%s: the server is ready", files)
+		}
+		c.flip(files)
+		c.checkStorage(id)
+		c.restartUntilReady(id)
+		return reported
+	}
+	c.restartUntilReady(id)
+	return restarts
+}
+
+// The scrub never pauses here, so it also meets checkpoints, cuts, compactions and replacements.
+func TestTwoServersWithDamagedIndexesServeAndAreReplaced(t *testing.T) {
+	t.Parallel()
+	c, next := newScrubbedCluster(t, ScrubPace{BytesPerSecond: 160 << 20})
+	leader := c.transfer(2, 10)
+	follower, healthy := leader%3+1, (leader+1)%3+1
+	for _, id := range []shard.ServerID{follower, leader} {
+		c.flip(c.filesByKind(id)["state/index/N.sst"])
+		if v := c.checkStorage(id); !v.RestartUnsafe || c.monitors[id].Ready() == nil {
+			t.Fatalf("server %s: %+v", id, v)
+		}
+	}
+	c.waitFor("the healthy server leads", func() (bool, string) { return c.transfer(2, 10) == healthy, "" })
+	c.load(next, 30) // enough checkpoints for a compaction
+	if v := c.checkStorage(healthy); v.RestartUnsafe || v.RepairedFiles > 0 || strings.Contains(c.running[healthy].log.String(), "damaged") {
+		t.Errorf("a false alarm: %+v", v)
+	}
+	for _, id := range []shard.ServerID{follower, leader} {
+		c.wipe(id)
+		c.replaced(id)
+		c.wantBalance(id, 20)
+	}
+}
+
+func TestLeaderMeetsDamageInTheCheckpointThatItSends(t *testing.T) {
+	t.Parallel()
+	c, _ := newScrubbedCluster(t, ScrubPace{})
+	leader := c.transfer(2, 10)
+	lost := leader%3 + 1
+	c.wipe(lost)
+	c.checkStorage(leader) // meanwhile, its last checkpoint ends
+	c.flip(c.filesByKind(leader)["state/index/N.sst"])
+	c.replaced(lost)
+	c.transfer(3, 10)
+	c.wantBalance(leader, 30)
+}
