@@ -1188,20 +1188,27 @@ class ReportSection(TypedDict):
 class StorageStatus(TypedDict):
     """Damage to one server's data, and the progress of its scrub."""
 
+    # Another file that a start needs and the server cannot repair, such as the key file, and
+    # what to do.
+    file_damage: NotRequired[str]
     # Which rows are damaged, and what to do.
     history_damage: NotRequired[str]
     # A damaged file of the id index. The server must be replaced.
     index_damage: NotRequired[str]
+    # A damaged part of the Raft log, which the server is replacing with a checkpoint.
+    log_damage: NotRequired[str]
     # Damaged blocks of the history of which no replica has an intact copy.
     lost_blocks: int
     # The rows of the lost blocks, as up to 64 ranges.
     lost_rows: NotRequired[list[RowRange]]
     # Blocks of the history that were repaired since the process started.
     repaired_blocks: int
+    # Repairs of the Raft log and of small files since the process started.
+    repaired_files: NotRequired[int]
     # Damaged blocks of the history that the server is trying to fetch from another replica.
     repairing_blocks: int
-    # True if a start may need a lost block, so that the server may not serve again once it is
-    # stopped.
+    # True if a start may need a lost block or a damaged file, so that the server may not serve
+    # again once it is stopped.
     restart_unsafe: NotRequired[bool]
     # The time since the last complete pass ended or, if there is none, since the scrub first
     # ran, in milliseconds.

@@ -1807,10 +1807,14 @@ interface components {
         };
         /** @description Damage to one server's data, and the progress of its scrub. */
         StorageStatus: {
+            /** @description Another file that a start needs and the server cannot repair, such as the key file, and what to do. */
+            file_damage?: string;
             /** @description Which rows are damaged, and what to do. */
             history_damage?: string;
             /** @description A damaged file of the id index. The server must be replaced. */
             index_damage?: string;
+            /** @description A damaged part of the Raft log, which the server is replacing with a checkpoint. */
+            log_damage?: string;
             /**
              * Format: int64
              * @description Damaged blocks of the history of which no replica has an intact copy.
@@ -1825,10 +1829,15 @@ interface components {
             repaired_blocks: number;
             /**
              * Format: int64
+             * @description Repairs of the Raft log and of small files since the process started.
+             */
+            repaired_files?: number;
+            /**
+             * Format: int64
              * @description Damaged blocks of the history that the server is trying to fetch from another replica.
              */
             repairing_blocks: number;
-            /** @description True if a start may need a lost block, so that the server may not serve again once it is stopped. */
+            /** @description True if a start may need a lost block or a damaged file, so that the server may not serve again once it is stopped. */
             restart_unsafe?: boolean;
             /**
              * Format: int64
