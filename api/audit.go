@@ -119,6 +119,8 @@ type ServerCheck struct {
 	Negative int      `json:"negative"` // accounts below their floor
 	Hash     HashAt   `json:"hash"`     // at Applied
 	Hashes   []HashAt `json:"hashes"`   // at the newest multiples of 64
+	// Pending is as in ServerStatus.
+	Pending []int `json:"pending_servers,omitempty"`
 
 	// Total is what customers hold in the currency of the founding accounts.
 	//

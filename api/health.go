@@ -13,7 +13,7 @@ const maxLagEntries = 10_000
 func (s *Status) Health() (problems []string, anyServerMayStop bool) {
 	problems, anyServerMayStop = []string{}, true
 	for i := range s.Shards {
-		c := &s.Shards[i]
+		c := s.Shards[i].WithoutPending()
 		able, newest := 0, uint64(0)
 		for j := range c.Servers {
 			newest = max(newest, c.Servers[j].Commit)
@@ -41,6 +41,7 @@ func (s *Status) Health() (problems []string, anyServerMayStop bool) {
 	}
 	problems = append(problems, s.StorageWarnings()...)
 	problems = append(problems, s.MemoryWarnings()...)
+	problems = append(problems, s.PendingWarnings()...)
 	problems = append(problems, s.SlowDiskWarnings()...)
 	// With a broken link, the next leader may be one that cannot reach the others.
 	return append(problems, s.Stalls()...), anyServerMayStop && len(s.BrokenLinks) == 0

@@ -80,6 +80,9 @@ type ServerStatus struct {
 	// Split is the unfinished split in which the server's cluster has a part.
 	Split *SplitStatus `json:"split,omitempty"`
 
+	// Pending are the servers that were added to the cluster and do not vote yet.
+	Pending []int `json:"pending_servers,omitempty" doc:"The servers that were added to the cluster and do not vote yet."`
+
 	// UptimeMs is the time since the server opened its port. Older servers report neither it nor the
 	// next two fields.
 	UptimeMs int64 `json:"uptime_ms,omitempty" doc:"The time since the server opened its port, in milliseconds."`

@@ -51,6 +51,7 @@ type ServerCheck struct {
 	Negative int      `json:"negative"` // accounts below their floor
 	Hash     HashAt   `json:"hash"`     // at Applied
 	Hashes   []HashAt `json:"hashes"`   // at the newest multiples of 64
+	Pending  []int    `json:"pending_servers,omitempty"`
 }
 
 // ShardAudit is one cluster's part of an audit.

@@ -26,6 +26,7 @@ type file struct {
 	BankAccounts   []string       `toml:"bank_accounts"`
 	Decimals       map[string]int `toml:"decimals"`
 	Clusters       []fileCluster  `toml:"cluster"`
+	Added          []fileAdded    `toml:"added_server"`
 	Storage        Storage        `toml:"storage"`
 }
 
@@ -89,6 +90,11 @@ func Parse(data []byte, name string) (*shard.Topology, Storage, error) {
 	t, splits, problems := f.topology()
 	if len(problems) == 0 {
 		problems = lines(t.Validate())
+	}
+	if len(problems) == 0 && len(f.Added) > 0 {
+		var err error
+		t, err = t.WithAdded(f.addedServers())
+		problems = lines(err)
 	}
 	if len(problems) == 0 {
 		var err error
@@ -218,6 +224,10 @@ var wanted = map[string]string{
 	"currency":            `a string, for example "EUR"`,
 	"bank_accounts":       `a list of names, for example ["@salaries"]`,
 	"decimals":            "a [decimals] table with the decimal places of each currency, for example BTC = 8",
+	"added_server":        "[[added_server]] tables",
+	"added_server.shard":  "the number of the server's cluster",
+	"added_server.id":     "a number from 1 to 4294967295",
+	"added_server.addr":   `a string of the form "host:port", for example "127.0.0.1:9001"`,
 	"cluster":             "[[cluster]] tables",
 	"cluster.shard":       "a number from 1 to 4294967295",
 	"cluster.accounts":    `a string of the form "FIRST-LAST", for example "1-1000"`,
@@ -257,9 +267,10 @@ func Format(t *shard.Topology) string {
 	for _, d := range t.Decimals {
 		fmt.Fprintf(&b, "%s = %d\n", d.Currency, d.Digits)
 	}
-	for _, c := range t.Founding().Clusters {
+	for _, c := range t.Founding().WithoutAdded().Clusters {
 		fmt.Fprintf(&b, "\n[[cluster]]\nshard = %d\naccounts = \"%s\"\n%s", c.Shard, c.Range, formatServers(c.Servers))
 	}
+	b.WriteString(FormatAdded(t.AddedServers()))
 	for _, s := range t.Splits() {
 		b.WriteString(FormatSplit(s))
 	}

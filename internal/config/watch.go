@@ -75,7 +75,7 @@ func (w *Watcher) apply(data []byte) (moved []shard.Server, err error) {
 	old, listed := *w.Addresses.Load(), t.Addresses()
 	next := old.With(listed)
 	// The beginning of a file is a valid configuration of the default bank, on loopback.
-	if !listsFoundingClusters(data) && !maps.Equal(old, old.With(t.Founding().Addresses())) {
+	if !listsFoundingClusters(data) && !maps.Equal(old, old.With(t.Founding().WithoutAdded().Addresses())) {
 		return nil, fmt.Errorf("%s does not list the bank's clusters, so it seems to be incomplete", w.path)
 	}
 	if what, _, _ := strings.Cut(w.founding.Difference(0, t.Founding()), ":"); what != "" {

@@ -291,6 +291,11 @@ const (
 	ChildInEarlierAudit
 	LearnerUnfenced
 	LearnersRemovedEarly
+	AddedServerFounds
+	PromotedAlone
+	PendingClockCounts
+	PendingVouches
+	AddedCountsAsEmpty
 	OldClientAdmitted
 	FetcherHasRoom
 	FullDiskKeepsLog
@@ -690,6 +695,11 @@ func All() []Info {
 		{ChildInEarlierAudit, "child-in-earlier-audit", "the audit of a time before a split lists the child beside its parent", ""},
 		{LearnerUnfenced, "learner-unfenced", "a learner stores the parent's entries behind SPLIT", "handover.pml BUG_NOFENCE"},
 		{LearnersRemovedEarly, "learners-removed-early", "the parent stops feeding the learners as soon as it has applied SPLIT", "handover.pml BUG_DISMISS"},
+		{AddedServerFounds, "added-server-founds", "an added server with an empty directory helps to found a cluster", ""},
+		{PromotedAlone, "promoted-alone", "an added server gets a vote before a second one has caught up", ""},
+		{PendingClockCounts, "pending-clock-counts", "the time needs the clocks of added servers that do not vote", ""},
+		{PendingVouches, "pending-vouches", "a starting voter takes no fresh term if its learners follow a leader", ""},
+		{AddedCountsAsEmpty, "added-counts-as-empty", "two empty added servers pass for a cluster that is new", ""},
 		{OldClientAdmitted, "old-client-admitted", "a client that cannot follow a split is not told so when it connects after one", ""},
 		{FetcherHasRoom, "fetcher-has-room", "a voter that is fetching a checkpoint counts towards the majority with disk space", ""},
 		{FullDiskKeepsLog, "full-disk-keeps-log", "a server whose disk is nearly full keeps its log for the copy of a checkpoint", ""},

@@ -26,7 +26,7 @@ func (op Operator) Replace(ctx context.Context, q api.ReplaceRequest) (api.Repla
 		case errors.Is(err, conn.ErrClosed) || ctx.Err() != nil:
 			return reply, err
 		case err == nil && reply.Phase != "":
-			if reply.Phase != api.ReplacePromoted {
+			if reply.Phase != api.ReplacePromoted && reply.Obstacle == "" {
 				reply.Obstacle = op.obstacle(ctx, cluster.Servers[i].ID, shard.ServerID(q.Server))
 			}
 			return reply, nil

@@ -1,8 +1,10 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"raftbank/api"
@@ -112,10 +114,22 @@ func (au Auditor) checkPass(ctx context.Context) (*pass, error) {
 		}
 		s.inspect()
 		au.addCheckSums(&s.check)
-		p.minority = p.minority || s.up <= len(cluster.Servers)/2
+		p.minority = p.minority || !s.hasMajority()
 		p.shards = append(p.shards, s)
 	}
 	return p, nil
+}
+
+// hasMajority reports whether a majority of the cluster has answered. Pending servers do not count.
+func (s *shardPass) hasMajority() bool {
+	newest := slices.MaxFunc(s.check.Servers, func(a, b api.ServerCheck) int { return cmp.Compare(a.Applied, b.Applied) })
+	up := 0
+	for i := range s.check.Servers {
+		if v := &s.check.Servers[i]; v.Up && !slices.Contains(newest.Pending, v.Server) {
+			up++
+		}
+	}
+	return 2*up > len(s.check.Servers)-len(newest.Pending)
 }
 
 // inspect compares the cluster's replicas with each other.
@@ -138,7 +152,7 @@ func (s *shardPass) inspect() {
 	switch {
 	case s.up == 0:
 		s.check.Note = "no server answers"
-	case s.up <= all/2:
+	case !s.hasMajority():
 		s.authority = nil
 		s.check.Note = fmt.Sprintf("%d of %d servers answer: no majority", s.up, all)
 	case s.authority == nil:

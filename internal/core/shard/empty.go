@@ -17,6 +17,7 @@ func (t *Topology) MakeEmpty() {
 	for i := range t.Clusters {
 		placeholder := placeholderBase + 1 + Account(i)
 		t.Clusters[i].Range = Range{First: placeholder, Last: placeholder}
+		t.Clusters[i].Added = nil // all servers of a new bank are founders
 	}
 }
 

@@ -187,12 +187,9 @@ func (t *Topology) Grow(s Split) (*Topology, error) { return t.Extend(append(t.S
 // NextSplit proposes a split of parent onto one new server on each host. The cluster and its
 // servers get the next numbers, and server N listens on port 9000 + N.
 func (t *Topology) NextSplit(parent ID, hosts ...string) Split {
-	s, id := Split{Parent: parent}, ServerID(0)
+	s, id := Split{Parent: parent}, t.LastServer()
 	for _, c := range t.Clusters {
 		s.Child = max(s.Child, c.Shard+1)
-		for _, server := range c.Servers {
-			id = max(id, server.ID)
-		}
 	}
 	for _, host := range hosts {
 		id++

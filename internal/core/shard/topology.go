@@ -18,6 +18,8 @@ type Cluster struct {
 	Range   Range    // the founding accounts that it holds now; may be empty after a split
 	Servers []Server // sorted by ID; 1, 3 or 5 of them
 	Parent  ID       `json:",omitempty"` // the shard that it was split from; 0 for a founding cluster
+	// Added are those of Servers that were added after the founding, sorted. They never found a cluster.
+	Added []ServerID `json:",omitempty"`
 }
 
 // Silence says that no server of the cluster answers. A host that they share is named once:
@@ -36,7 +38,8 @@ func (c *Cluster) Silence() string {
 }
 
 // Topology is the whole configuration of a bank: clusters, ranges, addresses, opening balance.
-// After the bank opens, only addresses change and splits add clusters (split.go).
+// After the bank opens, addresses change, splits add clusters (split.go), and founding clusters gain
+// servers (added.go).
 type Topology struct {
 	Clusters       []Cluster // sorted by Shard
 	OpeningBalance uint64    // minor units with which every founding account opens
@@ -76,6 +79,7 @@ func (t *Topology) Place(hosts ...string) {
 	id := ServerID(0)
 	for i := range t.Clusters {
 		t.Clusters[i].Servers = nil
+		t.Clusters[i].Added = nil
 		for _, host := range hosts {
 			id++
 			t.Clusters[i].Servers = append(t.Clusters[i].Servers, defaultServer(id, host))

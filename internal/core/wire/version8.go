@@ -85,8 +85,8 @@ func legacyFields(t reflect.Type) int {
 		return t.NumField() - 2
 	case reflect.TypeFor[TransferRequest](): // Restricted is never sent
 		return t.NumField() - 1
-	case reflect.TypeFor[shard.Cluster](): // a HelloReply has only founding clusters, which have no Parent
-		return t.NumField() - 1
+	case reflect.TypeFor[shard.Cluster](): // a HelloReply has only founding clusters, which have no Parent; Added is never sent
+		return t.NumField() - 2
 	}
 	return t.NumField()
 }

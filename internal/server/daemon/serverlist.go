@@ -15,8 +15,8 @@ import (
 var ErrOtherServers = errors.New("a cluster's servers cannot be changed in the configuration")
 
 func otherServers(c *shard.Cluster, source string, actual []shard.ServerID) error {
-	return fmt.Errorf("%w: it lists the servers %v for %s, but %s has %v. Undo the change. To move the bank to "+
-		"five machines, or to three, stop it and run raftbank restore with --hosts; see \"Changing the number of machines\" in the manual",
+	return fmt.Errorf("%w: it lists the servers %v for %s, but %s has %v. Undo the change. To add servers, "+
+		"run raftbank add-servers prepare; after that, stop all servers and start them with the file that it has written",
 		ErrOtherServers, serverIDs(c.Servers), c.Shard, source, actual)
 }
 
@@ -37,11 +37,12 @@ func (n *node) checkServers() error {
 			return err
 		}
 	}
-	return n.checkWithPeers()
+	return n.checkWithPeers(serverIDs(n.cluster.Servers))
 }
 
-// checkMembers compares a founding cluster with the raft ids of its founders and voters. Only a
-// cluster that was founded by force can lack some of its servers.
+// checkMembers compares a founding cluster with the raft ids of its founders and voters. They may
+// lack added servers, and others only if the cluster was founded by force. The longer list is recorded,
+// so that the server refuses the earlier configuration from then on.
 func (n *node) checkMembers(members []uint64) error {
 	var actual []shard.ServerID
 	for _, id := range members {
@@ -62,8 +63,17 @@ func (n *node) checkMembers(members []uint64) error {
 	}
 	refusal := otherServers(n.cluster, "the data directory", actual)
 	unlisted := func(id shard.ServerID) bool { return !slices.Contains(listed, id) }
+	unexpected := func(id shard.ServerID) bool { return !slices.Contains(actual, id) && !n.cluster.IsAdded(id) }
 	switch {
-	case recorded != nil || slices.ContainsFunc(actual, unlisted):
+	case slices.ContainsFunc(actual, unlisted):
+		return refusal
+	case !slices.ContainsFunc(listed, unexpected):
+		// Clients could not use a leader that is the only server with the new file.
+		if err := n.checkWithPeers(actual); err != nil {
+			return err
+		}
+		return n.dir.SetServers(listed)
+	case recorded != nil:
 		return refusal
 	case n.o.ForceBootstrap || len(actual)%2 == 0 || !slices.Contains(actual, n.me.ID):
 		return n.dir.SetServers(listed)
@@ -73,12 +83,12 @@ func (n *node) checkMembers(members []uint64) error {
 }
 
 // checkWithPeers covers the other founding clusters, whose servers the data directory does not
-// record. The configuration is wrong if a majority of this server's cluster has another.
-func (n *node) checkWithPeers() error {
+// record. The configuration is wrong if a majority of the given servers has another.
+func (n *node) checkWithPeers(servers []shard.ServerID) error {
 	for _, c := range n.o.Topology.Founding().Clusters {
 		differing := 0
-		for _, peer := range n.cluster.Servers {
-			theirs := n.net.PeerTopology(peer.ID)
+		for _, peer := range servers {
+			theirs := n.net.PeerTopology(peer)
 			if theirs == nil || theirs.Cluster(c.Shard) == nil {
 				continue
 			}
@@ -86,8 +96,8 @@ func (n *node) checkWithPeers() error {
 			if !slices.Equal(actual, serverIDs(c.Servers)) {
 				differing++
 			}
-			if differing > len(n.cluster.Servers)/2 {
-				return otherServers(&c, "the configuration of server "+peer.ID.String(), actual)
+			if differing > len(servers)/2 {
+				return otherServers(&c, "the configuration of server "+peer.String(), actual)
 			}
 		}
 	}

@@ -34,9 +34,19 @@ func TestServerWithAnotherListOfServersDoesNotStart(t *testing.T) {
 		changed.Clusters[i] = five[i]
 		c.files = map[shard.ServerID]*shard.Topology{1: &changed}
 		c.start(1)
-		if err := c.ended(1); !errors.Is(err, ErrOtherServers) || !strings.Contains(err.Error(), "raftbank restore with --hosts") {
+		if err := c.ended(1); !errors.Is(err, ErrOtherServers) || !strings.Contains(err.Error(), "raftbank add-servers prepare") {
 			t.Errorf("with five servers in %s: %v", five[i].Shard, err)
 		}
+	}
+	// It must not be the only one with added servers, nor record them when it refuses.
+	prepared, err := c.topology.WithAdded([]shard.AddedServer{{Shard: 1, Server: five[0].Servers[3]}, {Shard: 1, Server: five[0].Servers[4]}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.files[1] = prepared
+	c.start(1)
+	if err := c.ended(1); !errors.Is(err, ErrOtherServers) {
+		t.Errorf("with added servers: %v", err)
 	}
 	c.files = nil
 	c.start(1)
@@ -64,6 +74,25 @@ func TestForcedClusterKeepsItsListOfServers(t *testing.T) {
 	}{{3, false, false}, {3, true, true}, {3, false, true}, {5, true, false}, {1, false, false}} {
 		n := &node{dir: dir, me: shard.Server{ID: 1}, cluster: &shard.Cluster{Shard: 1, Servers: firstServers(start.listed)}}
 		n.o.ForceBootstrap = start.force
+		if err := n.checkMembers([]uint64{raftgroup.RaftID(1, 1)}); (err == nil) != start.ok {
+			t.Errorf("%+v: %v", start, err)
+		}
+	}
+}
+
+func TestListOfServersGrowsOnlyByAddedOnes(t *testing.T) {
+	dir, err := datadir.Open(vfs.NewMem(), "data", datadir.Identity{Shard: 1, Server: 1, Incarnation: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer dir.Close()
+	for _, start := range []struct {
+		listed, added int
+		ok            bool
+	}{{3, 0, false}, {3, 2, true}, {1, 0, false}, {5, 2, false}, {5, 4, true}, {3, 2, false}} {
+		servers := firstServers(start.listed)
+		n := &node{dir: dir, me: servers[0], cluster: &shard.Cluster{Shard: 1, Servers: servers, Added: serverIDs(servers[1 : 1+start.added])}}
+		n.o.Topology = &shard.Topology{} // no peer is asked
 		if err := n.checkMembers([]uint64{raftgroup.RaftID(1, 1)}); (err == nil) != start.ok {
 			t.Errorf("%+v: %v", start, err)
 		}

@@ -32,6 +32,7 @@ func (s *Server) probe() (Step, error) {
 	o := raftgroup.FormerOptions{
 		Self:    wire.Probe{Shard: id.Shard, Server: id.Server, Incarnation: id.Incarnation, State: wire.ReplicaEmpty},
 		Members: s.members, Force: s.o.Force, NoFounding: s.o.NoFounding, State: s.state, Parent: s.parent,
+		Added: s.cluster.Added,
 	}
 	switch {
 	case s.members != nil:
@@ -168,7 +169,7 @@ func (s *Server) logDoubt() {
 
 // tellFormed tells of a group that was formed, or joined.
 func (s *Server) tellFormed() {
-	if s.o.Replace {
+	if s.o.Replace || s.cluster.IsAdded(s.o.Replica.Server) {
 		s.event(raftgroup.LevelInfo, "joined the cluster as a new incarnation", "incarnation", s.o.Dir.Identity().Incarnation,
 			raftgroup.EventKey, raftgroup.EventJoined)
 		return
@@ -207,6 +208,9 @@ func (s *Server) waiting() wire.Notice {
 		if lost := s.former.Lost(); lost != nil {
 			return say("cannot join its cluster: %v", lost)
 		}
+		if s.cluster.IsAdded(me) {
+			return say("is waiting to join %s: run raftbank add-servers finish, or raftbank replace %s if it has lost its data", cluster, me)
+		}
 		return say("has an empty data directory, but %s already has a log: restore its directory, or run raftbank replace %s", cluster, me)
 	}
 	if peers := s.former.WaitingFor(); len(peers) > 0 {
@@ -214,7 +218,7 @@ func (s *Server) waiting() wire.Notice {
 	}
 	if servers := s.former.NotFounding(); len(servers) > 0 {
 		return say("found no data on any server of %s, and server %s may not found a new bank: put the data directories back, "+
-			"or run raftbank restore. For a bank that is new, see RAFTBANK_ALLOW_FOUNDING in the manual", cluster, servers[0])
+			"or run raftbank restore. For a bank that is new, see RAFTBANK_ALLOW_FOUNDING and added_server in the manual", cluster, servers[0])
 	}
 	if clusters := s.former.WaitingForClusters(); len(clusters) > 0 {
 		return say("is waiting for %s: %s is new, and starts once they confirm that they have no record of it", strings.Join(namesOf(clusters), ", "), cluster)

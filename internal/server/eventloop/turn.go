@@ -212,7 +212,7 @@ func (s *Server) rest() (Step, error) {
 	}
 	busy := s.replica.HasWork()
 	if s.ticks.stopping > handoverTicks ||
-		s.ticks.stopping > 0 && !busy && (len(s.cluster.Servers) == 1 || !s.replica.Group.IsLeader()) {
+		s.ticks.stopping > 0 && !busy && (len(s.cluster.Servers)-len(s.replica.Group.Pending()) == 1 || !s.replica.Group.IsLeader()) {
 		return Step{Do: Stop}, nil
 	}
 	s.out = replica.Output{} // nothing keeps its messages alive

@@ -13,13 +13,15 @@ func (g *Group) SetClock(ns int64) {
 // Time returns the latest instant that the clocks of a majority have passed, as far as this server has heard, in Unix nanoseconds; 0: it has not
 // heard enough. So no single clock can move it.
 func (g *Group) Time() int64 {
-	n := len(g.options.Cluster.Servers)
-	if len(g.clocks) <= n/2 {
-		return 0
-	}
+	n := len(g.options.Cluster.Servers) - len(g.Pending())
 	times := make([]int64, 0, n)
-	for _, ns := range g.clocks { // order does not show: they are sorted
-		times = append(times, ns)
+	for s, ns := range g.clocks { // order does not show: they are sorted
+		if !g.members.pending(s) {
+			times = append(times, ns)
+		}
+	}
+	if len(times) <= n/2 {
+		return 0
 	}
 	slices.Sort(times)
 	return times[len(times)-1-n/2]

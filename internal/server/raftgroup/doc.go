@@ -1,5 +1,5 @@
 // Package raftgroup runs Raft for one replica. It drives raft.RawNode, forms and joins clusters,
-// replaces members, splits clusters, transfers checkpoints to replicas that are far behind, and detects
+// replaces and adds members, splits clusters, transfers checkpoints to replicas that are far behind, and detects
 // lost data.
 //
 // It knows entries as bytes with index and term. It knows nothing of transfers, votes or clients: package replica does,

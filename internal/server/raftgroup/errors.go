@@ -3,6 +3,7 @@ package raftgroup
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"raftbank/internal/core/ledger"
@@ -71,6 +72,9 @@ func verdictError(self *wire.Probe, r *wire.ProbeReply) error {
 	case wire.VerdictStranger:
 		if self.State == wire.ReplicaJoining {
 			return nil
+		}
+		if len(self.Founding) > 0 && slices.Equal(self.Founding, r.Founding) {
+			return nil // a late answer to this directory when it was empty, from a peer that lags behind
 		}
 		if self.State == wire.ReplicaInitialised {
 			return fmt.Errorf("%w: its data directory and that of server %s belong to separately created instances of %s. "+

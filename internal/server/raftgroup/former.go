@@ -17,8 +17,9 @@ type FormerOptions struct {
 	// another's place. What the log says is filled in by NewFormer.
 	Self    wire.Probe
 	Peers   []shard.ServerID
-	Members []uint64 // of the directory; nil if empty
-	Force   bool     // --force-bootstrap: form with those who answer, after a wait
+	Added   []shard.ServerID // the cluster's added servers
+	Members []uint64         // of the directory; nil if empty
+	Force   bool             // --force-bootstrap: form with those who answer, after a wait
 	// NoFounding keeps an empty directory out of the founding of a cluster. It overrides Force.
 	NoFounding bool
 	// Log and State are what the directory holds; nil if it is empty.
@@ -72,6 +73,9 @@ type acquaintance struct {
 
 // NewFormer returns a Former; its first Sends are its probes.
 func NewFormer(o FormerOptions) *Former {
+	if slices.Contains(o.Added, o.Self.Server) {
+		o.NoFounding = true
+	}
 	f := &Former{options: o, replies: map[shard.ServerID]*wire.ProbeReply{}}
 	if !f.empty() {
 		f.describe()

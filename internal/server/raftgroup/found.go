@@ -82,7 +82,8 @@ func (f *Former) lacks(p shard.ServerID, e ledger.EntryID) bool {
 func (f *Former) Begin(log raft.Storage, random uint64) *raftpb.HardState {
 	following := map[[2]uint64]int{}
 	for _, r := range f.replies { // order does not show: numbers are counted
-		if r.Lead != 0 {
+		pending := slices.Contains(f.options.Added, r.Server) && !slices.Contains(f.voters, RaftID(r.Server, r.Incarnation))
+		if r.Lead != 0 && !pending {
 			following[[2]uint64{r.Lead, r.Term}]++
 		}
 	}
@@ -130,7 +131,9 @@ func (f *Former) greeted(from shard.ServerID, m *wire.GreetReply) {
 	delete(a.empty, from)
 	switch m.State {
 	case wire.GreetEmpty:
-		a.empty[from] = true
+		if !f.options.Others[c].IsAdded(from) { // it may never have had data
+			a.empty[from] = true
+		}
 	case wire.GreetNotLeader:
 		a.leader = m.Leader
 	case wire.GreetAnswered:

@@ -166,6 +166,7 @@ func (g *Group) Tick() {
 	g.fetcher.tick()
 	copy(g.commits[1:], g.commits[:])
 	g.commits[0] = g.commit()
+	g.replacement.completePair()
 	g.handover.tick()
 	g.tickLearner()
 	g.tickFitness()

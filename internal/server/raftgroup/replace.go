@@ -125,6 +125,8 @@ type Replacement struct {
 	Leader  shard.ServerID // 0: not known. The others take no step, and name no phase
 	Phase   string
 	Percent int // of the checkpoint, or of the log, that the new incarnation has
+	// Obstacle says why a learner that has caught up is not promoted.
+	Obstacle string
 }
 
 // Replace takes the next step of replacing a server, and says how far that is. Only the leader does. number is what an
@@ -151,6 +153,9 @@ func (g *Group) Replace(s shard.ServerID, number uint64, force bool) (Replacemen
 	reply.Phase, reply.Percent, err = g.replacement.step(attempt{s, number}, force)
 	if full := g.disks.told[s].text; err == nil && reply.Phase == Streaming && full != "" {
 		err = fmt.Errorf("%s, and then run again: raftbank replace %s", full, s)
+	}
+	if id, _ := g.members.of(s); g.replacement.ready(id) && g.replacement.awaitsPair(id) {
+		reply.Obstacle = "caught up; waiting until raftbank add-servers finish has brought a second new server up to date"
 	}
 	return reply, err
 }
@@ -284,10 +289,18 @@ func (r *replacement) oneAtATime(s shard.ServerID) error {
 	for _, founder := range r.firstVoters() {
 		other := ServerOf(founder)
 		if _, voter := r.members.of(other); other != s && !voter {
-			return fmt.Errorf("server %s is being replaced: finish that replacement first: raftbank replace %s", other, other)
+			return beingReplacedError(other)
 		}
 	}
+	_, voter := r.members.of(s)
+	if other := r.members.addedBeingReplaced(); voter && other != 0 {
+		return beingReplacedError(other)
+	}
 	return nil
+}
+
+func beingReplacedError(s shard.ServerID) error {
+	return fmt.Errorf("server %s is being replaced: finish that replacement first: raftbank replace %s", s, s)
 }
 
 // keepsQuorum refuses to remove a voter if the others that are alive are no majority, with it or without it.
@@ -332,17 +345,25 @@ func (r *replacement) promote(id uint64) (phase string, percent int) {
 	if commit > 0 {
 		percent = int(100 * min(pr.Match, commit) / commit)
 	}
-	target := commit
-	if r.distance.long() {
-		target = r.commits[inFlightTicks]
+	if !r.caughtUp(id) {
+		return Learner, percent
 	}
-	caughtUp := pr.State == tracker.StateReplicate && pr.Match+mayLack >= target && r.members.alive(id)
-	if !caughtUp {
+	if r.awaitsPair(id) {
 		return Learner, percent
 	}
 	invariant.Sometimes("replica: made a learner a voter")
 	r.change(raftpb.ConfChangeAddNode, id)
 	return Learner, percent
+}
+
+// caughtUp reports whether a learner lacks few enough entries to vote.
+func (r *replacement) caughtUp(id uint64) bool {
+	pr, commit := r.progress(id), r.commit()
+	target := commit
+	if r.distance.long() {
+		target = r.commits[inFlightTicks]
+	}
+	return pr.State == tracker.StateReplicate && pr.Match+mayLack >= target && r.members.alive(id)
 }
 
 // confirm makes sure that the others have applied the last change, and not only hold it in their logs. A member that has

@@ -21,6 +21,7 @@ func (r *Replica) view() *view.View {
 	st := r.Group.Status()
 	v := &view.View{State: r.state, Server: r.options.Server, Role: st.RoleText(), Term: st.Term, Commit: st.Commit}
 	v.Topology = r.options.Topology
+	v.Pending = r.Group.Pending()
 	v.Index = r.options.Search
 	v.Statements = &r.jobs.statements
 	v.ScanBudget = r.options.Limits.ScanBudget
@@ -93,7 +94,7 @@ func (r *Replica) replace(m *wire.AdminRequest) (any, error) {
 		return nil, err
 	}
 	p, err := r.Group.Replace(shard.ServerID(q.Server), q.Attempt, q.Force)
-	return &api.ReplaceReply{Server: q.Server, Leader: int(p.Leader), Phase: p.Phase, Percent: p.Percent}, err
+	return &api.ReplaceReply{Server: q.Server, Leader: int(p.Leader), Phase: p.Phase, Percent: p.Percent, Obstacle: p.Obstacle}, err
 }
 
 func (r *Replica) abandon(m *wire.AdminRequest) (any, error) {
@@ -124,6 +125,7 @@ func (r *Replica) status() *api.ServerStatus {
 	for _, server := range r.Group.Awaited() {
 		s.AwaitedServers = append(s.AwaitedServers, int(server))
 	}
+	s.Pending = v.Pending
 	r.describePlacement(s)
 	if r.options.MoreStatus != nil {
 		r.options.MoreStatus(s)

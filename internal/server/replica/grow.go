@@ -101,6 +101,8 @@ func (r *Replica) acceptPlan(c call, p ledger.Plan, certificate []byte) {
 		r.wrongShard(c)
 	case busy:
 		r.busy(c, fmt.Sprintf("%s has not yet removed the learners of %s", r.options.Shard, h.Plan.Split.Child))
+	case len(r.Group.Pending()) > 0:
+		r.refusePlan(c, "cannot split %s while some of its added servers do not vote; run `raftbank add-servers finish` first", r.options.Shard)
 	case r.replacing():
 		r.refusePlan(c, "cannot split %s while one of its servers is being replaced; finish `raftbank replace` first", r.options.Shard)
 	default:

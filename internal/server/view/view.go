@@ -43,6 +43,8 @@ type View struct {
 	Statements *StatementCache
 	// Topology is the server's configuration.
 	Topology *shard.Topology
+	// Pending are the added servers that do not vote yet.
+	Pending []int
 	// Strong says that the query is answered linearizably.
 	Strong bool
 	// Unsettled says that the leader could not learn the outcomes of the prepared transfers in time.
@@ -180,7 +182,7 @@ func (v *View) Check(count *ledger.Count) any {
 		Server: int(v.Server), Shard: int(v.State.Shard()), Up: true, Leader: v.AgeMs != nil,
 		Term: v.Term, Applied: count.At.Index, Commit: v.Commit, Prepared: count.Prepared,
 		Totals: totalsOf(count.Totals()), Negative: count.Negative,
-		Hash: hashAt(count.At), Hashes: []api.HashAt{},
+		Hash: hashAt(count.At), Hashes: []api.HashAt{}, Pending: v.Pending,
 	}
 	points := v.State.Hashes()
 	for _, p := range points[max(0, len(points)-maxHashes):] {

@@ -12,7 +12,8 @@ const (
 	serversMagic Magic = "RBANKSRV"
 )
 
-// SetServers durably records all servers of a cluster that was founded without some of them.
+// SetServers durably records all servers of a cluster that was founded without some of them, or
+// has gained some.
 func (d *Dir) SetServers(ids []shard.ServerID) error {
 	var body []byte
 	for _, id := range ids {
