@@ -125,6 +125,7 @@ func (a *App) tellWaiting(ctx context.Context, c backend) (end func()) {
 // missing says of every cluster that cannot serve why.
 func missing(s client.Status) (texts []string) {
 	for _, c := range s.Shards {
+		c = c.WithoutPending()
 		var away []int
 		for _, server := range c.Servers {
 			if server.Cause == client.CauseOldServer {

@@ -58,8 +58,6 @@ func newGrowCmd(a *App) *cobra.Command {
 			return a.runGrow(ctx, g)
 		})
 	cmd.Example = "  raftbank grow\n  raftbank grow C1 --hosts d.example,e.example,f.example\n  raftbank grow --cancel"
-	// The default configuration depends on --data-dir.
-	cmd.Annotations = map[string]string{needsNoConfig: ""}
 	cmd.ValidArgsFunction = func(_ *cobra.Command, args []string, _ string) (names []string, _ cobra.ShellCompDirective) {
 		if err := a.applyEnv(cmd.Flags()); err == nil && len(args) == 0 && a.loadConfigIn(g.DataDir) == nil {
 			for _, c := range a.Topology.Clusters {
@@ -75,7 +73,7 @@ func newGrowCmd(a *App) *cobra.Command {
 	f.BoolVar(&g.Cancel, "cancel", false, "cancel the split that is prepared or under way")
 	f.BoolVarP(&g.Yes, "yes", "y", false, "do not ask for confirmation; required without a terminal")
 	f.StringVar(&g.Out, "out", "", "leave the configuration unchanged, and write bank.toml, bank.key and the systemd units to `DIR`")
-	f.StringVar(&g.DataDir, "data-dir", defaultDataDir, "data `DIR` of a bank that raftbank start runs; without --config, its bank.toml is the configuration")
+	addStartDirFlag(cmd, &g.DataDir)
 	f.StringVar(&g.KeyFile, "key-file", "", "`FILE` with the bank's key, to be copied to the new machines (default: bank.key next to the configuration)")
 	f.DurationVar(&g.Timeout, "timeout", 0, "stop waiting after `DURATION`; the split is not cancelled (default: no limit)")
 	return cmd

@@ -26,7 +26,7 @@ var tasks = []struct{ title, names string }{
 	{"Accounting", "books"},
 	{"Unfinished transfers", "resolve cancel in-doubt"},
 	{"Deploy a bank", "init server client webhook config token key"},
-	{"Operate a bank", "status backup repair restore replace abandon upgrade grow"},
+	{"Operate a bank", "status backup repair restore replace abandon upgrade grow add-servers"},
 	{"Verify and measure", "audit check datastore performance bench"},
 }
 

@@ -101,7 +101,7 @@ func newRootCmd(a *App) *cobra.Command {
 	root.AddCommand(
 		newTransferCmd(a), newAccountCmd(a), newHoldCmd(a), newRefundCmd(a), newReverseCmd(a), newFileTransferCmd(a), newBalanceCmd(a), newHistoryCmd(a), newGetTransferCmd(a), newFindCmd(a), newTotalsCmd(a), newBooksCmd(a), newEventsCmd(a), newEraseCmd(a), newDatastoreCmd(a),
 		newPerformanceCmd(a), newStatusCmd(a), newResolveCmd(a), newCancelCmd(a), newInDoubtCmd(a),
-		newAuditCmd(a), newCheckCmd(a), newReplaceCmd(a), newAbandonCmd(a), newUpgradeCmd(a), newGrowCmd(a), newBackupCmd(a), newRepairCmd(a), newRestoreCmd(a), newBenchCmd(a), newConfigCmd(a), newVersionCmd(a),
+		newAuditCmd(a), newCheckCmd(a), newReplaceCmd(a), newAbandonCmd(a), newUpgradeCmd(a), newGrowCmd(a), newAddServersCmd(a), newBackupCmd(a), newRepairCmd(a), newRestoreCmd(a), newBenchCmd(a), newConfigCmd(a), newVersionCmd(a),
 		newStartCmd(a), newInitCmd(a), newTokenCmd(a), newKeyCmd(a), newServerCmd(a), newClientCmd(a), newWebhookCmd(a), newDemoCmd(a),
 	)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {

@@ -209,7 +209,9 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 	}
 	err = daemon.Run(ctx, s.Options)
 	if daemon.Emptied(err) { // it takes no part until somebody replaces it
-		s.Logger.Warn(err.Error())
+		if !cluster.IsAdded(me.ID) { // otherwise it may be new, and soon logs what it waits for
+			s.Logger.Warn(err.Error())
+		}
 		s.Replace, s.Ready = true, nil
 		err = daemon.Run(ctx, s.Options)
 	}

@@ -140,6 +140,8 @@ func (l *peopleLog) awayText() string {
 		gone = "servers " + human.List(l.away) + " are unreachable"
 	}
 	switch {
+	case len(l.cluster.Added) > 0: // the log does not say which of them vote
+		return gone
 	case 2*len(l.away) >= len(l.cluster.Servers):
 		return gone + ": " + l.cluster.Shard.String() + " has no majority and is waiting"
 	case len(others) == 1:

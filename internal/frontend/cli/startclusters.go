@@ -100,8 +100,8 @@ func (a *App) saveClusters(dataDir string) error {
 	return nil
 }
 
-// findLocalBank makes the file that start --clusters or --empty has left in a data directory the
-// default configuration. That bank has the default addresses, where it would refuse a client with the
+// findLocalBank makes the file that start or add-servers has left in a data directory the default
+// configuration. That bank has the default addresses, where it would refuse a client with the
 // default configuration. Any other file counts only with --config: it may describe a remote bank.
 func (a *App) findLocalBank(dataDir string) {
 	if a.ConfigPath != "" || a.Topology != nil {
@@ -111,9 +111,10 @@ func (a *App) findLocalBank(dataDir string) {
 	if err != nil {
 		return
 	}
-	t = t.Founding()
+	grown := len(t.AddedServers()) > 0
+	t = t.Founding().WithoutAdded()
 	n := len(t.Clusters)
-	if (t.Empty() || n != len(shard.DefaultTopology().Clusters)) && slices.Equal(t.Servers(), localBank(n).Servers()) {
+	if (grown || t.Empty() || n != len(shard.DefaultTopology().Clusters)) && slices.Equal(t.Servers(), localBank(n).Servers()) {
 		a.ConfigPath = ownConfig(dataDir)
 	}
 }

@@ -168,7 +168,7 @@ func (a *App) runStatus(ctx context.Context) error {
 			return
 		}
 		a.statusRows(w, v)
-		for _, note := range slices.Concat(v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), storageNotes(v)) {
+		for _, note := range slices.Concat(v.PendingWarnings(), v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), storageNotes(v)) {
 			a.notef("%s", note)
 		}
 		if verdict != "" && a.Format == output.Plain {
@@ -215,6 +215,8 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 			name := fmt.Sprint(s.Server)
 			switch {
 			case leader != nil && s.Server == leader.Server:
+			case s.Up && slices.Contains(sh.Pending(), s.Server):
+				away = append(away, name+" learner")
 			case s.Up && s.Role == "follower" && lacks(s, leader) > 0:
 				away = append(away, name+" is "+human.Count(lacks(s, leader))+" entries behind")
 			case s.Up && s.Role == "follower":
@@ -251,7 +253,7 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 		columns = ". . . . .index"
 	}
 	a.grid(w, columns, "index", rows)
-	for _, note := range slices.Concat(notes, v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), a.splitNotes(v), storageNotes(v)) {
+	for _, note := range slices.Concat(notes, v.PendingWarnings(), v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), a.splitNotes(v), storageNotes(v)) {
 		_, _ = fmt.Fprintln(w, "  "+note)
 	}
 	if complete {
@@ -320,6 +322,7 @@ func spare(v client.Status) (text string, settled bool) {
 	var leaderless, why []string
 	var needed, damaged, full []int // servers
 	for _, sh := range v.Shards {
+		sh = sh.WithoutPending()
 		leader := sh.LeadingServer()
 		if leader == nil {
 			leaderless = append(leaderless, sh.Cluster)

@@ -50,12 +50,14 @@ func Machines(t *shard.Topology) []Machine {
 }
 
 // StartCommand returns the command that starts the machine's servers with systemd.
-func (m Machine) StartCommand() string {
+func (m Machine) StartCommand() string { return m.systemctl("enable --now") }
+
+func (m Machine) systemctl(verb string) string {
 	units := ""
 	for _, n := range m.Servers {
 		units += fmt.Sprintf(" raftbank@%d", n)
 	}
-	return fmt.Sprintf("ssh root@%s systemctl enable --now%s", m.Host, units)
+	return fmt.Sprintf("ssh root@%s systemctl %s%s", m.Host, verb, units)
 }
 
 // remote returns how scp names a file in the machine's configuration directory.

@@ -44,6 +44,10 @@ func ParseEndpoints(texts []string) ([]Endpoint, error) {
 	if err := checkHostCount(len(texts)); err != nil {
 		return nil, err
 	}
+	return parseEndpoints(texts)
+}
+
+func parseEndpoints(texts []string) ([]Endpoint, error) {
 	var all []Endpoint
 	for _, text := range texts {
 		name, port, err := net.SplitHostPort(strings.TrimSpace(text))
@@ -116,17 +120,21 @@ func (r SplitRequest) describes(s shard.Split) bool {
 	if s.Parent != r.Parent || r.Child != 0 && s.Child != r.Child {
 		return false
 	}
-	left := slices.Clone(r.Hosts)
-	for _, server := range s.Servers {
+	return len(r.Hosts) == 0 || len(r.Hosts) == len(s.Servers) && occupy(s.Servers, r.Hosts)
+}
+
+// occupy reports whether each endpoint has one of the servers.
+func occupy(servers []shard.Server, hosts []Endpoint) bool {
+	left := slices.Clone(hosts)
+	for _, server := range servers {
 		host, port, _ := net.SplitHostPort(strings.ToLower(server.Addr)) // it was validated
 		at := slices.Index(left, Endpoint{host, port})
 		if at < 0 {
 			at = slices.Index(left, Endpoint{Host: host})
 		}
-		if at < 0 {
-			return len(r.Hosts) == 0
+		if at >= 0 {
+			left = slices.Delete(left, at, at+1)
 		}
-		left = slices.Delete(left, at, at+1)
 	}
 	return len(left) == 0
 }
@@ -147,28 +155,36 @@ func (r SplitRequest) newSplit(bank *shard.Topology) (shard.Split, error) {
 	if r.Child != 0 && r.Child != s.Child {
 		return s, exit.Usagef("--into %s: the next cluster of this bank is %s", r.Child, s.Child)
 	}
-	ports := portsOf(bank)
-	for i, e := range hosts {
-		switch loopback := (Machine{Host: e.Host}).Local(); {
-		case local && !loopback:
-			return s, exit.Usagef("--hosts: %s could not reach this bank, whose servers listen on loopback addresses", e.Host).
-				Hint("to add the cluster on this machine, leave out --hosts")
-		case loopback && !local:
-			return s, exit.Usagef("--hosts: the bank's machines cannot reach %s: name every machine as the others reach it", e.Host)
-		case e.Port != "":
-		case local:
-			e.Port = strconv.Itoa(r.nextPort(s.Servers[i].ID, e.Host, slices.Max(ports)))
-		default:
-			e.Port = strconv.Itoa(9000 + int(s.Servers[i].ID))
-		}
-		s.Servers[i].Addr = net.JoinHostPort(e.Host, e.Port)
-		port, _ := strconv.Atoi(e.Port)
-		ports = append(ports, port)
+	if err := assignAddresses(bank, s.Servers, hosts, r.Runs); err != nil {
+		return s, err
 	}
 	if _, err := bank.Grow(s); err != nil {
 		return s, exit.Usagef("%v", err)
 	}
 	return s, nil
+}
+
+// assignAddresses puts each new server on its host. runs is as in SplitRequest.
+func assignAddresses(bank *shard.Topology, servers []shard.Server, hosts []Endpoint, runs func(shard.Server) bool) error {
+	ports, local := portsOf(bank), IsLocal(bank)
+	for i, e := range hosts {
+		switch loopback := (Machine{Host: e.Host}).Local(); {
+		case local && !loopback:
+			return exit.Usagef("--hosts: %s could not reach this bank, whose servers listen on loopback addresses", e.Host).
+				Hint("to add the servers on this machine, leave out --hosts")
+		case loopback && !local:
+			return exit.Usagef("--hosts: the bank's machines cannot reach %s: name every machine as the others reach it", e.Host)
+		case e.Port != "":
+		case local:
+			e.Port = strconv.Itoa(nextPort(servers[i].ID, e.Host, slices.Max(ports), runs))
+		default:
+			e.Port = strconv.Itoa(9000 + int(servers[i].ID))
+		}
+		servers[i].Addr = net.JoinHostPort(e.Host, e.Port)
+		port, _ := strconv.Atoi(e.Port)
+		ports = append(ports, port)
+	}
+	return nil
 }
 
 // portsOf returns the ports of a bank's servers.
@@ -184,10 +200,10 @@ func portsOf(t *shard.Topology) (ports []int) {
 // nextPort returns the first port after the given one that is free on this machine, or that the
 // server has already, because it was started from the files of --prepare --out. If the next hundred
 // all fail, the host is the problem, and the server will report it.
-func (r SplitRequest) nextPort(id shard.ServerID, host string, after int) int {
+func nextPort(id shard.ServerID, host string, after int, runs func(shard.Server) bool) int {
 	for port := after + 1; port <= after+100; port++ {
 		addr := net.JoinHostPort(host, strconv.Itoa(port))
-		if l, err := net.Listen("tcp", addr); err == nil && l.Close() == nil || r.Runs != nil && r.Runs(shard.Server{ID: id, Addr: addr}) {
+		if l, err := net.Listen("tcp", addr); err == nil && l.Close() == nil || runs != nil && runs(shard.Server{ID: id, Addr: addr}) {
 			return port
 		}
 	}

@@ -169,7 +169,7 @@ func TestAPreparedServerKeepsItsPort(t *testing.T) {
 	defer l.Close()
 	port := l.Addr().(*net.TCPAddr).Port
 	r := SplitRequest{Runs: func(s shard.Server) bool { return s == shard.Server{ID: 10, Addr: l.Addr().String()} }}
-	if own, other := r.nextPort(10, "127.0.0.1", port-1), r.nextPort(11, "127.0.0.1", port-1); own != port || other == port {
+	if own, other := nextPort(10, "127.0.0.1", port-1, r.Runs), nextPort(11, "127.0.0.1", port-1, r.Runs); own != port || other == port {
 		t.Errorf("server 10 listens on %d, and got %d; server 11 got %d", port, own, other)
 	}
 }

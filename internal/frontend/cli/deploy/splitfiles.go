@@ -24,7 +24,7 @@ var ErrOtherSplit = errors.New("the file already has another split")
 // there were any. A missing file is created. The text is added with a single write, so a process
 // that is killed leaves the file valid, and the file keeps its owner, mode and comments.
 func AppendSplits(path string, t *shard.Topology) (changed bool, err error) {
-	old, err := os.ReadFile(path)
+	_, err = os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return true, datadir.WriteAtomic(vfs.Default, path, []byte(config.Format(t)))
 	} else if err != nil {
@@ -46,16 +46,26 @@ func AppendSplits(path string, t *shard.Topology) (changed bool, err error) {
 	for _, s := range t.Splits()[len(have.Splits()):] {
 		text += config.FormatSplit(s)
 	}
+	err = appendTables(path, text)
+	return err == nil, err
+}
+
+// appendTables adds text to the end of a configuration file with a single write.
+func appendTables(path, text string) error {
+	old, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
 	// This fails for a file in UTF-16, or one that has its clusters in an inline array.
 	if _, _, err := config.Parse(append(bytes.TrimPrefix(old, []byte("\ufeff")), text...), path); err != nil {
-		return false, fmt.Errorf("the file would be invalid with a [[cluster]] table at its end: %w", err)
+		return fmt.Errorf("the file would be invalid with another table at its end: %w", err)
 	}
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
-		return false, err
+		return err
 	}
 	_, err = f.WriteString(text)
-	return true, errors.Join(err, f.Sync(), f.Close())
+	return errors.Join(err, f.Sync(), f.Close())
 }
 
 // RemoveSplit undoes AppendSplits for the last split of a file.

@@ -221,7 +221,7 @@ func allServersJoined(ctx context.Context, c Client) error {
 		return err
 	}
 	for _, cluster := range status.Shards {
-		for _, s := range cluster.Servers {
+		for _, s := range cluster.WithoutPending().Servers {
 			if !s.Up || s.Applied == 0 {
 				return fmt.Errorf("server %d has not joined its cluster (%s)", s.Server, s.Note)
 			}

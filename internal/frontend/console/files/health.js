@@ -32,17 +32,21 @@ export function scrubText({ storage }) {
 
 /**
  * Adds to a cluster's status which servers are away or behind, and whether the rest are a majority.
+ * Added servers do not count until they vote.
  * @param {api.Cluster} cluster
  */
 export function assess(cluster) {
   const newest = Math.max(0, ...cluster.servers.map((s) => (s.up ? s.commit : 0)));
-  const serving = cluster.servers.filter(serves);
+  const applied = Math.max(...cluster.servers.map((s) => s.applied));
+  const pending = cluster.servers.find((s) => s.applied === applied)?.pending_servers ?? [];
+  const voters = cluster.servers.filter((s) => !pending.includes(s.server));
+  const serving = voters.filter(serves);
   return {
-    ...cluster, newest,
-    away: cluster.servers.filter((s) => !serves(s)),
+    ...cluster, newest, voters,
+    away: voters.filter((s) => !serves(s)),
     late: serving.filter((s) => newest - s.applied > farBehind),
-    majority: serving.length > cluster.servers.length / 2,
-    spare: serving.length - 1 > cluster.servers.length / 2,
+    majority: serving.length > voters.length / 2,
+    spare: serving.length - 1 > voters.length / 2,
     led: cluster.servers.some((s) => s.server === cluster.leader && s.up),
   };
 }
@@ -115,10 +119,11 @@ export function health(status) {
     return { state: lost ? "no" : "warn", sentence: `Data is damaged on ${names(damaged)}.`, detail: `${capital(status.problems[0])}.` };
   }
   const servers = clusters.flatMap((c) => c.servers).length;
+  const voters = clusters.flatMap((c) => c.voters).length;
   const backup = lastBackupMs(status);
   return {
     state: status.problems.length ? "warn" : "",
-    sentence: `${status.problems.length ? "Available" : "All is well"}: ${servers} of ${servers} servers${clusters.every((c) => c.spare) ? ", any one may fail" : ""}`,
+    sentence: `${status.problems.length ? "Available" : "All is well"}: ${voters} of ${servers} servers${clusters.every((c) => c.spare) ? ", any one may fail" : ""}`,
     detail: split ? splitSentence(split) : status.problems.length ? `${capital(status.problems[0])}.` : backup ? `Last backup: ${moment(backup)}` : "",
   };
 }
