@@ -1670,6 +1670,8 @@ class ServerStatus(TypedDict):
     old_clients: NotRequired[int]
     # How long a leader has known its oldest unfinished transfer, in milliseconds.
     oldest_prepared_ms: NotRequired[int]
+    # The servers that were added to the cluster and do not vote yet.
+    pending_servers: NotRequired[list[int]]
     # The version of the server's placement table.
     placement_version: NotRequired[int]
     # How many cross-cluster transfers are in progress.

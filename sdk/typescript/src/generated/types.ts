@@ -1609,6 +1609,8 @@ interface components {
              * @description How long a leader has known its oldest unfinished transfer, in milliseconds.
              */
             oldest_prepared_ms?: number;
+            /** @description The servers that were added to the cluster and do not vote yet. */
+            pending_servers?: number[];
             /**
              * Format: int64
              * @description The version of the server's placement table.
