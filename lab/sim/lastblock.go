@@ -59,19 +59,28 @@ func (n *nemesis) aimAtLastBlock(rng random) {
 // damageLastBlock kills a server and flips a bit in the last synced block of its log, if the fault
 // model allows it. The disk counts as damaged until the server's doubt ends.
 func (n *nemesis) damageLastBlock(s *server) bool {
-	forming := slices.ContainsFunc(n.w.of(s.shard), func(t *server) bool { return !t.joined })
-	if forming || s.broken() || !n.w.mayDoWithout(s) || n.broken(s.shard) >= n.w.minority(s.shard) {
+	if !n.mayBreak(s) {
 		return false
 	}
+	learner := s.config.Cluster(s.shard).Parent != 0 && (s.machine == nil || s.machine.State().Following())
 	s.die(false, "its disk breaks: "+string(faultLastBlock))
 	if !s.disk.flipLastBlock() {
 		return false
 	}
 	n.w.struck(faultLastBlock)
+	if learner { // it has no doubt, and stops if the parent's leader remembers the block
+		s.suspect = string(faultLastBlock)
+	}
 	s.synced.lostBlock = true
 	s.synced.term, s.synced.vote = s.synced.toldTerm, s.synced.toldVote
 	n.w.after(100*millisecond, s.start)
 	return true
+}
+
+// mayBreak reports whether the fault model allows the loss of a server's disk now.
+func (n *nemesis) mayBreak(s *server) bool {
+	forming := slices.ContainsFunc(n.w.of(s.shard), func(t *server) bool { return !t.joined })
+	return !forming && !s.broken() && n.w.mayDoWithout(s) && n.broken(s.shard) < n.w.minority(s.shard)
 }
 
 // flipLastBlock flips a bit in the log's last block, unless a write is still unsynced.

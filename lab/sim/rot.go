@@ -3,6 +3,7 @@ package sim
 import (
 	"bytes"
 	"maps"
+	"math"
 	"slices"
 
 	"raftbank/internal/core/ledger"
@@ -64,9 +65,23 @@ func (r *rot) strike() {
 	if r.rng.chance(0.1) {
 		r.holdBack(pick(r.rng, servers))
 	}
+	if r.rng.chance(0.1) {
+		r.damageLog(pick(r.rng, servers))
+	}
 	if r.rng.chance(0.04) {
 		dieTogether(servers, r.rng.chance(0.5), "to start on damaged history")
 	}
+}
+
+// damageLog flips a bit in the log of a running server, whose disk counts as lost until it has moved
+// past the damage.
+func (r *rot) damageLog(s *server) {
+	if s.machine == nil || !r.w.nemesis.mayBreak(s) || !r.w.o.may(faultBitFlip) {
+		return
+	}
+	r.w.say(s.name(), "a bit of its log flips")
+	r.w.count("rot", "logs damaged under a running server", 1)
+	s.disk.damageLog(faultBitFlip, math.MaxUint64) // by the next start, a checkpoint may follow any segment
 }
 
 // holdBack cuts a follower off from its leader for a while. It still sends copies to the other
