@@ -205,6 +205,12 @@ func TestAbandon(t *testing.T) {
 			t.Fatalf("the abandoned server has returned with %v", err)
 		}
 		c.commit()
+		for _, s := range absent {
+			c.answer(c.leader(), s, &wire.Probe{Shard: 1, Server: s, Incarnation: 7, State: wire.ReplicaJoining})
+			if _, err := c.members[c.leader()].Replace(s, 1, false); err != nil {
+				t.Errorf("replacing server %s: %v", s, err)
+			}
+		}
 	}
 }
 

@@ -245,9 +245,6 @@ func (r *replacement) add(s shard.ServerID) error {
 	if id == 0 {
 		return nil
 	}
-	if err := r.oneAtATime(s); err != nil {
-		return err
-	}
 	if r.members.gone(id) {
 		return replacedError(s)
 	}
@@ -285,15 +282,18 @@ func (r *replacement) takesPart(id uint64, q *question) bool {
 
 // oneAtATime refuses to replace a server while the replacement of another one has begun and not ended. A group that was formed
 // by force may lack some servers from the beginning.
+// A server that does not vote may always join, because several can have been abandoned together.
 func (r *replacement) oneAtATime(s shard.ServerID) error {
+	if _, voter := r.members.of(s); !voter {
+		return nil
+	}
 	for _, founder := range r.firstVoters() {
 		other := ServerOf(founder)
 		if _, voter := r.members.of(other); other != s && !voter {
 			return beingReplacedError(other)
 		}
 	}
-	_, voter := r.members.of(s)
-	if other := r.members.addedBeingReplaced(); voter && other != 0 {
+	if other := r.members.addedBeingReplaced(); other != 0 {
 		return beingReplacedError(other)
 	}
 	return nil
