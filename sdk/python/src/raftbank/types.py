@@ -1640,6 +1640,9 @@ class ServerStatus(TypedDict):
     addr: str
     # The index of the last log entry that the server has applied.
     applied: int
+    # Absent servers that may have the only copy of a block that this server has discarded from
+    # its log. The cluster waits for them.
+    awaited_servers: NotRequired[list[int]]
     # When the bank's last backup was taken, in Unix nanoseconds.
     backup_ns: NotRequired[int]
     # A jump of the server's wall clock that it has not followed yet, in nanoseconds. It is

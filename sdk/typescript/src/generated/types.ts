@@ -1552,6 +1552,8 @@ interface components {
              * @description The index of the last log entry that the server has applied.
              */
             applied: number;
+            /** @description Absent servers that may have the only copy of a block that this server has discarded from its log. The cluster waits for them. */
+            awaited_servers?: number[];
             /**
              * Format: int64
              * @description When the bank's last backup was taken, in Unix nanoseconds.
