@@ -74,7 +74,7 @@ var layers = map[string]layer{
 	"internal/client/inspect":   {Own: append(own("client/conn", "api", "core/shard", "core/wire"), "api")},
 	"internal/client/audit":     {Own: append(own("api/query", "client/conn", "client/session", "api", "core/ledger", "core/shard", "core/wire"), "api")},
 	"internal/client/decimals":  {Own: append(own("api/query", "client/conn", "client/session", "api", "core/ledger", "core/shard", "core/wire"), "api")},
-	"internal/client/admin":     {Own: append(own("client/conn", "client/decimals", "client/growth", "client/inspect", "client/session", "core/ledger", "core/shard", "core/wire", "network/keys", "text/excerpt"), "api")},
+	"internal/client/admin":     {Own: append(own("api", "client/conn", "client/decimals", "client/growth", "client/inspect", "client/session", "core/ledger", "core/shard", "core/wire", "network/keys", "text/excerpt"), "api")},
 	"internal/client/repairer":  {Own: own("api", "core/ledger", "storage/backup")},
 	"internal/client/backups":   {Own: append(own("api", "api/query", "client/repairer", "client/inspect", "client/audit", "client/conn", "client/decimals", "client/session", "core/ledger", "core/shard", "core/wire", "storage/backup", "storage/proof", "config"), "api")},
 	// What tests, the demo and the command line may do with a client, and others may not.
