@@ -30,7 +30,8 @@ func (c ShardStatus) WithoutPending() ShardStatus {
 func (s *Status) PendingWarnings() (warnings []string) {
 	for _, c := range s.Shards {
 		if pending := c.Pending(); len(pending) > 0 {
-			warnings = append(warnings, fmt.Sprintf("%s has not finished adding %s. Start all its servers, then run: raftbank add-servers finish",
+			warnings = append(warnings, fmt.Sprintf("%s has not finished adding %s. Start all its servers, with an empty data directory "+
+				"for any that was abandoned or has lost its data. Then run: raftbank add-servers finish",
 				c.Cluster, shard.ServerNames(pending)))
 		}
 	}

@@ -78,6 +78,9 @@ func TestDamagedLastBlock(t *testing.T) {
 	}
 
 	b.loseLastCopy()
+	if notes := b.want(0, "status").Err; !strings.Contains(notes, "raftbank abandon 1") {
+		t.Errorf("status does not name the command: %s", notes)
+	}
 	b.want(3, "abandon 3")
 	b.want(0, "abandon 1")
 	if b.hasLastPayment() {

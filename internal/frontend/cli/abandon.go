@@ -20,6 +20,8 @@ func newAbandonCmd(a *App) *cobra.Command {
 			"If a power failure tore that block, nothing is lost. If the disk damaged it, its payments may be lost although they were acknowledged.\n\n"+
 			"The running servers elect a leader and remove the absent ones from their cluster. The bank keeps its key and tokens. "+
 			"Afterwards, send the last payments before the outage again with the same ids, and replace the abandoned servers.\n\n"+
+			"New events reuse the positions of lost ones. Stop the webhook service and other readers of events first, and restart them "+
+			"from a position of a minute before the outage, or from the beginning. Otherwise they may skip new payments.\n\n"+
 			"Exit code 3 means that a cluster is not waiting for exactly these servers, and that nothing was changed. "+
 			"Exit code 4 means that they were not removed within 30 seconds.",
 		func(ctx context.Context, args []string) error { return runAbandon(ctx, a, args) })
@@ -48,6 +50,7 @@ func runAbandon(ctx context.Context, a *App, args []string) error {
 		return exit.From(err)
 	}
 	a.notef("the last payments before the outage may be lost: send them again with the same ids, and run: raftbank audit")
+	a.notef("readers of events and webhooks may skip new payments: restart them from a position of a minute before the outage, or from the beginning")
 	if a.Format.IsJSON() {
 		return a.print(&report.Abandoned{Servers: servers})
 	}

@@ -184,6 +184,7 @@ func addInstructions(bank *shard.Topology, v report.AddedServers) string {
 	for _, s := range bank.Splits() {
 		fmt.Fprintf(&b, "%s keeps its servers, because it was created by a split.\n", s.Child)
 	}
+	b.WriteString("Commands that use this file cannot reach the bank until its servers have restarted with it.\n")
 	if deploy.IsLocal(bank) {
 		b.WriteString("\nStop the whole bank, and start it again with this file. Unless \"raftbank start\" runs it, include the added servers:\n")
 	} else {

@@ -168,13 +168,25 @@ func (a *App) runStatus(ctx context.Context) error {
 			return
 		}
 		a.statusRows(w, v)
-		for _, note := range slices.Concat(v.PendingWarnings(), v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), storageNotes(v)) {
+		for _, note := range slices.Concat(awaitNotes(v), v.PendingWarnings(), v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), storageNotes(v)) {
 			a.notef("%s", note)
 		}
 		if verdict != "" && a.Format == output.Plain {
 			a.notef("%s", verdict)
 		}
 	})
+}
+
+// awaitNotes returns the notes of the servers that wait for absent ones.
+func awaitNotes(v client.Status) (notes []string) {
+	for _, c := range v.Shards {
+		for _, s := range c.Servers {
+			if len(s.AwaitedServers) > 0 {
+				notes = append(notes, s.Detail)
+			}
+		}
+	}
+	return notes
 }
 
 // statusRows prints one row per server.

@@ -15,8 +15,8 @@ import (
 var ErrOtherServers = errors.New("a cluster's servers cannot be changed in the configuration")
 
 func otherServers(c *shard.Cluster, source string, actual []shard.ServerID) error {
-	return fmt.Errorf("%w: it lists the servers %v for %s, but %s has %v. Undo the change. To add servers, "+
-		"run raftbank add-servers prepare; after that, stop all servers and start them with the file that it has written",
+	return fmt.Errorf("%w: it lists the servers %v for %s, but %s has %v. If raftbank add-servers prepare has changed "+
+		"the file, stop all servers, and then start them with the new one. Otherwise undo the change, and use that command to add servers",
 		ErrOtherServers, serverIDs(c.Servers), c.Shard, source, actual)
 }
 
