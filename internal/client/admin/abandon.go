@@ -65,8 +65,10 @@ func planAbandon(status api.Status, servers []int) (plan []abandonment, err erro
 			case slices.Contains(servers, s.Server):
 				named = append(named, s.Server)
 				a.absent = append(a.absent, shard.ServerID(s.Server))
-			case s.Up:
+			case len(s.AwaitedServers) > 0:
 				a.running = append(a.running, shard.ServerID(s.Server))
+			case s.Up: // it must know before a waiting server can elect it
+				a.running = slices.Insert(a.running, 0, shard.ServerID(s.Server))
 			}
 		}
 		if named == nil {

@@ -19,8 +19,8 @@ func TestPlanAbandon(t *testing.T) {
 		{Cluster: "C4", Servers: []api.ServerStatus{{Server: 12}, {Server: 13}, up(14)}},
 	}}
 	for want, servers := range map[string][]int{
-		"[{C1 [1] [2 3]}]":                    {1, 1},
-		"[{C1 [1] [2 3]} {C2 [4 5] [6 7 8]}]": {5, 1, 4},
+		"[{C1 [1] [3 2]}]":                    {1, 1},
+		"[{C1 [1] [3 2]} {C2 [4 5] [8 6 7]}]": {5, 1, 4},
 		"[] name the servers":                 nil,
 		"raftbank abandon 4 5":                {1, 4},
 		"[] server 2 is running":              {2},
