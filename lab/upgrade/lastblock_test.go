@@ -10,6 +10,7 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/datadir"
+	"raftbank/lab/process"
 )
 
 // TestDoubtAmongOlderServers checks that a doubt ends during a rolling upgrade, and does not prevent a rollback.
@@ -35,6 +36,12 @@ func doubtAmongOlderServers(t *testing.T, u *upgrade) {
 	u.runOld(0, "status --wait=2m")
 	u.restart(2, u.new)
 	u.run(0, "status --wait=2m")
+
+	// The release also opens a log that has moved past damage.
+	u.must(process.FlipBit(u.DataDir(2), func(int) int { return 0 }))
+	u.run(0, "check storage", "repaired")
+	u.restart(2, u.old)
+	u.run(0, "check conservation")
 	u.run(0, "account show -o json 2", `"balance":"13"`)
 }
 
