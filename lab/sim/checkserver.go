@@ -140,6 +140,9 @@ func (k *checker) recovered(s *server, hs *raftpb.HardState) {
 			continue // cut
 		}
 		if got, err := s.log.Term(uint64(i) + 1); err != nil || got != want {
+			if err != nil && uint64(i) < kept && s.log.Damage() != "" && (s.disk.damaged() != nil || s.disk.misled) {
+				continue // this read has met damage, and the checkpoint has the entry
+			}
 			if y.lostBlock {
 				y.terms = y.terms[:i]
 				return
