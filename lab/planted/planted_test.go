@@ -44,11 +44,11 @@ func TestEveryBugHasAMutation(t *testing.T) {
 			hooked[m[1]]++
 		}
 	}
-	constants, err := os.ReadFile("bugs.go")
+	list, err := os.ReadFile("info.go")
 	if err != nil {
 		t.Fatal(err)
 	}
-	listed := regexp.MustCompile(`(?m)^\t\t\{(\w+),\s+"`).FindAllStringSubmatch(string(constants), -1)
+	listed := regexp.MustCompile(`(?m)^\t\t\{(\w+),\s+"`).FindAllStringSubmatch(string(list), -1)
 	if len(listed) != len(All()) {
 		t.Fatalf("read %d bugs of %d from the source", len(listed), len(All()))
 	}
