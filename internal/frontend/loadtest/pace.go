@@ -2,6 +2,7 @@ package loadtest
 
 import (
 	"context"
+	"math"
 	"math/rand/v2"
 	"runtime"
 	"time"
@@ -13,9 +14,6 @@ const dueBacklog = 1 << 16
 
 // longestSleep bounds how late a pacer with a low rate sees the end of ctx.
 const longestSleep = 100 * time.Millisecond
-
-// leastRamp is the share of its rate with which a pacer begins.
-const leastRamp = 0.05
 
 // pacer sends the times at which requests are due, as chance spreads independent callers (a Poisson
 // process).
@@ -32,20 +30,29 @@ type pacer struct {
 	late func(time.Time) bool
 }
 
+// ramped returns the time by which as many requests are due as after steadySeconds at the full rate.
+// Unlike a gap that is drawn at the ramp's current rate, this delays no request after the ramp.
+func (p *pacer) ramped(steadySeconds float64) time.Duration {
+	ramp := p.ramp.Seconds()
+	seconds := steadySeconds + ramp/2
+	if seconds < ramp {
+		seconds = math.Sqrt(2 * ramp * steadySeconds)
+	}
+	return time.Duration(seconds * float64(time.Second))
+}
+
 // run sends until the end, or that of ctx; then it closes the channel.
 func (p *pacer) run(ctx context.Context) {
 	runtime.LockOSThread() // its sleep should not wait for another goroutine's system call
 	defer runtime.UnlockOSThread()
 	defer close(p.due)
 	rng := rand.New(rand.NewPCG(p.seed, 1<<63))
-	gap := func(at time.Duration) time.Duration {
-		rate := p.perSecond
-		if at < p.ramp {
-			rate *= max(leastRamp, float64(at)/float64(p.ramp))
-		}
-		return time.Duration(rng.ExpFloat64() / rate * float64(time.Second))
+	var steadySeconds float64
+	next := func() time.Time {
+		steadySeconds += rng.ExpFloat64() / p.perSecond
+		return p.start.Add(p.ramped(steadySeconds))
 	}
-	for t := p.start.Add(gap(0)); t.Before(p.end); t = t.Add(gap(t.Sub(p.start))) {
+	for t := next(); t.Before(p.end); t = next() {
 		for d := time.Until(t); d > 0 && ctx.Err() == nil; d = time.Until(t) {
 			p.sleep(min(d, longestSleep))
 		}
