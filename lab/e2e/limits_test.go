@@ -163,8 +163,8 @@ func (c *capped) counts(ctx context.Context) {
 		{crowd{320, 20, "GET", "/v1/events?after=now", "", 0}, 64, "event readers: the limit is 64"},
 		{crowd{3000, 1, "GET", statement, "", 0}, 2048, "read requests: the limit is 4096, and token app-0 has used its share"},
 		{crowd{10_000, 0, "GET", "/docs", "", 0}, 4096, "requests: the limit is 4096"},
-		{crowd{200, 1, "POST", "/v1/batches", "{", 1}, 32, "batch uploads: the limit is 128 MiB, and token app-0 has used its share"},
-		{crowd{320, 20, "POST", "/v1/batches", "{", 1}, 64, "batch uploads: the limit is 128 MiB"},
+		{crowd{200, 1, "POST", "/v1/batches", "{", 512 << 10}, 32, "batch uploads: the limit is 128 MiB, and token app-0 has used its share"},
+		{crowd{320, 20, "POST", "/v1/batches", "{", 512 << 10}, 64, "batch uploads: the limit is 128 MiB"},
 	} {
 		ctx, stop := context.WithCancel(ctx)
 		c.admits(ctx, x.crowd, 0, x.limit, x.refusal)

@@ -94,7 +94,7 @@ func readWithin(memory *limiter, r *http.Request) (text []byte, upload grant, er
 		size = maxBodyBytes
 	}
 	for ; err == nil; size = min(4*size, maxBatchBytes) {
-		if cost := max(int(size), minUploadBytes); cost > upload.cost {
+		if cost := batchCost(int(size), fullUploadBytes); cost > upload.cost {
 			larger, full := memory.take(r.Context(), callerOf(r.Context()).Name, cost-upload.cost)
 			if full != nil {
 				return refuse(full)

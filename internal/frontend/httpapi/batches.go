@@ -57,7 +57,7 @@ func (a *API) postBatch(ctx context.Context, in *batchRequest) (*batchAnswer, er
 	}
 	// Batches take turns in order of arrival, so that a single token can use the whole server. Its
 	// share of the uploads bounds how many of its batches are ahead of another token's.
-	turn, full := a.limits.running.take(ctx, "", max(len(text), minRunningBytes))
+	turn, full := a.limits.running.take(ctx, "", batchCost(len(text), fullRunningBytes))
 	if full != nil {
 		return nil, full
 	}

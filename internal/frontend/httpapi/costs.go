@@ -18,7 +18,7 @@ type limiters struct {
 	audits    *limiter
 	reports   *limiter // for which every cluster adds up its whole history
 	lists     *limiter // memory of list responses until they are sent, by listBytes
-	uploads   *limiter // memory of batch bodies, at least minUploadBytes each
+	uploads   *limiter // memory of batch bodies, by batchCost
 	running   *limiter // bodies of the batches in progress, which take many times their size
 	ordered   *limiter // those of them that are ordered
 	responses *limiter // memory of batch responses until they are sent
@@ -66,13 +66,26 @@ func (l *limiters) countThrottled(counter func(quota string) func()) {
 	}
 }
 
-// Costs in bytes. The minimums also bound the number of batches.
+// A short transfer takes more memory for its size than a long one. So a batch counts as a multiple
+// of its size, up to what maxLines of the shortest transfers count as.
 const (
-	minUploadBytes  = 2 << 20    // 64 uploads at a time
-	minRunningBytes = 2560 << 10 // 8 batches in progress
-	textItemBytes   = 4 << 10    // a list item that can have a reference and metadata
-	pastAuditBytes  = 8 << 20    // 16 audits of past times at once
-	plainItemBytes  = 1 << 10    // any other list item
+	batchWeight      = 5
+	minBatchBytes    = 32 << 10
+	fullUploadBytes  = 2 << 20    // 64 full batches are uploaded at a time
+	fullRunningBytes = 2560 << 10 // 8 of them are in progress
+)
+
+// batchCost returns what a batch is charged in a quota in which a full one counts as fullBytes.
+func batchCost(sizeBytes, fullBytes int) int {
+	weighted := min(batchWeight*sizeBytes, fullBytes)
+	return max(sizeBytes, weighted, minBatchBytes)
+}
+
+// Costs in bytes.
+const (
+	textItemBytes  = 4 << 10 // a list item that can have a reference and metadata
+	pastAuditBytes = 8 << 20 // 16 audits of past times at once
+	plainItemBytes = 1 << 10 // any other list item
 )
 
 // listBytes estimates the memory for the response to a request for a list. It is 0 for other

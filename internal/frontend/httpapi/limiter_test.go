@@ -200,6 +200,36 @@ func (b waitingBatches) TransferBatch(ctx context.Context, ts []client.Transfer)
 	return b.instant.TransferBatch(ctx, ts)
 }
 
+func batchOfSize(bytes int) string {
+	line := `{"id":"` + idA + `",` + five[1:] + "\n"
+	return line + strings.Repeat(" ", bytes-len(line))
+}
+
+// TestSmallBatchesRunTogether has 32 processes with one token, each with four batches of 100 payments.
+func TestSmallBatchesRunTogether(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := waitingBatches{wait: make(chan struct{})}
+		api := New(Options{Bank: b, Listen: loopback,
+			Verify: func(token string) (client.Holder, error) {
+				return client.Holder{Name: token, Rights: []string{"transfer"}}, nil
+			},
+			Throttled: func(quota string) func() {
+				return func() { t.Errorf("a batch was delayed or refused by the quota %s", quota) }
+			},
+		})
+		for range 32 * 4 {
+			go func() {
+				if _, text, p := send(t, api, request("POST", "/v1/batches", batchOfSize(100*250), "Authorization: Bearer shop")); p != nil {
+					t.Error(text)
+				}
+			}()
+		}
+		synctest.Wait()
+		close(b.wait)
+		synctest.Wait()
+	})
+}
+
 // TestBatchesOfOneToken: whoever sends batches without end leaves places for others.
 func TestBatchesOfOneToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -208,10 +238,10 @@ func TestBatchesOfOneToken(t *testing.T) {
 			return client.Holder{Name: token, Rights: []string{"read", "transfer"}, Until: time.Now().Add(time.Hour)}, nil
 		}})
 		post := func(token string) *Problem {
-			_, _, p := send(t, api, request("POST", "/v1/batches", `{"id":"`+idA+`",`+five[1:], "Authorization: Bearer "+token))
+			_, _, p := send(t, api, request("POST", "/v1/batches", batchOfSize(fullRunningBytes/batchWeight), "Authorization: Bearer "+token))
 			return p
 		}
-		for range api.limits.uploads.quota.Size() / minUploadBytes {
+		for range api.limits.uploads.quota.Size() / fullUploadBytes {
 			go post("greedy")
 		}
 		synctest.Wait()
@@ -236,7 +266,7 @@ func TestBatchesWaitForTheirTurn(t *testing.T) {
 			problems := make(chan *Problem)
 			for range maxBatches + extra {
 				go func() {
-					_, _, p := send(t, api, request("POST", "/v1/batches", `{"id":"`+idA+`",`+five[1:]))
+					_, _, p := send(t, api, request("POST", "/v1/batches", batchOfSize(fullRunningBytes/batchWeight)))
 					problems <- p
 				}()
 			}

@@ -87,8 +87,9 @@ func TestReferenceLimits(t *testing.T) {
 		row("| Concurrent exports | %d |", l.exports.quota.Size()),
 		row("| Export, before compression | %d MiB |", l.exportBytes>>20),
 		row("| Lists being built or sent | %d MiB |", l.lists.quota.Size()>>20),
-		row("| Batches being uploaded or processed | %d MiB; each counts as at least %d MiB |", l.uploads.quota.Size()>>20, minUploadBytes>>20),
-		row("| Batches being processed | %d MiB; each counts as at least %.1f MiB |", l.running.quota.Size()>>20, float64(minRunningBytes)/(1<<20)),
+		row("| Batches being uploaded or processed | %d MiB. One below %d MiB counts as %d times its size, from %d KiB up to %[2]d MiB. |",
+			l.uploads.quota.Size()>>20, fullUploadBytes>>20, batchWeight, minBatchBytes>>10),
+		row("| Batches being processed | %d MiB. One below %.1f MiB counts in the same way. |", l.running.quota.Size()>>20, float64(fullRunningBytes)/(1<<20)),
 		row("| Batch responses that have not been read | %d MiB |", l.responses.quota.Size()>>20),
 	})
 }
