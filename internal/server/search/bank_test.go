@@ -24,8 +24,9 @@ type history struct {
 	positions []uint64 // of the stored rows
 	rows      [][ledger.RowSize]byte
 	length    uint64
-	reads     int  // calls of Read
-	damaged   bool // Read panics
+	reads     int           // calls of Read
+	damaged   bool          // Read panics
+	rawTime   time.Duration // that a call of Raw takes
 }
 
 func (h *history) Len() uint64 { return h.length }
@@ -43,6 +44,9 @@ func (h *history) find(position uint64) int {
 }
 
 func (h *history) Raw(b []byte, position uint64, n int) []byte {
+	if h.rawTime > 0 {
+		<-time.After(h.rawTime)
+	}
 	for i, end := h.find(position), position+uint64(n); position < end; position++ {
 		if i+1 < len(h.positions) && h.positions[i+1] == position {
 			i++

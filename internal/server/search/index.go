@@ -18,9 +18,11 @@ import (
 const DefaultMemoryBytes = 48 << 20
 
 const (
-	// updateTime limits one call of Update. A server calls it once per tick of 50 ms, so a rebuild
-	// uses at most half of one processor.
-	updateTime = 25 * time.Millisecond
+	// backlogTime is until when a call of Update continues beyond the rows that are due. A server calls
+	// it once per tick of 50 ms, so a rebuild uses at most half of one processor.
+	backlogTime = 25 * time.Millisecond
+	// maxDueRows bounds a call of Update, for which the scrub, a fetched checkpoint and a shutdown wait.
+	maxDueRows = 1 << 18
 	// catchUpTime is how long a query works and waits for the index to reach the end of the history.
 	catchUpTime = 500 * time.Millisecond
 	// Pauses before a rebuild. They double while failures follow each other closely.
@@ -49,6 +51,7 @@ type Index struct {
 	stopped  chan struct{} // closed when the database is
 	wake     chan struct{} // tells the writer that there is a sealed segment
 	indexed  atomic.Uint64
+	offered  atomic.Uint64 // rows of the history at the last Update
 	diskFull atomic.Bool
 
 	mu sync.Mutex // guards the following
@@ -87,9 +90,13 @@ func (x *Index) Indexed() uint64 { return x.indexed.Load() }
 // SetDiskFull stops or resumes writing. The space that is left belongs to the log.
 func (x *Index) SetDiskFull(full bool) { x.diskFull.Store(full) }
 
-// Update indexes new rows for at most updateTime. It fails as Archive.Read does.
+// Update indexes a quarter more rows than the history has gained since the last call, however long
+// other goroutines make that take, and further ones until backlogTime has passed. It fails as
+// Archive.Read does.
 func (x *Index) Update(a *ledger.Archive) {
-	for end := time.Now().Add(updateTime); time.Now().Before(end); {
+	gained := a.Len() - min(a.Len(), x.offered.Swap(a.Len()))
+	due := x.Indexed() + min(gained+gained/4, maxDueRows)
+	for end := time.Now().Add(backlogTime); x.Indexed() < due || time.Now().Before(end); {
 		if more, blocked := x.step(a, false); !more || blocked != nil {
 			return
 		}
