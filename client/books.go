@@ -99,7 +99,7 @@ func (b Books) Chart(ctx context.Context) (Chart, error) {
 func (b Books) chartOf(c chart.Copy) Chart {
 	out := Chart{TimeZone: chart.ZoneOf(c.Chart), TimeZoneFixed: c.Chart.ZoneFixed, ClosedThrough: dateOf(c.Chart.Closed), Changes: []PeriodChange{}}
 	if z, err := zoneOf(c.Chart); err == nil { // otherwise reports say what is wrong
-		out.Today = dateOf(z.dayOf(max(time.Now().UnixNano(), c.BookNs)))
+		out.Today = dateOf(z.DayOf(max(time.Now().UnixNano(), c.BookNs)))
 	}
 	if c.Chart.Locked > c.Chart.Closed {
 		out.ClosingThrough = dateOf(c.Chart.Locked)
@@ -245,10 +245,10 @@ func setZone(u *chart.Update, copies []chart.Copy) error {
 	}
 	nowNs := max(time.Now().UnixNano(), chart.NewestNs(copies))
 	// Before the day of the founding, no payment needs an offset.
-	u.Calendar = z.calendar(foundedNs(copies, nowNs)-2*ledger.DayNs, last.OverNs())
-	u.EndNs = z.endOf(u.Entry.Day)
+	u.Calendar = z.Calendar(foundedNs(copies, nowNs)-2*ledger.DayNs, last.OverNs())
+	u.EndNs = z.EndOf(u.Entry.Day)
 	if u.EndNs > nowNs+int64(auditAhead) {
-		return badBooks("cannot close %s before it has ended: it is %s in the bank's time zone, %s", dateOf(u.Entry.Day), dateOf(z.dayOf(nowNs)), z)
+		return badBooks("cannot close %s before it has ended: it is %s in the bank's time zone, %s", dateOf(u.Entry.Day), dateOf(z.DayOf(nowNs)), z)
 	}
 	return nil
 }

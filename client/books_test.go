@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"raftbank/internal/api/zone"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -194,13 +195,14 @@ func TestOverdrawnAccountPaysNothingButItsHolds(t *testing.T) {
 
 func TestEndOfDayInEveryKindOfZone(t *testing.T) {
 	for _, name := range []string{"UTC", "Europe/Berlin", "America/Santiago", "America/Havana", "Pacific/Kiritimati", "Australia/Lord_Howe"} {
-		z := zone{name, &ledger.RecordedOffsets{}, ok[*time.Location](t)(time.LoadLocation(name))}
+		z := ok[zone.Zone](t)(zoneOf(&ledger.Chart{Zone: name}))
+		local := ok[*time.Location](t)(time.LoadLocation(name))
 		first := ok[ledger.Day](t)(parseDay("", "2026-01-01"))
-		calendar := z.calendar(int64(first)*ledger.DayNs, int64(first+370)*ledger.DayNs)
+		calendar := z.Calendar(int64(first)*ledger.DayNs, int64(first+370)*ledger.DayNs)
 		for day := first; day < first+366; day++ {
-			end := z.endOf(day)
+			end := z.EndOf(day)
 			for ns := end - int64(3*time.Hour); ns < end+int64(3*time.Hour); ns += int64(15 * time.Minute) {
-				date := time.Unix(0, ns).In(z.local).Format(time.DateOnly)
+				date := time.Unix(0, ns).In(local).Format(time.DateOnly)
 				if dateOf(calendar.DayOf(ns)) != date || ns >= end && date <= dateOf(day) || calendar.DayOf(end-1) != day {
 					t.Fatalf("%s: %s ends at %s, and %s is on %s", name, dateOf(day), time.Unix(0, end).UTC(), time.Unix(0, ns).UTC(), dateOf(calendar.DayOf(ns)))
 				}

@@ -114,9 +114,9 @@ func (m *moment) complete(copies []chart.Copy, todayNs int64) error {
 	for _, c := range copies {
 		m.Rows[c.Shard] = c.Rows
 	}
-	m.Span.Calendar = z.calendar(foundedNs(copies, m.Span.KnownNs), m.Span.KnownNs)
+	m.Span.Calendar = z.Calendar(foundedNs(copies, m.Span.KnownNs), m.Span.KnownNs)
 	if m.Span.To == 0 {
-		m.Span.To = z.dayOf(todayNs)
+		m.Span.To = z.DayOf(todayNs)
 	}
 	if m.Span.From > m.Span.To {
 		return badBooks("the period begins on %s, after its last day, %s", dateOf(m.Span.From), dateOf(m.Span.To))

@@ -85,7 +85,7 @@ func (r *refundCall) paymentDay(ctx context.Context) (ledger.Day, error) {
 	if err != nil {
 		return 0, err
 	}
-	return z.dayOf(r.payment.commitNs), nil
+	return z.DayOf(r.payment.commitNs), nil
 }
 
 // lacksAccounts reports whether the client's own token lacks the right accounts.

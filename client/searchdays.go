@@ -44,10 +44,10 @@ func (b Books) withTimes(ctx context.Context, days *api.SearchDays) (*api.Search
 	}
 	timed := api.SearchDays{From: days.From, To: days.To}
 	if days.From != 0 {
-		timed.FromNs = z.endOf(days.From - 1)
+		timed.FromNs = z.EndOf(days.From - 1)
 	}
 	if days.To != 0 {
-		timed.ToNs = z.endOf(days.To)
+		timed.ToNs = z.EndOf(days.To)
 	}
 	return &timed, nil
 }

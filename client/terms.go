@@ -73,8 +73,8 @@ func dayError(c chart.Copy, day ledger.Day) error {
 		return nil
 	}
 	z, err := zoneOf(c.Chart)
-	if err == nil && day > z.dayOf(nowNs) {
-		err = badBooks("the effective date %s is in the future: it is %s in the bank's time zone, %s", dateOf(day), dateOf(z.dayOf(nowNs)), z)
+	if err == nil && day > z.DayOf(nowNs) {
+		err = badBooks("the effective date %s is in the future: it is %s in the bank's time zone, %s", dateOf(day), dateOf(z.DayOf(nowNs)), z)
 	}
 	return err
 }

@@ -327,6 +327,8 @@ const (
 	SumsSurviveSplit
 	SumsIgnoreKnownAt
 	SumsIgnoreZone
+	SumsCrossSplit
+	SumsOutrunNames
 	StretchPassesTime
 	RestoreLosesChart
 	RefundDebitsAsset

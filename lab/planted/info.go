@@ -333,6 +333,8 @@ func All() []Info {
 		{SumsSurviveSplit, "sums-survive-split", "cached sums are still used after a split", ""},
 		{SumsIgnoreKnownAt, "sums-ignore-known-at", "cached sums are used although only some of their payments were known", ""},
 		{SumsIgnoreZone, "sums-ignore-zone", "cached sums are used for another time zone", ""},
+		{SumsCrossSplit, "sums-cross-split", "background sums that a split has overtaken are cached", ""},
+		{SumsOutrunNames, "sums-outrun-names", "background sums cover rows that are newer than their snapshot of the names", ""},
 		{StretchPassesTime, "stretch-passes-time", "a past balance skips a cached stretch that reaches back beyond its time", ""},
 		{RestoreLosesChart, "restore-loses-chart", "a restore does not add the entries of the chart that a shard lacks", ""},
 		{RefundDebitsAsset, "refund-debits-asset", "the right refund may take money from an asset account", ""},

@@ -148,6 +148,8 @@ var caughtBy = map[Bug]Test{
 	SumsSurviveSplit:      {"client", "TestCachedSumsEqualTheFullScan"},
 	SumsIgnoreKnownAt:     {"client", "TestCachedSumsEqualTheFullScan"},
 	SumsIgnoreZone:        {"client", "TestCachedSumsEqualTheFullScan"},
+	SumsCrossSplit:        {replica, "TestBackgroundSumsDoNotCrossASplit"},
+	SumsOutrunNames:       {"internal/server/view", "TestSummerReadsNoRowsNewerThanItsNames"},
 	StretchPassesTime:     {"client", "TestCachedSumsEqualTheFullScan"},
 	CompanyPartsEarly:     {ledger, "TestCompanyPartsOfAnExchangeFollowTheRest"},
 	PassedOnRefunded:      {replica, "TestRestrictedRefundTakesNothingThatWasPassedOn"},

@@ -48,6 +48,16 @@ func dayAt(offsetSeconds int32, timeNs int64) ledger.Day {
 	return ledger.Day(max(1, (timeNs/1e9+int64(offsetSeconds))/(dayUs/second)))
 }
 
+// zoneData is a server's view.ZoneData. Every fourth server has other data than the reports, which
+// must then not use its sums.
+func (s *server) zoneData(zone string, _ *ledger.RecordedOffsets, _ int64) ledger.Calendar {
+	seconds := zoneSeconds[zone]
+	if s.id%4 == 0 {
+		seconds++
+	}
+	return ledger.Calendar{{Seconds: seconds}}
+}
+
 // setZone gives an update a client's zone data, and the end of its day. Every second client has other
 // data, unless the bank was founded at a level whose closes record no offsets.
 func (l *workload) setZone(c *clientProc, u *chart.Update, longest *ledger.Chart) {

@@ -85,6 +85,7 @@ var marks = []string{
 	"txn: a participant could not confirm its text",
 	"txn: a retry had other text",
 	"view: a trial balance uses cached sums",
+	"view: a trial balance uses sums made in the background",
 }
 
 // Marks returns the names of the rare lines that simulations should reach.

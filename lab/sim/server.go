@@ -212,7 +212,7 @@ func (s *server) open() {
 		Intake: store.IntakeOptions{ProgressRows: p.fetches.progressRows},
 		Replica: replica.Options{
 			Server: s.id, Topology: s.startingConfig(), Keys: s.w.keys, Version: "sim", Debug: s.w.story != nil, Limits: limits,
-			FoundingLevel: s.w.load.clerks.upgrade.from, PreferredLeader: s.preferredLeader,
+			FoundingLevel: s.w.load.clerks.upgrade.from, PreferredLeader: s.preferredLeader, Zones: s.zoneData,
 		},
 	})
 	if err != nil {

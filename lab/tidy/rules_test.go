@@ -50,6 +50,7 @@ var layers = map[string]layer{
 	"internal/client/lane":      {Pure: true, Own: own("core/txn", "core/wire")},
 	"internal/client/session":   {Pure: true, Own: own("api/query", "support/invariant", "client/route", "client/lane", "core/shard", "core/ledger", "core/txn", "core/wire")},
 
+	"internal/api/zone":          {Own: own("core/ledger")},
 	"internal/config":            {Own: own("core/shard", "text/textenc")},
 	"internal/storage/datadir":   {Own: own("text/textenc", "core/shard", "core/txn")},
 	"internal/storage/raftlog":   {Own: own("storage/scrub", "support/codec", "support/invariant", "storage/datadir")},
@@ -68,8 +69,8 @@ var layers = map[string]layer{
 	"internal/server/repair":    {Pure: true, Own: own("api", "support/codec", "core/shard", "core/wire", "server/raftgroup", "storage/store")},
 	"internal/server/eventloop": {Pure: true, Own: own("api", "storage/scrub", "server/repair", "server/restorepoint", "core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/server/search":    {Own: own("storage/scrub", "support/codec", "support/mix", "api", "core/shard", "core/ledger", "server/view")},
-	"internal/server/daemon":    {Own: own("storage/scrub", "support/requestlog", "server/search", "support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
-	"client":                    {Own: append(own("api/errcode", "api/query", "client/admin", "client/audit", "client/backups", "client/chart", "client/clienthook", "client/conn", "client/decimals", "client/inspect", "client/pastaudit", "client/refund", "client/route", "client/session", "api", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport", "storage/backup"), "api")},
+	"internal/server/daemon":    {Own: own("api/zone", "storage/scrub", "support/requestlog", "server/search", "support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "api", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
+	"client":                    {Own: append(own("api/errcode", "api/query", "api/zone", "client/admin", "client/audit", "client/backups", "client/chart", "client/clienthook", "client/conn", "client/decimals", "client/inspect", "client/pastaudit", "client/refund", "client/route", "client/session", "api", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport", "storage/backup"), "api")},
 	"internal/client/conn":      {Own: append(own("api/query", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "client/clienthook", "client/route", "client/session", "network/keys", "network/transport", "text/excerpt"), "api")},
 	"internal/client/inspect":   {Own: append(own("client/conn", "api", "core/shard", "core/wire"), "api")},
 	"internal/client/audit":     {Own: append(own("api/query", "client/conn", "client/session", "api", "core/ledger", "core/shard", "core/wire"), "api")},

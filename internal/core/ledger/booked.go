@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"encoding/binary"
 	"fmt"
 	"math/big"
 	"math/bits"
@@ -20,6 +21,8 @@ type Booked struct {
 	// Untimed marks a transfer between shards that has no commit time. Each participant dates it by its
 	// own row, so at a period's boundary some may count it and others not.
 	Untimed bool
+	// local says that all sides are known to be in this shard's present sums, which saves routing them.
+	local bool
 }
 
 // bookedChunk is how many rows Payments reads at once. It takes about 0.5 ms.
@@ -32,6 +35,16 @@ const maxOperationRows = MaxParts + 1 + maxTextRecords
 // false. rows.To must not exceed Len. It returns the position at which to continue: that of the
 // payment that visit has declined, or rows.To.
 func (a *Archive) Payments(rows RowRange, visit func(*Booked) bool) (next uint64) {
+	return a.payments(rows, false, visit)
+}
+
+// MergedPayments is Payments for a caller that does not tell numbered accounts apart. It may visit
+// consecutive transfers between them as one, which has the first one's accounts and the amount of all.
+func (a *Archive) MergedPayments(rows RowRange, visit func(*Booked) bool) (next uint64) {
+	return a.payments(rows, true, visit)
+}
+
+func (a *Archive) payments(rows RowRange, merge bool, visit func(*Booked) bool) (next uint64) {
 	var raw []byte
 	var op Operation
 	var head RowHead
@@ -50,12 +63,53 @@ func (a *Archive) Payments(rows RowRange, visit func(*Booked) bool) (next uint64
 			op = SkimOperation(op[:0], row, &head)
 			b = Booked{Row: next, CommitNs: head.DateNs, Parts: op.Parts(), Founding: kind == RowGenesis}
 			b.Untimed = flags&rowDated == 0 && (kind == RowCommit || head.Reason == ReasonRestored)
+			b.local = kind == RowIntra && head.Reason != ReasonRestored && a.underPresentTable(next)
+			if merge && b.local && flags&rowDated == 0 && isNumberedTransfer(row) {
+				next += mergeTransfers(&op[0], row, end-next-1)
+			}
 			if !visit(&b) {
-				return next
+				return b.Row
 			}
 		}
 	}
 	return rows.To
+}
+
+// underPresentTable reports whether no split follows a row.
+func (a *Archive) underPresentTable(position uint64) bool {
+	eras := a.rows.placement.eras
+	return position >= eras[len(eras)-1].first
+}
+
+// isNumberedTransfer reports whether the payment with which some encoded rows begin has one row, is
+// between numbered accounts, and has an amount that cannot make a sum overflow.
+func isNumberedTransfer(rows []byte) bool {
+	r := (*Record)(rows)
+	alone := len(rows) == RowSize || rows[RowSize+99]&rowLater == 0
+	return alone && isNumbered(r.Debit()) && isNumbered(r.Credit()) && r.amount().Hi == 0
+}
+
+func isNumbered(a shard.Account) bool { return a.Series() == 0 && !a.OfBank() }
+
+// mergeTransfers adds to the record of the first encoded row the amounts of up to limit rows after
+// it, as long as they differ only in ids, amounts and numbered accounts. It returns their number.
+func mergeTransfers(first *Record, rows []byte, limit uint64) (merged uint64) {
+	le := binary.LittleEndian
+	terms := le.Uint64(rows[56:]) // currency, effective date, flags and kind
+	timeNs := le.Uint64(rows[80:])
+	outcome := le.Uint32(rows[96:]) // the row's kind, state, reason and flags
+	total := first.amount()
+	for ; merged < limit; merged++ {
+		rows = rows[RowSize:]
+		alike := le.Uint32(rows[96:]) == outcome && le.Uint64(rows[80:]) == timeNs && le.Uint64(rows[56:]) == terms
+		if !alike || !isNumberedTransfer(rows) {
+			break
+		}
+		total = total.WideAdd((*Record)(rows).amount())
+	}
+	le.PutUint64(first[32:], total.Lo)
+	le.PutUint64(first[40:], total.Hi)
+	return merged
 }
 
 // Side is the debit or the credit side of one part of a payment.
@@ -73,6 +127,9 @@ func (a *Archive) Sides(sides []Side, b *Booked) []Side {
 	if b.Founding {
 		return a.foundingSides(sides, b)
 	}
+	if b.local {
+		return allSides(sides, b.Parts)
+	}
 	var route Routing
 	routed := false
 	for i := range b.Parts {
@@ -86,6 +143,15 @@ func (a *Archive) Sides(sides []Side, b *Booked) []Side {
 				sides = append(sides, Side{account, r.currency(), side == 0, r.amount()})
 			}
 		}
+	}
+	return sides
+}
+
+func allSides(sides []Side, parts Operation) []Side {
+	for i := range parts {
+		r := &parts[i]
+		sides = append(sides, Side{r.Debit(), r.currency(), true, r.amount()})
+		sides = append(sides, Side{r.Credit(), r.currency(), false, r.amount()})
 	}
 	return sides
 }

@@ -67,3 +67,12 @@ func (r *RecordedOffsets) At(timeNs int64) (seconds int32, untilNs int64) {
 func (c *Chart) NeedsZoneData(d Day) bool {
 	return c.Zone != "" && c.Zone != "UTC" && c.Offsets.UntilNs < d.OverNs()
 }
+
+// Zone returns the chart's Zone and Offsets. Any goroutine may read them, because the State only
+// appends to the offsets.
+func (s *State) Zone() (name string, offsets RecordedOffsets) {
+	if c := s.chart.chart; c != nil {
+		return c.Zone, c.Offsets
+	}
+	return "", RecordedOffsets{}
+}

@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"raftbank/internal/api"
+	"raftbank/internal/api/zone"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
@@ -166,6 +167,7 @@ func (n *node) serverOptions(ctx context.Context) eventloop.Options {
 			Server: n.o.Server, Topology: n.o.Topology, Keys: n.keys, Version: n.o.Version,
 			Debug:            n.o.Logger.Enabled(ctx, slog.LevelDebug),
 			FoundingDecimals: foundingDecimals(n.o.Topology),
+			Zones:            zone.CalendarOf,
 			PreferredLeader:  n.o.preferredLeader,
 			MoreStatus:       n.describe, Unsent: n.net.Unsent, Search: n.search.index,
 			Limits: replica.Limits{Prepared: n.o.MaxPrepared, StateBytes: n.o.MaxStateBytes, SilentTicks: int(n.o.SilentAfter / tickInterval)},

@@ -11,8 +11,9 @@ import (
 
 // Limits of the work outside the event loop.
 const (
-	// MaxRunningJobs is how many jobs run at once.
-	MaxRunningJobs = 2
+	// MaxRunningJobs is how many jobs run at once: those that share goroutines, and the background sums.
+	MaxRunningJobs = maxSharedJobs + 1
+	maxSharedJobs  = 2
 	// maxQueuedScans is the quota of scans that wait or run. One token holder can use half of it.
 	maxQueuedScans = 128
 )
@@ -34,11 +35,15 @@ type Job struct {
 }
 
 // lane groups the jobs that run one after the other, so that one caller's scans cannot occupy all
-// goroutines. The server's own jobs share the zero lane.
+// goroutines. The jobs of Background share the zero lane.
 type lane struct {
 	holder quota.Holder
 	kind   wire.QueryKind
+	sums   bool // the background sums, which no other job must wait for
 }
+
+// shared reports whether the lane's jobs count against maxSharedJobs.
+func (l lane) shared() bool { return !l.sums }
 
 // Run does the work, on any goroutine. It ends early at a damaged block of the history. Any other
 // failed read panics, as it does in the event loop.
@@ -53,9 +58,24 @@ type jobs struct {
 	scans           *quota.Quota
 	statements      view.StatementCache
 	sums            view.SumCache
+	summing         summing
 }
 
 func (q *jobs) add(j *Job) { q.queued = append(q.queued, j) }
+
+// mayStart reports whether a lane is free, and a goroutine for it.
+func (q *jobs) mayStart(l lane) bool {
+	shared := 0
+	for _, j := range q.running {
+		if j.lane == l {
+			return false
+		}
+		if j.lane.shared() {
+			shared++
+		}
+	}
+	return !l.shared() || shared < maxSharedJobs
+}
 
 // Background queues work of the server itself. run is called on another goroutine, and done in the
 // event loop afterwards. Neither is called if the replica is retired before the job starts, and
@@ -67,11 +87,8 @@ func (r *Replica) Background(run func(*ledger.Archive), done func()) {
 // NextJob returns a job that may start now, or nil. The caller runs it and then calls JobDone.
 func (r *Replica) NextJob() *Job {
 	q := &r.jobs
-	if len(q.running) == MaxRunningJobs {
-		return nil
-	}
 	for i, j := range q.queued {
-		if !slices.ContainsFunc(q.running, func(other *Job) bool { return other.lane == j.lane }) {
+		if q.mayStart(j.lane) {
 			q.queued, q.running = slices.Delete(q.queued, i, i+1), append(q.running, j)
 			j.archive = r.state.Archive()
 			j.damage = r.options.Damage

@@ -86,6 +86,8 @@ type Options struct {
 	Damage Damage
 	// Search answers searches and totals; nil: they are refused.
 	Search view.SearchIndex
+	// Zones has the calendars for the sums that are made in the background; nil: none are made.
+	Zones view.ZoneData
 	// Unsent returns how many bytes of answers to a client's connection have not left; nil: never any.
 	Unsent func(conn uint64) int
 	// MoreStatus adds to a status what only the caller knows. May be nil.
@@ -202,6 +204,7 @@ func (r *Replica) Tick() {
 	}
 	r.expireWaits()
 	r.expireScans()
+	r.jobs.summing.tick(r)
 	r.serveFinalWaits()
 }
 

@@ -33,7 +33,7 @@ func (r *Replica) scan(c call, kind wire.QueryKind, s *view.Scan) *Job {
 	if !r.admitScan(c) {
 		return nil
 	}
-	j := &Job{calls: []call{c}, lane: lane{r.queries.holder(c.conn), kind}, queuedAt: r.Group.Now()}
+	j := &Job{calls: []call{c}, lane: lane{holder: r.queries.holder(c.conn), kind: kind}, queuedAt: r.Group.Now()}
 	r.setScan(j, s)
 	r.jobs.add(j)
 	return j

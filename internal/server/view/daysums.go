@@ -57,6 +57,16 @@ func (d *daySums) after(c *dayCell, span *ledger.Span) bool {
 	return c.day > span.To || span.KnownNs < d.firstNs || c.late && span.KnownNs < d.lastNs
 }
 
+// groups returns how many of the lines are groups of customers.
+func (d *daySums) groups() (n int) {
+	for i := range d.lines {
+		if d.lines[i].Group != "" {
+			n++
+		}
+	}
+	return n
+}
+
 // cost returns how many rows take as long to read as the sums take to add up.
 func (d *daySums) cost() int { return 1 + len(d.lines)/4 + len(d.cells)/16 }
 
@@ -75,7 +85,12 @@ type dayAdder struct {
 	sums  daySums
 	lines map[api.TrialKey]int32
 	cells map[cellKey]int32
+	// recent has the cell that was last used for a side of a line, or of one that shares its place.
+	recent [2 * fewLines]int32
 }
+
+// fewLines is up to how many lines are found faster without a map. Most blocks have no more.
+const fewLines = 8
 
 func newDayAdder(span *ledger.Span) *dayAdder {
 	return &dayAdder{
@@ -95,6 +110,11 @@ func (d *dayAdder) payment(b *ledger.Booked) cellKey {
 
 // line returns the index of a line, which it adds if necessary.
 func (d *dayAdder) line(key api.TrialKey) int32 {
+	for i := range min(len(d.sums.lines), fewLines) {
+		if l := &d.sums.lines[i]; l.Account == key.Account && l.Currency == key.Currency && l.Group == key.Group {
+			return int32(i)
+		}
+	}
 	at, ok := d.lines[key]
 	if !ok {
 		at = int32(len(d.sums.lines))
@@ -106,13 +126,26 @@ func (d *dayAdder) line(key api.TrialKey) int32 {
 
 func (d *dayAdder) add(key cellKey, debit bool, amount ledger.Amount) {
 	key.debit = debit
+	place := key.line % fewLines
+	if debit {
+		place += fewLines
+	}
+	at := &d.recent[place]
+	if len(d.sums.cells) == 0 || d.sums.cells[*at].cellKey != key {
+		*at = d.cell(key)
+	}
+	d.sums.cells[*at].sum.Add(amount)
+}
+
+// cell returns the index of a cell, which it adds if necessary.
+func (d *dayAdder) cell(key cellKey) int32 {
 	at, ok := d.cells[key]
 	if !ok {
 		at = int32(len(d.sums.cells))
 		d.cells[key] = at
 		d.sums.cells = append(d.sums.cells, dayCell{cellKey: key})
 	}
-	d.sums.cells[at].sum.Add(amount)
+	return at
 }
 
 // finish returns the sums, without spare capacity.

@@ -1,7 +1,7 @@
 // Package view answers queries about one server's applied state: history rows, statements,
 // transfers and totals. The answers are types of package api.
 //
-// It changes no state, and only keeps what scans have added up in a SumCache.
+// It changes no state, and only keeps what scans and the Summer have added up in a SumCache.
 // Every answer is bounded, because it is made in the server's event loop, between
 // transfers. A query that has to read more returns a Scan, which runs outside the loop.
 //

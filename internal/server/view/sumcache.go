@@ -120,6 +120,13 @@ func (c *SumCache) follow(s *ledger.State) {
 	}
 }
 
+// touch keeps a series from becoming idle.
+func (c *SumCache) touch(name string, nowNs int64) {
+	if s, ok := c.series.Get(name); ok {
+		s.usedNs = nowNs
+	}
+}
+
 func (c *SumCache) put(name string, e sumEntry, nowNs int64) {
 	s, ok := c.series.Get(name)
 	if !ok {

@@ -23,10 +23,13 @@ func (v *View) TrialBalance(m query.ReportArgs) (*Scan, error) {
 		query:  q,
 		names:  v.State.Names(),
 		budget: v.budget(),
-		cached: snapshotSums[trialBlock](v, "trial "+strings.Join(q.Patterns, " ")),
+		cached: snapshotSums[trialBlock](v, trialSeries(q.Patterns)),
 	}
 	return t.cached.savedAfter(scanOnly(func(a *ledger.Archive) (*api.TrialPage, error) { return t.trialPage(a), nil })), nil
 }
+
+// trialSeries returns the name of a grouping's series in the SumCache.
+func trialSeries(patterns shard.Grouping) string { return "trial " + strings.Join(patterns, " ") }
 
 // trialScan computes one page. It divides the history into blocks of budget rows. A payment belongs
 // to the block that has its first row.
@@ -48,6 +51,9 @@ func (t *trialScan) trialPage(a *ledger.Archive) *api.TrialPage {
 		block := t.cached.at(row)
 		if block != nil && block.end <= q.End && block.serves(&q.Span) {
 			invariant.Sometimes("view: a trial balance uses cached sums")
+			if block.background {
+				invariant.Sometimes("view: a trial balance uses sums made in the background")
+			}
 			spent += block.cost()
 		} else {
 			block = t.read(a, row)

@@ -16,13 +16,14 @@ const (
 // trialBlock has the sums of the payments that begin in a range of rows.
 type trialBlock struct {
 	*daySums
-	end uint64 // the row after the range
+	end        uint64 // the row after the range
+	background bool   // a SumJob has made it
 }
 
 // readTrialBlock adds up a range of rows. It ends early at maxBlockCells.
 func readTrialBlock(a *ledger.Archive, names *ledger.Names, q *api.ReportQuery, rows ledger.RowRange) *trialBlock {
 	r := sideAdder{days: newDayAdder(&q.Span), names: names, patterns: q.Patterns}
-	end := a.Payments(rows, func(b *ledger.Booked) bool {
+	end := a.MergedPayments(rows, func(b *ledger.Booked) bool {
 		if len(r.days.cells) >= maxBlockCells {
 			return false
 		}
@@ -30,7 +31,7 @@ func readTrialBlock(a *ledger.Archive, names *ledger.Names, q *api.ReportQuery, 
 		return true
 	})
 	r.flush()
-	return &trialBlock{r.days.finish(), end}
+	return &trialBlock{daySums: r.days.finish(), end: end}
 }
 
 // sideAdder puts the sides of payments on their lines. It works in batches, because the names of a

@@ -1,0 +1,57 @@
+package replica
+
+import (
+	"slices"
+
+	"raftbank/internal/api/query"
+	"raftbank/internal/server/view"
+)
+
+// After a block, a busy server rests sumRestFactor times as long as it took, but at most a second.
+const (
+	sumRestFactor   = 4
+	maxSumRestTicks = 20
+)
+
+// summing paces the jobs of a view.Summer. An idle server starts one per tick. A busy one rests in
+// between, but still adds up rows twice as fast as they are written.
+type summing struct {
+	summer    view.Summer
+	active    bool   // a job is queued or runs
+	startRows uint64 // of the history when the last job was queued
+	restTicks int    // that are left
+}
+
+// tick queues a job if one is due.
+func (s *summing) tick(r *Replica) {
+	if r.options.Zones == nil {
+		return
+	}
+	if s.active {
+		s.restTicks = min(s.restTicks+sumRestFactor, maxSumRestTicks)
+		return
+	}
+	s.restTicks = max(0, s.restTicks-1)
+	v := view.View{State: r.state, Sums: &r.jobs.sums, ScanBudget: r.options.Limits.ScanBudget}
+	written := r.state.RowCount() - s.startRows
+	resting := s.restTicks > 0 && written > 0 && written < v.BlockRows()/2
+	// A report that runs is probably reading the same block.
+	if resting || slices.ContainsFunc(r.jobs.running, isTrialBalance) {
+		return
+	}
+	if job := s.summer.Next(&v, r.options.Zones); job != nil {
+		s.start(r, job)
+	}
+}
+
+func (s *summing) start(r *Replica, job *view.SumJob) {
+	s.active = true
+	s.startRows = r.state.RowCount()
+	s.restTicks = sumRestFactor
+	r.jobs.add(&Job{lane: lane{sums: true}, run: job.Run, done: func() {
+		s.active = false
+		s.summer.Done(r.view(), job)
+	}})
+}
+
+func isTrialBalance(j *Job) bool { return j.lane.kind == query.TrialBalance.Number }

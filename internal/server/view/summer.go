@@ -1,0 +1,137 @@
+package view
+
+import (
+	"math"
+	"slices"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// ZoneData returns the calendar that clients will use for a chart's zone and offsets, up to a time.
+// It is called outside the event loop. A wrong calendar changes no result, because a report uses
+// only sums that agree with its own.
+type ZoneData func(zone string, recorded *ledger.RecordedOffsets, untilNs int64) ledger.Calendar
+
+// Summer fills a SumCache ahead of reports. It adds up each full block of the history once, oldest
+// first, as a trial balance without patterns would. It does not return to a block that was evicted,
+// damaged or too large to cache, unless a split or another calendar makes it start over.
+//
+// A cross-shard transfer counts at the row of its commit, so unfinished ones hold up no block.
+//
+// A Summer belongs to the event loop and to one State. The zero value is ready to use.
+type Summer struct {
+	version shard.Version
+	zone    zoneKey
+	done    summedRows
+	// useless is set once there are so many groups that the bank's reports need patterns.
+	useless bool
+}
+
+// zoneKey changes whenever a chart's calendar may have changed.
+type zoneKey struct {
+	name    string
+	offsets int
+}
+
+// summedRows describes the blocks before a row. The other fields are as in daySums, but calendar is
+// nil until there is a payment.
+type summedRows struct {
+	end             uint64
+	firstNs, lastNs int64
+	calendar        ledger.Calendar
+}
+
+func (r *summedRows) include(d *daySums, c ledger.Calendar) {
+	if d.firstNs > d.lastNs {
+		return
+	}
+	if r.calendar == nil {
+		r.firstNs = d.firstNs
+	}
+	r.firstNs = min(r.firstNs, d.firstNs)
+	r.lastNs = max(r.lastNs, d.lastNs)
+	r.calendar = c.Between(r.firstNs, r.lastNs)
+}
+
+// agree reports whether a calendar gives the payments the days that they were summed by.
+func (r *summedRows) agree(c ledger.Calendar) bool {
+	return r.calendar == nil || slices.Equal(r.calendar, c.Between(r.firstNs, r.lastNs))
+}
+
+// BlockRows returns the number of rows in a block of cached sums.
+func (v *View) BlockRows() uint64 { return uint64(v.budget()) }
+
+// Next returns the next job, or nil if there is nothing to do. The previous one must be done.
+func (s *Summer) Next(v *View, zones ZoneData) *SumJob {
+	if s.version != v.State.Version() {
+		*s = Summer{version: v.State.Version()}
+	}
+	rows := v.State.RowCount()
+	if s.useless || rows < v.BlockRows() {
+		return nil
+	}
+	v.Sums.touch(trialSeries(nil), v.State.TimeNs())
+	name, offsets := v.State.Zone()
+	zone := zoneKey{name, len(offsets.Entries)}
+	if zone == s.zone && s.done.end+v.BlockRows() > rows {
+		return nil
+	}
+	s.zone = zone
+	return &SumJob{
+		next: *s, zones: zones, offsets: offsets, nowNs: v.State.TimeNs(),
+		rows: rows, blockRows: v.BlockRows(), names: v.State.Names(),
+		cached: snapshotSums[trialBlock](v, trialSeries(nil)),
+	}
+}
+
+// Done takes the result of a job, also if a damaged block has interrupted it.
+func (s *Summer) Done(v *View, j *SumJob) {
+	*s = j.next
+	j.cached.save(v)
+}
+
+// SumJob adds up at most one block.
+type SumJob struct {
+	next      Summer // as it is after the job
+	zones     ZoneData
+	offsets   ledger.RecordedOffsets
+	nowNs     int64
+	rows      uint64 // of the history when names was taken; later ones may have other accounts
+	blockRows uint64
+	names     *ledger.Names
+	cached    *sumSnapshot[trialBlock]
+}
+
+// Run does the reading, outside the event loop.
+func (j *SumJob) Run(a *ledger.Archive) {
+	// A commit time can come from another shard, whose clock is ahead.
+	calendar := j.zones(j.next.zone.name, &j.offsets, j.nowNs+ledger.DayNs)
+	q := &api.ReportQuery{Span: ledger.Span{KnownNs: math.MaxInt64, Calendar: calendar}}
+	done := &j.next.done
+	if !done.agree(calendar) {
+		*done = summedRows{}
+	}
+	for done.end+j.blockRows <= j.rows {
+		rows := ledger.RowRange{From: done.end, To: done.end + j.blockRows}
+		done.end = rows.To // before the read, which may panic
+		block := j.cached.at(rows.From)
+		if block == nil || !block.serves(&q.Span) {
+			done.include(j.read(a, q, rows), calendar)
+			return
+		}
+		done.include(block.daySums, calendar)
+	}
+}
+
+// read adds up a block, and caches it if reports can use it.
+func (j *SumJob) read(a *ledger.Archive, q *api.ReportQuery, rows ledger.RowRange) *daySums {
+	block := readTrialBlock(a, j.names, q, rows)
+	block.background = true
+	j.next.useless = block.groups() > api.MaxGroups
+	if block.end == rows.To && !j.next.useless {
+		j.cached.add(rows.From, block, block.sliceBytes())
+	}
+	return block.daySums
+}

@@ -1,0 +1,126 @@
+package view
+
+import (
+	"fmt"
+	"testing"
+
+	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+// summedBank is a feeBank with a Summer.
+type summedBank struct {
+	*feeBank
+	summer   Summer
+	calendar ledger.Calendar
+}
+
+func newSummedBank(t *testing.T) *summedBank {
+	b := &summedBank{feeBank: newFeeBank(t, 10)}
+	b.pay(20, 100)
+	return b
+}
+
+func (b *summedBank) next() *SumJob {
+	return b.summer.Next(&b.View, func(string, *ledger.RecordedOffsets, int64) ledger.Calendar { return b.calendar })
+}
+
+// sumAll runs jobs until there is none, and returns how many of them have read rows.
+func (b *summedBank) sumAll() (blocks int) {
+	for j := b.next(); j != nil; j = b.next() {
+		b.rows.read = 0
+		j.Run(b.State.Archive())
+		b.summer.Done(&b.View, j)
+		blocks += min(b.rows.read, 1)
+	}
+	return blocks
+}
+
+func (b *summedBank) wantSummed(when string, want int) {
+	b.t.Helper()
+	if got := b.sumAll(); got != want {
+		b.t.Errorf("%s, %d blocks were read, want %d", when, got, want)
+	}
+}
+
+func (b *summedBank) blocks() int { return int(b.State.RowCount() / feeBankBlock) }
+
+func TestSummerFollowsTheCalendar(t *testing.T) {
+	b := newSummedBank(t)
+	for _, c := range []struct {
+		seconds int32
+		fees    int
+	}{{0, 500}, {-3600, 600}} {
+		b.calendar = ledger.Calendar{{Seconds: c.seconds}}
+		b.summer.zone.name = "the previous zone"
+		b.wantSummed("in a new zone", b.blocks())
+		q := b.firstDays(5)
+		q.From, q.Calendar = 0, b.calendar
+		if r := b.trial(q); r.fees != c.fees || r.rows >= feeBankBlock {
+			t.Errorf("the first report at offset %d: %+v", c.seconds, r)
+		}
+	}
+}
+
+func TestSummerReadsNoBlockTwice(t *testing.T) {
+	b := newSummedBank(t)
+	b.trial(b.firstDays(1))
+	b.wantSummed("after a report", 0)
+	before := b.blocks()
+	b.Sums.limitBytes = b.Sums.bytes / 2
+	b.pay(20, 100)
+	b.wantSummed("with a full cache", b.blocks()-before)
+	b.summer.zone.offsets++
+	b.calendar = ledger.Calendar{{}, {SinceNs: b.nowNs, Seconds: 3600}}
+	b.wantSummed("after a close that changes no day", 0)
+	if b.Sums.overfull() {
+		t.Errorf("%d bytes are cached", b.Sums.bytes)
+	}
+}
+
+func TestSummerPassesADamagedBlock(t *testing.T) {
+	b := newSummedBank(t)
+	j, a := b.next(), b.State.Archive()
+	a.Pause = func() { panic("damaged") }
+	func() {
+		defer func() { _ = recover() }()
+		j.Run(a)
+	}()
+	b.summer.Done(&b.View, j)
+	b.wantSummed("after the damage", b.blocks()-1)
+	if r := b.trial(b.firstDays(20)); r.fees != 2000 {
+		t.Errorf("after the repair: %+v", r)
+	}
+}
+
+func TestSummerStopsIfReportsNeedPatterns(t *testing.T) {
+	b := newSummedBank(t)
+	for i := range 2 * api.MaxGroups {
+		b.open(fmt.Sprintf("user:%d", i))
+	}
+	b.pay(1, 12_000)
+	b.ScanBudget = int(b.State.RowCount() / 2)
+	b.wantSummed("with a group for each customer", 1)
+	if b.Sums.bytes != 0 {
+		t.Errorf("%d bytes are cached", b.Sums.bytes)
+	}
+}
+
+func TestSummerReadsNoRowsNewerThanItsNames(t *testing.T) {
+	b := newSummedBank(t)
+	b.trial(b.firstDays(1))
+	j := b.next()
+	b.open("late:wallet")
+	b.customers[0] = b.customers[len(b.customers)-1]
+	b.pay(1, feeBankBlock)
+	j.Run(b.State.Archive())
+	b.summer.Done(&b.View, j)
+	for _, e := range j.cached.added {
+		for _, line := range e.sums.(*trialBlock).lines {
+			if line.Group == shard.GroupNumbered {
+				t.Errorf("the block at row %d counts a named account as numbered", e.row)
+			}
+		}
+	}
+}
