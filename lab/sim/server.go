@@ -483,7 +483,7 @@ func (s *server) work(job *replica.Job) {
 }
 
 // prepare makes the log's next segment a little later.
-func (s *server) prepare(next *raftlog.Preparation) {
+func (s *server) prepare(next raftlog.Task) {
 	s.after(s.rng.between(0, 4*s.w.plan.fsyncUs), func() {
 		if s.w.net.chance(s.w.plan.prepareCrash) && !s.w.net.shielded(s.id) {
 			// Counted when it dies: the preparation may be over before that.

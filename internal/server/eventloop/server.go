@@ -52,7 +52,7 @@ type Step struct {
 	Busy       bool
 	Output     *replica.Output
 	Checkpoint *store.Job
-	Segment    *raftlog.Preparation
+	Segment    raftlog.Task
 	Job        *replica.Job
 }
 

@@ -171,9 +171,9 @@ func (s *Server) Saved(err error) error {
 	return nil
 }
 
-// prepare makes the log's next segment in time.
+// prepare makes the log's next segment in time, and deletes those that were cut.
 func (s *Server) prepare() (Step, error) {
-	segment, err := s.log.Prepare()
+	segment, err := s.log.NextTask()
 	if err != nil {
 		return Step{}, err
 	}

@@ -70,18 +70,18 @@ func (l *Log) Cut(index uint64) error {
 	return nil
 }
 
-// giveUp removes a segment's file, or keeps it under a name that means nothing to a start.
+// giveUp gives a segment's file a name that means nothing to a start, to be used again or deleted.
 func (l *Log) giveUp(number uint64) error {
 	name := l.dir.File(datadir.Segments.Name(number))
 	info, err := l.dir.FS().Stat(name)
 	if err != nil {
 		return err
 	}
-	if info.Size() != l.segmentBytes || len(l.pool) >= poolSegments {
-		return l.dir.FS().Remove(name)
+	if info.Size() != l.segmentBytes || len(l.unused.pool) >= poolSegments {
+		return l.unused.discard(l.dir, name)
 	}
-	free := name + ".free" + datadir.TempSuffix
-	l.pool = append(l.pool, free)
+	free := name + freeSuffix
+	l.unused.pool = append(l.unused.pool, free)
 	return l.dir.FS().Rename(name, free)
 }
 

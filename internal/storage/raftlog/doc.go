@@ -34,7 +34,8 @@
 //	for each entry:  term;  type, 1 byte;  length of the data;  data
 //
 // The first block of a segment has the HardState, since earlier segments may be cut. A segment that was cut is used again under a
-// new name and number. Its former blocks bear the former number, and never count.
+// new name and number. Its former blocks bear the former number, and never count. Those that are not needed are deleted in the
+// background (remove.go).
 //
 // # What a start does
 //

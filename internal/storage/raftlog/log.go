@@ -58,8 +58,8 @@ type Log struct {
 	segment   *segment // where the next block goes
 	spare     bool     // the next segment lies ready, of the usual size
 	preparing *Preparation
-	pool      []string // files of segments that were cut
-	next      uint64   // number of the next block
+	unused    unusedFiles
+	next      uint64 // number of the next block
 	lastKind  blockKind
 	doubt     Doubt
 
@@ -307,7 +307,7 @@ func (l *Log) Files() []datadir.Watched {
 	return files
 }
 
-// Close marks the end of a healthy log and closes its file. It does not close the Dir.
+// Close marks the end of a healthy log, waits for its tasks, and closes its file. It does not close the Dir.
 func (l *Log) Close() error {
 	if l.failed == errClosed {
 		return nil
@@ -318,7 +318,7 @@ func (l *Log) Close() error {
 	}
 	l.failed = errClosed
 	l.abandonPreparation()
-	return errors.Join(err, l.segment.file.Close())
+	return errors.Join(err, l.unused.close(l.dir), l.segment.file.Close())
 }
 
 func (l *Log) usable() error {

@@ -105,7 +105,7 @@ func (l *Log) moveToNewSegment() error {
 // removeBefore durably removes the segments before a number. Their files are not used again.
 func (l *Log) removeBefore(number uint64) error {
 	for l.segments[0].number < number {
-		err := l.dir.FS().Remove(l.dir.File(datadir.Segments.Name(l.segments[0].number)))
+		err := l.unused.discard(l.dir, l.dir.File(datadir.Segments.Name(l.segments[0].number)))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

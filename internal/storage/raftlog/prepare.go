@@ -47,8 +47,8 @@ func (l *Log) Prepare() (*Preparation, error) {
 // preparation returns what makes the next segment.
 func (l *Log) preparation(size int64) *Preparation {
 	p := &Preparation{size: size}
-	if n := len(l.pool); n > 0 && size == l.segmentBytes {
-		p.from, l.pool = l.pool[n-1], l.pool[:n-1]
+	if n := len(l.unused.pool); n > 0 && size == l.segmentBytes {
+		p.from, l.unused.pool = l.unused.pool[n-1], l.unused.pool[:n-1]
 	}
 	dir, number := l.dir, l.segment.number+1
 	p.run = sync.OnceValue(func() error {
@@ -104,10 +104,10 @@ func (l *Log) abandonPreparation() {
 		p.off.Store(true)
 		_ = p.run()
 		if p.from != "" {
-			l.pool = append(l.pool, p.from)
+			l.unused.pool = append(l.unused.pool, p.from)
 		}
 	}
-	for _, file := range l.pool {
+	for _, file := range l.unused.pool {
 		_ = l.dir.FS().Remove(file) // what stays, or is a segment by now, the next process finds
 	}
 }

@@ -218,8 +218,8 @@ func TestClosedLogLeavesSegmentsAlone(t *testing.T) {
 		fill(t, l, 1)
 	}
 	prepare(t, l)
-	if len(l.pool) == 0 || l.preparing.from == "" {
-		t.Fatalf("pool %v, preparing out of %q", l.pool, l.preparing.from)
+	if len(l.unused.pool) == 0 || l.preparing.from == "" {
+		t.Fatalf("pool %v, preparing out of %q", l.unused.pool, l.preparing.from)
 	}
 	must(t, l.Close())
 	names, err := mem.List(testDir)

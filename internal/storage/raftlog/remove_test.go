@@ -1,0 +1,90 @@
+package raftlog
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+)
+
+// cutMany cuts more segments than the pool takes, and returns their removal. removing is called
+// before each file is deleted.
+func cutMany(t *testing.T, mem vfs.FS, removing func(Start) error) (*Log, Task) {
+	disk := &otherFS{mem}
+	l := mustLog(t, mustDir(t, disk), 4096)
+	fill(t, l, 100)
+	start, cut := Start{Index: 95, Term: 1, Segment: l.SegmentFor(95)}, false
+	disk.FS = errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Kind != errorfs.OpRemove {
+			return nil
+		}
+		if !cut {
+			t.Errorf("the log's goroutine deletes %s", op.Path)
+		}
+		return removing(start)
+	}))
+	must(t, l.Cut(start.Index))
+	if p := prepare(t, l); p != nil {
+		p.Run()
+	}
+	task, err := l.NextTask()
+	if task == nil {
+		t.Fatalf("no removal: %v", err)
+	}
+	cut = true
+	return l, task
+}
+
+func wantNoUnusedFiles(t *testing.T, disk vfs.FS) {
+	t.Helper()
+	names, err := disk.List(testDir)
+	must(t, err)
+	if slices.ContainsFunc(names, func(n string) bool { return strings.HasSuffix(n, freeSuffix) }) {
+		t.Errorf("the directory has %v", names)
+	}
+}
+
+func TestCrashAtEveryStepOfRemoval(t *testing.T) {
+	mem, images := vfs.NewCrashableMem(), 0
+	_, task := cutMany(t, mem, func(start Start) error {
+		for _, percent := range []int{0, 50, 100} {
+			images++
+			clone := mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: testRNG(images)})
+			l, err := openLog(mustDir(t, clone), Options{SegmentBytes: 4096, Voters: []uint64{1, 2, 3}, Start: start})
+			must(t, err)
+			wantFilled(t, l, start.Index+1, 100)
+			wantNoUnusedFiles(t, clone)
+		}
+		return nil
+	})
+	task.Run()
+	if images < 9 {
+		t.Errorf("only %d images", images)
+	}
+}
+
+func TestFailedRemovalIsFatal(t *testing.T) {
+	cause := errors.New("input/output error")
+	l, task := cutMany(t, vfs.NewMem(), func(Start) error { return cause })
+	task.Run()
+	if _, err := l.NextTask(); !errors.Is(err, cause) || !errors.Is(l.Mark(), ErrFailed) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestCloseWaitsForRemoval(t *testing.T) {
+	mem, appended := vfs.NewMem(), make(chan struct{})
+	l, task := cutMany(t, mem, func(Start) error {
+		<-appended
+		return nil
+	})
+	go task.Run()
+	fill(t, l, 100)
+	must(t, l.Cut(195))
+	close(appended)
+	must(t, l.Close())
+	wantNoUnusedFiles(t, mem)
+}
