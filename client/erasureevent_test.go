@@ -1,11 +1,13 @@
 package client
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
+	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
@@ -80,7 +82,11 @@ func TestErasureEventsAreRefusedIfALeaderWouldIgnoreThem(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 		b.set(func() {
 			b.twist = func(_ shard.ServerID, r *wire.Reply) error {
-				r.Body = []byte(strings.Replace(string(r.Body), `,"erasures":true`, "", 1))
+				var page api.Events
+				if page.UnmarshalBinary(r.Body) == nil && page.Erasures {
+					page.Erasures = false
+					r.Body = must(json.Marshal(page)) // such a leader knows no other encoding
+				}
 				return nil
 			}
 		})

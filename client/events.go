@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"raftbank/internal/api"
@@ -112,7 +113,7 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 		wait = c.o.Deadline
 	}
 	told, errs := conn.QueryAll(ctx, c.view, wait, func(i int) query.Request[api.Events] {
-		return query.Events.With(query.EventsArgs{Cursor: p.rows[i], Types: types, Limit: q.clusterLimit(len(clusters))})
+		return query.Events.With(query.EventsArgs{Cursor: p.rows[i], Types: types, Limit: q.clusterLimit(len(clusters)), Encoding: api.CompactEvents})
 	}, func(*api.Events) bool { return after != Now })
 	for i := range clusters {
 		name := clusters[i].Shard.String()
@@ -149,12 +150,14 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 		if out.Silent, err = c.completeEvents(ctx, &told[i], out.Silent); err != nil {
 			return Events{Next: after}, err
 		}
-		for _, row := range told[i].Entries {
+		out.Events = slices.Grow(out.Events, len(told[i].Entries))
+		for j := range told[i].Entries {
+			row := &told[i].Entries[j]
 			if row.Erased != nil && row.Erased.Unless != 0 { // that cluster reports it
 				continue
 			}
-			p.rows[i] = fmt.Sprint(row.Row + 1)
-			e, err := eventOf(clusters[i].Shard, &row)
+			p.rows[i] = strconv.FormatUint(row.Row+1, 10)
+			e, err := eventOf(clusters[i].Shard, row)
 			if err != nil {
 				return out, err
 			}

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
@@ -44,6 +45,9 @@ type EventQuery struct {
 	// PageSize is about how many events to read if that many are waiting. It saves work for a caller
 	// that needs only a few. It is not a limit: a call can return more.
 	PageSize int
+	// Bulk reads up to about 8,000 events instead of PageSize, and at most about 2 MiB from each cluster.
+	// Set it to keep up with a busy bank. Servers up to version 0.4.0 return their usual pages.
+	Bulk bool
 }
 
 // clusterLimit returns how many events to request from each of some clusters.
@@ -51,6 +55,9 @@ func (q *EventQuery) clusterLimit(clusters int) uint32 {
 	size := MaxEventPageSize
 	if q.PageSize > 0 {
 		size = min(q.PageSize, size)
+	}
+	if q.Bulk {
+		size = api.BulkEvents
 	}
 	return uint32(size / clusters)
 }
@@ -82,6 +89,12 @@ func (q *EventQuery) typeNames() (names []string, err error) {
 // eventID derives an event's id from its row. A restore keeps the rows of the backup, but reuses the
 // positions after them, so the row's time and subject are included.
 func eventID(cluster shard.ID, row *api.Event) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "raftbank event %d %d %d %s %s", uint32(cluster), row.Row, row.TimeNs, row.ID, row.To))
+	b := append(make([]byte, 0, 128), "raftbank event"...)
+	b = strconv.AppendUint(append(b, ' '), uint64(cluster), 10)
+	b = strconv.AppendUint(append(b, ' '), row.Row, 10)
+	b = strconv.AppendInt(append(b, ' '), row.TimeNs, 10)
+	b = append(append(b, ' '), row.ID...)
+	b = append(append(b, ' '), row.To...)
+	sum := sha256.Sum256(b)
 	return "evt_" + ID(sum[:16]).String()
 }

@@ -19,8 +19,15 @@ const (
 	EventTextErased     = "text_erased"
 )
 
-// PageEvents is the most events that a server returns at once.
-const PageEvents = 1000
+// Sizes of a page of events.
+const (
+	// PageEvents is the usual number of events, and the most that servers up to 0.4.0 return.
+	PageEvents = 1000
+	// BulkEvents is the most events that a server returns at once.
+	BulkEvents = 8000
+	// EventPageBytes is the size at which a page ends, however few events it has.
+	EventPageBytes = 2 << 20
+)
 
 // Events are the transfers that one shard tells, from a row of its history on. A transfer between shards is told by the first
 // of them alone.

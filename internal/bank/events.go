@@ -110,8 +110,10 @@ func (b *Bank) readEvents(ctx context.Context, who Caller, q EventQuery) (client
 	if q.Limit > 0 {
 		size = min(q.Limit, size)
 	}
-	q.PageSize = max(size/b.reads.begin(who.Name), 1)
+	reads := b.reads.begin(who.Name)
 	defer b.reads.end(who.Name)
+	q.PageSize = max(size/reads, 1)
+	q.Bulk = q.Bulk && reads == 1
 	return b.client.EventsOf(ctx, q.EventQuery)
 }
 
@@ -128,6 +130,9 @@ func storedEvents(events []client.Event, limit int) []Event {
 // visibleEvents converts the events that the caller may see: at most limit, unless that is 0.
 func (b *Bank) visibleEvents(ctx context.Context, who Caller, events []client.Event, limit int) ([]Event, error) {
 	list, all := []Event{}, []client.Part(nil)
+	if who.Owner == "" { // it sees them all
+		list = slices.Grow(list, min(len(events), cmp.Or(limit, len(events))))
+	}
 	for i := range events {
 		all = append(all, involved(&events[i])...)
 	}

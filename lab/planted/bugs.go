@@ -398,4 +398,5 @@ const (
 	UnreadableFileRefused
 	ZeroTimeJoined
 	DistantLearnerLacks
+	PageKeepsErasedText
 )

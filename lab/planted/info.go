@@ -404,6 +404,7 @@ func All() []Info {
 		{UnreadableFileRefused, "unreadable-file-refused", "a start refuses a history file whose header is damaged and whose blocks are unreadable", ""},
 		{ZeroTimeJoined, "zero-time-joined", "an answer with the commit time 0 gets the time of the next answer in its reply", ""},
 		{DistantLearnerLacks, "distant-learner-lacks", "a distant learner is promoted while it lacks up to 128 entries, however old they are", ""},
+		{PageKeepsErasedText, "page-keeps-erased-text", "a page of events shows text that was erased while it was built", ""},
 	}
 }
 

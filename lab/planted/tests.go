@@ -178,6 +178,7 @@ var caughtBy = map[Bug]Test{
 	FactsSharedEarly:      {ledger, "TestFinishLogsRepeatedFactsOnceFromLevel4"},
 	OtherFactsShared:      {ledger, "TestFinishLogsRepeatedFactsOnceFromLevel4"},
 	ScanIsSilent:          {replica, "TestKeepalivesDuringAScan"},
+	PageKeepsErasedText:   {replica, "TestPageLacksTextErasedMeanwhile"},
 	CopyJoinsOldScan:      {replica, "TestCopiesOfAQueryShareAScan"},
 	StrandedKeepalive:     {replica, "TestPartitionedLeaderSendsNoKeepalives"},
 	AccountantReopens:     {transport, "TestRightsOfChartEntries"},

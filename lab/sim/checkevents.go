@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/api"
 	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
-	"raftbank/internal/server/view"
+	"raftbank/internal/core/wire"
 )
 
 // eventsComeOnce: the event streams of all shards together report every committed transfer, every
@@ -60,7 +60,7 @@ func (k *checker) eventsComeOnce() {
 func (k *checker) eventsOf(t *shardTruth) (keys []string) {
 	q := query.EventsArgs{Cursor: "0", Types: []string{api.EventCommitted, api.EventHoldPlaced, api.EventHoldAdjusted, api.EventHoldEnded, api.EventAccountOpened}}
 	for more := t.ref.opened; more; {
-		page, err := (&view.View{State: t.state}).Events(q)
+		page, err := eventsIn(t.state, q)
 		if err != nil {
 			k.w.fail(CheckEvents, "the events of %s from row %s: %v", t.id, q.Cursor, err)
 			return keys
@@ -80,4 +80,13 @@ func (k *checker) eventsOf(t *shardTruth) (keys []string) {
 		q.Cursor, more = strconv.FormatUint(page.Next, 10), page.More
 	}
 	return keys
+}
+
+// eventsIn reads a page of events without a server.
+func eventsIn(state *ledger.State, q query.EventsArgs) (page api.Events, err error) {
+	body, err := queryState(state, query.Events.With(q).Message(wire.Header{}, false))
+	if err == nil {
+		err = page.UnmarshalBinary(body)
+	}
+	return page, err
 }

@@ -25,6 +25,7 @@ type historians struct {
 	audits     []pastAuditFact
 	balances   []pastBalanceFact
 	statements []*periodFact
+	feed       feedReaders
 }
 
 // place is a shard, with the version of the table by which it was chosen.
@@ -68,7 +69,7 @@ type periodFact struct {
 const maxPastWaits = 8
 
 func newHistorians(seed uint64) historians {
-	h := historians{rng: newRandom(seed, "historians")}
+	h := historians{rng: newRandom(seed, "historians"), feed: newFeedReaders(seed)}
 	h.share = pick(h.rng, []float64{0, 0.03, 0.1})
 	h.scanBudget = pick(h.rng, []int{24, 200, 0})
 	return h

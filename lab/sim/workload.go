@@ -213,7 +213,7 @@ func (l *workload) recent(n int) []*content {
 
 // operate draws one operation.
 func (l *workload) operate(c *clientProc) {
-	if l.beginBackup(c) || l.reuseID(c) || l.readPast(c) || l.keepBooks(c) || l.cards.act() {
+	if l.beginBackup(c) || l.reuseID(c) || l.readPast(c) || l.readFeed(c) || l.keepBooks(c) || l.cards.act() {
 		return
 	}
 	if l.rng.chance(l.w.plan.audits) {

@@ -25,7 +25,7 @@ var layers = map[string]layer{
 	"internal/support/invariant": {Pure: true, Allow: []string{"sync/atomic"}}, // the register of reached lines
 	"api":                        {Pure: true, Own: own("core/shard", "core/ledger", "text/iso4217"), Allow: []string{"time"}},
 	"internal/api/errcode":       {Pure: true},
-	"internal/api":               {Pure: true, Own: append(own("core/shard", "core/ledger"), "api")},
+	"internal/api":               {Pure: true, Own: append(own("support/codec", "core/shard", "core/ledger"), "api")},
 	"internal/api/query":         {Pure: true, Own: own("api", "core/shard", "core/ledger", "core/wire")},
 	"internal/core/shard":        {Pure: true, Own: own("support/invariant")},
 	"internal/support/codec":     {Pure: true},

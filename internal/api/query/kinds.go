@@ -40,7 +40,7 @@ var (
 	CustomerSums = declare[struct{}, []api.CustomerSum](76, Report)
 )
 
-// RawRows has ledger.RowSize bytes for each row. It is the only answer that is not JSON.
+// RawRows has ledger.RowSize bytes for each row. All other answers are JSON, except api.CompactEvents.
 type RawRows []byte
 
 // The arguments. Each travels in the field of wire.QueryRequest that has its name, or that its tag
@@ -70,6 +70,8 @@ type (
 		Types  []string `in:"Names"` // default: api.EventCommitted
 		Cursor string   // the first row; empty: the end of the history
 		Limit  uint32
+		// Encoding is ignored by servers up to 0.4.0. The answer shows which one it has.
+		Encoding api.EventEncoding `in:"Text"`
 	}
 	// AccountList selects a page of accounts in the order of their names.
 	AccountList struct {

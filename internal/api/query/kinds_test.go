@@ -37,7 +37,7 @@ func TestEveryKindKeepsItsRequest(t *testing.T) {
 	pinned := []wire.QueryKind{
 		pin(t, Statement, statement, m{Kind: 1, Account: 7, Currency: 3, Cursor: "c", Limit: 5}),
 		pin(t, Transfer, ByID{id}, m{Kind: 2, ID: id}),
-		pin(t, Events, EventsArgs{names, "c", 5}, m{Kind: 3, Names: names, Cursor: "c", Limit: 5}),
+		pin(t, Events, EventsArgs{names, "c", 5, "compact"}, m{Kind: 3, Text: "compact", Names: names, Cursor: "c", Limit: 5}),
 		pin(t, Accounts, AccountsArgs{names, accounts, "p", list},
 			m{Kind: 4, Names: names, Accounts: accounts, Text: "p", Account: 512, Currency: 3, Cursor: "c", Limit: 5}),
 		pin(t, Holds, HoldsArgs{id, page}, m{Kind: 5, ID: id, Account: 7, Cursor: "c", Limit: 5}),

@@ -59,7 +59,7 @@ func (s *idScan) run(ctx context.Context) (api.IDCheck, error) {
 // scan checks the payments that one cluster reports, up to the end that its history has at the start.
 func (s *idScan) scan(ctx context.Context, c shard.Cluster) (none struct{}, err error) {
 	events := func(cursor string) (coreapi.Events, error) {
-		return conn.Query(ctx, s.view, c.Shard, 0, query.Events.With(query.EventsArgs{Cursor: cursor, Limit: coreapi.PageEvents}))
+		return conn.Query(ctx, s.view, c.Shard, 0, query.Events.With(query.EventsArgs{Cursor: cursor, Limit: coreapi.PageEvents, Encoding: coreapi.CompactEvents}))
 	}
 	end, err := events("")
 	if err != nil {

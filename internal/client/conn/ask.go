@@ -3,6 +3,7 @@ package conn
 import (
 	"cmp"
 	"context"
+	"encoding"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -52,8 +53,14 @@ func AskFor[T any](ctx context.Context, v *View, q session.Call, phase string) (
 	return value, err
 }
 
-// decode reads the JSON of a reply into v.
+// decode reads a reply into v. It is JSON, unless v has an encoding of its own.
 func decode(r *session.Result, v any, phase string) error {
+	if own, ok := v.(encoding.BinaryUnmarshaler); ok {
+		if err := own.UnmarshalBinary(r.Reply.Body); err != nil {
+			return &api.Error{Code: api.CodeInternal, Phase: phase, Message: fmt.Sprintf("server %s returned an invalid answer: %v", r.Server, err)}
+		}
+		return nil
+	}
 	if err := json.Unmarshal(r.Reply.Body, v); err != nil {
 		return &api.Error{Code: api.CodeInternal, Phase: phase, Message: fmt.Sprintf("server %s returned invalid JSON: %v", r.Server, err)}
 	}

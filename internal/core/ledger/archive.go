@@ -57,3 +57,12 @@ func (a *Archive) Rows(from uint64, n int) []Row { return a.rows.Rows(from, n) }
 
 // Route is the function Route with the newest table. See also RouteAt.
 func (a *Archive) Route(op Operation) (Routing, Reason) { return a.rows.Route(op) }
+
+// HoldAt is State.HoldAt.
+func (a *Archive) HoldAt(r *Row) Hold { return a.rows.HoldAt(r) }
+
+// AdjustmentOf is State.AdjustmentOf.
+func (a *Archive) AdjustmentOf(resize *Row) *Row { return a.rows.AdjustmentOf(resize) }
+
+// EmptiedByDecrease is State.EmptiedByDecrease.
+func (a *Archive) EmptiedByDecrease(h *Hold) bool { return a.rows.EmptiedByDecrease(h) }

@@ -31,13 +31,14 @@ func (s *State) erase(r *codec.Reader) Result {
 // eraseText writes the row of an erasure. The rest happens at the end of the entry, for all of them together.
 func (s *State) eraseText(r Record) {
 	s.write(s.newRow(RowErase, Committed, s.audit.epoch), Operation{r}, nil)
-	s.erased = append(s.erased, erasedBy(&r)...)
+	s.erased.rows = append(s.erased.rows, erasedBy(&r)...)
+	s.erased.announce(r.ID())
 }
 
 func (s *State) endErasing() {
-	if len(s.erased) > 0 {
-		s.history.EraseText(s.erased)
-		s.erased = s.erased[:0]
+	if len(s.erased.rows) > 0 {
+		s.history.EraseText(s.erased.rows)
+		s.erased.rows = s.erased.rows[:0]
 	}
 }
 

@@ -233,3 +233,6 @@ func (w *wideSum) big() *big.Int {
 	n.Lsh(n, 128)
 	return n.Or(n, Amount{Lo: w.lo, Hi: w.mid}.Big())
 }
+
+// Read copies the row at a position below RowCount into r. It fails as History.Read does.
+func (s *State) Read(position uint64, r *Row) { s.history.Read(position, r) }

@@ -38,7 +38,7 @@ type State struct {
 	ancestry  ancestry
 	chart     chartRows
 	settings  SettingsIndex
-	erased    []uint64 // positions of text that the entry erases
+	erased    erasures
 
 	// item is the position in the entry that is being applied.
 	item uint32

@@ -54,6 +54,7 @@ func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) er
 	v := report.Events{Events: []report.Event{}, Next: q.After}
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		for more := true; more && e.err == nil; q.After = v.Next {
+			q.Bulk = limit > client.MaxEventPageSize
 			page, err := bank.New(c, nil).AwaitEvents(ctx, operator, bank.EventQuery{EventQuery: q, AsStored: a.Format.IsJSON()})
 			if errors.Is(err, client.ErrOtherBank) {
 				v.Resume = page.Resume

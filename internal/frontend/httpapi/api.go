@@ -70,6 +70,7 @@ type API struct {
 	requests *requestlog.Log // may be nil
 
 	responded func(route string, status int, took time.Duration) // may be nil
+	bulk      bulkStreams
 }
 
 var problemType = reflect.TypeFor[Problem]()

@@ -3,11 +3,8 @@ package httpapi
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -15,7 +12,6 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
-	"raftbank/internal/text/safetext"
 )
 
 // Bounds of events.
@@ -151,37 +147,4 @@ func eventsProblem(page bank.Events, err error) *Problem {
 		"to continue from the backup, pass 'resume' as 'after'")
 	p.Resume = page.Resume
 	return p
-}
-
-// stream sends events, starting with a page, until the reader goes away or in.Limit events have
-// been sent. A limit of 0 is none.
-func (a *API) stream(ctx context.Context, w http.ResponseWriter, e bank.Events, in *eventsRequest) {
-	for limit := in.Limit; ; {
-		var text strings.Builder
-		for _, x := range e.Events {
-			data, err := json.Marshal(x)
-			if err != nil {
-				return
-			}
-			fmt.Fprintf(&text, "id: %s\ndata: %s\n\n", x.After, safetext.JSON(data))
-		}
-		for _, cluster := range e.Silent { // a comment, which browsers pass over
-			fmt.Fprintf(&text, ": %s does not answer\n", cluster)
-		}
-		// An id alone is no event. It moves the position past rows that tell nothing, and shows that the stream is alive.
-		fmt.Fprintf(&text, "id: %s\n\n", e.Next)
-		if flushText(w, text.String()) != nil || ctx.Err() != nil || a.drain.begun.Err() != nil {
-			return
-		}
-		if limit > 0 {
-			if limit -= len(e.Events); limit == 0 {
-				return
-			}
-		}
-		next, err := a.payments.AwaitEvents(ctx, callerOf(ctx), in.query(a.drain.begun, e.Next, limit, streamWait))
-		if err != nil { // whoever connects again is told why
-			return
-		}
-		e = next
-	}
 }

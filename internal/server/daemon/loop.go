@@ -42,7 +42,7 @@ type loop struct {
 
 func newLoop(n *node) *loop {
 	l := &loop{node: n, server: n.server, saved: make(chan error, 1), busy: make(chan struct{})}
-	l.worked = make(chan workResult, replica.MaxRunningJobs)
+	l.worked = make(chan workResult, replica.MaxRunningJobs+replica.MaxRunningPages)
 	close(l.busy)
 	return l
 }

@@ -82,7 +82,8 @@ func TestSizeOfEventPages(t *testing.T) {
 		0:       {512, 512, 276}, // a released client
 		1:       {512, 512, 276},
 		650:     {650, 650},
-		1 << 31: {1000, 300},
+		1000:    {1000, 300},
+		1 << 31: {1300},
 	} {
 		if got := b.pageSizes(first, limit); !slices.Equal(got, want) {
 			t.Errorf("limit %d: pages of %v events, want %v", limit, got, want)

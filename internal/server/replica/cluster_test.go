@@ -68,6 +68,8 @@ type bank struct {
 	alarms   map[shard.ServerID]string // kept over restarts
 	drop     func(letter) bool
 	installs []shard.ServerID // those that have fetched a checkpoint
+
+	holdPages bool // the test runs the jobs of event pages itself
 }
 
 type letter struct {
@@ -160,6 +162,9 @@ func (b *bank) settle() {
 				}
 				b.take(s, r.Persisted())
 				runAuditScans(r)
+				if !b.holdPages {
+					runPages(r)
+				}
 				r = b.replicas[s]
 			}
 		}

@@ -17,6 +17,7 @@ const (
 	reportWork   = 100 // a snapshot of the names for a page of a report
 	rowsWork     = 4   // of the datastore, with its JSON
 	eventRowWork = 2   // a row that is searched for events, with its part of their JSON
+	compactWork  = 1   // the same for api.CompactEvents
 	identityWork = 1   // an account's number, name and currency, with their JSON
 	lineWork     = 1   // of a statement
 	cutRowsWork  = 10  // rows of an audit's cut that are scanned in a microsecond

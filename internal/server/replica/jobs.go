@@ -43,7 +43,7 @@ type lane struct {
 }
 
 // shared reports whether the lane's jobs count against maxSharedJobs.
-func (l lane) shared() bool { return !l.sums }
+func (l lane) shared() bool { return !l.sums && !l.buildsPages() }
 
 // Run does the work, on any goroutine. It ends early at a damaged block of the history. Any other
 // failed read panics, as it does in the event loop.
@@ -55,7 +55,7 @@ func (j *Job) Archive() *ledger.Archive { return j.archive }
 // jobs holds the jobs that wait and those that run.
 type jobs struct {
 	queued, running []*Job
-	scans           *quota.Quota
+	scans, pages    *quota.Quota
 	statements      view.StatementCache
 	sums            view.SumCache
 	summing         summing
@@ -88,7 +88,7 @@ func (r *Replica) Background(run func(*ledger.Archive), done func()) {
 func (r *Replica) NextJob() *Job {
 	q := &r.jobs
 	for i, j := range q.queued {
-		if q.mayStart(j.lane) {
+		if q.mayStart(j.lane) && !q.pageWaits(j, r.options.Unsent) {
 			q.queued, q.running = slices.Delete(q.queued, i, i+1), append(q.running, j)
 			j.archive = r.state.Archive()
 			j.damage = r.options.Damage

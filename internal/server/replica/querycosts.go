@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"raftbank/internal/api"
 	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/server/view"
@@ -27,8 +28,12 @@ func statementCost(_ *Replica, a query.StatementArgs) cost {
 
 func periodCost(r *Replica, a query.PeriodArgs) cost { return statementCost(r, a.StatementArgs) }
 
+// eventsCost includes the page's job, which takes processor time from payments too.
 func eventsCost(r *Replica, a query.EventsArgs) cost {
 	_, rows, _ := view.EventRows(r.state, a)
+	if a.Encoding == api.CompactEvents {
+		return cost{jsonWork + compactWork*rows, eventQuery}
+	}
 	return cost{jsonWork + eventRowWork*rows, eventQuery}
 }
 

@@ -122,6 +122,10 @@ func (q *pendingQuery) answer() {
 	case view.AfterCount:
 		q.r.answerAfterCount(q.call, q.request.Kind, result)
 	case *view.Scan:
+		if q.request.Kind == query.Events.Number { // a shared job would send all its long replies at once
+			q.r.scan(q.call, q.request.Kind, result)
+			return
+		}
 		q.r.scanOnce(q.call, q.request, result, q.unsettled)
 	default:
 		q.r.tell(q.call, result, nil)

@@ -157,6 +157,7 @@ func New(o Options) (*Replica, error) {
 	r.tellPlacement()
 	r.queries.init(r.state)
 	r.jobs.scans = quota.New(maxQueuedScans)
+	r.jobs.pages = quota.New(maxQueuedPages)
 	r.recounts.quota = quota.New(maxCountWaiters)
 	r.answers.init()
 	r.settling.init()

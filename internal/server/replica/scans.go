@@ -30,10 +30,11 @@ func scanKeyOf(c call, m wire.QueryRequest, unsettled bool) scanKey {
 // scan queues the part of a request that runs outside the event loop, or replies BUSY. It returns
 // the job, or nil if there is none.
 func (r *Replica) scan(c call, kind wire.QueryKind, s *view.Scan) *Job {
-	if !r.admitScan(c) {
+	l := lane{holder: r.queries.holder(c.conn), kind: kind}
+	if !r.admitScan(c, l) {
 		return nil
 	}
-	j := &Job{calls: []call{c}, lane: lane{holder: r.queries.holder(c.conn), kind: kind}, queuedAt: r.Group.Now()}
+	j := &Job{calls: []call{c}, lane: l, queuedAt: r.Group.Now()}
 	r.setScan(j, s)
 	r.jobs.add(j)
 	return j
@@ -50,7 +51,7 @@ func (r *Replica) scanOnce(c call, m *wire.QueryRequest, s *view.Scan, unsettled
 		if j.key != key || started && j.applied != applied {
 			continue
 		}
-		if !r.admitScan(c) {
+		if !r.admitScan(c, j.lane) {
 			return
 		}
 		j.calls = append(j.calls, c)
@@ -66,13 +67,14 @@ func (r *Replica) scanOnce(c call, m *wire.QueryRequest, s *view.Scan, unsettled
 
 // admitScan takes a call's share of the quota, or replies BUSY. It drops a call whose connection
 // has ended while the call waited for its read point.
-func (r *Replica) admitScan(c call) bool {
+func (r *Replica) admitScan(c call, l lane) bool {
 	if !r.queries.connected(c.conn) {
 		return false
 	}
-	if !r.jobs.scans.Take(r.queries.holder(c.conn), 1) {
+	queued, size := r.jobs.quotaOf(l)
+	if !queued.Take(l.holder, 1) {
 		r.throttled(c.conn, scansQuota)
-		r.busy(c, fmt.Sprintf("too many scans of the history are queued: one caller can have at most %d", maxQueuedScans/2))
+		r.busy(c, fmt.Sprintf("too many scans of the history are queued: one caller can have at most %d", size/2))
 		return false
 	}
 	return true
@@ -113,8 +115,9 @@ func (r *Replica) setScan(j *Job, s *view.Scan) {
 // release removes and returns a job's calls, and frees their quota.
 func (q *jobs) release(j *Job) []call {
 	calls := j.calls
+	queued, _ := q.quotaOf(j.lane)
 	for range calls {
-		q.scans.Release(j.lane.holder, 1)
+		queued.Release(j.lane.holder, 1)
 	}
 	j.calls = nil
 	return calls

@@ -228,7 +228,7 @@ func (v *View) holdPage(m query.AccountPage, list func(a shard.Account, before u
 	limit := Lines(m.Limit)
 	holds := list(m.Account, before, limit+1)
 	for i := range holds[:min(len(holds), limit)] {
-		out.Holds = append(out.Holds, v.hold(&holds[i], "held"))
+		out.Holds = append(out.Holds, holdInfo(v.State, &holds[i], "held"))
 	}
 	if len(holds) > limit {
 		out.Next = out.Holds[limit-1].Row
@@ -236,11 +236,11 @@ func (v *View) holdPage(m query.AccountPage, list func(a shard.Account, before u
 	return out
 }
 
-// endedHold converts a hold that has ended, and says how.
-func (v *View) endedHold(h *ledger.Hold, expired bool) api.Hold {
-	out := v.hold(h, "ended")
+// endedHoldInfo converts a hold that has ended, and says how.
+func endedHoldInfo(history holdSource, h *ledger.Hold, expired bool) api.Hold {
+	out := holdInfo(history, h, "ended")
 	switch {
-	case h.Rest.IsZero() && !v.State.EmptiedByDecrease(h):
+	case h.Rest.IsZero() && !history.EmptiedByDecrease(h):
 		out.EndedBy = "captured"
 	case expired:
 		out.EndedBy = "expired"
@@ -256,12 +256,12 @@ func (v *View) has(a shard.Account) bool {
 	return ok
 }
 
-func (v *View) hold(h *ledger.Hold, status string) api.Hold {
+func holdInfo(history holdSource, h *ledger.Hold, status string) api.Hold {
 	captured, _ := h.Amount.Sub(h.Rest)
-	rows := v.State.Rows(h.Row, 1)
+	rows := history.Rows(h.Row, 1)
 	return api.Hold{
 		ID: h.ID.String(), From: h.Payer.String(), To: h.Payee.String(), Amount: h.Amount.String(), Currency: h.Currency.String(),
 		Status: status, Rest: h.Rest.String(), Captured: captured.String(), Reserved: h.Reserved.String(), End: h.End, Row: h.Row,
-		Text: v.State.TextOf(&rows[0]), PlacedNs: rows[0].TimeNs, Requested: requestedText(&rows[0]), Initial: initialText(h, &rows[0]), Forced: rows[0].Record.Forced(),
+		Text: history.TextOf(&rows[0]), PlacedNs: rows[0].TimeNs, Requested: requestedText(&rows[0]), Initial: initialText(h, &rows[0]), Forced: rows[0].Record.Forced(),
 	}
 }

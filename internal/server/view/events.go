@@ -1,7 +1,6 @@
 package view
 
 import (
-	"encoding/hex"
 	"fmt"
 	"slices"
 	"strconv"
@@ -19,7 +18,7 @@ const RowsPerEvent = 4
 
 // eventLimit returns the number of events at which a page ends, once it has covered MaxRows rows.
 // Clients up to version 0.3.0 send no limit, and get just those rows.
-func eventLimit(m query.EventsArgs) int { return int(min(m.Limit, api.PageEvents)) }
+func eventLimit(m query.EventsArgs) int { return int(min(m.Limit, api.BulkEvents)) }
 
 // EventRows returns the rows that a question for events looks at: n from first on. ok is false if there is no such first row.
 // A child skips the rows that it inherited, because its parent reports those.
@@ -37,56 +36,53 @@ func EventRows(s *ledger.State, m query.EventsArgs) (first uint64, n int, ok boo
 	return first, int(min(count-first, uint64(rows))), true
 }
 
-// Events returns the events of the requested types in some rows, oldest first.
-func (v *View) Events(m query.EventsArgs) (*api.Events, error) {
+// inlineRows is the most rows of a page that is built in the event loop. They take less time than
+// a snapshot, so a reader that has caught up causes no job.
+const inlineRows = 64
+
+// Events returns the events of the requested types in some rows, oldest first: an encoded api.Events,
+// or a *Scan that leads to one.
+func (v *View) Events(m query.EventsArgs) (any, error) {
 	first, n, ok := EventRows(v.State, m)
 	if !ok {
 		return nil, fmt.Errorf("row %q does not exist in the history", m.Cursor)
 	}
-	types := m.Types
-	if len(types) == 0 {
-		types = []string{api.EventCommitted}
+	page := newEventPage(v.State, m, first, n)
+	if n <= inlineRows {
+		page.build(v.State)
+		return page.finish(v)
 	}
-	bank := v.State.Genesis().Bank
-	page := &api.Events{Bank: hex.EncodeToString(bank[:]), Next: first + uint64(n), Entries: []api.Event{}, Typed: true, Erasures: true, First: v.State.FirstOwnRow()}
-	if m.Cursor == "" {
-		for _, a := range v.State.Ancestors() {
-			page.Ancestors = append(page.Ancestors, api.Ancestor{Bank: hex.EncodeToString(a.Bank[:]), Rows: a.Rows})
-		}
+	return &Scan{Run: func(a *ledger.Archive) { page.build(a) }, Answer: page.finish}, nil
+}
+
+// eventSource is a ledger.State or a ledger.Archive.
+type eventSource interface {
+	holdSource
+	Read(position uint64, r *ledger.Row)
+	Shard() shard.ID
+	Table() shard.Map
+	TableAt(position uint64) shard.Map
+}
+
+// eventType returns the type of a row's event, or "" if it has none.
+func eventType(row *ledger.Row) string {
+	if row.Later || row.State != ledger.Committed {
+		return ""
 	}
-	rows := v.State.Rows(first, n)
-	for i := range rows {
-		row := &rows[i]
-		if i >= MaxRows && len(page.Entries) >= eventLimit(m) {
-			page.Next = row.Position
-			break
-		}
-		kind := eventTypes[row.Kind]
-		if row.Later || row.State != ledger.Committed || kind == "" || !slices.Contains(types, kind) {
-			continue
-		}
-		switch kind {
-		case api.EventCommitted:
-			if e, own := v.transferEvent(row); own {
-				page.Entries = append(page.Entries, e)
-			}
-		case api.EventTextErased:
-			if e, own := v.erasureEvent(row); own {
-				page.Entries = append(page.Entries, e)
-			}
-		case api.EventAccountOpened, api.EventAccountChanged:
-			e, indexed := v.accountEvent(row)
-			if !indexed { // the reader continues here once the index is complete
-				page.Next = row.Position
-				return page, nil
-			}
-			page.Entries = append(page.Entries, e)
-		default:
-			page.Entries = append(page.Entries, v.holdEvent(row))
-		}
+	return eventTypes[row.Kind]
+}
+
+// needsState reports whether events of a type take more than the history.
+func needsState(kind string) bool {
+	return kind == api.EventTextErased || kind == api.EventAccountOpened || kind == api.EventAccountChanged
+}
+
+// historyEvent returns the event of a transfer or a hold. own is false if another shard reports it.
+func historyEvent(history eventSource, row *ledger.Row) (e api.Event, own bool) {
+	if eventType(row) == api.EventCommitted {
+		return transferEvent(history, row)
 	}
-	page.More = page.Next < v.State.RowCount()
-	return page, nil
+	return holdEvent(history, row), true
 }
 
 // eventTypes has the type of event for each kind of row that causes one.
@@ -105,14 +101,14 @@ var eventTypes = map[ledger.RowKind]string{
 // transferEvent returns the event of a row that commits a transfer. Every participant has such a
 // row, and only the first one in table order reports it: own is false on the others. A split puts the
 // child directly after its parent, so participants that commit under different tables agree on that.
-func (v *View) transferEvent(row *ledger.Row) (e api.Event, own bool) {
-	op, table := v.State.OperationOf(row), v.State.TableAt(row.Position)
+func transferEvent(history eventSource, row *ledger.Row) (e api.Event, own bool) {
+	op, table := history.OperationOf(row), history.TableAt(row.Position)
 	route, _ := ledger.Route(table, op)
-	if reporter(table, &route) != v.State.Shard() {
+	if reporter(table, &route) != history.Shard() {
 		return e, false
 	}
-	p := paymentAt(v.State, row, op)
-	p.Hold = holdOf(v.State, op)
+	p := paymentAt(history, row, op)
+	p.Hold = holdOf(history, op)
 	e = api.NewEvent(entryOf(row))
 	e.SetPayment(p)
 	e.Capture = !p.Hold.IsZero() || ledger.TransferOf(&row.Record).Kind == ledger.KindCapture
@@ -131,15 +127,15 @@ func typedEvent(row *ledger.Row) api.Event {
 	return e
 }
 
-func (v *View) holdEvent(row *ledger.Row) api.Event {
-	e, h := typedEvent(row), v.State.HoldAt(row)
+func holdEvent(history eventSource, row *ledger.Row) api.Event {
+	e, h := typedEvent(row), history.HoldAt(row)
 	if row.Kind == ledger.RowHoldEnd {
-		e.HoldInfo = new(v.endedHold(&h, ledger.TransferOf(&row.Record).Kind == ledger.KindExpire))
+		e.HoldInfo = new(endedHoldInfo(history, &h, ledger.TransferOf(&row.Record).Kind == ledger.KindExpire))
 	} else {
-		e.HoldInfo = new(v.hold(&h, "held"))
+		e.HoldInfo = new(holdInfo(history, &h, "held"))
 	}
 	if row.Kind == ledger.RowResize {
-		e.Adjustment = new(v.adjustment(v.State.AdjustmentOf(row)))
+		e.Adjustment = new(adjustmentInfo(history, history.AdjustmentOf(row)))
 	}
 	e.EndedBy = e.HoldInfo.EndedBy
 	return e

@@ -15,9 +15,9 @@ func (v *View) holdByID(m query.HoldsArgs) *api.Holds {
 	out := &api.Holds{Holds: []api.Hold{}, TimeNs: v.State.TimeNs()}
 	h, ok := v.State.Hold(m.ID)
 	if ok {
-		out.Holds = append(out.Holds, v.hold(&h, "held"))
+		out.Holds = append(out.Holds, holdInfo(v.State, &h, "held"))
 	} else if h, ok = v.State.EndedHold(m.ID); ok && v.has(h.Payer) { // both sides of a split have its rows
-		out.Holds = append(out.Holds, v.endedHold(&h, v.State.HoldExpired(m.ID)))
+		out.Holds = append(out.Holds, endedHoldInfo(v.State, &h, v.State.HoldExpired(m.ID)))
 	} else {
 		if m.Limit > 0 {
 			out.Unplaced = v.unplacedHold(m.ID)
@@ -26,7 +26,7 @@ func (v *View) holdByID(m query.HoldsArgs) *api.Holds {
 	}
 	rows, more := v.State.Adjustments(&h, Adjustments(m))
 	for _, row := range rows {
-		out.Adjustments = append(out.Adjustments, v.adjustment(row))
+		out.Adjustments = append(out.Adjustments, adjustmentInfo(v.State, row))
 	}
 	out.MoreAdjustments = more
 	return out
@@ -57,10 +57,10 @@ func (v *View) unplacedHold(id ledger.TransferID) *api.Hold {
 	return h
 }
 
-// adjustment converts the first row of an accepted adjustment.
-func (v *View) adjustment(row *ledger.Row) public.AdjustmentInfo {
+// adjustmentInfo converts the first row of an accepted adjustment.
+func adjustmentInfo(history holdSource, row *ledger.Row) public.AdjustmentInfo {
 	t := ledger.TransferOf(&row.Record)
-	a := public.AdjustmentInfo{ID: public.ID(t.ID), Forced: t.Terms.Force, TimeNs: row.TimeNs, Text: v.State.TextOf(row)}
+	a := public.AdjustmentInfo{ID: public.ID(t.ID), Forced: t.Terms.Force, TimeNs: row.TimeNs, Text: history.TextOf(row)}
 	if t.Kind == ledger.KindIncrease {
 		a.Increase = public.Amount(row.Available)
 	} else {
@@ -83,4 +83,12 @@ func initialText(h *ledger.Hold, placed *ledger.Row) string {
 		return ""
 	}
 	return placed.Record.Amount().String()
+}
+
+// holdSource is a ledger.State or a ledger.Archive.
+type holdSource interface {
+	rowSource
+	HoldAt(*ledger.Row) ledger.Hold
+	AdjustmentOf(*ledger.Row) *ledger.Row
+	EmptiedByDecrease(*ledger.Hold) bool
 }

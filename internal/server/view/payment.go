@@ -33,7 +33,11 @@ func paymentOf(op ledger.Operation) api.Payment {
 // hold takes a read elsewhere in the history, so callers that report it use holdOf.
 func paymentAt(rows rowSource, row *ledger.Row, op ledger.Operation) api.Payment {
 	p := paymentOf(op)
-	p.Text = rows.TextOf(row)
+	if row.Kind == ledger.RowIntra && len(op.WithoutText()) < len(op) { // saves reading the rows again
+		p.Text = op.Text()
+	} else {
+		p.Text = rows.TextOf(row)
+	}
 	p.TextAt = int(rows.TextAt(row))
 	if row.Kind == ledger.RowCommit || row.Kind == ledger.RowIntra && row.State == ledger.Committed {
 		p.CommitNs = row.DateNs()

@@ -1,0 +1,32 @@
+package client
+
+import (
+	"crypto/sha256"
+	"testing"
+
+	"raftbank/internal/api"
+)
+
+func sampleEvent() *api.Event {
+	return &api.Event{
+		Row: 7, TimeNs: 9, ID: "01ARZ3NDEKTSV4RRFFQ69G5FAV", From: "1", To: "3", Amount: "50",
+		Payment: api.Payment{Text: `{"id":"order-1","reference":"Invoice 100000"}`},
+	}
+}
+
+// Readers have stored these ids to recognize duplicates.
+func TestEventIDStaysAsReleased(t *testing.T) {
+	sum := sha256.Sum256([]byte("raftbank event 2 7 9 01ARZ3NDEKTSV4RRFFQ69G5FAV 3"))
+	if got, want := eventID(2, sampleEvent()), "evt_"+ID(sum[:16]).String(); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func BenchmarkEventOf(b *testing.B) {
+	row := sampleEvent()
+	for b.Loop() {
+		if _, err := eventOf(2, row); err != nil {
+			b.Fatal(err)
+		}
+	}
+}

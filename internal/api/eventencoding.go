@@ -1,0 +1,169 @@
+package api
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"unicode/utf8"
+
+	public "raftbank/api"
+	"raftbank/internal/support/codec"
+)
+
+// EventEncoding says how a page of events travels. Any value but CompactEvents means JSON, which is
+// all that clients and servers up to 0.4.0 know.
+type EventEncoding string
+
+// CompactEvents takes a fraction of the time of JSON. A page has compactTag, the JSON of Events without
+// entries, their number, and the entries. Each is jsonTag and its JSON, or compactTag and the fields
+// in appendPayment. Numbers are uvarints, and strings and JSON follow their length.
+//
+// Released clients read these fields, so a payment that uses a later one must travel as JSON.
+const CompactEvents EventEncoding = "compact"
+
+const (
+	jsonTag = iota
+	compactTag
+)
+
+// Append adds an event to the encoded entries of a page.
+func (c EventEncoding) Append(entries []byte, e *Event) []byte {
+	switch {
+	case c != CompactEvents:
+		return append(append(entries, mustJSON(*e)...), ',')
+	case e.Type != "" || !utf8.ValidString(e.Text): // JSON replaces invalid bytes
+		return appendSized(append(entries, jsonTag), mustJSON(*e))
+	}
+	return appendPayment(append(entries, compactTag), e)
+}
+
+// Page returns a page with count entries from Append in place of its own.
+func (c EventEncoding) Page(page Events, count int, entries []byte) []byte {
+	page.Entries = []Event{}
+	head := mustJSON(page)
+	if c == CompactEvents {
+		head = appendSized([]byte{compactTag}, head)
+		return append(binary.AppendUvarint(head, uint64(count)), entries...)
+	}
+	const opening = `"entries":[`
+	at := bytes.Index(head, []byte(opening)) + len(opening)
+	return slices.Concat(head[:at], bytes.TrimSuffix(entries, []byte(",")), head[at:])
+}
+
+// UnmarshalBinary reads a page in either encoding.
+func (p *Events) UnmarshalBinary(body []byte) error {
+	r := codec.NewReader(body)
+	if r.Byte() != compactTag {
+		return json.Unmarshal(body, p)
+	}
+	readJSON(r, p)
+	p.Entries = make([]Event, readCount(r))
+	for i := range p.Entries {
+		switch tag := r.Byte(); tag {
+		case jsonTag:
+			readJSON(r, &p.Entries[i])
+		case compactTag:
+			readPayment(r, &p.Entries[i])
+		default:
+			r.Invalid("event with tag %d", tag)
+		}
+	}
+	return r.End()
+}
+
+func appendPayment(b []byte, e *Event) []byte {
+	b = appendNumbers(b, e.Row, uint64(e.TimeNs), uint64(e.CommitNs), uint64(e.TextAt))
+	for _, text := range [...]string{e.ID, e.From, e.To, e.Amount, string(e.Currency), e.Text, e.EffectiveDate} {
+		b = appendSized(b, text)
+	}
+	for _, flag := range [...]bool{e.Capture, e.Overdraw, e.Forced} {
+		b = appendBool(b, flag)
+	}
+	for _, id := range [...]public.ID{e.Hold, e.RefundOf} {
+		b = appendBool(b, !id.IsZero())
+		if !id.IsZero() {
+			b = append(b, id[:]...)
+		}
+	}
+	b = appendNumbers(b, uint64(len(e.Parts)))
+	for _, p := range e.Parts {
+		b = appendNumbers(b, uint64(p.From), uint64(p.To), p.Amount.Lo, p.Amount.Hi)
+		b = appendSized(b, p.Currency)
+	}
+	return b
+}
+
+func readPayment(r *codec.Reader, e *Event) {
+	e.Row = r.Uvarint()
+	e.TimeNs = int64(r.Uvarint())
+	e.CommitNs = int64(r.Uvarint())
+	e.TextAt = int(r.Uvarint())
+	for _, text := range [...]*string{&e.ID, &e.From, &e.To, &e.Amount, (*string)(&e.Currency), &e.Text, &e.EffectiveDate} {
+		*text = string(readSized(r))
+	}
+	for _, flag := range [...]*bool{&e.Capture, &e.Overdraw, &e.Forced} {
+		*flag = r.Bool()
+	}
+	for _, id := range [...]*public.ID{&e.Hold, &e.RefundOf} {
+		if r.Bool() {
+			r.Fill(id[:])
+		}
+	}
+	if n := readCount(r); n > 0 {
+		e.Parts = make([]Part, n)
+	}
+	for i := range e.Parts {
+		e.Parts[i] = Part{
+			From:     public.Account(r.Uvarint()),
+			To:       public.Account(r.Uvarint()),
+			Amount:   public.Amount{Lo: r.Uvarint(), Hi: r.Uvarint()},
+			Currency: public.Currency(readSized(r)),
+		}
+	}
+}
+
+func appendNumbers(b []byte, numbers ...uint64) []byte {
+	for _, n := range numbers {
+		b = binary.AppendUvarint(b, n)
+	}
+	return b
+}
+
+func appendBool(b []byte, flag bool) []byte {
+	if flag {
+		return append(b, 1)
+	}
+	return append(b, 0)
+}
+
+func appendSized[T ~string | ~[]byte](b []byte, data T) []byte {
+	return append(binary.AppendUvarint(b, uint64(len(data))), data...)
+}
+
+func readSized(r *codec.Reader) []byte { return r.Bytes(r.Uvarint()) }
+
+// readCount reads the length of a list, and bounds what a malformed page can allocate.
+func readCount(r *codec.Reader) int {
+	n := r.Uvarint()
+	if n > uint64(min(r.Len(), BulkEvents)) {
+		r.Invalid("list of %d items", n)
+		return 0
+	}
+	return int(n)
+}
+
+func readJSON(r *codec.Reader, v any) {
+	if err := json.Unmarshal(readSized(r), v); err != nil {
+		r.Fail(err)
+	}
+}
+
+func mustJSON(v any) []byte {
+	body, err := json.Marshal(v)
+	if err != nil {
+		panic(fmt.Sprintf("api: marshal %T: %v", v, err))
+	}
+	return body
+}

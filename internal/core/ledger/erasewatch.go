@@ -1,0 +1,42 @@
+package ledger
+
+// erasures is what a State keeps in memory about erased text. It is not replicated.
+type erasures struct {
+	rows  []uint64      // to blank at the end of the current entry
+	watch *ErasureWatch // of the next erasure; nil until it is asked for
+}
+
+// ErasureWatch reports the erasures that a State applies after some moment. An Archive may still
+// have all or part of their text. A watch belongs to the State's goroutine.
+//
+// It is a node of a list of which the State keeps only the end, so it need not be closed.
+type ErasureWatch struct {
+	id   TransferID
+	next *ErasureWatch // nil at the end, which has no id yet
+}
+
+// WatchErasures returns a watch that begins now.
+func (s *State) WatchErasures() *ErasureWatch {
+	if s.erased.watch == nil {
+		s.erased.watch = new(ErasureWatch)
+	}
+	return s.erased.watch
+}
+
+// announce tells all watches of an erasure. That of an account's metadata has no id, and is left out.
+func (e *erasures) announce(id TransferID) {
+	if e.watch == nil || id.IsZero() {
+		return
+	}
+	*e.watch = ErasureWatch{id: id, next: new(ErasureWatch)}
+	e.watch = e.watch.next
+}
+
+// Erased returns the operations whose text has been erased since the watch began.
+func (w *ErasureWatch) Erased() map[TransferID]bool {
+	ids := map[TransferID]bool{}
+	for ; w.next != nil; w = w.next {
+		ids[w.id] = true
+	}
+	return ids
+}

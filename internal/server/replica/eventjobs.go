@@ -1,0 +1,39 @@
+package replica
+
+import (
+	"raftbank/internal/api/query"
+	"raftbank/internal/support/quota"
+)
+
+// Pages of events have their own goroutines and their own quota, so they wait for no other job.
+const (
+	// MaxRunningPages is how many are built at once, beside MaxRunningJobs.
+	MaxRunningPages = 2
+	// maxQueuedPages is the quota of those that wait or run. One token holder can use half of it.
+	maxQueuedPages = 1024
+)
+
+func (l lane) buildsPages() bool { return l.kind == query.Events.Number }
+
+// quotaOf returns the quota that the calls of a lane use, and its size.
+func (q *jobs) quotaOf(l lane) (*quota.Quota, int) {
+	if l.buildsPages() {
+		return q.pages, maxQueuedPages
+	}
+	return q.scans, maxQueuedScans
+}
+
+// pageWaits reports whether a job is a page for which no goroutine is free, or whose connection has
+// not taken the earlier ones, which would pile up in memory. unsent may be nil.
+func (q *jobs) pageWaits(j *Job, unsent func(conn uint64) int) bool {
+	if !j.lane.buildsPages() {
+		return false
+	}
+	pages := 0
+	for _, other := range q.running {
+		if other.lane.buildsPages() {
+			pages++
+		}
+	}
+	return pages == MaxRunningPages || unsent != nil && unsent(j.calls[0].conn) > maxUnsentBytes
+}

@@ -1,0 +1,163 @@
+package view
+
+import (
+	"encoding/hex"
+	"slices"
+
+	"raftbank/internal/api"
+	"raftbank/internal/api/query"
+	"raftbank/internal/core/ledger"
+)
+
+const (
+	// maxLoopEvents is how many events of a page the event loop makes at most.
+	maxLoopEvents = api.PageEvents
+	// usualRowBytes is about what a row adds to a compact page.
+	usualRowBytes = 48
+)
+
+// eventPage makes one page of events in three steps. newEventPage fixes its rows at the read point.
+// build encodes the events of transfers and holds, on any goroutine. finish, in the event loop, adds
+// those that need the state, and replaces those whose text has been erased in the meantime.
+type eventPage struct {
+	head     api.Events // without entries
+	first    uint64     // row
+	limit    int        // see eventLimit
+	types    map[string]bool
+	encoding api.EventEncoding
+	erasures *ledger.ErasureWatch
+
+	drafts  []eventDraft
+	entries []byte  // the encoded drafts
+	body    encoded // the answer, unless a draft is empty or has erased text
+}
+
+// eventDraft is an event as build has left it.
+type eventDraft struct {
+	row  uint64
+	size int // in eventPage.entries; 0: it needs the state
+	// The operations whose text it may show.
+	subject, adjustment ledger.TransferID
+}
+
+func newEventPage(s *ledger.State, m query.EventsArgs, first uint64, rows int) *eventPage {
+	bank, next := s.Genesis().Bank, first+uint64(rows)
+	p := &eventPage{
+		head: api.Events{
+			Bank: hex.EncodeToString(bank[:]), First: s.FirstOwnRow(), Next: next, More: next < s.RowCount(),
+			Typed: true, Erasures: true,
+		},
+		first:    first,
+		limit:    eventLimit(m),
+		types:    map[string]bool{api.EventCommitted: len(m.Types) == 0},
+		erasures: s.WatchErasures(),
+	}
+	// A queued page keeps none of the request's strings, which can be long.
+	if m.Encoding == api.CompactEvents {
+		p.encoding = api.CompactEvents
+	}
+	for _, kind := range eventTypes { // order does not show
+		if slices.Contains(m.Types, kind) {
+			p.types[kind] = true
+		}
+	}
+	if m.Cursor == "" {
+		for _, a := range s.Ancestors() {
+			p.head.Ancestors = append(p.head.Ancestors, api.Ancestor{Bank: hex.EncodeToString(a.Bank[:]), Rows: a.Rows})
+		}
+	}
+	return p
+}
+
+// build reads the page's rows until it is full.
+func (p *eventPage) build(history eventSource) {
+	rows := int(p.head.Next - p.first)
+	p.drafts = make([]eventDraft, 0, rows/RowsPerEvent)
+	p.entries = make([]byte, 0, rows*usualRowBytes)
+	var row ledger.Row
+	empty := 0
+	for position := p.first; position < p.head.Next; position++ {
+		enough := position-p.first >= MaxRows && len(p.drafts) >= p.limit
+		if enough || len(p.entries) >= api.EventPageBytes || empty == maxLoopEvents {
+			p.head.Next, p.head.More = position, true
+			break
+		}
+		history.Read(position, &row)
+		switch kind := eventType(&row); {
+		case !p.types[kind]:
+		case needsState(kind):
+			p.drafts = append(p.drafts, eventDraft{row: position})
+			empty++
+		default:
+			p.draft(history, &row)
+		}
+	}
+	if empty == 0 {
+		p.body = p.encoding.Page(p.head, len(p.drafts), p.entries)
+	}
+}
+
+// draft encodes the event of a transfer or a hold, if this shard reports it.
+func (p *eventPage) draft(history eventSource, row *ledger.Row) {
+	e, own := historyEvent(history, row)
+	if !own {
+		return
+	}
+	before := len(p.entries)
+	p.entries = p.encoding.Append(p.entries, &e)
+	d := eventDraft{row: row.Position, size: len(p.entries) - before, subject: row.Record.ID()}
+	if e.Adjustment != nil {
+		d.adjustment = ledger.TransferID(e.Adjustment.ID)
+	}
+	p.drafts = append(p.drafts, d)
+}
+
+// finish returns the answer.
+func (p *eventPage) finish(v *View) (any, error) {
+	erased := p.erasures.Erased()
+	if p.body != nil && len(erased) == 0 {
+		return p.body, nil
+	}
+	entries, rest := make([]byte, 0, len(p.entries)), p.entries
+	count, made := 0, 0
+	for _, d := range p.drafts {
+		if made == maxLoopEvents || len(entries) >= api.EventPageBytes {
+			p.head.Next, p.head.More = d.row, true
+			break
+		}
+		drafted := rest[:d.size]
+		rest = rest[d.size:]
+		if d.size > 0 && !erased[d.subject] && !erased[d.adjustment] {
+			entries = append(entries, drafted...)
+			count++
+			continue
+		}
+		made++
+		e, own, indexed := v.eventAt(d.row)
+		if !indexed { // the reader continues here once the index is complete
+			p.head.Next, p.head.More = d.row, false
+			break
+		}
+		if own {
+			entries = p.encoding.Append(entries, &e)
+			count++
+		}
+	}
+	return encoded(p.encoding.Page(p.head, count, entries)), nil
+}
+
+// eventAt returns the event of a row that has one, of any type.
+func (v *View) eventAt(position uint64) (e api.Event, own, indexed bool) {
+	var row ledger.Row
+	v.State.Read(position, &row)
+	switch eventType(&row) {
+	case api.EventAccountOpened, api.EventAccountChanged:
+		e, indexed = v.accountEvent(&row)
+		return e, true, indexed
+	case api.EventTextErased:
+		e, own = v.erasureEvent(&row)
+	default:
+		e, own = historyEvent(v.State, &row)
+	}
+	return e, own, true
+}

@@ -1,0 +1,84 @@
+package view
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftbank/internal/api"
+	"raftbank/internal/api/query"
+	"raftbank/internal/core/ledger"
+)
+
+func (b *feeBank) eventPage(q query.EventsArgs) []byte {
+	answer, err := b.Events(q)
+	if scan, ok := answer.(*Scan); ok {
+		scan.Run(b.State.Archive())
+		answer, err = scan.Answer(&b.View)
+	}
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	return Encode(answer)
+}
+
+// pageSizes reads all events in the largest pages.
+func (b *feeBank) pageSizes(encoding api.EventEncoding, types ...string) (sizes []int) {
+	q := query.EventsArgs{Cursor: "0", Limit: 1 << 31, Types: types, Encoding: encoding}
+	for more := true; more; {
+		var page api.Events
+		body := b.eventPage(q)
+		if err := page.UnmarshalBinary(body); err != nil || len(body) > api.EventPageBytes+8<<10 {
+			b.t.Fatalf("a page of %d bytes: %v", len(body), err)
+		}
+		sizes = append(sizes, len(page.Entries))
+		q.Cursor, more = fmt.Sprint(page.Next), page.More
+	}
+	return sizes
+}
+
+func TestPagesEndAtTheirNumberOfEvents(t *testing.T) {
+	b := newFeeBank(t, 1200)
+	b.pay(1, 8100)
+	if got := b.pageSizes(api.CompactEvents); !slices.Equal(got, []int{8000, 100}) {
+		t.Errorf("pages of %v payments", got)
+	}
+	if got := b.pageSizes(api.CompactEvents, api.EventCommitted, api.EventAccountOpened); !slices.Equal(got, []int{1000, 8000, 301}) {
+		t.Errorf("pages of %v accounts and payments", got)
+	}
+}
+
+func TestPagesEndAtTheirSize(t *testing.T) {
+	b := newFeeBank(t, 2)
+	for i := range 400 {
+		x := ledger.Transfer{ID: ledger.TransferID{1, byte(i >> 8), byte(i)}, Debit: b.customers[0], Credit: b.customers[1], Amount: ledger.Units(1)}
+		b.apply(ledger.Command{Kind: ledger.CmdTransfer, Records: ledger.Operation{x.Record()}.WithText(strings.Repeat("<", ledger.MaxText))})
+	}
+	if got := b.pageSizes(""); len(got) != 2 || got[0]+got[1] != 400 {
+		t.Errorf("pages of %v events", got)
+	}
+}
+
+// BenchmarkEventPage builds and decodes 1,000 payments, each with a fee and a reference.
+func BenchmarkEventPage(b *testing.B) {
+	bank := newFeeBank(b, 10)
+	bank.pay(1, api.PageEvents)
+	for _, encoding := range []api.EventEncoding{"json", api.CompactEvents} {
+		q := query.EventsArgs{Cursor: "0", Limit: api.PageEvents, Encoding: encoding}
+		body := bank.eventPage(q)
+		b.Run("build/"+string(encoding), func(b *testing.B) {
+			for b.Loop() {
+				bank.eventPage(q)
+			}
+			b.ReportMetric(float64(len(body)), "B/page")
+		})
+		b.Run("decode/"+string(encoding), func(b *testing.B) {
+			for b.Loop() {
+				if err := new(api.Events).UnmarshalBinary(body); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}
