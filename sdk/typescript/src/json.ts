@@ -61,11 +61,13 @@ export function checkFields(value: unknown, shape: string): void {
   }
 }
 
+// Changes objects in place. They come from JSON.parse, so even "__proto__" is an own property.
 function decode(value: unknown, kind: Kind): unknown {
   if (kind === undefined || value === null) return value;
   if (Array.isArray(value)) return value.map((item) => decode(item, kind));
   if (isRecord(value)) {
-    return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, decode(item, kindOf(kind, name))]));
+    for (const name of Object.keys(value)) value[name] = decode(value[name], kindOf(kind, name));
+    return value;
   }
   if (Array.isArray(kind) && typeof value === "string") {
     if (/^-?\d+$/.test(value)) return BigInt(value);

@@ -11,6 +11,9 @@ from ._routes import AMOUNTS
 # An amount of the API has at most this many digits.
 MAX_DIGITS = 39
 
+# A later version may add words like "all" and "unlimited".
+WORD = re.compile("[a-z_]*")
+
 
 def to_minor(amount: str | Decimal, places: int) -> int:
     """Converts a decimal to minor units: to_minor("12.50", 2) is 1250.
@@ -53,12 +56,13 @@ def is_integer(value: object) -> TypeGuard[int]:
 
 def is_list(value: object) -> TypeGuard[Sequence[Any]]:
     """Reports whether a value is a sequence other than text."""
-    return isinstance(value, Sequence) and not isinstance(value, str | bytes | bytearray)
+    return isinstance(value, (list, Sequence)) and not isinstance(value, (str, bytes, bytearray))
 
 
 def encode(value: Any, shape: str | list[str], where: str = "") -> Any:
     """Returns a copy of a request with its amounts as strings. AMOUNTS explains the shape."""
-    if is_list(value):
+    # The usual types come first, because a test for an abstract one is slow.
+    if type(value) not in (dict, int) and is_list(value):
         return [encode(item, shape, f"{where}[{index}]") for index, item in enumerate(value)]
     if isinstance(shape, list):
         if is_integer(value):
@@ -68,22 +72,27 @@ def encode(value: Any, shape: str | list[str], where: str = "") -> Any:
         raise InvalidArgumentError(
             f"{where.lstrip('.')} must be an int in minor units, not {value!r}; convert decimals with to_minor"
         )
-    if isinstance(value, Mapping):
-        fields = AMOUNTS.get(shape, {})
-        return {name: encode(item, fields.get(name, ""), f"{where}.{name}") for name, item in value.items()}
-    return value
+    if not isinstance(value, (dict, Mapping)):
+        return value
+    fields = AMOUNTS.get(shape, {})
+    encoded = dict(value.items())
+    for name, item in value.items():
+        if name in fields or type(item) is not str:
+            encoded[name] = encode(item, fields.get(name, ""), f"{where}.{name}")
+    return encoded
 
 
 def decode(value: Any, shape: str | list[str]) -> Any:
-    """Returns a response with its amounts as integers. Raises ValueError if one is malformed."""
+    """Turns the amounts of a response into integers, in place. Raises ValueError if one is malformed."""
     if value is None:
         return None
     if isinstance(value, list):
         return [decode(item, shape) for item in value]
     if isinstance(value, dict):
         fields = AMOUNTS.get(shape, {}) if isinstance(shape, str) else dict.fromkeys(value, shape)
-        return {name: decode(item, fields[name]) if name in fields else item for name, item in value.items()}
+        for name in fields.keys() & value.keys():
+            value[name] = decode(value[name], fields[name])
+        return value
     if isinstance(shape, str) or not isinstance(value, str):
         raise ValueError(f"unexpected {type(value).__name__} in the response")
-    # A later version may add words like "all" and "unlimited".
-    return value if re.fullmatch("[a-z_]*", value) else int(value)
+    return value if WORD.fullmatch(value) else int(value)

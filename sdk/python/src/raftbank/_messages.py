@@ -24,6 +24,8 @@ MAX_TARGET_BYTES = 65536
 # The bank records the outcome of these writes under their ids, so a retry gets the first outcome.
 RECORDED = {"transfer", "refund", "hold", "capture", "adjust_hold", "batch"}
 
+PATH_NAMES = {operation: re.findall(r"{(\w+)}", route.path) for operation, route in ROUTES.items()}
+
 
 class Response(NamedTuple):
     """An HTTP response that has been read to its end."""
@@ -40,7 +42,7 @@ class Request:
         self.operation = operation
         self.route = ROUTES[operation]
         self.is_write = self.route.method != "GET"
-        names = re.findall(r"{(\w+)}", self.route.path)
+        names = PATH_NAMES[operation]
         self.path = {name: _segment(name, arguments[name]) for name in names}
         self.id = self.path[names[-1]] if "id" in names else None
         self.account = self.path.get("account") or self.path.get("name")
@@ -54,7 +56,7 @@ class Request:
             self.target = self.route.path.format_map({name: quote(text, ":@") for name, text in self.path.items()})
             if query:
                 self.target += "?" + _query_string(query)
-            self.body = _json(encode(body, self.route.body)) if self.route.body else None
+            self.body = _to_json(encode(body, self.route.body)).encode() if self.route.body else None
         except (TypeError, ValueError) as error:
             raise InvalidArgumentError(str(error), id=self.id) from None
         if len(self.target) > MAX_TARGET_BYTES:
@@ -101,10 +103,6 @@ def _query_string(query: dict[str, Any]) -> str:
     return urlencode(pairs)
 
 
-def _json(body: object) -> bytes:
-    return json.dumps(body, default=text_of, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode()
-
-
 def text_of(value: object) -> str:
     """Spells a value as the body does. For an enum, that is its value, whereas str() is its name."""
     match value:
@@ -117,3 +115,6 @@ def text_of(value: object) -> str:
         case datetime.date():
             return value.isoformat()
     raise TypeError(f"cannot send a value of type {type(value).__name__}")
+
+
+_to_json = json.JSONEncoder(default=text_of, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode

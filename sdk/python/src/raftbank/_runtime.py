@@ -15,6 +15,7 @@ import socket
 import threading
 import time
 from collections.abc import Coroutine, Hashable, Sequence
+from contextlib import suppress
 from typing import Any, Protocol, TypeVar, cast
 
 CHUNK_BYTES = 65536
@@ -125,8 +126,12 @@ class Asyncio(Runtime):
             await asyncio.get_running_loop().sock_connect(sock, address)
 
     async def send(self, sock: socket.socket, data: memoryview, seconds: float) -> None:
-        async with asyncio.timeout(seconds):
-            await asyncio.get_running_loop().sock_sendall(sock, data)
+        # Most requests fit into the socket's buffer, and so need no timer.
+        with suppress(BlockingIOError):
+            data = data[sock.send(data) :]
+        if data:
+            async with asyncio.timeout(seconds):
+                await asyncio.get_running_loop().sock_sendall(sock, data)
 
     async def receive(self, sock: socket.socket, seconds: float) -> bytes:
         async with asyncio.timeout(seconds):
