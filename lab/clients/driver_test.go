@@ -30,15 +30,29 @@ type call struct {
 	Take       int             `json:"take,omitempty"`
 
 	NoWaitForHold bool `json:"no_wait_for_hold,omitempty"`
+	Combine       bool `json:"combine,omitempty"`
+
+	Transfers []transferCall `json:"transfers,omitempty"` // of the method payTogether
 }
 
 // driver is a process that makes concurrent calls through an SDK. It knows no scenario.
 type driver struct {
-	ended chan struct{}
+	ended   chan struct{}
+	combine bool // its scenarios run with combining on
 
 	mu      sync.Mutex // guards input and reports
 	input   io.Writer
 	reports []chan string // by the number of the call
+}
+
+func (s sdks) pythonDriver(t *testing.T, mode string) *driver {
+	// Each call has a new client, which would be slow to load the system's authorities.
+	w := workspace{env: s.python(t)}.with("SSL_CERT_FILE=" + os.DevNull)
+	return startDriver(t, w, "python", "testdata/sdk/driver.py", mode)
+}
+
+func (s sdks) typescriptDriver(t *testing.T) *driver {
+	return startDriver(t, s.typescript(t), "node", "driver/dist/driver.mjs")
 }
 
 func startDriver(t *testing.T, w workspace, command ...string) *driver {

@@ -27,6 +27,7 @@ type faultProxy struct {
 	forward http.Handler
 	front   atomic.Pointer[front] // of new connections
 	leaked  atomic.Int64          // bytes that were sent to an untrusted front
+	batches atomic.Int64          // that met the scenario's batchFault
 
 	mu       sync.Mutex // guards requests
 	requests []seenRequest
@@ -79,6 +80,11 @@ func (p *faultProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler)
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
+	if p.run.batchFault != nil && isBatch(r) {
+		p.batches.Add(1)
+		p.run.batchFault(exchange{p, w, r})
+		return
+	}
 	p.mu.Lock()
 	n := len(p.requests)
 	p.requests = append(p.requests, seenRequest{fmt.Sprintf("%s %s %s", r.Method, r.URL, body), time.Now()})

@@ -27,6 +27,7 @@ type host struct {
 	stalled     int  // further orders that get no response, and so are interrupted; 10 by default
 	disconnects bool // a stalled order is interrupted by its caller, not by a timeout
 	plainOnly   bool // the SDK refuses all TLS in it
+	combines    bool
 }
 
 func hosts() []host {
@@ -48,6 +49,11 @@ func hosts() []host {
 		{name: "uvicorn uvloop", command: uvicorn + "--loop uvloop", stalled: 150, disconnects: true},
 		{name: "asyncio", command: "python tasks.py", orders: many, stalled: many, short: true},
 		{name: "node", command: node, orders: 1000, stalled: 100, short: true},
+		{name: "uvicorn combining", command: uvicorn + "--loop asyncio", stalled: 150, disconnects: true, combines: true},
+		{name: "uvicorn uvloop combining", command: uvicorn + "--loop uvloop", stalled: 150, disconnects: true, combines: true},
+		{name: "asyncio combining", command: "python tasks.py", orders: many, stalled: many, combines: true},
+		{name: "node combining", command: node, orders: 1000, stalled: 100, combines: true},
+		{name: "node with msw combining", command: node + "msw", combines: true},
 		{name: "node with msw", command: node + "msw"},
 		{name: "node with another agent", command: node + "agent", plainOnly: true, short: true},
 		{name: "node with msw and another agent", command: node + "msw agent", plainOnly: true, short: true},
@@ -142,6 +148,9 @@ func (r hostRun) runShop(orders []order) map[string]answer {
 	answers := writeFile(t, "answers", nil)
 	w := hostWorkspace(t, r.host.command).with("BANK="+r.proxy.url, "IMPOSTOR=https://"+impostor.Addr().String(),
 		"RAFTBANK_TOKEN="+r.token, "CA_FILE="+r.caFile, "ORDERS="+writeFile(t, "orders", encoded), "ANSWERS="+answers)
+	if r.host.combines {
+		w = w.with("COMBINE=1")
+	}
 	if strings.Contains(r.host.command, "$PORT") {
 		r.post(startWebServer(t, w, r.host.command), orders)
 	} else {
@@ -201,6 +210,10 @@ func awaitAnswers(t *testing.T, path string, count int) map[string]answer {
 func (r hostRun) compare(orders []order, answers map[string]answer) {
 	outcomes := map[string]int{}
 	paid := 0
+	stalledCopies := 1
+	if r.host.combines {
+		stalledCopies++ // it can leave a slow batch before it is interrupted
+	}
 	for _, o := range orders {
 		got := answers[o.ID]
 		truth := r.ledgerOutcome(o.ID)
@@ -208,7 +221,7 @@ func (r hostRun) compare(orders []order, answers map[string]answer) {
 			r.t.Errorf("order %+v was %s, but the shop got %+v", o, truth, got)
 		}
 		copies := r.proxy.copies[o.ID]
-		if got.Outcome == "unsent" && copies > 0 || o.stalled != nil && copies > 1 {
+		if got.Outcome == "unsent" && copies > 0 || o.stalled != nil && copies > stalledCopies {
 			r.t.Errorf("order %s is %s, but the proxy received it %d times", o.ID, got.Outcome, copies)
 		}
 		if truth == "committed" {
@@ -220,7 +233,11 @@ func (r hostRun) compare(orders []order, answers map[string]answer) {
 	if outcomes["committed"] == 0 || outcomes["refused"] == 0 || r.proxy.dropped == 0 {
 		r.t.Error("the run needs payments, refusals and lost responses")
 	}
-	r.t.Logf("%v, with %d lost responses", outcomes, r.proxy.dropped)
+	batches := r.proxy.copies["batches"]
+	if r.host.combines != (batches > 0) {
+		r.t.Errorf("the shop sent %d batches", batches)
+	}
+	r.t.Logf("%v, with %d lost responses and %d batches", outcomes, r.proxy.dropped, batches)
 }
 
 func (o order) allows(got answer, truth string) bool {

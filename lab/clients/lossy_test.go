@@ -3,8 +3,10 @@
 package clients
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"io"
 	"log"
 	"net/http"
@@ -25,7 +27,7 @@ type lossyProxy struct {
 
 	mu       sync.Mutex // guards the following, until the proxy is closed
 	stalls   map[string]context.CancelFunc
-	copies   map[string]int // by the last segment of the path
+	copies   map[string]int // by the last segment of the path, and by the ids in a batch
 	requests int
 	dropped  int
 }
@@ -63,17 +65,33 @@ func (p *lossyProxy) stall(id string) context.Context {
 }
 
 func (p *lossyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	handle := p.faultFor(path.Base(r.URL.Path))
-	handle(exchange{&faultProxy{forward: p.forward}, w, r})
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		panic(http.ErrAbortHandler)
+	}
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	ids := []string{path.Base(r.URL.Path)}
+	var batch struct{ Transfers []struct{ ID string } }
+	_ = json.Unmarshal(body, &batch) // other requests have no transfers
+	for _, transfer := range batch.Transfers {
+		ids = append(ids, transfer.ID)
+	}
+	p.faultFor(ids)(exchange{&faultProxy{forward: p.forward}, w, r})
 }
 
-func (p *lossyProxy) faultFor(id string) fault {
+func (p *lossyProxy) faultFor(ids []string) fault {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.copies[id]++
 	p.requests++
-	if notify, stalled := p.stalls[id]; stalled {
-		return applied(func(exchange) { notify() }, stall)
+	var notices []fault
+	for _, id := range ids {
+		p.copies[id]++
+		if notify, stalled := p.stalls[id]; stalled {
+			notices = append(notices, func(exchange) { notify() })
+		}
+	}
+	if notices != nil {
+		return applied(append(notices, stall)...)
 	}
 	if p.requests%dropEvery == 0 {
 		p.dropped++

@@ -50,6 +50,10 @@ func (b *sdkBank) run(t *testing.T, d *driver, s scenario) {
 		if s.expires && len(proxy.requests) < s.requests && deadline < bound/10 {
 			continue
 		}
+		// So can the time that the SDK allows a batch.
+		if s.batchFault != nil && proxy.batches.Load() == 0 && deadline < 8*bound {
+			continue
+		}
 		wantJSON(t, "the SDK", report, r.own(s.want))
 		if strings.Contains(report, b.token) {
 			t.Error("the error contains the token")
@@ -75,7 +79,7 @@ func (r *scenarioRun) play(d *driver, deadline time.Duration) (string, *faultPro
 	c := call{
 		URL: r.fronts[r.front].url, Token: r.token, DeadlineMs: deadline.Milliseconds(),
 		Method: words[0], Arguments: words[1:], Fields: json.RawMessage("{" + fields), Take: r.take,
-		NoWaitForHold: r.noWaitForHold,
+		NoWaitForHold: r.noWaitForHold, Combine: d.combine,
 	}
 	if c.URL == "" {
 		c.URL = strings.Replace(proxy.server.URL, "http://127.0.0.1", "https://localhost", 1) + prefix
@@ -85,6 +89,10 @@ func (r *scenarioRun) play(d *driver, deadline time.Duration) (string, *faultPro
 	}
 	if r.owner != "" {
 		c.Token = r.createToken(r.t, "--rights", "read", "--owner", r.own(r.owner))
+	}
+	if r.batchFault != nil {
+		both := []transferCall{{ID: words[1], Fields: c.Fields}, r.transferCall("$u", "$a:eur", "@world", 1)}
+		return d.payTogether(r.t, c, both)[0], proxy
 	}
 	began := time.Now()
 	report := d.call(r.t, c)
@@ -100,6 +108,12 @@ func (r *scenarioRun) checkRequests(proxy *faultProxy) {
 	}
 	if strings.HasPrefix(r.call, "iter") {
 		return // the bank decides how many pages there are
+	}
+	if r.batchFault != nil {
+		if n := proxy.batches.Load(); n != 1 {
+			r.t.Errorf("the SDK sent %d batches, want 1", n)
+		}
+		return
 	}
 	seen := proxy.requests
 	if len(seen) < r.requests || len(seen) > r.requests && !r.expires {

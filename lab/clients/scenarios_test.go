@@ -25,6 +25,7 @@ type scenario struct {
 	front         frontName
 	trustCA       bool
 	faults        []fault // one for each request; the last one repeats
+	batchFault    fault   // if it is set, the call is combined with another one
 	expires       bool    // the call has a short deadline, which it reaches
 
 	want     string        // the driver's report

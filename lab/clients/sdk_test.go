@@ -62,16 +62,10 @@ func (b *sdkBank) runDrivers(t *testing.T, version sdks, table []scenario) {
 	var drivers sync.WaitGroup
 	for _, mode := range []string{"sync", "async"} {
 		drivers.Go(func() {
-			t.Run("python-"+mode, func(t *testing.T) {
-				// Each call has a new client, which would be slow to load the system's authorities.
-				w := workspace{env: version.python(t)}.with("SSL_CERT_FILE=" + os.DevNull)
-				b.runAll(t, startDriver(t, w, "python", "testdata/sdk/driver.py", mode), table)
-			})
+			t.Run("python-"+mode, func(t *testing.T) { b.runAll(t, version.pythonDriver(t, mode), table) })
 		})
 	}
-	t.Run("typescript", func(t *testing.T) {
-		b.runAll(t, startDriver(t, version.typescript(t), "node", "driver/dist/driver.mjs"), table)
-	})
+	t.Run("typescript", func(t *testing.T) { b.runAll(t, version.typescriptDriver(t), table) })
 	drivers.Wait()
 	wantJSON(t, "the last audit", b.must(t, "POST", "/v1/audits", ""), `{"ok":true}`)
 }

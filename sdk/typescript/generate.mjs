@@ -160,7 +160,7 @@ write("operations.ts", [
 write("tables.ts", [
   'import type { Shape } from "../json.js";',
   'import type { Route } from "../request.js";',
-  `export const routes: Record<string, Route> = ${table(routes)};`,
+  `export const routes: Record<string, Route> & { batch: Route } = ${table(routes)};`,
   `export const shapes: Record<string, Shape> = ${table(shapes)};`,
   `export const longIntegers = ${JSON.stringify(longIntegers)};`,
 ]);

@@ -1,10 +1,11 @@
 import { setTimeout } from "node:timers/promises";
+import { Combiner } from "./combiner.js";
 import { toDecimal, toMinor } from "./decimals.js";
 import { InvalidArgumentError, UnavailableError } from "./errors.js";
 import type { Fields, Operations } from "./generated/operations.js";
 import { routes } from "./generated/tables.js";
 import { isRecord } from "./json.js";
-import { type BankOptions, type CallOptions, checkOptions, type Limits, limitsOf, maxConnectionsOf } from "./options.js";
+import { type BankOptions, type CallOptions, checkOptions, flagOf, type Limits, limitsOf, maxConnectionsOf } from "./options.js";
 import { type AnyPage, Events, Items, type IterEventsParams } from "./paging.js";
 import { newRequest, parametersOf, type Route } from "./request.js";
 import { Call, type Environment } from "./retry.js";
@@ -13,6 +14,7 @@ import { follow } from "./signals.js";
 import { Transport } from "./transport.js";
 
 const DEFAULT_LIMITS = { deadlineMs: 60_000, timeoutMs: 35_000, waitForHold: true };
+const BANK_OPTIONS = ["token", "deadlineMs", "timeoutMs", "caFile", "plainHttp", "maxConnections", "waitForHold", "combineTransfers"];
 const CALL_OPTIONS = ["signal", "deadlineMs", "timeoutMs", "waitForHold"];
 const CLOSED = "the client is closed";
 
@@ -33,6 +35,7 @@ export class Bank extends WithOperations {
   /** The address of the client server. */
   readonly url: string;
   readonly #transport: Transport;
+  readonly #combiner: Combiner | undefined;
   readonly #limits: Required<Limits>;
   readonly #places = new Map<string, number>();
   readonly #calls = new Set<AbortController>();
@@ -64,9 +67,10 @@ export class Bank extends WithOperations {
   /** Checks the arguments; the first call connects. The URL can have a path prefix. */
   constructor(url: string | URL, options: BankOptions = {}) {
     super();
-    checkOptions(options, ["token", "deadlineMs", "timeoutMs", "caFile", "plainHttp", "maxConnections", "waitForHold"]);
+    checkOptions(options, BANK_OPTIONS);
     this.#limits = limitsOf(options, DEFAULT_LIMITS);
     this.#transport = new Transport(new Server(url, options), maxConnectionsOf(options));
+    if (flagOf("combineTransfers", options.combineTransfers ?? false)) this.#combiner = new Combiner(this.#transport);
     this.url = this.#transport.url;
   }
 
@@ -97,6 +101,7 @@ export class Bank extends WithOperations {
   close(): Promise<void> {
     this.#closed = true;
     for (const call of this.#calls) call.abort(new UnavailableError(CLOSED));
+    this.#combiner?.close();
     this.#transport.close();
     return Promise.resolve();
   }
@@ -118,8 +123,11 @@ export class Bank extends WithOperations {
 
     const controller = new AbortController();
     const { signal } = controller;
+    const combiner = operation === "transfer" ? this.#combiner : undefined;
     const environment: Environment = {
       signal,
+      // The other half of the deadline is for sending it singly.
+      combine: combiner && (() => combiner.send(request, signal, Math.min(timeoutMs, deadlineMs / 2))),
       send: (remainingMs) => this.#transport.send(request, signal, timeoutMs + request.waitMs, remainingMs),
       nowMs: () => performance.now(),
       sleep: (ms) => setTimeout(ms, undefined, { signal }).catch(() => undefined),

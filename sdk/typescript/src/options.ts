@@ -30,6 +30,11 @@ export interface BankOptions extends Limits {
   plainHttp?: boolean;
   /** The most connections that the client opens. Further calls wait. The default is 1,000. */
   maxConnections?: number;
+  /**
+   * If true, calls of transfer that wait at the same moment share a request. Each keeps its own id,
+   * deadline, signal, result and error. The default is false.
+   */
+  combineTransfers?: boolean;
 }
 
 /** The settings of one call, which override the client's. */
@@ -58,9 +63,13 @@ export function limitsOf(options: Limits, defaults: Required<Limits>): Required<
       throw new InvalidArgumentError(`${name} must be a positive number of milliseconds, up to 24 days`);
     }
   }
-  const waitForHold = options.waitForHold ?? defaults.waitForHold;
-  if (typeof waitForHold !== "boolean") throw new InvalidArgumentError("waitForHold must be true or false");
-  return { ...limits, waitForHold };
+  return { ...limits, waitForHold: flagOf("waitForHold", options.waitForHold ?? defaults.waitForHold) };
+}
+
+/** Returns a validated boolean option. */
+export function flagOf(name: string, value: unknown): boolean {
+  if (typeof value !== "boolean") throw new InvalidArgumentError(`${name} must be true or false`);
+  return value;
 }
 
 /** Returns the validated limit of connections. */

@@ -28,9 +28,17 @@ const OUTCOMES = ["committed", "refused", "unknown"];
 /** How an attempt ended. sent is false only if no byte of the request was written. */
 export type Reply = Response | { error: unknown; sent: boolean };
 
-/** The network and the clock. send and sleep never throw, and return early on the signal. */
+/** What a call got from a batch. sent is false only if that copy cannot have reached the ledger. */
+export interface Share {
+  sent: boolean;
+  result?: Transfer | undefined;
+}
+
+/** The network and the clock. Its functions never throw, and return early on the signal. */
 export interface Environment {
   signal: AbortSignal;
+  /** If it is set, it makes the first attempt. */
+  combine?: (() => Promise<Share>) | undefined;
   send(remainingMs: number): Promise<Reply>;
   nowMs(): number;
   sleep(ms: number): Promise<void>;
@@ -55,6 +63,8 @@ export class Call {
   async run(environment: Environment, deadlineMs: number): Promise<unknown> {
     const { signal } = environment;
     const endMs = environment.nowMs() + deadlineMs;
+    const shared = environment.combine && this.#receiveShare(await environment.combine());
+    if (shared) return shared;
     let backoffMs = FIRST_DELAY_MS;
     while (!signal.aborted && environment.nowMs() < endMs) {
       const reply = await environment.send(endMs - environment.nowMs());
@@ -91,20 +101,28 @@ export class Call {
       return undefined;
     }
     if (reply.status !== 200) {
-      this.#throwIfFinal(reply, problem);
+      if (problem) this.#throwIfFinal(problem);
+      else this.#throwIfProxyRefuses(reply);
       return undefined;
     }
     return this.#request.operation === "batch" ? this.#receiveBatch(result as BatchResult) : result;
   }
 
-  #throwIfFinal(response: Response, problem: Problem | undefined): void {
-    if (!problem) {
-      const { status } = response;
-      this.#reason = `HTTP status ${String(status)} without an error of the bank`;
-      if (status === 400 && response.body.includes("HTTPS")) this.#reason += "; the server may need an https:// URL";
-      if (status >= 300 && status < 500 && status !== 408 && status !== 429) throw this.#unsettled(UnavailableError);
-      return;
-    }
+  #receiveShare({ sent, result }: Share): Transfer | undefined {
+    if (sent) this.#copies++;
+    if (!result?.problem) return result?.status === "committed" ? result : undefined;
+    this.#details.status = result.problem.status;
+    this.#throwIfFinal(result.problem);
+    return undefined;
+  }
+
+  #throwIfProxyRefuses({ status, body }: Response): void {
+    this.#reason = `HTTP status ${String(status)} without an error of the bank`;
+    if (status === 400 && body.includes("HTTPS")) this.#reason += "; the server may need an https:// URL";
+    if (status >= 300 && status < 500 && status !== 408 && status !== 429) throw this.#unsettled(UnavailableError);
+  }
+
+  #throwIfFinal(problem: Problem): void {
     this.#details.problem = problem;
     this.#reason = describe(problem);
     if (problem.code === "hold_not_placed" && !this.#waitForHold) throw this.#unsettled(UnavailableError);

@@ -15,8 +15,10 @@ Client = TypeVar("Client", raftbank.Bank, raftbank.AsyncBank)
 def clients(kind: type[Client]) -> tuple[Client, Client]:
     """Returns clients of the bank, and of a server with another key."""
     token = os.environ["RAFTBANK_TOKEN"]
-    bank = kind(os.environ["BANK"], token, deadline=240)
-    return bank, kind(os.environ["IMPOSTOR"], token, ca_file=os.environ["CA_FILE"])
+    options: Json = {"combine_transfers": True} if "COMBINE" in os.environ else {}
+    bank = kind(os.environ["BANK"], token, deadline=240, **options)
+    options["ca_file"] = os.environ["CA_FILE"]
+    return bank, kind(os.environ["IMPOSTOR"], token, **options)
 
 
 def orders() -> list[Json]:

@@ -14,6 +14,14 @@ interface Call {
   fields: Record<string, unknown>;
   take?: number;
   no_wait_for_hold?: boolean;
+  combine?: boolean;
+  transfers?: TransferCall[];
+}
+
+interface TransferCall {
+  id: string;
+  fields: raftbank.TransferParams;
+  cancel?: boolean;
 }
 
 const ERRORS = {
@@ -35,13 +43,22 @@ function markInteger(_key: string, value: unknown): unknown {
   return typeof value === "bigint" ? `${String(value)}n` : value;
 }
 
+function pay(bank: raftbank.Bank, { id, fields, cancel }: TransferCall): Promise<object> {
+  const controller = new AbortController();
+  const report = reportOf(bank.transfer(id, fields, { signal: controller.signal }));
+  if (cancel) controller.abort("cancelled");
+  return report;
+}
+
 async function resultOf(call: Call): Promise<unknown> {
   if (call.method === "verifyWebhook") {
     const [body = "", secret = ""] = call.arguments;
     return raftbank.verifyWebhook(Buffer.from(body), call.fields as Record<string, string>, secret);
   }
-  const bank = new raftbank.Bank(call.url, { token: call.token, deadlineMs: call.deadline_ms, caFile: call.ca_file });
+  const options = { token: call.token, deadlineMs: call.deadline_ms, caFile: call.ca_file };
+  const bank = new raftbank.Bank(call.url, call.combine ? { ...options, combineTransfers: true } : options);
   try {
+    if (call.transfers) return await Promise.all(call.transfers.map((transfer) => pay(bank, transfer)));
     const method = Reflect.get(bank, call.method) as (...args: unknown[]) => unknown;
     const result = method.call(bank, ...call.arguments, call.fields, call.no_wait_for_hold ? { waitForHold: false } : {});
     if (!call.method.startsWith("iter")) return await result;
@@ -60,14 +77,18 @@ function describe(error: unknown): object {
   const text = inspect(error, { depth: null });
   if (!(error instanceof raftbank.RaftbankError)) return { error: text };
   const kinds = Object.entries(ERRORS).flatMap(([kind, type]) => (error instanceof type ? [kind] : []));
-  const report = { error: kinds.join("+"), id: error.id, problem: error.problem, text };
+  const report = { error: kinds.join("+"), id: error.id, status: error.status, problem: error.problem, text };
   if (!(error instanceof raftbank.BatchError)) return report;
   const ids = (items: raftbank.Transfer[]) => items.map((item) => item.id);
   return { ...report, committed: ids(error.committed), refused: ids(error.refused), unknown: ids(error.unknown) };
 }
 
+function reportOf(outcome: Promise<unknown>): Promise<object> {
+  return outcome.then((result) => ({ result }), describe);
+}
+
 async function answer(call: Call): Promise<void> {
-  const report = await resultOf(call).then((result) => ({ result }), describe);
+  const report = await reportOf(resultOf(call));
   console.log(JSON.stringify({ number: call.number, ...report }, markInteger));
 }
 

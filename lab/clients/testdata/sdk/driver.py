@@ -8,6 +8,7 @@ import itertools
 import json
 import re
 import sys
+from collections.abc import Awaitable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -41,6 +42,8 @@ def _options(call: Json) -> Json:
     options = {"deadline": call["deadline_ms"] / 1000, "ca_file": call.get("ca_file")}
     if call.get("no_wait_for_hold"):
         options["wait_for_hold"] = False
+    if call.get("combine"):
+        options["combine_transfers"] = True
     return options
 
 
@@ -58,8 +61,20 @@ def _call_sync(call: Json) -> object:
         return result
 
 
+async def _pay_together(bank: raftbank.AsyncBank, transfers: list[Json]) -> list[Json]:
+    calls = [bank.transfer(t["id"], **t["fields"]) for t in transfers]
+    tasks = [asyncio.create_task(_report(call)) for call in calls]
+    await asyncio.sleep(0)  # every call has begun
+    for transfer, task in zip(transfers, tasks, strict=True):
+        if transfer.get("cancel"):
+            task.cancel()
+    return await asyncio.gather(*tasks)
+
+
 async def _call_async(call: Json) -> object:
     async with raftbank.AsyncBank(call["url"], call["token"], **_options(call)) as bank:
+        if call["method"] == "payTogether":
+            return await _pay_together(bank, call["transfers"])
         result = _invoke(bank, call)
         if not call["method"].startswith("iter"):
             return await result
@@ -85,6 +100,7 @@ def _describe(error: raftbank.RaftbankError) -> Json:
     report: Json = {
         "error": "+".join(kinds),
         "id": error.id,
+        "status": error.status,
         "problem": error.problem,
         "text": f"{error!r} {error.__cause__!r}",
     }
@@ -94,13 +110,19 @@ def _describe(error: raftbank.RaftbankError) -> Json:
     return report
 
 
-async def _answer(call: Json) -> None:
+async def _report(result: Awaitable[object]) -> Json:
     try:
-        report = {"result": await _result(call)}
+        return {"result": await result}
     except raftbank.RaftbankError as error:
-        report = _describe(error)
+        return _describe(error)
+    except asyncio.CancelledError as error:
+        return {"error": "cancelled", "notes": error.__notes__}
     except Exception as error:  # noqa: BLE001 - it fails one scenario, and not all
-        report = {"error": repr(error)}
+        return {"error": repr(error)}
+
+
+async def _answer(call: Json) -> None:
+    report = await _report(_result(call))
     print(json.dumps({"number": call["number"], **_mark_integers(report)}), flush=True)
 
 

@@ -21,8 +21,9 @@ if (process.argv.includes("agent")) {
 }
 
 const { BANK = "", IMPOSTOR = "", ORDERS = "", ANSWERS = "", RAFTBANK_TOKEN: token, CA_FILE: caFile } = process.env;
-const bank = new Bank(BANK, { token, deadlineMs: 240_000 });
-const impostor = new Bank(IMPOSTOR, { token, caFile });
+const combineTransfers = "COMBINE" in process.env;
+const bank = new Bank(BANK, { token, deadlineMs: 240_000, combineTransfers });
+const impostor = new Bank(IMPOSTOR, { token, caFile, combineTransfers });
 
 function failure(error: unknown, signal: AbortSignal | undefined): object {
   if (error instanceof RefusedError) return { outcome: "refused", about: error.problem?.id };

@@ -10,6 +10,7 @@ from typing import Any, Self
 
 from ._amounts import is_integer, to_decimal, to_minor
 from ._async_methods import AsyncMethods
+from ._combiner import Combiner
 from ._deadline import Deadline
 from ._errors import InvalidArgumentError
 from ._messages import Request
@@ -20,6 +21,10 @@ from ._runtime import Asyncio, Blocking, Runtime, run_blocking
 from ._server import Server
 from ._transport import Delivery, Transport
 from .types import EventType
+
+DEADLINE_SECONDS = 60.0
+TIMEOUT_SECONDS = 35.0
+MAX_CONNECTIONS = 100
 
 # This is below the idle timeout of common proxies.
 FOLLOW_WAIT_SECONDS = 25
@@ -34,11 +39,11 @@ class _Client:
         url: str,
         token: str | None = None,
         *,
-        deadline: float = 60.0,
-        timeout: float = 35.0,
+        deadline: float = DEADLINE_SECONDS,
+        timeout: float = TIMEOUT_SECONDS,
         ca_file: str | os.PathLike[str] | None = None,
         plain_http: bool = False,
-        max_connections: int = 100,
+        max_connections: int = MAX_CONNECTIONS,
         wait_for_hold: bool = True,
     ) -> None:
         """Checks the arguments. The first call connects.
@@ -146,6 +151,38 @@ class AsyncBank(_Client, AsyncMethods):
 
     _runtime = Asyncio()
 
+    def __init__(
+        self,
+        url: str,
+        token: str | None = None,
+        *,
+        deadline: float = DEADLINE_SECONDS,
+        timeout: float = TIMEOUT_SECONDS,
+        ca_file: str | os.PathLike[str] | None = None,
+        plain_http: bool = False,
+        max_connections: int = MAX_CONNECTIONS,
+        wait_for_hold: bool = True,
+        combine_transfers: bool = False,
+    ) -> None:
+        """Takes the arguments of Bank, and one more.
+
+        Args:
+            combine_transfers: If True, calls of transfer that wait at the same moment share a
+                request. Each keeps its own id, deadline, cancellation, result and error.
+        """
+        super().__init__(
+            url,
+            token,
+            deadline=deadline,
+            timeout=timeout,
+            ca_file=ca_file,
+            plain_http=plain_http,
+            max_connections=max_connections,
+            wait_for_hold=wait_for_hold,
+        )
+        combines = _flag("combine_transfers", combine_transfers)
+        self._combiner = Combiner(self._transport, self._clock) if combines else None
+
     async def __aenter__(self) -> Self:
         return self
 
@@ -183,7 +220,8 @@ class AsyncBank(_Client, AsyncMethods):
         return to_decimal(amount, await self.decimal_places(currency))
 
     async def _call(self, operation: str, arguments: dict[str, Any]) -> Any:
-        return await self._begin(operation, arguments).run()
+        combiner = self._combiner if operation == "transfer" else None
+        return await self._begin(operation, arguments).run(combiner)
 
 
 def _flag(name: str, value: bool) -> bool:

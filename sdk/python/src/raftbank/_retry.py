@@ -9,6 +9,7 @@ import re
 from collections import Counter
 from typing import Any
 
+from ._combiner import Combiner
 from ._deadline import PASSED
 from ._dialer import VerificationError
 from ._errors import (
@@ -45,9 +46,12 @@ class Call:
         self._status: int | None = None
         self._cause: Exception | None = None
 
-    async def run(self) -> Any:
+    async def run(self, combiner: Combiner | None = None) -> Any:
         """Returns the result, or raises a RaftbankError. Cancellations pass through."""
         try:
+            reply = await combiner.send(self._delivery) if combiner else None
+            if reply and self._succeeded(reply):
+                return reply.result
             return await self._retry()
         except BaseException as error:
             # A cancellation must keep its type to take effect.

@@ -1,0 +1,143 @@
+"""Sends the first attempts of concurrent transfers as one batch.
+
+A batch is sent once, and is never retried. A call that gets no result of its own from it continues
+singly, so every outcome is decided by the rule in _retry.py.
+"""
+
+import asyncio
+import json
+import os
+from collections import deque
+from collections.abc import Callable, Hashable
+from contextlib import suppress
+from functools import partial
+from weakref import WeakValueDictionary
+
+from ._deadline import Deadline
+from ._messages import Request, Response
+from ._replies import Reply
+from ._transport import Delivery, Transport
+from .types import Transfer
+
+# A full batch stays below 1 MiB, the default limit of common proxies.
+MAX_CALLS = 200
+MAX_CALL_BYTES = 4096
+MAX_BATCHES = 4  # in flight from one loop
+
+# A batch waits for its slowest transfer, whose cluster may be down.
+SLOW_SECONDS = 1.0
+
+
+class Combiner:
+    """Has a queue for each process and event loop, as long as a call or a batch uses it."""
+
+    def __init__(self, transport: Transport, clock: Callable[[], float]) -> None:
+        self._transport = transport
+        self._clock = clock
+        self._queues: WeakValueDictionary[Hashable, _Queue] = WeakValueDictionary()
+
+    async def send(self, delivery: Delivery) -> Reply | None:
+        """Sends at most one copy, which it counts. Returns None if the call must continue singly."""
+        loop = asyncio.get_running_loop()
+        member = _Member(delivery, loop.create_future())
+        if len(member.item) > MAX_CALL_BYTES:
+            return None
+        owner = (os.getpid(), loop)
+        queue = self._queues.get(owner) or self._queues.setdefault(owner, _Queue(self._transport, self._clock))
+        queue.add(member)
+        patience = loop.call_later(delivery.deadline.shared_wait(), member.release)
+        try:
+            return await member.reply
+        finally:
+            patience.cancel()
+
+
+class _Member:
+    """One call. Its reply is done once it no longer waits, also after a cancellation."""
+
+    def __init__(self, delivery: Delivery, reply: asyncio.Future[Reply | None]) -> None:
+        self.delivery = delivery
+        self.reply = reply
+        self.id = delivery.request.id or ""
+        fields = (delivery.request.body or b"").removeprefix(b"{")
+        self.item = b'{"id":%b,%b' % (json.dumps(self.id).encode(), fields)
+
+    def release(self, reply: Reply | None = None) -> None:
+        if not self.reply.done():
+            self.reply.set_result(reply)
+
+
+class _Queue:
+    """The waiting calls of one loop. They leave when the loop has run its other ready tasks."""
+
+    def __init__(self, transport: Transport, clock: Callable[[], float]) -> None:
+        self._transport = transport
+        self._clock = clock
+        self._waiting: deque[_Member] = deque()
+        self._batches: set[asyncio.Task[None]] = set()
+
+    def add(self, member: _Member) -> None:
+        if not self._waiting:
+            asyncio.get_running_loop().call_soon(self._flush)
+        self._waiting.append(member)
+
+    def _flush(self) -> None:
+        while self._waiting and len(self._batches) < MAX_BATCHES:
+            members = self._take()
+            if len(members) > 1:
+                self._start(members)
+            elif members:
+                members[0].release()
+
+    def _take(self) -> list[_Member]:
+        members: dict[str, _Member] = {}
+        while self._waiting and len(members) < MAX_CALLS:
+            member = self._waiting.popleft()
+            # A repeated id would make the bank reject the whole batch.
+            if member.reply.done() or member.id in members or not member.delivery.deadline.remaining():
+                member.release()
+            else:
+                members[member.id] = member
+        return list(members.values())
+
+    def _start(self, members: list[_Member]) -> None:
+        request = Request("batch", {"transfers": []})
+        request.ids = [member.id for member in members]
+        request.body = b'{"transfers":[%b]}' % b",".join(member.item for member in members)
+        # From here on, a cancellation cannot keep a member from being sent.
+        for member in members:
+            member.delivery.copies += 1
+        batch = Delivery(request, Deadline(SLOW_SECONDS, SLOW_SECONDS, self._clock))
+        task = asyncio.create_task(self._send(batch, members))
+        self._batches.add(task)
+        task.add_done_callback(partial(self._finish, members))
+
+    async def _send(self, batch: Delivery, members: list[_Member]) -> None:
+        reply = None
+        with suppress(OSError):  # if the cause lasts, each call meets and reports it by itself
+            reply = await self._transport.send(batch)
+        if reply and reply.result:
+            for member, result in zip(members, reply.result["results"], strict=True):
+                member.release(_own_reply(result))
+        elif not batch.copies or _is_rejection(reply):
+            for member in members:
+                member.delivery.copies -= 1
+
+    def _finish(self, members: list[_Member], task: asyncio.Task[None]) -> None:
+        self._batches.remove(task)
+        for member in members:
+            member.release()
+        self._flush()
+
+
+def _own_reply(result: Transfer) -> Reply | None:
+    """Returns the reply that a single request would have had."""
+    if "problem" in result:
+        return Reply(Response(result["problem"]["status"], {}, b""), problem=result["problem"])
+    return Reply(Response(200, {}, b""), result=result) if result["status"] == "committed" else None
+
+
+def _is_rejection(reply: Reply | None) -> bool:
+    """Reports whether the client server passed on none of the batch. That answers no call."""
+    problem = reply.problem if reply else None
+    return problem is not None and (problem["applied"] == "no" or problem["code"] == "forbidden")

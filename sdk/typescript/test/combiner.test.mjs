@@ -1,0 +1,84 @@
+// Combining, with a network on which the test answers each request by hand.
+import assert from "node:assert/strict";
+import { EventEmitter, on } from "node:events";
+import { test } from "node:test";
+import { Bank } from "raftbank";
+import { Transport } from "../dist/transport.js";
+
+const paid = (id) => ({ id, key: "K", status: "committed" });
+const problem = (status, code, applied, retry) => ({ status, code, applied, retry, title: code });
+const invalid = problem(400, "invalid_request", "no", "no");
+const part = { from: "1", to: "2", amount: 1n };
+
+function network(t) {
+  const sent = new EventEmitter();
+  const requests = on(sent, "request");
+  t.mock.method(Transport.prototype, "send", (request) => new Promise((resolve) => sent.emit("request", request, resolve)));
+  const bank = new Bank("http://localhost", { combineTransfers: true });
+  t.after(() => bank.close());
+  return {
+    bank,
+    // Each promise has the id that was paid, or the name of the error.
+    pay: (ids, options) => ids.map((id) => bank.transfer(id, { parts: [part] }, options).then(({ id }) => id, ({ name }) => name)),
+    // Takes one id for a single request or a list for a batch, and returns the function that answers.
+    async expect(ids) {
+      const [request, resolve] = (await requests.next()).value;
+      assert.deepEqual(request.id ?? request.ids, ids);
+      if (!request.id) {
+        assert.deepEqual(JSON.parse(request.body), { transfers: ids.map((id) => ({ id, parts: [{ ...part, amount: "1" }] })) });
+      }
+      return (body) => resolve(body.error ? body : { status: body.code ? body.status : 200, headers: {}, body: JSON.stringify(body) });
+    },
+  };
+}
+
+test("each call gets its own result", async (t) => {
+  const { pay, expect } = network(t);
+  const calls = pay(["a", "b", "c"]);
+  const refused = { ...paid("b"), problem: problem(422, "insufficient_funds", "no", "new_id") };
+  const undecided = { ...paid("c"), problem: problem(504, "outcome_unknown", "unknown", "same_id") };
+  (await expect(["a", "b", "c"]))({ results: [paid("a"), refused, undecided] });
+  (await expect("c"))(invalid);
+  assert.deepEqual(await Promise.all(calls), ["a", "RefusedError", "UnknownOutcomeError"]);
+});
+
+for (const [name, reply] of Object.entries({ rejected: invalid, "not sent": { error: new Error("down"), sent: false } })) {
+  test(`a batch that was ${name} is no answer and no copy`, async (t) => {
+    const { pay, expect } = network(t);
+    const calls = pay(["a", "b"]);
+    (await expect(["a", "b"]))(reply);
+    (await expect("a"))(paid("a"));
+    (await expect("b"))(invalid);
+    assert.deepEqual(await Promise.all(calls), ["a", "RefusedError"]);
+  });
+}
+
+test("an abort and a short deadline leave the others alone", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const { pay, expect } = network(t);
+  const stop = new AbortController();
+  const [a, b, c] = [...pay(["a"], { signal: stop.signal }), ...pay(["b"], { deadlineMs: 40_000 }), ...pay(["c"])];
+  const answer = await expect(["a", "b", "c"]);
+  stop.abort();
+  assert.equal(await a, "UnknownOutcomeError");
+  t.mock.timers.tick(20_000);
+  (await expect("b"))(paid("b"));
+  assert.equal(await b, "b");
+  answer({ results: ["a", "b", "c"].map(paid) });
+  assert.equal(await c, "c");
+});
+
+test("calls wait behind four batches, and end when the client is closed", async (t) => {
+  const { bank, pay, expect } = network(t);
+  const ids = Array.from({ length: 1002 }, (_, n) => String(n));
+  const calls = pay(ids);
+  const answer = await expect(ids.slice(0, 200));
+  answer({ results: ids.slice(0, 200).map(paid) });
+  for (const start of [200, 400, 600, 800]) await expect(ids.slice(start, start + 200));
+  await bank.close();
+  assert.deepEqual(await Promise.all([calls[199], calls[999], calls[1000]]), ["199", "UnknownOutcomeError", "UnavailableError"]);
+});
+
+test("the option must be a boolean", () => {
+  assert.throws(() => new Bank("http://localhost", { combineTransfers: "no" }), /combineTransfers must be true or false/);
+});
