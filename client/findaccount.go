@@ -37,11 +37,12 @@ func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error
 		if out[i] != 0 {
 			continue
 		}
-		own, ofBank := c.topology.BankAccount(text)
+		if own, ofBank := c.topology.BankAccount(text); ofBank {
+			out[i] = Account(own)
+			continue
+		}
 		number, err := ParseAccount(text)
 		switch {
-		case ofBank:
-			out[i] = Account(own)
 		case strings.HasPrefix(text, "@"):
 			if out[i], err = c.Books().find(ctx, text); err != nil {
 				return nil, err

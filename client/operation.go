@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
@@ -35,6 +36,7 @@ func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer
 		ID: ledger.TransferID(t.ID), Debit: shard.Account(t.From), Credit: shard.Account(t.To), Amount: ledger.Amount(t.Amount),
 		UserData: t.UserData, Code: t.Code, Currency: shard.CurrencyOf(t.Currency), Kind: kind, All: t.All, UpTo: t.upTo, Terms: terms,
 	}
+	op = slices.Grow(op, 1+len(t.And)+min(len(text), usualTextRecords))
 	op = append(op, first.Record())
 	for i := range t.And {
 		p := &t.And[i]

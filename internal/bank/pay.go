@@ -52,7 +52,11 @@ func (b *Bank) Pay(ctx context.Context, who Caller, o Order) (Payment, error) {
 // resolve makes transfers of orders. It finds their accounts with one request per cluster, and checks
 // that the caller may pay from them.
 func (b *Bank) resolve(ctx context.Context, who Caller, orders []Order, ts []client.Transfer) error {
-	texts := make([]string, 0, 2*len(orders))
+	parts := 0
+	for i := range orders {
+		parts += len(orders[i].Parts)
+	}
+	texts := make([]string, 0, 2*parts)
 	for i := range orders {
 		o := &orders[i]
 		ts[i] = client.Transfer{ID: o.ID.Key, Note: o.ID.noted(o.Note), EffectiveDate: o.EffectiveDate, Overdraw: o.Overdraw, Force: o.Forced}

@@ -3,9 +3,9 @@ package accounts
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"math/big"
 	"math/bits"
+	"strconv"
 
 	"raftbank/internal/support/codec"
 	"raftbank/internal/support/invariant"
@@ -100,7 +100,7 @@ func (a Amount) Big() *big.Int {
 // String returns the decimal digits without separators.
 func (a Amount) String() string {
 	if a.Hi == 0 {
-		return fmt.Sprintf("%d", a.Lo)
+		return strconv.FormatUint(a.Lo, 10)
 	}
 	return a.Big().String()
 }

@@ -85,12 +85,13 @@ func decode(text []byte, v any) error {
 
 // explain rewords an error of the JSON library, and names the place of the mistake.
 func explain(err error) error {
+	if err == nil {
+		return nil // before the variables below, which are allocated
+	}
 	var wrong *strict.SemanticError
 	var syntax *jsontext.SyntacticError
 	at := ""
 	switch {
-	case err == nil:
-		return nil
 	case errors.As(err, &wrong):
 		at = string(wrong.JSONPointer)
 		switch {
