@@ -22,6 +22,12 @@ func (s *State) IsTextShard(op Operation) bool {
 	return partShards(&s.placement.table, op.Parts(), op[0].Accounts())[0] == s.shard
 }
 
+// WroteAsTextShard is IsTextShard for the shard that wrote a row, under the table of that time.
+func (a *Archive) WroteAsTextShard(position uint64, op Operation) bool {
+	era := &a.rows.placement.eras[a.rows.placement.eraAt(position)]
+	return partShards(&era.table, op.Parts(), op[0].Accounts())[0] == era.shard
+}
+
 // TextAt returns the shard that readers must ask for the text of a row that commits a transfer, or 0
 // if TextOf is right.
 func (s *State) TextAt(r *Row) shard.ID {

@@ -99,6 +99,7 @@ func voteSlots(votes []Vote) int {
 
 // appendVoteSlots appends the slots of votes, with their details.
 func appendVoteSlots(b []byte, votes []Vote) []byte {
+	b = slices.Grow(b, len(votes)*VoteSize)
 	for i := range votes {
 		b = AppendVote(b, &votes[i])
 	}

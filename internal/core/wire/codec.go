@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"reflect"
+	"slices"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/txn"
@@ -50,6 +51,7 @@ func appendValue(b []byte, v reflect.Value) []byte {
 			return append(b, v.Bytes()...)
 		}
 		if records, ok := v.Addr().Interface().(*[]ledger.Record); ok { // a batch has thousands
+			b = slices.Grow(b, len(*records)*ledger.RecordSize)
 			for i := range *records {
 				b = append(b, (*records)[i][:]...)
 			}

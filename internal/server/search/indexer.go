@@ -67,17 +67,9 @@ func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *
 	}
 	// All parts of an operation without a vote are on this shard, unless a restore has written it.
 	local := head.Kind == ledger.RowHold || head.Kind == ledger.RowIntra && head.Reason != ledger.ReasonRestored
-	keeps, writer := local, a.ShardAt(row)
-	if !local {
-		op := x.op
-		if !op[0].Debit().OfBank() {
-			op = op[:1] // the text is at this account's shard, whatever the other parts are
-		}
-		route, _ := a.RouteAt(row, op)
-		keeps = route.TextShard() == writer
-	}
+	keeps := local || a.WroteAsTextShard(row, x.op)
 	if committed {
-		s.totals.addPayment(x.op, head.DateNs, keeperIf(keeps, writer), a)
+		s.totals.addPayment(x.op, head.DateNs, keeperIf(keeps, a.ShardAt(row)), a)
 	}
 	switch {
 	case keeps && listed:

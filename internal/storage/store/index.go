@@ -102,17 +102,22 @@ func openIndex(table Table, h *History, state indexState, o indexOptions) *Index
 func (x *Index) Warm(records []ledger.Record) {
 	// The hashes come first, so that the loops that miss the cache are short and their misses overlap.
 	inWindow, inBuckets := x.hashes[0][:0], x.hashes[1][:0]
+	probesOld := false
 	for i := range records {
 		if i > 0 && records[i-1].Linked() { // a later record of the same operation
 			continue
 		}
 		id := records[i].ID()
 		inWindow = append(inWindow, x.hash.Of(&id))
+		probesOld = probesOld || high(&id) <= x.old.highest
 		if x.state.scattered > 0 {
 			inBuckets = append(inBuckets, x.bucket.of(&id))
 		}
 	}
-	x.warmed += x.filter.warm(inBuckets) + x.cur.warm(inWindow) + x.old.warm(inWindow)
+	x.warmed += x.filter.warm(inBuckets) + x.cur.warm(inWindow)
+	if probesOld {
+		x.warmed += x.old.warm(inWindow)
+	}
 	x.hashes = [2][]uint64{inWindow, inBuckets}
 }
 
@@ -120,6 +125,9 @@ func (x *Index) Warm(records []ledger.Record) {
 func (x *Index) Get(id ledger.TransferID) (uint64, bool) {
 	hash := x.hash.Of(&id)
 	for _, g := range []*generation{x.cur, x.old} {
+		if high(&id) > g.highest {
+			continue
+		}
 		if _, n := g.probe(&id, hash); n != 0 {
 			return g.entries[n-1].position, true
 		}

@@ -19,6 +19,8 @@ type generation struct {
 	// slots is an open-addressing table: number of the entry plus 1, and above it bits of the id's hash.
 	slots   []uint32
 	numbers uint32 // mask of a slot's number
+	// highest is the largest high half of an id. Ascending ids exceed it, and then need no probe.
+	highest uint64
 }
 
 func newGeneration(window int) *generation {
@@ -55,6 +57,7 @@ func (g *generation) warm(hashes []uint64) (sum uint32) {
 // add puts an entry into the slot that a probe has returned for its id.
 func (g *generation) add(slot, hash uint64, e windowEntry) {
 	g.entries = append(g.entries, e)
+	g.highest = max(g.highest, high(&e.id))
 	g.slots[slot] = uint32(hash>>32)&^g.numbers | uint32(len(g.entries))
 }
 
@@ -62,4 +65,5 @@ func (g *generation) add(slot, hash uint64, e windowEntry) {
 func (g *generation) empty() {
 	clear(g.slots)
 	g.entries = g.entries[:0]
+	g.highest = 0
 }
