@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// lastRelease is version 0.3.0, with which most sections compare.
-const lastRelease = "4514a13637833a3c254f5d23d0930e86fa7765b7"
+// lastRelease is version 0.4.0, with which most sections compare.
+const lastRelease = "27d0dd9a3387d183c72887bdc09033f56ca69b77"
 
 // backupFolder is in a bank's directory, beside the servers' data.
 const backupFolder = "backup"

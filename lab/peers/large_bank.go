@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"time"
 
@@ -64,9 +63,6 @@ func startProtected(ctx context.Context, v build, dir string, size bankSize) (*p
 	}
 	_ = b.servers.Client.Close() // it has no token
 	b.servers.Client = b.clients[operatorHolder]
-	if len(ports) > runtime.NumCPU() {
-		b.servers.Env = []string{"GOMAXPROCS=1"}
-	}
 	if err := b.servers.Start(b.servers.All()...); err != nil {
 		return b, err
 	}
@@ -198,6 +194,19 @@ func (b *protectedBank) term() (term uint64, err error) {
 		return term != 0, fmt.Sprint(cluster)
 	})
 	return term, err
+}
+
+// replaceLeader kills the leader, and waits until another server leads.
+func (b *protectedBank) replaceLeader() error {
+	leader, err := b.servers.Leader(1, 0)
+	if err != nil {
+		return err
+	}
+	if err := b.servers.Kill(leader); err != nil {
+		return err
+	}
+	_, err = b.servers.Leader(1, leader)
+	return err
 }
 
 // electionsDuring runs a task and counts the elections meanwhile.

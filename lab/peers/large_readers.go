@@ -109,7 +109,7 @@ func (r *readers) follow(ctx context.Context) error {
 	position := client.Now
 	reached := time.Now() // the reader has all events up to this time
 	for ctx.Err() == nil {
-		page, err := r.bank.clients[feedHolder].Events(ctx, position)
+		page, err := r.bank.clients[feedHolder].EventsOf(ctx, client.EventQuery{After: position, Bulk: true})
 		if err != nil {
 			if wait(ctx, feedPoll) {
 				lag.Failures = append(lag.Failures, err.Error())

@@ -38,9 +38,11 @@ var sections = []section{
 	{"latency", (*sitting).latency}, {"idle", (*sitting).idle}, {"failover", (*sitting).failover}, {"clusters", (*sitting).clusters},
 	{"ids", (*sitting).ids}, {"search", (*sitting).search}, {"books", (*sitting).books}, {"peers", (*sitting).peers},
 	{"capacity", (*sitting).capacity}, {"sustained", (*sitting).sustained}, {"distance", (*sitting).distance},
+	{"sdks", (*sitting).sdks}, {"release", (*sitting).againstRelease},
 	{"large", largeSection((*largeBench).busy)},
 	{"large-costs", largeSection((*largeBench).costs)},
 	{"large-steady", largeSection((*largeBench).steady)},
+	{"large-failover", largeSection((*largeBench).failover)},
 	{"large-reads", largeSection((*largeBench).reads)},
 	{"large-statement", largeSection((*largeBench).statements)},
 	{"large-audits", largeSection((*largeBench).audits)},
@@ -75,9 +77,9 @@ func reportFlags(o *options) func(context.Context, *options) error {
 	}
 	only := flag.String("sections", "", "only these sections, separated by commas: "+strings.Join(names, ", "))
 	payments := flag.Int("payments", 200_000, "payments of a run in the section disk; ids, search and books use multiples of it")
-	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the sections shop, sustained and large; disk, capacity and clusters have a tenth of them")
+	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the sections shop, sustained, sdks and large; disk, release, capacity and clusters have a tenth of them")
 	flag.IntVar(&o.runs, "runs", 5, "alternating runs behind each ratio")
-	flag.DurationVar(&o.duration, "duration", 3*time.Second, "measured window in the sections shop, distance and idle; the others use a part of it")
+	flag.DurationVar(&o.duration, "duration", 3*time.Second, "measured window in the sections shop, sdks, plain, release, distance and idle; the others use a part of it")
 	flag.DurationVar(&o.warmup, "warmup", 500*time.Millisecond, "load before it")
 	flag.StringVar(&o.json, "json", "", "write the tables and all runs to this file")
 	long := flag.Duration("long", 20*time.Second, "measured window in the sections capacity and sustained")
@@ -86,7 +88,7 @@ func reportFlags(o *options) func(context.Context, *options) error {
 	flag.IntVar(&large.earlier, "earlier", 10_000_000, "payments that the large bank has behind it")
 	flag.Uint64Var(&large.numbered, "audited-accounts", 10_000_000, "numbered accounts in the section large-audits")
 	flag.DurationVar(&large.interval, "interval", time.Minute, "time between the large bank's backups and reports; the section large lasts --runs of them")
-	flag.IntVar(&large.steadyRate, "steady-rate", 12_000, "payments per second in the section large-steady; choose a third of the aged bank's rate in large-costs")
+	flag.IntVar(&large.steadyRate, "steady-rate", 12_000, "payments per second in the section large-steady; choose half of the aged bank's rate in large-costs")
 	flag.StringVar(&large.keep, "keep-aged", "", "keep the large bank's earlier payments in this directory, and reuse them")
 	return func(ctx context.Context, o *options) error {
 		for name := range strings.SplitSeq(*only, ",") {

@@ -218,12 +218,9 @@ func (s *sitting) clusters(ctx context.Context) error {
 	}
 	checked := slices.Index(counts, withoutCheck)
 	s.alternate(ctx, s.o.runs, slices.Insert(slices.Clone(all), checked+1, unchecked)...)
-	t := newTable("CPU time by number of clusters", ">Clusters", ">Payments/s on this machine", ">CPU time per payment in us, all servers",
-		">Against one cluster", ">Busiest server, us", ">Capacity, estimated from the busiest server")
+	t := newTable("CPU time by number of clusters", ">Clusters", ">Payments/s on this machine", ">CPU time per payment in us, all servers", ">Against one cluster")
 	for i, c := range all {
-		estimate := c.overall((*result).estimatedRate)
-		t.add(fmt.Sprint(counts[i]), number(c.rate()), number(c.serverUs()), ratio(c, all[0], (*result).serverUs),
-			number(1e6/estimate), number(estimate/all[0].overall((*result).estimatedRate)))
+		t.add(fmt.Sprint(counts[i]), number(c.rate()), number(c.serverUs()), ratio(c, all[0], (*result).serverUs))
 	}
 	check := newTable("The id check", "Load", ">Rate with the check, against without")
 	check.add("Batches, "+clustersText(withoutCheck), ratio(all[checked], unchecked, (*result).rate))

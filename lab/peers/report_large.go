@@ -79,6 +79,39 @@ func (l *largeBench) compare(ctx context.Context, title string, load loadtest.Op
 	return nil
 }
 
+// failover times the first trial balance of a new leader, while payments continue at the top rate.
+func (l *largeBench) failover(ctx context.Context) error {
+	t := newTable("The first trial balance after a failover", "Version", ">Seconds")
+	defer l.s.print(t)
+	load := l.size.load()
+	load.Duration = time.Hour
+	for _, v := range l.versions() {
+		b, err := l.startAged(ctx, v)
+		if err != nil {
+			return err
+		}
+		if err := b.resume(ctx); err != nil {
+			return err
+		}
+		_, err = b.payDuring(ctx, load, func(ctx context.Context, _ *busyRun) error {
+			wait(ctx, l.interval/2)
+			if err := b.replaceLeader(); err != nil {
+				return err
+			}
+			seconds, err := timeTrialBalance(0)(ctx, b)
+			if err == nil {
+				t.add(v.name, number(seconds))
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		l.s.cleanUp()
+	}
+	return nil
+}
+
 // costs measures what age, backups and reports cost.
 func (l *largeBench) costs(ctx context.Context) error {
 	aged, err := l.startAged(ctx, l.own)
@@ -114,8 +147,7 @@ func (l *largeBench) costs(ctx context.Context) error {
 	return nil
 }
 
-// audits counts the elections while audits and backups alternate under full load. The release makes
-// fewer of them, because its backups cannot keep up, so that each takes longer than the one before.
+// audits counts the elections while audits and backups alternate under full load.
 func (l *largeBench) audits(ctx context.Context) error {
 	size := bankSize{numbered: l.numbered, customers: max(l.size.customers/100, 1)}
 	load := size.load()
@@ -123,7 +155,7 @@ func (l *largeBench) audits(ctx context.Context) error {
 	t := newTable(fmt.Sprintf("Audits and backups with %s numbered accounts", number(float64(l.numbered))),
 		"Version", ">Audits, and as many backups", ">Failed", ">Elections", ">Median audit, s", ">Payments/s", ">Longest pause, ms", ">Peak memory of a server, MiB")
 	defer l.s.print(t)
-	counts := map[build]int{l.own: 4 * l.s.o.runs, l.release: min(l.s.o.runs, 2)}
+	count := 4 * l.s.o.runs
 	for _, v := range l.versions() {
 		b, err := l.startNew(ctx, v, size)
 		if err != nil {
@@ -131,7 +163,7 @@ func (l *largeBench) audits(ctx context.Context) error {
 		}
 		c := &contender{Name: "audits, " + v.name, system: &b.system, run: func(ctx context.Context, _ uint64) (*result, error) {
 			return b.payDuring(ctx, load, func(ctx context.Context, run *busyRun) error {
-				for range counts[v] {
+				for range count {
 					run.Reports.time(ctx, func() error {
 						_, err := b.run(ctx, operatorHolder, "audit")
 						return err
@@ -144,7 +176,7 @@ func (l *largeBench) audits(ctx context.Context) error {
 		l.s.alternate(ctx, 1, c)
 		l.s.cleanUp()
 		for _, r := range c.Runs {
-			t.add(v.name, fmt.Sprint(counts[v]), fmt.Sprint(r.Busy.failures()), fmt.Sprint(r.Busy.Elections),
+			t.add(v.name, fmt.Sprint(count), fmt.Sprint(r.Busy.failures()), fmt.Sprint(r.Busy.Elections),
 				number(r.Busy.Reports.percentile(50)), number(r.rate()), number(1000*r.Busy.PauseSeconds), number(float64(r.PeakBytes>>20)))
 		}
 	}

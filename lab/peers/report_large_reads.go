@@ -96,7 +96,6 @@ func timeTrialBalance(monthsAgo int) reading {
 
 // readBacklog returns how many events three readers get in a second, from the first payment on.
 func (l *largeBench) readBacklog(ctx context.Context, b *protectedBank) (float64, error) {
-	wait(ctx, l.s.o.duration/2) // the release notices only after a second that it is idle
 	began := time.Now()
 	var events atomic.Int64
 	var group errgroup.Group

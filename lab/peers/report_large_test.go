@@ -31,6 +31,7 @@ func TestLargeSections(t *testing.T) {
 		"large":           {len(busyRows)},
 		"large-costs":     {2, 3},
 		"large-steady":    {len(busyRows)},
+		"large-failover":  {2},
 		"large-reads":     {6},
 		"large-statement": {5},
 		"large-audits":    {2},

@@ -26,30 +26,49 @@ func benchContender(name, program string, system *system, args ...string) *conte
 	}}
 }
 
-// plain compares plain transfers in large batches, between accounts of any clusters.
+// plain compares plain transfers in large batches, within one cluster and between two.
 func (s *sitting) plain(ctx context.Context) error {
 	old, err := s.release(plainRelease)
 	if err != nil {
 		return err
 	}
-	row := []string{"Plain transfers, against " + short(plainRelease)}
+	t := newTable("Plain transfers against "+short(plainRelease), "Ratio: median (range)", ">During the load", ">With deferred work")
 	var all []*contender
-	for _, clusters := range clusterCounts {
+	for i, load := range [][]string{{"--batch", "8190"}, {"--batch", "4096", "--cross", "100"}} {
+		name := clustersText(i + 1)
 		var pair []*contender
-		for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {short(plainRelease), old}} {
-			b, err := s.startBank(ctx, v[1], clusters, 3)
+		for _, v := range []build{{thisVersion, s.o.raftbank}, {short(plainRelease), old}} {
+			b, err := s.startBank(ctx, v.program, i+1, 3)
 			if err != nil {
 				return err
 			}
-			pair = append(pair, benchContender(clustersText(clusters)+", "+v[0], v[1], &b.system, "bench", "--config", b.servers.Config,
-				"--batch", "8190", "--in-flight", "4", "--warmup", s.o.warmup.String(), "--duration", (s.o.duration*2/3).String()))
+			args := []string{"bench", "--config", b.servers.Config, "--in-flight", "4", "--warmup", s.o.warmup.String(), "--duration", s.o.duration.String()}
+			pair = append(pair, benchContender(name+", "+v.name, v.program, &b.system, append(args, load...)...))
 		}
 		s.alternate(ctx, s.o.runs, pair...)
 		s.cleanUp()
-		row, all = append(row, ratio(pair[0], pair[1], (*result).rate)), append(all, pair...)
+		t.add(name, ratio(pair[0], pair[1], func(r *result) float64 { return r.Bench.TPS }), ratio(pair[0], pair[1], (*result).rate))
+		all = append(all, pair...)
 	}
-	s.printRatios("Plain transfers: ratios", row)
-	s.print(rateTable("Plain transfers in batches of 8,190", all...))
+	s.print(t, rateTable("Plain transfers in batches", all...))
+	return nil
+}
+
+// againstRelease compares shop batches on one cluster with the last release, on a new bank in each run.
+func (s *sitting) againstRelease(ctx context.Context) error {
+	old, err := s.release(lastRelease)
+	if err != nil {
+		return err
+	}
+	load := bench.Row{Shards: 1, Options: shopLoad(s.o, shopBatch, shopBatchesInFlight)}
+	load.Options.Customers = max(s.o.customers/10, 1)
+	own := benchContender(thisVersion, s.o.raftbank, nil, load.Args()...)
+	release := benchContender(short(lastRelease), old, nil, load.Args()...)
+	s.alternate(ctx, s.o.runs, own, release)
+	t := newTable("Shop batches against "+release.Name, "Measure", ">Ratio: median (range)")
+	t.add("Payments per second", ratio(own, release, (*result).rate))
+	t.add("Peak memory of a server", ratio(own, release, func(r *result) float64 { return float64(*r.Bench.PeakRSSBytes) }))
+	s.print(t, rateTable("Shop batches", own, release))
 	return nil
 }
 
