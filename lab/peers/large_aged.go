@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"raftbank/internal/frontend/loadtest"
 )
 
 // lastRelease is version 0.4.0, with which most sections compare.
@@ -104,6 +106,13 @@ func (l *largeBench) startAged(ctx context.Context, v build) (*protectedBank, er
 	b, err := l.start(ctx, v, dir, l.size)
 	if err != nil {
 		return nil, err
+	}
+	// A server that has just started adds up its history, and after an upgrade may rebuild its index.
+	for work := time.Hour; work > time.Second; {
+		work, err = loadtest.AwaitQuiet(ctx, b.pids...)
+		if err != nil {
+			return nil, err
+		}
 	}
 	_, _, err = b.suspend(ctx)
 	return b, err
