@@ -125,7 +125,7 @@ func (t serviceTarget) contender(name string, o *options, command []string) *con
 }
 
 func (t serviceTarget) job(o *options, seed uint64) serviceJob {
-	warmup := 10 * o.warmup // Node takes seconds to optimize its code
+	warmup := 3 * o.warmup // a new process also has to compile its code
 	job := serviceJob{URL: t.url, Combine: t.combine, Callers: shopCallers, Warmup: warmup.Seconds(), Seconds: o.duration.Seconds()}
 	load := shopLoad(o, 1, 1)
 	load.Seed = seed
