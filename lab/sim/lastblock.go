@@ -139,6 +139,11 @@ func (n *nemesis) endWait(id shard.ID, awaited []shard.ServerID) {
 	allLost := true
 	for _, server := range awaited {
 		s := n.w.server(server)
+		if s.lost && s.suspect == string(faultReturn) {
+			n.w.say(s.name(), "gets its directory back, because its cluster waits for it")
+			n.putRight(s)
+			s.start()
+		}
 		allLost = allLost && (s.lost || s.replacing) && s.suspect != string(faultReturn)
 		if s.trouble != "" && !s.trouble.late() {
 			n.w.say(s.name(), "is brought back, because its cluster waits for it")

@@ -41,3 +41,23 @@ func TestScenarioLastBlockDamagedAfterAVote(t *testing.T) {
 	}
 	b.finish()
 }
+
+// The awaited server has refused a directory that was put in place of its own.
+func TestScenarioAwaitedServerGetsItsDirectoryBack(t *testing.T) {
+	b := newSteadyBank(t, millisecond)
+	behind := b.follower(1)
+	b.kill(behind)
+	leader, damaged := b.leader(1), b.follower(1)
+	paid := false
+	b.transfer(1, 2, func() { paid = true })
+	b.runUntil("the payment's answer", func() bool { return paid })
+	b.kill(leader)
+	if !b.nemesis.damageLastBlock(damaged) {
+		t.Fatal("no block was damaged")
+	}
+	b.heal(behind)
+	b.runUntil("a wait for the leader", func() bool { return damaged.awaited })
+	leader.current, leader.currentSynced = new(leader.disk.copy()), leader.synced
+	leader.lost, leader.suspect = true, string(faultReturn)
+	b.finish()
+}

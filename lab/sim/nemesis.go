@@ -183,7 +183,9 @@ func (n *nemesis) disturbClient(f fault) {
 func (n *nemesis) died(s *server) {
 	switch {
 	case s.lost && s.suspect == string(faultReturn):
-		n.putRight(s)
+		if !n.w.calm {
+			n.putRight(s)
+		}
 	case s.lost:
 		n.replaceLater(s)
 	}

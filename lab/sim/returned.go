@@ -42,7 +42,7 @@ func (n *nemesis) returnLater(s *server) {
 
 // putRight puts the directory that counts in its place again, once the old one was refused.
 func (n *nemesis) putRight(s *server) {
-	if n.w.calm || s.current == nil {
+	if s.current == nil {
 		return
 	}
 	s.disk.restore(*s.current)
