@@ -51,7 +51,7 @@ func hosts() []host {
 		{name: "node", command: node, orders: 1000, stalled: 100, short: true},
 		{name: "uvicorn combining", command: uvicorn + "--loop asyncio", stalled: 150, disconnects: true, combines: true},
 		{name: "uvicorn uvloop combining", command: uvicorn + "--loop uvloop", stalled: 150, disconnects: true, combines: true},
-		{name: "asyncio combining", command: "python tasks.py", orders: many, stalled: many, combines: true},
+		{name: "asyncio combining", command: "python tasks.py", orders: 2000, stalled: 300, combines: true},
 		{name: "node combining", command: node, orders: 1000, stalled: 100, combines: true},
 		{name: "node with msw combining", command: node + "msw", combines: true},
 		{name: "node with msw", command: node + "msw"},
