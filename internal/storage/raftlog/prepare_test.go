@@ -180,6 +180,7 @@ func TestCrashAtEveryStepOfReuse(t *testing.T) {
 			}
 			images++
 			clone := mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percent, RNG: testRNG(images)})
+			wantOwnHeaders(t, mustDir(t, clone.CrashClone(vfs.CrashCloneCfg{})))
 			first := recover(clone)
 			if second := recover(clone.CrashClone(vfs.CrashCloneCfg{})); second != first {
 				t.Fatalf("image %d: the log ended with %d, then with %d", images, first, second)
@@ -204,6 +205,26 @@ func TestCrashAtEveryStepOfReuse(t *testing.T) {
 		}
 		if images < 200 || l.segment.number < 6 {
 			t.Fatalf("%d images, %d segments", images, l.segment.number)
+		}
+	}
+}
+
+// wantOwnHeaders checks that every segment has the header for its name, also one that a start can
+// do without.
+func wantOwnHeaders(t *testing.T, d *datadir.Dir) {
+	t.Helper()
+	numbers, err := datadir.Segments.In(d.FS(), testDir)
+	must(t, err)
+	for _, number := range numbers {
+		f, err := d.FS().Open(d.File(datadir.Segments.Name(number)))
+		must(t, err)
+		want := segmentHeader(d, number, 4096)
+		got := make([]byte, len(want))
+		_, err = f.ReadAt(got, 0)
+		must(t, err)
+		must(t, f.Close())
+		if !slices.Equal(got, want) {
+			t.Fatalf("segment %d has another one's header", number)
 		}
 	}
 }
