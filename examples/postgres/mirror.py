@@ -1,0 +1,126 @@
+"""Copies the bank's payments from the event feed into the schema mirror."""
+
+import logging
+import re
+from datetime import datetime
+
+from psycopg.types.json import Jsonb
+from raftbank import Bank, IncompleteError, RefusedError
+from raftbank.types import ErasedText, Transfer
+
+from database import Database
+
+
+def copy_page(db: Database, bank: Bank) -> bool:
+    """Stores a page and its position in one transaction. Returns True if more may follow.
+
+    Raises IncompleteError if it has caught up, except with a cluster that does not answer.
+    """
+    with db.transaction():
+        [feed] = db.execute("SELECT position FROM mirror.feed FOR UPDATE")
+        try:
+            page = bank.list_events(after=feed["position"], types=["committed", "text_erased"])
+        except RefusedError as error:
+            if error.code != "other_bank":
+                raise
+            # No event says which payments a restore has lost, so `resume` is of no use here.
+            logging.warning("the bank was restored or replaced; rebuilding the mirror")
+            db.execute("TRUNCATE mirror.payments, mirror.parts, mirror.chart")
+            db.execute("UPDATE mirror.feed SET position = NULL")
+            return True
+        if feed["position"] is None:
+            _copy_founding_balances(db, bank)
+        _copy_chart(db, bank)
+        for event in page["events"]:
+            if event["type"] == "committed":
+                _store(db, bank, event["transfer"])
+            else:
+                _erase(db, event["erased"])
+        db.execute("UPDATE mirror.feed SET position = %s", (page["next"],))
+    if page.get("silent") and not page.get("more"):
+        raise IncompleteError(f"the mirror may lack payments of {', '.join(page['silent'])}")
+    return page.get("more", False)
+
+
+def catch_up(db: Database, bank: Bank) -> None:
+    while copy_page(db, bank):
+        pass
+
+
+def nanoseconds(time: str) -> int:
+    """Converts a time of the bank to Unix nanoseconds. datetime alone keeps only microseconds."""
+    seconds = int(datetime.fromisoformat(time).replace(microsecond=0).timestamp())
+    fraction = re.search(r"\.(\d+)", time)
+    return seconds * 10**9 + (int(fraction[1].ljust(9, "0")) if fraction else 0)
+
+
+def _store(db: Database, bank: Bank, payment: Transfer) -> None:
+    key = payment["key"]
+    metadata = {_storable(name): _storable(value) for name, value in payment.get("metadata", {}).items()}
+    added = db.execute(
+        """INSERT INTO mirror.payments VALUES (%s, %s, %s, %s, %s, %s, %s, %s) ON CONFLICT (key) DO NOTHING
+           RETURNING EXISTS (SELECT FROM mirror.erased WHERE erased.key = payments.key) AS erased""",
+        (
+            key,
+            nanoseconds(payment["committed_at"]),
+            payment.get("effective_date"),
+            payment.get("refund_of"),
+            payment.get("hold"),
+            payment["id"],
+            _storable(payment.get("reference", "")) or None,
+            Jsonb(metadata) if metadata else None,
+        ),
+    ).fetchone()
+    if added is None:
+        return
+    for number, part in enumerate(payment["parts"]):
+        db.execute(
+            "INSERT INTO mirror.parts VALUES (%s, %s, %s, %s, %s, %s)",
+            (key, number, _name(bank, part["from"]), _name(bank, part["to"]), part["amount"], part.get("currency", "")),
+        )
+    if added["erased"]:
+        _erase(db, {"kind": "transfer", "key": key})
+
+
+def _storable(text: str) -> str:
+    """Replaces NUL, which the bank accepts and PostgreSQL does not."""
+    return text.replace("\0", "\N{REPLACEMENT CHARACTER}")
+
+
+def _name(bank: Bank, account: str) -> str:
+    """An event has an account's number instead of its name if that account's cluster did not answer."""
+    return bank.get_account(account).get("name", account) if account.isdigit() else account
+
+
+def _erase(db: Database, erased: ErasedText) -> None:
+    """Also erases the outbox's copy, which a resend would otherwise bring back."""
+    subject = erased.get("key") or erased.get("name")
+    db.execute("UPDATE outbox SET request = without_text(request) WHERE id = %s", (subject,))
+    if erased["kind"] == "transfer":
+        db.execute("INSERT INTO mirror.erased VALUES (%s) ON CONFLICT DO NOTHING", (subject,))
+        db.execute("UPDATE mirror.payments SET id = key, reference = NULL, metadata = NULL WHERE key = %s", (subject,))
+
+
+def _copy_chart(db: Database, bank: Bank) -> None:
+    """The chart of accounts and the time zone have no events."""
+    books = bank.get_books()
+    db.execute("UPDATE mirror.feed SET time_zone = %s", (books["time_zone"],))
+    db.execute(
+        """INSERT INTO mirror.chart SELECT * FROM jsonb_to_recordset(%s) AS accounts (name text, type text)
+           EXCEPT TABLE mirror.chart ON CONFLICT (account) DO UPDATE SET type = excluded.type""",
+        (Jsonb(books["accounts"]),),
+    )
+
+
+def _copy_founding_balances(db: Database, bank: Bank) -> None:
+    """These have no events either. The journal begins with their sum for each cluster, without a key."""
+    for number, entry in enumerate(bank.list_journal(limit=1000)["payments"]):
+        if "key" in entry:
+            continue
+        key = f"founding-{number}"
+        debit, credit = entry["postings"]
+        db.execute("INSERT INTO mirror.payments VALUES (%s, %s)", (key, nanoseconds(entry["committed_at"])))
+        db.execute(
+            "INSERT INTO mirror.parts VALUES (%s, 0, %s, %s, %s, %s)",
+            (key, debit["account"], credit["account"], debit["amount"], debit.get("currency", "")),
+        )

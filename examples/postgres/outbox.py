@@ -1,0 +1,54 @@
+"""Stores orders with their requests. Call these inside your own transaction; they never call the bank."""
+
+import secrets
+
+from psycopg.types.json import Jsonb
+from raftbank.types import CompanyAccountType, OpenAccountRequest, RefundRequest, TransferRequest
+
+from database import Database
+
+KEY_DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
+
+
+def new_id() -> str:
+    """Returns 128 random bits, written as the bank writes keys, so that the id is also the key.
+
+    Ids from a sequence would be issued again after a restore of PostgreSQL, and a new order could
+    then get the answer to an old one.
+    """
+    return secrets.choice(KEY_DIGITS[:8]) + "".join(secrets.choice(KEY_DIGITS) for _ in range(25))
+
+
+def open_account(db: Database, name: str, request: OpenAccountRequest) -> None:
+    """Stores the opening of an account, unless the outbox has one for this name."""
+    _add_account(db, name, "open_account", Jsonb(request))
+
+
+def open_company_account(db: Database, name: str, type: CompanyAccountType) -> None:
+    _add_account(db, name, "open_company_account", Jsonb({"type": type}))
+
+
+def pay(db: Database, order: str, request: TransferRequest) -> bool:
+    """Stores an order and its transfer. Returns False, and changes nothing, if the order exists."""
+    return _add_order(db, order, Jsonb(request), refund_of=None)
+
+
+def refund(db: Database, order: str, paid_order: str, request: RefundRequest) -> bool:
+    """Like pay, for an order that refunds an earlier one."""
+    return _add_order(db, order, Jsonb(request), refund_of=paid_order)
+
+
+def _add_account(db: Database, name: str, operation: str, request: Jsonb) -> None:
+    db.execute(
+        "INSERT INTO outbox (id, operation, request) VALUES (%s, %s, %s) ON CONFLICT (id) DO NOTHING",
+        (name, operation, request),
+    )
+
+
+def _add_order(db: Database, order: str, request: Jsonb, refund_of: str | None) -> bool:
+    added = db.execute(
+        """WITH placed AS (INSERT INTO orders (id) VALUES (%s) ON CONFLICT DO NOTHING RETURNING id)
+           INSERT INTO outbox (order_id, id, refund_of, operation, request) SELECT id, %s, %s, %s, %s FROM placed""",
+        (order, new_id(), refund_of, "transfer" if refund_of is None else "refund", request),
+    )
+    return added.rowcount == 1

@@ -1,0 +1,102 @@
+"""Sends the outbox's requests one at a time, so that they can be repeated in that order after a restore."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+
+from psycopg.rows import DictRow
+from psycopg.types.json import Jsonb
+from raftbank import Bank, InvalidArgumentError, RaftbankError, RefusedError, UnavailableError
+
+from database import Database
+from outbox import new_id
+
+
+@contextmanager
+def exclusive(db: Database) -> Iterator[None]:
+    """Keeps other processes from sending. PostgreSQL releases the lock of one that dies."""
+    db.execute("SELECT pg_advisory_lock('outbox'::regclass::bigint)")
+    try:
+        yield
+    finally:
+        db.execute("SELECT pg_advisory_unlock('outbox'::regclass::bigint)")
+
+
+def send_next(db: Database, bank: Bank) -> bool:
+    """Sends one request and records its answer. Returns False if there is none, or sending is paused.
+
+    After any exception the request stays pending under its id, and is the next to be sent.
+    """
+    with exclusive(db):
+        row = db.execute(
+            """UPDATE outbox SET turn = coalesce(turn, nextval('outbox_turn')), attempts = attempts + 1
+               WHERE seq = (SELECT seq FROM outbox WHERE state = 'pending' ORDER BY turn, seq LIMIT 1)
+               AND NOT (SELECT paused FROM sender) RETURNING *"""
+        ).fetchone()
+        if row is None:
+            return False
+        try:
+            answer = call(db, bank, row)
+        except InvalidArgumentError:
+            _record_refusal(db, row, "invalid_request")
+        except RaftbankError as error:
+            if not _is_final(error, row["attempts"]):
+                raise
+            _record_refusal(db, row, str(error.code))
+        else:
+            _record_commit(db, bank, row, answer)
+        return True
+
+
+def call(db: Database, bank: Bank, row: DictRow) -> Any:
+    """Sends a request exactly as it is stored."""
+    match row["operation"]:
+        case "open_account":
+            return bank.open_account(row["id"], **row["request"])
+        case "open_company_account":
+            return bank.open_company_account(name=row["id"], **row["request"])
+        case "transfer":
+            return bank.transfer(row["id"], **row["request"])
+        case "refund":
+            [payment] = db.execute("SELECT id FROM outbox WHERE order_id = %s", (row["refund_of"],))
+            return bank.refund(payment["id"], row["id"], **row["request"])
+    raise ValueError(f"unknown operation {row['operation']!r}")
+
+
+def _is_final(error: RaftbankError, attempts: int) -> bool:
+    if error.code == "amount_ambiguous":
+        # It depends only on the request and its payment, and the bank leaves the id unused.
+        return True
+    if not isinstance(error, RefusedError):
+        return False
+    if error.problem["retry"] == "new_id":
+        return True
+    # The bank does not record these refusals, so they say nothing about an earlier attempt.
+    return attempts == 1 and error.code in ("invalid_request", "request_too_large", "other_settings")
+
+
+def _record_refusal(db: Database, row: DictRow, code: str) -> None:
+    if code == "timed_out" and row["order_id"] is not None:
+        # An outage has used up the id, but nothing is wrong with the order.
+        db.execute("UPDATE outbox SET id = %s, attempts = 0 WHERE seq = %s", (new_id(), row["seq"]))
+        return
+    # The bank may not have this text, and would then never report its erasure.
+    db.execute(
+        "UPDATE outbox SET state = 'refused', refusal = %s, request = without_text(request) WHERE seq = %s",
+        (code, row["seq"]),
+    )
+
+
+def _record_commit(db: Database, bank: Bank, row: DictRow, answer: Any) -> None:
+    kept = {field: answer[field] for field in ("parts", "committed_at") if field in answer}
+    if row["operation"] == "refund":
+        kept["amounts"] = _refunded_amounts(bank, answer["refund_of"], answer["key"])
+    db.execute("UPDATE outbox SET state = 'committed', answer = %s WHERE seq = %s", (Jsonb(kept), row["seq"]))
+
+
+def _refunded_amounts(bank: Bank, payment: str, key: str) -> list[int]:
+    """Returns an amount for each part of the payment. A refund's answer leaves out the zeros."""
+    for refund in bank.get_transfer(payment).get("refunds", []):
+        if refund["key"] == key:
+            return refund["amounts"]
+    raise UnavailableError(f"payment {payment} does not list its refund {key} yet")
