@@ -19,7 +19,7 @@ from raftbank_client.models import Account, Problem, ProblemRetry, Transfer, Tra
 def pay(client: AuthenticatedClient, attempt: str, request: TransferRequest) -> Transfer | Problem:
     """Retries with the same id until the bank gives a final response; the money moves at most once.
 
-    A real application stores the id (attempt) with its order before the first call.
+    A real application stores the id (attempt) and the request with its order before the first call.
     """
     while True:
         wait = "1"

@@ -16,7 +16,7 @@ const bank = createClient<paths>({
 
 /**
  * Retries with the same id until the bank gives a final response; the money moves at most once.
- * A real application stores the id with its order before the first call.
+ * A real application stores the id and the request with its order before the first call.
  */
 async function pay(id: string, body: Schemas["TransferRequest"]): Promise<Outcome> {
   for (;;) {
