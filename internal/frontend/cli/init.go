@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/text/safetext"
+	"raftbank/internal/text/wrap"
 )
 
 // defaultDataDir is where servers keep their directories.
@@ -48,7 +49,7 @@ func newInitCmd(a *App) *cobra.Command {
 			}
 			return a.runInit(i)
 		})
-	cmd.Example = "  raftbank init --empty --hosts a.example,b.example,c.example\n  raftbank init --config bank.toml"
+	cmd.Example = "  raftbank init --empty --clusters 1 --hosts a.example,b.example,c.example\n  raftbank init --config bank.toml"
 	f := cmd.Flags()
 	f.StringSliceVar(&i.Hosts, "hosts", nil, "comma-separated `NAMES` or addresses of 1, 3 or 5 machines; server N listens on port 9000 + N, and all other settings of --config are kept")
 	f.IntVar(&i.Clusters, "clusters", 0, "with --hosts, create `N` clusters of 1,000 accounts each (default: as in the configuration, normally 3)")
@@ -85,6 +86,7 @@ func (a *App) runInit(i initArgs) (err error) {
 	if err := a.checkNewBank(); err != nil && !i.LostKey {
 		return err
 	}
+	note := i.clustersNote(len(a.Topology.Clusters), a.ConfigPath)
 	var v report.Init
 	machines := len(i.Hosts) > 0 || !keyAlone && len(deploy.Machines(a.Topology)) > 1
 	if !machines && i.Out != "" {
@@ -113,7 +115,28 @@ func (a *App) runInit(i initArgs) (err error) {
 		a.keyText(&b, &v, i)
 	}
 	_, err = io.WriteString(a.Out, b.String())
+	if note != "" {
+		a.notef("\n%s", strings.TrimSpace(wrap.Text(note, wrap.Width)))
+	}
 	return err
+}
+
+// clustersNote says what a new bank's clusters cost, or is "" if it has one or --clusters chose them.
+func (i initArgs) clustersNote(clusters int, config string) string {
+	if i.Clusters != 0 || i.LostKey || clusters == 1 {
+		return ""
+	}
+	source := "the default"
+	if config != "" {
+		source = "as configured"
+	}
+	remedy := "--clusters 1"
+	if len(i.Hosts) == 0 {
+		remedy = "--hosts NAMES --clusters 1"
+	}
+	return fmt.Sprintf("Note: this bank has %d clusters (%s). On the same machines, that is slower than one cluster and no safer: "+
+		"a payment between clusters takes several times the CPU time, and is stored in both. Clusters can be added later, but never removed. "+
+		"For one cluster, discard these new files before you start a server, and run init with:\n  %s", clusters, source, remedy)
 }
 
 // makeEmptyBank makes the key file, and next to the data directories the configuration that says that

@@ -69,8 +69,12 @@ func newRootCmd(a *App) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "raftbank",
 		Short: "A replicated, sharded ledger for accounts and payments",
-		Long: "raftbank is a replicated, sharded ledger for accounts and payments. " +
-			"Run \"raftbank start\" for a bank on this machine, or \"raftbank demo\" to watch one survive crashes.\n\n" +
+		Long: "raftbank is a replicated, sharded ledger for accounts and payments. For example:\n\n" +
+			"  raftbank start --empty --clusters 1    # then, in a second terminal:\n" +
+			"  raftbank account open ana:eur --currency EUR\n" +
+			"  raftbank transfer @world ana:eur 50.00 --id deposit-1\n" +
+			"  raftbank history ana:eur\n\n" +
+			"Run \"raftbank demo\" to watch a temporary bank survive crashes.\n\n" +
 			"Any flag can also be set by an environment variable: --data-dir is RAFTBANK_DATA_DIR.\n\n" +
 			"Exit codes: 0 success, 1 internal error, 2 invalid usage, 3 refused by the ledger, 4 unavailable, " +
 			"5 outcome unknown, 6 not authorised, 7 a check found a violation, 130 interrupted.",
@@ -83,11 +87,7 @@ func newRootCmd(a *App) *cobra.Command {
 			if len(args) == 0 {
 				return cmd.Help()
 			}
-			e := exit.Usagef("unknown command %q", unmark(args[0]))
-			if s := cmd.SuggestionsFor(args[0]); len(s) > 0 {
-				return e.Hint("did you mean: raftbank %s", s[0])
-			}
-			return e.Hint("see: raftbank --help")
+			return unknownCommand(cmd, unmark(args[0]))
 		},
 	}
 	root.SetVersionTemplate("raftbank {{.Version}}\n")
@@ -105,6 +105,9 @@ func newRootCmd(a *App) *cobra.Command {
 		newStartCmd(a), newInitCmd(a), newTokenCmd(a), newKeyCmd(a), newServerCmd(a), newClientCmd(a), newWebhookCmd(a), newDemoCmd(a),
 	)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
+		if words := cmd.Flags().Args(); cmd == root && len(words) > 0 { // the flag belongs to the command that was meant
+			return unknownCommand(root, unmark(words[0]))
+		}
 		message := err.Error()
 		var bad *pflag.InvalidValueError
 		if errors.As(err, &bad) {

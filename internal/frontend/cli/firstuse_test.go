@@ -1,0 +1,54 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"raftbank/internal/frontend/cli/exit"
+)
+
+func TestUnknownCommandsGetSuggestions(t *testing.T) {
+	for line, want := range map[string]string{
+		"pay":                "transfer FROM TO AMOUNT",
+		"pay a b 5 --id one": "transfer FROM TO AMOUNT",
+		"Deposit a 5":        "transfer @world ACCOUNT AMOUNT",
+		"statement a":        "history ACCOUNT",
+		"trial-balance":      "books trial-balance",
+		"import":             "file-transfer FILE, or raftbank account import",
+	} {
+		code, _, errs := runFake(nil, "", nil, strings.Fields(line)...)
+		if code != exit.Usage || !strings.HasSuffix(errs, "Did you mean: raftbank "+want+"\n") {
+			t.Errorf("%s: exit %d: %s", line, code, errs)
+		}
+	}
+	for _, s := range synonyms {
+		cmd, rest, err := fullTree().Find(strings.Fields(s.command))
+		cmd.InitDefaultHelpFlag()
+		if err != nil || !cmd.HasParent() || cmd.ParseFlags(rest) != nil {
+			t.Errorf("raftbank %s is not a valid command", s.command)
+		}
+	}
+}
+
+func TestHelpStartsWithAnExampleThatWorks(t *testing.T) {
+	_, page, _ := runFake(nil, "", nil, "--help")
+	lines := strings.Split(strings.Split(page, "\n\n")[1], "\n")
+	if !strings.HasPrefix(lines[0], "  raftbank start") {
+		t.Fatalf("no example in\n%s", page)
+	}
+	b := reversalBank{t, newBank(t)}
+	for _, line := range lines[1:] {
+		b.want(exit.OK, strings.TrimPrefix(line, "  raftbank "))
+	}
+	b.has(map[string]string{"ana:eur": "5000"})
+}
+
+func TestInitSaysWhatItsClustersCost(t *testing.T) {
+	for flags, want := range map[string]bool{"": true, "--clusters 3": false, "--clusters 1": false, "-q": false, "-o json": false} {
+		args := append([]string{"init", "--hosts", "127.0.0.1", "--out", t.TempDir()}, strings.Fields(flags)...)
+		code, out, errs := runFake(nil, "", nil, args...)
+		if code != exit.OK || strings.Contains(errs, "3 clusters (the default)") != want || strings.Contains(out, "slower") {
+			t.Errorf("init %s: exit %d\n%s%s", flags, code, out, errs)
+		}
+	}
+}
