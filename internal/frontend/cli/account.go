@@ -138,7 +138,7 @@ func newAccountCmd(a *App) *cobra.Command {
 			return a.importAccounts(ctx, file)
 		})
 	file.addFlags(load.Flags(), "name, currency, balance, credit_line, state, effective_date, type, max_balance")
-	load.Example = "  raftbank account import accounts.csv"
+	load.Example = "  raftbank account import accounts.csv --strict"
 	return group("account", "Open, show, change, list and import accounts", open, show, newAccountSetCmd(a), list, newAccountChangesCmd(a), load)
 }
 

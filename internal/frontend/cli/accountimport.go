@@ -52,6 +52,10 @@ func (a *App) checkBook(ctx context.Context, t *tableArgs, k *importCheck, v *re
 	case book.Entries == 0:
 		return exit.Usagef("%s: the file contains no accounts. Nothing was sent", t.File)
 	}
+	if err := t.checkStrict(a, &book.Summary); err != nil {
+		return err
+	}
+	v.IgnoredValues = t.showIgnored(a, k.breakdown, "account")
 	for _, total := range k.totals.List() {
 		a.warnWithdrawn(client.Currency(total.Currency))
 	}

@@ -23,6 +23,7 @@ type importCheck struct {
 	calendar *payrun.Calendar
 
 	totals    payrun.Totals
+	breakdown payrun.Breakdown
 	first     []report.PlannedAccount
 	dating    payrun.Dating
 	overdrawn payfile.Problems
@@ -37,6 +38,7 @@ type importCheck struct {
 // run checks every line. It fails only if a request to the bank or a temporary file does.
 func (k *importCheck) run(ctx context.Context) error {
 	k.totals, k.newTypes = payrun.Totals{}, map[string]client.AccountType{}
+	k.breakdown = payrun.NewBreakdown(&k.book.Summary)
 	for x, err := range k.book.All() {
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
@@ -53,6 +55,7 @@ func (k *importCheck) run(ctx context.Context) error {
 			k.checkCompany(ctx, &l.ImportLine, &x)
 		}
 		k.totals.Add(x.Currency, l.stated)
+		k.breakdown.Add(x.Labels, x.Currency, l.stated)
 		if len(k.first) < payrun.PreviewLines {
 			k.first = append(k.first, report.PlannedAccount{Line: x.Line, Name: x.Name, Currency: string(x.Currency), Balance: l.stated.String(),
 				CreditLine: l.Opening.CreditLine.String(), State: x.State, Type: l.Type, EffectiveDate: l.Terms.EffectiveDate})

@@ -22,21 +22,60 @@ func TestReversalOfAClosedPeriodIsAskedOnATerminal(t *testing.T) {
 	b.want(exit.OK, "file-transfer "+file)
 	b.want(exit.OK, "books close 2020-01-31")
 	for _, c := range []struct{ answer, balance string }{{"n\n", "13"}, {"y\n", "10"}} {
-		user, program, err := process.Terminal()
-		if err != nil {
-			t.Skip(err)
-		}
-		a := NewApp(program, io.Discard, program)
-		a.Getenv = func(string) string { return "" }
-		a.connect = func(clienthook.Hook, client.Options) (backend, error) { return staysOpen{b.c}, nil }
-		_, _ = user.WriteString(c.answer)
-		a.main(t.Context(), []string{"reverse", "-q", "--file", file})
-		_ = program.Close()
-		text, _ := io.ReadAll(user) // ends with an error, as terminals do
-		_ = user.Close()
-		if !strings.Contains(string(text), "Continue?") {
+		if text := b.onTerminal(c.answer, "reverse --file "+file); !strings.Contains(text, "Continue?") {
 			t.Errorf("no question in %s", text)
 		}
 		b.has(map[string]string{"2": c.balance})
+	}
+}
+
+// onTerminal runs a line on a terminal, and returns what that shows. A final > redirects the output.
+func (b reversalBank) onTerminal(typed, line string) string {
+	user, program, err := process.Terminal()
+	if err != nil {
+		b.Skip(err)
+	}
+	defer func() { _ = user.Close() }()
+	var out io.Writer = program
+	line, redirected := strings.CutSuffix(line, ">")
+	if redirected {
+		out = io.Discard
+	}
+	a := NewApp(program, out, program)
+	a.Getenv = func(string) string { return "" }
+	a.ids.file = ""
+	a.connect = func(clienthook.Hook, client.Options) (backend, error) { return staysOpen{b.c}, nil }
+	_, _ = user.WriteString(typed)
+	a.main(b.Context(), strings.Fields(line))
+	_ = program.Close()
+	text, _ := io.ReadAll(user) // ends with an error, as terminals do
+	return string(text)
+}
+
+func TestScriptOnATerminalGetsNoNewQuestions(t *testing.T) {
+	for _, script := range []string{" -q", " >"} {
+		served, stop := sessiontest.Serve()
+		t.Cleanup(stop)
+		served.RaiseTo(ledger.Level)
+		b := reversalBank{t, clientOf(t, served)}
+		dated := b.file(datedHeader + "1,2,3,2020-01-15\n")
+		b.want(exit.OK, "file-transfer "+dated)
+		b.want(exit.OK, "books close 2020-01-31")
+		limit := b.file("name,currency,balance,limit\nann:eur,EUR,1.00,5.00\n")
+		for _, c := range []struct {
+			line string
+			asks bool
+		}{
+			{"account import " + limit, true},
+			{"account import " + limit + script, false},
+			{"reverse --file " + dated + script, false},
+			{"account import " + b.file("name,currency,xyz,limit\nbob:eur,EUR,1.00,5.00\n") + script, true},
+		} {
+			text := b.onTerminal("n\n", c.line)
+			if strings.Contains(text, "[y/N]") != c.asks || !strings.Contains(text, "warning") {
+				t.Errorf("%s:\n%s", c.line, text)
+			}
+		}
+		b.has(map[string]string{"2": "10", "ann:eur": "100"})
 	}
 }

@@ -65,7 +65,7 @@ func newFileTransferCmd(a *App) *cobra.Command {
 			f.File, f.SkipBad = args[0], skipsBadLines(ctx)
 			return a.runFileTransfer(ctx, f)
 		})
-	cmd.Example = "  raftbank file-transfer payroll.xlsx --dry-run\n  raftbank file-transfer transactions.txt --batch payday-7 -o json\n" +
+	cmd.Example = "  raftbank file-transfer payroll.xlsx --strict --dry-run\n  raftbank file-transfer transactions.txt --batch payday-7 -o json\n" +
 		"  raftbank file-transfer export.csv --columns from=B,to=A,amount=Net\n  raftbank file-transfer salaries.csv --from shop:eur"
 	flags := cmd.Flags()
 	f.addReadingFlags(flags)
@@ -146,6 +146,7 @@ func (a *App) runFileTransfer(ctx context.Context, f fileTransferArgs) error {
 		return r.nothingSent(err)
 	}
 	if err = cmp.Or(run.CheckRerun(), run.CheckRights()); err == nil {
+		r.v.IgnoredValues = f.showIgnored(a, run.Breakdown(), "transfer")
 		run.WarnOfDates(ctx)
 	}
 	if f.DryRun {
@@ -205,6 +206,9 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 		r.skipLines()
 	} else if file.Problems.Count > 0 {
 		return payrun.BadLines(f.File, &file.Problems, &r.v).Hint("fix them, or put # before lines that are not transfers")
+	}
+	if err := f.checkStrict(a, &file.Summary); err != nil {
+		return err
 	}
 	if f.GlobalIDs && !file.HasIDs && file.Entries > 0 {
 		return exit.Usagef("--global-ids needs an id column, and %s has none; nothing was sent", f.File).Hint("name it with --columns id=COLUMN")

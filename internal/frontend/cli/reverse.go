@@ -158,7 +158,7 @@ func (a *App) runFileReversal(ctx context.Context, f fileTransferArgs, o refundO
 		a.tellf("warning: %s: %s", f.File, warning)
 		a.tellf("warning: a reversal cannot be undone. To reverse each line on its own date, %s", remedy)
 		a.tellf("to move a reversal afterwards, transfer its amount again on the reversal's date, and back with the payment's --effective-date")
-		if !f.DryRun && a.canAsk(&f.tableArgs) && !a.askYes(ctx, "Continue?") {
+		if !f.DryRun && a.canAsk(&f.tableArgs) && !a.seemsScripted() && !a.askYes(ctx, "Continue?") {
 			return r.nothingReversed(exit.Usagef("the date was not confirmed; nothing was reversed").
 				Hint("reopen the period, use a token with the right accounts, or choose a day with --effective-date"))
 		}

@@ -35,10 +35,12 @@ type tableArgs struct {
 	DateOrder   string
 	From        string // the payer of every line; "": the file names the payers
 	DryRun      bool
+	Strict      bool
 }
 
 func (t *tableArgs) addFlags(f *pflag.FlagSet, keys string) {
 	f.StringSliceVar(&t.Columns, "columns", nil, "`KEY=COLUMN` pairs that say what the columns are; KEY is "+keys+" or ignore, and COLUMN is a header, a letter, a number, or empty for none")
+	f.BoolVar(&t.Strict, "strict", false, "refuse the file unless every column has one of raftbank's own headers or is named in --columns; use it for real money")
 	f.StringVar(&t.Sheet, "sheet", "", "read the sheet with this `NAME` or number from a workbook that has several")
 	f.StringVar(&t.DecimalMark, "decimal-mark", "", "the `CHARACTER` before the cents, . or , (needed only for amounts such as 1,234)")
 	f.BoolVar(&t.DryRun, "dry-run", false, "check the file, show its first lines and the total per currency, and change nothing")
@@ -57,6 +59,9 @@ func (t *tableArgs) flags() (line string) {
 			line += " --" + f[0] + " " + safetext.ShellWord(f[1])
 		}
 	}
+	if t.Strict {
+		line += " --strict"
+	}
 	return line
 }
 
@@ -65,6 +70,7 @@ func (a *App) readTable(t *tableArgs, read func(io.Reader, payfile.Options) erro
 	o := payfile.Options{Columns: t.Columns, Sheet: t.Sheet, From: t.From, Unitless: a.Topology.Currency == 0, DateOrder: payfile.DateOrder(t.DateOrder)}
 	o.IsCurrency = func(code string) bool { return code == a.Topology.Currency.String() || a.isCurrency(code) }
 	o.CanConfirm = a.canAsk(t)
+	o.Strict = t.Strict
 	switch t.DecimalMark {
 	case "":
 	case ".", ",":
@@ -114,22 +120,16 @@ func tokenHolder(a *App, c backend) bank.Caller {
 // explainTable says how a file was understood. The warning about an unclear header is printed in
 // every format, even with --quiet.
 func (a *App) explainTable(file string, s *payfile.Summary, thing string) (v report.Reading) {
-	name := func(c payfile.Column) string {
-		if c.Header == "" {
-			return "column " + c.Letter
-		}
-		return fmt.Sprintf("%s (%s)", human.Quote(c.Header), c.Letter)
-	}
 	var used []string
 	for _, c := range s.Columns {
-		text := c.Role + " " + name(c)
+		text := c.Role + " " + columnName(c)
 		if c.Unit != "" {
 			text += " in " + c.Unit
 		}
 		used = append(used, text)
 	}
 	for _, c := range s.Ignored {
-		v.Ignored = append(v.Ignored, name(c))
+		v.Ignored = append(v.Ignored, columnName(c))
 	}
 	for _, sheet := range s.OtherSheets {
 		v.Ignored = append(v.Ignored, "sheet "+human.Quote(sheet))
@@ -170,7 +170,7 @@ func (a *App) explainTable(file string, s *payfile.Summary, thing string) (v rep
 
 // confirmGuess asks a user at a terminal whether an unclear header was read correctly.
 func (a *App) confirmGuess(ctx context.Context, t *tableArgs, s *payfile.Summary) error {
-	if s.Guess == "" || t.DryRun || !a.canAsk(t) {
+	if s.Guess == "" || t.DryRun || !a.canAsk(t) || s.OnlyLimitGuessed && a.seemsScripted() {
 		return nil
 	}
 	if !a.askYes(ctx, "Is that correct?") {
@@ -182,6 +182,10 @@ func (a *App) confirmGuess(ctx context.Context, t *tableArgs, s *payfile.Summary
 func (a *App) canAsk(t *tableArgs) bool {
 	return t.File != "-" && isTerminal(a.In) && isTerminal(a.Err)
 }
+
+// seemsScripted reports whether a script may be running the command, even on a terminal. Questions that
+// 0.3.0 did not ask are then only warnings, so that its scripts do not wait for an answer.
+func (a *App) seemsScripted() bool { return a.Quiet || !isTerminal(a.screen) }
 
 // askYes asks a question on the terminal, and reports whether the answer is yes.
 func (a *App) askYes(ctx context.Context, question string) bool {

@@ -25,6 +25,7 @@ type Account struct {
 	Type       string // in lower case; it means something only for a company account
 
 	EffectiveDate, ZonedTime string // of the balance, as in Payment
+	Labels                   Labels
 }
 
 // Accounts is a file of accounts that has been read.
@@ -69,7 +70,7 @@ func ReadAccounts(ctx context.Context, in io.Reader, o Options) (*Accounts, erro
 			key += ":" + string(a.Currency)
 		}
 		record = a.CreditLine.append(a.Balance.append(record[:0].Uint(uint64(a.Line)).Text(a.Name, string(a.Currency), string(a.State), a.Type, a.EffectiveDate, a.ZonedTime)))
-		record = a.MaxBalance.append(record)
+		record = a.MaxBalance.append(record).Text(string(t.labelsOf(cells)))
 		t.failure = errors.Join(names.add(key, a.Line), f.entries.Add(record))
 		return nil
 	})
@@ -93,7 +94,7 @@ func (f *Accounts) All() iter.Seq2[Account, error] {
 			if err == nil {
 				a = Account{Line: int(r.Uint()), Name: r.Text(), Currency: client.Currency(r.Text()), State: client.AccountState(r.Text()),
 					Type: r.Text(), EffectiveDate: f.dates.choose(r.Text()), ZonedTime: r.Text(), Balance: parseStoredAmount(r), CreditLine: parseStoredAmount(r),
-					MaxBalance: parseStoredAmount(r)}
+					MaxBalance: parseStoredAmount(r), Labels: Labels(r.Text())}
 			}
 			if !yield(a, err) {
 				return
@@ -166,6 +167,9 @@ func (t *table) readLimit(cells []cell, r role, a *Account) (Amount, error) {
 		err = fmt.Errorf("invalid maximum balance %s: must be an amount of 0 or more, or none for no maximum", quote(text))
 	case err != nil:
 		return limit, err
+	case r == roleCreditLine && t.layout.otherLimit && strings.Trim(limit.Number, "0.") != "":
+		err = fmt.Errorf("the header does not clearly mean a credit line, which the account could spend: leave the column out with --columns ignore=%s, "+
+			"or choose --columns credit_line=%[1]s for an overdraft or --columns max_balance=%[1]s for a maximum balance", columnLetter(column))
 	case limit.Negative():
 		err = fmt.Errorf("the %s must not be negative", r)
 	case limit.Scale == Major && a.Balance.Scale != Major && strings.Trim(limit.Number, "0.") != "":

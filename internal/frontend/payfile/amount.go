@@ -141,6 +141,7 @@ var symbols = byWord(map[string]string{
 	"USD CAD AUD NZD SGD HKD TWD MXN ARS CLP COP": "$ dollar dollars", "USD": "us$ $us", "CAD": "c$ ca$ can$", "AUD": "a$ au$", "NZD": "nz$",
 	"HKD": "hk$", "SGD": "s$", "BRL": "r$", "MXN": "mx$", "CHF": "fr sfr franken francs", "SEK NOK DKK ISK": "kr", "PLN": "zł zl", "CZK": "kč kc",
 	"HUF": "ft", "RON": "lei", "BGN": "лв", "RUB": "₽ руб", "UAH": "₴ грн", "TRY": "₺ tl", "INR": "₹", "KRW": "₩", "ILS": "₪", "BTC": "₿",
+	"INR PKR LKR NPR MUR SCR": "rupee rupees",
 })
 
 // commonCodes are recognised in any letter case and in free text. Other codes, such as ALL and TOP,

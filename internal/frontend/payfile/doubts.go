@@ -28,7 +28,9 @@ var (
 	typeHeader     = regexp.MustCompile(`^(account |konto)?(type?|art)$`)
 	sideHeader     = regexp.MustCompile(`\b(debits?|debet|dr|soll|dare|debe|[ck]redits?|cr|haben|avere|haber)\b`)
 	debtHeader     = regexp.MustCompile(`\b(soll|debit|debet|dr\b|debt|schuld|deudor|owed|owing|(wn|winien|dare|debe)\b)`)
-	dueHeader      = regexp.MustCompile(`\b(to pay|net pay|(^|net |amount |total )payable|a payer|d?a pagare?|a percibir|te betalen|zu zahlen|auszuzahlen|do (wy|za)platy)( \S{1,3})?$`)
+	owedHeader     = regexp.MustCompile(`\b((over)?due|owes?|outstanding|unpaid|arrears|receivables?|payable|loan|borrowed|(over)?drawn|open (balance|amount)|` +
+		`(offen|fallig|ausstehend)(er?)?|impayee?|encours|dette|deuda|adeudado|pendiente|devedor|dovuto|openstaand|zadluzenie)\b|\bdu$|forderung|ruckstand|schuld`)
+	dueHeader = regexp.MustCompile(`\b(to pay|net pay|(^|net |amount |total )payable|a payer|d?a pagare?|a percibir|te betalen|zu zahlen|auszuzahlen|do (wy|za)platy)( \S{1,3})?$`)
 )
 
 func (h heading) is(pattern *regexp.Regexp) bool { return pattern.MatchString(h.words) }
@@ -66,6 +68,23 @@ func (h heading) looksPayable() bool {
 	}
 	return h.has(amountWord|amountHint) || h.is(grossHeader) || h.is(netHeader)
 }
+
+// describesPayout reports whether a word such as "payout" only says what a column is about, as in
+// "Payout purpose" and "Salary account".
+func (c column) describesPayout() bool {
+	words := strings.Fields(c.bare)
+	namesAmount := func(w string) bool { return vocabulary[w] == amountWord || vocabulary[w] == amountHint }
+	if !c.has(wageWord) || c.senses&^(amountWord|amountHint|wageWord|fillerWord) == 0 || slices.ContainsFunc(words, namesAmount) {
+		return false
+	}
+	if c.form.isNumber() || c.form == formUnknown {
+		return c.form != formDecimal && c.has(referenceWord|noteWord|idWord|nameWord)
+	}
+	return !c.has(unknownWord) || !hasDigit(c.first) // else it may be a mistyped amount
+}
+
+// looksPayable is that of the header, unless the cells show that the column holds no money.
+func (c column) looksPayable() bool { return !c.detail && c.heading.looksPayable() }
 
 // offer returns the --columns flags that choose each of some columns, those with net amounts last.
 func (l *layout) offer(r role, columns []int) string {
@@ -142,7 +161,25 @@ func (l *layout) checkDebts() error {
 	if debts := l.where(func(h column) bool { return h.has(balanceWord|amountWord) && h.is(debtHeader) && !h.has(limitWord) }); debts != nil {
 		return fmt.Errorf("%s holds debit balances, which may be debts: put all balances in one column named balance, and write debts with a minus", l.label(debts[0]))
 	}
+	sides := l.where(func(c column) bool { return c.bare != "" && sideHeader.FindString(c.bare) == c.bare })
+	hasBalance := l.index[roleBalance] >= 0 || l.where(func(c column) bool { return c.has(balanceWord) }) != nil
+	if len(sides) >= 2 && !hasBalance {
+		return fmt.Errorf("%s and %s hold the two sides of the balances: put credit minus debit in one column named balance, so that debts have a minus",
+			l.label(sides[0]), l.label(sides[1]))
+	}
 	return nil
+}
+
+// checkBalanceSign refuses to read balances from a column whose positive numbers may be debts.
+func (l *layout) checkBalanceSign() error {
+	c := l.column(roleBalance)
+	if c.chosen || !c.due && !c.is(debtHeader) && !c.is(owedHeader) {
+		return nil
+	}
+	i := l.index[roleBalance]
+	return fmt.Errorf("%s may hold debts, but a positive balance is money that the account can spend: "+
+		"put all balances in one column named balance, and write debts with a minus. If this column already has those signs, pass --columns balance=%s",
+		l.label(i), columnLetter(i))
 }
 
 var signValues = setOf("s h d c dr cr db dbit crdt debit credit debet soll haben af bij dare avere debe haber wn ma + - belastung gutschrift")
@@ -157,7 +194,7 @@ func (t *table) checkIgnored(line int, cells []cell) error {
 		if !col.isFree() {
 			continue
 		}
-		err := cmp.Or(t.checkMark(line, i, c), t.checkParty(i, cells))
+		err := cmp.Or(t.checkMark(line, i, cells), t.checkParty(i, cells))
 		if err == nil && !col.blamed {
 			err = cmp.Or(t.checkNumber(i, cells), t.checkMoney(i, c), t.checkSign(i, c))
 			col.blamed = err != nil

@@ -76,6 +76,10 @@ type column struct {
 	doubt     string // why ignoring it deserves a warning
 	meaning   meaning
 	marks     marks
+
+	directions directions
+	cellUnit   unit // a unit that its cells gave to an amount, with a scale if any had one
+	detail     bool // it says "payout" or "salary", but holds something other than the amount
 }
 
 // layout says what the columns of a table are.
@@ -87,6 +91,8 @@ type layout struct {
 	subheader int    // the line of the header's second row; 0: none
 	sampled   int    // rows
 	doubt     error  // about the direction, for the user to confirm
+
+	otherLimit bool // the column of credit lines may limit something else, so it must hold only zeros
 }
 
 func columnLetter(i int) string {
@@ -136,6 +142,7 @@ func (t *table) newLayout(header []cell, width int, sample [][]cell) (*layout, e
 		c := &l.columns[i]
 		c.heading, c.content = t.options.readHeading(at(header, i).text), contentOf(sample, i)
 		c.marks = t.marksOf(c.heading)
+		c.detail = c.describesPayout()
 		c.signs = c.signs && c.first != "" || c.namesSigns()
 	}
 	for r := range l.index {
@@ -154,6 +161,10 @@ func (t *table) newLayout(header []cell, width int, sample [][]cell) (*layout, e
 		return nil, err
 	}
 	if err := t.assignRoles(l, settled); err != nil {
+		return nil, err
+	}
+	l.otherLimit = !l.column(roleCreditLine).grantsCredit()
+	if err := l.checkBalanceSign(); err != nil {
 		return nil, err
 	}
 	for i, c := range l.columns {
@@ -179,6 +190,9 @@ func (t *table) applyChoices(l *layout) (settled [roleCount]bool, err error) {
 		}
 		l.assign(i, choice.role)
 		l.columns[i].chosen = true
+	}
+	for i, c := range l.columns {
+		l.columns[i].chosen = c.chosen || actorHeaders[c.key()]
 	}
 	return settled, nil
 }
@@ -267,6 +281,10 @@ func (l *layout) describe(k *kind, choices []choice, s *Summary) {
 		if i < 0 || l.header == nil && !l.columns[i].chosen && !l.columns[i].used {
 			continue
 		}
+		if r == roleCreditLine && l.otherLimit {
+			s.Ignored = append(s.Ignored, Column{Letter: columnLetter(i), Header: l.columns[i].text})
+			continue
+		}
 		c := Column{Role: r.String(), Letter: columnLetter(i), Header: l.columns[i].text}
 		if r.isMoney() {
 			c.Unit = l.columns[i].unit.String()
@@ -307,4 +325,5 @@ func (l *layout) describe(k *kind, choices []choice, s *Summary) {
 			strings.Join(guessed, " or the "), reading, strings.Join(fix, ",")))
 	}
 	s.Guess = strings.Join(doubts, "; ")
+	s.OnlyLimitGuessed = s.Guess != "" && s.Guess == l.limitDoubt()
 }

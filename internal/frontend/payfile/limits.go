@@ -3,6 +3,8 @@ package payfile
 import (
 	"fmt"
 	"regexp"
+	"slices"
+	"strings"
 )
 
 var (
@@ -12,7 +14,13 @@ var (
 		`(hochst|hoechst|maximal)(saldo|guthaben)|solde maxim(um|al)|saldo (maximo|massimo))( in)?( units)?$`)
 
 	limitHeader     = regexp.MustCompile(`limie?t`)
-	overdraftHeader = regexp.MustCompile(`[ck]redie?t|overdraft|dispo|berziehung|decouvert|descubierto|fido|scoperto`)
+	overdraftHeader = regexp.MustCompile(`[ck]red(ie?|y)t|overdraft|dispo|berziehung|decouvert|descubierto|fido|scoperto`)
+	bareLimitHeader = regexp.MustCompile(`^(limit|limite|limiet|rahmen)( (in|en|amount|units))*$`)
+	// creditWords may accompany a word for a limit in the header of a credit line. Any other word, as in
+	// "Daily credit limit" or "Overdraft used", may change its meaning.
+	creditWords = setOf("credit credito kredit line ligne linea of de di in en amount units account customer current total max maximum facility " +
+		"approved agreed arranged allowed authorised authorized granted autorise autorizado accordato eingeraumter " +
+		"creditlimit overdraftlimit dispolimit disporahmen uberziehungslimit uberziehungsrahmen kredytowy")
 )
 
 // namesMaxBalance reports whether a header clearly means a maximum balance. CAP in capitals does not:
@@ -21,10 +29,19 @@ func (h heading) namesMaxBalance() bool {
 	return maxBalanceHeader.MatchString(h.words) && !h.has(dateWord) || capHeader.MatchString(h.bare) && h.text != "CAP"
 }
 
+// grantsCredit reports whether a column that was taken for the credit line may be used as one.
+func (c column) grantsCredit() bool {
+	if c.chosen || c.text == "" || bareLimitHeader.MatchString(c.bare) {
+		return true
+	}
+	isOther := func(w string) bool { return !creditWords[w] && vocabulary[w] != limitWord }
+	return c.has(limitWord) && c.is(overdraftHeader) && !slices.ContainsFunc(strings.Fields(c.bare), isOther)
+}
+
 // limitDoubt returns a warning if the column of credit lines may be meant as maximum balances, or "".
 func (l *layout) limitDoubt() string {
 	c := l.column(roleCreditLine)
-	if c.chosen || !limitHeader.MatchString(c.words) || overdraftHeader.MatchString(c.words) {
+	if c.chosen || !c.grantsCredit() || !limitHeader.MatchString(c.words) || overdraftHeader.MatchString(c.words) {
 		return ""
 	}
 	i := l.index[roleCreditLine]

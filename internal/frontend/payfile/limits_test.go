@@ -9,9 +9,15 @@ import (
 func TestCreditLinesAndMaximumBalancesAreToldApart(t *testing.T) {
 	const credit, capped = `credit "50", maximum "", warning ""`, `credit "0", maximum "50", warning ""`
 	for _, c := range []struct{ headers, value, columns, want string }{
-		{"limit|Limit (EUR)|Balance limit|wallet_limit|Limite", "50", "", `credit "50", maximum ""`},
-		{"limit|Limit (EUR)|Balance limit|wallet_limit|Limite", "50", "", "overdraft of that amount. To cap the balance instead, pass --columns max_balance=D"},
+		{"limit|Limit (EUR)|Limite", "50", "", `credit "50", maximum ""`},
+		{"limit|Limit (EUR)|Limite", "50", "", "overdraft of that amount. To cap the balance instead, pass --columns max_balance=D"},
 		{"credit_line|Credit limit|Overdraft limit|Kreditlimit|Dispo", "50", "", credit},
+		{"Approved overdraft|Line of credit|Limite de crédit|Découvert autorisé|CREDITLIMIT|Überziehungsrahmen|Credit line (EUR)", "50", "", `credit "50"`},
+		{"Daily limit|Balance limit|wallet_limit|Transfer limit|Daily credit limit|Overdraft used|Credit", "50", "", "does not clearly mean a credit line"},
+		{"Daily limit", "50", "balance=C", "does not clearly mean a credit line"},
+		{"Daily limit", "50", "credit_line=D", credit},
+		{"Daily limit", "50", "ignore=D", `credit "0", maximum "", warning ""`},
+		{"Daily limit|Credit", "0.00", "", `credit "0.00", maximum "", warning ""`},
 		{"limit", "50", "credit_line=D", credit},
 		{"limit", "50", "max_balance=D", capped},
 		{"cap|Cap (EUR)|Cap in EUR|balance_cap|walletCap|Max. bal.|MAX_BALANCE|BALANCE MAX|Höchstsaldo", "50", "", capped},

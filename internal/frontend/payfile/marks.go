@@ -16,6 +16,7 @@ const cancelledWords = `storniert|storno|cancell?ed|void|voided|annulee?|annulla
 var (
 	// cancelledValue stops a line in any ignored column.
 	cancelledValue = regexp.MustCompile(`^(` + cancelledWords + `|do not pay|nicht (be)?zahlen|ne pas payer|` +
+		`reject(ed)?|declined?|den(y|ied)|refused|not approved|ablehnen|abgelehnt|rejete[er]?|refusee|(rechaz|rejeit)ad[oa]|rifiutat[oa]|afgewezen|odrzucon[oyae]|` +
 		`credit ?(note|nota|memo|factuur)|(rechnungs)?gutschrift|(facture d.)?avoir|nota (de |di )?credito)$`)
 	// stopWord says that a line is settled or must not be paid, in a status or as the header of a flag.
 	stopWord = regexp.MustCompile(`^(` + cancelledWords + `|paid|sent|settled|processed|executed|completed?|done|closed|duplicate|rejected|declined|deleted|` +
@@ -54,6 +55,8 @@ type marks struct {
 	onlyFlag   bool    // the header has no other meaning, so any value but no counts as yes
 	status     bool    // of the payment, as opposed to a marital status
 	maybePlace bool    // the header could also be part of an address
+	closing    bool    // a date in it ends the account
+	rejection  bool    // any value in it says that the line was rejected
 
 	last        string // the previous value, with its verdict
 	lastVerdict verdict
@@ -64,6 +67,8 @@ type marks struct {
 }
 
 func (t *table) marksOf(h heading) (m marks) {
+	m.closing = t.namesClosing(h)
+	m.rejection = h.is(rejectionHeader)
 	if h.has(stateWord) && t.kind == paymentKind {
 		m.status = !h.has(dateWord) && (!h.has(unknownWord|otherWord|payeeParty|accountWord) || h.is(invoiceHeader) || h.is(statusHeader))
 		m.maybePlace = h.is(regionHeader) || h.has(payeeWord|payerWord)
@@ -121,14 +126,15 @@ func (t *table) judge(c *column, value string) verdict {
 }
 
 // checkMark refuses a line whose cell in the ignored column i says that it does not count.
-func (t *table) checkMark(line, i int, c cell) error {
+func (t *table) checkMark(line, i int, cells []cell) error {
+	c := at(cells, i)
 	col, value := &t.layout.columns[i], c.word()
 	m := &col.marks
 	if !m.seen || value != m.last {
 		m.differ, m.seen, m.last, m.lastVerdict = m.seen, true, value, t.judge(col, value)
 	}
 	switch text := cmp.Or(c.shown, c.text); {
-	case m.lastVerdict == stop:
+	case m.lastVerdict == stop, t.saysEnded(i, cells):
 		return fmt.Errorf("the line is marked %s: %s", quote(text), t.markFix(i))
 	case m.lastVerdict == proceed:
 		m.proceeds = true

@@ -37,6 +37,7 @@ type Payment struct {
 	ZonedTime     string // of EffectiveDate, such as "23:00 Z" or "9:15PM +02"; "": the cell has no zone
 	EarlierDates  string // what 0.3.0 may have read as the effective date, separated by spaces
 	Overdraw      bool
+	Labels        Labels
 }
 
 // Key returns an id in a form that survives a spreadsheet, which saves 007 as 7.
@@ -140,12 +141,20 @@ func (r *paymentReader) readRow(line row, cells []cell) (err error) {
 		return err
 	}
 	if cells == nil && r.free.notes > 0 {
+		if t.options.Strict {
+			r.free.notes = 0
+			return errors.New("the line has notes that are in no column: separate its cells as in the other lines")
+		}
 		cells, _ = t.cellsOf(line)
 	}
 	t.noteUnusedDates(cells)
 	if p.Line = line.line; p.From != "" {
 		if err := r.addTransfer(&p); err != nil {
 			return err
+		}
+		p.Labels = t.labelsOf(cells[min(r.free.indent, len(cells)):])
+		if t.layout != nil {
+			t.layout.noteDirections(&p, cells)
 		}
 	}
 	if p.Step.ChangesServers() {
@@ -321,7 +330,7 @@ func (f *Payments) All() iter.Seq2[Payment, error] {
 // Append appends the payment to a record of a spool.
 func (p *Payment) Append(r spool.Record) spool.Record {
 	r = p.Amount.append(r).Uint(uint64(p.Line), uint64(p.Place)).Text(p.From, p.To, p.Reference, p.Date, p.ID, p.EarlierID, p.Set, p.Text).
-		Text(p.EffectiveDate, p.ZonedTime, p.EarlierDates).Bool(p.Integer, p.Overdraw, p.Step != nil)
+		Text(p.EffectiveDate, p.ZonedTime, p.EarlierDates, string(p.Labels)).Bool(p.Integer, p.Overdraw, p.Step != nil)
 	if s := p.Step; s != nil {
 		r = r.Uint(uint64(s.Fails), uint64(s.Returns)).Text(s.Balance).Bool(s.Live != nil).Uint(uint64(len(s.Live)))
 		for _, n := range s.Live {
@@ -335,7 +344,7 @@ func (p *Payment) Append(r spool.Record) spool.Record {
 func ParsePayment(f *spool.Fields) Payment {
 	p := Payment{Amount: parseStoredAmount(f), Line: int(f.Uint()), Place: int(f.Uint()), From: f.Text(), To: f.Text(),
 		Reference: f.Text(), Date: f.Text(), ID: f.Text(), EarlierID: f.Text(), Set: f.Text(), Text: f.Text(), EffectiveDate: f.Text(),
-		ZonedTime: f.Text(), EarlierDates: f.Text(), Integer: f.Bool(), Overdraw: f.Bool()}
+		ZonedTime: f.Text(), EarlierDates: f.Text(), Labels: Labels(f.Text()), Integer: f.Bool(), Overdraw: f.Bool()}
 	if f.Bool() {
 		p.Step = &Step{Fails: int(f.Uint()), Returns: int(f.Uint()), Balance: f.Text()}
 		if f.Bool() {

@@ -65,7 +65,7 @@ func (t *table) assignByHeader(l *layout, r role) error {
 	bestScore, bestRank := 0, 0
 	for i, c := range l.columns {
 		named, rank := t.kind.classify(c.heading, c.first)
-		if named != r || !c.isFree() {
+		if named != r || !c.isFree() || r == roleAmount && c.detail {
 			continue
 		}
 		score := 4 * rank
@@ -94,6 +94,9 @@ func (t *table) assignByHeader(l *layout, r role) error {
 	rivalsLast := func(i int) bool { return i != last && max(l.columns[i].finality(), 1) >= l.columns[last].finality() }
 	if r == roleAmount && l.numbersBefore(last) != nil && !slices.ContainsFunc(best, rivalsLast) { // Amount, Fee, Payout
 		best = []int{last}
+	}
+	if r == roleCreditLine && !slices.ContainsFunc(best, func(i int) bool { return l.columns[i].grantsCredit() }) {
+		best = best[:1] // readLimit refuses it, with better advice than a choice
 	}
 	onlyNames := r.isAccount() && !slices.ContainsFunc(best, func(i int) bool { return !l.columns[i].holdsNames() }) // see replaceNames
 	if len(best) > 1 && !onlyNames && r != roleReference && r != roleDate && r != roleCurrency && r != roleType {

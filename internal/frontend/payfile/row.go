@@ -202,7 +202,7 @@ func (t *table) checkShape(cells []cell) error {
 		return fmt.Errorf("the line has %d values, but the header has %d: separate the columns with commas or tabs", len(cells), len(l.columns))
 	}
 	for _, c := range cells[min(len(cells), len(l.columns)):] {
-		if c.text != "" && t.kind == accountKind || isNumber(c.text) {
+		if c.text != "" && (t.kind == accountKind || t.options.Strict) || isNumber(c.text) {
 			return fmt.Errorf("the line has %d fields, but the table has %d columns: %s is in no column", len(cells), len(l.columns), quote(c.text))
 		}
 	}
@@ -234,7 +234,7 @@ func (t *table) isSplitNumber(cells []cell, i int) bool {
 func (t *table) checkMoney(i int, value cell) error {
 	l := t.layout
 	c, money := &l.columns[i], l.column(t.kind.money)
-	if c.chosen || money.chosen || c.explained || !isNumber(value.text) || formOf(value) == formText {
+	if c.chosen || money.chosen || c.explained || c.detail || !isNumber(value.text) || formOf(value) == formText {
 		return nil
 	}
 	decimal, refuse := !allDigits(value.text) || showsMoney(value), false
@@ -293,13 +293,24 @@ func (t *table) amount(cells []cell, r role) (Amount, error) {
 				return a, l.blame(j, fmt.Errorf("unknown currency %s: must be an ISO 4217 code or be defined under [decimals] in the configuration", quote(c.text)))
 			}
 			a = a.with(u)
+			l.noteUnit(j, u)
 		case col.role == roleNone:
-			a = a.with(t.options.unitInNote(c.text, col.text == ""))
+			u := t.options.unitInNote(c.text, col.text == "")
+			a = a.with(u)
+			l.noteUnit(j, u)
 		case col.role == roleReference:
 			a = a.with(unit{currencies: t.options.unitInNote(c.text, false).currencies})
 		}
 	}
-	return t.withTitle(a), nil
+	a, err = t.checkScales(cells, a)
+	return t.withTitle(a), err
+}
+
+// noteUnit records that a cell of column i gave a unit to an amount.
+func (l *layout) noteUnit(i int, u unit) {
+	if i < len(l.columns) && (u.isScaled() || l.columns[i].cellUnit == unit{}) {
+		l.columns[i].cellUnit = u
+	}
 }
 
 // unitInNote returns the unit that a cell of free text consists of, if any. anyCode also admits rare

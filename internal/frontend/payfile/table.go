@@ -42,6 +42,8 @@ type Options struct {
 	Unitless bool
 	// IsCurrency recognises the bank's own codes, in addition to those of ISO 4217; nil: it has none.
 	IsCurrency func(code string) bool
+	// Strict fills in Summary.Unnamed, and makes a Problem of a value that is in no column.
+	Strict bool
 	// PlainOnly makes a Problem of every payment that is not three integers on one line.
 	PlainOnly bool
 	// EarlierIDs makes a Problem of two payments whose ids differ, but whose EarlierIDs do not.
@@ -106,6 +108,12 @@ type Summary struct {
 	// UnusedDates has the oldest date of each column of dates, by its letter. It is empty if the header
 	// or the user has settled which column has the effective dates.
 	UnusedDates map[string]string
+	// OnlyLimitGuessed says that Guess is only about a column named limit.
+	OnlyLimitGuessed bool
+	// Unnamed is set only with Options.Strict. The caller must refuse a file that has any.
+	Unnamed []Unnamed
+
+	categories []Category // by column
 }
 
 // table reads the rows of a file up to its header, and splits those below it.
@@ -169,10 +177,14 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 	t.finishRemarks()
 	if t.layout != nil {
 		t.checkMixedMarks()
+		t.layout.checkMixedDirections(&t.summary.Problems)
 		if p := t.dates.open; p != nil && len(t.dates.seen) != 1 { // no other date shows the order
 			t.summary.Problems.Add(p.Line, t.layout.label(t.layout.index[t.dates.openRole])+": "+p.Text)
 		}
 		t.layout.describe(t.kind, t.choices, t.summary)
+		if t.options.Strict {
+			t.summary.Unnamed = t.unnamedColumns()
+		}
 	}
 	return nil
 }

@@ -145,10 +145,13 @@ func (t *table) readHeader() error {
 	}
 	t.queue = top[max(titles, index+1):]
 	if index >= 0 && t.kind == paymentKind && (isCourseHeader(header) || len(t.queue) > 0 && !t.namesColumns(header) && courseCall.MatchString(t.queue[0].text)) {
+		if t.options.Strict {
+			return &Problem{top[index].line, "--strict cannot be used with a course file"}
+		}
 		t.courseHeader = header
 		return nil
 	}
-	if index < 0 && (len(t.queue) == 0 || t.kind == paymentKind && len(t.choices) == 0 && (t.options.From == "" || t.isEntry(t.queue[0]))) {
+	if index < 0 && (len(t.queue) == 0 || t.kind == paymentKind && len(t.choices) == 0 && !t.options.Strict && (t.options.From == "" || t.isEntry(t.queue[0]))) {
 		return nil
 	}
 	first := top[max(index, titles)]

@@ -100,7 +100,7 @@ var vocabulary = byWord(map[sense]string{
 var phrases = strings.NewReplacer("end to end", "", "endtoend", "", "credit line", "limit", "credit limit", "limit", "line of credit", "limit",
 	"ligne de credit", "limit", "limite de credit", "limit ", "linea de credito", "limit", "a payer", "", "to pay", "", "paid by", "payer",
 	"value date", "date", "date de valeur", "date", "fecha valor", "date", "data valuta", "date", "valutadatum", "date",
-	"cost center", "kostenstelle", "cost centre", "kostenstelle",
+	"top up amount", "amount", "topup amount", "amount", "cost center", "kostenstelle", "cost centre", "kostenstelle",
 	" dr a c", " debit account", " cr a c", " credit account", " dr acc", " debit acc", " cr acc", " credit acc", " dr ledger", " debit account", " cr ledger", " credit account")
 
 var unitHeaders = setOf("unit einheit")
@@ -168,9 +168,10 @@ func (o *Options) readHeading(text string) heading {
 		h.senses |= multiplierWord
 	}
 	var words []string
-	for _, word := range wordOrSign.FindAllString(camelCase.ReplaceAllString(strings.ReplaceAll(text, "GBp", "pence"), "$1 $2"), -1) {
+	all := wordOrSign.FindAllString(camelCase.ReplaceAllString(strings.ReplaceAll(text, "GBp", "pence"), "$1 $2"), -1)
+	for i, word := range all {
 		folded := fold(word)
-		if u, ok := o.unitOf(word, vocabulary[folded] == 0); ok {
+		if u, ok := o.unitOf(word, vocabulary[folded] == 0 && !beginsPhrase(all[i:])); ok {
 			h.unit = h.unit.and(u)
 		} else {
 			words = append(words, folded)
@@ -183,6 +184,15 @@ func (o *Options) readHeading(text string) heading {
 		h.senses |= senseOf(word, &h.unit)
 	}
 	return h
+}
+
+// wordCodes are the currency codes that headers also use as words.
+var wordCodes = setOf("top all cup")
+
+// beginsPhrase reports whether the first of some words only looks like a currency code, as in "Top-up"
+// and "All-in amount", but not in "TOP amount" or "amount_all".
+func beginsPhrase(words []string) bool {
+	return len(words) > 1 && wordCodes[fold(words[0])] && vocabulary[fold(words[1])]&(amountWord|amountHint|balanceWord) == 0
 }
 
 // senseOf looks up a word, which may be a compound such as Empfängerkonto or amountcents.

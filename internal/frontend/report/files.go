@@ -8,6 +8,16 @@ type Reading struct {
 	Ignored     []string `json:"ignored,omitempty"`    // columns and sheets
 	SkippedRows []string `json:"skipped_rows,omitempty"`
 	Warning     string   `json:"warning,omitempty"` // the header leaves the role of a column open
+
+	IgnoredValues []IgnoredValue `json:"ignored_values,omitempty"`
+}
+
+// IgnoredValue is the sum of the lines that have one value in an ignored column, in one currency.
+type IgnoredValue struct {
+	Column string `json:"column"` // its letter
+	Header string `json:"header,omitempty"`
+	Value  string `json:"value"`
+	CurrencyTotal
 }
 
 // CurrencyTotal is the sum of a file's lines in one currency.

@@ -58,9 +58,10 @@ type plan struct {
 	lookUpErr error            // why the earlier runs could not be looked up; nil if they were
 
 	// Of the lines that have no outcome.
-	badTerms payfile.Problems
-	denied   payfile.Problems // by the token
-	dating   Dating
+	badTerms  payfile.Problems
+	denied    payfile.Problems // by the token
+	dating    Dating
+	breakdown Breakdown
 
 	// For --dry-run.
 	first      []report.PlannedTransfer
@@ -100,7 +101,7 @@ func windows(lines iter.Seq2[line, error], size int) iter.Seq2[[]line, error] {
 // lookUpErr says that an earlier look-up failed, it only checks the lines.
 func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) error {
 	r.plan.lines.Close()
-	r.plan, r.numbering = plan{totals: Totals{}, lookUpErr: lookUpErr}, number
+	r.plan, r.numbering = plan{totals: Totals{}, breakdown: NewBreakdown(&r.file.Summary), lookUpErr: lookUpErr}, number
 	r.summary.AlreadyCommitted, r.summary.AlreadyAborted = 0, 0
 	defer r.host.Progress("")
 	var record spool.Record
@@ -164,6 +165,7 @@ func (r *Run) count(ctx context.Context, p *line) {
 		return
 	}
 	r.plan.open++
+	r.plan.breakdown.Add(p.Labels, r.currency(p), p.transfer.Amount.Big())
 	r.plan.dating.Add(p.Line, p.EffectiveDate)
 	if err := r.rights.MaySend(ctx, p.transfer.From, p.terms()); err != nil {
 		r.plan.denied.Add(p.Line, err.Error())

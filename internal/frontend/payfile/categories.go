@@ -1,0 +1,81 @@
+package payfile
+
+// This file collects the values of ignored columns, so that a person can judge words that no list has.
+
+import (
+	"cmp"
+	"slices"
+)
+
+// maxCategoryValues is the most different values, apart from the empty one, that a Category has.
+const maxCategoryValues = 10
+
+// Category is an ignored column with few different values.
+type Category struct {
+	Column
+	Values []string // in the order of the file, after the empty value, which need not occur
+
+	index   int // of the column
+	skipped bool
+}
+
+// Labels says which value an entry has in each Category. It has a byte for each column, up to the last
+// one that matters.
+type Labels string
+
+// ValueOf returns the index of an entry's value in Values.
+func (c *Category) ValueOf(labels Labels) int {
+	if c.index >= len(labels) {
+		return 0
+	}
+	return int(labels[c.index])
+}
+
+// add returns the index of a value, or 0 once the column has too many.
+func (c *Category) add(value string) byte {
+	if c.skipped {
+		return 0
+	}
+	if i := slices.Index(c.Values, value); i >= 0 {
+		return byte(i)
+	}
+	if len(c.Values) > maxCategoryValues {
+		c.skipped, c.Values = true, nil
+		return 0
+	}
+	c.Values = append(c.Values, value)
+	return byte(len(c.Values) - 1)
+}
+
+// Categories returns the ignored columns with few different values, other than empty columns.
+func (s *Summary) Categories() []Category {
+	return slices.DeleteFunc(slices.Clone(s.categories), func(c Category) bool { return len(c.Values) < 2 })
+}
+
+// labelsOf notes the values that an entry has in ignored columns.
+func (t *table) labelsOf(cells []cell) Labels {
+	s := t.summary
+	var labels []byte
+	for i, c := range cells[:min(len(cells), maxColumns)] {
+		if i == len(s.categories) {
+			s.categories = append(s.categories, t.newCategory(i))
+		}
+		if n := s.categories[i].add(cmp.Or(c.shown, c.text)); n > 0 {
+			labels = append(labels, make([]byte, i-len(labels))...)
+			labels = append(labels, n)
+		}
+	}
+	return Labels(labels)
+}
+
+func (t *table) newCategory(i int) Category {
+	c := Category{Column: Column{Letter: columnLetter(i)}, Values: []string{""}, index: i}
+	columns := t.sheetColumns().columns
+	if i < len(columns) {
+		c.Header = columns[i].text
+		c.skipped = columns[i].role != roleNone || t.isExported(columns[i].heading)
+	} else {
+		c.skipped = columns[len(columns)-1].role == roleReference && t.hides == nil // in text, the cell continues it
+	}
+	return c
+}
