@@ -146,6 +146,9 @@ func TestCorpusResumes(t *testing.T) {
 				switch {
 				case len(file.facts) == 0 || path.Ext(file.text) != ".csv":
 				case path.Dir(file.text) == "accounts":
+					if changed {
+						file.facts = now
+					}
 					b.resumeImport(old, file)
 				case changed || !testing.Short():
 					sameMoney := len(now) > 0 && slices.Equal(strings.Fields(now[0])[:4], strings.Fields(file.facts[0])[:4])
