@@ -6,6 +6,7 @@ from collections.abc import Mapping
 
 from raftbank.types import CompanyAccountType
 
+from journal import Transaction
 from table import InputError
 
 MAX_COMPANY_ACCOUNTS = 1003  # with @world, @fees and @fx
@@ -57,6 +58,16 @@ class Accounts:
         if len(self._existing) + len(self.to_open) > MAX_COMPANY_ACCOUNTS:
             raise InputError(f"the bank would exceed its limit of {MAX_COMPANY_ACCOUNTS} company accounts")
         return name
+
+    def is_closing_entry(self, transaction: Transaction) -> bool:
+        """Reports whether a transaction only moves revenue or expenses to equity.
+
+        An expense that an owner paid has the same types of accounts, but increases the expense.
+        """
+        sides = {(self._type(posting.account), posting.amount > 0) for posting in transaction.postings}
+        types = {account_type for account_type, _ in sides}
+        lowers = ("revenue", True) in sides or ("expense", False) in sides
+        return lowers and types - {"revenue", "expense"} == {"equity"}
 
     def _type(self, account: str) -> CompanyAccountType:
         root = account.partition(":")[0]

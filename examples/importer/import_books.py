@@ -16,6 +16,10 @@ from payments import Currencies, make_payments
 from table import InputError, decode, read_rows
 
 MAX_PROBLEMS_SHOWN = 50
+CLOSING_WARNING = (
+    "this looks like a closing entry, which cancels its period's revenue and expenses in the income statement; "
+    "raftbank computes retained earnings itself, so remove it from the file and import again"
+)
 
 
 def parse_arguments(argv: Sequence[str]) -> argparse.Namespace:
@@ -73,6 +77,8 @@ def import_transactions(bank: Bank, transactions: list[Transaction], args: argpa
     for transaction in transactions:
         if transaction.line not in lines:
             print(f"line {transaction.line}: the transaction changes no balance, so there is nothing to book")
+        elif accounts.is_closing_entry(transaction):
+            print(f"warning: line {transaction.line}: {CLOSING_WARNING}", file=sys.stderr)
     for name, account_type in sorted(accounts.to_open.items()):
         print(f"New account: {name} ({account_type})")
         if not args.dry_run:

@@ -66,7 +66,10 @@ class Currencies:
         places = self.places(code)
         units = Fraction(posting.amount) * 10**places
         if units.denominator != 1:
-            raise InputError(f"{posting.amount:f} {code} cannot be booked exactly with {places} decimal places")
+            raise InputError(
+                f"{posting.amount:f} {code} cannot be booked exactly with {places} decimal places; round it, or if it "
+                "comes from a unit price (@), write the total price (@@) or export with hledger's --cost"
+            )
         return code, units.numerator
 
     def places(self, code: str) -> int:

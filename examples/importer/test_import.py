@@ -188,3 +188,21 @@ def test_a_problem_in_the_last_transaction_keeps_all_from_being_booked(books):
         ("".join(rows(n, account=f"assets:{n}") for n in range(2, 1001)), "line 2000: .*company accounts"),
     ]:
         assert re.search(problem, books.load_csv("txnidx,date,account,amount,commodity\n" + rows(1) + last, code=2))
+
+
+def test_a_unit_price_is_refused_with_remedies_that_work(books):
+    journal = "2026-01-05 Taxi\n  expenses:travel  10.01 USD @ 0.9111 EUR\n  assets:bank  -9.12 EUR\n"
+    assert "--cost" in books.load(journal, code=2)
+    books.load(journal.replace("@ 0.9111", "@@ 9.12"), "--dry-run")
+    books.load_csv(hledger(journal, "print", "-x", "--cost"))
+
+
+def test_a_closing_entry_gets_a_warning(books):
+    for account, amount, other, warns in [
+        ("revenues:sales", 7, "equity:retained", True),
+        ("expenses:rent", -7, "equity:retained", True),
+        ("expenses:rent", 7, "equity:owner", False),
+        ("revenues:sales", 7, "assets:bank", False),
+    ]:
+        output = books.load(f"2026-01-31 Entry\n  {account}  {amount} EUR\n  {other}\n", "--dry-run")
+        assert ("line 2: this looks like a closing entry" in output) == warns
