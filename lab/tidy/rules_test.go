@@ -104,6 +104,8 @@ var layers = map[string]layer{
 	"internal/frontend/webhook": {Own: append(own("bank", "core/shard", "text/safetext", "storage/datadir", "text/textenc"), "client")},
 	// The schedule of backup --every.
 	"internal/frontend/backuploop": {Own: append(own("storage/backup"), "client")},
+	// Verifies the ID tokens of single sign-on.
+	"internal/frontend/sso": {Own: append(own("network/keys"), "client")},
 	// A bank in one process, for users' tests.
 	"internal/frontend/tempbank": {Own: append(own("client/clienthook", "core/shard", "server/daemon", "storage/datadir", "support/buildinfo"), "client")},
 	"raftbanktest":               {Own: append(own("core/shard", "frontend/httpapi", "frontend/tempbank", "support/buildinfo"), "client")},
@@ -118,7 +120,7 @@ var layers = map[string]layer{
 	// The page of the deprecated bench --report.
 	"internal/frontend/benchpage": {Own: own("frontend/report")},
 	"internal/frontend/cli": {Own: append(own("api/errcode", "support/requestlog", "bank", "frontend/lists", "frontend/cli/bookstable", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo", "frontend/tempbank",
-		"text/human", "text/wrap", "frontend/payfile", "text/safetext", "text/workbook", "frontend/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "api", "frontend/report", "client/clienthook", "config", "server/daemon", "frontend/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/backuploop", "frontend/console", "frontend/webhook", "network/keys", "storage/datadir", "storage/agestore", "storage/s3store", "storage/prune", "storage/backup", "storage/proof", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
+		"text/human", "text/wrap", "frontend/payfile", "text/safetext", "text/workbook", "frontend/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "api", "frontend/report", "client/clienthook", "config", "server/daemon", "frontend/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/backuploop", "frontend/console", "frontend/webhook", "frontend/sso", "network/keys", "storage/datadir", "storage/agestore", "storage/s3store", "storage/prune", "storage/backup", "storage/proof", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
 		"client", "examples")},
 	"internal/frontend/cli/exit":       {Own: []string{"client"}},
 	"internal/frontend/cli/output":     {Own: own("frontend/cli/exit", "text/csvtable", "text/human", "text/safetext", "text/workbook")},

@@ -13,6 +13,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/network/keys"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/support/requestlog"
@@ -31,6 +32,7 @@ type clientArgs struct {
 	SkipIDCheck bool
 	Serve       bool // no shell: serve the port until told to end
 	TLS         tlsArgs
+	SignOn      signOnArgs
 	KeyFile     func() string
 	Metrics     string // address
 	Requests    requestLogArgs
@@ -53,6 +55,7 @@ func newClientCmd(a *App) *cobra.Command {
 	f.BoolVar(&c.Serve, "serve", false, "serve HTTP without a shell, until Ctrl-C or SIGTERM")
 	f.BoolVar(&c.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)
 	c.TLS.addCertificateFlags(f)
+	c.SignOn.addFlags(f)
 	c.KeyFile = a.keyFileFlag(f)
 	f.StringVar(&c.Metrics, "metrics", "", metricsUsage)
 	c.Requests.addFlags(f, "stderr with --serve, otherwise off")
@@ -68,6 +71,9 @@ func newClientCmd(a *App) *cobra.Command {
 			return exit.Usagef("--stop-on-error cannot be used with --serve, which runs no script")
 		case c.Second:
 			c.Port = secondClientPort
+		}
+		if err := c.SignOn.parse(); err != nil {
+			return err
 		}
 		return a.runClient(cmd.Context(), c)
 	}
@@ -98,8 +104,12 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	if err != nil {
 		return err
 	}
+	if err := c.SignOn.checkBank(token != ""); err != nil {
+		return err
+	}
 	port := portOptions{Host: c.Listen, Port: c.Port, Certificate: certificate, Authority: authority, Token: token, LimitMemory: c.Serve, SkipIDCheck: c.SkipIDCheck,
 		Requests: requests}
+	port.SignOn = c.SignOn.build(a.Err)
 	if c.Serve { // a shell reports the failures of its commands
 		port.Outages = a.Err
 	}
@@ -187,6 +197,8 @@ type portOptions struct {
 	// Without either of these two, the port serves plain HTTP.
 	Certificate *portCertificate
 	Authority   *keys.Authority
+	// SignOn needs a Token. May be nil.
+	SignOn *httpapi.SignOn
 	// Latest returns the token that should replace Token, or the same one. nil: it cannot change.
 	Latest func() (string, error)
 	// Outages gets a line when the bank becomes unusable, and when it is back. May be nil.
@@ -241,6 +253,7 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 	if o.Token != "" {
 		token.verify = own.Verify
 		server.verify, server.ready = token.verifyCaller, token.ready
+		server.signOn = o.SignOn
 		server.registry.MustRegister(token.expiryMetric())
 		unwatchToken = token.watch(a)
 	}

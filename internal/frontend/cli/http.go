@@ -40,6 +40,7 @@ type clientServer struct {
 	server    *httpapi.Server
 	tls       *tls.Config                               // nil: the port speaks plain HTTP
 	verify    func(token string) (client.Holder, error) // nil: the bank is open
+	signOn    *httpapi.SignOn                           // may be nil
 	ready     func() error                              // why requests cannot be served
 	done      chan struct{}
 	// memoryLog gets the reports of the memory limit. nil: the process has no limit.
@@ -110,7 +111,7 @@ func (s *clientServer) responded(route string, status int, took time.Duration) {
 
 // handler serves the bank, and beside it this process's figures.
 func (s *clientServer) handler(bank httpapi.Bank) *httpapi.API {
-	api := httpapi.New(httpapi.Options{Bank: bank, Version: version, Listen: s.listener.Addr(), Verify: s.verify, Ready: s.ready, Observe: s.recorder.Observe,
+	api := httpapi.New(httpapi.Options{Bank: bank, Version: version, Listen: s.listener.Addr(), Verify: s.verify, SignOn: s.signOn, Ready: s.ready, Observe: s.recorder.Observe,
 		Requests: s.requests, Responded: s.responded, Throttled: func(quota string) func() { return s.throttled.WithLabelValues(quota).Inc }})
 	api.HandleFunc("GET /metrics", metricsOf(s.registry).ServeHTTP)
 	api.HandleFunc("GET /performance", func(w http.ResponseWriter, _ *http.Request) {

@@ -39,6 +39,7 @@ type startArgs struct {
 	Listen     string
 	Port       int
 	TLS        tlsArgs
+	SignOn     signOnArgs
 	LogLevel   string
 	RequestLog requestLogArgs
 	NoFounding bool
@@ -111,6 +112,7 @@ func newStartCmd(a *App) *cobra.Command {
 	f.BoolVar(&s.TLS.PlainHTTP, "plain-http", false, plainHTTPUsage)
 	allowFounding = addFoundingFlag(f)
 	s.TLS.addCertificateFlags(f)
+	s.SignOn.addFlags(f)
 	s.RequestLog.addFlags(f, requestlog.FileName+" in the data directory")
 	f.StringVar(&s.LogLevel, "log-level", "warn", "`LEVEL` of the servers' log on stderr: debug, info, warn or error")
 	return cmd
@@ -138,6 +140,9 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 	defer func() { _ = lock.Close() }()
 	access, err := a.prepareAccess(s)
 	if err != nil {
+		return err
+	}
+	if err := s.SignOn.checkBank(access.authority != nil); err != nil {
 		return err
 	}
 	if s.unsaved {
@@ -204,6 +209,9 @@ func (a *App) configureStart(s *startArgs) (err error) {
 		return err
 	}
 	if s.certificate, err = s.TLS.certificate(); err != nil {
+		return err
+	}
+	if err = s.SignOn.parse(); err != nil {
 		return err
 	}
 	if err = a.loadConfigIn(s.DataDir); err != nil {
@@ -358,6 +366,7 @@ func (a *App) serveStartedHTTP(s startArgs, access *bankAccess) (stop func(), er
 		port.Authority = access.authority
 	}
 	port.Outages = a.Err
+	port.SignOn = s.SignOn.build(a.Err)
 	_, stop, err = a.serveClient(port)
 	return stop, err
 }

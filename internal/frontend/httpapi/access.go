@@ -181,6 +181,8 @@ func (a *API) admit(r *http.Request, need right) (client.Holder, *Problem) {
 	switch {
 	case err != nil:
 		return nobody, refusedToken(err)
+	case signedOn(holder):
+		return a.admitUser(r, holder, need)
 	case !need.heldBy(holder):
 		return nobody, newProblem(codeForbidden, "token %s has the rights %s, but %s %s requires the right %s. "+
 			"Create another token on a machine that has bank.key: raftbank token create NAME --rights %s",
@@ -310,6 +312,9 @@ func (a *API) dispatch(w http.ResponseWriter, r *http.Request) {
 	}
 	h := w.Header()
 	h["Cache-Control"], h["X-Content-Type-Options"] = noStore, noSniff
+	if a.signOn != nil {
+		a.signOn.announce(w, r)
+	}
 	if r.ContentLength != 0 { // Go's server waits for a body also if nobody reads it
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(strangerTimeout))
 	}

@@ -43,6 +43,8 @@ type Options struct {
 	Listen  net.Addr // an open bank is served on a loopback address alone
 	// Verify checks a token, as client.Client does. nil: the bank is open, and nobody needs one.
 	Verify func(token string) (client.Holder, error)
+	// SignOn adds single sign-on to Verify, which must then be set. May be nil.
+	SignOn *SignOn
 	// Observe is told every transfer's result; nil: nobody is. It is called by many goroutines.
 	Observe func(client.Result)
 	// Throttled returns the function that counts the requests which a quota delays or refuses. Many
@@ -62,6 +64,7 @@ type API struct {
 	bank     Bank // for status, audits, names and currencies
 	payments *bank.Bank
 	verify   func(token string) (client.Holder, error) // nil: the bank is open
+	signOn   *SignOn                                   // may be nil
 	local    bool                                      // every client is on this machine
 	mux      *http.ServeMux
 	origins  *http.CrossOriginProtection
@@ -82,6 +85,10 @@ func New(o Options) *API {
 		limits: newLimiters(), drain: newDrain(), requests: o.Requests, responded: o.Responded}
 	if o.Throttled != nil {
 		a.limits.countThrottled(o.Throttled)
+	}
+	if o.SignOn != nil {
+		a.signOn = o.SignOn
+		a.verify = o.SignOn.after(o.Verify)
 	}
 	if tcp, ok := o.Listen.(*net.TCPAddr); ok {
 		a.local = tcp.IP.IsLoopback()

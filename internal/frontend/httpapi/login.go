@@ -77,6 +77,10 @@ func (a *API) login(w http.ResponseWriter, r *http.Request) {
 		invalid(`the request body must be {"token":"..."}: %v`, err).write(w)
 		return
 	}
+	if a.signOn != nil && isIDToken(asked.Token) { // signing out at the proxy would leave our cookie
+		invalid("this form takes only bank tokens; for single sign-on, open the console through its proxy").write(w)
+		return
+	}
 	asked.Token = cleanToken(asked.Token)
 	holder, err := a.verify(asked.Token)
 	if err != nil {

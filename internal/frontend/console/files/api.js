@@ -54,12 +54,18 @@ const unanswered = (detail) => new Problem({ title: "No response", detail, appli
 // Behind a proxy the console may have a path prefix. The server limits the cookie to it.
 const consolePath = { "Raftbank-Console-Path": new URL(".", location.href).pathname };
 
-/** @type {(() => Promise<void>) | undefined} */
+// When its session has ended, oauth2-proxy answers a request for JSON with 401 instead of a page.
+const commonHeaders = { ...consolePath, Accept: "application/json, */*" };
+
+/** The proxy that keeps the session under single sign-on. Otherwise the URL is empty. */
+export const proxy = { signOutURL: "" };
+
+/** @type {((reason: string) => Promise<void>) | undefined} */
 let signIn;
 
 /**
  * Sets the function that obtains a token. A request that needed one is repeated when it resolves.
- * @param {() => Promise<void>} handler
+ * @param {(reason: string) => Promise<void>} handler
  */
 export function onUnauthorized(handler) {
   signIn = handler;
@@ -101,16 +107,18 @@ export const prepare = (method, route, input) => build(method, route, /** @type 
 async function request({ method, path, body }, signal) {
   let response, content;
   try {
-    const headers = body ? { ...consolePath, "Content-Type": "application/json" } : consolePath;
+    const headers = body ? { ...commonHeaders, "Content-Type": "application/json" } : commonHeaders;
     response = await fetch(path, { method, signal, headers, body: body && JSON.stringify(body) });
     content = await response.blob();
   } catch {
     signal?.throwIfAborted();
     throw unanswered("The server is not responding.");
   }
+  proxy.signOutURL ||= response.headers.get("Raftbank-Sign-Out") ?? "";
   if (response.ok) return { headers: response.headers, content };
   if (response.status === 401 && signIn && !(method === "POST" && path === "console/login")) {
-    await signIn();
+    const refusal = /** @type {Partial<api.Problem> | null} */ (await orNull(parse(content, path)));
+    await signIn(refusal?.detail ?? "Your session has ended.");
     return request({ method, path, body }, signal);
   }
   throw new Problem(/** @type {api.Problem} */ (await parse(content, `${path} returned status ${response.status}`)));

@@ -1,11 +1,12 @@
 // Signs users in and out. The server keeps the token in a cookie that scripts cannot read.
+// Under single sign-on, a proxy keeps the session instead, and adds a token to each request.
 
-import { asProblem, call, find, get, onUnauthorized } from "./api.js";
+import { asProblem, call, find, get, onUnauthorized, proxy } from "./api.js";
 import { button, dot, el, fill, input, labelled } from "./dom.js";
 
 /** The user of this page. It does not change: signing in as another user reloads the page. */
 export const session = {
-  /** The token's name. It is empty in an open bank. */
+  /** The name of the token, or of the user under single sign-on. It is empty in an open bank. */
   name: "",
   /** The owner to whose accounts the token is restricted, such as a shop. */
   owner: "",
@@ -58,8 +59,14 @@ export const isDemo = async (signal) => (demo ??= await find("/demo", { signal }
 
 /** Finds out who is signed in, asking for a token if the bank requires one. */
 export async function startSession() {
-  const holder = await get("/console/login", {});
-  Object.assign(session, userOf(holder));
+  try {
+    const holder = await get("/console/login", {});
+    Object.assign(session, userOf(holder));
+  } catch (error) {
+    const problem = asProblem(error);
+    if (proxy.signOutURL && problem.fields.status === 403) await askToSignInAgain(problem.message);
+    throw problem;
+  }
 }
 
 /** @param {api.Holder} holder */
@@ -71,6 +78,10 @@ let asking;
 export async function signOut() {
   // Requests that fail from now on wait for the reload, which would discard a form and its token.
   asking = new Promise(() => undefined);
+  if (proxy.signOutURL) {
+    location.replace(proxy.signOutURL);
+    return;
+  }
   try {
     await call("POST", "/console/logout", {});
   } catch (error) {
@@ -81,7 +92,31 @@ export async function signOut() {
   location.reload();
 }
 
-onUnauthorized(() => (asking ??= askForToken().finally(() => (asking = undefined))));
+onUnauthorized((reason) => {
+  asking ??= proxy.signOutURL ? askToSignInAgain(reason) : askForToken().finally(() => (asking = undefined));
+  return asking;
+});
+
+/**
+ * Offers a new sign-in at the proxy. The link signs out first, because the proxy would keep sending
+ * the refused token. Following it automatically could loop.
+ * @param {string} reason
+ * @returns {Promise<void>} never resolves, because the user leaves the page
+ */
+function askToSignInAgain(reason) {
+  showSignIn(el("form", {}, el("h2", { id: "sign-in" }, "You are not signed in to this bank"), el("p", {}, reason),
+    el("p", {}, el("a", { href: proxy.signOutURL }, "Sign in again"))));
+  return new Promise(() => undefined);
+}
+
+/** @param {HTMLElement} form */
+function showSignIn(form) {
+  const dialog = el("dialog", { "aria-labelledby": "sign-in" }, form);
+  dialog.addEventListener("close", () => { dialog.showModal(); }); // Escape: there is nothing to see without a token
+  document.body.append(dialog);
+  dialog.showModal();
+  return dialog;
+}
 
 /** @returns {Promise<void>} */
 function askForToken() {
@@ -91,10 +126,7 @@ function askForToken() {
     el("div", "line", button("sign-in", "Sign in", null, { class: "main" })),
     el("p", "soft", "Shops get their token from the bank's operator. Operators create one on a machine that has bank.key: ",
       el("code", {}, "raftbank token create NAME --rights accounts,operate")));
-  const dialog = el("dialog", { "aria-labelledby": "sign-in" }, form);
-  dialog.addEventListener("close", () => { dialog.showModal(); }); // Escape: there is nothing to see without a token
-  document.body.append(dialog);
-  dialog.showModal();
+  const dialog = showSignIn(form);
   return new Promise((resolve) => {
     const submit = async () => {
       try {

@@ -1,0 +1,73 @@
+package httpapi
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"strings"
+
+	"raftbank/client"
+)
+
+// signOutHeader tells the console that a proxy keeps its session, and which URL ends it.
+const signOutHeader = "Raftbank-Sign-Out"
+
+// SignOn lets a protected bank accept the ID tokens of a single sign-on provider too.
+type SignOn struct {
+	// Verify checks an ID token, as sso.Verifier does.
+	Verify func(token string) (client.Holder, error)
+	// SignOutURL ends a browser's session at the proxy.
+	SignOutURL string
+}
+
+// after returns a function that checks both kinds of token. The bank's check comes first, so its
+// tokens never wait for the provider, and a client server that the bank refuses admits no user.
+func (s *SignOn) after(verify func(string) (client.Holder, error)) func(string) (client.Holder, error) {
+	return func(token string) (client.Holder, error) {
+		holder, err := verify(token)
+		if errors.Is(err, client.ErrUnauthorised) && isIDToken(token) {
+			return s.Verify(token)
+		}
+		return holder, err
+	}
+}
+
+// announce adds signOutHeader to the console's first response. It does so for a refused ID token
+// too, because its user must be able to sign in again.
+func (s *SignOn) announce(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path == "/console/login" && isIDToken(tokenOf(r)) {
+		w.Header().Set(signOutHeader, s.SignOutURL)
+	}
+}
+
+// isIDToken reports whether a token claims an audience, as all ID tokens and no bank tokens do. It
+// verifies nothing.
+func isIDToken(token string) bool {
+	_, rest, _ := strings.Cut(token, ".")
+	encoded, _, _ := strings.Cut(rest, ".")
+	payload, err := base64.RawURLEncoding.DecodeString(encoded)
+	var claims struct{ Aud json.RawMessage }
+	return err == nil && json.Unmarshal(payload, &claims) == nil && claims.Aud != nil
+}
+
+// signedOn reports whether a holder is a user of single sign-on.
+func signedOn(h client.Holder) bool { return strings.HasPrefix(h.Name, "sso:") }
+
+// admitUser is the end of admit for a user of single sign-on.
+func (a *API) admitUser(r *http.Request, user client.Holder, need right) (client.Holder, *Problem) {
+	// Unlike our own cookie, the proxy's is sent with links from other sites, which could then start
+	// audits and exports in the user's name. So reads are checked like changes.
+	change := &http.Request{Method: http.MethodPost, URL: r.URL, Header: r.Header, Host: r.Host}
+	switch err := a.checkOrigin(change); {
+	case err != nil:
+		return client.Holder{}, forbiddenForAnyToken("a page from another origin may not send this request: %v", err)
+	case len(user.Rights) == 0:
+		return client.Holder{}, newProblem(codeForbidden, "%s is in no group that has rights in this bank. "+
+			"Ask its operator for access, then sign in again", user.Name)
+	case !need.heldBy(user):
+		return client.Holder{}, newProblem(codeForbidden, "the groups of %s have the rights %s, but %s %s requires the right %s",
+			user.Name, strings.Join(user.Rights, ","), r.Method, r.URL.Path, need)
+	}
+	return user, nil
+}

@@ -1,0 +1,88 @@
+package httpapi
+
+import (
+	"encoding/base64"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"raftbank/client"
+)
+
+// idToken returns a token whose signature tells signOnAPI what to make of it.
+func idToken(kind string) string {
+	return "e30." + base64.RawURLEncoding.EncodeToString([]byte(`{"aud":"bank"}`)) + "." + kind
+}
+
+func signOnAPI() *API {
+	refused := &client.Error{Code: client.CodeUnauthorised, Message: "refused"}
+	bank := func(token string) (client.Holder, error) {
+		if token != "shop" {
+			return client.Holder{}, refused
+		}
+		return client.Holder{Name: "shop", Rights: []string{"read"}}, nil
+	}
+	provider := func(token string) (client.Holder, error) {
+		switch token {
+		case idToken("reader"):
+			return client.Holder{Name: "sso:ana", Rights: []string{"read"}, Until: time.Now().Add(time.Minute)}, nil
+		case idToken("guest"):
+			return client.Holder{Name: "sso:ben"}, nil
+		case idToken("expired"):
+			return client.Holder{}, refused
+		}
+		return client.Holder{}, &client.Error{Code: client.CodeUnavailable, Message: "outage"}
+	}
+	return New(Options{Bank: &fake{}, Verify: bank, SignOn: &SignOn{Verify: provider, SignOutURL: "/out"}})
+}
+
+func TestSignOn(t *testing.T) {
+	const login, own = "GET /console/login", "Sec-Fetch-Site: same-origin"
+	api := signOnAPI()
+	for _, x := range []struct {
+		route, token, header string
+		status               int
+		says, signOut        string
+	}{
+		{login, idToken("reader"), own, 200, "sso:ana", "/out"},
+		{login, idToken("guest"), own, 403, "no group", "/out"},
+		{login, idToken("expired"), own, 401, "refused", "/out"},
+		{login, idToken("new key"), own, 503, "outage", "/out"},
+		{login, "shop", own, 200, "shop", ""},
+		{login, "e30.e30.revoked", own, 401, "refused", ""},
+		{login, "", "X-Forwarded-User: ana", 401, "requires a token", ""},
+		{"GET /readyz", idToken("new key"), own, 200, "ok", ""},
+		{"PUT /v1/transfers/a", idToken("reader"), own, 403, "the groups of sso:ana", ""},
+		{"PUT /v1/transfers/a", idToken("reader"), "Sec-Fetch-Site: cross-site", 403, "another origin", ""},
+		{"GET /v1/accounts/1", idToken("reader"), "Sec-Fetch-Site: cross-site", 403, "another origin", ""},
+		{"GET /v1/accounts/1", idToken("reader"), "Sec-Fetch-Site: same-site", 403, "another origin", ""},
+		{"GET /v1/accounts/1", idToken("reader"), "Origin: https://wiki.example", 403, "another origin", ""},
+		{"GET /v1/accounts/1", "shop", "Sec-Fetch-Site: cross-site", 200, "balance", ""},
+	} {
+		method, path, _ := strings.Cut(x.route, " ")
+		w := httptest.NewRecorder()
+		api.ServeHTTP(w, request(method, path, "", "Authorization: Bearer "+x.token, x.header))
+		if w.Code != x.status || !strings.Contains(w.Body.String(), x.says) || w.Header().Get(signOutHeader) != x.signOut {
+			t.Errorf("%+v: %d %v %s", x, w.Code, w.Header(), w.Body)
+		}
+	}
+	status, text, _ := send(t, api, request("POST", "/console/login", `{"token":"`+idToken("reader")+`"}`))
+	if status != http.StatusBadRequest {
+		t.Errorf("an ID token in the sign-in form: %d %s", status, text)
+	}
+}
+
+func TestSignOnRequestEndsWithItsToken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		api := signOnAPI()
+		api.HandleFunc("GET /console/live", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+		start := time.Now()
+		api.ServeHTTP(httptest.NewRecorder(), request("GET", "/console/live", "", "Authorization: Bearer "+idToken("reader")))
+		if took := time.Since(start); took != time.Minute {
+			t.Errorf("the request lasted %s", took)
+		}
+	})
+}

@@ -1,0 +1,127 @@
+package sso
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+
+	"raftbank/client"
+	"raftbank/internal/network/keys"
+)
+
+const (
+	namePrefix   = "sso:"
+	maxNameBytes = 120 // with the prefix
+)
+
+// algorithms are those with public keys. With a shared secret, the proxy could sign tokens itself.
+var algorithms = []string{
+	oidc.RS256, oidc.RS384, oidc.RS512, oidc.PS256, oidc.PS384, oidc.PS512,
+	oidc.ES256, oidc.ES384, oidc.ES512, oidc.EdDSA,
+}
+
+// Verifier checks the ID tokens of one provider. It is safe for concurrent use.
+type Verifier struct {
+	options Options
+	keys    *keyCache
+}
+
+// New returns a Verifier for valid options. It does not contact the provider.
+func New(o Options) *Verifier {
+	return &Verifier{options: o, keys: newKeyCache(newProvider(o).fetchKeys, o.Log)}
+}
+
+// Verify returns the user of an ID token, who has no rights unless a configured group matches.
+// Errors: client.ErrUnauthorised with the reason, or client.ErrUnavailable if the provider's keys
+// are needed and cannot be fetched.
+func (v *Verifier) Verify(token string) (client.Holder, error) {
+	holder, err := v.verify(token)
+	if errors.Is(err, errNoKeys) {
+		return client.Holder{}, &client.Error{Code: client.CodeUnavailable, Phase: "token", Retryable: true, Message: err.Error()}
+	}
+	if err != nil {
+		return client.Holder{}, &client.Error{Code: client.CodeUnauthorised, Phase: "token", Message: "the ID token is refused: " + err.Error()}
+	}
+	return holder, nil
+}
+
+func (v *Verifier) verify(token string) (client.Holder, error) {
+	signature := &signatureCheck{keys: v.keys}
+	config := &oidc.Config{ClientID: v.options.Audience, SupportedSigningAlgs: algorithms}
+	id, err := oidc.NewVerifier(v.options.Issuer, signature, config).Verify(context.Background(), token)
+	if signature.err != nil {
+		return client.Holder{}, signature.err
+	}
+	if expired, ok := errors.AsType[*oidc.TokenExpiredError](err); ok {
+		return client.Holder{}, fmt.Errorf("it expired at %s", expired.Expiry.UTC().Format(time.RFC3339))
+	}
+	if err != nil {
+		return client.Holder{}, err
+	}
+	var claims map[string]any
+	if err := id.Claims(&claims); err != nil {
+		return client.Holder{}, err
+	}
+	name, err := v.nameOf(claims)
+	if err != nil {
+		return client.Holder{}, err
+	}
+	return client.Holder{Name: name, Rights: v.rightsOf(claims).Names(), Until: id.Expiry}, nil
+}
+
+func (v *Verifier) nameOf(claims map[string]any) (string, error) {
+	const maxValueBytes = maxNameBytes - len(namePrefix)
+	// The JSON decoder turns invalid UTF-8 into RuneError, which could give two users one name.
+	unsuitable := func(r rune) bool { return !unicode.IsPrint(r) || r == utf8.RuneError }
+	claim := v.options.NameClaim
+	value, _ := claims[claim].(string)
+	verified := claims["email_verified"] // some providers send a string, and some omit it
+	var fault string
+	switch {
+	case strings.TrimSpace(value) == "":
+		fault = "is missing, blank or not a string"
+	case len(value) > maxValueBytes:
+		fault = fmt.Sprintf("has %d bytes, but the limit is %d", len(value), maxValueBytes)
+	case strings.ContainsFunc(value, unsuitable):
+		fault = "has unprintable characters or invalid UTF-8"
+	case claim == "email" && (verified == false || verified == "false"):
+		fault = "has an unverified address"
+	default:
+		return namePrefix + value, nil
+	}
+	return "", fmt.Errorf("the claim %q, which names the user, %s. Correct it at the provider, or choose another with --sso-name-claim", claim, fault)
+}
+
+func (v *Verifier) rightsOf(claims map[string]any) keys.Rights {
+	claim := claims[v.options.GroupsClaim]
+	groups, isList := claim.([]any)
+	if !isList { // some providers send a single group as a string
+		groups = []any{claim}
+	}
+	var rights keys.Rights
+	for _, group := range groups {
+		if name, ok := group.(string); ok {
+			rights |= v.options.Groups[name]
+		}
+	}
+	return rights
+}
+
+// signatureCheck is the oidc.KeySet for one token. It keeps its error, which the library returns
+// only as text.
+type signatureCheck struct {
+	keys *keyCache
+	err  error
+}
+
+// VerifySignature implements oidc.KeySet.
+func (s *signatureCheck) VerifySignature(ctx context.Context, token string) (payload []byte, err error) {
+	payload, s.err = s.keys.verify(ctx, token)
+	return payload, s.err
+}

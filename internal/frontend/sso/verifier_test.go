@@ -1,0 +1,134 @@
+package sso
+
+import (
+	"crypto/ed25519"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc/oidctest"
+
+	"raftbank/client"
+	"raftbank/internal/network/keys"
+)
+
+const issuer = "https://login.example"
+
+type claims = map[string]any
+
+// fixture is a Verifier with a provider in memory.
+type fixture struct {
+	*Verifier
+	provider oidctest.Server
+	fault    http.HandlerFunc // replaces the provider unless it is nil
+	fetches  atomic.Int32
+	log      strings.Builder
+}
+
+func newFixture() *fixture {
+	f := &fixture{}
+	f.provider.SetIssuer(issuer)
+	f.publish(1)
+	f.Verifier = New(Options{Issuer: issuer, Audience: "bank", NameClaim: "email", GroupsClaim: "roles", Log: &f.log, Transport: f,
+		Groups: map[string]keys.Rights{"helpdesk": keys.Refund, "ops": keys.Operate}})
+	return f
+}
+
+func (f *fixture) RoundTrip(r *http.Request) (*http.Response, error) {
+	if strings.HasSuffix(r.URL.Path, "openid-configuration") {
+		f.fetches.Add(1)
+	}
+	w := httptest.NewRecorder()
+	if f.fault != nil {
+		f.fault(w, r)
+	} else {
+		f.provider.ServeHTTP(w, r)
+	}
+	if err := r.Context().Err(); err != nil {
+		return nil, err
+	}
+	return w.Result(), nil
+}
+
+func keyOf(number int) ed25519.PrivateKey {
+	return ed25519.NewKeyFromSeed(fmt.Appendf(nil, "%32d", number))
+}
+
+// publish makes a key the provider's only one.
+func (f *fixture) publish(key int) {
+	f.provider.PublicKeys = []oidctest.PublicKey{{PublicKey: keyOf(key).Public(), Algorithm: "EdDSA"}}
+}
+
+func payload(changes claims) string {
+	all := claims{"iss": issuer, "aud": "bank", "exp": time.Now().Add(time.Hour).Unix(), "email": "ana@example.com", "roles": []string{"helpdesk"}}
+	maps.Copy(all, changes)
+	text, _ := json.Marshal(all)
+	return string(text)
+}
+
+func signed(key int, changes claims) string {
+	return oidctest.SignIDToken(keyOf(key), fmt.Sprint(key), "EdDSA", payload(changes))
+}
+
+func TestUsers(t *testing.T) {
+	longest := strings.Repeat("é", 58)
+	for _, x := range []struct {
+		claims claims
+		want   string
+	}{
+		{nil, "sso:ana@example.com [read refund]"},
+		{claims{"roles": []any{"ops", 7, strings.Repeat("x", 9000), "helpdesk"}}, "sso:ana@example.com [read refund operate]"},
+		{claims{"roles": "ops"}, "sso:ana@example.com [read operate]"},
+		{claims{"roles": []string{"Helpdesk", "accounts"}}, "sso:ana@example.com []"},
+		{claims{"roles": nil, "groups": "ops", "rights": []string{"read"}}, "sso:ana@example.com []"},
+		{claims{"email": longest}, "sso:" + longest + " [read refund]"},
+	} {
+		user, err := newFixture().Verify(signed(1, x.claims))
+		got := fmt.Sprint(user.Name, " ", user.Rights)
+		if err != nil || got != x.want || time.Until(user.Until).Round(time.Hour) != time.Hour {
+			t.Errorf("got %+v, %v; want %s", user, err, x.want)
+		}
+	}
+}
+
+func TestRefusals(t *testing.T) {
+	encode := func(text string) string { return base64.RawURLEncoding.EncodeToString([]byte(text)) }
+	for _, x := range []struct{ token, says string }{
+		{signed(1, claims{"aud": "wiki"}), "expected audience"},
+		{signed(1, claims{"iss": "https://other.example"}), "different provider"},
+		{signed(1, claims{"exp": time.Now().Unix() - 1}), "expired"},
+		{signed(1, claims{"nbf": time.Now().Unix() + 3000}), "not before"},
+		{signed(2, nil), "matches no key"},
+		{encode(`{"alg":"none"}`) + "." + encode(payload(nil)) + ".", `"none"`},
+		{encode(`{"alg":"EdDSA"}`) + "." + encode(payload(nil)) + ".", "matches no key"},
+		{oidctest.SignIDToken([]byte(keyOf(1)[32:]), "1", "HS256", payload(nil)), `"HS256"`},
+		{signed(1, claims{"email": nil}), "is missing"},
+		{signed(1, claims{"email": 7}), "not a string"},
+		{signed(1, claims{"email": strings.Repeat("a", 117)}), "has 117 bytes"},
+		{signed(1, claims{"email": "a\nb"}), "unprintable"},
+		{signed(1, claims{"email": "a\u202eb"}), "unprintable"},
+		{signed(1, claims{"email": json.RawMessage(`"a\ud800"`)}), "invalid UTF-8"},
+		{signed(1, claims{"email_verified": false}), "unverified"},
+		{signed(1, claims{"email_verified": "false"}), "unverified"},
+	} {
+		_, err := newFixture().Verify(x.token)
+		if !errors.Is(err, client.ErrUnauthorised) || !strings.Contains(err.Error(), x.says) {
+			t.Errorf("got %v, want a refusal with %q", err, x.says)
+		}
+	}
+}
+
+func TestParseGroups(t *testing.T) {
+	groups, err := ParseGroups([]string{"cn=a,dc=b=refund,support; Head office=read", "Head office=operate"})
+	if err != nil || fmt.Sprint(groups) != "map[Head office:read,operate cn=a,dc=b:read,refund,support]" {
+		t.Error(groups, err)
+	}
+}
