@@ -87,6 +87,7 @@ func (s *site) install() {
 		s.t.Fatalf("%d pods of servers have run, but turning founding off should restart none", got)
 	}
 	s.follow("First payment")
+	s.follow("Personal tokens")
 	s.logIn("bank-http")
 	s.shop.openAccounts()
 	s.follow("Backups")

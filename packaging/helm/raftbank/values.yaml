@@ -75,6 +75,18 @@ http:
   # Serves without TLS, behind a proxy or service mesh that provides it. A plain LoadBalancer
   # does not, and would expose the callers' tokens.
   plain: false
+  # Single sign-on through your oauth2-proxy. The first three values enable it.
+  sso:
+    # The URL of the OpenID Connect provider.
+    issuer: ""
+    # The proxy's client id.
+    audience: ""
+    # The rights of each group, such as {helpdesk: [refund, support]}.
+    groups: {}
+    # The claim that names a user, permanently, in the history.
+    nameClaim: sub
+    groupsClaim: groups
+    signOutURL: /oauth2/sign_out
   service:
     type: ClusterIP
     port: 9000

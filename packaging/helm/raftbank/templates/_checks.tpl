@@ -24,6 +24,11 @@
 {{- if and $v.http.plain $v.http.tlsSecret }}
   {{- fail "http.plain and http.tlsSecret cannot be used together" }}
 {{- end }}
+{{- with $v.http.sso }}
+  {{- if and (or .issuer .audience .groups) (not (and .issuer .audience .groups)) }}
+    {{- fail "http.sso needs issuer, audience and groups" }}
+  {{- end }}
+{{- end }}
 {{- if and $v.http.tokenSecret (ne (join "," $v.http.rights) "accounts,operate") }}
   {{- fail "http.rights does not limit the token in http.tokenSecret: create that token with these rights instead" }}
 {{- end }}

@@ -37,6 +37,22 @@ spec:
             - --tls-cert=/etc/raftbank/tls/tls.crt
             - --tls-key=/etc/raftbank/tls/tls.key
             {{- end }}
+            {{- if ($http.sso).issuer }}
+            - {{ print "--sso-issuer=" $http.sso.issuer | quote }}
+            - {{ print "--sso-audience=" $http.sso.audience | quote }}
+            {{- range $group, $rights := $http.sso.groups }}
+            - {{ print "--sso-group=" $group "=" (join "," $rights) | quote }}
+            {{- end }}
+            {{- with $http.sso.nameClaim }}
+            - {{ print "--sso-name-claim=" . | quote }}
+            {{- end }}
+            {{- with $http.sso.groupsClaim }}
+            - {{ print "--sso-groups-claim=" . | quote }}
+            {{- end }}
+            {{- with $http.sso.signOutURL }}
+            - {{ print "--sso-sign-out-url=" . | quote }}
+            {{- end }}
+            {{- end }}
           env: {{- include "raftbank.env" $pod | nindent 12 }}
           ports:
             - {name: api, containerPort: 9000}
