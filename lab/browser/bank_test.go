@@ -43,6 +43,7 @@ type bank struct {
 	url     string
 	token   string // with all rights; empty in the demo
 	keyFile string
+	config  string // the file
 }
 
 func startDemo(t *testing.T) *bank {
@@ -55,7 +56,7 @@ func startDemo(t *testing.T) *bank {
 }
 
 // startProtected starts a protected bank that serves plain HTTP.
-func startProtected(t *testing.T) *bank {
+func startProtected(t *testing.T, env ...string) *bank {
 	program := raftbank(t)
 	b, err := process.NewBank(program, t.TempDir(), nil)
 	must(t, err)
@@ -63,7 +64,7 @@ func startProtected(t *testing.T) *bank {
 	if o, err := process.Command(program, "", bound, "init", "--config", b.Config, "--data-dir", b.DataDir(1)); err != nil || o.Code != 0 {
 		t.Fatalf("%v: %s", err, o)
 	}
-	p, err := process.Start(program, filepath.Join(t.TempDir(), "start.log"), []string{"RAFTBANK_PLAIN_HTTP=true"},
+	p, err := process.Start(program, filepath.Join(t.TempDir(), "start.log"), append(env, "RAFTBANK_PLAIN_HTTP=true"),
 		"start", "--data-dir", b.Dir, "--port", fmt.Sprint(b.Ports[0]))
 	must(t, err)
 	t.Cleanup(func() { p.Stop(syscall.SIGTERM) })
@@ -71,7 +72,7 @@ func startProtected(t *testing.T) *bank {
 	must(t, err)
 	token, err := os.ReadFile(filepath.Join(b.Dir, "admin.token"))
 	must(t, err)
-	return &bank{url: fmt.Sprint("http://127.0.0.1:", b.Ports[0]), token: strings.TrimSpace(string(token)), keyFile: filepath.Join(b.Dir, "bank.key")}
+	return &bank{url: fmt.Sprint("http://127.0.0.1:", b.Ports[0]), token: strings.TrimSpace(string(token)), keyFile: filepath.Join(b.Dir, "bank.key"), config: b.Config}
 }
 
 // newToken creates a token. args are those of raftbank token create.
