@@ -231,14 +231,15 @@ func (a *API) HandleFunc(pattern string, serve func(http.ResponseWriter, *http.R
 	if !ok {
 		panic("httpapi: no right is named for " + pattern)
 	}
-	isLogged := a.requests != nil && changes(pattern, need)
+	isLogged := a.requests != nil && need != open
 	a.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		holder, p := a.admit(r, need)
 		if isLogged {
+			a.logRefusedToken(r, p)
 			var logged *loggedRequest
 			if logged, r = a.beginLog(w, r, holder); logged != nil {
 				w = logged
-				defer logged.end(a.requests)
+				defer logged.end()
 			}
 		}
 		if p == nil && holder.Owner != "" && !forOwners[pattern] {

@@ -55,7 +55,7 @@ type Options struct {
 	Responded func(route string, status int, took time.Duration)
 	// Ready returns why this client server cannot serve although others might. nil: it always can.
 	Ready func() error
-	// Requests gets a line for every changing request. nil: there is no request log.
+	// Requests gets a line for every changing request, export and sign-in. nil: there is no request log.
 	Requests *requestlog.Log
 }
 
@@ -146,6 +146,9 @@ func route[I, O any](api huma.API, op huma.Operation, codes []string, serve func
 		}
 		next(ctx)
 	})
+	if op.Method != http.MethodGet {
+		serve = describing(serve)
+	}
 	huma.Register(api, op, exporting(serve))
 }
 

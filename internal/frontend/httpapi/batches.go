@@ -72,6 +72,7 @@ func (a *API) postBatch(ctx context.Context, in *batchRequest) (*batchAnswer, er
 	if err != nil {
 		return nil, err
 	}
+	logOrders(ctx, b.orders)
 	ordered, err := in.isOrdered(b.ordered)
 	if err != nil {
 		return nil, err

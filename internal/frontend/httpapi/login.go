@@ -83,6 +83,7 @@ func (a *API) login(w http.ResponseWriter, r *http.Request) {
 	}
 	asked.Token = cleanToken(asked.Token)
 	holder, err := a.verify(asked.Token)
+	a.logSignIn(r, holder, err)
 	if err != nil {
 		refusedToken(err).write(w)
 		return

@@ -10,6 +10,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/support/requestlog"
 	"raftbank/lab/sessiontest"
 )
 
@@ -21,7 +22,9 @@ type marketplace struct {
 	api *API
 }
 
-func newMarketplace(t *testing.T) marketplace {
+func newMarketplace(t *testing.T) marketplace { return newLoggedMarketplace(t, nil) }
+
+func newLoggedMarketplace(t *testing.T, log *requestlog.Log) marketplace {
 	bank, stop := sessiontest.Serve()
 	t.Cleanup(stop)
 	for _, cluster := range bank.Topology.Clusters {
@@ -30,7 +33,7 @@ func newMarketplace(t *testing.T) marketplace {
 			t.Fatal(err)
 		}
 	}
-	m := marketplace{t, New(Options{Bank: clientOf(t, bank), Listen: loopback, Verify: func(token string) (client.Holder, error) {
+	m := marketplace{t, New(Options{Bank: clientOf(t, bank), Listen: loopback, Requests: log, Verify: func(token string) (client.Holder, error) {
 		h := client.Holder{Name: token, Rights: []string{"read", "transfer"}, Until: time.Now().Add(time.Hour)}
 		switch token {
 		case "clerk":

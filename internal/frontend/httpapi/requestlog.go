@@ -3,6 +3,7 @@ package httpapi
 import (
 	"bytes"
 	"context"
+	"errors"
 	"net/http"
 	"strings"
 
@@ -12,35 +13,94 @@ import (
 	"raftbank/internal/support/requestlog"
 )
 
-// loggedRequest is the response writer of a changing request. It collects the request's line in the
-// request log: the route and the keys of its ids, never the path, the query or the body.
+// loggedRequest is the response writer of a changing request or an export. It collects the request's
+// line in the request log. requestdetails.go selects what that has of the query and the body.
 type loggedRequest struct {
 	http.ResponseWriter
+	log   *requestlog.Log
 	entry requestlog.Entry
+	payer string // the query's from, in a request about an id
 }
 
 type loggedKey struct{}
 
-// changes reports whether the requests of a route can change the bank.
-func changes(pattern string, need right) bool {
-	return need != open && !strings.HasPrefix(pattern, http.MethodGet)
+// closingDownload is the one export that has a route of its own.
+const closingDownload = "GET /v1/audits/{audit}/accounts"
+
+// exportFormat returns the format of the file that a request asks for, or "" if it asks for none.
+func exportFormat(r *http.Request) string {
+	if !strings.HasPrefix(r.Pattern, "GET /v1/") {
+		return ""
+	}
+	if r.Pattern == closingDownload {
+		return "ndjson"
+	}
+	if format := r.URL.Query().Get("format"); format != "" {
+		return format
+	}
+	switch negotiate(r, jsonContentType, csvContentType, xlsxContentType) {
+	case csvContentType:
+		return "csv"
+	case xlsxContentType:
+		return "xlsx"
+	}
+	return ""
 }
 
-// beginLog returns the writer and the request to continue with. It returns nil for a caller without
-// a valid token, who could otherwise push the lines of others out of the log.
+// logRefusedToken counts a request whose token admit has refused. p may be nil.
+func (a *API) logRefusedToken(r *http.Request, p *Problem) {
+	if p != nil && p.Code == codeUnauthorized && tokenOf(r) != "" {
+		a.requests.RefusedToken(r.RemoteAddr)
+	}
+}
+
+// logSignIn logs the result of checking the token of a sign-in to the console.
+func (a *API) logSignIn(r *http.Request, holder client.Holder, err error) {
+	switch {
+	case a.requests == nil:
+	case err == nil:
+		a.requests.Add(&requestlog.Entry{Token: holder.Name, Owner: holder.Owner, Remote: r.RemoteAddr, Operation: "sign_in", Outcome: requestlog.OK})
+	case errors.Is(err, client.ErrUnauthorised):
+		a.requests.RefusedToken(r.RemoteAddr)
+	}
+}
+
+// beginLog returns the writer and the request to continue with. It returns nil for a request that has
+// no line of its own. That includes callers without a valid token, who could otherwise push the lines
+// of others out of the log.
 func (a *API) beginLog(w http.ResponseWriter, r *http.Request, holder client.Holder) (*loggedRequest, *http.Request) {
+	// A user of single sign-on signs in at the proxy. This server sees only that the console starts.
+	if r.Pattern == "GET /console/login" && strings.HasPrefix(holder.Name, "sso:") {
+		a.logSignIn(r, holder, nil)
+	}
+	format := exportFormat(r)
+	if format == "" && strings.HasPrefix(r.Pattern, http.MethodGet) {
+		return nil, r
+	}
 	if a.verify != nil && holder.Name == "" { // admit does not name those whom it refuses
 		var err error
 		if holder, err = a.verify(tokenOf(r)); err != nil {
 			return nil, r
 		}
 	}
-	l := &loggedRequest{ResponseWriter: w, entry: requestlog.Entry{Token: holder.Name, Owner: holder.Owner, Remote: r.RemoteAddr, Operation: r.Pattern}}
-	who, e := bank.Caller{Owner: holder.Owner}, &l.entry
+	l := &loggedRequest{ResponseWriter: w, log: a.requests, entry: requestlog.Entry{Token: holder.Name, Owner: holder.Owner, Remote: r.RemoteAddr, Operation: r.Pattern}}
+	l.describePath(r)
+	if format != "" {
+		l.newDetails(1, 1).export(format, r.URL.Query())
+	}
+	return l, r.WithContext(context.WithValue(r.Context(), loggedKey{}, l))
+}
+
+// describePath fills in the ids or the subject that a request has in its path.
+func (l *loggedRequest) describePath(r *http.Request) {
+	who, e := bank.Caller{Owner: l.entry.Owner}, &l.entry
 	text := r.PathValue("id")
 	if text == "" {
 		e.Subject = subject(r.PathValue("account") + r.PathValue("name"))
-		return l, r.WithContext(context.WithValue(r.Context(), loggedKey{}, e))
+		return
+	}
+	if r.URL.RawQuery != "" {
+		l.payer = subject(r.URL.Query().Get("from"))
 	}
 	idOf := who.TransferID
 	if strings.Contains(r.Pattern, " /v1/holds/") {
@@ -52,25 +112,24 @@ func (a *API) beginLog(w http.ResponseWriter, r *http.Request, holder client.Hol
 		id, _ = who.TransferID(own)
 		e.ID, e.Of = id.Key, e.ID
 	}
-	return l, r
 }
 
-// subject returns a text if it can be an account's name or number, or a date. None of them is erasable.
-func subject(text string) string {
-	const maxBytes = 65
-	other := func(c rune) bool {
-		return (c < 'a' || c > 'z') && (c < '0' || c > '9') && !strings.ContainsRune(".:_-", c)
-	}
-	if len(text) > maxBytes || strings.ContainsFunc(strings.TrimPrefix(text, "@"), other) {
-		return ""
-	}
-	return strings.Clone(text) // the queue must not keep the whole request
+// newDetails gives the line empty details with room for some items and their parts.
+func (l *loggedRequest) newDetails(items, parts int) details {
+	l.entry.Details = l.log.NewDetails(items, parts)
+	return details{l.entry.Details}
 }
 
-// logEntry returns the line of a request without an id in its path, for its handler to add to.
+// loggedOf returns nil if a request is not logged.
+func loggedOf(ctx context.Context) *loggedRequest {
+	l, _ := ctx.Value(loggedKey{}).(*loggedRequest)
+	return l
+}
+
+// logEntry returns the line of a request, for its handler to add to.
 func logEntry(ctx context.Context) *requestlog.Entry {
-	if e, ok := ctx.Value(loggedKey{}).(*requestlog.Entry); ok {
-		return e
+	if l := loggedOf(ctx); l != nil {
+		return &l.entry
 	}
 	return &requestlog.Entry{}
 }
@@ -109,8 +168,8 @@ func (l *loggedRequest) Write(b []byte) (int, error) {
 	return l.ResponseWriter.Write(b)
 }
 
-// end adds the request's line to a log.
-func (l *loggedRequest) end(log *requestlog.Log) {
+// end adds the request's line to the log.
+func (l *loggedRequest) end() {
 	switch e := &l.entry; {
 	case e.Status == 0 || e.Status >= http.StatusInternalServerError:
 		e.Outcome = requestlog.Unknown
@@ -121,5 +180,6 @@ func (l *loggedRequest) end(log *requestlog.Log) {
 	default:
 		e.Outcome = requestlog.OK
 	}
-	log.Add(&l.entry)
+	l.entry.Subject = strings.Clone(l.entry.Subject) // the queue must not keep the whole request
+	l.log.Add(&l.entry)
 }

@@ -36,7 +36,7 @@ func TestChangingRequestsAreLoggedWithoutErasableText(t *testing.T) {
 		send(t, api, request(r[1], r[2], r[3], "Authorization: Bearer "+r[0]))
 	}
 	log.Close()
-	got := regexp.MustCompile(`\{"time":"[^"]+","token":"shop","remote":"[^"]+","operation":|"|\}\n`).ReplaceAllString(text.String()+"\n", "")
+	got := regexp.MustCompile(`,"details":.*\]|\{"time":"[^"]+",("token":"shop","remote":"[^"]+",)?"operation":|"|\}\n`).ReplaceAllString(text.String()+"\n", "")
 	for _, id := range []string{"1", "2"} {
 		key, _ := client.TextID("transfer", "", "secret-"+id)
 		got = strings.ReplaceAll(got, key.String(), "KEY"+id)
@@ -45,7 +45,8 @@ func TestChangingRequestsAreLoggedWithoutErasableText(t *testing.T) {
 		"PUT /v1/transfers/{id}/refunds/{refund},id:KEY2,of:KEY1,outcome:refused,reason:invalid_request,status:400" +
 		"POST /v1/batches,id:KEY1,outcome:answered,status:200,items:2,committed:2" +
 		"DELETE /v1/accounts/{account}/metadata,subject:ana:eur,outcome:refused,reason:forbidden,status:403" +
-		"POST /v1/books/reopen,outcome:refused,reason:forbidden,status:403\n"
+		"POST /v1/books/reopen,outcome:refused,reason:forbidden,status:403" +
+		"tokens_refused,items:1\n"
 	if got != want {
 		t.Errorf("got  %swant %sin\n%s", got, want, &text)
 	}
@@ -61,6 +62,6 @@ func BenchmarkRequestLog(b *testing.B) {
 	for b.Loop() {
 		l, _ := a.beginLog(w, r, client.Holder{Name: "shop"})
 		l.WriteHeader(200)
-		l.end(a.requests)
+		l.end()
 	}
 }

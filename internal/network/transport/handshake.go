@@ -117,6 +117,9 @@ func (s *Server) accept(nc net.Conn, r *bufio.Reader) (*wire.Hello, *keys.Token,
 	if h.Role == wire.RoleClient {
 		if token, err = s.admit(h); err != nil {
 			refuse = err.Error()
+			if h.Token != "" {
+				s.o.Requests.RefusedToken(nc.RemoteAddr().String())
+			}
 		} else if !s.admitVersion(h) {
 			refuse = errLegacyClient.Error()
 		}

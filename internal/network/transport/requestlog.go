@@ -14,15 +14,19 @@ import (
 	"raftbank/internal/support/requestlog"
 )
 
-// maxUnanswered bounds the requests of a connection that wait for their line. One more is logged at
-// once, without an outcome.
-const maxUnanswered = 1 << 14
+// These bound the requests of a connection that wait for their line, and their details. One more is
+// logged at once, without an outcome.
+const (
+	maxUnanswered      = 1 << 14
+	maxUnansweredBytes = 64 << 20
+)
 
 // maxStepBytes is how much of a request about a split is kept to recognize its repetition.
 const maxStepBytes = 256
 
 // clientLog logs the changing requests of one client's connection, each when its last answer is sent.
-// The sender of an answer only counts; the log's goroutine does the rest. A nil clientLog logs nothing.
+// The sender of an answer only counts; the goroutines of the connection and the log do the rest.
+// A nil clientLog logs nothing.
 type clientLog struct {
 	log    *requestlog.Log
 	caller requestlog.Entry // what all lines have in common
@@ -32,6 +36,7 @@ type clientLog struct {
 	mu sync.Mutex
 	// guarded by mu
 	open      map[uint64]*openRequest // by request number
+	openBytes int                     // of their details
 	announced bool                    // a line has said that payments are left out
 	lastStep  openRequest             // the last step of a split that was logged
 }
@@ -64,6 +69,7 @@ func (l *clientLog) forbidden(m wire.Message) {
 	}
 	if r := (openRequest{Entry: l.caller}); r.describe(m) {
 		r.Outcome, r.Reason, r.Refused = requestlog.Refused, "forbidden", r.Items
+		r.Details = detailsOf(l.log, m)
 		l.add(&r)
 	}
 }
@@ -78,13 +84,15 @@ func (l *clientLog) request(m wire.Message) {
 		return
 	}
 	r.Outcome = requestlog.Unknown
+	r.Details = detailsOf(l.log, m)
 	number := wire.HeaderOf(m).Request
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.open[number] != nil || len(l.open) == maxUnanswered {
+	if l.open[number] != nil || len(l.open) == maxUnanswered || l.openBytes > maxUnansweredBytes {
 		l.add(&r)
 	} else {
 		l.open[number] = new(r)
+		l.openBytes += r.Details.Size()
 	}
 }
 
@@ -112,11 +120,14 @@ func (l *clientLog) reply(m *wire.Reply) {
 	defer l.mu.Unlock()
 	if r := l.open[m.Request]; r != nil && r.count(m) {
 		delete(l.open, m.Request)
+		l.openBytes -= r.Details.Size()
 		if r.step != "" {
-			if *r == l.lastStep { // grow repeats a step until it is done
+			step := *r
+			step.Details = nil
+			if step == l.lastStep { // grow repeats a step until it is done
 				return
 			}
-			l.lastStep = *r
+			l.lastStep = step
 		}
 		l.add(r)
 	}
@@ -206,15 +217,19 @@ var chartNames = map[ledger.ChartKind]string{
 	ledger.ChartOffset: "record_zone_offset", ledger.ChartNoRefund: "set_not_refundable", ledger.ChartAllowRefund: "set_refundable",
 }
 
+func changeName(c ledger.Change) string {
+	if e, _, ok := c.ChartEntry(); ok {
+		return cmp.Or(chartNames[e.Kind], "change")
+	}
+	return cmp.Or(changeNames[c.WithoutCap().Kind()], "change")
+}
+
 // describeChanges names every kind of change, so that one cannot hide behind another, and the subject
 // of the first.
 func (r *openRequest) describeChanges(changes []ledger.Change) {
 	var names []string
 	for i, c := range changes {
-		name := cmp.Or(changeNames[c.WithoutCap().Kind()], "change")
-		if e, _, ok := c.ChartEntry(); ok {
-			name = cmp.Or(chartNames[e.Kind], "change")
-		}
+		name := changeName(c)
 		if !slices.Contains(names, name) {
 			names = append(names, name)
 		}
@@ -235,7 +250,7 @@ func subjectOf(c ledger.Change) (id ledger.TransferID, subject string) {
 		case e.Account != 0:
 			subject = e.Account.String()
 		case e.Day != 0:
-			subject = time.Unix(0, int64(e.Day)*ledger.DayNs).UTC().Format(time.DateOnly)
+			subject = startOf(e.Day).Format(time.DateOnly)
 		}
 		return id, subject
 	}

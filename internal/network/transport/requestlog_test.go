@@ -63,6 +63,7 @@ func payments(ids ...byte) (records []ledger.Record) {
 
 func wantLines(t *testing.T, got string, want ...string) {
 	t.Helper()
+	got = regexp.MustCompile(`,details:.*`).ReplaceAllString(got, "") // see requestdetails_test.go
 	if want := strings.Join(want, "\n") + "\n"; got != want {
 		t.Errorf("the request log is\n%swant\n%s", got, want)
 	}

@@ -1,8 +1,10 @@
 package requestlog
 
 import (
+	"bytes"
 	"encoding/json"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/oklog/ulid/v2"
@@ -31,6 +33,9 @@ type Entry struct {
 	Reason    string // an error code, never a message
 	Status    int    // of HTTP
 	Counts
+	Details *Details // may be nil
+
+	detailsLost bool // the queue had no room for them
 }
 
 // Counts describe a request with several items. Those in none of the last three have no known outcome.
@@ -38,13 +43,47 @@ type Counts struct {
 	Items, Committed, Prepared, Refused int
 }
 
-// appendTo appends the entry's line.
+// fullLineBytes is the length from which a line takes no further item. Lines thus stay below 16 KiB,
+// where container runtimes split them.
+const fullLineBytes = 4 << 10
+
+// appendTo appends the entry's lines.
 func (e *Entry) appendTo(b []byte) []byte {
+	start := len(b)
+	b = e.appendCaller(b)
+	caller := b[start:]
+	b = e.appendSummary(b)
+	var items []byte
+	if e.Details != nil {
+		items = e.Details.text
+	}
+	for len(items) > 0 {
+		b = appendName(b, "details")
+		for before := byte('['); before == '[' || len(items) > 0 && len(b)-start < fullLineBytes; before = ',' {
+			var item []byte
+			item, items, _ = bytes.Cut(items, []byte{'\n'})
+			b = append(append(b, before), item...)
+		}
+		b = append(b, ']')
+		if len(items) > 0 {
+			b = append(b, "}\n"...)
+			start = len(b)
+			b = appendText(append(b, caller...), "operation", "continued")
+		}
+	}
+	return append(b, "}\n"...)
+}
+
+// appendCaller appends the beginning that all lines of the entry share.
+func (e *Entry) appendCaller(b []byte) []byte {
 	b = e.Time.UTC().AppendFormat(append(b, `{"time":"`...), time.RFC3339Nano)
 	b = append(b, '"')
 	b = appendText(b, "token", e.Token)
 	b = appendText(b, "owner", e.Owner)
-	b = appendText(b, "remote", e.Remote)
+	return appendText(b, "remote", e.Remote)
+}
+
+func (e *Entry) appendSummary(b []byte) []byte {
 	b = appendText(b, "operation", e.Operation)
 	b = appendKey(b, "id", e.ID)
 	b = appendKey(b, "of", e.Of)
@@ -56,7 +95,10 @@ func (e *Entry) appendTo(b []byte) []byte {
 	b = appendNumber(b, "committed", e.Committed)
 	b = appendNumber(b, "prepared", e.Prepared)
 	b = appendNumber(b, "refused", e.Refused)
-	return append(b, "}\n"...)
+	if e.detailsLost {
+		b = append(appendName(b, "details_lost"), "true"...)
+	}
+	return b
 }
 
 func appendName(b []byte, name string) []byte {
@@ -67,10 +109,13 @@ func appendText(b []byte, name, text string) []byte {
 	if text == "" {
 		return b
 	}
-	b = appendName(b, name)
+	return appendQuoted(appendName(b, name), text)
+}
+
+func appendQuoted(b []byte, text string) []byte {
 	for i := range len(text) {
 		if c := text[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
-			quoted, _ := json.Marshal(text) // a string always has an encoding
+			quoted, _ := json.Marshal(strings.Clone(text)) // it cannot fail; the copy keeps text off the heap
 			return append(b, quoted...)
 		}
 	}
@@ -81,9 +126,13 @@ func appendKey(b []byte, name string, key ulid.ULID) []byte {
 	if key.IsZero() {
 		return b
 	}
+	return appendQuotedKey(appendName(b, name), key)
+}
+
+func appendQuotedKey(b []byte, key ulid.ULID) []byte {
 	var text [ulid.EncodedSize]byte
 	_ = key.MarshalTextTo(text[:]) // the size is right
-	return append(append(append(appendName(b, name), '"'), text[:]...), '"')
+	return append(append(append(b, '"'), text[:]...), '"')
 }
 
 func appendNumber(b []byte, name string, n int) []byte {

@@ -2,6 +2,7 @@ package requestlog
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"sync"
@@ -10,6 +11,10 @@ import (
 
 const (
 	maxQueued = 1 << 15 // entries that wait for the destination
+	// maxQueuedBytes bounds their details. Beyond it, entries are queued without them.
+	maxQueuedBytes = 32 << 20
+	// writeBytes is how much is collected for one write. A file rotates only between writes.
+	writeBytes = 128 << 10
 	// gather is how long the writer waits for more entries, so that a request costs neither a system
 	// call nor a goroutine switch.
 	gather = 50 * time.Millisecond
@@ -30,10 +35,14 @@ type Log struct {
 	quit chan struct{}
 	done chan struct{}
 
+	unused   detailPools
+	refusals refusals
+
 	mu sync.Mutex
 	// guarded by mu
-	queue   []Entry
-	skipped int // entries that did not fit since the queue was last taken
+	queue       []Entry
+	queuedBytes int // of the details in queue
+	skipped     int // entries that did not fit since the queue was last taken
 
 	// owned by the writer
 	spare  []Entry
@@ -51,15 +60,20 @@ func New(to io.Writer, warn func(lost int, cause error)) *Log {
 	return l
 }
 
-// Add queues a copy of an entry, with the current time.
+// Add queues a copy of an entry, with the current time. The caller must not use its Details again.
 func (l *Log) Add(e *Entry) {
 	e.Time = time.Now()
 	l.mu.Lock()
 	n := len(l.queue)
-	if n < maxQueued {
-		l.queue = append(l.queue, *e)
-	} else {
+	switch size := e.Details.Size(); {
+	case n == maxQueued:
 		l.skipped++
+	case l.queuedBytes+size > maxQueuedBytes:
+		l.queue = append(l.queue, *e)
+		l.queue[n].Details, l.queue[n].detailsLost = nil, true
+	default:
+		l.queue = append(l.queue, *e)
+		l.queuedBytes += size
 	}
 	l.mu.Unlock()
 	if n == 0 {
@@ -75,6 +89,7 @@ func (l *Log) Close() {
 	if l == nil {
 		return
 	}
+	l.addRefusals()
 	close(l.quit)
 	select {
 	case <-l.done:
@@ -114,13 +129,12 @@ func (l *Log) write() {
 	l.mu.Lock()
 	entries, skipped := l.queue, l.skipped
 	l.queue, l.skipped = l.spare[:0], 0
+	l.queuedBytes = 0
 	l.mu.Unlock()
-	l.spare, l.text, l.lost = entries, l.text[:0], l.lost+skipped
-	for i := range entries {
-		l.text = entries[i].appendTo(l.text)
-	}
-	written, err := l.send(l.text)
-	if l.lost += len(entries) - written; l.lost == 0 {
+	l.spare = entries
+	l.lost += skipped
+	err := l.writeEntries(entries)
+	if l.lost == 0 {
 		return
 	}
 	if time.Since(l.warned) >= warnEvery {
@@ -135,11 +149,26 @@ func (l *Log) write() {
 	}
 }
 
+// writeEntries writes and clears entries, and counts the lines that it loses. It returns the first error.
+func (l *Log) writeEntries(entries []Entry) (first error) {
+	for i := range entries {
+		l.text = entries[i].appendTo(l.text)
+		l.unused.put(entries[i].Details)
+		if len(l.text) < writeBytes && i < len(entries)-1 {
+			continue
+		}
+		if written, err := l.send(l.text); err != nil {
+			l.lost += bytes.Count(l.text, []byte{'\n'}) - written
+			first = cmp.Or(first, err)
+		}
+		l.text = l.text[:0]
+	}
+	clear(entries)
+	return first
+}
+
 // send writes lines, and returns how many of them are complete.
 func (l *Log) send(lines []byte) (written int, err error) {
-	if len(lines) == 0 {
-		return 0, nil
-	}
 	if l.torn {
 		if _, err := l.to.Write([]byte{'\n'}); err != nil {
 			return 0, err
