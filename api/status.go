@@ -14,6 +14,8 @@ type Status struct {
 	BrokenLinks []BrokenLink `json:"broken_links,omitempty" doc:"Links between running servers that have been down for 3 seconds or more."`
 	// LongInDoubt are the oldest transfers, at most 5, that have been in doubt for 10 s or more.
 	LongInDoubt []InDoubtTransfer `json:"long_in_doubt,omitempty" doc:"The oldest transfers, at most 5, that have been in doubt for 10 seconds or more."`
+	// Label is that of the client's configuration or else of a server's, such as "staging".
+	Label string `json:"label,omitempty" doc:"The bank's label, such as staging, from the configuration of this client server or else of a server."`
 }
 
 // ShardStatus is one cluster.
@@ -92,6 +94,8 @@ type ServerStatus struct {
 	OldestPreparedMs int64 `json:"oldest_prepared_ms,omitempty" doc:"How long a leader has known its oldest unfinished transfer, in milliseconds."`
 	// Storage is nil for a server of an earlier release, which neither scrubs nor repairs.
 	Storage *StorageStatus `json:"storage,omitempty" doc:"Damage to the server's data, and the progress of its scrub. Servers of earlier releases omit it."`
+	// Label is that of the server's configuration.
+	Label string `json:"label,omitempty" doc:"The label in the server's configuration."`
 
 	// Cause says why the server is not Up: CauseNotServing if it runs but is not ready yet.
 	Cause Cause `json:"-"`

@@ -21,6 +21,7 @@ const maxFileBytes = 1 << 20
 
 // file is the TOML form of a topology.
 type file struct {
+	Label          string         `toml:"label"`
 	OpeningBalance *uint64        `toml:"opening_balance"`
 	Currency       string         `toml:"currency"`
 	BankAccounts   []string       `toml:"bank_accounts"`
@@ -118,6 +119,10 @@ func (f *file) topology() (*shard.Topology, []shard.Split, []error) {
 		t.OpeningBalance = *f.OpeningBalance
 	}
 	var problems []error
+	t.Label = f.Label
+	if err := CheckLabel(f.Label); err != nil {
+		problems = append(problems, fmt.Errorf("label: %w", err))
+	}
 	currency, err := shard.ParseCurrency(f.Currency)
 	if err != nil {
 		problems = append(problems, fmt.Errorf("currency: %w", err))
@@ -220,6 +225,7 @@ func syntaxError(err error, name string, data []byte) error {
 // wanted says what a key's value must look like.
 var wanted = map[string]string{
 	"opening_balance":     "a whole number of minor units, 0 or more",
+	"label":               `a string, for example "staging"`,
 	"storage":             "a [storage] table",
 	"currency":            `a string, for example "EUR"`,
 	"bank_accounts":       `a list of names, for example ["@salaries"]`,
@@ -251,6 +257,9 @@ func lines(err error) []error {
 // Format returns the topology as TOML that Parse reads back.
 func Format(t *shard.Topology) string {
 	var b strings.Builder
+	if t.Label != "" {
+		fmt.Fprintf(&b, "label = %q\n", t.Label)
+	}
 	if t.Empty() {
 		b.WriteString("# An empty bank. The account number of each cluster is a placeholder: do not change it.\n")
 	}

@@ -34,3 +34,33 @@ func testShortfall(p *page, b *proxiedBank) {
 		p.shows("Balance 50.00 − Held 90.00 + Credit line 0.00", "Available 0.00 − Shortfall 40.00")
 	}
 }
+
+func testLabel(p *page, b *proxiedBank) {
+	equal(p.t, "the header's label", evaluate[string](p, `probe.names("header #label").join()`), label)
+	type labelled struct{ Label string }
+	status := send[struct {
+		labelled
+		Shards []struct{ Servers []labelled }
+	}](p.t, b.bank, "GET /v1/status", "")
+	equal(p.t, "the bank's label", status.Label, label)
+	equal(p.t, "a server's label", status.Shards[0].Servers[0].Label, label)
+}
+
+// testNinePlaces checks that long amounts stay on one line.
+func testNinePlaces(p *page, b *proxiedBank) {
+	b.open(p.t, "nina:sol", "nino:sol")
+	b.pay(p.t, "nine-1", "Nine", "@world nina:sol 999999123456789")
+	b.pay(p.t, "nine-2", "Nine", "nina:sol nino:sol 123456123456789", "nina:sol @fees 1234123456789")
+	b.put(p.t, "holds/nine-3", `{"from":"nina:sol","to":"nino:sol","amount":"123456123456789","expires_at":"2100-01-01T00:00:00Z"}`)
+	b.awaitIndex(p.t, "q=nine", 2)
+	for _, width := range []int64{390, 800, 1400} {
+		p.do("resize the window", chromedp.EmulateViewport(width, 900))
+		for _, address := range []string{"", "accounts?prefix=nin", "accounts/nina:sol", "accounts/@fees", "transfers?q=nine", "transfers/nine-2", "holds/nine-3", "books"} {
+			p.visit("#/" + address)
+			p.until(`/\.\d{9}/.test(probe.text()) && !probe.names(".loading").length`)
+			if broken := evaluate[string](p, "probe.brokenAmounts()"); broken != "" {
+				p.t.Errorf("#/%s at %d pixels: %s", address, width, broken)
+			}
+		}
+	}
+}

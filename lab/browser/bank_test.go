@@ -55,12 +55,18 @@ func startDemo(t *testing.T) *bank {
 	return &bank{url: regexp.MustCompile(`http://[\d.:]+`).FindString(demo.Log())}
 }
 
+// label is that of the protected bank.
+const label = "staging <i>2"
+
 // startProtected starts a protected bank that serves plain HTTP.
 func startProtected(t *testing.T, env ...string) *bank {
 	program := raftbank(t)
 	b, err := process.NewBank(program, t.TempDir(), nil)
 	must(t, err)
 	t.Cleanup(func() { _ = b.Close() })
+	settings, err := os.ReadFile(b.Config)
+	must(t, err)
+	must(t, os.WriteFile(b.Config, fmt.Appendf(nil, "label = %q\n%s\n[decimals]\nSOL = 9\n", label, settings), 0o600))
 	if o, err := process.Command(program, "", bound, "init", "--config", b.Config, "--data-dir", b.DataDir(1)); err != nil || o.Code != 0 {
 		t.Fatalf("%v: %s", err, o)
 	}

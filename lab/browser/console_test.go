@@ -34,7 +34,8 @@ func TestConsole(t *testing.T) {
 			{"past", testPast}, {"adjusted holds", testAdjustedHolds}, {"force", testForce},
 			{"company parts", testCompanyParts}, {"opened capture", testOpenedCapture}, {"company costs", testCompanyCosts}, {"shortfall", testShortfall},
 			{"other accounts", testOtherAccounts}, {"holds first on a phone", testHoldsFirstOnAPhone},
-			{"keyboard", testKeyboard}, {"phone", testPhone}, {"books", testBooks}, {"roles", testRoles}, {"shop", testShop},
+			{"keyboard", testKeyboard}, {"phone", testPhone}, {"books", testBooks}, {"label", testLabel}, {"nine places", testNinePlaces},
+			{"roles", testRoles}, {"shop", testShop},
 		} {
 			p.run(step.name, func(p *page) { step.test(p, b) })
 		}

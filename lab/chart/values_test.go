@@ -110,13 +110,14 @@ func TestLargeNumbersStayExact(t *testing.T) {
 clusters: 2
 numberedAccounts: {perCluster: 2000000, openingBalance: %s, currency: BTC}
 decimals: {BTC: 8}
+label: Zürich "2"
 bankAccounts: ["@salaries"]
 servers: {storage: {%s}}`, balance, strings.Join(entries, ", "))))
 		if storage != want {
 			t.Errorf("the storage settings are %+v, want %+v", storage, want)
 		}
 		text := config.Format(topology)
-		for _, part := range []string{strings.Trim(balance, `"`), "2000001-4000000", "BTC = 8", "@salaries"} {
+		for _, part := range []string{strings.Trim(balance, `"`), "2000001-4000000", "BTC = 8", "@salaries", `label = "Zürich \"2\""`} {
 			if !strings.Contains(text, part) {
 				t.Errorf("the configuration lacks %s:\n%s", part, text)
 			}

@@ -51,7 +51,9 @@ func (c Copier) Backup(ctx context.Context, store backup.Store, o api.BackupOpti
 		return api.Backup{}, err
 	}
 	// Each split since the cut has added one cluster that the audit does not have.
-	p.Configuration = config.Format(topology.At(topology.Version() - shard.Version(len(topology.Clusters)-len(a.Shards))))
+	saved := *topology.At(topology.Version() - shard.Version(len(topology.Clusters)-len(a.Shards)))
+	saved.Label = "" // 0.4.0 refuses the key, and a restored copy must not pass for the original
+	p.Configuration = config.Format(&saved)
 	slices.SortFunc(a.Shards, func(x, y api.ShardAudit) int { return x.Shard - y.Shard })
 	if p.Shards, err = shardsOf(a.Shards, &topology); err != nil {
 		return api.Backup{}, err

@@ -35,6 +35,7 @@ func (in Inspector) Status(ctx context.Context) (api.Status, error) {
 		return api.Status{}, err
 	}
 	out := api.Status{Shards: []api.ShardStatus{}, Error: conn.Silent(all, wire.AdminStatus), Placement: int(shard.FirstVersion)}
+	out.Label = in.Topology.Label
 	for _, cluster := range all {
 		if cluster.Parent != 0 {
 			out.Placement++
@@ -51,6 +52,7 @@ func (in Inspector) Status(ctx context.Context) (api.Status, error) {
 			}
 			explainStatus(&s, a.Err, a.Detail)
 			s.Addr = in.AddrOf(a.Server)
+			out.Label = cmp.Or(out.Label, s.Label)
 			addZeroCounters(s.Counters)
 			st.Servers = append(st.Servers, s)
 		}

@@ -48,6 +48,9 @@ type Topology struct {
 	// Decimals says how many digits people write behind the point, for currencies that ISO 4217 does not know. It may
 	// differ between servers; what the bank has recorded in its logs takes precedence.
 	Decimals []Decimals
+	// Label tells people which bank this is, such as "staging". It may differ between servers,
+	// and is in no handshake, log entry or backup.
+	Label string `json:",omitempty"`
 }
 
 // Decimals are the digits of a currency behind the point.

@@ -94,7 +94,7 @@ func draw[T any](t *rapid.T) Message {
 
 // onlySent reports whether a field holds nothing in a decoded message.
 func onlySent(f reflect.StructField) bool {
-	return f.Type == reflect.TypeFor[[][][]byte]() || f.Name == "Parent" || f.Name == "Added" || f.Name == "Restricted" || f.Name == "DigestsMatch"
+	return f.Type == reflect.TypeFor[[][][]byte]() || f.Name == "Parent" || f.Name == "Added" || f.Name == "Label" || f.Name == "Restricted" || f.Name == "DigestsMatch"
 }
 
 // isDetail reports whether a field is one that votes of 0.2.0 lack. The golden frames are without.

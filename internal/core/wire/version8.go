@@ -87,6 +87,8 @@ func legacyFields(t reflect.Type) int {
 		return t.NumField() - 1
 	case reflect.TypeFor[shard.Cluster](): // a HelloReply has only founding clusters, which have no Parent; Added is never sent
 		return t.NumField() - 2
+	case reflect.TypeFor[shard.Topology](): // Label is never sent
+		return t.NumField() - 1
 	}
 	return t.NumField()
 }

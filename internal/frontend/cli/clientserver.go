@@ -211,6 +211,7 @@ type portOptions struct {
 func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err error) {
 	a.Recorder = NewRecorder()
 	server = newClientServer(a.Recorder)
+	server.label = a.Topology.Label
 	server.tls, server.requests = portTLS(o.Certificate, o.Authority), o.Requests
 	if o.LimitMemory {
 		server.memoryLog = a.Err

@@ -29,6 +29,7 @@ const (
 type clientServer struct {
 	listener  net.Listener
 	addr      string
+	label     string // of the bank
 	recorder  *Recorder
 	registry  *prometheus.Registry
 	results   *prometheus.CounterVec
@@ -120,7 +121,7 @@ func (s *clientServer) handler(bank httpapi.Bank) *httpapi.API {
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(p) // a reader that went away is no error of ours
 	})
-	pages := console.Files()
+	pages := console.Files(s.label)
 	api.HandleFunc("GET /{$}", pages.ServeHTTP)
 	api.HandleFunc("GET /console", pages.ServeHTTP)
 	api.HandleFunc("GET /console/", pages.ServeHTTP)

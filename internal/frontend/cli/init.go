@@ -12,6 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/config"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
@@ -29,6 +31,7 @@ type initArgs struct {
 	Hosts            []string
 	Clusters         int
 	Empty            bool
+	Label            string
 	Out              string
 	KeyFile, DataDir string
 	LostKey          bool
@@ -54,6 +57,7 @@ func newInitCmd(a *App) *cobra.Command {
 	f.StringSliceVar(&i.Hosts, "hosts", nil, "comma-separated `NAMES` or addresses of 1, 3 or 5 machines; server N listens on port 9000 + N, and all other settings of --config are kept")
 	f.IntVar(&i.Clusters, "clusters", 0, "with --hosts, create `N` clusters of 1,000 accounts each (default: as in the configuration, normally 3)")
 	f.BoolVar(&i.Empty, "empty", false, emptyUsage)
+	f.StringVar(&i.Label, "label", "", "`TEXT` that the console and status show for this bank, such as staging")
 	f.StringVar(&i.Out, "out", "", "new or empty `DIR` for the files that each machine needs (default: raftbank-machines)")
 	f.StringVar(&i.KeyFile, "key-file", "", "create only the key, in this `FILE` (default: bank.key next to the data directories)")
 	f.StringVar(&i.DataDir, "data-dir", "", "data `DIR` of one server; those of the others are next to it (default: ./raftbank-data/ID)")
@@ -91,6 +95,9 @@ func (a *App) runInit(i initArgs) (err error) {
 	machines := len(i.Hosts) > 0 || !keyAlone && len(deploy.Machines(a.Topology)) > 1
 	if !machines && i.Out != "" {
 		return exit.Usagef("--out applies only to a bank on several machines: name them with --hosts").Hint("to put the key elsewhere, use --key-file FILE")
+	}
+	if err := setLabel(a.Topology, i.Label, machines || i.Empty && !wasEmpty); err != nil {
+		return err
 	}
 	i.Out = cmp.Or(i.Out, "raftbank-machines")
 	switch {
@@ -137,6 +144,22 @@ func (i initArgs) clustersNote(clusters int, config string) string {
 	return fmt.Sprintf("Note: this bank has %d clusters (%s). On the same machines, that is slower than one cluster and no safer: "+
 		"a payment between clusters takes several times the CPU time, and is stored in both. Clusters can be added later, but never removed. "+
 		"For one cluster, discard these new files before you start a server, and run init with:\n  %s", clusters, source, remedy)
+}
+
+// setLabel applies --label, which needs a configuration file to go into.
+func setLabel(t *shard.Topology, label string, writesConfig bool) error {
+	if label == "" {
+		return nil
+	}
+	if err := config.CheckLabel(label); err != nil {
+		return exit.Usagef("--label %v", err)
+	}
+	if !writesConfig {
+		return exit.Usagef("--label applies only if init writes a configuration, as it does with --hosts").
+			Hint("add this as the first line of your bank.toml instead: label = %q", label)
+	}
+	t.Label = label
+	return nil
 }
 
 // makeEmptyBank makes the key file, and next to the data directories the configuration that says that

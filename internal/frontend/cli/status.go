@@ -161,6 +161,9 @@ func (a *App) runStatus(ctx context.Context) error {
 	}
 	return a.answer(&v, &v.Error, err, func(w io.Writer) {
 		if a.Format == output.Table {
+			if v.Label != "" {
+				_, _ = fmt.Fprintln(w, "  Bank: "+v.Label)
+			}
 			a.statusText(w, v, complete)
 			if verdict != "" {
 				_, _ = fmt.Fprintln(w, "  "+verdict)

@@ -52,7 +52,7 @@ func newConfigCmd(a *App) *cobra.Command {
 }
 
 func (a *App) configuration() report.Config {
-	v := report.Config{OpeningBalance: fmt.Sprint(a.Topology.OpeningBalance), Total: a.Topology.Total().String()}
+	v := report.Config{OpeningBalance: fmt.Sprint(a.Topology.OpeningBalance), Total: a.Topology.Total().String(), Label: a.Topology.Label}
 	for _, c := range a.Topology.Clusters {
 		numbered := a.Topology.Numbered(&c)
 		cluster := report.ConfigCluster{Shard: int(c.Shard), Cluster: c.Shard.String(), First: numbered.First.String(), Last: numbered.Last.String()}

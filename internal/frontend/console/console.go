@@ -3,6 +3,7 @@ package console
 import (
 	"embed"
 	"encoding/json"
+	"html"
 	"io/fs"
 	"net/http"
 	"slices"
@@ -17,6 +18,12 @@ import (
 
 //go:embed files
 var embedded embed.FS
+
+//go:embed files/index.html
+var indexPage string
+
+// labelTag is where indexPage has the bank's label.
+const labelTag = `<b id="label">`
 
 const (
 	maxSeconds = 60   // of metrics
@@ -199,12 +206,14 @@ func write(w http.ResponseWriter, status int, v any) {
 	_ = json.NewEncoder(w).Encode(v) // the caller may have disconnected
 }
 
-// Files serves the pages: index.html at "/", all else under "/console/".
-func Files() http.Handler {
+// Files serves the pages: index.html at "/", all else under "/console/". The header shows the
+// bank's label, also before a user has signed in.
+func Files(label string) http.Handler {
 	files, err := fs.Sub(embedded, "files")
 	if err != nil {
 		panic("unreachable: the pages are embedded")
 	}
+	index := strings.Replace(indexPage, labelTag, labelTag+html.EscapeString(label), 1)
 	serve := http.FileServerFS(files)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// The location is relative, to keep the path prefix of a proxy. http.Redirect would make it absolute.
@@ -215,6 +224,10 @@ func Files() http.Handler {
 		}
 		w.Header().Set("Content-Security-Policy", policy)
 		w.Header().Set("Referrer-Policy", "no-referrer")
+		if r.URL.Path == "/" {
+			http.ServeContent(w, r, "index.html", time.Time{}, strings.NewReader(index))
+			return
+		}
 		r = r.Clone(r.Context())
 		r.URL.Path = strings.TrimPrefix(r.URL.Path, "/console")
 		serve.ServeHTTP(w, r)

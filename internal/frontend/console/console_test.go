@@ -121,7 +121,7 @@ func TestTraces(t *testing.T) {
 func TestPages(t *testing.T) {
 	get := func(path string) *httptest.ResponseRecorder {
 		w := httptest.NewRecorder()
-		Files().ServeHTTP(w, httptest.NewRequest("GET", path, nil))
+		Files("").ServeHTTP(w, httptest.NewRequest("GET", path, nil))
 		return w
 	}
 	named := regexp.MustCompile(`(?:src|href)="(console/[^"]+)"|from "\./([^"]+)"`)

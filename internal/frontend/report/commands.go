@@ -161,6 +161,7 @@ type Config struct {
 	OpeningBalance string          `json:"opening_balance"`
 	Total          string          `json:"total"` // what GENESIS opens
 	Clusters       []ConfigCluster `json:"clusters"`
+	Label          string          `json:"label,omitempty"`
 }
 
 // Init is what init made, and how to start the bank's servers.

@@ -11,6 +11,7 @@ import (
 func (n *node) describe(s *api.ServerStatus) {
 	n.explainWaiting(s.Split)
 	n.describeLinks(s)
+	s.Label = n.o.Topology.Label
 	s.Storage = n.server.Storage()
 	s.OldestPreparedMs = n.server.Replica().OldestPreparedMs()
 	s.DiskBytes, s.OldClients = n.diskBytes, n.net.LegacyClients()

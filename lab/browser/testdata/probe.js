@@ -60,6 +60,24 @@
       return true;
     },
 
+    /** Lists the amounts that are broken across lines, or stick out of their place. */
+    brokenAmounts() {
+      const broken = [];
+      const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+      while (texts.nextNode()) {
+        const node = texts.currentNode;
+        for (const match of (node.textContent ?? "").matchAll(/[−+]?[\d,]+\.\d+/g)) {
+          const range = new Range();
+          range.setStart(node, match.index);
+          range.setEnd(node, match.index + match[0].length);
+          const lines = new Set([...range.getClientRects()].map((r) => r.top));
+          const place = node.parentElement?.closest(".sum, .scroll table, .card") ?? document.body;
+          if (lines.size > 1 || range.getBoundingClientRect().right > place.getBoundingClientRect().right + 1) broken.push(node.parentElement?.outerHTML);
+        }
+      }
+      return broken.join("; ");
+    },
+
     /** Describes what is wrong with the page, whatever it shows. */
     defects() {
       const { scrollWidth, clientWidth } = document.documentElement;

@@ -32,6 +32,9 @@ clusterDomain: cluster.local
 # For each added cluster, the cluster from which it is split, such as [C1]. Only append to it.
 splits: []
 
+# Shown in the console's header and by "raftbank status", such as staging. A change restarts all pods.
+label: ""
+
 # Decimal places of currencies that are not in ISO 4217, such as {BTC: 8}.
 decimals: {}
 

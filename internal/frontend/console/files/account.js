@@ -4,7 +4,7 @@ import { asProblem, call, find, get, invalid, url } from "./api.js";
 import { accountsTable, openAccountDialog, parseMaxBalance, states } from "./accounts.js";
 import { declinesCard } from "./declines.js";
 import { openDialog } from "./dialog.js";
-import { button, card, dot, el, fill, heading, input, labelled, select, update } from "./dom.js";
+import { button, card, dot, el, fill, heading, input, labelled, largeAmount, select, update } from "./dom.js";
 import { capital, invalidAmount, localTime, moment, money, moneyIn, parseMoney, words } from "./format.js";
 import { holdsCard } from "./holds.js";
 import { openPayDialog } from "./pay.js";
@@ -87,7 +87,7 @@ function otherAccountsCard(name, signal) {
  */
 function equationOf({ balance = "0", held = "0", pending_out = "0", credit_line = "0", available = "0", shortfall, currency }) {
   /** @param {string} label @param {string | bigint} amount */
-  const term = (label, amount) => el("p", "sum", el("small", {}, label), el("strong", {}, money(amount, currency)));
+  const term = (label, amount) => el("p", "sum", el("small", {}, label), largeAmount(money(amount, currency)));
   return [
     term("Balance", balance), el("i", {}, "−"),
     term("Held", held),

@@ -103,6 +103,16 @@ export function update(parent, ...children) {
  */
 export const dot = (kind, ...words) => el("span", `dot ${kind}`, ...words);
 
+/**
+ * Shows the amount of a sum in large type, which shrinks until it fits on one line.
+ * @param {string} text
+ */
+export function largeAmount(text) {
+  const element = el("strong", {}, text);
+  element.style.setProperty("--characters", String(text.length));
+  return element;
+}
+
 /** Says that a request is under way. The tables of its card are dimmed meanwhile. */
 export const loading = () => el("span", "loading", "Loading …");
 

@@ -3,7 +3,7 @@
 import { openAccountDialog } from "./accounts.js";
 import { asProblem, get, orNull } from "./api.js";
 import { attentionCard } from "./attention.js";
-import { button, card, columns, dot, el, heading, update } from "./dom.js";
+import { button, card, columns, dot, el, heading, largeAmount, update } from "./dom.js";
 import { clock, day, money } from "./format.js";
 import { openPayDialog } from "./pay.js";
 import { inUse, searchHolds, searchPayments } from "./payments.js";
@@ -165,7 +165,7 @@ class Money {
     const figures = currencies.map((code) => {
       const { owed = "0", overdrawn = "0" } = gross ? gross[code] ?? {} : { owed: balances[code] };
       const list = code ? `#/accounts?overdrawn=true&currency=${code}` : "#/books/balance-sheet?gross=true"; // it has the numbered accounts
-      return el("p", "sum", el("strong", {}, money(owed, code)), el("abbr", {}, code),
+      return el("p", "sum", largeAmount(money(owed, code)), el("abbr", {}, code),
         overdrawn !== "0" && el("small", {}, el("a", { href: list }, `${money(overdrawn, code)} overdrawn`)),
         then && el("small", {}, `${money(then[code] ?? "0", code)} net yesterday`));
     });

@@ -58,7 +58,7 @@ export function statementCard(view, name, currencies) {
   const route = "/v1/accounts/{account}/entries";
   const path = { account: name };
   const [body, count, balances, known] = [el("tbody"), el("span", "soft"), el("p", "note soft"), el("p", "note soft")];
-  const table = el("table", {}, columns(["Time", "wide"], ["What"], ["Amount", "n"], ["Balance", "n"]), body);
+  const table = el("div", "scroll", el("table", "statement", columns(["Time", "wide"], ["What"], ["Amount", "n"], ["Balance", "n"]), body));
   /** @type {string | undefined} the balance at the end of a period */
   let closing;
   /** @param {Line} entry */

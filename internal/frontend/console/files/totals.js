@@ -1,6 +1,6 @@
 // Today's totals, compared with yesterday's, and the chart of the volume.
 
-import { el, svg } from "./dom.js";
+import { el, largeAmount, svg } from "./dom.js";
 import { abs, clock, isoDate, midnight, money } from "./format.js";
 
 const periodMs = 15 * 60_000;
@@ -15,7 +15,7 @@ export const maxCurrencies = 3;
  * @param {bigint} [change] since yesterday
  */
 export function figure(amount, currency, change) {
-  return el("p", "sum", el("strong", {}, money(amount, currency)), el("abbr", {}, currency),
+  return el("p", "sum", largeAmount(money(amount, currency)), el("abbr", {}, currency),
     change === 0n && el("small", {}, "the same", el("span", "wide", " as yesterday")),
     !!change && el("small", {}, `${money(abs(change), currency)} ${change > 0n ? "more" : "less"}`, el("span", "wide", " than yesterday")));
 }

@@ -43,6 +43,9 @@ opening_balance = {{ int64 .Values.numberedAccounts.openingBalance }}
 {{- with .Values.numberedAccounts.currency }}
 currency = {{ quote . }}
 {{- end }}
+{{- with .Values.label }}
+label = {{ quote . }}
+{{- end }}
 {{- with .Values.bankAccounts }}
 bank_accounts = {{ toJson . }}
 {{- end }}

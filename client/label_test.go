@@ -1,0 +1,30 @@
+package client
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"raftbank/internal/storage/backup"
+	"raftbank/lab/sessiontest"
+)
+
+// 0.4.0 could not read a backup whose configuration has the key.
+func TestTheLabelIsInTheStatusButNotInBackups(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, topology := newNetwork(), smallTopology()
+		topology.Label = "staging"
+		n.bank = sessiontest.New(topology)
+		c := n.open(t, Options{})
+		defer c.Close()
+		if got := ok[Status](t)(c.Status(t.Context())).Label; got != "staging" {
+			t.Errorf("the status has the label %q", got)
+		}
+		dir := t.TempDir()
+		ok[Backup](t)(c.Backup(t.Context(), dir, BackupOptions{}))
+		points := ok[[]backup.Point](t)(backup.Points(t.Context(), backup.Plain(backup.Dir(dir))))
+		if strings.Contains(points[0].Configuration, "label") {
+			t.Errorf("the backup has the configuration\n%s", points[0].Configuration)
+		}
+	})
+}
