@@ -1661,6 +1661,8 @@ class ServerStatus(TypedDict):
     disk_nearly_full: NotRequired[bool]
     # The hash of the server's state at applied.
     hash: str
+    # The label in the server's configuration.
+    label: NotRequired[str]
     # The number of the cluster's leader, or null if none is known.
     leader: int | None
     # The format level of the cluster's data.
@@ -2070,6 +2072,9 @@ class BankStatus(TypedDict):
     decimals: NotRequired[dict[str, int]]
     # Present if no server of some cluster responded.
     error: NotRequired[BankError]
+    # The bank's label, such as staging, from the configuration of this client server or else of
+    # a server.
+    label: NotRequired[str]
     # The oldest transfers, at most 5, that have been in doubt for 10 seconds or more.
     long_in_doubt: NotRequired[list[TransferInDoubt]]
     # The version of the table that assigns accounts to clusters. It starts at 1, and each split

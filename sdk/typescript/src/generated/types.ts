@@ -342,6 +342,8 @@ interface components {
             };
             /** @description Present if no server of some cluster responded. */
             error?: components["schemas"]["BankError"];
+            /** @description The bank's label, such as staging, from the configuration of this client server or else of a server. */
+            label?: string;
             /** @description The oldest transfers, at most 5, that have been in doubt for 10 seconds or more. */
             long_in_doubt?: components["schemas"]["TransferInDoubt"][];
             /**
@@ -1584,6 +1586,8 @@ interface components {
             disk_nearly_full?: boolean;
             /** @description The hash of the server's state at applied. */
             hash: string;
+            /** @description The label in the server's configuration. */
+            label?: string;
             /**
              * Format: int64
              * @description The number of the cluster's leader, or null if none is known.
