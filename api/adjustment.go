@@ -17,4 +17,5 @@ type AdjustmentInfo struct {
 	Forced   bool   `json:"forced,omitempty"`
 	TimeNs   int64  `json:"time_ns"`
 	Text     string `json:"text,omitempty"` // that came with it: client.ParseNote reads it
+	Actor    Actor  `json:"actor,omitzero"`
 }

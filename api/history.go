@@ -53,6 +53,7 @@ type HistoryLine struct {
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"` // the transfer was made without a check of the payer's funds
 	Forced        bool   `json:"forced,omitempty"`   // it was sent with force
+	Actor         Actor  `json:"actor,omitzero"`
 }
 
 // CommittedAt returns the commit time of a posted line in UTC, and the zero time for other lines. It
@@ -84,7 +85,7 @@ type Entry struct {
 	Index    uint64 `json:"index"`
 	Position uint32 `json:"position"` // of the row in its entry
 	Term     uint64 `json:"term"`
-	Kind     string `json:"kind"`            // genesis, intra, prepare, commit, abort, tombstone, hold, hold-adjust, hold-resize, hold-extend, hold-end, open, set, split, handover, moved, name, ancestor, chart
+	Kind     string `json:"kind"`            // genesis, intra, prepare, commit, abort, tombstone, hold, hold-adjust, hold-resize, hold-extend, hold-end, open, set, split, handover, moved, name, ancestor, chart, actor, revoke
 	Later    bool   `json:"later,omitempty"` // the row goes on with the transfer of the row before
 	ID       string `json:"id"`
 	From     string `json:"from"`
@@ -107,6 +108,7 @@ type Entry struct {
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
 	Forced        bool   `json:"forced,omitempty"` // it was sent with force
+	Actor         Actor  `json:"actor,omitzero"`
 }
 
 // ShardTransfer is what one shard knows under a transfer's id.
@@ -138,6 +140,7 @@ type ShardTransfer struct {
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
 	Forced        bool   `json:"forced,omitempty"` // it was sent with force
+	Actor         Actor  `json:"actor,omitzero"`
 }
 
 // HoldInfo is a hold as its cluster has it.
@@ -168,6 +171,9 @@ type HoldInfo struct {
 	Reason    string `json:"reason,omitempty"`
 	RefusedNs int64  `json:"refused_ns,omitempty"`
 	Forced    bool   `json:"forced,omitempty"` // it was placed with force
+	// Actor placed the hold, or tried to, or cancelled its id. EndActor released it.
+	Actor    Actor `json:"actor,omitzero"`
+	EndActor Actor `json:"end_actor,omitzero"`
 }
 
 // Payer returns the number of the account whose money is held.

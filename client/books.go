@@ -210,6 +210,9 @@ func (b Books) run(ctx context.Context, u *chart.Update) (Chart, error) {
 // send sends the changes of a step.
 func (b Books) send(ctx context.Context, u *chart.Update, step chart.Step) error {
 	_, errs := conn.Gather(ctx, step.Send, func(ctx context.Context, s chart.Send) (none struct{}, _ error) {
+		if s.Caller != "" {
+			ctx = conn.WithCaller(ctx, s.Caller)
+		}
 		results, err := b.c.view.Changes(ctx, session.Call{Shard: s.Shard}, s.Changes)
 		switch {
 		case errors.Is(err, ErrUnauthorised) && u.Entry.Kind != ledger.ChartReopen && slices.ContainsFunc(s.Changes, reopens):

@@ -10,6 +10,7 @@ type AccountChange struct {
 	State      public.AccountState `json:"state"`
 	Changed    []string            `json:"changed"` // any of credit_line, max_balance, state and metadata
 	MaxBalance string              `json:"max_balance,omitempty"`
+	Actor      public.Actor        `json:"actor,omitzero"`
 }
 
 // AccountChanges is a page of an account's versions, newest first. It is empty if there is no such

@@ -75,7 +75,7 @@ func (p *Events) UnmarshalBinary(body []byte) error {
 
 func appendPayment(b []byte, e *Event) []byte {
 	b = appendNumbers(b, e.Row, uint64(e.TimeNs), uint64(e.CommitNs), uint64(e.TextAt))
-	for _, text := range [...]string{e.ID, e.From, e.To, e.Amount, string(e.Currency), e.Text, e.EffectiveDate} {
+	for _, text := range [...]string{e.ID, e.From, e.To, e.Amount, string(e.Currency), e.Text, e.EffectiveDate, e.Actor.By, e.Actor.Via} {
 		b = appendSized(b, text)
 	}
 	for _, flag := range [...]bool{e.Capture, e.Overdraw, e.Forced} {
@@ -100,7 +100,7 @@ func readPayment(r *codec.Reader, e *Event) {
 	e.TimeNs = int64(r.Uvarint())
 	e.CommitNs = int64(r.Uvarint())
 	e.TextAt = int(r.Uvarint())
-	for _, text := range [...]*string{&e.ID, &e.From, &e.To, &e.Amount, (*string)(&e.Currency), &e.Text, &e.EffectiveDate} {
+	for _, text := range [...]*string{&e.ID, &e.From, &e.To, &e.Amount, (*string)(&e.Currency), &e.Text, &e.EffectiveDate, &e.Actor.By, &e.Actor.Via} {
 		*text = string(readSized(r))
 	}
 	for _, flag := range [...]*bool{&e.Capture, &e.Overdraw, &e.Forced} {

@@ -17,8 +17,9 @@ type Payment struct {
 	Hold     public.ID `json:"hold_id,omitzero"`
 	RefundOf public.ID `json:"refund_of,omitzero"`
 
-	Text string `json:"text,omitempty"` // client.ParseNote reads it
-	// TextAt is the shard whose text counts, if Text may differ from it.
+	Text  string       `json:"text,omitempty"` // client.ParseNote reads it
+	Actor public.Actor `json:"actor,omitzero"`
+	// TextAt is the shard whose text and actor count, if those above may differ from them.
 	TextAt int `json:"text_at,omitempty"`
 
 	EffectiveDate string `json:"effective_date,omitempty"` // if its sender gave one
@@ -36,6 +37,7 @@ func (p *Payment) HistoryLine() HistoryLine {
 		RefundOf:      IDText(p.RefundOf),
 		Text:          p.Text,
 		TextAt:        p.TextAt,
+		Actor:         p.Actor,
 		EffectiveDate: p.EffectiveDate,
 		Overdraw:      p.Overdraw,
 		Forced:        p.Forced,
@@ -50,6 +52,7 @@ func (p *Payment) ShardTransfer() ShardTransfer {
 		RefundOf:      IDText(p.RefundOf),
 		Text:          p.Text,
 		TextAt:        p.TextAt,
+		Actor:         p.Actor,
 		EffectiveDate: p.EffectiveDate,
 		Overdraw:      p.Overdraw,
 		Forced:        p.Forced,

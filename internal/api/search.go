@@ -23,6 +23,7 @@ type SearchQuery struct {
 	Reference string            `json:"reference,omitempty"` // words of the reference
 	Metadata  map[string]string `json:"metadata,omitempty"`
 	Account   uint64            `json:"account,omitempty"`
+	Actor     string            `json:"actor,omitempty"` // either of an actor's names
 	// Series and Accounts select an owner. Without Accounts, every account of the series counts.
 	Series   uint32      `json:"series,omitempty"`
 	Accounts []uint64    `json:"accounts,omitempty"`
@@ -80,8 +81,9 @@ type SearchPage struct {
 	Hits   []SearchHit `json:"hits"`             // newest first
 	Next   uint64      `json:"next,omitempty"`   // the Before that continues the search; 0: it has ended
 	Behind bool        `json:"behind,omitempty"` // the index lacks rows, so hits may be missing
-	// Declined confirms SearchQuery.Declined, which servers of 0.4.0 and earlier ignore.
+	// Declined and Actor confirm those filters, which servers of 0.4.0 and earlier ignore.
 	Declined bool `json:"declined,omitempty"`
+	Actor    bool `json:"actor,omitempty"`
 }
 
 // SearchHit is a payment or a hold.

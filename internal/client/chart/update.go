@@ -36,7 +36,7 @@ type Copy struct {
 // Read decodes a shard's answer. configured is the bank's list bank_accounts. Errors: ErrInvalid.
 func Read(s shard.ID, answer api.ChartCopy, configured []string) (Copy, error) {
 	c, ok := ledger.ReadChart(configured, slices.Concat(answer.Entries, answer.Offsets, answer.Refunds))
-	if !ok || len(answer.TimesNs) != 8*len(c.Entries) {
+	if !ok || len(answer.TimesNs) != 8*len(c.Entries) || c.Actors.Decode(answer.Actors) != nil {
 		return Copy{}, fmt.Errorf("%s: %w", s, ErrInvalid)
 	}
 	return Copy{answer, s, c}, nil
@@ -95,6 +95,8 @@ type Step struct {
 type Send struct {
 	Shard   shard.ID
 	Changes []ledger.Change
+	// Caller, if set, made the entries, which this client only copies from another shard.
+	Caller string
 }
 
 // Done reports whether the update is complete.
@@ -150,16 +152,33 @@ func accept(copies []Copy, list ledger.ChartList) bool {
 func missing(copies []Copy, list ledger.ChartList) (behind []Send, err error) {
 	longest := slices.MaxFunc(copies, func(a, b Copy) int { return len(a.Chart.List(list)) - len(b.Chart.List(list)) })
 	all := longest.Chart.List(list)
-	for _, c := range copies {
+	for i, c := range copies {
 		own := c.Chart.List(list)
 		if !slices.Equal(own, all[:len(own)]) {
 			return nil, fmt.Errorf("%s: %w", c.Shard, ErrInvalid)
 		}
-		if len(own) < len(all) {
-			behind = append(behind, Send{c.Shard, changesFrom(all, len(own))})
+		if len(own) == len(all) {
+			continue
 		}
+		entries, actor := sameActor(longest.Chart, list, len(own))
+		send := Send{Shard: c.Shard, Changes: changesFrom(entries, len(own)), Caller: actor.Caller()}
+		if i == 0 {
+			// The sender has bypassed the first shard, whose actors count. Its own name must not be lost.
+			send.Caller = actor.Via
+		}
+		behind = append(behind, send)
 	}
 	return behind, nil
+}
+
+// sameActor returns the actor of an entry, and the list up to the next entry of another actor.
+func sameActor(c *ledger.Chart, list ledger.ChartList, index int) ([]ledger.ChartEntry, ledger.Actor) {
+	entries, actors := c.List(list), c.Actors[list]
+	end := index
+	for end < len(entries) && actors.At(end) == actors.At(index) {
+		end++
+	}
+	return entries[:end], actors.At(index)
 }
 
 func changesFrom(entries []ledger.ChartEntry, index int) (changes []ledger.Change) {
@@ -238,7 +257,7 @@ func propose(copies []Copy, e ledger.ChartEntry) (Step, error) {
 	first := &copies[0]
 	switch first.Chart.Refusal(e) {
 	case ledger.ReasonNone:
-		return Step{Send: []Send{{first.Shard, []ledger.Change{e.Change(len(first.Chart.List(e.Kind.List())))}}}}, nil
+		return Step{Send: []Send{{Shard: first.Shard, Changes: []ledger.Change{e.Change(len(first.Chart.List(e.Kind.List())))}}}}, nil
 	case ledger.ReasonFull:
 		return Step{}, ErrFull
 	}

@@ -53,6 +53,7 @@ func (a *admission) pop() *Call {
 // begin passes the next n transfers of a batch, or another call, to the engine.
 func (a *admission) begin(k *Call, n int) {
 	p := part{Call: k}
+	a.driver.ActFor(k.caller)
 	if k.Batch == nil {
 		k.number = k.Begin(a.driver.Engine)
 	} else {

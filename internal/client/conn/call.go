@@ -23,6 +23,7 @@ type Call struct {
 	Start time.Time // set by Do
 	Steps []Step    // set by Do, with Options.Trace
 
+	caller    string         // see WithCaller
 	result    session.Result // written by the loop before done
 	done      chan struct{}  // capacity 1
 	abandoned bool           // owned by the caller: the loop may look at the call after done
@@ -93,6 +94,7 @@ func (v *View) Do(ctx context.Context, k *Call) (*session.Result, error) {
 		k.result = k.refuse(why)
 		return &k.result, nil
 	}
+	k.caller = callerOf(ctx)
 	if err := v.submit(k); err != nil {
 		return nil, err
 	}

@@ -49,9 +49,10 @@ type event struct {
 
 // link is one connection, or an attempt at one.
 type link struct {
-	server   shard.ServerID
-	conn     Link          // nil until connected; owned by the loop once eventUp has been posted
-	founding foundingCheck // owned like conn
+	server      shard.ServerID
+	conn        Link          // nil until connected; owned by the loop once eventUp has been posted
+	founding    foundingCheck // owned like conn
+	readsActors bool          // owned like conn
 }
 
 // loop owns the driver, and is its host. Everything reaches it through the client's inbox.
@@ -233,6 +234,9 @@ func (l *loop) Dial(id shard.ServerID) *link {
 
 // Send implements session.Host.
 func (l *loop) Send(k *link, ms []wire.Message) {
+	if !k.readsActors {
+		dropActors(ms)
+	}
 	l.write(k, k.founding.filter(ms)...)
 	if len(k.founding.held) > maxHeldBytes {
 		go k.conn.Close() // its reader reports the end
@@ -321,6 +325,7 @@ func (c *Conn) serve(k *link, server shard.Server, s shard.ID) {
 	defer stop()
 	defer nc.Close()
 	k.conn = nc
+	k.readsActors = hello.ReadsActors()
 	k.founding = foundingCheck{shard: s, version: hello.Table.Version()}
 	c.post(event{kind: eventUp, link: k, table: &hello.Table})
 	for {

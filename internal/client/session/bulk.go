@@ -84,7 +84,9 @@ func (e *Engine) sendBulk(c *cluster, b *bulk) {
 	b.request = &request{kind: itemTransfer, cluster: c, server: to, bulk: b, open: len(b.records)}
 	b.op.bulks = append(b.op.bulks, b)
 	e.inFlight += len(b.records)
-	e.out.send(to.ID(), &wire.TransferRequest{Header: e.track(b.request), Records: b.records})
+	m := &wire.TransferRequest{Header: e.track(b.request), Records: b.records}
+	m.Actors.Set(0, ledger.Actor{By: b.op.caller})
+	e.out.send(to.ID(), m)
 }
 
 // bulkCommitted ends a bulk and reports true if the reply says that all its transfers committed.

@@ -52,6 +52,7 @@ type Engine struct {
 
 	now      uint64 // tick
 	begun    uint64 // operations so far
+	caller   string // see ActFor
 	ops      Table[*op]
 	inFlight int       // admitted transfers and other operations
 	waiting  []pending // beyond MaxInFlight, oldest first
@@ -102,6 +103,7 @@ type op struct {
 	pinned    bool // see Pin
 	startTick uint64
 	serial    uint64 // higher for operations that began later
+	caller    string
 
 	// With opTransfer.
 	size      int        // of a batch; 0 for a single transfer
@@ -171,6 +173,7 @@ func (e *Engine) InFlight() int { return e.ops.Len() }
 func (e *Engine) addOp(o *op) {
 	e.begun++
 	o.startTick, o.serial = e.now, e.begun
+	o.caller = e.caller
 	o.id = OpID(e.ops.Add(o))
 }
 

@@ -157,6 +157,7 @@ func splitRequests(kind itemKind, items []*item, size int) iter.Seq[[]*item] {
 					}
 				}
 			}
+			n = withinActorLimit(items[:n])
 			if !yield(items[:n]) {
 				return
 			}
@@ -169,6 +170,9 @@ func splitRequests(kind itemKind, items []*item, size int) iter.Seq[[]*item] {
 func (e *Engine) sendItems(to *route.Server, kind itemKind, items []*item) {
 	r := &request{kind: kind, cluster: items[0].cluster, server: to, items: items, open: len(items)}
 	m := r.message(e.track(r))
+	if wire.Attributed(m) {
+		wire.HeaderOf(m).Actors = actorsOf(items)
+	}
 	r.slow = query.IsSlow(m)
 	e.out.send(to.ID(), m)
 	for _, it := range items {

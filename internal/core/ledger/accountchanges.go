@@ -10,6 +10,7 @@ type AccountChange struct {
 	Settings          // without Metadata, of which only the current text is kept
 	Before   Settings // the previous version; zero for the opening
 	TimeNs   int64
+	Actor    Actor
 }
 
 // AccountChange returns a version of a customer's account. ok is false if there is no such account
@@ -19,29 +20,31 @@ func (s *State) AccountChange(a shard.Account, version uint32) (c AccountChange,
 	if slot == accounts.NoSlot || a.OfBank() || version > s.accounts.At(slot).Version {
 		return c, false
 	}
-	if c.Settings, c.TimeNs, ok = s.settingsVersion(slot, version); ok && version > 0 {
-		c.Before, _, ok = s.settingsVersion(slot, version-1)
+	var row Row
+	c.Settings, ok = s.settingsVersion(slot, version, &row)
+	c.TimeNs, c.Actor = row.TimeNs, s.ActorOf(&row)
+	if ok && version > 0 {
+		c.Before, ok = s.settingsVersion(slot, version-1, &row)
 	}
 	return c, ok
 }
 
-// settingsVersion reads one version of an account's settings and the time of its row.
-func (s *State) settingsVersion(slot int, version uint32) (v Settings, timeNs int64, ok bool) {
-	var row Row
+// settingsVersion reads one version of an account's settings, and its row.
+func (s *State) settingsVersion(slot int, version uint32, row *Row) (v Settings, ok bool) {
 	id := s.accounts.Identity(slot)
 	if version == 0 {
-		s.history.Read(id.OpenedRow, &row) // the genesis row for a founding account
+		s.history.Read(id.OpenedRow, row) // the genesis row for a founding account
 		if v.Account = id.Number; row.Kind == RowOpen {
 			v.CreditLine, v.Cap = row.Record.amount(), row.Record.Cap()
 		}
-		return v, row.TimeNs, true
+		return v, true
 	}
 	position, ok := s.settings.Get(SettingsKey{id.Number, version})
 	if !ok {
-		return v, 0, false
+		return v, false
 	}
-	s.history.Read(position, &row)
-	return settingsOf(&row.Record), row.TimeNs, true
+	s.history.Read(position, row)
+	return settingsOf(&row.Record), true
 }
 
 // ChangedAccount returns the account and the version that the first row of an opening or of a change

@@ -6,7 +6,7 @@ import "raftbank/internal/core/shard"
 // be used by another goroutine while entries are applied, so long reads do not delay payments. One
 // goroutine uses it at a time.
 type Archive struct {
-	// rows has only a shard, a genesis, a placement and a history. Methods that need more must not be called.
+	// rows has only a shard, a genesis, a placement, a history and recent actors. Methods that need more must not be called.
 	rows State
 	// Pause, if set, is called between the chunks of a report's read, which can take seconds. It may sleep.
 	Pause func()
@@ -28,6 +28,7 @@ type Snapshotter interface {
 // memory is not, the archive shares it and must stay on the State's goroutine.
 func (s *State) Archive() *Archive {
 	a := &Archive{rows: State{shard: s.shard, genesis: s.genesis, placement: s.placement, history: s.history}}
+	a.rows.actors.recent = s.actors.recent
 	if h, ok := s.history.(Snapshotter); ok {
 		a.rows.history = h.Snapshot()
 	}
@@ -51,6 +52,14 @@ func (a *Archive) TextOf(r *Row) string { return a.rows.TextOf(r) }
 
 // TextAt is State.TextAt.
 func (a *Archive) TextAt(r *Row) shard.ID { return a.rows.TextAt(r) }
+
+// ActorOf is State.ActorOf.
+func (a *Archive) ActorOf(r *Row) Actor { return a.rows.ActorOf(r) }
+
+// ActorAt is State.ActorAt.
+func (a *Archive) ActorAt(position uint64, link ActorLink) Actor {
+	return a.rows.ActorAt(position, link)
+}
 
 // Rows is State.Rows.
 func (a *Archive) Rows(from uint64, n int) []Row { return a.rows.Rows(from, n) }

@@ -56,10 +56,11 @@ func (s *State) nameAccount(r *codec.Reader) Result {
 
 // writeName records a name with its rows, if noteName accepts it.
 func (s *State) writeName(a shard.Account, name string) bool {
+	row := s.newRow(RowName, Committed, s.audit.epoch)
 	if !s.noteName(a, name, s.history.Len()) {
 		return false
 	}
-	s.write(s.newRow(RowName, Committed, s.audit.epoch), Operation{Transfer{Credit: a}.Record()}.WithText(name), nil)
+	s.write(row, Operation{Transfer{Credit: a}.Record()}.WithText(name), nil)
 	return true
 }
 

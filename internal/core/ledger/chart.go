@@ -116,7 +116,7 @@ func (a *CompanyAccount) CanBeRefundable() bool {
 	return a.Number != shard.World && a.Number != shard.Exchange && a.Type != TypeAsset && a.Type != TypeUnclassified
 }
 
-// Chart is the result of some entries. Only Add changes it.
+// Chart is the result of some entries. Apart from its actors, only Add changes it.
 type Chart struct {
 	Entries        []ChartEntry // the MainList
 	Offsets        RecordedOffsets
@@ -132,6 +132,9 @@ type Chart struct {
 	// Locked is the last day for which dated payments are refused. Closed is the last one whose amounts
 	// are known to be final, and is never later.
 	Locked, Closed Day
+	// Actors has the actors of each list's entries. Those on the first shard count: on the others, Via
+	// is the client that copied the entry.
+	Actors ChartActors
 }
 
 // NewChart returns the chart without entries of a bank that was founded with a list bank_accounts.

@@ -60,8 +60,8 @@ func LongestChart(replays []*Replay) *Chart {
 	for l := range chartLists {
 		for _, p := range replays {
 			for i, e := range p.state.Chart().List(l) {
-				if i == len(longest.List(l)) {
-					longest.Add(e)
+				if i == len(longest.List(l)) && longest.Add(e) == ReasonNone {
+					longest.Actors[l].Set(i, p.state.Chart().Actors[l].At(i))
 				}
 			}
 		}

@@ -11,10 +11,11 @@ import (
 // chartRows is a shard's copy of the chart. Each entry is a RowChart, so splits, backups and restores
 // carry it.
 type chartRows struct {
-	chart   *Chart             // nil until the first entry
-	rows    []uint64           // the entries' positions; a checkpoint has only these
-	encoded [chartLists][]byte // for ReadChart
-	timesNs []byte             // the times of the MainList's rows, in 8 bytes each
+	chart     *Chart             // nil until the first entry
+	rows      []uint64           // the entries' positions; a checkpoint has only these
+	actorRows []uint64           // the positions of their RowActor rows
+	encoded   [chartLists][]byte // for ReadChart
+	timesNs   []byte             // the times of the MainList's rows, in 8 bytes each
 }
 
 // Chart returns the shard's copy of the chart. The caller must not change or keep it.
@@ -67,10 +68,12 @@ func (s *State) changeChart(c Change) Result {
 
 // writeChart adds the next entry with its rows, or returns why it does not fit.
 func (s *State) writeChart(e ChartEntry) Reason {
-	reason := s.noteChart(e, s.history.Len(), s.bookNs)
+	row := s.newRow(RowChart, Committed, s.audit.epoch)
+	row.Position = s.history.Len()
+	reason := s.noteChart(e, row)
 	if reason == ReasonNone {
 		record := Transfer{Credit: e.Account, UserData: uint64(e.Type)<<16 | uint64(e.Day), Code: uint16(e.Kind)}.Record()
-		s.write(s.newRow(RowChart, Committed, s.audit.epoch), Operation{record}.WithText(e.Text), nil)
+		s.write(row, Operation{record}.WithText(e.Text), nil)
 	}
 	return reason
 }
@@ -81,7 +84,7 @@ func ChartEntryOf(op Operation) ChartEntry {
 	return ChartEntry{Kind: ChartKind(t.Code), Account: t.Credit, Type: AccountType(t.UserData >> 16), Day: Day(t.UserData), Text: op.Text()}
 }
 
-func (s *State) noteChart(e ChartEntry, position uint64, timeNs int64) Reason {
+func (s *State) noteChart(e ChartEntry, row *Row) Reason {
 	t, chart := &s.chart, s.Chart()
 	if len(chart.Accounts) < s.genesis.BankAccounts { // the configured names are not recorded yet
 		return ReasonSettings
@@ -90,11 +93,15 @@ func (s *State) noteChart(e ChartEntry, position uint64, timeNs int64) Reason {
 		return reason
 	}
 	t.chart = chart
-	t.rows = append(t.rows, position)
+	t.rows = append(t.rows, row.Position)
 	list := e.Kind.List()
+	chart.Actors[list].Set(len(chart.List(list))-1, s.ActorOf(row))
+	if row.ActorLink != 0 {
+		t.actorRows = append(t.actorRows, row.ActorLink.target(row.Position))
+	}
 	t.encoded[list] = e.AppendTo(t.encoded[list])
 	if list == MainList {
-		t.timesNs = binary.LittleEndian.AppendUint64(t.timesNs, uint64(timeNs))
+		t.timesNs = binary.LittleEndian.AppendUint64(t.timesNs, uint64(row.TimeNs))
 	}
 	return ReasonNone
 }
@@ -106,7 +113,7 @@ func (s *State) decodeChart(r *codec.Reader) {
 		if r.Err() == nil && s.genesis != nil && position < s.history.Len() {
 			s.history.Read(position, &row)
 		}
-		if row.Kind != RowChart || row.Later || s.noteChart(ChartEntryOf(s.OperationOf(&row)), position, row.TimeNs) != ReasonNone {
+		if row.Kind != RowChart || row.Later || s.noteChart(ChartEntryOf(s.OperationOf(&row)), &row) != ReasonNone {
 			r.Invalid("row %d is not the next entry of the chart", position)
 			return
 		}
@@ -127,14 +134,14 @@ func (p *Replay) completeChart() error {
 		s.writeName(p.chart.Accounts[i].Number, p.chart.Accounts[i].Name)
 	}
 	for l := range chartLists {
-		if err := p.completeEntries(p.chart.List(l)); err != nil {
+		if err := p.completeEntries(p.chart.List(l), p.chart.Actors[l]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (p *Replay) completeEntries(entries []ChartEntry) error {
+func (p *Replay) completeEntries(entries []ChartEntry, actors Actors) error {
 	s := p.state
 	for i, e := range entries {
 		own := s.Chart().List(e.Kind.List())
@@ -142,6 +149,7 @@ func (p *Replay) completeEntries(entries []ChartEntry) error {
 			continue
 		}
 		s.item++
+		s.acting.use(s.linkFor(actors.At(i)))
 		if i < len(own) || s.writeChart(e) != ReasonNone {
 			return fmt.Errorf("entry %d of its chart of accounts differs from another cluster's", i+1)
 		}

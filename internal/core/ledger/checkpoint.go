@@ -81,7 +81,7 @@ func (s *State) Freeze() *Frozen {
 // RestoreReads yields the first row of each operation that Restore would read from the history,
 // given a checkpoint of the state as it is.
 func (s *State) RestoreReads(yield func(position uint64) bool) {
-	for _, position := range slices.Concat(s.bankNames.rows, s.ancestry.rows, s.chart.rows) {
+	for _, position := range slices.Concat(s.bankNames.rows, s.ancestry.rows, s.chart.rows, s.chart.actorRows) {
 		if !yield(position) {
 			return
 		}
@@ -106,7 +106,8 @@ func (s *State) DirtyBytes() uint64 { return uint64(s.accounts.DirtyBytes(s.hold
 // accounts 8, CRC 4, chain 32, number of hash points 4, hash points, genesis flag 1, genesis, number of accounts 4,
 // with headGrown the placement and the plans, members, terms and witnesses, revoked tokens, audits, and
 // marks from LevelMarks on, decimal places and book time 8 from LevelFacts on, the rows of the bank's names,
-// of its ancestors and of the chart from LevelNames on. The transfers in P follow.
+// of its ancestors and of the chart from LevelNames on, and the recent actors from LevelControls on. The
+// transfers in P follow.
 func (s *State) appendHead(b []byte, rows uint64) []byte {
 	invariant.Check(s.marks.Level >= LevelMarks || s.marks == Marks{}, "without a level there are no marks")
 	b = append(append(b, checkpointMagic...), byte(checkpointVersion+s.marks.Level))
@@ -139,6 +140,9 @@ func (s *State) appendHead(b []byte, rows uint64) []byte {
 	}
 	if s.marks.Level >= LevelNames {
 		b = appendPositions(s.ancestry.appendTo(s.bankNames.appendTo(b)), s.chart.rows)
+	}
+	if s.marks.Level >= LevelControls {
+		b = s.actors.appendTo(b)
 	}
 	return b
 }
@@ -206,6 +210,9 @@ func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 		s.decodeBankNames(r)
 		s.decodeAncestry(r)
 		s.decodeChart(r)
+	}
+	if level >= LevelControls {
+		s.actors.decode(r, rows)
 	}
 	s.restorePrepared(r, rows)
 	s.scheduleEmptyHolds()

@@ -91,6 +91,7 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 		return s.prepare(op, postings, &node{digest: *digest, peer: route.peerOf(s.shard)}, s.newVote(s.audit.epoch))
 	}
 	result := s.post(op, postings, s.audit.epoch)
+	s.acting.use(0) // what follows for the hold is the bank's own act, as it is after a FINISH
 	s.endIfEmptied(postings)
 	s.lowerLinkedHold(op)
 	return result

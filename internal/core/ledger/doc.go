@@ -25,6 +25,8 @@
 // refusals come before those of decide. The period lock (chartrows.go) comes before all of them,
 // and the rules of controls.go come last.
 //
+// The rows link to the actor who asked for them (actorrows.go), which decides nothing.
+//
 // A prepared operation later gets its outcome in finish.go. Audits cut the log by numbered barriers,
 // and compute what a cut contains from the history (audit.go).
 //

@@ -41,6 +41,9 @@ const factTimed = 0x80
 // above shard.FirstVersion.
 const commandVersioned = 0x80
 
+// commandAttributed is added to the kind of a command whose items are followed by their actors.
+const commandAttributed = 0x40
+
 // votesTextElsewhere is added to the count of a FinishVotes with TextElsewhere.
 const votesTextElsewhere = 1 << 31
 
@@ -59,7 +62,8 @@ var ErrBadEntry = errors.New("invalid ledger entry")
 // EncodeEntry returns the entry's bytes for the log. Equal entries have equal bytes.
 //
 // Layout, little endian: version 1, proposer 8, seq 8, time 8, number of commands 4; then each
-// command: kind 1, with commandVersioned the version 4, settled account 8, number of records or items 4, these; of PREPARE number of digests 4, digests.
+// command: kind 1, with commandVersioned the version 4, settled account 8, number of records or items 4, these; of PREPARE number of digests 4, digests;
+// with commandAttributed the actors.
 func EncodeEntry(e *Entry) []byte { return AppendEntry(nil, e) }
 
 // AppendEntry appends to b what EncodeEntry returns.
@@ -67,7 +71,7 @@ func AppendEntry(b []byte, e *Entry) []byte {
 	size := entryHeaderSize
 	for i := range e.Commands {
 		c := &e.Commands[i]
-		size += commandHeaderSize + len(c.Votes)*(finishVotesSize+factSize+factTimeSize)
+		size += commandHeaderSize + c.Actors.Bytes() + len(c.Votes)*(finishVotesSize+factSize+factTimeSize)
 		if c.Kind != CmdFinishVotes {
 			size += len(c.Records)*(RecordSize+digestSize) + len(c.Finishes)*finishSize + len(c.Poisons)*poisonSize + len(c.Cancels)*cancelSize
 		}
@@ -84,10 +88,14 @@ func AppendEntry(b []byte, e *Entry) []byte {
 }
 
 func (c *Command) appendTo(b []byte) []byte {
+	kind := byte(c.Kind)
+	if len(c.Actors) > 0 {
+		kind |= commandAttributed
+	}
 	if c.Version > shard.FirstVersion {
-		b = binary.LittleEndian.AppendUint32(append(b, byte(c.Kind)|commandVersioned), uint32(c.Version))
+		b = binary.LittleEndian.AppendUint32(append(b, kind|commandVersioned), uint32(c.Version))
 	} else {
-		b = append(b, byte(c.Kind))
+		b = append(b, kind)
 	}
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.Settled))
 	n := 0
@@ -99,7 +107,11 @@ func (c *Command) appendTo(b []byte) []byte {
 	default:
 		n = c.Items()
 	}
-	return c.appendItems(binary.LittleEndian.AppendUint32(b, uint32(n)))
+	b = c.appendItems(binary.LittleEndian.AppendUint32(b, uint32(n)))
+	if len(c.Actors) > 0 {
+		b = c.Actors.AppendTo(b)
+	}
+	return b
 }
 
 func (c *Command) appendItems(b []byte) []byte {
@@ -306,13 +318,24 @@ func room[T any](piece *[]T, n int) []T {
 // decode reads a command. Its items lie in m.
 func (c *Command) decode(r *codec.Reader, m *memory) {
 	*c = Command{Kind: CommandKind(r.Byte())}
-	if kind := c.Kind &^ commandVersioned; kind != c.Kind && kind != 0 && kind <= CmdPlacement {
-		if c.Kind, c.Version = kind, shard.Version(r.Uint32()); c.Version <= shard.FirstVersion {
+	var flags CommandKind // an unknown kind keeps its bits, for the error
+	if kind := c.Kind &^ (commandVersioned | commandAttributed); kind != 0 && kind <= CmdPlacement {
+		c.Kind, flags = kind, c.Kind-kind
+	}
+	if flags&commandVersioned != 0 {
+		c.Version = shard.Version(r.Uint32())
+		if c.Version <= shard.FirstVersion {
 			r.Invalid("a command must not state the first version")
 		}
 	}
 	c.Settled = shard.Account(r.Uint64())
 	c.decodeItems(r, m)
+	if flags&commandAttributed != 0 {
+		c.Actors = ReadActors(r, c.Items())
+		if c.Actors == nil {
+			r.Invalid("a command announces actors, but has none")
+		}
+	}
 }
 
 func (c *Command) decodeItems(r *codec.Reader, m *memory) {

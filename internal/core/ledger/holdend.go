@@ -68,10 +68,10 @@ func (s *State) endIfEmptied(postings []posting) {
 	}
 }
 
-// HoldExpired reports whether the hold with an id has ended because its time had passed.
-func (s *State) HoldExpired(id TransferID) bool {
-	row, ended := s.readEnd(id)
-	return ended && row.Record.kind() == KindExpire
+// HoldEnd returns the row that ended a hold. EndedHold must have found the hold.
+func (s *State) HoldEnd(id TransferID) *Row {
+	row, _ := s.readEnd(id)
+	return new(*row)
 }
 
 // dueAt returns the Unix second at which the leader should end a hold; 0 means at once.

@@ -13,6 +13,7 @@ type Lost struct {
 	Operation Operation
 	Epoch     uint32 // of the commit
 	CommitNs  int64  // as in Row
+	Actor     Actor  // as the other shard has recorded it
 }
 
 // Survivor is what is left of a shard's history: the first rows of a state. That is the shard's own
@@ -48,7 +49,7 @@ func LostBy(of Survivor, by *State, table shard.Map) (lost []Lost) {
 			}
 			op := by.operationAt(row.Prev - 1) // the vote has the text, too
 			if route, _ := Route(table, op); route.Has(of.Shard) && !of.voted(op) {
-				lost = append(lost, Lost{Operation: slices.Clone(op), Epoch: row.Epoch, CommitNs: row.CommitNs})
+				lost = append(lost, Lost{Operation: slices.Clone(op), Epoch: row.Epoch, CommitNs: row.CommitNs, Actor: by.ActorOf(&row)})
 			}
 		}
 	}
@@ -80,10 +81,13 @@ func refusedInVain(rows []Row) {
 // again carries out this shard's side of a transfer that it has lost: by the rules if they allow it, else all the same. An account that is lost, too, is
 // opened again.
 func (p *Replay) again(l Lost) error {
+	p.state.acting.use(0)
 	p.openLost(l.Operation)
+	p.state.acting.use(p.state.linkFor(l.Actor))
 	if p.submit(l.Operation, &Row{State: Prepared, Epoch: l.Epoch}) != nil {
 		return p.force(l)
 	}
+	p.state.acting.use(0)
 	delete(p.linked, l.Operation.ID())
 	p.conclude(p.state.prepared.at(l.Operation.ID()), l.Operation, &Row{
 		State: Committed, Epoch: l.Epoch, CommitNs: l.CommitNs, TextElsewhere: p.unconfirmed(l.Operation, l.CommitNs),

@@ -33,3 +33,21 @@ func (o Operation) AppendText(b []byte) []byte {
 	}
 	return b[:start+len(bytes.TrimRight(b[start:], "\x00"))]
 }
+
+// permanentText returns the records of a text that is never erased, and that signatures cover.
+func permanentText(text string) Operation {
+	op := Operation{}.WithText(text)
+	for i := range op {
+		op[i][63] = byte(KindPermanentText)
+	}
+	return op
+}
+
+// PermanentText returns the text of a RowActor or a RowRevoke.
+func (o Operation) PermanentText() string {
+	var b []byte
+	for i := range o {
+		b = append(b, o[i][:textBytes]...)
+	}
+	return string(bytes.TrimRight(b, "\x00"))
+}

@@ -5,7 +5,7 @@ import "raftbank/internal/core/shard"
 // Text is not part of an operation's digest, so two senders of one id can leave different texts on
 // its participants. One of them counts: that on the operation's text shard. Another participant
 // flags its commit if it could not confirm that its copy is the same, and readers then ask the text
-// shard (docs/internals/protocol.md, "One text per transfer").
+// shard (docs/internals/protocol.md, "One text per transfer"). The same holds for the actor.
 //
 // Apply must never decide anything by stored text. After a restart, it replays entries over rows whose
 // text a later entry has already erased.
@@ -56,5 +56,6 @@ func (s *State) StoredText(id TransferID) (op Operation, at shard.ID) {
 // certificates, so it confirms nothing. commitNs shows that the bank had reached LevelFacts.
 func (p *Replay) unconfirmed(op Operation, commitNs int64) bool {
 	route, _ := p.state.Route(op)
-	return commitNs != 0 && op[0].Linked() && route.TextShard() != p.state.shard
+	mayDiffer := op[0].Linked() || len(p.state.actors.recent) > 0
+	return commitNs != 0 && mayDiffer && route.TextShard() != p.state.shard
 }

@@ -77,11 +77,12 @@ func (s *State) openAccount(r *codec.Reader, withMetadata bool, limit Cap) Resul
 
 // open adds an account.
 func (s *State) open(o Opening, number shard.Account) {
+	row := s.newRow(RowOpen, Committed, s.audit.epoch)
 	id := accounts.Identity{Number: number, Name: o.Name, OpenedRow: s.history.Len()}
 	slot := s.accounts.Add(Account{Currency: o.Currency, CreditLine: o.CreditLine}, id)
 	s.accounts.SetCap(slot, o.Cap)
 	op := Operation{Transfer{ID: capID(o.Cap), Credit: number, Amount: o.CreditLine, Currency: o.Currency}.Record()}.WithText(o.Name)
-	s.write(s.newRow(RowOpen, Committed, s.audit.epoch), op, []posting{{slot: slot, side: 1}})
+	s.write(row, op, []posting{{slot: slot, side: 1}})
 }
 
 // Settings are what can be changed of an account.

@@ -57,6 +57,7 @@ func (s *State) Lookup(id TransferID) (Outcome, bool) {
 		s.history.Read(o.VotePos, &r)
 		o.VoteEpoch = r.Epoch
 	}
+	o.ActorLink = r.ActorLink
 	return o, true
 }
 

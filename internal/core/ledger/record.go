@@ -50,10 +50,15 @@ const (
 	KindHoldLink      Kind = 8 // holdlink.go
 	KindIncrease      Kind = 9 // adjust.go, with the next one
 	KindDecrease      Kind = 10
+
+	KindPermanentText Kind = 11 // note.go; only in rows, never in an operation
 )
 
 // transfers reports whether the kind moves an amount from one balance to another.
 func (k Kind) transfers() bool { return k == KindTransfer || k == KindCompanyRefund }
+
+// isText reports whether records of the kind have text in place of an id, accounts and an amount.
+func (k Kind) isText() bool { return k == KindText || k == KindPermanentText }
 
 // rules are all that is special about a kind of record. Its effect on accounts is in effect.go.
 type rules struct {
@@ -79,6 +84,8 @@ var kinds = [...]rules{
 	KindHoldLink:      {check: checkMisplacedLink, level: LevelCorrections},
 	KindIncrease:      {check: checkAdjustment, alone: true, level: LevelCorrections},
 	KindDecrease:      {check: checkAdjustment, alone: true, level: LevelCorrections},
+
+	KindPermanentText: {level: LevelControls},
 }
 
 // ID returns the operation's id.
@@ -99,7 +106,7 @@ func (r *Record) Credit() shard.Account { return shard.Account(binary.LittleEndi
 
 // Accounts returns the debit account and the credit account. Text has none.
 func (r *Record) Accounts() [2]shard.Account {
-	if r.kind() == KindText {
+	if r.kind().isText() {
 		return [2]shard.Account{}
 	}
 	return [2]shard.Account{r.Debit(), r.Credit()}
@@ -121,7 +128,7 @@ func (r *Record) Known() bool { return int(r.kind()) < len(kinds) }
 
 // Touches reports whether a record names an account.
 func (r *Record) Touches(a shard.Account) bool {
-	return r.kind() != KindText && (r.Debit() == a || r.Credit() == a)
+	return !r.kind().isText() && (r.Debit() == a || r.Credit() == a)
 }
 
 // Operation is what one id stands for: 1 to MaxParts parts that happen together or not at all, then
@@ -270,7 +277,7 @@ func checkPart(r *Record, linked bool) Reason {
 	switch {
 	case r.ID().IsZero():
 		return ReasonBadID
-	case !r.Known() || r.kind() == KindText || Flags(r[62])&^(FlagLinked|FlagAll|FlagUpTo|termFlags) != 0 || r.Linked() != linked:
+	case !r.Known() || r.kind().isText() || Flags(r[62])&^(FlagLinked|FlagAll|FlagUpTo|termFlags) != 0 || r.Linked() != linked:
 		return ReasonBadFlags
 	case r.all() && (r.kind() != KindTransfer || r.Debit().OfBank()):
 		return ReasonBadFlags

@@ -90,6 +90,7 @@ func NewReplay(s *State, g Genesis) *Replay {
 func (p *Replay) Add(rows []Row) (err error) {
 	s, r := p.state, &rows[0]
 	defer func() {
+		s.acting = attribution{}
 		if failure := recover(); failure != nil { // a sum that cannot be, and the like
 			err = fmt.Errorf("row %d cannot be replayed: %v", r.Position, failure)
 		}
@@ -124,7 +125,14 @@ func (p *Replay) carryOut(rows []Row) error {
 	for i := range rows {
 		op[i] = rows[i].Record
 	}
+	if err := p.followLink(r); err != nil {
+		return err
+	}
 	switch {
+	case r.Kind == RowActor:
+		return p.replayActor(op)
+	case r.Kind == RowRevoke:
+		s.writeRevocation(op.PermanentText())
 	case r.Kind == RowGenesis:
 		s.applyGenesis(&p.genesis)
 	case r.Kind == RowSplit:
@@ -348,6 +356,7 @@ func (p *Replay) End(number uint32, endings []Ending) error {
 		if err := p.again(l); err != nil {
 			return err
 		}
+		s.acting.use(0)
 		s.lowerLinkedHold(l.Operation)
 	}
 	s.item++

@@ -82,8 +82,12 @@ func (s *State) revoke(r *codec.Reader) Result {
 	if r.Err() != nil || !v.valid() {
 		return Result{Code: ResultNoEffect, Reason: ReasonBadID}
 	}
-	if s.listRevocation(v) == nil {
+	listed, added := s.listRevocation(v)
+	if listed == nil {
 		return Result{Code: ResultNoEffect, Reason: ReasonFull}
+	}
+	if added {
+		s.writeRevocation(fmt.Sprintf("token %+q", v.Token))
 	}
 	return Result{Code: ResultChanged}
 }
@@ -95,31 +99,41 @@ func (s *State) revokeName(r *codec.Reader) Result {
 	if r.Err() != nil || !v.valid() || s.marks.Level < LevelControls {
 		return Result{Code: ResultNoEffect, Reason: ReasonBadID}
 	}
-	listed := s.listRevocation(v)
+	listed, added := s.listRevocation(v)
 	if listed == nil {
 		return Result{Code: ResultNoEffect, Reason: ReasonFull}
 	}
-	if listed.request != v.request {
+	if added || listed.request != v.request {
 		*listed = v
+		s.writeRevocation(fmt.Sprintf("all tokens of %+q", v.Name))
 	}
 	return Result{Code: ResultChanged, TimeNs: listed.Cutoff() * 1e9}
 }
 
+// writeRevocation records who has revoked something. The row has no other purpose, so a revocation
+// without an actor has none.
+func (s *State) writeRevocation(what string) {
+	row := s.newRow(RowRevoke, Committed, s.audit.epoch)
+	if row.ActorLink != 0 {
+		s.write(row, permanentText(what), nil)
+	}
+}
+
 // listRevocation returns the list's entry for an id or name, and adds v if there is none. A full
 // list drops the revocations whose tokens have expired. If that frees no space, it returns nil.
-func (s *State) listRevocation(v Revocation) *Revocation {
+func (s *State) listRevocation(v Revocation) (listed *Revocation, added bool) {
 	if at, known := slices.BinarySearchFunc(s.revoked, v, compareRevocations); known {
-		return &s.revoked[at]
+		return &s.revoked[at], false
 	}
 	if len(s.revoked) >= MaxRevoked {
 		s.revoked = slices.DeleteFunc(s.revoked, func(o Revocation) bool { return o.Until < s.timeNs/1e9 })
 	}
 	if len(s.revoked) >= MaxRevoked {
-		return nil
+		return nil, false
 	}
 	at, _ := slices.BinarySearchFunc(s.revoked, v, compareRevocations)
 	s.revoked = slices.Insert(s.revoked, at, v)
-	return &s.revoked[at]
+	return &s.revoked[at], true
 }
 
 // Revoked returns the revocations, sorted by id and name. The caller must not change them.

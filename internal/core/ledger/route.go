@@ -74,7 +74,7 @@ func Route(m shard.Map, op Operation) (r Routing, reason Reason) {
 // customers. Every payment is routed several times, and this takes about half the instructions.
 // For any other record it returns false and leaves r empty.
 func (r *Routing) routeSingle(m *shard.Map, record *Record) bool {
-	if !record.Known() || record.kind() == KindText || record.amount().IsZero() || record.Debit() == record.Credit() {
+	if !record.Known() || record.kind().isText() || record.amount().IsZero() || record.Debit() == record.Credit() {
 		return false
 	}
 	from, _ := m.Shard(record.Debit())

@@ -23,6 +23,9 @@ const (
 	rowCheckSize     = 4
 )
 
+// prevMask selects the 6 bytes of Row.Prev, which allow for 32 PiB of rows.
+const prevMask = 1<<48 - 1
+
 // errRow says that 128 bytes are no row; their block's checksum was right, so the writer was wrong.
 var errRow = errors.New("row cannot be decoded")
 
@@ -42,7 +45,7 @@ func hasDigest(r *Row) bool {
 //
 // Layout, little endian: record 64 (of a tombstone id 16, digest 32); index 8, term 8, time 8, item 4,
 // epoch 4, kind 1, state 1, reason 1, flags 1; of a refusal what could be spent 16, else the previous rows of
-// the debit and the credit account 8 each; the id's previous row 8; the digest's first 4 bytes.
+// the debit and the credit account 8 each; the id's previous row 6; the link to the actor 2; the digest's first 4 bytes.
 // A commit time takes the place of those 4 bytes (low half), and of the top 4 bytes of the amount,
 // which are zero (high half).
 func (r *Row) Encode(b []byte) {
@@ -69,6 +72,7 @@ func (r *Row) Encode(b []byte) {
 		le.PutUint64(b[108:], r.PrevOf[1])
 	}
 	le.PutUint64(b[116:], r.Prev)
+	le.PutUint16(b[122:], uint16(r.ActorLink))
 	clear(b[124:RowSize])
 	r.encodeHoldFields(b)
 	if r.CommitNs != 0 {
@@ -121,7 +125,7 @@ func (r *Row) Decode(b []byte) error {
 		Index: le.Uint64(b[64:]), Term: le.Uint64(b[72:]), TimeNs: int64(le.Uint64(b[80:])),
 		Item: le.Uint32(b[88:]), Epoch: le.Uint32(b[92:]),
 		Kind: RowKind(b[96]), State: TransferState(b[97]), Reason: Reason(b[98]),
-		Prev: le.Uint64(b[116:]),
+		Prev: le.Uint64(b[116:]) & prevMask, ActorLink: ActorLink(le.Uint16(b[122:])),
 	}
 	flags := b[99]
 	switch {

@@ -8,10 +8,11 @@ import (
 // This file writes operations to the history and reads them back.
 
 // newRow returns a row of the current item, to be completed and passed to write. It is valid until
-// the next call of newRow, known or readEnd.
+// the next call of newRow, known or readEnd. It may first append a RowActor.
 func (s *State) newRow(kind RowKind, state TransferState, epoch uint32) *Row {
+	link := s.itemLink()
 	r := &s.scratch.row
-	*r = Row{}
+	*r = Row{ActorLink: link}
 	r.Kind, r.State, r.Epoch = kind, state, epoch
 	r.Index, r.Term, r.Item, r.TimeNs = s.index, s.term, s.item, s.bookNs
 	return r
@@ -56,7 +57,7 @@ func (r *Row) result() Result {
 	return Result{
 		Code: ResultState, State: r.State, Reason: r.Reason,
 		Account: r.Account, Available: r.available(),
-		Epoch: r.Epoch, Index: r.Index, Row: r.Position,
+		Epoch: r.Epoch, Index: r.Index, Row: r.Position, ActorLink: r.ActorLink,
 		DateNs: r.DateNs(), Timed: r.certifiesTime(),
 	}
 }
@@ -64,7 +65,7 @@ func (r *Row) result() Result {
 // Outcome reports whether the row holds the final outcome of an id. For a hold, that is its end.
 func (r *Row) Outcome() bool {
 	switch r.Kind {
-	case RowGenesis, RowHold, RowHoldLowered, RowOpen, RowSet, RowErase, RowExtend, RowResize, RowSplit, RowHandover, RowMoved, RowName, RowAncestor, RowChart:
+	case RowGenesis, RowHold, RowHoldLowered, RowOpen, RowSet, RowErase, RowExtend, RowResize, RowSplit, RowHandover, RowMoved, RowName, RowAncestor, RowChart, RowActor, RowRevoke:
 		return false
 	case RowIntra, RowPrepare, RowCommit, RowAbort, RowTombstone, RowHoldEnd, RowAdjust:
 	}
@@ -80,7 +81,7 @@ func (r *Row) moves() bool {
 		return r.State == Prepared
 	case RowCommit, RowAbort, RowHold, RowAdjust, RowHoldLowered, RowHoldEnd, RowOpen, RowMoved:
 		return true
-	case RowGenesis, RowTombstone, RowSet, RowErase, RowExtend, RowResize, RowSplit, RowHandover, RowName, RowAncestor, RowChart:
+	case RowGenesis, RowTombstone, RowSet, RowErase, RowExtend, RowResize, RowSplit, RowHandover, RowName, RowAncestor, RowChart, RowActor, RowRevoke:
 	}
 	return false
 }

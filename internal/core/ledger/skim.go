@@ -15,6 +15,8 @@ type RowHead struct {
 	Reason Reason
 	DateNs int64  // as of Row.DateNs
 	Prev   uint64 // as in the first Row
+
+	ActorLink ActorLink
 }
 
 // SkimOperation appends the records of the operation with which some encoded rows begin, one for
@@ -23,7 +25,8 @@ func SkimOperation(op Operation, rows []byte, head *RowHead) Operation {
 	le, first := binary.LittleEndian, (*[RowSize]byte)(rows)
 	*head = RowHead{
 		Kind: RowKind(first[96]), State: TransferState(first[97]), Reason: Reason(first[98]),
-		DateNs: int64(le.Uint64(first[80:])), Prev: le.Uint64(first[116:]),
+		DateNs: int64(le.Uint64(first[80:])), Prev: le.Uint64(first[116:]) & prevMask,
+		ActorLink: ActorLink(le.Uint16(first[122:])),
 	}
 	for {
 		op = append(op, Record(rows))

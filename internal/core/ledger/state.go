@@ -39,9 +39,11 @@ type State struct {
 	chart     chartRows
 	settings  SettingsIndex
 	erased    erasures
+	actors    actorTable
 
 	// item is the position in the entry that is being applied.
-	item uint32
+	item   uint32
+	acting attribution
 	// finished and insufficient are the prepared transfers that the last entry finished, and that it could not finish.
 	finished     []Concluded
 	insufficient []TransferID
@@ -124,6 +126,7 @@ func (s *State) begin(index, term uint64) {
 }
 
 func (s *State) end(data []byte, results []Result) {
+	s.acting = attribution{}
 	s.chain.extend(s.index, s.term, data, results)
 	s.accounts.LimitStale()
 	if s.index%pointEvery == 0 {
@@ -137,6 +140,10 @@ func (s *State) applyCommand(c *Command, results []Result) []Result {
 			results = s.answer(results, Result{Code: ResultWrongShard})
 		}
 		return results
+	}
+	s.acting = attribution{firstItem: s.item}
+	if s.marks.Level >= LevelControls {
+		s.acting.actors = c.Actors
 	}
 	switch c.Kind {
 	case CmdGenesis:
@@ -201,6 +208,7 @@ func (s *State) outOfVersion(c *Command) bool {
 // answer appends the result of the current item and goes on to the next.
 func (s *State) answer(results []Result, r Result) []Result {
 	s.item++
+	s.acting.linked = false
 	return append(results, r)
 }
 

@@ -84,7 +84,7 @@ func sumsBefore(s Sums, r *Row, e *effect) (Sums, bool) {
 		take(&s.Held, r.Record.amount())
 	case RowHoldEnd, RowHoldLowered:
 		give(&s.Held, r.Record.amount())
-	case RowGenesis, RowTombstone, RowOpen, RowSet, RowErase, RowExtend, RowResize, RowSplit, RowHandover, RowMoved, RowName, RowAncestor, RowChart:
+	case RowGenesis, RowTombstone, RowOpen, RowSet, RowErase, RowExtend, RowResize, RowSplit, RowHandover, RowMoved, RowName, RowAncestor, RowChart, RowActor, RowRevoke:
 		ok = false
 	}
 	return s, ok

@@ -88,6 +88,7 @@ var rowKindNames = [...]string{
 	RowHold: "hold", RowHoldEnd: "hold-end", RowOpen: "open", RowSet: "set", RowErase: "erase",
 	RowExtend: "hold-extend", RowSplit: "split", RowHandover: "handover", RowMoved: "moved",
 	RowName: "name", RowAncestor: "ancestor", RowChart: "chart", RowAdjust: "hold-adjust", RowResize: "hold-resize", RowHoldLowered: "hold-lowered",
+	RowActor: "actor", RowRevoke: "revoke",
 }
 
 // String returns the kind as PrintDatastore shows it, for example "prepare".

@@ -175,6 +175,8 @@ type Command struct {
 	Steps     []Step        // CmdPlacement
 	Numbers   []uint32      // CmdBarrier, CmdVoid, CmdRelease; of CmdAllocate one zero for each number wanted
 	Genesis   *Genesis      // CmdGenesis
+	// Actors are those of the items. Leaders set them only from LevelControls on.
+	Actors Actors
 }
 
 // Items returns how many results the command yields. It looks at each record.
@@ -212,6 +214,9 @@ func (c *Command) Items() int {
 
 // Add adds the items of a command of the same kind and version.
 func (c *Command) Add(o *Command) {
+	if c.Actors != nil || o.Actors != nil {
+		c.Actors.Join(c.Items(), o.Items(), o.Actors)
+	}
 	c.Records = append(c.Records, o.Records...)
 	c.Digests = append(c.Digests, o.Digests...)
 	c.Finishes = append(c.Finishes, o.Finishes...)
@@ -271,6 +276,8 @@ type Result struct {
 	State  TransferState
 	Reason Reason
 	Timed  bool // a certificate of State includes DateNs and TextHash
+	// ActorLink is that of Row.
+	ActorLink ActorLink
 	// Account and Available explain a refusal: which account, and what it could spend.
 	Account   shard.Account
 	Available Amount
@@ -309,6 +316,9 @@ const (
 	RowHoldLowered // a forced capture has lowered a hold (forcedcapture.go)
 	RowAdjust      // an adjustment of a hold is accepted (adjust.go)
 	RowResize      // follows it: the hold with its new amount (holdrows.go)
+
+	RowActor  // the names of an actor (actorrows.go)
+	RowRevoke // a token or a name is revoked (revoke.go)
 )
 
 // Row is one line of history: a record of an operation, or a state change of one. An operation of several records has as many rows, which follow each
@@ -334,8 +344,10 @@ type Row struct {
 	Prev     uint64 // position of the id's previous row plus 1; 0: this is its first
 	// RefundKey marks the link of a committed refund of which this shard keeps a leg (refundindex.go).
 	RefundKey bool
-	// TextElsewhere marks a commit whose text may differ from the one that counts (onetext.go).
+	// TextElsewhere marks a commit whose text or actor may differ from the one that counts (onetext.go).
 	TextElsewhere bool
+	// ActorLink leads to the actor who asked for the row. See State.ActorOf.
+	ActorLink ActorLink
 	// PrevOf leads from row to row of an account, which makes its statement: positions plus 1 of the rows before, for the debit and the
 	// credit account. 0: the account is another shard's, or an earlier row of the operation has it.
 	PrevOf [2]uint64
@@ -365,8 +377,9 @@ type Outcome struct {
 	TimeNs      int64  // when that was, by the clock of the leader of then
 	DateNs      int64  // as in Result, with the next field
 	Timed       bool
-	VotePos     uint64 // history position of the first row
-	FinalPos    uint64 // history position of the row that entered C or A
+	ActorLink   ActorLink // of the row at VotePos
+	VotePos     uint64    // history position of the first row
+	FinalPos    uint64    // history position of the row that entered C or A
 }
 
 // Operation returns all records of the outcome.

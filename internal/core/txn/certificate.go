@@ -48,7 +48,7 @@ type Vote struct {
 	// TimeNs is the time of the vote for YES, and the commit time for COMMITTED. It is 0 for other
 	// facts, and if the vote, or for COMMITTED any vote, was cast below ledger.LevelFacts.
 	TimeNs int64
-	// TextHash identifies the stored text if this is the text shard (text.go). It decides nothing.
+	// TextHash identifies the stored text and actor if this is the text shard (text.go). It decides nothing.
 	TextHash uint64
 }
 

@@ -43,6 +43,8 @@ type Ledger interface {
 	VoteAt(position uint64) (ledger.TransferID, bool)
 	// GreetedIn returns the term from which on another shard's certificates have an effect here.
 	GreetedIn(other shard.ID) uint64
+	// ActorAt returns the actor to which a row links.
+	ActorAt(position uint64, link ledger.ActorLink) ledger.Actor
 	// Marks returns the shard's format level, among other things.
 	Marks() ledger.Marks
 }
@@ -72,6 +74,7 @@ const maxAskPerTick = 4 * maxAsk
 type Participant struct {
 	self   shard.ID
 	keys   *KeyRing
+	actors ActorHasher
 	state  Ledger
 	timing Timing
 	// greeted reports whether another shard has answered this leader's greeting.
@@ -153,7 +156,8 @@ func NewParticipant(o ParticipantOptions) *Participant {
 }
 
 // Voted tells that a transfer is prepared, maybe for long, and where in history its vote stands.
-func (p *Participant) Voted(op ledger.Operation, digest *ledger.Digest, position uint64) {
+// link is that of the vote's row.
+func (p *Participant) Voted(op ledger.Operation, digest *ledger.Digest, position uint64, link ledger.ActorLink) {
 	id := op.ID()
 	t := p.pending.add(id)
 	if t == nil {
@@ -166,10 +170,11 @@ func (p *Participant) Voted(op ledger.Operation, digest *ledger.Digest, position
 	parts := p.sharedList(route.Shards())
 	t.inquiry = Inquiry{ID: id, Digest: *digest, Participants: parts}
 	t.since, t.position = p.now, position
-	if len(op) > 1 {
-		if t.textShard = route.TextShard(); t.textShard != p.self {
-			t.textHash = p.keys.TextHash(op)
-		}
+	t.textShard = route.TextShard()
+	if t.textShard != p.self {
+		t.textHash = p.keys.TextHash(op) ^ p.actors.Hash(p.keys, p.state.ActorAt(position, link))
+		t.bare = len(op) == 1 && link == 0
+		t.textConfirmed = t.bare
 	}
 	p.due.push(due{id: id, number: t.number, tick: p.now + p.timing.InquireTicks})
 	if p.predatesTable(t) {

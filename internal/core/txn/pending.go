@@ -24,9 +24,10 @@ type pending struct {
 	settlements []*Settlement // that wait for it
 	settles     bool          // it stands in Participant.settling
 
-	textConfirmed bool     // textShard has certified textHash
-	textShard     shard.ID // 0 for a single record: its digest shows that no copy has text
-	textHash      uint64   // of this shard's copy, unless this is the text shard
+	textConfirmed bool // textShard has certified textHash
+	bare          bool // this copy has no actor, and its digest shows that no copy has text
+	textShard     shard.ID
+	textHash      uint64 // of this shard's text and actor, unless this is the text shard
 }
 
 // factFrom returns the position in facts of what a shard has certified, or -1.

@@ -28,7 +28,7 @@ func TestPreparedTransferIsRoutedOnce(t *testing.T) {
 	state := &routeCounter{}
 	p := NewParticipant(ParticipantOptions{Shard: 1, Term: 1, Keys: ring(), State: state, Timing: DefaultTiming})
 	op, digest := paymentTo(1, 1001)
-	p.Voted(op, digest, 1)
+	p.Voted(op, digest, 1, 0)
 	if got := p.Participants(op, digest); !slices.Equal(got, []shard.ID{1, 2}) || state.routes != 1 {
 		t.Errorf("participants %v after %d routings, want C1 and C2 after 1", got, state.routes)
 	}
@@ -40,11 +40,11 @@ func TestPreparedTransferIsRoutedOnce(t *testing.T) {
 func TestTransferDoesNotInheritTheTimerOfAFinishedOne(t *testing.T) {
 	p := leaderOf(0)
 	op, digest := paymentTo(1, 1001)
-	p.Voted(op, digest, 1)
+	p.Voted(op, digest, 1, 0)
 	p.Finished(op.ID())
 	p.Tick()
 	op, digest = paymentTo(2, 1001)
-	p.Voted(op, digest, 2)
+	p.Voted(op, digest, 2, 0)
 	for age := uint64(1); age <= DefaultTiming.InquireTicks; age++ {
 		p.Tick()
 		if asked := len(p.Take().Asks) > 0; asked != (age == DefaultTiming.InquireTicks) {

@@ -39,6 +39,6 @@ func (p *Participant) load(id ledger.TransferID) {
 		return
 	}
 	if o, _ := p.state.Lookup(id); o.State == ledger.Prepared {
-		p.Voted(o.Operation(), &o.Digest, o.VotePos)
+		p.Voted(o.Operation(), &o.Digest, o.VotePos, o.ActorLink)
 	}
 }

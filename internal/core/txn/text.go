@@ -53,13 +53,15 @@ func (r *KeyRing) CompareText(s *ledger.State, request ledger.Operation, res *le
 	}
 }
 
-// confirmsText reports whether a vote of the text shard shows that this shard has the same text. A
-// vote without a time is from below ledger.LevelFacts, and has no hash.
-func (t *pending) confirmsText(v *Vote) bool { return v.TimeNs != 0 && v.TextHash == t.textHash }
+// confirmsText reports whether a vote of the text shard shows that this shard has the same text and
+// actor. A vote without a time is from below ledger.LevelFacts, and has neither a hash nor an actor.
+func (t *pending) confirmsText(v *Vote) bool {
+	return (v.TimeNs != 0 || t.bare) && v.TextHash == t.textHash
+}
 
 // textElsewhere reports whether the commit of a transfer must be flagged.
 func (p *Participant) textElsewhere(t *pending) bool {
-	if t.textShard == 0 || t.textShard == p.self || t.textConfirmed || p.state.Marks().Level < ledger.LevelFacts {
+	if t.textShard == p.self || t.textConfirmed || p.state.Marks().Level < ledger.LevelFacts {
 		return false
 	}
 	invariant.Sometimes("txn: a participant could not confirm its text")

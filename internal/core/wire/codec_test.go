@@ -94,7 +94,8 @@ func draw[T any](t *rapid.T) Message {
 
 // onlySent reports whether a field holds nothing in a decoded message.
 func onlySent(f reflect.StructField) bool {
-	return f.Type == reflect.TypeFor[[][][]byte]() || f.Name == "Parent" || f.Name == "Added" || f.Name == "Label" || f.Name == "Restricted" || f.Name == "DigestsMatch"
+	return f.Type == reflect.TypeFor[[][][]byte]() || f.Name == "Parent" || f.Name == "Added" || f.Name == "Restricted" || f.Name == "DigestsMatch" ||
+		f.Name == "Label" || f.Name == "Actors" // version9_test.go has valid ones
 }
 
 // isDetail reports whether a field is one that votes of 0.2.0 lack. The golden frames are without.
@@ -238,7 +239,7 @@ func fill(v reflect.Value, n *uint64) {
 // TestNewerHello: a newer program may say Hello, and learns from the answer which version to speak.
 func TestNewerHello(t *testing.T) {
 	frame := Append(nil, &Hello{Role: RoleClient, Token: "t"})
-	for version, want := range map[byte]error{Version: nil, Version + 1: nil, Version + 2: ErrVersion, LegacyVersion: nil, LegacyVersion - 1: ErrVersion} {
+	for version, want := range map[byte]error{Version: nil, ActorsVersion: nil, ActorsVersion + 1: nil, ActorsVersion + 2: ErrVersion, LegacyVersion: nil, LegacyVersion - 1: ErrVersion} {
 		frame[8] = version
 		copy(frame[4:], appendU32(nil, crcOf(frame[8:])))
 		if _, err := ReadFrame(bufio.NewReader(bytes.NewReader(frame))); !errors.Is(err, want) {
@@ -278,7 +279,7 @@ func TestReadFrameErrors(t *testing.T) {
 		{"length over the bound", change(3, 0xff), ErrTooLarge},
 		{"length of one", append([]byte{1, 0, 0, 0}, good[4:]...), ErrTruncated},
 		{"an HTTP request", []byte("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"), ErrTooLarge},
-		{"next version", resealed(Version+1, byte(TypeProof), make([]byte, 32)...), ErrVersion},
+		{"next version", resealed(ActorsVersion+1, byte(TypeProof), make([]byte, 32)...), ErrVersion},
 		{"version 8 without need", resealed(Version, byte(TypeProof), make([]byte, 32)...), ErrMalformed},
 		{"a table request of version 7", resealed(LegacyVersion, byte(TypeTable), Append(nil, &TableRequest{})[HeaderBytes:]...), ErrMalformed},
 		{"unknown type", resealed(LegacyVersion, 99), ErrUnknownType},

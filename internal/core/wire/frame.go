@@ -9,6 +9,7 @@ import (
 	"io"
 	"reflect"
 
+	"raftbank/internal/core/ledger"
 	"raftbank/internal/support/codec"
 )
 
@@ -67,7 +68,11 @@ func appendMessage(b []byte, version byte, m Message) []byte {
 	if version == LegacyVersion {
 		return b
 	}
-	return appendFields(b, extension(m)...)
+	b = appendFields(b, extension(m)...)
+	if version == ActorsVersion {
+		b = actorsOf(m).AppendTo(b)
+	}
+	return b
 }
 
 // ReadFrame reads the next message, which owns its memory.
@@ -106,11 +111,11 @@ func readFrame(r *bufio.Reader, maxBytes, firstBytes int) (Message, error) {
 	}
 	// A newer program that dials learns from the answer which version to speak (docs/reference/formats.md).
 	version, typ := body[0], Type(body[1])
-	if version == Version+1 && typ == TypeHello {
+	if typ == TypeHello && (version == ActorsVersion || version == ActorsVersion+1) {
 		version = Version
 	}
-	if version != Version && version != LegacyVersion {
-		return nil, fmt.Errorf("%w: %d, this build reads %d and %d", ErrVersion, version, LegacyVersion, Version)
+	if version < LegacyVersion || version > ActorsVersion {
+		return nil, fmt.Errorf("%w: %d, this build reads %d to %d", ErrVersion, version, LegacyVersion, ActorsVersion)
 	}
 	return decode(version, typ, body[2:])
 }
@@ -151,6 +156,9 @@ func decode(version byte, typ Type, payload []byte) (Message, error) {
 		setLegacy(m)
 	} else {
 		r.fields(extension(m)...)
+	}
+	if h := HeaderOf(m); h != nil && version == ActorsVersion {
+		h.Actors = ledger.ReadActors(&r.Reader, MaxActorRuns)
 	}
 	if err := r.End(); err != nil {
 		return nil, fmt.Errorf("%s message: %w", typ, err)

@@ -6,7 +6,7 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// Versions of the wire format. This build reads and writes both (version8.go).
+// Versions of the wire format. This build reads and writes both (version8.go), and ActorsVersion.
 const (
 	Version       = 8
 	LegacyVersion = 7 // that of release 0.2.0, which knows nothing of splits
@@ -232,6 +232,9 @@ type Header struct {
 	Shard   shard.ID
 	// Placement is the version of the table by which the caller routed the request.
 	Placement shard.Version
+	// Actors has the callers for whom the items are sent (version9.go). The server that receives the
+	// request completes them with Attribute.
+	Actors ledger.Actors
 }
 
 func (h *Header) header() *Header { return h }

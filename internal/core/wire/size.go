@@ -74,7 +74,7 @@ func blockItems(blocks []txn.Block) int {
 
 // MemoryOf estimates the memory of a message that waits.
 func MemoryOf(m Message) int {
-	n := 128 + itemBytes*Items(m)
+	n := 128 + itemBytes*(Items(m)+len(actorsOf(m))) + actorsOf(m).Bytes()
 	switch m := m.(type) {
 	case *Raft:
 		for _, part := range m.Messages {

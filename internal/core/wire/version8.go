@@ -14,6 +14,9 @@ import (
 
 // frameVersion returns the oldest version that can carry m.
 func frameVersion(m Message) byte {
+	if len(actorsOf(m)) > 0 {
+		return ActorsVersion
+	}
 	var extended bool
 	switch m := m.(type) {
 	case *Hello:
@@ -79,7 +82,7 @@ func legacyFields(t reflect.Type) int {
 	switch t {
 	case reflect.TypeFor[HelloReply]():
 		return t.NumField() - 2
-	case reflect.TypeFor[Hello](), reflect.TypeFor[Greet](), reflect.TypeFor[GreetReply]():
+	case reflect.TypeFor[Hello](), reflect.TypeFor[Greet](), reflect.TypeFor[GreetReply](), reflect.TypeFor[Header]():
 		return t.NumField() - 1
 	case reflect.TypeFor[PrepareRequest](): // Restricted and DigestsMatch are never sent
 		return t.NumField() - 2

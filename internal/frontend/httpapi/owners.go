@@ -23,7 +23,15 @@ func (a *API) withCaller(r *http.Request, h client.Holder) *http.Request {
 	if a.verify == nil {
 		who = bank.Unrestricted()
 	}
-	return r.WithContext(context.WithValue(r.Context(), callerKey{}, who))
+	actor := h.Name
+	if h.Owner != "" {
+		actor = client.OwnerActor
+	}
+	ctx := context.WithValue(r.Context(), callerKey{}, who)
+	if actor != "" {
+		ctx, _ = client.ActingFor(ctx, actor) // the name of a verified token is valid
+	}
+	return r.WithContext(ctx)
 }
 
 // accountsOf returns the accounts as the caller of a request may use them.

@@ -143,6 +143,8 @@ func (s *Server) accept(nc net.Conn, r *bufio.Reader) (*wire.Hello, *keys.Token,
 	isPeer := h.Role == wire.RolePeer
 	if isPeer {
 		reply.Proof = proof(findKey(s.o.Keys, h.KeyID), acceptContext, h, reply)
+	} else {
+		reply.SetReadsActors()
 	}
 	if _, err := nc.Write(wire.Append(nil, reply)); err != nil {
 		return nil, nil, err

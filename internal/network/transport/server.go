@@ -388,6 +388,10 @@ func (s *Server) serveClient(ctx context.Context, in *meter, r *bufio.Reader, h 
 }
 
 func (s *Server) readClient(in *meter, id uint64, token *keys.Token) error {
+	via := ""
+	if token != nil {
+		via = token.Name
+	}
 	for {
 		m, err := wire.ReadFrame(in.c.r)
 		if err != nil {
@@ -402,6 +406,7 @@ func (s *Server) readClient(in *meter, id uint64, token *keys.Token) error {
 		if wire.HeaderOf(m) == nil {
 			return fmt.Errorf("a client may not send a %s message", wire.TypeOf(m))
 		}
+		wire.Attribute(m, via)
 		if token != nil {
 			if s.revocations().Check(token) != nil {
 				return keys.ErrRevoked

@@ -98,7 +98,7 @@ func (r *Replica) follow(index uint64, c *ledger.Command, results []ledger.Resul
 			op, others := ledger.First(records)
 			records = others
 			if r.lead.part != nil && res.Code == ledger.ResultState && res.State == ledger.Prepared {
-				r.lead.part.Voted(op, &c.Digests[i], res.Row)
+				r.lead.part.Voted(op, &c.Digests[i], res.Row, res.ActorLink)
 			}
 			if r.options.Debug {
 				r.out.Event(raftgroup.LevelDebug, "vote", "txn", op.ID().String(), "index", index,
@@ -108,7 +108,7 @@ func (r *Replica) follow(index uint64, c *ledger.Command, results []ledger.Resul
 			// The shard has fixed the amount of a transfer of everything available, and voted on it.
 			op := r.state.OperationOf(&r.state.Rows(res.Row, 1)[0])
 			digest := op.Digest()
-			r.lead.part.Voted(op, &digest, res.Row)
+			r.lead.part.Voted(op, &digest, res.Row, res.ActorLink)
 		case res.Code == ledger.ResultUnknownHere:
 			r.Group.Counters["unknown_here"]++
 		case c.Kind == ledger.CmdBarrier && res.Code == ledger.ResultWithholding && res.Index == index:
@@ -152,6 +152,10 @@ func (r *Replica) answer(c *ledger.Command, i int, op ledger.Operation, res *led
 		r.wrongShard(w.call)
 		return
 	}
+	if res.Code == ledger.ResultDefer && op != nil {
+		r.deferItem(deferralOf(c, i, op, w), res)
+		return
+	}
 	switch c.Kind {
 	case ledger.CmdTransfer:
 		r.options.Keys.CompareText(r.state, op, res, res.TimeNs != 0)
@@ -180,9 +184,6 @@ func (r *Replica) answer(c *ledger.Command, i int, op ledger.Operation, res *led
 // answerTransfer answers a transfer, or a PREPARE if it has a digest, with what this shard holds for it.
 func (r *Replica) answerTransfer(op ledger.Operation, digest *ledger.Digest, res *ledger.Result, w waiter) {
 	switch {
-	case res.Code == ledger.ResultDefer:
-		r.deferItem(op, digest, res, w)
-		return
 	case res.Code == ledger.ResultState && res.State == ledger.Committed && digest == nil && res.TimeNs == 0: // else it had committed before
 		if op.AwaitsAmount() || op.PlacesHold() || op.AdjustsHold() { // the answer carries the amount, or the row
 			r.answers.date(w.call, res.DateNs)
@@ -224,6 +225,7 @@ func (r *Replica) certify(c call, id ledger.TransferID, d ledger.Digest, res *le
 	}
 	if res.Timed && v.Fact != ledger.FactAborted {
 		v.TimeNs, v.TextHash = res.DateNs, res.TextHash
+		v.TextHash ^= r.scratch.actors.Hash(r.options.Keys, r.storedActor(res))
 	} else if v.Fact == ledger.FactCommitted && r.committedAlone(id) {
 		v.TimeNs = res.DateNs
 	}

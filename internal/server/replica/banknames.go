@@ -13,7 +13,7 @@ import (
 
 // proposeChanges queues changes for the log. If they raise the shard to ledger.LevelNames, this
 // server's names follow in the same command, so no shard is at that level without them.
-func (r *Replica) proposeChanges(changes []ledger.Change, waiters []waiter) {
+func (r *Replica) proposeChanges(changes []ledger.Change, waiters []waiter, actors ledger.Actors) {
 	if r.lacksNames() && slices.ContainsFunc(changes, raisesToNames) {
 		names := ledger.NameBankAccounts(r.options.Topology.BankAccounts)
 		changes, waiters = slices.Concat(changes, names), append(waiters, nobody(len(names))...)
@@ -22,7 +22,7 @@ func (r *Replica) proposeChanges(changes []ledger.Change, waiters []waiter) {
 	for _, change := range changes {
 		bytes += len(change) + 64
 	}
-	r.queue.add(ledger.Command{Kind: ledger.CmdChange, Changes: changes}, waiters, bytes)
+	r.queue.add(ledger.Command{Kind: ledger.CmdChange, Changes: changes, Actors: actors}, waiters, bytes)
 }
 
 func raisesToNames(c ledger.Change) bool {

@@ -47,18 +47,18 @@ func (r *Replica) change(c call, m *wire.ChangeRequest) {
 			r.state.PrereadChange(change)
 		}
 	}
-	r.takeChanges(c, m.Changes)
+	r.takeChanges(c, m)
 }
 
 // takeChanges proposes the changes for which there is memory, and refuses the others.
-func (r *Replica) takeChanges(c call, all []ledger.Change) {
+func (r *Replica) takeChanges(c call, m *wire.ChangeRequest) {
 	var (
 		changes []ledger.Change
 		waiters []waiter
 		grows   growth
 		refused []waiter
 	)
-	for i, change := range all {
+	for i, change := range m.Changes {
 		if grows.admitChange(r, change) {
 			changes, waiters = append(changes, change), append(waiters, one(c, uint32(i)))
 		} else {
@@ -69,7 +69,7 @@ func (r *Replica) takeChanges(c call, all []ledger.Change) {
 		r.refuseForMemory(refused...)
 		return
 	}
-	r.proposeChanges(changes, waiters)
+	r.proposeChanges(changes, waiters, actorsFor(waiters, m.Actors))
 	r.queue.expect(grows, refused)
 }
 

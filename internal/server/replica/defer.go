@@ -23,6 +23,7 @@ const deferTicks = wire.DeferMs / 50
 type deferral struct {
 	op      ledger.Operation
 	digest  []ledger.Digest // of a PREPARE
+	actor   ledger.Actor
 	waiter  waiter
 	account shard.Account // which lacked the money
 	funds   ledger.Funds  // as they were when the transfer was deferred
@@ -30,9 +31,19 @@ type deferral struct {
 	tally *ledger.RefundTally
 }
 
+// deferralOf copies op, which is item i of a command.
+func deferralOf(c *ledger.Command, i int, op ledger.Operation, w waiter) *deferral {
+	d := &deferral{op: slices.Clone(op), actor: c.Actors.At(i), waiter: w}
+	if c.Kind == ledger.CmdPrepare {
+		d.digest = []ledger.Digest{c.Digests[i]}
+	}
+	return d
+}
+
 // deferItem settles everything that is prepared on the account that lacks the money, or that stands
 // in the way of a refund. res is the ledger's ResultDefer.
-func (r *Replica) deferItem(op ledger.Operation, digest *ledger.Digest, res *ledger.Result, w waiter) {
+func (r *Replica) deferItem(d *deferral, res *ledger.Result) {
+	op, w := d.op, d.waiter
 	r.Group.Counters["deferred"]++
 	if r.settling.count[settleDeferral] >= r.options.Limits.Deferred || r.settling.transfers[settleDeferral] >= maxDeferredFor || w.deferrals == maxDeferrals {
 		// A status would refuse every open item of the request, and others may be waiting here. "Not
@@ -41,10 +52,7 @@ func (r *Replica) deferItem(op ledger.Operation, digest *ledger.Digest, res *led
 		r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultDefer})
 		return
 	}
-	d := &deferral{op: slices.Clone(op), waiter: w, account: res.Account}
-	if digest != nil {
-		d.digest = []ledger.Digest{*digest}
-	}
+	d.account = res.Account
 	var prepared []ledger.TransferID
 	if res.Reason.DefersRefund() {
 		payment, _ := op.RefundOf()
@@ -71,6 +79,7 @@ func (r *Replica) dropDeferral(d *deferral) {
 // decided too.
 func (r *Replica) proposeAgain(d *deferral, s *txn.Settlement) {
 	c := ledger.Command{Kind: ledger.CmdTransfer, Records: d.op, Digests: d.digest}
+	c.Actors.Set(0, d.actor)
 	if d.digest != nil {
 		c.Kind = ledger.CmdPrepare
 	}

@@ -103,6 +103,7 @@ func (r *Replica) poison(c call, m *wire.InquireRequest, open []int) {
 	}
 	if len(ws) > 0 && r.room(c, 0) {
 		r.Group.Counters["poisons"] += uint64(len(ws))
+		cmd.Actors = actorsFor(ws, m.Actors)
 		r.queue.add(cmd, ws, 64*len(ws))
 	}
 }
@@ -158,6 +159,6 @@ func (r *Replica) cancel(c call, m *wire.CancelRequest) {
 	}
 	if n := len(m.IDs); n > 0 {
 		ws := []waiter{{call: c, count: uint32(n), some: true}}
-		r.queue.add(ledger.Command{Kind: ledger.CmdCancel, Cancels: slices.Clone(m.IDs)}, ws, 16*n)
+		r.queue.add(ledger.Command{Kind: ledger.CmdCancel, Cancels: slices.Clone(m.IDs), Actors: actorsFor(ws, m.Actors)}, ws, 16*n)
 	}
 }

@@ -72,7 +72,7 @@ func (r *Replica) found() {
 	r.lead.founded = true
 	r.queue.add(ledger.Command{Kind: ledger.CmdGenesis, Genesis: r.genesis()}, nobody(1), 256)
 	changes := r.foundingChanges()
-	r.proposeChanges(changes, nobody(len(changes)))
+	r.proposeChanges(changes, nobody(len(changes)), nil)
 }
 
 // stepDown answers everybody who waits: what was proposed may still be committed (LOST), the rest

@@ -51,6 +51,7 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 	}
 	if len(records) > 0 && r.roomOnDisk(c) {
 		cmd.Records, cmd.Digests = slices.Clip(records), slices.Clip(digests)
+		cmd.Actors = actorsFor(ws, cmd.Actors)
 		r.queue.add(cmd, ws, len(records)*ledger.RecordSize+len(digests)*len(ledger.Digest{}))
 		r.queue.expect(grows, nil)
 	}
@@ -157,6 +158,6 @@ func stateOf(o *ledger.Outcome) *ledger.Result {
 	return &ledger.Result{
 		Code: ledger.ResultState, State: o.State, Reason: o.Reason, Account: o.Account, Available: o.Available,
 		Epoch: epoch, Index: o.Index, Row: o.VotePos, TimeNs: o.DateNs,
-		DateNs: o.DateNs, Timed: o.Timed,
+		DateNs: o.DateNs, Timed: o.Timed, ActorLink: o.ActorLink,
 	}
 }

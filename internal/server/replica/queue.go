@@ -79,6 +79,7 @@ func (q *queue) add(c ledger.Command, waiters []waiter, bytes int) {
 	if q.version > shard.FirstVersion {
 		c.Version = q.version
 	}
+	bytes += c.Actors.Bytes()
 	alone := c.Kind == ledger.CmdPlacement
 	if n := len(q.open); n == 0 || alone || q.open[n-1].alone || q.open[n-1].bytes+bytes > entryBytes {
 		q.open = append(q.open, &proposal{alone: alone, awaitsWrite: true})

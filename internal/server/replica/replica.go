@@ -140,7 +140,8 @@ type Replica struct {
 type scratch struct {
 	entry   ledger.Entry // the last one applied
 	encoded []byte       // the last one proposed
-	items   []int        // of each command of the last one applied
+	actors  txn.ActorHasher
+	items   []int // of each command of the last one applied
 }
 
 // New returns a replica over a log, with nothing applied but what Options.State holds: committed entries after that

@@ -58,17 +58,17 @@ func (r *Replica) serve(conn uint64, m wire.Message) {
 		r.admin(c, m) // in every state, and whatever shard it names
 		return
 	}
-	if !r.admit(c, m) {
+	if !r.admit(c, m) || !r.admitActors(c, wire.HeaderOf(m)) {
 		return
 	}
 	switch m := m.(type) {
 	case *wire.TransferRequest:
 		if !m.Restricted || r.mayDebit(c, m.Records) {
-			r.take(c, ledger.Command{Kind: ledger.CmdTransfer, Records: m.Records}, m.Again)
+			r.take(c, ledger.Command{Kind: ledger.CmdTransfer, Records: m.Records, Actors: m.Actors}, m.Again)
 		}
 	case *wire.PrepareRequest:
 		if r.digestsMatch(c, m) && (!m.Restricted || r.mayDebit(c, m.Records)) {
-			r.take(c, ledger.Command{Kind: ledger.CmdPrepare, Records: m.Records, Digests: m.Digests}, m.Again)
+			r.take(c, ledger.Command{Kind: ledger.CmdPrepare, Records: m.Records, Digests: m.Digests, Actors: m.Actors}, m.Again)
 		}
 	case *wire.FinishRequest:
 		r.finish(c, m)

@@ -18,7 +18,7 @@ import (
 
 // formatVersion changes with the keys, the values or the words. An index of another version, or
 // of another unicodeVersion, is rebuilt, so there are no migrations.
-const formatVersion = 6
+const formatVersion = 7
 
 // maxOpenFiles is how many files the database keeps open at most.
 const maxOpenFiles = 80

@@ -22,7 +22,7 @@
 //
 // # Layout
 //
-// A posting says that a row has a term: a word, a metadata pair or an account. A list has all terms
+// A posting says that a row has a term: a word, a metadata pair, an account or an actor. A list has all terms
 // with the same hash prefix, or all accounts of a series. New postings are appended to their list in
 // a segment in memory, already in their stored form (run.go). A full segment is written with about
 // one key per list, so a posting costs 1 to 5 bytes and no key of its own. A word that is frequent

@@ -27,7 +27,7 @@ func (x *indexer) addChunk(s *segment, a *ledger.Archive) {
 	x.raw = a.Raw(x.raw[:0], start, int(min(chunkRows, a.Len()-start)))
 	n, spanEnd := len(x.raw)/ledger.RowSize, s.first-s.first%spanRows+spanRows
 	done := 0
-	// An erasure reads older rows, which panics if they are damaged. The operations before it must
+	// Erasures and actors need older rows, which panics if they are damaged. Earlier operations must
 	// not be counted again after the repair.
 	defer func() {
 		if done > 0 {
@@ -47,6 +47,7 @@ func (x *indexer) addChunk(s *segment, a *ledger.Archive) {
 }
 
 func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *ledger.RowHead) {
+	actor := a.ActorAt(row, head.ActorLink)
 	if head.Kind.BeginsOperation() {
 		x.postLinks(s, row)
 	}
@@ -58,6 +59,7 @@ func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *
 		s.queue(newTerm(declineList, 0), row)
 		s.queue(accountTerm(x.op[0].Debit()), row)
 		x.postWords(s, row)
+		s.postActor(actor, row)
 		return
 	}
 	listed := isListed(head.Kind, head.State)
@@ -74,6 +76,7 @@ func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *
 	switch {
 	case keeps && listed:
 		x.post(s, row, head.Kind == ledger.RowHold)
+		s.postActor(actor, row)
 	case keeps:
 		s.noteCommit(lateCommit{commit: row, vote: head.Prev - 1})
 	}

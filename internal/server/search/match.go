@@ -49,7 +49,7 @@ func (m *matcher) readsText() bool {
 
 // listsAll reports whether the query has no filter that needs the index.
 func (m *matcher) listsAll() bool {
-	return !m.readsText() && m.query.Account == 0 && m.query.Series == 0
+	return !m.readsText() && m.query.Account == 0 && m.query.Series == 0 && m.query.Actor == ""
 }
 
 // match checks the operation that begins at a row. The outcome and date of a vote are not known
@@ -61,6 +61,10 @@ func (m *matcher) match(a *ledger.Archive, position uint64) (found view.Match, o
 		return found, false
 	}
 	if r.Kind != ledger.RowPrepare && !q.Includes(r.DateNs()) {
+		return found, false
+	}
+	found.Actor = a.ActorOf(r)
+	if q.Actor != "" && q.Actor != found.Actor.By && q.Actor != found.Actor.Via {
 		return found, false
 	}
 	found.Operation = a.OperationOf(r)

@@ -80,6 +80,9 @@ func (l lookup) candidates(m *matcher) rowSet {
 	if q.Account != 0 {
 		require(accountTerm(shard.Account(q.Account)))
 	}
+	if q.Actor != "" {
+		all.sets = append(all.sets, marked{l.termSet(actorTerm(q.Actor))})
+	}
 	for _, hash := range m.hashes[:min(len(m.hashes), maxTerms)] {
 		require(wordTerm(hash))
 	}

@@ -23,7 +23,8 @@ type segment struct {
 	full      map[listID][]run // the earlier runs, oldest first
 	listBytes int              // of all runs
 	markedEnd uint64           // the end of the rows that the last posting in paymentList marks
-	queued    []queuedPosting  // not yet in lists
+	lastActor actorMark
+	queued    []queuedPosting // not yet in lists
 	late      []lateCommit
 	totals    tallies
 	erased    []uint64  // first rows of payments, also of earlier segments, whose text is erased

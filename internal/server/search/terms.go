@@ -21,7 +21,8 @@ const (
 	seriesLists   listID = 1 << 12                        // opened accounts, by series
 	foundingLists        = seriesLists + shard.Series + 1 // founding accounts
 	linkLists            = foundingLists + numberLists    // payments and holds that others name (links.go)
-	bankLists            = linkLists + linkListCount      // the bank's own accounts
+	actorLists           = linkLists + linkListCount      // the names of actors (actors.go)
+	bankLists            = actorLists + actorListCount    // the bank's own accounts
 	paymentList          = bankLists + numberLists        // marks: every payment is less than markRows after one
 	holdList             = paymentList + 1                // every hold
 	declineList          = holdList + 1                   // every declined hold
@@ -30,7 +31,8 @@ const (
 	numberLists = 1 << 10
 	markRows    = 64
 
-	linkListCount = 1 << 8
+	linkListCount  = 1 << 8
+	actorListCount = 1 << 6
 )
 
 func newTerm(list listID, tag uint16) term { return term(list)<<16 | term(tag) }

@@ -188,7 +188,7 @@ func (v *View) accountChange(a shard.Account, version uint32) (out api.AccountCh
 
 func changeOf(c *ledger.AccountChange, version uint32) api.AccountChange {
 	out := api.AccountChange{
-		Version: version, TimeNs: c.TimeNs, Changed: []string{},
+		Version: version, TimeNs: c.TimeNs, Changed: []string{}, Actor: public.ActorOf(c.Actor),
 		CreditLine: public.Amount(c.CreditLine), State: stateOf(c.State), MaxBalance: c.Cap.String(),
 	}
 	if version > 0 && c.CreditLine != c.Before.CreditLine {
@@ -236,13 +236,14 @@ func (v *View) holdPage(m query.AccountPage, list func(a shard.Account, before u
 	return out
 }
 
-// endedHoldInfo converts a hold that has ended, and says how.
-func endedHoldInfo(history holdSource, h *ledger.Hold, expired bool) api.Hold {
+// endedHoldInfo converts a hold that has ended with a row, and says how.
+func endedHoldInfo(history holdSource, h *ledger.Hold, end *ledger.Row) api.Hold {
 	out := holdInfo(history, h, "ended")
+	out.EndActor = actorOf(history, end)
 	switch {
 	case h.Rest.IsZero() && !history.EmptiedByDecrease(h):
 		out.EndedBy = "captured"
-	case expired:
+	case ledger.TransferOf(&end.Record).Kind == ledger.KindExpire:
 		out.EndedBy = "expired"
 	default:
 		out.EndedBy = "released"
@@ -263,5 +264,6 @@ func holdInfo(history holdSource, h *ledger.Hold, status string) api.Hold {
 		ID: h.ID.String(), From: h.Payer.String(), To: h.Payee.String(), Amount: h.Amount.String(), Currency: h.Currency.String(),
 		Status: status, Rest: h.Rest.String(), Captured: captured.String(), Reserved: h.Reserved.String(), End: h.End, Row: h.Row,
 		Text: history.TextOf(&rows[0]), PlacedNs: rows[0].TimeNs, Requested: requestedText(&rows[0]), Initial: initialText(h, &rows[0]), Forced: rows[0].Record.Forced(),
+		Actor: actorOf(history, &rows[0]),
 	}
 }

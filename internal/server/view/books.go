@@ -20,6 +20,7 @@ func (v *View) Chart() *api.ChartCopy {
 	c.Entries, c.TimesNs = s.EncodedChart()
 	c.Offsets = s.EncodedList(ledger.OffsetList)
 	c.Refunds = s.EncodedList(ledger.RefundList)
+	c.Actors = s.Chart().Actors.Encode()
 	return c
 }
 

@@ -10,7 +10,7 @@ import (
 // such a row, and own is false on those that leave the event to another.
 func (v *View) erasureEvent(row *ledger.Row) (e api.Event, own bool) {
 	erasure, table, here := ledger.TransferOf(&row.Record), v.State.TableAt(row.Position), v.State.Shard()
-	e = typedEvent(row)
+	e = typedEvent(v.State, row)
 	if erasure.ID.IsZero() {
 		home, _ := table.Shard(erasure.Credit)
 		e.Erased = &api.ErasedText{Kind: api.ErasedOfAccount, Account: public.Account(erasure.Credit)}

@@ -121,16 +121,17 @@ func reporter(table shard.Map, route *ledger.Routing) shard.ID {
 }
 
 // typedEvent returns the event of a row that does not commit a transfer, without its subject.
-func typedEvent(row *ledger.Row) api.Event {
+func typedEvent(history rowSource, row *ledger.Row) api.Event {
 	e := api.NewEvent(entryOf(row))
 	e.Type = eventTypes[row.Kind]
+	e.Actor = actorOf(history, row)
 	return e
 }
 
 func holdEvent(history eventSource, row *ledger.Row) api.Event {
-	e, h := typedEvent(row), history.HoldAt(row)
+	e, h := typedEvent(history, row), history.HoldAt(row)
 	if row.Kind == ledger.RowHoldEnd {
-		e.HoldInfo = new(endedHoldInfo(history, &h, ledger.TransferOf(&row.Record).Kind == ledger.KindExpire))
+		e.HoldInfo = new(endedHoldInfo(history, &h, row))
 	} else {
 		e.HoldInfo = new(holdInfo(history, &h, "held"))
 	}
@@ -143,7 +144,7 @@ func holdEvent(history eventSource, row *ledger.Row) api.Event {
 
 func (v *View) accountEvent(row *ledger.Row) (e api.Event, indexed bool) {
 	a, version := row.ChangedAccount()
-	e = typedEvent(row)
+	e = typedEvent(v.State, row)
 	e.Account = &api.ChangedAccount{Account: public.Account(a), Currency: e.Currency}
 	switch {
 	case v.has(a):
@@ -152,6 +153,7 @@ func (v *View) accountEvent(row *ledger.Row) (e api.Event, indexed bool) {
 		return e, indexed
 	case row.Kind == ledger.RowOpen: // the account has moved since, but this row says it all
 		opening := ledger.AccountChange{Settings: ledger.Settings{CreditLine: row.Record.Amount(), Cap: row.Record.Cap()}, TimeNs: row.TimeNs}
+		opening.Actor = v.State.ActorOf(row)
 		e.Account.Name, e.Account.Change = v.State.TextOf(row), changeOf(&opening, 0)
 	default:
 		e.Account.Moved, e.Account.Change = true, api.AccountChange{Version: version}

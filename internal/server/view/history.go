@@ -183,7 +183,7 @@ func (v *View) markVotes(lines []ledger.StatementLine, out []api.HistoryLine) {
 	finished := map[string]int{}
 	for i := range lines {
 		switch row, l := &lines[i].Row, &out[i]; {
-		case !row.Later && !row.Record.Linked(): // it has no text
+		case !row.Later && !row.Record.Linked() && l.Actor.IsZero(): // it has nothing that could differ
 		case row.Kind != ledger.RowPrepare:
 			finished[l.ID] = l.TextAt
 		default:

@@ -17,7 +17,7 @@ func (v *View) holdByID(m query.HoldsArgs) *api.Holds {
 	if ok {
 		out.Holds = append(out.Holds, holdInfo(v.State, &h, "held"))
 	} else if h, ok = v.State.EndedHold(m.ID); ok && v.has(h.Payer) { // both sides of a split have its rows
-		out.Holds = append(out.Holds, endedHoldInfo(v.State, &h, v.State.HoldExpired(m.ID)))
+		out.Holds = append(out.Holds, endedHoldInfo(v.State, &h, v.State.HoldEnd(m.ID)))
 	} else {
 		if m.Limit > 0 {
 			out.Unplaced = v.unplacedHold(m.ID)
@@ -42,6 +42,7 @@ func (v *View) unplacedHold(id ledger.TransferID) *api.Hold {
 	h := &api.Hold{
 		ID: id.String(), Status: public.HoldDeclined, Reason: o.Reason.String(), Row: o.FinalPos, RefusedNs: o.TimeNs,
 		Amount: "0", Rest: "0", Captured: "0", Reserved: "0", End: o.TimeNs / 1e9,
+		Actor: public.ActorOf(v.State.ActorAt(o.VotePos, o.ActorLink)),
 	}
 	if o.Reason == ledger.ReasonCancelled {
 		h.Status = public.HoldCancelled
@@ -61,6 +62,7 @@ func (v *View) unplacedHold(id ledger.TransferID) *api.Hold {
 func adjustmentInfo(history holdSource, row *ledger.Row) public.AdjustmentInfo {
 	t := ledger.TransferOf(&row.Record)
 	a := public.AdjustmentInfo{ID: public.ID(t.ID), Forced: t.Terms.Force, TimeNs: row.TimeNs, Text: history.TextOf(row)}
+	a.Actor = actorOf(history, row)
 	if t.Kind == ledger.KindIncrease {
 		a.Increase = public.Amount(row.Available)
 	} else {

@@ -13,7 +13,10 @@ type rowSource interface {
 	OperationOf(*ledger.Row) ledger.Operation
 	TextOf(*ledger.Row) string
 	TextAt(*ledger.Row) shard.ID
+	ActorOf(*ledger.Row) ledger.Actor
 }
+
+func actorOf(rows rowSource, row *ledger.Row) public.Actor { return public.ActorOf(rows.ActorOf(row)) }
 
 // paymentOf returns what an operation's records say about it, except its text. It reads no rows.
 func paymentOf(op ledger.Operation) api.Payment {
@@ -29,7 +32,7 @@ func paymentOf(op ledger.Operation) api.Payment {
 	}
 }
 
-// paymentAt is paymentOf with the text and the commit time that one of the operation's rows has. The
+// paymentAt is paymentOf with the text, actor and commit time of one of the operation's rows. The
 // hold takes a read elsewhere in the history, so callers that report it use holdOf.
 func paymentAt(rows rowSource, row *ledger.Row, op ledger.Operation) api.Payment {
 	p := paymentOf(op)
@@ -38,6 +41,7 @@ func paymentAt(rows rowSource, row *ledger.Row, op ledger.Operation) api.Payment
 	} else {
 		p.Text = rows.TextOf(row)
 	}
+	p.Actor = actorOf(rows, row)
 	p.TextAt = int(rows.TextAt(row))
 	if row.Kind == ledger.RowCommit || row.Kind == ledger.RowIntra && row.State == ledger.Committed {
 		p.CommitNs = row.DateNs()

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	public "raftbank/api"
 	"raftbank/internal/api"
 	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
@@ -41,6 +42,7 @@ type Matches struct {
 type Match struct {
 	Row       ledger.Row
 	Operation ledger.Operation
+	Actor     ledger.Actor
 	ByID      bool // as in api.SearchHit
 }
 
@@ -85,7 +87,7 @@ func (v *View) Search(m query.SearchArgs) (*Scan, error) {
 
 func (v *View) searchPage(q *api.SearchQuery, matches *Matches) *api.SearchPage {
 	bank := v.State.Genesis().Bank
-	page := &api.SearchPage{Bank: hex.EncodeToString(bank[:]), Next: matches.Next, Behind: matches.Behind, Declined: q.Declined}
+	page := &api.SearchPage{Bank: hex.EncodeToString(bank[:]), Next: matches.Next, Behind: matches.Behind, Declined: q.Declined, Actor: q.Actor != ""}
 	for i := range matches.Found {
 		if hit, ok := v.searchHit(q, &matches.Found[i]); ok {
 			page.Hits = append(page.Hits, hit)
@@ -99,6 +101,7 @@ func (v *View) searchHit(q *api.SearchQuery, m *Match) (api.SearchHit, bool) {
 	op, row, terms := m.Operation, &m.Row, m.Operation.Terms()
 	hit := api.SearchHit{Payment: paymentOf(op), Row: row.Position, TimeNs: row.TimeNs, ByID: m.ByID}
 	hit.Text = op.Text()
+	hit.Actor = public.ActorOf(m.Actor)
 	hit.CommitNs = row.DateNs()
 	if row.Kind == ledger.RowPrepare {
 		o, _ := v.State.Lookup(op.ID())

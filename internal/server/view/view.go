@@ -121,6 +121,7 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
 	}
 	if len(rows) > 0 {
 		p.Text = v.State.TextOf(&rows[0])
+		p.Actor = actorOf(v.State, &rows[0])
 		p.TextAt = int(v.State.TextAt(&rows[len(rows)-1]))
 	}
 	t := new(p.ShardTransfer())
@@ -230,9 +231,10 @@ func reasonText(r ledger.Reason) string {
 	return r.String()
 }
 
-// entry is entryOf for a row that may be inherited.
+// entry is entryOf with the actor, for a row that may be inherited.
 func (v *View) entry(row *ledger.Row) api.Entry {
 	e := entryOf(row)
+	e.Actor = actorOf(v.State, row)
 	if v.State.Inherited(row.Position) {
 		e.WrittenBy = v.State.ShardAt(row.Position).String()
 	}
@@ -262,6 +264,12 @@ func entryOf(row *ledger.Row) api.Entry {
 	case t.Kind == ledger.KindText:
 		e.ID, e.From, e.To, e.Amount, e.Currency = "", "", "", "", ""
 		e.Text = ledger.Operation{ledger.Record{}, row.Record}.Text()
+	case t.Kind == ledger.KindPermanentText:
+		e = api.Entry{
+			Row: e.Row, Index: e.Index, Position: e.Position, Term: e.Term, Kind: e.Kind,
+			TimeNs: e.TimeNs, Epoch: e.Epoch, Later: e.Later, Outcome: e.Outcome,
+			Text: ledger.Operation{row.Record}.PermanentText(),
+		}
 	case t.Kind == ledger.KindHoldLink:
 		e.ID, e.From, e.To, e.Amount, e.Currency = "", "", "", "", ""
 		e.Text = "captures hold " + t.ID.String()

@@ -1,0 +1,26 @@
+package client
+
+import (
+	"context"
+
+	"raftbank/api"
+	"raftbank/internal/client/conn"
+	"raftbank/internal/core/ledger"
+)
+
+// Actor says who made a change.
+type Actor = api.Actor
+
+// OwnerActor is the Actor.By of every token with an owner. Such a token's name may identify a
+// customer, and actors cannot be erased.
+const OwnerActor = "owner"
+
+// ActingFor returns a context whose changes are recorded as made by a caller of this program, via the
+// client's own token. It grants no right. The name is permanent, so it must not identify a customer.
+// Errors: *Error, usage unless the name has 1 to 120 bytes of UTF-8 without control characters.
+func ActingFor(ctx context.Context, name string) (context.Context, error) {
+	if err := ledger.CheckCaller(name); err != nil {
+		return ctx, &Error{Code: CodeUsage, Phase: "change", Message: err.Error()}
+	}
+	return conn.WithCaller(ctx, name), nil
+}

@@ -1,0 +1,47 @@
+package wire
+
+import "raftbank/internal/core/ledger"
+
+// A frame of version 9 is a request of version 8 followed by Header.Actors. Only a request with
+// actors has that version, and a client sends one only to a server that has announced it. The
+// greeting itself stays at version 8, which is the highest that servers of 0.2.0 accept.
+
+// ActorsVersion is the frame version of a request with actors.
+const ActorsVersion = 9
+
+// MaxActorRuns bounds Header.Actors.
+const MaxActorRuns = 256
+
+// SetReadsActors tells a client that the server reads ActorsVersion. It takes the place of the proof,
+// which only peers get.
+func (h *HelloReply) SetReadsActors() { h.Proof[0] = ActorsVersion }
+
+// ReadsActors reports whether the reply to a client's Hello comes from SetReadsActors.
+func (h *HelloReply) ReadsActors() bool { return h.Proof[0] >= ActorsVersion }
+
+// actorsOf returns the actors of a request, or nil for any other message.
+func actorsOf(m Message) ledger.Actors {
+	if h := HeaderOf(m); h != nil {
+		return h.Actors
+	}
+	return nil
+}
+
+// Attributed reports whether the rows that a request causes record its actors.
+func Attributed(m Message) bool {
+	switch m := m.(type) {
+	case *TransferRequest, *PrepareRequest, *ChangeRequest, *CancelRequest:
+		return true
+	case *InquireRequest:
+		return m.Poison
+	}
+	return false
+}
+
+// Attribute replaces a received request's claims with its actors. token is the name of the token on
+// the connection, or "" in an open bank.
+func Attribute(m Message, token string) {
+	if h := HeaderOf(m); Attributed(m) {
+		h.Actors = h.Actors.Through(token)
+	}
+}

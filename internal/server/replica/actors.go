@@ -1,0 +1,41 @@
+package replica
+
+import (
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+)
+
+// admitActors drops a request's actors if the log cannot hold them yet. It answers BUSY while a new
+// leader does not know its format level, so that no change after an upgrade lacks its actor.
+func (r *Replica) admitActors(c call, h *wire.Header) bool {
+	if h.Actors == nil || r.state.Marks().Level >= ledger.LevelControls {
+		return true
+	}
+	r.followLeadership()
+	if r.lead.part != nil && (!r.Group.OwnTermApplied() || r.state.Genesis() == nil) {
+		r.busy(c, "the new leader is still applying its log")
+		return false
+	}
+	h.Actors = nil
+	return true
+}
+
+// actorsFor returns the actors of a command that has the items of a request for which some waiters wait.
+func actorsFor(waiters []waiter, request ledger.Actors) (actors ledger.Actors) {
+	item := 0
+	for i := 0; i < len(waiters) && request != nil; i++ {
+		for k := range waiters[i].count {
+			actors.Set(item, request.At(int(waiters[i].item+k)))
+			item++
+		}
+	}
+	return actors
+}
+
+// storedActor returns the actor that this shard has recorded for a prepared or committed transfer.
+func (r *Replica) storedActor(res *ledger.Result) ledger.Actor {
+	if res.State == ledger.Committed { // the row may be the commit, which leads to the vote
+		return r.state.ActorOf(&r.state.Rows(res.Row, 1)[0])
+	}
+	return r.state.ActorAt(res.Row, res.ActorLink)
+}
