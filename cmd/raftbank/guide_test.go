@@ -22,7 +22,7 @@ import (
 // The right transfer allows some refunds, so the counterpart of refund lacks it too.
 var allRightsBut = map[string]string{"read": "", "refund": "operate", "transfer": "operate", "accounts": "transfer,operate"}
 
-// TestGuide runs every example of docs/manual/03-payments.md, 05-search-events-exports.md and 11-cards.md,
+// TestGuide runs every example of docs/manual/03-payments.md, 05-search-events-exports.md and 07-cards.md,
 // in order, and compares the responses with the pages. It does so against the open bank that the first
 // page starts, and against a protected bank served as in docs/reference/http.md, where each example
 // must fail without its stated right and succeed with only that.
@@ -35,7 +35,7 @@ func TestGuide(t *testing.T) {
 	}
 	t.Parallel()
 	examples := append(readExamples(t, "manual/03-payments.md"), readExamples(t, "manual/05-search-events-exports.md")...)
-	examples = append(examples, readExamples(t, "manual/11-cards.md")...)
+	examples = append(examples, readExamples(t, "manual/07-cards.md")...)
 	start, address, steps := examples[0], examples[1], examples[2:]
 
 	t.Run("open", func(t *testing.T) {

@@ -50,7 +50,7 @@ func TestCorpus(t *testing.T) {
 // corpusExceptions returns what is paid now for the files that a release paid differently. It checks
 // that the upgrade notes mention each.
 func corpusExceptions(t *testing.T) map[string][]string {
-	notes, err := os.ReadFile("../../docs/manual/10-upgrading.md")
+	notes, err := os.ReadFile("../../docs/manual/11-upgrading.md")
 	must(t, err)
 	all := map[string][]string{}
 	for _, s := range readScript(t, "testdata/corpus/exceptions.txt") {

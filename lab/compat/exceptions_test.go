@@ -13,7 +13,7 @@ import (
 
 const (
 	exceptionsFile = "testdata/answers/exceptions.txt"
-	upgradePage    = "../../docs/manual/10-upgrading.md"
+	upgradePage    = "../../docs/manual/11-upgrading.md"
 
 	replayPays = "a replay pays"
 )

@@ -1,5 +1,5 @@
 // Package packages tests the Debian package with its units, and the image of the Dockerfile. It also
-// runs docs/manual/07-operations.md and docs/reference/operations.md, block by block, on three
+// runs docs/manual/08-operations.md and docs/reference/operations.md, block by block, on three
 // machines, later six, and the operator's own. All are disposable copies of this machine
 // (machine.sh). That needs root or sudo, openssh-server and python3.
 //

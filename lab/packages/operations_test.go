@@ -16,7 +16,7 @@ import (
 )
 
 // pages are the documents whose commands TestOperations runs.
-var pages = []string{"docs/manual/07-operations.md", "docs/reference/operations.md"}
+var pages = []string{"docs/manual/08-operations.md", "docs/reference/operations.md"}
 
 // order has every title of the pages that has commands under it. Those of the manual keep their
 // order, and those of the reference come where the bank is in the state that they need.
