@@ -68,14 +68,15 @@ func (s *State) changeChart(c Change) Result {
 
 // writeChart adds the next entry with its rows, or returns why it does not fit.
 func (s *State) writeChart(e ChartEntry) Reason {
+	if reason := s.chartRefusal(e); reason != ReasonNone {
+		return reason
+	}
 	row := s.newRow(RowChart, Committed, s.audit.epoch)
 	row.Position = s.history.Len()
-	reason := s.noteChart(e, row)
-	if reason == ReasonNone {
-		record := Transfer{Credit: e.Account, UserData: uint64(e.Type)<<16 | uint64(e.Day), Code: uint16(e.Kind)}.Record()
-		s.write(row, Operation{record}.WithText(e.Text), nil)
-	}
-	return reason
+	s.noteChart(e, row)
+	record := Transfer{Credit: e.Account, UserData: uint64(e.Type)<<16 | uint64(e.Day), Code: uint16(e.Kind)}.Record()
+	s.write(row, Operation{record}.WithText(e.Text), nil)
+	return ReasonNone
 }
 
 // ChartEntryOf returns the entry of a RowChart's operation. Its first record alone has all but the text.
@@ -84,14 +85,18 @@ func ChartEntryOf(op Operation) ChartEntry {
 	return ChartEntry{Kind: ChartKind(t.Code), Account: t.Credit, Type: AccountType(t.UserData >> 16), Day: Day(t.UserData), Text: op.Text()}
 }
 
-func (s *State) noteChart(e ChartEntry, row *Row) Reason {
-	t, chart := &s.chart, s.Chart()
+func (s *State) chartRefusal(e ChartEntry) Reason {
+	chart := s.Chart()
 	if len(chart.Accounts) < s.genesis.BankAccounts { // the configured names are not recorded yet
 		return ReasonSettings
 	}
-	if reason := chart.Add(e); reason != ReasonNone {
-		return reason
-	}
+	return chart.Refusal(e)
+}
+
+// noteChart adds an entry that chartRefusal accepts.
+func (s *State) noteChart(e ChartEntry, row *Row) {
+	t, chart := &s.chart, s.Chart()
+	chart.Add(e)
 	t.chart = chart
 	t.rows = append(t.rows, row.Position)
 	list := e.Kind.List()
@@ -103,7 +108,6 @@ func (s *State) noteChart(e ChartEntry, row *Row) Reason {
 	if list == MainList {
 		t.timesNs = binary.LittleEndian.AppendUint64(t.timesNs, uint64(row.TimeNs))
 	}
-	return ReasonNone
 }
 
 // decodeChart reads the entries from the rows that a checkpoint points to.
@@ -113,10 +117,11 @@ func (s *State) decodeChart(r *codec.Reader) {
 		if r.Err() == nil && s.genesis != nil && position < s.history.Len() {
 			s.history.Read(position, &row)
 		}
-		if row.Kind != RowChart || row.Later || s.noteChart(ChartEntryOf(s.OperationOf(&row)), &row) != ReasonNone {
+		if row.Kind != RowChart || row.Later || s.chartRefusal(ChartEntryOf(s.OperationOf(&row))) != ReasonNone {
 			r.Invalid("row %d is not the next entry of the chart", position)
 			return
 		}
+		s.noteChart(ChartEntryOf(s.OperationOf(&row)), &row)
 	}
 }
 

@@ -37,6 +37,8 @@ func (n preparedLedger) VoteAt(position uint64) (id ledger.TransferID, ok bool) 
 
 func (preparedLedger) Marks() ledger.Marks { return ledger.Marks{} }
 
+func (preparedLedger) ActorAt(uint64, ledger.ActorLink) ledger.Actor { return ledger.Actor{} }
+
 func (preparedLedger) GreetedIn(shard.ID) uint64 { return 0 }
 
 func (preparedLedger) Route(ledger.Operation) (ledger.Routing, ledger.Reason) {

@@ -34,6 +34,7 @@ type bank struct {
 	id       [16]byte
 	topology *shard.Topology
 	decimals map[string]int
+	actors   ledger.Actors // of the next payments
 	states   map[shard.ID]*ledger.State
 	logs     map[shard.ID][]func(*ledger.State) // a child applies its parent's
 
@@ -98,7 +99,7 @@ func (b *bank) pay(id byte, from shard.Account, amount uint64, text string) uint
 	s, _ := b.topology.ShardOf(from)
 	op := ledger.Operation{ledger.Transfer{ID: ledger.TransferID{15: id}, Debit: from, Credit: from + 1, Amount: ledger.Units(amount), Currency: b.topology.Currency}.Record()}
 	at := b.states[s].RowCount()
-	b.apply(s, ledger.Command{Kind: ledger.CmdTransfer, Version: b.states[s].Version(), Records: op.WithText(text)})
+	b.apply(s, ledger.Command{Kind: ledger.CmdTransfer, Version: b.states[s].Version(), Records: op.WithText(text), Actors: b.actors})
 	if rows := b.states[s].Rows(at, 1); len(rows) == 0 || rows[0].State != ledger.Committed {
 		b.t.Fatalf("payment %d was not committed: %+v", id, rows)
 	}

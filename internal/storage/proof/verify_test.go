@@ -111,6 +111,23 @@ func TestForgeriesAreLocated(t *testing.T) {
 	}
 }
 
+func TestChangedActorIsFound(t *testing.T) {
+	paidBy := func(names ...string) *bank {
+		b := newBank(t, nil)
+		b.backUp()
+		for i, name := range names {
+			b.actors = ledger.Actors{{Actor: ledger.Actor{Via: "web", By: name}}}
+			b.pay(byte(i+1), 1, 1, "")
+		}
+		b.backUp()
+		return b
+	}
+	honest := paidBy("ann", "bob", "ann")
+	wantProblems(t, honest.audit(paidBy("ann", "bob", "ann")))
+	wantProblems(t, honest.audit(paidBy("eve", "bob", "eve")), "changed C1 rows 1 to 5") // only a name differs
+	wantProblems(t, honest.audit(paidBy("ann", "bob", "bob")), "changed C1 rows 1 to 5") // only a link differs
+}
+
 func TestTheConfigurationCannotChange(t *testing.T) {
 	b := story{}.run(t)
 	was := b.last().Configuration

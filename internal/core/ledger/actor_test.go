@@ -1,0 +1,112 @@
+package ledger
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftbank/internal/core/shard"
+)
+
+func viaWeb(by string) Actor { return Actor{Via: "web", By: by} }
+
+func openAtLevel(id shard.ID, level uint32) *machine {
+	m := open(id, 1e6)
+	m.do(Command{Kind: CmdChange, Changes: []Change{RaiseLevel(level)}})
+	return m
+}
+
+// payAs makes a payment for each caller in one command, with consecutive ids.
+func (m *machine) payAs(firstID uint64, callers ...string) {
+	c := Command{Kind: CmdTransfer}
+	for i, by := range callers {
+		c.Add(&Command{Kind: CmdTransfer, Records: []Record{testRecord(firstID+uint64(i), 1, 2, 1)}, Actors: Actors{{Actor: viaWeb(by)}}})
+	}
+	m.do(c)
+}
+
+func wantActor(t *testing.T, s *State, id uint64, want Actor) {
+	t.Helper()
+	o, _ := s.Lookup(testID(id))
+	if got := s.ActorOf(&s.Rows(o.FinalPos, 1)[0]); got != want {
+		t.Fatalf("payment %d has the actor %q, want %q", id, got, want)
+	}
+}
+
+func TestFirstSenderIsTheActor(t *testing.T) {
+	m := openAtLevel(1, LevelControls)
+	callers := []string{"ann", "", strings.Repeat("ü ", MaxCallerBytes/3), "ann"}
+	m.payAs(1, callers...)
+	rows := m.RowCount()
+	m.payAs(1, "eve", "eve")
+	if m.RowCount() != rows {
+		t.Error("a retry has written rows")
+	}
+	m.transfer(testRecord(9, 1, 2, 1))
+	for _, s := range []*State{m.State, again(t, m.State), replayed(t, m.State, m.RowCount()).State()} {
+		for i, by := range callers {
+			wantActor(t, s, uint64(i+1), viaWeb(by))
+		}
+		wantActor(t, s, 9, Actor{})
+	}
+}
+
+func TestNoActorBelowItsLevel(t *testing.T) {
+	m := openAtLevel(1, LevelCorrections)
+	m.payAs(1, "ann")
+	wantActor(t, m.State, 1, Actor{})
+}
+
+func TestActorsAreWrittenAgainWhenOutOfReach(t *testing.T) {
+	callers := slices.Concat([]string{"ann"}, slices.Repeat([]string{"bob"}, linkPeriod), []string{"ann"})
+	for i := range maxRecentActors {
+		callers = append(callers, fmt.Sprint("user ", i))
+	}
+	m := openAtLevel(1, LevelControls)
+	for first := 0; first < len(callers); first += 100 {
+		m.payAs(uint64(first+1), callers[first:min(first+100, len(callers))]...)
+	}
+	restarted := &machine{State: again(t, m.State), next: m.next}
+	for _, replica := range []*machine{m, restarted} {
+		replica.payAs(uint64(len(callers)+1), "user 0", "ann")
+	}
+	callers = append(callers, "user 0", "ann")
+	if !bytes.Equal(m.RawRows(0, 1<<20), restarted.RawRows(0, 1<<20)) {
+		t.Error("a restarted replica has written other rows")
+	}
+	if got, want := int(m.RowCount())-1-len(callers), 3+2+maxRecentActors; got != want {
+		t.Errorf("%d rows with names, want %d: three for ann and two for bob", got, want)
+	}
+	for _, s := range []*State{m.State, replayed(t, m.State, m.RowCount()).State()} {
+		for i, by := range callers {
+			wantActor(t, s, uint64(i+1), viaWeb(by))
+		}
+	}
+}
+
+func TestLostSideGetsTheActorOfTheOther(t *testing.T) {
+	payer, payee := openAtLevel(1, LevelControls), openAtLevel(2, LevelControls)
+	r := testRecord(1, 1, 11, 5)
+	payer.do(Command{Kind: CmdPrepare, Records: []Record{r}, Digests: []Digest{DigestOf(r)}, Actors: Actors{{Actor: viaWeb("ann")}}})
+	payer.finish(r, true, ShardFact{Shard: 2, Fact: FactYes})
+	p := replayed(t, payee.State, payee.RowCount(), lostBy(payee.State, payer.State)...)
+	if err := p.End(1, nil); err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range []*State{payer.State, p.State(), replayed(t, p.State(), p.State().RowCount()).State()} {
+		wantActor(t, s, 1, viaWeb("ann"))
+	}
+}
+
+func TestTokenCannotHideItsName(t *testing.T) {
+	claims := Actors{{1, Actor{Via: "admin", By: "ann"}}, {2, Actor{Via: "admin"}}, {3, Actor{By: "web"}}, {4, Actor{}}}
+	want := Actors{{0, viaWeb("")}, {1, viaWeb("ann")}, {2, viaWeb("")}}
+	if got := claims.Through("web"); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	if got := claims.Through(""); got != nil {
+		t.Errorf("an open bank records %v", got)
+	}
+}

@@ -1,0 +1,31 @@
+package txn
+
+import (
+	"testing"
+
+	"raftbank/internal/core/ledger"
+)
+
+// testActors are by link.
+var testActors = []ledger.Actor{{}, {Via: "web"}, {Via: "web", By: "ann"}, {Via: "we", By: "bann"}}
+
+type attributedLedger struct{ preparedLedger }
+
+func (attributedLedger) ActorAt(_ uint64, link ledger.ActorLink) ledger.Actor {
+	return testActors[link]
+}
+
+func TestCommitIsFlaggedUnlessTheActorsAgree(t *testing.T) {
+	var hasher ActorHasher
+	for link, own := range testActors {
+		p := NewParticipant(ParticipantOptions{Shard: 2, Term: 1, Keys: ring(), State: attributedLedger{}, Timing: DefaultTiming})
+		op, digest := paymentTo(1, 1001)
+		p.Voted(op, digest, 1, ledger.ActorLink(link))
+		for _, other := range testActors {
+			vote := Vote{TimeNs: 1, TextHash: hasher.Hash(ring(), other)}
+			if got := p.pending.get(op.ID()).confirmsText(&vote); got != (own == other) {
+				t.Errorf("a vote with the actor %q confirms %q: %t", other, own, got)
+			}
+		}
+	}
+}
