@@ -86,6 +86,7 @@ type AccountChange struct {
 	Changed []string `json:"changed"`
 	// MaxBalance is the maximum balance, or "" if the account has none.
 	MaxBalance string `json:"max_balance,omitempty"`
+	Actor      Actor  `json:"actor,omitzero"`
 }
 
 // ChangesQuery selects a page of an account's changes.
@@ -95,7 +96,8 @@ type ChangesQuery struct {
 }
 
 func accountChangeOf(r *api.AccountChange) AccountChange {
-	return AccountChange{Version: r.Version, Time: time.Unix(0, r.TimeNs).UTC(), CreditLine: r.CreditLine, State: r.State, Changed: r.Changed, MaxBalance: r.MaxBalance}
+	return AccountChange{Version: r.Version, Time: time.Unix(0, r.TimeNs).UTC(), CreditLine: r.CreditLine, State: r.State, Changed: r.Changed,
+		MaxBalance: r.MaxBalance, Actor: r.Actor}
 }
 
 // AccountChanges lists when an account's settings or metadata changed, newest first and

@@ -24,3 +24,11 @@ func ActingFor(ctx context.Context, name string) (context.Context, error) {
 	}
 	return conn.WithCaller(ctx, name), nil
 }
+
+// VisibleActor returns an actor if the caller may see it. An owner sees none.
+func (g Gateway) VisibleActor(a Actor) Actor {
+	if g.Owner != "" {
+		return Actor{}
+	}
+	return a
+}

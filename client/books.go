@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"raftbank/api"
 	"raftbank/internal/client/chart"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
@@ -53,6 +54,7 @@ type CompanyAccount struct {
 	Name       string      `json:"name" example:"@vat"`
 	Type       AccountType `json:"type" enum:"asset,liability,equity,revenue,expense,unclassified"`
 	Refundable bool        `json:"refundable" doc:"True if a token with the right refund may refund what this account has received."`
+	Actor      Actor       `json:"actor,omitzero" doc:"Who opened the account."`
 }
 
 // Chart is the company's accounts, and the state of its periods.
@@ -76,6 +78,7 @@ type PeriodChange struct {
 	Time   time.Time `json:"time" doc:"By the bank's clock."`
 	Action string    `json:"action" enum:"closed,reopened"`
 	Date   string    `json:"date" doc:"The last day that was closed, or the first that was reopened."`
+	Actor  Actor     `json:"actor,omitzero"`
 }
 
 // TypeChange is a change of a company account's type.
@@ -84,6 +87,7 @@ type TypeChange struct {
 	Name     string      `json:"name" doc:"The account's name."`
 	Previous AccountType `json:"previous" doc:"Its type until then."`
 	Type     AccountType `json:"type" doc:"Its type from then on."`
+	Actor    Actor       `json:"actor,omitzero"`
 }
 
 // Chart returns the company's accounts and the state of its periods.
@@ -105,18 +109,26 @@ func (b Books) chartOf(c chart.Copy) Chart {
 		out.ClosingThrough = dateOf(c.Chart.Locked)
 	}
 	for _, a := range c.Chart.Accounts[:c.Chart.Usable] {
-		out.Accounts = append(out.Accounts, CompanyAccount{Account(a.Number), a.Name, AccountType(a.Type.String()), c.Chart.Refundable(a.Number)})
+		out.Accounts = append(out.Accounts, CompanyAccount{
+			Account: Account(a.Number), Name: a.Name, Type: AccountType(a.Type.String()), Refundable: c.Chart.Refundable(a.Number),
+		})
 	}
 	before := ledger.NewChart(b.c.topology.BankAccounts)
 	for i, e := range c.Chart.Entries {
-		switch at := time.Unix(0, c.TimeNs(i)).UTC(); e.Kind {
+		at := time.Unix(0, c.TimeNs(i)).UTC()
+		actor := api.ActorOf(c.Chart.Actors[ledger.MainList].At(i))
+		switch e.Kind {
+		case ledger.ChartOpen:
+			if next := len(before.Accounts); next < len(out.Accounts) {
+				out.Accounts[next].Actor = actor
+			}
 		case ledger.ChartLock:
-			out.Changes = append(out.Changes, PeriodChange{at, "closed", dateOf(e.Day)})
+			out.Changes = append(out.Changes, PeriodChange{at, "closed", dateOf(e.Day), actor})
 		case ledger.ChartReopen:
-			out.Changes = append(out.Changes, PeriodChange{at, "reopened", dateOf(e.Day + 1)})
+			out.Changes = append(out.Changes, PeriodChange{at, "reopened", dateOf(e.Day + 1), actor})
 		case ledger.ChartType:
 			a := before.Account(e.Account)
-			out.TypeChanges = append(out.TypeChanges, TypeChange{at, a.Name, AccountType(a.Type.String()), AccountType(e.Type.String())})
+			out.TypeChanges = append(out.TypeChanges, TypeChange{at, a.Name, AccountType(a.Type.String()), AccountType(e.Type.String()), actor})
 		}
 		before.Add(e)
 	}

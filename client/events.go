@@ -143,6 +143,7 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 	if len(out.Silent) == len(clusters) {
 		return out, errs[0]
 	}
+	names := eventNames{c: c}
 	for i := range told {
 		if errs[i] != nil || !p.reached(c.parentIndex(i), told[i].First) {
 			continue
@@ -161,10 +162,17 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 			if err != nil {
 				return out, err
 			}
+			if q.Named && names.awaitsSilent(&e, out.Silent) {
+				told[i].Next, told[i].More = row.Row, false
+				break
+			}
 			e.After = p.String()
 			out.Events = append(out.Events, e)
 		}
 		p.rows[i], out.More = fmt.Sprint(told[i].Next), out.More || told[i].More || !told[i].Typed && len(told[i].Entries) > 0
+	}
+	if err := names.fetch(ctx); err != nil {
+		return Events{Next: after}, err
 	}
 	out.Next = p.String()
 	return out, nil
@@ -179,6 +187,7 @@ func eventOf(cluster shard.ID, row *api.Event) (Event, error) {
 		Time:     time.Unix(0, cmp.Or(row.CommitNs, row.TimeNs)).UTC(),
 		HoldInfo: row.HoldInfo,
 		EndedBy:  row.EndedBy,
+		Actor:    row.Actor,
 
 		Adjustment: row.Adjustment,
 	}
@@ -272,7 +281,7 @@ func (c *Client) completeEvent(ctx context.Context, row *api.Event, silent []str
 	}
 	found, err := c.askTransfer(ctx, home, 0, p.ID)
 	if err == nil && row.TextAt != 0 {
-		row.Text = found.Text
+		row.Text, row.Actor = found.Text, found.Actor
 	}
 	if err == nil && found.Hold != "" {
 		if row.Hold, err = ParseID(found.Hold); err != nil {

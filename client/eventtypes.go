@@ -48,6 +48,9 @@ type EventQuery struct {
 	// Bulk reads up to about 8,000 events instead of PageSize, and at most about 2 MiB from each cluster.
 	// Set it to keep up with a busy bank. Servers up to version 0.4.0 return their usual pages.
 	Bulk bool
+	// Named is for a reader that looks up the accounts' names. A cluster's events then stop before one
+	// that needs a name from a silent cluster.
+	Named bool
 }
 
 // clusterLimit returns how many events to request from each of some clusters.

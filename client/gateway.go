@@ -93,6 +93,7 @@ func (g Gateway) SelectHold(ctx context.Context, text string, q HoldQuery) (h Ho
 		q.ID = other
 		h, err = g.Bank.SelectHold(ctx, q)
 	}
+	h.Actor, h.EndActor = g.VisibleActor(h.Actor), g.VisibleActor(h.EndActor)
 	return h, q.ID, err
 }
 
@@ -136,6 +137,7 @@ func (g Gateway) GetTransfer(ctx context.Context, text string) (VisibleTransfer,
 			continue
 		}
 		t := visibleTransferOf(id, &r, parts)
+		t.Actor = g.VisibleActor(r.Actor)
 		if t.Reason = g.VisibleReason(ctx, r.Reason, r.cause, r.Parts); g.Owner == "" {
 			t.Shards = r.Shards
 		}

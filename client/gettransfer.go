@@ -156,6 +156,7 @@ func contentOf(t *ShardTransfer) (content, bool) {
 func judgeTransfer(out *TransferRecord) (final bool) {
 	contents := map[content]*ShardTransfer{}
 	tombs, moved, silent, reason := 0, 0, 0, Reason("")
+	var canceller Actor
 	for i := range out.Shards {
 		t := &out.Shards[i]
 		if !t.Up {
@@ -165,11 +166,13 @@ func judgeTransfer(out *TransferRecord) (final bool) {
 			contents[r] = t
 		} else if t.State == string(Aborted) {
 			tombs, reason = tombs+1, Reason(t.Reason)
+			canceller = cmp.Or(canceller, t.Actor)
 		} else if t.State == api.StateMoved {
 			moved++
 		}
 	}
 	out.Outcome, out.Reason = NotFound, ""
+	out.Actor = canceller
 	switch {
 	case tombs > 0 && tombs+moved == len(out.Shards):
 		out.Outcome, out.Reason = Aborted, reason

@@ -30,6 +30,7 @@ type TransferRecord struct {
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
 	Forced        bool   `json:"forced,omitempty"` // it was sent with force
+	Actor         Actor  `json:"actor,omitzero"`
 	// Others are further payments that have committed under this id, which is then ambiguous.
 	// docs/manual/03-payments.md says when that can happen.
 	Others []TransferRecord `json:"others,omitempty"`
@@ -50,6 +51,7 @@ func (r *TransferRecord) setPayment(t *ShardTransfer) {
 	r.EffectiveDate = t.EffectiveDate
 	r.Overdraw = t.Overdraw
 	r.Forced = t.Forced
+	r.Actor = t.Actor
 }
 
 // VisibleTransfer is what a caller may know about a transfer.
@@ -66,7 +68,8 @@ type VisibleTransfer struct {
 	// EffectiveDate and Overdraw are as in Transfer.
 	EffectiveDate string
 	Overdraw      bool
-	Forced        bool // it was sent with Force
+	Forced        bool  // it was sent with Force
+	Actor         Actor // zero for an owner
 	// Others are the further payments under the same id that the caller may see, as in TransferRecord.
 	Others []VisibleTransfer
 }
@@ -99,7 +102,8 @@ type FoundTransfer struct {
 	// EffectiveDate and Overdraw are as in Transfer.
 	EffectiveDate string
 	Overdraw      bool
-	Forced        bool // it was sent with Force
+	Forced        bool  // it was sent with Force
+	Actor         Actor // zero for an owner
 }
 
 func foundTransferOf(p *api.Payment) FoundTransfer {
@@ -115,6 +119,7 @@ func foundTransferOf(p *api.Payment) FoundTransfer {
 		EffectiveDate: p.EffectiveDate,
 		Overdraw:      p.Overdraw,
 		Forced:        p.Forced,
+		Actor:         p.Actor,
 	}
 }
 
@@ -129,7 +134,8 @@ type RefundInfo struct {
 	// EffectiveDate and Overdraw are as in Refund.
 	EffectiveDate string
 	Overdraw      bool
-	Forced        bool // it was sent with Force
+	Forced        bool  // it was sent with Force
+	Actor         Actor // zero for an owner
 }
 
 func refundInfoOf(p *api.Payment, amounts []Amount) RefundInfo {
@@ -144,6 +150,7 @@ func refundInfoOf(p *api.Payment, amounts []Amount) RefundInfo {
 		EffectiveDate: p.EffectiveDate,
 		Overdraw:      p.Overdraw,
 		Forced:        p.Forced,
+		Actor:         p.Actor,
 	}
 }
 
@@ -171,6 +178,8 @@ type Event struct {
 	EffectiveDate string
 	Overdraw      bool
 	Forced        bool // it was sent with Force
+	// Actor caused the event, whatever its type.
+	Actor Actor
 
 	HoldInfo *HoldInfo       // for the event of a hold: the hold as the event left it
 	EndedBy  string          // for EventHoldEnded: "captured", "released" or "expired"
@@ -209,6 +218,7 @@ type JournalPayment struct {
 
 	Date     string            `json:"date,omitempty" doc:"The value date that the sender gave. It does not affect the books."`
 	Metadata map[string]string `json:"metadata,omitempty"`
+	Actor    Actor             `json:"actor,omitzero"`
 }
 
 func journalPaymentOf(p *api.Payment, postings []Posting) JournalPayment {
@@ -226,6 +236,7 @@ func journalPaymentOf(p *api.Payment, postings []Posting) JournalPayment {
 		EffectiveDate: p.EffectiveDate,
 		Overdraw:      p.Overdraw,
 		Forced:        p.Forced,
+		Actor:         p.Actor,
 	}
 }
 

@@ -85,6 +85,7 @@ func (c *Client) refunds(ctx context.Context, q RefundQuery) (Refunds, error) {
 		for i, leg := range r.Legs {
 			amounts[slices.Index(p.visible, leg-1)] = r.Parts[i].Amount
 		}
+		r.Actor = Gateway{Owner: q.Owner}.VisibleActor(r.Actor)
 		out.Refunds = append(out.Refunds, refundInfoOf(&r.Payment, amounts))
 	}
 	return out, nil

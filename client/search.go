@@ -48,6 +48,8 @@ type SearchQuery struct {
 	// Declined makes SearchHolds find the holds that were declined instead of those that were placed.
 	// Account and Owner then select the payer only. Search does not accept it.
 	Declined bool
+	// Actor must equal the actor's By or Via. It cannot be combined with Owner, which hides actors.
+	Actor string
 }
 
 // Coverage names the clusters whose payments may be missing from an answer. If both lists are
@@ -77,7 +79,7 @@ type HoldSearchPage struct {
 // seconds is left out and named in the page.
 // Errors: ErrClosed, ErrNoHold; ErrNoPayment and ErrPaymentAmbiguous for RefundOf;
 // ErrUnavailable if no cluster responds, or not that of Owner;
-// ErrRefused if a leader runs version 0.2.0; *Error, usage, for an invalid query or cursor.
+// ErrRefused if a leader runs version 0.2.0, or for Actor 0.4.0 or earlier; *Error, usage, for an invalid query or cursor.
 func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) {
 	found, err := c.search(ctx, q, false)
 	if err != nil {
@@ -87,7 +89,9 @@ func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) 
 	slices.SortStableFunc(found.hits, func(a, b api.SearchHit) int { return cmp.Compare(b.DateNs(), a.DateNs()) })
 	page := SearchPage{Next: found.next, Coverage: found.Coverage}
 	for i := range found.hits {
-		page.Transfers = append(page.Transfers, foundTransferOf(&found.hits[i].Payment))
+		t := foundTransferOf(&found.hits[i].Payment)
+		t.Actor = found.viewer.VisibleActor(t.Actor)
+		page.Transfers = append(page.Transfers, t)
 	}
 	return page, nil
 }
@@ -102,7 +106,9 @@ func (c *Client) SearchHolds(ctx context.Context, q SearchQuery) (HoldSearchPage
 	}
 	page := HoldSearchPage{Next: found.next, Coverage: found.Coverage}
 	for _, h := range found.hits {
-		page.Holds = append(page.Holds, h.HoldInfo)
+		info := h.HoldInfo
+		info.Actor, info.EndActor = found.viewer.VisibleActor(info.Actor), found.viewer.VisibleActor(info.EndActor)
+		page.Holds = append(page.Holds, info)
 	}
 	return page, nil
 }

@@ -45,8 +45,9 @@ func (s *searchStream) head() rowPlace { return rowPlace{s.hits[0].TimeNs, s.sha
 
 // searchResult is a merged page.
 type searchResult struct {
-	hits []api.SearchHit
-	next string
+	hits   []api.SearchHit
+	next   string
+	viewer Gateway // has the owner of the query or its cursor
 	Coverage
 }
 
@@ -64,6 +65,7 @@ func (c *Client) mergeHits(ctx context.Context, q SearchQuery, holds bool) (out 
 	if at.RefundOf != "" {
 		return c.searchRefunds(ctx, &at, limit)
 	}
+	out.viewer.Owner = at.Owner
 	filters, err := c.serverQuery(ctx, &at)
 	if err != nil {
 		return out, err
@@ -152,6 +154,10 @@ func (c *Client) readStream(ctx context.Context, s *searchStream, q api.SearchQu
 	if q.Declined && !page.Declined {
 		return &Error{Code: CodeRefused, Phase: "read", Shard: int(s.shard),
 			Message: "cannot list declined holds until the servers of " + s.shard.String() + " are upgraded"}
+	}
+	if q.Actor != "" && !page.Actor {
+		return &Error{Code: CodeRefused, Phase: "read", Shard: int(s.shard),
+			Message: "cannot search by actor until the servers of " + s.shard.String() + " are upgraded"}
 	}
 	var hits []api.SearchHit
 	for _, h := range c.completeOutcomes(ctx, page.Hits) {

@@ -15,6 +15,7 @@ import (
 	"unicode/utf8"
 
 	"raftbank/internal/api"
+	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 )
 
@@ -45,26 +46,26 @@ func (c *searchCursor) inherit(splits []shard.Split) {
 	c.Splits = uint(len(splits))
 }
 
-// These begin a cursor with a filter on days or declines. Earlier versions refuse such a cursor, and so
+// These begin a cursor with a filter on days, declines or an actor. Earlier versions refuse such a cursor, and so
 // cannot continue the search without its filter. Other cursors begin with "ey", the encoding of {".
 const (
 	daysPrefix     = "D"
-	declinedPrefix = "N"
+	since050Prefix = "N"
 )
 
 func (c *searchCursor) String() string {
 	b, _ := json.Marshal(c) // it has only strings and numbers
 	prefix := ""
-	if c.Filters.Days != nil {
+	if c.Filters.Declined || c.Filters.Actor != "" {
+		prefix = since050Prefix
+	} else if c.Filters.Days != nil {
 		prefix = daysPrefix
-	} else if c.Filters.Declined {
-		prefix = declinedPrefix
 	}
 	return prefix + base64.RawURLEncoding.EncodeToString(binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE(b)))
 }
 
 func parseSearchCursor(text string) (c searchCursor, err error) {
-	b, err := base64.RawURLEncoding.DecodeString(strings.TrimLeft(text, daysPrefix+declinedPrefix))
+	b, err := base64.RawURLEncoding.DecodeString(strings.TrimLeft(text, daysPrefix+since050Prefix))
 	n := len(b) - 4
 	if err != nil || n < 0 || binary.LittleEndian.Uint32(b[n:]) != crc32.ChecksumIEEE(b[:n]) || json.Unmarshal(b[:n], &c) != nil ||
 		(len(c.Before) == 0) != (c.RefundOf != "" && c.LastRefund != nil) {
@@ -113,6 +114,7 @@ func (c *Client) startOf(ctx context.Context, q *SearchQuery, holds bool) (at se
 		Text: cmp.Or(q.Text, kept.Text), Reference: cmp.Or(q.Reference, kept.Reference), Metadata: q.Metadata,
 		Account: cmp.Or(uint64(q.Account), kept.Account), Holds: holds, Declined: q.Declined || kept.Declined,
 		FromNs: cmp.Or(boundNs(q.From), kept.FromNs), ToNs: cmp.Or(boundNs(q.To), kept.ToNs),
+		Actor: cmp.Or(q.Actor, kept.Actor),
 	}
 	if at.Filters.Days, err = searchDays(q, kept.Days); err != nil {
 		return at, err
@@ -153,6 +155,10 @@ func (c *searchCursor) check() error {
 		return badQuery("the metadata to search for takes %d bytes; the limit is %d", metadataBytes, MaxNote)
 	case f.ToNs != 0 && f.FromNs > f.ToNs:
 		return badQuery("the period ends before it begins: from must not be later than to")
+	case f.Actor != "" && ledger.CheckCaller(f.Actor) != nil:
+		return badQuery("%v", ledger.CheckCaller(f.Actor))
+	case f.Actor != "" && c.Owner != "":
+		return badQuery("a search cannot select both an actor and an owner, because owners see no actors; select an account instead of the owner")
 	case f.Declined && !f.Holds:
 		return badQuery("only a search for holds can select the declined ones")
 	case f.Holds && c.Hold != "":

@@ -32,6 +32,7 @@ func (c *Client) searchRefunds(ctx context.Context, at *searchCursor, limit int)
 	if f := &at.Filters; f.Text != "" || f.Reference != "" || at.Hold != "" || f.Holds {
 		return out, badQuery("a search for the refunds of a payment cannot also select words or holds")
 	}
+	out.viewer.Owner = at.Owner
 	all, err := c.refundsByText(ctx, at)
 	if err != nil {
 		return out, err
@@ -84,9 +85,12 @@ func (c *Client) refundsByText(ctx context.Context, at *searchCursor) ([]*api.Re
 	return c.visibleRefunds(ctx, found)
 }
 
-// refundMatches applies the filters for account, metadata and period. A refund in doubt can only
-// commit later, so it matches the periods without an end.
+// refundMatches applies the filters for actor, account, metadata and period. A refund in doubt can
+// only commit later, so it matches the periods without an end.
 func refundMatches(r *api.Payment, q *api.SearchQuery) bool {
+	if q.Actor != "" && q.Actor != r.Actor.By && q.Actor != r.Actor.Via {
+		return false
+	}
 	metadata := ParseNote(r.Text).Metadata
 	for key, want := range q.Metadata {
 		if value, ok := metadata[key]; !ok || value != want {

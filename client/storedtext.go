@@ -18,7 +18,7 @@ import (
 
 // Two senders of one id can leave different texts on the clusters of a transfer. The text on the
 // cluster of the first part's debit side counts, and this file fetches it where a cluster says that
-// its own copy may differ (docs/internals/protocol.md, "One text per transfer").
+// its own copy may differ (docs/internals/protocol.md, "One text per transfer"). The actor goes with it.
 
 const (
 	// textsAtOnce is how many texts one call fetches concurrently.
@@ -122,7 +122,7 @@ func (c *Client) completeTexts(ctx context.Context, payments []*api.Payment) err
 	var lacking []*api.Payment
 	for _, p := range payments {
 		if p.TextAt != 0 {
-			p.Text = ""
+			p.Text, p.Actor = "", Actor{}
 			lacking = append(lacking, p)
 		}
 	}
@@ -142,6 +142,7 @@ func (c *Client) completeTexts(ctx context.Context, payments []*api.Payment) err
 			return
 		}
 		p.Text, p.TextAt = found.Text, 0
+		p.Actor = found.Actor
 	})
 	return context.Cause(ctx)
 }
@@ -161,6 +162,7 @@ func (c *Client) completeLines(ctx context.Context, lines []HistoryLine) error {
 	err := c.completeTexts(ctx, slices.Collect(maps.Keys(lineOf)))
 	for p, l := range lineOf {
 		l.Text, l.TextAt = p.Text, p.TextAt
+		l.Actor = p.Actor
 	}
 	return err
 }
@@ -193,16 +195,17 @@ func (c *Client) chooseText(r *TransferRecord) {
 		switch t := &r.Shards[i]; {
 		case !slices.Equal(t.Parts, r.Parts):
 		case shard.ID(t.Shard) == at:
-			r.Text = t.Text
+			r.Text, r.Actor = t.Text, t.Actor
 			return
 		case t.TextAt != 0:
 			flagged = true
 		case t.State == string(Committed):
-			r.Text, confirmed = t.Text, true
+			r.Text, r.Actor = t.Text, t.Actor
+			confirmed = true
 		}
 	}
 	if flagged && !confirmed {
-		r.Text = ""
+		r.Text, r.Actor = "", Actor{}
 		errors.As(textUnavailable(r.ID, at, conn.SilentCluster(c.topology.Cluster(at), "read")), &r.Error)
 	}
 }

@@ -1,0 +1,40 @@
+package client
+
+import (
+	"fmt"
+	"testing"
+
+	"raftbank/internal/core/shard"
+)
+
+func TestNamedEventsWaitForASilentCluster(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		var payee Account
+		for i, home := 0, shard.ID(0); home != 2; i++ {
+			var err error
+			if payee, err = c.OpenAccount(t.Context(), Opening{Name: fmt.Sprint("shop-", i)}); err != nil {
+				t.Fatal(err)
+			}
+			home, _ = c.routes.Shard(shard.Account(payee))
+		}
+		mustTransfer(t, c, 1, 2, 1)
+		mustTransfer(t, c, 1, uint64(payee), 1)
+		n.set(n.bank.Recover)
+
+		reader := n.open(t, Options{})
+		defer reader.Close()
+		q := EventQuery{Named: true}
+		for _, want := range []Account{2, payee} {
+			n.set(func() {
+				for server := shard.ServerID(4); server <= 6; server++ {
+					n.mute[server] = want != payee
+				}
+			})
+			page, err := reader.EventsOf(t.Context(), q)
+			if err != nil || len(page.Events) != 1 || page.Events[0].To != want {
+				t.Fatalf("want only the payment to %s: %+v, %v", want, page, err)
+			}
+			q.After = page.Next
+		}
+	})
+}
