@@ -33,7 +33,7 @@ def copy_page(db: Database, bank: Bank) -> bool:
         _copy_chart(db, bank)
         for event in page["events"]:
             if event["type"] == "committed":
-                _store(db, bank, event["transfer"])
+                _store(db, event["transfer"])
             else:
                 _erase(db, event["erased"])
         db.execute("UPDATE mirror.feed SET position = %s", (page["next"],))
@@ -54,7 +54,7 @@ def nanoseconds(time: str) -> int:
     return seconds * 10**9 + (int(fraction[1].ljust(9, "0")) if fraction else 0)
 
 
-def _store(db: Database, bank: Bank, payment: Transfer) -> None:
+def _store(db: Database, payment: Transfer) -> None:
     key = payment["key"]
     metadata = {_storable(name): _storable(value) for name, value in payment.get("metadata", {}).items()}
     added = db.execute(
@@ -76,7 +76,7 @@ def _store(db: Database, bank: Bank, payment: Transfer) -> None:
     for number, part in enumerate(payment["parts"]):
         db.execute(
             "INSERT INTO mirror.parts VALUES (%s, %s, %s, %s, %s, %s)",
-            (key, number, _name(bank, part["from"]), _name(bank, part["to"]), part["amount"], part.get("currency", "")),
+            (key, number, part["from"], part["to"], part["amount"], part.get("currency", "")),
         )
     if added["erased"]:
         _erase(db, {"kind": "transfer", "key": key})
@@ -85,11 +85,6 @@ def _store(db: Database, bank: Bank, payment: Transfer) -> None:
 def _storable(text: str) -> str:
     """Replaces NUL, which the bank accepts and PostgreSQL does not."""
     return text.replace("\0", "\N{REPLACEMENT CHARACTER}")
-
-
-def _name(bank: Bank, account: str) -> str:
-    """An event has an account's number instead of its name if that account's cluster did not answer."""
-    return bank.get_account(account).get("name", account) if account.isdigit() else account
 
 
 def _erase(db: Database, erased: ErasedText) -> None:

@@ -110,7 +110,11 @@ func (a Accounts) Changes(ctx context.Context, account client.Account, q client.
 	if err := a.mayRead(ctx, account); err != nil {
 		return nil, "", err
 	}
-	return a.bank.client.AccountChanges(ctx, account, q)
+	changes, next, err = a.bank.client.AccountChanges(ctx, account, q)
+	for i := range changes {
+		changes[i].Actor = a.who.visibleActor(changes[i].Actor)
+	}
+	return changes, next, err
 }
 
 // List returns a page of the named accounts that the caller may see. To a caller with an owner,

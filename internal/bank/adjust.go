@@ -20,7 +20,8 @@ type Adjustment struct {
 	Forced     bool          `json:"forced,omitempty" doc:"True if the increase was forced."`
 	AdjustedAt time.Time     `json:"adjusted_at" doc:"When the hold was adjusted, by the bank's clock."`
 	SenderText
-	TextDiffers bool `json:"text_differs,omitempty" doc:"As for a transfer."`
+	TextDiffers bool         `json:"text_differs,omitempty" doc:"As for a transfer."`
+	Actor       client.Actor `json:"actor,omitzero"`
 
 	Result *client.Result `json:"-"` // of AdjustHold, as in Payment
 }
@@ -124,7 +125,7 @@ func (b *Bank) CancelHold(ctx context.Context, who Caller, ref HoldRef) (Hold, e
 		return Hold{}, err
 	}
 	info, err := b.client.CancelHold(ctx, id.Key, payer)
-	return b.oneHold(ctx, ref.ID, info, b.named(ctx, err))
+	return b.oneHold(ctx, who, ref.ID, info, b.named(ctx, err))
 }
 
 // HoldDetails is Hold with the adjustments, and also finds a hold that was declined or cancelled.
@@ -140,7 +141,7 @@ func (b *Bank) HoldDetails(ctx context.Context, who Caller, ref HoldRef) (Hold, 
 	if err == nil && info.Initial != "" {
 		found, err = b.client.HoldAdjustments(ctx, key, info.Payer())
 	}
-	h, err := b.oneHold(ctx, ref.ID, found.Hold, err)
+	h, err := b.oneHold(ctx, who, ref.ID, found.Hold, err)
 	for i := range found.Adjustments {
 		h.Adjustments = append(h.Adjustments, adjustmentOf(who, &info, &found.Adjustments[i]))
 	}
@@ -151,5 +152,6 @@ func (b *Bank) HoldDetails(ctx context.Context, who Caller, ref HoldRef) (Hold, 
 func adjustmentOf(who Caller, h *client.HoldInfo, a *client.AdjustmentInfo) Adjustment {
 	note := client.ParseNote(a.Text)
 	return Adjustment{ID: note.SentID(who.Owner, a.ID.String()), Key: a.ID, Hold: h.ID, Increase: a.Increase, Decrease: a.Decrease,
-		Currency: h.Currency, Forced: a.Forced, AdjustedAt: time.Unix(0, a.TimeNs).UTC(), SenderText: senderText(&note)}
+		Currency: h.Currency, Forced: a.Forced, AdjustedAt: time.Unix(0, a.TimeNs).UTC(), SenderText: senderText(&note),
+		Actor: who.visibleActor(a.Actor)}
 }

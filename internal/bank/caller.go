@@ -132,6 +132,10 @@ func (c Caller) VisibleSentID(n *client.Note, key string) string {
 	return n.ID
 }
 
+func (c Caller) visibleActor(a client.Actor) client.Actor {
+	return client.Gateway{Owner: c.Owner}.VisibleActor(a)
+}
+
 // scope returns the owner to which a query is limited: the caller's, or else the requested one.
 // Error: *ForbiddenError if the caller asks for another owner than its own.
 func (c Caller) scope(requested string) (string, error) {

@@ -7,6 +7,7 @@ import "raftbank/client"
 type Details struct {
 	SenderText
 	Terms
+	Actor client.Actor `json:"actor,omitzero"` // only of a stored payment, and not in the answer to a request
 }
 
 // SenderText is the text of a payment or a hold. It can be erased.
@@ -28,27 +29,27 @@ func senderText(n *client.Note) SenderText { return SenderText{n.Reference, n.Da
 // The client's released types have flat fields, so each needs a converter.
 
 func requestDetails(t *client.Transfer) Details {
-	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw, t.Force}}
+	return Details{SenderText: senderText(&t.Note), Terms: Terms{t.EffectiveDate, t.Overdraw, t.Force}}
 }
 
 func foundDetails(t *client.FoundTransfer) Details {
-	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw, t.Forced}}
+	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw, t.Forced}, t.Actor}
 }
 
 func visibleDetails(t *client.VisibleTransfer) Details {
-	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw, t.Forced}}
+	return Details{senderText(&t.Note), Terms{t.EffectiveDate, t.Overdraw, t.Forced}, t.Actor}
 }
 
 func refundDetails(r *client.RefundInfo) Details {
-	return Details{senderText(&r.Note), Terms{r.EffectiveDate, r.Overdraw, r.Forced}}
+	return Details{senderText(&r.Note), Terms{r.EffectiveDate, r.Overdraw, r.Forced}, r.Actor}
 }
 
 func recordDetails(r *client.TransferRecord) Details {
 	note := client.ParseNote(r.Text)
-	return Details{senderText(&note), Terms{r.EffectiveDate, r.Overdraw, r.Forced}}
+	return Details{senderText(&note), Terms{r.EffectiveDate, r.Overdraw, r.Forced}, r.Actor}
 }
 
 // EventDetails returns the details of an event's payment.
 func EventDetails(e *client.Event) Details {
-	return Details{senderText(&e.Note), Terms{e.EffectiveDate, e.Overdraw, e.Forced}}
+	return Details{senderText(&e.Note), Terms{e.EffectiveDate, e.Overdraw, e.Forced}, e.Actor}
 }

@@ -27,7 +27,8 @@ type Event struct {
 	Account  *client.ChangedAccount `json:"account,omitempty" doc:"For the events of accounts: the account's new settings."`
 	Erased   *client.ErasedText     `json:"erased,omitempty" doc:"For text_erased: whose text to erase from your own copies. The same erasure can be reported more than once."`
 
-	Adjustment *Adjustment `json:"adjustment,omitempty" doc:"For hold_adjusted: the adjustment."`
+	Adjustment *Adjustment  `json:"adjustment,omitempty" doc:"For hold_adjusted: the adjustment."`
+	Actor      client.Actor `json:"actor,omitzero"`
 
 	// Stored is set instead of Transfer, Hold, Account and Erased if EventQuery.AsStored is.
 	Stored *client.Event `json:"-"`
@@ -114,6 +115,7 @@ func (b *Bank) readEvents(ctx context.Context, who Caller, q EventQuery) (client
 	defer b.reads.end(who.Name)
 	q.PageSize = max(size/reads, 1)
 	q.Bulk = q.Bulk && reads == 1
+	q.Named = !q.AsStored || who.Owner != ""
 	return b.client.EventsOf(ctx, q.EventQuery)
 }
 
@@ -175,15 +177,19 @@ func involved(x *client.Event) []client.Part {
 
 // eventOf converts an event of which the caller may see some parts.
 func (b *Bank) eventOf(ctx context.Context, who Caller, x *client.Event, parts []client.Part, names map[client.Account]string) Event {
-	out := Event{ID: x.EventID, Type: string(cmp.Or(x.Type, client.EventCommitted)), Time: x.Time, After: x.After, Account: x.Account, Erased: x.Erased}
+	out := Event{ID: x.EventID, Type: string(cmp.Or(x.Type, client.EventCommitted)), Time: x.Time, After: x.After, Erased: x.Erased}
+	out.Actor = who.visibleActor(x.Actor)
 	switch {
+	case x.Account != nil:
+		out.Account = new(*x.Account)
+		out.Account.Actor = out.Actor
 	case x.HoldInfo != nil:
 		out.Hold = &b.namedHolds(ctx, who, []client.HoldInfo{*x.HoldInfo})[0]
 		out.Hold.EndedBy = x.EndedBy
 		if x.Adjustment != nil {
 			out.Adjustment = new(adjustmentOf(who, x.HoldInfo, x.Adjustment))
 		}
-	case x.Account == nil && x.Erased == nil:
+	case x.Erased == nil:
 		t := client.FoundTransfer{Key: x.ID, Outcome: client.Committed, CommittedAt: x.Time, Parts: parts, Note: x.Note, Hold: x.Hold, RefundOf: x.RefundOf}
 		out.Transfer = seenAs(who, &t, EventDetails(x), names)
 	}

@@ -32,6 +32,9 @@ type Hold struct {
 	Reason    client.Reason `json:"reason,omitempty" doc:"Why the hold was declined or cancelled."`
 	RefusedAt time.Time     `json:"refused_at,omitzero" doc:"When the hold was declined or cancelled, by the bank's clock."`
 
+	Actor    client.Actor `json:"actor,omitzero" doc:"Who placed the hold, or tried to, or cancelled its id."`
+	EndActor client.Actor `json:"end_actor,omitzero" doc:"Who released the hold."`
+
 	Initial         string       `json:"initial,omitempty" doc:"The amount with which the hold was placed, if it was adjusted since."`
 	Adjustments     []Adjustment `json:"adjustments,omitempty" doc:"Only from GET /v1/holds/{id}: the newest 100 adjustments, oldest first."`
 	MoreAdjustments bool         `json:"more_adjustments,omitempty" doc:"True if there are older adjustments. The payer's statement has them."`
@@ -95,7 +98,7 @@ func (b *Bank) PlaceHold(ctx context.Context, who Caller, o HoldOrder) (Hold, er
 		return Hold{Result: placed.Result}, b.named(ctx, err)
 	}
 	info, err := b.client.SelectHold(ctx, client.HoldQuery{ID: placed.Key, From: p.From})
-	h, err := b.oneHold(ctx, placed.ID, info, err)
+	h, err := b.oneHold(ctx, who, placed.ID, info, err)
 	h.Result, h.TextDiffers = &r, r.TextDiffers
 	return h, err
 }
@@ -107,7 +110,7 @@ func (b *Bank) Hold(ctx context.Context, who Caller, ref HoldRef) (Hold, error) 
 		return Hold{}, err
 	}
 	info, _, err := b.selectHold(ctx, who, ref, client.HoldQuery{})
-	return b.oneHold(ctx, ref.ID, info, err)
+	return b.oneHold(ctx, who, ref.ID, info, err)
 }
 
 // ReleaseHold ends a hold. Errors: those of Hold and client.Client.ReleaseHold; *ForbiddenError.
@@ -122,7 +125,7 @@ func (b *Bank) ReleaseHold(ctx context.Context, who Caller, ref HoldRef) (Hold, 
 	if err == nil {
 		info, err = b.client.ReleaseHoldFrom(ctx, key, info.Payer())
 	}
-	return b.oneHold(ctx, ref.ID, info, err)
+	return b.oneHold(ctx, who, ref.ID, info, err)
 }
 
 // ExtendHold makes a hold expire later.
@@ -142,7 +145,7 @@ func (b *Bank) ExtendHold(ctx context.Context, who Caller, ref HoldRef, end time
 		return Hold{}, forbidden("only the payer of a hold can extend it")
 	}
 	info, err = b.client.ExtendHold(ctx, client.Extension{Hold: key, From: info.Payer(), End: end})
-	return b.oneHold(ctx, ref.ID, info, b.named(ctx, err))
+	return b.oneHold(ctx, who, ref.ID, info, b.named(ctx, err))
 }
 
 // EraseHoldText erases the text of every hold with an id, and returns the first of them. It is not
@@ -164,7 +167,7 @@ func (b *Bank) EraseHoldText(ctx context.Context, who Caller, ref HoldRef) (Hold
 	if err == nil {
 		info, err = b.client.SelectHold(ctx, client.HoldQuery{ID: key, From: info.Payer()})
 	}
-	return b.oneHold(ctx, ref.ID, info, err)
+	return b.oneHold(ctx, who, ref.ID, info, err)
 }
 
 // Holds returns a page of the active holds that an account pays, as client.Client.Holds does.
@@ -217,11 +220,11 @@ func (b *Bank) mayCapture(ctx context.Context, who Caller, info client.HoldInfo,
 }
 
 // oneHold returns the hold that a request has named by an id, unless the request has failed.
-func (b *Bank) oneHold(ctx context.Context, id string, info client.HoldInfo, err error) (Hold, error) {
+func (b *Bank) oneHold(ctx context.Context, who Caller, id string, info client.HoldInfo, err error) (Hold, error) {
 	if err != nil {
 		return Hold{}, err
 	}
-	h := b.namedHolds(ctx, Unrestricted(), []client.HoldInfo{info})[0]
+	h := b.namedHolds(ctx, who, []client.HoldInfo{info})[0]
 	h.ID = id
 	return h, nil
 }
@@ -239,6 +242,7 @@ func (b *Bank) namedHolds(ctx context.Context, who Caller, infos []client.HoldIn
 			Currency: h.Currency, Amount: h.Amount, Captured: h.Captured, Reserved: h.Reserved, Rest: h.Rest,
 			ExpiresAt: time.Unix(h.End, 0).UTC(), Forced: h.Forced, SenderText: senderText(&note), Info: h}
 		out[i].Requested, out[i].Initial = h.Requested, h.Initial
+		out[i].Actor, out[i].EndActor = who.visibleActor(h.Actor), who.visibleActor(h.EndActor)
 		if h.RefusedNs != 0 {
 			out[i].Reason, out[i].RefusedAt = client.Reason(h.Reason), time.Unix(0, h.RefusedNs).UTC()
 		}

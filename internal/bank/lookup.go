@@ -20,6 +20,7 @@ type Step struct {
 	CommitNs *int64  `json:"commit_ns,omitempty" hidden:"true"`
 	Parts    []Part  `json:"parts,omitempty" hidden:"true"`
 	Text     *string `json:"text,omitempty" hidden:"true"`
+	Actor    *string `json:"actor,omitempty" hidden:"true"`
 }
 
 // Payment returns the payment that the caller names by its id or key, with its refunds.

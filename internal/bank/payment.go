@@ -104,6 +104,7 @@ func seenAs(who Caller, t *client.FoundTransfer, d Details, names map[client.Acc
 	p := Payment{ID: t.Note.SentID(who.Owner, t.Key.String()), Key: t.Key, Status: t.Outcome, CommittedAt: t.CommittedAt,
 		Parts: withNames(t.Parts, names), Hold: keyText(t.Hold), RefundOf: keyText(t.RefundOf), SentID: who.VisibleSentID(&t.Note, t.Key.String()),
 		Details: d}
+	p.Actor = who.visibleActor(d.Actor)
 	if t.Outcome != client.Aborted {
 		p.Total = client.TotalOf(t.Parts)
 	}

@@ -96,6 +96,9 @@ func (b *Bank) restrict(ctx context.Context, who Caller, s *Search) (err error) 
 	if err := who.need(rightRead); err != nil {
 		return err
 	}
+	if who.Owner != "" && s.Actor != "" {
+		return forbidden("token %s is restricted to the accounts of %s, so it cannot search by actor", who.Name, who.Owner)
+	}
 	if s.Related && (s.Limit == 0 || s.Limit > maxRelatedResults) {
 		s.Limit = maxRelatedResults
 	}

@@ -126,6 +126,7 @@ func (s *Statement) parts() (parts []Part) {
 func entryOf(who Caller, l client.HistoryLine) Entry {
 	note, key := client.ParseNote(l.Text), l.ID
 	l.ID = note.SentID(who.Owner, key) // others know the transfer by its key
+	l.Actor = who.visibleActor(l.Actor)
 	return Entry{Time: time.Unix(0, l.TimeNs).UTC(), CommittedAt: l.CommittedAt(), Key: key, HistoryLine: l,
 		SenderText: senderText(&note)}
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -56,6 +57,10 @@ func (a *App) listAccountChanges(ctx context.Context, word string, q client.Chan
 	if q.Limit <= 0 {
 		return exit.Usagef("--limit must be positive: %d", q.Limit)
 	}
+	columns := lists.Changes.Command
+	if a.Format == output.Table {
+		columns = strings.Fields("time #version state #credit_line changed currency #max_balance actor")
+	}
 	v := report.AccountChanges{Account: word, Changes: []client.AccountChange{}}
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		account, err := find(ctx, c, word)
@@ -73,13 +78,13 @@ func (a *App) listAccountChanges(ctx context.Context, word string, q client.Chan
 				return err
 			}
 			if !e.begun {
-				e.beginWith(&v, "changes", lists.Changes.Command.String(), "max_balance")
+				e.beginWith(&v, "changes", columns.String(), "max_balance")
 			}
 			for _, x := range page {
 				if a.Format.IsJSON() {
 					e.item(&x)
 				} else {
-					e.timedRow(lists.Changes.Command, a.listFormat().Change(&x, currency), x.Time)
+					e.timedRow(columns, a.listFormat().Change(&x, currency), x.Time)
 				}
 			}
 			v.Next, q.After, q.Limit = next, next, q.Limit-len(page)

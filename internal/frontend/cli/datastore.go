@@ -84,7 +84,7 @@ func (a *App) runDatastore(ctx context.Context, server int, q client.DatastoreQu
 		if a.Format == output.Table {
 			e.begin()
 		} else {
-			e.beginWith(&v, "servers", ">server cluster "+datastoreColumns+" from_name to_name currency", "")
+			e.beginWith(&v, "servers", ">server cluster "+datastoreColumns+" from_name to_name currency actor_by actor_via", "")
 		}
 		for i, s := range newest.Servers {
 			if a.Format == output.Table && i > 0 && len(newest.Servers[i-1].Entries) > 0 {
@@ -154,7 +154,7 @@ func (e *export) serverRows(ctx context.Context, c backend, s client.ServerDatas
 	case a.Format == output.Table:
 		e.write(fmt.Appendf(nil, "  server %d of %s: %s\n", s.Server, s.Cluster, a.style().Color(cmp.Or(note, human.Plural(int(s.Total), "row")))))
 		if shown > 0 {
-			e.table(datastoreColumns, "position id term")
+			e.table(datastoreColumns+" actor", "position id term")
 			defer e.endTable()
 		}
 	case note != "":
@@ -203,9 +203,9 @@ func (e *export) entries(ctx context.Context, c backend, s *client.ServerDatasto
 			continue // text that belongs to the row above
 		}
 		row := []string{strconv.Itoa(s.Server), s.Cluster, fmt.Sprint(x.Index), fmt.Sprint(x.Position), fmt.Sprint(x.Term), x.Kind, x.ID, x.From, x.To,
-			a.decimals(x.Amount, client.Currency(x.Currency)), x.Outcome, x.Reason, names[i][0], names[i][1], x.Currency}
+			a.decimals(x.Amount, client.Currency(x.Currency)), x.Outcome, x.Reason, names[i][0], names[i][1], x.Currency, x.Actor.By, x.Actor.Via}
 		if a.Format == output.Table {
-			row = row[2:12]
+			row = append(row[2:12], x.Actor.String())
 			row[5], row[6], row[9] = names[i][0], names[i][1], human.Words(x.Reason)
 		}
 		e.row(row)

@@ -96,7 +96,7 @@ func otherBank(resume string) error {
 
 func (a *App) eventColumns() lists.Columns {
 	if a.Format == output.Table {
-		return strings.Fields("time effective_date type from to #amount currency detail id #total refund_of")
+		return strings.Fields("time effective_date type from to #amount currency detail id #total refund_of actor")
 	}
 	return lists.Events.Command
 }

@@ -55,6 +55,7 @@ func newFindCmd(a *App) *cobra.Command {
 	f.StringArrayVar(&flags.metadata, "metadata", nil, "only payments with exactly this `KEY=VALUE` in their metadata; may be repeated")
 	f.StringVar(&flags.account, "account", "", "only payments from or to this `ACCOUNT`")
 	f.StringVar(&q.Owner, "owner", "", "only what this `OWNER` sees: the payments of its accounts")
+	f.StringVar(&q.Actor, "actor", "", "only payments made by or via the token or user with this `NAME`")
 	f.StringVar(&q.Hold, "hold", "", "only the captures of the hold with this `ID`")
 	f.StringVar(&q.RefundOf, "refund-of", "", "only the refunds of the payment with this `ID`")
 	f.StringVar(&flags.from, "from", "", "omit payments before `TIME`, such as 2026-12-01 or 2026-12-01T18:00:00Z")
@@ -211,7 +212,7 @@ func convertPage[T any](page bank.Found[T], convert func(*T) searchResult) bank.
 func (a *App) foundColumns(holds, declined bool) lists.Columns {
 	switch {
 	case a.Format == output.Table:
-		return strings.Fields("time effective_date from to #amount .currency status reference id")
+		return strings.Fields("time effective_date from to #amount .currency status reference id actor")
 	case declined:
 		return lists.DeclinedHolds.Command
 	case holds:
@@ -240,7 +241,7 @@ func (a *App) foundLines(e *export, f *report.FoundItem) {
 		at, amount := "", a.decimals(cmp.Or(f.Requested, p.Amount), client.Currency(p.Currency))
 		switch {
 		case i > 0:
-			e.row([]string{"", "", p.From, p.To, amount, p.Currency, "", "", ""})
+			e.row([]string{"", "", p.From, p.To, amount, p.Currency, "", "", "", ""})
 		default:
 			if !f.Time.IsZero() {
 				at = f.Time.Local().Format(time.DateTime)
@@ -256,12 +257,12 @@ func (a *App) foundLines(e *export, f *report.FoundItem) {
 					status = "capture"
 				}
 			}
-			e.row([]string{at, f.EffectiveDate, p.From, p.To, amount, p.Currency, withMarks(status, f.Overdraw, f.Forced), safetext.Escape(f.Reference), f.ID})
+			e.row([]string{at, f.EffectiveDate, p.From, p.To, amount, p.Currency, withMarks(status, f.Overdraw, f.Forced), safetext.Escape(f.Reference), f.ID, f.Actor.String()})
 		}
 	}
 	if len(f.Parts) > 1 {
 		for _, m := range f.Total {
-			e.row([]string{"", "", "", "total", a.decimals(m.Amount.String(), m.Currency), string(m.Currency), "", "", ""})
+			e.row([]string{"", "", "", "total", a.decimals(m.Amount.String(), m.Currency), string(m.Currency), "", "", "", ""})
 		}
 	}
 	for _, related := range slices.Concat(f.Captures, f.Refunds) {

@@ -127,7 +127,7 @@ func (a *App) recordTable(w io.Writer, v transferRecord) {
 			h.suffix = "  " + human.Words(string(v.Reason))
 		}
 		a.paymentLines(w, &v.shown, h)
-		_, _ = fmt.Fprintf(w, "  first seen at %s\n", a.clockText(first))
+		_, _ = fmt.Fprintf(w, "  first seen at %s%s\n", a.clockText(first), lists.ByActor(v.Actor))
 		if terms := termsText(v.EffectiveDate, v.Overdraw, v.Forced); terms != "" {
 			_, _ = fmt.Fprintf(w, "  %s\n", terms)
 		}

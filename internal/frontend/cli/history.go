@@ -199,7 +199,7 @@ func freshText(f client.Freshness) string {
 func (s *statement) printHeader() {
 	names := lists.Statement.Command.String()
 	if s.app.Format == output.Table {
-		names = "time effective_date with #amount #balance result reference id"
+		names = "time effective_date with #amount #balance result reference id actor"
 	}
 	s.beginWith(s.head, "lines", names, "id")
 	if !s.head.Strong && !s.app.Format.IsJSON() {
@@ -241,7 +241,7 @@ func (s *statement) printLine(l *bank.Entry) {
 	case client.LineReleased:
 		result = human.Words(l.Reason) + ", nothing moved"
 	}
-	s.row([]string{a.clockText(cmp.Or(l.HistoryLine.CommitNs, l.HistoryLine.TimeNs)), l.EffectiveDate, with, amount, money(l.Balance), withMarks(result, l.Overdraw, l.Forced), l.Reference, l.ID})
+	s.row([]string{a.clockText(cmp.Or(l.HistoryLine.CommitNs, l.HistoryLine.TimeNs)), l.EffectiveDate, with, amount, money(l.Balance), withMarks(result, l.Overdraw, l.Forced), l.Reference, l.ID, l.Actor.String()})
 }
 
 // markShown records that the table has a transfer, and reports whether that is new.

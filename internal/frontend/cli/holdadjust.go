@@ -15,6 +15,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/lists"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/safetext"
@@ -158,6 +159,9 @@ func printHoldStory(a *App, w io.Writer, h *bank.Hold) {
 		}
 		_, _ = fmt.Fprintln(w, "  "+text)
 	}
+	if !h.Actor.IsZero() {
+		line("sent by "+safetext.Escape(h.Actor.String()), "")
+	}
 	if h.Requested != "" {
 		line("requested "+money(h.Requested), h.Reference)
 	}
@@ -172,11 +176,14 @@ func printHoldStory(a *App, w io.Writer, h *bank.Hold) {
 		if x.Increase.IsZero() {
 			change = "decreased by " + money(x.Decrease.String())
 		}
-		line(fmt.Sprintf("%s  %s (%s)", a.timeText(x.AdjustedAt.Local()), withMarks(change, false, x.Forced), x.ID), x.Reference)
+		line(fmt.Sprintf("%s  %s (%s)%s", a.timeText(x.AdjustedAt.Local()), withMarks(change, false, x.Forced), x.ID, lists.ByActor(x.Actor)), x.Reference)
 	}
 	for _, x := range slices.Backward(h.Captures) {
 		capture := withMarks("capture of "+money(x.Parts[0].Amount.Units.String()), false, x.Forced)
-		line(fmt.Sprintf("%s  %s (%s)", a.timeText(x.CommittedAt.Local()), capture, x.ID), x.Reference)
+		line(fmt.Sprintf("%s  %s (%s)%s", a.timeText(x.CommittedAt.Local()), capture, x.ID, lists.ByActor(x.Actor)), x.Reference)
+	}
+	if !h.EndActor.IsZero() {
+		line("ended by "+safetext.Escape(h.EndActor.String()), "")
 	}
 	if slices.ContainsFunc(h.Captures, func(x bank.Payment) bool { return x.Forced }) {
 		line("captured counts only what the hold covered; a forced capture is paid in full", "")

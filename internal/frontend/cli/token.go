@@ -107,6 +107,7 @@ func newTokenCmd(a *App) *cobra.Command {
 	create := a.newCommand("create NAME", "Create a token with the bank's key file",
 		"The token is printed on standard output. Anyone who has it can use its rights until it expires, so keep it in a file that others cannot "+
 			"read. Commands take it from --token-file FILE or the variable RAFTBANK_TOKEN, and Go programs from client.Options.\n\n"+
+			"The history records NAME with every change that the token makes, and no erasure removes it. A token with an owner is recorded as \"owner\" instead.\n\n"+
 			"The rights are:\n\n- read: read accounts, statements, transfers and status, and the company's reports\n"+
 			"- refund: read, and refund payments, also what revenue and tax accounts received; it never pays from @world, @fx, an asset account, an account without a type or one that is set to not refundable\n"+
 			"- support: read, release holds and freeze accounts; it cannot unfreeze, close or pay\n"+
@@ -200,6 +201,9 @@ func (a *App) noteToken(t keys.Token) {
 		whose = ", only for the accounts of " + t.Owner
 	}
 	a.notef("token %s: %s%s, until %s, id %s", t.Name, t.Rights, whose, t.Until.Format(time.DateOnly), t.ID)
+	if t.Owner == "" && t.Rights != keys.Read {
+		a.notef("the history records this name permanently with each change that the token makes")
+	}
 }
 
 // keyUseFailure says why a key file cannot be used.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
@@ -39,6 +40,7 @@ func newRevokeCmd(a *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			ctx = r.forOperator(ctx)
 			if all {
 				return r.revokeName(ctx, keys.Clean(args[0]), !noWait)
 			}
@@ -83,6 +85,16 @@ func newRevoker(a *App, keyFile, list string) (r *revoker, err error) {
 	}
 	r.hasKey = true
 	return r, nil
+}
+
+// forOperator records the operator's token as the actor, even if the key file signs another one. An
+// operator who has the key needs no token, so a missing or invalid one is no error.
+func (r *revoker) forOperator(ctx context.Context) context.Context {
+	text, _ := r.app.readToken()
+	if t, err := keys.Unproven(text); err == nil && t.Owner == "" {
+		ctx, _ = client.ActingFor(ctx, t.Name)
+	}
+	return ctx
 }
 
 // find returns the tokens that an argument means. Only the id is known of one that was created

@@ -90,6 +90,7 @@ var fieldRules = map[string]fieldRule{
 	"effective_date":      {doc: "The day in whose books the payment counts, as YYYY-MM-DD. Funds are still checked when it commits. Setting it requires the right accounts.", pattern: dateForm},
 	"overdraw":            {doc: "If true, the payer's funds are not checked, as for a chargeback. Setting it requires the right accounts."},
 	"force":               {doc: "If true, funds, freezes and maximum balances are not checked, as for a card clearing. Setting it requires the right accounts."},
+	"actor":               {doc: "Who made the change. It is absent for the bank's own acts, in an open bank, for changes from before format level 5, for a token with an owner, and in the response to a payment or an adjustment."},
 	"forced":              {doc: "True if it was sent with force, which skips the checks of funds, freezes and maximum balances."},
 	"reason":              {values: abortReasons},
 	"expires_at":          {doc: "When the uncaptured amount becomes available again."},

@@ -70,7 +70,7 @@ func (a *API) logSignIn(r *http.Request, holder client.Holder, err error) {
 // of others out of the log.
 func (a *API) beginLog(w http.ResponseWriter, r *http.Request, holder client.Holder) (*loggedRequest, *http.Request) {
 	// A user of single sign-on signs in at the proxy. This server sees only that the console starts.
-	if r.Pattern == "GET /console/login" && strings.HasPrefix(holder.Name, "sso:") {
+	if r.Pattern == "GET /console/login" && signedOn(holder) {
 		a.logSignIn(r, holder, nil)
 	}
 	format := exportFormat(r)

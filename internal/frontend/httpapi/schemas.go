@@ -23,6 +23,7 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[accountAnswer]():          {"Account", "An account with its balances and settings."},
 	reflect.TypeFor[client.AccountInfo]():     {"AccountSummary", "An account in a list."},
 	reflect.TypeFor[accountsAnswer]():         {"AccountPage", "A page of accounts."},
+	reflect.TypeFor[client.Actor]():           {"Actor", "Who made a change."},
 	reflect.TypeFor[client.AccountChange]():   {"AccountChange", "One version of an account's settings. Version 0 is the opening."},
 	reflect.TypeFor[changesAnswer]():          {"AccountChangePage", "A page of an account's changes."},
 	reflect.TypeFor[client.ChangedAccount]():  {"ChangedAccount", "An account with the version that an event created."},

@@ -24,6 +24,7 @@ type SearchFilter struct {
 	Related bool      `query:"related" doc:"Add the refunds of each transfer, and the captures of each hold with their refunds. A page then has at most 10 results. Exports refuse it."`
 	Limit   int       `query:"limit" default:"50" minimum:"1" maximum:"1000" doc:"The maximum number of results per page."`
 	After   string    `query:"after" maxLength:"16000" doc:"The 'next' value of the previous page. It keeps that page's filters, unless you set them again."`
+	Actor   string    `query:"actor" minLength:"1" maxLength:"120" doc:"Return only what has this name as its actor's by or via. Owners see no actors, so it cannot be combined with owner or with an owner's token."`
 }
 
 type transferSearch struct {
@@ -81,7 +82,7 @@ func (in *SearchFilter) check(ctx context.Context) error {
 
 func (in *SearchFilter) search() bank.Search {
 	return bank.Search{AccountName: in.Account, Related: in.Related, SearchQuery: client.SearchQuery{Text: in.Text, Reference: in.Reference, Metadata: in.Metadata,
-		Owner: in.Owner, From: in.From, To: in.To, Limit: in.Limit, Cursor: in.After}}
+		Owner: in.Owner, Actor: in.Actor, From: in.From, To: in.To, Limit: in.Limit, Cursor: in.After}}
 }
 
 func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[transfersAnswer], error) {

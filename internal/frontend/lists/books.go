@@ -13,8 +13,8 @@ const (
 	coverFields   = " from to closed known_at" // what a report covers
 	trialFields   = "currency type kind account #opening_debit #opening_credit #debits #credits #closing_debit #closing_credit" + coverFields
 	reportFields  = "currency section kind account #amount" + coverFields
-	chartFields   = "name type account refundable"
-	journalFields = "id key effective_date committed_at account type #amount currency reference refund_of overdraw value_date metadata forced"
+	chartFields   = "name type account refundable" + actorFields
+	journalFields = "id key effective_date committed_at account type #amount currency reference refund_of overdraw value_date metadata forced" + actorFields
 )
 
 // The lists of the company's books. They must not be modified.
@@ -101,7 +101,7 @@ func (f Format) reportLine(currency client.Currency, section string, l client.Re
 
 // CompanyAccount returns a row of Chart.
 func (f Format) CompanyAccount(x *client.CompanyAccount) Row {
-	return Row{"name": x.Name, "type": string(x.Type), "account": fmt.Sprint(uint64(x.Account)), "refundable": fmt.Sprint(x.Refundable)}
+	return Row{"name": x.Name, "type": string(x.Type), "account": fmt.Sprint(uint64(x.Account)), "refundable": fmt.Sprint(x.Refundable)}.withActor(x.Actor)
 }
 
 // Postings returns a row of Journal for each posting of a payment. A debit is positive.
@@ -111,7 +111,7 @@ func (f Format) Postings(x *client.JournalPayment) []Row {
 	for i, p := range x.Postings {
 		rows[i] = Row{"id": x.ID, "key": x.Key, "committed_at": f.time(x.CommittedAt), "account": p.Account, "type": string(p.Type),
 			"amount": f.money(string(p.Currency))(p.Amount), "currency": string(p.Currency),
-			"refund_of": x.RefundOf}.withText(text).withTerms(x.EffectiveDate, x.Overdraw, x.Forced)
+			"refund_of": x.RefundOf}.withText(text).withTerms(x.EffectiveDate, x.Overdraw, x.Forced).withActor(x.Actor)
 	}
 	return rows
 }

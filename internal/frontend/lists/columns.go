@@ -29,15 +29,17 @@ type List struct{ Command, HTTP Columns }
 
 // The fields that every export of a list has, in the order of HTTP.
 const (
-	statementFields = "time id counterparty #amount currency #balance reference value_date metadata refund_of key hold result #available committed_at effective_date overdraw forced"
-	paymentFields   = "time id key status from to #amount currency reference value_date metadata hold refund_of #total sent_id effective_date overdraw forced"
+	statementFields = "time id counterparty #amount currency #balance reference value_date metadata refund_of key hold result #available committed_at effective_date overdraw forced" + actorFields
+	paymentFields   = "time id key status from to #amount currency reference value_date metadata hold refund_of #total sent_id effective_date overdraw forced" + actorFields
 	holdFields      = "id from to #amount #captured #rest currency expires_at reference value_date metadata status key time sent_id ended_by forced #requested #initial"
 	accountFields   = "name account currency state #balance #available #held #credit_line metadata #max_balance"
-	changeFields    = "time #version state #credit_line changed currency #max_balance"
+	changeFields    = "time #version state #credit_line changed currency #max_balance" + actorFields
 	closingFields   = "name currency #balance #credit_line state #max_balance"
 	totalFields     = "date currency #payments #refunds #paid #refunded #volume #fees #top_ups #payouts" + typeTotalFields
-	eventFields     = "time type from to #amount currency detail id #total key refund_of hold reference value_date metadata event_id after effective_date overdraw expires_at forced #captured #rest #requested"
+	eventFields     = "time type from to #amount currency detail id #total key refund_of hold reference value_date metadata event_id after effective_date overdraw expires_at forced #captured #rest #requested" + actorFields
 )
+
+const actorFields = " actor_by actor_via"
 
 // findColumns are the released columns of find, for payments and for holds.
 const findColumns = "time id status from to #amount currency reference value_date #part sent_id refund_of hold #total"
@@ -48,22 +50,22 @@ var (
 	Statement = define(statementFields, "time id counterparty #amount #pending result reason #balance #available reference value_date committed_at refund_of", "")
 	// Payments has a row for each part on the command line, and for each payment in HTTP.
 	Payments    = define(paymentFields, findColumns, "time id key status from to #amount currency reference value_date metadata parts")
-	FoundHolds  = define(holdFields, findColumns, "")
-	ActiveHolds = define(holdFields, "from to #amount #captured #rest currency status until id", "")
+	FoundHolds  = define(holdFields+actorFields, findColumns, "")
+	ActiveHolds = define(holdFields+actorFields, "from to #amount #captured #rest currency status until id", "")
 	Accounts    = define(accountFields, "", "")
 	Changes     = define(changeFields, "", "")
 	Closing     = define(closingFields, "", "")
 	Totals      = define(totalFields, "", "")
 	Events      = define(eventFields, "", "")
 
-	DeclinedHolds = define(holdFields+" reason", findColumns, "")
+	DeclinedHolds = define(holdFields+" reason"+actorFields, findColumns, "")
 )
 
 // The columns of get-transfer, which HTTP does not export. They must not be modified.
 var (
 	// Timeline is for the table format, which describes the payment above the table.
 	Timeline = Columns(strings.Fields(">after_us cluster #index #term kind >from >to #amount outcome reason servers"))
-	Lookup   = slices.Concat(Timeline, strings.Fields("#refundable refund refund_of #total key effective_date overdraw currency sent_id hold reference value_date metadata forced"))
+	Lookup   = slices.Concat(Timeline, strings.Fields("#refundable refund refund_of #total key effective_date overdraw currency sent_id hold reference value_date metadata forced"+actorFields))
 )
 
 // define returns a list whose columns begin with the released ones of each interface, and continue

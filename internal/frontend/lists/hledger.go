@@ -80,6 +80,8 @@ func (h *Hledger) writePayment(x *client.JournalPayment) {
 	for _, key := range slices.Sorted(maps.Keys(x.Metadata)) {
 		h.writeTag("metadata", key+"="+x.Metadata[key])
 	}
+	h.writeTag("actor_by", x.Actor.By)
+	h.writeTag("actor_via", x.Actor.Via)
 	for _, p := range x.Postings {
 		fmt.Fprintf(h.out, "    %-40s  %14s%s\n", h.accounts.name(p.Account, p.Type), h.format.money(string(p.Currency))(p.Amount), commodity(p.Currency))
 	}

@@ -10,6 +10,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/text/human"
+	"raftbank/internal/text/safetext"
 )
 
 // Format converts the items of lists to rows.
@@ -31,7 +32,7 @@ func (f Format) Entry(x *bank.Entry, currency string) Row {
 	} else {
 		row["pending"] = money(x.Amount)
 	}
-	return row.withText(x.SenderText).withTerms(x.EffectiveDate, x.Overdraw, x.Forced)
+	return row.withText(x.SenderText).withTerms(x.EffectiveDate, x.Overdraw, x.Forced).withActor(x.Actor)
 }
 
 // Hold returns a row of FoundHolds, ActiveHolds or DeclinedHolds.
@@ -40,7 +41,7 @@ func (f Format) Hold(x *bank.Hold) Row {
 	return Row{"time": f.time(cmp.Or(x.PlacedAt, x.RefusedAt)), "id": x.ID, "key": x.Key, "sent_id": f.Caller.VisibleSentID(&note, x.Key), "status": x.Status, "ended_by": x.EndedBy,
 		"from": x.From, "to": x.To, "amount": money(x.Amount), "captured": money(x.Captured), "rest": money(x.Rest), "currency": x.Currency, "part": "1",
 		"requested": money(x.Requested), "initial": money(x.Initial), "reason": string(x.Reason),
-		"forced": flagCell(x.Forced), "expires_at": f.time(x.ExpiresAt), "until": x.ExpiresAt.UTC().Format(time.RFC3339)}.withText(x.SenderText)
+		"forced": flagCell(x.Forced), "expires_at": f.time(x.ExpiresAt), "until": x.ExpiresAt.UTC().Format(time.RFC3339)}.withText(x.SenderText).withActor(x.Actor)
 }
 
 // Account returns a row of Accounts.
@@ -64,7 +65,7 @@ func (f Format) ClosingBalance(x *client.AccountInfo) Row {
 // Change returns a row of Changes.
 func (f Format) Change(x *client.AccountChange, currency client.Currency) Row {
 	return Row{"time": f.time(x.Time), "version": fmt.Sprint(x.Version), "state": string(x.State), "changed": changedCell(x),
-		"credit_line": f.money(string(currency))(x.CreditLine.String()), "max_balance": f.money(string(currency))(x.MaxBalance), "currency": string(currency)}
+		"credit_line": f.money(string(currency))(x.CreditLine.String()), "max_balance": f.money(string(currency))(x.MaxBalance), "currency": string(currency)}.withActor(x.Actor)
 }
 
 // Total returns a row of Totals. The date of a period shorter than a day is the time when it begins.
@@ -107,13 +108,14 @@ func (f Format) Event(x *bank.Event) []Row {
 	for _, row := range rows {
 		row["time"], row["type"], row["event_id"], row["after"] = f.time(x.Time), x.Type, x.ID, x.After
 		row["detail"] = cmp.Or(row["detail"], row["ended_by"], row["reference"])
+		row.withActor(x.Actor)
 	}
 	return rows
 }
 
 // WithDetails adds the cells of a payment's details to the row, and returns it.
 func (r Row) WithDetails(d *bank.Details) Row {
-	return r.withText(d.SenderText).withTerms(d.EffectiveDate, d.Overdraw, d.Forced)
+	return r.withText(d.SenderText).withTerms(d.EffectiveDate, d.Overdraw, d.Forced).withActor(d.Actor)
 }
 
 func (r Row) withText(t bank.SenderText) Row {
@@ -127,6 +129,21 @@ func (r Row) withTerms(effectiveDate string, overdraw, forced bool) Row {
 	r["effective_date"], r["overdraw"] = effectiveDate, flagCell(overdraw)
 	r["forced"] = flagCell(forced)
 	return r
+}
+
+// withActor also sets the cell actor, which tables for people have instead of the other two.
+func (r Row) withActor(a client.Actor) Row {
+	r["actor_by"], r["actor_via"] = a.By, a.Via
+	r["actor"] = a.String()
+	return r
+}
+
+// ByActor returns the end of a line about a change, such as ", by alice via web", or nothing.
+func ByActor(a client.Actor) string {
+	if a.IsZero() {
+		return ""
+	}
+	return ", by " + safetext.Escape(a.String())
 }
 
 // flagCell marks the rare rows for which something is true, and leaves the others empty.

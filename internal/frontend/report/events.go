@@ -37,6 +37,7 @@ type Event struct {
 	Erased   *client.ErasedText     `json:"erased,omitempty"`
 
 	Adjustment *client.AdjustmentInfo `json:"adjustment,omitempty"`
+	Actor      client.Actor           `json:"actor,omitzero"`
 }
 
 // EventTransfer is the transfer of an event.
@@ -49,15 +50,16 @@ type EventTransfer struct {
 	RefundOf client.ID `json:"refund_of,omitzero"`
 	client.Note
 	bank.Terms
+	Actor client.Actor `json:"actor,omitzero"`
 }
 
 // EventOf converts an event of the client.
 func EventOf(e *client.Event) Event {
 	out := Event{ID: e.EventID, Type: e.Type, Time: e.Time, After: e.After, Hold: e.HoldInfo, EndedBy: e.EndedBy, Account: e.Account, Erased: e.Erased}
-	out.Adjustment = e.Adjustment
+	out.Adjustment, out.Actor = e.Adjustment, e.Actor
 	if e.Type == client.EventCommitted {
 		out.Transfer = &EventTransfer{Key: e.ID, Parts: e.Parts, Total: client.TotalOf(e.Parts), Hold: e.Hold, RefundOf: e.RefundOf, Note: e.Note,
-			Terms: bank.EventDetails(e).Terms}
+			Terms: bank.EventDetails(e).Terms, Actor: e.Actor}
 	}
 	return out
 }

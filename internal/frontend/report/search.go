@@ -25,10 +25,11 @@ type FoundItem struct {
 	Parts  []Part         `json:"parts"`
 	Total  []client.Money `json:"total,omitempty"` // of a payment: what its accounts pay in net, per currency
 	bank.Details
-	Hold      string    `json:"hold,omitempty"`
-	RefundOf  string    `json:"refund_of,omitempty"`
-	EndedBy   string    `json:"ended_by,omitempty"`  // of a hold that has ended
-	ExpiresAt time.Time `json:"expires_at,omitzero"` // of a hold
+	Hold      string       `json:"hold,omitempty"`
+	RefundOf  string       `json:"refund_of,omitempty"`
+	EndedBy   string       `json:"ended_by,omitempty"`  // of a hold that has ended
+	ExpiresAt time.Time    `json:"expires_at,omitzero"` // of a hold
+	EndActor  client.Actor `json:"end_actor,omitzero"`  // of a hold that was released
 
 	// These are set for a declined hold, whose amount is 0.
 	Reason    client.Reason `json:"reason,omitempty"`
@@ -57,8 +58,9 @@ func FoundPayment(p *bank.Payment) FoundItem {
 // FoundHold converts a hold that a search has found.
 func FoundHold(h *bank.Hold) FoundItem {
 	out := FoundItem{ID: h.ID, Key: h.Key, SentID: client.ParseNote(h.Info.Text).ID, Status: h.Status, EndedBy: h.EndedBy, Time: h.PlacedAt,
-		Parts:   []Part{{From: h.From, To: h.To, Amount: h.Amount, Currency: h.Currency}},
-		Details: bank.Details{SenderText: h.SenderText, Terms: bank.Terms{Forced: h.Forced}}, ExpiresAt: h.ExpiresAt, MoreCaptures: h.MoreCaptures}
+		Parts:    []Part{{From: h.From, To: h.To, Amount: h.Amount, Currency: h.Currency}},
+		Details:  bank.Details{SenderText: h.SenderText, Terms: bank.Terms{Forced: h.Forced}, Actor: h.Actor},
+		EndActor: h.EndActor, ExpiresAt: h.ExpiresAt, MoreCaptures: h.MoreCaptures}
 	if !h.Info.Placed() {
 		out.Time = h.RefusedAt
 		out.Reason, out.Requested = h.Reason, h.Requested

@@ -15,23 +15,23 @@ import (
 func detailsOf(log *requestlog.Log, m wire.Message) (d *requestlog.Details) {
 	switch m := m.(type) {
 	case *wire.TransferRequest:
-		d = paymentDetails(log, m.Records)
+		d = paymentDetails(log, m.Records, m.Actors)
 	case *wire.PrepareRequest:
-		d = paymentDetails(log, m.Records)
+		d = paymentDetails(log, m.Records, m.Actors)
 	case *wire.CancelRequest:
 		d = log.NewDetails(len(m.IDs), 0)
-		for _, id := range m.IDs {
-			addID(d, id)
+		for i, id := range m.IDs {
+			addID(d, id, m.Actors.At(i))
 		}
 	case *wire.InquireRequest:
 		d = log.NewDetails(len(m.Items), 0)
-		for _, item := range m.Items {
-			addID(d, item.ID)
+		for i, item := range m.Items {
+			addID(d, item.ID, m.Actors.At(i))
 		}
 	case *wire.ChangeRequest:
 		d = log.NewDetails(len(m.Changes), len(m.Changes))
-		for _, c := range m.Changes {
-			addChange(d, c)
+		for i, c := range m.Changes {
+			addChange(d, c, m.Actors.At(i))
 		}
 	case *wire.AdminRequest:
 		d = adminDetails(log, m)
@@ -39,25 +39,27 @@ func detailsOf(log *requestlog.Log, m wire.Message) (d *requestlog.Details) {
 	return d
 }
 
-func addID(d *requestlog.Details, id ledger.TransferID) {
+func addID(d *requestlog.Details, id ledger.TransferID, actor ledger.Actor) {
 	d.Begin()
 	d.Key("id", id)
+	d.Text("by", actor.By)
 	d.End()
 }
 
-func paymentDetails(log *requestlog.Log, records []ledger.Record) *requestlog.Details {
+func paymentDetails(log *requestlog.Log, records []ledger.Record, actors ledger.Actors) *requestlog.Details {
 	d := log.NewDetails(ledger.Operations(records), len(records))
-	for len(records) > 0 {
+	for i := 0; len(records) > 0; i++ {
 		var op ledger.Operation
 		op, records = ledger.First(records)
-		addPayment(d, op)
+		addPayment(d, op, actors.At(i))
 	}
 	return d
 }
 
-func addPayment(d *requestlog.Details, op ledger.Operation) {
+func addPayment(d *requestlog.Details, op ledger.Operation, actor ledger.Actor) {
 	d.Begin()
 	d.Key("id", op.ID())
+	d.Text("by", actor.By)
 	if payment, ok := op.RefundOf(); ok {
 		d.Key("of", payment)
 	}
@@ -126,11 +128,12 @@ func addAccount(d *requestlog.Details, field string, a shard.Account) {
 	}
 }
 
-func addChange(d *requestlog.Details, c ledger.Change) {
+func addChange(d *requestlog.Details, c ledger.Change, actor ledger.Actor) {
 	id, subject := subjectOf(c)
 	d.Begin()
 	d.Text("kind", changeName(c))
 	d.Key("id", id)
+	d.Text("by", actor.By)
 	d.Text("subject", subject)
 	c.Describe(d.Text)
 	if e, _, ok := c.ChartEntry(); ok {

@@ -53,13 +53,13 @@ func (p Printer) Chart(w io.Writer, c *client.Chart) {
 		if x.Action != "closed" {
 			what = "reopened from"
 		}
-		_, _ = fmt.Fprintf(w, "    %s  %s %s\n", x.Time.In(p.Rows.Zone).Format(time.DateTime), what, x.Date)
+		_, _ = fmt.Fprintf(w, "    %s  %s %s%s\n", x.Time.In(p.Rows.Zone).Format(time.DateTime), what, x.Date, lists.ByActor(x.Actor))
 	}
 	if len(c.TypeChanges) > 0 {
 		_, _ = fmt.Fprintln(w, "  changes of type")
 	}
 	for _, x := range c.TypeChanges {
-		_, _ = fmt.Fprintf(w, "    %s  %s from %s to %s\n", x.Time.In(p.Rows.Zone).Format(time.DateTime), x.Name, x.Previous, x.Type)
+		_, _ = fmt.Fprintf(w, "    %s  %s from %s to %s%s\n", x.Time.In(p.Rows.Zone).Format(time.DateTime), x.Name, x.Previous, x.Type, lists.ByActor(x.Actor))
 	}
 }
 
@@ -197,7 +197,7 @@ func perCurrency(w io.Writer, rows []lists.Row, block func([]lists.Row)) {
 // JournalColumns returns the columns of the journal.
 func (p Printer) JournalColumns() lists.Columns {
 	if p.forPeople() {
-		return strings.Fields("date account #debit #credit .currency .overdraw .forced reference id")
+		return strings.Fields("date account #debit #credit .currency .overdraw .forced reference id actor")
 	}
 	return lists.Journal.Command
 }
@@ -218,6 +218,7 @@ func (p Printer) Postings(x *client.JournalPayment) []lists.Row {
 	}
 	if len(rows) > 0 {
 		rows[0]["date"], rows[0]["reference"] = x.EffectiveDate, x.Reference
+		rows[0]["actor"] = x.Actor.String()
 		// Two owners can send the same id, and this table has no column for the key.
 		rows[0]["id"] = (&client.Note{ID: x.ID}).SentID("", x.Key)
 		if x.ID == "" {

@@ -5,7 +5,7 @@ import { accountsTable, openAccountDialog, parseMaxBalance, states } from "./acc
 import { declinesCard } from "./declines.js";
 import { openDialog } from "./dialog.js";
 import { button, card, dot, el, fill, heading, input, labelled, largeAmount, select, update } from "./dom.js";
-import { capital, invalidAmount, localTime, moment, money, moneyIn, parseMoney, words } from "./format.js";
+import { byActor, capital, invalidAmount, localTime, moment, money, moneyIn, parseMoney, words } from "./format.js";
 import { holdsCard } from "./holds.js";
 import { openPayDialog } from "./pay.js";
 import { inUse } from "./payments.js";
@@ -221,7 +221,7 @@ function changesCard(path, currency, signal) {
       return { items: page.changes, next: page.next };
     },
     show(changes) {
-      update(items, changes.map((change, i) => el("li", {}, describe(change, changes.at(i + 1)), el("p", {}, moment(change.time)))));
+      update(items, changes.map((change, i) => el("li", {}, describe(change, changes.at(i + 1)), el("p", {}, moment(change.time), byActor(change.actor)))));
     },
   });
   return { element: card("Change history", null, list.note, items, list.more), refresh: () => list.refresh() };

@@ -155,3 +155,12 @@ export const words = (code = "") => code.replaceAll("_", " ");
 
 /** @param {string} text */
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/**
+ * Returns the end of a line about a change, such as ", by alice via web", or nothing.
+ * @param {api.Actor | undefined} actor
+ */
+export function byActor(actor) {
+  if (!actor) return "";
+  return actor.by === actor.via ? `, by ${actor.by}` : `, by ${actor.by} via ${actor.via}`;
+}

@@ -1,7 +1,7 @@
 // Shows the journal: each payment with its postings.
 
 import { columns, el } from "./dom.js";
-import { date, money, when } from "./format.js";
+import { byActor, date, money, when } from "./format.js";
 import { statementAddress } from "./reports.js";
 import { isReadable, termsMark, transferAddress } from "./summary.js";
 
@@ -14,12 +14,12 @@ export const journalTable = (head, payments) => el("div", "scroll", el("table", 
   payments.map((payment) => el("tbody", {}, paymentRow(payment), payment.postings.map((posting) => postingRow(head, posting))))));
 
 /** @param {api.JournalPayment} payment */
-function paymentRow({ id = "", key, reference, effective_date, committed_at, refund_of, overdraw, forced }) {
+function paymentRow({ id = "", key, reference, effective_date, committed_at, refund_of, overdraw, forced, actor }) {
   const title = reference ?? (!key ? "Opening balances" : isReadable(id) ? id : refund_of ? "Refund" : "Payment");
   const day = date(effective_date, "short");
   return el("tr", {}, el("td", "when wide", day),
     el("td", { colspan: 4 }, key ? el("a", { href: transferAddress({ id: key }) }, title) : title,
-      el("small", {}, termsMark({ overdraw, forced }), el("span", "thin", `${day}, `), id && id !== title && isReadable(id) && `${id}, `, `committed ${when(committed_at)}`)));
+      el("small", {}, termsMark({ overdraw, forced }), el("span", "thin", `${day}, `), id && id !== title && isReadable(id) && `${id}, `, `committed ${when(committed_at)}`, byActor(actor))));
 }
 
 /**

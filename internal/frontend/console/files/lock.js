@@ -3,7 +3,7 @@
 import { call } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, card, columns, dot, el, input, labelled, update } from "./dom.js";
-import { date, moment } from "./format.js";
+import { byActor, date, moment } from "./format.js";
 import { periodOf } from "./periods.js";
 import { may } from "./session.js";
 
@@ -31,13 +31,13 @@ export const lockCards = ({ changes, type_changes, time_zone, time_zone_fixed })
   card("Closes and reopenings", null, changes.length === 0
     ? el("p", "soft", "No period has been closed yet. Closing one makes its amounts final.")
     : el("table", {}, columns(["When"], ["What"]), el("tbody", {}, [...changes].reverse().map((change) => el("tr", {}, el("td", "when", moment(change.time)),
-      el("td", {}, change.action === "closed" ? dot("", `Closed through ${date(change.date)}`) : dot("warn", `Reopened from ${date(change.date)}`))))))),
+      el("td", {}, change.action === "closed" ? dot("", `Closed through ${date(change.date)}`) : dot("warn", `Reopened from ${date(change.date)}`), byActor(change.actor))))))),
   card("Time zone", may("accounts") && !time_zone_fixed && button("set-zone", "Set time zone", openZoneDialog),
     el("p", {}, time_zone),
     el("p", "soft", "A payment without an effective date counts on the day of its commit in this zone. ",
       time_zone_fixed ? "The zone can no longer be changed." : "You can set it once, before the first close.")),
   type_changes && card("Changes of type", null, el("table", {}, columns(["When"], ["What"]), el("tbody", {}, [...type_changes].reverse().map((change) =>
-    el("tr", {}, el("td", "when", moment(change.time)), el("td", {}, `${change.name} from ${change.previous} to ${change.type}`)))))));
+    el("tr", {}, el("td", "when", moment(change.time)), el("td", {}, `${change.name} from ${change.previous} to ${change.type}`, byActor(change.actor))))))));
 
 /**
  * Repeats a date field's day on the button that confirms it.

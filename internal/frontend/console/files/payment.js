@@ -3,7 +3,7 @@
 import { asProblem, call } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, card, columns, dot, el, heading, update } from "./dom.js";
-import { moment, money, moneyIn, signed, when, words } from "./format.js";
+import { byActor, moment, money, moneyIn, signed, when, words } from "./format.js";
 import { holdButtons } from "./holds.js";
 import { byTime, findHold, orderOfHold, orderOfTransfer } from "./order.js";
 import { hasUnansweredRefund, openRefundDialog, openRetryDialog, openReverseDialog, refundChoices, reversiblePayments } from "./refund.js";
@@ -180,23 +180,24 @@ function storyCard({ hold, payments, partial }, steps) {
     const own = reference.slice(reference.startsWith(shared) ? shared.length : 0);
     const title = own && steps.length + Number(!!hold) > 1 ? `${label}: ${own}` : label;
     const marks = [transfer.status !== "committed" && stateMark(transfer), " ", termsMark(transfer)];
-    const element = item(kind, [title, [...marks, describeParts(transfer), transfer.effective_date && el("span", "each", effectiveNote(transfer))]],
+    const element = item(kind, [title, [...marks, describeParts(transfer), byActor(transfer.actor), transfer.effective_date && el("span", "each", effectiveNote(transfer))]],
       [transfer.refund_of ? -BigInt(amount) : amount, currency], transfer.committed_at);
     return { time: transfer.committed_at ?? "9999", element };
   });
-  for (const { increase, decrease, forced, reference, currency, adjusted_at: time } of hold?.adjustments ?? []) {
+  for (const { increase, decrease, forced, reference, currency, actor, adjusted_at: time } of hold?.adjustments ?? []) {
     const title = increase ? "Hold increased" : "Hold decreased";
-    stories.push({ time, element: item("held", [title, [termsMark({ forced }), reference]], [increase ?? `-${decrease ?? ""}`, currency], time) });
+    stories.push({ time, element: item("held", [title + byActor(actor), [termsMark({ forced }), reference]], [increase ?? `-${decrease ?? ""}`, currency], time) });
   }
   stories.sort((a, b) => Date.parse(a.time) - Date.parse(b.time));
   return card("What happened", null, el("ol", "story",
-    hold && wasPlaced(hold) && item("held", [`Held for ${shortName(hold.to, hold.currency)}`, ["Set aside on ", accountLink(hold.from), ` until ${moment(hold.expires_at)}`,
+    hold && wasPlaced(hold) && item("held", [`Held for ${shortName(hold.to, hold.currency)}`, ["Set aside on ", accountLink(hold.from), ` until ${moment(hold.expires_at)}`, byActor(hold.actor),
       hold.requested && `. Up to ${money(hold.requested, hold.currency)} was requested`]],
       [hold.initial ?? hold.amount, hold.currency], hold.placed_at),
-    hold && !wasPlaced(hold) && item("failed", [`The hold was ${hold.status}`, hold.from && [accountLink(hold.from), ` for ${shortName(hold.to, hold.currency)}`]],
+    hold && !wasPlaced(hold) && item("failed", [`The hold was ${hold.status}`,
+      [hold.from ? [accountLink(hold.from), ` for ${shortName(hold.to, hold.currency)}`] : "Before it arrived", byActor(hold.actor)]],
       [hold.requested ?? "0", hold.currency], hold.refused_at),
     stories.map((story) => story.element),
-    hold?.status === "ended" && hold.rest !== "0" && item("ended", [endOf(hold), `The rest is available to ${payer ?? ""} again`], [hold.rest, hold.currency])),
+    hold?.status === "ended" && hold.rest !== "0" && item("ended", [endOf(hold) + byActor(hold.end_actor), `The rest is available to ${payer ?? ""} again`], [hold.rest, hold.currency])),
   hold?.more_adjustments && el("p", "note soft", dot("warn", "Earlier adjustments are in the payer's statement.")),
   partial && el("p", "note soft", dot("warn", "Some captures of this hold are not listed.")));
 }

@@ -51,7 +51,7 @@ export async function paymentsPage(view) {
   const days = () => (query.get("by") === "effective" ? { effective_from: query.get("from"), effective_to: query.get("to") } : period(query));
   const filters = () => {
     const { q, metadata } = metadataFilter(query.get("metadata"));
-    return { q: [query.get("q"), q].filter(Boolean).join(" "), owner: query.get("owner"), account: query.get("account"), metadata };
+    return { q: [query.get("q"), q].filter(Boolean).join(" "), owner: query.get("owner"), account: query.get("account"), actor: query.get("actor"), metadata };
   };
   const paymentFilters = () => ({ ...filters(), ...days() });
   const holdFilters = () => ({ ...filters(), ...period(query) });
@@ -74,6 +74,7 @@ export async function paymentsPage(view) {
         el("label", "grow", "Words or id", input("q", { type: "search", placeholder: "4711" })),
         labelled("Account", input("account", { placeholder: "mia:eur" })),
         !session.owner && labelled("Owner", input("owner", { placeholder: "mia" })),
+        !session.owner && labelled("Actor", input("actor", { placeholder: "Token or user" })),
         labelled("Metadata", input("metadata", { placeholder: "order=4711" })),
         labelled("By", select("by", { "": "Commit time", effective: "Effective date" })),
         labelled("From", input("from", { type: "date" })), labelled("To", input("to", { type: "date" })),

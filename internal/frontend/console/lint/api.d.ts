@@ -8,6 +8,7 @@ declare namespace api {
   type AccountChange = Schemas["AccountChange"];
   type AccountPage = Schemas["AccountPage"];
   type AccountSummary = Schemas["AccountSummary"];
+  type Actor = Schemas["Actor"];
   type Audit = Schemas["Audit"];
   type BalanceSheet = Schemas["BalanceSheet"];
   type Chart = Schemas["Chart"];

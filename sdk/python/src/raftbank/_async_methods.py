@@ -1560,6 +1560,7 @@ class AsyncMethods(ABC):
         related: bool | None = None,
         limit: int | None = None,
         after: str | None = None,
+        actor: str | None = None,
         declined: bool | None = None,
     ) -> t.HoldSearchPage:
         """Search holds (GET /v1/holds).
@@ -1582,6 +1583,8 @@ class AsyncMethods(ABC):
             limit: The maximum number of results per page.
             after: The 'next' value of the previous page. It keeps that page's filters, unless you
                 set them again.
+            actor: Return only what has this name as its actor's by or via. Owners see no actors, so
+                it cannot be combined with owner or with an owner's token.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1601,6 +1604,7 @@ class AsyncMethods(ABC):
                     "related": related,
                     "limit": limit,
                     "after": after,
+                    "actor": actor,
                     "declined": declined,
                 },
             ),
@@ -1619,6 +1623,7 @@ class AsyncMethods(ABC):
         related: bool | None = None,
         limit: int | None = None,
         after: str | None = None,
+        actor: str | None = None,
         declined: bool | None = None,
     ) -> AsyncItems[t.Hold, t.HoldSearchPage]:
         """Search holds (GET /v1/holds).
@@ -1640,6 +1645,8 @@ class AsyncMethods(ABC):
             limit: The maximum number of results per page.
             after: The 'next' value of the previous page. It keeps that page's filters, unless you
                 set them again.
+            actor: Return only what has this name as its actor's by or via. Owners see no actors, so
+                it cannot be combined with owner or with an owner's token.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1658,6 +1665,7 @@ class AsyncMethods(ABC):
                 "related": related,
                 "limit": limit,
                 "after": after,
+                "actor": actor,
                 "declined": declined,
             },
             "holds",
@@ -1676,6 +1684,7 @@ class AsyncMethods(ABC):
         from_: str | datetime.datetime | None = None,
         to: str | datetime.datetime | None = None,
         related: bool | None = None,
+        actor: str | None = None,
         declined: bool | None = None,
     ) -> bytes:
         """Search holds (GET /v1/holds).
@@ -1696,6 +1705,8 @@ class AsyncMethods(ABC):
             to: Return only what was committed before this time.
             related: Add the refunds of each transfer, and the captures of each hold with their
                 refunds. A page then has at most 10 results. Exports refuse it.
+            actor: Return only what has this name as its actor's by or via. Owners see no actors, so
+                it cannot be combined with owner or with an owner's token.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1715,6 +1726,7 @@ class AsyncMethods(ABC):
                     "from": from_,
                     "to": to,
                     "related": related,
+                    "actor": actor,
                     "declined": declined,
                 },
             ),
@@ -2059,6 +2071,7 @@ class AsyncMethods(ABC):
         related: bool | None = None,
         limit: int | None = None,
         after: str | None = None,
+        actor: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
@@ -2087,6 +2100,8 @@ class AsyncMethods(ABC):
             limit: The maximum number of results per page.
             after: The 'next' value of the previous page. It keeps that page's filters, unless you
                 set them again.
+            actor: Return only what has this name as its actor's by or via. Owners see no actors, so
+                it cannot be combined with owner or with an owner's token.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2109,6 +2124,7 @@ class AsyncMethods(ABC):
                     "related": related,
                     "limit": limit,
                     "after": after,
+                    "actor": actor,
                     "hold": hold,
                     "refund_of": refund_of,
                     "effective_from": effective_from,
@@ -2130,6 +2146,7 @@ class AsyncMethods(ABC):
         related: bool | None = None,
         limit: int | None = None,
         after: str | None = None,
+        actor: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
@@ -2154,6 +2171,8 @@ class AsyncMethods(ABC):
             limit: The maximum number of results per page.
             after: The 'next' value of the previous page. It keeps that page's filters, unless you
                 set them again.
+            actor: Return only what has this name as its actor's by or via. Owners see no actors, so
+                it cannot be combined with owner or with an owner's token.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2175,6 +2194,7 @@ class AsyncMethods(ABC):
                 "related": related,
                 "limit": limit,
                 "after": after,
+                "actor": actor,
                 "hold": hold,
                 "refund_of": refund_of,
                 "effective_from": effective_from,
@@ -2196,6 +2216,7 @@ class AsyncMethods(ABC):
         from_: str | datetime.datetime | None = None,
         to: str | datetime.datetime | None = None,
         related: bool | None = None,
+        actor: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
@@ -2219,6 +2240,8 @@ class AsyncMethods(ABC):
             to: Return only what was committed before this time.
             related: Add the refunds of each transfer, and the captures of each hold with their
                 refunds. A page then has at most 10 results. Exports refuse it.
+            actor: Return only what has this name as its actor's by or via. Owners see no actors, so
+                it cannot be combined with owner or with an owner's token.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2241,6 +2264,7 @@ class AsyncMethods(ABC):
                     "from": from_,
                     "to": to,
                     "related": related,
+                    "actor": actor,
                     "hold": hold,
                     "refund_of": refund_of,
                     "effective_from": effective_from,

@@ -1541,6 +1541,7 @@ class Methods(ABC):
         related: bool | None = None,
         limit: int | None = None,
         after: str | None = None,
+        actor: str | None = None,
         declined: bool | None = None,
     ) -> t.HoldSearchPage:
         """Search holds (GET /v1/holds).
@@ -1563,6 +1564,8 @@ class Methods(ABC):
             limit: The maximum number of results per page.
             after: The 'next' value of the previous page. It keeps that page's filters, unless you
                 set them again.
+            actor: Return only what has this name as its actor's by or via. Owners see no actors, so
+                it cannot be combined with owner or with an owner's token.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1582,6 +1585,7 @@ class Methods(ABC):
                     "related": related,
                     "limit": limit,
                     "after": after,
+                    "actor": actor,
                     "declined": declined,
                 },
             ),
@@ -1600,6 +1604,7 @@ class Methods(ABC):
         related: bool | None = None,
         limit: int | None = None,
         after: str | None = None,
+        actor: str | None = None,
         declined: bool | None = None,
     ) -> Items[t.Hold, t.HoldSearchPage]:
         """Search holds (GET /v1/holds).
@@ -1621,6 +1626,8 @@ class Methods(ABC):
             limit: The maximum number of results per page.
             after: The 'next' value of the previous page. It keeps that page's filters, unless you
                 set them again.
+            actor: Return only what has this name as its actor's by or via. Owners see no actors, so
+                it cannot be combined with owner or with an owner's token.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1639,6 +1646,7 @@ class Methods(ABC):
                 "related": related,
                 "limit": limit,
                 "after": after,
+                "actor": actor,
                 "declined": declined,
             },
             "holds",
@@ -1657,6 +1665,7 @@ class Methods(ABC):
         from_: str | datetime.datetime | None = None,
         to: str | datetime.datetime | None = None,
         related: bool | None = None,
+        actor: str | None = None,
         declined: bool | None = None,
     ) -> bytes:
         """Search holds (GET /v1/holds).
@@ -1677,6 +1686,8 @@ class Methods(ABC):
             to: Return only what was committed before this time.
             related: Add the refunds of each transfer, and the captures of each hold with their
                 refunds. A page then has at most 10 results. Exports refuse it.
+            actor: Return only what has this name as its actor's by or via. Owners see no actors, so
+                it cannot be combined with owner or with an owner's token.
             declined: Return the holds that were declined, with their reasons, instead of those that
                 were placed. The filters account and owner then select the payer only, and related
                 is refused. An export has the additional column reason.
@@ -1696,6 +1707,7 @@ class Methods(ABC):
                     "from": from_,
                     "to": to,
                     "related": related,
+                    "actor": actor,
                     "declined": declined,
                 },
             ),
@@ -2040,6 +2052,7 @@ class Methods(ABC):
         related: bool | None = None,
         limit: int | None = None,
         after: str | None = None,
+        actor: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
@@ -2068,6 +2081,8 @@ class Methods(ABC):
             limit: The maximum number of results per page.
             after: The 'next' value of the previous page. It keeps that page's filters, unless you
                 set them again.
+            actor: Return only what has this name as its actor's by or via. Owners see no actors, so
+                it cannot be combined with owner or with an owner's token.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2090,6 +2105,7 @@ class Methods(ABC):
                     "related": related,
                     "limit": limit,
                     "after": after,
+                    "actor": actor,
                     "hold": hold,
                     "refund_of": refund_of,
                     "effective_from": effective_from,
@@ -2111,6 +2127,7 @@ class Methods(ABC):
         related: bool | None = None,
         limit: int | None = None,
         after: str | None = None,
+        actor: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
@@ -2135,6 +2152,8 @@ class Methods(ABC):
             limit: The maximum number of results per page.
             after: The 'next' value of the previous page. It keeps that page's filters, unless you
                 set them again.
+            actor: Return only what has this name as its actor's by or via. Owners see no actors, so
+                it cannot be combined with owner or with an owner's token.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2156,6 +2175,7 @@ class Methods(ABC):
                 "related": related,
                 "limit": limit,
                 "after": after,
+                "actor": actor,
                 "hold": hold,
                 "refund_of": refund_of,
                 "effective_from": effective_from,
@@ -2177,6 +2197,7 @@ class Methods(ABC):
         from_: str | datetime.datetime | None = None,
         to: str | datetime.datetime | None = None,
         related: bool | None = None,
+        actor: str | None = None,
         hold: str | None = None,
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
@@ -2200,6 +2221,8 @@ class Methods(ABC):
             to: Return only what was committed before this time.
             related: Add the refunds of each transfer, and the captures of each hold with their
                 refunds. A page then has at most 10 results. Exports refuse it.
+            actor: Return only what has this name as its actor's by or via. Owners see no actors, so
+                it cannot be combined with owner or with an owner's token.
             hold: The id or key of a hold. Return only its captures.
             refund_of: The id or key of a payment. Return only its refunds. It cannot be combined
                 with q, reference or hold.
@@ -2222,6 +2245,7 @@ class Methods(ABC):
                     "from": from_,
                     "to": to,
                     "related": related,
+                    "actor": actor,
                     "hold": hold,
                     "refund_of": refund_of,
                     "effective_from": effective_from,

@@ -163,26 +163,6 @@ TransferStepOutcome = Literal["committed", "yes", "no", "aborted", "moved"]
 """A cluster's vote or decision."""
 
 
-class AccountChange(TypedDict):
-    """One version of an account's settings. Version 0 is the opening."""
-
-    # What this version changed: any of credit_line, max_balance, state and metadata. It is
-    # empty for the opening.
-    changed: list[str]
-    # How far the balance may go below zero, in minor units.
-    credit_line: int
-    # The balance above which payments to the account are refused, in minor units. Forced
-    # payments and refunds from other owners are exempt. If it is absent, there is no maximum.
-    max_balance: NotRequired[int]
-    # What an account allows. Known values (AccountState): open, no_debits, no_credits, frozen,
-    # closed. Later versions may add values.
-    state: str
-    # When the change was made, by the bank's clock.
-    time: str
-    # Increases with each change of the credit line, maximum balance, state or metadata.
-    version: int
-
-
 class AccountErasure(TypedDict):
     """What the erasure of all text about an account has covered."""
 
@@ -195,6 +175,17 @@ class AccountErasure(TypedDict):
     # The number of their captures and refunds that do not name the account. None of them has
     # text now.
     related: int
+
+
+class Actor(TypedDict):
+    """Who made a change."""
+
+    # The caller, as claimed by via: the name of a token, "sso:" and a user, or "owner" for any
+    # token with an owner.
+    by: str
+    # The token with which the change reached the servers, which they have verified. It equals
+    # by unless it acted for another caller.
+    via: str
 
 
 class BankError(TypedDict):
@@ -233,32 +224,6 @@ class BrokenLink(TypedDict):
     peer_host: NotRequired[str]
     # The server that cannot connect.
     server: int
-
-
-class ChangedAccount(TypedDict):
-    """An account with the version that an event created."""
-
-    # The account number.
-    account: str
-    # What this version changed: any of credit_line, max_balance, state and metadata. It is
-    # empty for the opening.
-    changed: list[str]
-    # How far the balance may go below zero, in minor units.
-    credit_line: int
-    # The currency code, such as EUR.
-    currency: NotRequired[str]
-    # The balance above which payments to the account are refused, in minor units. Forced
-    # payments and refunds from other owners are exempt. If it is absent, there is no maximum.
-    max_balance: NotRequired[int]
-    # The account name. Founding accounts have none.
-    name: NotRequired[str]
-    # What an account allows. Known values (AccountState): open, no_debits, no_credits, frozen,
-    # closed. Later versions may add values.
-    state: str
-    # When the change was made, by the bank's clock.
-    time: str
-    # Increases with each change of the credit line, maximum balance, state or metadata.
-    version: int
 
 
 class ClosePeriodRequest(TypedDict):
@@ -305,20 +270,6 @@ class ClusterCapacity(TypedDict):
     shard: int
     # Committed transfers per second. A cross-cluster transfer counts on each of its clusters.
     transfers_per_second: float
-
-
-class CompanyAccount(TypedDict):
-    """One of the company accounts. It takes every currency, and has no limit."""
-
-    # The account number.
-    account: str
-    # The account's name, which begins with @.
-    name: str
-    # True if a token with the right refund may refund what this account has received.
-    refundable: bool
-    # Where reports show an account. Known values (AccountType): asset, liability, equity,
-    # revenue, expense, unclassified. Later versions may add values.
-    type: str
 
 
 class Currency(TypedDict):
@@ -472,18 +423,6 @@ class PastTotal(TypedDict):
     # What had left one account and not arrived in the other; negative for the reverse. Absent
     # for a single cluster.
     in_transit: NotRequired[int]
-
-
-class PeriodChange(TypedDict):
-    """A close through a day, or a reopening from one."""
-
-    # What was done to a period. Known values (PeriodAction): closed, reopened. Later versions
-    # may add values.
-    action: str
-    # The last day that was closed, or the first that was reopened.
-    date: str
-    # By the bank's clock.
-    time: str
 
 
 class Posting(TypedDict):
@@ -706,21 +645,6 @@ class TrialBalanceTotal(TypedDict):
     opening_debit: int
 
 
-class TypeChange(TypedDict):
-    """A change of a company account's type."""
-
-    # The account's name.
-    name: str
-    # Its type until then. Known values (AccountType): asset, liability, equity, revenue,
-    # expense, unclassified. Later versions may add values.
-    previous: str
-    # By the bank's clock.
-    time: str
-    # Its type from then on. Known values (AccountType): asset, liability, equity, revenue,
-    # expense, unclassified. Later versions may add values.
-    type: str
-
-
 class TypeTotals(TypedDict):
     """Amounts in minor units, by the present types of company accounts."""
 
@@ -820,34 +744,6 @@ class AccountSummary(TypedDict):
     state: str
     # Increases with each change of the credit line, maximum balance, state or metadata.
     version: int
-
-
-class Adjustment(TypedDict):
-    """An accepted change of a hold's amount."""
-
-    # When the hold was adjusted, by the bank's clock.
-    adjusted_at: str
-    # The currency code, such as EUR.
-    currency: NotRequired[str]
-    # The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves.
-    date: NotRequired[str]
-    # The amount that was given back. It is less than was requested if the hold had less left.
-    decrease: NotRequired[int]
-    # True if the increase was forced.
-    forced: NotRequired[bool]
-    # The key of the hold.
-    hold: str
-    # The id as you sent it, or the key if another owner sent it.
-    id: str
-    # The amount that was added to the hold.
-    increase: NotRequired[int]
-    # The bank's 26-character identifier of the adjustment.
-    key: str
-    metadata: NotRequired[Metadata]
-    # Free text shown in statements, such as an order number.
-    reference: NotRequired[str]
-    # As for a transfer.
-    text_differs: NotRequired[bool]
 
 
 class AdjustmentRequest(TypedDict):
@@ -1029,15 +925,141 @@ class Problem(TypedDict):
     title: str
 
 
-class AccountChangePage(TypedDict):
-    """A page of an account's changes."""
+class AccountChange(TypedDict):
+    """One version of an account's settings. Version 0 is the opening."""
+
+    # Who made the change. It is absent for the bank's own acts, in an open bank, for changes
+    # from before format level 5, for a token with an owner, and in the response to a payment or
+    # an adjustment.
+    actor: NotRequired[Actor]
+    # What this version changed: any of credit_line, max_balance, state and metadata. It is
+    # empty for the opening.
+    changed: list[str]
+    # How far the balance may go below zero, in minor units.
+    credit_line: int
+    # The balance above which payments to the account are refused, in minor units. Forced
+    # payments and refunds from other owners are exempt. If it is absent, there is no maximum.
+    max_balance: NotRequired[int]
+    # What an account allows. Known values (AccountState): open, no_debits, no_credits, frozen,
+    # closed. Later versions may add values.
+    state: str
+    # When the change was made, by the bank's clock.
+    time: str
+    # Increases with each change of the credit line, maximum balance, state or metadata.
+    version: int
+
+
+class Adjustment(TypedDict):
+    """An accepted change of a hold's amount."""
+
+    # Who made the change. It is absent for the bank's own acts, in an open bank, for changes
+    # from before format level 5, for a token with an owner, and in the response to a payment or
+    # an adjustment.
+    actor: NotRequired[Actor]
+    # When the hold was adjusted, by the bank's clock.
+    adjusted_at: str
+    # The currency code, such as EUR.
+    currency: NotRequired[str]
+    # The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves.
+    date: NotRequired[str]
+    # The amount that was given back. It is less than was requested if the hold had less left.
+    decrease: NotRequired[int]
+    # True if the increase was forced.
+    forced: NotRequired[bool]
+    # The key of the hold.
+    hold: str
+    # The id as you sent it, or the key if another owner sent it.
+    id: str
+    # The amount that was added to the hold.
+    increase: NotRequired[int]
+    # The bank's 26-character identifier of the adjustment.
+    key: str
+    metadata: NotRequired[Metadata]
+    # Free text shown in statements, such as an order number.
+    reference: NotRequired[str]
+    # As for a transfer.
+    text_differs: NotRequired[bool]
+
+
+class ChangedAccount(TypedDict):
+    """An account with the version that an event created."""
 
     # The account number.
     account: str
-    # The account's versions, newest first.
-    changes: list[AccountChange]
-    # Pass it as 'after' to get the next page. It is absent on the last page.
-    next: NotRequired[str]
+    # Who made the change. It is absent for the bank's own acts, in an open bank, for changes
+    # from before format level 5, for a token with an owner, and in the response to a payment or
+    # an adjustment.
+    actor: NotRequired[Actor]
+    # What this version changed: any of credit_line, max_balance, state and metadata. It is
+    # empty for the opening.
+    changed: list[str]
+    # How far the balance may go below zero, in minor units.
+    credit_line: int
+    # The currency code, such as EUR.
+    currency: NotRequired[str]
+    # The balance above which payments to the account are refused, in minor units. Forced
+    # payments and refunds from other owners are exempt. If it is absent, there is no maximum.
+    max_balance: NotRequired[int]
+    # The account name. Founding accounts have none.
+    name: NotRequired[str]
+    # What an account allows. Known values (AccountState): open, no_debits, no_credits, frozen,
+    # closed. Later versions may add values.
+    state: str
+    # When the change was made, by the bank's clock.
+    time: str
+    # Increases with each change of the credit line, maximum balance, state or metadata.
+    version: int
+
+
+class CompanyAccount(TypedDict):
+    """One of the company accounts. It takes every currency, and has no limit."""
+
+    # The account number.
+    account: str
+    # Who opened the account.
+    actor: NotRequired[Actor]
+    # The account's name, which begins with @.
+    name: str
+    # True if a token with the right refund may refund what this account has received.
+    refundable: bool
+    # Where reports show an account. Known values (AccountType): asset, liability, equity,
+    # revenue, expense, unclassified. Later versions may add values.
+    type: str
+
+
+class PeriodChange(TypedDict):
+    """A close through a day, or a reopening from one."""
+
+    # What was done to a period. Known values (PeriodAction): closed, reopened. Later versions
+    # may add values.
+    action: str
+    # Who made the change. It is absent for the bank's own acts, in an open bank, for changes
+    # from before format level 5, for a token with an owner, and in the response to a payment or
+    # an adjustment.
+    actor: NotRequired[Actor]
+    # The last day that was closed, or the first that was reopened.
+    date: str
+    # By the bank's clock.
+    time: str
+
+
+class TypeChange(TypedDict):
+    """A change of a company account's type."""
+
+    # Who made the change. It is absent for the bank's own acts, in an open bank, for changes
+    # from before format level 5, for a token with an owner, and in the response to a payment or
+    # an adjustment.
+    actor: NotRequired[Actor]
+    # The account's name.
+    name: str
+    # Its type until then. Known values (AccountType): asset, liability, equity, revenue,
+    # expense, unclassified. Later versions may add values.
+    previous: str
+    # By the bank's clock.
+    time: str
+    # Its type from then on. Known values (AccountType): asset, liability, equity, revenue,
+    # expense, unclassified. Later versions may add values.
+    type: str
 
 
 class ClosingBalancePage(TypedDict):
@@ -1150,6 +1172,10 @@ class ClusterPastAudit(TypedDict):
 class JournalPayment(TypedDict):
     """A committed payment with its postings."""
 
+    # Who made the change. It is absent for the bank's own acts, in an open bank, for changes
+    # from before format level 5, for a token with an owner, and in the response to a payment or
+    # an adjustment.
+    actor: NotRequired[Actor]
     # When the payment committed, by the bank's clocks.
     committed_at: str
     # The value date that the sender gave. It does not affect the books.
@@ -1284,6 +1310,10 @@ CaptureRequest = TypedDict(
 class OtherPayment(TypedDict):
     """A further payment under an ambiguous id."""
 
+    # Who made the change. It is absent for the bank's own acts, in an open bank, for changes
+    # from before format level 5, for a token with an owner, and in the response to a payment or
+    # an adjustment.
+    actor: NotRequired[Actor]
     # When it committed, by the bank's clocks.
     committed_at: NotRequired[str]
     # The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves.
@@ -1307,6 +1337,10 @@ class OtherPayment(TypedDict):
 class RefundSummary(TypedDict):
     """A refund in the list of its payment."""
 
+    # Who made the change. It is absent for the bank's own acts, in an open bank, for changes
+    # from before format level 5, for a token with an owner, and in the response to a payment or
+    # an adjustment.
+    actor: NotRequired[Actor]
     # What it pays back of each part, in the order of the payment's parts.
     amounts: list[int]
     # When the refund committed, by the bank's clock.
@@ -1337,6 +1371,10 @@ class RefundSummary(TypedDict):
 class StatementEntry(TypedDict):
     """One change of an account."""
 
+    # Who made the change. It is absent for the bank's own acts, in an open bank, for changes
+    # from before format level 5, for a token with an owner, and in the response to a payment or
+    # an adjustment.
+    actor: NotRequired[Actor]
     # The amount in minor units, negative if the account pays.
     amount: int
     # The available amount after this entry. It is unlimited for a company account, and empty in
@@ -1472,30 +1510,6 @@ class TrialBalanceCurrency(TypedDict):
     total: TrialBalanceTotal
 
 
-class Chart(TypedDict):
-    """The company's accounts, and the state of its periods."""
-
-    # In the order in which they were opened.
-    accounts: list[CompanyAccount]
-    # Every close and reopening, oldest first.
-    changes: list[PeriodChange]
-    # The last day whose amounts are final.
-    closed_through: NotRequired[str]
-    # The last day of a close that is running or was interrupted. Repeat the close to complete
-    # it.
-    closing_through: NotRequired[str]
-    # The zone in which a payment without an effective date gets its day.
-    time_zone: str
-    # True once a zone has been set or a period closed. The zone cannot change then.
-    time_zone_fixed: bool
-    # The present day in that zone.
-    today: str
-    # Every change of an account's type, oldest first.
-    type_changes: NotRequired[list[TypeChange]]
-    # True in the response to a change if the books were already as requested.
-    unchanged: NotRequired[bool]
-
-
 class PeriodTotal(TypedDict):
     """The totals of one period in one currency, in minor units."""
 
@@ -1537,6 +1551,41 @@ class AccountPage(TypedDict):
     # Pass it as 'after' to get the next page. It is absent on the last page. With currency,
     # state, q or metadata, a short or empty page is not necessarily the last.
     next: NotRequired[str]
+
+
+class AccountChangePage(TypedDict):
+    """A page of an account's changes."""
+
+    # The account number.
+    account: str
+    # The account's versions, newest first.
+    changes: list[AccountChange]
+    # Pass it as 'after' to get the next page. It is absent on the last page.
+    next: NotRequired[str]
+
+
+class Chart(TypedDict):
+    """The company's accounts, and the state of its periods."""
+
+    # In the order in which they were opened.
+    accounts: list[CompanyAccount]
+    # Every close and reopening, oldest first.
+    changes: list[PeriodChange]
+    # The last day whose amounts are final.
+    closed_through: NotRequired[str]
+    # The last day of a close that is running or was interrupted. Repeat the close to complete
+    # it.
+    closing_through: NotRequired[str]
+    # The zone in which a payment without an effective date gets its day.
+    time_zone: str
+    # True once a zone has been set or a period closed. The zone cannot change then.
+    time_zone_fixed: bool
+    # The present day in that zone.
+    today: str
+    # Every change of an account's type, oldest first.
+    type_changes: NotRequired[list[TypeChange]]
+    # True in the response to a change if the books were already as requested.
+    unchanged: NotRequired[bool]
 
 
 class Audit(TypedDict):
@@ -1733,6 +1782,10 @@ class BatchRequest(TypedDict):
 class Transfer(TypedDict):
     """A transfer and its outcome."""
 
+    # Who made the change. It is absent for the bank's own acts, in an open bank, for changes
+    # from before format level 5, for a token with an owner, and in the response to a payment or
+    # an adjustment.
+    actor: NotRequired[Actor]
     # True if more than one payment has committed under this id. The other fields describe one
     # of them, and others has the rest. Returned only by GET.
     ambiguous: NotRequired[bool]
@@ -1975,6 +2028,8 @@ class BatchResult(TypedDict):
 Hold = TypedDict(
     "Hold",
     {
+        # Who placed the hold, or tried to, or cancelled its id.
+        "actor": NotRequired[Actor],
         # Only from GET /v1/holds/{id}: the newest 100 adjustments, oldest first.
         "adjustments": NotRequired[list[Adjustment]],
         # The amount set aside, with all adjustments. It is 0 if the hold was declined or cancelled.
@@ -1987,6 +2042,8 @@ Hold = TypedDict(
         "currency": NotRequired[str],
         # The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves.
         "date": NotRequired[str],
+        # Who released the hold.
+        "end_actor": NotRequired[Actor],
         # How the hold ended: captured (in full), released or expired. It is absent while the hold
         # is active. Known values (HoldEnd): captured, released, expired. Later versions may add
         # values.
@@ -2093,6 +2150,10 @@ class Event(TypedDict):
 
     # For the events of accounts: the account's new settings.
     account: NotRequired[ChangedAccount]
+    # Who made the change. It is absent for the bank's own acts, in an open bank, for changes
+    # from before format level 5, for a token with an owner, and in the response to a payment or
+    # an adjustment.
+    actor: NotRequired[Actor]
     # For hold_adjusted: the adjustment.
     adjustment: NotRequired[Adjustment]
     # The position just after this event. Store it to resume from here.

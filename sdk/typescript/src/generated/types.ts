@@ -64,6 +64,8 @@ interface components {
         };
         /** @description One version of an account's settings. Version 0 is the opening. */
         AccountChange: {
+            /** @description Who made the change. It is absent for the bank's own acts, in an open bank, for changes from before format level 5, for a token with an owner, and in the response to a payment or an adjustment. */
+            actor?: components["schemas"]["Actor"];
             /** @description What this version changed: any of credit_line, max_balance, state and metadata. It is empty for the opening. */
             changed: string[];
             /** @description How far the balance may go below zero, in minor units. */
@@ -169,8 +171,25 @@ interface components {
          * @enum {string}
          */
         AccountType: "asset" | "liability" | "equity" | "revenue" | "expense" | "unclassified";
+        /** @description Who made a change. */
+        Actor: {
+            /**
+             * @description The caller, as claimed by via: the name of a token, "sso:" and a user, or "owner" for any token with an owner.
+             * @example alice
+             */
+            by: string;
+            /**
+             * @description The token with which the change reached the servers, which they have verified. It equals by unless it acted for another caller.
+             * @example web
+             */
+            via: string;
+        } & {
+            [key: string]: unknown;
+        };
         /** @description An accepted change of a hold's amount. */
         Adjustment: {
+            /** @description Who made the change. It is absent for the bank's own acts, in an open bank, for changes from before format level 5, for a token with an owner, and in the response to a payment or an adjustment. */
+            actor?: components["schemas"]["Actor"];
             /**
              * Format: date-time
              * @description When the hold was adjusted, by the bank's clock.
@@ -477,6 +496,8 @@ interface components {
         ChangedAccount: {
             /** @description The account number. */
             account: string;
+            /** @description Who made the change. It is absent for the bank's own acts, in an open bank, for changes from before format level 5, for a token with an owner, and in the response to a payment or an adjustment. */
+            actor?: components["schemas"]["Actor"];
             /** @description What this version changed: any of credit_line, max_balance, state and metadata. It is empty for the opening. */
             changed: string[];
             /** @description How far the balance may go below zero, in minor units. */
@@ -732,6 +753,8 @@ interface components {
         CompanyAccount: {
             /** @description The account number. */
             account: string;
+            /** @description Who opened the account. */
+            actor?: components["schemas"]["Actor"];
             /**
              * @description The account's name, which begins with @.
              * @example @vat
@@ -845,6 +868,8 @@ interface components {
         Event: {
             /** @description For the events of accounts: the account's new settings. */
             account?: components["schemas"]["ChangedAccount"];
+            /** @description Who made the change. It is absent for the bank's own acts, in an open bank, for changes from before format level 5, for a token with an owner, and in the response to a payment or an adjustment. */
+            actor?: components["schemas"]["Actor"];
             /** @description For hold_adjusted: the adjustment. */
             adjustment?: components["schemas"]["Adjustment"];
             /** @description The position just after this event. Store it to resume from here. */
@@ -909,6 +934,8 @@ interface components {
         };
         /** @description Money that is set aside for a payee. */
         Hold: {
+            /** @description Who placed the hold, or tried to, or cancelled its id. */
+            actor?: components["schemas"]["Actor"];
             /** @description Only from GET /v1/holds/{id}: the newest 100 adjustments, oldest first. */
             adjustments?: components["schemas"]["Adjustment"][];
             /** @description The amount set aside, with all adjustments. It is 0 if the hold was declined or cancelled. */
@@ -921,6 +948,8 @@ interface components {
             currency?: string;
             /** @description The value date, as YYYY-MM-DD. It is stored but does not affect when the money moves. */
             date?: string;
+            /** @description Who released the hold. */
+            end_actor?: components["schemas"]["Actor"];
             /** @description How the hold ended: captured (in full), released or expired. It is absent while the hold is active. Known values (HoldEnd): captured, released, expired. Later versions may add values. */
             ended_by?: (HoldEnd | (string & {}));
             /**
@@ -1101,6 +1130,8 @@ interface components {
         };
         /** @description A committed payment with its postings. */
         JournalPayment: {
+            /** @description Who made the change. It is absent for the bank's own acts, in an open bank, for changes from before format level 5, for a token with an owner, and in the response to a payment or an adjustment. */
+            actor?: components["schemas"]["Actor"];
             /**
              * Format: date-time
              * @description When the payment committed, by the bank's clocks.
@@ -1205,6 +1236,8 @@ interface components {
         };
         /** @description A further payment under an ambiguous id. */
         OtherPayment: {
+            /** @description Who made the change. It is absent for the bank's own acts, in an open bank, for changes from before format level 5, for a token with an owner, and in the response to a payment or an adjustment. */
+            actor?: components["schemas"]["Actor"];
             /**
              * Format: date-time
              * @description When it committed, by the bank's clocks.
@@ -1308,6 +1341,8 @@ interface components {
         PeriodChange: {
             /** @description What was done to a period. Known values (PeriodAction): closed, reopened. Later versions may add values. */
             action: (PeriodAction | (string & {}));
+            /** @description Who made the change. It is absent for the bank's own acts, in an open bank, for changes from before format level 5, for a token with an owner, and in the response to a payment or an adjustment. */
+            actor?: components["schemas"]["Actor"];
             /** @description The last day that was closed, or the first that was reopened. */
             date: string;
             /**
@@ -1458,6 +1493,8 @@ interface components {
         };
         /** @description A refund in the list of its payment. */
         RefundSummary: {
+            /** @description Who made the change. It is absent for the bank's own acts, in an open bank, for changes from before format level 5, for a token with an owner, and in the response to a payment or an adjustment. */
+            actor?: components["schemas"]["Actor"];
             /** @description What it pays back of each part, in the order of the payment's parts. */
             amounts: (bigint)[];
             /**
@@ -1718,6 +1755,8 @@ interface components {
         };
         /** @description One change of an account. */
         StatementEntry: {
+            /** @description Who made the change. It is absent for the bank's own acts, in an open bank, for changes from before format level 5, for a token with an owner, and in the response to a payment or an adjustment. */
+            actor?: components["schemas"]["Actor"];
             /** @description The amount in minor units, negative if the account pays. */
             amount: (bigint);
             /** @description The available amount after this entry. It is unlimited for a company account, and empty in a statement by effective date. */
@@ -1881,6 +1920,8 @@ interface components {
         };
         /** @description A transfer and its outcome. */
         Transfer: {
+            /** @description Who made the change. It is absent for the bank's own acts, in an open bank, for changes from before format level 5, for a token with an owner, and in the response to a payment or an adjustment. */
+            actor?: components["schemas"]["Actor"];
             /** @description True if more than one payment has committed under this id. The other fields describe one of them, and others has the rest. Returned only by GET. */
             ambiguous?: boolean;
             /**
@@ -2223,6 +2264,8 @@ interface components {
         };
         /** @description A change of a company account's type. */
         TypeChange: {
+            /** @description Who made the change. It is absent for the bank's own acts, in an open bank, for changes from before format level 5, for a token with an owner, and in the response to a payment or an adjustment. */
+            actor?: components["schemas"]["Actor"];
             /** @description The account's name. */
             name: string;
             /** @description Its type until then. Known values (AccountType): asset, liability, equity, revenue, expense, unclassified. Later versions may add values. */
@@ -2683,6 +2726,8 @@ interface components {
             limit?: number;
             /** @description The 'next' value of the previous page. It keeps that page's filters, unless you set them again. */
             after?: string;
+            /** @description Return only what has this name as its actor's by or via. Owners see no actors, so it cannot be combined with owner or with an owner's token. */
+            actor?: string;
             /** @description Return the holds that were declined, with their reasons, instead of those that were placed. The filters account and owner then select the payer only, and related is refused. An export has the additional column reason. */
             declined?: boolean;
         };
@@ -2843,6 +2888,8 @@ interface components {
             limit?: number;
             /** @description The 'next' value of the previous page. It keeps that page's filters, unless you set them again. */
             after?: string;
+            /** @description Return only what has this name as its actor's by or via. Owners see no actors, so it cannot be combined with owner or with an owner's token. */
+            actor?: string;
             /** @description The id or key of a hold. Return only its captures. */
             hold?: string;
             /** @description The id or key of a payment. Return only its refunds. It cannot be combined with q, reference or hold. */
@@ -2921,6 +2968,7 @@ export type AccountPage = components["schemas"]["AccountPage"];
 export type AccountState = components["schemas"]["AccountState"];
 export type AccountSummary = components["schemas"]["AccountSummary"];
 export type AccountType = components["schemas"]["AccountType"];
+export type Actor = components["schemas"]["Actor"];
 export type Adjustment = components["schemas"]["Adjustment"];
 export type AdjustmentRequest = components["schemas"]["AdjustmentRequest"];
 export type Audit = components["schemas"]["Audit"];
