@@ -99,6 +99,11 @@ small fail text.pml -DBUG_NOCOMPARE
 small fail text.pml -DBUG_REQUEST
 small fail text.pml -DBUG_SILENT
 small reach text.pml -DREACH1
+small pass actor.pml
+small fail actor.pml -DBUG_BARE
+small fail actor.pml -DBUG_UNHASHED
+small fail actor.pml -DBUG_CLAIM
+small reach actor.pml -DREACH1
 small pass read.pml -DNT=1 -DNRD=2
 small pass read.pml -DNT=2 -DNRD=1
 small pass read.pml -DNT=2 -DNRD=2 -DINTRA

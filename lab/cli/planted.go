@@ -137,6 +137,7 @@ func amend(recorded, given sim.Options) sim.Options {
 	o.Rot = o.Rot || given.Rot
 	o.Books = o.Books || given.Books
 	o.Cards = o.Cards || given.Cards
+	o.Actors = o.Actors || given.Actors
 	if given.Faults != nil {
 		o.Faults = given.Faults
 	}

@@ -41,7 +41,7 @@ func simCommand() command {
 			var p simArgs
 			f.IntVar(&p.seeds, "seeds", 10, "run `COUNT` consecutive seeds")
 			f.StringVar(&p.options.Planted, "planted", "", "run with the planted bug `NAME`; works only in a checkout of raftbank")
-			f.BoolVar(&p.options.Choose, "choose-options", false, "let each seed choose its duration, and add any of --splits, --id-check, --pack, --rot, --books and --cards")
+			f.BoolVar(&p.options.Choose, "choose-options", false, "let each seed choose its duration, and add any of --splits, --id-check, --pack, --rot, --books, --cards and --actors")
 			f.BoolVar(&p.trace, "trace", false, "print every event: time, actor, message and state change")
 			f.UintVar(&p.twice, "twice", 0, "rerun the first `COUNT` seeds in new processes with tracing on, and compare trace hashes")
 			simFlags(f, &p.options, "1m0s")
@@ -63,6 +63,7 @@ func simFlags(f *flag.FlagSet, o *sim.Options, defaultDuration string) {
 	f.BoolVar(&o.IDCheck, "id-check", false, "let clients check their ids on all clusters, and reuse more of them")
 	f.BoolVar(&o.Books, "books", false, "let clients date payments, overdraw, open company accounts, close periods and read trial balances")
 	f.BoolVar(&o.Cards, "cards", false, "let clients book duplicated and reordered card messages, and freeze and cap wallets")
+	f.BoolVar(&o.Actors, "actors", false, "give clients tokens, and let them act for several callers")
 	f.Func("duration", fmt.Sprintf("simulated `TIME` under faults (default %s)", defaultDuration), func(s string) error {
 		d, err := time.ParseDuration(s)
 		if err == nil && d < time.Millisecond {

@@ -399,4 +399,11 @@ const (
 	ZeroTimeJoined
 	DistantLearnerLacks
 	PageKeepsErasedText
+	ActorUncompared
+	ActorUnhashed
+	ViaBelieved
+	ActorOfFirstItem
+	ActorNotDeferred
+	ActorBelowLevel
+	ActorOutOfReach
 )

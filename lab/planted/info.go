@@ -405,6 +405,13 @@ func All() []Info {
 		{ZeroTimeJoined, "zero-time-joined", "an answer with the commit time 0 gets the time of the next answer in its reply", ""},
 		{DistantLearnerLacks, "distant-learner-lacks", "a distant learner is promoted while it lacks up to 128 entries, however old they are", ""},
 		{PageKeepsErasedText, "page-keeps-erased-text", "a page of events shows text that was erased while it was built", ""},
+		{ActorUncompared, "actor-uncompared", "a copy without text or actor counts as confirmed, whatever the text shard has", "actor.pml BUG_BARE"},
+		{ActorUnhashed, "actor-unhashed", "participants compare only their texts", "actor.pml BUG_UNHASHED"},
+		{ViaBelieved, "via-believed", "a server records the token that a request claims", "actor.pml BUG_CLAIM"},
+		{ActorOfFirstItem, "actor-of-first-item", "all items of a command get the actor of the first", ""},
+		{ActorNotDeferred, "actor-not-deferred", "a deferred transfer loses its actor", ""},
+		{ActorBelowLevel, "actor-below-level", "a leader logs actors below format level 5", ""},
+		{ActorOutOfReach, "actor-out-of-reach", "rows link to an actor's row however far back it is", ""},
 	}
 }
 

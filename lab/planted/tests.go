@@ -31,6 +31,9 @@ const (
 )
 
 var caughtBy = map[Bug]Test{
+	ViaBelieved:            {ledger, "TestTokenCannotHideItsName"},
+	ActorOutOfReach:        {ledger, "TestActorsAreWrittenAgainWhenOutOfReach"},
+	ActorUncompared:        {txn, "TestCommitIsFlaggedUnlessTheActorsAgree"},
 	CutoffKept:             {ledger, "TestRevokeName"},
 	AdjustedAgain:          {ledger, "TestAdjustmentAppliesOnce"},
 	IncreaseUnfunded:       {ledger, "TestRefusedIncreaseLeavesTheHold"},

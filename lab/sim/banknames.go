@@ -76,6 +76,7 @@ func (s *refShard) nameAccount(c ledger.Change) verdict {
 		return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonSettings}
 	case i == len(s.bankNames):
 		s.bankNames = append(s.bankNames, name)
+		s.nameActor()
 		s.rows += uint64(len(ledger.Operation{ledger.Record{}}.WithText(name)))
 	case s.bankNames[i] != name:
 		return verdict{code: ledger.ResultConflict, reason: ledger.ReasonSettings}

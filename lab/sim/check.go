@@ -28,6 +28,7 @@ type checker struct {
 	payments payments
 	cards    *cardChecker
 	final    *finalRefusals
+	actors   actorChecker
 	// belowFloor has the accounts that have a reason to be below their floor.
 	belowFloor map[shard.Account]bool
 }
@@ -275,7 +276,7 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 // noOutcome lists the kinds of rows that change the state of no id.
 var noOutcome = []ledger.RowKind{
 	ledger.RowHoldLowered, ledger.RowResize, ledger.RowChart, ledger.RowOpen, ledger.RowSet, ledger.RowErase, ledger.RowExtend,
-	ledger.RowSplit, ledger.RowHandover, ledger.RowMoved, ledger.RowName,
+	ledger.RowSplit, ledger.RowHandover, ledger.RowMoved, ledger.RowName, ledger.RowActor, ledger.RowRevoke,
 }
 
 // followRows takes the chain and the rows that the last entry has added.
@@ -299,6 +300,7 @@ func (k *checker) followRows(t *shardTruth) {
 		k.rowIsInTime(t, &rows[i])
 		k.holdKeepsItsTime(t, &rows[i])
 		k.postedOnce(t, &rows[i])
+		k.actors.follow(k.w, t, &rows[i])
 		k.final.follow(t, &rows[i])
 		k.notePayment(t, &rows[i])
 		if _, known := t.voted[rows[i].Record.ID()]; !known {

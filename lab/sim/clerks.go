@@ -253,6 +253,7 @@ func (k *checker) timeIsOfAMajority(t *shardTruth, e *ledger.Entry) {
 // No hold has outlived its end by much.
 func (k *checker) clerksAreRight() {
 	k.oneTextCounts()
+	k.actors.oneCounts(k.w)
 	for _, t := range k.shards {
 		if !k.accountsAreModelled(t, CheckModel) {
 			return

@@ -27,6 +27,7 @@ type clientProc struct {
 	crashPoint int       // of this incarnation, 0: none
 	operator   *operator // nil for a client of the workload
 	ids        *idWatch  // of this incarnation
+	caller     string    // for whom the next operation is begun
 }
 
 // asked is an operation of the workload: one submission, or those of a batch by their places. nil: answered.
@@ -57,6 +58,7 @@ func (c *clientProc) start(crashPoint int) {
 	c.up, c.crashPoint = true, crashPoint
 	c.driver = session.NewDriver(session.Options{Topology: c.w.founding, CrashPoint: crashPoint, Trace: c.w.story != nil}, c)
 	c.flushDue, c.busy, c.ids = false, 0, newIDWatch(c)
+	c.chooseCaller()
 	c.w.say(c.name(), "starts, crash point %d", crashPoint)
 	c.after(c.rng.between(0, clientTickUs), c.tick)
 	if c.operator != nil {
@@ -90,6 +92,8 @@ func (c *clientProc) flush() {
 func (c *clientProc) ask(op session.OpID, subs ...*submission) {
 	c.driver.Await(op, len(subs), (*asked)(&subs))
 	c.ids.begun(subs)
+	c.w.check.actors.asked(c, subs)
+	c.chooseCaller()
 	c.busy++
 	c.soon()
 }

@@ -89,7 +89,7 @@ func (l *workload) scramble() {
 	l.w.after(l.rng.between(0, second), func() {
 		if s.up {
 			l.w.note('g', uint64(s.id), 0, frame)
-			s.receive(input{Conn: liarConn, Message: m})
+			s.receive(input{Conn: liarConn, Message: fromLiar(l.w, m)})
 		}
 	})
 }

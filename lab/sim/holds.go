@@ -21,6 +21,7 @@ func (s *refShard) extendHold(t ledger.Transfer) verdict {
 		return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoDebits}
 	}
 	h.end = int64(t.UserData)
+	s.nameActor()
 	s.rows++
 	return verdict{code: ledger.ResultChanged}
 }

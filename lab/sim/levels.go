@@ -59,6 +59,9 @@ func (k *checker) keepsToItsLevel(t *shardTruth, e *ledger.Entry) {
 		if slices.ContainsFunc(c.Votes, func(v ledger.FinishVotes) bool { return v.SameFacts }) {
 			need = max(need, ledger.LevelCorrections)
 		}
+		if c.Actors != nil {
+			need = max(need, ledger.LevelControls)
+		}
 		for _, change := range c.Changes {
 			if level, ok := change.Raises(); ok && level >= ledger.LevelNames {
 				break // older programs stop here, so what follows in the command may have the new level

@@ -89,7 +89,7 @@ func (l *workload) stranger(s *server, us int64, m wire.Message) {
 	l.w.after(us, func() {
 		if s.up {
 			l.w.note('l', uint64(s.id), 0, frame)
-			s.receive(input{Conn: liarConn, Message: l.w.net.received(frame, false)})
+			s.receive(input{Conn: liarConn, Message: fromLiar(l.w, l.w.net.received(frame, false))})
 		}
 	})
 }

@@ -44,6 +44,7 @@ func openedBy(c ledger.Change) (name, metadata string) {
 
 // configure records the next version of an account. metadata is nil if it is kept.
 func (s *refShard) configure(a *refAccount, metadata *string) {
+	s.nameActor()
 	rows := 1
 	if metadata != nil {
 		if a.metadata != "" {

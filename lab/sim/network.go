@@ -222,7 +222,9 @@ func (n *network) request(k *conn, m wire.Message) {
 			return
 		}
 		n.w.note('q', k.id, uint64(to), frame)
-		k.server.receive(input{Conn: k.id, Message: n.received(frame, false)})
+		m := n.received(frame, false)
+		wire.Attribute(m, k.client.token())
+		k.server.receive(input{Conn: k.id, Message: m})
 	})
 }
 

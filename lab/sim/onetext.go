@@ -22,7 +22,11 @@ func (l *workload) sendTwins(c *clientProc) {
 	for from := l.account(); len(parts) == 0 || len(parts) < 3 && rng.chance(0.4); {
 		parts = append(parts, ledger.Transfer{ID: id, Debit: from, Credit: pick(rng, l.accounts), Amount: ledger.Units(1)}.Record())
 	}
+	plain := l.w.o.Actors && rng.chance(0.6) // only the senders differ
 	withText := func(sender int) ledger.Operation {
+		if plain {
+			return ledger.Link(slices.Clone(parts)...)
+		}
 		return ledger.Link(slices.Clone(parts)...).WithText(fmt.Sprintf("from sender %d", sender))
 	}
 	k := l.content(withText(1)...)

@@ -32,7 +32,9 @@ type Options struct {
 	Books bool
 	// Cards lets clients book the messages of a card network. Without it, a seed draws nothing for them.
 	Cards bool
-	// Choose lets the seed add any of the options from Splits to Cards, and choose a missing DurationMs.
+	// Actors gives the clients tokens and callers. Without it, the bank is open.
+	Actors bool
+	// Choose lets the seed add any of the options from Splits to Actors, and choose a missing DurationMs.
 	Choose bool
 	// KeepGoing gathers every checker that fires, instead of ending the run at the first violation.
 	KeepGoing bool
@@ -56,6 +58,7 @@ func (o Options) chosen() Options {
 	if o.DurationMs == 0 {
 		o.DurationMs = pick(rng, []int64{20_000, 20_000, 20_000, DefaultMs})
 	}
+	o.Actors = rng.chance(0.5) || o.Actors // production banks have tokens, however plain they are
 	o.Choose = false
 	return o
 }

@@ -342,6 +342,9 @@ func (s *refShard) change(c ledger.Change) verdict {
 	case ledger.ChangeFreeze:
 		return s.freeze(c)
 	case ledger.ChangeRevoke:
+		if _, known := s.revoked[string(c[9:])]; !known {
+			s.noteRevocation()
+		}
 		s.revoked[string(c[9:])] = refRevocation{}
 	case ledger.ChangeRevokeName:
 		s.revokeName(c)
@@ -368,6 +371,7 @@ func (s *refShard) change(c ledger.Change) verdict {
 			return none
 		}
 		if len(o.op) > len(o.op.WithoutText()) {
+			s.nameActor()
 			s.rows++
 		}
 	case ledger.ChangeOpen, ledger.ChangeOpenWithMetadata:
@@ -394,6 +398,7 @@ func (s *refShard) change(c ledger.Change) verdict {
 			a.limit, a.firstLimit = *limit, *limit
 		}
 		s.names[name], s.accounts[keyOf(number, 0)] = number, a
+		s.nameActor()
 		s.rows += uint64(len(ledger.Operation{ledger.Record{}}.WithText(name)))
 		if metadata != "" {
 			s.configure(a, &metadata)

@@ -91,6 +91,7 @@ func (s *refShard) clear(op ledger.Operation) {
 		h.end = min(end, max(1, s.timeNs/1e9))
 	}
 	if taken.Sign() > 0 || h.end != end {
+		s.nameActor()
 		s.rows++
 	}
 	h.rest.Sub(h.rest, taken)
@@ -116,6 +117,7 @@ func (s *refShard) giveBack(h *refHold) {
 	h.payer.held.Sub(h.payer.held, h.rest)
 	delete(s.holds, h.id)
 	s.ids[h.id].ended = true
+	s.nameActor()
 	s.rows++
 }
 
@@ -160,6 +162,7 @@ func (s *refShard) adjust(op ledger.Operation, settled shard.Account) verdict {
 	for _, sum := range []*big.Int{h.amount, h.rest, h.payer.held} {
 		sum.Add(sum, by)
 	}
+	s.nameActor()
 	s.rows++ // the hold as it is now
 	if h.rest.Sign() == 0 {
 		s.giveBack(h)

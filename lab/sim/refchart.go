@@ -110,6 +110,7 @@ func (s *refShard) changeChart(change ledger.Change) verdict {
 		return unfit
 	}
 	*list = append(*list, string(entry))
+	s.nameActor()
 	s.rows += uint64(len(ledger.Operation{ledger.Record{}}.WithText(text)))
 	return verdict{code: ledger.ResultChanged}
 }

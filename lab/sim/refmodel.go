@@ -31,6 +31,7 @@ type refShard struct {
 
 	bankNames []string // the recorded list bank_accounts
 	chart     refChart
+	actors    refActors
 
 	// Audits (docs/internals/protocol.md, section 9): the highest number given out, the newest cut's number, and how each
 	// of the newest cuts stands.
@@ -136,6 +137,7 @@ func (s *refShard) apply(timeNs int64, c *ledger.Command) []verdict {
 		return slices.Repeat([]verdict{{code: ledger.ResultWrongShard}}, c.Items())
 	}
 	var out []verdict
+	s.actors.current = func() ledger.Actor { return c.Actors.At(len(out)) }
 	switch c.Kind {
 	case ledger.CmdGenesis:
 		out = append(out, s.genesis(c.Genesis))
@@ -307,6 +309,7 @@ func (o *refOutcome) sameDigest(d ledger.Digest) bool {
 
 // note writes down what is known of a new id.
 func (s *refShard) note(id ledger.TransferID, o *refOutcome) {
+	s.nameActor()
 	s.ids[id], o.row = o, s.rows
 	if o.state == ledger.Prepared {
 		s.votes[o.row] = o

@@ -87,6 +87,9 @@ func (o Options) Flags() string {
 	if o.Cards {
 		b.WriteString(" --cards")
 	}
+	if o.Actors {
+		b.WriteString(" --actors")
+	}
 	if len(o.Faults) > 0 {
 		fmt.Fprintf(&b, " --faults %s", strings.Join(o.Faults, ","))
 	}

@@ -27,6 +27,7 @@ func (s *refShard) revokeName(c ledger.Change) {
 	request, name := string(c[1:9]), string(c[9:])
 	if s.revoked[name].request != request {
 		s.revoked[name] = refRevocation{request: request, cutoff: s.timeNs/1e9 + 62}
+		s.noteRevocation()
 	}
 }
 

@@ -103,20 +103,20 @@ func TestSeedsWithBooks(t *testing.T) {
 
 func TestSeedsChooseEveryCombinationOfOptions(t *testing.T) {
 	seen := map[string]bool{}
-	for seed := range uint64(1000) {
+	for seed := range uint64(4000) {
 		seen[Options{Seed: seed, Choose: true, DurationMs: shortMs}.Flags()] = true
 		given := Options{Seed: seed, Choose: true, DurationMs: shortMs, Cards: true}
 		if o := given.chosen(); !o.Cards || o.DurationMs != shortMs {
 			t.Fatalf("seed %d has replaced a given option: %+v", seed, o)
 		}
 	}
-	if len(seen) != 64 {
-		t.Errorf("%d combinations of six options, want 64", len(seen))
+	if len(seen) != 128 {
+		t.Errorf("%d combinations of seven options, want 128", len(seen))
 	}
 }
 
 func TestTracingChangesNothingWithAllOptions(t *testing.T) {
-	o := Options{Seed: 1, DurationMs: shortMs, Splits: true, IDCheck: true, Rot: true, Books: true, Cards: true}
+	o := Options{Seed: 1, DurationMs: shortMs, Splits: true, IDCheck: true, Rot: true, Books: true, Cards: true, Actors: true}
 	r := Run(o, nil)
 	if v := r.Violation; v != nil {
 		t.Errorf("%s at %d ms: %s\nrepeat: %s --trace", v.Check, v.AtMs, v.Text, r.Repeat)

@@ -1,0 +1,121 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
+)
+
+// token returns the name of the client's token, or "" in an open bank.
+func (c *clientProc) token() string {
+	if !c.w.o.Actors {
+		return ""
+	}
+	return fmt.Sprint("token-", c.id)
+}
+
+// liar is the actor of the requests that bypass the clients. They can have any id.
+var liar = ledger.Actor{Via: "liar"}
+
+// fromLiar returns such a request as a server's transport hands it on.
+func fromLiar(w *world, m wire.Message) wire.Message {
+	if w.o.Actors {
+		wire.Attribute(m, liar.Via)
+	}
+	return m
+}
+
+// chooseCaller draws the caller of the client's next operation.
+func (c *clientProc) chooseCaller() {
+	if c.w.o.Actors {
+		c.caller = pick(c.rng, []string{"", "ann", "bob", strings.Repeat("x", ledger.MaxCallerBytes)})
+		c.driver.ActFor(c.caller)
+	}
+}
+
+// refActors is the reference model's part for the rows with names. No run is long enough to need a
+// second row for one actor.
+type refActors struct {
+	current func() ledger.Actor // of the item that is being applied
+	named   []ledger.Actor
+}
+
+// nameActor must be called before an item writes a row.
+func (s *refShard) nameActor() {
+	if a := s.actors.current(); a.Via != "" && !slices.Contains(s.actors.named, a) {
+		s.actors.named = append(s.actors.named, a)
+		s.rows += uint64(len(ledger.Operation{}.WithText(a.Via + " " + a.By)))
+	}
+}
+
+func (s *refShard) noteRevocation() {
+	if s.actors.current().Via != "" {
+		s.nameActor()
+		s.rows++
+	}
+}
+
+// actorChecker compares the recorded actors with who has sent each id.
+type actorChecker struct {
+	senders map[ledger.TransferID][]ledger.Actor
+}
+
+// asked notes an operation that a client has just begun.
+func (k *actorChecker) asked(c *clientProc, subs []*submission) {
+	if !c.w.o.Actors {
+		return
+	}
+	if k.senders == nil {
+		k.senders = map[ledger.TransferID][]ledger.Actor{}
+	}
+	possible := []ledger.Actor{{Via: c.token(), By: c.caller}, liar}
+	if slices.ContainsFunc(c.w.check.shards, func(t *shardTruth) bool { return t.ref.actors.named == nil }) {
+		possible = append(possible, ledger.Actor{}) // a leader may still be below the format level
+	}
+	for _, s := range subs {
+		k.senders[s.id] = append(k.senders[s.id], possible...)
+	}
+}
+
+// follow checks the first row of a payment, a hold or an adjustment.
+func (k *actorChecker) follow(w *world, t *shardTruth, r *ledger.Row) {
+	senders := k.senders[r.Record.ID()]
+	if !r.Kind.BeginsOperation() || senders == nil {
+		return
+	}
+	got := t.state.ActorOf(r)
+	if !slices.Contains(senders, got) {
+		w.fail(CheckAgreement, "row %d of %s has the actor %q, but %s was sent by %q", r.Position, t.id, got, r.Record.ID(), senders)
+	}
+	if got.Via != "" {
+		w.count("transfer", "rows with an actor", 1)
+	}
+}
+
+// oneCounts checks that the readers of every shard get the same actor for a transfer. As for text,
+// transfers with a vote from below LevelFacts are exempt.
+func (*actorChecker) oneCounts(w *world) {
+	for _, c := range w.load.order {
+		for _, p := range c.parts {
+			state := w.check.truth(p).state
+			o, _ := state.Lookup(c.ID)
+			if o.State != ledger.Committed || !o.Timed || !o.Operation().Same(c.op) {
+				continue
+			}
+			home := w.check.truth(w.check.textShard(c))
+			counts, _ := home.state.Lookup(c.ID)
+			got, want := state.ActorAt(o.VotePos, o.ActorLink), home.state.ActorAt(counts.VotePos, counts.ActorLink)
+			if got == want {
+				continue
+			}
+			w.count("transfer", "with another actor than on the text shard", 1)
+			if state.TextAt(&state.Rows(o.FinalPos, 1)[0]) == 0 {
+				w.fail(CheckAgreement, "%s reports the actor %q for %s, but %q on %s counts", p, got, c.ID, want, home.id)
+				return
+			}
+		}
+	}
+}
