@@ -100,6 +100,7 @@ type record struct {
 	Balances, Metadata            map[string]string
 	Refunded                      []string
 	Refunds, Transfers            []record
+	Actor                         struct{ By, Via string }
 }
 
 // try sends a request and returns its status and body.

@@ -72,6 +72,8 @@ func (s *signOnSite) testRefund(p *page) {
 	p.shows("Refunded 12.50 EUR.")
 	order := s.bank.get(p.t, "transfers/order")
 	equal(p.t, "the refunded amounts", order.Refunded, "[1250]")
+	equal(p.t, "the actor", s.bank.get(p.t, "transfers/"+order.Refunds[0].Key).Actor, "{sso:alice@example.com console}")
+	p.shows("by sso:alice@example.com via console")
 	awaitLine(p.t, s.clientServer, `"token":"sso:alice@example.com".*/refunds/.*"status":20`)
 }
 
