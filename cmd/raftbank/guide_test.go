@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"raftbank/internal/config"
+	"raftbank/internal/core/shard"
 	"raftbank/lab/process"
 )
 
@@ -24,8 +26,8 @@ var allRightsBut = map[string]string{"read": "", "refund": "operate", "transfer"
 
 // TestGuide runs every example of docs/manual/03-payments.md, 05-search-events-exports.md and 07-cards.md,
 // in order, and compares the responses with the pages. It does so against the open bank that the first
-// page starts, and against a protected bank served as in docs/reference/http.md, where each example
-// must fail without its stated right and succeed with only that.
+// page starts, and against a protected bank of three clusters, served as in docs/reference/http.md,
+// where each example must fail without its stated right and succeed with only that.
 func TestGuide(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real servers")
@@ -41,6 +43,7 @@ func TestGuide(t *testing.T) {
 	t.Run("open", func(t *testing.T) {
 		t.Parallel()
 		r := newGuideReader(t)
+		r.keepOneCluster()
 		url := fmt.Sprint("http://127.0.0.1:", r.bank.Ports[0])
 		r.serve(start.code, r.bank.Ports[0], regexp.QuoteMeta(url))
 		r.variables = strings.Replace(address.code, ":9000", fmt.Sprint(":", r.bank.Ports[0]), 1)
@@ -102,6 +105,14 @@ func newGuideReader(t *testing.T) *guideReader {
 	r.check(err)
 	t.Cleanup(func() { _ = r.bank.Close() })
 	return r
+}
+
+// keepOneCluster cuts the configuration down to the bank that the manual starts.
+func (r *guideReader) keepOneCluster() {
+	r.t.Helper()
+	one := shard.DefaultTopology()
+	one.Clusters = r.bank.Topology.Clusters[:1]
+	r.check(os.WriteFile(r.bank.Config, []byte(config.Format(one)), 0o600))
 }
 
 func (r *guideReader) check(err error) {
