@@ -27,5 +27,5 @@ func (s *site) checkMoved(said string) {
 	s.want("raftbank transfer 1005 5 1 --id after-move; raftbank balance 1005", " 13")
 	s.want(`raftbank events --after "$position" -o jsonl >events; grep after-move events; if grep before-move events; then false; fi`, "after-move")
 	s.run("code=0; RAFTBANK_TOKEN_FILE= raftbank balance 5 || code=$?; [ $code = 6 ] # not authorised")
-	s.without("b.example")
+	s.without("b.example", 3)
 }

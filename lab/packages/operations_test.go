@@ -87,10 +87,10 @@ var occasions = map[string]occasion{
 		s.want("raftbank balance user-42:eur", "50.00")
 		// What init prints makes a bank as well. This one has the numbered accounts that later checks use.
 		s.each("systemctl stop 'raftbank@*'; rm -r /etc/raftbank/* /var/lib/raftbank/* /etc/systemd/system/*.wants/raftbank@*")
-		s.run(printed(s.run("rm -r raftbank-machines; unset RAFTBANK_CONFIG; raftbank init --hosts " + strings.Join(hosts, ","))))
-		s.want("raftbank balance 1002", " 10")
+		s.run(printed(s.run("rm -r raftbank-machines; unset RAFTBANK_CONFIG; raftbank init --clusters 1 --hosts " + strings.Join(hosts, ","))))
+		s.want("raftbank balance 102", " 10")
 		for _, name := range hosts {
-			s.without(name)
+			s.without(name, 1)
 		}
 	}},
 	"HTTP API and console": {says: `"status":"committed"`, after: func(s *site, _ string) {
@@ -139,7 +139,7 @@ var occasions = map[string]occasion{
 	"Replacing a machine": {
 		before: func(s *site) { s.boot("c.example") },
 		says:   "Any one machine may be stopped now: yes",
-		after:  func(s *site, _ string) { s.without("a.example") },
+		after:  func(s *site, _ string) { s.without("a.example", 1) },
 	},
 	"Replacing a machine by one with another address": {
 		before: func(s *site) {
@@ -151,8 +151,8 @@ var occasions = map[string]occasion{
 		},
 		says: "Any one machine may be stopped now: yes",
 		after: func(s *site, _ string) {
-			s.want("raftbank status --wait; raftbank status --wait --config stale.toml -o plain", "g.example:9003", "g.example:9009")
-			s.machines["a.example"].want("journalctl -u raftbank-client", "Loaded a new address for server 9: g.example:9009")
+			s.want("raftbank status --wait; raftbank status --wait --config stale.toml -o plain", "g.example:9003")
+			s.machines["a.example"].want("journalctl -u raftbank-client", "Loaded a new address for server 3: g.example:9003")
 			s.served()
 			s.moveBack()
 		},
@@ -160,9 +160,9 @@ var occasions = map[string]occasion{
 	"Rotating a compromised key": {
 		before: func(s *site) { s.run("cp admin.token old.token") },
 		after: func(s *site, _ string) {
-			s.want("raftbank balance 1007", " 13")
+			s.want("raftbank balance 107", " 13")
 			s.followGuide() // with the new tokens
-			s.run("code=0; raftbank balance 1007 --token-file old.token || code=$?; [ $code = 6 ] # not authorised")
+			s.run("code=0; raftbank balance 107 --token-file old.token || code=$?; [ $code = 6 ] # not authorised")
 		},
 	},
 	"Restoring from a backup": {
@@ -173,10 +173,10 @@ var occasions = map[string]occasion{
 		},
 		after: func(s *site, said string) {
 			s.run(printed(said))
-			s.want("raftbank balance 1007", " 12")
+			s.want("raftbank balance 107", " 12")
 			s.want(early, "already COMMITTED")
 			s.want(late, "COMMITTED")
-			s.want("raftbank balance 1007", " 13")
+			s.want("raftbank balance 107", " 13")
 		},
 	},
 	"After a restore": {says: "none lost, none added", after: func(s *site, _ string) {
@@ -193,9 +193,9 @@ var occasions = map[string]occasion{
 		after: func(s *site, said string) {
 			s.install("a.example", "b.example")
 			s.run(printed(said))
-			s.want("raftbank balance 1007", " 13")
+			s.want("raftbank balance 107", " 13")
 			s.want("raftbank audit", "none lost, none added")
-			s.without("c.example")
+			s.without("c.example", 1)
 		},
 	},
 	"Moving a bank from one machine to three": {before: (*site).runLocalBank, says: "nothing is lost", after: (*site).checkMoved},
@@ -206,31 +206,37 @@ var occasions = map[string]occasion{
 			s.boot(newHosts...)
 			s.served = s.customer()
 		},
-		says: "Split C1 into C1 and C4",
+		says: "Split C1 into C1 and C2",
 		after: func(s *site, _ string) {
 			s.served()
-			s.machines["d.example"].want("systemctl stop raftbank@10")
-			s.want("raftbank transfer 900 1007 1 --config rescued/bank.toml", "COMMITTED") // a file without the split
-			s.want("raftbank audit", "C4", "none lost, none added")
+			s.machines["d.example"].want("systemctl stop raftbank@4")
+			s.want("raftbank transfer 900 107 1 --config rescued/bank.toml", "COMMITTED") // a file without the split
+			s.want("raftbank audit", "C2", "none lost, none added")
 		},
 	},
 }
 
 const (
 	// Two payments, before and after a backup.
-	early = "raftbank transfer 7 1007 2 --id early"
-	late  = "raftbank transfer 7 1007 1 --id late"
+	early = "raftbank transfer 7 107 2 --id early"
+	late  = "raftbank transfer 7 107 1 --id late"
 	// next is the version of the package to which the bank is upgraded.
 	next = "999"
 )
 
-// without takes a machine's servers away, and all clusters must serve.
-func (s *site) without(name string) {
+// without stops a machine's servers, and checks that every cluster still serves. Each cluster has
+// 1,000 numbered accounts and three servers.
+func (s *site) without(name string, clusters int) {
 	s.t.Helper()
 	s.machines[name].want("systemctl stop 'raftbank@*'")
-	s.want("raftbank transfer 1 1001 1; raftbank transfer 1001 2001 1; raftbank transfer 2001 1 1", "COMMITTED")
-	first := slices.Index(hosts, name) + 1
-	s.machines[name].want(fmt.Sprintf("systemctl start raftbank@%d raftbank@%d raftbank@%d", first, first+3, first+6))
+	start := "systemctl start"
+	for c := range clusters {
+		payer := 1000*c + 1
+		payee := 1000*((c+1)%clusters) + 2
+		s.want(fmt.Sprintf("raftbank transfer %d %d 1; raftbank transfer %[2]d %[1]d 1", payer, payee), "COMMITTED")
+		start += fmt.Sprintf(" raftbank@%d", 3*c+slices.Index(hosts, name)+1)
+	}
+	s.machines[name].want(start)
 	s.run("raftbank status --wait")
 }
 
@@ -250,8 +256,8 @@ func (s *site) unrestarted(names ...string) (check func()) {
 	}
 }
 
-// moveBack moves the servers of g.example to a new c.example, which the later commands need. They
-// keep their data this time.
+// moveBack moves the server of g.example to a new c.example, which the later commands need. It
+// keeps its data this time.
 func (s *site) moveBack() {
 	s.t.Helper()
 	s.boot("c.example")
@@ -261,7 +267,7 @@ func (s *site) moveBack() {
 		cp stale.toml raftbank-machines/bank.toml
 		scp raftbank-machines/bank.* root@c.example:/etc/raftbank/
 		for m in a b; do scp raftbank-machines/bank.toml root@$m.example:/etc/raftbank/; done
-		ssh root@c.example systemctl enable --now raftbank@3 raftbank@6 raftbank@9
+		ssh root@c.example systemctl enable --now raftbank@3
 		raftbank status --wait`, "Any one machine may be stopped now: yes")
 	s.machines["g.example"].burn()
 	delete(s.machines, "g.example")
@@ -290,7 +296,7 @@ func (s *site) customer() (end func()) {
 	s.t.Helper()
 	s.operator.want("cp ~/raftbank-machines/bank.toml ~/admin.token /tmp; rm -f /tmp/enough")
 	cmd := s.operator.command(context.Background(), "RAFTBANK_CONFIG=/tmp/bank.toml", "RAFTBANK_TOKEN_FILE=/tmp/admin.token", "sh", "-euc",
-		"while [ ! -e /tmp/enough ]; do raftbank transfer 902 1002 1; raftbank transfer 1002 2002 1; raftbank transfer 2002 902 1; sleep 0.2; done")
+		"while [ ! -e /tmp/enough ]; do raftbank transfer 902 102 1; raftbank transfer 102 202 1; raftbank transfer 202 902 1; sleep 0.2; done")
 	var said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &said, &said
 	if err := cmd.Start(); err != nil {
