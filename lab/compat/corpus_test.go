@@ -50,15 +50,14 @@ func TestCorpus(t *testing.T) {
 // corpusExceptions returns what is paid now for the files that a release paid differently. It checks
 // that the upgrade notes mention each.
 func corpusExceptions(t *testing.T) map[string][]string {
-	notes, err := os.ReadFile("../../docs/manual/11-upgrading.md")
-	must(t, err)
+	notes := readUpgradeNotes(t)
 	all := map[string][]string{}
 	for _, s := range readScript(t, "testdata/corpus/exceptions.txt") {
 		if strings.HasPrefix(s.text, "#") {
 			continue
 		}
 		name, phrase, _ := strings.Cut(s.text, ": ")
-		if phrase == "" || !strings.Contains(string(notes), phrase) {
+		if phrase == "" || !strings.Contains(notes, phrase) {
 			t.Errorf("%s: the upgrade notes do not say %q", name, phrase)
 		}
 		all[name] = s.facts

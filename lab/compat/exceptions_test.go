@@ -14,6 +14,7 @@ import (
 const (
 	exceptionsFile = "testdata/answers/exceptions.txt"
 	upgradePage    = "../../docs/manual/11-upgrading.md"
+	changesPage    = "../../docs/reference/changes.md"
 
 	replayPays = "a replay pays"
 )
@@ -54,39 +55,46 @@ func (r release) exceptedDifferences(t *testing.T, sent []exchange) (all []strin
 	return all
 }
 
-func readUpgradePage(t *testing.T) string {
-	text, err := os.ReadFile(upgradePage)
+// readUpgradeNotes returns the upgrade page, followed by the page that covers older releases.
+func readUpgradeNotes(t *testing.T) string {
+	newest, err := os.ReadFile(upgradePage)
 	must(t, err)
-	return string(text)
+	older, err := os.ReadFile(changesPage)
+	must(t, err)
+	return string(newest) + string(older)
 }
 
-// releaseOf looks up a version in the upgrade page's table of releases.
+// releaseOf looks up a version in the table of releases.
 func releaseOf(t *testing.T, version string) release {
 	row := regexp.MustCompile(`(?m)^\| ` + regexp.QuoteMeta(version) + ` \| ([0-9a-f]{7})`)
-	r := release(firstMatch(row, readUpgradePage(t)))
+	r := release(firstMatch(row, readUpgradeNotes(t)))
 	if !slices.Contains(releases(t), r) {
-		t.Fatalf("%s has no recorded release %q", upgradePage, version)
+		t.Fatalf("%s has no recorded release %q", changesPage, version)
 	}
 	return r
 }
 
-// TestAnswersOnTheUpgradePage checks that the page lists the exceptions, in their order, and warns of
-// each one whose replay pays.
+// TestAnswersOnTheUpgradePage checks that the upgrade notes list the exceptions, and warn of each one
+// whose replay pays.
 func TestAnswersOnTheUpgradePage(t *testing.T) {
 	const format = "%s | %s | a replay pays: %t\n"
-	var got, want string
+	var got, want []string
 	for _, x := range readExceptions(t) {
 		pays := slices.ContainsFunc(x.differences, func(d string) bool { return strings.HasSuffix(d, replayPays) })
-		want += fmt.Sprintf(format, x.title, x.upTo, pays)
+		want = append(want, fmt.Sprintf(format, x.title, x.upTo, pays))
 	}
-	_, section, _ := strings.Cut(readUpgradePage(t), "\n### Answers that have changed\n")
-	_, table, _ := strings.Cut(section, "---|\n")
-	table, _, _ = strings.Cut(table, "\n\n")
-	for row := range strings.Lines(table) {
-		cells := strings.Split(strings.TrimPrefix(row, "| "), " | ")
-		got += fmt.Sprintf(format, cells[0], cells[1], strings.Contains(row, "**A replay pays.**"))
+	sections := strings.Split(readUpgradeNotes(t), "\n### Answers that have changed\n")
+	for _, section := range sections[1:] {
+		_, table, _ := strings.Cut(section, "---|\n")
+		table, _, _ = strings.Cut(table, "\n\n")
+		for row := range strings.Lines(table) {
+			cells := strings.Split(strings.TrimPrefix(row, "| "), " | ")
+			got = append(got, fmt.Sprintf(format, cells[0], cells[1], strings.Contains(row, "**A replay pays.**")))
+		}
 	}
-	if got != want {
-		t.Errorf("%s lists:\n%s\n%s lists:\n%s", upgradePage, got, exceptionsFile, want)
+	slices.Sort(got)
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
+		t.Errorf("%s and %s list:\n%s\n%s lists:\n%s", upgradePage, changesPage, got, exceptionsFile, want)
 	}
 }
