@@ -107,6 +107,9 @@ func (l *largeBench) startAged(ctx context.Context, v build) (*protectedBank, er
 	if err != nil {
 		return nil, err
 	}
+	if _, err := b.run(ctx, operatorHolder, "upgrade", "finish"); err != nil {
+		return nil, err
+	}
 	// A server that has just started adds up its history, and after an upgrade may rebuild its index.
 	for work := time.Hour; work > time.Second; {
 		work, err = loadtest.AwaitQuiet(ctx, b.pids...)
