@@ -70,7 +70,7 @@ func TestReportsUseTheTypesOfTheirClose(t *testing.T) {
 		want("2031-01-19", time.Time{}, Expense)
 		want("2031-01-31", time.Time{}, Liability)
 		want("2031-01-31", beforeReopening, Expense)
-		if got := chart.TypeChanges; len(got) != 3 || got[1] != (TypeChange{got[1].Time, hosting.Name, Expense, Asset}) {
+		if got := chart.TypeChanges; len(got) != 3 || got[1] != (TypeChange{got[1].Time, hosting.Name, Expense, Asset, Actor{}}) {
 			t.Errorf("the changes of type are %+v", got)
 		}
 	})

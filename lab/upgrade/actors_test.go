@@ -55,7 +55,7 @@ func actorsWaitForTheUpgrade(t *testing.T, u *upgrade) {
 	u.run(0, "token create leaver --rights read --key-file "+in("bank.key"))
 	u.run(0, "token revoke leaver --key-file "+in("bank.key")+token)
 	u.runOld(0, "history 1001 -o json"+token, `"balance":"15"`)
-	for _, line := range []string{"audit", "events", "find", "datastore", "books journal", "books trial-balance", "check conservation"} {
+	for _, line := range []string{"audit", "events", "find", "datastore", "books journal", "books trial-balance", "check conservation", "check ids"} {
 		u.runOld(0, line+token)
 	}
 
@@ -63,7 +63,7 @@ func actorsWaitForTheUpgrade(t *testing.T, u *upgrade) {
 	signed := in("backups") + " --checkpoints " + in("signed")
 	u.runOld(0, "backup "+signed+" --signing-key "+in("key")+token)
 	u.run(0, "backup verify "+signed+" -o table --public-key "+in("key.pub"), "the whole history is proven")
-	t.Log(u.command(u.old, "backup verify "+in("backups")), u.command(u.old, "check ids"+token))
+	u.runOld(7, "backup verify "+in("backups"), "written by a newer version")
 	u.discardData()
 	u.run(0, "restore "+in("backups")+" --to "+in("restored"))
 	u.Dir = in("restored")

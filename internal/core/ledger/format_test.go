@@ -39,7 +39,7 @@ func TestUnknownFormats(t *testing.T) {
 		{entryWith(transfer, 0, 1), "the log entry has format version 1, but this program reads only version 3" + migrate},
 		{entryWith(transfer, 0, 2), "the log entry has format version 2, but this program reads only version 3" + older},
 		{entryWith(transfer, 0, 4), "the log entry has format version 4, but this program reads only version 3" + newer},
-		{entryWith(transfer, entryHeaderSize, 200), "unknown command kind 200" + newer},
+		{entryWith(transfer, entryHeaderSize, 250), "unknown command kind 250" + newer},
 		{entryWith(transfer, item+RecordSize-1, 200), "unknown record kind 200" + newer},
 		{entryWith(change, item+4, 200), "unknown change kind 200" + newer},
 		{entryWith(change, item+5, 200), "requires format level 200, but this program supports only up to level 5" + newer},

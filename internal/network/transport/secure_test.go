@@ -142,7 +142,12 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 		for i, m := range requests() {
 			wire.HeaderOf(m).Request = uint64(i)
 			why := Refusal("tester", right, m)
+			claim := ledger.Actors{{Actor: ledger.Actor{Via: "admin", By: "ann"}}}
+			if wire.Attributed(m) {
+				wire.HeaderOf(m).Actors = claim
+			}
 			send(t, nc, m)
+			claim[0].Via = "tester" // a token cannot hide its name
 			if why == "" {
 				allowed[right]++
 				if prepare, ok := m.(*wire.PrepareRequest); ok {

@@ -101,7 +101,9 @@ func everyKindOfRow(b *bank) {
 	operation := func(id byte, kind ledger.Kind, from, to shard.Account) ledger.Transfer {
 		return ledger.Transfer{ID: ledger.TransferID{15: id}, Kind: kind, Debit: from, Credit: to, Amount: ledger.Units(1), Currency: b.topology.Currency}
 	}
+	b.actors = ledger.Actors{{Actor: ledger.Actor{Via: "web", By: "ann"}}}
 	b.pay(1, 1, 5, "rent")
+	b.apply(1, ledger.Command{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.RevokeName("bob", 1)}, Actors: b.actors})
 	b.open("ann:eur", "EUR", `{"a":"b"}`)
 	b.change(1, ledger.NameBankAccounts(b.topology.BankAccounts)...)
 	b.change(1, ledger.ChartEntry{Kind: ledger.ChartOpen, Account: b.states[1].Chart().NextNumber(), Type: 1, Text: "@cash"}.Change(0))
