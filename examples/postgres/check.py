@@ -43,6 +43,7 @@ def _compare_sums(db: Database, report: TrialBalance) -> Iterator[str]:
 def _compare_orders(db: Database, last_turn: int | None) -> Iterator[str]:
     for row in db.execute(
         """SELECT key FROM mirror.payments WHERE key !~ '^founding-'
+           AND NOT EXISTS (SELECT FROM reviewed WHERE reviewed.key = payments.key)
            AND NOT EXISTS (SELECT FROM outbox WHERE outbox.id = key AND state <> 'refused') ORDER BY committed_ns"""
     ):
         yield f"payment {row['key']} has no order"

@@ -20,7 +20,7 @@ def new_id() -> str:
 
 
 def open_account(db: Database, name: str, request: OpenAccountRequest) -> None:
-    """Stores the opening of an account, unless the outbox has one for this name."""
+    """Stores the opening of an account, unless the outbox has one for this name that was not refused."""
     _add_account(db, name, "open_account", Jsonb(request))
 
 
@@ -40,7 +40,9 @@ def refund(db: Database, order: str, paid_order: str, request: RefundRequest) ->
 
 def _add_account(db: Database, name: str, operation: str, request: Jsonb) -> None:
     db.execute(
-        "INSERT INTO outbox (id, operation, request) VALUES (%s, %s, %s) ON CONFLICT (id) DO NOTHING",
+        """INSERT INTO outbox (id, operation, request) VALUES (%s, %s, %s) ON CONFLICT (id) DO UPDATE
+           SET request = excluded.request, state = 'pending', attempts = 0, refusal = NULL
+           WHERE outbox.state = 'refused'""",
         (name, operation, request),
     )
 

@@ -20,6 +20,9 @@ CREATE TABLE outbox (
 CREATE INDEX ON outbox (turn, seq) WHERE state = 'pending';
 CREATE SEQUENCE outbox_turn;
 
+-- Payments that were rightly made outside the outbox. The check does not report them.
+CREATE TABLE reviewed (key text PRIMARY KEY);
+
 CREATE TABLE sender (paused boolean NOT NULL);
 INSERT INTO sender VALUES (false);
 

@@ -1,5 +1,7 @@
 """Sends the outbox's requests one at a time, so that they can be repeated in that order after a restore."""
 
+import inspect
+import logging
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -37,12 +39,12 @@ def send_next(db: Database, bank: Bank) -> bool:
             return False
         try:
             answer = call(db, bank, row)
-        except InvalidArgumentError:
-            _record_refusal(db, row, "invalid_request")
+        except InvalidArgumentError as error:
+            _record_refusal(db, row, "invalid_request", error)
         except RaftbankError as error:
             if not _is_final(error, row["attempts"]):
                 raise
-            _record_refusal(db, row, str(error.code))
+            _record_refusal(db, row, str(error.code), error)
         else:
             _record_commit(db, bank, row, answer)
         return True
@@ -50,17 +52,18 @@ def send_next(db: Database, bank: Bank) -> bool:
 
 def call(db: Database, bank: Bank, row: DictRow) -> Any:
     """Sends a request exactly as it is stored."""
-    match row["operation"]:
-        case "open_account":
-            return bank.open_account(row["id"], **row["request"])
-        case "open_company_account":
-            return bank.open_company_account(name=row["id"], **row["request"])
-        case "transfer":
-            return bank.transfer(row["id"], **row["request"])
-        case "refund":
-            [payment] = db.execute("SELECT id FROM outbox WHERE order_id = %s", (row["refund_of"],))
-            return bank.refund(payment["id"], row["id"], **row["request"])
-    raise ValueError(f"unknown operation {row['operation']!r}")
+    ids, fields = [row["id"]], row["request"]
+    if row["operation"] == "open_company_account":
+        ids, fields = [], fields | {"name": row["id"]}
+    elif row["operation"] == "refund":
+        [payment] = db.execute("SELECT id FROM outbox WHERE order_id = %s", (row["refund_of"],))
+        ids.insert(0, payment["id"])
+    method = getattr(bank, row["operation"])
+    try:
+        inspect.signature(method).bind(*ids, **fields)
+    except TypeError as error:  # a misspelt or missing field must not block later requests
+        raise InvalidArgumentError(str(error)) from error
+    return method(*ids, **fields)
 
 
 def _is_final(error: RaftbankError, attempts: int) -> bool:
@@ -75,7 +78,8 @@ def _is_final(error: RaftbankError, attempts: int) -> bool:
     return attempts == 1 and error.code in ("invalid_request", "request_too_large", "other_settings")
 
 
-def _record_refusal(db: Database, row: DictRow, code: str) -> None:
+def _record_refusal(db: Database, row: DictRow, code: str, error: Exception) -> None:
+    logging.warning("%s was refused: %s", row["order_id"] or row["id"], error)
     if code == "timed_out" and row["order_id"] is not None:
         # An outage has used up the id, but nothing is wrong with the order.
         db.execute("UPDATE outbox SET id = %s, attempts = 0 WHERE seq = %s", (new_id(), row["seq"]))

@@ -94,6 +94,8 @@ def test_check_reports_each_kind_of_difference(db, bank, restored):
         "@world EUR: debits and credits are (200, 0) in the bank, but (199, 0) in the mirror",
         f"payment {twice['key']} has no order",
     ]
+    db.execute("INSERT INTO reviewed VALUES (%s)", (twice["key"],))
+    assert "has no order" not in str(check.differences(db, bank))
     assert check.differences(db, restored) == ["order top-up was paid, but its payment is missing"]
 
 

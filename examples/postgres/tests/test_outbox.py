@@ -61,6 +61,16 @@ def test_bad_requests_do_not_block_the_outbox(db, bank):
     assert balances(bank) == {"ana": 90, "shop": 20}
 
 
+def test_misspelt_opening_is_refused_and_can_be_corrected(db, bank):
+    outbox.open_account(db, "bob", {"curency": "EUR"})
+    send_all(db, bank)
+    assert column(db, "SELECT refusal FROM outbox WHERE id = 'bob'") == ["invalid_request"]
+    outbox.open_account(db, "bob", {"currency": "EUR"})
+    pay(db, "gift", "ana bob 10")
+    send_all(db, bank)
+    assert bank.get_account("bob")["balance"] == 10
+
+
 def test_resend_has_the_answered_amounts_and_no_refused_request(db, bank, restored):
     pay(db, "sale", "ana shop 50, shop @fees 1")
     outbox.refund(db, "return", "sale", {"amount": 5})
