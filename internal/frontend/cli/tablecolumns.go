@@ -46,7 +46,7 @@ func (t *tableArgs) checkStrict(a *App, s *payfile.Summary) error {
 		}
 	}
 	return exit.Usagef("%s has %s that --strict needs you to name; nothing was sent", t.File, human.Plural(len(choices), "column")).
-		Hint("check that this is right, especially what it ignores, and add it to the command: %s", columnsFlags(choices))
+		Hint("an ignored column stops no line, whatever it says, also in later files. Check that this is right, and add it to the command: %s", columnsFlags(choices))
 }
 
 // columnsFlags returns entries of --columns as a user types them. It repeats the flag for a wide table,
@@ -68,8 +68,13 @@ func columnsFlags(choices []string) string {
 }
 
 // showIgnored prints the count and the sum for each value of the ignored columns, and returns them for
-// the summary. With --strict, the user has decided about every column, so there is nothing to show.
+// the summary. With --strict, the user has decided about every column, so it only warns of marked lines.
 func (t *tableArgs) showIgnored(a *App, b payrun.Breakdown, thing string) []report.IgnoredValue {
+	for _, c := range b.Columns() {
+		if c.Marked != "" {
+			a.tellf("warning: %s: lines that are marked %s count too, because --columns ignores %s", t.File, human.Quote(c.Marked), columnName(c.Column))
+		}
+	}
 	if t.Strict {
 		return nil
 	}

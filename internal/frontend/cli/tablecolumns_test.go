@@ -90,6 +90,12 @@ func TestStrictSendsNothingUntilAllIsNamed(t *testing.T) {
 	b.has(map[string]string{"2": "13"})
 }
 
+func TestIgnoredStatusStillWarns(t *testing.T) {
+	b := reversalBank{t, newBank(t)}
+	file := b.file("from,to,amount,Status\n1,2,3,approved\n3,4,5,Cancelled\n")
+	b.want(exit.OK, "file-transfer -q --dry-run --strict --columns ignore=Status "+file, `lines that are marked "Cancelled" count too`)
+}
+
 func TestIgnoredValuesAreAddedUp(t *testing.T) {
 	b := reversalBank{t, newBank(t)}
 	b.open("a:eur", "a:jpy")

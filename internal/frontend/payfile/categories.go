@@ -14,6 +14,9 @@ const maxCategoryValues = 10
 type Category struct {
 	Column
 	Values []string // in the order of the file, after the empty value, which need not occur
+	// Marked is a value such as "cancelled", for which the file would be refused if Options.Columns did not
+	// name the column.
+	Marked string
 
 	index   int // of the column
 	skipped bool
@@ -60,12 +63,25 @@ func (t *table) labelsOf(cells []cell) Labels {
 		if i == len(s.categories) {
 			s.categories = append(s.categories, t.newCategory(i))
 		}
-		if n := s.categories[i].add(cmp.Or(c.shown, c.text)); n > 0 {
+		category := &s.categories[i]
+		known := len(category.Values)
+		if n := category.add(cmp.Or(c.shown, c.text)); n > 0 {
+			if int(n) == known && t.isOverriddenMark(i, c) {
+				category.Marked = category.Values[n]
+			}
 			labels = append(labels, make([]byte, i-len(labels))...)
 			labels = append(labels, n)
 		}
 	}
 	return Labels(labels)
+}
+
+func (t *table) isOverriddenMark(i int, c cell) bool {
+	if t.layout == nil || i >= len(t.layout.columns) {
+		return false
+	}
+	col := t.layout.columns[i] // judge may change it
+	return col.chosen && t.judge(&col, c.word()) == stop
 }
 
 func (t *table) newCategory(i int) Category {

@@ -28,6 +28,9 @@ func NewBreakdown(file *payfile.Summary) Breakdown {
 	return b
 }
 
+// Columns returns the ignored columns.
+func (b Breakdown) Columns() []payfile.Category { return b.columns }
+
 // Add adds one line's amount, in minor units.
 func (b Breakdown) Add(labels payfile.Labels, code client.Currency, amount *big.Int) {
 	for i := range b.columns {
