@@ -119,3 +119,11 @@ func BenchmarkLoggedBatch(b *testing.B) {
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*batches*size), "ns/payment")
 }
+
+func TestReopeningIsLoggedWithItsFirstDay(t *testing.T) {
+	for kind, want := range map[ledger.ChartKind]string{ledger.ChartLock: "1970-01-31", ledger.ChartReopen: "1970-02-01"} {
+		if _, got := subjectOf(ledger.ChartEntry{Kind: kind, Day: 30}.Change(0)); got != want {
+			t.Errorf("%s: got %s, want %s", chartNames[kind], got, want)
+		}
+	}
+}

@@ -249,6 +249,8 @@ func subjectOf(c ledger.Change) (id ledger.TransferID, subject string) {
 		switch {
 		case e.Account != 0:
 			subject = e.Account.String()
+		case e.Kind == ledger.ChartReopen: // its day is the last one that stays closed
+			subject = startOf(e.Day + 1).Format(time.DateOnly)
 		case e.Day != 0:
 			subject = startOf(e.Day).Format(time.DateOnly)
 		}
