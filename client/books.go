@@ -54,7 +54,7 @@ type CompanyAccount struct {
 	Name       string      `json:"name" example:"@vat"`
 	Type       AccountType `json:"type" enum:"asset,liability,equity,revenue,expense,unclassified"`
 	Refundable bool        `json:"refundable" doc:"True if a token with the right refund may refund what this account has received."`
-	Actor      Actor       `json:"actor,omitzero" doc:"Who opened the account."`
+	OpenedBy   Actor       `json:"opened_by,omitzero" doc:"Who opened the account."`
 }
 
 // Chart is the company's accounts, and the state of its periods.
@@ -120,7 +120,7 @@ func (b Books) chartOf(c chart.Copy) Chart {
 		switch e.Kind {
 		case ledger.ChartOpen:
 			if next := len(before.Accounts); next < len(out.Accounts) {
-				out.Accounts[next].Actor = actor
+				out.Accounts[next].OpenedBy = actor
 			}
 		case ledger.ChartLock:
 			out.Changes = append(out.Changes, PeriodChange{at, "closed", dateOf(e.Day), actor})

@@ -116,14 +116,14 @@ func (o *office) readAsStaffAndAsOwner() {
 	order, _ := client.TransferID("order") // both are valid
 	hold, _ := client.HoldID("order")
 	lists := []string{
-		"transfers?", "transfers?refund_of=" + order.String(), "holds?", "books?", "books/journal?",
+		"transfers?", "transfers?refund_of=" + order.String(), "holds?", "books/journal?",
 		"accounts/mia:eur/entries?", "accounts/mia:eur/entries?effective_from=2020-01-01", "accounts/@world/entries?currency=EUR",
 		"accounts/mia:eur/changes?", "accounts/mia:eur/holds?", "accounts/shop:eur/incoming-holds?",
 	}
 	for _, t := range strings.Fields("committed hold_placed hold_extended hold_adjusted hold_ended account_opened account_changed text_erased") {
 		lists = append(lists, "events/page?types="+t)
 	}
-	paths := []string{"transfers/" + order.String(), "holds/" + hold.String(), "transfers/unsent", "transfers?related=true", "holds?related=true"}
+	paths := []string{"transfers/" + order.String(), "holds/" + hold.String(), "transfers/unsent", "books", "transfers?related=true", "holds?related=true"}
 	for _, list := range lists {
 		paths = append(paths, list, list+"&format=csv")
 	}
@@ -153,11 +153,12 @@ func (o *office) readAsStaffAndAsOwner() {
 	o.wantRowsBy(owners[0].Actor, "an owner's payment", func() { o.send(owners[0], "PUT /v1/transfers/own", purchase) })
 
 	for _, line := range []string{"get-transfer order", "hold show order", "find --actor web-0", "find --holds", "history mia:eur",
-		"account changes mia:eur", "events", "books", "books journal", "datastore"} {
+		"account changes mia:eur", "events", "books journal", "datastore"} {
 		for _, format := range []string{"table", "csv", "json"} {
 			o.admin(line+" -o "+format, "staff-", "web-")
 		}
 	}
+	o.admin("hold show order -o csv", "staff-13,web-1,staff-1,web-1") // placed, and released
 }
 
 // actDirectly makes changes without a client server.
@@ -172,4 +173,5 @@ func (o *office) actDirectly() {
 	o.wantRowsBy(client.Actor{By: "admin", Via: "token-revoke"}, "a revocation with the key", func() {
 		o.admin("token revoke app --all --no-wait --key-file " + o.keyFile)
 	})
+	o.admin("datastore -o table", `all tokens of "app"`)
 }

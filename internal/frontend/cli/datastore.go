@@ -207,6 +207,9 @@ func (e *export) entries(ctx context.Context, c backend, s *client.ServerDatasto
 		if a.Format == output.Table {
 			row = append(row[2:12], x.Actor.String())
 			row[5], row[6], row[9] = names[i][0], names[i][1], human.Words(x.Reason)
+			if x.Kind == "revoke" || x.Kind == "chart" {
+				row[9] = x.Text
+			}
 		}
 		e.row(row)
 	}

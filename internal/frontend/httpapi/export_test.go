@@ -181,8 +181,8 @@ func TestExportFailsAsAWhole(t *testing.T) {
 
 func TestExportNeedsAPreferenceForCSV(t *testing.T) {
 	api := newAPI(&fake{})
-	holds := "id,from,to,amount,captured,rest,currency,expires_at,reference,value_date,metadata,status,key,time,sent_id,ended_by,forced,requested,initial,actor_by,actor_via\n" +
-		idA + ",ann:eur,bob:eur,0.05,,0.05,,1970-01-01T00:00:00.000000Z,,,,held," + idA + ",,,,,,,,\n"
+	holds := "id,from,to,amount,captured,rest,currency,expires_at,reference,value_date,metadata,status,key,time,sent_id,ended_by,forced,requested,initial,actor_by,actor_via,end_actor_by,end_actor_via\n" +
+		idA + ",ann:eur,bob:eur,0.05,,0.05,,1970-01-01T00:00:00.000000Z,,,,held," + idA + ",,,,,,,,,,\n"
 	for accept, wantCSV := range map[string]bool{
 		"text/csv": true, "text/csv, */*;q=0.1": true, "": false, "*/*": false, "text/csv, application/json": false, "text/csv;q=0": false,
 	} {

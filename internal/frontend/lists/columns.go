@@ -39,7 +39,10 @@ const (
 	eventFields     = "time type from to #amount currency detail id #total key refund_of hold reference value_date metadata event_id after effective_date overdraw expires_at forced #captured #rest #requested" + actorFields
 )
 
-const actorFields = " actor_by actor_via"
+const (
+	actorFields     = " actor_by actor_via"
+	holdActorFields = actorFields + " end_actor_by end_actor_via"
+)
 
 // findColumns are the released columns of find, for payments and for holds.
 const findColumns = "time id status from to #amount currency reference value_date #part sent_id refund_of hold #total"
@@ -50,8 +53,8 @@ var (
 	Statement = define(statementFields, "time id counterparty #amount #pending result reason #balance #available reference value_date committed_at refund_of", "")
 	// Payments has a row for each part on the command line, and for each payment in HTTP.
 	Payments    = define(paymentFields, findColumns, "time id key status from to #amount currency reference value_date metadata parts")
-	FoundHolds  = define(holdFields+actorFields, findColumns, "")
-	ActiveHolds = define(holdFields+actorFields, "from to #amount #captured #rest currency status until id", "")
+	FoundHolds  = define(holdFields+holdActorFields, findColumns, "")
+	ActiveHolds = define(holdFields+holdActorFields, "from to #amount #captured #rest currency status until id", "")
 	Accounts    = define(accountFields, "", "")
 	Changes     = define(changeFields, "", "")
 	Closing     = define(closingFields, "", "")

@@ -41,6 +41,7 @@ func (f Format) Hold(x *bank.Hold) Row {
 	return Row{"time": f.time(cmp.Or(x.PlacedAt, x.RefusedAt)), "id": x.ID, "key": x.Key, "sent_id": f.Caller.VisibleSentID(&note, x.Key), "status": x.Status, "ended_by": x.EndedBy,
 		"from": x.From, "to": x.To, "amount": money(x.Amount), "captured": money(x.Captured), "rest": money(x.Rest), "currency": x.Currency, "part": "1",
 		"requested": money(x.Requested), "initial": money(x.Initial), "reason": string(x.Reason),
+		"end_actor_by": x.EndActor.By, "end_actor_via": x.EndActor.Via,
 		"forced": flagCell(x.Forced), "expires_at": f.time(x.ExpiresAt), "until": x.ExpiresAt.UTC().Format(time.RFC3339)}.withText(x.SenderText).withActor(x.Actor)
 }
 

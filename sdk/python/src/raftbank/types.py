@@ -1016,10 +1016,10 @@ class CompanyAccount(TypedDict):
 
     # The account number.
     account: str
-    # Who opened the account.
-    actor: NotRequired[Actor]
     # The account's name, which begins with @.
     name: str
+    # Who opened the account.
+    opened_by: NotRequired[Actor]
     # True if a token with the right refund may refund what this account has received.
     refundable: bool
     # Where reports show an account. Known values (AccountType): asset, liability, equity,

@@ -753,13 +753,13 @@ interface components {
         CompanyAccount: {
             /** @description The account number. */
             account: string;
-            /** @description Who opened the account. */
-            actor?: components["schemas"]["Actor"];
             /**
              * @description The account's name, which begins with @.
              * @example @vat
              */
             name: string;
+            /** @description Who opened the account. */
+            opened_by?: components["schemas"]["Actor"];
             /** @description True if a token with the right refund may refund what this account has received. */
             refundable: boolean;
             /** @description Where reports show an account. Known values (AccountType): asset, liability, equity, revenue, expense, unclassified. Later versions may add values. */
