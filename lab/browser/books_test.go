@@ -70,7 +70,7 @@ func payInJanuary(p *page, b *proxiedBank, year string) {
 	p.shows("Moved 100.00 DKK")
 	p.payDated("max:dkk", "@world", "7", year+"-01-20", true)
 	p.follow("View details")
-	p.shows("overdraw 7.00 to @world Effective 20 Jan " + year)
+	p.shows("overdraw 7.00 to @world, by admin via start Effective 20 Jan " + year)
 	b.put(p.t, "transfers/usage-1", `{"reference":"January's usage","effective_date":"`+year+`-01-31","parts":[`+
 		`{"from":"lea:dkk","to":"@revenue:usage","amount":"4000"},{"from":"lea:dkk","to":"@vat","amount":"1000"}]}`)
 	b.put(p.t, "holds/lea-1", `{"from":"lea:dkk","to":"@revenue:usage","amount":"300","expires_at":"2100-01-01T00:00:00Z"}`)
@@ -81,7 +81,7 @@ func payInJanuary(p *page, b *proxiedBank, year string) {
 	p.press("Capture 3.00 DKK")
 	p.shows("Effective 1 Feb " + year)
 	p.visit("#/accounts/max:dkk")
-	p.shows("overdraw to outside the bank Effective 20 Jan " + year)
+	p.shows("overdraw to outside the bank, by admin via start Effective 20 Jan " + year)
 	p.visit("#/transfers?by=effective&from=" + year + "-01-20&to=" + year + "-01-20")
 	p.shows("overdraw max → @world Effective 20 Jan " + year)
 	p.lacks("Top-up")
@@ -128,7 +128,7 @@ func readReports(p *page, year string) {
 	p.visit("#/accounts/@revenue:usage")
 	p.shows("A company account of the type revenue.", "+3.00 43.00", "+40.00 40.00")
 	p.fill("by", "effective")
-	p.shows("1 Feb "+year+" Payment from lea Committed", "Closing balance 43.00.")
+	p.shows("1 Feb "+year+" Payment from lea, by admin via start Committed", "Closing balance 43.00.")
 	p.press("Move money")
 	p.press("Cancel")
 }
@@ -145,7 +145,7 @@ func closeJanuary(p *page, b *proxiedBank, year string) {
 	p.visit("#/books/periods")
 	p.press("Reopen")
 	p.press("Reopen from 1 Jan " + year)
-	p.shows("Reopened from 1 January "+year, "Closed through 31 January "+year)
+	p.shows("Reopened from 1 January "+year+", by admin via start", "Closed through 31 January "+year)
 	b.hasBalances(p.t, "lea:dkk 4700", "max:dkk -700")
 }
 

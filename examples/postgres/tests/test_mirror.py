@@ -38,7 +38,6 @@ def test_duplicates_early_refunds_and_large_amounts(db, bank):
 
 def test_page_during_the_outage_of_a_cluster(db, bank):
     page = bank.list_events() | {"silent": ["C2"]}
-    page["events"][0]["transfer"]["parts"][0]["to"] = bank.get_account("ana")["account"]
     with pytest.raises(IncompleteError):
         deliver(db, bank, page)
     assert column(db, "SELECT payee FROM mirror.parts") == ["ana"]

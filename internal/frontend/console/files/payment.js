@@ -194,7 +194,7 @@ function storyCard({ hold, payments, partial }, steps) {
       hold.requested && `. Up to ${money(hold.requested, hold.currency)} was requested`]],
       [hold.initial ?? hold.amount, hold.currency], hold.placed_at),
     hold && !wasPlaced(hold) && item("failed", [`The hold was ${hold.status}`,
-      [hold.from ? [accountLink(hold.from), ` for ${shortName(hold.to, hold.currency)}`] : "Before it arrived", byActor(hold.actor)]],
+      [...(hold.from ? [accountLink(hold.from), ` for ${shortName(hold.to, hold.currency)}`] : ["Before it arrived"]), byActor(hold.actor)]],
       [hold.requested ?? "0", hold.currency], hold.refused_at),
     stories.map((story) => story.element),
     hold?.status === "ended" && hold.rest !== "0" && item("ended", [endOf(hold) + byActor(hold.end_actor), `The rest is available to ${payer ?? ""} again`], [hold.rest, hold.currency])),
