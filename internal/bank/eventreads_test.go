@@ -8,20 +8,20 @@ import (
 	"raftbank/client"
 )
 
-// stalledFeed reports the size of each read, and answers none before its context ends.
+// stalledFeed reports each read, and answers none before its context ends.
 type stalledFeed struct {
 	Client
-	sizes chan int
+	queries chan client.EventQuery
 }
 
 func (f stalledFeed) EventsOf(ctx context.Context, q client.EventQuery) (client.Events, error) {
-	f.sizes <- q.PageSize
+	f.queries <- q
 	<-ctx.Done()
 	return client.Events{}, ctx.Err()
 }
 
 func TestConcurrentReadersOfATokenGetSmallerPages(t *testing.T) {
-	feed := stalledFeed{sizes: make(chan int)}
+	feed := stalledFeed{queries: make(chan client.EventQuery)}
 	b := New(feed, nil)
 	ctx, stop := context.WithCancel(t.Context())
 	var readers sync.WaitGroup
@@ -32,8 +32,8 @@ func TestConcurrentReadersOfATokenGetSmallerPages(t *testing.T) {
 		who := Unrestricted()
 		who.Name = x.token
 		readers.Go(func() { _, _ = b.AwaitEvents(ctx, who, EventQuery{Limit: x.limit}) })
-		if got := <-feed.sizes; got != x.want {
-			t.Errorf("reader %d asks for %d events, want %d", i, got, x.want)
+		if got := <-feed.queries; got.PageSize != x.want || !got.Named {
+			t.Errorf("reader %d asks for %+v, want %d events with names", i, got, x.want)
 		}
 	}
 	stop()
