@@ -13,7 +13,8 @@ import (
 	"raftbank/lab/sessiontest"
 )
 
-func TestReversalOfAClosedPeriodIsAskedOnATerminal(t *testing.T) {
+// paidInClosedMonth returns a bank, and a file that it has paid in a month that is now closed.
+func paidInClosedMonth(t *testing.T) (reversalBank, string) {
 	served, stop := sessiontest.Serve()
 	t.Cleanup(stop)
 	served.RaiseTo(ledger.Level)
@@ -21,6 +22,11 @@ func TestReversalOfAClosedPeriodIsAskedOnATerminal(t *testing.T) {
 	file := b.file(datedHeader + "1,2,3,2020-01-15\n")
 	b.want(exit.OK, "file-transfer "+file)
 	b.want(exit.OK, "books close 2020-01-31")
+	return b, file
+}
+
+func TestReversalOfAClosedPeriodIsAskedOnATerminal(t *testing.T) {
+	b, file := paidInClosedMonth(t)
 	for _, c := range []struct{ answer, balance string }{{"n\n", "13"}, {"y\n", "10"}} {
 		if text := b.onTerminal(c.answer, "reverse --file "+file); !strings.Contains(text, "Continue?") {
 			t.Errorf("no question in %s", text)
@@ -54,13 +60,7 @@ func (b reversalBank) onTerminal(typed, line string) string {
 
 func TestScriptOnATerminalGetsNoNewQuestions(t *testing.T) {
 	for _, script := range []string{" -q", " >"} {
-		served, stop := sessiontest.Serve()
-		t.Cleanup(stop)
-		served.RaiseTo(ledger.Level)
-		b := reversalBank{t, clientOf(t, served)}
-		dated := b.file(datedHeader + "1,2,3,2020-01-15\n")
-		b.want(exit.OK, "file-transfer "+dated)
-		b.want(exit.OK, "books close 2020-01-31")
+		b, dated := paidInClosedMonth(t)
 		limit := b.file("name,currency,balance,limit\nann:eur,EUR,1.00,5.00\n")
 		for _, c := range []struct {
 			line string
