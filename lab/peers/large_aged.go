@@ -15,9 +15,6 @@ import (
 	"raftbank/internal/frontend/loadtest"
 )
 
-// lastRelease is version 0.4.0, with which most sections compare.
-const lastRelease = "27d0dd9a3387d183c72887bdc09033f56ca69b77"
-
 // backupFolder is in a bank's directory, beside the servers' data.
 const backupFolder = "backup"
 
@@ -52,7 +49,7 @@ func largeSection(measure func(*largeBench, context.Context) error) func(*sittin
 			s:            s,
 			size:         bankSize{numbered: s.o.accounts, customers: s.o.customers},
 			own:          build{thisVersion, s.o.raftbank},
-			release:      build{short(lastRelease), old},
+			release:      build{versionOf[lastRelease], old},
 		}, ctx)
 	}
 }

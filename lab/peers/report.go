@@ -17,12 +17,16 @@ import (
 	"raftbank/lab/process"
 )
 
-// The releases that the report compares with: the last one before packing and the present shop
-// workload, and the last one without a search index.
+// The releases that the report compares with: the one for most sections, the last one before packing
+// and the present shop workload, and the last one without a search index.
 const (
+	lastRelease     = "27d0dd9a3387d183c72887bdc09033f56ca69b77"
 	previousRelease = "718673aba0e19055d0fa40156f9baa8feb1ab06d"
 	plainRelease    = "8c4924efb01d57bb22836e75ceebadab56de82c1"
 )
+
+// versionOf names those releases in the tables.
+var versionOf = map[string]string{lastRelease: "0.4.0", previousRelease: "0.2.1-dev", plainRelease: "0.2.0"}
 
 // clusterCounts are the sizes of bank for which the comparisons are made.
 var clusterCounts = []int{1, 3}
@@ -198,10 +202,8 @@ func (s *sitting) summary(context.Context) error {
 // release returns the program of a release, which it builds the first time.
 func (s *sitting) release(commit string) (program string, err error) {
 	if s.releases[commit] == "" {
-		s.logf("building %s", short(commit))
+		s.logf("building %s", versionOf[commit])
 		s.releases[commit], err = process.BuildRelease(s.dir, commit)
 	}
 	return s.releases[commit], err
 }
-
-func short(commit string) string { return commit[:7] }

@@ -68,7 +68,7 @@ func (b *capacityBench) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	released.Name += ", " + short(lastRelease)
+	released.Name += ", " + versionOf[lastRelease]
 	var shop, company [3]*contender
 	for i := range shop {
 		shop[i], company[i], err = b.startLoads(ctx, b.o.raftbank, i+1)

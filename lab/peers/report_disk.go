@@ -87,13 +87,13 @@ func (s *sitting) disk(ctx context.Context) error {
 	}
 	total := func(r *result) float64 { return r.Stored.total() }
 	peakMiB := func(r *result) float64 { return float64(r.PeakBytes) / (1 << 20) }
-	bytesRow := []string{"Bytes per payment with indexes, against " + short(previousRelease)}
-	memoryRow := []string{"Peak memory of a server, against " + short(previousRelease)}
+	bytesRow := []string{"Bytes per payment with indexes, against " + versionOf[previousRelease]}
+	memoryRow := []string{"Peak memory of a server, against " + versionOf[previousRelease]}
 	t := newTable("Bytes per payment, summed over one replica of each cluster",
 		"Bank", ">History", ">Id index and accounts", ">Search index", ">Total", ">Peak memory of a server, MiB")
 	for _, clusters := range clusterCounts {
 		var pair []*contender
-		for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {short(previousRelease), old}} {
+		for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {versionOf[previousRelease], old}} {
 			c, err := s.diskContender(ctx, clustersText(clusters)+", "+v[0], v[1], clusters)
 			if err != nil {
 				return err

@@ -15,7 +15,7 @@ const distanceRate = 100
 // distance compares the latency of shop payments if all processes are some way apart.
 func (s *sitting) distance(ctx context.Context) error {
 	t := newTable("Latency between machines", "Bank", ">Round trip, ms", ">p50, ms", ">p99, ms",
-		">p50 of "+short(lastRelease)+", ms", ">Ratio: median (range)")
+		">p50 of "+versionOf[lastRelease]+", ms", ">Ratio: median (range)")
 	for _, roundTrip := range []time.Duration{time.Millisecond, 30 * time.Millisecond} {
 		for _, clusters := range clusterCounts {
 			if err := s.compareAtDistance(ctx, t, clusters, roundTrip); err != nil {
@@ -35,7 +35,7 @@ func (s *sitting) compareAtDistance(ctx context.Context, t *table, clusters int,
 		return err
 	}
 	var pair []*contender
-	for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {short(lastRelease), old}} {
+	for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {versionOf[lastRelease], old}} {
 		b, err := s.newBank(v[1], clusters, 3)
 		if err != nil {
 			return err

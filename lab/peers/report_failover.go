@@ -16,7 +16,7 @@ func (s *sitting) failover(ctx context.Context) error {
 		return err
 	}
 	var pair []*contender
-	for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {short(lastRelease), old}} {
+	for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {versionOf[lastRelease], old}} {
 		b, err := s.startBank(ctx, v[1], 1, 3)
 		if err != nil {
 			return err

@@ -32,12 +32,12 @@ func (s *sitting) plain(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	t := newTable("Plain transfers against "+short(plainRelease), "Ratio: median (range)", ">During the load", ">With deferred work")
+	t := newTable("Plain transfers against "+versionOf[plainRelease], "Ratio: median (range)", ">During the load", ">With deferred work")
 	var all []*contender
 	for i, load := range [][]string{{"--batch", "8190"}, {"--batch", "4096", "--cross", "100"}} {
 		name := clustersText(i + 1)
 		var pair []*contender
-		for _, v := range []build{{thisVersion, s.o.raftbank}, {short(plainRelease), old}} {
+		for _, v := range []build{{thisVersion, s.o.raftbank}, {versionOf[plainRelease], old}} {
 			b, err := s.startBank(ctx, v.program, i+1, 3)
 			if err != nil {
 				return err
@@ -63,7 +63,7 @@ func (s *sitting) againstRelease(ctx context.Context) error {
 	load := bench.Row{Shards: 1, Options: shopLoad(s.o, shopBatch, shopBatchesInFlight)}
 	load.Options.Customers = max(s.o.customers/10, 1)
 	own := benchContender(thisVersion, s.o.raftbank, nil, load.Args()...)
-	release := benchContender(short(lastRelease), old, nil, load.Args()...)
+	release := benchContender(versionOf[lastRelease], old, nil, load.Args()...)
 	s.alternate(ctx, s.o.runs, own, release)
 	t := newTable("Shop batches against "+release.Name, "Measure", ">Ratio: median (range)")
 	t.add("Payments per second", ratio(own, release, (*result).rate))
@@ -81,7 +81,7 @@ func (s *sitting) latency(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	t := newTable("Latency", "Load", ">p50, ms", ">p50 of "+short(lastRelease)+", ms", ">Ratio: median (range)")
+	t := newTable("Latency", "Load", ">p50, ms", ">p50 of "+versionOf[lastRelease]+", ms", ">Ratio: median (range)")
 	for _, clusters := range clusterCounts {
 		lone := bench.Row{Shards: clusters, Options: shopLoad(s.o, 1, 1)}
 		lone.Options.Customers, lone.Options.Duration = latencyCustomers, s.o.duration/3
@@ -102,7 +102,7 @@ func (s *sitting) latency(ctx context.Context) error {
 // compareLatency adds the rows of one load. In a bank of several clusters, this version also runs
 // without the id check.
 func (s *sitting) compareLatency(ctx context.Context, t *table, name, old string, load bench.Row) {
-	release := benchContender(name+", "+short(lastRelease), old, nil, load.Args()...)
+	release := benchContender(name+", "+versionOf[lastRelease], old, nil, load.Args()...)
 	own := []*contender{benchContender(name, s.o.raftbank, nil, load.Args()...)}
 	if load.Shards > 1 {
 		own = append(own, benchContender(name+", without the id check", s.o.raftbank, nil, append(load.Args(), "--skip-id-check")...))
@@ -120,7 +120,7 @@ func (s *sitting) idle(ctx context.Context) error {
 		return err
 	}
 	var pair []*contender
-	for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {short(previousRelease), old}} {
+	for _, v := range [][2]string{{thisVersion, s.o.raftbank}, {versionOf[previousRelease], old}} {
 		b, err := s.startDefault(ctx, v[1])
 		if err != nil {
 			return err
@@ -135,7 +135,7 @@ func (s *sitting) idle(ctx context.Context) error {
 	}
 	s.alternate(ctx, s.o.runs, pair...)
 	percent := func(r *result) float64 { return r.IdlePercent }
-	t := newTable("An idle default bank", ">CPU use, % of one core", ">Of "+short(previousRelease), ">Ratio: median (range)")
+	t := newTable("An idle default bank", ">CPU use, % of one core", ">Of "+versionOf[previousRelease], ">Ratio: median (range)")
 	t.add(number(pair[0].median(percent)), number(pair[1].median(percent)), ratio(pair[0], pair[1], percent))
 	s.print(t)
 	return nil
