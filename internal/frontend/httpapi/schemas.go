@@ -67,7 +67,7 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[client.TypeChange]():      {"TypeChange", "A change of a company account's type."},
 	reflect.TypeFor[client.PeriodChange]():    {"PeriodChange", "A close through a day, or a reopening from one."},
 	reflect.TypeFor[companyOpening]():         {"OpenCompanyAccountRequest", "A company account to open."},
-	reflect.TypeFor[companySettings]():        {"ChangeCompanyAccountRequest", "The new settings of a company account."},
+	reflect.TypeFor[companySettings]():        {"ChangeCompanyAccountRequest", "The new settings of a company account. At least one is required."},
 	reflect.TypeFor[zoneSetting]():            {"TimeZoneRequest", "The bank's time zone."},
 	reflect.TypeFor[periodClosing]():          {"ClosePeriodRequest", "A period to lock."},
 	reflect.TypeFor[periodReopening]():        {"ReopenPeriodRequest", "A period to unlock."},

@@ -4,7 +4,7 @@ import re
 
 import schemathesis
 
-# The rules that the document states in words, because JSON Schema cannot express them.
+# The rules that the document states only in words.
 BEYOND_THE_SCHEMA = re.compile(
     "|".join(
         [
@@ -20,6 +20,8 @@ BEYOND_THE_SCHEMA = re.compile(
             r"unknown time zone",
             r"past metadata is not kept",
             r"refunds of a payment cannot also select",
+            r"declined cannot be combined with related|cannot select both an actor and an owner",
+            r"nothing to change: give the account's type",
             r"invalid [\w ]*(date|day) (\S+-02-29|\S+: must be from)",
             r"more than 30 years ago|before it has ended",
             r"give only one period|by effective date is read from the leaders|has a statement in each currency",

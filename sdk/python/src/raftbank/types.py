@@ -860,7 +860,7 @@ class ChangeAccountRequest(TypedDict):
 
 
 class ChangeCompanyAccountRequest(TypedDict):
-    """The new settings of a company account."""
+    """The new settings of a company account. At least one is required."""
 
     # False keeps the right refund from paying from the account, also after a change of its
     # type. True undoes that, and is invalid for @world, @fx, an asset account or an account

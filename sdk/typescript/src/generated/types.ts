@@ -485,7 +485,7 @@ interface components {
              */
             version: number;
         };
-        /** @description The new settings of a company account. */
+        /** @description The new settings of a company account. At least one is required. */
         ChangeCompanyAccountRequest: {
             /** @description False keeps the right refund from paying from the account, also after a change of its type. True undoes that, and is invalid for @world, @fx, an asset account or an account without a type. */
             refundable?: boolean;
