@@ -31,6 +31,11 @@ func TestNamedEventsWaitForASilentCluster(t *testing.T) {
 				}
 			})
 			page, err := reader.EventsOf(t.Context(), q)
+			// Only every 16th read waits a whole deadline for a cluster that was silent.
+			for reads := 1; reads < 16 && err == nil && len(page.Events) == 0; reads++ {
+				q.After = page.Next
+				page, err = reader.EventsOf(t.Context(), q)
+			}
 			if err != nil || len(page.Events) != 1 || page.Events[0].To != want {
 				t.Fatalf("want only the payment to %s: %+v, %v", want, page, err)
 			}
