@@ -102,7 +102,7 @@ func (l *Log) Reset(index, term uint64) error {
 	}
 	l.gone.Index, l.gone.Term = index, term
 	l.span = span{base: index, baseTerm: term}
-	l.segments[len(l.segments)-1].begin(marker)
+	l.segments[len(l.segments)-1].noteReset(marker)
 	if err := l.Cut(index); err != nil {
 		return err
 	}

@@ -331,6 +331,34 @@ func TestCheckpointBehindReset(t *testing.T) {
 	}
 }
 
+// TestResetNearTheFirstEntry reopens a log whose recovery no longer reads the segment of a reset. A reset
+// at index 1 must not be taken for entry 1, and a log that was never reset must keep that entry.
+func TestResetNearTheFirstEntry(t *testing.T) {
+	for resetAt := range uint64(3) {
+		dir := mustDir(t, vfs.NewMem())
+		l := mustLog(t, dir, 4096)
+		if resetAt > 0 {
+			must(t, l.Reset(resetAt, 1))
+		}
+		for l.segment.number == 1 {
+			fill(t, l, 1)
+		}
+		fill(t, l, 1)
+		start := Start{Index: l.last(), Term: 1, Segment: l.segment.number}
+		must(t, l.Close())
+
+		l, err := openLog(dir, Options{SegmentBytes: 4096, Start: start})
+		must(t, err)
+		if first, _ := l.FirstIndex(); first != resetAt+1 {
+			t.Fatalf("reset at %d: the log begins with entry %d, want %d", resetAt, first, resetAt+1)
+		}
+		if term, err := l.Term(resetAt); resetAt > 0 && (err != nil || term != 1) {
+			t.Errorf("reset at %d: its term is %d, %v; want 1", resetAt, term, err)
+		}
+		wantFilled(t, l, resetAt+1, start.Index)
+	}
+}
+
 // TestNothingComesBackFromBeforeAReset lets power fail when a log has begun anew and goes on in the segment that was ready
 // before: what it had given up does not come back, not even for a start that no longer reads the segment of the reset.
 func TestNothingComesBackFromBeforeAReset(t *testing.T) {

@@ -194,7 +194,7 @@ func (l *Log) takeScan(s *scanner, earlier []uint64) error {
 		if err != nil {
 			return err
 		}
-		if c.first > 1 {
+		if c.first > 1 || c.reset {
 			l.gone.Index, l.gone.Term = c.first, c.term
 		}
 		if c.first > 0 {

@@ -15,17 +15,20 @@ type segmentContent struct {
 	// not above an index holds that entry.
 	first, term uint64
 	known       bool // first is right; else the segment was not read since the log was opened
+	reset       bool // first is the marker of a reset: the segment has that entry's term, but not the entry
 }
 
 // note takes in the first of the entries of a block.
 func (c *segmentContent) note(e *raftpb.Entry) {
 	if c.first == 0 || e.GetIndex() <= c.first {
-		c.begin(e)
+		c.first, c.term, c.reset = e.GetIndex(), e.GetTerm(), false
 	}
 }
 
-// begin lets the segment begin with an entry.
-func (c *segmentContent) begin(e *raftpb.Entry) { c.first, c.term = e.GetIndex(), e.GetTerm() }
+// noteReset records the marker of a reset, which discards the segment's earlier entries.
+func (c *segmentContent) noteReset(marker *raftpb.Entry) {
+	c.first, c.term, c.reset = marker.GetIndex(), marker.GetTerm(), true
+}
 
 // content returns where the entries of the k-th segment begin; it reads the segment if need be.
 func (l *Log) content(k int) (*segmentContent, error) {

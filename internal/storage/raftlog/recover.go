@@ -185,7 +185,7 @@ func (s *scanner) resetTo(entries []*raftpb.Entry) error {
 	}
 	s.span = span{base: entries[0].GetIndex(), baseTerm: entries[0].GetTerm()}
 	s.joined, s.reset = true, true
-	s.segments[len(s.segments)-1].begin(entries[0])
+	s.segments[len(s.segments)-1].noteReset(entries[0])
 	return nil
 }
 
