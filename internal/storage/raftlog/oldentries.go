@@ -21,13 +21,15 @@ type segmentContent struct {
 // note takes in the first of the entries of a block.
 func (c *segmentContent) note(e *raftpb.Entry) {
 	if c.first == 0 || e.GetIndex() <= c.first {
-		c.first, c.term, c.reset = e.GetIndex(), e.GetTerm(), false
+		c.first, c.term = e.GetIndex(), e.GetTerm()
+		c.reset = false
 	}
 }
 
 // noteReset records the marker of a reset, which discards the segment's earlier entries.
 func (c *segmentContent) noteReset(marker *raftpb.Entry) {
-	c.first, c.term, c.reset = marker.GetIndex(), marker.GetTerm(), true
+	c.first, c.term = marker.GetIndex(), marker.GetTerm()
+	c.reset = true
 }
 
 // content returns where the entries of the k-th segment begin; it reads the segment if need be.
