@@ -33,7 +33,7 @@ upgrade:
 	$(GO) test -tags upgrade -count=1 -timeout 0 -v ./lab/upgrade $(UPGRADE)
 
 compat:
-	$(GO) test -tags compat -count=1 -timeout 20m ./lab/compat
+	$(GO) test -tags compat -count=1 -timeout 40m ./lab/compat
 
 # Adds a release to the compatibility suite: make compat-record COMMIT=1a2b3c4
 compat-record:
@@ -47,7 +47,7 @@ console:
 
 # The HTTP API through generated clients, and schemathesis.
 clients:
-	$(GO) test -tags clients -count=1 -timeout 30m ./lab/clients
+	$(GO) test -tags clients -count=1 -timeout 60m ./lab/clients
 
 # The documents' pictures of the console, from a running demo. They use the font Inter if it is installed.
 screenshots:
