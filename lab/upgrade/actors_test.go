@@ -15,7 +15,7 @@ import (
 
 // TestActorsWaitForTheUpgrade also checks that 0.4.0 can read, back up and sign a history with actors.
 func TestActorsWaitForTheUpgrade(t *testing.T) {
-	fromReleases(t, releases[len(releases)-1:], actorsWaitForTheUpgrade)
+	fromReleases(t, []release{lastOfLevel4}, actorsWaitForTheUpgrade)
 }
 
 func actorsWaitForTheUpgrade(t *testing.T, u *upgrade) {

@@ -22,15 +22,20 @@ type release struct {
 	program func() (string, error) // builds it once for all tests
 }
 
-// beforeLevel4 is the last release of format level 3.
-const beforeLevel4 = "4514a13"
+// The last releases of format levels 3 and 4.
+const (
+	beforeLevel4 = "4514a13"
+	beforeLevel5 = "27d0dd9"
+)
 
 var (
 	newProgram func() (string, error)
 	releases   []release
-	// acrossLevels is like releases, but has beforeLevel4 even with -short. No later release refuses
-	// the requests of format level 4, and an upgrade from it raises several levels at once.
+	// acrossLevels is like releases, but has beforeLevel4 and beforeLevel5 even with -short. Each is
+	// the last release that refuses the requests of that format level.
 	acrossLevels []release
+	// lastOfLevel4 is beforeLevel5, or else the program given with -before.
+	lastOfLevel4 release
 )
 
 func TestMain(m *testing.M) {
@@ -49,14 +54,16 @@ func TestMain(m *testing.M) {
 		releases = append(releases, release{commit[:7], sync.OnceValues(func() (string, error) { return process.BuildRelease(dir, commit) })})
 	}
 	acrossLevels = releases
+	lastOfLevel4 = releaseNamed(beforeLevel5)
 	if testing.Short() {
-		acrossLevels = []release{releaseNamed(beforeLevel4), releases[len(releases)-1]}
+		acrossLevels = []release{releaseNamed(beforeLevel4), lastOfLevel4, releases[len(releases)-1]}
 		releases = releases[len(releases)-1:]
 		*pace /= 4
 	}
 	if *oldProgram != "" {
 		releases = []release{{"given", func() (string, error) { return *oldProgram, nil }}}
 		acrossLevels = releases
+		lastOfLevel4 = releases[0]
 	}
 	m.Run()
 }

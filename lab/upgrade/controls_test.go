@@ -22,7 +22,9 @@ const (
 
 // TestControlsWaitForTheUpgrade checks that the rules of format level 5 begin with upgrade finish, and
 // do not change what was decided before.
-func TestControlsWaitForTheUpgrade(t *testing.T) { fromEachRelease(t, controlsWaitForTheUpgrade) }
+func TestControlsWaitForTheUpgrade(t *testing.T) {
+	fromReleases(t, []release{lastOfLevel4}, controlsWaitForTheUpgrade)
+}
 
 func controlsWaitForTheUpgrade(t *testing.T, u *upgrade) {
 	u.must(u.unbuilt)

@@ -10,8 +10,8 @@
 // with company accounts and effective dates.
 // TestUpgradeThenGrow splits a cluster that the release has written. TestUpgradeThenPack packs the
 // history of a release of format level 2 under load. With -short, the tests start from the newest
-// release. TestUpgrade and the tests of format level 4 then also start from 0.3.0, and the tests
-// that need an older release are skipped.
+// release. TestUpgrade and the tests of format levels 4 and 5 then also start from 0.3.0 and 0.4.0,
+// and the tests that need an older release are skipped.
 //
 //	go test -tags upgrade -count=1 -v ./lab/upgrade
 //	go test -tags upgrade -count=1 -v -timeout 0 ./lab/upgrade -pace 1m

@@ -14,7 +14,9 @@ import (
 )
 
 // TestDoubtAmongOlderServers checks that a doubt ends during a rolling upgrade, and does not prevent a rollback.
-func TestDoubtAmongOlderServers(t *testing.T) { fromEachRelease(t, doubtAmongOlderServers) }
+func TestDoubtAmongOlderServers(t *testing.T) {
+	fromReleases(t, []release{lastOfLevel4}, doubtAmongOlderServers)
+}
 
 func doubtAmongOlderServers(t *testing.T, u *upgrade) {
 	u.must(u.unbuilt)

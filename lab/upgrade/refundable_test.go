@@ -12,7 +12,7 @@ import (
 )
 
 func TestReleasedClientsKeepRefundSettings(t *testing.T) {
-	fromEachRelease(t, func(t *testing.T, u *upgrade) {
+	fromReleases(t, acrossLevels, func(t *testing.T, u *upgrade) {
 		if u.oldLevel < ledger.LevelNames || u.oldLevel >= ledger.LevelControls {
 			t.Skip("the release has no chart, or knows refund settings")
 		}
