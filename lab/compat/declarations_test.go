@@ -135,6 +135,10 @@ func (d *declarations) object(o types.Object) {
 		if f, ok := o.(*types.Func); ok && f.Signature().TypeParams().Len() > 0 {
 			return // Go cannot spell the type of a generic function, so only apidiff checks it
 		}
+		if isInternal(o.Type()) {
+			fmt.Fprintf(d, "var _ = %s\n", name)
+			return
+		}
 		fmt.Fprintf(d, "var _ %s = %s\n", d.spell(o.Type()), name)
 	}
 }
