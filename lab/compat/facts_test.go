@@ -24,7 +24,8 @@ var stable = strings.Fields(`
 	amounts claims closed closed_through closing_credit closing_debit credits debits effective_date
 	net_income opening_credit opening_debit overdraw owed_to_customers proven refund_of refundable refunded
 	company_amounts decrease forced increase initial max_balance overdrawn owed_gross
-	refundable_with_company_parts requested shortfall year_from`)
+	refundable_with_company_parts requested shortfall year_from
+	by label via`)
 
 // unstable matches the paths of fields that have a stable name but vary all the same.
 var unstable = regexp.MustCompile(`\.(steps|events|counters|hash|hashes|timeline|runs|kinds)\b|\.(servers|replicas|shards)\[\]\.applied$|^\.applied$`)
