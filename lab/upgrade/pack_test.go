@@ -15,13 +15,15 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/process"
 )
 
 var (
-	packPayments = flag.Int("pack-payments", 550_000, "shop payments of TestUpgradeThenPack; the default fills one history file")
+	// A payment takes four or five rows, depending on the length of the benchmark's random id prefix.
+	packPayments = flag.Int("pack-payments", 700_000, "shop payments of TestUpgradeThenPack; the default fills one history file")
 	packReplicas = flag.Int("pack-replicas", 1, "servers of TestUpgradeThenPack")
 	packBank     = flag.String("pack-bank", "", "let TestUpgradeThenPack upgrade this directory of the release's "+
 		"`bench --spawn --shards 1 --workload shop --data-dir`, instead of filling one")
@@ -89,6 +91,10 @@ func shopOfTheRelease(t *testing.T) *upgrade {
 	u.Bank, err = process.NewBank(u.old, dir, &shard.Topology{OpeningBalance: 1e12, Clusters: []shard.Cluster{cluster}})
 	u.must(err)
 	t.Cleanup(func() { u.must(u.Close()) })
+	// On a busy machine, a past closing takes longer than the default deadline.
+	u.must(u.Client.Close())
+	u.Client, err = client.OpenWith(clienthook.Topology(u.Topology), "", client.Options{Deadline: runBound})
+	u.must(err)
 	u.must(u.Start(u.All()...))
 	u.serving(u.All()...)
 	return u
