@@ -3,6 +3,7 @@
 package clients
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"flag"
@@ -29,13 +30,14 @@ const document = "../../docs/openapi.json"
 
 // workspace is a directory in which commands run.
 type workspace struct {
-	dir string
-	env []string
+	dir     string
+	env     []string
+	timeout time.Duration // of each command; bound by default
 }
 
 // try runs a command line, whose first word is looked up in the workspace's own PATH.
 func (w workspace) try(ctx context.Context, args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, bound)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(w.timeout, bound))
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "env", slices.Concat(w.env, args)...)
 	cmd.Dir, cmd.Env = w.dir, process.CleanEnviron()
@@ -58,7 +60,8 @@ func (w workspace) run(t *testing.T, args ...string) string {
 }
 
 func (w workspace) with(env ...string) workspace {
-	return workspace{w.dir, slices.Concat(w.env, env)}
+	w.env = slices.Concat(w.env, env)
+	return w
 }
 
 // newWorkspace creates a directory with copies of the files that match the patterns.

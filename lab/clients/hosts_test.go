@@ -154,6 +154,7 @@ func (r hostRun) runShop(orders []order) map[string]answer {
 	if strings.Contains(r.host.command, "$PORT") {
 		r.post(startWebServer(t, w, r.host.command), orders)
 	} else {
+		w.timeout = 3 * bound // 10,000 cancellations over TLS take several minutes
 		t.Log(w.run(t, strings.Fields(r.host.command)...))
 	}
 	all := awaitAnswers(t, answers, len(orders))
