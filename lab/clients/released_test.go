@@ -39,13 +39,9 @@ func releasedSDKs(t *testing.T, release string) sdks {
 	return newSDKs(release, source)
 }
 
-// TestSDKReleasesPassTheirScenarios runs only the newest release with -short.
 func TestSDKReleasesPassTheirScenarios(t *testing.T) {
 	t.Parallel()
 	releases := sdkReleases(t)
-	if testing.Short() {
-		releases = releases[len(releases)-1:]
-	}
 	for i, release := range releases {
 		t.Run(release, func(t *testing.T) {
 			table := slices.DeleteFunc(scenarios(), func(s scenario) bool { return slices.Contains(releases[i:], s.after) })
