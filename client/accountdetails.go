@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // metadataText returns the metadata as it is stored. Error: *Error, usage.
@@ -95,7 +95,7 @@ type ChangesQuery struct {
 	Limit int    // at most 256, which 0 means
 }
 
-func accountChangeOf(r *api.AccountChange) AccountChange {
+func accountChangeOf(r *serverapi.AccountChange) AccountChange {
 	return AccountChange{Version: r.Version, Time: time.Unix(0, r.TimeNs).UTC(), CreditLine: r.CreditLine, State: r.State, Changed: r.Changed,
 		MaxBalance: r.MaxBalance, Actor: r.Actor}
 }
@@ -105,7 +105,7 @@ func accountChangeOf(r *api.AccountChange) AccountChange {
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error: usage for a company account,
 // refused for an invalid After or if the cluster's leader runs version 0.2.0.
 func (c *Client) AccountChanges(ctx context.Context, a Account, q ChangesQuery) (changes []AccountChange, next string, err error) {
-	rows, err := follow(c, func(c *Client) ([]api.AccountChange, error) { return c.changeRows(ctx, a, q) })
+	rows, err := follow(c, func(c *Client) ([]serverapi.AccountChange, error) { return c.changeRows(ctx, a, q) })
 	if err != nil {
 		return nil, "", err
 	}
@@ -119,7 +119,7 @@ func (c *Client) AccountChanges(ctx context.Context, a Account, q ChangesQuery) 
 }
 
 // changeRows returns a page of an account's changes, which is never empty.
-func (c *Client) changeRows(ctx context.Context, a Account, q ChangesQuery) ([]api.AccountChange, error) {
+func (c *Client) changeRows(ctx context.Context, a Account, q ChangesQuery) ([]serverapi.AccountChange, error) {
 	home, known := c.routes.Shard(shard.Account(a))
 	switch before, err := strconv.ParseUint(q.After, 10, 32); {
 	case a.OfBank():

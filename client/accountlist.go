@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 const (
@@ -136,8 +136,8 @@ func (c *Client) clustersWith(q *AccountQuery) (clusters []shard.ID) {
 
 // mergedPage sends a request to some clusters and merges their pages. The result ends at the first
 // name at which one of them stopped, since that cluster may have further accounts after it.
-func (c *Client) mergedPage(ctx context.Context, clusters []shard.ID, q *AccountQuery, request query.AccountsArgs) (merged api.Accounts, err error) {
-	pages, errs := conn.Gather(ctx, clusters, func(ctx context.Context, s shard.ID) (*api.Accounts, error) {
+func (c *Client) mergedPage(ctx context.Context, clusters []shard.ID, q *AccountQuery, request query.AccountsArgs) (merged serverapi.Accounts, err error) {
+	pages, errs := conn.Gather(ctx, clusters, func(ctx context.Context, s shard.ID) (*serverapi.Accounts, error) {
 		return c.askFiltered(ctx, s, q, request)
 	})
 	if err := cmp.Or(errs...); err != nil {

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"sync"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 func parseState(s AccountState, phase string) (ledger.AccountState, error) {
@@ -236,7 +236,7 @@ func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error
 }
 
 // askAccounts asks a cluster for accounts, and remembers them.
-func (c *Client) askAccounts(ctx context.Context, s shard.ID, q query.AccountsArgs) (*api.Accounts, error) {
+func (c *Client) askAccounts(ctx context.Context, s shard.ID, q query.AccountsArgs) (*serverapi.Accounts, error) {
 	page, err := conn.Query(ctx, c.view, s, 0, query.Accounts.With(q))
 	if err != nil {
 		return nil, err

@@ -7,23 +7,23 @@ import (
 	"encoding/json"
 	"errors"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // search returns the query's filters on metadata, or nil if it has none.
-func (q *AccountQuery) search() *api.AccountSearch {
+func (q *AccountQuery) search() *serverapi.AccountSearch {
 	if q.Text == "" && len(q.Metadata.Map()) == 0 {
 		return nil
 	}
-	return &api.AccountSearch{Text: q.Text, Metadata: q.Metadata.Map()}
+	return &serverapi.AccountSearch{Text: q.Text, Metadata: q.Metadata.Map()}
 }
 
 // checkSearch applies the limits of a search for payments to the filters on metadata.
 func (q *AccountQuery) checkSearch() error {
-	return (&searchCursor{Filters: api.SearchQuery{Text: q.Text, Metadata: q.Metadata.Map()}}).check()
+	return (&searchCursor{Filters: serverapi.SearchQuery{Text: q.Text, Metadata: q.Metadata.Map()}}).check()
 }
 
 // searchField returns the filters on metadata as a field of a cursor.
@@ -35,7 +35,7 @@ func (q *AccountQuery) searchField() string {
 // resumeSearch sets the filters of a searchField that the query does not have. It reports whether
 // the field is valid.
 func (q *AccountQuery) resumeSearch(field string) bool {
-	var kept api.AccountSearch
+	var kept serverapi.AccountSearch
 	b, err := base64.RawURLEncoding.DecodeString(field)
 	if err != nil || json.Unmarshal(b, &kept) != nil || kept.Text == "" && len(kept.Metadata) == 0 {
 		return false
@@ -48,7 +48,7 @@ func (q *AccountQuery) resumeSearch(field string) bool {
 
 // askFiltered is askAccounts for a page or one name, with the query's filters on metadata. Those
 // travel in a query of another kind, which older servers refuse instead of ignoring the filters.
-func (c *Client) askFiltered(ctx context.Context, s shard.ID, q *AccountQuery, r query.AccountsArgs) (*api.Accounts, error) {
+func (c *Client) askFiltered(ctx context.Context, s shard.ID, q *AccountQuery, r query.AccountsArgs) (*serverapi.Accounts, error) {
 	search := q.search()
 	if search == nil {
 		return c.askAccounts(ctx, s, r)

@@ -8,12 +8,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/replica"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi/query"
 )
 
 // accountNames follows the pages of a list with nothing but its cursors.

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Adjustment asks to change the amount of a hold. Set exactly one of Increase and Decrease.
@@ -100,7 +100,7 @@ func (c *Client) HoldAdjustments(ctx context.Context, id ID, from Account) (Adju
 	if err := c.checkHoldOf(id, from); err != nil {
 		return AdjustedHold{}, err
 	}
-	q := query.Holds.With(query.HoldsArgs{ID: ledger.TransferID(id), AccountPage: query.AccountPage{Limit: api.MaxAdjustments}})
+	q := query.Holds.With(query.HoldsArgs{ID: ledger.TransferID(id), AccountPage: query.AccountPage{Limit: serverapi.MaxAdjustments}})
 	page, err := askHome(ctx, c, from, q)
 	if err != nil {
 		return AdjustedHold{}, err

@@ -5,14 +5,14 @@ import (
 	"reflect"
 	"testing"
 
-	"raftbank/internal/api"
+	"raftbank/internal/serverapi"
 )
 
 // TestAnswersHaveTheServersFields checks that the client decodes every field that a server sends,
 // including those of nested types. These are the types that differ between the two.
 func TestAnswersHaveTheServersFields(t *testing.T) {
 	for _, c := range []struct{ server, client any }{
-		{api.History{}, History{}}, {api.ShardAudit{}, ShardAudit{}}, {api.ServerCheck{}, ServerCheck{}},
+		{serverapi.History{}, History{}}, {serverapi.ShardAudit{}, ShardAudit{}}, {serverapi.ServerCheck{}, ServerCheck{}},
 	} {
 		server := reflect.TypeOf(c.server)
 		compareJSON(t, server.Name(), server, reflect.TypeOf(c.client))

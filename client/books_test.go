@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/api/zone"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/zone"
 )
 
 // booksStart is when the tests of the books begin. It is later than the bank's founding.

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/chart"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Period selects the payments of a report by the day on which they count: their effective date, or else
@@ -146,7 +146,7 @@ func (b Books) resume(ctx context.Context, m *moment, p Period, cursor string) e
 }
 
 // askReport asks a cluster for a page of a report.
-func askReport[T any](ctx context.Context, c *Client, s shard.ID, kind query.Kind[query.ReportArgs, T], q *api.ReportQuery) (T, error) {
+func askReport[T any](ctx context.Context, c *Client, s shard.ID, kind query.Kind[query.ReportArgs, T], q *serverapi.ReportQuery) (T, error) {
 	return conn.Query(ctx, c.view, s, 0, kind.With(query.ReportArgs{Query: query.Encode(*q)}))
 }
 

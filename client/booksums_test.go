@@ -6,13 +6,13 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/replica"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // TestCachedSumsEqualTheFullScan asks each shard for random reports and past balances while its
@@ -104,7 +104,7 @@ func (k *sumsCheck) compare(stage string, accounts []Account) {
 	// The offset changes in the middle of a block, and is no multiple of a quarter of an hour.
 	calendars := []ledger.Calendar{nil, {{Seconds: 20700}}, {{Seconds: 20700}, {SinceNs: k.someTime(), Seconds: -40001}}}
 	for range 20 {
-		q := api.ReportQuery{End: s.RowCount() - k.random.Uint64N(20)}
+		q := serverapi.ReportQuery{End: s.RowCount() - k.random.Uint64N(20)}
 		q.Calendar = calendars[k.random.IntN(len(calendars))]
 		q.Patterns = []shard.Grouping{nil, {"*:wallet", "user-1*"}, {"user-1*", "*:wallet"}}[k.random.IntN(3)]
 		q.KnownNs = max(k.someTime(), k.someTime())
@@ -139,10 +139,10 @@ func scanPage[T any](t *testing.T, v *view.View, m wire.QueryRequest) T {
 }
 
 // trial returns opening, debits and credits by line.
-func (k *sumsCheck) trial(q api.ReportQuery) map[api.TrialKey][3]int64 {
-	lines := map[api.TrialKey][3]int64{}
+func (k *sumsCheck) trial(q serverapi.ReportQuery) map[serverapi.TrialKey][3]int64 {
+	lines := map[serverapi.TrialKey][3]int64{}
 	for more := true; more; more = q.Row != 0 {
-		page := scanPage[api.TrialPage](k.t, &k.cached, wire.QueryRequest{Kind: query.TrialBalance.Number, Text: string(view.Encode(q))})
+		page := scanPage[serverapi.TrialPage](k.t, &k.cached, wire.QueryRequest{Kind: query.TrialBalance.Number, Text: string(view.Encode(q))})
 		for _, s := range page.Sums {
 			l := lines[s.TrialKey]
 			lines[s.TrialKey] = [3]int64{l[0] + s.Opening.Int64(), l[1] + s.Debits.Int64(), l[2] + s.Credits.Int64()}
@@ -153,8 +153,8 @@ func (k *sumsCheck) trial(q api.ReportQuery) map[api.TrialKey][3]int64 {
 }
 
 // scannedTrial is the reference for trial.
-func scannedTrial(s *ledger.State, q *api.ReportQuery) map[api.TrialKey][3]int64 {
-	lines := map[api.TrialKey][3]int64{}
+func scannedTrial(s *ledger.State, q *serverapi.ReportQuery) map[serverapi.TrialKey][3]int64 {
+	lines := map[serverapi.TrialKey][3]int64{}
 	a := s.Archive()
 	a.Payments(ledger.RowRange{To: q.End}, func(b *ledger.Booked) bool {
 		day := q.DayOf(b)
@@ -162,13 +162,13 @@ func scannedTrial(s *ledger.State, q *api.ReportQuery) map[api.TrialKey][3]int64
 			if q.After(b, day) || side.Amount.IsZero() {
 				continue
 			}
-			key := api.TrialKey{Account: side.Account, Currency: side.Currency}
+			key := serverapi.TrialKey{Account: side.Account, Currency: side.Currency}
 			if !side.Account.OfBank() {
 				key.Account, key.Group = 0, shard.GroupName(q.Patterns.Key(s.NameOf(side.Account)))
 			}
 			lines[key] = withSide(lines[key], side, day >= q.From)
 			if b.Untimed {
-				transit := api.TrialKey{Currency: side.Currency}
+				transit := serverapi.TrialKey{Currency: side.Currency}
 				side.Debit = !side.Debit
 				lines[transit] = withSide(lines[transit], side, day >= q.From)
 			}
@@ -194,11 +194,11 @@ func withSide(sums [3]int64, side ledger.Side, during bool) [3]int64 {
 }
 
 // dated returns an account's net debit after a span, and its debits and credits in it.
-func (k *sumsCheck) dated(a shard.Account, q api.ReportQuery) (sums [3]int64) {
+func (k *sumsCheck) dated(a shard.Account, q serverapi.ReportQuery) (sums [3]int64) {
 	m := wire.QueryRequest{Kind: query.Dated.Number, Account: a, Currency: shard.CurrencyOf(Currency("EUR"))}
 	for more := true; more; more = q.Row != 0 {
 		m.Text = string(view.Encode(q))
-		page := scanPage[api.DatedPage](k.t, &k.cached, m)
+		page := scanPage[serverapi.DatedPage](k.t, &k.cached, m)
 		sums = [3]int64{sums[0] - page.Later.Int64(), sums[1] + page.Debits.Int64(), sums[2] + page.Credits.Int64()}
 		q.Row = page.Next
 	}
@@ -224,7 +224,7 @@ func scannedBalance(s *ledger.State, account shard.Account, span *ledger.Span) (
 func (k *sumsCheck) past(v *view.View, accounts []shard.Account, atNs int64) string {
 	m := wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: accounts, Text: fmt.Sprint(atNs)}
 	for {
-		page := scanPage[api.PastAccounts](k.t, v, m)
+		page := scanPage[serverapi.PastAccounts](k.t, v, m)
 		if page.Next == "" {
 			return string(view.Encode(page))
 		}

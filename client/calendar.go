@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"raftbank/api"
-	"raftbank/internal/api/zone"
 	"raftbank/internal/client/chart"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi/zone"
 )
 
 // badBooks is a usage error of a request about the company's books.

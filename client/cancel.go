@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"time"
 
-	"raftbank/internal/api/errcode"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/errcode"
 )
 
 // Clusters hear within milliseconds that a payment is aborted. Until then they cannot promise that its id is used up.

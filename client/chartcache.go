@@ -9,12 +9,12 @@ import (
 	"sync"
 	"time"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/chart"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
+	"raftbank/internal/serverapi/query"
 )
 
 // chartMaxAge is how long payments use a cached chart. A restored bank can give a company account's

@@ -10,11 +10,11 @@ import (
 	"strconv"
 	"strings"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // closingPage is how many accounts a cluster tells at once.
@@ -73,7 +73,7 @@ func (c *Client) bankClosing(ctx context.Context, epoch uint32) ([]AccountInfo, 
 		return c.sumShares(ctx, func(ctx context.Context, cluster shard.Cluster) (shares []AccountInfo, err error) {
 			q := query.ClosingArgs{Limit: closingPage, Cursor: fmt.Sprint(epoch), Only: wire.BankOnly}
 			for q.Cursor != "" && err == nil {
-				var page api.Accounts
+				var page serverapi.Accounts
 				page, err = conn.Query(ctx, c.view, cluster.Shard, 0, query.Closing.With(q))
 				shares, q.Cursor = append(shares, page.Accounts...), page.Next
 			}

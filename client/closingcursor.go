@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // closingCursor is a place in the closing of an audit, which lists the clusters in table order. That
@@ -47,7 +47,7 @@ func (c closingCursor) place(m shard.Map, epoch uint32) (cluster shard.ID, posit
 }
 
 // after returns the cursor that follows a page of the cluster whose last series is last.
-func (c closingCursor) after(page *api.Accounts, last, epoch uint32) closingCursor {
+func (c closingCursor) after(page *serverapi.Accounts, last, epoch uint32) closingCursor {
 	c.marks = slices.DeleteFunc(slices.Clone(c.marks), func(m closingMark) bool { return m.last <= last })
 	if page.Next == "" {
 		return closingCursor{done: last, position: fmt.Sprint(epoch), marks: c.marks}

@@ -3,7 +3,7 @@ package client
 import (
 	"time"
 
-	"raftbank/internal/api"
+	"raftbank/internal/serverapi"
 )
 
 // committedAt returns a transfer's commit time, which is the time of its last vote. Entries of the
@@ -16,7 +16,7 @@ func committedAt(r *TransferRecord) time.Time {
 	lastNs := int64(0)
 	for i := range r.Shards {
 		s := &r.Shards[i]
-		if s.State == string(Aborted) || s.State == api.StateMoved { // the id was used there for another transfer
+		if s.State == string(Aborted) || s.State == serverapi.StateMoved { // the id was used there for another transfer
 			continue
 		}
 		for _, e := range s.Entries {

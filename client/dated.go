@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // This file reads one account by effective date. Its rows are in the order of their commits, so each
@@ -19,11 +19,11 @@ import (
 
 // datedAccount is what all clusters' pages say about an account in a span.
 type datedAccount struct {
-	head            *api.History // nil if no cluster has the account
-	now             big.Int      // its present balance
+	head            *serverapi.History // nil if no cluster has the account
+	now             big.Int            // its present balance
 	later           big.Int
 	debits, credits big.Int
-	lines           []api.DatedLine
+	lines           []serverapi.DatedLine
 }
 
 func (d *datedAccount) closing() *big.Int { return new(big.Int).Sub(&d.now, &d.later) }
@@ -33,7 +33,7 @@ func (d *datedAccount) opening() *big.Int {
 	return n.Add(n.Sub(n, &d.credits), &d.debits)
 }
 
-func (d *datedAccount) add(p *api.DatedPage, limit int) {
+func (d *datedAccount) add(p *serverapi.DatedPage, limit int) {
 	if p.Head != nil {
 		d.head = p.Head
 		d.now.Add(&d.now, bigOf(p.Head.Balance))
@@ -42,19 +42,19 @@ func (d *datedAccount) add(p *api.DatedPage, limit int) {
 	d.debits.Add(&d.debits, p.Debits)
 	d.credits.Add(&d.credits, p.Credits)
 	d.lines = append(d.lines, p.Lines...)
-	slices.SortFunc(d.lines, func(a, b api.DatedLine) int { return b.Key.Compare(a.Key) })
+	slices.SortFunc(d.lines, func(a, b serverapi.DatedLine) int { return b.Key.Compare(a.Key) })
 	d.lines = d.lines[:min(len(d.lines), limit)]
 }
 
 // dated reads an account from the clusters that have it. The currency counts for the company accounts.
-func (b Books) dated(ctx context.Context, a Account, currency Currency, q api.ReportQuery) (*datedAccount, error) {
+func (b Books) dated(ctx context.Context, a Account, currency Currency, q serverapi.ReportQuery) (*datedAccount, error) {
 	shards := b.c.routes.Shards()
 	if home, ok := b.c.routes.Shard(shard.Account(a)); ok {
 		shards = []shard.ID{home}
 	} else if !a.OfBank() {
 		return nil, b.c.noAccount(a)
 	}
-	pages, errs := conn.Gather(ctx, shards, func(ctx context.Context, s shard.ID) (pages []api.DatedPage, _ error) {
+	pages, errs := conn.Gather(ctx, shards, func(ctx context.Context, s shard.ID) (pages []serverapi.DatedPage, _ error) {
 		for q := q; ; {
 			args := query.DatedArgs{Query: query.Encode(q), Account: shard.Account(a), Currency: shard.CurrencyOf(currency)}
 			page, err := conn.Query(ctx, b.c.view, s, 0, query.Dated.With(args))
@@ -102,7 +102,7 @@ func (b Books) Balance(ctx context.Context, a Account, p Period) (head ReportHea
 		}
 		head, balances, m.Span.From = m.Head, []DatedBalance{}, m.Span.To
 		for _, in := range currencies {
-			d, err := c.Books().dated(ctx, a, Currency(in.Currency), api.ReportQuery{Span: m.Span})
+			d, err := c.Books().dated(ctx, a, Currency(in.Currency), serverapi.ReportQuery{Span: m.Span})
 			if err != nil {
 				return err
 			}
@@ -120,7 +120,7 @@ type datedCursor struct {
 	Moment   moment
 	Account  Account
 	Currency Currency
-	Below    *api.LineKey
+	Below    *serverapi.LineKey
 	Balance  *big.Int // after the next line
 }
 
@@ -134,8 +134,8 @@ func (b Books) statement(ctx context.Context, a Account, o HistoryOptions) (Hist
 		return out, err
 	}
 	for began, more := time.Now(), true; more; {
-		limit := min(o.Limit-len(out.Lines), api.MaxReportLines-1)
-		d, err := b.dated(ctx, a, at.Currency, api.ReportQuery{Span: at.Moment.Span, Below: at.Below, Limit: limit + 1})
+		limit := min(o.Limit-len(out.Lines), serverapi.MaxReportLines-1)
+		d, err := b.dated(ctx, a, at.Currency, serverapi.ReportQuery{Span: at.Moment.Span, Below: at.Below, Limit: limit + 1})
 		if err != nil {
 			return out, err
 		}

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // payInACircle has each of 16 accounts pay the next, which passes on a fee that is then refunded.
@@ -38,12 +38,12 @@ func TestErasureOfManyAccountsEqualsErasingEach(t *testing.T) {
 			payInACircle(t, c)
 			b.set(func() {
 				b.twist = func(_ shard.ServerID, r *wire.Reply) error {
-					var page api.RelatedPage
+					var page serverapi.RelatedPage
 					if !strings.HasPrefix(string(r.Body), `{"found"`) || json.Unmarshal(r.Body, &page) != nil {
 						return nil
 					}
 					if page.Accounts > 0 && searches >= releasedFrom {
-						r.Body = must(json.Marshal(api.RelatedPage{Next: page.Next, Rows: page.Rows}))
+						r.Body = must(json.Marshal(serverapi.RelatedPage{Next: page.Next, Rows: page.Rows}))
 					}
 					searches++
 					return nil

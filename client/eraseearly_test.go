@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
 )
 
 // captureEarly sends forced captures of the hold ID{1} of account 9: one to another cluster, which is
@@ -27,7 +27,7 @@ func captureEarly(t *testing.T, c *Client) {
 func (b *indexedBank) catchUp() {
 	b.set(func() {
 		for s, index := range b.bank.Search {
-			index.Totals(b.bank.State(s).Archive(), &api.TotalsQuery{Bounds: []int64{0, 1}})
+			index.Totals(b.bank.State(s).Archive(), &serverapi.TotalsQuery{Bounds: []int64{0, 1}})
 		}
 	})
 }

@@ -11,13 +11,13 @@ import (
 	"strconv"
 	"sync"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 const (
@@ -119,7 +119,7 @@ func (e *eraser) followLeads(ctx context.Context) error {
 	return nil
 }
 
-// historySearch is api.RelatedQuery with the types of the ledger.
+// historySearch is serverapi.RelatedQuery with the types of the ledger.
 type historySearch struct {
 	ledger.Subjects
 	from uint64
@@ -198,7 +198,7 @@ func (e *eraser) take(found []ledger.Related) (erase []ID) {
 	return erase
 }
 
-// relatedPage is api.RelatedPage with the types of the ledger.
+// relatedPage is serverapi.RelatedPage with the types of the ledger.
 type relatedPage struct {
 	found     []ledger.Related
 	next, end uint64
@@ -207,7 +207,7 @@ type relatedPage struct {
 }
 
 func (c *Client) relatedPage(ctx context.Context, cluster shard.ID, q *historySearch) (relatedPage, error) {
-	query := api.RelatedQuery{From: q.from}
+	query := serverapi.RelatedQuery{From: q.from}
 	for a := range q.Accounts {
 		if len(q.Accounts) == 1 {
 			query.Account = uint64(a)
@@ -234,7 +234,7 @@ func (c *Client) relatedPage(ctx context.Context, cluster shard.ID, q *historySe
 	return page, err
 }
 
-func relatedRequest(q api.RelatedQuery) query.Request[api.RelatedPage] {
+func relatedRequest(q serverapi.RelatedQuery) query.Request[serverapi.RelatedPage] {
 	return query.Related.With(query.RelatedArgs{Query: query.Encode(q)})
 }
 

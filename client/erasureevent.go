@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 // ErasedText says whose text an EventTextErased reports as erased.
@@ -19,13 +19,13 @@ type ErasedText struct {
 	Refused bool    `json:"-"`                // the transfer or hold was refused
 }
 
-func erasureIncomplete(r *api.ErasedText) bool {
-	return r != nil && (r.Unless != 0 || r.Kind == api.ErasedOfAccount)
+func erasureIncomplete(r *serverapi.ErasedText) bool {
+	return r != nil && (r.Unless != 0 || r.Kind == serverapi.ErasedOfAccount)
 }
 
 // completeErasure asks another cluster for an account's name, or whether it reports the erasure itself,
 // and returns that cluster's name. It clears r.Unless if that cluster does not report it.
-func (c *Client) completeErasure(ctx context.Context, r *api.ErasedText, silent []string) (cluster string, err error) {
+func (c *Client) completeErasure(ctx context.Context, r *serverapi.ErasedText, silent []string) (cluster string, err error) {
 	asked := shard.ID(r.Unless)
 	if r.Unless == 0 {
 		asked, _ = c.routes.Shard(shard.Account(r.Account))

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // erasureEvents returns the ids of a bank's erasure events, and their subjects in sorted order.
@@ -82,7 +82,7 @@ func TestErasureEventsAreRefusedIfALeaderWouldIgnoreThem(t *testing.T) {
 	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
 		b.set(func() {
 			b.twist = func(_ shard.ServerID, r *wire.Reply) error {
-				var page api.Events
+				var page serverapi.Events
 				if page.UnmarshalBinary(r.Body) == nil && page.Erasures {
 					page.Erasures = false
 					r.Body = must(json.Marshal(page)) // such a leader knows no other encoding

@@ -4,13 +4,13 @@ import (
 	"crypto/sha256"
 	"testing"
 
-	"raftbank/internal/api"
+	"raftbank/internal/serverapi"
 )
 
-func sampleEvent() *api.Event {
-	return &api.Event{
+func sampleEvent() *serverapi.Event {
+	return &serverapi.Event{
 		Row: 7, TimeNs: 9, ID: "01ARZ3NDEKTSV4RRFFQ69G5FAV", From: "1", To: "3", Amount: "50",
-		Payment: api.Payment{Text: `{"id":"order-1","reference":"Invoice 100000"}`},
+		Payment: serverapi.Payment{Text: `{"id":"order-1","reference":"Invoice 100000"}`},
 	}
 }
 

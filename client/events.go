@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"time"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Now is the position behind all that has happened.
@@ -66,7 +66,7 @@ func (c *Client) eventsOf(ctx context.Context, q EventQuery) (Events, error) {
 	case feed.Bank == p.bank:
 		return out, err
 	}
-	i := slices.IndexFunc(feed.Ancestors, func(a api.Ancestor) bool { return a.Bank == p.bank })
+	i := slices.IndexFunc(feed.Ancestors, func(a serverapi.Ancestor) bool { return a.Bank == p.bank })
 	if i < 0 {
 		return out, ErrOtherBank
 	}
@@ -83,10 +83,10 @@ func (c *Client) eventsOf(ctx context.Context, q EventQuery) (Events, error) {
 }
 
 // askAncestors returns the bank's id and ancestors from the first cluster that answers.
-func (c *Client) askAncestors(ctx context.Context) (*api.Events, error) {
-	pages, errs := conn.QueryAll(ctx, c.view, 0, func(int) query.Request[api.Events] {
+func (c *Client) askAncestors(ctx context.Context) (*serverapi.Events, error) {
+	pages, errs := conn.QueryAll(ctx, c.view, 0, func(int) query.Request[serverapi.Events] {
 		return query.Events.With(query.EventsArgs{})
-	}, func(*api.Events) bool { return true })
+	}, func(*serverapi.Events) bool { return true })
 	if i := slices.Index(errs, nil); i >= 0 {
 		return &pages[i], nil
 	}
@@ -112,9 +112,9 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 	if c.silent.Load()%16 == 0 { // a cluster that was silent may have come back, and be far away
 		wait = c.o.Deadline
 	}
-	told, errs := conn.QueryAll(ctx, c.view, wait, func(i int) query.Request[api.Events] {
-		return query.Events.With(query.EventsArgs{Cursor: p.rows[i], Types: types, Limit: q.clusterLimit(len(clusters)), Encoding: api.CompactEvents})
-	}, func(*api.Events) bool { return after != Now })
+	told, errs := conn.QueryAll(ctx, c.view, wait, func(i int) query.Request[serverapi.Events] {
+		return query.Events.With(query.EventsArgs{Cursor: p.rows[i], Types: types, Limit: q.clusterLimit(len(clusters)), Encoding: serverapi.CompactEvents})
+	}, func(*serverapi.Events) bool { return after != Now })
 	for i := range clusters {
 		name := clusters[i].Shard.String()
 		if e := (*Error)(nil); errs[i] != nil {
@@ -179,7 +179,7 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 }
 
 // eventOf converts a row of a cluster. The caller sets After.
-func eventOf(cluster shard.ID, row *api.Event) (Event, error) {
+func eventOf(cluster shard.ID, row *serverapi.Event) (Event, error) {
 	e := Event{
 		EventID:  eventID(cluster, row),
 		Type:     cmp.Or(EventType(row.Type), EventCommitted),
@@ -214,7 +214,7 @@ const eventsAtOnce = 16
 // completeEvents fills in what only another cluster knows: the hold of a capture, the text of a
 // flagged transfer, and the change of an account that has moved. If that cluster does not answer, it
 // is added to silent and the page ends before the event, so that none is delivered incomplete.
-func (c *Client) completeEvents(ctx context.Context, page *api.Events, silent []string) ([]string, error) {
+func (c *Client) completeEvents(ctx context.Context, page *serverapi.Events, silent []string) ([]string, error) {
 	var lacking []int
 	for i := range page.Entries {
 		if row := &page.Entries[i]; row.Capture && row.Hold == (ID{}) || row.TextAt != 0 || row.Account != nil && row.Account.Moved || erasureIncomplete(row.Erased) {
@@ -244,7 +244,7 @@ func (c *Client) completeEvents(ctx context.Context, page *api.Events, silent []
 
 // completeChange asks the cluster that has an account now about one of its versions, and returns that
 // cluster's name.
-func (c *Client) completeChange(ctx context.Context, row *api.ChangedAccount, silent []string) (cluster string, err error) {
+func (c *Client) completeChange(ctx context.Context, row *serverapi.ChangedAccount, silent []string) (cluster string, err error) {
 	home, _ := c.routes.Shard(shard.Account(row.Account))
 	if slices.Contains(silent, home.String()) {
 		return home.String(), ErrUnavailable
@@ -259,7 +259,7 @@ func (c *Client) completeChange(ctx context.Context, row *api.ChangedAccount, si
 }
 
 // completeEvent asks the cluster that knows what an event lacks, and returns that cluster's name.
-func (c *Client) completeEvent(ctx context.Context, row *api.Event, silent []string) (cluster string, err error) {
+func (c *Client) completeEvent(ctx context.Context, row *serverapi.Event, silent []string) (cluster string, err error) {
 	if row.Erased != nil {
 		return c.completeErasure(ctx, row.Erased, silent)
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 // EventType says what an Event reports.
@@ -15,15 +15,15 @@ type EventType string
 
 // Types of events.
 const (
-	EventCommitted      EventType = api.EventCommitted // a transfer, a capture or a refund
-	EventHoldPlaced     EventType = api.EventHoldPlaced
-	EventHoldExtended   EventType = api.EventHoldExtended
-	EventHoldAdjusted   EventType = api.EventHoldAdjusted // it is not among EventTypes
-	EventHoldEnded      EventType = api.EventHoldEnded    // it was captured in full or released, or it expired
-	EventAccountOpened  EventType = api.EventAccountOpened
-	EventAccountChanged EventType = api.EventAccountChanged // its credit line, state or metadata
+	EventCommitted      EventType = serverapi.EventCommitted // a transfer, a capture or a refund
+	EventHoldPlaced     EventType = serverapi.EventHoldPlaced
+	EventHoldExtended   EventType = serverapi.EventHoldExtended
+	EventHoldAdjusted   EventType = serverapi.EventHoldAdjusted // it is not among EventTypes
+	EventHoldEnded      EventType = serverapi.EventHoldEnded    // it was captured in full or released, or it expired
+	EventAccountOpened  EventType = serverapi.EventAccountOpened
+	EventAccountChanged EventType = serverapi.EventAccountChanged // its credit line, state or metadata
 	// EventTextErased tells those who keep copies that some text was erased. It can come more than once.
-	EventTextErased EventType = api.EventTextErased
+	EventTextErased EventType = serverapi.EventTextErased
 )
 
 // EventTypes returns the types that report payments, holds and accounts. The list does not grow, so
@@ -36,7 +36,7 @@ func EventTypes() []EventType {
 func AllEventTypes() []EventType { return append(EventTypes(), EventTextErased, EventHoldAdjusted) }
 
 // MaxEventPageSize is the default of EventQuery.PageSize, and the largest that has an effect.
-const MaxEventPageSize = api.PageEvents
+const MaxEventPageSize = serverapi.PageEvents
 
 // EventQuery selects events.
 type EventQuery struct {
@@ -60,7 +60,7 @@ func (q *EventQuery) clusterLimit(clusters int) uint32 {
 		size = min(q.PageSize, size)
 	}
 	if q.Bulk {
-		size = api.BulkEvents
+		size = serverapi.BulkEvents
 	}
 	return uint32(size / clusters)
 }
@@ -83,7 +83,7 @@ func (q *EventQuery) typeNames() (names []string, err error) {
 			names = append(names, string(t))
 		}
 	}
-	if slices.Equal(names, []string{api.EventCommitted}) {
+	if slices.Equal(names, []string{serverapi.EventCommitted}) {
 		return nil, nil
 	}
 	return names, nil
@@ -91,7 +91,7 @@ func (q *EventQuery) typeNames() (names []string, err error) {
 
 // eventID derives an event's id from its row. A restore keeps the rows of the backup, but reuses the
 // positions after them, so the row's time and subject are included.
-func eventID(cluster shard.ID, row *api.Event) string {
+func eventID(cluster shard.ID, row *serverapi.Event) string {
 	b := append(make([]byte, 0, 128), "raftbank event"...)
 	b = strconv.AppendUint(append(b, ' '), uint64(cluster), 10)
 	b = strconv.AppendUint(append(b, ' '), row.Row, 10)

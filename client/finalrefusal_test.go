@@ -7,9 +7,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"raftbank/internal/api/errcode"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi/errcode"
 	"raftbank/lab/sessiontest"
 )
 

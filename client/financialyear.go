@@ -6,9 +6,9 @@ import (
 	"math/big"
 	"time"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 // retainedEarnings names the line for revenue minus expenses.
@@ -38,7 +38,7 @@ func (b Books) fixInYear(ctx context.Context, q ReportQuery) (m moment, yearFrom
 
 // retainEarnings moves the revenue and expenses of earlier years to equity, as closing entries would.
 // year has the sums from the start of the financial year to the draft's last day.
-func (d *trialDraft) retainEarnings(year map[api.TrialKey]*api.TrialSum) {
+func (d *trialDraft) retainEarnings(year map[serverapi.TrialKey]*serverapi.TrialSum) {
 	retained := map[shard.Currency]*big.Int{}
 	for key, s := range d.sums {
 		a := d.chart.Account(key.Account)

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"sync"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Find returns the account that a text names: its name, its number, or a company account, such as @world.
@@ -108,7 +108,7 @@ func (c *Client) findNames(ctx context.Context, names []string) (map[string]Acco
 }
 
 // learn asks a cluster which accounts have some names. If it has no leader, a replica that has them all will do: a name keeps its account for ever.
-func (c *Client) learn(ctx context.Context, home shard.ID, names []string) (*api.Accounts, error) {
+func (c *Client) learn(ctx context.Context, home shard.ID, names []string) (*serverapi.Accounts, error) {
 	q := query.AccountsArgs{Names: names, AccountList: query.AccountList{Options: identityOnly}}
 	page, err := c.askAccounts(ctx, home, q)
 	if !errors.Is(err, ErrUnavailable) {

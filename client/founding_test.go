@@ -8,9 +8,9 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 	"raftbank/lab/sessiontest"
 )
 
@@ -18,7 +18,7 @@ import (
 func isFounding(r *wire.Reply) bool { return r.Request == math.MaxUint64 }
 
 func foundedAt(ns int64) func(*wire.Reply) {
-	return func(r *wire.Reply) { r.Body, _ = json.Marshal(api.Finality{FoundedNs: ns}) }
+	return func(r *wire.Reply) { r.Body, _ = json.Marshal(serverapi.Finality{FoundedNs: ns}) }
 }
 
 // restartEmpty restarts all servers with a new bank. The caller holds n.mu, or has no client yet.

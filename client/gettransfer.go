@@ -8,12 +8,12 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // GetTransfer returns all that the bank knows under a transfer's id: the record, its outcome, and every row of it at every
@@ -167,7 +167,7 @@ func judgeTransfer(out *TransferRecord) (final bool) {
 		} else if t.State == string(Aborted) {
 			tombs, reason = tombs+1, Reason(t.Reason)
 			canceller = cmp.Or(canceller, t.Actor)
-		} else if t.State == api.StateMoved {
+		} else if t.State == serverapi.StateMoved {
 			moved++
 		}
 	}
@@ -230,7 +230,7 @@ func judgeContent(shards []ShardTransfer, r content, parts []int) (outcome Outco
 		switch {
 		case t.State == "none":
 			fact = ledger.FactNone
-		case t.State == api.StateMoved: // that is another content, and its new shard may not have answered yet
+		case t.State == serverapi.StateMoved: // that is another content, and its new shard may not have answered yet
 			fact, reason = ledger.FactAborted, ReasonIDConflict
 			known = known && !slices.ContainsFunc(shards, func(t ShardTransfer) bool { return !t.Up })
 		case has && own != r:

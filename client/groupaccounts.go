@@ -5,10 +5,10 @@ import (
 	"context"
 	"slices"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // GroupQuery asks for the accounts behind a group's line of a trial balance.
@@ -76,7 +76,7 @@ func (b Books) groupAccounts(ctx context.Context, q GroupQuery) (page GroupPage,
 	const atOnce = 16 // well below what a server queues for one caller
 	for some := range slices.Chunk(accounts, atOnce) {
 		read, errs := conn.Gather(ctx, some, func(ctx context.Context, a Account) (*datedAccount, error) {
-			return b.dated(ctx, a, "", api.ReportQuery{Span: at.Moment.Span})
+			return b.dated(ctx, a, "", serverapi.ReportQuery{Span: at.Moment.Span})
 		})
 		if err := cmp.Or(errs...); err != nil {
 			return page, err
@@ -119,8 +119,8 @@ func (b Books) groupNames(ctx context.Context, at *groupCursor, limit int) (name
 		}
 		return names[:min(len(names), limit)], nil
 	}
-	pages, errs := conn.Gather(ctx, b.c.routes.Shards(), func(ctx context.Context, s shard.ID) (api.GroupPage, error) {
-		q := &api.ReportQuery{Patterns: at.Groups, Group: at.Group, AfterName: at.After, Limit: limit}
+	pages, errs := conn.Gather(ctx, b.c.routes.Shards(), func(ctx context.Context, s shard.ID) (serverapi.GroupPage, error) {
+		q := &serverapi.ReportQuery{Patterns: at.Groups, Group: at.Group, AfterName: at.After, Limit: limit}
 		return askReport(ctx, b.c, s, query.Group, q)
 	})
 	for _, page := range pages {

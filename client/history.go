@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Bounds of a History call's lines.
@@ -48,7 +48,7 @@ type History struct {
 	Provisional bool `json:"provisional,omitempty"`
 }
 
-func historyFrom(p *api.Period) History {
+func historyFrom(p *serverapi.Period) History {
 	return History{
 		Account: p.Account, Shard: p.Shard, Cluster: p.Cluster, Freshness: p.Freshness, Name: p.Name, Currency: p.Currency,
 		Balance: p.Balance, Available: p.Available, Held: p.Held, PendingIn: p.PendingIn, PendingOut: p.PendingOut,
@@ -181,7 +181,7 @@ func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Acco
 			return historyFrom(&p), err
 		}
 		h, err := conn.Query(ctx, c.view, cluster.Shard, server, query.Statement.With(q))
-		return historyFrom(&api.Period{History: h}), err
+		return historyFrom(&serverapi.Period{History: h}), err
 	}
 	var first History
 	from, err := c.view.ReadFrom(ctx, cluster, conn.Replicas{Stale: o.Stale, Server: o.Server}, func(server shard.ServerID) (_ *Freshness, err error) {

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"time"
 
-	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // durationSlack is the allowance for slow requests and unequal clocks when the duration of a hold
@@ -100,7 +100,7 @@ func (c *Client) explainNoHold(ctx context.Context, id ID, payer Account, end in
 		why = fmt.Sprintf("the hold's expiry time, %s, had already passed when the request arrived", timeText(time.Unix(end, 0)))
 	}
 	var home shard.ID
-	page, err := follow(c, func(c *Client) (api.Holds, error) {
+	page, err := follow(c, func(c *Client) (serverapi.Holds, error) {
 		home, _ = c.routes.Shard(shard.Account(payer))
 		return conn.Query(ctx, c.view, home, 0, holdRequest(id))
 	})

@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"time"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 // Hold asks to set a customer's money aside for somebody else, until an end.

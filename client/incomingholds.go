@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"strings"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // maxIncomingHolds is the largest page of IncomingHolds, and its default size.
@@ -42,9 +42,9 @@ func (c *Client) incomingHolds(ctx context.Context, q IncomingQuery) (holds []Ho
 		return nil, "", err
 	}
 	limit := min(cmp.Or(max(q.Limit, 0), maxIncomingHolds), maxIncomingHolds)
-	pages, errs := conn.QueryAll(ctx, c.view, 0, func(i int) query.Request[api.Holds] {
+	pages, errs := conn.QueryAll(ctx, c.view, 0, func(i int) query.Request[serverapi.Holds] {
 		return query.HoldsFor.With(query.AccountPage{Account: shard.Account(q.Payee), Limit: uint32(limit), Cursor: before[i]})
-	}, func(*api.Holds) bool { return false })
+	}, func(*serverapi.Holds) bool { return false })
 	if err := cmp.Or(errs...); err != nil {
 		if e := (*Error)(nil); errors.As(err, &e) && e.Code == CodeRefused { // it does not know the query
 			e.Message = "cannot list the holds for a payee until all servers are upgraded (raftbank upgrade): " + e.Message

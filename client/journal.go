@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // MaxJournalPage is the most payments of a JournalPage, and its default size.
@@ -63,7 +63,7 @@ func (b Books) journal(ctx context.Context, q JournalQuery) (JournalPage, error)
 	if err != nil {
 		return JournalPage{}, err
 	}
-	var lines []*api.Payment
+	var lines []*serverapi.Payment
 	for began := time.Now(); len(at.Next) > 0 && len(lines) < q.Limit && time.Since(began) < scanBound; {
 		more, err := b.journalRound(ctx, &at, q.Limit-len(lines))
 		if err != nil {
@@ -115,16 +115,16 @@ func (b Books) requireClusters(ctx context.Context, shards []shard.ID, cursor st
 }
 
 // journalRound asks each cluster for a page, and returns up to limit lines that no unread line precedes.
-func (b Books) journalRound(ctx context.Context, at *journalCursor, limit int) (lines []*api.Payment, err error) {
+func (b Books) journalRound(ctx context.Context, at *journalCursor, limit int) (lines []*serverapi.Payment, err error) {
 	shards := slices.Sorted(maps.Keys(at.Next))
-	pages, errs := conn.Gather(ctx, shards, func(ctx context.Context, s shard.ID) (api.JournalPage, error) {
-		q := &api.ReportQuery{Span: at.Moment.Span, Row: at.Next[s], End: at.Moment.Rows[s], Limit: limit}
+	pages, errs := conn.Gather(ctx, shards, func(ctx context.Context, s shard.ID) (serverapi.JournalPage, error) {
+		q := &serverapi.ReportQuery{Span: at.Moment.Span, Row: at.Next[s], End: at.Moment.Rows[s], Limit: limit}
 		return askReport(ctx, b.c, s, query.Journal, q)
 	})
 	if err := cmp.Or(errs...); err != nil {
 		return nil, err
 	}
-	nextNs := func(p *api.JournalPage) int64 {
+	nextNs := func(p *serverapi.JournalPage) int64 {
 		switch {
 		case len(p.Lines) > 0:
 			return p.Lines[0].TimeNs
@@ -156,7 +156,7 @@ func (b Books) journalRound(ctx context.Context, at *journalCursor, limit int) (
 }
 
 // journalPayments gives lines their texts, and their accounts' names and types.
-func (b Books) journalPayments(ctx context.Context, lines []*api.Payment, chart *ledger.Chart) ([]JournalPayment, error) {
+func (b Books) journalPayments(ctx context.Context, lines []*serverapi.Payment, chart *ledger.Chart) ([]JournalPayment, error) {
 	if err := b.c.completeTexts(ctx, lines); err != nil {
 		return nil, err
 	}

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi/query"
 )
 
 // A child has its parent's rows up to the split, under the same numbers. This file has what paged

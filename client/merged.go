@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 const reasonCurrencyNeeded Reason = "currency_needed"
@@ -27,7 +27,7 @@ var ErrCurrencyNeeded error = &Error{Code: CodeUsage, Reason: reasonCurrencyNeed
 // account in it. If no currency is given, the account must not have been used in several.
 func (b Books) shares(ctx context.Context, a Account, given Currency) (Currency, map[shard.ID]string, error) {
 	shards := b.c.routes.Shards()
-	pages, errs := conn.Gather(ctx, shards, func(ctx context.Context, s shard.ID) (api.Accounts, error) {
+	pages, errs := conn.Gather(ctx, shards, func(ctx context.Context, s shard.ID) (serverapi.Accounts, error) {
 		return conn.Query(ctx, b.c.view, s, 0, query.Accounts.With(query.AccountsArgs{Accounts: []shard.Account{shard.Account(a)}}))
 	})
 	if err := cmp.Or(errs...); err != nil {
@@ -83,8 +83,8 @@ type mergedCursor struct {
 	// have no more lines are left out, and Ended is the sum of their opening balances.
 	Cursors      map[shard.ID]string
 	Ended        string
-	Passed       *api.LineKey // the last line so far
-	Now, Closing string       // balances
+	Passed       *serverapi.LineKey // the last line so far
+	Now, Closing string             // balances
 }
 
 const mergedPrefix = "M"
@@ -92,12 +92,12 @@ const mergedPrefix = "M"
 // shareReader has the unread lines of a page of one cluster's statement.
 type shareReader struct {
 	shard shard.ID
-	page  *api.Period // nil before the first
+	page  *serverapi.Period // nil before the first
 }
 
-func (r *shareReader) key() api.LineKey {
+func (r *shareReader) key() serverapi.LineKey {
 	l := &r.page.Lines[0]
-	return api.LineKey{CommitNs: cmp.Or(l.CommitNs, l.TimeNs), Row: l.Row, Shard: r.shard}
+	return serverapi.LineKey{CommitNs: cmp.Or(l.CommitNs, l.TimeNs), Row: l.Row, Shard: r.shard}
 }
 
 // merged reads a page of the statement of a company account for the whole bank. It has only
@@ -154,7 +154,7 @@ func (b Books) mergedStart(ctx context.Context, a Account, o *HistoryOptions) (a
 		}
 		return at, b.requireClusters(ctx, slices.Collect(maps.Keys(at.Cursors)), o.Cursor)
 	}
-	finalities, errs := conn.Gather(ctx, b.c.routes.Shards(), func(ctx context.Context, s shard.ID) (api.Finality, error) {
+	finalities, errs := conn.Gather(ctx, b.c.routes.Shards(), func(ctx context.Context, s shard.ID) (serverapi.Finality, error) {
 		return conn.Query(ctx, b.c.view, s, 0, query.Finality.With(query.AtTime{At: query.At(0)}))
 	})
 	if err := cmp.Or(errs...); err != nil {
@@ -198,7 +198,7 @@ func (b Books) refill(ctx context.Context, at *mergedCursor, readers []*shareRea
 		if empty == nil {
 			return readers, nil
 		}
-		pages, errs := conn.Gather(ctx, empty, func(ctx context.Context, r *shareReader) (api.Period, error) {
+		pages, errs := conn.Gather(ctx, empty, func(ctx context.Context, r *shareReader) (serverapi.Period, error) {
 			page := query.StatementArgs{
 				Account: shard.Account(at.Account), Currency: shard.CurrencyOf(at.Currency), Cursor: at.Cursors[r.shard], Limit: uint32(2 * limit),
 			}

@@ -7,10 +7,10 @@ import (
 	"math/big"
 	"slices"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // CustomerBalances adds up the customers' balances in one currency, in minor units.
@@ -25,7 +25,7 @@ type CustomerBalances struct {
 // Errors: ErrClosed; *Error: unavailable, refused if a leader is too old for it.
 func (b Books) CustomerBalances(ctx context.Context) (map[Currency]CustomerBalances, error) {
 	return follow(b.c, func(c *Client) (map[Currency]CustomerBalances, error) {
-		sums, errs := conn.Gather(ctx, c.routes.Shards(), func(ctx context.Context, s shard.ID) ([]api.CustomerSum, error) {
+		sums, errs := conn.Gather(ctx, c.routes.Shards(), func(ctx context.Context, s shard.ID) ([]serverapi.CustomerSum, error) {
 			sums, err := conn.Query(ctx, c.view, s, 0, query.CustomerSums.With(struct{}{}))
 			return sums, overdrawnError(s, err)
 		})
@@ -56,7 +56,7 @@ func overdrawnError(s shard.ID, err error) error {
 
 // separateOverdrawn moves the negative closing balances out of a draft's groups, to lines of their own.
 func (b Books) separateOverdrawn(ctx context.Context, d *trialDraft) error {
-	q := api.ReportQuery{Span: d.Span, Patterns: d.query.Groups}
+	q := serverapi.ReportQuery{Span: d.Span, Patterns: d.query.Groups}
 	q.From = q.To
 	shares, errs := conn.Gather(ctx, b.c.routes.Shards(), func(ctx context.Context, s shard.ID) (debts, error) { return b.debts(ctx, s, q) })
 	if err := cmp.Or(errs...); err != nil {
@@ -78,15 +78,15 @@ func (b Books) separateOverdrawn(ctx context.Context, d *trialDraft) error {
 }
 
 // debts has what the overdrawn accounts of each group owe.
-type debts map[api.TrialKey]*big.Int
+type debts map[serverapi.TrialKey]*big.Int
 
-func (d debts) add(key api.TrialKey, amount *big.Int) {
+func (d debts) add(key serverapi.TrialKey, amount *big.Int) {
 	sum := cmp.Or(d[key], new(big.Int))
 	d[key] = sum.Add(sum, amount)
 }
 
 // debts reads all pages of one cluster.
-func (b Books) debts(ctx context.Context, s shard.ID, q api.ReportQuery) (debts, error) {
+func (b Books) debts(ctx context.Context, s shard.ID, q serverapi.ReportQuery) (debts, error) {
 	found := debts{}
 	for {
 		page, err := askReport(ctx, b.c, s, query.Overdrawn, &q)
@@ -97,12 +97,12 @@ func (b Books) debts(ctx context.Context, s shard.ID, q api.ReportQuery) (debts,
 			found.add(sum.TrialKey, sum.Amount)
 		}
 		if page.Busy != 0 {
-			a, err := b.dated(ctx, Account(page.Busy), "", api.ReportQuery{Span: q.Span})
+			a, err := b.dated(ctx, Account(page.Busy), "", serverapi.ReportQuery{Span: q.Span})
 			if err != nil {
 				return nil, err
 			}
 			_, debt := bySign(a.closing())
-			found.add(api.TrialKey{Group: shard.GroupName(q.Patterns.Key(a.head.Name)), Currency: shard.CurrencyOf(a.head.Currency)}, debt)
+			found.add(serverapi.TrialKey{Group: shard.GroupName(q.Patterns.Key(a.head.Name)), Currency: shard.CurrencyOf(a.head.Currency)}, debt)
 		}
 		if page.Next == 0 {
 			return found, nil

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 // Owed returns what the company owes its customers in each currency, in minor units, at a time of commit

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // unixNs returns a time in Unix nanoseconds. Unlike UnixNano, it saturates.
@@ -156,13 +156,13 @@ func (c *Client) rewindOn(ctx context.Context, s shard.ID, q query.PastAccountsA
 // bankAccountsAt returns some of the company accounts at a time, added up over all clusters.
 func (c *Client) bankAccountsAt(ctx context.Context, accounts []Account, at time.Time) ([]AccountInfo, error) {
 	// Every cluster is asked, because one without a share can still get one.
-	finalities, errs := conn.Gather(ctx, c.topology.Clusters, func(ctx context.Context, cluster shard.Cluster) (api.Finality, error) {
+	finalities, errs := conn.Gather(ctx, c.topology.Clusters, func(ctx context.Context, cluster shard.Cluster) (serverapi.Finality, error) {
 		return conn.Query(ctx, c.view, cluster.Shard, 0, query.Finality.With(query.AtTime{At: query.At(unixNs(at))}))
 	})
 	if err := cmp.Or(errs...); err != nil {
 		return nil, explainOldServer(err)
 	}
-	own, provisional := bankSums{}, slices.ContainsFunc(finalities, func(f api.Finality) bool { return !f.Final })
+	own, provisional := bankSums{}, slices.ContainsFunc(finalities, func(f serverapi.Finality) bool { return !f.Final })
 	for some := range slices.Chunk(accounts, closingPage) {
 		shares, err := c.rewind(ctx, some, at)
 		if err != nil {

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"time"
 
-	"raftbank/internal/api"
+	"raftbank/internal/serverapi"
 )
 
-// This file has the released shapes of a stored payment (api.Payment), each with its one converter.
+// This file has the released shapes of a stored payment (serverapi.Payment), each with its one converter.
 
 // TransferRecord is all that the bank knows about one id.
 type TransferRecord struct {
@@ -106,7 +106,7 @@ type FoundTransfer struct {
 	Actor         Actor // zero for an owner
 }
 
-func foundTransferOf(p *api.Payment) FoundTransfer {
+func foundTransferOf(p *serverapi.Payment) FoundTransfer {
 	outcome, at := commitOf(p)
 	return FoundTransfer{
 		Key:           p.ID,
@@ -138,7 +138,7 @@ type RefundInfo struct {
 	Actor         Actor // zero for an owner
 }
 
-func refundInfoOf(p *api.Payment, amounts []Amount) RefundInfo {
+func refundInfoOf(p *serverapi.Payment, amounts []Amount) RefundInfo {
 	outcome, at := commitOf(p)
 	return RefundInfo{
 		ID:            p.ID,
@@ -189,7 +189,7 @@ type Event struct {
 	Adjustment *AdjustmentInfo // for EventHoldAdjusted
 }
 
-func (e *Event) setPayment(p *api.Payment) {
+func (e *Event) setPayment(p *serverapi.Payment) {
 	first := &p.Parts[0]
 	e.ID = p.ID
 	e.From = first.From
@@ -221,9 +221,9 @@ type JournalPayment struct {
 	Actor    Actor             `json:"actor,omitzero"`
 }
 
-func journalPaymentOf(p *api.Payment, postings []Posting) JournalPayment {
+func journalPaymentOf(p *serverapi.Payment, postings []Posting) JournalPayment {
 	note := ParseNote(p.Text)
-	key := api.IDText(p.ID)
+	key := serverapi.IDText(p.ID)
 	return JournalPayment{
 		ID:            cmp.Or(note.ID, key),
 		Key:           key,
@@ -232,7 +232,7 @@ func journalPaymentOf(p *api.Payment, postings []Posting) JournalPayment {
 		Reference:     note.Reference,
 		Date:          note.Date,
 		Metadata:      note.Metadata,
-		RefundOf:      api.IDText(p.RefundOf),
+		RefundOf:      serverapi.IDText(p.RefundOf),
 		EffectiveDate: p.EffectiveDate,
 		Overdraw:      p.Overdraw,
 		Forced:        p.Forced,
@@ -241,7 +241,7 @@ func journalPaymentOf(p *api.Payment, postings []Posting) JournalPayment {
 }
 
 // commitOf returns the outcome and the commit time of a payment that is committed or prepared.
-func commitOf(p *api.Payment) (Outcome, time.Time) {
+func commitOf(p *serverapi.Payment) (Outcome, time.Time) {
 	if p.CommitNs == 0 {
 		return Undecided, time.Time{}
 	}

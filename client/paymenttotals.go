@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Interval is the length of the periods of PaymentTotals.
@@ -26,7 +26,7 @@ const (
 )
 
 // maxTotalsAccounts is how many accounts an owner may have for PaymentTotals.
-const maxTotalsAccounts = 16 * api.MaxSearchAccounts
+const maxTotalsAccounts = 16 * serverapi.MaxSearchAccounts
 
 // TotalsQuery selects the periods of PaymentTotals. The zero value means today, in UTC.
 type TotalsQuery struct {
@@ -88,11 +88,11 @@ func (c *Client) paymentTotals(ctx context.Context, q TotalsQuery) (out PaymentT
 	if err != nil {
 		return out, err
 	}
-	totals, errs := conn.Gather(ctx, shares, func(ctx context.Context, s totalsShare) (api.PaymentTotals, error) {
-		return s.read(ctx, c, api.TotalsQuery{Bounds: bounds, Types: types})
+	totals, errs := conn.Gather(ctx, shares, func(ctx context.Context, s totalsShare) (serverapi.PaymentTotals, error) {
+		return s.read(ctx, c, serverapi.TotalsQuery{Bounds: bounds, Types: types})
 	})
 	byType := true
-	var all []api.PeriodTotal
+	var all []serverapi.PeriodTotal
 	for i, s := range shares {
 		if err := out.Coverage.add(s.shard, totals[i].Behind, errs[i]); err != nil {
 			return out, err
@@ -130,10 +130,10 @@ func (c *Client) totalsShares(ctx context.Context, owner string) (shares []total
 	if len(accounts) > maxTotalsAccounts {
 		return nil, badQuery("%s has more than %d accounts, which is the limit for an owner's totals", owner, maxTotalsAccounts)
 	}
-	return []totalsShare{{shard: c.homeOf(owner), accounts: slices.Collect(slices.Chunk(accounts, api.MaxSearchAccounts))}}, err
+	return []totalsShare{{shard: c.homeOf(owner), accounts: slices.Collect(slices.Chunk(accounts, serverapi.MaxSearchAccounts))}}, err
 }
 
-func (s *totalsShare) read(ctx context.Context, c *Client, q api.TotalsQuery) (sum api.PaymentTotals, err error) {
+func (s *totalsShare) read(ctx context.Context, c *Client, q serverapi.TotalsQuery) (sum serverapi.PaymentTotals, err error) {
 	sum.ByType = true
 	for _, accounts := range s.accounts {
 		q.Accounts = accounts
@@ -142,7 +142,7 @@ func (s *totalsShare) read(ctx context.Context, c *Client, q api.TotalsQuery) (s
 		if err != nil {
 			return sum, err
 		}
-		sum = api.PaymentTotals{Totals: append(sum.Totals, got.Totals...), Behind: sum.Behind || got.Behind, ByType: sum.ByType && got.ByType}
+		sum = serverapi.PaymentTotals{Totals: append(sum.Totals, got.Totals...), Behind: sum.Behind || got.Behind, ByType: sum.ByType && got.ByType}
 	}
 	return sum, nil
 }
@@ -187,7 +187,7 @@ func (q *TotalsQuery) bounds(now time.Time) ([]int64, error) {
 }
 
 // sumPeriods adds up the clusters' totals.
-func sumPeriods(all []api.PeriodTotal, bounds []int64, zone *time.Location) (totals []PeriodTotal, err error) {
+func sumPeriods(all []serverapi.PeriodTotal, bounds []int64, zone *time.Location) (totals []PeriodTotal, err error) {
 	type key struct {
 		period   int
 		currency string

@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/refund"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // RefundQuery describes the payment whose refunds are wanted. Only Payment is required.
@@ -93,9 +93,9 @@ func (c *Client) refunds(ctx context.Context, q RefundQuery) (Refunds, error) {
 
 // visibleRefunds returns the refunds of a payment's visible parts, with only those parts and with the
 // texts that count. Errors: ErrClosed, *Error.
-func (c *Client) visibleRefunds(ctx context.Context, p *payment) ([]*api.Refund, error) {
-	var refunds []*api.Refund
-	var payments []*api.Payment
+func (c *Client) visibleRefunds(ctx context.Context, p *payment) ([]*serverapi.Refund, error) {
+	var refunds []*serverapi.Refund
+	var payments []*serverapi.Payment
 	for _, whole := range p.refunds {
 		r := whole
 		r.RefundOf = ID(p.ID) // servers up to 0.3.0 send neither this nor CommitNs
@@ -123,7 +123,7 @@ type payment struct {
 	parts   []Part
 	keepers []shard.ID // by part: the cluster that counts its refunds; 0 if it is not refundable
 	visible []int      // indexes of parts
-	refunds []api.Refund
+	refunds []serverapi.Refund
 
 	effectiveDate string
 	commitNs      int64 // 0 from servers up to 0.3.0
@@ -135,7 +135,7 @@ func (p *payment) selector() Account {
 	return p.parts[p.visible[max(first, 0)]].Customer()
 }
 
-func refundsRequest(payment ID) query.Request[api.Refunds] {
+func refundsRequest(payment ID) query.Request[serverapi.Refunds] {
 	return query.Refunds.With(query.ByID{ID: ledger.TransferID(payment)})
 }
 
@@ -148,9 +148,9 @@ func (c *Client) findPayment(ctx context.Context, q RefundQuery) (*payment, erro
 func (c *Client) readPayment(ctx context.Context, q RefundQuery) (*payment, error) {
 	pages, unanswered := c.refundPages(ctx, q)
 	var found []*payment
-	var page *api.Refunds
+	var page *serverapi.Refunds
 	for i := range pages {
-		same := func(other api.Refunds) bool { return samePayment(&pages[i], &other) }
+		same := func(other serverapi.Refunds) bool { return samePayment(&pages[i], &other) }
 		// Two payments with one id can both commit only if they have no cluster in common.
 		if pages[i].State == string(Aborted) || slices.ContainsFunc(pages[:i], same) {
 			continue
@@ -174,7 +174,7 @@ func (c *Client) readPayment(ctx context.Context, q RefundQuery) (*payment, erro
 		return nil, refusedRefund(ReasonNotRefundable, "a refund cannot be refunded; send a new payment instead")
 	case page.Refusal != "" && !found[0].selector().OfBank():
 		return nil, refusedRefund(ReasonNotRefundable, notRefundableText)
-	case !slices.ContainsFunc(pages, func(p api.Refunds) bool { return p.State == string(Committed) && samePayment(page, &p) }):
+	case !slices.ContainsFunc(pages, func(p serverapi.Refunds) bool { return p.State == string(Committed) && samePayment(page, &p) }):
 		return nil, &Error{Code: CodeUnavailable, Phase: "route", Retryable: true, Message: "the payment is still in progress; retry with the same id"}
 	}
 	p := found[0]
@@ -188,13 +188,13 @@ func (c *Client) readPayment(ctx context.Context, q RefundQuery) (*payment, erro
 }
 
 // samePayment reports whether another cluster's answer is about the same payment as p.
-func samePayment(p, other *api.Refunds) bool {
+func samePayment(p, other *serverapi.Refunds) bool {
 	return other.State != string(Aborted) && slices.Equal(p.Participants, other.Participants)
 }
 
 // refundPages returns the answers of the clusters that have records under the payment's id. Once one
 // has them, it waits only briefly for the others. The error is that of a cluster that did not answer.
-func (c *Client) refundPages(ctx context.Context, q RefundQuery) (pages []api.Refunds, unanswered error) {
+func (c *Client) refundPages(ctx context.Context, q RefundQuery) (pages []serverapi.Refunds, unanswered error) {
 	var errs []error
 	known := shard.Account(q.From)
 	if q.Owner != "" { // all its accounts are on one cluster, which takes part in every payment that it may see
@@ -205,17 +205,17 @@ func (c *Client) refundPages(ctx context.Context, q RefundQuery) (pages []api.Re
 		return nil, &Error{Code: CodeUsage, Phase: "route", Message: "the payment's id is zero"}
 	case customer:
 		page, err := conn.Query(ctx, c.view, home, 0, refundsRequest(q.Payment))
-		pages, errs = []api.Refunds{page}, []error{err}
+		pages, errs = []serverapi.Refunds{page}, []error{err}
 	default:
-		pages, errs = conn.QueryAll(ctx, c.view, c.holdWait, func(int) query.Request[api.Refunds] { return refundsRequest(q.Payment) },
-			func(p *api.Refunds) bool { return p.State == string(Committed) })
+		pages, errs = conn.QueryAll(ctx, c.view, c.holdWait, func(int) query.Request[serverapi.Refunds] { return refundsRequest(q.Payment) },
+			func(p *serverapi.Refunds) bool { return p.State == string(Committed) })
 	}
 	for _, err := range errs {
 		if unanswered == nil {
 			unanswered = orNeedsUpgrade(err)
 		}
 	}
-	return slices.DeleteFunc(pages, func(p api.Refunds) bool { return len(p.Legs) == 0 }), unanswered
+	return slices.DeleteFunc(pages, func(p serverapi.Refunds) bool { return len(p.Legs) == 0 }), unanswered
 }
 
 // orNeedsUpgrade explains the error with which a server of version 0.2.0 rejects a query for refunds.
@@ -227,7 +227,7 @@ func orNeedsUpgrade(err error) error {
 }
 
 // paymentIn returns the payment that a page describes, or nil if it does not match the query.
-func (c *Client) paymentIn(ctx context.Context, q RefundQuery, page *api.Refunds) (*payment, error) {
+func (c *Client) paymentIn(ctx context.Context, q RefundQuery, page *serverapi.Refunds) (*payment, error) {
 	p := &payment{Payment: refund.Payment{ID: ledger.TransferID(q.Payment), Owners: map[shard.Account]string{}}}
 	named := q.From == 0
 	owns := func(a Account) (bool, error) {
@@ -267,12 +267,12 @@ func (c *Client) paymentIn(ctx context.Context, q RefundQuery, page *api.Refunds
 
 // addUpRefunds takes the sums and refunds of each visible part from its keeper, which it asks unless
 // pages has the answer.
-func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []api.Refunds) error {
+func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []serverapi.Refunds) error {
 	for _, i := range p.visible {
 		if p.keepers[i] == 0 {
 			continue
 		}
-		at := slices.IndexFunc(pages, func(page api.Refunds) bool { return shard.ID(page.Shard) == p.keepers[i] })
+		at := slices.IndexFunc(pages, func(page serverapi.Refunds) bool { return shard.ID(page.Shard) == p.keepers[i] })
 		if at < 0 {
 			page, err := conn.Query(ctx, c.view, p.keepers[i], 0, refundsRequest(ID(p.ID)))
 			if err != nil {
@@ -290,7 +290,7 @@ func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []api.Refun
 			p.addRefund(r, p.keepers[i])
 		}
 	}
-	slices.SortStableFunc(p.refunds, func(a, b api.Refund) int { return cmp.Compare(a.TimeNs, b.TimeNs) })
+	slices.SortStableFunc(p.refunds, func(a, b serverapi.Refund) int { return cmp.Compare(a.TimeNs, b.TimeNs) })
 	for _, r := range p.refunds {
 		amounts := make([]ledger.Amount, len(p.parts))
 		for n, leg := range r.Legs {
@@ -305,8 +305,8 @@ func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []api.Refun
 
 // addRefund merges what one keeper knows about a refund. The text that counts is that of the keeper of
 // its first part, and a keeper that has committed it knows more than one that has not.
-func (p *payment) addRefund(r api.Refund, keeper shard.ID) {
-	at := slices.IndexFunc(p.refunds, func(x api.Refund) bool { return x.ID == r.ID && slices.Equal(x.Legs, r.Legs) })
+func (p *payment) addRefund(r serverapi.Refund, keeper shard.ID) {
+	at := slices.IndexFunc(p.refunds, func(x serverapi.Refund) bool { return x.ID == r.ID && slices.Equal(x.Legs, r.Legs) })
 	if at < 0 {
 		p.refunds = append(p.refunds, r)
 		return

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"raftbank/internal/api/errcode"
+	"raftbank/internal/serverapi/errcode"
 )
 
 // Refuser is what RefuseMissing needs from a client. *Client implements it.

@@ -6,15 +6,15 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/api"
+	"raftbank/internal/serverapi"
 )
 
 // Limits of a search.
 const (
 	DefaultSearchLimit = 50
 	MaxSearchLimit     = 1000
-	MaxSearchText      = api.MaxSearchText  // characters of SearchQuery.Text, and of Reference
-	MaxSearchMetadata  = api.MaxSearchPairs // pairs in SearchQuery.Metadata
+	MaxSearchText      = serverapi.MaxSearchText  // characters of SearchQuery.Text, and of Reference
+	MaxSearchMetadata  = serverapi.MaxSearchPairs // pairs in SearchQuery.Metadata
 )
 
 // SearchQuery selects payments or holds. All filters that are set must match, so the zero value
@@ -86,7 +86,7 @@ func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) 
 		return SearchPage{}, err
 	}
 	// Clusters list payments in the order of their votes, and concurrent ones may commit in another.
-	slices.SortStableFunc(found.hits, func(a, b api.SearchHit) int { return cmp.Compare(b.DateNs(), a.DateNs()) })
+	slices.SortStableFunc(found.hits, func(a, b serverapi.SearchHit) int { return cmp.Compare(b.DateNs(), a.DateNs()) })
 	page := SearchPage{Next: found.next, Coverage: found.Coverage}
 	for i := range found.hits {
 		t := foundTransferOf(&found.hits[i].Payment)

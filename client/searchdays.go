@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
 )
 
 // searchDays returns the filter on days that a query has, or keeps from its cursor. It is nil if there
 // is none, and has no times yet. Error: usage.
-func searchDays(q *SearchQuery, kept *api.SearchDays) (*api.SearchDays, error) {
+func searchDays(q *SearchQuery, kept *serverapi.SearchDays) (*serverapi.SearchDays, error) {
 	from, err := parseDay("first effective date", q.EffectiveFrom)
 	if err != nil {
 		return nil, err
@@ -25,12 +25,12 @@ func searchDays(q *SearchQuery, kept *api.SearchDays) (*api.SearchDays, error) {
 	case to != 0 && from > to:
 		return nil, badQuery("the period begins on %s, after its last day, %s", dateOf(from), dateOf(to))
 	}
-	return &api.SearchDays{From: from, To: to}, nil
+	return &serverapi.SearchDays{From: from, To: to}, nil
 }
 
 // withTimes returns a filter with the times at which its days begin and end in the bank's time zone.
 // The client computes them, because servers can have different zone data.
-func (b Books) withTimes(ctx context.Context, days *api.SearchDays) (*api.SearchDays, error) {
+func (b Books) withTimes(ctx context.Context, days *serverapi.SearchDays) (*serverapi.SearchDays, error) {
 	if days == nil {
 		return nil, nil
 	}
@@ -42,7 +42,7 @@ func (b Books) withTimes(ctx context.Context, days *api.SearchDays) (*api.Search
 	if err != nil {
 		return nil, err
 	}
-	timed := api.SearchDays{From: days.From, To: days.To}
+	timed := serverapi.SearchDays{From: days.From, To: days.To}
 	if days.From != 0 {
 		timed.FromNs = z.EndOf(days.From - 1)
 	}
@@ -55,7 +55,7 @@ func (b Books) withTimes(ctx context.Context, days *api.SearchDays) (*api.Search
 // countsIn reports whether a hit passes a filter on days. The client checks every hit, because a
 // cluster cannot date a payment that it has only prepared, and a server of an earlier version ignores
 // the filter.
-func countsIn(h *api.SearchHit, days *api.SearchDays) bool {
+func countsIn(h *serverapi.SearchHit, days *serverapi.SearchDays) bool {
 	day, _ := parseDay("", h.EffectiveDate) // a server wrote it
 	return days.Includes(day, h.DateNs())
 }

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 func fuelHold(n int, amount uint64) Hold {
@@ -75,8 +75,8 @@ func TestDeclinedHoldsAreListed(t *testing.T) {
 // For an owner with very many accounts, servers return the declines of its whole series.
 func TestTheClientHidesADeclineFromItsPayee(t *testing.T) {
 	for account, want := range map[uint64]bool{9: true, 11: false} {
-		hit := api.SearchHit{Payment: api.Payment{Parts: []Part{{From: 9, To: 11}}, CommitNs: 1}}
-		q := api.SearchQuery{Declined: true, Accounts: []uint64{account}}
+		hit := serverapi.SearchHit{Payment: serverapi.Payment{Parts: []Part{{From: 9, To: 11}}, CommitNs: 1}}
+		q := serverapi.SearchQuery{Declined: true, Accounts: []uint64{account}}
 		if got := must(new(Client).restrictHit(t.Context(), &hit, &q, "owner")); got != want {
 			t.Errorf("visible to the owner of %d: %t", account, got)
 		}

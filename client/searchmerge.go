@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 const (
@@ -30,9 +30,9 @@ const (
 type searchStream struct {
 	shard  shard.ID
 	bank   string
-	hits   []api.SearchHit // received and not yet merged
-	before uint64          // where the next request continues; 0: at the newest row
-	ended  bool            // no hits follow those received
+	hits   []serverapi.SearchHit // received and not yet merged
+	before uint64                // where the next request continues; 0: at the newest row
+	ended  bool                  // no hits follow those received
 	behind bool
 	err    error
 }
@@ -45,7 +45,7 @@ func (s *searchStream) head() rowPlace { return rowPlace{s.hits[0].TimeNs, s.sha
 
 // searchResult is a merged page.
 type searchResult struct {
-	hits   []api.SearchHit
+	hits   []serverapi.SearchHit
 	next   string
 	viewer Gateway // has the owner of the query or its cursor
 	Coverage
@@ -136,7 +136,7 @@ func (c *Client) newestStream(streams []*searchStream) (newest *searchStream) {
 }
 
 // readStarved sends one request to each cluster whose stream is starved.
-func (c *Client) readStarved(ctx context.Context, streams []*searchStream, q api.SearchQuery, owner string) {
+func (c *Client) readStarved(ctx context.Context, streams []*searchStream, q serverapi.SearchQuery, owner string) {
 	conn.Gather(ctx, streams, func(ctx context.Context, s *searchStream) (*searchStream, error) {
 		if s.starved() {
 			s.err = c.readStream(ctx, s, q, owner)
@@ -145,7 +145,7 @@ func (c *Client) readStarved(ctx context.Context, streams []*searchStream, q api
 	})
 }
 
-func (c *Client) readStream(ctx context.Context, s *searchStream, q api.SearchQuery, owner string) error {
+func (c *Client) readStream(ctx context.Context, s *searchStream, q serverapi.SearchQuery, owner string) error {
 	q.Before = s.before
 	page, err := askIndex(ctx, c, s.shard, query.Search.With(query.SearchArgs{Query: query.Encode(q), Limit: uint32(q.Limit)}))
 	if err != nil {
@@ -159,7 +159,7 @@ func (c *Client) readStream(ctx context.Context, s *searchStream, q api.SearchQu
 		return &Error{Code: CodeRefused, Phase: "read", Shard: int(s.shard),
 			Message: "cannot search by actor until the servers of " + s.shard.String() + " are upgraded"}
 	}
-	var hits []api.SearchHit
+	var hits []serverapi.SearchHit
 	for _, h := range c.completeOutcomes(ctx, page.Hits) {
 		visible := q.Includes(h.DateNs()) && countsIn(&h, q.Days)
 		if visible && owner != "" {
@@ -189,7 +189,7 @@ func askIndex[T any](ctx context.Context, c *Client, cluster shard.ID, request q
 // completeOutcomes looks up the hits that their cluster has not finished yet. A payment is
 // acknowledged as soon as all votes exist, so these may already be committed. It returns the hits
 // that have not been aborted.
-func (c *Client) completeOutcomes(ctx context.Context, hits []api.SearchHit) []api.SearchHit {
+func (c *Client) completeOutcomes(ctx context.Context, hits []serverapi.SearchHit) []serverapi.SearchHit {
 	ctx, cancel := context.WithTimeout(ctx, outcomeWait)
 	defer cancel()
 	aborted := make([]bool, len(hits))
@@ -222,7 +222,7 @@ func (c *Client) completeOutcomes(ctx context.Context, hits []api.SearchHit) []a
 }
 
 // restrictHit removes the parts that an owner may not see, and reports whether it may see the hit.
-func (c *Client) restrictHit(ctx context.Context, h *api.SearchHit, q *api.SearchQuery, owner string) (visible bool, err error) {
+func (c *Client) restrictHit(ctx context.Context, h *serverapi.SearchHit, q *serverapi.SearchQuery, owner string) (visible bool, err error) {
 	note, key := ParseNote(h.Text), h.ID.String()
 	sender := note.SentID(owner, key) != key
 	h.Parts, err = visibleParts(h.Parts, standing{committed: h.CommitNs != 0 && !q.Declined, sender: sender}, func(a Account) (bool, error) {

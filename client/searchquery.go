@@ -14,18 +14,18 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 // searchCursor is the content of a SearchQuery.Cursor. It grants no access: it has only filters
 // that the caller could set, and a caller's Owner replaces the one in it.
 type searchCursor struct {
-	Bank    string          `json:"b,omitempty"`
-	Owner   string          `json:"o,omitempty"`
-	Hold    string          `json:"h,omitempty"`
-	Filters api.SearchQuery `json:"f"`
+	Bank    string                `json:"b,omitempty"`
+	Owner   string                `json:"o,omitempty"`
+	Hold    string                `json:"h,omitempty"`
+	Filters serverapi.SearchQuery `json:"f"`
 	// Before has the clusters with more to list, and the row below which each continues.
 	Before map[shard.ID]uint64 `json:"r"`
 	// Splits is how many splits the bank had when Before was written.
@@ -110,7 +110,7 @@ func (c *Client) startOf(ctx context.Context, q *SearchQuery, holds bool) (at se
 	kept := at.Filters
 	at.RefundOf = cmp.Or(q.RefundOf, at.RefundOf)
 	at.Owner, at.Hold = cmp.Or(q.Owner, at.Owner), cmp.Or(q.Hold, at.Hold)
-	at.Filters = api.SearchQuery{
+	at.Filters = serverapi.SearchQuery{
 		Text: cmp.Or(q.Text, kept.Text), Reference: cmp.Or(q.Reference, kept.Reference), Metadata: q.Metadata,
 		Account: cmp.Or(uint64(q.Account), kept.Account), Holds: holds, Declined: q.Declined || kept.Declined,
 		FromNs: cmp.Or(boundNs(q.From), kept.FromNs), ToNs: cmp.Or(boundNs(q.To), kept.ToNs),
@@ -170,7 +170,7 @@ func (c *searchCursor) check() error {
 }
 
 // serverQuery completes a cursor's filters with what the clusters cannot look up themselves.
-func (c *Client) serverQuery(ctx context.Context, at *searchCursor) (q api.SearchQuery, err error) {
+func (c *Client) serverQuery(ctx context.Context, at *searchCursor) (q serverapi.SearchQuery, err error) {
 	q = at.Filters
 	if q.Days, err = c.Books().withTimes(ctx, q.Days); err != nil {
 		return q, err
@@ -180,12 +180,12 @@ func (c *Client) serverQuery(ctx context.Context, at *searchCursor) (q api.Searc
 	}
 	if at.Owner != "" {
 		q.Series = shard.SeriesOf(at.Owner)
-		if q.Accounts, err = c.ownerAccounts(ctx, at.Owner, api.MaxSearchAccounts); err != nil {
+		if q.Accounts, err = c.ownerAccounts(ctx, at.Owner, serverapi.MaxSearchAccounts); err != nil {
 			return q, err
 		}
 		if len(q.Accounts) == 0 {
 			clear(at.Before)
-		} else if len(q.Accounts) > api.MaxSearchAccounts {
+		} else if len(q.Accounts) > serverapi.MaxSearchAccounts {
 			q.Accounts = nil // the hits of the whole series are filtered by name instead
 		}
 	}

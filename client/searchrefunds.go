@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"raftbank/internal/api"
+	"raftbank/internal/serverapi"
 )
 
 // A search for the refunds of a payment reads the ledger's index of refunds instead of the search
@@ -19,7 +19,7 @@ type refundPlace struct {
 	Key      string `json:"k"`
 }
 
-func placeOfRefund(h *api.SearchHit) refundPlace {
+func placeOfRefund(h *serverapi.SearchHit) refundPlace {
 	return refundPlace{cmp.Or(h.CommitNs, math.MaxInt64), h.ID.String()}
 }
 
@@ -42,14 +42,14 @@ func (c *Client) searchRefunds(ctx context.Context, at *searchCursor, limit int)
 		return out, err
 	}
 	for _, r := range all {
-		h := api.SearchHit{Payment: r.Payment}
+		h := serverapi.SearchHit{Payment: r.Payment}
 		day, _ := parseDay("", r.EffectiveDate) // a server wrote it
 		counts := days.Includes(day, placeOfRefund(&h).CommitNs)
 		if counts && refundMatches(&r.Payment, &at.Filters) && (at.LastRefund == nil || placeOfRefund(&h).compare(*at.LastRefund) < 0) {
 			out.hits = append(out.hits, h)
 		}
 	}
-	slices.SortFunc(out.hits, func(a, b api.SearchHit) int { return placeOfRefund(&b).compare(placeOfRefund(&a)) })
+	slices.SortFunc(out.hits, func(a, b serverapi.SearchHit) int { return placeOfRefund(&b).compare(placeOfRefund(&a)) })
 	if len(out.hits) > limit {
 		// Without Before, older versions refuse the cursor instead of ignoring its filter.
 		at.Before, at.LastRefund = nil, new(placeOfRefund(&out.hits[limit-1]))
@@ -60,7 +60,7 @@ func (c *Client) searchRefunds(ctx context.Context, at *searchCursor, limit int)
 
 // refundsByText returns the refunds of the payment that a search names by its id or key.
 // The search's account chooses among several payments with that id.
-func (c *Client) refundsByText(ctx context.Context, at *searchCursor) ([]*api.Refund, error) {
+func (c *Client) refundsByText(ctx context.Context, at *searchCursor) ([]*serverapi.Refund, error) {
 	id, err := TextID("transfer", at.Owner, at.RefundOf)
 	if err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (c *Client) refundsByText(ctx context.Context, at *searchCursor) ([]*api.Re
 
 // refundMatches applies the filters for actor, account, metadata and period. A refund in doubt can
 // only commit later, so it matches the periods without an end.
-func refundMatches(r *api.Payment, q *api.SearchQuery) bool {
+func refundMatches(r *serverapi.Payment, q *serverapi.SearchQuery) bool {
 	if q.Actor != "" && q.Actor != r.Actor.By && q.Actor != r.Actor.Via {
 		return false
 	}

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // A hold is stored only on its payer's cluster, and a cluster accepts each id once. An id and a
@@ -94,7 +94,7 @@ func noHold(id ID) error {
 }
 
 // request returns the query for a cluster. Only one with a limit is told of a hold that was not placed.
-func (q *HoldQuery) request() query.Request[api.Holds] {
+func (q *HoldQuery) request() query.Request[serverapi.Holds] {
 	m := query.HoldsArgs{ID: ledger.TransferID(q.ID)}
 	if q.Unplaced {
 		m.Limit = 1
@@ -103,14 +103,14 @@ func (q *HoldQuery) request() query.Request[api.Holds] {
 }
 
 // holdsIn returns the hold in a cluster's answer about an id, placed or not.
-func holdsIn(page *api.Holds) []HoldInfo {
+func holdsIn(page *serverapi.Holds) []HoldInfo {
 	if page.Unplaced != nil {
 		return []HoldInfo{*page.Unplaced}
 	}
 	return page.Holds
 }
 
-func holdRequest(id ID) query.Request[api.Holds] {
+func holdRequest(id ID) query.Request[serverapi.Holds] {
 	return query.Holds.With(query.HoldsArgs{ID: ledger.TransferID(id)})
 }
 
@@ -128,8 +128,8 @@ func (c *Client) holdsWithID(ctx context.Context, q *HoldQuery) (holds []HoldInf
 		page, err := conn.Query(ctx, c.view, home, 0, q.request())
 		return slices.DeleteFunc(holdsIn(&page), func(h HoldInfo) bool { return h.From != "" && h.Payer() != from }), err
 	}
-	pages, errs := conn.QueryAll(ctx, c.view, c.holdWait, func(int) query.Request[api.Holds] { return q.request() },
-		func(p *api.Holds) bool { return len(p.Holds) > 0 })
+	pages, errs := conn.QueryAll(ctx, c.view, c.holdWait, func(int) query.Request[serverapi.Holds] { return q.request() },
+		func(p *serverapi.Holds) bool { return len(p.Holds) > 0 })
 	for i := range pages {
 		holds = append(holds, holdsIn(&pages[i])...)
 		if unanswered == nil {
@@ -207,8 +207,8 @@ func placedElsewhere(ctx context.Context, c *Client, id ID, home shard.ID) bool 
 	}
 	check, cancel := context.WithTimeout(ctx, 3*c.holdWait) // in case no cluster answers
 	defer cancel()
-	pages, _ := conn.QueryAll(check, c.view, c.holdWait, func(int) query.Request[api.Holds] { return holdRequest(id) },
-		func(*api.Holds) bool { return true })
+	pages, _ := conn.QueryAll(check, c.view, c.holdWait, func(int) query.Request[serverapi.Holds] { return holdRequest(id) },
+		func(*serverapi.Holds) bool { return true })
 	for i := range pages {
 		if len(pages[i].Holds) > 0 && c.topology.Clusters[i].Shard != home {
 			return true

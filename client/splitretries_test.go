@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 // TestRetriesAfterSplits repeats requests after each split, and compares the answers with those of a
@@ -104,7 +104,7 @@ func TestRepeatedChangeKeepsInheritedMetadata(t *testing.T) {
 // was then cancelled.
 func TestCancelledAfterARestore(t *testing.T) {
 	r := TransferRecord{Shards: []ShardTransfer{
-		{Shard: 1, Up: true, State: api.StateMoved},
+		{Shard: 1, Up: true, State: serverapi.StateMoved},
 		{Shard: 2, Up: true, State: string(Aborted), Reason: string(ReasonCancelled)},
 	}}
 	if judgeTransfer(&r); r.Outcome != Aborted || r.Reason != ReasonCancelled {
@@ -116,7 +116,7 @@ func TestCancelledAfterARestore(t *testing.T) {
 // C1 refused. The answers of that transfer's participants must not end the search.
 func TestGetTransferWaitsForWhatMoved(t *testing.T) {
 	r := TransferRecord{Shards: []ShardTransfer{
-		{Shard: 1, Up: true, State: api.StateMoved},
+		{Shard: 1, Up: true, State: serverapi.StateMoved},
 		{Shard: 2, Up: true, State: string(Aborted), Parts: []Part{{From: 2, To: 11, Amount: Units(1)}}, Participants: []int{1, 2}},
 		unanswered(3),
 	}}

@@ -9,11 +9,11 @@ import (
 	"sync"
 	"time"
 
-	"raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
+	"raftbank/internal/serverapi"
 )
 
 // Two senders of one id can leave different texts on the clusters of a transfer. The text on the
@@ -118,8 +118,8 @@ func eachConcurrently[T any](items []T, do func(T)) {
 
 // completeTexts gives the payments with a TextAt the text that counts. After an error, those that
 // still have a TextAt have no text. Errors: ErrClosed, *Error.
-func (c *Client) completeTexts(ctx context.Context, payments []*api.Payment) error {
-	var lacking []*api.Payment
+func (c *Client) completeTexts(ctx context.Context, payments []*serverapi.Payment) error {
+	var lacking []*serverapi.Payment
 	for _, p := range payments {
 		if p.TextAt != 0 {
 			p.Text, p.Actor = "", Actor{}
@@ -131,7 +131,7 @@ func (c *Client) completeTexts(ctx context.Context, payments []*api.Payment) err
 	}
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	eachConcurrently(lacking, func(p *api.Payment) {
+	eachConcurrently(lacking, func(p *serverapi.Payment) {
 		var found ShardTransfer
 		err := context.Cause(ctx)
 		if err == nil {
@@ -149,14 +149,14 @@ func (c *Client) completeTexts(ctx context.Context, payments []*api.Payment) err
 
 // completeLines is completeTexts for the lines of a statement.
 func (c *Client) completeLines(ctx context.Context, lines []HistoryLine) error {
-	lineOf := map[*api.Payment]*HistoryLine{}
+	lineOf := map[*serverapi.Payment]*HistoryLine{}
 	for i := range lines {
 		if l := &lines[i]; l.TextAt != 0 {
 			id, err := ParseID(l.ID)
 			if err != nil {
 				return err
 			}
-			lineOf[&api.Payment{ID: id, TextAt: l.TextAt}] = l
+			lineOf[&serverapi.Payment{ID: id, TextAt: l.TextAt}] = l
 		}
 	}
 	err := c.completeTexts(ctx, slices.Collect(maps.Keys(lineOf)))

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"sync"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // ReportQuery asks for a trial balance, an income statement or a balance sheet.
@@ -95,7 +95,7 @@ func (b Books) TrialBalance(ctx context.Context, q ReportQuery) (TrialBalance, e
 type trialDraft struct {
 	moment
 	query    ReportQuery
-	sums     map[api.TrialKey]*api.TrialSum
+	sums     map[serverapi.TrialKey]*serverapi.TrialSum
 	extra    []TrialLine // with what was taken out of sums
 	yearFrom ledger.Day  // 0 without a YearStart
 }
@@ -126,12 +126,12 @@ func (b Books) draft(ctx context.Context, q ReportQuery) (*trialDraft, error) {
 }
 
 // readSums adds up a period on all clusters.
-func (b Books) readSums(ctx context.Context, m moment, groups []string) (map[api.TrialKey]*api.TrialSum, error) {
-	sums := trialSums{lines: map[api.TrialKey]*api.TrialSum{}}
+func (b Books) readSums(ctx context.Context, m moment, groups []string) (map[serverapi.TrialKey]*serverapi.TrialSum, error) {
+	sums := trialSums{lines: map[serverapi.TrialKey]*serverapi.TrialSum{}}
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	conn.Gather(ctx, b.c.routes.Shards(), func(ctx context.Context, s shard.ID) (none struct{}, _ error) {
-		if err := sums.read(ctx, b.c, s, api.ReportQuery{Span: m.Span, End: m.Rows[s], Patterns: groups}); err != nil {
+		if err := sums.read(ctx, b.c, s, serverapi.ReportQuery{Span: m.Span, End: m.Rows[s], Patterns: groups}); err != nil {
 			sums.failed.Do(func() { sums.err = err })
 			fail(err) // the other clusters need not go on
 		}
@@ -144,7 +144,7 @@ func (b Books) readSums(ctx context.Context, m moment, groups []string) (map[api
 type trialSums struct {
 	mu sync.Mutex
 	// guarded by mu
-	lines  map[api.TrialKey]*api.TrialSum
+	lines  map[serverapi.TrialKey]*serverapi.TrialSum
 	groups int
 
 	failed sync.Once
@@ -152,14 +152,14 @@ type trialSums struct {
 }
 
 // read adds all pages of one cluster.
-func (t *trialSums) read(ctx context.Context, c *Client, s shard.ID, q api.ReportQuery) error {
+func (t *trialSums) read(ctx context.Context, c *Client, s shard.ID, q serverapi.ReportQuery) error {
 	for {
 		page, err := askReport(ctx, c, s, query.TrialBalance, &q)
 		switch {
 		case err != nil:
 			return err
-		case page.TooManyGroups || t.add(page.Sums) > api.MaxGroups:
-			return badBooks("the customers' accounts fall into more than %d groups: give patterns for the groups, for example *:wallet, or * for all", api.MaxGroups)
+		case page.TooManyGroups || t.add(page.Sums) > serverapi.MaxGroups:
+			return badBooks("the customers' accounts fall into more than %d groups: give patterns for the groups, for example *:wallet, or * for all", serverapi.MaxGroups)
 		case page.Next == 0:
 			return nil
 		}
@@ -168,7 +168,7 @@ func (t *trialSums) read(ctx context.Context, c *Client, s shard.ID, q api.Repor
 }
 
 // add adds sums, and returns the number of groups so far.
-func (t *trialSums) add(sums []api.TrialSum) int {
+func (t *trialSums) add(sums []serverapi.TrialSum) int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, s := range sums {
@@ -228,7 +228,7 @@ func compareLines(a, b TrialLine) int {
 }
 
 // trialLineOf returns the line of some sums. ok is false if they are all zero.
-func trialLineOf(s *api.TrialSum, c *ledger.Chart) (l TrialLine, ok bool) {
+func trialLineOf(s *serverapi.TrialSum, c *ledger.Chart) (l TrialLine, ok bool) {
 	l = TrialLine{Name: s.Group, Kind: LineGroup, Type: Liability, Currency: Currency(s.Currency.String())}
 	switch own := c.Account(s.Account); {
 	case own != nil:

@@ -12,13 +12,13 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/search"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
 	"raftbank/lab/sessiontest"
 )
 
@@ -57,7 +57,7 @@ func (b *indexedBank) newIndex() *search.Index {
 func (b *indexedBank) split(parent shard.ID, asLearner bool) {
 	index := b.newIndex()
 	if asLearner {
-		index.Totals(b.bank.State(parent).Archive(), &api.TotalsQuery{Bounds: []int64{0, 1}})
+		index.Totals(b.bank.State(parent).Archive(), &serverapi.TotalsQuery{Bounds: []int64{0, 1}})
 	}
 	b.bank.Search[b.bank.Split(parent)] = index
 }

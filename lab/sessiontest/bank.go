@@ -5,14 +5,14 @@ import (
 	"slices"
 	"strconv"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/replica"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Bank is all the servers of a topology.
@@ -398,7 +398,7 @@ func (b *Bank) view(to shard.ServerID, s shard.ID) *view.View {
 func (b *Bank) admin(to shard.ServerID, s shard.ID, m *wire.AdminRequest, reply *wire.Reply) {
 	v := b.view(to, s)
 	if m.Kind == wire.AdminStatus {
-		reply.Body = view.Encode(api.ServerStatus{Server: int(to), Shard: int(s), Role: v.Role, Term: 1, Applied: v.Commit, Commit: v.Commit, Up: true,
+		reply.Body = view.Encode(serverapi.ServerStatus{Server: int(to), Shard: int(s), Role: v.Role, Term: 1, Applied: v.Commit, Commit: v.Commit, Up: true,
 			Split: b.splitStatus(s)})
 		return
 	}
@@ -460,7 +460,7 @@ func (b *Bank) query(to shard.ServerID, s shard.ID, m *wire.QueryRequest, reply 
 	}
 	if m.Kind == query.Decimals.Number {
 		recorded, confirmed := b.states[s].Decimals()
-		answer(reply)(api.Decimals{Confirmed: confirmed, Recorded: shard.DigitsByCode(recorded)}, nil)
+		answer(reply)(serverapi.Decimals{Confirmed: confirmed, Recorded: shard.DigitsByCode(recorded)}, nil)
 		return
 	}
 	if m.Kind == query.Rows.Number {

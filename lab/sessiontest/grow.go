@@ -4,20 +4,20 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // planSteps are the ledger's steps for those of a request.
 var planSteps = map[string]ledger.StepKind{
-	api.GrowOpen: ledger.StepOpen, api.GrowAccept: ledger.StepAccept, api.GrowCancel: ledger.StepCancel, api.GrowClose: ledger.StepClose,
+	serverapi.GrowOpen: ledger.StepOpen, serverapi.GrowAccept: ledger.StepAccept, serverapi.GrowCancel: ledger.StepCancel, serverapi.GrowClose: ledger.StepClose,
 }
 
 // grow serves wire.AdminGrow, without certificates.
 func (b *Bank) grow(s shard.ID, m *wire.AdminRequest, reply *wire.Reply) {
-	var q api.GrowRequest
+	var q serverapi.GrowRequest
 	if err := json.Unmarshal(m.Body, &q); err != nil {
 		answer(reply)(nil, err)
 		return
@@ -26,7 +26,7 @@ func (b *Bank) grow(s shard.ID, m *wire.AdminRequest, reply *wire.Reply) {
 	for _, server := range q.Plan.Servers {
 		p.Split.Servers = append(p.Split.Servers, shard.Server{ID: shard.ServerID(server.ID), Addr: server.Addr})
 	}
-	if q.Step != api.GrowStatus {
+	if q.Step != serverapi.GrowStatus {
 		switch res := b.step(s, ledger.Step{Kind: planSteps[q.Step], Plan: p}); {
 		case res.Code == ledger.ResultWrongShard && p.Version > b.states[s].Version():
 			reply.Status, reply.Table = wire.StatusWrongShard, b.table(s)
@@ -36,14 +36,14 @@ func (b *Bank) grow(s shard.ID, m *wire.AdminRequest, reply *wire.Reply) {
 			return
 		}
 	}
-	state := api.GrowReply{Version: uint32(b.states[s].Version()), Phase: b.phase(s, p)}
+	state := serverapi.GrowReply{Version: uint32(b.states[s].Version()), Phase: b.phase(s, p)}
 	if state.Phase != "" {
 		state.Plan = &q.Plan
 	}
 	if open, ok := b.states[s].OpenPlan(); ok {
-		state.Open = &api.Plan{Number: open.Number, Version: uint32(open.Version), Parent: int(open.Split.Parent), Child: int(open.Split.Child)}
+		state.Open = &serverapi.Plan{Number: open.Number, Version: uint32(open.Version), Parent: int(open.Split.Parent), Child: int(open.Split.Child)}
 		for _, server := range open.Split.Servers {
-			state.Open.Servers = append(state.Open.Servers, api.PlanServer{ID: int(server.ID), Addr: server.Addr})
+			state.Open.Servers = append(state.Open.Servers, serverapi.PlanServer{ID: int(server.ID), Addr: server.Addr})
 		}
 	}
 	answer(reply)(state, nil)
@@ -58,13 +58,13 @@ func (b *Bank) phase(s shard.ID, p ledger.Plan) string {
 	switch same := h.Plan.Split.Same(p.Split); {
 	case p.Split.Parent != s:
 	case same && h.Stage == ledger.HandoverSplit:
-		return api.GrowHandover
+		return serverapi.GrowHandover
 	case ok && made.Same(p.Split):
-		return api.GrowDone
+		return serverapi.GrowDone
 	case st.PlanCancelled(p.Number):
-		return api.GrowCancelled
+		return serverapi.GrowCancelled
 	case same && h.Stage == ledger.HandoverFollowing:
-		return api.GrowLearning
+		return serverapi.GrowLearning
 	}
 	return ""
 }
@@ -81,14 +81,14 @@ func (b *Bank) advance(s shard.ID) {
 }
 
 // splitStatus is the part of a leader's status that describes its unfinished split.
-func (b *Bank) splitStatus(s shard.ID) *api.SplitStatus {
+func (b *Bank) splitStatus(s shard.ID) *serverapi.SplitStatus {
 	h, _ := b.states[s].Handover()
 	if h.Stage != ledger.HandoverFollowing {
 		return nil
 	}
-	status := &api.SplitStatus{Parent: int(s), Child: int(h.Plan.Split.Child), Stage: api.SplitCopying}
+	status := &serverapi.SplitStatus{Parent: int(s), Child: int(h.Plan.Split.Child), Stage: serverapi.SplitCopying}
 	for _, server := range h.Plan.Split.Servers {
-		status.Learners = append(status.Learners, api.LearnerStatus{Server: int(server.ID), Addr: server.Addr, Phase: "waiting"})
+		status.Learners = append(status.Learners, serverapi.LearnerStatus{Server: int(server.ID), Addr: server.Addr, Phase: "waiting"})
 	}
 	return status
 }

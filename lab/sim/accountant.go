@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strconv"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/chart"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // With Options.Books, clients are also accountants. They change the chart with package chart, as
@@ -98,7 +98,7 @@ func (l *workload) readCharts(c *clientProc, finalNs int64, then func([]chart.Co
 	open, failed := len(copies), false
 	for i, s := range table.Shards() {
 		l.query(c, place{s, table.Version()}, q, func(body []byte) {
-			var answer api.ChartCopy
+			var answer serverapi.ChartCopy
 			var err error
 			if json.Unmarshal(body, &answer) != nil {
 				failed = true

@@ -5,12 +5,12 @@ import (
 	"math"
 	"math/big"
 
-	"raftbank/internal/api"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // auditFact is a finished audit that was proven.
@@ -100,7 +100,7 @@ func (k *checker) totalsAreRight(a *auditFact) bool {
 	}
 	sum, zero := new(big.Int), map[string]*big.Int{}
 	for i, raw := range a.parts {
-		var part api.ShardAudit
+		var part serverapi.ShardAudit
 		if err := json.Unmarshal(raw, &part); err != nil {
 			k.w.fail(CheckSnapshot, "%s, audit %d: part %d cannot be read: %v", a.by, a.number, i, err)
 			return false

@@ -4,9 +4,9 @@ import (
 	"encoding/json"
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/support/invariant"
 )
 
@@ -111,12 +111,12 @@ func (k *checker) backupAt(a *auditFact) {
 			return
 		}
 		holdsAreLowered()
-		var part api.ShardAudit
+		var part serverapi.ShardAudit
 		if json.Unmarshal(a.parts[i], &part) != nil {
 			return // another check tells it
 		}
 		for _, got := range replays[t.id].State().Totals() {
-			want := api.Total{Customers: "0", Bank: "0"}
+			want := serverapi.Total{Customers: "0", Bank: "0"}
 			for _, w := range part.Totals {
 				if w.Currency == got.Currency.String() {
 					want = w

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strconv"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // eventsComeOnce: the event streams of all shards together report every committed transfer, every
@@ -22,12 +22,12 @@ func (k *checker) eventsComeOnce() {
 	counted := map[ledger.Digest]bool{} // an id may have been used for several contents
 	for _, t := range k.shards {
 		for id, o := range t.ref.ids { // order does not show
-			kind := api.EventCommitted
+			kind := serverapi.EventCommitted
 			if o.hasRecord && o.op.PlacesHold() {
-				kind = api.EventHoldPlaced
+				kind = serverapi.EventHoldPlaced
 			}
 			if o.hasRecord && adjusts(o.op) {
-				kind = api.EventHoldAdjusted
+				kind = serverapi.EventHoldAdjusted
 			}
 			if key := kind + " " + id.String(); o.state == ledger.Prepared {
 				open[key] = true
@@ -35,12 +35,12 @@ func (k *checker) eventsComeOnce() {
 				want[key]++
 				counted[o.digest] = true
 				if o.ended {
-					want[api.EventHoldEnded+" "+id.String()]++
+					want[serverapi.EventHoldEnded+" "+id.String()]++
 				}
 			}
 		}
 		for name := range t.ref.names { // order does not show
-			want[api.EventAccountOpened+" "+name]++
+			want[serverapi.EventAccountOpened+" "+name]++
 		}
 	}
 	for _, t := range k.shards {
@@ -58,7 +58,7 @@ func (k *checker) eventsComeOnce() {
 
 // eventsOf reads a shard's events from the beginning, and returns the type and the subject of each.
 func (k *checker) eventsOf(t *shardTruth) (keys []string) {
-	q := query.EventsArgs{Cursor: "0", Types: []string{api.EventCommitted, api.EventHoldPlaced, api.EventHoldAdjusted, api.EventHoldEnded, api.EventAccountOpened}}
+	q := query.EventsArgs{Cursor: "0", Types: []string{serverapi.EventCommitted, serverapi.EventHoldPlaced, serverapi.EventHoldAdjusted, serverapi.EventHoldEnded, serverapi.EventAccountOpened}}
 	for more := t.ref.opened; more; {
 		page, err := eventsIn(t.state, q)
 		if err != nil {
@@ -67,14 +67,14 @@ func (k *checker) eventsOf(t *shardTruth) (keys []string) {
 		}
 		for i := range page.Entries {
 			switch e := &page.Entries[i]; e.Type {
-			case api.EventAccountOpened:
+			case serverapi.EventAccountOpened:
 				keys = append(keys, e.Type+" "+e.Account.Name)
-			case api.EventHoldAdjusted:
+			case serverapi.EventHoldAdjusted:
 				keys = append(keys, e.Type+" "+e.Adjustment.ID.String())
-			case api.EventHoldPlaced, api.EventHoldEnded:
+			case serverapi.EventHoldPlaced, serverapi.EventHoldEnded:
 				keys = append(keys, e.Type+" "+e.ID)
 			default:
-				keys = append(keys, api.EventCommitted+" "+e.ID)
+				keys = append(keys, serverapi.EventCommitted+" "+e.ID)
 			}
 		}
 		q.Cursor, more = strconv.FormatUint(page.Next, 10), page.More
@@ -83,7 +83,7 @@ func (k *checker) eventsOf(t *shardTruth) (keys []string) {
 }
 
 // eventsIn reads a page of events without a server.
-func eventsIn(state *ledger.State, q query.EventsArgs) (page api.Events, err error) {
+func eventsIn(state *ledger.State, q query.EventsArgs) (page serverapi.Events, err error) {
 	body, err := queryState(state, query.Events.With(q).Message(wire.Header{}, false))
 	if err == nil {
 		err = page.UnmarshalBinary(body)

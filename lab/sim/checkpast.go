@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"raftbank/internal/api"
 	"raftbank/internal/client/pastaudit"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/replica"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/support/invariant"
 )
 
@@ -192,7 +192,7 @@ func (k *checker) periodIsRight(books *refBooks, f *periodFact) {
 	balance, _ := new(big.Int).SetString(f.opening, 10)
 	var got, want []uint64
 	for _, l := range slices.Backward(f.lines) {
-		if amount, _ := new(big.Int).SetString(l.Amount, 10); l.Result == api.LinePosted || l.Result == api.LineOpening {
+		if amount, _ := new(big.Int).SetString(l.Amount, 10); l.Result == serverapi.LinePosted || l.Result == serverapi.LineOpening {
 			balance.Add(balance, amount)
 			got = append(got, l.Row)
 		}

@@ -6,10 +6,10 @@ import (
 	"math/big"
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
+	"raftbank/internal/serverapi"
 )
 
 // refundFacts is what the checker knows about refunds, across all shards.
@@ -180,7 +180,7 @@ func (k *checker) oneReversalWins(rivals []*content) {
 // refundsAnswered checks that a strong query shows, as committed, the payment and the refunds that
 // were acknowledged before it began.
 func (k *checker) refundsAnswered(s *submission, by string, body []byte) {
-	var answer api.Refunds
+	var answer serverapi.Refunds
 	if json.Unmarshal(body, &answer) != nil {
 		return // the query was rejected
 	}
@@ -192,7 +192,7 @@ func (k *checker) refundsAnswered(s *submission, by string, body []byte) {
 		}
 	}
 	for _, r := range k.refunds.byPayment[s.id] {
-		shown := slices.ContainsFunc(answer.Refunds, func(a api.Refund) bool { return ledger.TransferID(a.ID) == r.ID && a.State == "committed" })
+		shown := slices.ContainsFunc(answer.Refunds, func(a serverapi.Refund) bool { return ledger.TransferID(a.ID) == r.ID && a.State == "committed" })
 		if acknowledged(r) && slices.Contains(r.placedBy(table).payers, s.shard) && !shown {
 			k.w.fail(CheckRefunds, "%s read the refunds of %s on %s without %s, which was acknowledged", by, s.id, s.shard, r.ID)
 		}

@@ -4,9 +4,9 @@ import (
 	"reflect"
 	"strconv"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // feedReaders ask the servers for pages of events, in one seed of four. The pages are jobs, so
@@ -33,9 +33,9 @@ func (l *workload) readFeed(c *clientProc) bool {
 	}
 	q := query.EventsArgs{
 		Cursor:   strconv.FormatInt(max(0, int64(t.state.RowCount())-rng.between(0, 600)), 10),
-		Types:    []string{api.EventCommitted, api.EventHoldPlaced, api.EventHoldExtended, api.EventHoldAdjusted, api.EventHoldEnded},
-		Limit:    pick(rng, []uint32{0, api.BulkEvents}),
-		Encoding: pick(rng, []api.EventEncoding{"", api.CompactEvents}),
+		Types:    []string{serverapi.EventCommitted, serverapi.EventHoldPlaced, serverapi.EventHoldExtended, serverapi.EventHoldAdjusted, serverapi.EventHoldEnded},
+		Limit:    pick(rng, []uint32{0, serverapi.BulkEvents}),
+		Encoding: pick(rng, []serverapi.EventEncoding{"", serverapi.CompactEvents}),
 	}
 	before, _ := eventsIn(t.state, q) // the row exists
 	l.query(c, place{t.id, c.view().Version()}, *query.Events.With(q).Message(wire.Header{}, true), func(body []byte) {
@@ -52,8 +52,8 @@ func (l *workload) readFeed(c *clientProc) bool {
 }
 
 // judgePage compares a reply with the true pages at the times of its request and of its arrival.
-func judgePage(body []byte, before, after *api.Events) (problem string) {
-	var page api.Events
+func judgePage(body []byte, before, after *serverapi.Events) (problem string) {
+	var page serverapi.Events
 	if err := page.UnmarshalBinary(body); err != nil {
 		return "is invalid: " + err.Error()
 	}
@@ -83,7 +83,7 @@ func judgePage(body []byte, before, after *api.Events) (problem string) {
 }
 
 // takeTexts removes what erasures and splits change in an event, and returns its texts.
-func takeTexts(e *api.Event) (texts [3]string) {
+func takeTexts(e *serverapi.Event) (texts [3]string) {
 	e.TextAt = 0
 	texts[0], e.Text = e.Text, ""
 	if h := e.HoldInfo; h != nil {

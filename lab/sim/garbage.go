@@ -6,9 +6,9 @@ import (
 	"encoding/binary"
 	"hash/crc32"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 // Bytes of a frame before its body: length, checksum, version, type.

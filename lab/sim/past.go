@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strconv"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/pastaudit"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // In two seeds of three, some clients read the past: audits, balances and statements of periods.
@@ -52,7 +52,7 @@ type pastBalanceFact struct {
 	atNs int64
 	place
 	asked    []shard.Account
-	accounts []api.Account
+	accounts []serverapi.Account
 }
 
 type periodFact struct {
@@ -60,7 +60,7 @@ type periodFact struct {
 	fromNs, toNs int64
 	place
 	account          refKey
-	lines            []api.HistoryLine
+	lines            []serverapi.HistoryLine
 	opening, closing string
 	provisional      bool
 }
@@ -191,7 +191,7 @@ func (l *workload) auditPast(c *clientProc, a *pastAudit, waits int) {
 func (l *workload) balancesPast(c *clientProc, f pastBalanceFact, cursor string) {
 	q := wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: f.asked, Text: strconv.FormatInt(f.atNs, 10), Cursor: cursor}
 	l.query(c, f.place, q, func(body []byte) {
-		var page api.PastAccounts
+		var page serverapi.PastAccounts
 		switch {
 		case json.Unmarshal(body, &page) != nil:
 		case page.Next != "":
@@ -213,7 +213,7 @@ func (l *workload) statementPast(c *clientProc, f *periodFact, cursor string) {
 		Text: fmt.Sprint(f.fromNs, f.toNs), Limit: uint32(l.historians.rng.between(1, 40)),
 	}
 	l.query(c, f.place, q, func(body []byte) {
-		var page api.Period
+		var page serverapi.Period
 		if json.Unmarshal(body, &page) != nil {
 			return
 		}

@@ -3,11 +3,11 @@ package sim
 import (
 	"slices"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 // In most seeds, clients refund and reverse earlier payments: alone, racing each other, and with

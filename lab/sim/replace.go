@@ -8,10 +8,10 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/serverapi"
 )
 
 // operatorConn is the connection of whoever replaces servers; it is never lost.
@@ -79,7 +79,7 @@ func (n *nemesis) askToReplace() {
 		return
 	}
 	for _, s := range r.servers {
-		body, err := json.Marshal(api.ReplaceRequest{Server: int(s.id), Attempt: s.attempt})
+		body, err := json.Marshal(serverapi.ReplaceRequest{Server: int(s.id), Attempt: s.attempt})
 		if err != nil {
 			panic(err) // numbers always marshal
 		}
@@ -97,7 +97,7 @@ func (n *nemesis) askToReplace() {
 func (n *nemesis) replaceAnswered(id shard.ID, m wire.Message) {
 	r := &n.replacing
 	reply, ok := m.(*wire.Reply)
-	var v api.ReplaceReply
+	var v serverapi.ReplaceReply
 	if !ok || reply.Status != wire.StatusOK || json.Unmarshal(reply.Body, &v) != nil || v.Phase != raftgroup.Promoted {
 		return
 	}

@@ -8,18 +8,18 @@ import (
 	"slices"
 	"strings"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // trial is a trial balance as a client has read it.
 type trial struct {
 	by    string
-	query api.ReportQuery
+	query serverapi.ReportQuery
 	zone  string
 	lines trialLines
 }
@@ -40,7 +40,7 @@ func (t *trial) request(row, end uint64) wire.QueryRequest {
 
 // take adds a page, and returns the row of the next one. ok is false if the query has failed.
 func (t *trial) take(body []byte) (next uint64, ok bool) {
-	var page api.TrialPage
+	var page serverapi.TrialPage
 	if json.Unmarshal(body, &page) != nil {
 		return 0, false
 	}
@@ -50,7 +50,7 @@ func (t *trial) take(body []byte) (next uint64, ok bool) {
 	return page.Next, true
 }
 
-type trialLines map[api.TrialKey]*trialLine
+type trialLines map[serverapi.TrialKey]*trialLine
 
 type trialLine struct{ opening, debits, credits big.Int }
 
@@ -60,7 +60,7 @@ func (l *trialLine) add(opening, debits, credits *big.Int) {
 	l.credits.Add(&l.credits, credits)
 }
 
-func (lines trialLines) of(key api.TrialKey) *trialLine {
+func (lines trialLines) of(key serverapi.TrialKey) *trialLine {
 	lines[key] = cmp.Or(lines[key], &trialLine{})
 	return lines[key]
 }
@@ -68,7 +68,7 @@ func (lines trialLines) of(key api.TrialKey) *trialLine {
 func (lines trialLines) balanced() bool {
 	totals := trialLines{}
 	for key, l := range lines { // order does not show in sums
-		totals.of(api.TrialKey{Currency: key.Currency}).add(&l.opening, &l.debits, &l.credits)
+		totals.of(serverapi.TrialKey{Currency: key.Currency}).add(&l.opening, &l.debits, &l.credits)
 	}
 	for _, l := range totals { // order does not show: a conjunction
 		if l.opening.Sign() != 0 || l.debits.Cmp(&l.credits) != 0 {
@@ -89,9 +89,9 @@ func (lines trialLines) String() string {
 
 // bookedSide is a side of a committed payment in the model.
 type bookedSide struct {
-	key      api.TrialKey // without the group; with no account and no name, it is money in transit
-	name     string       // of a customer's account
-	day      ledger.Day   // the effective date, or 0
+	key      serverapi.TrialKey // without the group; with no account and no name, it is money in transit
+	name     string             // of a customer's account
+	day      ledger.Day         // the effective date, or 0
 	commitNs int64
 	debit    bool
 	amount   *big.Int
@@ -118,7 +118,7 @@ func (k *checker) bookedSides() (sides []bookedSide) {
 			case isChild && r.Position <= origin.row:
 			case r.Kind == ledger.RowGenesis:
 				total := big.NewInt(int64(k.w.plan.opening) * int64(k.w.plan.accounts))
-				sides = append(sides, bookedSide{key: api.TrialKey{Account: shard.World}, commitNs: r.TimeNs, debit: true, amount: total},
+				sides = append(sides, bookedSide{key: serverapi.TrialKey{Account: shard.World}, commitNs: r.TimeNs, debit: true, amount: total},
 					bookedSide{name: shard.GroupNumbered, commitNs: r.TimeNs, amount: total})
 			case r.Kind == ledger.RowCommit || r.Kind == ledger.RowIntra && r.State == ledger.Committed:
 				op, commitNs := t.state.OperationOf(&r), r.TimeNs
@@ -127,7 +127,7 @@ func (k *checker) bookedSides() (sides []bookedSide) {
 				}
 				for _, s := range (&refShard{smap: k.w.table.At(version)}).sides(op) {
 					if s.home == t.id {
-						side := bookedSide{api.TrialKey{Currency: s.Currency}, "", dateOfTerms(op), commitNs, !s.debit, s.Amount.Big()}
+						side := bookedSide{serverapi.TrialKey{Currency: s.Currency}, "", dateOfTerms(op), commitNs, !s.debit, s.Amount.Big()}
 						if r.Kind == ledger.RowCommit && books.untimed[op.Digest()] != nil {
 							sides = append(sides, side)
 						}

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // kind tells what a client asked for.
@@ -135,9 +135,9 @@ type workload struct {
 	order       []*content
 	byID        map[ledger.TransferID][]*content
 	nextID      uint64
-	blocks      []txn.Block // certificates that went over the network, for liars
-	tables      []txn.Table // likewise
-	plans       []api.Plan  // likewise
+	blocks      []txn.Block      // certificates that went over the network, for liars
+	tables      []txn.Table      // likewise
+	plans       []serverapi.Plan // likewise
 	traps       map[ledger.TransferID]*trap
 	open        int // resolveAll: what is not resolved yet
 	last        lastRound

@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // busyRounds bounds the extra work that keepBusy makes for one plan.
@@ -129,12 +129,12 @@ func (l *workload) lieAboutTables() {
 
 // overhearPlans keeps the certified plans of a reply to an operator, for liars.
 func (l *workload) overhearPlans(body []byte) {
-	var r api.GrowReply
+	var r serverapi.GrowReply
 	if json.Unmarshal(body, &r) != nil {
 		return
 	}
-	for _, plan := range []*api.Plan{r.Open, r.Plan} {
-		if plan != nil && !slices.ContainsFunc(l.plans, func(p api.Plan) bool { return bytes.Equal(p.Certificate, plan.Certificate) }) {
+	for _, plan := range []*serverapi.Plan{r.Open, r.Plan} {
+		if plan != nil && !slices.ContainsFunc(l.plans, func(p serverapi.Plan) bool { return bytes.Equal(p.Certificate, plan.Certificate) }) {
 			l.plans = append(l.plans, *plan)
 		}
 	}
@@ -150,10 +150,10 @@ func (l *workload) lieAboutPlans() {
 	if l.w.after(rng.between(0, 500*millisecond), l.lieAboutPlans); len(l.plans) == 0 {
 		return
 	}
-	q := api.GrowRequest{Step: api.GrowClose, Plan: pick(rng, l.plans)}
+	q := serverapi.GrowRequest{Step: serverapi.GrowClose, Plan: pick(rng, l.plans)}
 	to := l.w.table.First()
 	if rng.chance(0.6) {
-		q.Step, to = api.GrowAccept, shard.ID(q.Plan.Parent)
+		q.Step, to = serverapi.GrowAccept, shard.ID(q.Plan.Parent)
 		q.Plan.Number += uint32(rng.IntN(2))
 	}
 	body, err := json.Marshal(q)

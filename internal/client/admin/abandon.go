@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"raftbank/api"
-	coreapi "raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 const (
@@ -114,7 +114,7 @@ func checkAwaited(c api.ShardStatus, named []int) error {
 func (a abandonment) run(ctx context.Context, view *conn.View) error {
 	for deadline := time.Now().Add(abandonTimeout); time.Now().Before(deadline); {
 		for _, s := range a.running {
-			reply, err := conn.AskServer[coreapi.AbandonReply](ctx, view, s, wire.AdminAbandon, coreapi.AbandonRequest{Servers: a.absent})
+			reply, err := conn.AskServer[serverapi.AbandonReply](ctx, view, s, wire.AdminAbandon, serverapi.AbandonRequest{Servers: a.absent})
 			var e *api.Error
 			if reply.Removed || errors.Is(err, conn.ErrClosed) || errors.As(err, &e) && e.Code == api.CodeUnauthorised {
 				return err

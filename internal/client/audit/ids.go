@@ -13,13 +13,13 @@ import (
 	"time"
 
 	"raftbank/api"
-	coreapi "raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // idScan reads every cluster's events, which report each committed payment once, and looks their ids
@@ -58,8 +58,8 @@ func (s *idScan) run(ctx context.Context) (api.IDCheck, error) {
 
 // scan checks the payments that one cluster reports, up to the end that its history has at the start.
 func (s *idScan) scan(ctx context.Context, c shard.Cluster) (none struct{}, err error) {
-	events := func(cursor string) (coreapi.Events, error) {
-		return conn.Query(ctx, s.view, c.Shard, 0, query.Events.With(query.EventsArgs{Cursor: cursor, Limit: coreapi.PageEvents, Encoding: coreapi.CompactEvents}))
+	events := func(cursor string) (serverapi.Events, error) {
+		return conn.Query(ctx, s.view, c.Shard, 0, query.Events.With(query.EventsArgs{Cursor: cursor, Limit: serverapi.PageEvents, Encoding: serverapi.CompactEvents}))
 	}
 	end, err := events("")
 	if err != nil {

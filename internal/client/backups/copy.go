@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"raftbank/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 	"raftbank/internal/storage/backup"
 )
 

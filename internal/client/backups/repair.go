@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"raftbank/api"
-	coreapi "raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/inspect"
 	"raftbank/internal/client/repairer"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/backup"
 )
 
@@ -139,8 +139,8 @@ func (r *repairRun) target(server int) *repairer.Target {
 	}
 	id := shard.ServerID(server)
 	t := &repairer.Target{Source: r.source}
-	t.Ask = func(ctx context.Context, q coreapi.RepairRequest) (coreapi.RepairReply, error) {
-		reply, err := conn.AskServer[coreapi.RepairReply](ctx, r.view.Latest(), id, wire.AdminRepair, q)
+	t.Ask = func(ctx context.Context, q serverapi.RepairRequest) (serverapi.RepairReply, error) {
+		reply, err := conn.AskServer[serverapi.RepairReply](ctx, r.view.Latest(), id, wire.AdminRepair, q)
 		if errors.As(err, new(*api.Error)) && conn.UsageOf(err) == nil {
 			err = errors.Join(errNoAnswer, err)
 		}

@@ -3,14 +3,14 @@ package chart
 import (
 	"testing"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 func TestAccountWithoutATypeAtTheCloseTakesItsFirst(t *testing.T) {
 	configured := []string{"@old"}
-	answer := api.ChartCopy{TimesNs: make([]byte, 4*8)}
+	answer := serverapi.ChartCopy{TimesNs: make([]byte, 4*8)}
 	for _, e := range []ledger.ChartEntry{
 		{Kind: ledger.ChartLock, Day: 9},
 		{Kind: ledger.ChartConfirm},

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 // Errors of Read and Update.Next.
@@ -28,13 +28,13 @@ var (
 
 // Copy is one shard's answer to query.Chart.
 type Copy struct {
-	api.ChartCopy
+	serverapi.ChartCopy
 	Shard shard.ID
 	Chart *ledger.Chart
 }
 
 // Read decodes a shard's answer. configured is the bank's list bank_accounts. Errors: ErrInvalid.
-func Read(s shard.ID, answer api.ChartCopy, configured []string) (Copy, error) {
+func Read(s shard.ID, answer serverapi.ChartCopy, configured []string) (Copy, error) {
 	c, ok := ledger.ReadChart(configured, slices.Concat(answer.Entries, answer.Offsets, answer.Refunds))
 	if !ok || len(answer.TimesNs) != 8*len(c.Entries) || c.Actors.Decode(answer.Actors) != nil {
 		return Copy{}, fmt.Errorf("%s: %w", s, ErrInvalid)

@@ -6,21 +6,21 @@ import (
 	"slices"
 	"testing"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 // bank has the charts of three shards. Each writes its entries at its BookNs.
 type bank struct {
 	t      *testing.T
-	shards [3]api.ChartCopy
+	shards [3]serverapi.ChartCopy
 }
 
 func newBank(t *testing.T) *bank {
 	b := &bank{t: t}
 	for i := range b.shards {
-		b.shards[i] = api.ChartCopy{Level: ledger.LevelNames, BookNs: 100, FinalBeforeNs: 1000}
+		b.shards[i] = serverapi.ChartCopy{Level: ledger.LevelNames, BookNs: 100, FinalBeforeNs: 1000}
 	}
 	return b
 }
@@ -183,11 +183,11 @@ func TestRefusedUpdates(t *testing.T) {
 	if _, err := closing(8).Next(b.read()); !errors.Is(err, ErrInvalid) {
 		t.Errorf("charts that differ: %v", err)
 	}
-	b.shards[1] = api.ChartCopy{Level: ledger.LevelFacts}
+	b.shards[1] = serverapi.ChartCopy{Level: ledger.LevelFacts}
 	if _, err := closing(8).Next(b.read()); !errors.Is(err, ErrLevel) {
 		t.Errorf("a shard below the level: %v", err)
 	}
-	if _, err := Read(1, api.ChartCopy{Entries: b.shards[0].Entries}, nil); !errors.Is(err, ErrInvalid) {
+	if _, err := Read(1, serverapi.ChartCopy{Entries: b.shards[0].Entries}, nil); !errors.Is(err, ErrInvalid) {
 		t.Errorf("entries without times: %v", err)
 	}
 }

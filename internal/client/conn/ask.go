@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"raftbank/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 // Ask sends one request and returns its reply. If a server failed or refused, it returns the result

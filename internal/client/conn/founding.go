@@ -9,11 +9,11 @@ import (
 	"math"
 	"time"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/route"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 // Servers that have lost all their data can found an empty bank with the same key. It gives the old

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"raftbank/api"
-	coreapi "raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // phaseDecimals names the question for decimal places in errors.
@@ -57,7 +57,7 @@ type bankTables struct {
 
 // decimalsAnswer is the answer of one cluster.
 type decimalsAnswer struct {
-	coreapi.Decimals
+	serverapi.Decimals
 	cluster shard.ID
 	strong  bool
 	err     error
@@ -208,7 +208,7 @@ func (tab Table) collectDecimals(ctx context.Context, code *api.Currency) *bankT
 
 func askCluster(ctx context.Context, v *conn.View, s shard.ID, strong bool) decimalsAnswer {
 	a := decimalsAnswer{cluster: s, strong: strong}
-	a.Decimals, a.err = conn.AskFor[coreapi.Decimals](ctx, v, session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
+	a.Decimals, a.err = conn.AskFor[serverapi.Decimals](ctx, v, session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
 		return query.Decimals.With(query.DecimalsArgs{}).Message(h, strong)
 	}}, phaseDecimals)
 	return a

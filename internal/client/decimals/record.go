@@ -9,13 +9,13 @@ import (
 	"strings"
 
 	"raftbank/api"
-	coreapi "raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // This file writes decimal places to the bank's logs: a currency's before its first account is
@@ -84,15 +84,15 @@ func (tab Table) recordCurrency(ctx context.Context, at currencyAt, digits int) 
 }
 
 // serverDecimals asks every server for its tables and for the currencies in use.
-func (tab Table) serverDecimals(ctx context.Context) (map[int]*coreapi.Decimals, error) {
+func (tab Table) serverDecimals(ctx context.Context) (map[int]*serverapi.Decimals, error) {
 	servers := tab.Topology.Servers()
-	answers, errs := conn.Gather(ctx, servers, func(ctx context.Context, s shard.Server) (coreapi.Decimals, error) {
+	answers, errs := conn.Gather(ctx, servers, func(ctx context.Context, s shard.Server) (serverapi.Decimals, error) {
 		_, cluster, _ := tab.Topology.Server(s.ID)
-		return conn.AskFor[coreapi.Decimals](ctx, tab.View, session.Call{Shard: cluster.Shard, Server: s.ID, Build: func(h wire.Header) wire.Message {
+		return conn.AskFor[serverapi.Decimals](ctx, tab.View, session.Call{Shard: cluster.Shard, Server: s.ID, Build: func(h wire.Header) wire.Message {
 			return query.Decimals.With(query.DecimalsArgs{InUse: 1}).Message(h, false)
 		}}, "upgrade")
 	})
-	byServer := map[int]*coreapi.Decimals{}
+	byServer := map[int]*serverapi.Decimals{}
 	for i, s := range servers {
 		if errs[i] != nil {
 			return nil, errs[i]
@@ -148,7 +148,7 @@ func (tab Table) ToConfirm(ctx context.Context, chosen map[string]int) (map[stri
 // agreedDigits returns the decimal places that all configurations give a currency, or else says how
 // they differ. A client without a table has no opinion, and neither has a table that omits a custom
 // currency.
-func (tab Table) agreedDigits(code api.Currency, servers map[int]*coreapi.Decimals) (digits int, problem string) {
+func (tab Table) agreedDigits(code api.Currency, servers map[int]*serverapi.Decimals) (digits int, problem string) {
 	founding := shard.CurrencyOf(code) == tab.Topology.Currency
 	byDigits := map[int][]int{}
 	for _, id := range slices.Sorted(maps.Keys(servers)) {

@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // Request is a request for a shard's leader. It suits any version of the placement table.
@@ -68,11 +68,11 @@ type Growth struct {
 	step       step
 	waiting    bool
 
-	table  txn.Table  // the newest that was fetched
-	smap   shard.Map  // the same
-	source shard.ID   // of the next fetch
-	plan   api.Plan   // that is open, or has made the split
-	shards []shard.ID // that checkAll or announce has yet to ask
+	table  txn.Table      // the newest that was fetched
+	smap   shard.Map      // the same
+	source shard.ID       // of the next fetch
+	plan   serverapi.Plan // that is open, or has made the split
+	shards []shard.ID     // that checkAll or announce has yet to ask
 }
 
 // New returns a Growth that carries out a split. The map may be of any version.
@@ -98,25 +98,25 @@ func (g *Growth) Next() (Request, bool) {
 	case checkFirst:
 		return probe(first), true
 	case readFirst:
-		return planStep(first, api.GrowStatus, api.Plan{}), true
+		return planStep(first, serverapi.GrowStatus, serverapi.Plan{}), true
 	case fetch:
 		return deliver(g.source, txn.Table{}), true
 	case update:
 		return deliver(first, g.table), true
 	case inspect:
-		return planStep(parent, api.GrowStatus, g.plan), true
+		return planStep(parent, serverapi.GrowStatus, g.plan), true
 	case checkAll:
 		return probe(g.shards[0]), true
 	case open:
-		return planStep(first, api.GrowOpen, planFor(g.progress.Split, g.smap.Version()+1)), true
+		return planStep(first, serverapi.GrowOpen, planFor(g.progress.Split, g.smap.Version()+1)), true
 	case accept:
-		return planStep(parent, api.GrowAccept, g.plan), true
+		return planStep(parent, serverapi.GrowAccept, g.plan), true
 	case announce:
 		return deliver(g.shards[0], g.table), true
 	case cancel:
-		return planStep(parent, api.GrowCancel, g.plan), true
+		return planStep(parent, serverapi.GrowCancel, g.plan), true
 	case closePlan:
-		return planStep(first, api.GrowClose, g.plan), true
+		return planStep(first, serverapi.GrowClose, g.plan), true
 	case finished:
 		return Request{}, false
 	}
@@ -158,7 +158,7 @@ func (g *Growth) after(reply *wire.Reply) (step, error) {
 	case update:
 		return readFirst, nil
 	}
-	var state api.GrowReply
+	var state serverapi.GrowReply
 	if err := json.Unmarshal(reply.Body, &state); err != nil {
 		return 0, fmt.Errorf("read the state of a plan: %w", err)
 	}
@@ -183,7 +183,7 @@ func (g *Growth) nextShard(then step) step {
 }
 
 // afterFirst acts on the first shard's state, once both have the same table.
-func (g *Growth) afterFirst(state *api.GrowReply) (step, error) {
+func (g *Growth) afterFirst(state *serverapi.GrowReply) (step, error) {
 	want := g.progress.Split
 	switch theirs := shard.Version(state.Version); {
 	case theirs > g.smap.Version():
@@ -218,14 +218,14 @@ func (g *Growth) resume() (step, error) {
 }
 
 // afterParent acts on the parent's state of g.plan.
-func (g *Growth) afterParent(state *api.GrowReply) (step, error) {
+func (g *Growth) afterParent(state *serverapi.GrowReply) (step, error) {
 	split := splitOf(&g.plan)
-	happened := state.Phase == api.GrowHandover || state.Phase == api.GrowDone
+	happened := state.Phase == serverapi.GrowHandover || state.Phase == serverapi.GrowDone
 	if g.cancelling {
 		g.progress.Split, g.progress.Version = split, shard.Version(g.plan.Version)
 	}
 	switch {
-	case state.Phase == api.GrowCancelled && state.Plan != nil:
+	case state.Phase == serverapi.GrowCancelled && state.Plan != nil:
 		g.plan = *state.Plan // with the parent's certificate
 		return closePlan, nil
 	case g.cancelling && happened:
@@ -247,11 +247,11 @@ func (g *Growth) pursue(phase string) step {
 	p := &g.progress
 	p.Version = shard.Version(g.plan.Version)
 	switch phase {
-	case api.GrowLearning:
+	case serverapi.GrowLearning:
 		p.Stage, g.waiting = Copying, true
-	case api.GrowHandover:
+	case serverapi.GrowHandover:
 		p.Stage, g.waiting = Handover, true
-	case api.GrowDone:
+	case serverapi.GrowDone:
 		p.AlreadyDone, p.Stage, g.source = p.Stage == NotStarted, Announcing, p.Split.Parent
 		return fetch
 	default:

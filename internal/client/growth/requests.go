@@ -3,11 +3,11 @@ package growth
 import (
 	"encoding/json"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // probe returns a query that only a leader with a majority answers. The reply has the format level.
@@ -22,27 +22,27 @@ func deliver(to shard.ID, t txn.Table) Request {
 	return Request{Shard: to, Build: func(h wire.Header) wire.Message { return &wire.TableRequest{Header: h, Table: t} }}
 }
 
-// planStep returns the request for one of the steps of package api.
-func planStep(to shard.ID, step string, p api.Plan) Request {
-	body, err := json.Marshal(api.GrowRequest{Step: step, Plan: p})
+// planStep returns the request for one of the steps of package serverapi.
+func planStep(to shard.ID, step string, p serverapi.Plan) Request {
+	body, err := json.Marshal(serverapi.GrowRequest{Step: step, Plan: p})
 	if err != nil {
 		panic("unreachable: a plan has only numbers and strings: " + err.Error())
 	}
-	return Request{Shard: to, Advances: step != api.GrowStatus, Build: func(h wire.Header) wire.Message {
+	return Request{Shard: to, Advances: step != serverapi.GrowStatus, Build: func(h wire.Header) wire.Message {
 		return &wire.AdminRequest{Header: h, Kind: wire.AdminGrow, Body: body}
 	}}
 }
 
 // planFor returns a plan without a number.
-func planFor(s shard.Split, makes shard.Version) api.Plan {
-	p := api.Plan{Version: uint32(makes), Parent: int(s.Parent), Child: int(s.Child)}
+func planFor(s shard.Split, makes shard.Version) serverapi.Plan {
+	p := serverapi.Plan{Version: uint32(makes), Parent: int(s.Parent), Child: int(s.Child)}
 	for _, server := range s.Servers {
-		p.Servers = append(p.Servers, api.PlanServer{ID: int(server.ID), Addr: server.Addr})
+		p.Servers = append(p.Servers, serverapi.PlanServer{ID: int(server.ID), Addr: server.Addr})
 	}
 	return p
 }
 
-func splitOf(p *api.Plan) shard.Split {
+func splitOf(p *serverapi.Plan) shard.Split {
 	s := shard.Split{Parent: shard.ID(p.Parent), Child: shard.ID(p.Child)}
 	for _, server := range p.Servers {
 		s.Servers = append(s.Servers, shard.Server{ID: shard.ServerID(server.ID), Addr: server.Addr})

@@ -6,14 +6,14 @@ import (
 	"slices"
 
 	"raftbank/api"
-	coreapi "raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // Explain implements Client.Explain of package client, which documents it.
 func (in Inspector) Explain(ctx context.Context, id api.ID) (api.Explain, error) {
-	all, err := conn.Survey[api.ServerExplain](ctx, in.View, wire.AdminExplain, coreapi.ExplainQuery{ID: id.String()})
+	all, err := conn.Survey[api.ServerExplain](ctx, in.View, wire.AdminExplain, serverapi.ExplainQuery{ID: id.String()})
 	out := api.Explain{}
 	for _, cluster := range all {
 		for _, a := range cluster.Servers {

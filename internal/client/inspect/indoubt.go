@@ -4,20 +4,20 @@ import (
 	"context"
 
 	"raftbank/api"
-	coreapi "raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // InDoubt implements Client.InDoubt of package client, which documents it.
 func (in Inspector) InDoubt(ctx context.Context) (api.InDoubt, error) {
-	all, err := conn.Survey[coreapi.ServerInDoubt](ctx, in.View, wire.AdminInDoubt, nil)
+	all, err := conn.Survey[serverapi.ServerInDoubt](ctx, in.View, wire.AdminInDoubt, nil)
 	if err != nil {
 		return api.InDoubt{}, err
 	}
 	out := api.InDoubt{Transfers: []api.InDoubtTransfer{}, Shards: []api.InDoubtShard{}, Error: conn.Silent(all, wire.AdminInDoubt)}
 	for _, cluster := range all {
-		var best *coreapi.ServerInDoubt
+		var best *serverapi.ServerInDoubt
 		for i := range cluster.Servers {
 			v := &cluster.Servers[i].Value
 			if cluster.Servers[i].Err != nil {

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"raftbank/api"
-	coreapi "raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 const (
@@ -63,14 +63,14 @@ func (in Inspector) longInDoubt(ctx context.Context, s *api.Status) (long []api.
 		}
 	}
 	// A leader that fails to answer now is listed as down by the next status.
-	lists, _ := conn.Gather(ctx, leaders, func(ctx context.Context, id shard.ServerID) (coreapi.ServerInDoubt, error) {
-		return conn.AskServer[coreapi.ServerInDoubt](ctx, in.View, id, wire.AdminInDoubt, nil)
+	lists, _ := conn.Gather(ctx, leaders, func(ctx context.Context, id shard.ServerID) (serverapi.ServerInDoubt, error) {
+		return conn.AskServer[serverapi.ServerInDoubt](ctx, in.View, id, wire.AdminInDoubt, nil)
 	})
 	return oldestTransfers(lists)
 }
 
 // oldestTransfers lists each transfer once, even if several clusters have prepared it.
-func oldestTransfers(lists []coreapi.ServerInDoubt) (long []api.InDoubtTransfer) {
+func oldestTransfers(lists []serverapi.ServerInDoubt) (long []api.InDoubtTransfer) {
 	var all []api.InDoubtTransfer
 	for _, list := range lists {
 		all = append(all, list.Transfers...)

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"raftbank/api"
-	coreapi "raftbank/internal/api"
+	"raftbank/internal/serverapi"
 )
 
 func TestOnlyLinksBetweenRunningServersAreBroken(t *testing.T) {
@@ -46,18 +46,18 @@ func TestOnlyLinksBetweenRunningServersAreBroken(t *testing.T) {
 }
 
 func TestLongInDoubtNamesTheOldestTransfersOnce(t *testing.T) {
-	list := func(agesMs ...int64) (l coreapi.ServerInDoubt) {
+	list := func(agesMs ...int64) (l serverapi.ServerInDoubt) {
 		for i, age := range agesMs {
 			l.Transfers = append(l.Transfers, api.InDoubtTransfer{ID: strconv.Itoa(i), AgeMs: age, Participants: []int{1, 2}})
 		}
 		return l
 	}
-	s := api.Status{LongInDoubt: oldestTransfers([]coreapi.ServerInDoubt{list(11_000, 10_000, 9_999), list(65_400)})}
+	s := api.Status{LongInDoubt: oldestTransfers([]serverapi.ServerInDoubt{list(11_000, 10_000, 9_999), list(65_400)})}
 	want := []string{"transfer 0 between C1 and C2 has been in doubt for 1m5s", "transfer 1 between C1 and C2 has been in doubt for 10s"}
 	if got := s.Stalls(); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if many := oldestTransfers([]coreapi.ServerInDoubt{list(slices.Repeat([]int64{20_000}, 9)...)}); len(many) != 5 {
+	if many := oldestTransfers([]serverapi.ServerInDoubt{list(slices.Repeat([]int64{20_000}, 9)...)}); len(many) != 5 {
 		t.Errorf("got %d of 9 transfers, want 5", len(many))
 	}
 }

@@ -6,10 +6,10 @@ import (
 	"errors"
 
 	"raftbank/api"
-	coreapi "raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // Inspector asks the servers of a bank about themselves.
@@ -72,9 +72,9 @@ func splitUnderWay(s *api.Status) (planned *api.SplitStatus) {
 	for _, c := range s.Shards {
 		switch v := newestSplit(&c); {
 		case v == nil:
-		case v.Stage != coreapi.SplitPlanned && v.Parent == c.Shard:
+		case v.Stage != serverapi.SplitPlanned && v.Parent == c.Shard:
 			return v
-		case v.Stage == coreapi.SplitPlanned && s.Cluster(v.Child).Shard == 0:
+		case v.Stage == serverapi.SplitPlanned && s.Cluster(v.Child).Shard == 0:
 			planned = v
 		}
 	}

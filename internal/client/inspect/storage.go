@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"raftbank/api"
-	coreapi "raftbank/internal/api"
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 const (
@@ -69,7 +69,7 @@ func (in Inspector) pollScrub(ctx context.Context, c *serverCheck) error {
 	if !c.running() {
 		return nil
 	}
-	reply, err := conn.AskServer[coreapi.ScrubReply](ctx, in.View, shard.ServerID(c.Server), wire.AdminScrub, coreapi.ScrubRequest{Pass: c.last.Pass})
+	reply, err := conn.AskServer[serverapi.ScrubReply](ctx, in.View, shard.ServerID(c.Server), wire.AdminScrub, serverapi.ScrubRequest{Pass: c.last.Pass})
 	var e *api.Error
 	switch {
 	case errors.Is(err, conn.ErrClosed), errors.As(err, &e) && e.Code == api.CodeUnauthorised:
@@ -85,7 +85,7 @@ func (in Inspector) pollScrub(ctx context.Context, c *serverCheck) error {
 // serverCheck follows one server's pass to its verdict.
 type serverCheck struct {
 	api.ServerStorageCheck
-	last       coreapi.ScrubReply
+	last       serverapi.ScrubReply
 	progressAt time.Time
 }
 
@@ -112,7 +112,7 @@ func (c *serverCheck) failed(err error, now time.Time) {
 	c.giveUpIfStuck(now)
 }
 
-func (c *serverCheck) answered(reply coreapi.ScrubReply, now time.Time) {
+func (c *serverCheck) answered(reply serverapi.ScrubReply, now time.Time) {
 	was, s := c.last.Storage, reply.Storage
 	c.last = reply
 	repaired := increase(was.RepairedBlocks, s.RepairedBlocks)

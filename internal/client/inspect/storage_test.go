@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"raftbank/api"
-	coreapi "raftbank/internal/api"
+	"raftbank/internal/serverapi"
 )
 
 func TestStorageVerdict(t *testing.T) {
 	type storage = api.StorageStatus
-	type replies = []*coreapi.ScrubReply // half the patience apart; nil: no answer
-	reading := func(s storage) *coreapi.ScrubReply { return &coreapi.ScrubReply{Storage: s} }
-	done := func(s storage) *coreapi.ScrubReply { return &coreapi.ScrubReply{Done: true, Storage: s} }
+	type replies = []*serverapi.ScrubReply // half the patience apart; nil: no answer
+	reading := func(s storage) *serverapi.ScrubReply { return &serverapi.ScrubReply{Storage: s} }
+	done := func(s storage) *serverapi.ScrubReply { return &serverapi.ScrubReply{Done: true, Storage: s} }
 	up := api.ServerStatus{Up: true, Storage: &storage{RepairedBlocks: 7}}
 	fine, repairing, failing := *up.Storage, storage{RepairedBlocks: 7, RepairingBlocks: 1}, storage{ScrubFailure: "too many open files"}
 	codes := map[api.StorageResult]string{api.StorageDamaged: api.CodeViolation, api.StorageUnchecked: api.CodeUnavailable}

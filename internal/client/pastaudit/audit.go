@@ -8,11 +8,11 @@ import (
 	"maps"
 	"slices"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Query is a strong query for the leader of a shard. The caller fills in the header.
@@ -73,7 +73,7 @@ type Audit struct {
 	asked  []*progress // by the current round
 	wait   *Wait
 	// later counts, for each untimed transfer, the participants that posted it after the time. A
-	// transfer is removed once all have. The key is its entry in api.PastTotals.Untimed.
+	// transfer is removed once all have. The key is its entry in serverapi.PastTotals.Untimed.
 	later      map[string]int
 	candidates []ledger.Untimed
 	inTransit  []InTransit
@@ -188,7 +188,7 @@ func (a *Audit) nextStage() error {
 }
 
 func (a *Audit) takeFinality(s *progress, body []byte) error {
-	var f api.Finality
+	var f serverapi.Finality
 	if err := json.Unmarshal(body, &f); err != nil {
 		return fmt.Errorf("read the finality of %s: %w", s.id, err)
 	}
@@ -211,11 +211,11 @@ func (a *Audit) takeFinality(s *progress, body []byte) error {
 	return nil
 }
 
-// untimedHead is the size of an entry of api.PastTotals.Untimed without its participants.
+// untimedHead is the size of an entry of serverapi.PastTotals.Untimed without its participants.
 const untimedHead = 17
 
 func (a *Audit) takeTotals(s *progress, body []byte) error {
-	var page api.PastTotals
+	var page serverapi.PastTotals
 	err := json.Unmarshal(body, &page)
 	for i := 0; err == nil && i < len(page.Totals); i++ {
 		err = s.sums.add(&page.Totals[i])
@@ -243,12 +243,12 @@ func (a *Audit) takeLookups(bodies [][]byte) error {
 	for _, u := range a.nextCandidates() {
 		t := InTransit{ID: u.ID}
 		for _, s := range u.Shards {
-			var known api.ShardTransfer
+			var known serverapi.ShardTransfer
 			if err := json.Unmarshal(bodies[0], &known); err != nil {
 				return fmt.Errorf("read transfer %s from %s: %w", u.ID, s, err)
 			}
 			bodies = bodies[1:]
-			if !slices.ContainsFunc(known.Entries, func(e api.Entry) bool { return e.Outcome == "committed" && e.TimeNs <= a.atNs }) {
+			if !slices.ContainsFunc(known.Entries, func(e serverapi.Entry) bool { return e.Outcome == "committed" && e.TimeNs <= a.atNs }) {
 				t.NotPosted = append(t.NotPosted, s)
 				continue
 			}

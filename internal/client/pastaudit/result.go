@@ -7,10 +7,10 @@ import (
 	"math/big"
 	"slices"
 
-	public "raftbank/api"
-	"raftbank/internal/api"
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/support/invariant"
 )
 
@@ -44,7 +44,7 @@ type ShardTotals struct {
 // InTransit is a transfer without a commit time that only some participants had posted.
 type InTransit struct {
 	ID                ledger.TransferID
-	Parts             []public.Part
+	Parts             []api.Part
 	Posted, NotPosted []shard.ID
 	amounts           sums
 }
@@ -122,7 +122,7 @@ func (s sums) of(currency string) *Total {
 	return s[currency]
 }
 
-func (s sums) add(t *api.PastTotal) error {
+func (s sums) add(t *serverapi.PastTotal) error {
 	customers, badCustomers := parseAmount(t.Customers)
 	bank, badBank := parseAmount(t.Bank)
 	if err := cmp.Or(badCustomers, badBank); err != nil {

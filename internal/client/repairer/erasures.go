@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
 )
 
 // erasures is what a server's history is known to erase. Those rows are committed, so it stays true
@@ -28,10 +28,10 @@ func (e *erasures) add(positions []uint64) {
 func (e *erasures) has(position uint64) bool { return e.erased[position/64]>>(position%64)&1 == 1 }
 
 // learn scans all of the server's rows after a damaged range that it has not scanned before.
-func (e *erasures) learn(ctx context.Context, ask Ask, damaged api.RowRange) (err error) {
+func (e *erasures) learn(ctx context.Context, ask Ask, damaged serverapi.RowRange) (err error) {
 	first := damaged.Last + 1
 	if first < e.from {
-		reached, err := e.scan(ctx, ask, damaged, api.RowRange{First: first, Last: e.from - 1})
+		reached, err := e.scan(ctx, ask, damaged, serverapi.RowRange{First: first, Last: e.from - 1})
 		if err != nil {
 			return err
 		}
@@ -43,14 +43,14 @@ func (e *erasures) learn(ctx context.Context, ask Ask, damaged api.RowRange) (er
 	if first > e.to {
 		e.from, e.to = first, first
 	}
-	e.to, err = e.scan(ctx, ask, damaged, api.RowRange{First: e.to, Last: math.MaxInt64})
+	e.to, err = e.scan(ctx, ask, damaged, serverapi.RowRange{First: e.to, Last: math.MaxInt64})
 	return err
 }
 
 // scan adds the erasures among rows, as far as the server has them, and returns where it has stopped.
-func (e *erasures) scan(ctx context.Context, ask Ask, damaged, rows api.RowRange) (uint64, error) {
+func (e *erasures) scan(ctx context.Context, ask Ask, damaged, rows serverapi.RowRange) (uint64, error) {
 	for {
-		reply, err := ask(ctx, api.RepairRequest{Before: damaged.Last + 1, Scan: &rows})
+		reply, err := ask(ctx, serverapi.RepairRequest{Before: damaged.Last + 1, Scan: &rows})
 		if err != nil {
 			return rows.First, err
 		}
@@ -68,7 +68,7 @@ func (e *erasures) scan(ctx context.Context, ask Ask, damaged, rows api.RowRange
 }
 
 // apply blanks the erased text of a backup's rows. It returns the positions of the other blank ones.
-func (e *erasures) apply(b *api.BackupRows) (unexplained []uint64) {
+func (e *erasures) apply(b *serverapi.BackupRows) (unexplained []uint64) {
 	rows := slices.Collect(slices.Chunk(b.Rows, ledger.RowSize))
 	var own erasures // which do not count for other rows, because the server may refuse these
 	for i, row := range slices.Backward(rows) {

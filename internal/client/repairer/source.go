@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/backup"
 )
 
@@ -33,7 +33,7 @@ func (s *Source) length(cluster int) uint64 {
 }
 
 // read returns rows that the backup has, with their neighbors.
-func (s *Source) read(ctx context.Context, cluster int, rows api.RowRange) (*api.BackupRows, error) {
+func (s *Source) read(ctx context.Context, cluster int, rows serverapi.RowRange) (*serverapi.BackupRows, error) {
 	end := rows.Last + 1
 	want := backup.Range{Shard: cluster, From: max(rows.First, 1) - 1, To: min(end+1, s.length(cluster))}
 	if s.window.Shard != cluster || want.From < s.window.From || want.To > s.window.To {
@@ -44,7 +44,7 @@ func (s *Source) read(ctx context.Context, cluster int, rows api.RowRange) (*api
 	cut := func(from, to uint64) []byte {
 		return slices.Clone(s.raw[(from-s.window.From)*ledger.RowSize : (to-s.window.From)*ledger.RowSize])
 	}
-	return &api.BackupRows{First: rows.First, Rows: cut(rows.First, end), Previous: cut(want.From, rows.First), Next: cut(end, want.To)}, nil
+	return &serverapi.BackupRows{First: rows.First, Rows: cut(rows.First, end), Previous: cut(want.From, rows.First), Next: cut(end, want.To)}, nil
 }
 
 // load fills the window. Repairs go backwards, so it adds earlier rows of the first file.

@@ -7,12 +7,12 @@ import (
 	"math"
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
 )
 
 // Ask sends a request to one server.
-type Ask func(context.Context, api.RepairRequest) (api.RepairReply, error)
+type Ask func(context.Context, serverapi.RepairRequest) (serverapi.RepairReply, error)
 
 // errNotNeeded says that a peer has supplied the rows meanwhile.
 var errNotNeeded = errors.New("the rows are not needed")
@@ -33,7 +33,7 @@ type Target struct {
 	Refusal error // why the last Repair has left damage; nil: it has left none
 
 	erasures erasures
-	refused  map[api.RowRange]error // since the last success or Retry
+	refused  map[serverapi.RowRange]error // since the last success or Retry
 }
 
 // Retry makes Repair try the rows again that were refused.
@@ -45,7 +45,7 @@ func (t *Target) Retry() { t.refused = nil }
 func (t *Target) Repair(ctx context.Context) error {
 	t.Refusal = nil
 	for before := uint64(math.MaxUint64); ; {
-		reply, err := t.Ask(ctx, api.RepairRequest{Before: before})
+		reply, err := t.Ask(ctx, serverapi.RepairRequest{Before: before})
 		if err != nil || reply.Needed == nil {
 			return err
 		}
@@ -64,9 +64,9 @@ func (t *Target) Repair(ctx context.Context) error {
 	}
 }
 
-func (t *Target) noteRefusal(rows api.RowRange, why error) {
+func (t *Target) noteRefusal(rows serverapi.RowRange, why error) {
 	if t.refused == nil {
-		t.refused = map[api.RowRange]error{}
+		t.refused = map[serverapi.RowRange]error{}
 	}
 	t.refused[rows] = why
 	if t.Refusal == nil { // the newest rows, which may be the cause of the other refusals
@@ -80,7 +80,7 @@ func (t *Target) cluster() int {
 	return t.Lineage[max(i, 0)]
 }
 
-func (t *Target) repair(ctx context.Context, rows api.RowRange) error {
+func (t *Target) repair(ctx context.Context, rows serverapi.RowRange) error {
 	if length := t.Source.length(t.cluster()); rows.Last >= length {
 		return refusef("backup %s is too old: it has only the first %d rows", t.Source.Point.Name(), length)
 	}
@@ -91,7 +91,7 @@ func (t *Target) repair(ctx context.Context, rows api.RowRange) error {
 	if err := t.erase(ctx, rows, b); err != nil {
 		return err
 	}
-	reply, err := t.Ask(ctx, api.RepairRequest{Write: b})
+	reply, err := t.Ask(ctx, serverapi.RepairRequest{Write: b})
 	if err != nil {
 		return err
 	}
@@ -104,7 +104,7 @@ func (t *Target) repair(ctx context.Context, rows api.RowRange) error {
 }
 
 // erase blanks the text that the server has erased. The server adds the erasures that follow.
-func (t *Target) erase(ctx context.Context, rows api.RowRange, b *api.BackupRows) error {
+func (t *Target) erase(ctx context.Context, rows serverapi.RowRange, b *serverapi.BackupRows) error {
 	if !slices.ContainsFunc(slices.Collect(slices.Chunk(b.Rows, ledger.RowSize)), ledger.Erasable) {
 		b.Applied = math.MaxUint64
 		return nil

@@ -4,10 +4,10 @@ import (
 	"iter"
 	"slices"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/route"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 // Flush sends everything that is ready, in as few requests as possible, and returns the effects

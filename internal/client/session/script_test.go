@@ -10,11 +10,11 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 	"raftbank/lab/sessiontest"
 )
 
@@ -143,7 +143,7 @@ func describeResult(r *Result) string {
 	case r.Audit != nil:
 		s = fmt.Sprintf("audit %d after %d retries", r.Audit.Number, r.Audit.Retries)
 		for _, part := range r.Audit.Parts {
-			var v api.ShardAudit
+			var v serverapi.ShardAudit
 			if err := json.Unmarshal(part, &v); err != nil {
 				return err.Error()
 			}

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 // slowCall starts a slow call, and runs the engine for longer than its usual deadline. The call is never

@@ -10,7 +10,7 @@ import (
 // client must also filter the answer itself.
 type AccountOptions struct {
 	Metadata bool // include the accounts' metadata
-	// Identity asks for api.Identities instead of api.Accounts. A server of an earlier release
+	// Identity asks for serverapi.Identities instead of serverapi.Accounts. A server of an earlier release
 	// answers with the whole accounts, which have the same fields and more.
 	Identity bool
 	ByState  bool // list only the accounts in State

@@ -339,7 +339,7 @@ type AuditRequest struct {
 	Blocks []txn.Block // AuditBarrier: the first shard's certificate of the number
 }
 
-// QueryKind says what a QueryRequest asks for. Package internal/api/query declares the kinds.
+// QueryKind says what a QueryRequest asks for. Package internal/serverapi/query declares the kinds.
 type QueryKind uint8
 
 // QueryRequest reads from a shard: linearizably from the leader if it is Strong, and otherwise what
@@ -366,7 +366,7 @@ type TableRequest struct {
 }
 
 // AdminRequest asks one server something rare; Body and the reply's Body are JSON of the types in
-// package api, named by Kind (see the Admin constants).
+// package serverapi, named by Kind (see the Admin constants).
 type AdminRequest struct {
 	Header
 	Kind string
@@ -377,13 +377,13 @@ type AdminRequest struct {
 const (
 	AdminStatus    = "status"    // none -> api.ServerStatus
 	AdminDatastore = "datastore" // api.DatastoreQuery -> api.ServerDatastore
-	AdminExplain   = "explain"   // api.ExplainQuery -> api.ShardTransfer; unlike query.Transfer, also during a replay or an alarm
-	AdminInDoubt   = "in-doubt"  // none -> api.ServerInDoubt
+	AdminExplain   = "explain"   // serverapi.ExplainQuery -> api.ShardTransfer; unlike query.Transfer, also during a replay or an alarm
+	AdminInDoubt   = "in-doubt"  // none -> serverapi.ServerInDoubt
 	AdminCheck     = "check"     // none -> api.ServerCheck
 	AdminFault     = "fault"     // transport.Faults -> the same; only with --allow-faults
-	AdminAbandon   = "abandon"   // api.AbandonRequest -> api.AbandonReply
+	AdminAbandon   = "abandon"   // serverapi.AbandonRequest -> serverapi.AbandonReply
 	AdminReplace   = "replace"   // api.ReplaceRequest -> api.ReplaceReply
-	AdminGrow      = "grow"      // the steps of a split: see grow.go in package api
+	AdminGrow      = "grow"      // the steps of a split: see grow.go in package serverapi
 )
 
 // Status is how a server took a request as a whole.

@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"raftbank/client"
-	"raftbank/internal/api/query"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 	"raftbank/lab/sessiontest"
 )
 

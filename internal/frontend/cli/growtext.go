@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/deploy"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/safetext"
 )
@@ -133,7 +133,7 @@ func (p *growProgress) show(g client.Growth) {
 	}
 }
 
-func fetchesCheckpoint(l client.LearnerStatus) bool { return l.Phase == api.LearnerStreaming }
+func fetchesCheckpoint(l client.LearnerStatus) bool { return l.Phase == serverapi.LearnerStreaming }
 
 // stageText says how far a split is.
 func stageText(g client.Growth) string {

@@ -12,13 +12,13 @@ import (
 	"github.com/spf13/pflag"
 
 	"raftbank/client"
-	"raftbank/internal/api/errcode"
 	"raftbank/internal/bank"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/serverapi/errcode"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/safetext"
 )

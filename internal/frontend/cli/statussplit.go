@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"raftbank/client"
-	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/text/human"
 )
 
@@ -33,12 +33,12 @@ func (a *App) splitNotes(v client.Status) (notes []string) {
 	}
 	parent, child := shard.ID(v.Split.Parent), shard.ID(v.Split.Child)
 	switch v.Split.Stage {
-	case api.SplitPlanned:
+	case serverapi.SplitPlanned:
 		return append(notes, fmt.Sprintf("A plan to split %s off %s is open, but %s is not working on it. To continue or cancel it, run: %s",
 			child, parent, parent, a.command("grow")))
-	case api.SplitCancelled:
+	case serverapi.SplitCancelled:
 		return append(notes, fmt.Sprintf("The split of %s was cancelled. It is removing the servers of %s.", parent, child))
-	case api.SplitHandover:
+	case serverapi.SplitHandover:
 		return append(notes, fmt.Sprintf("%s is handing accounts over to %s. They are available once %s has a leader.", parent, child, child))
 	}
 	notes = append(notes, fmt.Sprintf("%s is being split. The servers of %s are copying its data:", parent, child))
@@ -50,7 +50,7 @@ func (a *App) splitNotes(v client.Status) (notes []string) {
 
 // learnerRows returns the rows of statusRows for the servers of a cluster that does not exist yet.
 func learnerRows(v client.Status) (rows [][]string) {
-	if v.Split == nil || v.Split.Stage != api.SplitCopying {
+	if v.Split == nil || v.Split.Stage != serverapi.SplitCopying {
 		return nil
 	}
 	for _, l := range v.Split.Learners {
@@ -64,11 +64,11 @@ func learnerText(l client.LearnerStatus) string {
 	switch {
 	case l.Note != "":
 		return l.Note
-	case l.Phase == api.LearnerWaiting:
+	case l.Phase == serverapi.LearnerWaiting:
 		return "not connected"
-	case l.Phase == api.LearnerStreaming:
+	case l.Phase == serverapi.LearnerStreaming:
 		return fmt.Sprintf("%d%% of the checkpoint", l.Percent)
-	case l.Phase == api.LearnerFollowing:
+	case l.Phase == serverapi.LearnerFollowing:
 		return fmt.Sprintf("%d%% of the log, %s entries behind", l.Percent, human.Count(l.Behind))
 	case l.Phase == "":
 		return "not known while the parent has no leader"

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"raftbank/client"
-	"raftbank/internal/api/errcode"
 	"raftbank/internal/bank"
+	"raftbank/internal/serverapi/errcode"
 	"raftbank/lab/clienttest"
 )
 

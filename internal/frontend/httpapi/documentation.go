@@ -15,7 +15,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"raftbank/internal/api/errcode"
+	"raftbank/internal/serverapi/errcode"
 )
 
 //go:embed docs.html

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/api/errcode"
+	"raftbank/internal/serverapi/errcode"
 	"raftbank/lab/sessiontest"
 )
 

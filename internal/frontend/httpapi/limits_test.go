@@ -15,12 +15,12 @@ import (
 	"time"
 
 	"raftbank/client"
-	bankapi "raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/text/worksheet"
 )
 
@@ -44,7 +44,7 @@ func TestReferenceBankLimits(t *testing.T) {
 		row("| Decimal places of a currency | %d |", shard.MaxDigits),
 		row("| Search | %d characters in `q` or `reference`; %d metadata pairs with %d bytes together |", client.MaxSearchText, client.MaxSearchMetadata, client.MaxNote),
 		row("| Company accounts beside `@world`, `@fees` and `@fx` | %d |", shard.MaxBankAccounts),
-		row("| Groups in a report, counted once for each currency | %d |", bankapi.MaxGroups),
+		row("| Groups in a report, counted once for each currency | %d |", serverapi.MaxGroups),
 		row("| Patterns for the groups of a report | %d |", shard.MaxPatterns),
 		row("| Effective date | From %d days ", ledger.MaxDaysBack),
 		row("| Rows of a payment or account file | %d |", payfile.MaxEntries),

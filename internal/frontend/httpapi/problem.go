@@ -10,8 +10,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
-	"raftbank/internal/api/errcode"
 	"raftbank/internal/bank"
+	"raftbank/internal/serverapi/errcode"
 	"raftbank/internal/text/excerpt"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"raftbank/client"
-	"raftbank/internal/api/errcode"
 	"raftbank/internal/bank"
+	"raftbank/internal/serverapi/errcode"
 	"raftbank/internal/support/requestlog"
 )
 

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"raftbank/client"
-	"raftbank/internal/api/errcode"
+	"raftbank/internal/serverapi/errcode"
 	"raftbank/lab/sessiontest"
 )
 

@@ -9,8 +9,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
-	"raftbank/internal/api/errcode"
 	"raftbank/internal/bank"
+	"raftbank/internal/serverapi/errcode"
 )
 
 const schemaPrefix = "#/components/schemas/"

@@ -7,8 +7,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"raftbank/client"
-	"raftbank/internal/api/errcode"
 	"raftbank/internal/bank"
+	"raftbank/internal/serverapi/errcode"
 )
 
 // transferAnswer is a payment in the response to a batch. The document has one schema for both.

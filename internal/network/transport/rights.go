@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/serverapi/query"
 )
 
 // noToken is what a client without a token is told.

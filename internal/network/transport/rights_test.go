@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/serverapi/query"
 )
 
 // The entries of the table for the kinds of AdminRequest and ChangeRequest.

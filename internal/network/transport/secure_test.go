@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/serverapi/query"
 )
 
 // underTLS says that the tests' servers have an authority.

@@ -13,8 +13,6 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/zone"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
@@ -23,6 +21,8 @@ import (
 	"raftbank/internal/server/eventloop"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/server/replica"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/zone"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
 	"raftbank/internal/storage/store"
@@ -120,7 +120,7 @@ type node struct {
 	diskBytes uint64 // of the data directory, when it was last measured
 	// contradicted says that the log has a split that the configuration contradicts.
 	contradicted bool
-	split        *api.SplitStatus // as it was last logged
+	split        *serverapi.SplitStatus // as it was last logged
 }
 
 // Run runs a server until ctx ends or something fails. At the end of ctx it hands over leadership

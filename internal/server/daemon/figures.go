@@ -4,11 +4,11 @@ import (
 	"maps"
 	"runtime"
 
-	"raftbank/internal/api"
+	"raftbank/internal/serverapi"
 )
 
 // describe adds to a status what the replica does not know. The loop's goroutine calls it.
-func (n *node) describe(s *api.ServerStatus) {
+func (n *node) describe(s *serverapi.ServerStatus) {
 	n.explainWaiting(s.Split)
 	n.describeLinks(s)
 	s.Label = n.o.Topology.Label

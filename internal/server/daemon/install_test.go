@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // load moves an amount of 0 debits net: n requests of 1,000 transfers between accounts 3 and 4, in both directions. Ids go
@@ -96,7 +96,7 @@ func (c *cluster) status(id shard.ServerID) (atIndex, string) {
 	if err != nil {
 		return atIndex{}, err.Error()
 	}
-	var s api.ServerStatus
+	var s serverapi.ServerStatus
 	if err := json.Unmarshal(reply.Body, &s); err != nil {
 		return atIndex{}, err.Error()
 	}

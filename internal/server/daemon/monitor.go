@@ -8,10 +8,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/network/transport"
 	"raftbank/internal/server/replica"
+	"raftbank/internal/serverapi"
 )
 
 // lookTimeout is how long somebody who looks at a server waits for its loop. It answers at each tick.
@@ -39,7 +39,7 @@ type figures struct {
 	stalled          string // the damage that the server waits for, or ""
 	ownAlarm         string
 	unreached        []transport.Unreached
-	storage          *api.StorageStatus
+	storage          *serverapi.StorageStatus
 }
 
 // NewMonitor returns a monitor for Options.Monitor of one server.

@@ -3,16 +3,16 @@ package daemon
 import (
 	"time"
 
-	"raftbank/internal/api"
 	"raftbank/internal/network/transport"
+	"raftbank/internal/serverapi"
 )
 
 // describeLinks adds to a status the peers that this server cannot reach. Whether such a peer is
 // down or cut off is for the client to judge, which hears from both.
-func (n *node) describeLinks(s *api.ServerStatus) {
+func (n *node) describeLinks(s *serverapi.ServerStatus) {
 	s.UptimeMs = max(time.Since(n.listening).Milliseconds(), 1)
 	for _, u := range n.net.Unreached() {
-		s.Unreached = append(s.Unreached, api.BrokenLink{
+		s.Unreached = append(s.Unreached, serverapi.BrokenLink{
 			Server: int(n.me.ID), Peer: int(u.Peer), Addr: u.Addr, Cause: u.Cause, DownMs: u.For.Milliseconds(),
 			PeerHost: u.Caller, PeerConnectedMs: u.CallerFor.Milliseconds(),
 		})

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/server/replica"
+	"raftbank/internal/serverapi"
 )
 
 // follow makes the transport follow the logged table and plan.
@@ -27,16 +27,16 @@ func (n *node) follow(p *replica.Placement) {
 
 // splitMessages has the log message for each stage of a split.
 var splitMessages = map[string]string{
-	api.SplitPlanned:   "split planned",
-	api.SplitCopying:   "split started: waiting for the new servers to copy this cluster's data",
-	api.SplitHandover:  "split logged: waiting for the new cluster to elect a leader",
-	api.SplitCancelled: "split cancelled: removing the new servers",
+	serverapi.SplitPlanned:   "split planned",
+	serverapi.SplitCopying:   "split started: waiting for the new servers to copy this cluster's data",
+	serverapi.SplitHandover:  "split logged: waiting for the new cluster to elect a leader",
+	serverapi.SplitCancelled: "split cancelled: removing the new servers",
 }
 
 // logSplit logs the stage that a split has reached. now is nil if none is under way, and done are
 // the splits of the table.
-func (n *node) logSplit(now *api.SplitStatus, done []shard.Split) {
-	log := func(text string, s *api.SplitStatus) {
+func (n *node) logSplit(now *serverapi.SplitStatus, done []shard.Split) {
+	log := func(text string, s *serverapi.SplitStatus) {
 		n.o.Logger.Info(text, "parent", shard.ID(s.Parent), "child", shard.ID(s.Child), EventKey, EventSplitStage)
 	}
 	switch was := n.split; {
@@ -65,26 +65,26 @@ func (n *node) isLearner(f *replica.Figures) bool {
 func (s sheet) placement(f *replica.PlacementFigures) {
 	s.gauge("placement_version", "Version of the server's placement table. Each split raises it by 1.", float64(f.Version))
 	s.gauge("accounts", "Customer accounts in the cluster.", float64(f.Accounts))
-	for _, stage := range []string{api.SplitPlanned, api.SplitCopying, api.SplitHandover, api.SplitCancelled} {
+	for _, stage := range []string{serverapi.SplitPlanned, serverapi.SplitCopying, serverapi.SplitHandover, serverapi.SplitCancelled} {
 		s.gauge("split", "1 if the cluster is at this stage of a split. Run raftbank status for details.",
 			flag(f.Split != nil && f.Split.Stage == stage && !f.Learner), "stage", stage)
 	}
 	percent := 0
 	if f.Split != nil {
-		percent = slices.MinFunc(f.Split.Learners, func(a, b api.LearnerStatus) int { return a.Percent - b.Percent }).Percent
+		percent = slices.MinFunc(f.Split.Learners, func(a, b serverapi.LearnerStatus) int { return a.Percent - b.Percent }).Percent
 	}
 	s.gauge("split_progress_ratio", "How much the slowest new server has of the checkpoint, and then of the log. Reported by the parent's leader; a learner reports its own.",
 		float64(percent)/100)
 }
 
 // explainWaiting says why the parent's leader does not hear from the servers of a plan.
-func (n *node) explainWaiting(s *api.SplitStatus) {
-	if s == nil || s.Stage != api.SplitCopying || shard.ID(s.Parent) != n.cluster.Shard {
+func (n *node) explainWaiting(s *serverapi.SplitStatus) {
+	if s == nil || s.Stage != serverapi.SplitCopying || shard.ID(s.Parent) != n.cluster.Shard {
 		return
 	}
 	for i := range s.Learners {
 		l := &s.Learners[i]
-		if l.Phase != api.LearnerWaiting || l.Note != "" {
+		if l.Phase != serverapi.LearnerWaiting || l.Note != "" {
 			continue
 		}
 		var reached bool

@@ -13,19 +13,19 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/support/freeport"
 )
 
 // grow takes a step of a split at the leader of C1.
-func (c *cluster) grow(step string, plan api.Plan) (reply api.GrowReply) {
+func (c *cluster) grow(step string, plan serverapi.Plan) (reply serverapi.GrowReply) {
 	c.t.Helper()
-	body, _ := json.Marshal(api.GrowRequest{Step: step, Plan: plan})
+	body, _ := json.Marshal(serverapi.GrowRequest{Step: step, Plan: plan})
 	_, r := c.askLeader(&wire.AdminRequest{Kind: wire.AdminGrow, Body: body})
 	if err := json.Unmarshal(r.Body, &reply); err != nil {
 		c.t.Fatal(err)
@@ -48,7 +48,7 @@ func (c *cluster) shows(id shard.ServerID, want map[string]float64) {
 }
 
 // prepareSplit gives only server 3 a configuration in which it is split off C1, as C3.
-func (c *cluster) prepareSplit() (grown *shard.Topology, plan api.Plan) {
+func (c *cluster) prepareSplit() (grown *shard.Topology, plan serverapi.Plan) {
 	ports, err := freeport.Take(1)
 	if err != nil {
 		c.t.Fatal(err)
@@ -59,7 +59,7 @@ func (c *cluster) prepareSplit() (grown *shard.Topology, plan api.Plan) {
 	}
 	c.files = map[shard.ServerID]*shard.Topology{1: c.topology, 2: c.topology, 3: grown}
 	c.monitors = map[shard.ServerID]*Monitor{1: NewMonitor(), 2: NewMonitor(), 3: NewMonitor()}
-	return grown, api.Plan{Version: 2, Parent: 1, Child: 3, Servers: []api.PlanServer{{ID: 3, Addr: addr}}}
+	return grown, serverapi.Plan{Version: 2, Parent: 1, Child: 3, Servers: []serverapi.PlanServer{{ID: 3, Addr: addr}}}
 }
 
 // restart stops those of the servers that run, and starts them all.
@@ -106,7 +106,7 @@ func TestSplitWithoutReconfiguring(t *testing.T) {
 	c.start(2)
 	c.transfer(1, 10)
 
-	plan = *c.grow(api.GrowOpen, plan).Open
+	plan = *c.grow(serverapi.GrowOpen, plan).Open
 	c.shows(1, map[string]float64{"split planned": 1, "placement_version": 1, "accounts": 10, "learner": 0})
 	c.start(3)
 	c.shows(3, map[string]float64{"learner": 1, "serving": 0, "has_leader": -1})
@@ -117,7 +117,7 @@ func TestSplitWithoutReconfiguring(t *testing.T) {
 	if err := c.ended(3); err != nil {
 		t.Fatal(err)
 	}
-	c.grow(api.GrowAccept, plan)
+	c.grow(serverapi.GrowAccept, plan)
 	c.shows(1, map[string]float64{"split planned": 0, "split copying": 1, "split_progress_ratio": 0})
 	c.start(3)
 	c.shows(3, map[string]float64{"learner": 0, "serving": 1, "has_leader": 1, "placement_version": 2, "accounts": 5})
@@ -173,8 +173,8 @@ func TestSplitOfAProtectedBank(t *testing.T) {
 	rotate(1, 2)
 	rotate(1)
 
-	plan = *c.grow(api.GrowOpen, plan).Open
-	c.grow(api.GrowAccept, plan)
+	plan = *c.grow(serverapi.GrowOpen, plan).Open
+	c.grow(serverapi.GrowAccept, plan)
 	c.restart(3)
 	c.shows(2, map[string]float64{"placement_version": 2})
 	c.topology = grown
@@ -204,7 +204,7 @@ func TestEmptiedParentLearnsOfItsChild(t *testing.T) {
 	_, plan := c.prepareSplit()
 	c.start(1)
 	c.transfer(1, 10)
-	c.grow(api.GrowAccept, *c.grow(api.GrowOpen, plan).Open)
+	c.grow(serverapi.GrowAccept, *c.grow(serverapi.GrowOpen, plan).Open)
 	c.restart(3)
 	c.waitFor("the end of the split", func() (bool, string) {
 		log := c.running[1].log.String()

@@ -9,16 +9,16 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/serverapi"
 )
 
 // step asks every other server for the next step of replacing one.
-func (c *cluster) step(id shard.ServerID, force bool) (reply api.ReplaceReply, refusal string) {
+func (c *cluster) step(id shard.ServerID, force bool) (reply serverapi.ReplaceReply, refusal string) {
 	c.t.Helper()
-	body, err := json.Marshal(api.ReplaceRequest{Server: int(id), Attempt: c.attempt, Force: force})
+	body, err := json.Marshal(serverapi.ReplaceRequest{Server: int(id), Attempt: c.attempt, Force: force})
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -33,7 +33,7 @@ func (c *cluster) step(id shard.ServerID, force bool) (reply api.ReplaceReply, r
 		if r.Status == wire.StatusBadRequest {
 			return reply, r.Text
 		}
-		reply = api.ReplaceReply{}
+		reply = serverapi.ReplaceReply{}
 		if err := json.Unmarshal(r.Body, &reply); err == nil && reply.Phase != "" {
 			return reply, ""
 		}

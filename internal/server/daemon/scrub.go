@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"raftbank/internal/api"
 	"raftbank/internal/server/eventloop"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/scrub"
 )
@@ -32,7 +32,7 @@ func (n *node) verifyKeyFile() (damage, err error) {
 }
 
 // storage also shows the damage of a server that has stopped serving because of it.
-func (s sheet) storage(v *api.StorageStatus) {
+func (s sheet) storage(v *serverapi.StorageStatus) {
 	s.gauge("history_repairing_blocks", "Damaged blocks of the history that the server is trying to fetch from another replica.", float64(v.RepairingBlocks))
 	s.gauge("history_lost_blocks", "Damaged blocks of the history of which no replica has an intact copy.", float64(v.LostBlocks))
 	s.counter("history_repaired_blocks_total", "Blocks of the history that were repaired since the server started.", float64(v.RepairedBlocks))

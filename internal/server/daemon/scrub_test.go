@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // outcome is what check storage makes of a flipped bit.
@@ -105,16 +105,16 @@ func (c *cluster) flip(files []string) (flipped []string) {
 }
 
 // checkStorage does for one server what the command does.
-func (c *cluster) checkStorage(id shard.ServerID) api.StorageStatus {
+func (c *cluster) checkStorage(id shard.ServerID) serverapi.StorageStatus {
 	c.t.Helper()
-	var last api.ScrubReply
+	var last serverapi.ScrubReply
 	c.waitFor("the check ends", func() (bool, string) {
-		body, _ := json.Marshal(api.ScrubRequest{Pass: last.Pass})
+		body, _ := json.Marshal(serverapi.ScrubRequest{Pass: last.Pass})
 		reply, err := c.ask(id, &wire.AdminRequest{Kind: wire.AdminScrub, Body: body})
 		if err != nil || reply.Status != wire.StatusOK {
 			return false, fmt.Sprint(reply, err)
 		}
-		last = api.ScrubReply{}
+		last = serverapi.ScrubReply{}
 		c.must(json.Unmarshal(reply.Body, &last))
 		return last.Done && last.Storage.RepairingBlocks == 0 && last.Storage.LogDamage == "", string(reply.Body)
 	})

@@ -13,11 +13,11 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/api"
 	"raftbank/internal/client/repairer"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/store"
 )
@@ -38,7 +38,7 @@ func (s *agedSite) backUp(dir string, raw []byte) *repairer.Target {
 	return &repairer.Target{Source: &repairer.Source{Rows: rows, Point: p}, Lineage: []int{1}, Ask: s.askRepair}
 }
 
-func (s *agedSite) askRepair(_ context.Context, q api.RepairRequest) (reply api.RepairReply, err error) {
+func (s *agedSite) askRepair(_ context.Context, q serverapi.RepairRequest) (reply serverapi.RepairReply, err error) {
 	body, _ := json.Marshal(q)
 	err = json.Unmarshal(s.ask(s.nodes[1], &wire.AdminRequest{Kind: wire.AdminRepair, Body: body}).Body, &reply)
 	return reply, err
@@ -129,7 +129,7 @@ func TestErasureDuringARepairFromABackup(t *testing.T) {
 	s := newAgedSite(t, 1, 0)
 	target := s.backUp(t.TempDir(), s.rows)
 	s.lose(s.rowOf(20))
-	target.Ask = func(ctx context.Context, q api.RepairRequest) (api.RepairReply, error) {
+	target.Ask = func(ctx context.Context, q serverapi.RepairRequest) (serverapi.RepairReply, error) {
 		if q.Write != nil { // it is delayed, while the block is repaired, erased and lost again
 			s.wantRepair(s.backUp(t.TempDir(), s.rows))
 			s.erase(20)
@@ -190,11 +190,11 @@ func TestInvalidRepairRequestsHarmNothing(t *testing.T) {
 	s.wantReply(s.ask(s.nodes[1], &wire.AdminRequest{Kind: wire.AdminRepair, Body: []byte("[")}), wire.StatusBadRequest, "invalid")
 	for _, first := range []uint64{0, 31, 32, 1 << 40, math.MaxUint64} {
 		for _, size := range []int{0, 1, 129, 31 * ledger.RowSize} {
-			write := &api.BackupRows{First: first, Rows: s.rows[:size], Previous: []byte{1}, Next: []byte{1}}
-			if reply, err := s.askRepair(t.Context(), api.RepairRequest{Write: write}); err != nil || reply.Refusal == "" {
+			write := &serverapi.BackupRows{First: first, Rows: s.rows[:size], Previous: []byte{1}, Next: []byte{1}}
+			if reply, err := s.askRepair(t.Context(), serverapi.RepairRequest{Write: write}); err != nil || reply.Refusal == "" {
 				t.Errorf("%d bytes at row %d: got %+v, %v", size, first, reply, err)
 			}
-			if _, err := s.askRepair(t.Context(), api.RepairRequest{Scan: &api.RowRange{First: first, Last: uint64(size) - 2}}); err != nil {
+			if _, err := s.askRepair(t.Context(), serverapi.RepairRequest{Scan: &serverapi.RowRange{First: first, Last: uint64(size) - 2}}); err != nil {
 				t.Error(err)
 			}
 		}

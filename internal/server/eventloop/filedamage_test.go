@@ -3,8 +3,8 @@ package eventloop
 import (
 	"testing"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/scrub"
 )
@@ -30,7 +30,7 @@ func TestIdleServersMovePastLogDamage(t *testing.T) {
 		for round := range uint64(2) { // in the second one, the checkpoint has every entry already
 			for id, n := range s.nodes {
 				s.damageLog(id, n.lastIndex())
-				n.server.hurryScrub(api.ScrubRequest{})
+				n.server.hurryScrub(serverapi.ScrubRequest{})
 			}
 			s.tick(10)
 			for id, n := range s.nodes {
@@ -49,7 +49,7 @@ func TestServerStartsAfterACrashOnceItsCheckpointIsPastTheDamage(t *testing.T) {
 		s := newScrubbedSite(t, 3, scrub.Options{})
 		victim := s.leader(1)
 		s.damageLog(victim.id, victim.lastIndex())
-		victim.server.hurryScrub(api.ScrubRequest{})
+		victim.server.hurryScrub(serverapi.ScrubRequest{})
 		left, saved := steps, false
 		s.crash = func(n *node) bool {
 			if v := n.server.Storage(); v.RestartUnsafe || v.RepairedFiles > 0 {

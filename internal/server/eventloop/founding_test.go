@@ -3,9 +3,9 @@ package eventloop
 import (
 	"testing"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 func TestEmptyServersFoundNoBankIfOneMayNot(t *testing.T) {

@@ -3,9 +3,9 @@ package eventloop
 import (
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/scrub"
 )
 
@@ -57,15 +57,15 @@ func (s *Server) logScrub(was, now scrub.Status) {
 }
 
 // hurryScrub answers check storage.
-func (s *Server) hurryScrub(q api.ScrubRequest) *api.ScrubReply {
+func (s *Server) hurryScrub(q serverapi.ScrubRequest) *serverapi.ScrubReply {
 	pass := s.scrubber.Hurry(q.Pass, s.nowNs)
-	return &api.ScrubReply{Pass: pass, Done: s.scrubber.Status().LastPass >= pass, Storage: *s.Storage()}
+	return &serverapi.ScrubReply{Pass: pass, Done: s.scrubber.Status().LastPass >= pass, Storage: *s.Storage()}
 }
 
 // Storage returns the known damage and the progress of the scrub.
-func (s *Server) Storage() *api.StorageStatus {
+func (s *Server) Storage() *serverapi.StorageStatus {
 	r := s.Repairs()
-	v := &api.StorageStatus{RepairingBlocks: r.Repairing, LostBlocks: r.Lost, RepairedBlocks: r.Repaired, HistoryDamage: r.Text}
+	v := &serverapi.StorageStatus{RepairingBlocks: r.Repairing, LostBlocks: r.Lost, RepairedBlocks: r.Repaired, HistoryDamage: r.Text}
 	lost := s.repairs.exchange.Lost()
 	files := &s.repairs.files
 	v.LogDamage, v.FileDamage = files.log, files.small
@@ -73,7 +73,7 @@ func (s *Server) Storage() *api.StorageStatus {
 	v.RepairedFiles = files.repaired
 	v.RestartUnsafe = v.HasDamagedFiles() || slices.ContainsFunc(lost, s.store.StartMayRead)
 	for _, rows := range lost[:min(len(lost), maxLostRanges)] {
-		v.LostRows = append(v.LostRows, api.RowRange{First: rows.First, Last: rows.End - 1})
+		v.LostRows = append(v.LostRows, serverapi.RowRange{First: rows.First, Last: rows.End - 1})
 	}
 	if s.scrubber == nil {
 		return v

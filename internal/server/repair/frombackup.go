@@ -5,9 +5,9 @@ import (
 	"errors"
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/store"
 )
 
@@ -24,7 +24,7 @@ func IsRequest(m wire.Message) bool {
 func (x *Exchange) Serve(conn uint64, m wire.Message) {
 	request := m.(*wire.AdminRequest)
 	reply := &wire.Reply{Request: request.Request, Status: wire.StatusOK}
-	var q api.RepairRequest
+	var q serverapi.RepairRequest
 	switch {
 	case len(request.Body) > maxRequestBytes || json.Unmarshal(request.Body, &q) != nil:
 		reply.Status, reply.Text = wire.StatusBadRequest, "the repair request is invalid or too large"
@@ -36,8 +36,8 @@ func (x *Exchange) Serve(conn uint64, m wire.Message) {
 	x.out.Sends = append(x.out.Sends, raftgroup.Send{Conn: conn, Message: reply})
 }
 
-func (x *Exchange) serve(q api.RepairRequest) api.RepairReply {
-	reply := api.RepairReply{Rows: x.history.Rows()}
+func (x *Exchange) serve(q serverapi.RepairRequest) serverapi.RepairReply {
+	reply := serverapi.RepairReply{Rows: x.history.Rows()}
 	var err error
 	switch {
 	case q.Scan != nil:
@@ -54,7 +54,7 @@ func (x *Exchange) serve(q api.RepairRequest) api.RepairReply {
 	return reply
 }
 
-func (x *Exchange) writeBackup(b *api.BackupRows) (blocks int, err error) {
+func (x *Exchange) writeBackup(b *serverapi.BackupRows) (blocks int, err error) {
 	c := store.Copy{First: b.First, Rows: b.Rows, Applied: b.Applied}
 	if err := x.history.CheckOrigin(c, b.Previous, b.Next); err != nil {
 		return 0, err
@@ -66,11 +66,11 @@ func (x *Exchange) writeBackup(b *api.BackupRows) (blocks int, err error) {
 
 // needed returns the newest damaged range before a position that the peers have had time to supply.
 // It need not be lost: a silent peer may never return.
-func (x *Exchange) needed(before uint64) *api.RowRange {
+func (x *Exchange) needed(before uint64) *serverapi.RowRange {
 	x.followDamage()
 	for _, f := range slices.Backward(x.fetches) {
 		if f.rows.End <= before && (x.lost(f) || f.requests >= overdueRequests) {
-			return &api.RowRange{First: f.rows.First, Last: f.rows.End - 1}
+			return &serverapi.RowRange{First: f.rows.First, Last: f.rows.End - 1}
 		}
 	}
 	return nil

@@ -3,11 +3,11 @@ package replica
 import (
 	"fmt"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
 )
 
 // tickMs is the length of a tick on a server, for ages shown to people.
@@ -89,26 +89,26 @@ func (r *Replica) answerAdmin(c call, m *wire.AdminRequest, v any, err error) {
 }
 
 func (r *Replica) replace(m *wire.AdminRequest) (any, error) {
-	q, err := view.Decode[api.ReplaceRequest](m.Body)
+	q, err := view.Decode[serverapi.ReplaceRequest](m.Body)
 	if err != nil {
 		return nil, err
 	}
 	p, err := r.Group.Replace(shard.ServerID(q.Server), q.Attempt, q.Force)
-	return &api.ReplaceReply{Server: q.Server, Leader: int(p.Leader), Phase: p.Phase, Percent: p.Percent, Obstacle: p.Obstacle}, err
+	return &serverapi.ReplaceReply{Server: q.Server, Leader: int(p.Leader), Phase: p.Phase, Percent: p.Percent, Obstacle: p.Obstacle}, err
 }
 
 func (r *Replica) abandon(m *wire.AdminRequest) (any, error) {
-	q, err := view.Decode[api.AbandonRequest](m.Body)
+	q, err := view.Decode[serverapi.AbandonRequest](m.Body)
 	if err != nil {
 		return nil, err
 	}
-	return &api.AbandonReply{Removed: r.Group.Abandon(q.Servers)}, nil
+	return &serverapi.AbandonReply{Removed: r.Group.Abandon(q.Servers)}, nil
 }
 
-func (r *Replica) status() *api.ServerStatus {
+func (r *Replica) status() *serverapi.ServerStatus {
 	v := r.view()
 	applied, _ := r.state.Applied()
-	s := &api.ServerStatus{
+	s := &serverapi.ServerStatus{
 		Server: int(r.options.Server), Shard: int(r.options.Shard), Role: v.Role, Term: v.Term, Commit: v.Commit, Applied: applied,
 		Prepared: r.state.PreparedCount(), Hash: view.HashText(r.state.Hash()), Up: true, Note: r.Group.Note(), Version: r.options.Version,
 		BackupNs: r.state.Marks().Backup.TimeNs, Counters: r.counters(),

@@ -5,12 +5,12 @@ import (
 	"slices"
 	"testing"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // One token keeps long reads of every kind waiting on many connections. Another one pays 40,000 times
@@ -97,7 +97,7 @@ func (b *bank) pageSizes(next uint64, limit uint32) (sizes []int) {
 	for more := true; more; {
 		m := eventPage(fmt.Sprint(next))
 		m.Limit = limit
-		page, err := view.Decode[api.Events](b.ask(b.leader(1), m).Body)
+		page, err := view.Decode[serverapi.Events](b.ask(b.leader(1), m).Body)
 		if err != nil || page.Entries[0].Row != next || page.Next != next+uint64(len(page.Entries)) {
 			b.t.Fatalf("%d events from row %d to %d: %v", len(page.Entries), next, page.Next, err)
 		}

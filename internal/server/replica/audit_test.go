@@ -6,11 +6,11 @@ import (
 	"math/big"
 	"testing"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // auditStep asks a shard's leader for a step of an audit; the answer comes at once, whatever is withheld.
@@ -56,13 +56,13 @@ func (b *bank) barrier(shards ...shard.ID) uint32 {
 }
 
 // collect gathers the shards' parts of a snapshot.
-func (b *bank) collect(number uint32, shards ...shard.ID) map[shard.ID]api.ShardAudit {
+func (b *bank) collect(number uint32, shards ...shard.ID) map[shard.ID]serverapi.ShardAudit {
 	b.t.Helper()
-	parts := map[shard.ID]api.ShardAudit{}
+	parts := map[shard.ID]serverapi.ShardAudit{}
 	for _, s := range shards {
 		r := b.auditStep(s, wire.AuditCollect, number)
 		b.wantAudit(r, ledger.ResultReleased)
-		var v api.ShardAudit
+		var v serverapi.ShardAudit
 		if err := json.Unmarshal(r.Body, &v); err != nil {
 			b.t.Fatal(err)
 		}
@@ -71,7 +71,7 @@ func (b *bank) collect(number uint32, shards ...shard.ID) map[shard.ID]api.Shard
 	return parts
 }
 
-func (b *bank) wantTotal(parts map[shard.ID]api.ShardAudit) {
+func (b *bank) wantTotal(parts map[shard.ID]serverapi.ShardAudit) {
 	b.t.Helper()
 	sum := new(big.Int)
 	for _, p := range parts {

@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 func wantBadRequest(t *testing.T, r *wire.Reply, words string) {

@@ -3,11 +3,11 @@ package replica
 import (
 	"testing"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi/query"
 	"raftbank/internal/support/quota"
 )
 

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
 )
 
 // TestLongQuestion: to read 80 KB of JSON takes as long as a thousand transfers.
@@ -38,10 +38,10 @@ func TestDatastoreIsPaged(t *testing.T) {
 		}
 		b.ask(b.leader(1), m)
 	}
-	count := func(q api.DatastoreQuery) (rows, pages int, first api.ServerDatastore) {
+	count := func(q serverapi.DatastoreQuery) (rows, pages int, first serverapi.ServerDatastore) {
 		last := ^uint64(0)
 		for {
-			var d api.ServerDatastore
+			var d serverapi.ServerDatastore
 			b.admin(b.leader(1), wire.AdminDatastore, q, &d)
 			if pages++; pages == 1 {
 				first = d
@@ -62,22 +62,22 @@ func TestDatastoreIsPaged(t *testing.T) {
 			q.Before = d.Next
 		}
 	}
-	rows, pages, first := count(api.DatastoreQuery{})
+	rows, pages, first := count(serverapi.DatastoreQuery{})
 	if rows != n+1 || pages != (n+1)/view.MaxRows+1 || first.Total != n+1 || first.Truncated != n+1-view.MaxRows { // and genesis
 		t.Errorf("%d rows in %d pages, %d in all, %d left out of the first", rows, pages, first.Total, first.Truncated)
 	}
-	rows, pages, first = count(api.DatastoreQuery{Account: "7"})
+	rows, pages, first = count(serverapi.DatastoreQuery{Account: "7"})
 	if rows != 1 || pages != 3 || len(first.Entries) != 0 || first.Next != n+1-view.MaxScanned {
 		t.Errorf("account 7: %d rows in %d pages, the first went down to %d", rows, pages, first.Next)
 	}
-	var d api.ServerDatastore
+	var d serverapi.ServerDatastore
 	id := ledger.TransferID{7: 3}
-	b.admin(b.leader(1), wire.AdminDatastore, api.DatastoreQuery{ID: id.String()}, &d)
+	b.admin(b.leader(1), wire.AdminDatastore, serverapi.DatastoreQuery{ID: id.String()}, &d)
 	if d.Total != 1 || len(d.Entries) != 1 || d.Next != 0 {
 		t.Errorf("rows of one transfer: %+v", d)
 	}
 	index := d.Entries[0].Index
-	b.admin(b.leader(1), wire.AdminDatastore, api.DatastoreQuery{Limit: 1, From: index + 1}, &d)
+	b.admin(b.leader(1), wire.AdminDatastore, serverapi.DatastoreQuery{Limit: 1, From: index + 1}, &d)
 	if d.FirstIndex != index+1 || d.Total != n-wire.MaxBatch || d.Truncated != d.Total-1 {
 		t.Errorf("from index %d: first %d, total %d", index+1, d.FirstIndex, d.Total)
 	}

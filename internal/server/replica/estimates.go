@@ -1,9 +1,9 @@
 package replica
 
 import (
-	"raftbank/internal/api"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
 )
 
 // Estimated work for the parts of a query. A lookup may have to read from disk.
@@ -17,7 +17,7 @@ const (
 	reportWork   = 100 // a snapshot of the names for a page of a report
 	rowsWork     = 4   // of the datastore, with its JSON
 	eventRowWork = 2   // a row that is searched for events, with its part of their JSON
-	compactWork  = 1   // the same for api.CompactEvents
+	compactWork  = 1   // the same for serverapi.CompactEvents
 	identityWork = 1   // an account's number, name and currency, with their JSON
 	lineWork     = 1   // of a statement
 	cutRowsWork  = 10  // rows of an audit's cut that are scanned in a microsecond
@@ -40,9 +40,9 @@ const (
 func (q *queries) chargeLines(conn uint64, answer any) {
 	lines := 0
 	switch a := answer.(type) {
-	case *api.History:
+	case *serverapi.History:
 		lines = len(a.Lines)
-	case *api.Period:
+	case *serverapi.Period:
 		lines = len(a.Lines)
 	}
 	if jsonWork+lineWork*lines > cheapWork {

@@ -1,7 +1,7 @@
 package replica
 
 import (
-	"raftbank/internal/api/query"
+	"raftbank/internal/serverapi/query"
 	"raftbank/internal/support/quota"
 )
 

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // runPages runs jobs until no page of events can start.
@@ -65,7 +65,7 @@ func TestPollNeedsNoJob(t *testing.T) {
 	b := newBank(t).boot()
 	b.rows(100)
 	b.holdPages = true
-	if got := b.pageSizes(b.replicas[b.leader(1)].state.RowCount()-5, api.BulkEvents); !slices.Equal(got, []int{5}) {
+	if got := b.pageSizes(b.replicas[b.leader(1)].state.RowCount()-5, serverapi.BulkEvents); !slices.Equal(got, []int{5}) {
 		t.Errorf("pages of %v events", got)
 	}
 }

@@ -1,9 +1,9 @@
 package replica
 
 import (
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // isFoundingQuery reports whether a query asks any replica about the time 0.
@@ -15,7 +15,7 @@ func isFoundingQuery(m *wire.QueryRequest) bool {
 // is damaged, it reports no founding time: a block that no replica has would otherwise stop all
 // payments.
 func (r *Replica) answerFounding(c call, m *wire.QueryRequest) {
-	answer := &api.Finality{}
+	answer := &serverapi.Finality{}
 	var err error
 	_ = tryRead(r.options.Damage, func() { answer, err = r.view().Finality(query.Finality.Args(m)) })
 	r.tell(c, answer, err)

@@ -5,12 +5,12 @@ import (
 	"math"
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
 )
 
 // The first shard opens one plan at a time, and the parent accepts or cancels it. A client carries
@@ -18,7 +18,7 @@ import (
 
 // grow serves wire.AdminGrow. Every step starts from a read point, so a repeated one writes nothing.
 func (r *Replica) grow(c call, m *wire.AdminRequest) {
-	q, err := view.Decode[api.GrowRequest](m.Body)
+	q, err := view.Decode[serverapi.GrowRequest](m.Body)
 	if err != nil {
 		r.tell(c, nil, err)
 		return
@@ -34,16 +34,16 @@ func (r *Replica) grow(c call, m *wire.AdminRequest) {
 	r.reads.addUnversioned(c, func() {
 		switch {
 		case !r.open(c):
-		case q.Step == api.GrowStatus:
+		case q.Step == serverapi.GrowStatus:
 			r.answerPlan(c, p)
 		case !r.atLevel(c, ledger.LevelFacts) || !r.room(c, 0):
-		case q.Step == api.GrowOpen:
+		case q.Step == serverapi.GrowOpen:
 			r.openPlan(c, p)
-		case q.Step == api.GrowAccept:
+		case q.Step == serverapi.GrowAccept:
 			r.acceptPlan(c, p, q.Plan.Certificate)
-		case q.Step == api.GrowCancel:
+		case q.Step == serverapi.GrowCancel:
 			r.cancelPlan(c, p, q.Plan.Certificate)
-		case q.Step == api.GrowClose:
+		case q.Step == serverapi.GrowClose:
 			r.closePlan(c, p, q.Plan.Certificate)
 		default:
 			r.refusePlan(c, "unknown step %q", q.Step)
@@ -93,7 +93,7 @@ func (r *Replica) acceptPlan(c call, p ledger.Plan, certificate []byte) {
 	h, busy := r.state.Handover()
 	switch {
 	case !r.certified(c, txn.PlanOpened, p, certificate) || !r.isShard(c, p.Split.Parent):
-	case r.phaseOf(p) == api.GrowCancelled:
+	case r.phaseOf(p) == serverapi.GrowCancelled:
 		r.refusePlan(c, "cannot add %s: plan %d was cancelled", p.Split, p.Number)
 	case r.phaseOf(p) != "":
 		r.answerPlan(c, p)
@@ -179,13 +179,13 @@ func (r *Replica) phaseOf(p ledger.Plan) string {
 	switch {
 	case p.Split.Parent != r.options.Shard:
 	case same && h.Stage == ledger.HandoverSplit:
-		return api.GrowHandover
+		return serverapi.GrowHandover
 	case p.CarriedOut(r.smap):
-		return api.GrowDone
+		return serverapi.GrowDone
 	case r.state.PlanCancelled(p.Number):
-		return api.GrowCancelled
+		return serverapi.GrowCancelled
 	case same && h.Stage == ledger.HandoverFollowing:
-		return api.GrowLearning
+		return serverapi.GrowLearning
 	}
 	return ""
 }
@@ -193,7 +193,7 @@ func (r *Replica) phaseOf(p ledger.Plan) string {
 // answerPlan answers with the applied state of a plan. Without one, it describes the plan that this
 // shard is working on.
 func (r *Replica) answerPlan(c call, p ledger.Plan) {
-	reply := &api.GrowReply{Version: uint32(r.smap.Version())}
+	reply := &serverapi.GrowReply{Version: uint32(r.smap.Version())}
 	if open, ok := r.state.OpenPlan(); ok {
 		reply.Open = describePlan(open, r.options.Keys.SignPlan(txn.PlanOpened, open))
 	}
@@ -203,14 +203,14 @@ func (r *Replica) answerPlan(c call, p ledger.Plan) {
 	if reply.Phase = r.phaseOf(p); reply.Phase != "" {
 		reply.Plan = describePlan(p, nil)
 	}
-	if reply.Phase == api.GrowCancelled {
+	if reply.Phase == serverapi.GrowCancelled {
 		reply.Plan.Certificate = r.options.Keys.SignPlan(txn.PlanCancelled, p)
 	}
 	r.tell(c, reply, nil)
 }
 
 // planOf converts a request's plan. ok is false if a number does not fit its type.
-func planOf(q *api.Plan) (p ledger.Plan, ok bool) {
+func planOf(q *serverapi.Plan) (p ledger.Plan, ok bool) {
 	numbers := []int{q.Parent, q.Child}
 	p = ledger.Plan{Number: q.Number, Version: shard.Version(q.Version), Split: shard.Split{Parent: shard.ID(q.Parent), Child: shard.ID(q.Child)}}
 	for _, s := range q.Servers {
@@ -220,10 +220,10 @@ func planOf(q *api.Plan) (p ledger.Plan, ok bool) {
 	return p, slices.Min(numbers) >= 0 && int64(slices.Max(numbers)) <= math.MaxUint32
 }
 
-func describePlan(p ledger.Plan, certificate []byte) *api.Plan {
-	out := &api.Plan{Number: p.Number, Version: uint32(p.Version), Parent: int(p.Split.Parent), Child: int(p.Split.Child), Certificate: certificate}
+func describePlan(p ledger.Plan, certificate []byte) *serverapi.Plan {
+	out := &serverapi.Plan{Number: p.Number, Version: uint32(p.Version), Parent: int(p.Split.Parent), Child: int(p.Split.Child), Certificate: certificate}
 	for _, s := range p.Split.Servers {
-		out.Servers = append(out.Servers, api.PlanServer{ID: int(s.ID), Addr: s.Addr})
+		out.Servers = append(out.Servers, serverapi.PlanServer{ID: int(s.ID), Addr: s.Addr})
 	}
 	return out
 }

@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"testing"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 func forcedCaptureOfHold(n byte, releaseRest bool) ledger.Operation {

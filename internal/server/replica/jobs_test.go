@@ -3,9 +3,9 @@ package replica
 import (
 	"testing"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 // One caller's scans are limited and run one at a time, so they delay no other caller.

@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"testing"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 // fullLookup returns the largest lookup, of ids that no test uses.

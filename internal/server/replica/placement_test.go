@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 // In these tests C4 takes over the accounts 501-1000 from C1.

@@ -3,10 +3,10 @@ package replica
 import (
 	"testing"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 // asker puts questions to one replica over several connections and counts what comes back.

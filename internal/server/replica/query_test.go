@@ -8,12 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 func queried[T any](b *bank, s shard.ServerID, m *wire.QueryRequest) (v T) {
@@ -30,12 +30,12 @@ func queried[T any](b *bank, s shard.ServerID, m *wire.QueryRequest) (v T) {
 }
 
 // pagesOf reads a statement in pages of n lines, each from the next of the servers given.
-func (b *bank) pagesOf(a shard.Account, strong bool, n uint32, servers ...shard.ServerID) []api.HistoryLine {
+func (b *bank) pagesOf(a shard.Account, strong bool, n uint32, servers ...shard.ServerID) []serverapi.HistoryLine {
 	b.t.Helper()
 	m := &wire.QueryRequest{Kind: query.Statement.Number, Strong: strong, Account: a, Limit: n}
-	var all []api.HistoryLine
+	var all []serverapi.HistoryLine
 	for i := 0; ; i++ {
-		h := queried[api.History](b, servers[i%len(servers)], m)
+		h := queried[serverapi.History](b, servers[i%len(servers)], m)
 		all = append(all, h.Lines...)
 		if m.Cursor = h.Next; h.Next == "" {
 			return all
@@ -46,7 +46,7 @@ func (b *bank) pagesOf(a shard.Account, strong bool, n uint32, servers ...shard.
 	}
 }
 
-func linesText(lines []api.HistoryLine) string {
+func linesText(lines []serverapi.HistoryLine) string {
 	var s []string
 	for _, l := range lines {
 		s = append(s, fmt.Sprintf("%s %s %s = %s/%s", l.Result, l.Amount, l.Counterparty, l.Balance, l.Available))
@@ -88,7 +88,7 @@ func TestStatement(t *testing.T) {
 			t.Errorf("strong: %s", linesText(strong))
 		}
 	}
-	h := queried[api.History](b, 2, &wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Limit: 1})
+	h := queried[serverapi.History](b, 2, &wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Limit: 1})
 	applied, _ := b.replicas[2].state.Applied()
 	if h.Balance != "7" || h.PendingIn != "9" || h.Applied != applied || h.Server != 2 || h.Strong || h.Cluster != "C1" || h.Account != "3" {
 		t.Errorf("%+v", h)
@@ -102,13 +102,13 @@ func TestStrongStatementSettles(t *testing.T) {
 	rec := record(1, 3, 1003, 4)
 	b.prepare(1, rec)
 	b.prepare(2, rec)
-	stale := queried[api.History](b, b.leader(1), &wire.QueryRequest{Kind: query.Statement.Number, Account: 3})
+	stale := queried[serverapi.History](b, b.leader(1), &wire.QueryRequest{Kind: query.Statement.Number, Account: 3})
 	if got := linesText(stale.Lines); got != "reserved -4 1003 = 10/6, opening 10  = 10/10" || stale.PendingOut != "4" {
 		t.Errorf("stale: %s", got)
 	}
 	n := b.call(b.leader(1), &wire.QueryRequest{Kind: query.Statement.Number, Strong: true, Account: 3})
 	b.tick(6)
-	var strong api.History
+	var strong serverapi.History
 	if err := json.Unmarshal(b.one(n).Body, &strong); err != nil {
 		t.Fatal(err)
 	}
@@ -129,14 +129,14 @@ func TestShardTransfer(t *testing.T) {
 	t4.UserData, t4.Code = 1<<63, 7
 	rec := t4.Record()
 	ask := &wire.QueryRequest{Kind: query.Transfer.Number, ID: rec.ID()}
-	if got := queried[api.ShardTransfer](b, 2, ask); got.State != "none" || len(got.Entries) != 0 || !got.Up || got.Applied == 0 {
+	if got := queried[serverapi.ShardTransfer](b, 2, ask); got.State != "none" || len(got.Entries) != 0 || !got.Up || got.Applied == 0 {
 		t.Errorf("before: %+v", got)
 	}
 	b.prepare(1, rec)
 	b.prepare(2, rec)
 	b.tick(60)
 	for _, s := range b.servers() {
-		got := queried[api.ShardTransfer](b, s, ask)
+		got := queried[serverapi.ShardTransfer](b, s, ask)
 		if got.Shard == 3 {
 			if got.State != "none" {
 				t.Errorf("server %s, no participant: %+v", s, got)
@@ -149,7 +149,7 @@ func TestShardTransfer(t *testing.T) {
 		}
 	}
 	strong := &wire.QueryRequest{Kind: query.Transfer.Number, ID: rec.ID(), Strong: true}
-	if got := queried[api.ShardTransfer](b, b.leader(2), strong); got.State != "committed" || !got.Strong || got.Role != "leader" {
+	if got := queried[serverapi.ShardTransfer](b, b.leader(2), strong); got.State != "committed" || !got.Strong || got.Role != "leader" {
 		t.Errorf("strong: %+v", got)
 	}
 }
@@ -160,7 +160,7 @@ func TestQueriesAreRefused(t *testing.T) {
 	b.transfer(record(1, 3, 4, 2))
 	lead := b.leader(1)
 	follower := lead%3 + 1
-	page := queried[api.History](b, lead, &wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Limit: 1})
+	page := queried[serverapi.History](b, lead, &wire.QueryRequest{Kind: query.Statement.Number, Account: 3, Limit: 1})
 	for _, c := range []struct {
 		name   string
 		server shard.ServerID
@@ -192,7 +192,7 @@ func TestQueriesAreBounded(t *testing.T) {
 	}
 	b.ask(b.leader(1), m)
 	b.tick(6) // a follower hears of the commit with a later message
-	page := queried[api.History](b, 2, &wire.QueryRequest{Kind: query.Statement.Number, Account: 1, Limit: 1 << 30})
+	page := queried[serverapi.History](b, 2, &wire.QueryRequest{Kind: query.Statement.Number, Account: 1, Limit: 1 << 30})
 	if len(page.Lines) != view.MaxLines || page.Next == "" {
 		t.Errorf("a page of %d lines, next %q", len(page.Lines), page.Next)
 	}

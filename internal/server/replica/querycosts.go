@@ -1,10 +1,10 @@
 package replica
 
 import (
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // cost is the estimated work of a query in the event loop, without its scan or count, and the class
@@ -31,7 +31,7 @@ func periodCost(r *Replica, a query.PeriodArgs) cost { return statementCost(r, a
 // eventsCost includes the page's job, which takes processor time from payments too.
 func eventsCost(r *Replica, a query.EventsArgs) cost {
 	_, rows, _ := view.EventRows(r.state, a)
-	if a.Encoding == api.CompactEvents {
+	if a.Encoding == serverapi.CompactEvents {
 		return cost{jsonWork + compactWork*rows, eventQuery}
 	}
 	return cost{jsonWork + eventRowWork*rows, eventQuery}

@@ -3,9 +3,9 @@ package replica
 import (
 	"fmt"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi/query"
 )
 
 // queryTable has a row for each kind of query: its cost (querycosts.go), what a strong query waits

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
 )
 
 func TestEveryKindOfQueryHasARow(t *testing.T) {

@@ -1,10 +1,10 @@
 package replica
 
 import (
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
+	"raftbank/internal/serverapi/query"
 )
 
 // This file has what strong queries wait for after their read point. An answer must include every

@@ -5,12 +5,12 @@ import (
 	"slices"
 	"testing"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // runAuditScans runs jobs until no audit waits for one. Other tests run their jobs themselves.
@@ -84,9 +84,9 @@ func TestAuditOutlastsPayments(t *testing.T) {
 	r.state.Apply(applied+1, r.Group.Term(), &ledger.Entry{Commands: []ledger.Command{deposit}})
 	later := b.send(b.leader(1), &wire.AdminRequest{Kind: wire.AdminCheck})
 
-	audit := decodeBody[api.ShardAudit](t, b.one(n))
-	first := decodeBody[api.ServerCheck](t, b.one(check))
-	second := decodeBody[api.ServerCheck](t, b.one(later))
+	audit := decodeBody[serverapi.ShardAudit](t, b.one(n))
+	first := decodeBody[serverapi.ServerCheck](t, b.one(check))
+	second := decodeBody[serverapi.ServerCheck](t, b.one(later))
 	var got []string
 	for _, total := range slices.Concat(audit.Totals, first.Totals, second.Totals) {
 		got = append(got, total.Customers+total.Bank)
@@ -147,9 +147,9 @@ func TestCorruptedBalanceIsCounted(t *testing.T) {
 	(*ledger.Account)(slot.FieldByName("Account").Addr().UnsafePointer()).CreditsPosted.Lo++
 	r.options.Limits.CountSlice = 64
 	r.recounts.restsTo = 0
-	check := decodeBody[api.ServerCheck](t, b.ask(b.leader(1), &wire.AdminRequest{Kind: wire.AdminCheck}))
-	audit := decodeBody[api.ShardAudit](t, b.one(n))
-	for _, total := range []api.Total{check.Totals[0], audit.Totals[0]} {
+	check := decodeBody[serverapi.ServerCheck](t, b.ask(b.leader(1), &wire.AdminRequest{Kind: wire.AdminCheck}))
+	audit := decodeBody[serverapi.ShardAudit](t, b.one(n))
+	for _, total := range []serverapi.Total{check.Totals[0], audit.Totals[0]} {
 		if total.Customers != "10001" || total.Bank != "-10000" {
 			t.Errorf("got %+v, want one unit too many", total)
 		}

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"testing"
 
-	public "raftbank/api"
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // paymentToRefund moves 10 from C2 to account 3 on C1, which is its keeper.
@@ -68,19 +68,19 @@ func TestQueryShowsAcknowledgedRefunds(t *testing.T) {
 	b.acknowledge(refundOf(t, 2, 3).WithText("damaged"))
 	b.doom(refundOf(t, 3, 1))
 	b.prepare(1, refundOf(t, 4, 2)...)
-	var keeper, other api.Refunds
-	for s, into := range []*api.Refunds{&keeper, &other} {
+	var keeper, other serverapi.Refunds
+	for s, into := range []*serverapi.Refunds{&keeper, &other} {
 		reply := b.ask(b.leader(b.topology.Clusters[s].Shard), &wire.QueryRequest{Kind: query.Refunds.Number, Strong: true, ID: id(1)})
 		if err := json.Unmarshal(reply.Body, into); err != nil {
 			t.Fatal(err)
 		}
 	}
-	want := api.RefundLeg{Part: api.Part{From: 1003, To: 3, Amount: public.Units(10)}, Keeper: 1, Kept: true,
-		Refunded: public.Units(3), Pending: public.Units(2), Left: public.Units(7)}
+	want := serverapi.RefundLeg{Part: serverapi.Part{From: 1003, To: 3, Amount: api.Units(10)}, Keeper: 1, Kept: true,
+		Refunded: api.Units(3), Pending: api.Units(2), Left: api.Units(7)}
 	if r := keeper.Refunds; keeper.Legs[0] != want || len(r) != 2 || r[0].State != "committed" || r[0].Text != "damaged" || r[1].State != "prepared" {
 		t.Errorf("the keeper says %+v", keeper)
 	}
-	if other.State != "committed" || other.Legs[0] != (api.RefundLeg{Part: want.Part, Keeper: 1}) || len(other.Refunds) != 0 {
+	if other.State != "committed" || other.Legs[0] != (serverapi.RefundLeg{Part: want.Part, Keeper: 1}) || len(other.Refunds) != 0 {
 		t.Errorf("the payer's shard says %+v", other)
 	}
 }

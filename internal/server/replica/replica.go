@@ -6,12 +6,12 @@ import (
 
 	"go.etcd.io/raft/v3"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/support/quota"
 )
 
@@ -91,9 +91,9 @@ type Options struct {
 	// Unsent returns how many bytes of answers to a client's connection have not left; nil: never any.
 	Unsent func(conn uint64) int
 	// MoreStatus adds to a status what only the caller knows. May be nil.
-	MoreStatus func(*api.ServerStatus)
+	MoreStatus func(*serverapi.ServerStatus)
 	// Scrub answers check storage; nil: it is refused.
-	Scrub func(api.ScrubRequest) *api.ScrubReply
+	Scrub func(serverapi.ScrubRequest) *serverapi.ScrubReply
 	// PreferredLeader is usually raftgroup.PreferredLeader; nil: no server is preferred.
 	PreferredLeader func(*shard.Topology, shard.ID) shard.ServerID
 }

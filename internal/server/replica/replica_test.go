@@ -5,12 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/serverapi"
 )
 
 func TestTransferInsideAShard(t *testing.T) {
@@ -476,32 +476,32 @@ func TestAdmin(t *testing.T) {
 	b.transfer(record(2, 1, 2, 99))
 	b.prepare(1, record(3, 3, 1003, 4))
 	b.tick(1)
-	var d api.ServerDatastore
-	b.admin(1, wire.AdminDatastore, api.DatastoreQuery{Limit: 2}, &d)
+	var d serverapi.ServerDatastore
+	b.admin(1, wire.AdminDatastore, serverapi.DatastoreQuery{Limit: 2}, &d)
 	if d.Total != 4 || d.Truncated != 2 || len(d.Entries) != 2 || d.Entries[1].Kind != "prepare" || d.Entries[1].Outcome != "yes" ||
 		d.Entries[0].Outcome != "aborted" || d.Entries[0].Reason != "insufficient_funds" {
 		t.Errorf("datastore: %+v", d)
 	}
-	b.admin(1, wire.AdminDatastore, api.DatastoreQuery{Account: "2"}, &d)
+	b.admin(1, wire.AdminDatastore, serverapi.DatastoreQuery{Account: "2"}, &d)
 	if d.Total != 2 {
 		t.Errorf("datastore of account 2: %+v", d)
 	}
-	var doubt api.ServerInDoubt
+	var doubt serverapi.ServerInDoubt
 	b.admin(b.leader(1), wire.AdminInDoubt, nil, &doubt)
 	if len(doubt.Transfers) != 1 || doubt.Transfers[0].ID != id(3).String() || len(doubt.Transfers[0].Participants) != 2 {
 		t.Errorf("in doubt: %+v", doubt)
 	}
-	var ex api.ShardTransfer
-	b.admin(2, wire.AdminExplain, api.ExplainQuery{ID: id(3).String()}, &ex)
+	var ex serverapi.ShardTransfer
+	b.admin(2, wire.AdminExplain, serverapi.ExplainQuery{ID: id(3).String()}, &ex)
 	if ex.State != "prepared" || len(ex.Entries) != 1 {
 		t.Errorf("explain: %+v", ex)
 	}
-	var check api.ServerCheck
+	var check serverapi.ServerCheck
 	b.admin(1, wire.AdminCheck, nil, &check)
 	if check.Totals[0].Customers != "10000" || check.Totals[0].Bank != "-10000" || check.Prepared != 1 {
 		t.Errorf("check: %+v", check)
 	}
-	var st api.ServerStatus
+	var st serverapi.ServerStatus
 	b.admin(1, wire.AdminStatus, nil, &st)
 	if st.Leader == nil || *st.Leader != int(b.leader(1)) || st.Applied == 0 {
 		t.Errorf("status: %+v", st)

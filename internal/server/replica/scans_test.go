@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"testing"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // scanner sends scans to a leader, whose jobs run only when the test says so.
@@ -90,7 +90,7 @@ func TestCopiesOfAQueryShareAScan(t *testing.T) {
 		t.Errorf("%d scans ran, want 3", n)
 	}
 	for request, balance := range want {
-		page, err := view.Decode[api.Period](s.one(request).Body)
+		page, err := view.Decode[serverapi.Period](s.one(request).Body)
 		if err != nil || page.ClosingBalance != balance {
 			t.Errorf("request %d: balance %q, want %s: %v", request, page.ClosingBalance, balance, err)
 		}

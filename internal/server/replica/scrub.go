@@ -3,9 +3,9 @@ package replica
 import (
 	"fmt"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
 )
 
 // scrub passes a request of check storage to the replica's owner.
@@ -13,7 +13,7 @@ func (r *Replica) scrub(m *wire.AdminRequest) (any, error) {
 	if r.options.Scrub == nil {
 		return nil, fmt.Errorf("server %s runs without a scrub", r.options.Server)
 	}
-	q, err := view.Decode[api.ScrubRequest](m.Body)
+	q, err := view.Decode[serverapi.ScrubRequest](m.Body)
 	if err != nil {
 		return nil, err
 	}

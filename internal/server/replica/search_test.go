@@ -5,30 +5,32 @@ import (
 	"math"
 	"testing"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // oldestVoteIndex is a search index that proposes the oldest prepared vote, and has no totals.
 type oldestVoteIndex struct{}
 
-func (oldestVoteIndex) Search(a *ledger.Archive, _ *api.SearchQuery, _ []uint64, oldestPrepared uint64) view.Matches {
+func (oldestVoteIndex) Search(a *ledger.Archive, _ *serverapi.SearchQuery, _ []uint64, oldestPrepared uint64) view.Matches {
 	var m view.Match
 	a.Read(oldestPrepared, &m.Row)
 	m.Operation = a.OperationOf(&m.Row)
 	return view.Matches{Found: []view.Match{m}}
 }
 
-func (oldestVoteIndex) Totals(*ledger.Archive, *api.TotalsQuery) *api.PaymentTotals {
-	return &api.PaymentTotals{}
+func (oldestVoteIndex) Totals(*ledger.Archive, *serverapi.TotalsQuery) *serverapi.PaymentTotals {
+	return &serverapi.PaymentTotals{}
 }
 
 func (oldestVoteIndex) Linked(_ []ledger.Target, from, _ uint64) ([]uint64, uint64) { return nil, from }
 
-func (oldestVoteIndex) MetadataFilter(*api.AccountSearch) func(map[string]string) bool { return nil }
+func (oldestVoteIndex) MetadataFilter(*serverapi.AccountSearch) func(map[string]string) bool {
+	return nil
+}
 
 // askIndex sends a query for the search index to the leader of the first shard.
 func askIndex[T any](b *bank, kind wire.QueryKind, query any) (answer T) {
@@ -58,19 +60,19 @@ func TestSearchesAndTotalsDoNotHideAnUnfinishedTransfer(t *testing.T) {
 	s := b.replicas[b.leader(1)].state
 	voteNs := s.Rows(s.OldestVoteRow(), 1)[0].TimeNs
 
-	if page := askIndex[api.SearchPage](b, query.Search.Number, api.SearchQuery{FromNs: voteNs + 1}); len(page.Hits) != 1 {
+	if page := askIndex[serverapi.SearchPage](b, query.Search.Number, serverapi.SearchQuery{FromNs: voteNs + 1}); len(page.Hits) != 1 {
 		t.Errorf("a search from after the vote found %+v", page)
 	}
 	for _, c := range []struct {
-		query  api.TotalsQuery
+		query  serverapi.TotalsQuery
 		behind bool
 	}{
-		{api.TotalsQuery{Bounds: []int64{0, math.MaxInt64}}, true},
-		{api.TotalsQuery{Bounds: []int64{0, math.MaxInt64}, Accounts: []uint64{3}}, true},
-		{api.TotalsQuery{Bounds: []int64{0, math.MaxInt64}, Accounts: []uint64{4}}, false},
-		{api.TotalsQuery{Bounds: []int64{0, voteNs}}, false},
+		{serverapi.TotalsQuery{Bounds: []int64{0, math.MaxInt64}}, true},
+		{serverapi.TotalsQuery{Bounds: []int64{0, math.MaxInt64}, Accounts: []uint64{3}}, true},
+		{serverapi.TotalsQuery{Bounds: []int64{0, math.MaxInt64}, Accounts: []uint64{4}}, false},
+		{serverapi.TotalsQuery{Bounds: []int64{0, voteNs}}, false},
 	} {
-		if got := askIndex[api.PaymentTotals](b, query.PaymentTotals.Number, c.query); got.Behind != c.behind {
+		if got := askIndex[serverapi.PaymentTotals](b, query.PaymentTotals.Number, c.query); got.Behind != c.behind {
 			t.Errorf("%+v: behind is %v", c.query, got.Behind)
 		}
 	}

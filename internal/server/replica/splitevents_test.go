@@ -4,10 +4,10 @@ import (
 	"encoding/json"
 	"testing"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // TestTransferAcrossASplitHasOneEvent commits a transfer on C2 before a split, and on C4 after it.
@@ -25,7 +25,7 @@ func TestTransferAcrossASplitHasOneEvent(t *testing.T) {
 
 	for s, want := range map[shard.ID]int{1: 0, 2: 0, 4: 1} {
 		r := b.ask(b.leader(s), &wire.QueryRequest{Kind: query.Events.Number, Strong: true, Cursor: "0"})
-		var page api.Events
+		var page serverapi.Events
 		if err := json.Unmarshal(r.Body, &page); err != nil {
 			t.Fatalf("%s: status %d %s: %v", s, r.Status, r.Text, err)
 		}

@@ -1,10 +1,10 @@
 package replica
 
 import (
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/serverapi"
 )
 
 // PlacementFigures are what an operator needs to plan a split and to watch it.
@@ -13,7 +13,7 @@ type PlacementFigures struct {
 	Accounts uint64 // of customers
 	// Learner says that this server belongs to a new cluster and has not applied its split.
 	Learner bool
-	Split   *api.SplitStatus // nil: none is under way
+	Split   *serverapi.SplitStatus // nil: none is under way
 }
 
 func (r *Replica) placementFigures() PlacementFigures {
@@ -25,11 +25,11 @@ func (r *Replica) placementFigures() PlacementFigures {
 		me, cluster, _ := r.options.Topology.Server(r.options.Server)
 		applied, _ := r.state.Applied()
 		split := shard.Split{Parent: cluster.Parent, Child: cluster.Shard, Servers: []shard.Server{me}}
-		f.Learner, f.Split = true, splitStatus(split, api.SplitCopying, []raftgroup.LearnerStatus{own}, applied+own.Behind)
+		f.Learner, f.Split = true, splitStatus(split, serverapi.SplitCopying, []raftgroup.LearnerStatus{own}, applied+own.Behind)
 	} else if h, ok := r.state.Handover(); ok {
 		f.Split = splitStatus(h.Plan.Split, handoverStages[h.Stage], r.learners(), r.Group.Status().Commit)
 	} else if plan, ok := r.state.OpenPlan(); ok {
-		f.Split = splitStatus(plan.Split, api.SplitPlanned, nil, 0)
+		f.Split = splitStatus(plan.Split, serverapi.SplitPlanned, nil, 0)
 	}
 	return f
 }
@@ -47,15 +47,15 @@ func (r *Replica) learners() []raftgroup.LearnerStatus {
 }
 
 var handoverStages = map[ledger.HandoverStage]string{
-	ledger.HandoverFollowing: api.SplitCopying, ledger.HandoverSplit: api.SplitHandover, ledger.HandoverCancelled: api.SplitCancelled,
+	ledger.HandoverFollowing: serverapi.SplitCopying, ledger.HandoverSplit: serverapi.SplitHandover, ledger.HandoverCancelled: serverapi.SplitCancelled,
 }
 
 // splitStatus describes a split. progress is empty or has an element for each of its servers, and
 // commit is the index that they have to reach.
-func splitStatus(split shard.Split, stage string, progress []raftgroup.LearnerStatus, commit uint64) *api.SplitStatus {
-	s := &api.SplitStatus{Parent: int(split.Parent), Child: int(split.Child), Stage: stage}
+func splitStatus(split shard.Split, stage string, progress []raftgroup.LearnerStatus, commit uint64) *serverapi.SplitStatus {
+	s := &serverapi.SplitStatus{Parent: int(split.Parent), Child: int(split.Child), Stage: stage}
 	for i, server := range split.Servers {
-		l := api.LearnerStatus{Server: int(server.ID), Addr: server.Addr}
+		l := serverapi.LearnerStatus{Server: int(server.ID), Addr: server.Addr}
 		if i < len(progress) {
 			p := progress[i]
 			l.Phase, l.Behind, l.Note, l.Percent = p.Phase, p.Behind, p.Note, percentCopied(p, commit)
@@ -80,7 +80,7 @@ func percentCopied(l raftgroup.LearnerStatus, commit uint64) int {
 }
 
 // describePlacement adds the placement figures and the load to a status.
-func (r *Replica) describePlacement(s *api.ServerStatus) {
+func (r *Replica) describePlacement(s *serverapi.ServerStatus) {
 	f := r.placementFigures()
 	s.Placement, s.Accounts, s.Split = uint32(f.Version), f.Accounts, f.Split
 	for kind := range r.ends {

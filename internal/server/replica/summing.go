@@ -3,8 +3,8 @@ package replica
 import (
 	"slices"
 
-	"raftbank/internal/api/query"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi/query"
 )
 
 // After a block, a busy server rests sumRestFactor times as long as it took, but at most a second.

@@ -5,12 +5,12 @@ import (
 	"math"
 	"testing"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // newSummingScanner returns a leader that has some blocks of 8 rows to add up.
@@ -69,7 +69,7 @@ func TestBackgroundSumsDelayNoOtherJob(t *testing.T) {
 
 func TestBackgroundSumsDoNotCrossASplit(t *testing.T) {
 	s := newSummingScanner(t)
-	q := api.ReportQuery{Span: ledger.Span{To: math.MaxUint16, KnownNs: s.r.state.TimeNs()}, End: 8}
+	q := serverapi.ReportQuery{Span: ledger.Span{To: math.MaxUint16, KnownNs: s.r.state.TimeNs()}, End: 8}
 	s.tick(1)
 	job := s.r.NextJob()
 	job.Run()

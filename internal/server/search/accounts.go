@@ -4,12 +4,12 @@ import (
 	"maps"
 	"slices"
 
-	"raftbank/internal/api"
+	"raftbank/internal/serverapi"
 )
 
 // MetadataFilter implements view.SearchIndex. Accounts have no postings, so it does not use the
 // database, and works while that is rebuilt.
-func (*Index) MetadataFilter(q *api.AccountSearch) func(metadata map[string]string) bool {
+func (*Index) MetadataFilter(q *serverapi.AccountSearch) func(metadata map[string]string) bool {
 	text := newPattern(q.Text)
 	return func(metadata map[string]string) bool {
 		for key, want := range q.Metadata {

@@ -10,9 +10,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 // startNs is the time of a test history's first row.
@@ -207,7 +207,7 @@ func (b *testBank) flush() {
 }
 
 // search returns the first rows of all matches, which it reads in small pages.
-func (b *testBank) search(q api.SearchQuery) (rows []uint64) {
+func (b *testBank) search(q serverapi.SearchQuery) (rows []uint64) {
 	b.Helper()
 	b.catchUp()
 	for q.Limit = 7; ; {

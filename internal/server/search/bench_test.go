@@ -8,8 +8,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 // newDiskBank returns a bank whose index is on disk and has the default memory.
@@ -81,13 +81,13 @@ func BenchmarkSearch(b *testing.B) {
 		for _, text := range []string{"", "invoice", "ticket", "4711", "10031000", "DE89370400440532013000", "2025550143202555014320"} {
 			b.Run(who+"/"+text, func(b *testing.B) {
 				for b.Loop() {
-					bank.index.Search(a, &api.SearchQuery{Text: text, Series: account.Series(), Accounts: accounts, Limit: 50}, nil, a.Len())
+					bank.index.Search(a, &serverapi.SearchQuery{Text: text, Series: account.Series(), Accounts: accounts, Limit: 50}, nil, a.Len())
 				}
 			})
 		}
 		b.Run(who+"/totals", func(b *testing.B) {
 			for b.Loop() {
-				bank.index.Totals(a, &api.TotalsQuery{Accounts: accounts, Bounds: []int64{startNs, startNs + 96*quarterNs}})
+				bank.index.Totals(a, &serverapi.TotalsQuery{Accounts: accounts, Bounds: []int64{startNs, startNs + 96*quarterNs}})
 			}
 		})
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"raftbank/internal/api"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/scrub"
 )
 
@@ -47,7 +47,7 @@ func TestDamageWhileRunningRebuildsTheIndex(t *testing.T) {
 	for name, finds := range map[string]func(*testBank) bool{
 		"query": func(b *testBank) bool {
 			a := b.state.Archive()
-			return b.index.Search(a, &api.SearchQuery{Text: "4711", Limit: 9}, nil, a.Len()).Behind
+			return b.index.Search(a, &serverapi.SearchQuery{Text: "4711", Limit: 9}, nil, a.Len()).Behind
 		},
 		"compaction": func(b *testBank) bool {
 			db := tables{b.index}.acquire()
@@ -73,7 +73,7 @@ func TestDamageWhileRunningRebuildsTheIndex(t *testing.T) {
 				t.Fatal("the damage was not noticed")
 			}
 			b.awaitRebuild(old)
-			b.expect(api.SearchQuery{Text: "4711"}, second, first)
+			b.expect(serverapi.SearchQuery{Text: "4711"}, second, first)
 		})
 	}
 }
@@ -89,7 +89,7 @@ func TestDamageToAnyKindOfFileIsSurvivedAtStart(t *testing.T) {
 				b.index.Close()
 				b.flip(name, func(size int) int { return (size - 1) * third / 3 })
 				b.index = Open(b.options)
-				b.expect(api.SearchQuery{Text: "4711"}, row)
+				b.expect(serverapi.SearchQuery{Text: "4711"}, row)
 			})
 		}
 	}
@@ -110,8 +110,8 @@ func TestABadHistoryBlockCountsNoPaymentTwice(t *testing.T) {
 		}()
 	}
 	b.history.damaged = false
-	b.expect(api.SearchQuery{Text: "4711"}, row)
-	got := b.index.Totals(b.state.Archive(), &api.TotalsQuery{Bounds: []int64{startNs, startNs + quarterNs}})
+	b.expect(serverapi.SearchQuery{Text: "4711"}, row)
+	got := b.index.Totals(b.state.Archive(), &serverapi.TotalsQuery{Bounds: []int64{startNs, startNs + quarterNs}})
 	if len(got.Totals) != 1 || got.Totals[0].Paid != "11" {
 		t.Errorf("the totals are %+v, want 11 paid", got)
 	}

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
 )
 
 // decline records a hold of mia for books as declined.
@@ -21,7 +21,7 @@ func TestTheErasedWordsOfADeclineAreSwept(t *testing.T) {
 	b.flush()
 	proposed := func() bool {
 		before := b.history.reads
-		b.search(api.SearchQuery{Holds: true, Declined: true, Text: "pharmacy"})
+		b.search(serverapi.SearchQuery{Holds: true, Declined: true, Text: "pharmacy"})
 		return b.history.reads > before
 	}
 	b.erase(row)
@@ -44,7 +44,7 @@ func TestAnIndexFromBeforeDeclinesIsRebuilt(t *testing.T) {
 	})
 	b.flush()
 	b.restart()
-	if got := b.search(api.SearchQuery{Holds: true, Declined: true, Account: uint64(mia)}); !slices.Equal(got, []uint64{row}) {
+	if got := b.search(serverapi.SearchQuery{Holds: true, Declined: true, Account: uint64(mia)}); !slices.Equal(got, []uint64{row}) {
 		t.Errorf("found the rows %d, want %d", got, row)
 	}
 }

@@ -16,12 +16,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
-func (b *testBank) expect(q api.SearchQuery, want ...uint64) {
+func (b *testBank) expect(q serverapi.SearchQuery, want ...uint64) {
 	b.Helper()
 	if got := b.search(q); !slices.Equal(got, want) {
 		b.Errorf("%+v found rows %v, want %v", q, got, want)
@@ -61,7 +61,7 @@ func TestSearchAgreesWithAList(t *testing.T) {
 	}
 	slices.Reverse(all)
 	for range 150 {
-		var q api.SearchQuery
+		var q serverapi.SearchQuery
 		like, filters := all[random.IntN(len(all))], random.Uint32()&random.Uint32()
 		set := func(bit int) bool { return filters>>bit&1 != 0 }
 		if set(0) {
@@ -101,9 +101,9 @@ func TestOnlyThePayersClusterListsAPayment(t *testing.T) {
 	_, commit = b.vote("night", leg{hotel, mia, 5})
 	commit(b.nowNs)
 	b.write(ledger.Row{Kind: ledger.RowIntra, State: ledger.Aborted}, b.operation("night", leg{mia, noah, 5}))
-	b.expect(api.SearchQuery{Text: "night"}, outgoing)
-	b.expect(api.SearchQuery{Account: uint64(hotel)}, outgoing)
-	b.expect(api.SearchQuery{}, outgoing)
+	b.expect(serverapi.SearchQuery{Text: "night"}, outgoing)
+	b.expect(serverapi.SearchQuery{Account: uint64(hotel)}, outgoing)
+	b.expect(serverapi.SearchQuery{}, outgoing)
 }
 
 func TestAPeriodIncludesAnEarlierVoteThatCommittedInIt(t *testing.T) {
@@ -111,7 +111,7 @@ func TestAPeriodIncludesAnEarlierVoteThatCommittedInIt(t *testing.T) {
 	late, commit := b.vote("night", leg{mia, hotel, 5})
 	b.skip(5 * lateBlockRows)
 	b.nowNs += int64(time.Hour)
-	q := api.SearchQuery{Text: "night", FromNs: b.nowNs}
+	q := serverapi.SearchQuery{Text: "night", FromNs: b.nowNs}
 	b.expect(q)
 	b.oldestPrepared = late // the other shard may have voted in the period
 	b.expect(q, late)
@@ -134,7 +134,7 @@ func TestAPeriodIncludesPaymentsThatARestoreWroteAfterItsEnd(t *testing.T) {
 	b.nowNs = restoreNs
 	commit(lostNs)
 	b.pay("night", leg{mia, noah, 5})
-	b.expect(api.SearchQuery{Text: "night", ToNs: lostNs + 1}, voted, forced, survivor)
+	b.expect(serverapi.SearchQuery{Text: "night", ToNs: lostNs + 1}, voted, forced, survivor)
 }
 
 func TestOtherMatchesAreNotRead(t *testing.T) {
@@ -144,7 +144,7 @@ func TestOtherMatchesAreNotRead(t *testing.T) {
 		b.pay("order", leg{mia, books, 1})
 	}
 	b.catchUp()
-	for _, q := range []api.SearchQuery{{Text: "order 4711"}, {Text: "order", Series: noah.Series()}, {Account: uint64(noah)}} {
+	for _, q := range []serverapi.SearchQuery{{Text: "order 4711"}, {Text: "order", Series: noah.Series()}, {Account: uint64(noah)}} {
 		b.history.reads = 0
 		if b.expect(q, rare); b.history.reads > 10 {
 			t.Errorf("%+v read %d rows", q, b.history.reads)
@@ -178,10 +178,10 @@ func TestLongListsAreSearchedAndSwept(t *testing.T) {
 	}
 	check := func() {
 		t.Helper()
-		b.expect(api.SearchQuery{Text: "order"}, orders...)
-		b.expect(api.SearchQuery{Text: "order", Series: noah.Series()}, ofNoah...)
+		b.expect(serverapi.SearchQuery{Text: "order"}, orders...)
+		b.expect(serverapi.SearchQuery{Text: "order", Series: noah.Series()}, ofNoah...)
 		b.history.reads = 0
-		if b.expect(api.SearchQuery{Text: rare}, rares...); b.history.reads > 5*len(rares) {
+		if b.expect(serverapi.SearchQuery{Text: rare}, rares...); b.history.reads > 5*len(rares) {
 			t.Errorf("the search for %d rows read %d", len(rares), b.history.reads)
 		}
 	}
@@ -225,7 +225,7 @@ func TestAnOwnersSearchThatRunsOutOfTimeStopsAtOneOfItsRows(t *testing.T) {
 	b.catchUp()
 	var set rowSet
 	s := b.index.snapshot(b.state.Archive(), func(s *snapshot, recent []*segment) {
-		set = lookup{s, recent, time.Time{}}.candidates(newMatcher(&api.SearchQuery{Text: "secret", Series: noah.Series()}, nil))
+		set = lookup{s, recent, time.Time{}}.candidates(newMatcher(&serverapi.SearchQuery{Text: "secret", Series: noah.Series()}, nil))
 	})
 	defer s.release()
 	if stop := set.seek(b.history.Len(), 0); !slices.Contains(own, stop-1) {
@@ -260,15 +260,15 @@ func TestErasedWordsAreHiddenAtOnceAndThenLeaveTheDisk(t *testing.T) {
 	}
 	b.flush()
 	b.erase(erased)
-	b.expect(api.SearchQuery{Text: "Zacharias"})
+	b.expect(serverapi.SearchQuery{Text: "Zacharias"})
 	if b.flush(); !onDisk() {
 		t.Fatal("the test does not find the word on disk before the sweep")
 	}
 	if err := b.index.db.sweep(t.Context()); err != nil || onDisk() {
 		t.Errorf("the word is still on disk after the sweep; error: %v", err)
 	}
-	b.expect(api.SearchQuery{Text: "order"}, kept)
-	b.expect(api.SearchQuery{Account: uint64(mia)}, kept, erased)
+	b.expect(serverapi.SearchQuery{Text: "order"}, kept)
+	b.expect(serverapi.SearchQuery{Account: uint64(mia)}, kept, erased)
 }
 
 func TestRebuild(t *testing.T) {
@@ -312,7 +312,7 @@ func TestRebuild(t *testing.T) {
 			b.index.Close()
 			row = damage(b, row)
 			b.index = Open(b.options)
-			b.expect(api.SearchQuery{Text: "4711"}, row)
+			b.expect(serverapi.SearchQuery{Text: "4711"}, row)
 		})
 	}
 }
@@ -342,17 +342,17 @@ func TestAFullDiskMakesAnswersBehind(t *testing.T) {
 	}
 	row, last := b.pay("4711", leg{mia, books, 1}), b.pay("", leg{mia, books, 1})
 	a := b.state.Archive()
-	if m := b.index.Search(a, &api.SearchQuery{Text: "4711", Limit: 1}, nil, a.Len()); !m.Behind || len(b.tables()) > 0 {
+	if m := b.index.Search(a, &serverapi.SearchQuery{Text: "4711", Limit: 1}, nil, a.Len()); !m.Behind || len(b.tables()) > 0 {
 		t.Errorf("got %+v and %d tables, want an answer that is behind, and none", m, len(b.tables()))
 	}
-	if totals := b.index.Totals(a, &api.TotalsQuery{Bounds: []int64{startNs, startNs + quarterNs}}); !totals.Behind {
+	if totals := b.index.Totals(a, &serverapi.TotalsQuery{Bounds: []int64{startNs, startNs + quarterNs}}); !totals.Behind {
 		t.Error("the totals are not marked as behind")
 	}
-	if m := b.index.Search(a, &api.SearchQuery{Limit: 1}, nil, a.Len()); m.Behind || len(m.Found) != 1 || m.Found[0].Row.Position != last {
+	if m := b.index.Search(a, &serverapi.SearchQuery{Limit: 1}, nil, a.Len()); m.Behind || len(m.Found) != 1 || m.Found[0].Row.Position != last {
 		t.Errorf("the newest payment needs no index, but got %+v", m)
 	}
 	b.index.SetDiskFull(false)
-	b.expect(api.SearchQuery{Text: "4711"}, row)
+	b.expect(serverapi.SearchQuery{Text: "4711"}, row)
 }
 
 func TestAFailedWriteRebuildsTheIndex(t *testing.T) {
@@ -369,7 +369,7 @@ func TestAFailedWriteRebuildsTheIndex(t *testing.T) {
 	for range 10 * chunkRows {
 		b.pay("", leg{mia, books, 1})
 	}
-	if b.expect(api.SearchQuery{Text: "4711"}, row); failures.Load() <= 3 {
+	if b.expect(serverapi.SearchQuery{Text: "4711"}, row); failures.Load() <= 3 {
 		t.Errorf("only %d writes were attempted", failures.Load())
 	}
 }

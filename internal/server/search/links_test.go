@@ -4,10 +4,10 @@ import (
 	"slices"
 	"testing"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // capture writes a forced capture of a hold, and returns its first row.
@@ -21,13 +21,13 @@ func (b *testBank) capture(hold ledger.TransferID, outcome ledger.TransferState)
 func (b *testBank) related(hold ledger.TransferID) (rows []uint64, requests int) {
 	v := &view.View{State: b.state, Index: b.index, ScanBudget: 1}
 	for from := uint64(0); from < b.history.Len(); requests++ {
-		scan, _ := v.Related(query.RelatedArgs{Query: query.Encode(api.RelatedQuery{From: from, Payments: []string{hold.String()}})})
+		scan, _ := v.Related(query.RelatedArgs{Query: query.Encode(serverapi.RelatedQuery{From: from, Payments: []string{hold.String()}})})
 		scan.Run(b.state.Archive())
 		answer, err := scan.Answer(v)
 		if err != nil {
 			b.Fatal(err)
 		}
-		page := answer.(*api.RelatedPage)
+		page := answer.(*serverapi.RelatedPage)
 		for _, r := range page.Found {
 			rows = append(rows, r.Row)
 		}

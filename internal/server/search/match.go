@@ -3,15 +3,15 @@ package search
 import (
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
 )
 
 // matcher decides from the rows alone whether a payment matches a query.
 type matcher struct {
-	query           *api.SearchQuery
+	query           *serverapi.SearchQuery
 	named           []uint64 // first rows of the ids that the free text stands for
 	text, reference *pattern // nil if the query has none
 	hashes          []uint64 // that every match is indexed under, except the named ones
@@ -19,7 +19,7 @@ type matcher struct {
 	notes           noteReader
 }
 
-func newMatcher(q *api.SearchQuery, named []uint64) *matcher {
+func newMatcher(q *serverapi.SearchQuery, named []uint64) *matcher {
 	m := &matcher{
 		query: q, named: named, text: newPattern(q.Text), reference: newPattern(q.Reference),
 		accounts: slices.Sorted(slices.Values(q.Accounts)),

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"unicode"
 
-	"raftbank/internal/api"
+	"raftbank/internal/serverapi"
 )
 
 // spells reports whether one word is the same as one or more others without their separators.
@@ -114,7 +114,7 @@ func TestSearchAgreesWithTheMatchingRule(t *testing.T) {
 				want = append(want, rows[i])
 			}
 		}
-		b.expect(api.SearchQuery{Text: query}, want...)
+		b.expect(serverapi.SearchQuery{Text: query}, want...)
 		matched += min(1, len(want))
 	}
 	if matched < queries/3 || matched > queries*9/10 {
@@ -129,7 +129,7 @@ func TestWordsBeyondTheLookupLimitAreChecked(t *testing.T) {
 	long := strings.Repeat("abcdefghij0123456789klmnopqrst0123456789 ", 3)
 	row := b.pay(long+"last", leg{mia, books, 1})
 	b.pay(long+"other", leg{mia, books, 1})
-	b.expect(api.SearchQuery{Text: long + "last"}, row)
+	b.expect(serverapi.SearchQuery{Text: long + "last"}, row)
 }
 
 func TestAWordWithOtherSeparatorsIsFoundWithoutReadingOtherRows(t *testing.T) {
@@ -140,7 +140,7 @@ func TestAWordWithOtherSeparatorsIsFoundWithoutReadingOtherRows(t *testing.T) {
 	}
 	b.catchUp()
 	b.history.reads = 0
-	if b.expect(api.SearchQuery{Text: "INV000123"}, rows[123]); b.history.reads > 10 {
+	if b.expect(serverapi.SearchQuery{Text: "INV000123"}, rows[123]); b.history.reads > 10 {
 		t.Errorf("the search read %d rows", b.history.reads)
 	}
 }

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/server/view"
+	"raftbank/internal/serverapi"
 )
 
 const (
@@ -18,7 +18,7 @@ const (
 )
 
 // Search implements view.SearchIndex. The query must be valid.
-func (x *Index) Search(a *ledger.Archive, q *api.SearchQuery, named []uint64, oldestPrepared uint64) (out view.Matches) {
+func (x *Index) Search(a *ledger.Archive, q *serverapi.SearchQuery, named []uint64, oldestPrepared uint64) (out view.Matches) {
 	m := newMatcher(q, named)
 	var set rowSet
 	var deadline time.Time

@@ -6,13 +6,13 @@ import (
 	"math/big"
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 // Totals implements view.SearchIndex. The query must be valid.
-func (x *Index) Totals(a *ledger.Archive, q *api.TotalsQuery) *api.PaymentTotals {
+func (x *Index) Totals(a *ledger.Archive, q *serverapi.TotalsQuery) *serverapi.PaymentTotals {
 	type period struct {
 		number   int
 		currency shard.Currency
@@ -51,12 +51,12 @@ func (x *Index) Totals(a *ledger.Archive, q *api.TotalsQuery) *api.PaymentTotals
 	for value := range s.stored(totalsName(series), firstRowSince(a, q.Bounds[0])) {
 		decodeTallies(series, value, add)
 	}
-	out := &api.PaymentTotals{Behind: s.rows < a.Len() || s.err != nil, ByType: q.Types != nil}
+	out := &serverapi.PaymentTotals{Behind: s.rows < a.Len() || s.err != nil, ByType: q.Types != nil}
 	for _, p := range slices.SortedFunc(maps.Keys(sums), func(a, b period) int {
 		return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(a.currency, b.currency))
 	}) {
 		t := sums[p]
-		out.Totals = append(out.Totals, api.PeriodTotal{
+		out.Totals = append(out.Totals, serverapi.PeriodTotal{
 			Period: p.number, Currency: p.currency.String(), Payments: t.payments, Refunds: t.refunds,
 			Paid: t.sums[sumPaid].String(), Refunded: t.sums[sumRefunded].String(),
 			Fees:   new(big.Int).Sub(t.sums[sumFeesPaid].Big(), t.sums[sumFeesReturned].Big()).String(),

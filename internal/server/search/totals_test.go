@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 func TestTotals(t *testing.T) {
@@ -29,21 +29,21 @@ func TestTotals(t *testing.T) {
 	refund, _ := ledger.NewRefund(ledger.TransferID{1}, order, []ledger.Amount{ledger.Units(250), {}, ledger.Units(5)})
 	b.write(ledger.Row{Kind: ledger.RowIntra, State: ledger.Committed}, refund)
 
-	check := func(accounts []uint64, want ...api.PeriodTotal) {
+	check := func(accounts []uint64, want ...serverapi.PeriodTotal) {
 		t.Helper()
 		b.catchUp()
-		got := b.index.Totals(b.state.Archive(), &api.TotalsQuery{Bounds: []int64{startNs, startNs + day, startNs + 2*day}, Accounts: accounts})
+		got := b.index.Totals(b.state.Archive(), &serverapi.TotalsQuery{Bounds: []int64{startNs, startNs + day, startNs + 2*day}, Accounts: accounts})
 		if got.Behind || !reflect.DeepEqual(got.Totals, want) {
 			t.Errorf("accounts %v:\n got %+v\nwant %+v", accounts, got, want)
 		}
 	}
 	for range 2 { // in memory, and then on disk
 		check(nil,
-			api.PeriodTotal{Currency: "EUR", Payments: 2, Paid: "1040", Refunded: "0", Fees: "20", TopUps: "5000", Payouts: "300"},
-			api.PeriodTotal{Period: 1, Currency: "EUR", Refunds: 1, Paid: "0", Refunded: "250", Fees: "-5", TopUps: "0", Payouts: "0"})
+			serverapi.PeriodTotal{Currency: "EUR", Payments: 2, Paid: "1040", Refunded: "0", Fees: "20", TopUps: "5000", Payouts: "300"},
+			serverapi.PeriodTotal{Period: 1, Currency: "EUR", Refunds: 1, Paid: "0", Refunded: "250", Fees: "-5", TopUps: "0", Payouts: "0"})
 		check([]uint64{uint64(books)},
-			api.PeriodTotal{Currency: "EUR", Payments: 1, Paid: "900", Refunded: "0", Fees: "20", TopUps: "0", Payouts: "300"},
-			api.PeriodTotal{Period: 1, Currency: "EUR", Payments: 1, Refunds: 1, Paid: "7", Refunded: "250", Fees: "-5", TopUps: "0", Payouts: "0"})
+			serverapi.PeriodTotal{Currency: "EUR", Payments: 1, Paid: "900", Refunded: "0", Fees: "20", TopUps: "0", Payouts: "300"},
+			serverapi.PeriodTotal{Period: 1, Currency: "EUR", Payments: 1, Refunds: 1, Paid: "7", Refunded: "250", Fees: "-5", TopUps: "0", Payouts: "0"})
 		b.flush()
 		b.restart()
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/api"
+	"raftbank/internal/serverapi"
 )
 
 // indexedUnder reports whether the index proposes a text for a query.
@@ -17,7 +17,7 @@ func indexedUnder(text, query string) bool {
 		recent.post(wordTerm(hash), 0)
 	}
 	l := lookup{&snapshot{rows: 1}, []*segment{recent}, time.Now().Add(time.Hour)}
-	return l.candidates(newMatcher(&api.SearchQuery{Text: query}, nil)).seek(1, 0) == 1
+	return l.candidates(newMatcher(&serverapi.SearchQuery{Text: query}, nil)).seek(1, 0) == 1
 }
 
 func TestWordsMatchAsPeopleTypeThem(t *testing.T) {
@@ -86,7 +86,7 @@ func TestWordsMatchAsPeopleTypeThem(t *testing.T) {
 	} {
 		b := newTestBank(t)
 		b.pay(c.text, leg{mia, books, 1})
-		for _, q := range []api.SearchQuery{{Text: c.query}, {Reference: c.query, Series: mia.Series()}} {
+		for _, q := range []serverapi.SearchQuery{{Text: c.query}, {Reference: c.query, Series: mia.Series()}} {
 			if got := len(b.search(q)) == 1; got != c.want {
 				t.Errorf("%+v finds %q: %v, want %v", q, c.text, got, c.want)
 			}

@@ -6,17 +6,17 @@ import (
 	"strconv"
 	"strings"
 
-	public "raftbank/api"
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
-func accountOf(n *ledger.Named) api.Account {
+func accountOf(n *ledger.Named) serverapi.Account {
 	a := &n.Account
-	return api.Account{
+	return serverapi.Account{
 		Account: n.Number.String(), Name: n.Name, Currency: a.Currency.String(), State: stateOf(a.State), Version: a.Version,
 		Balance: a.Balance().String(), Available: availableOf(a), Held: a.Held.String(),
 		PendingIn: a.CreditsPending.String(), PendingOut: a.DebitsPending.String(), CreditLine: a.CreditLine.String(),
@@ -24,8 +24,8 @@ func accountOf(n *ledger.Named) api.Account {
 	}
 }
 
-func stateOf(s ledger.AccountState) public.AccountState {
-	return public.AccountState(ledger.AccountStateName(s))
+func stateOf(s ledger.AccountState) api.AccountState {
+	return api.AccountState(ledger.AccountStateName(s))
 }
 
 // closingCursor reads the audit's number, and the place from which to go on: number.slot.rest, of which the last two may be missing,
@@ -57,7 +57,7 @@ func CutOf(m query.ClosingArgs) uint32 {
 }
 
 // Closing returns a page of all accounts, with the balances that an audit's cut found. Credit line and state are those of now.
-func (v *View) Closing(m query.ClosingArgs) (*api.Accounts, error) {
+func (v *View) Closing(m query.ClosingArgs) (*serverapi.Accounts, error) {
 	number, from, err := v.closingCursor(m)
 	if err != nil {
 		return nil, fmt.Errorf("invalid audit cursor %q", m.Cursor)
@@ -66,10 +66,10 @@ func (v *View) Closing(m query.ClosingArgs) (*api.Accounts, error) {
 	if !ok || v.State.HasPreparedBefore(number) {
 		return nil, fmt.Errorf("%s has no completed audit %d: run a new audit", v.State.Shard(), number)
 	}
-	out := &api.Accounts{Accounts: []api.Account{}}
+	out := &serverapi.Accounts{Accounts: []serverapi.Account{}}
 	for i := range list {
 		a := accountOf(&list[i])
-		out.Accounts = append(out.Accounts, api.Account{
+		out.Accounts = append(out.Accounts, serverapi.Account{
 			Account: a.Account, Name: a.Name, Currency: a.Currency, State: a.State, Balance: a.Balance,
 			CreditLine: a.CreditLine, MaxBalance: a.MaxBalance,
 		})
@@ -89,7 +89,7 @@ func (v *View) Accounts(m query.AccountsArgs) (any, error) {
 	if m.Options.Identity {
 		return v.identities(m), nil
 	}
-	out, o := &api.Accounts{Accounts: []api.Account{}}, m.Options
+	out, o := &serverapi.Accounts{Accounts: []serverapi.Account{}}, m.Options
 	list := v.named(m)
 	if len(m.Names)+len(m.Accounts) == 0 {
 		list, out.Next = v.State.Filter(m.Prefix, m.Cursor, Lines(m.Limit), accountFilter(m.AccountList))
@@ -105,12 +105,12 @@ func (v *View) Accounts(m query.AccountsArgs) (any, error) {
 }
 
 // identities returns what never changes of the accounts with some names and numbers.
-func (v *View) identities(m query.AccountsArgs) *api.Identities {
+func (v *View) identities(m query.AccountsArgs) *serverapi.Identities {
 	list := v.named(m)
-	out := &api.Identities{Accounts: make([]api.Identity, len(list))}
+	out := &serverapi.Identities{Accounts: make([]serverapi.Identity, len(list))}
 	for i := range list {
 		n := &list[i]
-		out.Accounts[i] = api.Identity{Account: n.Number.String(), Name: n.Name, Currency: n.Account.Currency.String()}
+		out.Accounts[i] = serverapi.Identity{Account: n.Number.String(), Name: n.Name, Currency: n.Account.Currency.String()}
 	}
 	return out
 }
@@ -144,20 +144,20 @@ func accountFilter(m query.AccountList) func(*ledger.Account) bool {
 
 // metadataOf reads the JSON object that clients store as metadata. The ledger accepts any text,
 // and one account with something else must not make a whole list unreadable.
-func metadataOf(text string) *public.Metadata {
+func metadataOf(text string) *api.Metadata {
 	if text == "" {
 		return nil
 	}
-	metadata, err := Decode[public.Metadata]([]byte(text))
+	metadata, err := Decode[api.Metadata]([]byte(text))
 	if err != nil {
-		metadata = public.Metadata{"text": text}
+		metadata = api.Metadata{"text": text}
 	}
 	return &metadata
 }
 
 // AccountChanges returns a page of the versions of an account, newest first.
-func (v *View) AccountChanges(m query.AccountPage) (*api.AccountChanges, error) {
-	out := &api.AccountChanges{Changes: []api.AccountChange{}}
+func (v *View) AccountChanges(m query.AccountPage) (*serverapi.AccountChanges, error) {
+	out := &serverapi.AccountChanges{Changes: []serverapi.AccountChange{}}
 	now, ok := v.State.Account(m.Account)
 	if !ok || m.Account.OfBank() {
 		return out, nil
@@ -173,7 +173,7 @@ func (v *View) AccountChanges(m query.AccountPage) (*api.AccountChanges, error) 
 	for ; end > 0 && len(out.Changes) < Lines(m.Limit); end-- {
 		c, ok := v.accountChange(m.Account, uint32(end-1))
 		if !ok {
-			return &api.AccountChanges{Indexing: true}, nil
+			return &serverapi.AccountChanges{Indexing: true}, nil
 		}
 		out.Changes = append(out.Changes, c)
 	}
@@ -181,15 +181,15 @@ func (v *View) AccountChanges(m query.AccountPage) (*api.AccountChanges, error) 
 }
 
 // accountChange returns one version of an account. ok is as for ledger.State.AccountChange.
-func (v *View) accountChange(a shard.Account, version uint32) (out api.AccountChange, ok bool) {
+func (v *View) accountChange(a shard.Account, version uint32) (out serverapi.AccountChange, ok bool) {
 	c, ok := v.State.AccountChange(a, version)
 	return changeOf(&c, version), ok
 }
 
-func changeOf(c *ledger.AccountChange, version uint32) api.AccountChange {
-	out := api.AccountChange{
-		Version: version, TimeNs: c.TimeNs, Changed: []string{}, Actor: public.ActorOf(c.Actor),
-		CreditLine: public.Amount(c.CreditLine), State: stateOf(c.State), MaxBalance: c.Cap.String(),
+func changeOf(c *ledger.AccountChange, version uint32) serverapi.AccountChange {
+	out := serverapi.AccountChange{
+		Version: version, TimeNs: c.TimeNs, Changed: []string{}, Actor: api.ActorOf(c.Actor),
+		CreditLine: api.Amount(c.CreditLine), State: stateOf(c.State), MaxBalance: c.Cap.String(),
 	}
 	if version > 0 && c.CreditLine != c.Before.CreditLine {
 		out.Changed = append(out.Changed, "credit_line")
@@ -207,7 +207,7 @@ func changeOf(c *ledger.AccountChange, version uint32) api.AccountChange {
 }
 
 // Holds returns the hold of an id, ended or not, or the active holds of a payer.
-func (v *View) Holds(m query.HoldsArgs) (*api.Holds, error) {
+func (v *View) Holds(m query.HoldsArgs) (*serverapi.Holds, error) {
 	if m.ID.IsZero() {
 		return v.holdPage(m.AccountPage, v.State.HoldsOf), nil
 	}
@@ -215,12 +215,12 @@ func (v *View) Holds(m query.HoldsArgs) (*api.Holds, error) {
 }
 
 // HoldsFor returns the active holds for a payee.
-func (v *View) HoldsFor(m query.AccountPage) (*api.Holds, error) {
+func (v *View) HoldsFor(m query.AccountPage) (*serverapi.Holds, error) {
 	return v.holdPage(m, v.State.HoldsFor), nil
 }
 
-func (v *View) holdPage(m query.AccountPage, list func(a shard.Account, before uint64, limit int) []ledger.Hold) *api.Holds {
-	out := &api.Holds{Holds: []api.Hold{}, TimeNs: v.State.TimeNs()}
+func (v *View) holdPage(m query.AccountPage, list func(a shard.Account, before uint64, limit int) []ledger.Hold) *serverapi.Holds {
+	out := &serverapi.Holds{Holds: []serverapi.Hold{}, TimeNs: v.State.TimeNs()}
 	before, err := strconv.ParseUint(m.Cursor, 10, 64)
 	if err != nil {
 		before = v.State.RowCount()
@@ -237,7 +237,7 @@ func (v *View) holdPage(m query.AccountPage, list func(a shard.Account, before u
 }
 
 // endedHoldInfo converts a hold that has ended with a row, and says how.
-func endedHoldInfo(history holdSource, h *ledger.Hold, end *ledger.Row) api.Hold {
+func endedHoldInfo(history holdSource, h *ledger.Hold, end *ledger.Row) serverapi.Hold {
 	out := holdInfo(history, h, "ended")
 	out.EndActor = actorOf(history, end)
 	switch {
@@ -257,10 +257,10 @@ func (v *View) has(a shard.Account) bool {
 	return ok
 }
 
-func holdInfo(history holdSource, h *ledger.Hold, status string) api.Hold {
+func holdInfo(history holdSource, h *ledger.Hold, status string) serverapi.Hold {
 	captured, _ := h.Amount.Sub(h.Rest)
 	rows := history.Rows(h.Row, 1)
-	return api.Hold{
+	return serverapi.Hold{
 		ID: h.ID.String(), From: h.Payer.String(), To: h.Payee.String(), Amount: h.Amount.String(), Currency: h.Currency.String(),
 		Status: status, Rest: h.Rest.String(), Captured: captured.String(), Reserved: h.Reserved.String(), End: h.End, Row: h.Row,
 		Text: history.TextOf(&rows[0]), PlacedNs: rows[0].TimeNs, Requested: requestedText(&rows[0]), Initial: initialText(h, &rows[0]), Forced: rows[0].Record.Forced(),

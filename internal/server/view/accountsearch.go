@@ -4,9 +4,9 @@ import (
 	"errors"
 	"unicode/utf8"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Metadata is in the history, so a search by it is a Scan. One request examines at most
@@ -33,7 +33,7 @@ func (v *View) SearchAccounts(m query.AccountSearchArgs) (*Scan, error) {
 	if err != nil {
 		return nil, err
 	}
-	if utf8.RuneCountInString(q.Text) > api.MaxSearchText || len(q.Metadata) > api.MaxSearchPairs {
+	if utf8.RuneCountInString(q.Text) > serverapi.MaxSearchText || len(q.Metadata) > serverapi.MaxSearchPairs {
 		return nil, errors.New("the search has too much text, or too many metadata pairs")
 	}
 	s, index := &accountSearch{request: m.AccountList}, v.Index
@@ -67,7 +67,7 @@ func (s *accountSearch) matchesText(text string) bool {
 // answer returns the matches as they are now. A change of the metadata erases the text that the
 // scan was to read, so such an account is checked again: it may match both before and after.
 func (s *accountSearch) answer(v *View) (any, error) {
-	out, keep, rechecked := &api.Accounts{Accounts: []api.Account{}}, accountFilter(s.request), 0
+	out, keep, rechecked := &serverapi.Accounts{Accounts: []serverapi.Account{}}, accountFilter(s.request), 0
 	for i := range s.places {
 		p := &s.places[i]
 		if i == len(s.matched) || rechecked == maxRechecked {

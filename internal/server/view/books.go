@@ -4,16 +4,16 @@ import (
 	"encoding/hex"
 	"fmt"
 
-	public "raftbank/api"
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Chart returns the shard's copy of the chart.
-func (v *View) Chart() *api.ChartCopy {
+func (v *View) Chart() *serverapi.ChartCopy {
 	s := v.State
-	c := &api.ChartCopy{
+	c := &serverapi.ChartCopy{
 		Bank: hex.EncodeToString(s.Genesis().Bank[:]), Level: s.Marks().Level,
 		FoundedNs: s.Rows(0, 1)[0].TimeNs, BookNs: s.BookNs(), FinalBeforeNs: s.FinalBeforeNs(), Rows: s.RowCount(),
 	}
@@ -25,7 +25,7 @@ func (v *View) Chart() *api.ChartCopy {
 }
 
 // describeChartRow words an entry of the chart for the datastore. A name follows in the next row.
-func describeChartRow(e *api.Entry, c ledger.ChartEntry) {
+func describeChartRow(e *serverapi.Entry, c ledger.ChartEntry) {
 	if e.ID, e.From, e.Amount = "", "", ""; c.Account == 0 {
 		e.To = ""
 	}
@@ -37,9 +37,9 @@ func describeChartRow(e *api.Entry, c ledger.ChartEntry) {
 	case ledger.ChartZone:
 		e.Text = "time zone"
 	case ledger.ChartLock:
-		e.Text = "locked through " + public.DateOf(c.Day)
+		e.Text = "locked through " + api.DateOf(c.Day)
 	case ledger.ChartReopen:
-		e.Text = "reopened from " + public.DateOf(c.Day+1)
+		e.Text = "reopened from " + api.DateOf(c.Day+1)
 	case ledger.ChartConfirm:
 		e.Text = "confirmed by every cluster"
 	case ledger.ChartOffset:
@@ -55,10 +55,10 @@ func describeChartRow(e *api.Entry, c ledger.ChartEntry) {
 const maxZoneOffsets = 400
 
 // ChartCopy is Chart for a query.
-func (v *View) ChartCopy(query.AtTime) (*api.ChartCopy, error) { return v.Chart(), nil }
+func (v *View) ChartCopy(query.AtTime) (*serverapi.ChartCopy, error) { return v.Chart(), nil }
 
 // report decodes and checks the query for a page of one of the company's reports.
-func (v *View) report(text query.JSON[api.ReportQuery]) (*api.ReportQuery, error) {
+func (v *View) report(text query.JSON[serverapi.ReportQuery]) (*serverapi.ReportQuery, error) {
 	q, err := text.Decode()
 	if err == nil {
 		err = q.Patterns.Check()
@@ -66,8 +66,8 @@ func (v *View) report(text query.JSON[api.ReportQuery]) (*api.ReportQuery, error
 	switch s := v.State; {
 	case err != nil:
 		return nil, err
-	case q.Limit < 0 || q.Limit > api.MaxReportLines || len(q.Calendar) > maxZoneOffsets:
-		return nil, fmt.Errorf("a page of a report has at most %d lines, and its calendar at most %d offsets", api.MaxReportLines, maxZoneOffsets)
+	case q.Limit < 0 || q.Limit > serverapi.MaxReportLines || len(q.Calendar) > maxZoneOffsets:
+		return nil, fmt.Errorf("a page of a report has at most %d lines, and its calendar at most %d offsets", serverapi.MaxReportLines, maxZoneOffsets)
 	case q.End > s.RowCount():
 		return nil, fmt.Errorf("%w: %s has %d rows, not %d", ledger.ErrCursor, s.Shard(), s.RowCount(), q.End)
 	}
@@ -75,7 +75,7 @@ func (v *View) report(text query.JSON[api.ReportQuery]) (*api.ReportQuery, error
 }
 
 // finalReport is report for a query whose time must be final.
-func (v *View) finalReport(text query.JSON[api.ReportQuery]) (*api.ReportQuery, error) {
+func (v *View) finalReport(text query.JSON[serverapi.ReportQuery]) (*serverapi.ReportQuery, error) {
 	q, err := v.report(text)
 	if err == nil && !v.State.Final(q.KnownNs) {
 		return nil, fmt.Errorf("time %d is not final on %s: wait until it is", q.KnownNs, v.State.Shard())
@@ -90,7 +90,7 @@ func (v *View) Group(m query.ReportArgs) (*Scan, error) {
 		return nil, err
 	}
 	names := v.State.SortedNames()
-	return scanOnly(func(*ledger.Archive) (*api.GroupPage, error) { return groupPage(names.From, q), nil }), nil
+	return scanOnly(func(*ledger.Archive) (*serverapi.GroupPage, error) { return groupPage(names.From, q), nil }), nil
 }
 
 // Journal returns a scan for a page of the journal.
@@ -100,5 +100,5 @@ func (v *View) Journal(m query.ReportArgs) (*Scan, error) {
 		return nil, err
 	}
 	first, budget := v.State.FirstOwnRow(), v.budget()
-	return scanOnly(func(a *ledger.Archive) (*api.JournalPage, error) { return journalPage(a, q, first, budget), nil }), nil
+	return scanOnly(func(a *ledger.Archive) (*serverapi.JournalPage, error) { return journalPage(a, q, first, budget), nil }), nil
 }

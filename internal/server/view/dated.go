@@ -5,11 +5,11 @@ import (
 	"math/big"
 	"slices"
 
-	public "raftbank/api"
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Dated returns a scan for a page of an account's statement by effective date. The first page starts
@@ -25,7 +25,7 @@ func (v *View) Dated(m query.DatedArgs) (*Scan, error) {
 			at = c
 		}
 	}
-	var head *api.History
+	var head *serverapi.History
 	if at.Account != 0 && q.Row == 0 {
 		head, _ = v.statementHead(query.StatementArgs{Account: m.Account, Currency: m.Currency}) // it fails only for a missing account
 	} else if at.Account != 0 {
@@ -49,8 +49,8 @@ func (v *View) Dated(m query.DatedArgs) (*Scan, error) {
 // datedReader makes a page from any number of cached runs, and at most one that it reads itself.
 type datedReader struct {
 	at     ledger.Cursor
-	query  *api.ReportQuery
-	head   *api.History
+	query  *serverapi.ReportQuery
+	head   *serverapi.History
 	budget int
 	cached map[uint64]*datedRun // by start
 	read   *datedRun            // nil if it has read none
@@ -65,9 +65,9 @@ func (r *datedReader) worthCaching() bool {
 	return !whole || len(r.read.keys) >= r.query.Limit
 }
 
-func (r *datedReader) page(a *ledger.Archive) (*api.DatedPage, error) {
-	page := &api.DatedPage{Head: r.head, Later: new(big.Int), Debits: new(big.Int), Credits: new(big.Int)}
-	var candidates [][]api.LineKey
+func (r *datedReader) page(a *ledger.Archive) (*serverapi.DatedPage, error) {
+	page := &serverapi.DatedPage{Head: r.head, Later: new(big.Int), Debits: new(big.Int), Credits: new(big.Int)}
+	var candidates [][]serverapi.LineKey
 	for r.at.Row > 0 {
 		run, err := r.nextRun(a)
 		if err != nil {
@@ -90,7 +90,7 @@ func (r *datedReader) page(a *ledger.Archive) (*api.DatedPage, error) {
 		if err != nil {
 			return nil, err
 		}
-		page.Lines = append(page.Lines, api.DatedLine{Key: key, Line: line})
+		page.Lines = append(page.Lines, serverapi.DatedLine{Key: key, Line: line})
 	}
 	return page, nil
 }
@@ -119,8 +119,8 @@ func (r *datedReader) nextRun(a *ledger.Archive) (*datedRun, error) {
 }
 
 // highest merges lists that are in descending order and not empty, until it has n keys.
-func highest(lists [][]api.LineKey, n int) (keys []api.LineKey) {
-	byFirst := func(a, b []api.LineKey) int { return a[0].Compare(b[0]) }
+func highest(lists [][]serverapi.LineKey, n int) (keys []serverapi.LineKey) {
+	byFirst := func(a, b []serverapi.LineKey) int { return a[0].Compare(b[0]) }
 	slices.SortFunc(lists, byFirst)
 	for len(lists) > 0 && len(keys) < n {
 		top := lists[len(lists)-1]
@@ -135,13 +135,13 @@ func highest(lists [][]api.LineKey, n int) (keys []api.LineKey) {
 }
 
 // datedLine reads the line of an account with a key. Its text is never cached, because it can be erased.
-func datedLine(a *ledger.Archive, at ledger.Cursor, key api.LineKey) (line api.HistoryLine, err error) {
+func datedLine(a *ledger.Archive, at ledger.Cursor, key serverapi.LineKey) (line serverapi.HistoryLine, err error) {
 	at.Row = key.Row + 1
 	_, err = a.AccountPayments(&at, ledger.ChainLimit{Budget: 1}, func(p *ledger.AccountPayment) {
 		line = historyLine(a, new(a.Line(at.Account, at.Currency, &p.Link)))
 		line.Amount = new(big.Int).Sub(p.Credits.Big(), p.Debits.Big()).String()
 	})
-	line.EffectiveDate = public.DateOf(key.Day)
+	line.EffectiveDate = api.DateOf(key.Day)
 	line.Balance, line.Available = "", ""
 	return line, err
 }

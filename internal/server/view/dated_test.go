@@ -7,21 +7,21 @@ import (
 	"slices"
 	"testing"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // payFees makes n final payments of 1 to @fees, and returns their keys.
-func (b *feeBank) payFees(n int, daysBack func(b *feeBank, i int) int) (keys []api.LineKey) {
+func (b *feeBank) payFees(n int, daysBack func(b *feeBank, i int) int) (keys []serverapi.LineKey) {
 	for i := range n {
 		b.payments++
 		fee := ledger.Transfer{Debit: b.customers[0], Credit: shard.Fees, Amount: ledger.Units(1)}
 		binary.BigEndian.PutUint64(fee.ID[8:], b.payments)
 		fee.Terms.Day = ledger.Day(feeBankDay - daysBack(b, i))
-		keys = append(keys, api.LineKey{Day: fee.Terms.Day, CommitNs: b.nowNs, Row: b.State.RowCount(), Shard: 1})
+		keys = append(keys, serverapi.LineKey{Day: fee.Terms.Day, CommitNs: b.nowNs, Row: b.State.RowCount(), Shard: 1})
 		b.apply(ledger.Command{Kind: ledger.CmdTransfer, Records: []ledger.Record{fee.Record()}})
 		b.nowNs++
 	}
@@ -35,11 +35,11 @@ func atRandom(b *feeBank, _ int) int { return b.random.IntN(365) }
 // feeStatement reads the statement of @fees as a client does, and compares it with a sorted list.
 type feeStatement struct {
 	span    ledger.Span
-	want    []api.LineKey
+	want    []serverapi.LineKey
 	closing int64
 }
 
-func (b *feeBank) feeStatement(keys []api.LineKey, from, to ledger.Day) *feeStatement {
+func (b *feeBank) feeStatement(keys []serverapi.LineKey, from, to ledger.Day) *feeStatement {
 	s := &feeStatement{span: ledger.Span{From: from, To: to, KnownNs: b.nowNs - 1}}
 	for _, k := range keys {
 		if k.Day <= to {
@@ -55,14 +55,14 @@ func (b *feeBank) feeStatement(keys []api.LineKey, from, to ledger.Day) *feeStat
 
 // checkPage reads up to limit lines from the line with the index first on.
 func (s *feeStatement) checkPage(b *feeBank, first, limit int) {
-	q := api.ReportQuery{Span: s.span, Limit: limit}
+	q := serverapi.ReportQuery{Span: s.span, Limit: limit}
 	if first > 0 {
 		q.Below = &s.want[first-1]
 	}
-	var keys []api.LineKey
+	var keys []serverapi.LineKey
 	var closing, credits big.Int
 	for more := true; more; more = q.Row != 0 {
-		var page api.DatedPage
+		var page serverapi.DatedPage
 		b.mustScan(wire.QueryRequest{Kind: query.Dated.Number, Account: shard.Fees, Text: string(Encode(q))}, &page)
 		if page.Head != nil {
 			closing.SetString(page.Head.Balance, 10)
@@ -157,14 +157,14 @@ func TestPeriodAndJournalAreLinear(t *testing.T) {
 		b.rows.read = 0
 		m := wire.QueryRequest{Kind: query.Period.Number, Account: shard.Fees, Limit: 20, Text: fmt.Sprint(0, b.nowNs)}
 		for more := true; more; more = m.Cursor != "" {
-			var page api.Period
+			var page serverapi.Period
 			b.mustScan(m, &page)
 			m.Cursor = page.Next
 		}
 		period = b.rows.read
-		q := api.ReportQuery{Span: ledger.Span{To: feeBankDay, KnownNs: b.nowNs - 1}, End: b.State.RowCount(), Limit: 20}
+		q := serverapi.ReportQuery{Span: ledger.Span{To: feeBankDay, KnownNs: b.nowNs - 1}, End: b.State.RowCount(), Limit: 20}
 		for more := true; more; more = q.Row != 0 {
-			var page api.JournalPage
+			var page serverapi.JournalPage
 			b.mustScan(wire.QueryRequest{Kind: query.Journal.Number, Text: string(Encode(q))}, &page)
 			q.Row = page.Next
 		}

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"math/big"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
 )
 
 // datedStretch has the sums of consecutive rows in an account's chain.
@@ -16,7 +16,7 @@ type datedStretch struct {
 
 // datedBalance returns a scan for a DatedPage without lines, which is all that a balance by
 // effective date needs.
-func (v *View) datedBalance(at ledger.Cursor, span *ledger.Span, head *api.History) *Scan {
+func (v *View) datedBalance(at ledger.Cursor, span *ledger.Span, head *serverapi.History) *Scan {
 	b := &balanceScan{
 		at:      at,
 		span:    span,
@@ -24,7 +24,7 @@ func (v *View) datedBalance(at ledger.Cursor, span *ledger.Span, head *api.Histo
 		budget:  v.budget(),
 		cached:  snapshotSums[datedStretch](v, fmt.Sprintf("dated %d %d", at.Account, at.Currency)),
 	}
-	return b.cached.savedAfter(scanOnly(func(a *ledger.Archive) (*api.DatedPage, error) { return b.page(a, head) }))
+	return b.cached.savedAfter(scanOnly(func(a *ledger.Archive) (*serverapi.DatedPage, error) { return b.page(a, head) }))
 }
 
 // balanceScan follows an account's chain back to sinceNs, before which no row counts in the span.
@@ -36,7 +36,7 @@ type balanceScan struct {
 	cached        *sumSnapshot[datedStretch]
 }
 
-func (b *balanceScan) page(a *ledger.Archive, head *api.History) (*api.DatedPage, error) {
+func (b *balanceScan) page(a *ledger.Archive, head *serverapi.History) (*serverapi.DatedPage, error) {
 	var during, later [2]ledger.Sum
 	for b.at.Row > 0 && b.spent < b.budget {
 		s, err := b.next(a)
@@ -51,7 +51,7 @@ func (b *balanceScan) page(a *ledger.Archive, head *api.History) (*api.DatedPage
 			}
 		}
 	}
-	return &api.DatedPage{
+	return &serverapi.DatedPage{
 		Head: head, Later: new(big.Int).Sub(later[1].Big(), later[0].Big()), Debits: during[0].Big(), Credits: during[1].Big(), Next: b.at.Row,
 	}, nil
 }

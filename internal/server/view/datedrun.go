@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sort"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
 )
 
 // datedRun is what consecutive rows of an account's chain contribute to a statement by effective
@@ -14,19 +14,19 @@ import (
 type datedRun struct {
 	// start is its newest row, and next the one after its oldest, both as in ledger.Cursor.Row.
 	start, next            uint64
-	later, debits, credits *big.Int // as in api.DatedPage
+	later, debits, credits *big.Int // as in serverapi.DatedPage
 
 	// keys are those of its lines, in descending order. To save memory, those from ceiling upwards
 	// are left out if it is set, and the lowest ones if truncated is set.
-	keys      []api.LineKey
-	ceiling   *api.LineKey
+	keys      []serverapi.LineKey
+	ceiling   *serverapi.LineKey
 	truncated bool
 }
 
-func descending(a, b api.LineKey) int { return b.Compare(a) }
+func descending(a, b serverapi.LineKey) int { return b.Compare(a) }
 
 // readRun reads an account's chain from at.Row on. Errors: ledger.ErrCursor.
-func readRun(a *ledger.Archive, at ledger.Cursor, q *api.ReportQuery, limit ledger.ChainLimit) (*datedRun, error) {
+func readRun(a *ledger.Archive, at ledger.Cursor, q *serverapi.ReportQuery, limit ledger.ChainLimit) (*datedRun, error) {
 	r := &datedRun{start: at.Row}
 	var debits, credits, laterDebits, laterCredits ledger.Sum
 	_, err := a.AccountPayments(&at, limit, func(p *ledger.AccountPayment) {
@@ -37,7 +37,7 @@ func readRun(a *ledger.Archive, at ledger.Cursor, q *api.ReportQuery, limit ledg
 		case day >= q.From && !(p.Debits.IsZero() && p.Credits.IsZero()):
 			debits.Add(p.Debits)
 			credits.Add(p.Credits)
-			r.keys = append(r.keys, api.LineKey{Day: day, CommitNs: p.CommitNs, Row: p.Link.Position, Shard: a.ShardAt(p.Row)})
+			r.keys = append(r.keys, serverapi.LineKey{Day: day, CommitNs: p.CommitNs, Row: p.Link.Position, Shard: a.ShardAt(p.Row)})
 		}
 	})
 	r.next = at.Row
@@ -49,12 +49,12 @@ func readRun(a *ledger.Archive, at ledger.Cursor, q *api.ReportQuery, limit ledg
 }
 
 // copyKeys returns a copy without spare capacity, which does not keep the original in memory.
-func copyKeys(keys []api.LineKey) []api.LineKey {
-	return append(make([]api.LineKey, 0, len(keys)), keys...)
+func copyKeys(keys []serverapi.LineKey) []serverapi.LineKey {
+	return append(make([]serverapi.LineKey, 0, len(keys)), keys...)
 }
 
 // below returns the keys that are lower than a bound, or all of them if it is nil.
-func (r *datedRun) below(bound *api.LineKey) []api.LineKey {
+func (r *datedRun) below(bound *serverapi.LineKey) []serverapi.LineKey {
 	if bound == nil {
 		return r.keys
 	}
@@ -62,7 +62,7 @@ func (r *datedRun) below(bound *api.LineKey) []api.LineKey {
 }
 
 // covers reports whether none of the keys that were left out can belong to a page.
-func (r *datedRun) covers(q *api.ReportQuery) bool {
+func (r *datedRun) covers(q *serverapi.ReportQuery) bool {
 	if r.ceiling != nil && (q.Below == nil || q.Below.Compare(*r.ceiling) > 0) {
 		return false
 	}
@@ -73,7 +73,7 @@ func (r *datedRun) covers(q *api.ReportQuery) bool {
 func (r *datedRun) hasLines() bool { return len(r.keys) > 0 || r.ceiling != nil || r.truncated }
 
 // halved returns a copy with at most half of the keys: the highest ones below a bound.
-func (r *datedRun) halved(bound *api.LineKey) *datedRun {
+func (r *datedRun) halved(bound *serverapi.LineKey) *datedRun {
 	half := *r
 	keys := r.below(bound)
 	if passed := len(r.keys) - len(keys); passed > 0 {

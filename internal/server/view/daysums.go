@@ -4,13 +4,13 @@ import (
 	"math"
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
 )
 
 // daySums has the payments of some rows, added up by line and day. It serves reports of any period.
 type daySums struct {
-	lines []api.TrialKey // with the keys of groups instead of their names
+	lines []serverapi.TrialKey // with the keys of groups instead of their names
 	cells []dayCell
 	// firstNs and lastNs are the earliest and the latest commit time. Without payments, firstNs is the
 	// greater one.
@@ -83,7 +83,7 @@ func (d *daySums) sliceBytes() int {
 type dayAdder struct {
 	span  *ledger.Span
 	sums  daySums
-	lines map[api.TrialKey]int32
+	lines map[serverapi.TrialKey]int32
 	cells map[cellKey]int32
 	// recent has the cell that was last used for a side of a line, or of one that shares its place.
 	recent [2 * fewLines]int32
@@ -96,7 +96,7 @@ func newDayAdder(span *ledger.Span) *dayAdder {
 	return &dayAdder{
 		span:  span,
 		sums:  daySums{firstNs: math.MaxInt64, lastNs: math.MinInt64, knownNs: span.KnownNs},
-		lines: map[api.TrialKey]int32{},
+		lines: map[serverapi.TrialKey]int32{},
 		cells: map[cellKey]int32{},
 	}
 }
@@ -109,7 +109,7 @@ func (d *dayAdder) payment(b *ledger.Booked) cellKey {
 }
 
 // line returns the index of a line, which it adds if necessary.
-func (d *dayAdder) line(key api.TrialKey) int32 {
+func (d *dayAdder) line(key serverapi.TrialKey) int32 {
 	for i := range min(len(d.sums.lines), fewLines) {
 		if l := &d.sums.lines[i]; l.Account == key.Account && l.Currency == key.Currency && l.Group == key.Group {
 			return int32(i)

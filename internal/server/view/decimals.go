@@ -1,10 +1,10 @@
 package view
 
 import (
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Decimals returns the decimal places of the currencies, as an AfterCount if those in use are wanted.
@@ -21,7 +21,7 @@ func (v *View) Decimals(m query.DecimalsArgs) (any, error) {
 	}), nil
 }
 
-func (v *View) decimals() *api.Decimals {
+func (v *View) decimals() *serverapi.Decimals {
 	recorded, confirmed := v.State.Decimals()
-	return &api.Decimals{Confirmed: confirmed, Recorded: shard.DigitsByCode(recorded), Configured: shard.DigitsByCode(v.Topology.AllDecimals())}
+	return &serverapi.Decimals{Confirmed: confirmed, Recorded: shard.DigitsByCode(recorded), Configured: shard.DigitsByCode(v.Topology.AllDecimals())}
 }

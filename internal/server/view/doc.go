@@ -1,5 +1,5 @@
 // Package view answers queries about one server's applied state: history rows, statements,
-// transfers and totals. The answers are types of package api.
+// transfers and totals. The answers are types of package serverapi.
 //
 // It changes no state, and only keeps what scans and the Summer have added up in a SumCache.
 // Every answer is bounded, because it is made in the server's event loop, between

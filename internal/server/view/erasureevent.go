@@ -1,26 +1,26 @@
 package view
 
 import (
-	public "raftbank/api"
-	"raftbank/internal/api"
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
 )
 
 // erasureEvent returns the event of a row that erases text. Every shard with a copy of the text has
 // such a row, and own is false on those that leave the event to another.
-func (v *View) erasureEvent(row *ledger.Row) (e api.Event, own bool) {
+func (v *View) erasureEvent(row *ledger.Row) (e serverapi.Event, own bool) {
 	erasure, table, here := ledger.TransferOf(&row.Record), v.State.TableAt(row.Position), v.State.Shard()
 	e = typedEvent(v.State, row)
 	if erasure.ID.IsZero() {
 		home, _ := table.Shard(erasure.Credit)
-		e.Erased = &api.ErasedText{Kind: api.ErasedOfAccount, Account: public.Account(erasure.Credit)}
+		e.Erased = &serverapi.ErasedText{Kind: serverapi.ErasedOfAccount, Account: api.Account(erasure.Credit)}
 		return e, home == here
 	}
 	text := &v.State.Rows(erasure.UserData, 1)[0]
 	op := v.State.OperationOf(text)
-	e.Erased, e.Parts = &api.ErasedText{Kind: api.ErasedOfTransfer, Key: public.ID(erasure.ID)}, partsOf(op.Parts())
+	e.Erased, e.Parts = &serverapi.ErasedText{Kind: serverapi.ErasedOfTransfer, Key: api.ID(erasure.ID)}, partsOf(op.Parts())
 	if op.PlacesHold() {
-		e.Erased.Kind = api.ErasedOfHold
+		e.Erased.Kind = serverapi.ErasedOfHold
 	}
 	state := text.State
 	if now, _ := v.State.Lookup(erasure.ID); state == ledger.Prepared && !now.Moved() {

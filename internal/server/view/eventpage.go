@@ -4,14 +4,14 @@ import (
 	"encoding/hex"
 	"slices"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 const (
 	// maxLoopEvents is how many events of a page the event loop makes at most.
-	maxLoopEvents = api.PageEvents
+	maxLoopEvents = serverapi.PageEvents
 	// usualRowBytes is about what a row adds to a compact page.
 	usualRowBytes = 48
 )
@@ -20,11 +20,11 @@ const (
 // build encodes the events of transfers and holds, on any goroutine. finish, in the event loop, adds
 // those that need the state, and replaces those whose text has been erased in the meantime.
 type eventPage struct {
-	head     api.Events // without entries
-	first    uint64     // row
-	limit    int        // see eventLimit
+	head     serverapi.Events // without entries
+	first    uint64           // row
+	limit    int              // see eventLimit
 	types    map[string]bool
-	encoding api.EventEncoding
+	encoding serverapi.EventEncoding
 	erasures *ledger.ErasureWatch
 
 	drafts  []eventDraft
@@ -43,18 +43,18 @@ type eventDraft struct {
 func newEventPage(s *ledger.State, m query.EventsArgs, first uint64, rows int) *eventPage {
 	bank, next := s.Genesis().Bank, first+uint64(rows)
 	p := &eventPage{
-		head: api.Events{
+		head: serverapi.Events{
 			Bank: hex.EncodeToString(bank[:]), First: s.FirstOwnRow(), Next: next, More: next < s.RowCount(),
 			Typed: true, Erasures: true,
 		},
 		first:    first,
 		limit:    eventLimit(m),
-		types:    map[string]bool{api.EventCommitted: len(m.Types) == 0},
+		types:    map[string]bool{serverapi.EventCommitted: len(m.Types) == 0},
 		erasures: s.WatchErasures(),
 	}
 	// A queued page keeps none of the request's strings, which can be long.
-	if m.Encoding == api.CompactEvents {
-		p.encoding = api.CompactEvents
+	if m.Encoding == serverapi.CompactEvents {
+		p.encoding = serverapi.CompactEvents
 	}
 	for _, kind := range eventTypes { // order does not show
 		if slices.Contains(m.Types, kind) {
@@ -63,7 +63,7 @@ func newEventPage(s *ledger.State, m query.EventsArgs, first uint64, rows int) *
 	}
 	if m.Cursor == "" {
 		for _, a := range s.Ancestors() {
-			p.head.Ancestors = append(p.head.Ancestors, api.Ancestor{Bank: hex.EncodeToString(a.Bank[:]), Rows: a.Rows})
+			p.head.Ancestors = append(p.head.Ancestors, serverapi.Ancestor{Bank: hex.EncodeToString(a.Bank[:]), Rows: a.Rows})
 		}
 	}
 	return p
@@ -78,7 +78,7 @@ func (p *eventPage) build(history eventSource) {
 	empty := 0
 	for position := p.first; position < p.head.Next; position++ {
 		enough := position-p.first >= MaxRows && len(p.drafts) >= p.limit
-		if enough || len(p.entries) >= api.EventPageBytes || empty == maxLoopEvents {
+		if enough || len(p.entries) >= serverapi.EventPageBytes || empty == maxLoopEvents {
 			p.head.Next, p.head.More = position, true
 			break
 		}
@@ -121,7 +121,7 @@ func (p *eventPage) finish(v *View) (any, error) {
 	entries, rest := make([]byte, 0, len(p.entries)), p.entries
 	count, made := 0, 0
 	for _, d := range p.drafts {
-		if made == maxLoopEvents || len(entries) >= api.EventPageBytes {
+		if made == maxLoopEvents || len(entries) >= serverapi.EventPageBytes {
 			p.head.Next, p.head.More = d.row, true
 			break
 		}
@@ -147,14 +147,14 @@ func (p *eventPage) finish(v *View) (any, error) {
 }
 
 // eventAt returns the event of a row that has one, of any type.
-func (v *View) eventAt(position uint64) (e api.Event, own, indexed bool) {
+func (v *View) eventAt(position uint64) (e serverapi.Event, own, indexed bool) {
 	var row ledger.Row
 	v.State.Read(position, &row)
 	switch eventType(&row) {
-	case api.EventAccountOpened, api.EventAccountChanged:
+	case serverapi.EventAccountOpened, serverapi.EventAccountChanged:
 		e, indexed = v.accountEvent(&row)
 		return e, true, indexed
-	case api.EventTextErased:
+	case serverapi.EventTextErased:
 		e, own = v.erasureEvent(&row)
 	default:
 		e, own = historyEvent(v.State, &row)

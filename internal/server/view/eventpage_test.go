@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 func (b *feeBank) eventPage(q query.EventsArgs) []byte {
@@ -24,12 +24,12 @@ func (b *feeBank) eventPage(q query.EventsArgs) []byte {
 }
 
 // pageSizes reads all events in the largest pages.
-func (b *feeBank) pageSizes(encoding api.EventEncoding, types ...string) (sizes []int) {
+func (b *feeBank) pageSizes(encoding serverapi.EventEncoding, types ...string) (sizes []int) {
 	q := query.EventsArgs{Cursor: "0", Limit: 1 << 31, Types: types, Encoding: encoding}
 	for more := true; more; {
-		var page api.Events
+		var page serverapi.Events
 		body := b.eventPage(q)
-		if err := page.UnmarshalBinary(body); err != nil || len(body) > api.EventPageBytes+8<<10 {
+		if err := page.UnmarshalBinary(body); err != nil || len(body) > serverapi.EventPageBytes+8<<10 {
 			b.t.Fatalf("a page of %d bytes: %v", len(body), err)
 		}
 		sizes = append(sizes, len(page.Entries))
@@ -41,10 +41,10 @@ func (b *feeBank) pageSizes(encoding api.EventEncoding, types ...string) (sizes 
 func TestPagesEndAtTheirNumberOfEvents(t *testing.T) {
 	b := newFeeBank(t, 1200)
 	b.pay(1, 8100)
-	if got := b.pageSizes(api.CompactEvents); !slices.Equal(got, []int{8000, 100}) {
+	if got := b.pageSizes(serverapi.CompactEvents); !slices.Equal(got, []int{8000, 100}) {
 		t.Errorf("pages of %v payments", got)
 	}
-	if got := b.pageSizes(api.CompactEvents, api.EventCommitted, api.EventAccountOpened); !slices.Equal(got, []int{1000, 8000, 301}) {
+	if got := b.pageSizes(serverapi.CompactEvents, serverapi.EventCommitted, serverapi.EventAccountOpened); !slices.Equal(got, []int{1000, 8000, 301}) {
 		t.Errorf("pages of %v accounts and payments", got)
 	}
 }
@@ -63,9 +63,9 @@ func TestPagesEndAtTheirSize(t *testing.T) {
 // BenchmarkEventPage builds and decodes 1,000 payments, each with a fee and a reference.
 func BenchmarkEventPage(b *testing.B) {
 	bank := newFeeBank(b, 10)
-	bank.pay(1, api.PageEvents)
-	for _, encoding := range []api.EventEncoding{"json", api.CompactEvents} {
-		q := query.EventsArgs{Cursor: "0", Limit: api.PageEvents, Encoding: encoding}
+	bank.pay(1, serverapi.PageEvents)
+	for _, encoding := range []serverapi.EventEncoding{"json", serverapi.CompactEvents} {
+		q := query.EventsArgs{Cursor: "0", Limit: serverapi.PageEvents, Encoding: encoding}
 		body := bank.eventPage(q)
 		b.Run("build/"+string(encoding), func(b *testing.B) {
 			for b.Loop() {
@@ -75,7 +75,7 @@ func BenchmarkEventPage(b *testing.B) {
 		})
 		b.Run("decode/"+string(encoding), func(b *testing.B) {
 			for b.Loop() {
-				if err := new(api.Events).UnmarshalBinary(body); err != nil {
+				if err := new(serverapi.Events).UnmarshalBinary(body); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strconv"
 
-	public "raftbank/api"
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // RowsPerEvent is how many rows a page covers for each event in its limit. A payment with a fee and
@@ -18,7 +18,7 @@ const RowsPerEvent = 4
 
 // eventLimit returns the number of events at which a page ends, once it has covered MaxRows rows.
 // Clients up to version 0.3.0 send no limit, and get just those rows.
-func eventLimit(m query.EventsArgs) int { return int(min(m.Limit, api.BulkEvents)) }
+func eventLimit(m query.EventsArgs) int { return int(min(m.Limit, serverapi.BulkEvents)) }
 
 // EventRows returns the rows that a question for events looks at: n from first on. ok is false if there is no such first row.
 // A child skips the rows that it inherited, because its parent reports those.
@@ -40,7 +40,7 @@ func EventRows(s *ledger.State, m query.EventsArgs) (first uint64, n int, ok boo
 // a snapshot, so a reader that has caught up causes no job.
 const inlineRows = 64
 
-// Events returns the events of the requested types in some rows, oldest first: an encoded api.Events,
+// Events returns the events of the requested types in some rows, oldest first: an encoded serverapi.Events,
 // or a *Scan that leads to one.
 func (v *View) Events(m query.EventsArgs) (any, error) {
 	first, n, ok := EventRows(v.State, m)
@@ -74,12 +74,12 @@ func eventType(row *ledger.Row) string {
 
 // needsState reports whether events of a type take more than the history.
 func needsState(kind string) bool {
-	return kind == api.EventTextErased || kind == api.EventAccountOpened || kind == api.EventAccountChanged
+	return kind == serverapi.EventTextErased || kind == serverapi.EventAccountOpened || kind == serverapi.EventAccountChanged
 }
 
 // historyEvent returns the event of a transfer or a hold. own is false if another shard reports it.
-func historyEvent(history eventSource, row *ledger.Row) (e api.Event, own bool) {
-	if eventType(row) == api.EventCommitted {
+func historyEvent(history eventSource, row *ledger.Row) (e serverapi.Event, own bool) {
+	if eventType(row) == serverapi.EventCommitted {
 		return transferEvent(history, row)
 	}
 	return holdEvent(history, row), true
@@ -87,21 +87,21 @@ func historyEvent(history eventSource, row *ledger.Row) (e api.Event, own bool) 
 
 // eventTypes has the type of event for each kind of row that causes one.
 var eventTypes = map[ledger.RowKind]string{
-	ledger.RowIntra:   api.EventCommitted,
-	ledger.RowCommit:  api.EventCommitted,
-	ledger.RowHold:    api.EventHoldPlaced,
-	ledger.RowExtend:  api.EventHoldExtended,
-	ledger.RowResize:  api.EventHoldAdjusted,
-	ledger.RowHoldEnd: api.EventHoldEnded,
-	ledger.RowOpen:    api.EventAccountOpened,
-	ledger.RowSet:     api.EventAccountChanged,
-	ledger.RowErase:   api.EventTextErased,
+	ledger.RowIntra:   serverapi.EventCommitted,
+	ledger.RowCommit:  serverapi.EventCommitted,
+	ledger.RowHold:    serverapi.EventHoldPlaced,
+	ledger.RowExtend:  serverapi.EventHoldExtended,
+	ledger.RowResize:  serverapi.EventHoldAdjusted,
+	ledger.RowHoldEnd: serverapi.EventHoldEnded,
+	ledger.RowOpen:    serverapi.EventAccountOpened,
+	ledger.RowSet:     serverapi.EventAccountChanged,
+	ledger.RowErase:   serverapi.EventTextErased,
 }
 
 // transferEvent returns the event of a row that commits a transfer. Every participant has such a
 // row, and only the first one in table order reports it: own is false on the others. A split puts the
 // child directly after its parent, so participants that commit under different tables agree on that.
-func transferEvent(history eventSource, row *ledger.Row) (e api.Event, own bool) {
+func transferEvent(history eventSource, row *ledger.Row) (e serverapi.Event, own bool) {
 	op, table := history.OperationOf(row), history.TableAt(row.Position)
 	route, _ := ledger.Route(table, op)
 	if reporter(table, &route) != history.Shard() {
@@ -109,7 +109,7 @@ func transferEvent(history eventSource, row *ledger.Row) (e api.Event, own bool)
 	}
 	p := paymentAt(history, row, op)
 	p.Hold = holdOf(history, op)
-	e = api.NewEvent(entryOf(row))
+	e = serverapi.NewEvent(entryOf(row))
 	e.SetPayment(p)
 	e.Capture = !p.Hold.IsZero() || ledger.TransferOf(&row.Record).Kind == ledger.KindCapture
 	return e, true
@@ -121,14 +121,14 @@ func reporter(table shard.Map, route *ledger.Routing) shard.ID {
 }
 
 // typedEvent returns the event of a row that does not commit a transfer, without its subject.
-func typedEvent(history rowSource, row *ledger.Row) api.Event {
-	e := api.NewEvent(entryOf(row))
+func typedEvent(history rowSource, row *ledger.Row) serverapi.Event {
+	e := serverapi.NewEvent(entryOf(row))
 	e.Type = eventTypes[row.Kind]
 	e.Actor = actorOf(history, row)
 	return e
 }
 
-func holdEvent(history eventSource, row *ledger.Row) api.Event {
+func holdEvent(history eventSource, row *ledger.Row) serverapi.Event {
 	e, h := typedEvent(history, row), history.HoldAt(row)
 	if row.Kind == ledger.RowHoldEnd {
 		e.HoldInfo = new(endedHoldInfo(history, &h, row))
@@ -142,10 +142,10 @@ func holdEvent(history eventSource, row *ledger.Row) api.Event {
 	return e
 }
 
-func (v *View) accountEvent(row *ledger.Row) (e api.Event, indexed bool) {
+func (v *View) accountEvent(row *ledger.Row) (e serverapi.Event, indexed bool) {
 	a, version := row.ChangedAccount()
 	e = typedEvent(v.State, row)
-	e.Account = &api.ChangedAccount{Account: public.Account(a), Currency: e.Currency}
+	e.Account = &serverapi.ChangedAccount{Account: api.Account(a), Currency: e.Currency}
 	switch {
 	case v.has(a):
 		e.Account.Name = v.State.NameOf(a)
@@ -156,7 +156,7 @@ func (v *View) accountEvent(row *ledger.Row) (e api.Event, indexed bool) {
 		opening.Actor = v.State.ActorOf(row)
 		e.Account.Name, e.Account.Change = v.State.TextOf(row), changeOf(&opening, 0)
 	default:
-		e.Account.Moved, e.Account.Change = true, api.AccountChange{Version: version}
+		e.Account.Moved, e.Account.Change = true, serverapi.AccountChange{Version: version}
 	}
 	return e, true
 }

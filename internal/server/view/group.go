@@ -5,18 +5,18 @@ import (
 	"slices"
 	"strings"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 // groupPage returns the first names in a group that follow q.AfterName. namesFrom yields the names
 // from one on, in ascending order.
-func groupPage(namesFrom func(first string) iter.Seq[string], q *api.ReportQuery) *api.GroupPage {
+func groupPage(namesFrom func(first string) iter.Seq[string], q *serverapi.ReportQuery) *serverapi.GroupPage {
 	prefix := "" // of every name in the group
 	if slices.Contains(q.Patterns, q.Group) {
 		prefix, _, _ = strings.Cut(q.Group, "*")
 	}
-	page := &api.GroupPage{}
+	page := &serverapi.GroupPage{}
 	for name := range namesFrom(max(prefix, q.AfterName)) {
 		if len(page.Names) == q.Limit || !strings.HasPrefix(name, prefix) {
 			break

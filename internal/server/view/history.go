@@ -6,19 +6,19 @@ import (
 	"sort"
 	"strconv"
 
-	public "raftbank/api"
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Datastore returns the newest rows that match, within the bounds of one request; Next tells where the next
 // one goes on.
-func (v *View) Datastore(q *api.DatastoreQuery) (*api.ServerDatastore, error) {
+func (v *View) Datastore(q *serverapi.DatastoreQuery) (*serverapi.ServerDatastore, error) {
 	s := v.State.Shard()
-	d := &api.ServerDatastore{Server: int(v.Server), Shard: int(s), Cluster: s.String(), Up: true, Entries: []api.Entry{}}
+	d := &serverapi.ServerDatastore{Server: int(v.Server), Shard: int(s), Cluster: s.String(), Up: true, Entries: []serverapi.Entry{}}
 	limit := q.Limit
 	if limit <= 0 || limit > MaxRows {
 		limit = MaxRows
@@ -64,7 +64,7 @@ func (v *View) Datastore(q *api.DatastoreQuery) (*api.ServerDatastore, error) {
 }
 
 // search looks through a part of the history for an account, newest first, within the bounds of one request.
-func (v *View) search(d *api.ServerDatastore, account shard.Account, lo, hi uint64, limit int) {
+func (v *View) search(d *serverapi.ServerDatastore, account shard.Account, lo, hi uint64, limit int) {
 	stop := hi - min(hi-lo, MaxScanned)
 	const page = 1024
 	for end := hi; end > stop; {
@@ -85,7 +85,7 @@ func (v *View) search(d *api.ServerDatastore, account shard.Account, lo, hi uint
 }
 
 // take adds a row if it touches the account; 0: any.
-func (v *View) take(d *api.ServerDatastore, row *ledger.Row, account shard.Account) {
+func (v *View) take(d *serverapi.ServerDatastore, row *ledger.Row, account shard.Account) {
 	if account == 0 || row.Record.Touches(account) {
 		d.Total++
 		d.FirstIndex = row.Index
@@ -122,7 +122,7 @@ func Lines(limit uint32) int {
 }
 
 // Statement returns a page of an account's history, and the account as it is.
-func (v *View) Statement(m query.StatementArgs) (*api.History, error) {
+func (v *View) Statement(m query.StatementArgs) (*serverapi.History, error) {
 	h, err := v.statementHead(m)
 	if err != nil {
 		return nil, err
@@ -150,7 +150,7 @@ func (v *View) Statement(m query.StatementArgs) (*api.History, error) {
 }
 
 // statementHead returns a statement without its lines.
-func (v *View) statementHead(m query.StatementArgs) (*api.History, error) {
+func (v *View) statementHead(m query.StatementArgs) (*serverapi.History, error) {
 	s := v.State.Shard()
 	now, ok := v.State.Part(m.Account, m.Currency)
 	switch {
@@ -161,11 +161,11 @@ func (v *View) statementHead(m query.StatementArgs) (*api.History, error) {
 	case !ok:
 		return nil, fmt.Errorf("%s does not hold account %s", s, m.Account)
 	}
-	return &api.History{
+	return &serverapi.History{
 		Account: m.Account.String(), Shard: int(s), Cluster: s.String(), Freshness: v.freshness(v.Strong),
 		Name: v.State.NameOf(m.Account), Currency: now.Currency.String(), Held: now.Held.String(),
 		Balance: now.Balance().String(), Available: availableOf(&now),
-		PendingIn: now.CreditsPending.String(), PendingOut: now.DebitsPending.String(), Lines: []api.HistoryLine{},
+		PendingIn: now.CreditsPending.String(), PendingOut: now.DebitsPending.String(), Lines: []serverapi.HistoryLine{},
 	}, nil
 }
 
@@ -179,7 +179,7 @@ func (v *View) emptyOnChild(m query.StatementArgs) bool {
 
 // markVotes gives the lines of votes the TextAt of their commits. Most commits are on the same page,
 // which saves looking them up.
-func (v *View) markVotes(lines []ledger.StatementLine, out []api.HistoryLine) {
+func (v *View) markVotes(lines []ledger.StatementLine, out []serverapi.HistoryLine) {
 	finished := map[string]int{}
 	for i := range lines {
 		switch row, l := &lines[i].Row, &out[i]; {
@@ -205,12 +205,12 @@ func availableOf(a *ledger.Account) string {
 }
 
 // linePayment returns the payment or hold of a line, from the first part on that names the account.
-func linePayment(rows rowSource, l *ledger.StatementLine) api.Payment {
+func linePayment(rows rowSource, l *ledger.StatementLine) serverapi.Payment {
 	if l.Opening {
-		return api.Payment{}
+		return serverapi.Payment{}
 	}
 	p := paymentAt(rows, &l.Row, l.Parts)
-	p.RefundOf = public.ID(l.RefundOf)
+	p.RefundOf = api.ID(l.RefundOf)
 	switch {
 	case l.Debit && p.Forced && !l.Row.Later: // its link is not among the parts
 		p.Hold = holdOf(rows, rows.OperationOf(&l.Row))
@@ -220,7 +220,7 @@ func linePayment(rows rowSource, l *ledger.StatementLine) api.Payment {
 	return p
 }
 
-func historyLine(rows rowSource, l *ledger.StatementLine) api.HistoryLine {
+func historyLine(rows rowSource, l *ledger.StatementLine) serverapi.HistoryLine {
 	row := &l.Row
 	payment := linePayment(rows, l)
 	out := payment.HistoryLine()
@@ -232,7 +232,7 @@ func historyLine(rows rowSource, l *ledger.StatementLine) api.HistoryLine {
 		out.CreditLine, out.State = l.After.CreditLine.String(), ledger.AccountStateName(l.After.State)
 	}
 	if l.Opening {
-		out.Result, out.Amount = api.LineOpening, l.After.Balance().String()
+		out.Result, out.Amount = serverapi.LineOpening, l.After.Balance().String()
 		return out
 	}
 	t := ledger.TransferOf(&row.Record)
@@ -245,21 +245,21 @@ func historyLine(rows rowSource, l *ledger.StatementLine) api.HistoryLine {
 	}
 	switch {
 	case row.Kind == ledger.RowHold:
-		out.Result = api.LineHeld
+		out.Result = serverapi.LineHeld
 	case row.Kind == ledger.RowAdjust:
-		out.Result, out.Counterparty = public.LineHoldAdjusted, t.Credit.String()
+		out.Result, out.Counterparty = api.LineHoldAdjusted, t.Credit.String()
 	case row.Kind == ledger.RowHoldEnd:
-		out.Result = api.LineHoldEnded
+		out.Result = serverapi.LineHoldEnded
 	case row.Kind == ledger.RowHoldLowered:
-		out.Result = public.LineHoldLowered
+		out.Result = api.LineHoldLowered
 	case row.Kind == ledger.RowAbort:
-		out.Result, out.Reason = api.LineReleased, row.Reason.String()
+		out.Result, out.Reason = serverapi.LineReleased, row.Reason.String()
 	case row.Kind != ledger.RowPrepare:
-		out.Result = api.LinePosted
+		out.Result = serverapi.LinePosted
 	case l.Debit:
-		out.Result = api.LineReserved
+		out.Result = serverapi.LineReserved
 	default:
-		out.Result = api.LineAnnounced
+		out.Result = serverapi.LineAnnounced
 	}
 	return out
 }

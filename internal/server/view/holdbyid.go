@@ -1,18 +1,18 @@
 package view
 
 import (
-	public "raftbank/api"
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Adjustments returns how many adjustments the answer to a query for one hold has at most.
-func Adjustments(m query.HoldsArgs) int { return int(min(m.Limit, api.MaxAdjustments)) }
+func Adjustments(m query.HoldsArgs) int { return int(min(m.Limit, serverapi.MaxAdjustments)) }
 
 // holdByID returns what the shard knows about the id of a hold.
-func (v *View) holdByID(m query.HoldsArgs) *api.Holds {
-	out := &api.Holds{Holds: []api.Hold{}, TimeNs: v.State.TimeNs()}
+func (v *View) holdByID(m query.HoldsArgs) *serverapi.Holds {
+	out := &serverapi.Holds{Holds: []serverapi.Hold{}, TimeNs: v.State.TimeNs()}
 	h, ok := v.State.Hold(m.ID)
 	if ok {
 		out.Holds = append(out.Holds, holdInfo(v.State, &h, "held"))
@@ -34,18 +34,18 @@ func (v *View) holdByID(m query.HoldsArgs) *api.Holds {
 
 // unplacedHold returns the declined or cancelled hold with an id, or nil. A tombstone has neither
 // accounts nor an amount.
-func (v *View) unplacedHold(id ledger.TransferID) *api.Hold {
+func (v *View) unplacedHold(id ledger.TransferID) *serverapi.Hold {
 	o, _ := v.State.Lookup(id)
 	if o.State != ledger.Aborted || o.Reason == ledger.ReasonMoved || o.HasRecord && !o.Operation().PlacesHold() {
 		return nil
 	}
-	h := &api.Hold{
-		ID: id.String(), Status: public.HoldDeclined, Reason: o.Reason.String(), Row: o.FinalPos, RefusedNs: o.TimeNs,
+	h := &serverapi.Hold{
+		ID: id.String(), Status: api.HoldDeclined, Reason: o.Reason.String(), Row: o.FinalPos, RefusedNs: o.TimeNs,
 		Amount: "0", Rest: "0", Captured: "0", Reserved: "0", End: o.TimeNs / 1e9,
-		Actor: public.ActorOf(v.State.ActorAt(o.VotePos, o.ActorLink)),
+		Actor: api.ActorOf(v.State.ActorAt(o.VotePos, o.ActorLink)),
 	}
 	if o.Reason == ledger.ReasonCancelled {
-		h.Status = public.HoldCancelled
+		h.Status = api.HoldCancelled
 	}
 	if !o.HasRecord {
 		return h
@@ -59,14 +59,14 @@ func (v *View) unplacedHold(id ledger.TransferID) *api.Hold {
 }
 
 // adjustmentInfo converts the first row of an accepted adjustment.
-func adjustmentInfo(history holdSource, row *ledger.Row) public.AdjustmentInfo {
+func adjustmentInfo(history holdSource, row *ledger.Row) api.AdjustmentInfo {
 	t := ledger.TransferOf(&row.Record)
-	a := public.AdjustmentInfo{ID: public.ID(t.ID), Forced: t.Terms.Force, TimeNs: row.TimeNs, Text: history.TextOf(row)}
+	a := api.AdjustmentInfo{ID: api.ID(t.ID), Forced: t.Terms.Force, TimeNs: row.TimeNs, Text: history.TextOf(row)}
 	a.Actor = actorOf(history, row)
 	if t.Kind == ledger.KindIncrease {
-		a.Increase = public.Amount(row.Available)
+		a.Increase = api.Amount(row.Available)
 	} else {
-		a.Decrease = public.Amount(row.Available)
+		a.Decrease = api.Amount(row.Available)
 	}
 	return a
 }

@@ -1,15 +1,15 @@
 package view
 
 import (
-	public "raftbank/api"
-	"raftbank/internal/api"
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
 )
 
 // journalPage returns the next payments of a period. As with events, one participant reports each
 // payment whole, and a child skips the rows before firstOwn, which it has inherited.
-func journalPage(a *ledger.Archive, q *api.ReportQuery, firstOwn uint64, budget int) *api.JournalPage {
-	page := &api.JournalPage{}
+func journalPage(a *ledger.Archive, q *serverapi.ReportQuery, firstOwn uint64, budget int) *serverapi.JournalPage {
+	page := &serverapi.JournalPage{}
 	from := min(max(q.Row, firstOwn, a.RowsUntil(q.From.EarliestNs())), q.End)
 	next := a.Payments(ledger.RowRange{From: from, To: min(from+uint64(budget), q.End)}, func(b *ledger.Booked) bool {
 		day := q.DayOf(b)
@@ -38,15 +38,15 @@ func reports(a *ledger.Archive, b *ledger.Booked) bool {
 	return reporter(table, &route) == a.Shard()
 }
 
-func journalLine(a *ledger.Archive, b *ledger.Booked, day ledger.Day) api.JournalLine {
+func journalLine(a *ledger.Archive, b *ledger.Booked, day ledger.Day) serverapi.JournalLine {
 	row := &a.Rows(b.Row, 1)[0]
-	l := api.JournalLine{Row: b.Row, TimeNs: row.TimeNs}
+	l := serverapi.JournalLine{Row: b.Row, TimeNs: row.TimeNs}
 	if b.Founding {
 		l.Parts = partsOf(b.Parts)
 	} else {
 		l.Payment = paymentAt(a, row, a.OperationOf(row))
 	}
 	l.CommitNs = b.CommitNs
-	l.EffectiveDate = public.DateOf(day)
+	l.EffectiveDate = api.DateOf(day)
 	return l
 }

@@ -3,22 +3,22 @@ package view
 import (
 	"math/big"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
-// OverdrawnSlots is the most accounts that the event loop copies for an api.OverdrawnPage.
+// OverdrawnSlots is the most accounts that the event loop copies for an serverapi.OverdrawnPage.
 const OverdrawnSlots = 2048
 
 // CustomerSums adds up the customers' balances in each currency.
 func (*View) CustomerSums(struct{}) (AfterCount, error) { return customerSums, nil }
 
 func customerSums(_ *View, count *ledger.Count) any {
-	sums := []api.CustomerSum{}
+	sums := []serverapi.CustomerSum{}
 	for _, t := range count.Totals() {
-		sums = append(sums, api.CustomerSum{Currency: t.Currency, Net: t.Customers, Overdrawn: count.Overdrawn(t.Currency)})
+		sums = append(sums, serverapi.CustomerSum{Currency: t.Currency, Net: t.Customers, Overdrawn: count.Overdrawn(t.Currency)})
 	}
 	return sums
 }
@@ -36,16 +36,16 @@ func (v *View) Overdrawn(m query.ReportArgs) (*Scan, error) {
 }
 
 type overdrawnScan struct {
-	query         *api.ReportQuery
+	query         *serverapi.ReportQuery
 	payers        []ledger.Payer
 	next          uint64
 	budget, spent int
 }
 
 // page spends at most twice the budget: the last account that it begins has a whole one.
-func (s *overdrawnScan) page(a *ledger.Archive) (*api.OverdrawnPage, error) {
-	page := &api.OverdrawnPage{Next: s.next}
-	sums := map[api.TrialKey]*big.Int{}
+func (s *overdrawnScan) page(a *ledger.Archive) (*serverapi.OverdrawnPage, error) {
+	page := &serverapi.OverdrawnPage{Next: s.next}
+	sums := map[serverapi.TrialKey]*big.Int{}
 	sinceNs := min(s.query.To.EarliestNs(), s.query.KnownNs)
 	limit := ledger.ChainLimit{StopRow: a.RowsUntil(max(sinceNs, 0) - 1), Budget: s.budget}
 	for i := range s.payers {
@@ -61,10 +61,10 @@ func (s *overdrawnScan) page(a *ledger.Archive) (*api.OverdrawnPage, error) {
 		case debt == nil:
 			page.Busy = p.Number
 		case debt.Sign() > 0:
-			key := api.TrialKey{Group: shard.GroupName(s.query.Patterns.Key(p.Name)), Currency: p.Currency}
+			key := serverapi.TrialKey{Group: shard.GroupName(s.query.Patterns.Key(p.Name)), Currency: p.Currency}
 			if sums[key] == nil {
 				sums[key] = new(big.Int)
-				page.Sums = append(page.Sums, api.OverdrawnSum{TrialKey: key, Amount: sums[key]})
+				page.Sums = append(page.Sums, serverapi.OverdrawnSum{TrialKey: key, Amount: sums[key]})
 			}
 			sums[key].Add(sums[key], debt)
 		}

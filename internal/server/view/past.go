@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // defaultScanBudget bounds the rows that one request about a past time reads, outside the event
@@ -22,13 +22,13 @@ func (v *View) budget() int { return cmp.Or(v.ScanBudget, defaultScanBudget) }
 const provisionalMark = "~"
 
 // Finality reports whether a time is final.
-func (v *View) Finality(m query.AtTime) (*api.Finality, error) {
+func (v *View) Finality(m query.AtTime) (*serverapi.Finality, error) {
 	atNs, err := m.At.Ns()
 	if err != nil {
 		return nil, err
 	}
 	s := v.State
-	f := &api.Finality{
+	f := &serverapi.Finality{
 		Final: s.Final(atNs), Level: s.Marks().Level, FoundedNs: s.Rows(0, 1)[0].TimeNs, BookNs: s.BookNs(),
 		Rows: s.RowCount(), OldestVoteRow: s.OldestVoteRow(),
 	}
@@ -63,7 +63,7 @@ func (v *View) PastAccounts(m query.PastAccountsArgs) (*Scan, error) {
 	run := func(a *ledger.Archive) { rows, done, err = a.Rewind(accounts, atNs, v.budget(), cached) }
 	return &Scan{Run: run, Answer: func(v *View) (any, error) {
 		cached.save(v)
-		out := &api.PastAccounts{Accounts: []api.Account{}, Provisional: provisional}
+		out := &serverapi.PastAccounts{Accounts: []serverapi.Account{}, Provisional: provisional}
 		if err != nil || !done {
 			if out.Next = accounts.String(); provisional {
 				out.Next = provisionalMark + out.Next
@@ -106,7 +106,7 @@ func (v *View) PastTotals(m query.PastTotalsArgs) (any, error) {
 
 // subtract returns the scan for a page of PastTotals.
 func (v *View) subtract(tally *ledger.Tally, atNs int64, rows ledger.RowRange) *Scan {
-	out := &api.PastTotals{Totals: []api.PastTotal{}}
+	out := &serverapi.PastTotals{Totals: []serverapi.PastTotal{}}
 	run := func(a *ledger.Archive) {
 		if next := a.Subtract(tally, atNs, rows, v.budget()); next < rows.To {
 			var r ledger.Row
@@ -114,7 +114,7 @@ func (v *View) subtract(tally *ledger.Tally, atNs int64, rows ledger.RowRange) *
 			out.Next, out.NextNs = fmt.Sprintf("%d-%d", next, rows.To), r.TimeNs
 		}
 		for _, t := range tally.Totals() {
-			out.Totals = append(out.Totals, api.PastTotal{Currency: t.Currency.String(), Accounts: t.Accounts, Customers: t.Customers.String(), Bank: t.Bank.String()})
+			out.Totals = append(out.Totals, serverapi.PastTotal{Currency: t.Currency.String(), Accounts: t.Accounts, Customers: t.Customers.String(), Bank: t.Bank.String()})
 		}
 		for _, u := range tally.Untimed {
 			out.Untimed = append(append(out.Untimed, u.ID[:]...), byte(len(u.Shards)))
@@ -137,7 +137,7 @@ func (v *View) Period(m query.PeriodArgs) (*Scan, error) {
 		return nil, err
 	}
 	if v.emptyOnChild(m.StatementArgs) {
-		out := &api.Period{History: *head, Provisional: !v.State.Final(toNs - 1), OpeningBalance: "0", ClosingBalance: "0"}
+		out := &serverapi.Period{History: *head, Provisional: !v.State.Final(toNs - 1), OpeningBalance: "0", ClosingBalance: "0"}
 		return &Scan{Run: func(*ledger.Archive) {}, Answer: func(*View) (any, error) { return out, nil }}, nil
 	}
 	cursor, err := v.State.UntagCursor(m.Cursor)
@@ -159,7 +159,7 @@ func (v *View) Period(m query.PeriodArgs) (*Scan, error) {
 		if err != nil {
 			return nil, err
 		}
-		out := &api.Period{History: *head, Provisional: from.Provisional}
+		out := &serverapi.Period{History: *head, Provisional: from.Provisional}
 		v.State.CompletePeriod(m.Account, m.Currency, page.Lines)
 		for i := range page.Lines {
 			out.Lines = append(out.Lines, historyLine(v.State, &page.Lines[i]))

@@ -1,10 +1,10 @@
 package view
 
 import (
-	public "raftbank/api"
-	"raftbank/internal/api"
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 // rowSource is a ledger.State or a ledger.Archive.
@@ -16,17 +16,17 @@ type rowSource interface {
 	ActorOf(*ledger.Row) ledger.Actor
 }
 
-func actorOf(rows rowSource, row *ledger.Row) public.Actor { return public.ActorOf(rows.ActorOf(row)) }
+func actorOf(rows rowSource, row *ledger.Row) api.Actor { return api.ActorOf(rows.ActorOf(row)) }
 
 // paymentOf returns what an operation's records say about it, except its text. It reads no rows.
-func paymentOf(op ledger.Operation) api.Payment {
+func paymentOf(op ledger.Operation) serverapi.Payment {
 	refunded, _ := op.RefundOf()
 	terms := op.Terms()
-	return api.Payment{
-		ID:            public.ID(op.ID()),
+	return serverapi.Payment{
+		ID:            api.ID(op.ID()),
 		Parts:         partsOf(op.Parts()),
-		RefundOf:      public.ID(refunded),
-		EffectiveDate: public.DateOf(terms.Day),
+		RefundOf:      api.ID(refunded),
+		EffectiveDate: api.DateOf(terms.Day),
 		Overdraw:      terms.Overdraw,
 		Forced:        terms.Force,
 	}
@@ -34,7 +34,7 @@ func paymentOf(op ledger.Operation) api.Payment {
 
 // paymentAt is paymentOf with the text, actor and commit time of one of the operation's rows. The
 // hold takes a read elsewhere in the history, so callers that report it use holdOf.
-func paymentAt(rows rowSource, row *ledger.Row, op ledger.Operation) api.Payment {
+func paymentAt(rows rowSource, row *ledger.Row, op ledger.Operation) serverapi.Payment {
 	p := paymentOf(op)
 	if row.Kind == ledger.RowIntra && len(op.WithoutText()) < len(op) { // saves reading the rows again
 		p.Text = op.Text()
@@ -51,27 +51,27 @@ func paymentAt(rows rowSource, row *ledger.Row, op ledger.Operation) api.Payment
 
 // holdOf returns the id of the hold that a capture or an adjustment names. It is zero for any other
 // operation, or if it names the hold by a row of another shard.
-func holdOf(rows rowSource, op ledger.Operation) public.ID {
+func holdOf(rows rowSource, op ledger.Operation) api.ID {
 	if link, ok := op.HoldLink(); ok {
-		return public.ID(link.Hold)
+		return api.ID(link.Hold)
 	}
 	t := ledger.TransferOf(&op[0])
 	if t.Kind != ledger.KindCapture && !op.AdjustsHold() || t.UserData == 0 {
-		return public.ID{}
+		return api.ID{}
 	}
 	for _, row := range rows.Rows(t.UserData-1, 1) {
 		if row.Kind == ledger.RowHold && row.Record.Debit() == t.Debit { // each shard has rows of its own
-			return public.ID(row.Record.ID())
+			return api.ID(row.Record.ID())
 		}
 	}
-	return public.ID{}
+	return api.ID{}
 }
 
-func partsOf(op ledger.Operation) []public.Part {
-	parts := make([]public.Part, len(op))
+func partsOf(op ledger.Operation) []api.Part {
+	parts := make([]api.Part, len(op))
 	for i := range op {
 		t := ledger.TransferOf(&op[i])
-		parts[i] = public.Part{From: public.Account(t.Debit), To: public.Account(t.Credit), Amount: public.Amount(t.Amount), Currency: public.Currency(t.Currency.String())}
+		parts[i] = api.Part{From: api.Account(t.Debit), To: api.Account(t.Credit), Amount: api.Amount(t.Amount), Currency: api.Currency(t.Currency.String())}
 	}
 	return parts
 }

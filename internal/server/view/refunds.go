@@ -1,20 +1,20 @@
 package view
 
 import (
-	public "raftbank/api"
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Refunds returns the refunds of a payment that this shard knows, and what is left of the legs that
 // it keeps.
-func (v *View) Refunds(m query.ByID) (*api.Refunds, error) {
+func (v *View) Refunds(m query.ByID) (*serverapi.Refunds, error) {
 	here := v.State.Shard()
 	o, _ := v.State.Lookup(m.ID)
-	out := &api.Refunds{
+	out := &serverapi.Refunds{
 		Shard: int(here), Freshness: v.freshness(v.Strong), Level: v.State.Marks().Level, State: o.State.String(),
-		Legs: []api.RefundLeg{}, Refunds: []api.Refund{},
+		Legs: []serverapi.RefundLeg{}, Refunds: []serverapi.Refund{},
 	}
 	if !o.HasRecord {
 		return out, nil
@@ -45,7 +45,7 @@ func (v *View) Refunds(m query.ByID) (*api.Refunds, error) {
 		for i, leg := range r.Operation.RefundedLegs() {
 			sums[leg] = sums[leg].WideAdd(ledger.TransferOf(&r.Operation[i]).Amount)
 		}
-		out.Refunds = append(out.Refunds, api.Refund{
+		out.Refunds = append(out.Refunds, serverapi.Refund{
 			Payment: paymentAt(v.State, &r.Row, r.Operation),
 			State:   r.Row.State.String(),
 			TimeNs:  r.Row.DateNs(),
@@ -53,15 +53,15 @@ func (v *View) Refunds(m query.ByID) (*api.Refunds, error) {
 		})
 	}
 	for i, part := range stored.Parts {
-		leg := api.RefundLeg{Part: part}
+		leg := serverapi.RefundLeg{Part: part}
 		if refundable == ledger.ReasonNone {
 			leg.Keeper = int(payment.Keeper(v.State.Table(), i))
 		}
 		if leg.Kept = leg.Keeper == int(here); leg.Kept {
 			left := ledger.Remaining(ledger.TransferOf(&payment[i]).Amount, refunded[i])
-			leg.Refunded = public.Amount(refunded[i])
-			leg.Pending = public.Amount(pending[i])
-			leg.Left = public.Amount(left)
+			leg.Refunded = api.Amount(refunded[i])
+			leg.Pending = api.Amount(pending[i])
+			leg.Left = api.Amount(left)
 		}
 		out.Legs = append(out.Legs, leg)
 	}

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"sort"
 
-	public "raftbank/api"
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // relatedRows is how many rows Related reads at once. A page ends when it has as many operations.
@@ -17,7 +17,7 @@ const relatedRows = 1024
 
 // Related returns a scan for a page of the operations that an erasure covers.
 func (v *View) Related(m query.RelatedArgs) (*Scan, error) {
-	var page *api.RelatedPage
+	var page *serverapi.RelatedPage
 	var err error
 	finder := relatedFinder{index: v.Index, budget: uint64(v.budget())}
 	return &Scan{
@@ -26,14 +26,14 @@ func (v *View) Related(m query.RelatedArgs) (*Scan, error) {
 	}, nil
 }
 
-// relatedFinder answers an api.RelatedQuery. It reads the history wherever the index cannot help,
+// relatedFinder answers an serverapi.RelatedQuery. It reads the history wherever the index cannot help,
 // so its answers are complete whatever the state of the index.
 type relatedFinder struct {
 	index  SearchIndex // may be nil
 	budget uint64      // of rows to read for a page
 }
 
-func (f relatedFinder) page(a *ledger.Archive, text query.JSON[api.RelatedQuery]) (*api.RelatedPage, error) {
+func (f relatedFinder) page(a *ledger.Archive, text query.JSON[serverapi.RelatedQuery]) (*serverapi.RelatedPage, error) {
 	q, err := text.Decode()
 	if err != nil {
 		return nil, err
@@ -54,10 +54,10 @@ func (f relatedFinder) page(a *ledger.Archive, text query.JSON[api.RelatedQuery]
 	if next == first {
 		found, next = f.scan(a, subjects, first)
 	}
-	page := &api.RelatedPage{Next: next, Rows: a.Len(), Accounts: len(q.Accounts)}
+	page := &serverapi.RelatedPage{Next: next, Rows: a.Len(), Accounts: len(q.Accounts)}
 	for _, r := range found {
-		page.Found = append(page.Found, api.Related{
-			ID: r.ID.String(), Row: r.Row, TimeNs: r.TimeNs, Payer: uint64(r.Payer), Hold: public.ID(r.Hold), HasText: r.HasText, Leads: r.Leads,
+		page.Found = append(page.Found, serverapi.Related{
+			ID: r.ID.String(), Row: r.Row, TimeNs: r.TimeNs, Payer: uint64(r.Payer), Hold: api.ID(r.Hold), HasText: r.HasText, Leads: r.Leads,
 		})
 	}
 	return page, nil
@@ -91,7 +91,7 @@ func (f relatedFinder) scan(a *ledger.Archive, q *ledger.Subjects, first uint64)
 	return found, next
 }
 
-func subjectsOf(q *api.RelatedQuery) (*ledger.Subjects, error) {
+func subjectsOf(q *serverapi.RelatedQuery) (*ledger.Subjects, error) {
 	subjects := &ledger.Subjects{Accounts: map[shard.Account]bool{}, Targets: map[ledger.Target]bool{}}
 	for _, text := range q.Payments {
 		id, err := ledger.ParseTransferID(text)

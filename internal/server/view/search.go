@@ -7,11 +7,11 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	public "raftbank/api"
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // SearchIndex is the server's search index. It is called outside the event loop, with an archive
@@ -19,18 +19,18 @@ import (
 type SearchIndex interface {
 	// Search returns the matches of a query, newest first. named has the first rows of its IDs, and
 	// oldestPrepared is State.OldestVoteRow at the time of the request.
-	Search(a *ledger.Archive, q *api.SearchQuery, named []uint64, oldestPrepared uint64) Matches
+	Search(a *ledger.Archive, q *serverapi.SearchQuery, named []uint64, oldestPrepared uint64) Matches
 	// Totals returns the totals of a query.
-	Totals(a *ledger.Archive, q *api.TotalsQuery) *api.PaymentTotals
+	Totals(a *ledger.Archive, q *serverapi.TotalsQuery) *serverapi.PaymentTotals
 	// Linked returns, in ascending order, the first row of every operation in [from, end) that has one
 	// of some targets, and possibly of others. end is at most to, and is from if the index cannot tell.
 	Linked(targets []ledger.Target, from, to uint64) (rows []uint64, end uint64)
 	// MetadataFilter returns a function that reports whether an account's metadata matches a query.
 	// That function reads nothing, so the event loop may call it too.
-	MetadataFilter(q *api.AccountSearch) func(metadata map[string]string) bool
+	MetadataFilter(q *serverapi.AccountSearch) func(metadata map[string]string) bool
 }
 
-// Matches is what a SearchIndex has found. Next and Behind are those of api.SearchPage.
+// Matches is what a SearchIndex has found. Next and Behind are those of serverapi.SearchPage.
 type Matches struct {
 	Found  []Match
 	Next   uint64
@@ -43,7 +43,7 @@ type Match struct {
 	Row       ledger.Row
 	Operation ledger.Operation
 	Actor     ledger.Actor
-	ByID      bool // as in api.SearchHit
+	ByID      bool // as in serverapi.SearchHit
 }
 
 // maxTotals limits the entries of an answer, which is encoded in the event loop.
@@ -64,8 +64,8 @@ func (v *View) Search(m query.SearchArgs) (*Scan, error) {
 		return nil, err
 	}
 	q.Limit = Lines(m.Limit) // which the request was charged for
-	if max(utf8.RuneCountInString(q.Text), utf8.RuneCountInString(q.Reference)) > api.MaxSearchText ||
-		len(q.Metadata) > api.MaxSearchPairs || len(q.Accounts) > api.MaxSearchAccounts || len(q.IDs) > 2 || q.Series > shard.Series {
+	if max(utf8.RuneCountInString(q.Text), utf8.RuneCountInString(q.Reference)) > serverapi.MaxSearchText ||
+		len(q.Metadata) > serverapi.MaxSearchPairs || len(q.Accounts) > serverapi.MaxSearchAccounts || len(q.IDs) > 2 || q.Series > shard.Series {
 		return nil, errors.New("the search has too much text, or too many metadata pairs, accounts or ids")
 	}
 	var named []uint64
@@ -85,9 +85,9 @@ func (v *View) Search(m query.SearchArgs) (*Scan, error) {
 	}, nil
 }
 
-func (v *View) searchPage(q *api.SearchQuery, matches *Matches) *api.SearchPage {
+func (v *View) searchPage(q *serverapi.SearchQuery, matches *Matches) *serverapi.SearchPage {
 	bank := v.State.Genesis().Bank
-	page := &api.SearchPage{Bank: hex.EncodeToString(bank[:]), Next: matches.Next, Behind: matches.Behind, Declined: q.Declined, Actor: q.Actor != ""}
+	page := &serverapi.SearchPage{Bank: hex.EncodeToString(bank[:]), Next: matches.Next, Behind: matches.Behind, Declined: q.Declined, Actor: q.Actor != ""}
 	for i := range matches.Found {
 		if hit, ok := v.searchHit(q, &matches.Found[i]); ok {
 			page.Hits = append(page.Hits, hit)
@@ -97,11 +97,11 @@ func (v *View) searchPage(q *api.SearchQuery, matches *Matches) *api.SearchPage 
 }
 
 // searchHit adds what only the state knows to a match, and reports whether it still matches.
-func (v *View) searchHit(q *api.SearchQuery, m *Match) (api.SearchHit, bool) {
+func (v *View) searchHit(q *serverapi.SearchQuery, m *Match) (serverapi.SearchHit, bool) {
 	op, row, terms := m.Operation, &m.Row, m.Operation.Terms()
-	hit := api.SearchHit{Payment: paymentOf(op), Row: row.Position, TimeNs: row.TimeNs, ByID: m.ByID}
+	hit := serverapi.SearchHit{Payment: paymentOf(op), Row: row.Position, TimeNs: row.TimeNs, ByID: m.ByID}
 	hit.Text = op.Text()
-	hit.Actor = public.ActorOf(m.Actor)
+	hit.Actor = api.ActorOf(m.Actor)
 	hit.CommitNs = row.DateNs()
 	if row.Kind == ledger.RowPrepare {
 		o, _ := v.State.Lookup(op.ID())
@@ -141,10 +141,10 @@ func (v *View) PaymentTotals(m query.TotalsArgs) (*Scan, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(q.Bounds) < 2 || len(q.Bounds) > api.MaxPeriods+1 || !slices.IsSorted(q.Bounds) || len(q.Accounts) > api.MaxSearchAccounts {
-		return nil, fmt.Errorf("totals need 1 to %d ascending periods and at most %d accounts", api.MaxPeriods, api.MaxSearchAccounts)
+	if len(q.Bounds) < 2 || len(q.Bounds) > serverapi.MaxPeriods+1 || !slices.IsSorted(q.Bounds) || len(q.Accounts) > serverapi.MaxSearchAccounts {
+		return nil, fmt.Errorf("totals need 1 to %d ascending periods and at most %d accounts", serverapi.MaxPeriods, serverapi.MaxSearchAccounts)
 	}
-	index, totals, unfinished := v.Index, (*api.PaymentTotals)(nil), v.Unsettled && v.hasPrepared(&q)
+	index, totals, unfinished := v.Index, (*serverapi.PaymentTotals)(nil), v.Unsettled && v.hasPrepared(&q)
 	return &Scan{
 		Run: func(a *ledger.Archive) { totals = index.Totals(a, &q) },
 		Answer: func(*View) (any, error) {
@@ -158,7 +158,7 @@ func (v *View) PaymentTotals(m query.TotalsArgs) (*Scan, error) {
 }
 
 // hasPrepared reports whether a transfer that is still prepared could count in a query's totals.
-func (v *View) hasPrepared(q *api.TotalsQuery) bool {
+func (v *View) hasPrepared(q *serverapi.TotalsQuery) bool {
 	oldest := v.State.Rows(v.State.OldestVoteRow(), 1)
 	if len(oldest) == 0 || oldest[0].TimeNs >= q.Bounds[len(q.Bounds)-1] {
 		return false

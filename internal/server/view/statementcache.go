@@ -7,16 +7,16 @@ import (
 	"math/big"
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 const (
 	// maxCachedRuns cover 16 million rows that are far apart, or 134 million that are close.
 	maxCachedRuns = 1024
 	// defaultCachedKeys take 48 MiB. They leave every run at least the keys of a full page.
-	defaultCachedKeys = maxCachedRuns * 2 * api.MaxReportLines
+	defaultCachedKeys = maxCachedRuns * 2 * serverapi.MaxReportLines
 )
 
 // StatementCache keeps the sums and the order of the statements by effective date that were read
@@ -41,11 +41,11 @@ func statementOf(at *ledger.Cursor, span *ledger.Span, version shard.Version) st
 type cachedRun struct {
 	*datedRun
 	statement statementID
-	position  *api.LineKey // the Below of the statement's latest request
+	position  *serverapi.LineKey // the Below of the statement's latest request
 }
 
 // use returns the runs of a statement by their starts, and notes how far its reader has come.
-func (c *StatementCache) use(id statementID, position *api.LineKey) map[uint64]*datedRun {
+func (c *StatementCache) use(id statementID, position *serverapi.LineKey) map[uint64]*datedRun {
 	found := map[uint64]*datedRun{}
 	var used []cachedRun
 	c.runs = slices.DeleteFunc(c.runs, func(r cachedRun) bool {

@@ -11,11 +11,11 @@ import (
 	"strconv"
 	"testing"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // meteredRows is a history that counts the rows read.
@@ -150,9 +150,9 @@ func (b *feeBank) mustScan(m wire.QueryRequest, page any) {
 }
 
 // firstDays returns the query for the first days of the bank.
-func (b *feeBank) firstDays(days int) api.ReportQuery {
+func (b *feeBank) firstDays(days int) serverapi.ReportQuery {
 	span := ledger.Span{From: feeBankDay, To: ledger.Day(feeBankDay + days - 1), KnownNs: b.nowNs - 1}
-	return api.ReportQuery{Span: span, End: b.State.RowCount()}
+	return serverapi.ReportQuery{Span: span, End: b.State.RowCount()}
 }
 
 // feeReading is the fees that a report has found, and the work that it took.
@@ -161,10 +161,10 @@ type feeReading struct {
 	tooManyGroups     bool
 }
 
-func (b *feeBank) trial(q api.ReportQuery) (r feeReading) {
+func (b *feeBank) trial(q serverapi.ReportQuery) (r feeReading) {
 	b.rows.read = 0
 	for ; r.pages == 0 || q.Row != 0; r.pages++ {
-		var page api.TrialPage
+		var page serverapi.TrialPage
 		b.mustScan(wire.QueryRequest{Kind: query.TrialBalance.Number, Text: string(Encode(q))}, &page)
 		for _, s := range page.Sums {
 			if s.Account == shard.Fees {
@@ -177,10 +177,10 @@ func (b *feeBank) trial(q api.ReportQuery) (r feeReading) {
 	return r
 }
 
-func (b *feeBank) datedFees(q api.ReportQuery) (r feeReading) {
+func (b *feeBank) datedFees(q serverapi.ReportQuery) (r feeReading) {
 	b.rows.read = 0
 	for ; r.pages == 0 || q.Row != 0; r.pages++ {
-		var page api.DatedPage
+		var page serverapi.DatedPage
 		b.mustScan(wire.QueryRequest{Kind: query.Dated.Number, Account: shard.Fees, Text: string(Encode(q))}, &page)
 		r.fees += int(page.Credits.Int64())
 		q.Row = page.Next
@@ -189,11 +189,11 @@ func (b *feeBank) datedFees(q api.ReportQuery) (r feeReading) {
 	return r
 }
 
-func (b *feeBank) pastFees(q api.ReportQuery) (r feeReading) {
+func (b *feeBank) pastFees(q serverapi.ReportQuery) (r feeReading) {
 	b.rows.read = 0
 	m := wire.QueryRequest{Kind: query.PastAccounts.Number, Accounts: []shard.Account{shard.Fees}, Text: fmt.Sprint(int64(q.To) * ledger.DayNs)}
 	for ; r.pages == 0 || m.Cursor != ""; r.pages++ {
-		var page api.PastAccounts
+		var page serverapi.PastAccounts
 		b.mustScan(m, &page)
 		for _, a := range page.Accounts {
 			r.fees, _ = strconv.Atoi(a.Balance)
@@ -207,7 +207,7 @@ func (b *feeBank) pastFees(q api.ReportQuery) (r feeReading) {
 func TestSecondReportReadsFewRows(t *testing.T) {
 	b := newFeeBank(t, 10)
 	b.pay(60, 100)
-	for i, report := range []func(api.ReportQuery) feeReading{b.trial, b.datedFees, b.pastFees} {
+	for i, report := range []func(serverapi.ReportQuery) feeReading{b.trial, b.datedFees, b.pastFees} {
 		first := report(b.firstDays(2))
 		b.pay(1, 20)
 		second := report(b.firstDays(30))
@@ -237,7 +237,7 @@ func TestHistoryLargerThanTheCacheStillHits(t *testing.T) {
 	other.Patterns = shard.Grouping{"*"}
 	all := b.trial(one).rows
 	b.Sums = &SumCache{limitBytes: b.Sums.bytes / 2}
-	repeat := func(wantPercent int, queries ...api.ReportQuery) {
+	repeat := func(wantPercent int, queries ...serverapi.ReportQuery) {
 		t.Helper()
 		for round := range 3 {
 			for _, q := range queries {
@@ -270,7 +270,7 @@ func TestManySmallSeriesDoNotEvictALargeOne(t *testing.T) {
 func TestBlockWithManyGroups(t *testing.T) {
 	b := newFeeBank(t, 10)
 	b.pay(1, 100)
-	for i := range 2 * api.MaxGroups {
+	for i := range 2 * serverapi.MaxGroups {
 		b.open(fmt.Sprintf("user:%d", i))
 	}
 	b.pay(maxBlockCells/2, 1)
@@ -291,7 +291,7 @@ func TestForgedCursorDoesNotSpoilCachedSums(t *testing.T) {
 	forge := func(credits uint64) error {
 		w := b.State.Rewind([]shard.Account{shard.Fees})
 		w[0].Sums.CreditsPosted = ledger.Units(credits)
-		return b.scan(wire.QueryRequest{Kind: query.PastAccounts.Number, Text: "1", Cursor: w.String()}, new(api.PastAccounts))
+		return b.scan(wire.QueryRequest{Kind: query.PastAccounts.Number, Text: "1", Cursor: w.String()}, new(serverapi.PastAccounts))
 	}
 	if err := forge(1 << 40); err != nil || b.Sums.bytes == 0 {
 		t.Fatalf("%d bytes cached: %v", b.Sums.bytes, err)
@@ -308,7 +308,7 @@ func TestGroupPageVisitsOnlyItsOwnNames(t *testing.T) {
 	b := newFeeBank(t, 1000)
 	names := b.State.SortedNames()
 	b.open("user-0500a:wallet") // after the snapshot
-	for _, q := range []api.ReportQuery{
+	for _, q := range []serverapi.ReportQuery{
 		{Group: "*:wallet", AfterName: "user-0499:wallet", Limit: 10},
 		{Group: "user-050*", Patterns: shard.Grouping{"user-050*"}, Limit: 100},
 		{Group: shard.GroupOther, Patterns: shard.Grouping{"user-04*"}, AfterName: "user-0499", Limit: 10},

@@ -4,9 +4,9 @@ import (
 	"math"
 	"slices"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 // ZoneData returns the calendar that clients will use for a chart's zone and offsets, up to a time.
@@ -108,7 +108,7 @@ type SumJob struct {
 func (j *SumJob) Run(a *ledger.Archive) {
 	// A commit time can come from another shard, whose clock is ahead.
 	calendar := j.zones(j.next.zone.name, &j.offsets, j.nowNs+ledger.DayNs)
-	q := &api.ReportQuery{Span: ledger.Span{KnownNs: math.MaxInt64, Calendar: calendar}}
+	q := &serverapi.ReportQuery{Span: ledger.Span{KnownNs: math.MaxInt64, Calendar: calendar}}
 	done := &j.next.done
 	if !done.agree(calendar) {
 		*done = summedRows{}
@@ -126,10 +126,10 @@ func (j *SumJob) Run(a *ledger.Archive) {
 }
 
 // read adds up a block, and caches it if reports can use it.
-func (j *SumJob) read(a *ledger.Archive, q *api.ReportQuery, rows ledger.RowRange) *daySums {
+func (j *SumJob) read(a *ledger.Archive, q *serverapi.ReportQuery, rows ledger.RowRange) *daySums {
 	block := readTrialBlock(a, j.names, q, rows)
 	block.background = true
-	j.next.useless = block.groups() > api.MaxGroups
+	j.next.useless = block.groups() > serverapi.MaxGroups
 	if block.end == rows.To && !j.next.useless {
 		j.cached.add(rows.From, block, block.sliceBytes())
 	}

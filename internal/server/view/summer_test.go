@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 // summedBank is a feeBank with a Summer.
@@ -96,7 +96,7 @@ func TestSummerPassesADamagedBlock(t *testing.T) {
 
 func TestSummerStopsIfReportsNeedPatterns(t *testing.T) {
 	b := newSummedBank(t)
-	for i := range 2 * api.MaxGroups {
+	for i := range 2 * serverapi.MaxGroups {
 		b.open(fmt.Sprintf("user:%d", i))
 	}
 	b.pay(1, 12_000)

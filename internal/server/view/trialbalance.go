@@ -3,10 +3,10 @@ package view
 import (
 	"strings"
 
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 	"raftbank/internal/support/invariant"
 )
 
@@ -25,7 +25,7 @@ func (v *View) TrialBalance(m query.ReportArgs) (*Scan, error) {
 		budget: v.budget(),
 		cached: snapshotSums[trialBlock](v, trialSeries(q.Patterns)),
 	}
-	return t.cached.savedAfter(scanOnly(func(a *ledger.Archive) (*api.TrialPage, error) { return t.trialPage(a), nil })), nil
+	return t.cached.savedAfter(scanOnly(func(a *ledger.Archive) (*serverapi.TrialPage, error) { return t.trialPage(a), nil })), nil
 }
 
 // trialSeries returns the name of a grouping's series in the SumCache.
@@ -34,7 +34,7 @@ func trialSeries(patterns shard.Grouping) string { return "trial " + strings.Joi
 // trialScan computes one page. It divides the history into blocks of budget rows. A payment belongs
 // to the block that has its first row.
 type trialScan struct {
-	query  *api.ReportQuery
+	query  *serverapi.ReportQuery
 	names  *ledger.Names
 	budget int
 	cached *sumSnapshot[trialBlock]
@@ -43,9 +43,9 @@ type trialScan struct {
 // trialPage adds up blocks until the budget is used up, which takes many cached blocks or one that
 // has to be read. It depends only on rows and names, which never change, so a period's result is the
 // same whenever and wherever it is computed.
-func (t *trialScan) trialPage(a *ledger.Archive) *api.TrialPage {
+func (t *trialScan) trialPage(a *ledger.Archive) *serverapi.TrialPage {
 	q := t.query
-	sums := trialSums{places: map[api.TrialKey]*trialLine{}}
+	sums := trialSums{places: map[serverapi.TrialKey]*trialLine{}}
 	row := q.Row
 	for spent := 0; row < q.End && spent < t.budget && len(sums.lines) < fullTrialLines; {
 		block := t.cached.at(row)
@@ -60,12 +60,12 @@ func (t *trialScan) trialPage(a *ledger.Archive) *api.TrialPage {
 			spent += int(block.end - row)
 		}
 		sums.add(block.daySums, &q.Span)
-		if sums.groups > api.MaxGroups {
-			return &api.TrialPage{TooManyGroups: true}
+		if sums.groups > serverapi.MaxGroups {
+			return &serverapi.TrialPage{TooManyGroups: true}
 		}
 		row = block.end
 	}
-	page := &api.TrialPage{Sums: sums.list()}
+	page := &serverapi.TrialPage{Sums: sums.list()}
 	if row < q.End {
 		page.Next = row
 	}
@@ -85,14 +85,14 @@ func (t *trialScan) read(a *ledger.Archive, row uint64) *trialBlock {
 
 // trialSums adds up the sides of payments by line of the trial balance.
 type trialSums struct {
-	places map[api.TrialKey]*trialLine // with the keys of groups instead of their names
+	places map[serverapi.TrialKey]*trialLine // with the keys of groups instead of their names
 	lines  []*trialLine
 	groups int
 }
 
 // trialLine has debits at index 0 and credits at index 1.
 type trialLine struct {
-	key            api.TrialKey
+	key            serverapi.TrialKey
 	before, during [2]ledger.Sum
 }
 
@@ -114,7 +114,7 @@ func (t *trialSums) add(d *daySums, span *ledger.Span) {
 	}
 }
 
-func (t *trialSums) line(key api.TrialKey) *trialLine {
+func (t *trialSums) line(key serverapi.TrialKey) *trialLine {
 	l := t.places[key]
 	if l == nil {
 		l = &trialLine{key: key}
@@ -127,14 +127,14 @@ func (t *trialSums) line(key api.TrialKey) *trialLine {
 	return l
 }
 
-func (t *trialSums) list() (sums []api.TrialSum) {
+func (t *trialSums) list() (sums []serverapi.TrialSum) {
 	for _, l := range t.lines {
 		key := l.key
 		if key.Group != "" {
 			key.Group = shard.GroupName(key.Group)
 		}
 		opening := l.before[0].Big()
-		sums = append(sums, api.TrialSum{
+		sums = append(sums, serverapi.TrialSum{
 			TrialKey: key, Opening: opening.Sub(opening, l.before[1].Big()), Debits: l.during[0].Big(), Credits: l.during[1].Big(),
 		})
 	}

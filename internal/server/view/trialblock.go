@@ -1,9 +1,9 @@
 package view
 
 import (
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 )
 
 const (
@@ -21,7 +21,7 @@ type trialBlock struct {
 }
 
 // readTrialBlock adds up a range of rows. It ends early at maxBlockCells.
-func readTrialBlock(a *ledger.Archive, names *ledger.Names, q *api.ReportQuery, rows ledger.RowRange) *trialBlock {
+func readTrialBlock(a *ledger.Archive, names *ledger.Names, q *serverapi.ReportQuery, rows ledger.RowRange) *trialBlock {
 	r := sideAdder{days: newDayAdder(&q.Span), names: names, patterns: q.Patterns}
 	end := a.MergedPayments(rows, func(b *ledger.Booked) bool {
 		if len(r.days.cells) >= maxBlockCells {
@@ -56,7 +56,7 @@ func (r *sideAdder) take(a *ledger.Archive, b *ledger.Booked) {
 		r.cells = append(r.cells, cell)
 		r.accounts = append(r.accounts, side.Account)
 		if b.Untimed { // the other shards' sides cancel this once they count the transfer
-			cell.line = r.days.line(api.TrialKey{Currency: side.Currency})
+			cell.line = r.days.line(serverapi.TrialKey{Currency: side.Currency})
 			r.days.add(cell, !side.Debit, side.Amount)
 		}
 	}
@@ -78,7 +78,7 @@ func (r *sideAdder) flush() {
 	r.found = r.names.Append(r.found[:0], r.accounts)
 	r.warm()
 	for i, side := range r.sides {
-		key := api.TrialKey{Currency: side.Currency}
+		key := serverapi.TrialKey{Currency: side.Currency}
 		switch {
 		case side.Amount.IsZero(): // founding accounts without money
 			continue

@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 
-	public "raftbank/api"
-	"raftbank/internal/api"
-	"raftbank/internal/api/query"
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/server/raftgroup"
+	"raftbank/internal/serverapi"
+	"raftbank/internal/serverapi/query"
 )
 
 // Bounds of the work for one answer: it is made in the server's loop, between transfers, and every row may have to be read from the
@@ -73,13 +73,13 @@ func Decode[T any](body []byte) (v T, err error) {
 func (v *View) Admin(m *wire.AdminRequest) (any, error) {
 	switch m.Kind {
 	case wire.AdminDatastore:
-		q, err := Decode[api.DatastoreQuery](m.Body)
+		q, err := Decode[serverapi.DatastoreQuery](m.Body)
 		if err != nil {
 			return nil, err
 		}
 		return v.Datastore(&q)
 	case wire.AdminExplain:
-		q, err := Decode[api.ExplainQuery](m.Body)
+		q, err := Decode[serverapi.ExplainQuery](m.Body)
 		if err != nil {
 			return nil, err
 		}
@@ -98,20 +98,20 @@ func (v *View) applied() uint64 {
 	return applied
 }
 
-func (v *View) freshness(strong bool) api.Freshness {
-	return api.Freshness{Server: int(v.Server), Role: v.Role, Strong: strong, Term: v.Term, Applied: v.applied()}
+func (v *View) freshness(strong bool) serverapi.Freshness {
+	return serverapi.Freshness{Server: int(v.Server), Role: v.Role, Strong: strong, Term: v.Term, Applied: v.applied()}
 }
 
 // TransferByID is Transfer for a query.
-func (v *View) TransferByID(m query.ByID) (*api.ShardTransfer, error) {
+func (v *View) TransferByID(m query.ByID) (*serverapi.ShardTransfer, error) {
 	return v.Transfer(m.ID, v.Strong), nil
 }
 
 // Transfer tells what the shard knows under an id.
-func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
+func (v *View) Transfer(id ledger.TransferID, strong bool) *serverapi.ShardTransfer {
 	o, _ := v.State.Lookup(id)
 	rows := v.State.RowsOf(id)
-	var p api.Payment
+	var p serverapi.Payment
 	if o.HasRecord {
 		p = paymentOf(o.Operation())
 		p.Hold = holdOf(v.State, o.Operation())
@@ -129,9 +129,9 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
 	t.Up = true
 	t.Freshness = v.freshness(strong)
 	t.State, t.Reason = o.State.String(), reasonText(o.Reason)
-	t.Entries = []api.Entry{}
+	t.Entries = []serverapi.Entry{}
 	if o.Moved() {
-		t.State, t.Reason = api.StateMoved, ""
+		t.State, t.Reason = serverapi.StateMoved, ""
 	}
 	if o.HasRecord {
 		op, content := o.Operation(), ledger.TransferOf(&o.Record)
@@ -155,13 +155,13 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *api.ShardTransfer {
 }
 
 // InDoubt lists what is prepared and not finished.
-func (v *View) InDoubt() *api.ServerInDoubt {
+func (v *View) InDoubt() *serverapi.ServerInDoubt {
 	s, ids := v.State.Shard(), v.State.FirstPrepared(MaxUnfinished)
-	d := &api.ServerInDoubt{Server: int(v.Server), Shard: int(s), Leader: v.AgeMs != nil, Transfers: []api.InDoubtTransfer{}, Total: v.State.PreparedCount()}
+	d := &serverapi.ServerInDoubt{Server: int(v.Server), Shard: int(s), Leader: v.AgeMs != nil, Transfers: []serverapi.InDoubtTransfer{}, Total: v.State.PreparedCount()}
 	for _, id := range ids {
 		o, _ := v.State.Lookup(id)
 		content := ledger.TransferOf(&o.Record)
-		t := api.InDoubtTransfer{
+		t := serverapi.InDoubtTransfer{
 			ID: id.String(), Shard: int(s), Cluster: s.String(),
 			From: content.Debit.String(), To: content.Credit.String(), Amount: content.Amount.String(), Currency: content.Currency.String(), Index: o.Index,
 		}
@@ -179,11 +179,11 @@ func (v *View) InDoubt() *api.ServerInDoubt {
 
 // Check returns the api.ServerCheck that the conservation check compares, as of the count's entry.
 func (v *View) Check(count *ledger.Count) any {
-	c := &api.ServerCheck{
+	c := &serverapi.ServerCheck{
 		Server: int(v.Server), Shard: int(v.State.Shard()), Up: true, Leader: v.AgeMs != nil,
 		Term: v.Term, Applied: count.At.Index, Commit: v.Commit, Prepared: count.Prepared,
 		Totals: totalsOf(count.Totals()), Negative: count.Negative,
-		Hash: hashAt(count.At), Hashes: []api.HashAt{}, Pending: v.Pending,
+		Hash: hashAt(count.At), Hashes: []serverapi.HashAt{}, Pending: v.Pending,
 	}
 	points := v.State.Hashes()
 	for _, p := range points[max(0, len(points)-maxHashes):] {
@@ -195,14 +195,14 @@ func (v *View) Check(count *ledger.Count) any {
 // HashText is a state's hash as people see it.
 func HashText(h uint64) string { return fmt.Sprintf("%016x", h) }
 
-func hashAt(p ledger.HashPoint) api.HashAt {
-	return api.HashAt{Index: p.Index, State: HashText(p.State), Chain: hex.EncodeToString(p.Chain[:])}
+func hashAt(p ledger.HashPoint) serverapi.HashAt {
+	return serverapi.HashAt{Index: p.Index, State: HashText(p.State), Chain: hex.EncodeToString(p.Chain[:])}
 }
 
-func totalsOf(totals []ledger.Total) []api.Total {
-	out := make([]api.Total, len(totals))
+func totalsOf(totals []ledger.Total) []serverapi.Total {
+	out := make([]serverapi.Total, len(totals))
 	for i, t := range totals {
-		out[i] = api.Total{Currency: t.Currency.String(), Customers: t.Customers.String(), Bank: t.Bank.String()}
+		out[i] = serverapi.Total{Currency: t.Currency.String(), Customers: t.Customers.String(), Bank: t.Bank.String()}
 		if t.In != nil {
 			out[i].In, out[i].Out = t.In.String(), t.Out.String()
 		}
@@ -211,13 +211,13 @@ func totalsOf(totals []ledger.Total) []api.Total {
 }
 
 // Audit is the shard's part of an audit.
-func (v *View) Audit(n *ledger.Snapshot) *api.ShardAudit {
+func (v *View) Audit(n *ledger.Snapshot) *serverapi.ShardAudit {
 	s := v.State.Shard()
 	accounts := map[string]uint64{}
 	for _, t := range n.Totals {
 		accounts[t.Currency.String()] = n.AccountsByCurrency[t.Currency]
 	}
-	return &api.ShardAudit{
+	return &serverapi.ShardAudit{
 		Shard: int(s), Cluster: s.String(), Server: int(v.Server),
 		Accounts: n.Accounts, Totals: totalsOf(n.Totals), Unfinished: n.Unfinished, CutIndex: n.Cut.Index, CutRows: n.Cut.Rows,
 		AccountsByCurrency: accounts, BookNs: v.State.BookNs(), InheritedRows: v.State.FirstOwnRow(),
@@ -232,7 +232,7 @@ func reasonText(r ledger.Reason) string {
 }
 
 // entry is entryOf with the actor, for a row that may be inherited.
-func (v *View) entry(row *ledger.Row) api.Entry {
+func (v *View) entry(row *ledger.Row) serverapi.Entry {
 	e := entryOf(row)
 	e.Actor = actorOf(v.State, row)
 	if v.State.Inherited(row.Position) {
@@ -241,16 +241,16 @@ func (v *View) entry(row *ledger.Row) api.Entry {
 	return e
 }
 
-func entryOf(row *ledger.Row) api.Entry {
+func entryOf(row *ledger.Row) serverapi.Entry {
 	t := ledger.TransferOf(&row.Record)
-	e := api.Entry{
+	e := serverapi.Entry{
 		Row: row.Position, Index: row.Index, Position: row.Item, Term: raftgroup.Elections(row.Term), Kind: row.Kind.String(),
 		ID: t.ID.String(), From: t.Debit.String(), To: t.Credit.String(), Amount: t.Amount.String(),
 		TimeNs: row.TimeNs, CommitNs: row.CommitNs, Epoch: row.Epoch, Later: row.Later, Outcome: "aborted", Reason: reasonText(row.Reason),
 	}
 	switch {
 	case row.Kind == ledger.RowMoved || row.Kind == ledger.RowTombstone && row.Reason == ledger.ReasonMoved:
-		e.Outcome, e.Reason = api.StateMoved, ""
+		e.Outcome, e.Reason = serverapi.StateMoved, ""
 	case row.Kind == ledger.RowPrepare && row.State == ledger.Prepared:
 		e.Outcome = "yes"
 	case row.Kind == ledger.RowPrepare:
@@ -258,14 +258,14 @@ func entryOf(row *ledger.Row) api.Entry {
 	case row.State == ledger.Committed:
 		e.Outcome = "committed"
 	}
-	e.Currency, e.EffectiveDate, e.Overdraw = t.Currency.String(), public.DateOf(t.Terms.Day), t.Terms.Overdraw
+	e.Currency, e.EffectiveDate, e.Overdraw = t.Currency.String(), api.DateOf(t.Terms.Day), t.Terms.Overdraw
 	e.Forced = t.Terms.Force
 	switch {
 	case t.Kind == ledger.KindText:
 		e.ID, e.From, e.To, e.Amount, e.Currency = "", "", "", "", ""
 		e.Text = ledger.Operation{ledger.Record{}, row.Record}.Text()
 	case t.Kind == ledger.KindPermanentText:
-		e = api.Entry{
+		e = serverapi.Entry{
 			Row: e.Row, Index: e.Index, Position: e.Position, Term: e.Term, Kind: e.Kind,
 			TimeNs: e.TimeNs, Epoch: e.Epoch, Later: e.Later, Outcome: e.Outcome,
 			Text: ledger.Operation{row.Record}.PermanentText(),

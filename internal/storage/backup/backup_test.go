@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/api"
+	"raftbank/internal/serverapi"
 )
 
 const testBank = "000102030405060708090a0b0c0d0e0f"
@@ -125,7 +125,7 @@ func TestPoints(t *testing.T) {
 	if _, err := Points(t.Context(), Dir(filepath.Join(dir, "none"))); !errors.Is(err, ErrNone) {
 		t.Errorf("no directory: %v", err)
 	}
-	totals := []api.Total{{Customers: "10", Bank: "-10"}}
+	totals := []serverapi.Total{{Customers: "10", Bank: "-10"}}
 	at := time.Date(2026, 12, 24, 18, 0, 0, 0, time.UTC)
 	for i := range 3 {
 		p := Point{Bank: testBank, Time: at.Add(time.Duration(i) * time.Hour), Cut: uint32(i + 1), Shards: []Shard{{Shard: 1, Rows: 5, Totals: totals}, {Shard: 2, Rows: 6, Totals: totals}}}
@@ -164,7 +164,7 @@ func TestPoints(t *testing.T) {
 func TestInheritedRowsAreStoredOnce(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, 0, 100)
-	totals := []api.Total{{Customers: "0", Bank: "0"}}
+	totals := []serverapi.Total{{Customers: "0", Bank: "0"}}
 	p := Point{Bank: testBank, Cut: 1, Shards: []Shard{
 		{Shard: 1, Rows: 100, Totals: totals},
 		{Shard: 2, Rows: 60, Totals: totals, Parent: 1, Inherited: 60},

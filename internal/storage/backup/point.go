@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"raftbank/internal/api"
+	"raftbank/internal/serverapi"
 )
 
 // Versions of a point. A point has the lowest version that can describe it.
@@ -37,10 +37,10 @@ type Point struct {
 
 // Shard is a cluster's part of a Point.
 type Shard struct {
-	Shard    int         `json:"shard"`
-	Rows     uint64      `json:"rows"` // of history, before the cut
-	Accounts uint64      `json:"accounts"`
-	Totals   []api.Total `json:"totals"` // as the audit has proven them
+	Shard    int               `json:"shard"`
+	Rows     uint64            `json:"rows"` // of history, before the cut
+	Accounts uint64            `json:"accounts"`
+	Totals   []serverapi.Total `json:"totals"` // as the audit has proven them
 	// BookNs is the cluster's book time, at the cut or later. Backups by 0.2.0 lack it.
 	BookNs int64 `json:"book_time_ns,omitempty"`
 	// A cluster that came from a split has the first Inherited rows in common with the cluster Parent.

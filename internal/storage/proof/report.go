@@ -3,7 +3,7 @@ package proof
 import (
 	"slices"
 
-	"raftbank/internal/api"
+	"raftbank/internal/serverapi"
 )
 
 // Report is the result of comparing a backup with an auditor's checkpoints.
@@ -66,7 +66,7 @@ type Problem struct {
 }
 
 // Span is the rows from First to Last, both included.
-type Span = api.RowRange
+type Span = serverapi.RowRange
 
 func (p Problem) same(q Problem) bool {
 	return q.Kind == p.Kind && q.Shard == p.Shard && q.Bank == p.Bank && q.Setting == p.Setting

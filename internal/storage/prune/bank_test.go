@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/internal/api"
 	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/proof"
 )
@@ -132,7 +132,7 @@ func (b *bank) backUp() *backup.Point {
 		state := b.states[c.Shard]
 		s := backup.Shard{Shard: int(c.Shard), Rows: state.RowCount(), Parent: int(c.Parent), Inherited: state.FirstOwnRow()}
 		for _, t := range state.Totals() {
-			s.Totals = append(s.Totals, api.Total{Currency: t.Currency.String(), Customers: t.Customers.String(), Bank: t.Bank.String()})
+			s.Totals = append(s.Totals, serverapi.Total{Currency: t.Currency.String(), Customers: t.Customers.String(), Bank: t.Bank.String()})
 		}
 		w := backup.NewWriter(b.store, p.Bank, s.Shard, stored.Have(&s))
 		check(errors.Join(w.Write(ctx, state.RawRows(stored.Have(&s), 1<<20)), w.Close(ctx)))

@@ -14,10 +14,10 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"raftbank/internal/api"
 	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/storage/raftlog"
@@ -240,7 +240,7 @@ func (b *grownBank) backUp() (dir string, p *backup.Point) {
 	point := backup.Point{Bank: l.Bank(), Cut: 1, Configuration: config.Format(b.grown)}
 	for i, h := range l.histories {
 		// The open votes commit, and the bank's own accounts stay on the parent.
-		totals := []api.Total{{Customers: "4990", Bank: "-10000"}, {Customers: "10012", Bank: "-10000"}, {Customers: "4998", Bank: "0"}}
+		totals := []serverapi.Total{{Customers: "4990", Bank: "-10000"}, {Customers: "10012", Bank: "-10000"}, {Customers: "4998", Bank: "0"}}
 		s := backup.Shard{Shard: int(h.Shard), Rows: h.Rows, Parent: int(b.grown.Clusters[i].Parent), Inherited: h.State.FirstOwnRow(), Totals: totals[i : i+1]}
 		w := backup.NewWriter(backup.Dir(dir), point.Bank, s.Shard, s.Inherited)
 		if err := errors.Join(l.rows(s.Shard, s.Inherited, s.Rows, func(raw []byte) error { return w.Write(b.t.Context(), raw) }), w.Close(b.t.Context())); err != nil {

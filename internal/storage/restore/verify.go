@@ -10,10 +10,10 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"raftbank/internal/api"
 	"raftbank/internal/config"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/serverapi"
 	"raftbank/internal/storage/backup"
 )
 
@@ -246,14 +246,14 @@ func (b *books) end(r *ledger.Replay, s *backup.Shard) error {
 	if s.Totals == nil { // nobody has proven any
 		return nil
 	}
-	proven := map[string]*api.Total{}
+	proven := map[string]*serverapi.Total{}
 	for i := range s.Totals {
 		proven[s.Totals[i].Currency] = &s.Totals[i]
 	}
 	for _, t := range r.State().Totals() {
 		want := proven[t.Currency.String()]
 		if want == nil {
-			want = &api.Total{Customers: "0", Bank: "0"}
+			want = &serverapi.Total{Customers: "0", Bank: "0"}
 		}
 		delete(proven, t.Currency.String())
 		if t.Customers.String() != want.Customers || t.Bank.String() != want.Bank {

@@ -10,11 +10,11 @@ import (
 	"strings"
 
 	"raftbank/client"
-	"raftbank/internal/api/errcode"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
+	"raftbank/internal/serverapi/errcode"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/spool"
 )

@@ -1,4 +1,4 @@
-package api
+package serverapi
 
 // Stages of a SplitStatus.
 const (

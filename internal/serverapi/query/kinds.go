@@ -1,46 +1,46 @@
 package query
 
 import (
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // The kinds of query. Their numbers are wire format.
 var (
-	Statement      = declare[StatementArgs, api.History](1, Quick)
-	Transfer       = declare[ByID, api.ShardTransfer](2, Quick)
-	Events         = declare[EventsArgs, api.Events](3, Quick)
-	Accounts       = declare[AccountsArgs, api.Accounts](4, Quick)
-	Holds          = declare[HoldsArgs, api.Holds](5, Quick)
-	Closing        = declare[ClosingArgs, api.Accounts](6, Quick)
+	Statement      = declare[StatementArgs, serverapi.History](1, Quick)
+	Transfer       = declare[ByID, serverapi.ShardTransfer](2, Quick)
+	Events         = declare[EventsArgs, serverapi.Events](3, Quick)
+	Accounts       = declare[AccountsArgs, serverapi.Accounts](4, Quick)
+	Holds          = declare[HoldsArgs, serverapi.Holds](5, Quick)
+	Closing        = declare[ClosingArgs, serverapi.Accounts](6, Quick)
 	Rows           = declare[RowsArgs, RawRows](7, Quick)
-	Decimals       = declare[DecimalsArgs, api.Decimals](8, Quick)
-	HoldsFor       = declare[AccountPage, api.Holds](20, Quick) // the active holds for a payee
-	Refunds        = declare[ByID, api.Refunds](30, Quick)
-	AccountChanges = declare[AccountPage, api.AccountChanges](40, Quick)
-	Related        = declare[RelatedArgs, api.RelatedPage](45, Scan)
+	Decimals       = declare[DecimalsArgs, serverapi.Decimals](8, Quick)
+	HoldsFor       = declare[AccountPage, serverapi.Holds](20, Quick) // the active holds for a payee
+	Refunds        = declare[ByID, serverapi.Refunds](30, Quick)
+	AccountChanges = declare[AccountPage, serverapi.AccountChanges](40, Quick)
+	Related        = declare[RelatedArgs, serverapi.RelatedPage](45, Scan)
 
-	Finality     = declare[AtTime, api.Finality](50, Quick)
-	PastAccounts = declare[PastAccountsArgs, api.PastAccounts](51, Scan)
-	PastTotals   = declare[PastTotalsArgs, api.PastTotals](52, Scan)
-	Period       = declare[PeriodArgs, api.Period](53, Scan)
+	Finality     = declare[AtTime, serverapi.Finality](50, Quick)
+	PastAccounts = declare[PastAccountsArgs, serverapi.PastAccounts](51, Scan)
+	PastTotals   = declare[PastTotalsArgs, serverapi.PastTotals](52, Scan)
+	Period       = declare[PeriodArgs, serverapi.Period](53, Scan)
 
-	Search        = declare[SearchArgs, api.SearchPage](60, Scan)
-	PaymentTotals = declare[TotalsArgs, api.PaymentTotals](61, Scan)
-	AccountSearch = declare[AccountSearchArgs, api.Accounts](62, Scan)
+	Search        = declare[SearchArgs, serverapi.SearchPage](60, Scan)
+	PaymentTotals = declare[TotalsArgs, serverapi.PaymentTotals](61, Scan)
+	AccountSearch = declare[AccountSearchArgs, serverapi.Accounts](62, Scan)
 
-	Chart        = declare[AtTime, api.ChartCopy](70, Quick) // the time is optional
-	TrialBalance = declare[ReportArgs, api.TrialPage](71, Report)
-	Journal      = declare[ReportArgs, api.JournalPage](72, Report)
-	Dated        = declare[DatedArgs, api.DatedPage](73, Report)
-	Group        = declare[ReportArgs, api.GroupPage](74, Report)
-	Overdrawn    = declare[ReportArgs, api.OverdrawnPage](75, Report)
-	CustomerSums = declare[struct{}, []api.CustomerSum](76, Report)
+	Chart        = declare[AtTime, serverapi.ChartCopy](70, Quick) // the time is optional
+	TrialBalance = declare[ReportArgs, serverapi.TrialPage](71, Report)
+	Journal      = declare[ReportArgs, serverapi.JournalPage](72, Report)
+	Dated        = declare[DatedArgs, serverapi.DatedPage](73, Report)
+	Group        = declare[ReportArgs, serverapi.GroupPage](74, Report)
+	Overdrawn    = declare[ReportArgs, serverapi.OverdrawnPage](75, Report)
+	CustomerSums = declare[struct{}, []serverapi.CustomerSum](76, Report)
 )
 
-// RawRows has ledger.RowSize bytes for each row. All other answers are JSON, except api.CompactEvents.
+// RawRows has ledger.RowSize bytes for each row. All other answers are JSON, except serverapi.CompactEvents.
 type RawRows []byte
 
 // The arguments. Each travels in the field of wire.QueryRequest that has its name, or that its tag
@@ -67,11 +67,11 @@ type (
 		Period Interval `in:"Text"`
 	}
 	EventsArgs struct {
-		Types  []string `in:"Names"` // default: api.EventCommitted
+		Types  []string `in:"Names"` // default: serverapi.EventCommitted
 		Cursor string   // the first row; empty: the end of the history
 		Limit  uint32
 		// Encoding is ignored by servers up to 0.4.0. The answer shows which one it has.
-		Encoding api.EventEncoding `in:"Text"`
+		Encoding serverapi.EventEncoding `in:"Text"`
 	}
 	// AccountList selects a page of accounts in the order of their names.
 	AccountList struct {
@@ -88,7 +88,7 @@ type (
 		AccountList
 	}
 	AccountSearchArgs struct {
-		Query JSON[api.AccountSearch] `in:"Text"`
+		Query JSON[serverapi.AccountSearch] `in:"Text"`
 		AccountList
 	}
 	// HoldsArgs asks for the hold with ID and up to Limit of its adjustments, or without an ID for
@@ -111,7 +111,7 @@ type (
 		InUse uint32 `in:"Limit"` // 1 also asks for the currencies in use
 	}
 	RelatedArgs struct {
-		Query JSON[api.RelatedQuery] `in:"Text"`
+		Query JSON[serverapi.RelatedQuery] `in:"Text"`
 	}
 	PastAccountsArgs struct {
 		At       Time `in:"Text"`
@@ -123,17 +123,17 @@ type (
 		Cursor string
 	}
 	SearchArgs struct {
-		Query JSON[api.SearchQuery] `in:"Text"`
+		Query JSON[serverapi.SearchQuery] `in:"Text"`
 		Limit uint32
 	}
 	TotalsArgs struct {
-		Query JSON[api.TotalsQuery] `in:"Text"`
+		Query JSON[serverapi.TotalsQuery] `in:"Text"`
 	}
 	ReportArgs struct {
-		Query JSON[api.ReportQuery] `in:"Text"`
+		Query JSON[serverapi.ReportQuery] `in:"Text"`
 	}
 	DatedArgs struct {
-		Query    JSON[api.ReportQuery] `in:"Text"`
+		Query    JSON[serverapi.ReportQuery] `in:"Text"`
 		Account  shard.Account
 		Currency shard.Currency // of a company account
 	}

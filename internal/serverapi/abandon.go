@@ -1,4 +1,4 @@
-package api
+package serverapi
 
 import "raftbank/internal/core/shard"
 

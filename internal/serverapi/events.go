@@ -1,10 +1,10 @@
-package api
+package serverapi
 
 import (
 	"cmp"
 	"errors"
 
-	public "raftbank/api"
+	"raftbank/api"
 )
 
 // Types of events.
@@ -65,35 +65,35 @@ type Event struct {
 
 	// These are as in the row's Entry, and empty where its kind has no such value. Clients derive the
 	// event's id from ID and To.
-	ID       string          `json:"id"`
-	From     string          `json:"from"`
-	To       string          `json:"to"`
-	Amount   string          `json:"amount"`
-	Currency public.Currency `json:"currency,omitempty"`
+	ID       string       `json:"id"`
+	From     string       `json:"from"`
+	To       string       `json:"to"`
+	Amount   string       `json:"amount"`
+	Currency api.Currency `json:"currency,omitempty"`
 
-	Capture bool      `json:"capture,omitempty"`
-	Hold    public.ID `json:"hold,omitzero"`
+	Capture bool   `json:"capture,omitempty"`
+	Hold    api.ID `json:"hold,omitzero"`
 
 	HoldInfo *Hold           `json:"hold_info,omitempty"`
 	EndedBy  string          `json:"ended_by,omitempty"` // captured, released or expired
 	Account  *ChangedAccount `json:"account,omitempty"`
 	Erased   *ErasedText     `json:"erased,omitempty"`
 
-	Adjustment *public.AdjustmentInfo `json:"adjustment,omitempty"`
+	Adjustment *api.AdjustmentInfo `json:"adjustment,omitempty"`
 }
 
 // NewEvent returns an event with the position and the record of a row.
 func NewEvent(row Entry) Event {
 	return Event{
 		Row: row.Row, TimeNs: row.TimeNs,
-		ID: row.ID, From: row.From, To: row.To, Amount: row.Amount, Currency: public.Currency(row.Currency),
+		ID: row.ID, From: row.From, To: row.To, Amount: row.Amount, Currency: api.Currency(row.Currency),
 	}
 }
 
 // SetPayment adds the payment whose first part is the event's row.
 func (e *Event) SetPayment(p Payment) {
 	e.Hold = p.Hold
-	p.Hold = public.ID{}
+	p.Hold = api.ID{}
 	p.Parts = p.severalParts()
 	e.Payment = p
 }

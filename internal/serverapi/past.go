@@ -1,4 +1,4 @@
-package api
+package serverapi
 
 // PastAccounts are accounts as they were at a past time.
 type PastAccounts struct {

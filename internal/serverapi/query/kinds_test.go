@@ -5,10 +5,10 @@ import (
 	"slices"
 	"testing"
 
-	"raftbank/internal/api"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi"
 )
 
 // pin checks that some arguments and a request convert into each other, and returns the kind.
@@ -52,7 +52,7 @@ func TestEveryKindKeepsItsRequest(t *testing.T) {
 		pin(t, PastAccounts, PastAccountsArgs{At(12), accounts, "c"}, m{Kind: 51, Text: "12", Accounts: accounts, Cursor: "c"}),
 		pin(t, PastTotals, PastTotalsArgs{At(12), "c"}, m{Kind: 52, Text: "12", Cursor: "c"}),
 		pin(t, Period, PeriodArgs{statement, Between(-1, 12)}, m{Kind: 53, Account: 7, Currency: 3, Cursor: "c", Limit: 5, Text: "-1 12"}),
-		pin(t, Search, SearchArgs{Encode(api.SearchQuery{Account: 7}), 5}, m{Kind: 60, Text: `{"account":7}`, Limit: 5}),
+		pin(t, Search, SearchArgs{Encode(serverapi.SearchQuery{Account: 7}), 5}, m{Kind: 60, Text: `{"account":7}`, Limit: 5}),
 		pin(t, PaymentTotals, TotalsArgs{"{}"}, m{Kind: 61, Text: "{}"}),
 		pin(t, AccountSearch, AccountSearchArgs{"{}", list}, m{Kind: 62, Text: "{}", Account: 512, Currency: 3, Cursor: "c", Limit: 5}),
 		pin(t, Chart, AtTime{At(12)}, m{Kind: 70, Text: "12"}),

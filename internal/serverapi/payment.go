@@ -1,6 +1,6 @@
-package api
+package serverapi
 
-import public "raftbank/api"
+import "raftbank/api"
 
 // Payment is a stored transfer, capture or refund, as one shard knows it. Searches, events, the
 // journal and lists of refunds embed it. Statements and lookups have released shapes, which its
@@ -9,16 +9,16 @@ import public "raftbank/api"
 // Servers read it from the ledger in internal/server/view/payment.go, and the client converts it in
 // client/payment.go. Package lab/fields names each output that lacks a field.
 type Payment struct {
-	ID    public.ID `json:"id,omitzero"`
-	Parts []Part    `json:"parts,omitempty"`
+	ID    api.ID `json:"id,omitzero"`
+	Parts []Part `json:"parts,omitempty"`
 	// CommitNs is the commit time. It is 0 while the payment is prepared on this shard.
 	CommitNs int64 `json:"commit_ns,omitempty"`
 	// Hold is the id of a capture's hold. Only the payer's shard knows it.
-	Hold     public.ID `json:"hold_id,omitzero"`
-	RefundOf public.ID `json:"refund_of,omitzero"`
+	Hold     api.ID `json:"hold_id,omitzero"`
+	RefundOf api.ID `json:"refund_of,omitzero"`
 
-	Text  string       `json:"text,omitempty"` // client.ParseNote reads it
-	Actor public.Actor `json:"actor,omitzero"`
+	Text  string    `json:"text,omitempty"` // client.ParseNote reads it
+	Actor api.Actor `json:"actor,omitzero"`
 	// TextAt is the shard whose text and actor count, if those above may differ from them.
 	TextAt int `json:"text_at,omitempty"`
 
@@ -68,7 +68,7 @@ func (p *Payment) severalParts() []Part {
 }
 
 // IDText returns an id as text, and "" for the zero id.
-func IDText(id public.ID) string {
+func IDText(id api.ID) string {
 	if id.IsZero() {
 		return ""
 	}

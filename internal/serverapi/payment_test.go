@@ -1,18 +1,18 @@
-package api
+package serverapi
 
 import (
 	"encoding/json"
 	"reflect"
 	"testing"
 
-	public "raftbank/api"
+	"raftbank/api"
 )
 
 // everyField is a payment with one part that has all fields of 0.3.0.
 func everyField() Payment {
 	return Payment{
-		ID: public.ID{15: 1}, Hold: public.ID{15: 2}, RefundOf: public.ID{15: 3},
-		Parts:    []Part{{From: 3, To: 1003, Amount: public.Units(7), Currency: "EUR"}},
+		ID: api.ID{15: 1}, Hold: api.ID{15: 2}, RefundOf: api.ID{15: 3},
+		Parts:    []Part{{From: 3, To: 1003, Amount: api.Units(7), Currency: "EUR"}},
 		CommitNs: 20, Text: "rent", TextAt: 2, EffectiveDate: "2026-04-30", Overdraw: true,
 	}
 }
@@ -69,7 +69,7 @@ func TestEventKeepsItsJSON(t *testing.T) {
 func TestEventOfAnAccountHasNoPayment(t *testing.T) {
 	e := decode[Event](t, `{"row":5,"kind":"set","id":"","from":"","to":"3","amount":"50","type":"account_changed",
 		"account":{"account":"3","change":{"version":1,"credit_line":"50","state":"frozen"}}}`)
-	if c := e.Account.Change; c.CreditLine != public.Units(50) || c.State != public.AccountFrozen {
+	if c := e.Account.Change; c.CreditLine != api.Units(50) || c.State != api.AccountFrozen {
 		t.Errorf("the change is %+v", c)
 	}
 	if p, err := e.StoredPayment(); err == nil {

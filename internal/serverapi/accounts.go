@@ -1,16 +1,16 @@
-package api
+package serverapi
 
-import public "raftbank/api"
+import "raftbank/api"
 
 // AccountChange is one version of an account's settings. Version 0 is the opening.
 type AccountChange struct {
-	Version    uint32              `json:"version"`
-	TimeNs     int64               `json:"time_ns"`
-	CreditLine public.Amount       `json:"credit_line"`
-	State      public.AccountState `json:"state"`
-	Changed    []string            `json:"changed"` // any of credit_line, max_balance, state and metadata
-	MaxBalance string              `json:"max_balance,omitempty"`
-	Actor      public.Actor        `json:"actor,omitzero"`
+	Version    uint32           `json:"version"`
+	TimeNs     int64            `json:"time_ns"`
+	CreditLine api.Amount       `json:"credit_line"`
+	State      api.AccountState `json:"state"`
+	Changed    []string         `json:"changed"` // any of credit_line, max_balance, state and metadata
+	MaxBalance string           `json:"max_balance,omitempty"`
+	Actor      api.Actor        `json:"actor,omitzero"`
 }
 
 // AccountChanges is a page of an account's versions, newest first. It is empty if there is no such
@@ -23,10 +23,10 @@ type AccountChanges struct {
 
 // ChangedAccount is an account with the version that an event created.
 type ChangedAccount struct {
-	Account  public.Account  `json:"account"`
-	Name     string          `json:"name,omitempty"`
-	Currency public.Currency `json:"currency,omitempty"`
-	Change   AccountChange   `json:"change"`
+	Account  api.Account   `json:"account"`
+	Name     string        `json:"name,omitempty"`
+	Currency api.Currency  `json:"currency,omitempty"`
+	Change   AccountChange `json:"change"`
 	// Moved says that a split gave the account to another shard, which has Name and all of Change but its version.
 	Moved bool `json:"moved,omitempty"`
 }

@@ -1,4 +1,4 @@
-package api
+package serverapi
 
 // Steps of a GrowRequest. Each may be repeated, and each is answered by a cluster's leader.
 const (

@@ -1,6 +1,6 @@
-package api
+package serverapi
 
-import public "raftbank/api"
+import "raftbank/api"
 
 // Refunds is what one shard knows about the refunds of a payment.
 type Refunds struct {
@@ -11,9 +11,9 @@ type Refunds struct {
 	Participants []int  `json:"participants,omitempty"`
 	// Refusal is "not_refundable" if the id names something that cannot be refunded. For clients
 	// up to 0.3.0, that includes a payment with only company parts.
-	Refusal  string    `json:"refusal,omitempty"`
-	RefundOf public.ID `json:"refund_of,omitzero"` // set if the id names a refund
-	Exchange bool      `json:"exchange,omitempty"` // the payment can only be reversed whole
+	Refusal  string `json:"refusal,omitempty"`
+	RefundOf api.ID `json:"refund_of,omitzero"` // set if the id names a refund
+	Exchange bool   `json:"exchange,omitempty"` // the payment can only be reversed whole
 	// EffectiveDate and CommitNs are the payment's. Servers up to 0.3.0 send neither.
 	EffectiveDate string `json:"effective_date,omitempty"`
 	CommitNs      int64  `json:"commit_ns,omitempty"`
@@ -27,11 +27,11 @@ type Refunds struct {
 // RefundLeg is one part of a payment, with its refunded amounts if the answering shard keeps it.
 type RefundLeg struct {
 	Part
-	Keeper   int           `json:"keeper"`            // the shard that knows its refunds; 0 if it is not refundable
-	Kept     bool          `json:"kept,omitempty"`    // the answering shard is the keeper, so the sums are set
-	Refunded public.Amount `json:"refunded,omitzero"` // by committed refunds
-	Pending  public.Amount `json:"pending,omitzero"`  // in prepared refunds
-	Left     public.Amount `json:"left,omitzero"`     // Amount less Refunded
+	Keeper   int        `json:"keeper"`            // the shard that knows its refunds; 0 if it is not refundable
+	Kept     bool       `json:"kept,omitempty"`    // the answering shard is the keeper, so the sums are set
+	Refunded api.Amount `json:"refunded,omitzero"` // by committed refunds
+	Pending  api.Amount `json:"pending,omitzero"`  // in prepared refunds
+	Left     api.Amount `json:"left,omitzero"`     // Amount less Refunded
 }
 
 // Refund is one refund of a payment. Servers up to 0.3.0 send no CommitNs, so read State and TimeNs.

@@ -1,12 +1,12 @@
-package api
+package serverapi
 
-import public "raftbank/api"
+import "raftbank/api"
 
 // StorageStatus is returned by the client as the servers send it.
-type StorageStatus = public.StorageStatus
+type StorageStatus = api.StorageStatus
 
 // RowRange is a part of StorageStatus.
-type RowRange = public.RowRange
+type RowRange = api.RowRange
 
 // ScrubRequest makes a server scrub at full speed for the next ten seconds.
 type ScrubRequest struct {

@@ -1,4 +1,4 @@
-package api
+package serverapi
 
 // RepairRequest is one step of a repair from a backup. The server keeps nothing between steps.
 type RepairRequest struct {

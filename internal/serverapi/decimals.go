@@ -1,4 +1,4 @@
-package api
+package serverapi
 
 // Decimals is what one server knows about the decimal places of currencies. The keys are currency codes.
 type Decimals struct {

@@ -1,4 +1,4 @@
-package api
+package serverapi
 
 import (
 	"bytes"
@@ -8,7 +8,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	public "raftbank/api"
+	"raftbank/api"
 	"raftbank/internal/support/codec"
 )
 
@@ -81,7 +81,7 @@ func appendPayment(b []byte, e *Event) []byte {
 	for _, flag := range [...]bool{e.Capture, e.Overdraw, e.Forced} {
 		b = appendBool(b, flag)
 	}
-	for _, id := range [...]public.ID{e.Hold, e.RefundOf} {
+	for _, id := range [...]api.ID{e.Hold, e.RefundOf} {
 		b = appendBool(b, !id.IsZero())
 		if !id.IsZero() {
 			b = append(b, id[:]...)
@@ -106,7 +106,7 @@ func readPayment(r *codec.Reader, e *Event) {
 	for _, flag := range [...]*bool{&e.Capture, &e.Overdraw, &e.Forced} {
 		*flag = r.Bool()
 	}
-	for _, id := range [...]*public.ID{&e.Hold, &e.RefundOf} {
+	for _, id := range [...]*api.ID{&e.Hold, &e.RefundOf} {
 		if r.Bool() {
 			r.Fill(id[:])
 		}
@@ -116,10 +116,10 @@ func readPayment(r *codec.Reader, e *Event) {
 	}
 	for i := range e.Parts {
 		e.Parts[i] = Part{
-			From:     public.Account(r.Uvarint()),
-			To:       public.Account(r.Uvarint()),
-			Amount:   public.Amount{Lo: r.Uvarint(), Hi: r.Uvarint()},
-			Currency: public.Currency(readSized(r)),
+			From:     api.Account(r.Uvarint()),
+			To:       api.Account(r.Uvarint()),
+			Amount:   api.Amount{Lo: r.Uvarint(), Hi: r.Uvarint()},
+			Currency: api.Currency(readSized(r)),
 		}
 	}
 }

@@ -1,4 +1,4 @@
-// Package api defines the JSON in which servers answer queries. Package view builds these values
+// Package serverapi defines the JSON in which servers answer queries. Package view builds these values
 // from the applied state.
 //
 // The client decodes the same types. One that it returns unchanged is declared in the public package
@@ -9,4 +9,4 @@
 // numbers; a leader is a server number or null.
 //
 // Read first: Payment in payment.go.
-package api
+package serverapi

@@ -1,6 +1,6 @@
-package api
+package serverapi
 
-import public "raftbank/api"
+import "raftbank/api"
 
 // RelatedQuery asks a shard for the operations that an erasure covers.
 type RelatedQuery struct {
@@ -26,13 +26,13 @@ type RelatedPage struct {
 
 // Related is ledger.Related.
 type Related struct {
-	ID      string    `json:"id"`
-	Row     uint64    `json:"row"`
-	TimeNs  int64     `json:"time_ns"`
-	Payer   uint64    `json:"payer,omitempty"`
-	Hold    public.ID `json:"hold,omitzero"` // servers up to 0.4.0 leave it out
-	HasText bool      `json:"has_text,omitempty"`
-	Leads   bool      `json:"leads,omitempty"`
+	ID      string `json:"id"`
+	Row     uint64 `json:"row"`
+	TimeNs  int64  `json:"time_ns"`
+	Payer   uint64 `json:"payer,omitempty"`
+	Hold    api.ID `json:"hold,omitzero"` // servers up to 0.4.0 leave it out
+	HasText bool   `json:"has_text,omitempty"`
+	Leads   bool   `json:"leads,omitempty"`
 }
 
 // Kinds of an ErasedText.
@@ -44,11 +44,11 @@ const (
 
 // ErasedText is the subject of an EventTextErased.
 type ErasedText struct {
-	Kind    string         `json:"kind"`
-	Key     public.ID      `json:"key,omitzero"`
-	Account public.Account `json:"account,omitzero"`
-	Name    string         `json:"-"` // of the account; the client looks it up
-	Refused bool           `json:"refused,omitempty"`
+	Kind    string      `json:"kind"`
+	Key     api.ID      `json:"key,omitzero"`
+	Account api.Account `json:"account,omitzero"`
+	Name    string      `json:"-"` // of the account; the client looks it up
+	Refused bool        `json:"refused,omitempty"`
 	// Unless is a shard that reports the same erasure, unless it has no copy of the text.
 	Unless int `json:"unless,omitempty"`
 }

@@ -1,6 +1,6 @@
-package api
+package serverapi
 
-import public "raftbank/api"
+import "raftbank/api"
 
 // History is a page of an account's statement, newest first, and the account as it is.
 type History struct {
@@ -100,9 +100,9 @@ type Holds struct {
 	TimeNs int64 `json:"time_ns,omitempty"`
 
 	// These answer only a query with an id and a limit. Released clients send no limit with an id.
-	Unplaced        *Hold                   `json:"unplaced,omitempty"`    // a hold that was declined or cancelled
-	Adjustments     []public.AdjustmentInfo `json:"adjustments,omitempty"` // newest first, up to the limit
-	MoreAdjustments bool                    `json:"more_adjustments,omitempty"`
+	Unplaced        *Hold                `json:"unplaced,omitempty"`    // a hold that was declined or cancelled
+	Adjustments     []api.AdjustmentInfo `json:"adjustments,omitempty"` // newest first, up to the limit
+	MoreAdjustments bool                 `json:"more_adjustments,omitempty"`
 }
 
 // MaxAdjustments is the most adjustments of a hold that a server returns.
