@@ -93,14 +93,16 @@ func (g *Growth) addLearners(s *SplitStatus) {
 	if len(s.Learners) == 0 {
 		return
 	}
-	if g.Learners = s.Learners; g.Stage != GrowCopying {
+	g.Learners = s.Learners
+	if g.Stage != GrowCopying {
 		return
 	}
 	var absent []int
 	var noted string
 	g.Percent = 100
 	for _, l := range s.Learners {
-		if g.Percent = min(g.Percent, l.Percent); l.Note != "" {
+		g.Percent = min(g.Percent, l.Percent)
+		if l.Note != "" {
 			noted = cmp.Or(noted, fmt.Sprintf("server %d: %s", l.Server, l.Note))
 		} else if l.Phase == ReplaceWaiting {
 			absent = append(absent, l.Server)

@@ -9,7 +9,8 @@ func TestGrowNamesWhatItWaitsFor(t *testing.T) {
 		"server 7 to start, and for server 8: not reachable": {absent, noted},
 	} {
 		g := Growth{Stage: GrowCopying}
-		if g.addLearners(&SplitStatus{Learners: learners}); g.Waiting != want {
+		g.addLearners(&SplitStatus{Learners: learners})
+		if g.Waiting != want {
 			t.Errorf("got %q, want %q", g.Waiting, want)
 		}
 	}

@@ -52,7 +52,8 @@ func TestAccountFilters(t *testing.T) {
 					for _, a := range page {
 						got = append(got, a.Name)
 					}
-					if q = (AccountQuery{After: next}); next == "" { // the cursor has the filters
+					q = AccountQuery{After: next}
+					if next == "" { // the cursor has the filters
 						break
 					}
 				}

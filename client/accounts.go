@@ -119,7 +119,8 @@ func (c *Client) openSome(ctx context.Context, openings []Opening, all []ledger.
 	var opened []AccountInfo
 	for i, at := range places {
 		o := &openings[at]
-		if errs[at] = err; err != nil {
+		errs[at] = err
+		if err != nil {
 			continue
 		}
 		accounts[at] = Account(results[i].Account)

@@ -40,7 +40,8 @@ func (q *AccountQuery) resumeSearch(field string) bool {
 	if err != nil || json.Unmarshal(b, &kept) != nil || kept.Text == "" && len(kept.Metadata) == 0 {
 		return false
 	}
-	if q.Text = cmp.Or(q.Text, kept.Text); len(q.Metadata.Map()) == 0 {
+	q.Text = cmp.Or(q.Text, kept.Text)
+	if len(q.Metadata.Map()) == 0 {
 		q.Metadata = (*Metadata)(&kept.Metadata)
 	}
 	return true

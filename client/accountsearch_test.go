@@ -29,7 +29,8 @@ func (b *indexedBank) accountNames(q AccountQuery, limit int) string {
 		for _, a := range page {
 			names = append(names, a.Name)
 		}
-		if q = (AccountQuery{After: next}); next == "" {
+		q = AccountQuery{After: next}
+		if next == "" {
 			return strings.Join(names, " ")
 		}
 	}
@@ -41,7 +42,8 @@ func TestAccountsAreFoundByTheirMetadata(t *testing.T) {
 		b, gold := newIndexedBank(t), &Metadata{"tier": "gold"}
 		var all []Opening
 		for i := range ledger.MaxAccountsScanned + 300 {
-			if all = append(all, Opening{Name: fmt.Sprintf("m:%05d", i), Currency: "EUR"}); i < 1100 {
+			all = append(all, Opening{Name: fmt.Sprintf("m:%05d", i), Currency: "EUR"})
+			if i < 1100 {
 				all[i].Metadata = &Metadata{"filler": strings.Repeat("x", 1000)}
 			}
 		}

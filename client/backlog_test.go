@@ -108,7 +108,8 @@ func TestWaitingTransfersEndUnsent(t *testing.T) {
 				synctest.Wait()
 				start := time.Now()
 				x.end(c, cancel)
-				if wg.Wait(); time.Since(start) > x.within {
+				wg.Wait()
+				if time.Since(start) > x.within {
 					t.Errorf("the calls ended after %v", time.Since(start))
 				}
 			})

@@ -127,7 +127,8 @@ func TestClosedPeriodRefusesDatedPayments(t *testing.T) {
 		}
 		refund.ID, refund.EffectiveDate = NewID(), "2031-03-01"
 		ok[Result](t)(c.Refund(ctx, refund))
-		if refund.EffectiveDate = "2031-03-02"; !errors.Is(second(c.Refund(ctx, refund)), ErrIDConflict) {
+		refund.EffectiveDate = "2031-03-02"
+		if !errors.Is(second(c.Refund(ctx, refund)), ErrIDConflict) {
 			t.Error("the retry of a refund with another date was no conflict")
 		}
 		if report := ok[TrialBalance](t)(c.Books().TrialBalance(ctx, ReportQuery{Period: Period{To: "2031-02-28"}})); !report.Closed {
@@ -159,7 +160,8 @@ func TestInvalidTermsLeaveTheIDUnusedAndSpareTheBatch(t *testing.T) {
 			bad := good
 			change(&bad)
 			results, _ := c.TransferBatch(ctx, []Transfer{bad, {From: 2, To: 12, Amount: Units(1), EffectiveDate: "2031-01-01"}})
-			if wantMessage(t, results[0].Err(), CodeUsage, words); results[1].Err() != nil {
+			wantMessage(t, results[0].Err(), CodeUsage, words)
+			if results[1].Err() != nil {
 				t.Errorf("beside %q: %v", words, results[1].Err())
 			}
 		}

@@ -181,7 +181,8 @@ func (m *booksModel) compareTrialBalance(p Period) {
 func (m *booksModel) compareGrossSheet(p Period) {
 	var owed, overdrawn int64
 	for name, l := range m.lines(p, func(account string) string { return account }) {
-		if debt := l[0] + l[1] - l[2]; name[0] != '@' {
+		debt := l[0] + l[1] - l[2]
+		if name[0] != '@' {
 			owed += max(-debt, 0)
 			overdrawn += max(debt, 0)
 		}
@@ -204,7 +205,8 @@ func (m *booksModel) compareJournal(p Period) {
 				}
 			}
 		}
-		if q = (JournalQuery{After: page.Next, Limit: 7}); page.Next == "" {
+		q = JournalQuery{After: page.Next, Limit: 7}
+		if page.Next == "" {
 			break
 		}
 	}
@@ -232,7 +234,8 @@ func (m *booksModel) statement(name string, o HistoryOptions) (keys []string, ne
 			balance, nets[l.ID] = minus(l.Balance, l.Amount), nets[l.ID]+bigOf(l.Amount).Int64()
 			keys = append(keys, l.ID)
 		}
-		if o = (HistoryOptions{Limit: 4, Cursor: last.Next}); last.Next == "" {
+		o = HistoryOptions{Limit: 4, Cursor: last.Next}
+		if last.Next == "" {
 			if balance != "" && balance != cmp.Or(last.OpeningBalance, "0") {
 				m.t.Errorf("%s: the lines lead back to %s, not to %q", name, balance, last.OpeningBalance)
 			}

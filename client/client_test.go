@@ -368,7 +368,8 @@ func TestCheckConservation(t *testing.T) {
 		{"a lagging server, equal at a common index", func(n *network) {
 			twistCheck(n, func(to shard.ServerID, v *ServerCheck) {
 				v.Hashes = []HashAt{hash(64, "y")}
-				if v.Hash = hash(70, "s"); to == 3 {
+				v.Hash = hash(70, "s")
+				if to == 3 {
 					v.Hash, v.Applied = hash(66, "z"), 66
 				}
 			})
@@ -376,7 +377,8 @@ func TestCheckConservation(t *testing.T) {
 		{"a lagging server, different at a common index", func(n *network) {
 			twistCheck(n, func(to shard.ServerID, v *ServerCheck) {
 				v.Hashes = []HashAt{hash(64, "y")}
-				if v.Hash = hash(70, "s"); to == 3 {
+				v.Hash = hash(70, "s")
+				if to == 3 {
 					v.Hash, v.Hashes = hash(66, "z"), []HashAt{hash(64, "q")}
 				}
 			})

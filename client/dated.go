@@ -58,7 +58,8 @@ func (b Books) dated(ctx context.Context, a Account, currency Currency, q server
 		for q := q; ; {
 			args := query.DatedArgs{Query: query.Encode(q), Account: shard.Account(a), Currency: shard.CurrencyOf(currency)}
 			page, err := conn.Query(ctx, b.c.view, s, 0, query.Dated.With(args))
-			if pages, q.Row = append(pages, page), page.Next; err != nil || page.Next == 0 {
+			pages, q.Row = append(pages, page), page.Next
+			if err != nil || page.Next == 0 {
 				return pages, err
 			}
 		}
@@ -172,7 +173,8 @@ func (b Books) statementStart(ctx context.Context, a Account, o *HistoryOptions)
 		}
 		return at, b.resume(ctx, &at.Moment, o.Effective, o.Cursor)
 	}
-	if at.Account = a; a.OfBank() {
+	at.Account = a
+	if a.OfBank() {
 		if at.Currency, _, err = b.shares(ctx, a, o.Currency); err != nil {
 			return at, err
 		}
@@ -184,7 +186,8 @@ func (b Books) statementStart(ctx context.Context, a Account, o *HistoryOptions)
 
 // describeDated sets all of a statement but its lines and its cursor.
 func (b Books) describeDated(ctx context.Context, out *History, a Account, currency Currency, d *datedAccount) {
-	if h := d.head; a.OfBank() {
+	h := d.head
+	if a.OfBank() {
 		b.describeMerged(ctx, out, a, currency, d.now.String())
 	} else {
 		out.Shard, out.Cluster, out.Freshness, out.Name, out.Currency = h.Shard, h.Cluster, h.Freshness, h.Name, h.Currency

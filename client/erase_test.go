@@ -40,7 +40,8 @@ func TestInterruptedErasureIsCompletedByARepeat(t *testing.T) {
 				})
 				_, err := c.Erase(t.Context(), q)
 				b.set(func() { finished, b.twist = left > 0, nil })
-				if b.silence(2, false); err != nil {
+				b.silence(2, false)
+				if err != nil {
 					if !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), "C2") {
 						t.Errorf("%+v, silent after %d replies: %v", q, replies, err)
 					}

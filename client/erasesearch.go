@@ -253,7 +253,8 @@ func (c *Client) relatedInRows(ctx context.Context, cluster shard.ID, q *history
 	}
 	rows := uint64(len(r.Reply.Body) / ledger.RowSize)
 	page := relatedPage{end: unknownEnd}
-	if page.found, page.next = q.Find(nil, r.Reply.Body[:rows*ledger.RowSize], q.from); rows < rawRowsAtOnce {
+	page.found, page.next = q.Find(nil, r.Reply.Body[:rows*ledger.RowSize], q.from)
+	if rows < rawRowsAtOnce {
 		page.end = page.next
 	}
 	return page, nil

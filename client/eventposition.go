@@ -42,7 +42,8 @@ func (p *position) inherit(bank string, shared []uint64, clusters int) (own posi
 		if i < len(shared) {
 			limit = shared[i]
 		}
-		if clamped = clamped || row > limit; i < clusters {
+		clamped = clamped || row > limit
+		if i < clusters {
 			own.rows = append(own.rows, strconv.FormatUint(min(row, limit), 10))
 		}
 	}

@@ -117,7 +117,8 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 	}, func(*serverapi.Events) bool { return after != Now })
 	for i := range clusters {
 		name := clusters[i].Shard.String()
-		if e := (*Error)(nil); errs[i] != nil {
+		if errs[i] != nil {
+			var e *Error
 			if after == Now || !errors.As(errs[i], &e) || e.Code != CodeUnavailable {
 				return out, errs[i]
 			}
@@ -137,7 +138,8 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 			return out, ErrOtherBank
 		}
 	}
-	if c.silent.Add(1); out.Silent == nil {
+	c.silent.Add(1)
+	if out.Silent == nil {
 		c.silent.Store(0)
 	}
 	if len(out.Silent) == len(clusters) {

@@ -151,7 +151,8 @@ func ExampleClient_History() {
 		for _, line := range page.Lines {
 			fmt.Println("balance", line.Balance)
 		}
-		if o.Cursor = page.Next; page.Next == "" {
+		o.Cursor = page.Next
+		if page.Next == "" {
 			break
 		}
 	}

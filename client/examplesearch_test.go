@@ -29,7 +29,8 @@ func ExampleClient_Search() {
 		if len(page.Silent)+len(page.Behind) > 0 {
 			fmt.Println("payments may be missing from", page.Silent, page.Behind)
 		}
-		if q.Cursor = page.Next; page.Next == "" {
+		q.Cursor = page.Next
+		if page.Next == "" {
 			break
 		}
 	}

@@ -118,7 +118,8 @@ func (t TrialBalance) IncomeStatement() IncomeStatement {
 				income.Expenses.add(l.Name, l.Kind, minus(l.Debits, l.Credits))
 			}
 		}
-		if income.NetIncome = minus(income.Revenue.Total, income.Expenses.Total); len(income.Revenue.Lines)+len(income.Expenses.Lines) > 0 {
+		income.NetIncome = minus(income.Revenue.Total, income.Expenses.Total)
+		if len(income.Revenue.Lines)+len(income.Expenses.Lines) > 0 {
 			out.Currencies = append(out.Currencies, income)
 		}
 	}

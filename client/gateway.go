@@ -138,7 +138,8 @@ func (g Gateway) GetTransfer(ctx context.Context, text string) (VisibleTransfer,
 		}
 		t := visibleTransferOf(id, &r, parts)
 		t.Actor = g.VisibleActor(r.Actor)
-		if t.Reason = g.VisibleReason(ctx, r.Reason, r.cause, r.Parts); g.Owner == "" {
+		t.Reason = g.VisibleReason(ctx, r.Reason, r.cause, r.Parts)
+		if g.Owner == "" {
 			t.Shards = r.Shards
 		}
 		all = append(all, t)

@@ -64,12 +64,14 @@ func (g Gateway) RestoreNotes(ctx context.Context, results ...*Result) {
 	defer cancel()
 	eachConcurrently(retried, func(r *Result) {
 		sent := r.Transfer.Note
-		if r.Transfer.Note = (Note{}); ctx.Err() != nil {
+		r.Transfer.Note = Note{}
+		if ctx.Err() != nil {
 			return
 		}
 		if record, err := g.Bank.GetTransfer(ctx, r.Transfer.ID); err == nil && record.Error == nil {
 			stored := ParseNote(record.Text)
-			if r.Transfer.Note = stored; r.Outcome == Committed && !stored.sameText(&sent) {
+			r.Transfer.Note = stored
+			if r.Outcome == Committed && !stored.sameText(&sent) {
 				r.TextDiffers, r.StoredNote = true, &stored
 			}
 		}

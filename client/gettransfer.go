@@ -115,12 +115,14 @@ func (c *Client) otherPayments(r *TransferRecord) (others []TransferRecord) {
 				*t = ShardTransfer{Shard: t.Shard, Cluster: t.Cluster, Up: true, State: "none"}
 			}
 		}
-		if judgeTransfer(&rest); rest.Outcome != Committed {
+		judgeTransfer(&rest)
+		if rest.Outcome != Committed {
 			return others
 		}
 		other := rest
 		other.Shards = slices.Clone(rest.Shards)
-		if c.completeRecord(&other); !placesHold(&other) {
+		c.completeRecord(&other)
+		if !placesHold(&other) {
 			others = append(others, other)
 		}
 	}

@@ -65,7 +65,8 @@ func (b Books) groupAccounts(ctx context.Context, q GroupQuery) (page GroupPage,
 	if err != nil {
 		return page, err
 	}
-	if page = (GroupPage{ReportHead: at.Moment.Head, Lines: []TrialLine{}}); len(names) > q.Limit {
+	page = GroupPage{ReportHead: at.Moment.Head, Lines: []TrialLine{}}
+	if len(names) > q.Limit {
 		names, at.After = names[:q.Limit], names[q.Limit-1]
 		page.Next = sealCursor(groupPrefix, at)
 	}

@@ -215,7 +215,8 @@ func (c *Client) historyBetween(ctx context.Context, cluster *shard.Cluster, a A
 	page, began := o, time.Now()
 	lines := []HistoryLine{}
 	for {
-		if page.Limit = o.Limit - len(lines); len(lines) == 0 && !o.To.IsZero() {
+		page.Limit = o.Limit - len(lines)
+		if len(lines) == 0 && !o.To.IsZero() {
 			page.Limit = MaxHistoryLines / 10
 		}
 		if out, err = c.historyPage(ctx, cluster, a, page); err != nil {
@@ -234,7 +235,8 @@ func (c *Client) historyBetween(ctx context.Context, cluster *shard.Cluster, a A
 				lines = append(lines, l)
 				out.Lines = lines
 			default: // the next page begins with line i, which only its server knows how to say
-				if page.Limit = i; !out.Strong {
+				page.Limit = i
+				if !out.Strong {
 					page.Server = out.Server
 				}
 				for {

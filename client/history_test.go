@@ -33,7 +33,8 @@ func TestHistoryInPages(t *testing.T) {
 					t.Fatalf("limit %d after %d lines: %+v, %v", limit, len(lines), h, err)
 				}
 				lines = append(lines, h.Lines...)
-				if o.Cursor = h.Next; h.Next == "" {
+				o.Cursor = h.Next
+				if h.Next == "" {
 					break
 				}
 				if len(h.Lines) != limit {
@@ -73,7 +74,8 @@ func TestOldLinesWhileNewOnesCome(t *testing.T) {
 				t.Fatal(err)
 			}
 			lines = append(lines, h.Lines...)
-			if o.Cursor = h.Next; h.Next == "" {
+			o.Cursor = h.Next
+			if h.Next == "" {
 				break
 			}
 		}

@@ -103,7 +103,8 @@ func (c *Client) askForKeys() {
 	})
 	first()
 	v.mu.Lock()
-	if v.asking = nil; time.Since(v.told) >= askEvery {
+	v.asking = nil
+	if time.Since(v.told) >= askEvery {
 		v.asked = time.Now().Add(conn.DialTimeout - askEvery) // nobody answered
 	}
 	v.mu.Unlock()

@@ -28,7 +28,8 @@ func (h *Hold) expiry() error {
 	}
 	if h.For > 0 && !h.ID.IsZero() {
 		note := h.Note
-		if note.HoldSeconds = int64(h.For / time.Second); note.Check() == nil { // a full note has no room for it
+		note.HoldSeconds = int64(h.For / time.Second)
+		if note.Check() == nil { // a full note has no room for it
 			h.Note = note
 		}
 	}
@@ -108,7 +109,8 @@ func (c *Client) explainNoHold(ctx context.Context, id ID, payer Account, end in
 		return why
 	}
 	if end == 0 && len(page.Holds) == 1 {
-		if end = page.Holds[0].End; page.Holds[0].Captured == page.Holds[0].Amount && page.Holds[0].Initial == "" {
+		end = page.Holds[0].End
+		if page.Holds[0].Captured == page.Holds[0].Amount && page.Holds[0].Initial == "" {
 			return "the hold has ended: all of it was captured"
 		}
 	}

@@ -106,7 +106,8 @@ func TestIncomingHolds(t *testing.T) {
 				}
 				q.After = next
 			}
-			if slices.Sort(got); !slices.Equal(got, want) {
+			slices.Sort(got)
+			if !slices.Equal(got, want) {
 				t.Errorf("pages of %d: %v, want %v", limit, got, want)
 			}
 		}

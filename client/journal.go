@@ -148,7 +148,9 @@ func (b Books) journalRound(ctx context.Context, at *journalCursor, limit int) (
 	for i, s := range shards {
 		if p := &pages[i]; len(p.Lines) > 0 {
 			at.Next[s] = p.Lines[0].Row
-		} else if at.Next[s] = p.Next; p.Next == 0 {
+		} else if p.Next != 0 {
+			at.Next[s] = p.Next
+		} else {
 			delete(at.Next, s)
 		}
 	}

@@ -183,7 +183,8 @@ func (c *Client) recognise(ctx context.Context, op ledger.Operation, res *Result
 // withStates calls use once, with the result of askStates and the view that it belongs to.
 func (c *Client) withStates(ctx context.Context, ids []ledger.TransferID, use func(*Client, [][]wire.Result, error)) {
 	_ = c.following(func(c *Client) error {
-		if answers, err := c.askStates(ctx, ids); !c.view.Outdated() {
+		answers, err := c.askStates(ctx, ids)
+		if !c.view.Outdated() {
 			use(c, answers, err)
 		}
 		return nil

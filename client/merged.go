@@ -48,7 +48,8 @@ func (b Books) shares(ctx context.Context, a Account, given Currency) (Currency,
 	}
 	inUse = slices.Sorted(maps.Keys(balances))
 	if len(inUse) > 1 && inUse[0] == "" { // the currency without a name cannot be asked for, so it is the default if it has money
-		if inUse = inUse[1:]; slices.ContainsFunc(slices.Collect(maps.Values(balances[""])), func(balance string) bool { return balance != "0" }) {
+		inUse = inUse[1:]
+		if slices.ContainsFunc(slices.Collect(maps.Values(balances[""])), func(balance string) bool { return balance != "0" }) {
 			inUse = []string{""}
 		}
 	}
@@ -120,7 +121,8 @@ func (b Books) merged(ctx context.Context, a Account, o HistoryOptions) (History
 		for _, r := range readers {
 			balance = plus(balance, r.page.Lines[0].Balance)
 		}
-		if at.Closing = cmp.Or(at.Closing, balance); len(readers) == 0 || len(out.Lines) == o.Limit {
+		at.Closing = cmp.Or(at.Closing, balance)
+		if len(readers) == 0 || len(out.Lines) == o.Limit {
 			break
 		}
 		newest := slices.MaxFunc(readers, func(a, b *shareReader) int { return a.key().Compare(b.key()) })
@@ -128,7 +130,8 @@ func (b Books) merged(ctx context.Context, a Account, o HistoryOptions) (History
 		at.Passed, l.Balance = new(newest.key()), balance
 		out.Lines, newest.page.Lines = append(out.Lines, l), newest.page.Lines[1:]
 	}
-	if b.describeMerged(ctx, &out, a, at.Currency, at.Now); len(readers) > 0 {
+	b.describeMerged(ctx, &out, a, at.Currency, at.Now)
+	if len(readers) > 0 {
 		out.Next = sealCursor(mergedPrefix, at)
 	} else if at.Bounded {
 		out.OpeningBalance = at.Ended

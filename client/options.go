@@ -69,7 +69,8 @@ func (o *Options) connection(hook clienthook.Hook) (conn.Options, error) {
 	if out.Dial == nil {
 		out.Dial = conn.DialWith(token)
 	}
-	if dial := out.Dial; hook.LogsCallers {
+	if hook.LogsCallers {
+		dial := out.Dial
 		out.Dial = func(ctx context.Context, addr string) (conn.Link, wire.HelloReply, error) {
 			return dial(clienthook.With(ctx, hook), addr)
 		}

@@ -213,7 +213,8 @@ func (c *Client) accountsAt(ctx context.Context, q AccountQuery) (infos []Accoun
 		if err != nil || len(fields) != 3 || was.IsZero() {
 			return nil, "", badCursor(q.After)
 		}
-		if q.After, state = fields[0], cmp.Or(state, AccountState(fields[2])); at.IsZero() {
+		q.After, state = fields[0], cmp.Or(state, AccountState(fields[2]))
+		if at.IsZero() {
 			at = was
 		}
 	}
@@ -263,7 +264,8 @@ func (c *Client) closingAt(ctx context.Context, at time.Time, after string) (inf
 	switch first, bad := strconv.ParseUint(position, 10, 64); {
 	case stage == "founding" && bad == nil:
 		numbers := c.foundingFrom(shard.Account(first))
-		if next = "named."; len(numbers) > closingPage {
+		next = "named."
+		if len(numbers) > closingPage {
 			numbers, next = numbers[:closingPage], "founding."+numbers[closingPage].String()
 		}
 		infos, err = c.customersAt(ctx, numbers, at)

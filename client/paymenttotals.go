@@ -159,7 +159,8 @@ func (q *TotalsQuery) bounds(now time.Time) ([]int64, error) {
 	var days [2]time.Time
 	for i, text := range []string{from, to} {
 		day, err := time.Parse(time.DateOnly, text)
-		if days[i] = day; err != nil || day.Year() < 1980 || day.Year() > 2200 {
+		days[i] = day
+		if err != nil || day.Year() < 1980 || day.Year() > 2200 {
 			return nil, badQuery("invalid date %.40q: use the form 2026-12-31, with a year from 1980 to 2200", text)
 		}
 	}

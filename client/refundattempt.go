@@ -155,7 +155,8 @@ func (r *refundCall) attempt(ctx context.Context, res *Result) (outcome error) {
 		case step.Send != nil:
 			earlier := *res
 			*res = Result{RefundOf: r.q.Payment}
-			if outcome = r.send(ctx, step, res); earlier.Outcome == Unknown && res.Outcome == Unavailable {
+			outcome = r.send(ctx, step, res)
+			if earlier.Outcome == Unknown && res.Outcome == Unavailable {
 				*res, outcome = earlier, earlier.Err()
 			}
 			a.Sent(r.c.latest().routes, map[Outcome]txn.Decision{Committed: txn.DecidedCommitted, Aborted: txn.DecidedAborted}[res.Outcome])
@@ -217,7 +218,8 @@ func (r *refundCall) send(ctx context.Context, step refund.Step, res *Result) er
 	t.Note = r.q.Note
 	k := r.c.calls.Get().(*call)
 	k.Op, k.drawn, k.pin = step.Send, r.drawn, step.Pin
-	if err := r.c.execute(ctx, k, &t, res); res.Reason != ReasonRefundExceeded {
+	err := r.c.execute(ctx, k, &t, res)
+	if res.Reason != ReasonRefundExceeded {
 		return err
 	}
 	left := r.payment.Left()

@@ -101,7 +101,8 @@ func TestSimultaneousHalvesBothSucceed(t *testing.T) {
 				}
 			})
 		}
-		if wg.Wait(); len(c.refunding.byPayment) > 0 {
+		wg.Wait()
+		if len(c.refunding.byPayment) > 0 {
 			t.Error("the queue is left behind")
 		}
 	})
@@ -124,7 +125,8 @@ func TestCopyOnAnotherCluster(t *testing.T) {
 				b.set(func() {
 					b.twist = func(to shard.ServerID, r *wire.Reply) error {
 						if to == b.bank.Leaders[last] && r.Level() >= ledger.LevelFacts && len(r.Results) == 1 {
-							if b.twist = nil; last == 1 {
+							b.twist = nil
+							if last == 1 {
 								last = b.bank.Split(1)
 							}
 							b.bank.Handle(b.bank.Leaders[last], &wire.TransferRequest{Header: wire.Header{Placement: b.bank.Topology.Version()}, Records: copied})

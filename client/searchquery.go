@@ -228,7 +228,8 @@ func (c *Client) ownerAccounts(ctx context.Context, owner string, limit int) (nu
 		for i := range infos {
 			numbers = append(numbers, uint64(infos[i].Number()))
 		}
-		if q.After = next; err != nil || next == "" || len(numbers) > limit {
+		q.After = next
+		if err != nil || next == "" || len(numbers) > limit {
 			return numbers, err
 		}
 	}

@@ -48,7 +48,8 @@ func TestSearchListsTheRefundsOfAPayment(t *testing.T) {
 				for _, found := range page.Transfers {
 					got = append(got, found.Note.Reference)
 				}
-				if q = (SearchQuery{Cursor: page.Next}); page.Next == "" { // the cursor keeps the filters
+				q = SearchQuery{Cursor: page.Next}
+				if page.Next == "" { // the cursor keeps the filters
 					break
 				}
 			}

@@ -135,7 +135,8 @@ func runningEvents(ctx context.Context, c *Client, after string) (items []string
 		page.Events, page.Next = page.Events[:2], page.Events[1].After
 	}
 	for _, e := range page.Events {
-		if e.Note = (Note{}); e.HoldInfo != nil {
+		e.Note = Note{}
+		if e.HoldInfo != nil {
 			e.HoldInfo.Text = ""
 		}
 		items = append(items, eventItem(e))

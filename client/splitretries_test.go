@@ -107,7 +107,8 @@ func TestCancelledAfterARestore(t *testing.T) {
 		{Shard: 1, Up: true, State: serverapi.StateMoved},
 		{Shard: 2, Up: true, State: string(Aborted), Reason: string(ReasonCancelled)},
 	}}
-	if judgeTransfer(&r); r.Outcome != Aborted || r.Reason != ReasonCancelled {
+	judgeTransfer(&r)
+	if r.Outcome != Aborted || r.Reason != ReasonCancelled {
 		t.Errorf("got %s, %s", r.Outcome, r.Reason)
 	}
 }

@@ -65,7 +65,8 @@ func (c *Client) checkTexts(ctx context.Context, results ...*Result) {
 	timeout := uncheckedTextTimeout
 	for _, r := range results {
 		if r.Outcome == Committed && r.text != txn.TextSame {
-			if doubtful = append(doubtful, r); r.text == txn.TextOther {
+			doubtful = append(doubtful, r)
+			if r.text == txn.TextOther {
 				timeout = restoreNotesTimeout
 			}
 		}

@@ -47,7 +47,8 @@ func referencesOf(t *testing.T, c *Client, id ID) map[string]int {
 			if h.Lines[0].ID == id.String() {
 				seen[ParseNote(h.Lines[0].Text).Reference]++
 			}
-			if o.Cursor = h.Next; h.Next == "" {
+			o.Cursor = h.Next
+			if h.Next == "" {
 				break
 			}
 		}

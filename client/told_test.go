@@ -217,7 +217,8 @@ func TestHistoryRepeats(t *testing.T) {
 					}
 					seen[l.Row] = true
 				}
-				if o.Cursor = h.Next; h.Next == "" {
+				o.Cursor = h.Next
+				if h.Next == "" {
 					break
 				}
 			}

@@ -155,7 +155,8 @@ func (c *Client) fill(res *Result, r *session.Result) {
 	case res.Reason != ReasonTooManyShards && res.Reason != ReasonPayersApart: // those are never sent
 		res.Kind = c.latest().kindOf(r.Operation)
 	}
-	if res.Already = decidedAt(r.TimeNs); len(r.Operation) > 1 {
+	res.Already = decidedAt(r.TimeNs)
+	if len(r.Operation) > 1 {
 		res.text = r.Text
 	}
 	if res.Reason == ReasonNoAccount && res.Account.OfBank() { // it is where the other one is, which is nowhere

@@ -39,7 +39,8 @@ func (c *Client) transferAll(ctx context.Context, t *Transfer, res *Result) erro
 		}
 		err = res.Err()
 	}
-	if res.Latency = time.Since(start); drawn {
+	res.Latency = time.Since(start)
+	if drawn {
 		res.Already = time.Time{}
 	}
 	return err

@@ -176,7 +176,10 @@ func (t *trialSums) add(sums []serverapi.TrialSum) int {
 			l.Opening.Add(l.Opening, s.Opening)
 			l.Debits.Add(l.Debits, s.Debits)
 			l.Credits.Add(l.Credits, s.Credits)
-		} else if t.lines[s.TrialKey] = &s; s.Group != "" {
+			continue
+		}
+		t.lines[s.TrialKey] = &s
+		if s.Group != "" {
 			t.groups++
 		}
 	}

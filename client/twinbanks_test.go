@@ -381,7 +381,8 @@ func (w *twins) openAccount() {
 		a = must(c.OpenAccount(w.t.Context(), o))
 		return a
 	})
-	if w.accounts, w.metadata[a] = append(w.accounts, a), wordOf(id); !slices.Contains(w.owners, owner) {
+	w.accounts, w.metadata[a] = append(w.accounts, a), wordOf(id)
+	if !slices.Contains(w.owners, owner) {
 		w.owners = append(w.owners, owner)
 	}
 }
@@ -400,7 +401,8 @@ func (w *twins) changeAccount() {
 	if old := w.metadata[a]; old != "" {
 		w.erased = append(w.erased, old)
 	}
-	if w.metadata[a] = wordOf(id); erase {
+	w.metadata[a] = wordOf(id)
+	if erase {
 		delete(w.metadata, a)
 	}
 }

@@ -69,7 +69,8 @@ func (s *started) await(text string) {
 			if !open {
 				s.n.t.Fatalf("start ended without printing %q:\n%s", text, s.output)
 			}
-			if s.output += line + "\n"; strings.Contains(line, text) {
+			s.output += line + "\n"
+			if strings.Contains(line, text) {
 				return
 			}
 		case <-timeout:
@@ -141,7 +142,8 @@ func (s *started) stop(signal syscall.Signal, code int) {
 func (s *started) wantExit(code int) {
 	s.n.t.Helper()
 	defer time.AfterFunc(wait, func() { _ = s.cmd.Process.Kill() }).Stop()
-	if _ = s.cmd.Wait(); s.cmd.ProcessState.ExitCode() != code {
+	_ = s.cmd.Wait()
+	if s.cmd.ProcessState.ExitCode() != code {
 		s.n.t.Fatalf("start ended with %v, want exit code %d:\n%s", s.cmd.ProcessState, code, s.output)
 	}
 }

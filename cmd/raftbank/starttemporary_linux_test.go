@@ -135,7 +135,8 @@ func TestTemporaryBankRefusesFlags(t *testing.T) {
 		cmd := programIn(t.TempDir(), strings.Fields("start --temporary "+flag)...)
 		late := time.AfterFunc(wait, func() { _ = cmd.Process.Kill() })
 		out, err := cmd.CombinedOutput()
-		if late.Stop(); cmd.ProcessState.ExitCode() != 2 || !strings.Contains(string(out), want) {
+		late.Stop()
+		if cmd.ProcessState.ExitCode() != 2 || !strings.Contains(string(out), want) {
 			t.Errorf("%s: %v: %s; want exit code 2 and %q", flag, err, out, want)
 		}
 	}

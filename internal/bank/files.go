@@ -122,7 +122,8 @@ func (f Files) EarlierTerms(ctx context.Context, lines []client.Transfer, known 
 	}
 	again, err := f.Earlier(ctx, forms, nil)
 	for n := range again {
-		if i := positions[n]; again[n].Other == nil {
+		if again[n].Other == nil {
+			i := positions[n]
 			lines[i], known[i] = forms[n], again[n]
 		}
 	}
@@ -158,7 +159,8 @@ func (f Files) tryForm(ctx context.Context, lines []client.Transfer, known []cli
 	}
 	again, err := f.transfers().LookUp(ctx, forms)
 	for n := range again {
-		if i := positions[n]; form.wasSent(again[n]) {
+		if form.wasSent(again[n]) {
+			i := positions[n]
 			lines[i], known[i] = forms[n], again[n]
 		}
 	}

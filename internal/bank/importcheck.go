@@ -32,7 +32,8 @@ func (m *Import) Check(ctx context.Context, lines []ImportLine) (paid int, err e
 	if _, err := m.keepUndated(ctx, deposits); err != nil {
 		return 0, err
 	}
-	if n := min(len(deposits), importSample); first {
+	n := min(len(deposits), importSample)
+	if first {
 		if err := m.checkUntouched(ctx, deposits[:n], funded[:n]); err != nil {
 			return 0, err
 		}

@@ -71,7 +71,8 @@ func TestRoundsOfAnOrderedBatch(t *testing.T) {
 			ids := ""
 			for _, t := range round {
 				r := client.Result{Transfer: t, Outcome: client.Committed}
-				if ids += t.Note.ID; strings.Contains(c.open, t.Note.ID) {
+				ids += t.Note.ID
+				if strings.Contains(c.open, t.Note.ID) {
 					r.Outcome = client.Unknown
 				}
 				s.results = append(s.results, r)

@@ -78,7 +78,8 @@ func (b *Bank) resolve(ctx context.Context, who Caller, orders []Order, ts []cli
 			if err != nil {
 				return err
 			}
-			if t.All = t.All || named.Amount.All; j == 0 {
+			t.All = t.All || named.Amount.All
+			if j == 0 {
 				t.From, t.To, t.Amount, t.Currency = p.From, p.To, p.Amount, p.Currency
 			} else {
 				t.And = append(t.And, p)

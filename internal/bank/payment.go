@@ -73,7 +73,8 @@ func (a Amount) MarshalText() ([]byte, error) {
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (a *Amount) UnmarshalText(text []byte) error {
-	if *a = (Amount{All: string(text) == "all"}); a.All {
+	*a = (Amount{All: string(text) == "all"})
+	if a.All {
 		return nil
 	}
 	return a.Units.UnmarshalText(text)

@@ -38,7 +38,8 @@ func (s *Sequence) Add(parts ...client.Part) (earlier []int) {
 	}
 	spend := func(account client.Account) {
 		if a := s.use(account); a != nil {
-			if wait(a.paid); len(a.paid) == 0 { // otherwise those payments waited for it
+			wait(a.paid)
+			if len(a.paid) == 0 { // otherwise those payments waited for it
 				wait(a.spent)
 			}
 			a.spent, a.paid = append(a.spent[:0], self), nil

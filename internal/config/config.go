@@ -162,7 +162,8 @@ func (f *file) clusters() (founding []shard.Cluster, splits []shard.Split, probl
 			founding = append(founding, shard.Cluster{Shard: shard.ID(c.Shard), Range: r, Servers: servers})
 		} else {
 			splits = append(splits, shard.Split{Parent: shard.ID(c.Parent), Child: shard.ID(c.Shard), Servers: servers})
-			if err = nil; c.Accounts != "" {
+			err = nil
+			if c.Accounts != "" {
 				err = errors.New("a cluster with split_from takes half of that cluster's accounts; remove the key accounts")
 			}
 		}

@@ -166,7 +166,8 @@ func (s *steadyLoad) during(ctx context.Context, work func() error) (took []time
 		select {
 		case <-time.After(time.Until(due)):
 		case err := <-worked:
-			if running.Wait(); err == nil {
+			running.Wait()
+			if err == nil {
 				err = context.Cause(ctx)
 			}
 			return took, err

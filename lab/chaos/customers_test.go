@@ -150,7 +150,8 @@ func (c *customer) act() {
 		}
 		for _, p := range append(parts, client.Part{From: t.From, To: t.To, Amount: t.Amount}) {
 			n := p.Amount.Big().Int64()
-			if c.move(p.From, p.To, n); p.To == client.Fees {
+			c.move(p.From, p.To, n)
+			if p.To == client.Fees {
 				c.fees += n
 			}
 		}

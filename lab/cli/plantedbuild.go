@@ -56,7 +56,8 @@ func (a *App) runWithPlantedBugs(ctx context.Context, args []string) (int, error
 	child := exec.CommandContext(terminated, program, args...)
 	child.Cancel = func() error { return child.Process.Signal(syscall.SIGTERM) }
 	child.Stdin, child.Stdout, child.Stderr = a.In, a.Out, a.Err
-	if err := child.Run(); child.ProcessState == nil || !child.ProcessState.Exited() {
+	err = child.Run()
+	if child.ProcessState == nil || !child.ProcessState.Exited() {
 		return 0, err
 	}
 	return child.ProcessState.ExitCode(), nil

@@ -65,7 +65,8 @@ func extract(t *testing.T, archive io.Reader, dir string) {
 		if err == io.EOF {
 			return
 		}
-		if must(t, err); h.Typeflag != tar.TypeReg {
+		must(t, err)
+		if h.Typeflag != tar.TypeReg {
 			continue
 		}
 		content, err := io.ReadAll(r)

@@ -258,7 +258,8 @@ func request(method, url, body string) (status int, kind, answer string, err err
 	if err != nil {
 		return 0, "", "", err
 	}
-	if r.Header.Set("Accept", "application/json, */*"); strings.Contains(body, "\n") {
+	r.Header.Set("Accept", "application/json, */*")
+	if strings.Contains(body, "\n") {
 		r.Header.Set("Content-Type", "application/x-ndjson")
 	} else if body != "" {
 		r.Header.Set("Content-Type", "application/json")

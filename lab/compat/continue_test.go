@@ -38,7 +38,8 @@ func TestBackupsContinue(t *testing.T) {
 				if i == 1 {
 					b.ask(new(any), "backup", "keygen", "audit.key")
 				}
-				if b.ask(&next, args...); next.New == 0 || next.New != next.Rows-rows {
+				b.ask(&next, args...)
+				if next.New == 0 || next.New != next.Rows-rows {
 					t.Errorf("backup %d copied %d rows, but has %d after %d", i, next.New, next.Rows, rows)
 				}
 				taken, rows = append(taken, next), next.Rows
@@ -48,14 +49,16 @@ func TestBackupsContinue(t *testing.T) {
 				b.ask(new(any), "backup", "verify", "backups", "--point", backup.Point)
 			}
 			var verified struct{ History struct{ Proven bool } }
-			if b.ask(&verified, "backup", "verify", "backups", "--checkpoints", "signed", "--public-key", "audit.key.pub"); !verified.History.Proven {
+			b.ask(&verified, "backup", "verify", "backups", "--checkpoints", "signed", "--public-key", "audit.key.pub")
+			if !verified.History.Proven {
 				t.Error("the checkpoints do not prove the whole history")
 			}
 			b.ask(new(any), "restore", "backups", "--to", "restored")
 			b.do("data restored")
 			b.do("start")
 			var payee struct{ Balance string }
-			if b.ask(&payee, "balance", "11"); payee.Balance != "1000020" {
+			b.ask(&payee, "balance", "11")
+			if payee.Balance != "1000020" {
 				t.Errorf("the restored balance is %q, want 1000020", payee.Balance)
 			}
 		})

@@ -49,7 +49,8 @@ func TestMigration(t *testing.T) {
 		}
 		compared += len(records)
 	}
-	if t.Logf("compared %d ids, rows and statement lines", compared); compared < 3**transfers {
+	t.Logf("compared %d ids, rows and statement lines", compared)
+	if compared < 3**transfers {
 		t.Errorf("too few for %d transfers", *transfers)
 	}
 	for _, line := range []string{"transfer 1 2 1", "transfer 11 21 1", "check conservation"} {
@@ -128,7 +129,8 @@ func (b *bank) books() map[string][]map[string]any {
 				Next  string
 			}
 			b.ask(&page, append([]string{"history", strconv.Itoa(account + 1), "--limit", "10000"}, cursor...)...)
-			if books[what], cursor = append(books[what], page.Lines...), nil; page.Next != "" {
+			books[what], cursor = append(books[what], page.Lines...), nil
+			if page.Next != "" {
 				cursor = []string{"--cursor", page.Next}
 			}
 		}

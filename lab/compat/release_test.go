@@ -78,7 +78,8 @@ func (r release) has(name string) bool {
 // scripts returns the names of the release's scripts, without the extension.
 func (r release) scripts(t *testing.T) (names []string) {
 	paths, err := filepath.Glob(r.file("*.script"))
-	if must(t, err); len(paths) == 0 {
+	must(t, err)
+	if len(paths) == 0 {
 		t.Fatalf("release %s has no scripts", r)
 	}
 	for _, path := range paths {

@@ -67,14 +67,16 @@ func checkReport(t *testing.T, b *bank, report string) {
 		case "wrong":
 			t.Error(line)
 		case "last":
-			if last++; !strings.Contains(line, upgradeAdvice) {
+			last++
+			if !strings.Contains(line, upgradeAdvice) {
 				t.Error(line)
 			}
 		case "paid":
 			id, err := client.ParseID(f[1])
 			must(t, err)
 			told := client.Outcome(f[2])
-			if outcomes[told]++; told == client.Unknown {
+			outcomes[told]++
+			if told == client.Unknown {
 				continue
 			}
 			// Cancel settles the id permanently, so a copy cannot commit after this look.
@@ -84,7 +86,8 @@ func checkReport(t *testing.T, b *bank, report string) {
 			}
 		}
 	}
-	if t.Logf("outcomes: %v", outcomes); last != 11 {
+	t.Logf("outcomes: %v", outcomes)
+	if last != 11 {
 		t.Errorf("the program has reported the end of %d calls, want 11:\n%.2000s", last, report[max(0, len(report)-2000):])
 	}
 }

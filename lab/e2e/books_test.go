@@ -55,7 +55,8 @@ func TestClosedBooks(t *testing.T) {
 	closed.check(b, "after more payments")
 
 	erased, err := b.Client.Erase(t.Context(), client.Erasure{Account: c.wallets[0]})
-	if b.must(err); erased.Operations == 0 {
+	b.must(err)
+	if erased.Operations == 0 {
 		t.Error("nothing was erased")
 	}
 	closed.check(b, "after an erasure")
@@ -265,7 +266,8 @@ func (b *bank) restoresKeepBooks(c *company, closed closedPeriods) {
 	}
 	b.booksAre(c, backedUp, closed, "after a restore from a backup")
 	other, err := b.Client.Books().OpenAccount(ctx, "@other", client.Revenue)
-	if b.must(err); other.Account != late.Account {
+	b.must(err)
+	if other.Account != late.Account {
 		b.t.Fatalf("@other has the number %d, not that of the lost account, %d", other.Account, late.Account)
 	}
 	if err := payByName(ctx, survivor, "@late"); !errors.Is(err, client.ErrNoAccount) {
@@ -305,7 +307,8 @@ func (b *bank) restoreSkewed(source string) {
 func (b *bank) booksAre(c *company, want client.Chart, closed closedPeriods, when string) {
 	got, err := b.Client.Books().Chart(b.t.Context())
 	b.must(err)
-	if got.Today = want.Today; !reflect.DeepEqual(got, want) {
+	got.Today = want.Today
+	if !reflect.DeepEqual(got, want) {
 		b.t.Errorf("the chart was\n%+v\nand %s it is\n%+v", want, when, got)
 	}
 	for _, wallet := range c.wallets { // some are on each cluster

@@ -121,7 +121,8 @@ func TestTwoClientsRunTheSameFile(t *testing.T) {
 				if told[v.Line] || v.Outcome != string(client.Committed) && v.Outcome != string(client.Aborted) {
 					t.Errorf("line %d: %s", v.Line, line)
 				}
-				if told[v.Line] = true; v.Outcome == string(client.Committed) {
+				told[v.Line] = true
+				if v.Outcome == string(client.Committed) {
 					moved[i]++
 				}
 			}

@@ -86,7 +86,8 @@ func TestEvents(t *testing.T) {
 			}
 			x.seen = true
 			missing--
-			if cluster := e.Transfer.Parts[0].cluster(); !x.cross {
+			cluster := e.Transfer.Parts[0].cluster()
+			if !x.cross {
 				if x.batch < newest[cluster] {
 					t.Fatalf("%s: a transfer of batch %d comes after one of batch %d", cluster, x.batch, newest[cluster])
 				}

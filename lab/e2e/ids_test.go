@@ -147,7 +147,8 @@ func (b *idBank) reuse(name string, atOnce bool) {
 		var running sync.WaitGroup
 		for i := range clusters {
 			cluster := (n + i) % clusters
-			if running.Go(func() { answers[cluster] = b.pay(id, cluster) }); !atOnce {
+			running.Go(func() { answers[cluster] = b.pay(id, cluster) })
+			if !atOnce {
 				running.Wait()
 			}
 		}

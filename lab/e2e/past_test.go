@@ -129,7 +129,8 @@ func TestPastAudits(t *testing.T) {
 		euros = append(euros, a)
 	}
 	began, load := time.Now(), b.startTraffic(euros)
-	if load.await(b, *pastPayments/2); *pastRelease != "" {
+	load.await(b, *pastPayments/2)
+	if *pastRelease != "" {
 		b.upgradeUnderLoad(skewed, time.Now())
 	}
 	load.await(b, *pastPayments/2)
@@ -141,7 +142,8 @@ func TestPastAudits(t *testing.T) {
 			at = time.Now() // not final yet on the cluster whose clocks are behind
 		}
 		v, text := b.auditAt(at)
-		if audits[at], inTransit = text, inTransit+len(v.InTransit); i%10 == 0 {
+		audits[at], inTransit = text, inTransit+len(v.InTransit)
+		if i%10 == 0 {
 			b.want(0, "audit -o json --at "+at.Format(time.RFC3339Nano), text)
 			b.closesAt(at, &v, euros[i/10%len(euros)])
 		}
@@ -232,7 +234,8 @@ func (b *bank) closesAt(at time.Time, audit *client.PastAudit, a client.Account)
 		accounts, next, err := b.Client.ClosingAt(b.t.Context(), at, after)
 		b.must(err)
 		for _, x := range accounts {
-			if add(x.Currency, x.Balance); x.Number() == a {
+			add(x.Currency, x.Balance)
+			if x.Number() == a {
 				balance = x.Balance
 			}
 		}

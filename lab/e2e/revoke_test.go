@@ -55,7 +55,8 @@ func TestRevokeFromAnotherMachine(t *testing.T) {
 		{"balance " + kept + " --token-file " + reader, 2, "[token]"},
 	} {
 		o := command(t, "", append([]string{"--config", b.Config}, strings.Fields(x.line)...)...)
-		if want(t, o, x.code); !strings.Contains(o.Out+o.Err, x.says) || strings.Contains(o.Out+o.Err, "eyJ") {
+		want(t, o, x.code)
+		if !strings.Contains(o.Out+o.Err, x.says) || strings.Contains(o.Out+o.Err, "eyJ") {
 			t.Errorf("%.40s printed %q, want %q and no token", x.line, o.Out+o.Err, x.says)
 		}
 	}

@@ -179,7 +179,8 @@ func (b *bank) boundsMetricsConnections(addr string) {
 		nc, err := net.Dial("tcp", addr)
 		b.must(err)
 		defer func() { _ = nc.Close() }()
-		if all = append(all, nc); !served(nc) {
+		all = append(all, nc)
+		if !served(nc) {
 			b.t.Fatalf("metrics connection %d was not served", i+1)
 		}
 	}

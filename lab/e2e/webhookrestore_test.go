@@ -51,7 +51,8 @@ func (in *inbox) await(ids []client.ID, sender *process.Process) (err error) {
 				return !in.processed["/carl "+id.String()] || !in.processed["/bookshop "+id.String()]
 			})
 			progress := len(in.eventIDs) > events+len(ids)/4
-			if done = i < 0; progress {
+			done = i < 0
+			if progress {
 				events = len(in.eventIDs)
 			}
 			return done || progress, fmt.Sprintf("%d events, but none for payment %d of %d\n%s", len(in.eventIDs), i, len(ids), sender.Log())

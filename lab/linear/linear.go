@@ -70,7 +70,8 @@ func (h History) Check() (ok bool, decided int) {
 	ops := h.searched()
 	for part := ops; ; part = endAt(ops, len(part)/2) {
 		steps := 0
-		if ok := porcupine.CheckOperations(h.model(&steps), operations(part)); steps <= maxSteps {
+		ok := porcupine.CheckOperations(h.model(&steps), operations(part))
+		if steps <= maxSteps {
 			return ok, len(part)
 		}
 	}

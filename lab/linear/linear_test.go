@@ -107,7 +107,8 @@ func randomHistory(r *rand.Rand, n, atOnce int) History {
 			op.Sums = units(0, 2*uint64(r.IntN(5)+1))
 		}
 		if !op.Read {
-			if state = state.plus(op.Sums); r.IntN(100) == 0 {
+			state = state.plus(op.Sums)
+			if r.IntN(100) == 0 {
 				op.Open, op.Return = true, Never
 			}
 		}

@@ -326,7 +326,8 @@ func (r *trial) endPulses() {
 func (r *trial) end() {
 	for n, p := range r.servers {
 		p.Kill()
-		if log := p.Log(); r.t.Failed() {
+		log := p.Log()
+		if r.t.Failed() {
 			r.t.Logf("server %d:\n%s", n, log[max(0, len(log)-2000):])
 		}
 	}

@@ -55,7 +55,8 @@ func BenchmarkOneMoreBackup(b *testing.B) {
 				i = (i + round) % len(stores)
 				began := time.Now()
 				taken, err := c.BackupTo(ctx, stores[i], client.BackupOptions{SkipListing: skipListing})
-				if must(b, err); taken.New == 0 || taken.New > 1000 {
+				must(b, err)
+				if taken.New == 0 || taken.New > 1000 {
 					b.Fatalf("the backup copied %d rows for 100 payments", taken.New)
 				}
 				took[i] = append(took[i], time.Since(began).Round(100*time.Microsecond))

@@ -64,7 +64,8 @@ func (s *sitting) newBank(program string, clusters, replicas int) (*bank, error)
 			s.fail(err)
 		}
 	})
-	if servers.Flags = []string{"--log-segment", "64"}; len(ports) > runtime.NumCPU() {
+	servers.Flags = []string{"--log-segment", "64"}
+	if len(ports) > runtime.NumCPU() {
 		servers.Env = []string{"GOMAXPROCS=1"}
 	}
 	b := &bank{servers: servers}

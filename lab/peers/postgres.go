@@ -186,7 +186,8 @@ func startReplicated(ctx context.Context, o *options, dir string, t *shard.Topol
 	}
 	const any1 = "synchronous_standby_names=ANY 1 (s1, s2)"
 	p.text = "one server and two standbys; " + calls + settingsText(any1)
-	if p.indexed = indexed; indexed {
+	p.indexed = indexed
+	if indexed {
 		p.text += "; indexes on customer, shop, time and words"
 	}
 	if err := p.withStandbys(ctx, t.Clusters[0].Range); err != nil {

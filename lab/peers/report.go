@@ -141,7 +141,8 @@ func (s *sitting) measure(ctx context.Context, sections []section) error {
 			return ctx.Err()
 		}
 	}
-	if s.logf("finished"); len(s.Failures) > 0 {
+	s.logf("finished")
+	if len(s.Failures) > 0 {
 		return fmt.Errorf("the report is incomplete:\n%s", strings.Join(s.Failures, "\n"))
 	}
 	return nil

@@ -210,7 +210,8 @@ func (s *sitting) clusters(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if all = append(all, b.contender(clustersText(n), load, false)); n == withoutCheck {
+		all = append(all, b.contender(clustersText(n), load, false))
+		if n == withoutCheck {
 			load := load
 			load.SkipIDCheck = true
 			unchecked = b.contender(clustersText(n)+", without the id check", load, false)

@@ -36,7 +36,8 @@ func TestReportSurvivesFailures(t *testing.T) {
 	var order []string
 	rates := func(name string, rates ...float64) *contender {
 		return &contender{Name: name, run: func(_ context.Context, seed uint64) (*result, error) {
-			if order = append(order, name); int(seed) >= len(rates) {
+			order = append(order, name)
+			if int(seed) >= len(rates) {
 				return nil, errors.New("it broke")
 			}
 			return runAt(rates[seed]), nil

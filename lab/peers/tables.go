@@ -30,7 +30,8 @@ func (t *table) markdown(w io.Writer) {
 	rule := "|"
 	for _, column := range t.Header {
 		name, right := strings.CutPrefix(column, ">")
-		if names, rule = append(names, name), rule+"---"; right {
+		names, rule = append(names, name), rule+"---"
+		if right {
 			rule += ":"
 		}
 		rule += "|"

@@ -182,7 +182,8 @@ func (s *sitting) alternate(ctx context.Context, rounds int, contenders ...*cont
 				s.fail(fmt.Errorf("%s, run %d: %w", c.Name, round+1, err))
 				continue
 			}
-			if c.Runs = append(c.Runs, r); r.Bench != nil {
+			c.Runs = append(c.Runs, r)
+			if r.Bench != nil {
 				s.logf("%s, run %d: %.0f/s, %.2f s of deferred work", c.Name, round+1, r.rate(), r.DeferredUs/1e6)
 			}
 		}
@@ -199,7 +200,8 @@ func runOn(ctx context.Context, target loadtest.Target, t *shard.Topology, load 
 		return nil, ctx.Err()
 	}
 	r := m.Result()
-	if r.Config = loadtest.ConfigOf(t, load, 0); r.Committed == 0 {
+	r.Config = loadtest.ConfigOf(t, load, 0)
+	if r.Committed == 0 {
 		return nil, fmt.Errorf("no payment committed: refused %v, failed %v %s", r.Aborted, r.Causes, r.FirstFailure)
 	}
 	return &result{Bench: &r}, nil

@@ -453,7 +453,8 @@ func (b *Bank) query(to shard.ServerID, s shard.ID, m *wire.QueryRequest, reply 
 		b.settleAll(s, b.states[s].Prepared())
 		if now := b.NowNs; !b.states[s].Final(atNs) && (now == 0 || atNs <= now) {
 			b.NowNs = max(now, atNs+1)
-			if b.apply(s, ledger.Command{Kind: ledger.CmdChange}); now == 0 {
+			b.apply(s, ledger.Command{Kind: ledger.CmdChange})
+			if now == 0 {
 				b.NowNs = 0
 			}
 		}

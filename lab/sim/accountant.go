@@ -53,7 +53,8 @@ func (l *workload) keepBooks(c *clientProc) bool {
 		return true
 	}
 	l.updateChart(c, l.drawChartUpdate(), 0, maxChartRounds)
-	if other := pick(rng, l.w.clients); rng.chance(0.3) {
+	other := pick(rng, l.w.clients)
+	if rng.chance(0.3) {
 		l.soon(other, 20*millisecond, func() { l.updateChart(other, l.drawChartUpdate(), 0, maxChartRounds) })
 	}
 	return true
@@ -209,7 +210,8 @@ func (l *workload) beginTrial(c *clientProc, t *trial, rounds int) {
 		if slices.ContainsFunc(copies, func(c chart.Copy) bool { return c.Level < ledger.LevelFacts }) {
 			return
 		}
-		if rng := l.accountants.rng; copies != nil && t.query.KnownNs == 0 {
+		rng := l.accountants.rng
+		if copies != nil && t.query.KnownNs == 0 {
 			t.query.KnownNs = max(1, chart.NewestNs(copies)-pick(rng, []int64{0, 0, rng.between(0, 10e9)}))
 		}
 		if wait := chart.AwaitFinal(copies, t.query.KnownNs); copies != nil && wait.Done() {

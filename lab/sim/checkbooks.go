@@ -105,8 +105,11 @@ func (k *checker) closedStaysClosed(t *shardTruth, r *ledger.Row, op ledger.Oper
 	if day == 0 {
 		seconds, _ := first.offsetAt(r.DateNs())
 		day = dayAt(seconds, r.DateNs())
-	} else if k.w.count("books", "dated payments posted", 1); day <= t.ref.chart.locked {
-		k.w.count("books", "posted behind the lock, by an earlier vote", 1)
+	} else {
+		k.w.count("books", "dated payments posted", 1)
+		if day <= t.ref.chart.locked {
+			k.w.count("books", "posted behind the lock, by an earlier vote", 1)
+		}
 	}
 	if day <= first.closed {
 		k.w.fail(CheckBooks, "%s posts %s on day %d, but the books are closed through day %d", t.id, op.ID(), day, first.closed)
@@ -153,7 +156,8 @@ func (k *checker) trialsAreRight() {
 func (k *checker) lastTrial() *trial {
 	states := map[shard.ID]*ledger.State{}
 	for _, t := range k.shards {
-		if states[t.id] = t.state; t.ref.level < ledger.LevelFacts || t.version() != k.w.table.Version() {
+		states[t.id] = t.state
+		if t.ref.level < ledger.LevelFacts || t.version() != k.w.table.Version() {
 			return nil
 		}
 	}

@@ -29,7 +29,8 @@ func (k *checker) eventsComeOnce() {
 			if o.hasRecord && adjusts(o.op) {
 				kind = serverapi.EventHoldAdjusted
 			}
-			if key := kind + " " + id.String(); o.state == ledger.Prepared {
+			key := kind + " " + id.String()
+			if o.state == ledger.Prepared {
 				open[key] = true
 			} else if o.state == ledger.Committed && !counted[o.digest] {
 				want[key]++

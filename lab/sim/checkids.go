@@ -106,7 +106,8 @@ func (w *idWatch) ended(s *submission, r *session.Result) {
 	if s.request().Same(w.running[s.id].op) {
 		delete(w.running, s.id)
 	}
-	if world := w.c.w; r.Reused {
+	world := w.c.w
+	if r.Reused {
 		world.count("id check", "refused as reused", 1)
 		if len(world.check.payments.others(s.request())) == 0 {
 			world.fail(CheckIDs, "%s was told that the id of %s is in use, but no shard has accepted another payment under it", w.c.name(), s.name())
@@ -144,7 +145,8 @@ func (w *idWatch) received(from shard.ID, m wire.Message) {
 	prompt := asked && now-sentAt < promptUs // the client ignores a reply that it has given up
 	if reply.Status != wire.StatusOK {
 		w.interrupted(from)
-	} else if s, known := w.steady[from]; prompt {
+	} else if prompt {
+		s, known := w.steady[from]
 		if !known || now-s.last >= promptUs {
 			s.first = now
 		}

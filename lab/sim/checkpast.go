@@ -192,7 +192,8 @@ func (k *checker) periodIsRight(books *refBooks, f *periodFact) {
 	balance, _ := new(big.Int).SetString(f.opening, 10)
 	var got, want []uint64
 	for _, l := range slices.Backward(f.lines) {
-		if amount, _ := new(big.Int).SetString(l.Amount, 10); l.Result == serverapi.LinePosted || l.Result == serverapi.LineOpening {
+		amount, _ := new(big.Int).SetString(l.Amount, 10)
+		if l.Result == serverapi.LinePosted || l.Result == serverapi.LineOpening {
 			balance.Add(balance, amount)
 			got = append(got, l.Row)
 		}

@@ -111,7 +111,8 @@ func (k *checker) refundAnswersItsRequest(c *content) {
 	if q.committed != nil && q.committed != c {
 		k.w.fail(CheckRefunds, "two copies of one request are committed: %s and %s", operationText(q.committed.op), operationText(c.op))
 	}
-	if q.committed = c; q.refusedBy != "" {
+	q.committed = c
+	if q.refusedBy != "" {
 		k.w.fail(CheckRefunds, "%s is committed after %s was told that the request is refused", operationText(c.op), q.refusedBy)
 	}
 	// Simulated accounts have no owners, so the sources are the accounts that paid in net.
@@ -140,7 +141,8 @@ func (k *checker) refundAnswersItsRequest(c *content) {
 
 // refundIsRefused takes the refusal with which a copy of a request has ended.
 func (k *checker) refundIsRefused(q *refundRequest, by string) {
-	if q.refusedBy = by; q.committed != nil {
+	q.refusedBy = by
+	if q.committed != nil {
 		k.w.fail(CheckRefunds, "%s was told that a request is refused, but its copy %s is committed", by, operationText(q.committed.op))
 	}
 }
@@ -215,7 +217,8 @@ func (k *checker) refundIndexIsRight(t *shardTruth, state *ledger.State, name st
 			want = append(want, o.op.ID())
 		}
 		slices.SortFunc(got, ledger.TransferID.Compare)
-		if slices.SortFunc(want, ledger.TransferID.Compare); !slices.Equal(got, want) {
+		slices.SortFunc(want, ledger.TransferID.Compare)
+		if !slices.Equal(got, want) {
 			k.w.fail(CheckRefunds, "%s finds the refunds %v of %s, the model has %v", name, got, payment, want)
 		}
 	}

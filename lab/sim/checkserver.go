@@ -167,7 +167,8 @@ func (k *checker) mayTakePart(s *server) {
 	if s.suspect == string(faultWipe) && k.truth(s.shard) != nil && !k.truth(s.shard).ref.members.Has(s.raftID()) { // a new server may become a learner again
 		k.w.fail(CheckIdentity, "%s takes part with a disk that was emptied", s.name())
 	}
-	if self := s.former.Self(); s.outdated != 0 {
+	self := s.former.Self()
+	if s.outdated != 0 {
 		k.w.fail(CheckIdentity, "%s takes part with term %d and last index %d, though server %s remembers that it acknowledged more",
 			s.name(), self.Term, self.LastIndex, s.outdated)
 	}

@@ -58,7 +58,8 @@ func (k *checker) statementIsRight(t *shardTruth, s *server, a shard.Account, m 
 			}
 			left = left[:len(left)-1]
 		}
-		if from = next; next == nil {
+		from = next
+		if next == nil {
 			break
 		}
 	}

@@ -39,7 +39,8 @@ func (k *checker) rowIsInTime(t *shardTruth, r *ledger.Row) {
 		if r.Timed && t.ref.level < ledger.LevelFacts || !r.Timed && times.timesVotes && r.TimeNs > 0 {
 			k.w.fail(CheckTime, "%s is at format level %d, and its vote on %s is timed: %t", t.id, t.ref.level, id, r.Timed)
 		}
-		if times.voteNs[id] = 0; r.Timed {
+		times.voteNs[id] = 0
+		if r.Timed {
 			times.voteNs[id] = r.TimeNs
 		}
 	case r.Kind == ledger.RowCommit:

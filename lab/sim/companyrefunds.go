@@ -75,7 +75,8 @@ func (l *workload) refundCompanyPart(c *clientProc, payment *content) {
 		if company := claimed[i].IsCompanyPart(); n == 0 && company || n == 1 && !company {
 			amounts[i] = ledger.Amount{}
 		}
-		if t := ledger.TransferOf(&claimed[i]); amounts[i].IsZero() && rng.chance(0.3) {
+		t := ledger.TransferOf(&claimed[i])
+		if amounts[i].IsZero() && rng.chance(0.3) {
 			t.Credit = pick(rng, l.clerks.accounts).Number
 			claimed[i] = t.Record()
 		}

@@ -40,7 +40,8 @@ func diskWith(t *testing.T, name string, data []byte) (*disk, vfs.File) {
 func TestDamageWithoutEffectIsNone(t *testing.T) {
 	for f, data := range map[fault][]byte{faultTruncate: nil, faultZero: make([]byte, 600)} {
 		d, _ := diskWith(t, dataDir+"/MEMBERS", data)
-		if d.damageFile(f, 0); d.damaged() != nil || d.fatal() != nil {
+		d.damageFile(f, 0)
+		if d.damaged() != nil || d.fatal() != nil {
 			t.Errorf("%s of %d zeros counts as damage", f, len(data))
 		}
 	}
@@ -50,7 +51,8 @@ func TestDamageWithoutEffectIsNone(t *testing.T) {
 func TestDamageEndsWhenItIsWrittenAgain(t *testing.T) {
 	data := []byte("what the checksum covers")
 	d, f := diskWith(t, dataDir+"/history", data)
-	if d.damageFile(faultZero, 0); d.damaged() == nil || d.fatal() != nil {
+	d.damageFile(faultZero, 0)
+	if d.damaged() == nil || d.fatal() != nil {
 		t.Fatalf("damage %+v, fatal %+v: want damage that a start may not read", d.damaged(), d.fatal())
 	}
 	if _, err := f.WriteAt(data, 0); err != nil {
@@ -70,7 +72,8 @@ func TestDamageEndsWhenItIsWrittenAgain(t *testing.T) {
 // TestDamageGoesWithItsFile: nobody reads what has been removed for good.
 func TestDamageGoesWithItsFile(t *testing.T) {
 	d, _ := diskWith(t, dataDir+"/MEMBERS", []byte("members"))
-	if d.damageFile(faultTruncate, 0); d.fatal() == nil {
+	d.damageFile(faultTruncate, 0)
+	if d.fatal() == nil {
 		t.Fatal("a start goes on with a MEMBERS file that was cut")
 	}
 	if err := d.Remove(dataDir + "/MEMBERS"); err != nil {
@@ -94,7 +97,8 @@ func TestDamageGoesWithItsFile(t *testing.T) {
 // TestDamageGoesWithItsDisk: an empty one in its place has none.
 func TestDamageGoesWithItsDisk(t *testing.T) {
 	d, _ := diskWith(t, dataDir+"/MEMBERS", []byte("members"))
-	if d.damageFile(faultTruncate, 0); d.damaged() == nil {
+	d.damageFile(faultTruncate, 0)
+	if d.damaged() == nil {
 		t.Fatal("a file that was cut counts as whole")
 	}
 	d.crash()
@@ -212,7 +216,8 @@ func TestMissingEndsWithAStart(t *testing.T) {
 		if d.damaged() == nil {
 			t.Errorf("%s is missing, and that is no damage", name)
 		}
-		if d.opened(); (d.damaged() == nil) != ended {
+		d.opened()
+		if (d.damaged() == nil) != ended {
 			t.Errorf("%s is missing after a start: damage %v", name, d.damaged())
 		}
 	}

@@ -22,7 +22,8 @@ func (l *workload) overhear(r *wire.Reply) {
 	for i := range r.Blocks {
 		if b := &r.Blocks[i]; len(b.Votes) == 1 {
 			if t := l.traps[b.Votes[0].ID]; t != nil && !slices.Contains(t.content.parts, b.Shard) {
-				if t.block = b; t.voted {
+				t.block = b
+				if t.voted {
 					l.spring(t.content.ID)
 				}
 			}

@@ -99,7 +99,8 @@ func (n *nemesis) keepTrouble(s *server, rng random) {
 	case troublePeer:
 		n.cut(n.fromPeers(s))
 	case troubleFlap:
-		if c := n.fromAll(s); rng.chance(0.5) {
+		c := n.fromAll(s)
+		if rng.chance(0.5) {
 			n.cut(c)
 		} else {
 			n.mend(c)

@@ -18,7 +18,8 @@ func TestLateLeaderExcusesItsShardAlone(t *testing.T) {
 	if n.lateLeader(1) || n.lateLeader(1, 3, 4) {
 		t.Error("a late leader excuses other shards")
 	}
-	if late.ledLate = false; n.lateLeader() {
+	late.ledLate = false
+	if n.lateLeader() {
 		t.Error("one that has not led excuses something")
 	}
 }
@@ -27,7 +28,8 @@ func TestLateLeaderExcusesItsShardAlone(t *testing.T) {
 func TestSlowSourceHasLongerForAPart(t *testing.T) {
 	to, slow, flapping := &server{}, &server{trouble: troubleSlow}, &server{trouble: troubleFlap}
 	for from, want := range map[*server]int64{nil: tickUs + millisecond, slow: latePartUs, flapping: tickUs + millisecond} {
-		if to.partFrom = from; to.partUs() != want {
+		to.partFrom = from
+		if to.partUs() != want {
 			t.Errorf("%+v: %d us", from, to.partUs())
 		}
 	}

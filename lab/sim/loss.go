@@ -159,7 +159,8 @@ func (w *world) strikeLoss(victims []*server) {
 		switch victim := slices.Contains(victims, s); {
 		case victim:
 			s.die(false, "its directory is lost: "+string(l.kind))
-			if s.disk.wipe(); l.kind != faultEmptied {
+			s.disk.wipe()
+			if l.kind != faultEmptied {
 				s.disk.restore(l.copies[s].disk)
 			}
 		case l.damaged[s.shard] && then == startedAgain:
@@ -227,7 +228,8 @@ func (k *checker) lossText() string {
 		if why != "" {
 			return t.id.String() + ": " + why
 		}
-		if leaders[t.id] = leader; leader != nil && leader.State().Version() > table.Version() {
+		leaders[t.id] = leader
+		if leader != nil && leader.State().Version() > table.Version() {
 			table = leader.State().Table() // of a split since the loss
 		}
 	}

@@ -217,7 +217,8 @@ func (l *workload) statementPast(c *clientProc, f *periodFact, cursor string) {
 		if json.Unmarshal(body, &page) != nil {
 			return
 		}
-		if f.lines = append(f.lines, page.Lines...); page.Next != "" {
+		f.lines = append(f.lines, page.Lines...)
+		if page.Next != "" {
 			l.statementPast(c, f, page.Next)
 			return
 		}

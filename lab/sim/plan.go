@@ -175,7 +175,8 @@ func drawPlan(o Options, rng random) plan {
 	if p.accounts == 11 { // those that clerks open fill another page of the checkpoint
 		p.accounts = 60
 	}
-	if p.stride = 1000; o.Splits { // only a valid topology can grow, and that has no gaps
+	p.stride = 1000
+	if o.Splits { // only a valid topology can grow, and that has no gaps
 		p.stride = p.accounts
 	}
 	p.delayMaxUs = p.delayMinUs + rng.between(50, 20_000)
@@ -186,7 +187,8 @@ func drawPlan(o Options, rng random) plan {
 	p.drawFaults(o, rng)
 	p.checkpointBytes = pick(rng, []int64{1 << 10, 8 << 10, 64 << 10, 1 << 20})
 	p.logMemory = pick(rng, []int64{1, 8 << 10, 1 << 20})
-	if p.historyBytes = pick(rng, []int64{4 << 10, 16 << 10, 1 << 20}); o.Pack {
+	p.historyBytes = pick(rng, []int64{4 << 10, 16 << 10, 1 << 20})
+	if o.Pack {
 		p.historyBytes = min(p.historyBytes, 32<<10)
 	}
 	p.ids = drawIDs(o, pick(rng, []int{4, 64, 512}))

@@ -72,7 +72,8 @@ func (s *refShard) shares(op ledger.Operation) (shares []*refShare, mine, others
 	for _, side := range s.sides(op) {
 		switch {
 		case side.home != 0 && side.home != s.id:
-			if others++; s.lacksBankAccount(side.of) {
+			others++
+			if s.lacksBankAccount(side.of) {
 				reason = ledger.ReasonNoAccount
 			}
 			continue
@@ -146,7 +147,8 @@ func (h *refShare) refuses(timeNs int64) (reason ledger.Reason, wait bool) {
 		return ledger.ReasonInsufficientFunds, a.pending > 0
 	}
 	out := new(big.Int).Add(a.out, a.reserved)
-	if out.Add(out, a.held).Add(out, leaves); leaves.Sign() > 0 && out.Cmp(highest) > 0 {
+	out.Add(out, a.held).Add(out, leaves)
+	if leaves.Sign() > 0 && out.Cmp(highest) > 0 {
 		return ledger.ReasonOverflow, false
 	}
 	if in := new(big.Int).Add(a.in, a.incoming); h.net.Sign() > 0 && in.Add(in, h.net).Cmp(highest) > 0 {
@@ -384,7 +386,8 @@ func (s *refShard) change(c ledger.Change) verdict {
 		if home, _ := s.smap.Shard(shard.InSeries(series, 1)); home != s.id {
 			return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonNoAccount}
 		}
-		if a := s.accounts[keyOf(s.names[name], 0)]; s.names[name] != 0 {
+		if s.names[name] != 0 {
+			a := s.accounts[keyOf(s.names[name], 0)]
 			if a.currency != currency || a.opened.Cmp(line) != 0 || limit != nil && *limit != a.firstLimit {
 				return verdict{code: ledger.ResultConflict, reason: ledger.ReasonSettings}
 			}

@@ -171,7 +171,8 @@ func (k *checker) post(entries *rowEntries, t *shardTruth, version shard.Version
 		if side.debit {
 			amount.Neg(amount)
 		}
-		if e.balance.Add(e.balance, amount); side.debit && side.Kind == ledger.KindCapture {
+		e.balance.Add(e.balance, amount)
+		if side.debit && side.Kind == ledger.KindCapture {
 			e.held.Add(e.held, amount)
 		}
 	}

@@ -166,7 +166,8 @@ func (s *refShard) logTable(splits []shard.Split) verdict {
 func (s *refShard) logSplit(split shard.Split, voters []uint64) {
 	s.endWithholding()
 	next, _ := s.smap.Split(split)
-	if s.rows++; s.open != nil && s.open.Version <= next.Version() {
+	s.rows++
+	if s.open != nil && s.open.Version <= next.Version() {
 		s.open = nil
 	}
 	if split.Parent != s.id {

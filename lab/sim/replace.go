@@ -109,7 +109,8 @@ func (n *nemesis) replaceAnswered(id shard.ID, m wire.Message) {
 	r.servers = slices.Delete(r.servers, at, at+1)
 	s.replacing = false
 	n.returnLater(s)
-	if leader := n.w.server(shard.ServerID(v.Leader)); r.absent != nil && r.absent.shard == id {
+	leader := n.w.server(shard.ServerID(v.Leader))
+	if r.absent != nil && r.absent.shard == id {
 		n.breakBehind(leader, s)
 	} else if r.rng.chance(r.chance / 4) {
 		n.breakNext(leader)

@@ -20,7 +20,8 @@ func (n *nemesis) keepOld(s *server) {
 // returnLater may put the old directory of a server that was replaced in place of the new one for a while.
 func (n *nemesis) returnLater(s *server) {
 	old := s.old
-	if s.old = nil; old == nil {
+	s.old = nil
+	if old == nil {
 		return
 	}
 	n.w.after(n.returned.rng.between(0, 8*second), func() {

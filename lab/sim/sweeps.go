@@ -114,7 +114,8 @@ func (s *refShard) submitAll(request ledger.Operation, settled shard.Account) ve
 	amount := big.NewInt(1) // refused without the credit line, if that is all there is
 	if a := s.accounts[keyOf(t.Debit, 0)]; a != nil {
 		own := new(big.Int).Sub(a.in, a.out)
-		if own.Sub(own, a.reserved).Sub(own, a.held); own.Sign() > 0 {
+		own.Sub(own, a.reserved).Sub(own, a.held)
+		if own.Sign() > 0 {
 			amount = own
 		}
 		line := a.line

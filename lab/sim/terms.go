@@ -53,7 +53,8 @@ func (l *workload) drawCompanyPayment(c *clientProc) bool {
 	pays, isPaid, internal := part(one.Number, own, one.Currency), part(own, other.Number, other.Currency), part(shard.World, own, one.Currency)
 	op := ledger.Link(pick(rng, []ledger.Operation{{pays}, {isPaid}, {internal}, {pays, isPaid}, {pays, isPaid, internal}})...)
 	l.submit(c, l.content(l.withTerms(op)...))
-	if rival := pick(rng, l.w.clients); rng.chance(0.15) { // the same id and parts, mostly with other terms
+	rival := pick(rng, l.w.clients)
+	if rng.chance(0.15) { // the same id and parts, mostly with other terms
 		l.soon(rival, 50*millisecond, func() { l.submit(rival, l.content(l.withTerms(op)...)) })
 	}
 	return true

@@ -142,7 +142,8 @@ func (k *checker) bookedSides() (sides []bookedSide) {
 
 // on returns the same amount as a side of an account.
 func (b bookedSide) on(s refSide, names map[shard.Account]string) bookedSide {
-	if b.debit = s.debit; s.of.OfBank() {
+	b.debit = s.debit
+	if s.of.OfBank() {
 		b.key.Account = s.of
 	} else {
 		b.name = cmp.Or(names[s.of], shard.GroupNumbered)

@@ -147,7 +147,8 @@ func (l *workload) lieAboutPlans() {
 	if l.w.calm {
 		return
 	}
-	if l.w.after(rng.between(0, 500*millisecond), l.lieAboutPlans); len(l.plans) == 0 {
+	l.w.after(rng.between(0, 500*millisecond), l.lieAboutPlans)
+	if len(l.plans) == 0 {
 		return
 	}
 	q := serverapi.GrowRequest{Step: serverapi.GrowClose, Plan: pick(rng, l.plans)}

@@ -119,7 +119,8 @@ func (u *upgrade) oldClientUsesBooks() {
 		{"audit", 0, `"ok":true`},
 	} {
 		o, err := process.Command(u.old, "", runBound, append(strings.Fields(x.line), "-o", "json", "--config", u.Config)...)
-		if u.must(err); o.Code != x.code || !strings.Contains(o.Out, x.says) {
+		u.must(err)
+		if o.Code != x.code || !strings.Contains(o.Out, x.says) {
 			u.t.Errorf("want exit %d and %q\n%s", x.code, x.says, o)
 		}
 	}

@@ -27,7 +27,8 @@ func TestOneTimePerPayment(t *testing.T) {
 		want := results[i].CommittedAt
 		same := func(where string, got time.Time, err error) {
 			t.Helper()
-			if must(t, err); want.IsZero() || !got.Equal(want) {
+			must(t, err)
+			if want.IsZero() || !got.Equal(want) {
 				t.Errorf("payment from %d: %s has the time %v, but the answer had %v", p.From, where, got, want)
 			}
 		}

@@ -23,7 +23,8 @@ func upgradeThenGrow(t *testing.T, u *upgrade) {
 	// Accounts 501 to 1000 will move.
 	for _, line := range []string{"transfer 900 1 3 --id within", "transfer 1001 900 2 --id between", "hold 901 2 4 --for 1d --id held"} {
 		o, err := process.Command(u.old, "", runBound, append(strings.Fields(line), "--config", u.Config)...)
-		if u.must(err); o.Code != 0 {
+		u.must(err)
+		if o.Code != 0 {
 			t.Fatal(o)
 		}
 	}

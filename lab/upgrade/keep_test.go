@@ -95,7 +95,8 @@ func (b *bank) business(about *facts, round string) {
 		about.Holds = append(about.Holds, client.HoldInfo{ID: h.ID.String()})
 	}
 	backup, err := b.Backup(ctx, b.t.TempDir(), client.BackupOptions{}) // with an audit
-	if must(b.t, err); !backup.Noted {
+	must(b.t, err)
+	if !backup.Noted {
 		b.t.Fatalf("the backup was not noted: %+v", backup)
 	}
 	for _, a := range []client.Account{anna, hotel, 11} {

@@ -94,7 +94,8 @@ func look(t *testing.T, dir string, about *facts) *facts {
 		return !slices.ContainsFunc(s.Shards, func(c client.ShardStatus) bool { return c.Servers[0].Prepared > 0 })
 	})
 	check, err := b.CheckConservation(ctx)
-	if must(t, err); check.OK == nil || !*check.OK {
+	must(t, err)
+	if check.OK == nil || !*check.OK {
 		t.Errorf("the bank's sums: %+v", check)
 	}
 	for i := range f.Clusters {

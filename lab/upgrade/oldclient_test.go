@@ -66,7 +66,8 @@ func (u *upgrade) oldClientPays(timed bool) (postedNs []int64) {
 	id := client.NewID()
 	for _, args := range [][]string{{"transfer", "1", "1001", "1", "--id", id.String()}, {"history", "1001"}, {"audit"}} {
 		o, err := process.Command(u.old, "", runBound, append(args, "--config", u.Config)...)
-		if u.must(err); o.Code != 0 {
+		u.must(err)
+		if o.Code != 0 {
 			u.t.Fatal(o)
 		}
 	}

@@ -104,7 +104,8 @@ func shopOfTheRelease(t *testing.T) *upgrade {
 func (u *upgrade) bench(program, flags string, more ...string) string {
 	u.t.Helper()
 	o, err := process.Command(program, "", packBound, append(strings.Fields("bench "+flags), more...)...)
-	if u.must(err); o.Code != 0 {
+	u.must(err)
+	if o.Code != 0 {
 		u.t.Fatal(o)
 	}
 	return o.Out
@@ -172,7 +173,8 @@ func (u *upgrade) oldReads() []oldRead {
 		u.must(err)
 		for o, more := (client.HistoryOptions{Limit: client.MaxHistoryLines, To: to}), true; more; {
 			page, err := u.Client.History(ctx, account, o)
-			if u.must(err); page.Error != nil {
+			u.must(err)
+			if page.Error != nil {
 				u.t.Fatal(page.Error)
 			}
 			lines, o.Cursor, more = append(lines, page.Lines...), page.Next, page.Next != ""
@@ -189,7 +191,8 @@ func (u *upgrade) oldReads() []oldRead {
 				id, err := client.ParseID(old[i*len(old)/500].ID)
 				u.must(err)
 				r, err := u.Client.GetTransfer(ctx, id)
-				if u.must(err); r.Outcome != client.Committed {
+				u.must(err)
+				if r.Outcome != client.Committed {
 					u.t.Fatalf("an old payment is %+v", r)
 				}
 				found = append(found, []any{r.ID, r.Parts, r.Text})

@@ -35,7 +35,8 @@ func (op Operator) Replace(ctx context.Context, q api.ReplaceRequest) (api.Repla
 			if errors.As(err, &e) && !e.Retryable && e.Code == api.CodeRefused {
 				return reply, err
 			}
-			if last = err; e != nil && conn.Unfit(e) {
+			last = err
+			if e != nil && conn.Unfit(e) {
 				unusable++
 			}
 		}

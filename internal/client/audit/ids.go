@@ -106,7 +106,8 @@ func (s *idScan) lookUp(ctx context.Context, ids []ledger.TransferID) (reused []
 		name := clusters[n].Shard.String()
 		for i, found := range answer.Reply.LookedUp(len(ids)) {
 			if op := found.Payment(); op != nil && found.State == ledger.Committed {
-				if where[i] = append(where[i], name); !slices.ContainsFunc(payments[i], op.Same) {
+				where[i] = append(where[i], name)
+				if !slices.ContainsFunc(payments[i], op.Same) {
 					payments[i] = append(payments[i], op)
 				}
 			}

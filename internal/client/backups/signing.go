@@ -62,7 +62,8 @@ func (s *signing) follow(ctx context.Context, copies []rowCopy, progress func(do
 				return err
 			}
 			tree.Append(raw)
-			if done += uint64(len(raw) / ledger.RowSize); progress != nil && lacking > minPageRows {
+			done += uint64(len(raw) / ledger.RowSize)
+			if progress != nil && lacking > minPageRows {
 				progress(done, lacking)
 			}
 		}

@@ -61,7 +61,8 @@ func (b *addressBook) setReached(id shard.ServerID, addr string) {
 	if b.reached == nil {
 		b.reached = map[shard.ServerID]string{}
 	}
-	if b.reached[id] = addr; addr == "" {
+	b.reached[id] = addr
+	if addr == "" {
 		delete(b.reached, id)
 	}
 }

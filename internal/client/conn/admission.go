@@ -58,7 +58,8 @@ func (a *admission) begin(k *Call, n int) {
 		k.number = k.Begin(a.driver.Engine)
 	} else {
 		first := k.Batch.Len() - k.unsent
-		if p.first = uint32(first); first > 0 {
+		p.first = uint32(first)
+		if first > 0 {
 			k.earlier = append(k.earlier, k.number)
 		}
 		k.number = k.Batch.Begin(a.driver.Engine, first, first+n)
@@ -77,9 +78,11 @@ func (a *admission) admit() (began bool) {
 		if unsent > 0 && room < min(unsent, max(a.limit/maxParts, 1)) {
 			break
 		}
-		if k := a.pop(); unsent > 0 {
+		k := a.pop()
+		if unsent > 0 {
 			a.begin(k, min(unsent, room))
-			if began = true; k.unsent > 0 {
+			began = true
+			if k.unsent > 0 {
 				a.push(k)
 			}
 		}
@@ -90,7 +93,8 @@ func (a *admission) admit() (began bool) {
 // ended counts n outcomes of a call, and wakes its caller after the last one. answered says that
 // they come from the bank.
 func (a *admission) ended(k *Call, n int, answered bool) {
-	if a.inFlight -= n; answered {
+	a.inFlight -= n
+	if answered {
 		a.answered = a.now
 	}
 	if k.open -= n; k.open == 0 {

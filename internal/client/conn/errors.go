@@ -83,7 +83,8 @@ func Judge(e *api.Error) {
 	default:
 		return
 	}
-	if e.Retryable = false; e.Code != api.CodeUnknown {
+	e.Retryable = false
+	if e.Code != api.CodeUnknown {
 		e.Code = code
 	}
 }

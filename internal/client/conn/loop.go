@@ -167,7 +167,8 @@ func (l *loop) step(e *event) {
 		l.c.Options.Logger.Debug("connection ended", "node", e.link.server, "err", e.err)
 		delete(l.connected, e.link.server)
 		l.driver.Down(e.link.server, e.link, e.cause, linkError(e.err))
-		if _, known := l.away[e.link.server]; e.cause == route.CauseUnauthorised {
+		_, known := l.away[e.link.server]
+		if e.cause == route.CauseUnauthorised {
 			l.away[e.link.server] = e.err.Error()
 		} else if !known {
 			l.away[e.link.server] = ""
@@ -375,7 +376,8 @@ func (l *loop) end() {
 		if k.open == 0 { // another part of its batch has ended it
 			return
 		}
-		if k.open = 0; k.Batch != nil {
+		k.open = 0
+		if k.Batch != nil {
 			k.Batch.End(&closed, time.Since(k.Start))
 			closed.Operation = nil
 		} else {

@@ -41,7 +41,8 @@ func Follow[T any](v *View, f func(*View) (T, error)) (T, error) {
 	for {
 		run := *v.Latest()
 		run.dropped = new(atomic.Bool)
-		if value, err := f(&run); !run.Outdated() {
+		value, err := f(&run)
+		if !run.Outdated() {
 			return value, err
 		}
 	}

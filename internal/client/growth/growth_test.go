@@ -153,7 +153,8 @@ func TestConcurrentRuns(t *testing.T) {
 			if !more {
 				continue
 			}
-			if reply := send(b, q); rapid.IntRange(0, 4).Draw(t, "lost") < 4 {
+			reply := send(b, q)
+			if rapid.IntRange(0, 4).Draw(t, "lost") < 4 {
 				err := g.Take(reply)
 				if err != nil && !errors.As(err, new(*RefusedError)) && !errors.As(err, new(*InvalidError)) {
 					t.Fatal(err)

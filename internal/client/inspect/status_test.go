@@ -67,7 +67,8 @@ func TestStatusSaysWhyAServerDoesNotServe(t *testing.T) {
 		t.Errorf("a waiting server: %+v", s)
 	}
 	s = api.ServerStatus{Server: 2, Up: true, Note: "lost data: entry 7"}
-	if explainStatus(&s, nil, ""); s.Cause != "" || s.Detail != "server 2 reports: lost data: entry 7" {
+	explainStatus(&s, nil, "")
+	if s.Cause != "" || s.Detail != "server 2 reports: lost data: entry 7" {
 		t.Errorf("a server with the alarm: %+v", s)
 	}
 }

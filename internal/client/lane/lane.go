@@ -111,7 +111,8 @@ func (l *Lane[E]) Shed(now uint64, giveUp func(E)) {
 			continue
 		}
 		l.window.load.observeWait(now, e.StartTick(), l.window.latency.lastTicks)
-		if giveUp(e); e.Pending() {
+		giveUp(e)
+		if e.Pending() {
 			return
 		}
 	}

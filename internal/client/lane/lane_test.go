@@ -81,11 +81,13 @@ func TestShedStopsAtTheFirstTransferThatStays(t *testing.T) {
 	for _, start := range []uint64{1, 2, 3, 2} {
 		l.Push(&testEntry{start: start})
 	}
-	if l.Shed(270, func(*testEntry) {}); load.Overloaded(270) {
+	l.Shed(270, func(*testEntry) {})
+	if load.Overloaded(270) {
 		t.Error("overloaded before a transfer has waited for 90% of its deadline")
 	}
 	l.Shed(271, func(e *testEntry) { e.ended = e.start < 3 })
-	if l.Trim(); l.Queued() != 2 || !load.Overloaded(271) || load.Overloaded(271+calmTicks) {
+	l.Trim()
+	if l.Queued() != 2 || !load.Overloaded(271) || load.Overloaded(271+calmTicks) {
 		t.Errorf("%d transfers are queued, want 2 and a short overload", l.Queued())
 	}
 }

@@ -204,7 +204,8 @@ func (a *Audit) takeFinality(s *progress, body []byte) error {
 		s.done = f.OldestVoteRow >= s.rows
 	}
 	if !s.done && a.wait == nil {
-		if a.wait = (&Wait{Shard: s.id, BookNs: f.BookNs}); f.BookNs > a.atNs {
+		a.wait = (&Wait{Shard: s.id, BookNs: f.BookNs})
+		if f.BookNs > a.atNs {
 			a.wait.Transfer = f.OldestVote
 		}
 	}
@@ -254,7 +255,8 @@ func (a *Audit) takeLookups(bodies [][]byte) error {
 			}
 			t.Posted, t.Parts = append(t.Posted, s), known.Parts
 		}
-		if a.candidates = a.candidates[1:]; len(t.Posted) == 0 || len(t.NotPosted) == 0 {
+		a.candidates = a.candidates[1:]
+		if len(t.Posted) == 0 || len(t.NotPosted) == 0 {
 			continue
 		}
 		t.measure(a.smap)

@@ -124,7 +124,8 @@ func (a *Attempt) Looked(m shard.Map, answers []wire.Result) {
 				return answers[slices.Index(step.Look, s)].StoredState() != ledger.None
 			})
 		})
-		if a.stage = done; len(a.open) > 0 {
+		a.stage = done
+		if len(a.open) > 0 {
 			invariant.Sometimes("refund: used up the id after a refusal")
 			a.stage = finalize
 		}
@@ -149,10 +150,12 @@ func (a *Attempt) begin(m shard.Map) {
 		a.stage, a.err = done, err
 		return
 	}
-	if a.prepare(amounts); a.stage != send || !fits || len(a.plan.decisive()) == 0 {
+	a.prepare(amounts)
+	if a.stage != send || !fits || len(a.plan.decisive()) == 0 {
 		return
 	}
-	if a.pin = m.Version(); len(a.leftOut(m)) > 0 {
+	a.pin = m.Version()
+	if len(a.leftOut(m)) > 0 {
 		invariant.Sometimes("refund: tombstoned the shards that a copy leaves out")
 		a.stage = exclude
 	}

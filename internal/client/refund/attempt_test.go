@@ -66,7 +66,8 @@ func (b bank) run(a *Attempt, pause func() (refuse bool)) (sent ledger.Operation
 			continue
 		}
 		for _, s := range step.Tombstone {
-			if pause(); b[s].State == ledger.None {
+			pause()
+			if b[s].State == ledger.None {
 				b[s] = wire.Result{State: ledger.Aborted}
 			}
 		}
@@ -166,7 +167,8 @@ func TestRetryOfAnEarlierRelease(t *testing.T) {
 		}
 		var no *Refusal
 		a = attemptOf(t, amount(11), p)
-		if b.run(a, never); !errors.As(a.Err(), &no) || no.Reason != ledger.ReasonIDConflict {
+		b.run(a, never)
+		if !errors.As(a.Err(), &no) || no.Reason != ledger.ReasonIDConflict {
 			t.Errorf("payer %d, another amount: %v", payer, a.Err())
 		}
 	}

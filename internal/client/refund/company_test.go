@@ -40,7 +40,8 @@ func TestCompanyPartsDoNotChangeTheFigure(t *testing.T) {
 				}
 			}
 		}
-		if _, err := p.refund(Request{All: true, CompanyParts: true}); slices.ContainsFunc(p.Left(), positive) {
+		_, err := p.refund(Request{All: true, CompanyParts: true})
+		if slices.ContainsFunc(p.Left(), positive) {
 			t.Fatalf("seed %d: a reversal leaves %v: %v", seed, p.Left(), err)
 		}
 	}

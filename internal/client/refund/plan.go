@@ -182,7 +182,8 @@ func (plan *Plan) tooMuch() []ledger.Amount {
 			i = j
 		}
 	}
-	if amounts[i] = plan.asked(); plan.request.All {
+	amounts[i] = plan.asked()
+	if plan.request.All {
 		amounts[i] = parts[i].Amount
 	}
 	if amounts[i].Cmp(parts[i].left()) <= 0 {
@@ -203,7 +204,8 @@ func (plan *Plan) operation(amounts []ledger.Amount) (ledger.Operation, error) {
 	if plan.HasCompanyParts() {
 		op = op.AsCompanyRefund(plan.payment.operation())
 	}
-	if op.SetTerms(plan.request.Terms); plan.request.All {
+	op.SetTerms(plan.request.Terms)
+	if plan.request.All {
 		op = op.AsReversal()
 	}
 	return op.WithText(plan.request.Text), nil

@@ -161,7 +161,8 @@ func TestOrderOfPartsDoesNotMatter(t *testing.T) {
 		}
 		for range 4 {
 			q, ok := proportional(p, rng)
-			if same := q; ok {
+			same := q
+			if ok {
 				if m := manual(p, rng); rng.IntN(4) == 0 && slices.ContainsFunc(m.Amounts, positive) {
 					q, same = m, Request{Amounts: permuted(m.Amounts)}
 				}

@@ -61,7 +61,8 @@ func (s *sources) findParties() {
 	}
 	for _, part := range p.Parts {
 		for _, a := range []shard.Account{part.From, part.To} {
-			if s.partyOf[a] = (party{account: a}); !oneOwner && p.Owners[a] != "" {
+			s.partyOf[a] = party{account: a}
+			if !oneOwner && p.Owners[a] != "" {
 				s.partyOf[a] = party{owner: p.Owners[a]}
 			}
 		}

@@ -44,7 +44,8 @@ func TestRefusals(t *testing.T) {
 		if c.Target(now) != s[test.target] || pause != test.pauseTicks || c.Doubtful() != test.doubtful || c.Busy() != test.busy {
 			t.Errorf("%s: target %s, pause %d, doubtful %v, busy %v", name, c.Target(now).ID(), pause, c.Doubtful(), c.Busy())
 		}
-		if s[2].Served(); c.Leader() != s[2] || c.Busy() {
+		s[2].Served()
+		if c.Leader() != s[2] || c.Busy() {
 			t.Errorf("%s: the refusal still counts after server 2 has served", name)
 		}
 	}
@@ -79,10 +80,12 @@ func TestSuspectedServerIsTheLastChoice(t *testing.T) {
 	if got := c.Dial(nil, 2, false); c.Target(2) != s[1] || !slices.Equal(got, []shard.ServerID{2, 3}) {
 		t.Errorf("dialled %v, want 2 and 3 while server 1 stays the target", got)
 	}
-	if s[3].Up(3); c.Target(3) != s[3] {
+	s[3].Up(3)
+	if c.Target(3) != s[3] {
 		t.Error("the suspected server is preferred to server 3")
 	}
-	if s[1].Heard(4, &wire.Reply{Leader: 1}); c.Target(4) != s[1] || s[1].SilentTicks(6) != 2 {
+	s[1].Heard(4, &wire.Reply{Leader: 1})
+	if c.Target(4) != s[1] || s[1].SilentTicks(6) != 2 {
 		t.Error("a heartbeat of the leader did not end the suspicion")
 	}
 }

@@ -69,7 +69,8 @@ func (e *Engine) canSendBulk(c *cluster, n int) bool {
 
 // newBulk selects the records at some positions. Consecutive ones are not copied.
 func newBulk(o *op, records []ledger.Record, places []uint32, consecutive bool) *bulk {
-	if first := places[0]; consecutive {
+	first := places[0]
+	if consecutive {
 		return &bulk{op: o, first: first, records: records[first:][:len(places):len(places)]}
 	}
 	b := &bulk{op: o, places: places, records: make([]ledger.Record, len(places))}

@@ -221,7 +221,8 @@ func (e *Engine) flushLookups() {
 
 // lookupEnded takes the result of a lookup, which has no reply if the cluster has failed to give one.
 func (e *Engine) lookupEnded(c *cluster, l lookup, r *Result) {
-	if e.wave.open--; r.Outdated { // its transfers are checked again under the new table
+	e.wave.open--
+	if r.Outdated { // its transfers are checked again under the new table
 		return
 	}
 	if r.Reply != nil && r.Reply.Status == wire.StatusOK {

@@ -77,7 +77,8 @@ func TestIDHandedOnAtASplit(t *testing.T) {
 		t.Fatalf("while C3 is not connected:\n%s", out)
 	}
 	w.ups(7, 8, 9)
-	if w.live(5); !strings.Contains(w.out.String(), "done next committed") {
+	w.live(5)
+	if !strings.Contains(w.out.String(), "done next committed") {
 		t.Fatalf("after C3 has answered:\n%s", &w.out)
 	}
 }

@@ -57,7 +57,8 @@ func TestTransferWaitsForEveryLevel(t *testing.T) {
 		t.Fatalf("the same id after the upgrade:\n%s", out)
 	}
 	w.e.Transfer(ledger.Link(record(w.id("b"), 11, 2, 1), record(w.id("b"), 1, 2, 1)), Drawn)
-	if w.live(5); !strings.Contains(w.out.String(), "committed") {
+	w.live(5)
+	if !strings.Contains(w.out.String(), "committed") {
 		t.Fatalf("after the upgrade:\n%s", &w.out)
 	}
 }
@@ -68,7 +69,8 @@ func TestCrashAfterAllPreparesInOrder(t *testing.T) {
 	w.raise(1)
 	w.raise(2)
 	w.e.Transfer(op, Drawn)
-	if w.live(5); w.bank.Prepared() != 2 || !strings.Contains(w.out.String(), "CRASH") || strings.Contains(w.out.String(), "done") {
+	w.live(5)
+	if w.bank.Prepared() != 2 || !strings.Contains(w.out.String(), "CRASH") || strings.Contains(w.out.String(), "done") {
 		t.Fatalf("%d shards have voted:\n%s", w.bank.Prepared(), &w.out)
 	}
 }

@@ -19,7 +19,8 @@ func TestCallersThatWaitAreNotRefused(t *testing.T) {
 			s := newSlowServer(fast)
 			sent := 0
 			for tick := range uint64(1500) {
-				if s.takes, s.busy = fast, false; tick%500 >= 100 && tick%500 < 220 {
+				s.takes, s.busy = fast, false
+				if tick%500 >= 100 && tick%500 < 220 {
 					trouble(s)
 				}
 				if tick < 1200 && s.e.InFlight() < callers {

@@ -43,7 +43,8 @@ func (e *Engine) reroute(o *op, old shard.Map) {
 // newer one, the transfer ends with what is known, and is not sent under that table.
 func (e *Engine) Pin(id OpID, v shard.Version) {
 	if o := e.ops.Get(uint64(id)); o != nil {
-		if o.pinned = true; v < e.placement.Version() {
+		o.pinned = true
+		if v < e.placement.Version() {
 			e.each(o, e.giveUp)
 		}
 	}

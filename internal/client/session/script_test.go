@@ -437,7 +437,8 @@ func (w *world) command(cmd string, args []string) {
 	case "bystander":
 		for _, a := range w.replies {
 			for i := range a.r.Blocks {
-				if b := &a.r.Blocks[i]; wanted(a.from, w.servers(args)) {
+				b := &a.r.Blocks[i]
+				if wanted(a.from, w.servers(args)) {
 					b.Votes[0].Fact, b.Votes[0].Reason = ledger.FactAborted, ledger.ReasonMoved
 					*b = w.bank.Keys.SignAt(b.Shard, w.bank.State(b.Shard).Version(), b.Stamp, b.Votes)
 				}

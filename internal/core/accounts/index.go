@@ -45,7 +45,8 @@ func (r *numberRun) end() uint64 { return r.first + uint64(len(r.slots)) }
 func bankKey(a shard.Account, c shard.Currency) uint64 { return uint64(c)<<32 | uint64(a-shard.World) }
 
 func (x *index) add(slot int, id Identity, c shard.Currency) {
-	if x.addNumber(slot, id, c); id.Name != "" {
+	x.addNumber(slot, id, c)
+	if id.Name != "" {
 		x.byName.set(&x.identities, x.identities.len()-1)
 	}
 }

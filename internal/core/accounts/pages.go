@@ -81,7 +81,8 @@ func (t *Table) RestorePage(data []byte, total int, readAttached func(r *codec.R
 	from := t.grow(min(PageSlots, total-t.count))
 	r := codec.NewReader(data)
 	for slot := from; slot < t.count && r.Err() == nil; slot++ {
-		if t.readSlot(r, slot); r.Err() == nil {
+		t.readSlot(r, slot)
+		if r.Err() == nil {
 			readAttached(r, slot)
 		}
 	}

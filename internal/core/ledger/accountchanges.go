@@ -34,7 +34,8 @@ func (s *State) settingsVersion(slot int, version uint32, row *Row) (v Settings,
 	id := s.accounts.Identity(slot)
 	if version == 0 {
 		s.history.Read(id.OpenedRow, row) // the genesis row for a founding account
-		if v.Account = id.Number; row.Kind == RowOpen {
+		v.Account = id.Number
+		if row.Kind == RowOpen {
 			v.CreditLine, v.Cap = row.Record.amount(), row.Record.Cap()
 		}
 		return v, true

@@ -370,7 +370,8 @@ func (s *State) Closing(number uint32, from ClosingPlace, n int) (list []Named, 
 			_, e := s.share(a.Number, a.Currency, &r)
 			later := r.Kind == RowIntra || r.Kind == RowCommit && r.Epoch >= number
 			used = used || !later
-			if posted, _ := a.Side(e.debit); later {
+			posted, _ := a.Side(e.debit)
+			if later {
 				enough, more := false, false
 				*posted, enough = posted.Sub(e.amount)
 				if a.DebitsPosted, more = a.DebitsPosted.Sub(e.captured); !enough || !more { // anybody can write a cursor

@@ -147,7 +147,8 @@ func (b *bank) want(op Operation) bool {
 			return false
 		}
 		left := new(big.Int).Add(b.of(a, b.currency[a]), n)
-		if left.Sub(left, b.held(a)); b.line[a] != nil {
+		left.Sub(left, b.held(a))
+		if b.line[a] != nil {
 			left.Add(left, b.line[a])
 		}
 		if n.Sign() < 0 && left.Sign() < 0 {
@@ -460,7 +461,8 @@ func TestBank(t *testing.T) {
 				}
 				home, _ := b.placement.Shard(h.Payer)
 				got := b.do(home, Command{Kind: CmdTransfer, Records: []Record{Transfer{ID: id, Debit: h.Payer, Kind: kind}.Record()}})
-				if ends := kind == KindRelease || b.past(h.End); got.Code == ResultDefer && len(b.pending) > 0 {
+				ends := kind == KindRelease || b.past(h.End)
+				if got.Code == ResultDefer && len(b.pending) > 0 {
 					continue
 				} else if ends != (got.State == Committed) {
 					t.Fatalf("%d of %+v at %d: %+v", kind, h, b.now, got)

@@ -206,7 +206,8 @@ func (a *Archive) AccountPayments(at *Cursor, limit ChainLimit, visit func(*Acco
 			at.Row = 0
 			return spent, nil
 		}
-		if at.Row = before; r.State != Committed || r.Kind != RowIntra && r.Kind != RowCommit && r.Kind != RowGenesis {
+		at.Row = before
+		if r.State != Committed || r.Kind != RowIntra && r.Kind != RowCommit && r.Kind != RowGenesis {
 			continue
 		}
 		op, part := a.rows.operationOf(r)

@@ -53,7 +53,8 @@ func SavedPages(head []byte) int {
 	r.Bytes(uint64(len(checkpointMagic)) + 1 + 4)
 	index := r.Uint64()
 	r.Bytes(4 * 8)
-	if new(chain).decode(r, index); r.Byte() == headEmpty {
+	new(chain).decode(r, index)
+	if r.Byte() == headEmpty {
 		return 0
 	}
 	decodeGenesis(r)
@@ -239,7 +240,8 @@ func (s *State) restoreGenesis(r *codec.Reader, level uint32) (n int) {
 		return 0
 	}
 	s.genesis = g
-	if s.placement.beginEra(era{shard: g.Shard, table: g.Map}); form == headGrown {
+	s.placement.beginEra(era{shard: g.Shard, table: g.Map})
+	if form == headGrown {
 		s.decodePlacement(r)
 		s.plans.decode(r)
 	}

@@ -37,7 +37,8 @@ func drawEntries(t *testing.T, rng *rand.Rand, n int) []*Entry {
 		case k < 4:
 			c = Command{Kind: CmdTransfer, Records: []Record{r}}
 		case k < 6:
-			if t.Credit += 100; rng.IntN(2) == 0 {
+			t.Credit += 100
+			if rng.IntN(2) == 0 {
 				t.Debit, t.Credit = t.Credit, t.Debit
 			}
 			r = t.Record()

@@ -190,7 +190,8 @@ func FuzzDecodeEntry(f *testing.F) {
 		}
 		// Whatever decodes can be applied.
 		s := New(1)
-		if got := s.ApplyEncoded(1, 1, e, data); s.Negative() != 0 {
+		got := s.ApplyEncoded(1, 1, e, data)
+		if s.Negative() != 0 {
 			t.Fatalf("applied: %+v", got)
 		}
 	})
@@ -240,7 +241,8 @@ func TestCheckRecord(t *testing.T) {
 	}
 	for name, at := range map[string]int{"linked": 62, "unknown kind": 63} {
 		r := ok
-		if r[at] = 255; Check(Operation{r}) != ReasonBadFlags {
+		r[at] = 255
+		if Check(Operation{r}) != ReasonBadFlags {
 			t.Errorf("%s: %s", name, Check(Operation{r}))
 		}
 	}

@@ -168,7 +168,8 @@ func TestDecodeKeepsOneLargestEntry(t *testing.T) {
 			}
 			e.Commands[2*position] = l
 			data := EncodeEntry(e)
-			if largest = max(largest, len(data)); used.Decode(data) != nil {
+			largest = max(largest, len(data))
+			if used.Decode(data) != nil {
 				t.Fatal("an entry cannot be decoded")
 			}
 		}

@@ -8,7 +8,8 @@ func EraseText(id TransferID) Change { return append([]byte{byte(ChangeErase)}, 
 // erase blanks the text of an operation. A row says so: whoever takes over rows that are older blanks it too.
 func (s *State) erase(r *codec.Reader) Result {
 	var id TransferID
-	if r.Fill(id[:]); r.End() != nil {
+	r.Fill(id[:])
+	if r.End() != nil {
 		return Result{Code: ResultNoEffect, Reason: ReasonBadID}
 	}
 	known, ok := s.known(id)

@@ -42,7 +42,8 @@ func TestFinishVotesIsManyFinishes(t *testing.T) {
 		var in []bool
 		for i := range uint64(v.Count) {
 			id, ok := b.VoteAt(v.First + i)
-			if in = append(in, ok); ok {
+			in = append(in, ok)
+			if ok {
 				o, _ := b.Lookup(id)
 				single.Finishes = append(single.Finishes, Finish{ID: id, Digest: o.Digest, Commit: true, Facts: v.Facts})
 			}
@@ -55,7 +56,8 @@ func TestFinishVotesIsManyFinishes(t *testing.T) {
 		var ended []Concluded
 		for i, ok := range in {
 			if !ok {
-				if left++; got[i] != (Result{Code: ResultNoEffect}) {
+				left++
+				if got[i] != (Result{Code: ResultNoEffect}) {
 					t.Fatalf("seed %d: row %d is no vote in P, and answers %+v", seed, v.First+uint64(i), got[i])
 				}
 				continue
@@ -77,7 +79,8 @@ func TestFinishVotesIsManyFinishes(t *testing.T) {
 		}
 		for i, r := range a.Rows(0, int(a.RowCount())) {
 			other := b.Rows(uint64(i), 1)[0]
-			if r.Item, other.Item = 0, 0; r != other { // items count the votes that have left P, too
+			r.Item, other.Item = 0, 0
+			if r != other { // items count the votes that have left P, too
 				t.Fatalf("seed %d: row %d is %+v, want %+v", seed, i, r, other)
 			}
 		}

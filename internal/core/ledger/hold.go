@@ -384,7 +384,8 @@ func (s *State) DueHolds(timeNs int64, n int) []Record {
 		if i >= len(s.holds.due) || len(due) == n || s.holds.due[i].end != 0 && s.holds.due[i].end > s.holdClock(timeNs) {
 			return
 		}
-		if h := s.holds.get(s.holds.due[i].at); s.holds.due[i].end == 0 {
+		h := s.holds.get(s.holds.due[i].at)
+		if s.holds.due[i].end == 0 {
 			due = append(due, Transfer{ID: h.ID, Debit: h.Payer, Kind: KindRelease}.Record())
 		} else if h.Reserved.IsZero() {
 			due = append(due, Transfer{ID: h.ID, Debit: h.Payer, Kind: KindExpire}.Record())

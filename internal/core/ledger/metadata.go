@@ -65,7 +65,8 @@ func (s *State) eraseInheritedMetadata(r *codec.Reader) Result {
 		if !ok {
 			break
 		}
-		if s.history.Read(position, &row); settingsOf(&row.Record).SetsMetadata {
+		s.history.Read(position, &row)
+		if settingsOf(&row.Record).SetsMetadata {
 			newest = position
 		}
 	}

@@ -46,7 +46,8 @@ func (s *State) StoredText(id TransferID) (op Operation, at shard.ID) {
 		return nil, 0
 	}
 	var r Row
-	if s.history.Read(position, &r); !r.Record.Linked() {
+	s.history.Read(position, &r)
+	if !r.Record.Linked() {
 		return Operation{r.Record}, s.TextAt(&r)
 	}
 	return s.operationAt(s.firstRow(&r).Position), s.TextAt(&r)

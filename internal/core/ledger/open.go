@@ -21,7 +21,8 @@ type Opening struct {
 // Change returns the opening as a change. The same again finds the account that is there.
 func (o Opening) Change() Change {
 	b := binary.LittleEndian.AppendUint32([]byte{byte(ChangeOpen)}, uint32(o.Currency))
-	if b = o.CreditLine.AppendTo(b); o.Metadata != "" {
+	b = o.CreditLine.AppendTo(b)
+	if o.Metadata != "" {
 		b[0] = byte(ChangeOpenWithMetadata)
 		b = append(b, byte(len(o.Name)))
 	}
@@ -68,7 +69,8 @@ func (s *State) openAccount(r *codec.Reader, withMetadata bool, limit Cap) Resul
 		return Result{Code: ResultNoEffect, Reason: ReasonFull}
 	}
 	number := shard.InSeries(series, max(s.accounts.LastInSeries(series), s.marks.NumbersFrom)+1)
-	if s.open(o, number); o.Metadata != "" {
+	s.open(o, number)
+	if o.Metadata != "" {
 		v := Settings{Account: number, CreditLine: o.CreditLine, Cap: o.Cap, SetsMetadata: true}
 		s.writeSettings(s.accounts.Find(number, 0), &v, textRecords(o.Metadata))
 	}
@@ -117,7 +119,8 @@ func (v Settings) Change() Change {
 // account then cannot pay until its balance has recovered. If limit is nil, the cap stays.
 func (s *State) setAccount(r *codec.Reader, withMetadata bool, limit *Cap) Result {
 	v := Settings{Account: shard.Account(r.Uint64()), Version: r.Uint32(), CreditLine: accounts.ReadAmount(r), State: AccountState(r.Byte())}
-	if v.SetsMetadata = withMetadata; withMetadata {
+	v.SetsMetadata = withMetadata
+	if withMetadata {
 		v.Metadata = string(r.Rest())
 	}
 	if r.End() != nil || len(v.Metadata) > MaxText {
@@ -234,7 +237,8 @@ func (s *State) Filter(prefix, after string, n int, keep func(*Account) bool) (l
 		if scanned == MaxAccountsScanned || wanted && len(list) == n {
 			return list, next
 		}
-		if scanned, next = scanned+1, name; wanted {
+		scanned, next = scanned+1, name
+		if wanted {
 			list = append(list, s.named(slot))
 		}
 	}

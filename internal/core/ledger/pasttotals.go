@@ -68,11 +68,13 @@ func (a *Archive) Subtract(t *Tally, atNs int64, rows RowRange, budget int) (nex
 	first, from := uint64(0), max(rows.From, a.RowsUntil(atNs))
 	routed := false
 	for next = from; next < rows.To; next++ {
-		if a.Read(next, &r); !r.Later {
+		a.Read(next, &r)
+		if !r.Later {
 			if next-from >= uint64(budget) || len(t.Untimed) == maxUntimed {
 				return next
 			}
-			if first, routed = next, false; r.DateNs() <= atNs {
+			first, routed = next, false
+			if r.DateNs() <= atNs {
 				invariant.Sometimes("ledger: a past audit includes a commit that was finished later")
 				continue
 			}
@@ -117,7 +119,8 @@ func (a *Archive) subtractFirst(t *Tally, r *Row, route *Routing) (posted bool) 
 		t.sums.of(currency)
 	case r.State == Committed && (r.Kind == RowIntra || r.Kind == RowCommit):
 		op := a.OperationOf(r)
-		if *route, _ = a.RouteAt(r.Position, op); route.Cross() && r.CommitNs == 0 {
+		*route, _ = a.RouteAt(r.Position, op)
+		if route.Cross() && r.CommitNs == 0 {
 			if now, _ := a.Route(op); now.Has(a.Shard()) {
 				t.Untimed = append(t.Untimed, Untimed{r.Record.ID(), slices.Clone(now.Shards())})
 			}

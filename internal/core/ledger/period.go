@@ -273,10 +273,12 @@ func (s *State) CompletePeriod(a shard.Account, c shard.Currency, lines []Statem
 	for i := range lines {
 		l := &lines[i]
 		now.Sums = l.After.Sums
-		if l.After = now; known && (i == 0 || then.Version != oldest.Version) {
+		l.After = now
+		if known && (i == 0 || then.Version != oldest.Version) {
 			then, known = settings(l)
 		}
-		if l.SettingsKnown = known; known {
+		l.SettingsKnown = known
+		if known {
 			then.ApplyTo(&l.After)
 			l.Cap = then.Cap
 		}

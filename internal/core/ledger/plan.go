@@ -210,7 +210,8 @@ func (s *State) applySplit(number uint32, voters []uint64) Result {
 		return Result{Code: ResultNoEffect}
 	}
 	h.Stage, h.Entry, h.Voters = HandoverSplit, EntryID{Index: s.index, Term: s.term}, slices.Clone(voters)
-	if s.logSplit(h.Plan.Split); s.shard != parent {
+	s.logSplit(h.Plan.Split)
+	if s.shard != parent {
 		s.members, s.plans = s.childMembers(voters, servers), plans{founders: h.Voters}
 	}
 	return planChanged(number)

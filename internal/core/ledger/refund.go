@@ -113,7 +113,8 @@ func NewRefund(id TransferID, payment Operation, amounts []Amount) (Operation, R
 	var op Operation
 	var legs uint16
 	for i, amount := range amounts {
-		if leg := &payment[i]; !amount.IsZero() {
+		leg := &payment[i]
+		if !amount.IsZero() {
 			back := Transfer{ID: id, Debit: leg.Credit(), Credit: leg.Debit(), Amount: amount, Currency: leg.currency()}
 			op, legs = append(op, back.Record()), legs|1<<i
 		}

@@ -72,7 +72,8 @@ func TestRefundsNeverExceedThePayment(t *testing.T) {
 	second := mustRefund(t, 3, payment, 60, 1)
 	for range 2 {
 		got := m.send(second, 0)
-		if wantOutcome(t, got, ResultState, Aborted, ReasonRefundExceeded); got.Account != 2 || got.Available != Units(40) {
+		wantOutcome(t, got, ResultState, Aborted, ReasonRefundExceeded)
+		if got.Account != 2 || got.Available != Units(40) {
 			t.Errorf("refused for account %d with %s left, want 2 and 40", got.Account, got.Available)
 		}
 	}

@@ -91,7 +91,8 @@ func (s *State) removePreparedRefund(op Operation) {
 		return
 	}
 	rest := slices.DeleteFunc(s.refunds.prepared[payment], func(id TransferID) bool { return id == op.ID() })
-	if s.refunds.prepared[payment] = rest; len(rest) == 0 {
+	s.refunds.prepared[payment] = rest
+	if len(rest) == 0 {
 		delete(s.refunds.prepared, payment)
 	}
 }

@@ -59,7 +59,8 @@ func (a *Archive) readLink(account shard.Account, at uint64, l *link) error {
 		return fmt.Errorf("%w: row %d of %s does not belong to account %s", ErrCursor, at-1, a.Shard(), account)
 	}
 	r := &l.row
-	if l.direct = false; r.Kind == RowCommit && r.DateNs() < r.TimeNs && l.before == r.Prev && at-r.Prev <= 2*nearRows {
+	l.direct = false
+	if r.Kind == RowCommit && r.DateNs() < r.TimeNs && l.before == r.Prev && at-r.Prev <= 2*nearRows {
 		var vote Row
 		if before, ok := a.rows.rowOf(account, r.Prev, &vote); ok && vote.TimeNs > r.DateNs() {
 			l.before, l.direct = before, true
@@ -239,7 +240,8 @@ func appendAmounts(b []byte, amounts ...Amount) []byte {
 
 func readAmounts(r *codec.Reader, amounts ...*Amount) {
 	for _, v := range amounts {
-		if *v = (Amount{Lo: r.Uvarint(), Hi: r.Uvarint()}); v.Cmp(MaxAmount) > 0 {
+		*v = (Amount{Lo: r.Uvarint(), Hi: r.Uvarint()})
+		if v.Cmp(MaxAmount) > 0 {
 			r.Invalid("an amount is too large")
 		}
 	}

@@ -13,7 +13,8 @@ import (
 // describe lists the participants, with a star on payer shards, and then the sides of each part.
 func describe(r *Routing, op Operation) (text string) {
 	for _, id := range r.Shards() {
-		if text += id.String(); r.Pays(id) {
+		text += id.String()
+		if r.Pays(id) {
 			text += "*"
 		}
 		text += " "

@@ -24,7 +24,8 @@ func (s *State) write(r *Row, op Operation, postings []posting) {
 	first, prev, about, commitNs := s.history.Len(), r.Prev, r.Account, r.CommitNs
 	for i := range op {
 		r.Position, r.Record, r.Later = first+uint64(i), op[i], i > 0
-		if r.Account = about; len(op) > 1 && !op[i].Touches(about) {
+		r.Account = about
+		if len(op) > 1 && !op[i].Touches(about) {
 			r.Account = 0 // another row explains the refusal
 		}
 		if prev != 0 {
@@ -100,7 +101,8 @@ func (s *State) find(id TransferID) (uint64, bool) {
 // readOutcome reads the row at a position from find. For the end of a hold it reads the row that
 // placed the hold, because a retry with that id asks whether it was placed.
 func (s *State) readOutcome(position uint64, r *Row) {
-	if s.history.Read(position, r); r.Kind == RowHoldEnd {
+	s.history.Read(position, r)
+	if r.Kind == RowHoldEnd {
 		s.history.Read(r.Prev-1, r)
 	}
 }
@@ -182,7 +184,8 @@ func (s *State) operationAt(position uint64) Operation {
 	var op Operation
 	var r Row
 	for p := position; p < s.history.Len(); p++ {
-		if s.history.Read(p, &r); p > position && !r.Later {
+		s.history.Read(p, &r)
+		if p > position && !r.Later {
 			break
 		}
 		op = append(op, r.Record)

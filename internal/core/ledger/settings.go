@@ -107,7 +107,8 @@ func (s *State) settingsAfter(a shard.Account, counts func(*Row) bool) (v PastSe
 		if !ok {
 			return PastSettings{}, false
 		}
-		if s.history.Read(position, &row); counts(&row) {
+		s.history.Read(position, &row)
+		if counts(&row) {
 			lo, v = mid, PastSettings{settingsOf(&row.Record), position}
 		} else {
 			hi = mid - 1

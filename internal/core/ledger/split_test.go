@@ -165,7 +165,8 @@ func (w *world) describeAccount(a shard.Account, atNs int64) string {
 		if !ok {
 			continue
 		}
-		if now.add(account.Sums); !a.OfBank() {
+		now.add(account.Sums)
+		if !a.OfBank() {
 			named = s.named(s.accounts.Find(a, 0))
 			byName, _ := s.Find(named.Name)
 			fmt.Fprintf(&out, "%+v %d %q %v", named, byName.Number, s.MetadataOf(&named), s.PreparedOn(a))
@@ -179,7 +180,8 @@ func (w *world) describeAccount(a shard.Account, atNs int64) string {
 		}
 		then.add(past[0].Sums)
 		for _, l := range statementOf(w.t, s, a, 3) {
-			if amount := int64(l.Amount.Lo); l.Row.State == Committed && !l.Opening {
+			amount := int64(l.Amount.Lo)
+			if l.Row.State == Committed && !l.Opening {
 				posted[fmt.Sprint(l.Row.Record.ID(), l.Row.DateNs())] += amount - 2*amount*int64(flag(l.Debit))
 			}
 		}
@@ -316,7 +318,8 @@ func TestSplitBankEqualsWholeBank(t *testing.T) {
 			}
 			for round := range 4 {
 				for i := range 20 + b.rng.IntN(50) {
-					if b.step(); i == 15 {
+					b.step()
+					if i == 15 {
 						b.both(func(w *world) { w.cut(uint32(round) + 1) })
 					}
 				}

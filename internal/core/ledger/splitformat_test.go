@@ -163,7 +163,8 @@ func BenchmarkSplit(b *testing.B) {
 		m.ChangeMembers(m.next, 1, Members{Voters: []uint64{1 << 32}, Learners: voters})
 		m.next++
 		b.StartTimer()
-		if m.do(stepCommand(Step{Kind: StepSplit, Plan: plan, Voters: voters})); m.Version() != 2 {
+		m.do(stepCommand(Step{Kind: StepSplit, Plan: plan, Voters: voters}))
+		if m.Version() != 2 {
 			b.Fatal("no split")
 		}
 	}

@@ -143,7 +143,8 @@ func TestStatementEqualsReplay(t *testing.T) {
 			code, o := ref.apply(&c)
 			ref.note(id)
 			if (c.Kind == CmdFinish || c.Kind == CmdFinishVotes) && o != nil && o.cross {
-				if cross++; o.state == Aborted {
+				cross++
+				if o.state == Aborted {
 					aborted++
 				}
 				if c.Kind == CmdFinishVotes && code == ResultState {

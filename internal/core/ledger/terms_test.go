@@ -55,7 +55,8 @@ func TestDigestCoversTerms(t *testing.T) {
 	seen := map[Digest]bool{}
 	for _, terms := range []Terms{{}, {Day: 100}, {Day: 101}, {Overdraw: true}, {Day: 100, Overdraw: true}} {
 		for _, op := range []Operation{{testRecord(1, 1, 2, 5)}, Link(testRecord(1, 1, 2, 5), testRecord(1, 2, 3, 1))} {
-			if op.SetTerms(terms); seen[op.Digest()] {
+			op.SetTerms(terms)
+			if seen[op.Digest()] {
 				t.Errorf("%d parts with %+v have the digest of other terms", len(op), terms)
 			}
 			seen[op.Digest()] = true

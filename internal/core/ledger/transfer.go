@@ -61,7 +61,8 @@ func TransferOf(r *Record) Transfer {
 // Link makes one operation of records: it flags all but the last.
 func Link(records ...Record) Operation {
 	for i := range records {
-		if records[i][62] &^= byte(FlagLinked); i < len(records)-1 {
+		records[i][62] &^= byte(FlagLinked)
+		if i < len(records)-1 {
 			records[i][62] |= byte(FlagLinked)
 		}
 	}

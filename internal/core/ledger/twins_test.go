@@ -118,7 +118,8 @@ func (w *world) ask(id shard.ID, op Operation) Result {
 	}
 	res := w.do(id, c)
 	if res.Code == ResultDefer {
-		if c.Settled = res.Account; res.Reason.DefersRefund() {
+		c.Settled = res.Account
+		if res.Reason.DefersRefund() {
 			c.Settled = SettledFor(res.Reason)
 		}
 		res = w.do(id, c)
@@ -225,7 +226,8 @@ func (w *world) split(id shard.ID) {
 		if back.Following() != (side == child) || side.Following() {
 			w.t.Fatalf("%s: following before SPLIT %t, and after it %t", side.Shard(), back.Following(), side.Following())
 		}
-		if parent.log[len(parent.log)-1](back); !bytes.Equal(everything(back), everything(side.State)) || back.Hash() != side.Hash() {
+		parent.log[len(parent.log)-1](back)
+		if !bytes.Equal(everything(back), everything(side.State)) || back.Hash() != side.Hash() {
 			w.t.Fatalf("%s differs between a replica with a checkpoint and one with the log", side.Shard())
 		}
 		for _, id := range ids {

@@ -28,7 +28,8 @@ func TestEmpty(t *testing.T) {
 	} {
 		other := DefaultTopology()
 		other.MakeEmpty()
-		if change(other); other.Empty() || other.Hides(World, 0, "0") {
+		change(other)
+		if other.Empty() || other.Hides(World, 0, "0") {
 			t.Errorf("a bank with %s counts as empty", name)
 		}
 	}

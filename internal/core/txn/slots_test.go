@@ -36,12 +36,14 @@ func TestOldClientsRelayTimes(t *testing.T) {
 	if err := ring.Verify(&got); err != nil || !slices.Equal(got.Votes, signed.Votes) {
 		t.Errorf("the relayed block has other votes, or: %v", err)
 	}
-	if got.Votes, _ = decodeVoteSlots(relayed[:100*VoteSize]); ring.Verify(&got) == nil {
+	got.Votes, _ = decodeVoteSlots(relayed[:100*VoteSize])
+	if ring.Verify(&got) == nil {
 		t.Error("a block verifies without its times")
 	}
 	for name, change := range map[string]func(*Vote){"time": func(v *Vote) { v.TimeNs++ }, "text": func(v *Vote) { v.TextHash++ }} {
 		got.Votes = timedVotes()
-		if change(&got.Votes[99]); ring.Verify(&got) == nil {
+		change(&got.Votes[99])
+		if ring.Verify(&got) == nil {
 			t.Errorf("a block verifies with another %s", name)
 		}
 	}

@@ -65,7 +65,8 @@ func TestBlockCarriesItsVersion(t *testing.T) {
 		t.Fatalf("relayed as %+v", relayed)
 	}
 	for _, older := range []shard.Version{0, 2} {
-		if relayed.Placement = older; ring().Verify(&relayed) == nil {
+		relayed.Placement = older
+		if ring().Verify(&relayed) == nil {
 			t.Errorf("version 3 passes as %d", older)
 		}
 	}

@@ -41,7 +41,8 @@ func Attributed(m Message) bool {
 // Attribute replaces a received request's claims with its actors. token is the name of the token on
 // the connection, or "" in an open bank.
 func Attribute(m Message, token string) {
-	if h := HeaderOf(m); Attributed(m) {
+	h := HeaderOf(m)
+	if Attributed(m) {
 		h.Actors = h.Actors.Through(token)
 	}
 }

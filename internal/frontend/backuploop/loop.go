@@ -72,7 +72,8 @@ func (l *Loop) Run(ctx context.Context) error {
 			return nil
 		case err == nil:
 			l.succeeded(taken, time.Since(began))
-			if retry = firstRetry; !skipListing {
+			retry = firstRetry
+			if !skipListing {
 				listed = began
 			}
 		case listed.IsZero() && needsOperator(err):

@@ -99,7 +99,8 @@ func newAccountCmd(a *App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if q.Metadata = (*client.Metadata)(&wanted); at != "" {
+			q.Metadata = (*client.Metadata)(&wanted)
+			if at != "" {
 				if q.At, err = a.parseMoment(at); err != nil {
 					return err
 				}
@@ -244,7 +245,8 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 			}
 			v.Next, q.After, left = next, next, left-len(page)
 		}
-		if e.endTable(); provisional {
+		e.endTable()
+		if provisional {
 			a.notef(provisionalNote)
 		}
 		if v.Next != "" && !a.Format.IsJSON() && e.err == nil {

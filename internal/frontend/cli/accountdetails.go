@@ -89,7 +89,8 @@ func (a *App) listAccountChanges(ctx context.Context, word string, q client.Chan
 			}
 			v.Next, q.After, q.Limit = next, next, q.Limit-len(page)
 		}
-		if e.endTable(); v.Next != "" && !a.Format.IsJSON() && e.err == nil {
+		e.endTable()
+		if v.Next != "" && !a.Format.IsJSON() && e.err == nil {
 			a.notef("next page: %s", a.command("account changes %s%s --after %s", word, given, v.Next))
 		}
 		return nil

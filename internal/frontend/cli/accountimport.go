@@ -196,7 +196,8 @@ func correctionAdvice(a *App, e *bank.ImportError) string {
 		flags += " --currency " + string(code)
 	}
 	steps := []string{a.command("transfer %s %s %s --id %s:corrected%s", from, to, a.decimals(e.Amount.String(), code), key, flags)}
-	if old := &e.Earlier.Transfer; e.Earlier.Outcome == client.Committed {
+	old := &e.Earlier.Transfer
+	if e.Earlier.Outcome == client.Committed {
 		steps = append(steps, a.command("reverse %s%s", key, termsWords(bank.Terms{EffectiveDate: old.EffectiveDate})))
 		if old.To == client.World { // the account receives before it pays
 			slices.Reverse(steps)
@@ -248,7 +249,8 @@ func (a *App) bookLine(x payfile.Account) (l bookLine, err error) {
 	if l.State == client.AccountClosed && !l.Amount.IsZero() {
 		return l, fmt.Errorf("%s is closed but has a balance of %s: a closed account must have a zero balance", o.Name, x.Balance)
 	}
-	if l.stated = l.Amount.Big(); l.Owes {
+	l.stated = l.Amount.Big()
+	if l.Owes {
 		l.stated.Neg(l.stated)
 	}
 	if l.Account != 0 && !l.Account.OfBank() { // it has opened with a balance

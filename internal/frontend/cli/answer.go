@@ -41,7 +41,8 @@ func (a *App) answer(v any, field **client.Error, err error, text func(w io.Writ
 		end.Printed = err == nil
 	case text != nil:
 		w := &checkedWriter{to: a.Out}
-		if text(w); w.err != nil && end == nil {
+		text(w)
+		if w.err != nil && end == nil {
 			return errOutput(w.err)
 		}
 	}

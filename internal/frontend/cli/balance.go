@@ -70,7 +70,8 @@ func (a *App) bankBalance(ctx context.Context, word string) error {
 		now, err := accountsOf(c).Get(ctx, account)
 		return now.Currencies, err
 	})
-	if v.Accounts = list; err != nil {
+	v.Accounts = list
+	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) {

@@ -173,7 +173,8 @@ func (a *App) benchOnce(ctx context.Context, p benchArgs) (result *report.Bench,
 	if err := p.Load.Validate(topology); err != nil {
 		return nil, exit.Usagef("%v", err)
 	}
-	if p.Load.Drain = p.Deadline; p.Deadline <= 0 { // what was due last has its whole time too
+	p.Load.Drain = p.Deadline
+	if p.Deadline <= 0 { // what was due last has its whole time too
 		return nil, exit.Usagef("invalid --deadline %s: must be positive", p.Deadline)
 	}
 	if p.Drawn {

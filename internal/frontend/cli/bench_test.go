@@ -146,18 +146,21 @@ func TestBenchCheckAsksAgain(t *testing.T) {
 		return whole, nil
 	}
 	r := &report.Bench{Config: report.BenchConfig{Spawned: true, Replicas: 3}}
-	if a.benchCheck(t.Context(), ask, r, func() error { return nil }); looks != 2 || r.Error != nil || !*r.HashesOK {
+	a.benchCheck(t.Context(), ask, r, func() error { return nil })
+	if looks != 2 || r.Error != nil || !*r.HashesOK {
 		t.Errorf("%d looks, %+v", looks, r)
 	}
 	if !strings.Contains(errs.String(), "checking that no money was lost") {
 		t.Errorf("the check said %q", errs.String())
 	}
 	looks = 0
-	if a.benchCheck(t.Context(), ask, r, func() error { return errors.New("server 3 ended") }); looks != 1 || r.Error == nil {
+	a.benchCheck(t.Context(), ask, r, func() error { return errors.New("server 3 ended") })
+	if looks != 1 || r.Error == nil {
 		t.Errorf("%d looks at a bank with a dead server, %v", looks, r.Error)
 	}
 	ask = func(context.Context) (client.Check, error) { return client.Check{}, errors.New("closed") }
-	if a.benchCheck(t.Context(), ask, r, func() error { return nil }); r.Error == nil || !strings.Contains(r.CheckNote, "closed") {
+	a.benchCheck(t.Context(), ask, r, func() error { return nil })
+	if r.Error == nil || !strings.Contains(r.CheckNote, "closed") {
 		t.Errorf("a check that failed: %+v", r)
 	}
 }
@@ -199,7 +202,8 @@ func TestInterruptedBench(t *testing.T) {
 		cancel()
 		return client.Check{Note: "not comparable"}, nil
 	}
-	if a.benchCheck(ctx, ask, r, func() error { return nil }); r.Error == nil || r.Error.Code != exit.CodeInterrupted {
+	a.benchCheck(ctx, ask, r, func() error { return nil })
+	if r.Error == nil || r.Error.Code != exit.CodeInterrupted {
 		t.Errorf("interrupted in the check: %v", r.Error)
 	}
 }

@@ -74,7 +74,8 @@ func (b *book) addAt(ctx context.Context, c backend, at time.Time) error {
 		if err == nil {
 			err = b.add(accounts)
 		}
-		if after = next; err != nil || next == "" {
+		after = next
+		if err != nil || next == "" {
 			return err
 		}
 	}

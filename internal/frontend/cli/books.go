@@ -84,7 +84,8 @@ func (b booksCommands) closeCommand() *cobra.Command {
 // change sets the time zone or moves the period lock, and prints them. state is what value is afterwards.
 func (b booksCommands) change(ctx context.Context, do func(bank.Books, context.Context, string) (client.Chart, error), value, state string) error {
 	show := func(p bookstable.Printer, w io.Writer, c *client.Chart) {
-		if p.Periods(w, c); c.Unchanged {
+		p.Periods(w, c)
+		if c.Unchanged {
 			b.app.notef("nothing changed: %s is already %s", value, state)
 		}
 	}
@@ -118,7 +119,8 @@ func (b booksCommands) answer(v any, err error, text func(io.Writer)) error {
 func (b booksCommands) chart(ctx context.Context, show func(bookstable.Printer, io.Writer, *client.Chart), do func(bank.Books) (client.Chart, error)) error {
 	chart, err := ask(ctx, b.app, func(c backend) (client.Chart, error) { return do(booksOf(c)) })
 	return b.answer(&chart, err, func(w io.Writer) {
-		if show(b.printer(), w, &chart); chart.ClosingThrough != "" {
+		show(b.printer(), w, &chart)
+		if chart.ClosingThrough != "" {
 			b.app.tellf("a close is running or was interrupted; to complete it, run: raftbank books close %s", chart.ClosingThrough)
 		}
 	})
@@ -152,7 +154,8 @@ func (b booksCommands) balance(ctx context.Context, word string, p client.Period
 		for _, x := range v.Balances {
 			rows = append(rows, []string{word, v.To, string(x.Currency), a.decimals(x.Balance, x.Currency)})
 		}
-		if a.grid(w, "account effective_date currency #balance", "", rows); len(rows) == 0 {
+		a.grid(w, "account effective_date currency #balance", "", rows)
+		if len(rows) == 0 {
 			a.notef("%s has never been used, so its balance is 0", word)
 		}
 	})

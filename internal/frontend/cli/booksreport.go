@@ -68,7 +68,8 @@ func (b booksCommands) newReport(use, short, more string, run reportFunc) (cmd *
 	var f reportFlags
 	cmd = b.app.newCommand(use, short, more, func(ctx context.Context, args []string) error {
 		if !cmd.Flags().Changed("limit") {
-			if f.limit = allRows; b.app.Format == output.Table {
+			f.limit = allRows
+			if b.app.Format == output.Table {
 				f.limit = tableRows
 			}
 		}
@@ -218,7 +219,8 @@ func (b booksCommands) group(ctx context.Context, args []string, f *reportFlags)
 
 // endList ends a list, and prints the command for its next page. The cursor has the period.
 func (b booksCommands) endList(e *export, next, command string, f *reportFlags) {
-	if e.endTable(); next != "" && !b.app.Format.IsJSON() && e.err == nil {
+	e.endTable()
+	if next != "" && !b.app.Format.IsJSON() && e.err == nil {
 		b.app.notef("next page: %s", b.app.command("books %s --cursor %s%s", command, next, f.again))
 	}
 }

@@ -45,16 +45,19 @@ func TestCertificateRenewal(t *testing.T) {
 	ca.Install(certs.Pair{Chain: next.Chain[:leafOnly], Key: next.Key})
 	check(false)
 	ca.Install(next)
-	if check(false); !c.leaf().Equal(first) {
+	check(false)
+	if !c.leaf().Equal(first) {
 		t.Fatal("files that are still changing were loaded")
 	}
-	if check(false); !c.leaf().Equal(next.Leaf) || len(c.current.Load().Certificate) != 2 {
+	check(false)
+	if !c.leaf().Equal(next.Leaf) || len(c.current.Load().Certificate) != 2 {
 		t.Fatalf("the renewed chain was not loaded: %s", &log)
 	}
 
 	last := ca.Issue(3 * time.Hour)
 	ca.Install(last)
-	if check(true); !c.leaf().Equal(last.Leaf) {
+	check(true)
+	if !c.leaf().Equal(last.Leaf) {
 		t.Error("a reload that was asked for did not happen at once")
 	}
 	log.Reset()

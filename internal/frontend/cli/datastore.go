@@ -78,7 +78,8 @@ func (a *App) runDatastore(ctx context.Context, server int, q client.DatastoreQu
 		first := q
 		first.Limit = pageLimit(q.Limit, 0)
 		newest, err := c.Datastore(ctx, server, first)
-		if v.Error = newest.Error; err != nil {
+		v.Error = newest.Error
+		if err != nil {
 			return err
 		}
 		if a.Format == output.Table {

@@ -205,7 +205,8 @@ func checkWritable(name string) error {
 	if err != nil {
 		return err
 	}
-	if err = f.Close(); flags&os.O_CREATE != 0 {
+	err = f.Close()
+	if flags&os.O_CREATE != 0 {
 		err = errors.Join(err, os.Remove(name))
 	}
 	return err

@@ -145,7 +145,8 @@ func newPlantedBank(t *testing.T) *plantedBank {
 		}
 		key, _ := client.TextID(map[bool]string{true: "hold", false: "transfer"}[o.hold], "", o.id)
 		b.must(p.status, o.method, o.path, o.body)
-		if o.key, previous = key.String(), o.id; p.root {
+		o.key, previous = key.String(), o.id
+		if p.root {
 			root = o.id
 		}
 		b.planted = append(b.planted, o)
@@ -158,7 +159,8 @@ func (b *plantedBank) send(method, target, body string) (int, string) {
 	r, w := httptest.NewRequest(method, "http://localhost"+b.names.Replace(target), strings.NewReader(b.names.Replace(body))), httptest.NewRecorder()
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set("Accept", "application/json")
-	if b.api.ServeHTTP(w, r); w.Code == 200 {
+	b.api.ServeHTTP(w, r)
+	if w.Code == 200 {
 		b.answered = append(b.answered, method+" "+r.URL.Path)
 	}
 	return w.Code, unpacked(w.Body.String())
@@ -312,7 +314,8 @@ func (b *plantedBank) readPages(all readings, target string) {
 func (b *plantedBank) readCommands(all readings) {
 	read := func(line string) {
 		code, text := runLine(b.T, connected{Client: b.client}, line)
-		if all.add("command", line, text); code != 0 && code != 3 { // 3: the transfer was refused
+		all.add("command", line, text)
+		if code != 0 && code != 3 { // 3: the transfer was refused
 			b.Errorf("%s: exit %d: %s", line, code, text)
 		}
 	}
@@ -334,7 +337,8 @@ func (b *plantedBank) readCommands(all readings) {
 	closing := filepath.Join(b.TempDir(), "closing.csv")
 	read("audit --accounts " + closing)
 	file, err := os.ReadFile(closing)
-	if all.add("command", "the closing", string(file)); err != nil {
+	all.add("command", "the closing", string(file))
+	if err != nil {
 		b.Fatal(err)
 	}
 }
@@ -480,7 +484,8 @@ func (b *plantedBank) checkErasureEvents(byAccount bool) {
 		got := map[string]bool{}
 		for _, e := range page.Events {
 			subject := e.Erased.Key + e.Erased.Name
-			if got[e.Erased.Kind+" "+subject] = true; !strings.Contains(table, subject) {
+			got[e.Erased.Kind+" "+subject] = true
+			if !strings.Contains(table, subject) {
 				b.Errorf("the CSV file lacks the erasure of %s", subject)
 			}
 		}

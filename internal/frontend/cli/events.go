@@ -72,7 +72,8 @@ func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) er
 			v.Next, v.Silent, limit = page.Next, page.Silent, limit-len(page.Events)
 			more = limit > 0 && page.More
 		}
-		if e.endTable(); !a.Format.IsJSON() && e.err == nil {
+		e.endTable()
+		if !a.Format.IsJSON() && e.err == nil {
 			if v.Silent != nil {
 				a.tellf("%s did not answer; those events follow the position below", strings.Join(v.Silent, " and "))
 			}

@@ -44,7 +44,8 @@ func (a *App) export(ctx context.Context, v any, field **client.Error, run func(
 	defer done()
 	e := &export{app: a, out: bufio.NewWriterSize(a.Out, 64<<10), waited: a.tellWaiting(ctx, c)}
 	err = run(c, e)
-	if e.waited(); !e.begun {
+	e.waited()
+	if !e.begun {
 		return a.answer(v, field, err, nil)
 	}
 	end := a.ending(field, err)
@@ -52,7 +53,8 @@ func (a *App) export(ctx context.Context, v any, field **client.Error, run func(
 		e.endList(v)
 		e.write([]byte("\n"))
 	}
-	if e.endTable(); end != nil || e.err != nil {
+	e.endTable()
+	if end != nil || e.err != nil {
 		a.markIncomplete()
 	}
 	switch {
@@ -107,7 +109,8 @@ func (e *export) begin() {
 
 // beginWith begins a result that is one list: in JSON the list of v called key, otherwise a table.
 func (e *export) beginWith(v any, key, names, spare string) {
-	if e.begin(); e.app.Format.IsJSON() {
+	e.begin()
+	if e.app.Format.IsJSON() {
 		e.beginList(v, key)
 	} else {
 		e.table(names, spare)

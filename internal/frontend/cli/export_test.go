@@ -146,7 +146,8 @@ func (longHistory) Datastore(_ context.Context, _ int, q client.DatastoreQuery) 
 	}
 	for row := end; row > q.From; row-- {
 		if len(s.Entries) == q.Limit && q.Limit > 0 {
-			if s.Next = row; q.Account == "" {
+			s.Next = row
+			if q.Account == "" {
 				s.Truncated, s.Total, s.FirstIndex = row-q.From, end-q.From, q.From
 			}
 			break

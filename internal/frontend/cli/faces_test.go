@@ -53,7 +53,8 @@ func TestShortIDs(t *testing.T) {
 		}
 	}
 	cells := []string{"01J9ZQ6X3K4M8N2P5R7TX9V1W3", "01J9ZQ6X3K4M8N2P5R7TZ9V1W3", "", "01J9ZQ6X3K4M8N2P5R7TX9V1W3"}
-	if (&shownIDs{}).shorten(cells); cells[0] == cells[1] || cells[0] != cells[3] || cells[2] != "" {
+	(&shownIDs{}).shorten(cells)
+	if cells[0] == cells[1] || cells[0] != cells[3] || cells[2] != "" {
 		t.Errorf("short ids do not tell apart what differs: %q", cells)
 	}
 }

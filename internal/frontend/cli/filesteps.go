@@ -11,7 +11,8 @@ import (
 
 // runStep carries out a step of a course file.
 func (r *fileRun) runStep(ctx context.Context, line int, s *payfile.Step) {
-	if r.changeServers(ctx, line, s); s.Balance == "" {
+	r.changeServers(ctx, line, s)
+	if s.Balance == "" {
 		return
 	}
 	var b client.AccountBalance

@@ -41,7 +41,8 @@ func newFindCmd(a *App) *cobra.Command {
 			"If a cluster does not respond or its search index is being rebuilt, the command prints what it has found, "+
 			"names the cluster, and exits with code 4.",
 		func(ctx context.Context, args []string) error {
-			if q.Text = strings.Join(args, " "); a.exportsAll(cmd) {
+			q.Text = strings.Join(args, " ")
+			if a.exportsAll(cmd) {
 				q.Limit = allRows
 			}
 			flags.holds = flags.holds || q.Declined
@@ -154,7 +155,8 @@ func (a *App) suggestRelated(ctx context.Context, c backend, q client.SearchQuer
 	if found && !flags.related && !q.Declined {
 		a.notef("to see captures and refunds too, add --related")
 	}
-	if q.Limit, q.Cursor = 1, ""; !flags.holds {
+	q.Limit, q.Cursor = 1, ""
+	if !flags.holds {
 		if page, err := bank.New(c, nil).SearchHolds(ctx, operator, bank.Search{SearchQuery: q}); err == nil && len(page.Items) > 0 {
 			a.notef("a hold matches; to see it with its captures, add --holds --related")
 		}
@@ -251,7 +253,8 @@ func (a *App) foundLines(e *export, f *report.FoundItem) {
 				status += ": " + string(f.Reason)
 			}
 			if status == string(client.Committed) { // the usual case needs no word
-				if status = ""; f.RefundOf != "" {
+				status = ""
+				if f.RefundOf != "" {
 					status = "refund"
 				} else if f.Hold != "" {
 					status = "capture"

@@ -43,7 +43,8 @@ func (b *searchBank) do(token, method, target, body string, wantStatus int) (v f
 	r, w := httptest.NewRequest(method, target, strings.NewReader(body)), httptest.NewRecorder()
 	r.Header.Set("Authorization", "Bearer "+token)
 	r.Header.Set("Content-Type", "application/json")
-	if b.api.ServeHTTP(w, r); w.Code != wantStatus {
+	b.api.ServeHTTP(w, r)
+	if w.Code != wantStatus {
 		b.Fatalf("%s %s: status %d, want %d: %s", method, target, w.Code, wantStatus, w.Body)
 	}
 	if err := json.Unmarshal(w.Body.Bytes(), &v); err != nil {
@@ -64,14 +65,16 @@ func (b *searchBank) expect(token, query string, want ...string) {
 	for target := "/v1/transfers?limit=2&" + query; ; {
 		page := b.do(token, "GET", target, "", http.StatusOK)
 		for _, t := range page.Transfers {
-			if got = append(got, t.Reference); t.Status != "committed" {
+			got = append(got, t.Reference)
+			if t.Status != "committed" {
 				b.Errorf("%s: %+v is not committed", query, t)
 			}
 		}
 		if page.Next != "" && len(got) >= len(want) {
 			b.Errorf("%s as %s has a next page after %q", query, token, got)
 		}
-		if target = "/v1/transfers?limit=2&after=" + page.Next; page.Next == "" {
+		target = "/v1/transfers?limit=2&after=" + page.Next
+		if page.Next == "" {
 			break
 		}
 	}

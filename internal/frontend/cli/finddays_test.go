@@ -72,11 +72,13 @@ func TestSearchByEffectiveDate(t *testing.T) {
 			for _, p := range page.Transfers {
 				got = append(got, p.Note.Reference+map[bool]string{true: "*"}[p.EffectiveDate != ""]+map[bool]string{true: "!"}[p.Overdraw])
 			}
-			if q = (client.SearchQuery{Cursor: page.Next}); page.Next == "" {
+			q = client.SearchQuery{Cursor: page.Next}
+			if page.Next == "" {
 				break
 			}
 		}
-		if slices.Sort(got); strings.Join(got, " ") != test.want {
+		slices.Sort(got)
+		if strings.Join(got, " ") != test.want {
 			t.Errorf("%+v found %q, want %s", test.q, got, test.want)
 		}
 	}

@@ -22,7 +22,8 @@ func (b *searchBank) read(token, target string) string {
 	b.Helper()
 	r, w := httptest.NewRequest("GET", target, nil), httptest.NewRecorder()
 	r.Header.Set("Authorization", "Bearer "+token)
-	if b.api.ServeHTTP(w, r); w.Code != http.StatusOK {
+	b.api.ServeHTTP(w, r)
+	if w.Code != http.StatusOK {
 		b.Fatalf("GET %s: status %d: %s", target, w.Code, w.Body)
 	}
 	return w.Body.String()
@@ -89,7 +90,8 @@ func (b *customerBank) testAccountsByMetadata() {
 			for _, a := range page.Accounts {
 				names = append(names, a.Name)
 			}
-			if target = "/v1/accounts?limit=1&after=" + page.Next; len(names) > 2 {
+			target = "/v1/accounts?limit=1&after=" + page.Next
+			if len(names) > 2 {
 				b.Fatalf("%s as %s lists %q", c.query, c.token, names)
 			}
 		}
@@ -134,7 +136,8 @@ func (b *customerBank) testHowHoldsEnd() {
 		}
 		b.decode("operator", "/v1/events/page?types=hold_ended&wait=10"+after, &page)
 		for _, e := range page.Events {
-			if ended++; e.Hold.EndedBy != e.Hold.ID {
+			ended++
+			if e.Hold.EndedBy != e.Hold.ID {
 				b.Errorf("the event has the hold %+v", e.Hold)
 			}
 		}

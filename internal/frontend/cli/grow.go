@@ -209,7 +209,8 @@ func (r *growRun) split(ctx context.Context, request deploy.SplitRequest) error 
 	began, progress := a.now(), growProgress{app: a}
 	last, err := r.client.Grow(ctx, deploy.ToClient(s), progress.show)
 	a.progress("")
-	if v.ElapsedMs = a.now().Sub(began).Milliseconds(); last.Child != 0 {
+	v.ElapsedMs = a.now().Sub(began).Milliseconds()
+	if last.Child != 0 {
 		v.Growth = last
 	}
 	if err != nil {

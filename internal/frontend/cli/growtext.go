@@ -45,7 +45,8 @@ func (a *App) capacityText(w io.Writer, v client.Capacity) {
 	if v.Growth != nil {
 		s := deploy.FromClient(v.Growth.Split)
 		a.notef("A split is under way: %s.\nStatus: %s. To follow it, run: raftbank grow %s", deploy.Describe(s), stageText(*v.Growth), s.Parent)
-	} else if splits := a.Topology.Splits(); len(a.Topology.Clusters) > len(v.Clusters) && v.Error == nil {
+	} else if len(a.Topology.Clusters) > len(v.Clusters) && v.Error == nil {
+		splits := a.Topology.Splits()
 		s := splits[len(splits)-(len(a.Topology.Clusters)-len(v.Clusters))]
 		a.notef("The configuration is prepared for a split: %s.\nTo carry it out, run: raftbank grow %s. To discard it, run: raftbank grow --cancel",
 			deploy.Describe(s), s.Parent)
@@ -125,7 +126,8 @@ func (p *growProgress) show(g client.Growth) {
 		return
 	}
 	p.last = text
-	if now := p.app.now(); isTerminal(p.app.Err) {
+	now := p.app.now()
+	if isTerminal(p.app.Err) {
 		p.app.progress(text)
 	} else if g.Stage != p.stage || now.Sub(p.printed) >= progressEvery {
 		p.app.notef("%s", text)

@@ -120,7 +120,8 @@ func (a *App) runHistory(ctx context.Context, word string, o client.HistoryOptio
 			}
 			return end.Hint("to read possibly stale data from a replica, run: raftbank history %s --stale", word)
 		}
-		if e.endTable(); a.Format == output.Table && v.OpeningBalance != "" && e.err == nil {
+		e.endTable()
+		if a.Format == output.Table && v.OpeningBalance != "" && e.err == nil {
 			code := client.Currency(v.Currency)
 			a.notef("opening balance %s, closing balance %s", a.money(v.OpeningBalance, code), a.money(v.ClosingBalance, code))
 		}
@@ -235,7 +236,8 @@ func (s *statement) printLine(l *bank.Entry) {
 	case client.LineHeld, client.LineHoldAdjusted, client.LineHoldLowered, client.LineHoldEnded:
 		amount, result = "", holdChange
 	case client.LinePosted:
-		if result = ""; l.RefundOf != "" {
+		result = ""
+		if l.RefundOf != "" {
 			result = "refund"
 		}
 	case client.LineReleased:

@@ -349,7 +349,8 @@ func incomingHolds(ctx context.Context, b *bank.Bank, payee string) (all []bank.
 		if err != nil {
 			return nil, err
 		}
-		if all, q.After = append(all, page...), next; next == "" {
+		all, q.After = append(all, page...), next
+		if next == "" {
 			return all, nil
 		}
 	}
@@ -365,7 +366,8 @@ func (a *App) holdTable(w io.Writer, holds []bank.Hold) {
 		row := a.listFormat().Hold(&h)
 		row["id"] = h.Key // as released; sent_id has the sender's text
 		if a.Format == output.Table {
-			if row["until"] = a.timeText(h.ExpiresAt.Local()); h.Status == "held" { // the usual case needs no word
+			row["until"] = a.timeText(h.ExpiresAt.Local())
+			if h.Status == "held" { // the usual case needs no word
 				delete(row, "status")
 			}
 		}

@@ -103,7 +103,8 @@ type slowStatus struct {
 
 func (b *slowStatus) Status(ctx context.Context) (client.Status, error) {
 	resp, err := http.Get(b.url)
-	if b.err = err; err == nil {
+	b.err = err
+	if err == nil {
 		_ = resp.Body.Close()
 	}
 	return b.fakeBank.Status(ctx)

@@ -192,8 +192,10 @@ func parseStory(text string) storyRequest {
 	pieces := strings.Split(text, " + ")
 	words := strings.Fields(pieces[0])
 	q := storyRequest{verb: words[0], id: words[1]}
-	if pieces[0] = strings.Join(words[2:], " "); q.verb != "pay" && q.verb != "hold" {
-		if pieces = pieces[1:]; q.verb != "open" {
+	pieces[0] = strings.Join(words[2:], " ")
+	if q.verb != "pay" && q.verb != "hold" {
+		pieces = pieces[1:]
+		if q.verb != "open" {
 			q.of, q.amounts = words[2], words[3:]
 		}
 	}
@@ -212,7 +214,8 @@ func (a storyAnswer) outcome(q storyRequest) string {
 	if refusal := cmp.Or(a.Reason, a.Code); refusal != "" {
 		return refusal
 	}
-	if a.Currency = ""; q.verb == "hold" && a.storyPart == q.parts[0] {
+	a.Currency = ""
+	if q.verb == "hold" && a.storyPart == q.parts[0] {
 		return "held"
 	}
 	if a.Parts == nil {
@@ -330,7 +333,8 @@ func sendAsCommand(t *testing.T, c *client.Client, q storyRequest) storyAnswer {
 		parts = append([]string{first}, parts...)
 	}
 	command := map[string]string{"pay": "transfer", "hold": "hold --until " + storyExpiry.Format(time.RFC3339), "capture": "hold capture", "refund": "refund"}[q.verb]
-	if command += " "; q.verb == "pay" && euros {
+	command += " "
+	if q.verb == "pay" && euros {
 		command += "--currency EUR " // for the parts between the bank's own accounts
 	}
 	code, text := runLine(t, connected{Client: c}, fmt.Sprintf("%s%s --id %s -o json", command, strings.Join(parts, " + "), q.id))

@@ -130,7 +130,8 @@ func newListBank(t *testing.T) *listBank {
 func (b *listBank) send(t *testing.T, method, target, body string) string {
 	r, w := httptest.NewRequest(method, "http://localhost"+target, strings.NewReader(body)), httptest.NewRecorder()
 	r.Header.Set("Content-Type", "application/json")
-	if b.api.ServeHTTP(w, r); w.Code/100 != 2 {
+	b.api.ServeHTTP(w, r)
+	if w.Code/100 != 2 {
 		t.Errorf("%s %s: status %d: %s", method, target, w.Code, w.Body)
 	}
 	return w.Body.String()

@@ -85,7 +85,8 @@ func (a *App) printTransfer(t report.Transfer) error {
 	default:
 		a.outcomeText(a.Out, t)
 	}
-	if a.warnOtherText(&t); end == nil {
+	a.warnOtherText(&t)
+	if end == nil {
 		return nil
 	}
 	end.Printed = a.Format.IsJSON() || a.Format == output.Table && t.Outcome == client.Aborted
@@ -124,7 +125,8 @@ func (a *App) outcomeText(w io.Writer, t report.Transfer) {
 		_, _ = fmt.Fprintf(w, "  %s\n", votes)
 	}
 	id := t.ID
-	if short := a.ids.note(id); a.width() < 100 {
+	short := a.ids.note(id)
+	if a.width() < 100 {
 		id = short
 	}
 	verdict := string(t.Outcome)
@@ -175,7 +177,8 @@ const stepsShown = 3
 // how many followed, until when.
 func foldSteps(steps []client.Step) []report.Step {
 	sort := func(s client.Step) client.Step {
-		if s.At = 0; s.Kind == client.StepSent {
+		s.At = 0
+		if s.Kind == client.StepSent {
 			s.Text = "" // it names the server
 		}
 		return s

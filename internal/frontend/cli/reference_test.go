@@ -67,7 +67,8 @@ func writeCommand(b *strings.Builder, cmd *cobra.Command) {
 		if block.Verbatim != last.Verbatim && block.Body != "" && last.Body != "" {
 			b.WriteString("\n") // Markdown wants a blank line around indented code
 		}
-		if last = block; block.Verbatim {
+		last = block
+		if block.Verbatim {
 			b.WriteString("    " + block.Body + "\n")
 		} else {
 			b.WriteString(wrap.Text(markdown(block.Body), 120))

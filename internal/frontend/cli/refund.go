@@ -80,7 +80,8 @@ func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	if q.Payment = key.String(); len(amounts) == 1 {
+	q.Payment = key.String()
+	if len(amounts) == 1 {
 		q.Amount = positive(amounts[0], a.amountOrAll(amounts[0]))
 		if o.total {
 			q.Amount, q.Total = bank.Amount{}, q.Amount
@@ -112,7 +113,8 @@ func (a *App) runRefund(ctx context.Context, payment string, amounts []string, o
 		}
 		return err
 	}
-	if v.RefundOf = q.Payment; o.id != "" {
+	v.RefundOf = q.Payment
+	if o.id != "" {
 		v.ID, v.SentID = q.ID.Key.String(), sentID(o.id, q.ID.Key)
 	}
 	return a.printUnsent(v, p.Result, unsent(err, o.id, "resolve"))
@@ -200,7 +202,8 @@ func (a *App) refundLines(w io.Writer, parts []report.Part, all *report.Refunds)
 func (a *App) refundRows(v *transferRecord) (rows []lists.Row) {
 	for _, r := range v.Refunds.Refunds {
 		for i, amount := range r.Amounts {
-			if p := v.shown.Parts[i]; !amount.IsZero() {
+			p := v.shown.Parts[i]
+			if !amount.IsZero() {
 				money := a.decimals(amount.String(), client.Currency(p.Currency))
 				row := lists.Row{"cluster": "refund", "from": p.To, "to": p.From, "amount": money, "currency": p.Currency,
 					"outcome": string(r.Outcome), "refund": r.Name(), "refund_of": v.ID, "key": r.ID, "sent_id": r.SentID}

@@ -302,7 +302,8 @@ func (a *App) restoredText(w io.Writer, t *shard.Topology, to string) {
 func dataDirs(paths []string) (found []string, without string) {
 	for _, path := range paths {
 		inner := dataDirsIn(path, 2)
-		if found = append(found, inner...); len(inner) == 0 {
+		found = append(found, inner...)
+		if len(inner) == 0 {
 			without = path
 		}
 	}

@@ -100,7 +100,8 @@ func (g generation) wantEvents(position, want string) {
 	var got []string
 	page, err := g.c.Events(g.Context(), position)
 	if err == client.ErrOtherBank { // released programs may compare it
-		if got = []string{"other bank"}; page.Resume != "" {
+		got = []string{"other bank"}
+		if page.Resume != "" {
 			g.run(3, "--after "+page.Resume, "events", "--after", position)
 			g.run(3, `"resume":"`+page.Resume, "events", "--after", position, "-o", "json")
 			got = []string{"resume:"}

@@ -130,7 +130,8 @@ func (a *App) runFileReversal(ctx context.Context, f fileTransferArgs, o refundO
 	if r.file != nil {
 		defer r.file.Close()
 	}
-	if r.summary.BadLines = r.v.BadLines; err != nil {
+	r.summary.BadLines = r.v.BadLines
+	if err != nil {
 		return r.nothingReversed(err)
 	}
 	c, done, err := a.open(clienthook.Hook{KnownAccounts: tableAccounts, NoSteps: true})
@@ -204,7 +205,8 @@ func (r *fileReversal) print(end error) error {
 	}
 	var unread error
 	err := a.answer(v, &v.Error, end, func(w io.Writer) {
-		if unread = r.printLines(w); a.Format != output.Table {
+		unread = r.printLines(w)
+		if a.Format != output.Table {
 			w = a.Err
 		}
 		for _, text := range r.totals() {

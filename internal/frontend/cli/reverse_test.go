@@ -218,7 +218,8 @@ func reverseConcurrently(b reversalBank) {
 			reversed.Add(int64(v.Reversed.Lines))
 		})
 	}
-	if wg.Wait(); reversed.Load() != lines {
+	wg.Wait()
+	if reversed.Load() != lines {
 		b.Errorf("%d lines were reported as reversed, want %d", reversed.Load(), lines)
 	}
 	b.has(map[string]string{"x:eur": "0", "y:eur": "100000"})

@@ -72,7 +72,8 @@ func TestCommandsFindOnlyALocalBank(t *testing.T) {
 			t.Fatal(err)
 		}
 		a := NewApp(nil, io.Discard, io.Discard)
-		if a.findLocalBank(dir); (a.ConfigPath != "") != want {
+		a.findLocalBank(dir)
+		if (a.ConfigPath != "") != want {
 			t.Errorf("servers %v: the configuration is %q, want it found: %v", bank.Servers(), a.ConfigPath, want)
 		}
 	}
@@ -106,7 +107,8 @@ func TestStartEmpty(t *testing.T) {
 		if err == nil && s.unsaved {
 			err = a.saveClusters(s.DataDir)
 			found := NewApp(nil, io.Discard, io.Discard)
-			if found.findLocalBank(s.DataDir); found.ConfigPath == "" {
+			found.findLocalBank(s.DataDir)
+			if found.ConfigPath == "" {
 				t.Errorf("case %d: other commands do not find the configuration", i)
 			}
 		}

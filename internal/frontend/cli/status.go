@@ -78,7 +78,8 @@ func (a *App) waitForSpare(ctx context.Context, most time.Duration) error {
 		case err == nil && v.Error == nil && settled:
 			return nil
 		default:
-			if a.progress(said); said != last && !isTerminal(a.Err) { // in a script it must not look like a hang
+			a.progress(said)
+			if said != last && !isTerminal(a.Err) { // in a script it must not look like a hang
 				a.notef("waiting. %s", strings.TrimSpace(said))
 			}
 			last = said

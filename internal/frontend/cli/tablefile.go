@@ -135,7 +135,8 @@ func (a *App) explainTable(file string, s *payfile.Summary, thing string) (v rep
 		v.Ignored = append(v.Ignored, "sheet "+human.Quote(sheet))
 	}
 	if len(used)+len(v.Ignored) > 0 {
-		if v.Understood = human.Plural(s.Entries, thing); s.Problems.Count > 0 {
+		v.Understood = human.Plural(s.Entries, thing)
+		if s.Problems.Count > 0 {
 			v.Understood = "read as " + thing + "s"
 		}
 		if s.Sheet != "" {
@@ -162,7 +163,8 @@ func (a *App) explainTable(file string, s *payfile.Summary, thing string) (v rep
 			a.tellf("warning: %s: %s", file, warning)
 		}
 	}
-	if v.Warning = s.Guess; s.Guess != "" {
+	v.Warning = s.Guess
+	if s.Guess != "" {
 		a.tellf("warning: %s: %s", file, s.Guess)
 	}
 	return v

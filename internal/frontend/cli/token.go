@@ -87,7 +87,8 @@ func addTokenListFlag(f *pflag.FlagSet, list *string) {
 
 // usualKeyFile is where commands look for the key.
 func (a *App) usualKeyFile() string {
-	if beside := filepath.Join(filepath.Dir(a.ConfigPath), "bank.key"); a.ConfigPath != "" {
+	beside := filepath.Join(filepath.Dir(a.ConfigPath), "bank.key")
+	if a.ConfigPath != "" {
 		if _, err := os.Stat(beside); err == nil {
 			return beside
 		}

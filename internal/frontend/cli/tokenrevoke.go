@@ -115,7 +115,8 @@ func (r *revoker) find(arg string) ([]keys.Token, error) {
 	listed := false
 	for _, t := range r.created {
 		if t.ID == arg || t.Name == arg {
-			if listed = true; r.app.now().Before(t.Until) {
+			listed = true
+			if r.app.now().Before(t.Until) {
 				valid = append(valid, t.Token)
 			}
 		}

@@ -37,7 +37,8 @@ func newTotalsCmd(a *App) *cobra.Command {
 
 func (a *App) runTotals(ctx context.Context, q client.TotalsQuery, zone string) (err error) {
 	v := report.Totals{Totals: []client.PeriodTotal{}}
-	if q.Location = time.Local; zone != "" {
+	q.Location = time.Local
+	if zone != "" {
 		if q.Location, err = time.LoadLocation(zone); err != nil {
 			return a.answer(&v, &v.Error, exit.Usagef("--time-zone: unknown time zone %q; use an IANA name such as Europe/Berlin", zone), nil)
 		}

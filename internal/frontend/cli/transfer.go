@@ -266,7 +266,8 @@ func (a *App) settle(ctx context.Context, word string, do func(bank.Transfers, c
 		e = exit.Errorf(client.CodeRefused, "no cluster knows transfer %s: it was never sent, or has not arrived", typed).
 			Hint("to make sure that it is never applied, run: raftbank cancel %s", typed)
 	}
-	if e.Err.ID = t.ID; e.Code != exit.Usage && e.Code != exit.Refused {
+	e.Err.ID = t.ID
+	if e.Code != exit.Usage && e.Code != exit.Refused {
 		t.Outcome = client.Unknown
 	}
 	return a.answer(&t, &t.Error, e, nil)

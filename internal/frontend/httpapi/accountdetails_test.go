@@ -113,7 +113,8 @@ func TestEventTypesAreOptIn(t *testing.T) {
 			} else if e.Account != nil {
 				text += e.Account.Name + " " + strings.Join(e.Account.Changed, "+")
 			}
-			if got = append(got, strings.TrimSpace(text)); ids[text] != "" && ids[text] != e.ID {
+			got = append(got, strings.TrimSpace(text))
+			if ids[text] != "" && ids[text] != e.ID {
 				t.Errorf("%s has the ids %s and %s", text, ids[text], e.ID)
 			}
 			if ids[e.ID] != "" && ids[e.ID] != text {
@@ -121,7 +122,8 @@ func TestEventTypesAreOptIn(t *testing.T) {
 			}
 			ids[text], ids[e.ID] = e.ID, text
 		}
-		if slices.Sort(got); strings.Join(got, ", ") != x.want {
+		slices.Sort(got)
+		if strings.Join(got, ", ") != x.want {
 			t.Errorf("%s: got %q, want %s", x.query, got, x.want)
 		}
 	}

@@ -134,7 +134,8 @@ func (b *batch) run(ctx context.Context, pay batchPayer) (*bytes.Buffer, error) 
 	logged := logEntry(ctx)
 	logged.ID, logged.Items = b.orders[0].ID.Key, len(b.orders)
 	for p, err := range payments {
-		if line = (transferAnswer{Payment: p}); err != nil {
+		line = transferAnswer{Payment: p}
+		if err != nil {
 			line.Problem = named(problemOf(err), p.ID)
 		}
 		countInBatch(logged, line.Problem)

@@ -37,7 +37,8 @@ func outcomes(t *testing.T, api *API, batch string) string {
 		if err := json.Unmarshal([]byte(line), &l); err != nil {
 			t.Fatal(err)
 		}
-		if all = append(all, l.ID+" "+string(l.Status)); l.Problem != nil {
+		all = append(all, l.ID+" "+string(l.Status))
+		if l.Problem != nil {
 			all[len(all)-1] += " " + l.Problem.Code + " " + l.Problem.Applied
 		}
 	}

@@ -96,7 +96,8 @@ func (a *API) serveExport(c huma.Context, next func(huma.Context)) {
 	}
 	first := r.Clone(context.WithValue(r.Context(), exportKey{}, e))
 	first.URL.RawQuery, first.Header = query.Encode(), http.Header{"Accept": {jsonContentType}}
-	if next(humago.NewContext(c.Operation(), first, problemsOnly{w, e})); e.file != nil {
+	next(humago.NewContext(c.Operation(), first, problemsOnly{w, e}))
+	if e.file != nil {
 		e.send(w)
 	}
 }
@@ -180,13 +181,15 @@ func (e *export) firstQuery() (url.Values, *Problem) {
 	if p != nil {
 		return nil, p
 	}
-	if e.format.Zone = zone; !e.takesZone {
+	e.format.Zone = zone
+	if !e.takesZone {
 		query.Del("time_zone")
 	}
 	if e.needsPeriod && !slices.ContainsFunc([]string{"from", "to", "effective_from", "effective_to", "known_at"}, query.Has) {
 		query.Set("from", "1970-01-01T00:00:00Z")
 	}
-	if query.Del("format"); e.pageSize > 0 {
+	query.Del("format")
+	if e.pageSize > 0 {
 		query.Set("limit", strconv.Itoa(e.pageSize))
 	}
 	return query, nil
@@ -281,7 +284,8 @@ func exportFailed(err error) *Problem {
 
 // close removes the temporary files.
 func (e *export) close() {
-	if e.pages.Close(); e.file != nil {
+	e.pages.Close()
+	if e.file != nil {
 		e.file.content.Close()
 	}
 	if e.journal != nil {

@@ -38,7 +38,8 @@ func groupRows(_ context.Context, e *export, page *client.GroupPage) ([]lists.Ro
 
 // journalRows returns no rows for hledger, whose format is no table: it writes the page to the file.
 func journalRows(ctx context.Context, e *export, page *client.JournalPage) (rows []lists.Row, next string) {
-	if e.report = &page.ReportHead; e.kind != hledgerFile {
+	e.report = &page.ReportHead
+	if e.kind != hledgerFile {
 		for i := range page.Payments {
 			rows = append(rows, e.format.Postings(&page.Payments[i])...)
 		}

@@ -222,7 +222,8 @@ func TestEventPagesAndCaptures(t *testing.T) {
 	var got []string
 	for after := ""; len(got) < len(want); {
 		page := fetch[bank.Events](t, api, "GET", "/v1/events/page?limit=2&wait=30&after="+after, "")
-		if after = page.Next; len(page.Events) == 0 || len(page.Events) > 2 {
+		after = page.Next
+		if len(page.Events) == 0 || len(page.Events) > 2 {
 			t.Fatalf("a page has %d events", len(page.Events))
 		}
 		for _, e := range page.Events {

@@ -257,7 +257,8 @@ func TestValueSetsAreComplete(t *testing.T) {
 					if strings.HasSuffix(name, "trialbalance.go") || strings.HasSuffix(name, "financials.go") { // lines of reports
 						set = lineKinds
 					}
-					if checked++; !slices.Contains(set.values, value) {
+					checked++
+					if !slices.Contains(set.values, value) {
 						t.Errorf("%s lacks %s, the value of %s", set.name, value, spec.Names[0].Name)
 					}
 				}

@@ -109,7 +109,8 @@ func appendPayment(b []byte, p *Payment, withID bool) []byte {
 			b = append(b, text...)
 		}
 	}
-	if add("{"); withID {
+	add("{")
+	if withID {
 		add(`"id":"`, p.ID, `",`)
 	}
 	add(`"parts":[{"from":"`, p.Customer, `","to":"`, p.Shop, `","amount":"`)

@@ -84,7 +84,8 @@ func inChunks(ctx context.Context, names []string, do func(context.Context, []st
 	var running sync.WaitGroup
 	turns := make(chan struct{}, setUpCallers)
 	for chunk := range slices.Chunk(names, setUpAtOnce) {
-		if turns <- struct{}{}; ctx.Err() != nil {
+		turns <- struct{}{}
+		if ctx.Err() != nil {
 			break
 		}
 		running.Go(func() {

@@ -365,7 +365,8 @@ func (r *run) interrupted(ctx context.Context, m *Measured, at time.Time) error 
 func (r *run) sample(ctx context.Context, m *Measured, into *map[string]uint64, own int) {
 	m.own[own] = ownUsage()
 	usage, err := r.target.Usage(ctx)
-	if *into = usage; usage == nil {
+	*into = usage
+	if usage == nil {
 		*into = map[string]uint64{}
 	}
 	if err != nil {

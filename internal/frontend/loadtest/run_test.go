@@ -69,7 +69,8 @@ func (f *fakeSystem) Transfer(ctx context.Context, ts []client.Transfer) (client
 	answered := f.wait(ctx)
 	out := make([]client.Result, len(ts))
 	for i := range out {
-		if out[i] = f.result; !answered {
+		out[i] = f.result
+		if !answered {
 			out[i] = client.Result{Kind: client.Intra, Outcome: client.Unknown}
 		}
 		out[i].Latency = time.Since(began)
@@ -105,7 +106,8 @@ func TestClosedLoop(t *testing.T) {
 			o.Clients, o.InFlight, o.Batch = 2, 3, 2
 			o.Warmup, o.Duration = time.Second, time.Second
 		}), func(p Progress) {
-			if seen++; p.Whole != 2*time.Second || p.Committed == 0 {
+			seen++
+			if p.Whole != 2*time.Second || p.Committed == 0 {
 				t.Errorf("progress %+v", p)
 			}
 		})

@@ -41,7 +41,8 @@ func TestFixedNumberOfTransfers(t *testing.T) {
 			r := m.Result()
 			var ends []int
 			for _, s := range r.Stretches {
-				if ends = append(ends, s.Committed); s.TPS != 2000 || s.MaxUs != 10_000 {
+				ends = append(ends, s.Committed)
+				if s.TPS != 2000 || s.MaxUs != 10_000 {
 					t.Errorf("%s: stretch %+v", test.name, s)
 				}
 			}

@@ -266,7 +266,8 @@ func parseNumber(s string, mark byte) (number string, unsure bool, err error) {
 		case strings.Count(s, s[last:last+1]) > 1:
 			mark = 0
 		case !scientific && grouped.MatchString(s[:last]+"_"+s[last+1:]):
-			if unsure = true; mark == ',' {
+			unsure = true
+			if mark == ',' {
 				return "", false, fmt.Errorf("it can mean %s or %s; write it without a thousands separator, or pass --decimal-mark",
 					s[:last]+s[last+1:], s[:last]+"."+s[last+1:])
 			}

@@ -48,8 +48,11 @@ func TestDoubtsAreRefused(t *testing.T) {
 		got := ""
 		if f, err := ReadAccounts(t.Context(), strings.NewReader(text), Options{}); err != nil {
 			got = err.Error()
-		} else if f.Close(); f.Problems.Count > 0 {
-			got = f.Problems.First[0].Text
+		} else {
+			f.Close()
+			if f.Problems.Count > 0 {
+				got = f.Problems.First[0].Text
+			}
 		}
 		if !strings.Contains(got, want) {
 			t.Errorf("%q\n got %s\nwant %s", text, got, want)
@@ -108,7 +111,8 @@ func TestWindows1250GetsAWarning(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if f.Close(); (f.EncodingWarning != "") != want {
+		f.Close()
+		if (f.EncodingWarning != "") != want {
 			t.Errorf("%q: warning %q", note, f.EncodingWarning)
 		}
 	}

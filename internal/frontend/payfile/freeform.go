@@ -86,7 +86,8 @@ func (f *freeform) split(r row, body string) (cells []cell, separator byte, err 
 			continue
 		}
 		found, bad := split(body, candidate)
-		if err = bad; filled(found) == 1 && found[0].text != body && len(found[0].text) < len(body) && strings.ContainsAny(found[0].text, separators+" ") {
+		err = bad
+		if filled(found) == 1 && found[0].text != body && len(found[0].text) < len(body) && strings.ContainsAny(found[0].text, separators+" ") {
 			return f.split(row{}, found[0].text) // the whole line is in one cell
 		}
 		if len(found) >= 3 && isAccount(strings.ToLower(found[0].text)) {

@@ -178,7 +178,8 @@ func (t *table) newLayout(header []cell, width int, sample [][]cell) (*layout, e
 // applyChoices applies --columns, and returns the roles that it settles.
 func (t *table) applyChoices(l *layout) (settled [roleCount]bool, err error) {
 	for _, choice := range t.choices {
-		if settled[choice.role] = true; choice.column == "" {
+		settled[choice.role] = true
+		if choice.column == "" {
 			continue
 		}
 		i, err := l.find(choice.column)
@@ -289,7 +290,8 @@ func (l *layout) describe(k *kind, choices []choice, s *Summary) {
 		if r.isMoney() {
 			c.Unit = l.columns[i].unit.String()
 		}
-		if s.Columns = append(s.Columns, c); l.columns[i].guess {
+		s.Columns = append(s.Columns, c)
+		if l.columns[i].guess {
 			guessed, readings = append(guessed, r.String()), append(readings, l.label(i)+" is read as the "+r.String())
 		}
 		if l.columns[i].guess || slices.Contains(k.roles[:3], r) {

@@ -148,7 +148,8 @@ func (r *paymentReader) readRow(line row, cells []cell) (err error) {
 		cells, _ = t.cellsOf(line)
 	}
 	t.noteUnusedDates(cells)
-	if p.Line = line.line; p.From != "" {
+	p.Line = line.line
+	if p.From != "" {
 		if err := r.addTransfer(&p); err != nil {
 			return err
 		}
@@ -238,7 +239,8 @@ func (r *paymentReader) readCells(line row, cells []cell) (p Payment, err error)
 		return p, l.blame(l.index[roleID], err)
 	}
 	reference := get(roleReference)
-	if p.Reference = reference.value(); reference.shown != "" && reference.shown != reference.text && !scientific.MatchString(reference.shown) {
+	p.Reference = reference.value()
+	if reference.shown != "" && reference.shown != reference.text && !scientific.MatchString(reference.shown) {
 		p.Reference = reference.shown
 	}
 	if i := l.index[roleReference]; i >= 0 && i == len(l.columns)-1 && line.cells == nil && len(cells) > i+1 {
@@ -382,7 +384,8 @@ func (p *Payment) Row() string {
 		if i >= 4 && strings.IndexAny(text, "=+-@") == 0 { // a spreadsheet would take it for a formula
 			text = "'" + text
 		}
-		if cells[i] = text; strings.ContainsAny(text, separators+"\"#/\n") {
+		cells[i] = text
+		if strings.ContainsAny(text, separators+"\"#/\n") {
 			cells[i] = `"` + strings.ReplaceAll(text, `"`, `""`) + `"`
 		}
 	}

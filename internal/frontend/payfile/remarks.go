@@ -101,7 +101,8 @@ func (t *table) readComment(line int, text string) {
 
 // withTitle applies the currency of the titles and comments to an amount that has none.
 func (t *table) withTitle(a Amount) Amount {
-	if t.remarks.commentUsed = true; a.Currencies == "" {
+	t.remarks.commentUsed = true
+	if a.Currencies == "" {
 		a.Currencies = t.remarks.title.and(t.remarks.comment).currencies
 	}
 	return a

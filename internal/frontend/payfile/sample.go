@@ -80,7 +80,8 @@ func contentOf(sample [][]cell, i int) content {
 	negative := 0
 	for _, cells := range sample {
 		value := at(cells, i)
-		if n[formOf(value)]++; c.first == "" {
+		n[formOf(value)]++
+		if c.first == "" {
 			c.first = value.text
 		}
 		c.constant = c.constant && value.text == at(sample[0], i).text

@@ -170,7 +170,8 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 		if err := cmp.Or(ctx.Err(), t.failure); err != nil {
 			return err
 		}
-		if t.started = true; err != nil {
+		t.started = true
+		if err != nil {
 			t.summary.Problems.Add(r.line, err.Error())
 		}
 	}

@@ -90,7 +90,8 @@ func (t *textRows) readLine() (string, error) {
 		}
 		chunk, _ := t.in.Peek(t.in.Buffered())
 		if wasCR := t.afterCR; wasCR {
-			if t.afterCR = false; chunk[0] == '\n' {
+			t.afterCR = false
+			if chunk[0] == '\n' {
 				_, _ = t.in.Discard(1)
 				continue
 			}
@@ -109,7 +110,8 @@ func (t *textRows) readLine() (string, error) {
 			}
 			t.buffer = t.buffer[:len(body)]
 		}
-		if _, _ = t.in.Discard(len(chunk)); end >= 0 {
+		_, _ = t.in.Discard(len(chunk))
+		if end >= 0 {
 			_, _ = t.in.Discard(1)
 			break
 		}

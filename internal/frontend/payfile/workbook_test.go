@@ -107,7 +107,8 @@ func TestUncalculatedFormulasAreRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if f.Close(); f.Entries != 0 || !strings.Contains(fmt.Sprint(f.Problems), never) {
+		f.Close()
+		if f.Entries != 0 || !strings.Contains(fmt.Sprint(f.Problems), never) {
 			t.Errorf("%s: %d accounts, problems %v", cell, f.Entries, f.Problems)
 		}
 	}

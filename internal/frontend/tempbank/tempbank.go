@@ -57,7 +57,8 @@ func Start(ctx context.Context, o Options) (*Bank, error) {
 		return nil, err
 	}
 	b := &Bank{Topology: shard.DefaultTopology(), errs: make([]error, o.Clusters)}
-	if b.Topology.Clusters = shard.NewClusters(o.Clusters); o.Empty {
+	b.Topology.Clusters = shard.NewClusters(o.Clusters)
+	if o.Empty {
 		b.Topology.MakeEmpty()
 	}
 	b.Topology.Decimals = o.Decimals

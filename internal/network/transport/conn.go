@@ -146,7 +146,8 @@ func dial(ctx context.Context, addr string, h *wire.Hello, config *tls.Config) (
 	}
 	// The end of ctx ends reads and writes of the handshake too.
 	stop := context.AfterFunc(ctx, func() { raw.SetDeadline(time.Unix(1, 0)) })
-	if nc = raw; config != nil {
+	nc = raw
+	if config != nil {
 		nc, err = secure(ctx, raw, tls.Client, config)
 	}
 	if err == nil {

@@ -111,7 +111,8 @@ func TestRestIsNotOverwritten(t *testing.T) {
 		for left = 0; left == 0; { // the writer, if it runs, waits for the socket as long
 			send()
 			c.mu.Lock()
-			if left = len(c.queued) + len(c.rest); c.writing {
+			left = len(c.queued) + len(c.rest)
+			if c.writing {
 				left++
 			}
 			c.mu.Unlock()

@@ -104,7 +104,8 @@ func (p *peers) change(f func()) {
 		}
 		l.addrs.Store(&addrs)
 		l.planned.Store(p.isPlanned(id))
-		if next[id] = l; !keep {
+		next[id] = l
+		if !keep {
 			ctx, stop := context.WithCancel(p.ctx)
 			l.stop = stop
 			p.s.wg.Go(func() { l.run(ctx) })

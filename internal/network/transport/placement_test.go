@@ -79,10 +79,12 @@ func TestAnnouncedAddresses(t *testing.T) {
 	}
 	first, _ := s.peers.announce(shard.Server{ID: 2, Addr: nowhere})
 	second, _ := s.peers.announce(shard.Server{ID: 2, Addr: nowhere})
-	if first(); s.peers.link(2) == nil {
+	first()
+	if s.peers.link(2) == nil {
 		t.Error("the link ended with the first of two connections")
 	}
-	if second(); s.peers.link(2) != nil {
+	second()
+	if s.peers.link(2) != nil {
 		t.Error("the link outlives its connections")
 	}
 	s.peers.change(func() {
@@ -102,12 +104,14 @@ func TestLinksFollowTheLog(t *testing.T) {
 	one.SetPlacement(txn.Table{}, split.Servers)
 	wantDelivery(t, one, two)
 	planned := one.peers.link(2)
-	if one.SetPlacement(tableWith(split), nil); one.peers.link(2) != planned {
+	one.SetPlacement(tableWith(split), nil)
+	if one.peers.link(2) != planned {
 		t.Error("the link of the plan was not kept for the table")
 	}
 
 	one.SetPlacement(tableWith(split), []shard.Server{{ID: 3, Addr: nowhere}})
-	if one.SetPlacement(tableWith(split), nil); one.peers.link(3) != nil {
+	one.SetPlacement(tableWith(split), nil)
+	if one.peers.link(3) != nil {
 		t.Error("a server of a cancelled plan is still dialled")
 	}
 
@@ -144,7 +148,8 @@ func TestOldClientsEndWithASplit(t *testing.T) {
 		t.Fatalf("a current client: %+v, %v", reply, err)
 	}
 	conn := s.in.next(t).conn
-	if s.SetPlacement(txn.Table{}, table.Splits[0].Servers); s.LegacyClients() != 1 {
+	s.SetPlacement(txn.Table{}, table.Splits[0].Servers)
+	if s.LegacyClients() != 1 {
 		t.Errorf("%d old clients are counted, want 1", s.LegacyClients())
 	}
 

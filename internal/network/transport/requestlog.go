@@ -164,11 +164,13 @@ func (r *openRequest) describe(m wire.Message) bool {
 	case *wire.PrepareRequest:
 		r.describePayments("prepare", m.Records)
 	case *wire.CancelRequest:
-		if r.Operation, r.Items = "cancel", len(m.IDs); len(m.IDs) > 0 {
+		r.Operation, r.Items = "cancel", len(m.IDs)
+		if len(m.IDs) > 0 {
 			r.ID = m.IDs[0]
 		}
 	case *wire.InquireRequest:
-		if r.Operation, r.Items = "resolve", len(m.Items); len(m.Items) > 0 {
+		r.Operation, r.Items = "resolve", len(m.Items)
+		if len(m.Items) > 0 {
 			r.ID = m.Items[0].ID
 		}
 		return m.Poison
@@ -178,7 +180,8 @@ func (r *openRequest) describe(m wire.Message) bool {
 		r.Operation = "audit"
 		return m.Step == wire.AuditAllocate || m.Step == wire.AuditBarrier
 	case *wire.AdminRequest:
-		if r.Operation = m.Kind; m.Kind == wire.AdminGrow {
+		r.Operation = m.Kind
+		if m.Kind == wire.AdminGrow {
 			r.step = string(m.Body[:min(len(m.Body), maxStepBytes)])
 		}
 		return rights[m.Kind] == keys.Operate

@@ -127,7 +127,8 @@ func releases(op ledger.Operation) bool {
 
 // operationsRight returns operationRight of the first operation that the holder may not send, if there is one.
 func operationsRight(held keys.Rights, records []ledger.Record) (need keys.Rights, what string) {
-	if need = orRefund(held, keys.Transfer); held.Allow(keys.Accounts) {
+	need = orRefund(held, keys.Transfer)
+	if held.Allow(keys.Accounts) {
 		return need, ""
 	}
 	for len(records) > 0 {

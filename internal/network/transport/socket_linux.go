@@ -34,7 +34,8 @@ func newSocket(nc net.Conn) *socket {
 func (s *socket) call(trap, fd uintptr) int {
 	for {
 		n, _, e := syscall.RawSyscall(trap, fd, uintptr(unsafe.Pointer(&s.b[s.n])), uintptr(len(s.b)-s.n))
-		if s.errno = e; e == 0 {
+		s.errno = e
+		if e == 0 {
 			return int(n)
 		}
 		if e != syscall.EINTR {

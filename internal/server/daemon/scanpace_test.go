@@ -13,14 +13,16 @@ func TestScansRestOnlyBesidePayments(t *testing.T) {
 		for _, step := range []struct{ work, rest time.Duration }{{scanBurst / 2, 0}, {scanBurst / 2, scanRest}, {scanBurst / 2, 0}} {
 			<-time.After(step.work)
 			began := time.Now()
-			if pause(); time.Since(began) != step.rest {
+			pause()
+			if time.Since(began) != step.rest {
 				t.Errorf("the scan rested for %s, want %s", time.Since(began), step.rest)
 			}
 		}
 		if p.pauses(10) == nil {
 			t.Error("a scan shortly after a payment does not rest")
 		}
-		if <-time.After(quietAfter); p.pauses(10) != nil {
+		<-time.After(quietAfter)
+		if p.pauses(10) != nil {
 			t.Error("a scan of an idle server rests")
 		}
 		if p.pauses(11) == nil {

@@ -31,7 +31,8 @@ func TestSteadyClock(t *testing.T) {
 		}},
 	} {
 		var o ClockOptions
-		if offset := int64(epoch); c.saved {
+		offset := int64(epoch)
+		if c.saved {
 			o.OffsetNs = &offset
 		}
 		clock, now := newSteadyClock(o), h

@@ -199,7 +199,8 @@ func TestStopHandsOver(t *testing.T) {
 	first := b.leader()
 	first.server.Stop()
 	for n := 0; !first.ended; n++ {
-		if b.tick(); n > 5 {
+		b.tick()
+		if n > 5 {
 			t.Fatal("leadership is not handed over")
 		}
 	}
@@ -233,7 +234,8 @@ func TestStopHandsOverAfterQuorumCheck(t *testing.T) {
 		}
 		first.server.Stop()
 		for n := 0; !first.ended; n++ {
-			if b.tick(); n > 3 {
+			b.tick()
+			if n > 3 {
 				t.Fatalf("offset %d: leadership is not handed over", offset)
 			}
 		}

@@ -205,7 +205,8 @@ func (s *site) live(n *node) {
 		case Install:
 			n.installs++
 		}
-		if n.failed = err; err != nil || s.crash != nil && s.crash(n) {
+		n.failed = err
+		if err != nil || s.crash != nil && s.crash(n) {
 			s.kill(n.id)
 			return
 		}
@@ -223,7 +224,8 @@ func (s *site) send(n *node, out *replica.Output) {
 			s.reply = reply
 			s.replies++
 		} else if ok && m.Server == 0 {
-			if p := s.sent[reply.Request]; reply.Status == wire.StatusOK {
+			p := s.sent[reply.Request]
+			if reply.Status == wire.StatusOK {
 				s.paid[p.ID] = p.Debit
 			}
 		} else if to := s.nodes[m.Server]; to != nil && to.server != nil && (s.drop == nil || !s.drop(n.id, m.Server, m.Message)) {
@@ -249,7 +251,8 @@ func (s *site) checkServer(n *node) {
 			s.t.Fatalf("server %s has an entry of the parent behind SPLIT", n.id)
 		}
 	}
-	if term := [2]uint64{uint64(n.server.cluster.Shard), g.Term()}; g.IsLeader() {
+	if g.IsLeader() {
+		term := [2]uint64{uint64(n.server.cluster.Shard), g.Term()}
 		if other := s.leaders[term]; other != 0 && other != g.ID() {
 			s.t.Fatalf("%x and %x both lead in term %d", other, g.ID(), g.Term())
 		}
@@ -451,7 +454,8 @@ func (s *site) replace(id shard.ServerID) {
 	s.empty(id)
 	s.start(id)
 	n := s.nodes[id]
-	if s.until("the empty server is refused", func() bool { return n.failed != nil }); !errors.Is(n.failed, raftgroup.ErrEmptied) {
+	s.until("the empty server is refused", func() bool { return n.failed != nil })
+	if !errors.Is(n.failed, raftgroup.ErrEmptied) {
 		s.t.Fatalf("server %s: %v", id, n.failed)
 	}
 	n.replace = true

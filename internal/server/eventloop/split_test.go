@@ -184,7 +184,8 @@ func TestFenceSurvivesARestart(t *testing.T) {
 	n := s.nodes[4]
 	s.drop = func(_, to shard.ServerID, _ wire.Message) bool { return to == 4 && n.lastIsSplit() }
 	s.until("SPLIT is applied", s.isSplit)
-	if s.pay(5); n.split() || !n.lastIsSplit() {
+	s.pay(5)
+	if n.split() || !n.lastIsSplit() {
 		t.Fatal("the learner must hold SPLIT without knowing that it is committed")
 	}
 	s.kill(4)
@@ -252,7 +253,8 @@ func TestLaggingLearnerFollowsTheChild(t *testing.T) {
 		s.crash = func(n *node) bool { return n.id == 6 && s.leader(1).state().Version() == 2 }
 		s.until("the handover ends", s.finished)
 		s.pay(payments)
-		if s.finish(); s.nodes[6].installs != installs {
+		s.finish()
+		if s.nodes[6].installs != installs {
 			t.Errorf("after %d payments: %d checkpoints installed", payments, s.nodes[6].installs)
 		}
 	}
@@ -385,7 +387,8 @@ func TestCancelAndPlanAgain(t *testing.T) {
 	})
 	s.isolate(leader.id%3+1, (leader.id+1)%3+1)
 	s.log(ledger.StepCancel)
-	if s.tick(1); !s.nodes[4].lastIsSplit() {
+	s.tick(1)
+	if !s.nodes[4].lastIsSplit() {
 		t.Fatal("SPLIT does not follow the cancellation")
 	}
 	s.drop = nil
@@ -415,7 +418,8 @@ func TestDirectoryOfAnotherParentIsRefused(t *testing.T) {
 	s.topology = two
 	s.configure(2, 3)
 	s.nodes[3].topology = s.topology
-	if s.start(3); !errors.Is(s.nodes[3].failed, datadir.ErrForeignDir) {
+	s.start(3)
+	if !errors.Is(s.nodes[3].failed, datadir.ErrForeignDir) {
 		t.Errorf("got %v", s.nodes[3].failed)
 	}
 }
@@ -442,7 +446,8 @@ func TestRolledBackLearnerStops(t *testing.T) {
 	s.kill(2)
 	n.fs = before
 	s.start(2)
-	if s.until("the learner stops", func() bool { return n.failed != nil }); !errors.Is(n.failed, raftgroup.ErrRolledBack) {
+	s.until("the learner stops", func() bool { return n.failed != nil })
+	if !errors.Is(n.failed, raftgroup.ErrRolledBack) {
 		t.Fatal(n.failed)
 	}
 	s.empty(2)

@@ -109,7 +109,8 @@ func TestNoSplitOntoLearnersOfAnotherCluster(t *testing.T) {
 		s.plan.Number++
 		s.plan.Split.Child = 7
 		s.log(ledger.StepAccept)
-		if s.tick(40); s.stage() != ledger.HandoverFollowing {
+		s.tick(40)
+		if s.stage() != ledger.HandoverFollowing {
 			t.Fatalf("stage %d", s.stage())
 		}
 		s.wantSays(2, "is configured for C2, but the planned split makes it a server of C7")

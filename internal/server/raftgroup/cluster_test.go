@@ -230,7 +230,8 @@ func (c *cluster) commit() {
 	if err := m.Propose([]byte(data)); err != nil {
 		c.t.Fatal(err)
 	}
-	if c.settle(); !slices.Contains(m.data, data) {
+	c.settle()
+	if !slices.Contains(m.data, data) {
 		c.t.Fatalf("%s is not committed", data)
 	}
 }

@@ -15,7 +15,8 @@ func TestFetchingVoterDoesNotStandInForAFullDisk(t *testing.T) {
 	b.tick(20)
 	b.members[leader].SetDisk(1<<20, 1<<30)
 	for tick := range 3 * snapshotTicks {
-		if b.tick(1); b.members[leader].NoRoom() == "" {
+		b.tick(1)
+		if b.members[leader].NoRoom() == "" {
 			t.Fatalf("after %d ticks the leader takes transfers, although server %s %s", tick, follower, b.members[follower].Note())
 		}
 	}

@@ -132,14 +132,16 @@ func TestReplacedAndLostAgain(t *testing.T) {
 		}
 		b.commit()
 		b.drop = nil
-		if b.kill(lost); len(said) == 0 {
+		b.kill(lost)
+		if len(said) == 0 {
 			t.Fatal("nothing was heard of the server")
 		}
 		for range 2 * aliveTicks {
 			if late {
 				r.Step(lost, b.copied(said[len(said)-1]))
 			}
-			if ask(1); ask(2) == Promoted {
+			ask(1)
+			if ask(2) == Promoted {
 				t.Fatal("a server that died after its replacement counts as replaced once more")
 			}
 			b.tick(1)

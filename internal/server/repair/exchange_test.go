@@ -149,7 +149,8 @@ func TestDamagedRangesTakeTurns(t *testing.T) {
 		if !wire.IsLegacy(send.Message) {
 			t.Fatal("an earlier release would close the link")
 		}
-		if m, _ := decode(send.Message.(*wire.Reply).Body); send.Server == 2 {
+		m, _ := decode(send.Message.(*wire.Reply).Body)
+		if send.Server == 2 {
 			got = append(got, m.wanted)
 		}
 	}

@@ -40,11 +40,13 @@ func TestPreparedVoteKeepsAMomentOpen(t *testing.T) {
 	b.prepare(1, rec)
 	atNs := r.state.BookNs()
 	end := awaitFinal(r, atNs)
-	if b.tick(finalTicks); *end != "open" {
+	b.tick(finalTicks)
+	if *end != "open" {
 		t.Errorf("with a prepared vote, the moment is %s", *end)
 	}
 	end = awaitFinal(r, atNs)
-	if b.finish(1, b.prepare(2, rec).Blocks...); *end != "final" {
+	b.finish(1, b.prepare(2, rec).Blocks...)
+	if *end != "final" {
 		t.Errorf("after the commit, the moment is %s", *end)
 	}
 	end = awaitFinal(r, r.timeNs+finalAheadNs/2)

@@ -33,7 +33,8 @@ func TestScansAreSharedAmongCallers(t *testing.T) {
 	third := a.r.NextJob()
 	third.Run()
 	a.r.JobDone(third)
-	if a.turn(); a.ok[1] != 0 || a.ok[2] != 1 || a.ok[3] != 1 || a.r.NextJob() != nil || a.r.jobs.scans.Free() != maxQueuedScans {
+	a.turn()
+	if a.ok[1] != 0 || a.ok[2] != 1 || a.ok[3] != 1 || a.r.NextJob() != nil || a.r.jobs.scans.Free() != maxQueuedScans {
 		t.Errorf("answered %v, with %d of the quota free", a.ok, a.r.jobs.scans.Free())
 	}
 }

@@ -30,7 +30,8 @@ func TestOneNoneIsNotUndecided(t *testing.T) {
 	b.noInquiries(2)
 	read := b.call(b.leader(1), &wire.BalanceRequest{Strong: true, Accounts: []shard.Account{3}})
 	pay := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 3, 4, 10)}})
-	if b.tick(10); len(b.replies[read])+len(b.replies[pay]) != 0 {
+	b.tick(10)
+	if len(b.replies[read])+len(b.replies[pay]) != 0 {
 		t.Fatalf("answered without C3: %+v, %+v", b.replies[read], b.replies[pay])
 	}
 	b.drop = nil

@@ -29,7 +29,8 @@ type placement struct {
 // loadPlacement derives r.placement from the applied state.
 func (r *Replica) loadPlacement() {
 	founding := r.options.Topology.Founding()
-	if r.smap = r.state.Table(); r.state.Genesis() == nil {
+	r.smap = r.state.Table()
+	if r.state.Genesis() == nil {
 		r.smap = founding.Map()
 	}
 	all := shard.Topology{Clusters: slices.Clone(founding.Clusters)}

@@ -37,7 +37,8 @@ func (b *bank) pagesOf(a shard.Account, strong bool, n uint32, servers ...shard.
 	for i := 0; ; i++ {
 		h := queried[serverapi.History](b, servers[i%len(servers)], m)
 		all = append(all, h.Lines...)
-		if m.Cursor = h.Next; h.Next == "" {
+		m.Cursor = h.Next
+		if h.Next == "" {
 			return all
 		}
 		if len(h.Lines) != int(n) {

@@ -172,7 +172,8 @@ func TestDeferralIsBounded(t *testing.T) {
 	b.noInquiries()
 	n := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 3, 4, 1)}})
 	b.settle()
-	if b.tick(deferTicks - 1); len(b.replies[n]) != 0 {
+	b.tick(deferTicks - 1)
+	if len(b.replies[n]) != 0 {
 		t.Fatalf("given up early: %s", resultText(b.replies[n][0]))
 	}
 	b.tick(giveUpEveryTicks + 1)

@@ -218,7 +218,8 @@ func (b *testBank) search(q serverapi.SearchQuery) (rows []uint64) {
 		for i := range m.Found {
 			rows = append(rows, m.Found[i].Row.Position)
 		}
-		if q.Before = m.Next; m.Next == 0 {
+		q.Before = m.Next
+		if m.Next == 0 {
 			return rows
 		}
 	}

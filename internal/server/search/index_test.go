@@ -146,7 +146,8 @@ func TestOtherMatchesAreNotRead(t *testing.T) {
 	b.catchUp()
 	for _, q := range []serverapi.SearchQuery{{Text: "order 4711"}, {Text: "order", Series: noah.Series()}, {Account: uint64(noah)}} {
 		b.history.reads = 0
-		if b.expect(q, rare); b.history.reads > 10 {
+		b.expect(q, rare)
+		if b.history.reads > 10 {
 			t.Errorf("%+v read %d rows", q, b.history.reads)
 		}
 	}
@@ -181,11 +182,13 @@ func TestLongListsAreSearchedAndSwept(t *testing.T) {
 		b.expect(serverapi.SearchQuery{Text: "order"}, orders...)
 		b.expect(serverapi.SearchQuery{Text: "order", Series: noah.Series()}, ofNoah...)
 		b.history.reads = 0
-		if b.expect(serverapi.SearchQuery{Text: rare}, rares...); b.history.reads > 5*len(rares) {
+		b.expect(serverapi.SearchQuery{Text: rare}, rares...)
+		if b.history.reads > 5*len(rares) {
 			t.Errorf("the search for %d rows read %d", len(rares), b.history.reads)
 		}
 	}
-	if check(); len(b.index.open.full[wordTerm(hashWord(rare)).list()]) < 2 {
+	check()
+	if len(b.index.open.full[wordTerm(hashWord(rare)).list()]) < 2 {
 		t.Fatal("the list does not have several runs")
 	}
 	b.flush()
@@ -261,7 +264,8 @@ func TestErasedWordsAreHiddenAtOnceAndThenLeaveTheDisk(t *testing.T) {
 	b.flush()
 	b.erase(erased)
 	b.expect(serverapi.SearchQuery{Text: "Zacharias"})
-	if b.flush(); !onDisk() {
+	b.flush()
+	if !onDisk() {
 		t.Fatal("the test does not find the word on disk before the sweep")
 	}
 	if err := b.index.db.sweep(t.Context()); err != nil || onDisk() {
@@ -328,7 +332,8 @@ func TestAHistoryThatIsStillReplayedKeepsTheIndex(t *testing.T) {
 	b.index.verified, b.history.length = false, 10
 	b.index.Update(b.state.Archive())
 	b.history.length = length
-	if b.catchUp(); b.index.db != db {
+	b.catchUp()
+	if b.index.db != db {
 		t.Error("the index was rebuilt")
 	}
 }
@@ -369,7 +374,8 @@ func TestAFailedWriteRebuildsTheIndex(t *testing.T) {
 	for range 10 * chunkRows {
 		b.pay("", leg{mia, books, 1})
 	}
-	if b.expect(serverapi.SearchQuery{Text: "4711"}, row); failures.Load() <= 3 {
+	b.expect(serverapi.SearchQuery{Text: "4711"}, row)
+	if failures.Load() <= 3 {
 		t.Errorf("only %d writes were attempted", failures.Load())
 	}
 }

@@ -109,7 +109,8 @@ func (x *indexer) post(s *segment, row uint64, hold bool) {
 		s.queue(newTerm(paymentList, 0), row)
 		s.markedEnd = row + markRows
 	}
-	if r := &x.op[0]; len(x.op) == 1 {
+	r := &x.op[0]
+	if len(x.op) == 1 {
 		s.queue(accountTerm(r.Debit()), row)
 		s.queue(accountTerm(r.Credit()), row)
 		return

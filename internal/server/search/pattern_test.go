@@ -140,7 +140,8 @@ func TestAWordWithOtherSeparatorsIsFoundWithoutReadingOtherRows(t *testing.T) {
 	}
 	b.catchUp()
 	b.history.reads = 0
-	if b.expect(serverapi.SearchQuery{Text: "INV000123"}, rows[123]); b.history.reads > 10 {
+	b.expect(serverapi.SearchQuery{Text: "INV000123"}, rows[123])
+	if b.history.reads > 10 {
 		t.Errorf("the search read %d rows", b.history.reads)
 	}
 }

@@ -46,7 +46,8 @@ func (x *Index) Search(a *ledger.Archive, q *serverapi.SearchQuery, named []uint
 		if match, ok := m.match(a, from-1); ok {
 			out.Found = append(out.Found, match)
 		}
-		if from--; len(out.Found) == q.Limit || time.Now().After(deadline) {
+		from--
+		if len(out.Found) == q.Limit || time.Now().After(deadline) {
 			out.Next = from
 			break
 		}

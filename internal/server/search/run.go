@@ -47,13 +47,15 @@ func (r run) postings(tagged bool) iter.Seq2[uint32, uint16] {
 		for i := 0; i < len(r.data); i++ {
 			b, tag := r.data[i], uint16(0)
 			offset += uint32(b&0x7f) << (shift & 31)
-			if shift += 7; b >= 0x80 {
+			shift += 7
+			if b >= 0x80 {
 				continue
 			}
 			if tagged && i+2 < len(r.data) {
 				tag, i = uint16(r.data[i+1])|uint16(r.data[i+2])<<8, i+2
 			}
-			if shift = 0; !yield(offset, tag) {
+			shift = 0
+			if !yield(offset, tag) {
 				return
 			}
 		}

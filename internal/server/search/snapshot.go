@@ -84,7 +84,8 @@ func (s *snapshot) newIterator() *pebble.Iterator {
 		return nil
 	}
 	it, err := s.db.pebble.NewIter(nil)
-	if s.err = err; err != nil {
+	s.err = err
+	if err != nil {
 		return nil
 	}
 	s.iterators = append(s.iterators, it)

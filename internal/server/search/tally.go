@@ -76,7 +76,8 @@ func (t *tallies) add(key tallyKey, share *tally) {
 		log.data = make([]byte, 0, firstBytes)
 	}
 	t.bytes -= len(log.data)
-	if log.add(key, share); len(log.data) >= max(mergeBytes, 2*int(log.mergedBytes)) {
+	log.add(key, share)
+	if len(log.data) >= max(mergeBytes, 2*int(log.mergedBytes)) {
 		*log = log.merged(series)
 	}
 	t.bytes += len(log.data)

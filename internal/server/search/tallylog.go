@@ -72,7 +72,8 @@ func (l *tallyLog) add(key tallyKey, t *tally) {
 		if has&(hasSum<<i) == 0 {
 			continue
 		}
-		if b = binary.AppendUvarint(b, t.sums[i].Lo); has&hasHighBits != 0 {
+		b = binary.AppendUvarint(b, t.sums[i].Lo)
+		if has&hasHighBits != 0 {
 			b = binary.AppendUvarint(b, t.sums[i].Hi)
 		}
 	}
@@ -103,7 +104,8 @@ func decodeTallies(series uint32, data []byte, each func(tallyKey, *tally)) {
 			if has&(hasSum<<i) == 0 {
 				continue
 			}
-			if t.sums[i].Lo = r.Uvarint(); has&hasHighBits != 0 {
+			t.sums[i].Lo = r.Uvarint()
+			if has&hasHighBits != 0 {
 				t.sums[i].Hi = r.Uvarint()
 			}
 		}

@@ -41,7 +41,8 @@ func (v *View) closingCursor(m query.ClosingArgs) (number uint32, from ledger.Cl
 		slot, rest, inside := strings.Cut(place, ".")
 		at := uint64(0)
 		at, err = strconv.ParseUint(slot, 10, 31)
-		if from.Slot = int(at); err == nil && inside {
+		from.Slot = int(at)
+		if err == nil && inside {
 			from.Rest, err = ledger.ParseCursor(rest)
 		}
 	}
@@ -76,7 +77,8 @@ func (v *View) Closing(m query.ClosingArgs) (*serverapi.Accounts, error) {
 	}
 	if next != nil {
 		out.NextRank = v.State.ClosingRank(next.Slot)
-		if out.Next = fmt.Sprintf("%d.%d", number, next.Slot); next.Rest != nil {
+		out.Next = fmt.Sprintf("%d.%d", number, next.Slot)
+		if next.Rest != nil {
 			out.Next += "." + next.Rest.String()
 		}
 	}

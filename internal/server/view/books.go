@@ -26,7 +26,8 @@ func (v *View) Chart() *serverapi.ChartCopy {
 
 // describeChartRow words an entry of the chart for the datastore. A name follows in the next row.
 func describeChartRow(e *serverapi.Entry, c ledger.ChartEntry) {
-	if e.ID, e.From, e.Amount = "", "", ""; c.Account == 0 {
+	e.ID, e.From, e.Amount = "", "", ""
+	if c.Account == 0 {
 		e.To = ""
 	}
 	switch c.Kind {

@@ -65,7 +65,8 @@ func (v *View) PastAccounts(m query.PastAccountsArgs) (*Scan, error) {
 		cached.save(v)
 		out := &serverapi.PastAccounts{Accounts: []serverapi.Account{}, Provisional: provisional}
 		if err != nil || !done {
-			if out.Next = accounts.String(); provisional {
+			out.Next = accounts.String()
+			if provisional {
 				out.Next = provisionalMark + out.Next
 			}
 			return out, err

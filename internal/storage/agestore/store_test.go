@@ -115,7 +115,8 @@ func TestEncryptedAndPlainFilesDoNotMix(t *testing.T) {
 			must(0, put(t, dir, name))
 		}
 		for i, want := range []string{c.plain, c.encrypted} {
-			if _, err := must(Wrap(dir, []Keys{{}, keys}[i])).List(t.Context()); want != "" {
+			_, err := must(Wrap(dir, []Keys{{}, keys}[i])).List(t.Context())
+			if want != "" {
 				wantRefusal(t, err, want)
 			} else if err != nil {
 				t.Errorf("%q: %v", c.files, err)

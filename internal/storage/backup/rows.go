@@ -192,7 +192,8 @@ func (s *span) read(f io.Reader, bank string, wanted Range, each func(raw []byte
 			return damaged(err)
 		}
 		skip, take := min(n, from-min(from, row)), min(n, to-min(to, row))
-		if row += n; skip < take {
+		row += n
+		if skip < take {
 			if err := each(raw[skip*rowSize : take*rowSize]); err != nil {
 				return err
 			}

@@ -38,7 +38,8 @@ func TestKeyFileRace(t *testing.T) {
 			}
 			// Others may see this directory before they see the key.
 			d, err := Open(vfs.Default, dir, Identity{Bank: rings[i].Bank, Shard: 1, Server: shard.ServerID(i + 1), Incarnation: 7})
-			if errs[i] = err; err == nil {
+			errs[i] = err
+			if err == nil {
 				errs[i] = d.Close()
 			}
 		})

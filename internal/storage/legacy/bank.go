@@ -128,7 +128,8 @@ func (b *Bank) keepBest(r *replica) error {
 	if other != nil && !r.ahead(other) {
 		return r.close()
 	}
-	if b.best[r.state.shard] = r; other != nil {
+	b.best[r.state.shard] = r
+	if other != nil {
 		return other.close()
 	}
 	return nil

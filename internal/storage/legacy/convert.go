@@ -26,7 +26,8 @@ func (b *Bank) Rows(ctx context.Context, id shard.ID, from, to uint64, each func
 	err := r.rows(ctx, from, to, func(row *ledger.Row) error {
 		b.convert(row)
 		buf = buf[:len(buf)+ledger.RowSize]
-		if row.Encode(buf[len(buf)-ledger.RowSize:]); len(buf) < cap(buf) {
+		row.Encode(buf[len(buf)-ledger.RowSize:])
+		if len(buf) < cap(buf) {
 			return nil
 		}
 		full := buf
@@ -55,7 +56,8 @@ func (b *Bank) convert(row *ledger.Row) {
 
 func convertRecord(row *ledger.Row) ledger.Record {
 	t := ledger.TransferOf(&row.Record)
-	if t.Currency = 0; row.Kind == ledger.RowGenesis {
+	t.Currency = 0
+	if row.Kind == ledger.RowGenesis {
 		t.Debit = shard.World
 	}
 	return t.Record()

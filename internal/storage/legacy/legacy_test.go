@@ -99,7 +99,8 @@ func TestConvertTombstone(t *testing.T) {
 	for digest, want := range map[ledger.Digest]ledger.Row{old: {Digest: converted}, {3}: {Wildcard: true}} {
 		row := ledger.Row{Kind: ledger.RowTombstone, Reason: ledger.ReasonTimedOut, Digest: digest}
 		want.Kind, want.Reason = row.Kind, row.Reason
-		if b.convert(&row); row != want {
+		b.convert(&row)
+		if row != want {
 			t.Errorf("got %+v, want %+v", row, want)
 		}
 	}

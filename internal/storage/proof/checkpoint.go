@@ -109,7 +109,8 @@ func ReadCheckpoints(ctx context.Context, from backup.Store, keys PublicKeys) (*
 			return nil, err
 		}
 		c, err := openCheckpoint(data, keys)
-		if c.file = name; err != nil {
+		c.file = name
+		if err != nil {
 			all.invalid = addProblem(all.invalid, Problem{Kind: KindInvalid, Message: fmt.Sprintf("%s %v", name, err)}, name)
 		} else {
 			all.valid = append(all.valid, c)

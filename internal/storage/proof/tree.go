@@ -24,7 +24,8 @@ func (t *Tree) Size() uint64 { return t.size }
 func (t *Tree) Append(raw []byte) {
 	var leaf [ledger.RowSize]byte
 	for row := range slices.Chunk(raw, ledger.RowSize) {
-		if copy(leaf[:], row); ledger.Erasable(leaf[:]) {
+		copy(leaf[:], row)
+		if ledger.Erasable(leaf[:]) {
 			ledger.EraseRow(leaf[:])
 		}
 		hash := tlog.RecordHash(leaf[:])

@@ -30,7 +30,8 @@ func TestRootsAreThoseOfRFC6962(t *testing.T) {
 		must(random.Read(row))
 		row[63], row[96] = byte(n%3), byte(n/3+1) // every kind of row, with and without text
 		rows = append(rows, row...)
-		if tree.Append(row); !bytes.HasSuffix(rows, row) {
+		tree.Append(row)
+		if !bytes.HasSuffix(rows, row) {
 			t.Fatal("Append changed its argument")
 		}
 		saved := b.signer.Save(p.Bank, 1, tree)
@@ -83,7 +84,8 @@ func TestABackupHashesOnlyNewRows(t *testing.T) {
 		t.Errorf("the backup after a split hashed %d rows, want %d", b.hashed, want)
 	}
 	b.pay(21, 600, 1, "")
-	if b.backUp(); b.hashed != 1 {
+	b.backUp()
+	if b.hashed != 1 {
 		t.Errorf("a backup of one payment hashed %d rows", b.hashed)
 	}
 	b.saved[1][9] ^= 1 // changed in the store
@@ -94,7 +96,8 @@ func TestABackupHashesOnlyNewRows(t *testing.T) {
 		t.Errorf("without usable trees, a backup hashed %d rows, want all %d", b.hashed, want)
 	}
 	b.saved[3] = nil
-	if b.backUp(); !b.audit(b).Proven {
+	b.backUp()
+	if !b.audit(b).Proven {
 		t.Errorf("%+v", b.audit(b))
 	}
 }

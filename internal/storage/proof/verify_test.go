@@ -32,7 +32,8 @@ type story struct {
 func (s story) run(t *testing.T) *bank {
 	b := newBank(t, s.configure)
 	backUp := func() {
-		if b.backUp(); s.restoreAt == len(b.points) {
+		b.backUp()
+		if s.restoreAt == len(b.points) {
 			b.claimRestore(b.last())
 		}
 	}
@@ -162,7 +163,8 @@ func TestErasedTextIsNotReported(t *testing.T) {
 	b := story{}.run(t)
 	b.change(1, ledger.EraseText(ledger.TransferID{15: 1}))
 	b.store, b.saved = backup.Dir(t.TempDir()), map[int][]byte{} // so that the erased rows are copied and hashed again
-	if b.backUp(); bytes.Contains(b.states[1].RawRows(0, 100), []byte("rent")) {
+	b.backUp()
+	if bytes.Contains(b.states[1].RawRows(0, 100), []byte("rent")) {
 		t.Fatal("the text was not erased")
 	}
 	wantProblems(t, b.audit(b))
@@ -195,7 +197,8 @@ func TestRestores(t *testing.T) {
 		restored.signer = old.signer
 		restored.backUp()
 		r := old.audit(restored)
-		if wantProblems(t, r); len(r.Restores) != 1 || r.Restores[0].Bank != old.last().Bank || r.Restores[0].Rows[2] != old.last().Shards[2].Rows {
+		wantProblems(t, r)
+		if len(r.Restores) != 1 || r.Restores[0].Bank != old.last().Bank || r.Restores[0].Rows[2] != old.last().Shards[2].Rows {
 			t.Errorf("the restores are %+v", r.Restores)
 		}
 	})
@@ -223,7 +226,8 @@ func TestRestores(t *testing.T) {
 	})
 	t.Run("another id without a restore", func(t *testing.T) {
 		r := old.audit(story{configure: func(b *bank) { b.id[0] = 9 }}.run(t))
-		if wantProblems(t, r, "unknown_bank"); r.Clusters[0].ProvenRows != 0 {
+		wantProblems(t, r, "unknown_bank")
+		if r.Clusters[0].ProvenRows != 0 {
 			t.Errorf("%+v", r.Clusters)
 		}
 	})

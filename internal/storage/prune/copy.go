@@ -47,7 +47,8 @@ func (c Copy) Run(ctx context.Context) (blanked uint64, err error) {
 					blanked++
 				}
 			}
-			if done += uint64(len(raw) / ledger.RowSize); c.Progress != nil {
+			done += uint64(len(raw) / ledger.RowSize)
+			if c.Progress != nil {
 				c.Progress(done, c.Point.Rows())
 			}
 			return errors.Join(out.Write(ctx, raw), ctx.Err())

@@ -49,7 +49,8 @@ func (m *memory) do(operation, name string, effect func()) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.dead == nil {
-		if effect(); m.after != nil {
+		effect()
+		if m.after != nil {
 			m.dead = m.after(operation, name)
 		}
 	}
@@ -228,7 +229,8 @@ func TestPruneSurvivesAFailureAfterEachOperation(t *testing.T) {
 		}
 		last, s.after, s.dead = maps.Clone(s.files), nil, nil
 		wantValid(t, s)
-		if must(run(s, o)); !reflect.DeepEqual(s.files, whole.files) {
+		must(run(s, o))
+		if !reflect.DeepEqual(s.files, whole.files) {
 			t.Fatalf("killed after %d operations and repeated: %q", steps, slices.Sorted(maps.Keys(s.files)))
 		}
 	}

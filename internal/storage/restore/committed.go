@@ -23,7 +23,8 @@ func (b *books) operations(s *backup.Shard, each func(rows []ledger.Row) error) 
 	var rows []ledger.Row
 	position := uint64(0)
 	err := b.rows(s.Shard, 0, s.Rows, func(raw []byte) error {
-		if n := uint64(len(raw) / ledger.RowSize); b.progress != nil {
+		n := uint64(len(raw) / ledger.RowSize)
+		if b.progress != nil {
 			b.progress(b.done.Add(n), b.of)
 		}
 		for ; len(raw) > 0; raw = raw[ledger.RowSize:] {
@@ -31,7 +32,8 @@ func (b *books) operations(s *backup.Shard, each func(rows []ledger.Row) error) 
 			if err := row.Decode(raw[:ledger.RowSize]); err != nil {
 				return fmt.Errorf("row %d: %w", position, err)
 			}
-			if row.Position = position; !row.Later && len(rows) > 0 {
+			row.Position = position
+			if !row.Later && len(rows) > 0 {
 				if err := each(rows); err != nil {
 					return err
 				}

@@ -55,11 +55,13 @@ func (b *books) configuredDecimals() (map[string]int, error) {
 			continue
 		}
 		digits, standard := iso4217.Digits(c.String())
-		if table[c.String()] = digits; !standard && c != b.topology.Currency {
+		table[c.String()] = digits
+		if !standard && c != b.topology.Currency {
 			unknown = append(unknown, c.String())
 		}
 	}
-	if slices.Sort(unknown); len(unknown) > 0 {
+	slices.Sort(unknown)
+	if len(unknown) > 0 {
 		return nil, InputError{fmt.Errorf("the old bank has accounts in %s, but neither it nor the configuration records their decimal places. "+
 			"Give the numbers that the amounts were entered with: --decimals %s=N", strings.Join(unknown, ", "), strings.Join(unknown, "=N,"))}
 	}

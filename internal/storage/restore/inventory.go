@@ -158,7 +158,8 @@ func (in *inventory) keep(m *member, id datadir.Identity) {
 	if other != nil && !m.further(other) {
 		m, other = other, m
 	}
-	if in.best[id.Shard] = m; other != nil {
+	in.best[id.Shard] = m
+	if other != nil {
 		_ = other.close() // it was only read
 	}
 }

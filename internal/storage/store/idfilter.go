@@ -141,7 +141,8 @@ func (f *idFilter) add(r *bucketRun) {
 		}
 		for _, e := range ids {
 			p, m := f.locate(r.tier, e.hash)
-			if p.ids++; len(p.blocks) > 0 {
+			p.ids++
+			if len(p.blocks) > 0 {
 				p.block(m).set(pattern(m))
 			}
 		}

@@ -175,7 +175,8 @@ func sortIDs(to, from []windowEntry) {
 		if end > start+1 {
 			slices.SortFunc(to[start:end], compareIDs)
 		}
-		if start = end; b%runYield == 0 {
+		start = end
+		if b%runYield == 0 {
 			runtime.Gosched()
 		}
 	}

@@ -399,7 +399,8 @@ func (in *Intake) takePages(data []byte) (bool, error) {
 	r := codec.NewReader(data)
 	n := in.pages
 	for ; r.Len() > 0 && n < in.target.Pages; n++ {
-		if page := r.Bytes(r.Uvarint()); r.Err() == nil {
+		page := r.Bytes(r.Uvarint())
+		if r.Err() == nil {
 			b.Set(pageKey(nil, n), page)
 		}
 	}

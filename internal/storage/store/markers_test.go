@@ -52,7 +52,8 @@ func TestDirectoryOfATableCannotBeSynced(t *testing.T) {
 			must(t, err)
 			break
 		}
-		if refused++; !errors.Is(err, syscall.EIO) || errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "/t") {
+		refused++
+		if !errors.Is(err, syscall.EIO) || errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "/t") {
 			t.Errorf("sync %d: %v", n, err)
 		}
 	}

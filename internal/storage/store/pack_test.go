@@ -208,7 +208,8 @@ func TestCrashAtEveryStepOfPacking(t *testing.T) {
 			mem := vfs.NewCrashableMem()
 			disk := &dyingFS{FS: mem}
 			r := newPackRun(t, disk)
-			if disk.left = at; !untilDeath(func() { r.story(func() {}) }) {
+			disk.left = at
+			if !untilDeath(func() { r.story(func() {}) }) {
 				if at < 70 {
 					t.Errorf("the story has only %d operations", at)
 				}
@@ -251,7 +252,8 @@ func TestSnapshotsReadWhileFilesAreReplaced(t *testing.T) {
 		})
 	}
 	for i := uint64(0); r.packer.hasWork(); i++ {
-		if r.packer.tick(); i < 12 && i%3 != 0 {
+		r.packer.tick()
+		if i < 12 && i%3 != 0 {
 			r.erase(i * 2 * blockRows)
 		}
 		r.packer.stepped(<-r.packer.done)

@@ -101,7 +101,8 @@ func (h *History) endPatching(body []byte) error {
 	r := codec.NewReader(body)
 	for r.Err() == nil && r.Len() > 0 {
 		p := patch{block: r.Uint64(), old: extent(r.Uint64()), new: extent(r.Uint64())}
-		if p.data = r.Bytes(uint64(p.new.length())); h.isPacked(p.block / h.fileBlocks) {
+		p.data = r.Bytes(uint64(p.new.length()))
+		if h.isPacked(p.block / h.fileBlocks) {
 			patches = append(patches, p)
 		}
 	}

@@ -57,7 +57,8 @@ func newPacker(h *History, o Options) packer {
 
 // cover notes that a start will keep that many rows, and that the shard has a format level.
 func (p *packer) cover(rows uint64, level uint32) {
-	if p.level = level; !p.packsAt(level) {
+	p.level = level
+	if !p.packsAt(level) {
 		return
 	}
 	for ; p.covered < p.history.fullFiles(rows); p.covered++ {
@@ -98,7 +99,8 @@ func (s *Store) packingWaits() bool {
 // tick takes the result of the last step, and begins the next one.
 func (p *packer) tick() {
 	h := p.history
-	if p.idle++; h.rows != p.rows {
+	p.idle++
+	if h.rows != p.rows {
 		p.rows, p.idle = h.rows, 0
 	}
 	if p.done != nil {
@@ -113,7 +115,8 @@ func (p *packer) tick() {
 	if p.idle >= idleTicks {
 		blocks = idleBlocks
 	}
-	if p.paced, p.pause = h.rows, max(0, p.pause-1); !p.hasWork() {
+	p.paced, p.pause = h.rows, max(0, p.pause-1)
+	if !p.hasWork() {
 		return
 	}
 	job := p.job()
@@ -158,7 +161,8 @@ func (p *packer) job() *packJob {
 // so that erasures in one file do not hold up the others.
 func (p *packer) stepped(err error) {
 	h, job := p.history, p.history.packing
-	if p.done = nil; err == nil && !job.hasEnded() {
+	p.done = nil
+	if err == nil && !job.hasEnded() {
 		return
 	}
 	closeErr := job.close()

@@ -59,7 +59,8 @@ func (r *storeRun) startReleased() {
 			x.Put(id, position)
 		}
 	}
-	if s.state = ledger.NewOn(1, s.history, x); s.last.Index > 0 {
+	s.state = ledger.NewOn(1, s.history, x)
+	if s.last.Index > 0 {
 		s.state, err = ledger.Restore(1, s.history, x, ledger.Saved{Head: s.head, Page: func(n uint32) ([]byte, error) { return s.page(s.table, n) }})
 		must(r.t, err)
 	}

@@ -57,7 +57,8 @@ func (x *settingsIndex) number(key []byte) (uint64, bool) {
 	if err == nil && ok && len(value) != 8 {
 		err = datadir.Damaged(x.path, "contains an invalid entry in the index of account settings")
 	}
-	if x.err = cmp.Or(x.err, err); err != nil || !ok {
+	x.err = cmp.Or(x.err, err)
+	if err != nil || !ok {
 		return 0, false
 	}
 	return binary.LittleEndian.Uint64(value), true

@@ -86,12 +86,14 @@ func (r *splitReplica) fetch(from *splitReplica) bool {
 		data, _, err := from.store.Part(kind, position, 1000)
 		must(r.t, err)
 		ok, err := in.Take(&wire.CheckpointPart{Manifest: m, Kind: kind, Position: position, Data: data, Sum: wire.SumPart(data)})
-		if must(r.t, err); !ok {
+		must(r.t, err)
+		if !ok {
 			return false
 		}
 	}
 	ok, err := in.Install(1)
-	if must(r.t, err); !ok {
+	must(r.t, err)
+	if !ok {
 		r.t.Fatal("the checkpoint does not fit together")
 	}
 	r.restart()
@@ -159,7 +161,8 @@ func TestInheritedMetadataIsErasedAfterAFetch(t *testing.T) {
 	for _, r := range []*splitReplica{parent, fresh} {
 		has := func() bool { return bytes.Contains(r.state.RawRows(0, 1000), []byte("private")) }
 		before := has()
-		if r.change(ledger.EraseMetadata(200, 1)); !before || has() {
+		r.change(ledger.EraseMetadata(200, 1))
+		if !before || has() {
 			t.Errorf("the text is there before the erasure: %t, and after it: %t", before, has())
 		}
 	}

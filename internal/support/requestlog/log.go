@@ -138,7 +138,8 @@ func (l *Log) write() {
 		return
 	}
 	if time.Since(l.warned) >= warnEvery {
-		if l.warned = time.Now(); err == nil {
+		l.warned = time.Now()
+		if err == nil {
 			err = errSlow
 		}
 		l.warn(l.lost, err)

@@ -79,7 +79,8 @@ func (s *Spool) All() iter.Seq2[*Fields, error] {
 				return
 			}
 			for rest := (Fields{block}); len(rest.b) > 0; {
-				if fields.b = rest.Bytes(); !yield(&fields, nil) {
+				fields.b = rest.Bytes()
+				if !yield(&fields, nil) {
 					return
 				}
 			}
@@ -160,7 +161,8 @@ func (r Record) Text(texts ...string) Record {
 // Bool appends flags.
 func (r Record) Bool(flags ...bool) Record {
 	for _, flag := range flags {
-		if r = append(r, 0); flag {
+		r = append(r, 0)
+		if flag {
 			r[len(r)-1] = 1
 		}
 	}

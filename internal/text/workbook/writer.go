@@ -152,7 +152,8 @@ func (w *Writer) setRow(row int, cells []string) error {
 			continue
 		}
 		cell := w.styles.cell(w.columns[i].Kind, text)
-		if values[i] = cell; cell.StyleID == w.styles.longNumber {
+		values[i] = cell
+		if cell.StyleID == w.styles.longNumber {
 			w.long++
 		}
 	}

@@ -131,7 +131,8 @@ func checkArchive(archive *zip.Reader) error {
 		}
 		size := min(part.UncompressedSize64, MaxWorkbookBytes+1)
 		streamed := size > streamedBytes && (strings.HasPrefix(name, "xl/worksheets/sheet") || name == "xl/sharedstrings.xml")
-		if total += size; !streamed {
+		total += size
+		if !streamed {
 			resident += size
 		}
 	}
@@ -202,7 +203,8 @@ func (b *Book) findMarkings() error {
 		}
 		var text richText
 		err := s.decode(&text, e)
-		if index++; text.marking() != unmarked {
+		index++
+		if text.marking() != unmarked {
 			b.marked[index] = text.marking()
 		}
 		return err

@@ -163,7 +163,8 @@ func (r *Rows) read(e xml.StartElement) (row Row, err error) {
 	}
 	column := 0
 	for _, c := range x.Cells {
-		if column++; c.Name != "" {
+		column++
+		if c.Name != "" {
 			if column, _, err = excelize.CellNameToCoordinates(c.Name); err != nil {
 				return row, err
 			}
@@ -205,7 +206,8 @@ func (r *Rows) values(line int) ([]Cell, error) {
 	shown, errShown := r.shown.Columns()
 	cells := make([]Cell, len(stored))
 	for i := range cells {
-		if cells[i].Stored = stored[i]; i < len(shown) {
+		cells[i].Stored = stored[i]
+		if i < len(shown) {
 			cells[i].Shown = shown[i]
 		}
 	}

@@ -43,7 +43,8 @@ func (p Printer) Accounts(w io.Writer, accounts []client.CompanyAccount) {
 
 // Chart prints the company's accounts, and for people also the state of the periods and its changes.
 func (p Printer) Chart(w io.Writer, c *client.Chart) {
-	if p.Accounts(w, c.Accounts); !p.forPeople() {
+	p.Accounts(w, c.Accounts)
+	if !p.forPeople() {
 		return
 	}
 	_, _ = fmt.Fprintln(w)
@@ -160,7 +161,8 @@ func (p Printer) sections(w io.Writer, list lists.List, rows []lists.Row) {
 				cells = append(cells, []string{"", ""})
 			}
 			if row["kind"] != lists.KindTotal {
-				if name = "  " + name; begins {
+				name = "  " + name
+				if begins {
 					cells = append(cells, []string{strings.ToUpper(section[:1]) + human.Words(section[1:]), ""})
 				}
 			}

@@ -162,7 +162,8 @@ func (r *Run) lookUpGaps(ctx context.Context, numbers iter.Seq[int]) error {
 		known, err := r.bank.transfers.LookUp(ctx, transfers)
 		for i := range known {
 			if other := known[i].Other; other != nil {
-				if r.plan.unmatched++; other.Outcome != client.Aborted {
+				r.plan.unmatched++
+				if other.Outcome != client.Aborted {
 					r.plan.removed++
 				}
 			}
@@ -267,7 +268,8 @@ func (r *Run) applyKnown(p *line, known *client.Known) string {
 		return ""
 	}
 	p.finishedAt = known.Result.Already
-	if r.plan.done++; p.finishedAt.After(r.plan.last) {
+	r.plan.done++
+	if p.finishedAt.After(r.plan.last) {
 		r.plan.last = p.finishedAt
 	}
 	return ""

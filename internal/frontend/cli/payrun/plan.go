@@ -285,13 +285,16 @@ func (p *line) append(r spool.Record) spool.Record {
 	t := &p.transfer
 	r = p.Append(r).Text(t.EffectiveDate).Bool(t.Overdraw).Text(string(t.ID[:]), string(t.Currency), t.Note.ID, t.Note.Reference, t.Note.Date).
 		Uint(uint64(t.From), uint64(t.To), uint64(t.Amount.Hi), t.Amount.Lo).Bool(p.named)
-	if r = r.Bool(!p.finishedAt.IsZero()); !p.finishedAt.IsZero() {
+	r = r.Bool(!p.finishedAt.IsZero())
+	if !p.finishedAt.IsZero() {
 		r = r.Uint(uint64(p.finishedAt.UnixNano()))
 	}
-	if r = r.Bool(p.refusal != nil); p.refusal != nil {
+	r = r.Bool(p.refusal != nil)
+	if p.refusal != nil {
 		r = r.Text(string(p.refusal.Reason), p.refusal.Message)
 	}
-	if r = r.Bool(p.refused != nil); p.refused != nil {
+	r = r.Bool(p.refused != nil)
+	if p.refused != nil {
 		text, _ := json.Marshal(p.refused) // it has only strings and numbers
 		r = r.Text(string(text), p.why())
 	}

@@ -44,7 +44,8 @@ func (r *Run) noteRefused(window []line) error {
 		if p.refused == nil {
 			continue
 		}
-		if r.refused.count++; len(r.refused.first) < maxFirstRefused {
+		r.refused.count++
+		if len(r.refused.first) < maxFirstRefused {
 			r.refused.first = append(r.refused.first, RefusedLine{p.Payment, p.refused})
 		}
 		if len(r.summary.Refused) < maxListed {

@@ -162,7 +162,8 @@ func (v *Reversal) paymentsOf(ctx context.Context, lines []*line) (payments []*p
 		case p.refused != nil || bank.IsUsed(known):
 			v.summary.Refused++
 		case p.finishedAt.IsZero():
-			if v.summary.NotSent++; p.refusal == nil || p.missing() {
+			v.summary.NotSent++
+			if p.refusal == nil || p.missing() {
 				v.unsent++
 			}
 		default:

@@ -21,14 +21,16 @@ func (v *Reversal) Finish() error {
 		p := parsePayment(f)
 		if p.reason == "" {
 			untried.Add(p.currency, p.Left.Big())
-			if s.ToReverse.Lines++; s.DryRun && len(s.Preview) < PreviewLines {
+			s.ToReverse.Lines++
+			if s.DryRun && len(s.Preview) < PreviewLines {
 				s.Preview = append(s.Preview, p.report())
 			}
 			continue
 		}
 		failed.Add(p.currency, p.Left.Big())
 		reasons[p.reason]++
-		if s.NotReversed.Lines++; len(s.NotReversedLines) < maxListed {
+		s.NotReversed.Lines++
+		if len(s.NotReversedLines) < maxListed {
 			s.NotReversedLines = append(s.NotReversedLines, p.report())
 		}
 	}

@@ -30,7 +30,8 @@ func (r *Run) Send(ctx context.Context, began time.Time) error {
 			p := &window[i]
 			if p.Step != nil && r.o.OnStep != nil {
 				r.sendLines(ctx, open)
-				if open = nil; ctx.Err() == nil {
+				open = nil
+				if ctx.Err() == nil {
 					r.o.OnStep(ctx, p.Line, p.Step)
 				}
 			}
@@ -39,7 +40,8 @@ func (r *Run) Send(ctx context.Context, began time.Time) error {
 			case p.finishedAt.IsZero():
 				open = append(open, p)
 			default:
-				if r.reportEarlier(p); p.refused != nil {
+				r.reportEarlier(p)
+				if p.refused != nil {
 					refusedBefore++
 				}
 			}
@@ -63,7 +65,8 @@ func (r *Run) sendLines(ctx context.Context, lines []*line) {
 	jobs := make([]job, len(lines))
 	var accounts []client.Account
 	for i, p := range lines {
-		if jobs[i] = r.job(p); p.named && p.refusal == nil {
+		jobs[i] = r.job(p)
+		if p.named && p.refusal == nil {
 			accounts = append(accounts, p.transfer.From, p.transfer.To)
 		}
 	}

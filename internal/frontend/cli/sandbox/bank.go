@@ -193,7 +193,8 @@ func (b *Bank) AwaitLeader(ctx context.Context, c *shard.Cluster) (leader client
 		if l == nil || 2*len(b.reachable(c, l.Server)) <= len(c.Servers) {
 			return fmt.Errorf("%s has no leader", c.Shard)
 		}
-		if leader = *l; target == 0 {
+		leader = *l
+		if target == 0 {
 			target = l.Commit
 		}
 		for _, s := range seen.Servers {

@@ -49,7 +49,8 @@ func TestMostServersThatSeeEachOther(t *testing.T) {
 		{map[int][]int{1: {2, 3}, 2: {1, 3}, 3: {1, 2}}, 1},
 		{map[int][]int{4: {5}, 5: {4}}, 3},
 	} {
-		if b.blocked = c.blocked; b.largestGroup(&b.Topology().Clusters[0]) != c.most {
+		b.blocked = c.blocked
+		if b.largestGroup(&b.Topology().Clusters[0]) != c.most {
 			t.Errorf("%v: %d, want %d", c.blocked, b.largestGroup(&b.Topology().Clusters[0]), c.most)
 		}
 	}

@@ -121,7 +121,8 @@ func TestChildrenEndWithTheirParent(t *testing.T) {
 		deadline := time.Now().Add(10 * time.Second)
 		tick := time.NewTicker(10 * time.Millisecond)
 		for !processEnded(pid) {
-			if <-tick.C; time.Now().After(deadline) {
+			<-tick.C
+			if time.Now().After(deadline) {
 				t.Fatalf("process %d outlives its parent", pid)
 			}
 		}
