@@ -59,7 +59,8 @@ func load(t *testing.T, root string, document func(name, text string)) *tree {
 		if err != nil {
 			return err
 		}
-		if rel = filepath.ToSlash(rel); path.Ext(name) == ".md" {
+		rel = filepath.ToSlash(rel)
+		if path.Ext(name) == ".md" {
 			document(rel, string(text))
 			return nil
 		}
@@ -111,6 +112,7 @@ func check(t *testing.T, root, commandLine string, allowed []allowance) *tree {
 	}
 	for _, f := range all.files {
 		all.words(f)
+		all.hiddenStatements(f)
 		all.citations(f, documents)
 	}
 	all.mapOrder(t)
