@@ -26,36 +26,36 @@ fuzz:
 	$(GO) test -run '^$$' -fuzz '^$(NAME)$$' -fuzztime 60s $(PKG)
 
 e2e:
-	$(GO) test -tags e2e -count=1 -timeout 15m ./lab/e2e/...
+	$(GO) test -tags e2e -count=1 -timeout 15m ./lab/suites/e2e/...
 
 # UPGRADE="-pace 1m" for a long one.
 upgrade:
-	$(GO) test -tags upgrade -count=1 -timeout 0 -v ./lab/upgrade $(UPGRADE)
+	$(GO) test -tags upgrade -count=1 -timeout 0 -v ./lab/suites/upgrade $(UPGRADE)
 
 compat:
-	$(GO) test -tags compat -count=1 -timeout 40m ./lab/compat
+	$(GO) test -tags compat -count=1 -timeout 40m ./lab/suites/compat
 
 # Adds a release to the compatibility suite: make compat-record COMMIT=1a2b3c4
 compat-record:
-	$(GO) test -tags compat -count=1 -timeout 30m -v -run TestRecord ./lab/compat -record $(or $(COMMIT),$(error name the release: COMMIT=...))
-	$(GO) test -tags clients -count=1 -run TestSDKKeepsReleasedNames ./lab/clients -record
+	$(GO) test -tags compat -count=1 -timeout 30m -v -run TestRecord ./lab/suites/compat -record $(or $(COMMIT),$(error name the release: COMMIT=...))
+	$(GO) test -tags clients -count=1 -run TestSDKKeepsReleasedNames ./lab/suites/clients -record
 
 # Checks the console's JavaScript, and presses every button in Chromium.
 console:
 	internal/frontend/console/lint/run
-	$(GO) test -tags browser -count=1 -timeout 10m ./lab/browser
+	$(GO) test -tags browser -count=1 -timeout 10m ./lab/suites/browser
 
 # The HTTP API through generated clients, and schemathesis.
 clients:
-	$(GO) test -tags clients -count=1 -timeout 60m ./lab/clients
+	$(GO) test -tags clients -count=1 -timeout 60m ./lab/suites/clients
 
 # The documents' pictures of the console, from a running demo. They use the font Inter if it is installed.
 screenshots:
-	$(GO) test -tags browser -count=1 -run TestPictures ./lab/browser -pictures $(CURDIR)/docs/pictures
+	$(GO) test -tags browser -count=1 -run TestPictures ./lab/suites/browser -pictures $(CURDIR)/docs/pictures
 
 # Faults for five minutes; CHAOS="-duration 2h -seed 7" for more, or the same again.
 chaos:
-	$(GO) test -tags chaos -count=1 -timeout 0 -v ./lab/chaos $(CHAOS)
+	$(GO) test -tags chaos -count=1 -timeout 0 -v ./lab/suites/chaos $(CHAOS)
 
 # Measures every planted bug's budget of seeds again. ".ci/run full planted" only checks them.
 planted:

@@ -8,7 +8,7 @@ import (
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/backup"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 func TestAnEmptyBankHidesItsPlaceholdersUntilTheyHaveMoney(t *testing.T) {

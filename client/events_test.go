@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"raftbank/client"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // TestEvents: each transfer that committed comes once, whatever the position from which one goes on.

@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/serverapi/errcode"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // scene is a bank of three clusters in which the request with an id is refused. other is the id of

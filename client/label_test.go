@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 
 	"raftbank/internal/storage/backup"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // 0.4.0 could not read a backup whose configuration has the key.

@@ -11,7 +11,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // TestGetTransferDeadline looks for a committed transfer while its cluster is silent, and gives up early.

@@ -19,7 +19,7 @@ import (
 	"raftbank/internal/server/search"
 	"raftbank/internal/server/view"
 	"raftbank/internal/serverapi"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // indexedBank is a bank in memory with search indexes, and a client of it.

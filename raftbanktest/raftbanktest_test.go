@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 	"raftbank/raftbanktest"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // allRightsBut lists, for a right that an example requires, the most that a token can have without

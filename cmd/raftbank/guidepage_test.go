@@ -42,7 +42,7 @@ func readExamples(t *testing.T, name string) (examples []pageExample) {
 		place := fmt.Sprintf("docs/%s:%d", name, 1+strings.Count(page[:at[0]], "\n"))
 		end = at[1]
 		switch last := len(examples) - 1; {
-		case language == "python": // lab/clients runs it
+		case language == "python": // lab/suites/clients runs it
 		case language == "sh" || language == "go":
 			e := pageExample{place: place, language: language, code: code}
 			if m := requiredRight.FindStringSubmatch(before); m != nil {

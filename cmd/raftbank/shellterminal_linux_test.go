@@ -13,7 +13,7 @@ import (
 	"raftbank/internal/config"
 	"raftbank/internal/frontend/tempbank"
 	"raftbank/internal/support/freeport"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 func TestFiveShellCommandsOnATerminal(t *testing.T) {

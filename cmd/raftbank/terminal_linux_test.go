@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // TestDemoEndsWithItsTerminal: its directory stayed, with 73 MB. The terminal is closed while the servers start, and at the prompt.

@@ -4,11 +4,11 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"raftbank/lab/wallettest"
+	"raftbank/lab/fixtures/wallettest"
 	"raftbank/raftbanktest"
 )
 
-// TestWallet visits the shop in Go. lab/clients visits the one in Python.
+// TestWallet visits the shop in Go. lab/suites/clients visits the one in Python.
 func TestWallet(t *testing.T) {
 	bank, _ := raftbanktest.New(t)
 	s := httptest.NewServer(handler(bank))

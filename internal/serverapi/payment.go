@@ -7,7 +7,7 @@ import "raftbank/api"
 // methods produce.
 //
 // Servers read it from the ledger in internal/server/view/payment.go, and the client converts it in
-// client/payment.go. Package lab/fields names each output that lacks a field.
+// client/payment.go. Package lab/suites/fields names each output that lacks a field.
 type Payment struct {
 	ID    api.ID `json:"id,omitzero"`
 	Parts []Part `json:"parts,omitempty"`

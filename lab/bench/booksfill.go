@@ -14,7 +14,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/frontend/loadtest"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // BooksSize is the size of a bank whose trial balance is measured.

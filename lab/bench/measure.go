@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"raftbank/internal/frontend/report"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // Measure runs the program raftbank with the arguments of its bench.

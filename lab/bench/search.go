@@ -15,7 +15,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/loadtest"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // The marketplace of the search benchmark.

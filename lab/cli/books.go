@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/bench"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // booksArgs are the flags of bench books.

@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/frontend/report"
 	"raftbank/lab/bench"
 	"raftbank/lab/deprecated/linear"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // runOld runs a forwarded command line with -o json and decodes its one value.

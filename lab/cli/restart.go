@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/bench"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // restartShare is how much of the machine's memory the servers may take while they are filled.

@@ -11,7 +11,7 @@ import (
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 	"raftbank/lab/bench"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // searchArgs are the flags of bench search.

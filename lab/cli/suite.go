@@ -11,7 +11,7 @@ import (
 
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/lab/bench"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // suiteArgs are the flags of bench suite.

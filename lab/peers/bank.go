@@ -19,7 +19,7 @@ import (
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
 	"raftbank/internal/text/human"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // paymentDeadline is the default of raftbank bench.

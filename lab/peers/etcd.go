@@ -22,7 +22,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // etcdMembers is the size of the cluster.

@@ -14,7 +14,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // build is a program under test.

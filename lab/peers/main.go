@@ -18,7 +18,7 @@ import (
 
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/lab/bench"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // memberArg makes this program a member of an etcd cluster: the rest are etcd's own arguments.

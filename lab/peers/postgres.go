@@ -19,7 +19,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/support/freeport"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // postgresUser is the superuser that initdb makes.

@@ -14,7 +14,7 @@ import (
 
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // The releases that the report compares with: the one for most sections, the last one before packing

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 func TestOnlyThrottledRunsCount(t *testing.T) {

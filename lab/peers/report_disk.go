@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"raftbank/internal/frontend/loadtest"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // historyFileBytes is the size of a full history file before it is packed.

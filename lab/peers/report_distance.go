@@ -6,7 +6,7 @@ import (
 	"net"
 	"time"
 
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // distanceRate is the number of payments per second in the section distance.

@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // The sections in this file measure reads of a large bank that makes few payments or none.

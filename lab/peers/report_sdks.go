@@ -21,7 +21,7 @@ const installServices = `
 	python3 -m venv "$1/venv"
 	"$1/venv/bin/pip" install --quiet ../../sdk/python 'psycopg[binary]==3.3.11'
 	mkdir "$1/service"
-	cp testdata/services/pay.* ../clients/testdata/sdk/tsconfig.json "$1/service"
+	cp testdata/services/pay.* ../suites/clients/testdata/sdk/tsconfig.json "$1/service"
 	tar -C ../../sdk/typescript --exclude=node_modules --exclude=dist -cf - . | tar -C "$1" -xf -
 	cd "$1"
 	npm install --ignore-scripts --no-audit --no-fund --prefer-offline pg@8.23.1

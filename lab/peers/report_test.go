@@ -16,7 +16,7 @@ import (
 
 	"raftbank/internal/frontend/loadtest"
 	"raftbank/internal/frontend/report"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 func runAt(tps float64) *result { return &result{Bench: &report.Bench{TPS: tps, Seconds: 2}} }

@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/transport"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 func record(id byte, from, to shard.Account) ledger.Record {

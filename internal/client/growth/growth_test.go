@@ -10,7 +10,7 @@ import (
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 func newBank() *sessiontest.Bank {

@@ -15,7 +15,7 @@ import (
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // smallBank has two clusters of three servers, accounts 1-10 and 11-20 with 10 each.

@@ -20,8 +20,8 @@ import (
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/storage/restore"
 	"raftbank/internal/support/freeport"
-	"raftbank/lab/process"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/process"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 func openBank(t *testing.T, topology *shard.Topology) *client.Client {

@@ -11,7 +11,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/storage/backup"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // backupOperator runs commands on a small bank and one directory of backups.

@@ -14,7 +14,7 @@ import (
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/support/freeport"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // TestSignedBackups follows an operator and an auditor. Package proof tests the forgeries of rows.

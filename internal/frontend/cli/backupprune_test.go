@@ -11,7 +11,7 @@ import (
 
 	"raftbank/internal/storage/agestore"
 	"raftbank/internal/storage/backup"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // TestPruneAndRedact follows an operator with encrypted backups. Package prune tests the failures.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/lab/certs"
+	"raftbank/lab/fixtures/certs"
 )
 
 func TestCertificateRenewal(t *testing.T) {

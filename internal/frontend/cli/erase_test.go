@@ -26,7 +26,7 @@ import (
 	"raftbank/internal/server/search"
 	"raftbank/internal/server/view"
 	"raftbank/internal/storage/backup"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // planting is a request with text about ANN. Its id, reference, date, metadata key and metadata value

@@ -9,7 +9,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 func contentOf(t *testing.T, name string) string {

@@ -9,7 +9,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // companyBank returns a function that runs a command, in which FILE is a file with a text. It checks

@@ -9,8 +9,8 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/lab/process"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/process"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // paidInClosedMonth returns a bank, and a file that it has paid in a month that is now closed.

@@ -14,7 +14,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi/query"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // A file that one release has paid or imported must be recognized by the next, or it is paid twice.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 func TestFilesWithEffectiveDates(t *testing.T) {

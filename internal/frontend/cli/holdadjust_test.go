@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 func TestHoldCommandsReportTheAppliedAmounts(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 func TestHoldFromPlacementToEnd(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/httpapi"
 	"raftbank/internal/text/human"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // story is a day of payments. A request is one of

@@ -16,8 +16,8 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/storage/backup"
 	"raftbank/internal/support/freeport"
-	"raftbank/lab/process"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/process"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // generation is a running bank of two clusters: an original, or one that was restored.

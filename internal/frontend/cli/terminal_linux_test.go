@@ -10,7 +10,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/frontend/cli/exit"
-	"raftbank/lab/process"
+	"raftbank/lab/fixtures/process"
 )
 
 // TestProgressIsNoData runs a file on a terminal: as JSON the progress stood between the lines, and its rate was nonsense at first.

@@ -13,7 +13,7 @@
 //
 // lint/run checks the modules with tsc and ESLint, against types generated from the OpenAPI
 // document: each request's method, route, parameters and body, and the use of its response. A route
-// that is not in the document is declared in lint/routes.d.ts. lab/browser presses every button.
+// that is not in the document is declared in lint/routes.d.ts. lab/suites/browser presses every button.
 //
 // Read first: files/main.js.
 package console

@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/bank"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // upgradedBank returns a client of a new bank at the highest format level.

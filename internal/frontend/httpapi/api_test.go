@@ -12,7 +12,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/serverapi/errcode"
-	"raftbank/lab/clienttest"
+	"raftbank/lab/fixtures/clienttest"
 )
 
 // TestWrongRequests sends what is refused before the bank is asked.

@@ -17,7 +17,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
-	"raftbank/lab/clienttest"
+	"raftbank/lab/fixtures/clienttest"
 )
 
 func batchLine(id, from, to string) string {

@@ -18,7 +18,7 @@
 // (examples.go), and name its types (schemas.go). Fields with the usual names get their patterns,
 // values and descriptions from fields.go. It returns one JSON value; a list takes after and limit
 // and returns next. Then run "go test ./internal/frontend/httpapi -run OpenAPI -rewrite", which names what
-// is missing and updates docs/openapi.json, and call the route in both drivers of lab/clients.
+// is missing and updates docs/openapi.json, and call the route in both drivers of lab/suites/clients.
 //
 // Read first: New in api.go, then transfers.go. books.go and reports.go have the company's books.
 package httpapi

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"raftbank/lab/clienttest"
+	"raftbank/lab/fixtures/clienttest"
 )
 
 // TestPlainHTTPExample runs examples/http/pay.sh, if curl is installed.

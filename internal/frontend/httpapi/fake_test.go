@@ -17,7 +17,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/serverapi/errcode"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
-	"raftbank/lab/clienttest"
+	"raftbank/lab/fixtures/clienttest"
 )
 
 // fetch sends a request that must succeed, and decodes the response.

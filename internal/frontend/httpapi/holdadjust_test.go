@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"raftbank/internal/core/ledger"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 func TestHoldsAreAdjustedDeclinedAndCancelled(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 func TestOwnersExtendAndListHolds(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // clientOf opens another client of a served bank.

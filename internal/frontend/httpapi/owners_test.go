@@ -9,7 +9,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/serverapi/errcode"
-	"raftbank/lab/clienttest"
+	"raftbank/lab/fixtures/clienttest"
 )
 
 // as is the API as the holder of an owner's token finds it.

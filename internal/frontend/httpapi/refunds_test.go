@@ -11,7 +11,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/support/requestlog"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // marketplace is a bank in which ann has paid the shops bob and carl, and a fee, in the transfer

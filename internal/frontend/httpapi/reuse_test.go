@@ -13,7 +13,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/serverapi/errcode"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // Request number i moves 1<<i units, so the final balances show exactly which requests moved money,

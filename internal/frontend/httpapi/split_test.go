@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 // Parent and child both have the rows from before their split, and the steps list each row once.

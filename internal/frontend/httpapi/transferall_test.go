@@ -7,7 +7,7 @@ import (
 	"raftbank/internal/client/clienthook"
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 func TestTransferAll(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"raftbank/client"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"raftbank/client"
-	"raftbank/lab/sessiontest"
+	"raftbank/lab/fixtures/sessiontest"
 )
 
 func TestRefusalWording(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// The tests in lab/compat compare this package with raftbank 0.1 itself. These cover the rules that a
+// The tests in lab/suites/compat compare this package with raftbank 0.1 itself. These cover the rules that a
 // run of it rarely reaches.
 
 // newShard returns C1, with accounts 1-10 that hold 10 each. C2 has 11-20 and C3 has 21-30.

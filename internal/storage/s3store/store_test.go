@@ -20,7 +20,7 @@ import (
 	"raftbank/internal/storage/backup"
 )
 
-// These tests need no S3 server. lab/offsite tests the store against a real one.
+// These tests need no S3 server. lab/suites/offsite tests the store against a real one.
 
 // isolate hides the machine's own settings and role, and sets the given variables.
 func isolate(t *testing.T, variables ...string) {

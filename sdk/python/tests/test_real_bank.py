@@ -204,7 +204,7 @@ def test_fixture_takes_decimal_places(raftbank_bank):
 
 def test_readme_runs(raftbank_bank, capsys):
     readme = (Path(__file__).parent.parent / "README.md").read_text(encoding="utf-8")
-    # lab/clients runs the blocks that begin with a file name, in real servers.
+    # lab/suites/clients runs the blocks that begin with a file name, in real servers.
     code = "\n".join(re.findall(r"```python\n(?!# \w+\.py)(.*?)```", readme, re.DOTALL))
     exec(code.replace("http://127.0.0.1:9000", raftbank_bank.url), {})
     output = capsys.readouterr().out

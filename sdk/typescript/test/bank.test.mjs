@@ -109,7 +109,7 @@ function runModule(input) {
 test("the README's code prints what it says", async (t) => {
   const bank = await temporaryBank();
   t.after(() => bank.close());
-  // lab/clients runs the block that begins with a file name, as a real server.
+  // lab/suites/clients runs the block that begins with a file name, as a real server.
   const code = readFileSync("README.md", "utf8").match(/(?<=```js\n)(?!\/\/ \w+\.mjs).*?(?=```)/gs).join("");
   const lines = runModule(code.replaceAll("http://127.0.0.1:9000", bank.url)).split("\n");
   const promised = code.match(/(?<=\/\/ prints ).*/g);

@@ -53,7 +53,7 @@ export const svg = (tag, attributes = {}, ...children) => build(document.createE
 
 /**
  * Creates a button. Without a handler, it submits its form.
- * @param {string} action names the button in the source. Write it as a literal: lab/browser fails
+ * @param {string} action names the button in the source. Write it as a literal: lab/suites/browser fails
  *   unless it has pressed a button for each one.
  * @param {Child} label
  * @param {(() => unknown) | null} onClick

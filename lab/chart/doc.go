@@ -1,7 +1,0 @@
-// Package chart checks what the Helm chart renders, without a Kubernetes cluster. It needs helm on
-// the PATH, which ".ci/run chart" installs:
-//
-//	go test -tags chart ./lab/chart
-//
-// lab/kube installs the chart, and tests the checks that compare values with an installed release.
-package chart

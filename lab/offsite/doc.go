@@ -1,9 +1,0 @@
-// Package offsite tests backups to a real S3-compatible server, and measures what frequent backups
-// cost. It needs SeaweedFS's program weed on the PATH, which ".ci/run offsite" installs:
-//
-//	go test -tags offsite -v ./lab/offsite
-//	go test -tags offsite -v ./lab/offsite -run S3/Disaster -every 1m -payers 64
-//	go test -tags offsite -v ./lab/offsite -run '^$' -bench . -benchtime 1x -timeout 20m
-//
-// The server listens only on loopback, and no test uses the machine's own AWS settings.
-package offsite

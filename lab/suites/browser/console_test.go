@@ -1,0 +1,114 @@
+//go:build browser
+
+package browser
+
+import (
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"sync/atomic"
+	"testing"
+)
+
+// TestConsole uses a protected bank as its operator and as a shop, and then the demo. Apart from the
+// first, each step opens accounts of its own, so it can be run alone with -run.
+func TestConsole(t *testing.T) {
+	pressed := map[string]bool{}
+	t.Run("bank", func(t *testing.T) {
+		b := &proxiedBank{bank: startProtected(t)}
+		p := browse(t, b.startProxy(t))
+		p.pressed = pressed
+		p.signIn(b.token)
+		for _, step := range []struct {
+			name string
+			test func(*page, *proxiedBank)
+		}{
+			{"empty", testEmptyBank}, {"pay", testPay}, {"refund", testRefund}, {"refund shares", testRefundShares}, {"lost response", testLostResponse},
+			{"holds", testHolds}, {"search", testSearch}, {"account", testAccount}, {"maximum balance", testMaxBalance}, {"support", testSupport},
+			{"past", testPast}, {"adjusted holds", testAdjustedHolds}, {"force", testForce},
+			{"company parts", testCompanyParts}, {"opened capture", testOpenedCapture}, {"company costs", testCompanyCosts}, {"shortfall", testShortfall},
+			{"other accounts", testOtherAccounts}, {"holds first on a phone", testHoldsFirstOnAPhone},
+			{"keyboard", testKeyboard}, {"phone", testPhone}, {"books", testBooks}, {"label", testLabel}, {"nine places", testNinePlaces},
+			{"roles", testRoles}, {"shop", testShop},
+		} {
+			p.run(step.name, func(p *page) { step.test(p, b) })
+		}
+	})
+	t.Run("demo", func(t *testing.T) {
+		b := startDemo(t)
+		p := browse(t, b.url)
+		p.pressed = pressed
+		testMarket(p, b)
+		testFaults(p, b)
+		testGrow(p, b)
+		testTimelineAcrossSplit(p)
+		testInDoubt(p, b)
+	})
+	t.Run("every button", func(t *testing.T) {
+		actions := actionsInSource(t)
+		for _, action := range slices.Sorted(maps.Keys(actions)) {
+			if !pressed[action] {
+				t.Errorf("no test has pressed the button %q of %s", action, actions[action])
+			}
+		}
+		for action := range pressed {
+			if actions[action] == "" {
+				t.Errorf("the button %q was not found in the source, so others may have been missed too", action)
+			}
+		}
+	})
+}
+
+// actionsInSource returns the file of each button that the console can show, by its action. The
+// function button of dom.js is the only way to make one, which the type check and probe.js enforce.
+func actionsInSource(t *testing.T) map[string]string {
+	files, err := filepath.Glob("../../../internal/frontend/console/files/*.js")
+	must(t, err)
+	actions := map[string]string{}
+	for _, file := range files {
+		source, err := os.ReadFile(file)
+		must(t, err)
+		for _, m := range regexp.MustCompile(`(function )?\bbutton\((?:"([a-z-]+)",)?`).FindAllStringSubmatch(string(source), -1) {
+			switch action := m[2]; {
+			case m[1] != "":
+			case action == "":
+				t.Errorf("%s has a button whose action is not a literal", file)
+			case actions[action] != "":
+				t.Errorf("%s and %s both have a button %q", actions[action], file, action)
+			default:
+				actions[action] = filepath.Base(file)
+			}
+		}
+	}
+	return actions
+}
+
+// proxiedBank is a bank that the browser reaches through a proxy, which can lose responses.
+type proxiedBank struct {
+	*bank
+	// While losing is set, every PUT reaches the bank, but the browser gets a proxy's error.
+	losing atomic.Bool
+}
+
+func (b *proxiedBank) startProxy(t *testing.T) (address string) {
+	target, err := url.Parse(b.url)
+	must(t, err)
+	proxy := httputil.NewSingleHostReverseProxy(target)
+	proxy.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodPut || !b.losing.Load() {
+			proxy.ServeHTTP(w, r)
+			return
+		}
+		proxy.ServeHTTP(httptest.NewRecorder(), r)
+		http.Error(w, "Bad Gateway", http.StatusBadGateway)
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
+}

@@ -1,0 +1,25 @@
+// Package clients tests the HTTP API through programs that are generated from docs/openapi.json:
+//
+//	go test -tags clients ./lab/suites/clients
+//
+// It needs Python 3.11 or later and Node.js 20 or later, and installs pinned generators, linters
+// and schemathesis into a temporary directory. To keep them between runs, add -tools DIR.
+//
+// For each language, the test generates a client, lints and type-checks the example of
+// examples/clients and the driver in testdata, and runs both against a protected bank of real
+// processes. A proxy in between fails the test if the driver leaves out an operation, loses
+// responses to test the example's retries, and plays a later version with new fields and values.
+// Schemathesis then sends generated requests, and compares the responses with the document.
+//
+// Further tests run the examples that use the Python SDK. Those of examples/books and
+// examples/importer compare their figures with hledger's, and so need hledger.
+//
+// TestSDKScenarios runs the table in scenarios_test.go through sdk/python and sdk/typescript. The
+// drivers in testdata/sdk only make the calls, faults_test.go is the proxy, and oracle_test.go
+// checks the outcomes. The released SDKs run it too; see released_test.go.
+//
+// TestSDKInHosts runs a shop in real web servers and pools, and compares each of its answers with
+// the ledger. With -short, it uses fewer hosts and payments.
+//
+// Read first: TestClients and TestSDKScenarios.
+package clients

@@ -1,0 +1,100 @@
+//go:build compat
+
+package compat
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const (
+	exceptionsFile = "testdata/answers/exceptions.txt"
+	upgradePage    = "../../../docs/manual/11-upgrading.md"
+	changesPage    = "../../../docs/reference/changes.md"
+
+	replayPays = "a replay pays"
+)
+
+// exception is an answer that has changed on purpose.
+type exception struct {
+	title       string
+	upTo        string // the last version with the earlier answer
+	differences []string
+}
+
+func readExceptions(t *testing.T) (all []exception) {
+	for _, step := range readScript(t, exceptionsFile) {
+		if step.text == "" || step.text[0] == '#' {
+			continue
+		}
+		title, upTo, ok := strings.Cut(step.text, " | ")
+		if !ok || len(step.facts) == 0 {
+			t.Fatalf("%s:%d: want TITLE | VERSION, with the differences below it", exceptionsFile, step.line)
+		}
+		all = append(all, exception{title, upTo, step.facts})
+	}
+	return all
+}
+
+// exceptedDifferences returns the differences that the release must show for the requests that it is
+// sent. An exception's own version must show all of them, so that none can be unused.
+func (r release) exceptedDifferences(t *testing.T, sent []exchange) (all []string) {
+	for _, x := range readExceptions(t) {
+		last := releaseOf(t, x.upTo)
+		for _, d := range x.differences {
+			isSent := slices.ContainsFunc(sent, func(e exchange) bool { return strings.HasPrefix(d, e.name()+" => ") })
+			if r == last || isSent && r.before(t, last) {
+				all = append(all, d)
+			}
+		}
+	}
+	return all
+}
+
+// readUpgradeNotes returns the upgrade page, followed by the page that covers older releases.
+func readUpgradeNotes(t *testing.T) string {
+	newest, err := os.ReadFile(upgradePage)
+	must(t, err)
+	older, err := os.ReadFile(changesPage)
+	must(t, err)
+	return string(newest) + string(older)
+}
+
+// releaseOf looks up a version in the table of releases.
+func releaseOf(t *testing.T, version string) release {
+	row := regexp.MustCompile(`(?m)^\| ` + regexp.QuoteMeta(version) + ` \| ([0-9a-f]{7})`)
+	r := release(firstMatch(row, readUpgradeNotes(t)))
+	if !slices.Contains(releases(t), r) {
+		t.Fatalf("%s has no recorded release %q", changesPage, version)
+	}
+	return r
+}
+
+// TestAnswersOnTheUpgradePage checks that the upgrade notes list the exceptions, and warn of each one
+// whose replay pays.
+func TestAnswersOnTheUpgradePage(t *testing.T) {
+	const format = "%s | %s | a replay pays: %t\n"
+	var got, want []string
+	for _, x := range readExceptions(t) {
+		pays := slices.ContainsFunc(x.differences, func(d string) bool { return strings.HasSuffix(d, replayPays) })
+		want = append(want, fmt.Sprintf(format, x.title, x.upTo, pays))
+	}
+	sections := strings.Split(readUpgradeNotes(t), "\n### Answers that have changed\n")
+	for _, section := range sections[1:] {
+		_, table, _ := strings.Cut(section, "---|\n")
+		table, _, _ = strings.Cut(table, "\n\n")
+		for row := range strings.Lines(table) {
+			cells := strings.Split(strings.TrimPrefix(row, "| "), " | ")
+			got = append(got, fmt.Sprintf(format, cells[0], cells[1], strings.Contains(row, "**A replay pays.**")))
+		}
+	}
+	slices.Sort(got)
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
+		t.Errorf("%s and %s list:\n%s\n%s lists:\n%s", upgradePage, changesPage, got, exceptionsFile, want)
+	}
+}

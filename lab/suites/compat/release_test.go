@@ -1,0 +1,140 @@
+//go:build compat
+
+package compat
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"raftbank/lab/fixtures/process"
+)
+
+var (
+	scratch string   // for binaries and sources, until the tests end
+	current programs // of this working tree
+)
+
+func TestMain(m *testing.M) {
+	var err error
+	if scratch, err = os.MkdirTemp("", "compat"); err == nil {
+		current.server, err = buildCurrent()
+		current.client = current.server
+	}
+	if err == nil {
+		_, err = process.Build(scratch, "raftlab") // deprecated commands look for it beside raftbank
+	}
+	code := 1
+	if err == nil {
+		code = m.Run()
+	} else {
+		fmt.Fprintln(os.Stderr, err)
+	}
+	_ = os.RemoveAll(scratch)
+	os.Exit(code)
+}
+
+// buildCurrent builds this working tree as `make build` does. Like a release, the program then knows
+// its commit and reports it in JSON fields, even where Go leaves it out, such as with -buildvcs=false.
+func buildCurrent() (string, error) {
+	commit, err := exec.Command("../../../packaging/commit.sh").Output()
+	if err != nil {
+		return "", fmt.Errorf("packaging/commit.sh: %w", err)
+	}
+	return process.Build(scratch, "raftbank", fmt.Sprintf("-ldflags=-X 'raftbank/internal/support/buildinfo.linked=%s'", bytes.TrimSpace(commit)))
+}
+
+// release is the abbreviated commit of a release.
+type release string
+
+// releases returns all releases, oldest first.
+func releases(t *testing.T) (all []release) {
+	text, err := os.ReadFile("testdata/releases.txt")
+	must(t, err)
+	for _, commit := range strings.Fields(string(text)) {
+		all = append(all, release(commit[:7]))
+	}
+	return all
+}
+
+// before reports whether r is older than another release.
+func (r release) before(t *testing.T, other release) bool {
+	all := releases(t)
+	return slices.Index(all, r) < slices.Index(all, other)
+}
+
+func (r release) file(name string) string { return filepath.Join("testdata", string(r), name) }
+
+func (r release) has(name string) bool {
+	_, err := os.Stat(r.file(name))
+	return err == nil
+}
+
+// scripts returns the names of the release's scripts, without the extension.
+func (r release) scripts(t *testing.T) (names []string) {
+	paths, err := filepath.Glob(r.file("*.script"))
+	must(t, err)
+	if len(paths) == 0 {
+		t.Fatalf("release %s has no scripts", r)
+	}
+	for _, path := range paths {
+		names = append(names, strings.TrimSuffix(filepath.Base(path), ".script"))
+	}
+	return names
+}
+
+// tool runs a program in a directory, and returns its standard output.
+func tool(t *testing.T, dir, program string, args ...string) string {
+	t.Helper()
+	var errs bytes.Buffer
+	cmd := exec.Command(program, args...)
+	cmd.Dir, cmd.Stderr = dir, &errs
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s %s: %v\n%s%s", program, strings.Join(args, " "), err, out, &errs)
+	}
+	return string(out)
+}
+
+// source returns a directory with the release's source. With -short, it skips the test unless the
+// release is the newest.
+func (r release) source(t *testing.T) string {
+	if all := releases(t); testing.Short() && r != all[len(all)-1] {
+		t.Skip("-short runs this test only with the newest release")
+	}
+	return r.checkOut(t)
+}
+
+// checkOut returns a directory with the release's source, even with -short. A shallow clone fetches
+// it, and skips the test if that fails.
+func (r release) checkOut(t *testing.T) string {
+	dir := filepath.Join(scratch, string(r))
+	if _, err := os.Stat(dir); err == nil {
+		return dir
+	}
+	if exec.Command("git", "cat-file", "-e", string(r)+"^{commit}").Run() != nil {
+		if out, err := exec.Command("git", "fetch", "--quiet", "--unshallow").CombinedOutput(); err != nil {
+			t.Skipf("NOT TESTED: this clone lacks commit %s: %v: %s", r, err, out)
+		}
+	}
+	extract(t, strings.NewReader(tool(t, "../../..", "git", "archive", string(r))), dir)
+	return dir
+}
+
+// build returns the release's own raftbank. It skips the test if source does.
+func (r release) build(t *testing.T) programs { return compile(t, r.source(t)) }
+
+// compile builds the raftbank of a source tree. The build inherits CGO_ENABLED and GOFLAGS, so with
+// -trimpath it shares the build cache, although its directory is new.
+func compile(t *testing.T, dir string) programs {
+	binary := filepath.Join(dir, "bin", "raftbank")
+	if _, err := os.Stat(binary); err != nil {
+		tool(t, dir, "go", "build", "-buildvcs=false", "-o", filepath.Dir(binary)+"/", "./cmd/raftbank")
+	}
+	return programs{binary, binary}
+}

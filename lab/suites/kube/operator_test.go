@@ -1,0 +1,99 @@
+//go:build kube && linux
+
+package kube
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+)
+
+const chartDir = "../../../packaging/helm/raftbank"
+
+// operator runs commands on a workstation, among them the shell blocks of the chart's guide.
+type operator struct {
+	t      *testing.T
+	dir    string
+	env    []string
+	blocks map[string][]string // those that have not run yet, by heading
+}
+
+func newOperator(t *testing.T, env ...string) *operator {
+	o := &operator{t: t, dir: t.TempDir(), env: append(os.Environ(), env...), blocks: map[string][]string{}}
+	guide, err := os.ReadFile(chartDir + "/README.md")
+	must(t, err)
+	shellBlock := regexp.MustCompile("(?s)```sh\n(.*?)```")
+	for section := range strings.SplitSeq(string(guide), "\n## ") {
+		heading, _, _ := strings.Cut(section, "\n")
+		for _, block := range shellBlock.FindAllStringSubmatch(section, -1) {
+			o.blocks[heading] = append(o.blocks[heading], block[1])
+		}
+	}
+	return o
+}
+
+// follow runs the next block under a heading of the guide.
+func (o *operator) follow(heading string) {
+	o.t.Helper()
+	blocks := o.blocks[heading]
+	if len(blocks) == 0 {
+		o.t.Fatalf("the guide has no further block under %q", heading)
+	}
+	o.blocks[heading] = blocks[1:]
+	o.run(blocks[0])
+}
+
+// try runs commands until one fails. $CHART and functions are kept for later commands.
+func (o *operator) try(commands string) (string, error) {
+	const session = "touch .session; . ./.session; trap '{ declare -p CHART; declare -f; } >.session' EXIT\n"
+	ctx, cancel := context.WithTimeout(o.t.Context(), stepBound)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", session+commands)
+	cmd.Dir = o.dir
+	cmd.Env = o.env
+	cmd.WaitDelay = 5 * time.Second
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+// run runs commands that must succeed, and returns their output.
+func (o *operator) run(commands string) string {
+	o.t.Helper()
+	began := time.Now()
+	out, err := o.try(commands)
+	o.t.Logf("%s\n%s--- %.1f s", commands, out, time.Since(began).Seconds())
+	if err != nil {
+		state, _ := o.try("kubectl get pods -A -o wide; kubectl events -A --types Warning")
+		o.t.Fatalf("%v\n%s", err, state)
+	}
+	return out
+}
+
+// wantRefusal runs a command that must fail with a message.
+func (o *operator) wantRefusal(command, message string) {
+	o.t.Helper()
+	out, err := o.try(command)
+	if err == nil || !strings.Contains(out, message) {
+		o.t.Fatalf("%s: %v, want a failure with %q:\n%s", command, err, message, out)
+	}
+}
+
+// await repeats a command until it succeeds.
+func (o *operator) await(command string) {
+	o.t.Helper()
+	await(o.t, command, func() error {
+		_, err := o.try(command)
+		return err
+	})
+}
+
+func (o *operator) read(file string) string {
+	text, err := os.ReadFile(filepath.Join(o.dir, file))
+	must(o.t, err)
+	return strings.TrimSpace(string(text))
+}

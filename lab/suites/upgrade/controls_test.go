@@ -1,0 +1,115 @@
+//go:build upgrade
+
+package upgrade
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/lab/fixtures/process"
+)
+
+// Requests that format level 5 decides differently. The first two take a suffix for their id.
+const (
+	passThrough = "transfer 1 2 2 + 2 1001 1 -o json --id through-" // 2 may not pay
+	ownRefund   = "refund saved 1.00 -o json --id back-"            // ben:eur is above its cap
+	sweepWithin = "transfer 3 4 all --force -o json --id within"
+	sweepAcross = "transfer 5 1005 all --force -o json --id across"
+)
+
+// TestControlsWaitForTheUpgrade checks that the rules of format level 5 begin with upgrade finish, and
+// do not change what was decided before.
+func TestControlsWaitForTheUpgrade(t *testing.T) {
+	fromReleases(t, []release{lastOfLevel4}, controlsWaitForTheUpgrade)
+}
+
+func controlsWaitForTheUpgrade(t *testing.T, u *upgrade) {
+	u.must(u.unbuilt)
+	if u.oldLevel != ledger.LevelCorrections {
+		t.Skip("the release does not have format level 4")
+	}
+	for _, line := range []string{
+		"account set 2 --state no_debits",
+		"account set 3 --state frozen",
+		"account set 5 --state frozen",
+		"account open ben:eur --currency EUR",
+		"account open ben:pot --currency EUR",
+		"transfer @world ben:eur 20.00",
+		"transfer ben:eur ben:pot 10.00 --id saved",
+		"account set ben:eur --max-balance 5.00",
+	} {
+		u.runOld(0, line)
+	}
+
+	stages := [][]int{{1, 4, 7}, {2, 3, 5, 6, 8, 9}}
+	for stage, servers := range stages {
+		for _, n := range servers {
+			u.restart(n, u.new)
+		}
+		u.run(0, fmt.Sprint(passThrough, stage))
+		u.run(0, fmt.Sprint(ownRefund, stage))
+		u.run(2, sweepWithin, "upgrade finish")
+		u.run(2, sweepAcross, "upgrade finish")
+		u.run(0, "check conservation") // compares the replicas of both versions
+	}
+	u.raise(1)
+	u.run(2, sweepAcross, "upgrade finish") // the payee's cluster is still behind
+	u.run(0, "upgrade finish", "The upgrade is finished")
+
+	checkAnswers := func() {
+		for stage := range stages {
+			u.run(0, fmt.Sprint(passThrough, stage))
+			u.run(0, fmt.Sprint(ownRefund, stage))
+		}
+		u.run(3, passThrough+"late", `"reason":"no_debits"`)
+		u.run(3, ownRefund+"late", `"reason":"max_balance"`)
+		u.run(0, sweepWithin, `"amount":"10"`)
+		u.run(0, sweepAcross, `"amount":"10"`)
+		for account, want := range map[string]int{"2": 12, "ben:eur": 1200, "3": 0, "4": 20, "5": 0, "1005": 20} {
+			u.run(0, "account show -o json "+account, fmt.Sprintf(`"balance":"%d"`, want))
+		}
+	}
+	checkAnswers()
+	u.oldClientMeetsControls()
+	u.restoreFromBackup()
+	checkAnswers()
+}
+
+func (u *upgrade) oldClientMeetsControls() {
+	u.runOld(0, passThrough+"0")
+	u.runOld(3, passThrough+"old", `"reason":"no_debits"`)
+	u.runOld(3, ownRefund+"old", `"reason":"max_balance"`)
+	for account, amount := range map[string]int{"3": -10, "4": 10, "5": -10, "1005": 10} {
+		u.runOld(0, "history -o json "+account, fmt.Sprintf(`"amount":"%d"`, amount), `"forced":true`)
+	}
+	for _, id := range []string{"within", "across"} {
+		u.runOld(0, "resolve -o json "+id, `"outcome":"committed"`)
+		u.runOld(3, "cancel -o json "+id, `"outcome":"committed"`)
+		u.runOld(0, "get-transfer -o json "+id, `"outcome":"committed"`)
+	}
+	u.runOld(0, "audit -o json", `"ok":true`)
+}
+
+// restoreFromBackup takes a backup, verifies it, and replaces the bank with the restored one.
+func (u *upgrade) restoreFromBackup() {
+	backups := filepath.Join(u.Dir, "backups")
+	restored := filepath.Join(u.Dir, "restored")
+	u.run(0, "backup "+backups)
+	u.run(0, "backup verify "+backups)
+	u.must(u.Kill(u.All()...))
+	u.run(0, "restore "+backups+" --to "+restored)
+	for _, n := range u.All() {
+		u.must(os.RemoveAll(u.DataDir(n)))
+		u.must(os.Rename(filepath.Join(restored, fmt.Sprint(n)), u.DataDir(n)))
+	}
+	u.must(os.Rename(filepath.Join(restored, "bank.key"), filepath.Join(u.Dir, "bank.key")))
+	u.must(u.Start(u.All()...))
+	_, err := process.Await(runBound, "the restored bank passes an audit", func() (bool, string) {
+		o := u.command(u.new, "audit")
+		return o.Code == 0, o.String()
+	})
+	u.must(err)
+}
