@@ -11,43 +11,46 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// blockKind says why a block was written.
+// blockKind is the type of a block. Its values are stored on disk.
 type blockKind uint8
 
 const (
 	// blockData carries a HardState, entries, or both.
 	blockData blockKind = 1
-	// blockMark proves that the blocks before it were synced; it may carry a HardState.
+	// blockMark proves, through the syncedEnd in its header, that the blocks before it were synced.
+	// It may carry a HardState.
 	blockMark blockKind = 2
-	// blockSeal ends a segment: the log goes on in the next one, which is there already.
+	// blockSeal ends a segment. The log continues in the next segment, which already exists.
 	blockSeal blockKind = 3
-	// blockReset says that the log begins anew behind its one entry, of which index and term alone count:
-	// a checkpoint holds what was before.
+	// blockReset discards all earlier entries, because a checkpoint has replaced them. Its single
+	// entry has no data, and gives the index and term of the checkpoint's last entry.
 	blockReset blockKind = 4
 )
 
 const (
 	blockMagic uint32 = 0x4b4c4252 // "RBLK"
-	// blockHeaderSize is magic, CRC, number of the segment, number, end of the synced part, length, kind.
+	// blockHeaderSize covers magic, CRC, segment number, block number, synced offset, payload
+	// length and kind.
 	blockHeaderSize = 4 + 4 + 8 + 8 + 8 + 4 + 4
-	// blockAlign is the smallest unit that a disk writes. A block never shares one with another.
+	// blockAlign is the sector size, the smallest unit that a disk writes. Two blocks never share a
+	// sector.
 	blockAlign = 512
-	// maxBlockBytes bounds a block's payload: far above what raft appends in one turn.
+	// maxBlockBytes limits a block's payload. It is far more than Raft appends in one turn.
 	maxBlockBytes = 256 << 20
 )
 
-// blockMeta is a block's header without its checksum.
+// blockMeta holds the header fields that describe a block's kind and position.
 type blockMeta struct {
 	kind    blockKind
-	segment uint64 // number of the one that it was written to
-	number  uint64 // from 1, without gaps, over all segments
-	// syncedEnd is the offset in this segment below which everything was synced when the block was
-	// written; earlier segments were synced whole.
+	segment uint64 // number of the segment to which the block was written
+	number  uint64 // from 1, without gaps across all segments
+	// syncedEnd is the offset up to which this segment was synced when the block was written. All
+	// earlier segments were completely synced.
 	syncedEnd int64
 }
 
-// finishBlock fills in the header of b, whose first blockHeaderSize bytes are free and whose rest is
-// the payload.
+// finishBlock writes the header, with its checksum, into the first blockHeaderSize bytes of b. The
+// rest of b is the payload.
 func finishBlock(b []byte, seed uint32, m blockMeta) {
 	le := binary.LittleEndian
 	le.PutUint32(b, blockMagic)
@@ -59,13 +62,14 @@ func finishBlock(b []byte, seed uint32, m blockMeta) {
 	le.PutUint32(b[4:], datadir.Checksum(seed, b[8:]))
 }
 
-// ofSegment reports whether a block was written to the segment of that number, and not to the one that the file was before.
+// ofSegment reports whether the header at the start of raw names the given segment. A recycled file
+// still contains blocks that name an earlier one.
 func ofSegment(raw []byte, segment uint64) bool {
 	return binary.LittleEndian.Uint64(raw[8:]) == segment
 }
 
-// blockLength returns what the header at the start of raw says of the payload's length, if it is one of that
-// segment. The checksum is not looked at.
+// blockLength returns the payload length from the header at the start of raw. ok is false unless
+// that is a plausible header of the given segment. It does not verify the checksum.
 func blockLength(raw []byte, segment uint64) (n int, ok bool) {
 	le := binary.LittleEndian
 	if len(raw) < blockHeaderSize || le.Uint32(raw) != blockMagic || !ofSegment(raw, segment) {
@@ -74,10 +78,11 @@ func blockLength(raw []byte, segment uint64) (n int, ok bool) {
 	return int(le.Uint32(raw[32:])), le.Uint32(raw[32:]) <= maxBlockBytes
 }
 
-// decodeBlock reads the block at the start of raw; ok is false if none of that segment is there.
-// The payload is a part of raw.
-// Errors: errUnknownFormat, for an intact block of a kind that this version does not know. Such a
-// block must not be taken for a torn tail, which recovery would erase.
+// decodeBlock decodes the block at the start of raw. ok is false if there is no intact block of the
+// given segment. The payload aliases raw.
+//
+// It returns errUnknownFormat for an intact block of a kind that this version does not know. Such a
+// block must not be mistaken for a torn tail, which recovery would erase.
 func decodeBlock(raw []byte, seed uint32, segment uint64) (m blockMeta, payload []byte, ok bool, err error) {
 	le := binary.LittleEndian
 	length, ok := blockLength(raw, segment)
@@ -98,13 +103,15 @@ func decodeBlock(raw []byte, seed uint32, segment uint64) (m blockMeta, payload 
 	return m, raw[blockHeaderSize:end:end], true, nil
 }
 
-// blockSpace returns the bytes of a segment that a block with that payload takes.
+// blockSpace returns how many bytes a block with a payload of the given length occupies in a
+// segment, including header and padding.
 func blockSpace(payload int) int64 {
 	n := int64(blockHeaderSize + payload)
 	return (n + blockAlign - 1) / blockAlign * blockAlign
 }
 
-// hardState is raft's HardState by value. The zero value says that none was stored.
+// hardState is raftpb.HardState as a comparable value. The zero value means that none has been
+// stored.
 type hardState struct {
 	term, vote, commit uint64
 }
@@ -137,20 +144,21 @@ func appendPayload(b []byte, hs *hardState, entries []*raftpb.Entry) []byte {
 	return b
 }
 
-// errUnknownFormat says that an intact block has a kind or flags that this version does not know.
+// errUnknownFormat means that an intact block has a kind or flags that this version does not know.
 var errUnknownFormat = errors.New("a format that this program does not support")
 
-// formatError reports an errUnknownFormat of the block at an offset of a segment. Kinds and flags
-// are only ever added, so a newer version wrote the block.
+// formatError turns an errUnknownFormat into a datadir.ErrNewerFormat that names the segment and
+// offset. Kinds and flags are only ever added, so a newer version must have written the block.
 func formatError(name string, off int64, err error) error {
 	return datadir.Explain(datadir.ErrNewerFormat, "cannot read %s: the block at offset %d has %v: it was written by a newer version. "+
 		"Keep the data as it is, and start the newer raftbank", name, off, err)
 }
 
-// errPayload says that a payload is not one; its block's checksum was right, so the writer was wrong.
+// errPayload means that a payload is malformed although its checksum is correct, which points to a
+// bug in the writer.
 var errPayload = errors.New("content cannot be decoded")
 
-// decodePayload reads what appendPayload wrote. The entries' data is a part of p.
+// decodePayload is the inverse of appendPayload. The entries' data aliases p.
 func decodePayload(p []byte) (hs *hardState, entries []*raftpb.Entry, err error) {
 	r := codec.NewReader(p)
 	switch flags := r.Byte(); flags {
@@ -161,7 +169,7 @@ func decodePayload(p []byte) (hs *hardState, entries []*raftpb.Entry, err error)
 		return nil, nil, fmt.Errorf("%w (payload flags %#x)", errUnknownFormat, flags)
 	}
 	count := r.Uvarint()
-	// An entry takes at least three bytes, so a count above that is no reason to allocate.
+	// Reject an impossible count before allocating for it. Every entry takes at least three bytes.
 	if r.Err() != nil || count > uint64(r.Len()) {
 		return nil, nil, fmt.Errorf("%w: too short for its %d entries", errPayload, count)
 	}
@@ -178,7 +186,8 @@ func decodePayload(p []byte) (hs *hardState, entries []*raftpb.Entry, err error)
 	return hs, entries, nil
 }
 
-// entrySlab holds an entry with what its pointers point to, in one allocation.
+// entrySlab holds an entry together with the values that its pointer fields refer to, so that
+// decoding an entry takes one allocation.
 type entrySlab struct {
 	entry       raftpb.Entry
 	term, index uint64
@@ -191,7 +200,8 @@ func decodeEntry(r *codec.Reader, index uint64) *raftpb.Entry {
 	s.typ = raftpb.EntryType(r.Byte())
 	s.entry.Term, s.entry.Index = &s.term, &s.index
 	if s.typ != raftpb.EntryType_EntryNormal {
-		// raft leaves the type of a normal entry unset; so does the entry that comes back.
+		// Raft leaves the type of a normal entry unset, and the decoded entry must equal the
+		// original.
 		s.entry.Type = &s.typ
 	}
 	if n := r.Uvarint(); n > 0 {

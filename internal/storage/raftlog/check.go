@@ -9,20 +9,22 @@ import (
 	"raftbank/internal/storage/scrub"
 )
 
-// Check is the scrub.Source of an open log, for one step. Its units are segments. It judges only
-// the blocks that were synced when it began, so appends may continue while another goroutine uses it.
+// Check is the scrub.Source for one step of the scrub of an open log. Its units are segment
+// numbers. It verifies only the blocks that were synced when BeginCheck was called, so another
+// goroutine may use it while appends continue.
 type Check struct {
 	dir            *datadir.Dir
-	first, current uint64 // segments
-	syncedEnd      int64  // of the current one
+	first, current uint64 // numbers of the oldest and the current segment
+	syncedEnd      int64  // of the current segment
 	segmentBytes   int64
 	spare          bool // the segment after the current one must exist
 
-	damage  error  // the last that was found
-	damaged uint64 // its segment
+	damage  error  // the last damage found, or nil
+	damaged uint64 // number of the segment with that damage
 }
 
-// BeginCheck returns a check of the log as it is. The log must not be cut or moved until EndCheck.
+// BeginCheck returns a Check of the log's current contents. The caller must not compact the log
+// until it has called EndCheck, and MovePastDamage does nothing in that time.
 func (l *Log) BeginCheck() *Check {
 	l.health.checking = true
 	return &Check{
@@ -31,7 +33,7 @@ func (l *Log) BeginCheck() *Check {
 	}
 }
 
-// EndCheck takes what a check has found, which then shows in Damage.
+// EndCheck ends a check and records any damage that it found, which Damage then reports.
 func (l *Log) EndCheck(c *Check) {
 	l.health.checking = false
 	if c.damage != nil {
@@ -42,7 +44,8 @@ func (l *Log) EndCheck(c *Check) {
 // Checking reports whether a Check is in use.
 func (l *Log) Checking() bool { return l.health.checking }
 
-// Size implements scrub.Source. Only bytes that hold blocks count.
+// Size implements scrub.Source. The range includes the spare segment after the current one, but
+// bytes counts only the space that holds blocks.
 func (c *Check) Size() (end, bytes uint64, err error) {
 	return c.current + 2, (c.current-c.first)*uint64(c.segmentBytes) + uint64(c.syncedEnd), nil
 }
@@ -76,8 +79,8 @@ func (c *Check) verifySegment(number uint64) (used int64, err error) {
 	}
 	defer v.Close()
 	used, err = c.verifyBlocks(v, number)
-	// A start also reads the rest, and fails at an unreadable sector. This also brings back into the
-	// page cache what the next appends will change.
+	// Read the unused rest too, because Open does and would fail on an unreadable sector. This also
+	// reloads the pages that the next appends will modify into the page cache.
 	for off := used; off < v.size && err == nil; off += viewBytes {
 		_, err = v.bytes(off, viewBytes)
 		runtime.Gosched()
@@ -85,7 +88,8 @@ func (c *Check) verifySegment(number uint64) (used int64, err error) {
 	return used, err
 }
 
-// verifyBlocks reads up to the seal or the end of the synced blocks, and returns how far it got.
+// verifyBlocks checks an earlier segment up to its seal, and the current segment up to syncedEnd.
+// It returns the offset that it reached.
 func (c *Check) verifyBlocks(v *segmentView, number uint64) (int64, error) {
 	off, seed := int64(segmentHeaderSize), c.dir.Identity().Seed()
 	var previous blockMeta

@@ -10,8 +10,8 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// Trim drops entries up to an applied index from memory while they hold more than Options.MemoryBytes; they stay
-// on disk.
+// Trim evicts the oldest entries from memory once their data exceeds Options.MemoryBytes, until
+// half of that is left. It evicts only entries up to applied. They remain readable from disk.
 func (l *Log) Trim(applied uint64) {
 	if l.bytes <= l.memoryBytes {
 		return
@@ -25,14 +25,16 @@ func (l *Log) Trim(applied uint64) {
 	l.followFloor()
 }
 
-// SegmentFor returns the number of the segment from which a start must read if a checkpoint at index is its beginning. The log may
-// end before it, if the checkpoint comes from another replica.
+// SegmentFor returns the Start.Segment to record in a checkpoint at index: the first segment that
+// Open must scan to continue from that checkpoint. If the checkpoint comes from another replica,
+// index may be beyond the end of the log.
 func (l *Log) SegmentFor(index uint64) uint64 {
-	k, _ := l.segmentOf(min(index, l.last())) // if no segment has that entry, all of them follow it
+	k, _ := l.segmentOf(min(index, l.last())) // 0 on error: then scan all segments
 	return max(l.segments[k].number, l.health.firstSegment(index))
 }
 
-// BytesFrom returns about how many bytes of segments a member needs whose checkpoint reaches to an index.
+// BytesFrom estimates the size of the segments that must be retained for a member whose checkpoint
+// ends at index.
 func (l *Log) BytesFrom(index uint64) int64 {
 	n := len(l.segments) - 1
 	for n > 0 && (l.segments[n].first == 0 || l.segments[n].first > index) {
@@ -41,15 +43,16 @@ func (l *Log) BytesFrom(index uint64) int64 {
 	return int64(len(l.segments)-n) * l.segmentBytes
 }
 
-// Cut gives up segments that hold no entry from index on. A durable checkpoint must hold what they hold,
-// and no other member may need them.
+// Compact releases the segments before the one that holds entry index, and advances FirstIndex
+// accordingly. A durable checkpoint must cover the entries up to index. A follower that still needs
+// a released entry has to fetch a checkpoint instead.
 func (l *Log) Cut(index uint64) error {
 	if err := l.usable(); err != nil {
 		return err
 	}
 	k, err := l.segmentOf(index)
 	if err != nil || k == 0 {
-		return nil // nothing to give up; entry 0 is in no segment
+		return nil // nothing to release; entry 0 is in no segment
 	}
 	if c := &l.segments[k]; c.first > l.gone.Index {
 		l.gone.Index, l.gone.Term = c.first, c.term
@@ -65,12 +68,13 @@ func (l *Log) Cut(index uint64) error {
 	invariant.Sometimes("storage: cut the log")
 	l.segments = slices.Clone(l.segments[k:])
 	l.old = nil
-	// The names are not made durable: what comes back after a crash is given up again. Only a file that is to be used
-	// again must not (see reuseSegment).
+	// The directory is not synced, because a segment that reappears after a crash is harmless. That
+	// changes once its file is recycled, so reuseSegment syncs first.
 	return nil
 }
 
-// giveUp gives a segment's file a name that means nothing to a start, to be used again or deleted.
+// releaseSegment renames a segment's file so that Open ignores it. The file goes into the pool for
+// recycling, or is queued for deletion if the pool is full or the file has an unusual size.
 func (l *Log) giveUp(number uint64) error {
 	name := l.dir.File(datadir.Segments.Name(number))
 	info, err := l.dir.FS().Stat(name)
@@ -85,8 +89,9 @@ func (l *Log) giveUp(number uint64) error {
 	return l.dir.FS().Rename(name, free)
 }
 
-// Reset lets the log begin anew behind an index: a checkpoint holds everything up to it, and the log ends before
-// it. What the log held is given up.
+// Reset discards all entries and restarts the log after the entry with the given index and term.
+// Open calls it after a checkpoint from another replica, which ends with that entry, has been
+// installed. It panics if the log extends beyond index.
 func (l *Log) Reset(index, term uint64) error {
 	if err := l.usable(); err != nil {
 		return err
@@ -106,6 +111,7 @@ func (l *Log) Reset(index, term uint64) error {
 	if err := l.Cut(index); err != nil {
 		return err
 	}
-	// Surely gone: a later start that reads from behind the reset would take them for what comes before it.
+	// Make the removal of the old segments durable. If they reappeared, an Open that begins its
+	// scan after the reset block would take them for the preceding part of the log.
 	return l.dir.Sync()
 }

@@ -17,20 +17,24 @@ const (
 	doubtSize                = 3 * 8
 )
 
-// Doubt says that a start has discarded an unreadable last block. That was either a torn write, or
-// a block that the server had acknowledged. The zero value means no doubt.
+// A Doubt records that Open discarded an unreadable last block. The block was either a torn write,
+// which is harmless, or a complete one that was damaged later. In the second case the server may
+// have acknowledged entries that it no longer has, so it must restrict its part in elections until
+// it has caught up (see "server in doubt" in docs/internals/protocol.md). The zero value means no
+// doubt.
 type Doubt struct {
-	// Term is the last one in which the server can have acknowledged the block's entries.
+	// Term is the latest term in which the server can have acknowledged the block's entries.
 	Term uint64
 	// Segment and Offset say where the block was.
 	Segment uint64
 	Offset  uint64
 }
 
-// Doubt returns the doubt of this start, or of an earlier one if EndDoubt has not been called since.
+// Doubt returns the unresolved doubt, if any. A doubt survives restarts until EndDoubt is called.
 func (l *Log) Doubt() Doubt { return l.doubt }
 
-// EndDoubt durably records that the log lacks no committed entry that the server has acknowledged.
+// EndDoubt durably clears the doubt. The caller must have established that the log contains every
+// committed entry that the server has acknowledged.
 func (l *Log) EndDoubt() error {
 	name := l.dir.File(doubtName)
 	if err := l.dir.FS().Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -40,10 +44,12 @@ func (l *Log) EndDoubt() error {
 	return l.dir.Sync()
 }
 
-// recordDoubt returns the doubt of a start, and makes a new one durable. It must precede the
-// repairs, which destroy the evidence.
+// recordDoubt durably records and returns a new doubt if the scan found the remains of a block.
+// Otherwise it returns the doubt that an earlier Open recorded, if any. It must run before the
+// repairs, which zero the remains.
 func recordDoubt(d *datadir.Dir, s *scanner, segment uint64) (Doubt, error) {
 	doubt := Doubt{Term: max(s.hs.term, s.start.Term), Segment: segment, Offset: uint64(s.end)}
+	// In term 0 the server cannot have acknowledged anything.
 	if !s.discards || doubt.Term == 0 {
 		return readDoubt(d)
 	}
@@ -69,11 +75,13 @@ func readDoubt(d *datadir.Dir) (Doubt, error) {
 	return Doubt{Term: le.Uint64(body), Segment: le.Uint64(body[8:]), Offset: le.Uint64(body[16:])}, nil
 }
 
-// hasRemains reports whether a block was written at end, where the block numbered next is missing.
+// hasRemains reports whether the segment has traces of a block at or after end, the offset at which
+// block number next was expected.
 //
-// A header is recognized by any two of its magic, segment number and block number. Other bytes at
-// end count too, unless they can be stale. Stale bytes are followed by a header of an earlier
-// segment, because every reused file once ended with a seal.
+// A damaged header at end is recognized if any two of its magic, segment number and block number
+// match. After end, the magic and the segment number must both match. Other non-zero bytes at end
+// also count, unless they may be stale data in a recycled file. Stale data is always followed by a
+// header of an earlier segment, because every recycled file once ended with a seal.
 func (v *segmentView) hasRemains(end int64, segment, next uint64) (bool, error) {
 	le := binary.LittleEndian
 	written, reused := false, false

@@ -11,78 +11,101 @@ import (
 )
 
 const (
-	// defaultSegmentBytes is the size of a log segment if Options names none.
+	// defaultSegmentBytes is the default of Options.SegmentBytes.
 	defaultSegmentBytes = 8 << 20
-	// defaultMemory is how many bytes of entries are kept in memory if Options does not say. Followers that are further
-	// behind are served from the segments.
+	// defaultMemory is the default of Options.MemoryBytes. A follower that needs older entries is
+	// served from the segments.
 	defaultMemory = 32 << 20
 )
 
 // Options says how to open a log.
 type Options struct {
-	// SegmentBytes is the size of new segments, from 4 KiB to 1 GiB, rounded up to 512. Default 8 MiB. A larger block gets a
-	// segment of its own size.
+	// SegmentBytes is the size of new segments, from 4 KiB to 1 GiB, rounded up to a multiple of
+	// 512. A block that does not fit gets a larger segment of its own. Default 8 MiB.
 	SegmentBytes int64
-	// Voters are the raft ids of the group, returned by InitialState. It may be empty for a log
+	// Voters are the Raft ids of the group, which InitialState returns. It may be empty for a log
 	// that is only read.
 	Voters []uint64
-	// Start is the checkpoint from which the applied state is restored; the zero value says that all entries
-	// are needed.
+	// Start identifies the checkpoint from which the caller restores its state. The zero value
+	// means that there is no checkpoint, so the log must be complete from entry 1.
 	Start Start
-	// MemoryBytes is about how much of the entries' data Trim leaves in memory. Default 32 MiB.
+	// MemoryBytes is the amount of entry data in memory above which Trim evicts applied entries.
+	// Default 32 MiB.
 	MemoryBytes int64
 }
 
-// Start is the end of a checkpoint, where the log goes on.
+// Start is the position in the log at which a checkpoint ends. Replay begins with the entry after
+// it.
 type Start struct {
-	Index, Term uint64 // of the last applied entry
-	// Segment is the number of the log segment that holds entry Index; entries after it are there or in later ones.
+	Index, Term uint64 // of the checkpoint's last entry
+	// Segment is the first segment that Open must scan. All entries after Index are in this segment
+	// or later ones. See SegmentFor.
 	Segment uint64
 }
 
 var (
-	// ErrFailed says that an earlier write or sync failed: the log takes nothing more.
+	// ErrFailed means that the log accepts no more writes, because an earlier write or sync failed
+	// or the log is closed.
 	ErrFailed = errors.New("raft log has failed")
 	errClosed = errors.New("it is closed")
 )
 
-// Log is the raft log of one replica: blocks on disk, the newest entries in memory. It implements
-// raft.Storage. It belongs to one goroutine. A read of old entries that fails panics with a *datadir.ReadError,
-// unless it has met damage: see MovePastDamage.
+// Log is the Raft log of one replica. It implements raft.Storage, and is not safe for concurrent
+// use.
+//
+// Entries that have been evicted from memory are read back from their segments. If such a read
+// finds damage, the entries are reported as compacted (see MovePastDamage). Any other read error
+// causes a panic with a *datadir.ReadError.
 type Log struct {
 	dir          *datadir.Dir
 	segmentBytes int64
 	memoryBytes  int64
 	voters       []uint64
 
-	segment   *segment // where the next block goes
-	spare     bool     // the next segment lies ready, of the usual size
+	// segment is the current segment, to which blocks are appended.
+	segment *segment
+	// spare is true if the next segment already exists and has the size segmentBytes.
+	spare bool
+	// preparing is the task that creates the next segment, until awaitPreparation collects its
+	// result.
 	preparing *Preparation
 	unused    unusedFiles
 	next      uint64 // number of the next block
-	lastKind  blockKind
-	doubt     Doubt
+	// lastKind is the kind of the last block. Mark uses it to avoid redundant mark blocks.
+	lastKind blockKind
+	doubt    Doubt
 
+	// hs is the latest HardState that was passed to Append or recovered by Open.
 	hs hardState
-	// pending says that hs has not been written: a HardState without entries that needs no sync
-	// waits for the next block, so that a block is never followed by another without a sync between.
-	pending  bool
-	said     hardState        // by the blocks that were written
-	gone     Start            // the entry before the first that the log still has
-	span                      // in memory; base is at least first
-	segments []segmentContent // on disk, ascending; the last is the current one
-	old      *scanner         // of a segment that was read back
-	health   health
+	// hsPending is true while hs has not been written. A HardState that comes without entries and
+	// needs no sync (only its commit index changed) is deferred to the next block. This avoids
+	// writing a block that is followed by another with no sync in between.
+	pending bool
+	// hsWritten is the HardState as of the last block written.
+	said hardState
+	// compacted is the index and term of the entry before FirstIndex. Its Segment is not used.
+	gone Start
+	// span holds the newest entries in memory, up to LastIndex. Its base is at least
+	// compacted.Index. The entries after compacted.Index and up to base are only on disk.
+	span
+	// segments describes the segments on disk, in ascending order. The last is the current one.
+	segments []segmentContent
+	// cached holds the entries of the segment that was last read back from disk, or is nil.
+	old    *scanner
+	health health
 
 	written  Written
-	appended uint64
-	buf      []byte
-	failed   error // the first failed write or sync, or errClosed
+	appended uint64 // see Appended
+	buf      []byte // reused to encode blocks
+	failed   error  // the first failed write or sync, or errClosed
 }
 
-// Open reads the log, repairs a torn tail, and makes what it read durable. In a new directory
-// it creates the first segment. A directory has one open log.
-// Errors: datadir.ErrDamaged, with segment, offset, block and what to do; datadir.ErrForeignDir, datadir.ErrNewerFormat.
+// Open recovers the log: it reads the segments, zeroes a torn tail, and makes everything that it
+// read durable. In a new directory it creates the first segment. At most one Log may be open in a
+// directory.
+//
+// Errors: datadir.ErrDamaged (the message names the segment, offset and block, and says what to
+// do), datadir.ErrForeignDir, datadir.ErrNewerFormat.
 func Open(d *datadir.Dir, o Options) (*Log, error) {
 	size := o.SegmentBytes
 	if size == 0 {
@@ -128,7 +151,8 @@ func Open(d *datadir.Dir, o Options) (*Log, error) {
 	return l, nil
 }
 
-// segmentsToOpen lists the segments; it creates the first in a directory that never had one.
+// segmentsToOpen returns the numbers of the directory's segments in ascending order. If the
+// directory has never had a log, it creates the first segment.
 func segmentsToOpen(d *datadir.Dir, size int64) ([]uint64, error) {
 	if _, ok := d.Members(); !ok {
 		return nil, fmt.Errorf("data directory %s: a raft log needs founding members: SetMembers comes first", d.Path())
@@ -149,13 +173,14 @@ func segmentsToOpen(d *datadir.Dir, size int64) ([]uint64, error) {
 	return gens, d.SetHadLog()
 }
 
-// scan reads the segments from the checkpoint's on. It returns how many before that were not read.
+// scan reads the log from the checkpoint's segment on. skip is the number of earlier segments,
+// which it does not read.
 func scan(d *datadir.Dir, gens []uint64, start Start) (s *scanner, skip int, err error) {
 	relied := max(1, start.Segment)
 	start.Segment = 1
 	if start.Index > 0 {
-		// A log that was begun anew has given up the checkpoint's segment. Whether what is there reaches back to the
-		// checkpoint is checked in any case.
+		// A reset may have released the checkpoint's segment, so begin with the oldest one that
+		// exists. scanLog still checks that there is no gap after the checkpoint.
 		start.Segment = max(relied, gens[0])
 	}
 	for skip < len(gens) && gens[skip] < start.Segment {
@@ -169,24 +194,32 @@ func scan(d *datadir.Dir, gens []uint64, start Start) (s *scanner, skip int, err
 		s, err = scanLog(images, d.Identity().Seed(), start)
 	}
 	if err == nil && (s == nil || start.Segment > relied && !s.reset) {
-		// Nothing but a log that was begun anew may lack that segment: not one of which an unused segment is left.
+		// Only a reset block justifies the absence of that segment. Otherwise a directory that has
+		// lost everything but its empty spare segment would pass for a valid log.
 		err = datadir.Damaged(datadir.Segments.Name(relied), "is missing, but the checkpoint depends on it")
 	}
 	if err == nil && start.Segment > 1 && s.endImage == 0 && s.end == segmentHeaderSize {
-		// That block had the only copy of the term and vote that a start reads.
+		// The scan found no block at all. The missing first block had the only copy of the term and
+		// vote in the scanned segments.
 		err = datadir.Damaged(s.endName, "has no valid first block, but the checkpoint depends on it")
 	}
 	return s, skip, err
 }
 
-// takeScan takes over the entries that were read. earlier are the segments that were not.
+// adoptScan initializes the log's entries and its first index from a scan. earlier are the numbers
+// of the segments before the checkpoint's, which the scan skipped. They are kept for followers that
+// lag behind.
 func (l *Log) takeScan(s *scanner, earlier []uint64) error {
 	l.segments = s.segments
-	for i := len(earlier) - 1; i >= 0 && earlier[i]+1 == l.segments[0].number; i-- { // what lies before a gap was being cut
+	// Keep only those that are contiguous with the scanned ones. Segments before a gap are left
+	// over from an interrupted compaction.
+	for i := len(earlier) - 1; i >= 0 && earlier[i]+1 == l.segments[0].number; i-- {
 		l.segments = slices.Insert(l.segments, 0, segmentContent{number: earlier[i]})
 	}
 	for k := range l.segments {
-		// The first entry stands for what was cut or given up: its term is known, what comes before it is not.
+		// Find the oldest entry on disk. Raft needs the term of the entry before FirstIndex, so
+		// unless the log is complete from entry 1, the oldest entry counts as compacted and only
+		// supplies that term.
 		c, err := l.content(k)
 		if datadir.IsDamage(err) {
 			return l.skipDamagedSegments(s)
@@ -201,28 +234,34 @@ func (l *Log) takeScan(s *scanner, earlier []uint64) error {
 			break
 		}
 	}
+	// The log ends before the checkpoint or contradicts it, because the checkpoint was fetched from
+	// another replica.
 	if !s.joined || s.last() < s.start.Index || s.conflicts() {
 		return l.Reset(s.start.Index, s.start.Term)
 	}
 	l.span = s.span
+	// Determine baseTerm. It is already correct after a reset, and in a log that begins with entry
+	// 1.
 	switch {
 	case s.reset, s.base == 0:
 	case s.base == s.start.Index:
 		l.baseTerm = s.start.Term
 	default:
-		l.forget(1) // the term of the entry before it is not known
+		l.forget(1) // the base's term is unknown, so the first entry becomes the base
 	}
 	if s.reset || s.base == s.start.Index {
 		l.gone.Index, l.gone.Term = l.base, l.baseTerm
 	}
 	l.hs.atLeast(s.start)
 	if s.reset {
+		// Release any segments before the reset block that a crash has left.
 		return l.Cut(l.gone.Index)
 	}
 	return nil
 }
 
-// atLeast raises what the log says to what a checkpoint knows.
+// advanceTo raises the commit index and the term to those of a checkpoint, if they are lower.
+// Raising the term clears the vote.
 func (h *hardState) atLeast(start Start) {
 	h.commit = max(h.commit, start.Index)
 	if h.term < start.Term {
@@ -230,13 +269,14 @@ func (h *hardState) atLeast(start Start) {
 	}
 }
 
-// Append stores a HardState, entries, or both, as one block: one write, and one fdatasync if sync
-// is set. Entries replace what stood at their indexes and behind. The log keeps the entries: nobody
-// may change them. A HardState alone that needs no sync is written with the next block.
+// Append stores a HardState, entries, or both as one block, and calls fdatasync once if sync is
+// set. The entries replace any existing ones at the same or higher indexes. The log retains them,
+// so the caller must not modify them. A HardState without entries and without sync is not written
+// until the next block is.
 //
-// Any error is fatal for the process: what reached the disk is unknown, and every later call
-// fails with ErrFailed. Arguments that raft cannot produce (a gap, a change of a committed entry, a
-// term that goes back) panic.
+// Any error is fatal for the process, because it is unknown what reached the disk. Every later call
+// fails with ErrFailed. Append panics on arguments that Raft cannot produce, such as a gap, the
+// replacement of a committed entry, or a term that decreases.
 func (l *Log) Append(hs *raftpb.HardState, entries []*raftpb.Entry, sync bool) error {
 	if err := l.usable(); err != nil {
 		return err
@@ -256,7 +296,7 @@ func (l *Log) Append(hs *raftpb.HardState, entries []*raftpb.Entry, sync bool) e
 		return nil
 	}
 	if len(entries) > 0 && entries[0].GetIndex() <= l.base {
-		// Only entries that are applied leave memory, and those are never replaced.
+		// Only applied entries are evicted from memory, and Raft never replaces those.
 		panic(fmt.Sprintf("raftlog: entry %d replaces one that was trimmed up to %d", entries[0].GetIndex(), l.base))
 	}
 	if err := l.write(blockData, entries, sync); err != nil {
@@ -264,7 +304,7 @@ func (l *Log) Append(hs *raftpb.HardState, entries []*raftpb.Entry, sync bool) e
 	}
 	if len(entries) > 0 {
 		if l.old != nil && l.old.holds(entries[0].GetIndex()) {
-			l.old = nil // what was read back is replaced
+			l.old = nil // some of the cached entries have just been replaced
 		}
 		l.put(entries)
 		l.segments[len(l.segments)-1].note(entries[0])
@@ -272,8 +312,9 @@ func (l *Log) Append(hs *raftpb.HardState, entries []*raftpb.Entry, sync bool) e
 	return nil
 }
 
-// Mark writes and syncs a mark block if the last block is not one, or if a HardState waits to be
-// written. From then on, damage to the block before it can be told from a torn tail.
+// Mark writes and syncs a mark block if the last block is a data block, or if a deferred HardState
+// has not been written yet. Recovery can then distinguish damage to the previous block from a torn
+// tail.
 func (l *Log) Mark() error {
 	if err := l.usable(); err != nil {
 		return err
@@ -284,7 +325,7 @@ func (l *Log) Mark() error {
 	return l.write(blockMark, nil, true)
 }
 
-// Written counts what a log has given to its disk since it was opened.
+// Written counts the disk writes of a log since it was opened.
 type Written struct {
 	Bytes uint64 // of blocks, and of the zeros of new segments
 	Syncs uint64 // fsync and fdatasync calls, those of new segments included
@@ -295,10 +336,12 @@ func (w *Written) add(bytes, syncs uint64) { w.Bytes, w.Syncs = w.Bytes+bytes, w
 // Written returns what the log has written since it was opened. Only the log's goroutine may call it.
 func (l *Log) Written() Written { return l.written }
 
-// Appended returns how many bytes of entries a start would have to read that begins where this one did.
+// Appended returns the size in bytes of the entries that Open loaded, plus that of all blocks
+// written since. The difference between two results estimates how much more log a restart would
+// have to replay.
 func (l *Log) Appended() uint64 { return l.appended }
 
-// Files returns the files that the log counts on.
+// Files returns the files that must not disappear or be replaced while the log is open.
 func (l *Log) Files() []datadir.Watched {
 	files := []datadir.Watched{l.dir.Watched()}
 	for _, s := range l.segments {
@@ -307,7 +350,8 @@ func (l *Log) Files() []datadir.Watched {
 	return files
 }
 
-// Close marks the end of a healthy log, waits for its tasks, and closes its file. It does not close the Dir.
+// Close writes a final mark unless the log has failed, waits for background tasks, and closes the
+// current segment. It does not close the Dir.
 func (l *Log) Close() error {
 	if l.failed == errClosed {
 		return nil
@@ -328,7 +372,8 @@ func (l *Log) usable() error {
 	return nil
 }
 
-// fail remembers the first failure and says where it happened.
+// fail puts the log into the failed state, in which it refuses all writes. It returns the first
+// failure, annotated with the position at which it happened.
 func (l *Log) fail(action string, err error) error {
 	if l.failed == nil {
 		l.failed = fmt.Errorf("raft log %s: block %d at offset %d: %s: %w (this server must stop, because it cannot know how much was written to disk)",
@@ -337,10 +382,11 @@ func (l *Log) fail(action string, err error) error {
 	return l.failed
 }
 
-// write puts one block behind the last, with the HardState if that waits to be written. It goes to the next segment if this one has no
-// room for it and the seal.
+// write appends one block, which includes the HardState if that is pending. If the current segment
+// cannot fit both the block and a seal, write first rolls over to the next segment.
 func (l *Log) write(kind blockKind, entries []*raftpb.Entry, sync bool) error {
-	// The first block of a segment carries the HardState: earlier segments may be cut.
+	// The first block of a segment always carries the HardState, because earlier segments may be
+	// compacted. So the payload is encoded again after a rollover.
 	for rolled := false; ; rolled = true {
 		var hs *hardState
 		if l.pending || l.segment.off == segmentHeaderSize {
@@ -356,7 +402,7 @@ func (l *Log) write(kind blockKind, entries []*raftpb.Entry, sync bool) error {
 		if rolled || l.segment.off+space+blockAlign <= l.segment.capacity {
 			break
 		}
-		if err := l.rollover(space + blockAlign); err != nil { // with a HardState
+		if err := l.rollover(space + blockAlign); err != nil { // the block may grow by a HardState
 			return err
 		}
 	}
@@ -364,7 +410,8 @@ func (l *Log) write(kind blockKind, entries []*raftpb.Entry, sync bool) error {
 	return l.putBlock(l.buf, kind, sync)
 }
 
-// putBlock writes a block, whose payload is in b behind room for the header, at the current offset.
+// putBlock writes b as a block at the current offset. b consists of blockHeaderSize bytes for the
+// header, which putBlock fills in, followed by the payload.
 func (l *Log) putBlock(b []byte, kind blockKind, sync bool) error {
 	s := l.segment
 	finishBlock(b, l.dir.Identity().Seed(), blockMeta{kind: kind, segment: s.number, number: l.next, syncedEnd: s.syncedEnd})
@@ -392,15 +439,19 @@ func (l *Log) sync() error {
 	return nil
 }
 
-// rollover seals the segment and goes on in the next one, with room for a block of that many bytes.
-// The next segment is durable before the seal that promises it.
+// rollover seals the current segment and switches to the next, which will have at least space bytes
+// for blocks besides its seal. The next segment is made durable first, because recovery treats a
+// seal without a next segment as damage.
 func (l *Log) rollover(space int64) error {
 	next, err := l.nextSegment(max(l.segmentBytes, segmentHeaderSize+space+blockAlign))
 	if err != nil {
 		return l.fail("open the next segment", err)
 	}
 	var hs *hardState
-	if l.segment.off == segmentHeaderSize { // a block is too large for a segment in which nothing stands yet. What hs says may be true with it alone
+	// The segment is still empty, for example because the new block is too large for it. The seal
+	// is then its first block, and must carry a HardState. It cannot be l.hs, whose commit index
+	// may refer to entries that have not been written yet.
+	if l.segment.off == segmentHeaderSize {
 		hs = &l.said
 	}
 	if err := l.putBlock(appendPayload(make([]byte, blockHeaderSize), hs, nil), blockSeal, true); err != nil {

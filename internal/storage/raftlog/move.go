@@ -8,27 +8,33 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// A running server has every entry either applied or in memory, so it needs no peer to move past
-// damage in its log:
+// A running server can recover from damage to its log without help from a peer, because every entry
+// is either applied or still in memory. It moves past the damage in three steps:
 //
-//  1. The log continues in a new segment, whose first block has the HardState and a copy of all
-//     uncommitted entries. To a start, that is an ordinary replacement of those entries.
-//  2. The owner makes a checkpoint of all other entries, which names that segment or a later one.
-//  3. The earlier segments are removed. After a crash before this, a start does not need them.
+//  1. The log rolls over to a new segment, whose first block has the HardState and a copy of all
+//     uncommitted entries. To recovery, that looks like an ordinary replacement of those entries.
+//  2. The log's owner writes a checkpoint that covers all other entries and names that segment or a
+//     later one.
+//  3. The log removes the earlier segments. If the server crashes between steps 2 and 3, Open does
+//     not need them.
 
-// maxMovedBytes bounds the uncommitted entries that step 1 copies. With more, it waits.
+// maxMovedBytes limits the uncommitted entries that step 1 copies. If there are more, the step is
+// postponed.
 const maxMovedBytes = maxBlockBytes / 4
 
 // health is what an open log knows about damage to its segments.
 type health struct {
-	checking bool
-	damage   string // "": none is known
-	// moved is the segment of step 1, with the entry before those copied; zero until then.
+	checking bool   // true between BeginCheck and EndCheck
+	damage   string // description of the damage, or "" if none is known
+	// moved is set by step 1, and zero before it. It holds the new segment's number, and the index
+	// and term of the last committed entry at that time.
 	moved Start
-	// floor is moved of the last complete move: no segment has the entries up to it.
+	// floor is the value that moved had in the last completed move. The entries up to it are no
+	// longer on disk, but may still be in memory.
 	floor Start
 }
 
+// note records damage in a segment. If step 3 would not remove that segment, the move starts over.
 func (h *health) note(segment uint64, damage error) {
 	h.damage = datadir.What(damage)
 	if segment >= h.moved.Segment {
@@ -47,9 +53,12 @@ func (h *health) firstSegment(index uint64) uint64 {
 // Damage describes the damage that the log has not moved past yet, or returns "".
 func (l *Log) Damage() string { return l.health.damage }
 
-// MovePastDamage takes the next step, given the last durable checkpoint. If due is not 0, it waits
-// for a new checkpoint that reaches at least that index, even if the last one does already.
-// Any error is fatal, as one of Append is.
+// MovePastDamage performs the next step of recovering from known damage, if there is any.
+// checkpoint is the last durable checkpoint. If due is not 0, the caller must write a new
+// checkpoint at that index or later. It must do so even if the last checkpoint reaches that index,
+// because the new one has to name the new segment.
+//
+// Any error is fatal, as with Append.
 func (l *Log) MovePastDamage(checkpoint Start) (due uint64, err error) {
 	h := &l.health
 	if h.damage == "" || h.checking {
@@ -73,6 +82,7 @@ func (l *Log) MovePastDamage(checkpoint Start) (due uint64, err error) {
 	return 0, nil
 }
 
+// moveToNewSegment performs step 1, or does nothing if that has to be postponed.
 func (l *Log) moveToNewSegment() error {
 	commit := l.hs.commit
 	uncommitted := l.entries[commit-l.base:]
@@ -88,7 +98,7 @@ func (l *Log) moveToNewSegment() error {
 			return err
 		}
 	}
-	l.spare = false // it may be what is damaged
+	l.spare = false // recreate the spare segment, which may be the damaged one
 	if err := l.rollover(blockAlign); err != nil {
 		return err
 	}
@@ -102,7 +112,8 @@ func (l *Log) moveToNewSegment() error {
 	return l.Mark()
 }
 
-// removeBefore durably removes the segments before a number. Their files are not used again.
+// removeBefore durably removes all segments with a lower number. Their files may be damaged, so
+// they are not recycled.
 func (l *Log) removeBefore(number uint64) error {
 	for l.segments[0].number < number {
 		err := l.unused.discard(l.dir, l.dir.File(datadir.Segments.Name(l.segments[0].number)))
@@ -115,8 +126,9 @@ func (l *Log) removeBefore(number uint64) error {
 	return l.dir.Sync()
 }
 
-// followFloor gives up the entries of removed segments once they have left memory. Until then, a
-// follower that is only a little behind need not fetch a checkpoint.
+// compactToFloor advances FirstIndex past the entries whose segments a move has removed, but only
+// as far as they have also been evicted from memory. While they are in memory, a follower that is
+// slightly behind can catch up without fetching a checkpoint.
 func (l *Log) followFloor() {
 	oldest := l.health.floor
 	if l.base < oldest.Index {
@@ -127,8 +139,9 @@ func (l *Log) followFloor() {
 	}
 }
 
-// skipDamagedSegments continues an Open that has met damage before the checkpoint's segment, without
-// those segments. Only followers could have used them.
+// skipDamagedSegments handles damage that Open finds before the checkpoint's segment. It removes
+// all segments before that one and runs adoptScan again. Only lagging followers could have used
+// them.
 func (l *Log) skipDamagedSegments(s *scanner) error {
 	l.health = health{}
 	if err := l.removeBefore(s.start.Segment); err != nil {

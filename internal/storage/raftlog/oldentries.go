@@ -7,18 +7,22 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// segmentContent says where the entries of a segment begin.
+// segmentInfo records the index at which a segment's entries begin.
 type segmentContent struct {
 	number uint64
-	// first and term are of the lowest entry written to the segment, 0 if there is none. From the first write on,
-	// every entry behind it was discarded in all earlier segments: the last segment whose first is
-	// not above an index holds that entry.
+	// first and term identify the lowest entry written to the segment, and are 0 if it has no
+	// entries. Writing that entry superseded all entries from its index on in earlier segments. So
+	// entry i is in the last segment whose first is non-zero and at most i.
 	first, term uint64
-	known       bool // first is right; else the segment was not read since the log was opened
-	reset       bool // first is the marker of a reset: the segment has that entry's term, but not the entry
+	// known is false for a segment that Open skipped and that has not been read since. Only number
+	// is valid then.
+	known bool
+	// reset is true if first comes from a reset block. The segment then has that entry's index and
+	// term, but not its data.
+	reset bool
 }
 
-// note takes in the first of the entries of a block.
+// note updates c for a new block whose first entry is e.
 func (c *segmentContent) note(e *raftpb.Entry) {
 	if c.first == 0 || e.GetIndex() <= c.first {
 		c.first, c.term = e.GetIndex(), e.GetTerm()
@@ -32,7 +36,8 @@ func (c *segmentContent) noteReset(marker *raftpb.Entry) {
 	c.reset = true
 }
 
-// content returns where the entries of the k-th segment begin; it reads the segment if need be.
+// segmentInfoAt returns l.segments[k], after reading the segment if its first entry is not known
+// yet.
 func (l *Log) content(k int) (*segmentContent, error) {
 	c := &l.segments[k]
 	if !c.known {
@@ -45,7 +50,8 @@ func (l *Log) content(k int) (*segmentContent, error) {
 	return c, nil
 }
 
-// segmentOf returns the number in l.segments of the segment that holds entry i.
+// segmentOf returns the position in l.segments of the segment that holds entry i, or
+// raft.ErrCompacted if all segments begin after it.
 func (l *Log) segmentOf(i uint64) (int, error) {
 	for k := len(l.segments) - 1; k >= 0; k-- {
 		c, err := l.content(k)
@@ -59,7 +65,8 @@ func (l *Log) segmentOf(i uint64) (int, error) {
 	return 0, raft.ErrCompacted
 }
 
-// readOld reads the k-th segment back. The last one is kept: who asks for old entries asks for the next ones soon.
+// readOld reads the entries of l.segments[k] from disk, and records any damage in l.health. The
+// last segment read is cached, because a lagging follower reads old entries in order.
 func (l *Log) readOld(k int) (_ *scanner, err error) {
 	number := l.segments[k].number
 	defer func() {
@@ -70,11 +77,13 @@ func (l *Log) readOld(k int) (_ *scanner, err error) {
 	if l.old != nil && l.old.segments[0].number == number {
 		return l.old, nil
 	}
-	// Any checkpoint will do: the segment need not begin with entry 1.
+	// Any non-zero Index makes the scanner accept a segment that begins in the middle of the log.
 	s := newScanner(l.dir.Identity().Seed(), Start{Index: 1, Segment: number})
 	if err := s.image(0, imageOf(l.dir, number)); err != nil {
 		return nil, err
 	}
+	// The scan of the current segment must end at the write offset. Any other segment must end with
+	// a seal, which leaves s.end at 0.
 	name, end := datadir.Segments.Name(number), int64(0)
 	if number == l.segment.number {
 		end = l.segment.off
@@ -86,9 +95,12 @@ func (l *Log) readOld(k int) (_ *scanner, err error) {
 	return s, nil
 }
 
-// oldRange returns entries from lo up to but without hi that are not in memory: at least one, and perhaps not
-// all. After damage, all such entries count as compacted, so that raft sends a checkpoint instead.
-// Any other failure is a *datadir.ReadError, as a panic: raft would wait for ever.
+// oldRange reads entries in [lo, hi) that have been evicted from memory. It returns at least entry
+// lo, but stops at the end of that entry's segment.
+//
+// If it finds damage, all entries that are not in memory count as compacted from then on, so that
+// Raft sends the follower a checkpoint instead. Any other failure causes a panic with a
+// *datadir.ReadError: Raft cannot handle the error, and would wait forever.
 func (l *Log) oldRange(lo, hi uint64) ([]*raftpb.Entry, error) {
 	if lo <= l.gone.Index {
 		return nil, raft.ErrCompacted
@@ -111,10 +123,10 @@ func (l *Log) oldRange(lo, hi uint64) ([]*raftpb.Entry, error) {
 	if err != nil {
 		panic(&datadir.ReadError{Err: err})
 	}
-	end := min(hi, old.span.last()+1, l.base+1) // what is in memory may have been replaced since
+	end := min(hi, old.span.last()+1, l.base+1) // entries in memory may have replaced the cached ones
 	for _, c := range l.segments[k+1:] {
 		if c.first != 0 {
-			end = min(end, c.first) // what stands behind was replaced
+			end = min(end, c.first) // a later segment supersedes the entries from its first on
 		}
 	}
 	from, to := lo-old.base-1, end-old.base-1

@@ -8,7 +8,8 @@ import (
 )
 
 // Peek returns the data of the oldest non-empty normal entry in a data directory, without locking
-// or changing anything. It returns nil if it can read none; Open reports why.
+// or changing anything. It returns nil if it cannot read such an entry. It leaves the reporting of
+// errors to Open.
 func Peek(fsys vfs.FS, path string) []byte {
 	id, err := datadir.Whose(fsys, path)
 	if err != nil {

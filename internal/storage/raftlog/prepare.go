@@ -5,32 +5,36 @@ import (
 	"sync/atomic"
 )
 
-// A log that is never idle must not wait for its next segment: to fill one takes longer than many appends. So the
-// next one is made in the background, out of a segment that was cut if there is one. A file that is used again holds
-// blocks of the segment that it was, which never count: a block names its segment.
+// Filling a new segment with zeros takes as long as many appends, so a busy log must not wait for
+// it. The next segment is therefore prepared in the background, if possible by recycling the file
+// of a compacted segment. A recycled file needs no zeroing: its old blocks name their former
+// segment, so readers ignore them.
 
 const (
-	// prepareAt is the part of a segment, 1/prepareAt, behind which the next one is made ready.
+	// The next segment is prepared once 1/prepareAt of the current one is used.
 	prepareAt = 4
-	// poolSegments are kept to be used again. A checkpoint cuts about as many, so that no segment is filled anew for ever.
+	// poolSegments is the maximum number of files kept for recycling. A checkpoint releases about
+	// that many, so in the steady state no new segment has to be filled.
 	poolSegments = 10
 )
 
-// Preparation makes the next segment of a Log. The log takes note of its end when it is asked for the next preparation, or waits for
-// it when it needs the segment.
+// Preparation is the Task that creates a Log's next segment. The log collects its result in a later
+// call of Prepare, or waits for it if it needs the segment sooner.
 type Preparation struct {
 	size  int64
-	from  string // file of a segment that was cut; "": a new one
-	run   func() error
-	ended atomic.Bool
-	off   atomic.Bool // the log needs it no more
+	from  string       // file to recycle, or "" to create a new one
+	run   func() error // does the work once; later calls wait and return the same result
+	ended atomic.Bool  // run has finished
+	off   atomic.Bool  // the log is closing, so run does nothing if it has not begun
 }
 
-// Run makes the segment, durable under its name, on any goroutine. A second call waits for the end of the first.
-func (p *Preparation) Run() { _ = p.run() } // the log asks for the error
+// Run creates the segment and makes it durable under its final name. Any goroutine may call it. A
+// second call waits for the first to finish.
+func (p *Preparation) Run() { _ = p.run() } // the log collects the error later
 
-// Prepare follows an append. It returns what makes the next segment, for the caller to run, or nil if that segment is
-// ready, under way, or not needed soon. A preparation that has failed is an error, and fatal as one of Append is.
+// Prepare should be called after an append. It returns a Preparation for the caller to run, or nil
+// if the next segment is ready, is being prepared, or is not needed soon. If an earlier Preparation
+// failed, Prepare returns its error, which is fatal as with Append.
 func (l *Log) Prepare() (*Preparation, error) {
 	if l.preparing != nil && l.preparing.ended.Load() {
 		if err := l.prepared(); err != nil {
@@ -44,7 +48,8 @@ func (l *Log) Prepare() (*Preparation, error) {
 	return l.preparing, nil
 }
 
-// preparation returns what makes the next segment.
+// newPreparation returns a task that creates the next segment with the given size. It takes a file
+// from the pool if one fits.
 func (l *Log) preparation(size int64) *Preparation {
 	p := &Preparation{size: size}
 	if n := len(l.unused.pool); n > 0 && size == l.segmentBytes {
@@ -64,7 +69,8 @@ func (l *Log) preparation(size int64) *Preparation {
 	return p
 }
 
-// prepared waits for the end of the preparation, and takes note of it.
+// awaitPreparation waits for l.preparing to finish and records its result. If the task has not
+// begun, it runs on the calling goroutine.
 func (l *Log) prepared() error {
 	p := l.preparing
 	l.preparing = nil
@@ -72,6 +78,7 @@ func (l *Log) prepared() error {
 		return l.fail("prepare the next segment", err)
 	}
 	if p.from != "" {
+		// reuseSegment syncs the directory, the file, and the directory again.
 		l.written.add(segmentHeaderSize, 3)
 	} else {
 		l.written.add(uint64(p.size), 1+uint64((p.size+fillSyncBytes-1)/fillSyncBytes))
@@ -80,8 +87,8 @@ func (l *Log) prepared() error {
 	return nil
 }
 
-// nextSegment opens the next segment, for blocks that need a segment of that size. If it is being
-// prepared, it waits.
+// nextSegment opens the next segment, which must have the given size. It waits for a preparation in
+// progress, and creates the segment itself if no suitable one is ready.
 func (l *Log) nextSegment(size int64) (*segment, error) {
 	if l.preparing != nil {
 		if err := l.prepared(); err != nil {
@@ -98,7 +105,8 @@ func (l *Log) nextSegment(size int64) (*segment, error) {
 	return openSegment(l.dir, l.segment.number+1, size)
 }
 
-// abandonPreparation waits for a Run that has begun, keeps another from beginning, and removes what was to be used again.
+// abandonPreparation cancels a preparation that has not begun, or waits for one that has. It then
+// deletes the files in the pool.
 func (l *Log) abandonPreparation() {
 	if p := l.preparing; p != nil {
 		p.off.Store(true)
@@ -108,6 +116,8 @@ func (l *Log) abandonPreparation() {
 		}
 	}
 	for _, file := range l.unused.pool {
-		_ = l.dir.FS().Remove(file) // what stays, or is a segment by now, the next process finds
+		// Errors do not matter. The file may have become a segment, and the next process removes
+		// any leftovers.
+		_ = l.dir.FS().Remove(file)
 	}
 }

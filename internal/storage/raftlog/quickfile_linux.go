@@ -11,17 +11,22 @@ import (
 )
 
 const (
-	// quickBytes is how much is written and synced without giving up the processor.
+	// quickBytes is the most data between two syncs for which raw system calls are used.
 	quickBytes = 16 << 10
-	// slowSync is how long a sync may take at most for the next one to keep the processor. On a busy
-	// machine, a sync on a fast disk also takes a few milliseconds.
+	// slowSync is the duration of a sync above which the next sync uses an ordinary system call. It
+	// is generous, because on a busy machine even a fast disk takes a few milliseconds.
 	slowSync = 10 * time.Millisecond
 )
 
-// quickFile is a file of the log on a disk of this machine. Go's scheduler takes the processor from a goroutine that waits in a system
-// call and gives it back afterwards: at one transfer at a time that costs as much as the sync itself. So a small write, and its sync,
-// keep the processor. They last about 0.1 ms, and what arrives meanwhile would have to wait for the write's end anyhow. A disk that has
-// become slow gets ordinary calls, so that connections are read while it works.
+// quickFile is a segment file that makes small writes and their syncs with raw system calls, which
+// bypass Go's scheduler.
+//
+// During an ordinary blocking system call, the scheduler hands the goroutine's processor (its P) to
+// another thread, and the goroutine has to reacquire one afterwards. With one transfer in flight at
+// a time, that costs as much as the sync itself. A raw call keeps the processor, and so can delay
+// other goroutines. That is acceptable for about 0.1 ms, since requests that arrive meanwhile have
+// to wait for the write anyway. If the disk becomes slow, syncs use ordinary calls again, so that
+// connections are still read while the disk works.
 type quickFile struct {
 	vfs.File
 	fd       uintptr
@@ -29,7 +34,7 @@ type quickFile struct {
 	slow     bool // the last sync took longer than slowSync
 }
 
-// quick returns a file of vfs.Default with cheaper small writes. One goroutine may use it.
+// quick wraps a file of vfs.Default in a quickFile. The result is not safe for concurrent use.
 func quick(f vfs.File) vfs.File {
 	if f.Fd() == vfs.InvalidFd {
 		return f
@@ -37,7 +42,8 @@ func quick(f vfs.File) vfs.File {
 	return &quickFile{File: f, fd: f.Fd()}
 }
 
-// WriteAt implements vfs.File. What a quick write leaves, an ordinary one writes, or says why not.
+// WriteAt implements vfs.File. If the raw write fails or is short, an ordinary write completes it
+// or reports the error.
 func (f *quickFile) WriteAt(b []byte, offset int64) (int, error) {
 	written := 0
 	if f.unsynced += len(b); f.unsynced <= quickBytes {
@@ -61,7 +67,7 @@ func (f *quickFile) SyncData() (err error) {
 	} else if _, _, e := syscall.RawSyscall(syscall.SYS_FDATASYNC, f.fd, 0, 0); e == syscall.EINTR {
 		err = f.File.SyncData()
 	} else if e != 0 {
-		err = e // not tried again: a second sync may say nothing of what the first has lost
+		err = e // never retried: a second sync may succeed although the data is lost
 	}
 	f.unsynced, f.slow = 0, time.Since(start) > slowSync
 	return err

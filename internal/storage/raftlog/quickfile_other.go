@@ -4,5 +4,5 @@ package raftlog
 
 import "github.com/cockroachdb/pebble/v2/vfs"
 
-// quick exists where system calls can be made without telling Go's scheduler.
+// quick returns f unchanged. Raw system calls are used only on Linux on amd64 and arm64.
 func quick(f vfs.File) vfs.File { return f }

@@ -9,7 +9,7 @@ import (
 
 var _ raft.Storage = (*Log)(nil)
 
-// entryOverhead bounds the bytes that raft's encoding of an entry adds to its data.
+// entryOverhead is an upper bound on the bytes that Raft's encoding of an entry adds to its data.
 const entryOverhead = 32
 
 // InitialState returns the stored HardState, nil if there is none, and the configuration given by
@@ -22,9 +22,10 @@ func (l *Log) InitialState() (*raftpb.HardState, *raftpb.ConfState, error) {
 	return &raftpb.HardState{Term: new(l.hs.term), Vote: new(l.hs.vote), Commit: new(l.hs.commit)}, conf, nil
 }
 
-// Entries returns the entries from lo up to but without hi: at least one, else about maxSize bytes, and fewer where old
-// entries lie in another segment. The slice is the caller's; the entries are not to be changed. It implements
-// raft.Storage.
+// Entries implements raft.Storage. It returns the entries in [lo, hi), limited to about maxSize
+// bytes, but at least one if the range is not empty. If it has to read from disk, it also stops at
+// the end of a segment. The caller may append to the slice, but must not modify its elements or the
+// entries.
 func (l *Log) Entries(lo, hi, maxSize uint64) ([]*raftpb.Entry, error) {
 	if lo <= l.gone.Index {
 		return nil, raft.ErrCompacted
@@ -51,7 +52,8 @@ func (l *Log) Entries(lo, hi, maxSize uint64) ([]*raftpb.Entry, error) {
 	return out, nil
 }
 
-// Term returns the term of entry i, also of the one before FirstIndex. It implements raft.Storage.
+// Term implements raft.Storage. It returns the term of entry i, which may range from FirstIndex-1
+// to LastIndex.
 func (l *Log) Term(i uint64) (uint64, error) {
 	switch {
 	case i == l.gone.Index:
@@ -78,8 +80,9 @@ func (l *Log) FirstIndex() (uint64, error) { return l.gone.Index + 1, nil }
 // LastIndex returns the index of the last entry, 0 if there is none. It implements raft.Storage.
 func (l *Log) LastIndex() (uint64, error) { return l.last(), nil }
 
-// Snapshot always says that there is none: the log is cut only where no member needs it any more. It implements
-// raft.Storage.
+// Snapshot implements raft.Storage. It always reports that no snapshot is available, because the
+// log does not know about checkpoints. Package raftgroup overrides it to offer the replica's
+// checkpoint.
 func (l *Log) Snapshot() (*raftpb.Snapshot, error) {
 	return nil, raft.ErrSnapshotTemporarilyUnavailable
 }

@@ -12,47 +12,57 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// segmentImage is a segment as recovery sees it.
+// segmentSource names a segment for the scanner, and opens it on demand.
 type segmentImage struct {
 	name   string
 	number uint64
 	open   func() (*segmentView, error)
 }
 
-// repair is what must be written, and synced in any case, before the recovered log may be relied on.
+// A repair is a write that Open must make before the recovered log can be relied on. It rewrites
+// the blocks that are not proven to be synced, and zeroes the tail. The segment is synced even if
+// there is nothing to write.
 type repair struct {
-	image  int // index of the segment
+	image  int // position of the segment among those scanned
 	offset int64
 	data   []byte
-	zeros  int64 // behind the data
+	zeros  int64 // number of zero bytes to write after data
 }
 
-// scanner reads blocks in order. It keeps what the log holds up to the last block.
+// scanner replays blocks in order. It accumulates the HardState and the entries, and records where
+// the log ends.
 type scanner struct {
-	seed     uint32
-	next     uint64 // number of the block that must come
+	seed     uint32 // checksum seed of the directory
+	next     uint64 // number that the next block must have
 	lastKind blockKind
 	hs       hardState
 	span
-	segments []segmentContent // of the images read
+	segments []segmentContent // one for each segment whose blocks were read
 	repairs  []repair
-	// start is from where the log must be complete; joined says that an entry was read.
-	start  Start
+	// start is the checkpoint after which the log must be complete.
+	start Start
+	// anchored is true once span.base is known. Without a checkpoint the log must begin with entry
+	// 1, so it is true from the outset. Otherwise the first entry or reset block sets it.
 	joined bool
-	reset  bool // a block let the log begin anew behind base
+	// reset is true if a reset block was read.
+	reset bool
 
-	ended    bool // a position without the next block was found
-	discards bool // an unreadable block is there
-	endImage int
-	endName  string
-	end      int64 // offset of that position
-	capacity int64 // of that segment
-	spare    int64 // capacity of the segment after it, 0 if there is none
+	// ended is set at the first offset that does not hold the next block, which is the end of the
+	// log. The fields below it are valid only then.
+	ended    bool
+	discards bool   // the remains of an unreadable block follow the end
+	endImage int    // position of the end's segment among those scanned
+	endName  string // file name of that segment
+	end      int64  // offset of the end in that segment
+	capacity int64  // size of that segment
+	spare    int64  // size of the empty segment after it, or 0 if there is none
 }
 
-// scanLog reads a log from the segment on that a checkpoint names. The zero value of start with segment 1 says that the log begins with
-// entry 1. It writes nothing: the result says what to repair.
-// Errors: datadir.ErrDamaged, datadir.ErrNewerFormat, and those of reading.
+// scanLog reads the given segments, which must be consecutive and begin with start.Segment. If
+// start.Index is 0, the log must begin with entry 1. scanLog writes nothing: the result lists the
+// repairs that are needed.
+//
+// Errors: datadir.ErrDamaged, datadir.ErrNewerFormat, and I/O errors.
 func scanLog(images []segmentImage, seed uint32, start Start) (*scanner, error) {
 	s := newScanner(seed, start)
 	for i, img := range images {
@@ -77,7 +87,7 @@ func newScanner(seed uint32, start Start) *scanner {
 	return &scanner{seed: seed, next: 1, start: start, joined: start.Index == 0}
 }
 
-// image reads one segment.
+// scanSegment opens and reads one segment, which is the i-th of the scan.
 func (s *scanner) image(i int, img segmentImage) error {
 	v, err := img.open()
 	if err != nil {
@@ -91,7 +101,8 @@ func (s *scanner) image(i int, img segmentImage) error {
 	return errors.Join(err, v.Close())
 }
 
-// last returns the index of the last entry; before the first was read, the largest there is.
+// last returns the index of the last entry. Until the scanner is anchored it returns a huge index,
+// so that checkAppend accepts a first entry at any index.
 func (s *scanner) last() uint64 {
 	if !s.joined {
 		return math.MaxUint64 - 1
@@ -99,14 +110,16 @@ func (s *scanner) last() uint64 {
 	return s.span.last()
 }
 
-// conflicts reports whether the log holds another entry than the checkpoint's at its index. The checkpoint came from
-// another replica then, and what the log holds from there on was never committed.
+// conflicts reports whether the log's entry at the checkpoint's index has a different term than the
+// checkpoint. If so, the checkpoint came from another replica, and the log's entries from that
+// index on were never committed.
 func (s *scanner) conflicts() bool {
 	return s.holds(s.start.Index) && s.entries[s.start.Index-s.base-1].GetTerm() != s.start.Term
 }
 
-// segment reads the blocks of one segment, up to its seal or to the end of the log.
+// readBlocks replays the blocks of one segment, up to its seal or to the end of the log.
 func (s *scanner) segment(image int, img segmentImage, v *segmentView) error {
+	// proven is the offset up to which the blocks read so far show that the segment was synced.
 	off, proven := int64(segmentHeaderSize), int64(segmentHeaderSize)
 	s.segments = append(s.segments, segmentContent{number: img.number, known: true})
 	for off < v.size {
@@ -125,7 +138,8 @@ func (s *scanner) segment(image int, img segmentImage, v *segmentView) error {
 			return err
 		}
 		if off == segmentHeaderSize {
-			// A block here proves that the segment before it was synced to its end.
+			// A block in this segment proves that the previous segment was synced to its end, so
+			// that one needs no repair.
 			s.repairs = nil
 		}
 		off, proven = off+space, m.syncedEnd
@@ -140,7 +154,7 @@ func (s *scanner) segment(image int, img segmentImage, v *segmentView) error {
 	return s.addRepair(image, v, proven, off, v.size-off)
 }
 
-// apply takes in one block.
+// apply validates one block, and applies its HardState and entries to the scanner's state.
 func (s *scanner) apply(name string, off int64, m blockMeta, payload []byte) error {
 	hs, entries, err := decodePayload(bytes.Clone(payload))
 	state := s.hs
@@ -178,7 +192,7 @@ func (s *scanner) apply(name string, off int64, m blockMeta, payload []byte) err
 	return nil
 }
 
-// resetTo takes in a block that lets the log begin anew.
+// resetTo applies a reset block, which discards all entries read so far.
 func (s *scanner) resetTo(entries []*raftpb.Entry) error {
 	if len(entries) != 1 || entries[0].GetIndex() == 0 {
 		return fmt.Errorf("%w: a reset block must contain exactly one valid entry, and this one has %d", errPayload, len(entries))
@@ -189,9 +203,9 @@ func (s *scanner) resetTo(entries []*raftpb.Entry) error {
 	return nil
 }
 
-// judgeTail looks for blocks behind the position where the log seems to end. One that proves that the
-// position was synced, or that bears the number missing there, makes it damage; others are the
-// remains of writes that no sync confirmed.
+// checkTail searches the rest of the segment for intact blocks after the apparent end of the log.
+// The log is damaged if such a block records that the end offset was synced, or has the number that
+// was expected there. Any other block is left over from a write whose sync never completed.
 func (s *scanner) judgeTail(img segmentImage, v *segmentView) (err error) {
 	for off := s.end; off < v.size; off += blockAlign {
 		m, _, ok, err := v.block(off, s.seed, img.number)
@@ -209,7 +223,8 @@ func (s *scanner) judgeTail(img segmentImage, v *segmentView) (err error) {
 	return err
 }
 
-// afterEnd checks a segment behind the end of the log: one may be prepared, and it must be empty.
+// checkSpare checks a segment after the one in which the log ends. There may be one such segment,
+// prepared in advance, and it must not contain any block.
 func (s *scanner) afterEnd(image int, img segmentImage, v *segmentView) error {
 	for off := int64(segmentHeaderSize); off < v.size; off += blockAlign {
 		m, _, ok, err := v.block(off, s.seed, img.number)
@@ -227,6 +242,8 @@ func (s *scanner) afterEnd(image int, img segmentImage, v *segmentView) error {
 	return nil
 }
 
+// damage returns the error for a block that is missing at the end offset, although the block with
+// the given number, at offset off of file name, proves that it was written.
 func (s *scanner) damage(name string, number uint64, off int64) error {
 	invariant.Sometimes("storage: refused a damaged log")
 	return datadir.DamagedAt(
@@ -234,11 +251,12 @@ func (s *scanner) damage(name string, number uint64, off int64) error {
 		s.endName, s.next, s.end, number, off, name)
 }
 
-// addRepair notes that the bytes from proven to end were not yet shown to be synced, and that nothing may remain in as many bytes behind
-// them: a torn block could come back.
+// addRepair schedules a rewrite of the bytes in [proven, end), which are not known to be synced.
+// The repair also clears the next zeros bytes, so that no part of a torn write can be taken for a
+// valid block later.
 //
-// They are written again and not only synced: after a failed fsync the kernel may hold pages that
-// read well, count as clean, and never reached the disk.
+// A sync alone would not suffice. After a failed fsync, the kernel may keep pages that are readable
+// and marked clean, but never reached the disk.
 func (s *scanner) addRepair(image int, v *segmentView, proven, end, zeros int64) error {
 	data, err := v.bytes(proven, end-proven)
 	if err != nil {
@@ -249,8 +267,9 @@ func (s *scanner) addRepair(image int, v *segmentView, proven, end, zeros int64)
 	return nil
 }
 
-// checkStep says whether a HardState and entries may follow a log of last entries under prev. Raft
-// never moves term or commit back, never replaces a committed entry, and leaves no gap.
+// checkAppend returns an error unless state and entries may be appended to a log whose HardState is
+// prev and whose last index is last. Raft never decreases the term or the commit index, never
+// replaces a committed entry, and leaves no gaps.
 func checkStep(prev hardState, last uint64, state hardState, entries []*raftpb.Entry) error {
 	if len(entries) > 0 {
 		first := entries[0].GetIndex()

@@ -9,18 +9,20 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// Deleting a segment can take longer than many appends, so the log only renames it, and deletes the
-// file in the background. Every release removes files with such names at its start, so it does not
-// matter which of them a crash leaves.
+// Deleting a segment can take as long as many appends, so the log only renames the file, and
+// deletes it in the background. A crash may leave some of the renamed files. That is harmless,
+// because every version of raftbank removes files with datadir.TempSuffix at startup.
 
-// freeSuffix follows the name of a segment that the log has given up.
+// freeSuffix is appended to the file name of a released segment.
 const freeSuffix = ".free" + datadir.TempSuffix
 
-// Task is work on the log's files that any goroutine may run. The log learns its result by itself.
+// Task is background work on the log's files, which any goroutine may run. The caller need not
+// report its completion: the log collects the result itself.
 type Task interface{ Run() }
 
-// NextTask follows an append or a cut. It returns a task for the caller to run, or nil. A task that
-// has failed is an error, and fatal as one of Append is.
+// NextTask should be called after an append or a compaction. It returns a task for the caller to
+// run, or nil if there is none. If an earlier task failed, NextTask returns its error, which is
+// fatal as with Append.
 func (l *Log) NextTask() (Task, error) {
 	p, err := l.Prepare()
 	if err != nil {
@@ -36,20 +38,21 @@ func (l *Log) NextTask() (Task, error) {
 	return task, nil
 }
 
-// unusedFiles are the files of the segments that the log has given up.
+// unusedFiles tracks the files of released segments.
 type unusedFiles struct {
-	pool     []string // to be used again
+	pool     []string // to be recycled
 	surplus  []string // to be deleted
-	removing *removal // nil: none is under way
+	removing *removal // the deletion in progress, or nil
 }
 
-// discard takes a segment's name from its file, and queues the file for deletion.
+// discard renames a segment's file so that Open ignores it, and queues it for deletion.
 func (u *unusedFiles) discard(d *datadir.Dir, name string) error {
 	u.surplus = append(u.surplus, name+freeSuffix)
 	return d.FS().Rename(name, name+freeSuffix)
 }
 
-// nextRemoval returns the task that deletes the surplus, or nil if there is none or one is under way.
+// nextRemoval returns a task that deletes the surplus files. It returns nil if there are none, or
+// if the previous removal has not finished.
 func (u *unusedFiles) nextRemoval(d *datadir.Dir) (Task, error) {
 	if u.removing != nil && !u.removing.ended.Load() {
 		return nil, nil
@@ -66,7 +69,8 @@ func (u *unusedFiles) nextRemoval(d *datadir.Dir) (Task, error) {
 	return r, nil
 }
 
-// wait returns the result of the last removal. It runs one that has not begun.
+// wait waits for the current removal, if any, and returns its result. If the removal has not begun,
+// it runs on the calling goroutine.
 func (u *unusedFiles) wait() error {
 	r := u.removing
 	if r == nil {
@@ -76,7 +80,7 @@ func (u *unusedFiles) wait() error {
 	return r.run()
 }
 
-// close returns once all of the surplus is deleted.
+// close deletes all surplus files before it returns.
 func (u *unusedFiles) close(d *datadir.Dir) error {
 	return errors.Join(u.wait(), removeFiles(d, u.surplus))
 }
@@ -88,7 +92,7 @@ type removal struct {
 }
 
 // Run implements Task.
-func (r *removal) Run() { _ = r.run() } // the log asks for the error
+func (r *removal) Run() { _ = r.run() } // the log collects the error later
 
 func removeFiles(d *datadir.Dir, files []string) error {
 	for _, file := range files {

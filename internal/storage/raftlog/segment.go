@@ -13,15 +13,16 @@ import (
 
 const (
 	segmentMagic datadir.Magic = "RBANKLOG"
-	// segmentHeaderSize is the room of the header: a whole sector, so that no block shares it.
+	// segmentHeaderSize is the space reserved for the header. It is a whole sector, so that no
+	// block shares a sector with the header.
 	segmentHeaderSize = blockAlign
-	// minSegmentBytes leaves room for the header, a few blocks and the seal.
+	// minSegmentBytes is enough for the header, a few blocks and the seal.
 	minSegmentBytes = 8 * blockAlign
-	// maxSegmentBytes bounds the size of a file of the log.
+	// maxSegmentBytes limits the size of a segment file.
 	maxSegmentBytes = 1 << 30
 )
 
-// segment is one open file of the log.
+// segment is a segment file that is open for writing.
 type segment struct {
 	file      vfs.File
 	name      string
@@ -31,8 +32,9 @@ type segment struct {
 	syncedEnd int64 // everything below it is synced
 }
 
-// writeBlock writes a block at the current offset, its first sector last. A kill can interrupt a
-// long write, and without a header the remains cause no doubt.
+// writeBlock writes a block at the current offset. It writes the first sector, which has the
+// header, last. If the process is killed during a long write, the partial block then has no header,
+// and recovery does not raise a needless Doubt.
 func (s *segment) writeBlock(b []byte) error {
 	if len(b) > blockAlign {
 		if _, err := s.file.WriteAt(b[blockAlign:], s.off+blockAlign); err != nil {
@@ -49,8 +51,9 @@ func segmentHeader(d *datadir.Dir, number uint64, capacity int64) []byte {
 	return d.Header(segmentMagic, binary.LittleEndian.AppendUint64(body, uint64(capacity)))
 }
 
-// createSegment makes a zero-filled segment, durable under its final name. The zeros are written and
-// not only reserved: a later fdatasync then has no file system metadata to write.
+// createSegment creates a zero-filled segment and makes it durable under its final name. It writes
+// the zeros instead of only reserving the space, so that a later fdatasync has no file system
+// metadata to write.
 func createSegment(d *datadir.Dir, number uint64, capacity int64) error {
 	tmp := d.File(datadir.Segments.Name(number)) + datadir.TempSuffix
 	if err := fillSegment(d, tmp, number, capacity); err != nil {
@@ -59,7 +62,8 @@ func createSegment(d *datadir.Dir, number uint64, capacity int64) error {
 	return nameSegment(d, tmp, number)
 }
 
-// fillSyncBytes are synced at a time: the disk must not be kept busy for long while appends wait for it.
+// fillSyncBytes is how much of a new segment is written between syncs. One large sync would keep
+// the disk busy and delay appends.
 const fillSyncBytes = 2 << 20
 
 func fillSegment(d *datadir.Dir, name string, number uint64, capacity int64) error {
@@ -72,7 +76,7 @@ func fillSegment(d *datadir.Dir, name string, number uint64, capacity int64) err
 	for left := capacity; left > 0 && err == nil; {
 		n := min(left, int64(len(chunk)))
 		_, err = f.Write(chunk[:n])
-		clear(chunk) // of the header, and of what Write did to it: vfs allows that
+		clear(chunk) // remove the header; vfs also allows Write to modify its argument
 		if left -= n; err == nil && left > 0 && left%fillSyncBytes == 0 {
 			err = f.SyncData()
 		}
@@ -83,9 +87,11 @@ func fillSegment(d *datadir.Dir, name string, number uint64, capacity int64) err
 	return errors.Join(err, f.Close())
 }
 
-// reuseSegment makes a new segment out of a file that was one.
+// reuseSegment recycles the file of a released segment as a new segment. Only the header is
+// rewritten.
 func reuseSegment(d *datadir.Dir, old string, number uint64, capacity int64) error {
-	// From here on the file must not come back under its former name: its header says what it is now.
+	// Make the file's earlier rename durable first. After a crash, it must not reappear under its
+	// old segment name with the new number in its header.
 	if err := d.Sync(); err != nil {
 		return err
 	}
@@ -105,7 +111,7 @@ func reuseSegment(d *datadir.Dir, old string, number uint64, capacity int64) err
 	return nameSegment(d, old, number)
 }
 
-// nameSegment puts a complete file under a segment's name, durably.
+// nameSegment durably renames a complete file to the name of the given segment.
 func nameSegment(d *datadir.Dir, file string, number uint64) error {
 	name := d.File(datadir.Segments.Name(number))
 	if err := d.FS().Rename(file, name); err != nil {
@@ -120,7 +126,7 @@ func openSegment(d *datadir.Dir, number uint64, capacity int64) (*segment, error
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", name, err)
 	}
-	if d.FS() == vfs.Default { // and no layer of a test, which must see every call
+	if d.FS() == vfs.Default { // a test's file system wrapper must see every call
 		f = quick(f)
 	}
 	return &segment{file: f, name: name, number: number, capacity: capacity, off: segmentHeaderSize, syncedEnd: segmentHeaderSize}, nil

@@ -9,11 +9,11 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// viewBytes of a segment are read at a time; a larger block is read as a whole.
+// viewBytes is the size of a segmentView's read buffer. The buffer grows for a larger block.
 const viewBytes = 256 << 10
 
-// segmentView reads a segment in parts: a start takes no more memory than the largest block, whatever the size of
-// the files. Close it.
+// segmentView reads a segment through a buffer, so that the memory needed for reading depends on
+// the largest block and not on the size of the file. The caller must close it.
 type segmentView struct {
 	file interface {
 		io.ReaderAt
@@ -21,18 +21,20 @@ type segmentView struct {
 	}
 	name string
 	size int64
-	part []byte // what was read last
-	from int64  // its offset
+	part []byte // the buffered bytes
+	from int64  // file offset of part
 }
 
-// imageOf returns a segment of the directory for recovery.
+// sourceOf returns the segmentSource for the directory's segment with the given number.
 func imageOf(d *datadir.Dir, number uint64) segmentImage {
 	return segmentImage{name: d.File(datadir.Segments.Name(number)), number: number, open: func() (*segmentView, error) {
 		return viewSegment(d, number)
 	}}
 }
 
-// viewSegment opens a segment's file for reading, checked to be this directory's and of its full size.
+// viewSegment opens a segment for reading, and checks that it belongs to this directory and has its
+// full size.
+//
 // Errors: datadir.ErrDamaged, datadir.ErrForeignDir, datadir.ErrNewerFormat.
 func viewSegment(d *datadir.Dir, number uint64) (*segmentView, error) {
 	name := d.File(datadir.Segments.Name(number))
@@ -55,7 +57,7 @@ func viewSegment(d *datadir.Dir, number uint64) (*segmentView, error) {
 	return v, nil
 }
 
-// checkSegment judges a segment's header against its file.
+// checkSegment verifies a segment's header, and that it matches the file's name and size.
 func checkSegment(d *datadir.Dir, v *segmentView, number uint64) error {
 	raw, err := v.bytes(0, segmentHeaderSize)
 	if err != nil {
@@ -80,7 +82,8 @@ func checkSegment(d *datadir.Dir, v *segmentView, number uint64) error {
 // Close closes the file.
 func (v *segmentView) Close() error { return v.file.Close() }
 
-// bytes returns n bytes at an offset, fewer at the end of the file. They are good until the next call.
+// bytes returns n bytes at off, or fewer at the end of the file. They are valid until the next read
+// from v.
 func (v *segmentView) bytes(off, n int64) ([]byte, error) {
 	n = max(0, min(n, v.size-off))
 	if off < v.from || off+n > v.from+int64(len(v.part)) {
@@ -103,9 +106,10 @@ func (v *segmentView) read(off, n int64) error {
 	return nil
 }
 
-// block reads the block at an offset; ok is false if none of that segment is there. The payload is good until the
-// next call.
-// Errors: datadir.ErrNewerFormat, and those of reading.
+// block reads the block at off. ok is false if there is no intact block of segment number at that
+// offset. The payload is valid until the next read from v.
+//
+// Errors: datadir.ErrNewerFormat, and I/O errors.
 func (v *segmentView) block(off int64, seed uint32, number uint64) (m blockMeta, payload []byte, ok bool, err error) {
 	raw, err := v.bytes(off, blockHeaderSize)
 	if err != nil {
@@ -124,7 +128,7 @@ func (v *segmentView) block(off int64, seed uint32, number uint64) (m blockMeta,
 	return m, payload, ok, nil
 }
 
-// write writes and syncs what recovery found to be unproven.
+// write performs the repair on the segment with the given number, and syncs the segment.
 func (r *repair) write(d *datadir.Dir, number uint64) error {
 	seg, err := openSegment(d, number, 0)
 	if err != nil {
@@ -135,7 +139,7 @@ func (r *repair) write(d *datadir.Dir, number uint64) error {
 	}
 	zeros := make([]byte, min(r.zeros, viewBytes))
 	for at, end := r.offset+int64(len(r.data)), r.offset+int64(len(r.data))+r.zeros; at < end && err == nil; at += int64(len(zeros)) {
-		clear(zeros) // vfs may change what it is given
+		clear(zeros) // vfs allows WriteAt to modify its argument
 		_, err = seg.file.WriteAt(zeros[:min(int64(len(zeros)), end-at)], at)
 	}
 	if err == nil {

@@ -2,21 +2,23 @@ package raftlog
 
 import "go.etcd.io/raft/v3/raftpb"
 
-// span is entries that follow each other, in memory.
+// span is a sequence of consecutive entries in memory.
 type span struct {
-	base, baseTerm uint64 // of the entry before the first; its term may be unknown: 0
+	// base and baseTerm are the index and term of the entry before entries[0]. baseTerm is 0 if it
+	// is unknown.
+	base, baseTerm uint64
 	entries        []*raftpb.Entry
-	bytes          int64 // of their data
+	bytes          int64 // total size of the entries' data
 }
 
 // last returns the index of the last entry.
 func (s *span) last() uint64 { return s.base + uint64(len(s.entries)) }
 
-// holds reports whether entry i is among them.
+// holds reports whether entry i is in the span.
 func (s *span) holds(i uint64) bool { return i > s.base && i <= s.last() }
 
-// put puts entries in place of whatever stood at their indexes and behind. It never writes to an array that an earlier
-// slice of the entries can see.
+// put appends entries, replacing any existing ones at the same or higher indexes. It never
+// overwrites elements of the backing array, because Raft may still hold slices of it.
 func (s *span) put(entries []*raftpb.Entry) {
 	first := entries[0].GetIndex()
 	if first <= s.base {
@@ -30,7 +32,7 @@ func (s *span) put(entries []*raftpb.Entry) {
 	s.bytes += dataBytes(entries)
 }
 
-// forget drops the first n entries.
+// dropFirst removes the first n entries.
 func (s *span) forget(n int) {
 	if n == 0 {
 		return
@@ -38,7 +40,7 @@ func (s *span) forget(n int) {
 	last := s.entries[n-1]
 	s.base, s.baseTerm = last.GetIndex(), last.GetTerm()
 	s.bytes -= dataBytes(s.entries[:n])
-	// A copy: the old array would keep what was dropped.
+	// Copy the rest, so that the old array and the dropped entries can be garbage collected.
 	s.entries = append([]*raftpb.Entry(nil), s.entries[n:]...)
 }
 
