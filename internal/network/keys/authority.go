@@ -22,37 +22,39 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// ErrStranger says that a server does not hold the key by which it should be known.
+// ErrUnknownServer means that a server's TLS key does not match the expected pin.
 var ErrStranger = errors.New("the server does not have the bank's key")
 
-// Authority is what the secrets of a bank's key file are good for. It never changes, and may be used by any goroutine.
+// An Authority holds the private keys that are derived from a bank's key file. It signs tokens and
+// provides the servers' TLS configuration. It is immutable and safe for concurrent use.
 type Authority struct {
 	Verifier
 	secret []derived // parallel to Verifier.Keys
 }
 
-// derived are the private keys that come from one secret.
+// derived holds the private keys that are derived from one secret.
 type derived struct {
 	tokens      ed25519.PrivateKey
 	certificate tls.Certificate
 }
 
-// Verifier checks tokens. It holds no secret: a process that serves others in front of the bank has it from the servers' HelloReply.
+// A Verifier checks tokens. It holds only public keys, so a client server can build one from a
+// server's HelloReply.
 type Verifier struct {
 	Bank txn.BankID
 	Keys []txn.PublicKey // in the key file's order: the first signs, all are accepted
 }
 
-// pin is the SHA-256 of a public key, by which clients know the servers.
+// A pin is the SHA-256 of the servers' public TLS key. Clients authenticate servers by it.
 type pin [sha256.Size]byte
 
-// String returns the pin as curl --pinnedpubkey takes it, behind "sha256//".
+// String returns the pin in base64, as curl --pinnedpubkey expects it after "sha256//".
 func (p pin) String() string { return base64.StdEncoding.EncodeToString(p[:]) }
 
-// serverName is the name by which a client asks for the key that it knows.
+// serverName returns the TLS server name with which a client selects the pinned key.
 func (p pin) serverName() string { return "bank-" + hex.EncodeToString(p[:16]) }
 
-// New derives the authority of a bank. The ring holds at least one key.
+// New derives a bank's Authority. ring must have at least one key.
 func New(ring *txn.KeyRing) *Authority {
 	a := &Authority{Verifier: Verifier{Bank: ring.Bank}}
 	for i := range ring.Keys {
@@ -65,7 +67,7 @@ func New(ring *txn.KeyRing) *Authority {
 	return a
 }
 
-// derive returns 32 bytes for one use of a secret.
+// derive returns 32 bytes of key material for one use of a secret. The bank's id is the salt.
 func derive(secret *[32]byte, bank *txn.BankID, use string) []byte {
 	b, err := hkdf.Key(sha256.New, secret[:], bank[:], use, 32)
 	if err != nil {
@@ -74,7 +76,8 @@ func derive(secret *[32]byte, bank *txn.BankID, use string) []byte {
 	return b
 }
 
-// serverKey returns the TLS key of a secret. One in 4 billion texts gives a number that is no key of the curve: then the next does.
+// serverKey derives the TLS key from a secret. About one derivation in 4 billion is not a valid
+// P-256 private key, and is repeated with a longer info string.
 func serverKey(secret *[32]byte, bank *txn.BankID) *ecdsa.PrivateKey {
 	for use := "raftbank/1 servers"; ; use += "+" {
 		if k, err := ecdsa.ParseRawPrivateKey(elliptic.P256(), derive(secret, bank, use)); err == nil {
@@ -113,7 +116,8 @@ func certify(key *ecdsa.PrivateKey) (tls.Certificate, pin) {
 
 func pinOf(c *x509.Certificate) pin { return sha256.Sum256(c.RawSubjectPublicKeyInfo) }
 
-// ServerTLS returns how servers speak TLS to whoever connects.
+// ServerTLS returns the TLS configuration for accepting connections. It presents the key that the
+// client selects by server name, or else the first key.
 func (a *Authority) ServerTLS() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, SessionTicketsDisabled: true, DynamicRecordSizingDisabled: true,
@@ -134,10 +138,12 @@ func (a *Authority) CertificateNamed(serverName string) *tls.Certificate {
 	return nil
 }
 
-// Pin returns by what callers know this process when it speaks ServerTLS, as curl --pinnedpubkey takes it.
+// Pin returns the pin of the key that ServerTLS presents by default, in the format of curl
+// --pinnedpubkey.
 func (a *Authority) Pin() string { return "sha256//" + pin(a.Keys[0].Servers).String() }
 
-// PeerTLS returns how a server speaks TLS to the servers that it calls. Any key of the file will do.
+// PeerTLS returns the TLS configuration with which a server dials other servers. It accepts any key
+// in the key file.
 func (a *Authority) PeerTLS() *tls.Config {
 	var pins []pin
 	for i := range a.Keys {
@@ -146,8 +152,9 @@ func (a *Authority) PeerTLS() *tls.Config {
 	return clientTLS(pins...)
 }
 
-// ClientTLS returns how the holder of a token speaks TLS to the bank's servers. A handshake with anybody else fails with
-// ErrStranger, before the token is shown.
+// ClientTLS returns the TLS configuration with which a client dials the servers of its token's
+// bank. A handshake with any other server fails with ErrUnknownServer, before the token is sent.
+//
 // Errors: ErrMalformed, ErrTooLarge.
 func ClientTLS(token string) (*tls.Config, error) {
 	c, err := read(token)
@@ -165,7 +172,7 @@ func ClientTLS(token string) (*tls.Config, error) {
 func clientTLS(pins ...pin) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, DynamicRecordSizingDisabled: true, ServerName: pins[0].serverName(),
-		InsecureSkipVerify: true, // of names and of those who vouch for them: the key itself is known
+		InsecureSkipVerify: true, // the pin replaces the checks of host name and certificate chain
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if len(s.PeerCertificates) == 0 || !slices.Contains(pins, pinOf(s.PeerCertificates[0])) {
 				return ErrStranger

@@ -1,37 +1,47 @@
 // Package keys derives the servers' identity from the bank's key file, and creates and verifies the
 // tokens of clients.
 //
-// # Which banks ask for tokens
+// # Protected and open banks
 //
-// The key file says it. One that `raftbank init` made asks everybody for a token, on loopback too, and all its connections are under
-// TLS 1.3. One that a server made for itself has the line "open = true": nobody needs a token, nothing is encrypted, and its servers
-// refuse to listen beyond loopback. So open are only the demo and banks for trying things out.
+// The key file decides whether a bank requires tokens. With a key file from `raftbank init`, the
+// bank is protected: every client needs a token, even on loopback, and all connections use TLS 1.3.
+// A key file that a server created for itself has the line "open = true". Such a bank requires no
+// tokens and encrypts nothing, and its servers refuse to listen beyond loopback. Open banks are
+// meant for the demo and for experiments.
 //
-// # From one key to all others
+// # Key derivation
 //
-// Each secret of the key file gives two keys, by HKDF-SHA256 with a text of its own for each use:
+// Two keys are derived from each secret in the key file, by HKDF-SHA256 with a different info
+// string for each:
 //
-//	"raftbank/1 servers"  ECDSA P-256: the servers' TLS key. Browsers take no Ed25519 there
+//	"raftbank/1 servers"  ECDSA P-256: the servers' TLS key (browsers do not accept Ed25519)
 //	"raftbank/1 tokens"   Ed25519: signs tokens
 //
-// All servers of a bank share the TLS key, as they share the secret: the certificate around it is made anew at each start, and says
-// nothing. Clients know the key itself, by the SHA-256 of its public half (the pin, as in RFC 7469), which is in their token. So there
-// is no certificate to copy, none that ends, and no name that must fit. A server with several secrets has a TLS key for each, and shows
-// the one that a client asks for by the name in its greeting.
+// All servers of a bank share the secret, and therefore the TLS key. Each generates the same
+// self-signed certificate for it at startup. Clients ignore the certificate's contents and compare
+// the SHA-256 of its public key with the pin (as in RFC 7469) in their token. So there is no
+// certificate to distribute or renew, and no host name that must match. A server with several
+// secrets has a TLS key for each, and presents the one that the client selects by server name
+// (SNI).
 //
 // # Tokens
 //
-// A token is a JWT (RFC 7519) with a signature by Ed25519 (RFC 8037). Its header is one constant text: whatever names another
-// algorithm is no token, and is not read.
+// A token is a JWT (RFC 7519) signed with Ed25519 (RFC 8037). Its header is a constant string, so a
+// JWT that names another algorithm is rejected without being parsed. The claims are:
 //
-//	iss     the bank's id          nbf, exp   from and until when, at most 400 days
-//	sub     the token's name       rights     what its holder may do
-//	jti     the token's own id     servers    the pin
-//	owner   left open: whose accounts alone it is for. Servers refuse such a token; only a door in front of them can hold it to that
+//	iss       the bank's id
+//	sub       the token's name
+//	jti       the token's id
+//	nbf, exp  the period of validity, at most 400 days
+//	rights    what the token allows
+//	servers   the pin
+//	owner     optional: restricts the token to the accounts of one owner
 //
-// A claim that is not known is refused, since it may take something away.
+// Servers refuse a token with an owner, because only a client server can enforce that restriction.
+// A token with an unknown claim is refused too, because the claim might be a restriction.
 //
-// It must not know messages or requests: what needs which right is said where they arrive (internal/network/transport).
+// This package must not depend on messages or requests. Package transport decides which right each
+// request needs.
 //
 // Read first: Authority, Verifier, then Token.
 package keys

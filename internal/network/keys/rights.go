@@ -5,19 +5,20 @@ import (
 	"strings"
 )
 
-// Rights is a set of what the holder of a token may do.
+// Rights is the set of permissions that a token grants.
 type Rights uint8
 
-// Rights, each with those that it includes.
+// The rights. Each constant includes the rights that it implies.
 const (
-	Read     Rights = 1               // accounts, statements, transfers, status
+	Read     Rights = 1               // reads accounts, statements, transfers and status
 	Transfer Rights = 1<<1 | Read     // also moves customers' money
-	Accounts Rights = 1<<2 | Transfer // also opens and changes accounts, and makes money
+	Accounts Rights = 1<<2 | Transfer // also opens and changes accounts, and pays from company accounts
 	Operate  Rights = 1<<3 | Read     // also audits, and replaces servers
-	// Refund also refunds payments, and moves money in no other way. Transfer and Accounts allow refunds
-	// too, but do not include it: earlier releases reject a token that lists it.
+	// Refund also refunds payments, but moves money in no other way. Transfer and Accounts allow
+	// refunds too, but do not include Refund, because earlier releases reject a token that lists
+	// it.
 	Refund Rights = 1<<4 | Read
-	// Support also releases holds and freezes accounts. Like Refund, no other right includes it.
+	// Support also releases holds and freezes accounts. As with Refund, no other right includes it.
 	Support Rights = 1<<5 | Read
 )
 
@@ -26,7 +27,7 @@ var rightNames = []struct {
 	Rights
 }{{"read", Read}, {"refund", Refund}, {"support", Support}, {"transfer", Transfer}, {"accounts", Accounts}, {"operate", Operate}}
 
-// ParseRights reads names of rights.
+// ParseRights returns the union of the named rights.
 func ParseRights(names ...string) (Rights, error) {
 	var all Rights
 next:
@@ -42,10 +43,10 @@ next:
 	return all, nil
 }
 
-// Allow reports whether the set has all that is wanted.
+// Allow reports whether r includes all of wanted.
 func (r Rights) Allow(wanted Rights) bool { return r&wanted == wanted }
 
-// Names lists the set, what is included too.
+// Names returns the names of the rights in r, including implied ones.
 func (r Rights) Names() (names []string) {
 	for _, n := range rightNames {
 		if r.Allow(n.Rights) {
@@ -55,7 +56,7 @@ func (r Rights) Names() (names []string) {
 	return names
 }
 
-// String returns the names with commas between them.
+// String returns the names, separated by commas.
 func (r Rights) String() string { return strings.Join(r.Names(), ",") }
 
 // MarshalText implements encoding.TextMarshaler with the names.

@@ -15,7 +15,7 @@ import (
 	"raftbank/internal/text/textenc"
 )
 
-// Errors of tokens. Their texts, and those around them, say what to do.
+// Reasons for rejecting a token. Check wraps them with advice on what to do.
 var (
 	ErrTooLarge  = errors.New("the token is too large")
 	ErrMalformed = errors.New("this is not a valid raftbank token")
@@ -28,29 +28,30 @@ var (
 )
 
 const (
-	// MaxAge is the longest time for which a token is good.
+	// MaxAge is the longest lifetime of a token.
 	MaxAge = 400 * 24 * time.Hour
 	// CommandAge is the lifetime of the token that a command signs for itself with the key file.
 	CommandAge = time.Minute
-	// MaxTokenBytes bounds a token: a longer one is not read.
+	// MaxTokenBytes bounds a token's length. A longer token is rejected without being parsed.
 	MaxTokenBytes = 2048
-	// Skew is by how much the clocks of two machines may differ when a new token is used.
+	// Skew is how long before its start a token is accepted, to allow for clocks that differ
+	// between machines.
 	Skew = time.Minute
 	// header begins every token: {"alg":"EdDSA","typ":"JWT"}.
 	header = "eyJhbGciOiJFZERTQSIsInR5cCI6IkpXVCJ9."
 )
 
-// Token says who somebody is, and what they may do.
+// A Token identifies a client and lists its rights.
 type Token struct {
 	Name   string    `json:"name"` // 1 to 64 letters, digits and . _ @ -
-	ID     string    `json:"id"`   // drawn for this token
+	ID     string    `json:"id"`   // random, unique to this token
 	Rights Rights    `json:"rights"`
-	From   time.Time `json:"from"`            // in seconds
-	Until  time.Time `json:"until"`           // likewise, at most MaxAge later
-	Owner  string    `json:"owner,omitempty"` // whose accounts alone it is for; "": all
+	From   time.Time `json:"from"`            // start of validity, in whole seconds
+	Until  time.Time `json:"until"`           // end of validity, at most MaxAge later
+	Owner  string    `json:"owner,omitempty"` // if set, restricts the token to this owner's accounts
 }
 
-// claims are a token's content, as it is signed.
+// claims is the signed payload of a token.
 type claims struct {
 	Bank    string   `json:"iss"`
 	Name    string   `json:"sub"`
@@ -64,7 +65,7 @@ type claims struct {
 
 var nameForm = regexp.MustCompile(`^[A-Za-z0-9._@-]{1,64}$`)
 
-// CheckName returns an error if no token can have a name.
+// CheckName returns an error if name is not a valid token name.
 func CheckName(name string) error {
 	if !nameForm.MatchString(name) {
 		return fmt.Errorf("invalid token name %q: must be 1 to 64 letters, digits or the characters . _ @ -", name)
@@ -72,7 +73,8 @@ func CheckName(name string) error {
 	return nil
 }
 
-// Validate reports what is wrong with a token that is to be made, or was read.
+// Validate checks the token's name, rights and lifetime. It applies both to new tokens and to
+// parsed ones.
 func (t *Token) Validate() error {
 	if err := CheckName(t.Name); err != nil {
 		return err
@@ -106,14 +108,17 @@ func (a *Authority) Sign(t Token) (string, error) {
 	return sign(a.secret[0].tokens, header, payload), nil
 }
 
-// sign makes a JWS in its compact form (RFC 7515). head has its dot.
+// sign returns a JWS in compact serialization (RFC 7515). head is the encoded header, including its
+// trailing dot.
 func sign(key ed25519.PrivateKey, head string, payload []byte) string {
 	text := head + base64.RawURLEncoding.EncodeToString(payload)
 	return text + "." + base64.RawURLEncoding.EncodeToString(ed25519.Sign(key, []byte(text)))
 }
 
-// Check returns what a token says, if the bank made it and it is good now.
-// Errors: those above, each with the next step.
+// Check verifies that the bank signed a token and that it is valid at now, and returns its
+// contents. It does not check for revocation.
+//
+// Errors: ErrTooLarge, ErrMalformed, ErrForeign, ErrOldKey, ErrForged, ErrEarly, ErrExpired.
 func (v *Verifier) Check(token string, now time.Time) (*Token, error) {
 	c, err := read(token)
 	if err != nil {
@@ -139,7 +144,8 @@ func (v *Verifier) Check(token string, now time.Time) (*Token, error) {
 	return t, nil
 }
 
-// verify checks the signature, and says what is wrong if no key of the bank made it.
+// verify checks the signature against each of the bank's keys. If none matches, it uses the
+// unverified claims to choose the most helpful error.
 func (v *Verifier) verify(token string, c *claims) error {
 	dot := strings.LastIndexByte(token, '.')
 	signature, err := base64.RawURLEncoding.Strict().DecodeString(token[dot+1:])
@@ -159,12 +165,14 @@ func (v *Verifier) verify(token string, c *claims) error {
 	return ErrForged
 }
 
-// Revoked returns the error of a token that was revoked.
+// Revoked returns ErrRevoked, with advice on how to replace t.
 func (t *Token) Revoked() error {
 	return fmt.Errorf("%w. Create a new token on a machine that has bank.key: raftbank token create %s --rights %s", ErrRevoked, t.Name, t.Rights)
 }
 
-// Unproven returns what a token claims, for its holder: only Check proves it.
+// ParseUnverified returns a token's contents without verifying its signature, so that a client can
+// inspect its own token. Use Check to authenticate a token.
+//
 // Errors: ErrTooLarge, ErrMalformed.
 func Unproven(token string) (*Token, error) {
 	c, err := read(token)
@@ -182,7 +190,7 @@ func (c *claims) token(rights Rights) *Token {
 	return &Token{Name: c.Name, ID: c.ID, Rights: rights, From: time.Unix(c.From, 0), Until: time.Unix(c.Until, 0), Owner: c.Owner}
 }
 
-// SameBank reports whether two tokens claim to be of the same bank.
+// SameBank reports whether two tokens claim to belong to the same bank. It verifies neither.
 func SameBank(a, b string) bool {
 	x, _ := read(a)
 	y, _ := read(b)
@@ -202,14 +210,15 @@ func Clean(text string) string {
 	return strings.TrimSpace(text)
 }
 
-// read returns what a token says of itself. Nothing of it is proven.
+// parseClaims decodes a token's claims without verifying its signature.
+//
 // Errors: ErrTooLarge, ErrMalformed.
 func read(token string) (*claims, error) {
 	if len(token) > MaxTokenBytes {
 		return nil, fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLarge, len(token), MaxTokenBytes)
 	}
 	payload, _, ok := strings.Cut(strings.TrimPrefix(token, header), ".")
-	if !ok || !strings.HasPrefix(token, header) || strings.ContainsAny(token, "\r\n") { // which Go's decoder leaves out
+	if !ok || !strings.HasPrefix(token, header) || strings.ContainsAny(token, "\r\n") { // the base64 decoder would skip line breaks
 		return nil, ErrMalformed
 	}
 	b, err := base64.RawURLEncoding.Strict().DecodeString(payload)
@@ -225,7 +234,7 @@ func read(token string) (*claims, error) {
 	return c, nil
 }
 
-// again adds to an error how to get a token that is good.
+// withAdvice appends to err the command that creates a replacement token. c may be nil.
 func again(err error, c *claims) error {
 	name, rights := "NAME", "RIGHTS"
 	if c != nil && nameForm.MatchString(c.Name) {

@@ -9,17 +9,19 @@ import (
 	"slices"
 )
 
-// ErrOverBudget says that the connections of all clients together held more bytes than a server may,
-// of answers unsent and of requests half received, and that this one held most of them.
+// ErrOverBudget is the reason for closing a client's connection when all client connections
+// together exceed Options.ClientsBytes. The server closes the largest connection of the token that
+// uses the most.
 var ErrOverBudget = errors.New("the server's memory limit for client connections is reached, and this connection uses the most")
 
-// charge puts n bytes more on the budget. The caller holds mu.
+// charge adds n bytes to the connection's share of the budget. The caller holds mu.
 func (c *Conn) charge(n int) {
 	c.bytes += n
 	c.budget.Add(int64(n))
 }
 
-// refund takes n bytes off the budget again, or as many as the connection has there.
+// refund returns n bytes to the budget, but never more than the connection was charged:
+// enforceBudget may already have refunded everything.
 func (c *Conn) refund(n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -33,32 +35,35 @@ func (c *Conn) refundLocked(n int) {
 	c.budget.Add(-int64(n))
 }
 
-// charged returns what the connection has on the budget, in bytes.
+// charged returns how many bytes of the budget the connection uses.
 func (c *Conn) charged() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.bytes
 }
 
-// meter reads from a connection and counts what has come of a message that is not whole yet.
+// A meteredReader reads from an accepted connection, and charges the bytes of a partly received
+// request to the budget. Only the connection's reading goroutine uses it.
 type meter struct {
 	nc      net.Conn
-	r       io.Reader // of nc
+	r       io.Reader // reads from nc
 	s       *Server
-	c       *Conn // nil during the handshake, and for peers: nothing is counted
-	partial int   // bytes that came since the last whole message
-	counted int   // on the budget: partial, and the rest of the buffer that they come into
-	working bool  // at a large request, with one of the places for that
+	c       *Conn // nil during the handshake and for peers, whose reads are not charged
+	partial int   // bytes read since the last complete message
+	counted int   // bytes charged: partial, plus the unfilled part of a large request's buffer
+	working bool  // the reader holds a slot of Server.largeReads
 }
 
-// work takes one of the few places for connections that read large requests. Hundreds at once would keep the server's loop from
-// its processor, for goroutines have no priorities.
+// acquireSlot waits for one of the few slots for connections that are processing a large request.
+// Goroutines have no priorities, so hundreds of such connections at once would starve the server's
+// event loop of CPU time.
 func (m *meter) work() {
 	m.s.working <- struct{}{}
 	m.working = true
 }
 
-// rest gives the place back, before anything is waited for.
+// releaseSlot releases the slot, if the reader holds one. It must be called before anything that
+// may block, so that a slow client cannot keep a slot.
 func (m *meter) rest() {
 	if m.working {
 		m.working = false
@@ -70,7 +75,7 @@ func (m *meter) rest() {
 func (m *meter) Read(p []byte) (int, error) {
 	m.rest()
 	if m.c != nil && len(p) > readBufferBytes {
-		m.count(m.partial + len(p)) // the buffer of a large request is there before its bytes are
+		m.count(m.partial + len(p)) // the buffer for a large request is allocated before its bytes arrive
 	}
 	n, err := m.r.Read(p)
 	if m.c != nil && n > 0 {
@@ -84,10 +89,10 @@ func (m *meter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// count charges at least n bytes for the message that comes.
+// chargeUpTo raises the charge for the current message to n bytes, and enforces the budget.
 func (m *meter) count(n int) {
 	if n <= m.counted {
-		return // they come into a buffer that is counted
+		return // the buffer was charged in advance
 	}
 	m.c.mu.Lock()
 	m.c.charge(n - m.counted)
@@ -96,15 +101,17 @@ func (m *meter) count(n int) {
 	m.s.relieve()
 }
 
-// whole says that a message is complete: whoever takes it counts it from now on.
+// messageDone refunds the charge for a message that is complete. From here on, the Handler accounts
+// for its memory.
 func (m *meter) whole() {
 	m.c.refund(m.counted)
 	m.partial, m.counted = 0, 0
 }
 
-// heaviest returns the connections of the token whose connections weigh most in total, oldest
-// first. A server at a limit closes one of these, so that a token cannot push out the connections of
-// another by spreading its load over many. In an open bank it returns all. The caller holds mu.
+// heaviest returns the connections of the token whose connections have the highest total weight,
+// oldest first. A server at a limit closes one of these, so that a token cannot displace the
+// connections of another by spreading its load over many. In an open bank it returns all
+// connections. The caller holds mu.
 func (s *Server) heaviest(weight func(*Conn) int) (conns []*Conn) {
 	totals, top := map[string]int{}, ""
 	for _, id := range slices.Sorted(maps.Keys(s.clients)) {
@@ -117,7 +124,8 @@ func (s *Server) heaviest(weight func(*Conn) int) (conns []*Conn) {
 	return slices.DeleteFunc(conns, func(c *Conn) bool { return c.token != top })
 }
 
-// relieve closes the largest connections of the token that holds most, until the rest fit the budget.
+// enforceBudget closes client connections until the rest fit the budget. Each time, it picks the
+// largest connection of the token that uses the most.
 func (s *Server) relieve() {
 	if s.budget.Load() <= int64(s.o.ClientsBytes) {
 		return
@@ -128,12 +136,13 @@ func (s *Server) relieve() {
 		most := slices.MaxFunc(s.heaviest((*Conn).charged), func(a, b *Conn) int { return cmp.Compare(a.charged(), b.charged()) })
 		bytes := most.charged()
 		if bytes == 0 {
-			return // what is left belongs to connections that end already
+			return // the remaining bytes belong to connections that are already closing
 		}
 		s.dropped.Add(1)
 		s.o.Logger.Warn("client disconnected", "remote", most.Remote(), "bytes", bytes, "err", ErrOverBudget)
 		most.fail(ErrOverBudget)
-		// Its writer may take a moment to end; that must not end others meanwhile.
+		// Refund now rather than when the writer exits, or this loop would close more connections
+		// than necessary.
 		most.refund(most.charged())
 	}
 }

@@ -16,17 +16,17 @@ import (
 	"raftbank/internal/network/keys"
 )
 
-// Errors of connections.
+// Errors of Conn.Send and Dial.
 var (
-	// ErrClosed says that the connection is closed: nothing of the message will be sent.
+	// ErrClosed means that the connection is closed. No part of the message is sent.
 	ErrClosed = errors.New("connection is closed")
-	// ErrQueueFull says that the other side reads too slowly: nothing of the message will be sent.
+	// ErrQueueFull means that the other side reads too slowly. No part of the message is sent.
 	ErrQueueFull = errors.New("the connection's send queue is full")
-	// ErrRefused says that the server answered the handshake with a refusal.
+	// ErrRefused means that the server refused the handshake.
 	ErrRefused = errors.New("refused")
 )
 
-// RefusedError is ErrRefused with the server's reason, which is for people.
+// A RefusedError wraps ErrRefused and carries the server's human-readable reason.
 type RefusedError struct{ Reason string }
 
 // Error implements error.
@@ -38,58 +38,61 @@ func (e *RefusedError) Unwrap() error { return ErrRefused }
 const (
 	// readBufferBytes is the size of a connection's read buffer.
 	readBufferBytes = 32 << 10
-	// keptBufferBytes is the size up to which a connection that was accepted keeps its write buffers. Those that this process
-	// dialled are few, and carry requests and entries: they keep larger ones.
+	// keptBufferBytes is the largest write buffer that an accepted connection keeps for reuse.
+	// Dialled connections keep larger ones, because there are few of them and they carry batches of
+	// requests and log entries.
 	keptBufferBytes        = 64 << 10
 	keptDialledBufferBytes = 4 << 20
-	// clientQueueBytes bounds what a dialled connection holds unsent.
+	// clientQueueBytes bounds the unsent bytes of a connection that Dial returns.
 	clientQueueBytes = 64 << 20
-	// flushTimeout bounds how long Close waits for queued frames to leave.
+	// flushTimeout bounds how long Close waits for queued frames to be written.
 	flushTimeout = time.Second
-	// handshakeTimeout bounds connecting and the messages before the first request.
+	// handshakeTimeout bounds the time to connect and complete the handshake.
 	handshakeTimeout = 5 * time.Second
-	// handshakeBytes bounds the frames of a side that is not known yet.
+	// handshakeBytes bounds the size of a frame in the handshake, when the other side is not
+	// authenticated yet.
 	handshakeBytes = 128 << 10
 )
 
-// Conn is one framed connection. Send and Close may be called from any goroutine, Receive from one
-// at a time.
+// A Conn is a connection that carries frames. Send and Close may be called from any goroutine, and
+// Receive from one goroutine at a time.
 //
-// Whoever sends writes to the socket itself, without waiting, if nobody else is writing. What the socket does not
-// take is left to the writer, a goroutine that may wait.
+// Send appends frames to a queue. If no write is in progress, it then takes the whole queue as one
+// batch and tries a non-blocking write. Whatever the socket does not accept is left to the writer
+// goroutine (writeLoop), which may block.
 type Conn struct {
 	nc      net.Conn
 	r       *bufio.Reader
-	bound   int                  // of queued bytes
-	kept    int                  // size up to which the connection keeps its write buffers
-	secured *secured             // seals what is written; nil: the connection is open
-	direct  *socket              // nil: only the writer writes
-	budget  *atomic.Int64        // bytes of all connections that share it
-	delay   func() time.Duration // fault hook: how long every write waits; nil for none
-	wake    chan struct{}        // capacity 1: queued is not empty, or closing
-	quit    chan struct{}        // closed with closing
-	use     use                  // of a client's connection that was accepted
+	bound   int                  // limit on unsent bytes
+	kept    int                  // largest write buffer that is kept for reuse
+	secured *secured             // encrypts each batch; nil without TLS
+	direct  *socket              // for non-blocking writes; if nil, the writer goroutine writes everything
+	budget  *atomic.Int64        // sum of bytes over all connections that share the budget
+	delay   func() time.Duration // injected delay before each write; may be nil
+	wake    chan struct{}        // capacity 1; wakes the writer goroutine
+	quit    chan struct{}        // closed when closing is set
+	use     use                  // of an accepted client; decides which connection is evicted
 	token   string               // name of an accepted client's token; "" in an open bank
-	log     *clientLog           // of an accepted client; nil: there is no request log
+	log     *clientLog           // of an accepted client; nil if the server has no request log
 	legacy  bool                 // the accepted client cannot follow a split
-	written chan struct{}        // closed when the writer has ended
+	written chan struct{}        // closed when the writer goroutine has exited
 	watcher sync.WaitGroup       // the goroutine that watches a dialled connection for outages
 
 	mu sync.Mutex
 	// guarded by mu
-	queued  []byte // in order
-	spare   []byte // a buffer to be used again, while nobody writes
-	writing bool   // somebody writes to the socket
-	out     []byte // what is being written, whole: it is not free before all of it is written, or sealed
-	size    int    // of what is being written, as it was queued
-	rest    []byte // of out, or of what was sealed: what is not written yet. Who writes may read it without mu
-	bytes   int    // queued or being written, and of a request half received; counted in budget
-	closing bool   // no more frames are taken; the writer ends when queued is empty
-	failure error  // why the writer ended, if it failed
+	queued  []byte // frames that wait for the next batch, in order
+	spare   []byte // an empty buffer that becomes the next queued; may be nil
+	writing bool   // a goroutine is writing the batch and has released mu
+	out     []byte // the current batch; reusable once it is fully written, or encrypted
+	size    int    // length of the current batch before encryption
+	rest    []byte // unwritten tail of the batch, encrypted under TLS; readable without mu while writing
+	bytes   int    // charged to budget: queued, the current batch and a partly received request
+	closing bool   // no more frames are accepted; the writer exits once everything is written
+	failure error  // the first error passed to fail, or nil
 }
 
-// newConn returns a connection whose handshake is done. r may hold bytes already read. The caller
-// sets what else it needs and starts the writer.
+// newConn wraps a connection whose handshake is complete. r may already have buffered bytes. The
+// caller sets any optional fields and then starts the writer goroutine.
 func newConn(nc net.Conn, r *bufio.Reader, bound int) *Conn {
 	s, _ := nc.(*secured)
 	if s != nil {
@@ -101,10 +104,11 @@ func newConn(nc net.Conn, r *bufio.Reader, bound int) *Conn {
 	}
 }
 
-// Dial connects to the server at addr as a client and introduces itself with h. The connection
-// takes requests afterwards. With a token in h it is under TLS. The server first proves that it is of the token's bank,
-// and only then sees the token. ctx bounds connecting and the handshake, which also have a bound of 5 s.
-// Errors: those of the network, of keys.ClientTLS, *RefusedError, ErrOldServer, ErrHTTPPort.
+// Dial connects to the server at addr as a client, and sends h as its Hello. If h has a token, the
+// connection uses TLS, and the token is sent only after the server has proved that it belongs to
+// the token's bank. Connecting and the handshake end with ctx, or after 5 s.
+//
+// Errors: *RefusedError, ErrOldServer, ErrHTTPPort, and those of the network and keys.ClientTLS.
 func Dial(ctx context.Context, addr string, h wire.Hello) (*Conn, wire.HelloReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
@@ -112,7 +116,10 @@ func Dial(ctx context.Context, addr string, h wire.Hello) (*Conn, wire.HelloRepl
 		return nil, wire.HelloReply{}, fmt.Errorf("%s: %w", addr, ErrHTTPPort)
 	}
 	h.Role = wire.RoleClient
-	h.Nonce[0] = '\n' // an HTTP server answers only whole lines, and a client's nonce proves nothing
+	// An HTTP server answers only once it has read a whole line, and its answer is needed for
+	// ErrHTTPPort. The nonce can carry the newline, because a client's nonce is not used in any
+	// proof.
+	h.Nonce[0] = '\n'
 	var config *tls.Config
 	if h.Token != "" {
 		var err error
@@ -138,13 +145,14 @@ func Dial(ctx context.Context, addr string, h wire.Hello) (*Conn, wire.HelloRepl
 	return c, *reply, nil
 }
 
-// dial connects, under TLS if config is not nil, and exchanges Hello and HelloReply. A reply with a refusal is an error.
+// dial connects, with TLS if config is not nil, and exchanges Hello and HelloReply. It returns a
+// refusal as an error.
 func dial(ctx context.Context, addr string, h *wire.Hello, config *tls.Config) (nc net.Conn, r *bufio.Reader, reply *wire.HelloReply, err error) {
 	raw, err := connectTCP(ctx, addr)
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	// The end of ctx ends reads and writes of the handshake too.
+	// A deadline in the past interrupts the handshake's reads and writes when ctx ends.
 	stop := context.AfterFunc(ctx, func() { raw.SetDeadline(time.Unix(1, 0)) })
 	nc = raw
 	if config != nil {
@@ -181,9 +189,10 @@ func hello(nc net.Conn, r *bufio.Reader, h *wire.Hello) (*wire.HelloReply, error
 	return reply, nil
 }
 
-// Send queues messages, all or none, and returns at once. A nil error promises nothing about their
-// arrival; after an error nothing of them is sent.
-// Errors: ErrClosed, ErrQueueFull, wire.ErrTooLarge for a message that no frame can hold.
+// Send queues either all of the messages or none, and does not block. A nil error does not
+// guarantee delivery. After an error, none of the messages is sent.
+//
+// Errors: ErrClosed, ErrQueueFull, and wire.ErrTooLarge for a message that does not fit a frame.
 func (c *Conn) Send(ms ...wire.Message) error {
 	if err := c.queue(ms...); err != nil {
 		return err
@@ -192,7 +201,7 @@ func (c *Conn) Send(ms ...wire.Message) error {
 	return nil
 }
 
-// queue is Send without writing, for callers that have more to queue first.
+// queue is Send without the write. The caller calls flush once it has queued all of its messages.
 func (c *Conn) queue(ms ...wire.Message) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -210,7 +219,8 @@ func (c *Conn) queue(ms ...wire.Message) error {
 		if size := len(c.queued) - start; size > wire.MaxFrameBytes {
 			err = fmt.Errorf("%s message of %d bytes: %w", wire.TypeOf(m), size, wire.ErrTooLarge)
 		} else if waiting > 0 && len(c.queued)+len(c.rest) > c.bound {
-			// One message always fits an empty queue, whatever the bound.
+			// An empty queue accepts any one call, so a message that is larger than the limit can
+			// still be sent.
 			err = ErrQueueFull
 		}
 		if err != nil {
@@ -222,7 +232,8 @@ func (c *Conn) queue(ms ...wire.Message) error {
 	return nil
 }
 
-// flush writes what is queued as far as the socket takes it, unless somebody writes already; the writer does the rest.
+// flush writes as much as the socket accepts without blocking, and wakes the writer goroutine if
+// anything is left.
 func (c *Conn) flush() {
 	left := true
 	if c.direct != nil && c.delayNow() == 0 {
@@ -239,12 +250,14 @@ func (c *Conn) flush() {
 	}
 }
 
-// writeSome writes what a write before has left, else everything queued. It reports whether there is more to do.
+// writeSome calls write once, without holding mu: with the rest of the current batch or, if there
+// is none, with all queued frames as a new batch. It reports whether the writer goroutine has work
+// left, which includes closing the connection.
 func (c *Conn) writeSome(write func(b []byte) (int, error)) (more bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.writing {
-		return false, nil // who writes will look again
+		return false, nil // the goroutine that is writing checks the queue again afterwards
 	}
 	isNew := len(c.rest) == 0
 	if isNew {
@@ -268,7 +281,7 @@ func (c *Conn) writeSome(write func(b []byte) (int, error)) (more bool, err erro
 		c.refundLocked(c.size)
 		c.size = 0
 	}
-	if c.out != nil && (len(c.rest) == 0 || c.secured != nil) { // its buffer is free
+	if c.out != nil && (len(c.rest) == 0 || c.secured != nil) { // unwritten no longer points into out
 		if cap(c.out) <= c.kept {
 			c.spare = c.out[:0]
 		}
@@ -277,11 +290,12 @@ func (c *Conn) writeSome(write func(b []byte) (int, error)) (more bool, err erro
 	return len(c.rest)+len(c.queued) > 0 || c.closing, err
 }
 
-// write is the writer goroutine: one write per wake-up, with everything queued until then.
+// writeLoop is the writer goroutine. It writes everything that is queued in one batch, and closes
+// the socket when the connection fails, or is closing and has nothing left to write.
 func (c *Conn) write() {
 	defer close(c.written)
 	defer c.watcher.Wait()
-	defer func() { c.refund(c.charged()) }() // closing is set: nothing is added any more
+	defer func() { c.refund(c.charged()) }() // closing is set, so no more frames are queued
 	defer c.nc.Close()
 	for {
 		more, err := c.writeSome(c.writeOut)
@@ -301,7 +315,7 @@ func (c *Conn) write() {
 	}
 }
 
-// writeOut writes all of b, and waits for that.
+// writeOut writes all of b, and blocks until it has done so.
 func (c *Conn) writeOut(b []byte) (int, error) {
 	if d := c.delayNow(); d > 0 {
 		select { // an injected fault
@@ -319,7 +333,8 @@ func (c *Conn) delayNow() time.Duration {
 	return c.delay()
 }
 
-// fail ends the connection after a failed write, so that Receive returns too.
+// fail records err and closes the socket without flushing, which also unblocks Receive. It does not
+// wait for the writer goroutine.
 func (c *Conn) fail(err error) {
 	c.mu.Lock()
 	c.close()
@@ -330,8 +345,10 @@ func (c *Conn) fail(err error) {
 	c.nc.Close()
 }
 
-// Receive returns the next message. The connection is of no use after an error.
-// Errors: io.EOF when the other side closed it, those of wire.ReadFrame and of the network.
+// Receive returns the next message. After an error the connection is unusable.
+//
+// Errors: io.EOF if the other side closed the connection, and those of wire.ReadFrame and the
+// network.
 func (c *Conn) Receive() (wire.Message, error) {
 	m, err := wire.ReadFrame(c.r)
 	if err != nil {
@@ -344,14 +361,15 @@ func (c *Conn) Receive() (wire.Message, error) {
 	return m, err
 }
 
-// Close sends what is queued (bounded by 1 s), closes the connection, and returns when its writer
-// has ended. It may be called more than once, and never fails.
+// Close spends up to 1 s on writing the queued frames, closes the connection, and waits for the
+// writer goroutine to exit. It may be called more than once, and always returns nil.
 func (c *Conn) Close() error {
 	c.end(flushTimeout)
 	return nil
 }
 
-// sever lets the writer end with what is queued and a part of a frame: an injected fault.
+// sever queues an incomplete frame and closes the connection after it. It is used for fault
+// injection.
 func (c *Conn) sever(part []byte) {
 	c.mu.Lock()
 	if !c.closing {
@@ -363,7 +381,8 @@ func (c *Conn) sever(part []byte) {
 	c.flush()
 }
 
-// end is Close with another bound; 0: what is queued is not sent.
+// closeWithin is Close with a different time limit for writing. With 0, queued frames are
+// discarded.
 func (c *Conn) end(bound time.Duration) {
 	c.nc.SetWriteDeadline(time.Now().Add(bound))
 	c.mu.Lock()
@@ -373,7 +392,7 @@ func (c *Conn) end(bound time.Duration) {
 	<-c.written
 }
 
-// close lets no more frames in. The caller holds mu.
+// markClosing makes the connection reject further frames. The caller holds mu.
 func (c *Conn) close() {
 	if !c.closing {
 		c.closing = true

@@ -1,33 +1,49 @@
-// Package transport carries wire messages over TCP: between servers, and between clients and servers, both on a server's one port.
+// Package transport carries wire messages over TCP, between servers and between clients and
+// servers. A server uses one port for both.
 //
-// In a bank with keys every connection is under TLS (secure.go); in an open one, none is. It starts with Hello and HelloReply. A peer
-// then proves that it holds the bank's key, and so does the server that it called (handshake.go). A client shows a token, and may
-// send the requests that its rights allow (rights.go); in an open bank, all. A link carries messages from the server that
-// dialled to the one that accepted. Answers come over the other server's own link.
+// # Connections
 //
-// Links follow the placement table (peers.go): a server dials the servers in its configuration and
-// in its log, and answers a server of a new cluster at the address that it announces. A parent
-// talks to a planned server only while it reaches it at the planned or the configured address, so a
-// split to wrong addresses never happens. Clients that cannot follow a split are refused after one
-// (placement.go). Configured addresses can change while the server runs, and a server reports the
-// peers that it cannot reach (unreached.go).
+// In a protected bank every connection uses TLS (secure.go). In an open bank none does. A
+// connection starts with a handshake (handshake.go), in which the dialling side sends Hello and the
+// server answers with HelloReply:
 //
-// A server logs the changing requests of its clients with their answers (requestlog.go).
+//   - Two servers each prove that they hold the bank's key. The result is a link, which carries
+//     messages in one direction, from the server that dialled to the server that accepted. Replies
+//     travel on the other server's own link.
+//   - A client presents a token, and may then send the requests that the token's rights allow
+//     (rights.go). In an open bank, a client needs no token and may send any request.
 //
-// Whoever sends writes to the socket itself, as far as the socket takes it at once: a goroutine between would cost a switch
-// on each hop. The rest is left to the connection's writer.
+// Links follow the placement table (peers.go). A server dials the servers in its configuration and
+// in its log, and dials a server of a new cluster at the address that this server announces. The
+// parent of a planned split ignores a planned server unless it can reach that server at the planned
+// or the configured address, so a split with wrong addresses never takes effect. After a split,
+// clients that are too old to follow it are refused (placement.go). Configured addresses can change
+// while the server runs, and a server reports the peers that it cannot reach (unreached.go).
+//
+// # Writing
+//
+// The goroutine that sends a message also writes it, as far as the socket accepts it without
+// blocking. Handing every message to another goroutine would cost a context switch on each hop. The
+// connection's writer goroutine writes whatever remains.
 //
 // # Invariants
 //
 //   - Sending never blocks the caller, whatever the other side does.
-//   - Every queue is bounded in bytes. Over the bound a peer's frames are dropped, since raft and the commit protocol repeat
-//     what matters; a client is disconnected.
-//   - All client connections together hold a bounded number of bytes. Over it, the token that holds
-//     most loses its largest connection.
-//   - Frames of one connection keep their order.
+//   - Every send queue is bounded in bytes. If a peer's queue is full, new frames are dropped,
+//     which is safe because Raft and the commit protocol retransmit. If a client's queue is full,
+//     the client is disconnected.
+//   - All client connections share one memory budget (budget.go). When it is exceeded, the server
+//     closes the largest connection of the token that uses the most.
+//   - The frames of one connection stay in order.
 //   - On Linux, a dialled connection is dropped when the remote host acknowledges nothing for 2 s,
 //     so that recovery from an outage does not wait for TCP's back-off (outage.go).
-//   - Close returns when no goroutine of the package is left.
+//   - Server.Close returns only after all of the server's goroutines have ended.
 //
 // Read first: Server in server.go, Conn in conn.go.
+//
+// # Where to find things
+//
+//   - Authenticating a connection: accept in handshake.go.
+//   - Checking the right that a request needs: Refusal in rights.go.
+//   - Logging the requests that change the bank: describe in requestlog.go.
 package transport

@@ -11,31 +11,33 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// ErrFaultsForbidden says that the server was not started with --allow-faults.
+// ErrFaultsForbidden means that the server was not started with --allow-faults.
 var ErrFaultsForbidden = errors.New("fault injection is disabled on this server; start it with --allow-faults")
 
-// maxDelayMs bounds an injected delay, so that Close stays bounded too.
+// maxDelayMs bounds an injected delay and its jitter.
 const maxDelayMs = 10_000
 
-// Faults is what the fault hook does to frames between servers. The zero value does nothing. As JSON it is the body of a fault request.
+// Faults describes the faults that a server injects into its links to other servers. Client
+// connections are not affected. The zero value injects none. Its JSON encoding is the body of a
+// wire.AdminFault request.
 type Faults struct {
-	// Block names servers: frames from and to them are dropped.
+	// Block lists the servers whose frames are dropped in both directions.
 	Block []shard.ServerID `json:"block,omitempty"`
-	// BlockIn and BlockOut name servers from which and to which alone frames are dropped.
+	// BlockIn lists the servers whose incoming frames are dropped, and BlockOut those whose
+	// outgoing frames are dropped.
 	BlockIn  []shard.ServerID `json:"block_in,omitempty"`
 	BlockOut []shard.ServerID `json:"block_out,omitempty"`
-	// DelayMs is how long frames to other servers wait at least before they are written, JitterMs how
-	// much longer at most.
+	// Each write to another server is delayed by DelayMs plus a random time of up to JitterMs.
 	DelayMs  int `json:"delay_ms,omitempty"`
 	JitterMs int `json:"jitter_ms,omitempty"`
-	// DropPercent of the frames to other servers are lost, DuplicatePercent are sent twice; at ResetPercent the
-	// link breaks in the middle of the frame.
+	// These are the probabilities that an outgoing message is dropped, is sent twice, or breaks the
+	// link in the middle of its frame.
 	DropPercent      int `json:"drop_percent,omitempty"`
 	DuplicatePercent int `json:"duplicate_percent,omitempty"`
 	ResetPercent     int `json:"reset_percent,omitempty"`
 }
 
-// Validate reports a value outside its bounds.
+// Validate returns an error if a value is out of range.
 func (f *Faults) Validate() error {
 	if slices.Contains(slices.Concat(f.Block, f.BlockIn, f.BlockOut), 0) {
 		return errors.New("fault request: no server 0")
@@ -55,7 +57,7 @@ func (f *Faults) Validate() error {
 	return nil
 }
 
-// blocksFrom and blocksTo say whether frames from and to s are dropped.
+// blocksFrom reports whether frames from s are dropped.
 func (f *Faults) blocksFrom(s shard.ServerID) bool {
 	return slices.Contains(f.Block, s) || slices.Contains(f.BlockIn, s)
 }
@@ -66,7 +68,8 @@ func (f *Faults) blocksTo(s shard.ServerID) bool {
 
 func happens(percent int) bool { return percent > 0 && rand.IntN(100) < percent }
 
-// send hands a message to the link, or what the faults make of it. It returns the connection to flush, if any.
+// send applies the faults to m and queues the result on the link. It returns the connection to
+// flush, or nil.
 func (f *Faults) send(l *link, m wire.Message) *Conn {
 	switch {
 	case f.blocksTo(l.to) || happens(f.DropPercent):
@@ -80,7 +83,8 @@ func (f *Faults) send(l *link, m wire.Message) *Conn {
 	return l.sendAll(split(m))
 }
 
-// SetFaults replaces the faults in force.
+// SetFaults replaces the injected faults.
+//
 // Errors: ErrFaultsForbidden, and those of Validate.
 func (s *Server) SetFaults(f Faults) error {
 	if !s.o.AllowFaults {
@@ -94,7 +98,7 @@ func (s *Server) SetFaults(f Faults) error {
 	return nil
 }
 
-// delay is the hook of links to other servers.
+// delay returns the injected delay for one write to another server.
 func (s *Server) delay() time.Duration {
 	f := s.faults.Load()
 	d := time.Duration(f.DelayMs) * time.Millisecond

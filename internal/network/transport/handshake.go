@@ -16,15 +16,17 @@ import (
 	"raftbank/internal/network/keys"
 )
 
-// Contexts separate the two sides' proofs from each other and from any other use of the key, so
-// that neither side's proof can be played back as the other's.
+// Each side of a link computes its proof with a context string of its own. This domain separation
+// prevents one side's proof from being replayed as the other's, or confused with any other use of
+// the key.
 const (
 	acceptContext = "raftbank/1 peer accepts"
 	dialContext   = "raftbank/1 peer dials"
 )
 
-// proof returns the MAC with which one side of a link shows that it holds the key. It covers both
-// nonces, both names and an announced address: a proof fits one connection between two servers.
+// proof returns the MAC with which one side of a link shows that it holds the key. The MAC covers
+// the bank, both nonces, both server ids and any announced address, so it is valid for only one
+// connection between two particular servers.
 func proof(key *txn.Key, context string, h *wire.Hello, r *wire.HelloReply) (mac [32]byte) {
 	b := []byte(context)
 	b = append(b, h.Bank[:]...)
@@ -48,13 +50,14 @@ func findKey(ring *txn.KeyRing, id txn.KeyID) *txn.Key {
 	return nil
 }
 
-// nonce draws a challenge. crypto/rand.Read does not fail (it ends the process instead).
+// nonce returns a random challenge. crypto/rand.Read never returns an error; it crashes the process
+// instead.
 func nonce() (n [16]byte) {
 	rand.Read(n[:])
 	return n
 }
 
-// expect reads a message of the handshake.
+// expect reads the next handshake message, which must have the type M.
 func expect[M wire.Message](r *bufio.Reader) (want M, err error) {
 	m, err := wire.ReadFrameMax(r, handshakeBytes)
 	if err != nil {
@@ -67,7 +70,8 @@ func expect[M wire.Message](r *bufio.Reader) (want M, err error) {
 	return got, nil
 }
 
-// dialPeer does the dialling side of a link's handshake on a fresh connection: it has sent h and got r.
+// dialPeer completes the handshake on the dialling side of a link, after it has sent h and received
+// r. It verifies the other server's identity and proof, and then sends its own proof.
 func dialPeer(nc net.Conn, ring *txn.KeyRing, to shard.ServerID, h *wire.Hello, r *wire.HelloReply) error {
 	key := findKey(ring, h.KeyID)
 	want := proof(key, acceptContext, h, r)
@@ -83,7 +87,8 @@ func dialPeer(nc net.Conn, ring *txn.KeyRing, to shard.ServerID, h *wire.Hello, 
 	return err
 }
 
-// refusal returns why the other side of an accepted connection is refused, or "".
+// refusal returns the reason for refusing a Hello, or "" if there is none. It does not check
+// clients (see authenticate), and a peer must still prove its key afterwards.
 func (s *Server) refusal(h *wire.Hello) string {
 	if h.Role == wire.RoleClient {
 		return ""
@@ -102,7 +107,8 @@ func (s *Server) refusal(h *wire.Hello) string {
 	return ""
 }
 
-// accept does the accepting side of the handshake. Of a client it returns the token, nil in an open bank.
+// accept performs the accepting side of the handshake. It returns the other side's Hello and, for a
+// client of a protected bank, its verified token.
 func (s *Server) accept(nc net.Conn, r *bufio.Reader) (*wire.Hello, *keys.Token, error) {
 	if s.o.Authority == nil {
 		if err := refuseTLS(nc, r); err != nil {
@@ -124,7 +130,7 @@ func (s *Server) accept(nc net.Conn, r *bufio.Reader) (*wire.Hello, *keys.Token,
 			refuse = errLegacyClient.Error()
 		}
 	}
-	if refuse != "" { // and nothing about the bank
+	if refuse != "" { // a refusal omits the topology, the keys and the table
 		_, err := nc.Write(wire.Append(nil, &wire.HelloReply{Refuse: refuse, Legacy: h.Legacy}))
 		return nil, nil, errors.Join(&RefusedError{refuse}, err)
 	}
@@ -155,7 +161,7 @@ func (s *Server) accept(nc net.Conn, r *bufio.Reader) (*wire.Hello, *keys.Token,
 	return h, token, nil
 }
 
-// checkProof reads the dialling peer's proof.
+// checkProof reads and verifies the dialling peer's proof.
 func (s *Server) checkProof(r *bufio.Reader, h *wire.Hello, reply *wire.HelloReply) error {
 	p, err := expect[*wire.Proof](r)
 	if err != nil {

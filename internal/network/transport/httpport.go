@@ -14,7 +14,8 @@ import (
 var ErrHTTPPort = errors.New("this is an HTTP address, but the client needs a server's port: " +
 	"use HOST:PORT from the bank's configuration, such as localhost:9001")
 
-// httpReply begins every response of HTTP/1. As the length of a frame it is far over the limit.
+// httpReply begins every HTTP/1 response. No frame begins with it, because as a frame length it
+// would be far over the limit.
 const httpReply = "HTTP"
 
 // refuseHTTP fails if the next bytes are an HTTP response.
@@ -39,8 +40,9 @@ func refuseHTTPS(config *tls.Config) {
 	}
 }
 
-// isHTTPPort reports whether a handshake failed with cause because only one side of it uses TLS,
-// and the server speaks HTTP. It connects once more if the server hung up without answering.
+// isHTTPPort reports whether a handshake failed with cause because addr is an HTTP server, and only
+// one of the two sides uses TLS. If the server hung up without answering, it connects once more to
+// probe for HTTPS.
 func isHTTPPort(ctx context.Context, addr string, cause error) bool {
 	if plain, ok := errors.AsType[tls.RecordHeaderError](cause); ok {
 		return bytes.HasPrefix(plain.RecordHeader[:], []byte(httpReply))
@@ -53,7 +55,8 @@ func isHTTPPort(ctx context.Context, addr string, cause error) bool {
 		return false
 	}
 	defer nc.Close()
-	// This handshake fails with any server, so it needs no certificate.
+	// The probe always aborts the handshake and sends no data, so it need not verify the
+	// certificate.
 	config := &tls.Config{InsecureSkipVerify: true, VerifyConnection: func(tls.ConnectionState) error { return cause }}
 	refuseHTTPS(config)
 	return errors.Is(tls.Client(nc, config).HandshakeContext(ctx), ErrHTTPPort)

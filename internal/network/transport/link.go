@@ -14,38 +14,43 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// Back-off between attempts to reach a peer. A link that lasted less than backoffMax counts as a
-// failed attempt, so that a peer which closes every link at once is not dialled in a loop.
+// The back-off between attempts to reach a peer doubles from backoffMin to backoffMax. A connection
+// that ends sooner than that counts as a failed attempt, so a peer that closes every connection at
+// once is not dialled in a tight loop.
 const (
 	backoffMin = 20 * time.Millisecond
 	backoffMax = time.Second
 )
 
-// Values of the log attribute "event", which identifies a line whatever its message says.
+// Values of the log attribute "event", which identifies a kind of log line independently of its
+// wording.
 const (
 	EventPeerUp   = "peer_up"
 	EventPeerDown = "peer_down"
 )
 
-// link is the connection to one other server. While there is none, messages are dropped: raft and the commit protocol
-// repeat what matters.
+// A link sends messages to one other server, and redials whenever its connection breaks. Messages
+// are dropped while it is disconnected, which is safe because Raft and the commit protocol
+// retransmit.
 type link struct {
 	s     *Server
 	to    shard.ServerID
-	addrs atomic.Pointer[[]string] // dialled in turn
+	addrs atomic.Pointer[[]string] // tried in rotation; never empty
 	stop  context.CancelFunc
-	conn  atomic.Pointer[Conn] // nil: none
-	// planned says that the other server waits for a split of this cluster.
+	conn  atomic.Pointer[Conn] // nil while disconnected
+	// planned is set while the other server belongs to a split that this cluster has planned but
+	// not yet logged.
 	planned atomic.Bool
 	failure atomic.Pointer[error] // of the last attempt to connect; nil if it succeeded
-	// down is the latest downtime, which is over if conn is set. It is nil before the first failure.
+	// down describes the latest downtime, which has ended if conn is set. It is nil before the
+	// first failure.
 	down atomic.Pointer[downtime]
-	// topology is the other server's configuration when it was last connected.
+	// topology is the configuration that the other server sent in its last successful handshake.
 	topology atomic.Pointer[shard.Topology]
 }
 
-// PeerTopology returns the founding clusters as another server had them configured when it was last
-// connected, or nil if it never was.
+// PeerTopology returns the founding clusters that another server reported in its last successful
+// handshake, or nil if there has been none.
 func (s *Server) PeerTopology(id shard.ServerID) *shard.Topology {
 	if l := s.peers.link(id); l != nil {
 		return l.topology.Load()
@@ -53,10 +58,11 @@ func (s *Server) PeerTopology(id shard.ServerID) *shard.Topology {
 	return nil
 }
 
-// splitBytes is the size up to which raft messages share a frame.
+// splitBytes bounds the total size of the Raft messages that share a frame.
 const splitBytes = wire.MaxFrameBytes / 2
 
-// split returns m in parts that fit a frame: raft messages of one turn may exceed one.
+// split divides m into messages that each fit a frame. Only a wire.Raft is ever divided: it bundles
+// the Raft messages of one turn, which together may exceed the limit.
 func split(m wire.Message) []wire.Message {
 	r, ok := m.(*wire.Raft)
 	if !ok {
@@ -76,7 +82,7 @@ func split(m wire.Message) []wire.Message {
 	return append(out, r.Part(from, len(r.Messages)))
 }
 
-// sendAll sends messages in order and returns the connection to flush, if any.
+// sendAll queues messages in order. It returns the connection to flush, or nil.
 func (l *link) sendAll(ms []wire.Message) (c *Conn) {
 	for _, m := range ms {
 		if touched := l.send(m); touched != nil {
@@ -86,7 +92,8 @@ func (l *link) sendAll(ms []wire.Message) (c *Conn) {
 	return c
 }
 
-// send queues m, or drops it. It returns the connection to flush, if any.
+// send queues m and returns the connection to flush. If the link is down or cannot queue m, it
+// drops m and returns nil.
 func (l *link) send(m wire.Message) *Conn {
 	c := l.conn.Load()
 	if c == nil {
@@ -101,7 +108,8 @@ func (l *link) send(m wire.Message) *Conn {
 	return c
 }
 
-// sever sends the first half of a message and breaks the link, if it is up: an injected fault.
+// sever sends the first half of m's frame and then closes the connection, if there is one. It is
+// used for fault injection.
 func (l *link) sever(m wire.Message) {
 	if c := l.conn.Load(); c != nil {
 		frame := wire.Append(nil, m)
@@ -109,7 +117,7 @@ func (l *link) sever(m wire.Message) {
 	}
 }
 
-// run keeps the link until ctx ends.
+// run keeps the link connected until ctx ends.
 func (l *link) run(ctx context.Context) {
 	backoff := backoffMin
 	lastErr := map[string]string{} // by address
@@ -129,7 +137,7 @@ func (l *link) run(ctx context.Context) {
 		if worked {
 			clear(lastErr)
 		}
-		// One line for each new cause, not one for each attempt.
+		// Log only when the cause changes, not on every attempt.
 		if cause != lastErr[addr] {
 			lastErr[addr] = cause
 			l.s.o.Logger.Info("no connection to peer", "peer", l.to, "addr", addr, "err", err, "event", EventPeerDown)
@@ -143,7 +151,8 @@ func (l *link) run(ctx context.Context) {
 	}
 }
 
-// once dials and holds the link until it breaks, and returns how long it lasted and why it broke.
+// runOnce dials addr and blocks until the connection breaks. It returns how long the connection
+// lasted and why it ended.
 func (l *link) once(ctx context.Context, addr string) (lasted time.Duration, err error) {
 	nc, r, err := l.connect(ctx, addr)
 	if err != nil {
@@ -158,6 +167,7 @@ func (l *link) once(ctx context.Context, addr string) (lasted time.Duration, err
 	go c.writeAndWatch()
 	l.conn.Store(c)
 	l.s.o.Logger.Info("connected to peer", "peer", l.to, "addr", addr, "event", EventPeerUp)
+	// The other server never sends on this connection, so Receive only waits for it to break.
 	m, err := c.Receive()
 	if err == nil {
 		err = fmt.Errorf("server %s sent a %s message on a link it accepted", l.to, wire.TypeOf(m))
@@ -165,12 +175,14 @@ func (l *link) once(ctx context.Context, addr string) (lasted time.Duration, err
 	if ctx.Err() == nil {
 		c.end(0)
 	} else {
-		c.Close() // the context reports its end before it runs its functions, which returning would cancel
+		// Flush here too. ctx.Err is set before the AfterFunc above starts, so returning now could
+		// cancel that function before it has closed c.
+		c.Close()
 	}
 	return time.Since(connected), err
 }
 
-// connect dials and does both sides' proofs.
+// connect dials addr and performs the handshake, in which both sides prove their key.
 func (l *link) connect(ctx context.Context, addr string) (net.Conn, *bufio.Reader, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
@@ -185,6 +197,7 @@ func (l *link) connect(ctx context.Context, addr string) (net.Conn, *bufio.Reade
 	if err != nil {
 		return nil, nil, err
 	}
+	// See Options.Topology for why this check skips servers of the same cluster.
 	if what := l.s.founding.Load().Difference(l.to, &reply.Topology); what != "" && reply.Shard != l.s.o.Shard {
 		nc.Close()
 		return nil, nil, fmt.Errorf("the configurations differ: %s", what)

@@ -19,22 +19,22 @@ const (
 	maxAddrBytes = 253 + len(":65535")
 )
 
-// peers keeps one link to every other server that is known. There are three sources: the
-// configuration, the log, and the servers of new clusters, which announce their address when they
-// dial. A link ends when no source names its server any more.
+// peers maintains one link to every other known server. Servers are known from three sources: the
+// configuration, the log, and announcements, which servers of new clusters make when they dial. A
+// link is stopped when no source names its server any more.
 type peers struct {
 	s *Server
-	// links is replaced and never changed, so that sending takes no lock.
+	// links is copy-on-write, so that sending takes no lock.
 	links   atomic.Pointer[map[shard.ServerID]*link]
 	callers callers
 
 	mu sync.Mutex
 	// guarded by mu
-	ctx       context.Context // ends all links; set by start
-	reloaded  shard.Addresses // of the configuration file as it is now
-	logged    []shard.Server  // of the table
+	ctx       context.Context // parent of all links' contexts; set by start
+	reloaded  shard.Addresses // from the latest reload of the configuration file
+	logged    []shard.Server  // of the splits in the placement table
 	planned   []shard.Server  // of a split that this cluster has planned and not yet logged
-	announced []*shard.Server // one for each open connection, the oldest first
+	announced []*shard.Server // one for each open connection, oldest first
 }
 
 // link returns the link to a server, or nil.
@@ -43,13 +43,14 @@ func (p *peers) link(id shard.ServerID) *link { return (*p.links.Load())[id] }
 // start dials the configured servers.
 func (p *peers) start(ctx context.Context) { p.change(func() { p.ctx = ctx }) }
 
-// setLogged replaces the servers that the log names.
+// setLogged replaces the servers that are known from the log.
 func (p *peers) setLogged(logged, planned []shard.Server) {
 	p.change(func() { p.logged, p.planned = logged, planned })
 }
 
-// SetAddresses replaces the configured addresses of other servers. Links to a previous address end,
-// and clients are told the new ones. It adds no peer, and must be called after Serve.
+// SetAddresses replaces the configured addresses of other servers. Links to a previous address are
+// closed, and later handshakes report the new addresses. It adds no peer, and must be called after
+// Serve.
 func (s *Server) SetAddresses(addresses shard.Addresses) {
 	others := maps.Clone(addresses)
 	delete(others, s.o.Server) // the listener stays where it is
@@ -57,8 +58,8 @@ func (s *Server) SetAddresses(addresses shard.Addresses) {
 	s.peers.change(func() { s.peers.reloaded = others })
 }
 
-// Addresses returns where this server listens, according to its configuration, and where it dials
-// each of the others first.
+// Addresses returns this server's configured address and, for every other server, the address that
+// is dialled first.
 func (s *Server) Addresses() shard.Addresses {
 	all := s.o.Topology.Addresses()
 	for id, l := range *s.peers.links.Load() {
@@ -67,7 +68,8 @@ func (s *Server) Addresses() shard.Addresses {
 	return all
 }
 
-// announce adds a server that has proved its key, until withdraw is called.
+// announce records the address of a server that has proved its key. The caller calls withdraw when
+// that server's connection ends.
 func (p *peers) announce(server shard.Server) (withdraw func(), err error) {
 	if _, _, err := net.SplitHostPort(server.Addr); err != nil || len(server.Addr) > maxAddrBytes {
 		return nil, fmt.Errorf("server %s announced the invalid address %.80q", server.ID, server.Addr)
@@ -79,7 +81,7 @@ func (p *peers) announce(server shard.Server) (withdraw func(), err error) {
 		}
 		p.announced = append(p.announced, &server)
 		if l := p.link(server.ID); l != nil {
-			l.failure.Store(nil) // it may be from before the server started
+			l.failure.Store(nil) // the failure may predate that server's start
 		}
 	})
 	return func() {
@@ -89,8 +91,8 @@ func (p *peers) announce(server shard.Server) (withdraw func(), err error) {
 	}, err
 }
 
-// change runs f under the lock, and then starts and ends links to match. A link that loses an
-// address is replaced, because it may be connected there.
+// change runs f under the lock, and then starts and stops links to match the new state. A link that
+// loses one of its addresses is replaced, because it may be connected to that address.
 func (p *peers) change(f func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -125,11 +127,12 @@ func hasServer(servers []shard.Server, id shard.ServerID) bool {
 	return slices.ContainsFunc(servers, func(s shard.Server) bool { return s.ID == id })
 }
 
-// addresses returns where to dial each server, in turn. The configured address comes first, and
-// replaces that of the table. It does not replace that of a plan, because the configuration may still
-// have the servers of a cancelled plan, whose ids the next plan reuses.
+// addresses returns the addresses at which to dial each server, in order. A configured address
+// comes first, and replaces the one in the placement table. It does not replace the address in a
+// plan, because the configuration may still list the servers of a cancelled plan, whose ids the
+// next plan reuses.
 //
-// A planned server is never dialled at the address that it announces: clients do not learn that
+// A planned server is never dialled at the address that it announces. Clients do not learn that
 // address, so the split must not depend on it.
 func (p *peers) addresses() map[shard.ServerID][]string {
 	all := map[shard.ServerID][]string{}
@@ -157,8 +160,8 @@ func (p *peers) addresses() map[shard.ServerID][]string {
 	return all
 }
 
-// ignores reports whether a server is planned and not reached. Its messages are dropped, so that it
-// does not count as ready for the split.
+// ignores reports whether id is a planned server to which this server has no connection. Messages
+// from such a server are dropped, so that it does not count as ready for the split.
 func (p *peers) ignores(id shard.ServerID) bool {
 	l := p.link(id)
 	return l != nil && l.planned.Load() && l.conn.Load() == nil

@@ -11,24 +11,28 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// A client of release 0.2.0 routes by the founding table and cannot learn another. After a split it
-// is refused in the handshake, and its open connections are closed. No reply status would be as
-// safe: it takes BAD_REQUEST for a refusal by the bank, and does not compare versions in a status
-// or a check. From a closed connection it concludes only that the outcome is unknown, and it shows
-// the text of a refused Hello.
+// A legacy client, of release 0.2.0, routes by the founding placement table and cannot learn a
+// newer one. After a split, the server refuses such clients in the handshake and closes their open
+// connections.
+//
+// Rejecting individual requests would be less safe. A legacy client treats BAD_REQUEST as a
+// definite refusal by the bank, and does not compare table versions in the reply to a status or
+// check request. From a closed connection it concludes only that the outcome is unknown, and when
+// it reconnects it displays the reason for the refused Hello.
 
-// errLegacyClient is what such a client is told.
+// errLegacyClient is the reason that a legacy client is given.
 var errLegacyClient = errors.New("the bank has added a cluster, which clients of raftbank 0.2 cannot follow: upgrade this client")
 
 // SetPlacement gives the server its applied placement table, and the servers of a split that its
-// cluster has planned. It dials all of them, and gives the table to clients that connect. It must be
-// called after Serve, and before Send gets a reply that depends on the table.
+// cluster has planned. The server dials all servers of both, and sends the table in later
+// handshakes. SetPlacement must be called after Serve, and before any reply that depends on the
+// table is passed to Send.
 func (s *Server) SetPlacement(table txn.Table, planned []shard.Server) {
 	var logged []shard.Server
 	for _, split := range table.Splits {
 		logged = append(logged, split.Servers...)
 	}
-	if hasServer(planned, s.o.Server) { // only the parent decides whether the addresses are right
+	if hasServer(planned, s.o.Server) { // this server is in the child; only the parent verifies the planned addresses
 		logged, planned = append(logged, planned...), nil
 	}
 	s.peers.setLogged(logged, slices.DeleteFunc(slices.Clone(planned), func(p shard.Server) bool { return hasServer(logged, p.ID) }))
@@ -45,8 +49,8 @@ func (s *Server) SetPlacement(table txn.Table, planned []shard.Server) {
 	}
 }
 
-// Reached reports whether this server has a link to another. If not, obstacle says why; it is ""
-// if the other server just does not seem to be running.
+// Reached reports whether this server's link to another is connected. If not, obstacle explains
+// why, or is "" if the other server merely appears not to be running.
 func (s *Server) Reached(id shard.ServerID) (ok bool, obstacle string) {
 	l := s.peers.link(id)
 	if l == nil {
@@ -67,11 +71,12 @@ func (s *Server) Reached(id shard.ServerID) (ok bool, obstacle string) {
 	return false, fmt.Sprintf("not reachable from server %s: %v", s.o.Server, *failure)
 }
 
-// PeerTable returns the newest table that a peer has shown in a handshake. It is not verified, and
-// must not be changed.
+// PeerTable returns the newest placement table that a peer has sent in a handshake. Its signature
+// has not been verified, and the caller must not modify it.
 func (s *Server) PeerTable() *txn.Table { return s.peerTable.Load() }
 
-// notePeerTable also takes a table of the same version, whose signature may have a newer key.
+// notePeerTable stores t unless it is older than the stored table. A table of the same version
+// replaces the stored one, because it may be signed with a newer key.
 func (s *Server) notePeerTable(t *txn.Table) {
 	for {
 		if old := s.peerTable.Load(); t.Version() < old.Version() || s.peerTable.CompareAndSwap(old, t) {
@@ -82,7 +87,8 @@ func (s *Server) notePeerTable(t *txn.Table) {
 
 func (s *Server) hasSplit() bool { return s.table.Load().Version() > shard.FirstVersion }
 
-// admitVersion reports whether a client can use the bank as it is now.
+// admitVersion reports whether the client can use the bank, which a legacy client cannot after a
+// split. It also counts the Hellos of legacy clients.
 func (s *Server) admitVersion(h *wire.Hello) bool {
 	if !h.Legacy {
 		return true
@@ -103,11 +109,12 @@ func (s *Server) LegacyClients() (n int) {
 	return n
 }
 
-// LegacyHellos returns how many times such a client has connected, or has tried to.
+// LegacyHellos returns how many times a client that cannot follow a split has tried to connect,
+// successfully or not.
 func (s *Server) LegacyHellos() uint64 { return s.legacyHellos.Load() }
 
-// ownAddr returns the address that this server announces to its peers. A founding server announces
-// none: every configuration has it.
+// ownAddr returns the address that this server announces to its peers. It returns "" for a server
+// of a founding cluster, which every configuration lists.
 func (s *Server) ownAddr() string {
 	if me, cluster, ok := s.o.Topology.Server(s.o.Server); ok && cluster.Parent != 0 {
 		return me.Addr

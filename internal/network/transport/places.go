@@ -10,17 +10,20 @@ import (
 	"time"
 )
 
-// errSilent is why a connection ended whose handshake made room for a newcomer's.
+// errHandshakeEvicted is the reason for closing a connection whose handshake slot was needed for a
+// newer connection.
 var errSilent = errors.New("too many pending handshakes: closed the one that was idle longest")
 
-// errPlaceTaken is why a client's connection ended that made room for a newcomer's.
+// errClientEvicted is the reason for closing a client's connection when a new client connects to a
+// server that is at Options.MaxClients.
 var errPlaceTaken = errors.New("too many client connections: closed the one that was idle longest")
 
-// use says how a client uses its connection. Its place goes to a newcomer if nobody uses one less.
+// activity records how a client uses its connection, so that a full server can evict the least
+// active one.
 type use struct {
-	last  atomic.Int64 // when something was read from it, or an answer was given to it, in Unix nanoseconds
-	asked atomic.Bool  // a whole request has come
-	open  atomic.Int32 // requests that have no answer yet, about
+	last  atomic.Int64 // time of the last read or reply, in Unix nanoseconds
+	asked atomic.Bool  // at least one complete request has arrived
+	open  atomic.Int32 // approximate number of unanswered requests
 }
 
 func (u *use) read() { u.last.Store(time.Now().UnixNano()) }
@@ -30,7 +33,9 @@ func (u *use) request() {
 	u.open.Add(1)
 }
 
-// answer counts an answer; a sign of life answers no request. A request may have several answers, so this errs towards silence.
+// noteReply records a reply. Request number 0 marks a heartbeat, which answers no request. A
+// request can have several replies, so pending may be too low, and the connection may look idler
+// than it is.
 func (u *use) answer(request uint64) {
 	u.last.Store(time.Now().UnixNano())
 	if request != 0 && u.open.Load() > 0 {
@@ -38,7 +43,8 @@ func (u *use) answer(request uint64) {
 	}
 }
 
-// rank orders connections: those that never asked anything, then those with nothing under way, then the others.
+// rank orders connections for eviction, lowest first: those that have never sent a request, then
+// those without pending requests, then the rest.
 func (u *use) rank() int {
 	switch {
 	case !u.asked.Load():
@@ -49,8 +55,9 @@ func (u *use) rank() int {
 	return 2
 }
 
-// admitStranger gives a new connection a place for its handshake. If all are taken the oldest one
-// loses its own: an honest handshake takes a round trip, so who has waited longest is silent.
+// beginHandshake gives a new connection a handshake slot. If all slots are taken, it closes the
+// oldest connection. A normal handshake takes only a few round trips, so the oldest one has
+// probably stalled.
 func (s *Server) admitStranger(nc net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -61,7 +68,8 @@ func (s *Server) admitStranger(nc net.Conn) {
 	s.strangers = append(s.strangers, nc)
 }
 
-// releaseStranger says whether the connection still had its place.
+// endHandshake frees the connection's handshake slot. It returns false if the connection had been
+// evicted from it.
 func (s *Server) releaseStranger(nc net.Conn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -73,21 +81,23 @@ func (s *Server) releaseStranger(nc net.Conn) bool {
 	return true
 }
 
-// endSilent closes the least used connection of the token that has most. The caller holds mu.
+// evictIdleClient closes the least active connection of the token that has the most connections.
+// The caller holds mu.
 func (s *Server) endSilent() {
 	silent := slices.MinFunc(s.heaviest(func(*Conn) int { return 1 }), func(a, b *Conn) int {
 		return cmp.Or(cmp.Compare(a.use.rank(), b.use.rank()), cmp.Compare(a.use.last.Load(), b.use.last.Load()))
 	})
 	maps.DeleteFunc(s.clients, func(_ uint64, c *Conn) bool { return c == silent })
-	if s.displaced.Add(1) == 1 { // there may be thousands: the counter tells of the others
+	if s.displaced.Add(1) == 1 { // log only the first of possibly thousands; Displaced counts them all
 		s.o.Logger.Warn("client connection limit reached: each new connection now closes the one that has been idle longest",
 			"places", s.o.MaxClients)
 	}
 	silent.fail(errPlaceTaken)
 }
 
-// enter makes a client's connection known under a number. If all places are taken, the client that has been silent for
-// longest loses its own, one with work under way last; peers have places of their own.
+// addClient registers a client's connection and returns its number, which is never 0 and never
+// reused. If the server is at Options.MaxClients, it first evicts another client. Peers do not
+// count towards that limit.
 func (s *Server) enter(c *Conn) uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

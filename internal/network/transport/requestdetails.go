@@ -10,8 +10,9 @@ import (
 	"raftbank/internal/support/requestlog"
 )
 
-// detailsOf lists the items of a request, which may be malformed. It must run before the request is
-// handed on, because the replica overwrites the records.
+// detailsOf lists the items of a request for the request log. The request may be malformed.
+// detailsOf must run before the request is passed to the Handler, because the replica overwrites
+// its records.
 func detailsOf(log *requestlog.Log, m wire.Message) (d *requestlog.Details) {
 	switch m := m.(type) {
 	case *wire.TransferRequest:
@@ -106,7 +107,7 @@ func addPart(d *requestlog.Details, p *ledger.Transfer) {
 	default:
 		d.Text("amount", p.Amount.String())
 	}
-	if p.Debit.OfBank() && p.Credit.OfBank() { // a customer's account has only one
+	if p.Debit.OfBank() && p.Credit.OfBank() { // otherwise the customer's account implies the currency
 		d.Text("currency", p.Currency.String())
 	}
 	switch p.Kind {
@@ -118,8 +119,8 @@ func addPart(d *requestlog.Details, p *ledger.Transfer) {
 	d.End()
 }
 
-// addAccount adds an account's number, or its name if every bank has it. Other names are in the
-// replicas' state.
+// addAccount adds the name of a built-in company account, or the number of any other account. The
+// names of other accounts are in the replica's state, which this package cannot read.
 func addAccount(d *requestlog.Details, field string, a shard.Account) {
 	if shard.World <= a && a <= shard.Exchange {
 		d.Text(field, new(shard.Topology).NameOf(a))
@@ -150,7 +151,8 @@ func addChange(d *requestlog.Details, c ledger.Change, actor ledger.Actor) {
 	d.End()
 }
 
-// adminDetails names the servers and clusters of a request that changes which ones there are.
+// adminDetails lists the servers and clusters of a request that changes the bank's membership. It
+// returns nil for other admin requests.
 func adminDetails(log *requestlog.Log, m *wire.AdminRequest) *requestlog.Details {
 	if m.Kind != wire.AdminReplace && m.Kind != wire.AdminAbandon && m.Kind != wire.AdminGrow {
 		return nil

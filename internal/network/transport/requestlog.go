@@ -14,42 +14,48 @@ import (
 	"raftbank/internal/support/requestlog"
 )
 
-// These bound the requests of a connection that wait for their line, and their details. One more is
-// logged at once, without an outcome.
+// These limits bound the number of a connection's requests that wait for a reply before they are
+// logged, and the size of their details. A request beyond them is logged at once, with an unknown
+// outcome.
 const (
 	maxUnanswered      = 1 << 14
 	maxUnansweredBytes = 64 << 20
 )
 
-// maxStepBytes is how much of a request about a split is kept to recognize its repetition.
+// maxStepBytes is how much of a wire.AdminGrow request is kept in order to recognize a repeated
+// step.
 const maxStepBytes = 256
 
-// clientLog logs the changing requests of one client's connection, each when its last answer is sent.
-// The sender of an answer only counts; the goroutines of the connection and the log do the rest.
-// A nil clientLog logs nothing.
+// A clientLog writes the request log's entries for one client connection. It logs each request that
+// changes the bank when its last reply is sent. The goroutine that sends replies only counts
+// results. Describing the request is left to the connection's goroutine, and writing to that of the
+// log. A nil clientLog logs nothing.
 type clientLog struct {
 	log    *requestlog.Log
-	caller requestlog.Entry // what all lines have in common
-	// delegated says that the client logs its own callers, so that their payments are not logged here.
+	caller requestlog.Entry // the fields that all entries of this connection share
+	// delegated is set if the client keeps a request log of its own callers. Its payments are then
+	// not logged here.
 	delegated bool
 
 	mu sync.Mutex
 	// guarded by mu
-	open      map[uint64]*openRequest // by request number
-	openBytes int                     // of their details
-	announced bool                    // a line has said that payments are left out
+	open      map[uint64]*openRequest // unanswered requests, by request number
+	openBytes int                     // total size of their details
+	announced bool                    // an entry has recorded that this client's payments are omitted
 	lastStep  openRequest             // the last step of a split that was logged
 }
 
+// An openRequest is the log entry of a request whose replies are still being counted.
 type openRequest struct {
 	requestlog.Entry
-	payments bool // the answers can come in several replies
-	answered int
-	step     string // the body of a step of a split
+	payments bool   // the results may arrive in several replies
+	answered int    // items that have a result so far
+	step     string // for a step of a split, the start of the request's body
 }
 
-// newClientLog returns nil if the server has no request log. Any client can claim to log its callers,
-// so only a token with all rights is believed.
+// newClientLog returns nil if the server has no request log. Any client can claim to log its own
+// callers, so a protected bank accepts that claim only from a token with the rights accounts and
+// operate.
 func newClientLog(log *requestlog.Log, remote string, h *wire.Hello, token *keys.Token) *clientLog {
 	if log == nil {
 		return nil
@@ -62,7 +68,7 @@ func newClientLog(log *requestlog.Log, remote string, h *wire.Hello, token *keys
 	return l
 }
 
-// forbidden logs a request that the token has no right to.
+// forbidden logs a request that was refused because the token lacks the right.
 func (l *clientLog) forbidden(m wire.Message) {
 	if l == nil {
 		return
@@ -74,7 +80,7 @@ func (l *clientLog) forbidden(m wire.Message) {
 	}
 }
 
-// request notes a request before it is handed on.
+// request records a request. It must be called before the request is passed to the Handler.
 func (l *clientLog) request(m wire.Message) {
 	if l == nil || l.delegated && l.leavesOut(m) {
 		return
@@ -96,7 +102,8 @@ func (l *clientLog) request(m wire.Message) {
 	}
 }
 
-// leavesOut reports whether a request is a payment. For the first one it logs that the client has them.
+// skipPayment reports whether m is a payment, which is not logged for a delegated client. On the
+// first payment it logs an entry that points to the client's own log.
 func (l *clientLog) leavesOut(m wire.Message) bool {
 	if t := wire.TypeOf(m); t != wire.TypeTransfer && t != wire.TypePrepare {
 		return false
@@ -111,9 +118,9 @@ func (l *clientLog) leavesOut(m wire.Message) bool {
 	return true
 }
 
-// reply counts an answer, and logs its request if that is over.
+// reply counts the results in a reply, and logs the request if this is its last reply.
 func (l *clientLog) reply(m *wire.Reply) {
-	if l == nil || m.Request == 0 { // a sign of life
+	if l == nil || m.Request == 0 { // 0: a heartbeat
 		return
 	}
 	l.mu.Lock()
@@ -133,7 +140,7 @@ func (l *clientLog) reply(m *wire.Reply) {
 	}
 }
 
-// close logs the requests that have no complete answer.
+// close logs all requests that are not fully answered, with an unknown outcome.
 func (l *clientLog) close() {
 	if l == nil {
 		return
@@ -154,8 +161,8 @@ func (l *clientLog) add(r *openRequest) {
 	l.log.Add(&r.Entry)
 }
 
-// describe fills in what a request asks for. It reports false for one that changes nothing, or only
-// passes on what the clusters have decided.
+// describe fills in the operation and subject of a request. It returns false if the request is not
+// logged, because it changes nothing or only passes on a decision that the clusters have made.
 func (r *openRequest) describe(m wire.Message) bool {
 	r.Items = 1
 	switch m := m.(type) {
@@ -227,8 +234,8 @@ func changeName(c ledger.Change) string {
 	return cmp.Or(changeNames[c.WithoutCap().Kind()], "change")
 }
 
-// describeChanges names every kind of change, so that one cannot hide behind another, and the subject
-// of the first.
+// describeChanges records every kind of change in the request, so that one change cannot hide
+// behind another. It records the subject of only the first change.
 func (r *openRequest) describeChanges(changes []ledger.Change) {
 	var names []string
 	for i, c := range changes {
@@ -262,7 +269,8 @@ func subjectOf(c ledger.Change) (id ledger.TransferID, subject string) {
 	return c.Subject()
 }
 
-// count adds a reply, and reports whether it is the last one.
+// count adds the results of a reply to the entry, and reports whether it was the request's last
+// reply.
 func (r *openRequest) count(m *wire.Reply) bool {
 	for _, run := range m.Committed {
 		r.Committed, r.answered, r.Outcome = r.Committed+int(run.Count), r.answered+int(run.Count), requestlog.OK
@@ -289,7 +297,8 @@ func (r *openRequest) count(m *wire.Reply) bool {
 	return true
 }
 
-// prepared is the outcome of a vote for a transfer. The other clusters' votes decide whether it commits.
+// prepared is the logged outcome of a yes vote. Whether the transfer commits depends on the other
+// clusters' votes.
 const prepared = "prepared"
 
 var statusNames = map[wire.Status]string{

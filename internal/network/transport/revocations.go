@@ -16,7 +16,8 @@ type Revocations struct {
 	cutoffs map[string]int64 // by name, in Unix seconds
 }
 
-// Add takes the revocations of a wire.HelloReply. It undoes none, because a server may be behind.
+// Add merges the revocations of a wire.HelloReply into r. It never removes one, because the server
+// that sent them may be lagging.
 func (r *Revocations) Add(texts []string) {
 	if r.ids == nil {
 		r.ids = map[string]bool{}
@@ -33,8 +34,9 @@ func (r *Revocations) Add(texts []string) {
 
 // Check returns an error that wraps keys.ErrRevoked if a token is revoked.
 //
-// A name does not cover the tokens that commands sign for themselves. Otherwise a stolen token with
-// the right operate could block its own revocation, and the rotation of the key.
+// Revoking a name does not affect the short-lived tokens that commands sign for themselves with the
+// key file. Otherwise a stolen token with the right operate could revoke their names, and so block
+// its own revocation and the rotation of the key.
 func (r Revocations) Check(t *keys.Token) error {
 	cutoff, named := r.cutoffs[t.Name]
 	if named && t.From.Unix() < cutoff && t.Until.Sub(t.From) > keys.CommandAge {
@@ -48,7 +50,8 @@ func (r Revocations) Check(t *keys.Token) error {
 	return nil
 }
 
-// revokedList is what a server enforces and reports. It is never changed in place.
+// A revokedList holds the revocations that a server enforces, and the texts that it sends in
+// handshakes. It is immutable.
 type revokedList struct {
 	Revocations
 	texts []string

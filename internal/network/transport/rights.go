@@ -12,22 +12,23 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// noToken is what a client without a token is told.
+// noToken is the refusal that a client without a token receives.
 const noToken = "this bank requires a token: pass --token-file FILE or set RAFTBANK_TOKEN. " +
 	"Create one on a machine that has bank.key: raftbank token create NAME --rights RIGHTS"
 
-// rights has the right that each request needs. A key is a wire.Type or, for the three types that
-// have kinds, a wire.QueryKind, a ledger.ChangeKind or the Kind of a wire.AdminRequest.
+// rights maps each request to the right that it needs. A key is a wire.Type or, for the three types
+// that have kinds, a wire.QueryKind, a ledger.ChangeKind or the Kind of a wire.AdminRequest. A
+// request that is not listed is refused, except for a query (see rightFor).
 var rights = map[any]keys.Rights{
 	wire.TypeBalance:  keys.Read,
 	wire.TypeStatus:   keys.Read,
 	wire.TypeTransfer: keys.Transfer, // but see operationRight
 	wire.TypePrepare:  keys.Transfer, // likewise
 	wire.TypeFinish:   keys.Transfer,
-	wire.TypeInquire:  keys.Transfer, // may abort a transfer that no shard knows
+	wire.TypeInquire:  keys.Transfer, // with poison, it can abort a transfer
 	wire.TypeCancel:   keys.Transfer,
 	wire.TypeAudit:    keys.Operate,
-	wire.TypeTable:    keys.Read, // a table is signed, and a reader must be able to bring a shard up to date
+	wire.TypeTable:    keys.Read, // tables are signed, and a reader must be able to update a shard's table
 
 	query.Statement.Number: keys.Read,
 	query.Transfer.Number:  keys.Read,
@@ -37,7 +38,7 @@ var rights = map[any]keys.Rights{
 	query.Refunds.Number:   keys.Read,
 	query.HoldsFor.Number:  keys.Read,
 	query.Decimals.Number:  keys.Read,
-	query.Closing.Number:   keys.Operate, // may read all that has happened since the audit
+	query.Closing.Number:   keys.Operate, // may read all history since the audit
 	query.Rows.Number:      keys.Operate, // the whole history, for backups
 
 	query.AccountChanges.Number: keys.Read,
@@ -96,8 +97,8 @@ var rights = map[any]keys.Rights{
 	wire.AdminFault:     keys.Operate,
 }
 
-// operationRight returns the right that the holder of some rights needs for an operation, and what about
-// the operation needs more than keys.Transfer.
+// operationRight returns the right that a token with the rights held needs for op. If that is more
+// than keys.Transfer, what gives the reason, for the error message.
 func operationRight(held keys.Rights, op ledger.Operation) (need keys.Rights, what string) {
 	terms := func(r ledger.Record) bool { return r.Terms() != ledger.Terms{} }
 	_, refund := op.RefundOf()
@@ -114,7 +115,7 @@ func operationRight(held keys.Rights, op ledger.Operation) (need keys.Rights, wh
 		return keys.Support, ""
 	case refund && held.Allow(keys.Refund): // the leader checks its accounts; see Restrict
 		return keys.Refund, ""
-	case slices.ContainsFunc(op, func(r ledger.Record) bool { return r.Accounts()[0].OfBank() }): // that makes money
+	case slices.ContainsFunc(op, func(r ledger.Record) bool { return r.Accounts()[0].OfBank() }): // paying from a company account creates money
 		return keys.Accounts, " from a company account"
 	}
 	return keys.Transfer, ""
@@ -125,7 +126,8 @@ func releases(op ledger.Operation) bool {
 	return len(op) == 1 && ledger.TransferOf(&op[0]).Kind == ledger.KindRelease
 }
 
-// operationsRight returns operationRight of the first operation that the holder may not send, if there is one.
+// operationsRight returns the result of operationRight for the first operation that held does not
+// allow. If held allows them all, it returns a right that held includes.
 func operationsRight(held keys.Rights, records []ledger.Record) (need keys.Rights, what string) {
 	need = orRefund(held, keys.Transfer)
 	if held.Allow(keys.Accounts) {
@@ -142,8 +144,8 @@ func operationsRight(held keys.Rights, records []ledger.Record) (need keys.Right
 	return need, ""
 }
 
-// orRefund lets keys.Refund stand in for keys.Transfer. The requests that finish, resolve and cancel
-// transfers move no money by themselves, and a refund needs them too.
+// orRefund substitutes keys.Refund for keys.Transfer if held includes it. The requests that finish,
+// resolve and cancel transfers move no money by themselves, and a refund needs them too.
 func orRefund(held, need keys.Rights) keys.Rights {
 	if need == keys.Transfer && held.Allow(keys.Refund) {
 		return keys.Refund
@@ -174,8 +176,8 @@ func changeRight(c ledger.Change) (need keys.Rights, ok bool) {
 	return need, ok
 }
 
-// rightFor returns the right that the holder of some rights needs for a request, and the request's name
-// for messages. If no right allows the request, ok is false.
+// rightFor returns the right that a token with the rights held needs for a request, and the
+// request's name for error messages. ok is false if no right allows the request.
 func rightFor(held keys.Rights, m wire.Message) (need keys.Rights, what string, ok bool) {
 	what = wire.TypeOf(m).String()
 	switch m := m.(type) {
@@ -183,7 +185,8 @@ func rightFor(held keys.Rights, m wire.Message) (need keys.Rights, what string, 
 		need, ok = rights[m.Kind]
 		return need, m.Kind, ok
 	case *wire.QueryRequest:
-		// An unknown kind passes, so that the replica can tell a newer client that it is not supported.
+		// An unknown kind is let through, so that the replica can report to a newer client that it
+		// does not support the query.
 		return rights[m.Kind] | keys.Read, queryName(m.Kind), true
 	case *wire.ChangeRequest:
 		for _, c := range m.Changes {
@@ -197,7 +200,9 @@ func rightFor(held keys.Rights, m wire.Message) (need keys.Rights, what string, 
 			if one == keys.Support && held.Allow(keys.Accounts) {
 				one = keys.Accounts
 			}
-			// A request may also carry earlier entries that a cluster lacks. Refusal names the highest right.
+			// A request may also carry earlier chart entries that the cluster lacks. Refusal names
+			// the highest right that is needed, so a reopening, which needs the highest, keeps its
+			// name in the message.
 			if e, _, ok := c.ChartEntry(); ok && !held.Allow(one) && what != chartChanges[ledger.ChartReopen] {
 				what = cmp.Or(chartChanges[e.Kind], what)
 			}
@@ -215,8 +220,8 @@ func rightFor(held keys.Rights, m wire.Message) (need keys.Rights, what string, 
 	return orRefund(held, need), what, ok
 }
 
-// Restrict marks the payments of a token that can pay from the bank's own accounts only by refunds. Which
-// of them it may debit depends on their types, which only the replica knows.
+// Restrict marks the payments of a token that may debit company accounts only through refunds. The
+// replica completes the check, because only it knows which company accounts are refundable.
 func Restrict(held keys.Rights, m wire.Message) {
 	restricted := held.Allow(keys.Refund) && !held.Allow(keys.Accounts)
 	switch m := m.(type) {
@@ -227,7 +232,8 @@ func Restrict(held keys.Rights, m wire.Message) {
 	}
 }
 
-// queryName names the queries that need more than the right to read.
+// queryName returns a query's name for error messages. Only queries that need more than keys.Read
+// can be refused, so only they have names.
 func queryName(kind wire.QueryKind) string {
 	switch kind {
 	case query.Closing.Number:
@@ -240,8 +246,9 @@ func queryName(kind wire.QueryKind) string {
 	return "query"
 }
 
-// Refusal says why the holder of a token may not send a request; "" if it may. Clients ask it too, so that they need not try.
-// wire.Reply.LacksRight depends on its first words.
+// Refusal returns the reason why the token with the given name and rights may not send m, or "" if
+// it may. Clients call it too, to avoid sending a request that would be refused.
+// wire.Reply.LacksRight depends on the first words of the text.
 func Refusal(name string, held keys.Rights, m wire.Message) string {
 	need, what, ok := rightFor(held, m)
 	switch {
@@ -256,7 +263,7 @@ func Refusal(name string, held keys.Rights, m wire.Message) string {
 	return ""
 }
 
-// admit checks the token that a client shows. In an open bank nobody has one.
+// authenticate verifies a client's token. In an open bank it returns nil, nil.
 func (s *Server) admit(h *wire.Hello) (*keys.Token, error) {
 	switch {
 	case s.o.Authority == nil:

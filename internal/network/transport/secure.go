@@ -14,29 +14,32 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// errUnasked ends a connection whose other side wants TLS to answer it at its own pace. No raftbank does.
+// errKeyUpdate fails a write that crypto/tls starts on its own, such as the response to a key
+// update request. Such a write would bypass the Conn's queue. raftbank never requests a key update.
 var errUnasked = errors.New("the remote side requested a TLS key update, which is not supported")
 
-// secured is a connection under TLS. During the handshake it is one like others. Afterwards its Conn seals frames, and writes them to
-// the socket itself, as it does without TLS.
+// A tlsConn is a TLS connection whose encryption can be separated from writing. During the
+// handshake it behaves like a tls.Conn. Afterwards a Conn calls encrypt and writes the resulting
+// records to the socket itself, so that non-blocking writes work as they do without TLS.
 type secured struct {
 	*tls.Conn
 	low *sealed
 }
 
-// sealed is the socket below TLS.
+// A tlsSocket is the net.Conn underneath a tlsConn. From the first call of encrypt, it collects TLS
+// records in a buffer instead of sending them.
 type sealed struct {
 	net.Conn
-	r io.Reader // of the socket
+	r io.Reader // reads from the socket
 
 	mu sync.Mutex
 	// guarded by mu
-	keeps   bool   // what TLS writes is kept, not sent
-	sealing bool   // seal is at work: nothing else may write
-	out     []byte // what was sealed last
+	keeps   bool   // Write appends to out instead of sending; never reset
+	sealing bool   // encrypt is running; once buffering is set, Write fails at any other time
+	out     []byte // the records from the latest call of encrypt
 }
 
-// secure does the TLS handshake. side is tls.Client or tls.Server.
+// handshakeTLS performs the TLS handshake and returns a *tlsConn. side is tls.Client or tls.Server.
 func secure(ctx context.Context, nc net.Conn, side func(net.Conn, *tls.Config) *tls.Conn, config *tls.Config) (net.Conn, error) {
 	low := &sealed{Conn: nc, r: newReader(nc)}
 	s := &secured{side(low, config), low}
@@ -46,13 +49,14 @@ func secure(ctx context.Context, nc net.Conn, side func(net.Conn, *tls.Config) *
 	return s, nil
 }
 
-// Close closes the socket at once: frames tell where they end, so nobody needs TLS to say goodbye.
+// Close closes the socket without sending TLS's close_notify alert. Frames carry their length, so
+// the receiver detects a truncated one anyway.
 func (s *secured) Close() error { return s.low.Close() }
 
-// Read implements net.Conn for TLS.
+// Read implements net.Conn.
 func (s *sealed) Read(b []byte) (int, error) { return s.r.Read(b) }
 
-// Write implements net.Conn for TLS.
+// Write implements net.Conn.
 func (s *sealed) Write(b []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -66,7 +70,8 @@ func (s *sealed) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// seal returns frames as they go over the network. The bytes are good until the next call. A buffer for them is kept up to a size.
+// encrypt returns the TLS records for frames. The result is valid until the next call, which reuses
+// the buffer if it is no larger than kept bytes.
 func (s *secured) seal(frames []byte, kept int) ([]byte, error) {
 	s.low.begin(kept)
 	_, err := s.Write(frames)
@@ -89,7 +94,9 @@ func (s *sealed) end() []byte {
 	return s.out
 }
 
-// protect puts an accepted connection under TLS, if the bank has keys. A client without a token gets an answer that it can read.
+// acceptTLS performs the TLS handshake on an accepted connection, unless the bank is open. A client
+// that does not use TLS has no token, and is sent a refusal in plaintext so that it can read the
+// reason.
 func (s *Server) protect(ctx context.Context, nc net.Conn) (net.Conn, error) {
 	if s.o.Authority == nil {
 		return nc, nil
@@ -97,28 +104,33 @@ func (s *Server) protect(ctx context.Context, nc net.Conn) (net.Conn, error) {
 	line, err := secure(ctx, nc, tls.Server, s.o.Authority.ServerTLS())
 	var plain tls.RecordHeaderError
 	if errors.As(err, &plain) && plain.Conn != nil {
-		_, _ = nc.Write(wire.Append(nil, &wire.HelloReply{Refuse: noToken, Legacy: true})) // it may have gone
+		_, _ = nc.Write(wire.Append(nil, &wire.HelloReply{Refuse: noToken, Legacy: true})) // best effort
 		return nil, errors.New("the client does not use TLS, so it has no token")
 	}
 	return line, err
 }
 
-// takesNoToken is what a client with a token is told by an open bank.
+// takesNoToken is the refusal that an open bank sends to a client with a token.
 const takesNoToken = "this bank is open and does not accept tokens: omit --token-file and unset RAFTBANK_TOKEN"
 
-// refuseTLS answers a greeting of TLS to an open bank: a client with a token sends one. What it answers is no TLS, and Dial knows it.
-// Whatever else has arrived stays in r.
+// refuseTLS returns an error if a connection to an open bank starts with a TLS ClientHello, as that
+// of a client with a token does. It answers with a plaintext refusal, which Dial recognizes through
+// isOpenBank. Any other input stays unread in r.
 func refuseTLS(nc net.Conn, r *bufio.Reader) error {
-	const handshake, major = 22, 3 // as a frame's length they would be far over the bound, with b[3] as its highest byte
+	// A TLS record starts with its type, two version bytes and a big-endian length. No valid Hello
+	// looks like this: b[3] is the highest byte of a frame's length, so any value but 0 is far over
+	// the limit.
+	const handshake, major = 22, 3
 	b, err := r.Peek(5)
 	if err != nil || b[0] != handshake || b[1] != major || b[3] == 0 {
-		return nil // whoever reads the frame finds the error
+		return nil // a read error recurs when the caller reads the frame
 	}
-	// To close a connection with bytes unread could take the answer away.
+	// Read the whole record first. Closing a socket with unread data sends a reset, which could
+	// discard the answer.
 	if _, err := r.Discard(len(b) + int(b[3])<<8 + int(b[4])); err != nil {
 		return err
 	}
-	_, _ = nc.Write(openAnswer()) // it may have gone
+	_, _ = nc.Write(openAnswer()) // best effort
 	return errors.New("the client uses TLS, as clients with a token do, but " + takesNoToken)
 }
 
@@ -126,7 +138,8 @@ func openAnswer() []byte {
 	return wire.Append(nil, &wire.HelloReply{Refuse: takesNoToken, Legacy: true})
 }
 
-// isOpenBank reports whether a handshake of TLS failed since an open bank answered it.
+// isOpenBank reports whether a TLS handshake failed because the server answered with the refusal of
+// an open bank.
 func isOpenBank(err error) bool {
 	var plain tls.RecordHeaderError
 	return errors.As(err, &plain) && bytes.HasPrefix(openAnswer(), plain.RecordHeader[:])

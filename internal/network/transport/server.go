@@ -21,41 +21,47 @@ import (
 	"raftbank/internal/support/requestlog"
 )
 
-// Handler takes what arrives. Its methods are called from the connections' own goroutines, one
-// call at a time per connection; while one does not return, its connection is not read. They must
-// return soon after Server.Close is called.
+// A Handler receives incoming messages. Its methods are called from the connections' goroutines,
+// one call at a time per connection. A connection is not read while a call blocks, which provides
+// backpressure. Calls must return soon after Server.Close is called.
 type Handler interface {
-	// Peer takes a message of another server, whose key has been checked.
+	// Peer handles a message from another server, which has proved its key.
 	Peer(from shard.ServerID, m wire.Message)
-	// Client takes a request. conn names the connection, for the answer. token is the name of
-	// its token, or "" in an open bank.
+	// Client handles a client's request. conn identifies the connection for the reply. token is the
+	// name of the client's token, or "" in an open bank.
 	Client(conn uint64, token string, m wire.Message)
-	// ClientClosed says that no more requests come from conn and that answers no longer reach it.
+	// ClientClosed reports that conn has ended. It delivers no more requests, and replies to it are
+	// dropped.
 	ClientClosed(conn uint64)
 }
 
-// Options of a Server.
+// Options configures a Server.
 type Options struct {
 	Server shard.ServerID
 	Shard  shard.ID
-	// Topology is this server's configuration. Every connection is told its founding part; a link to another cluster is refused
-	// if the two differ in that. Within a cluster the first log entry decides.
+	// Topology is this server's configuration. Its founding clusters are sent in every handshake,
+	// and a link to another cluster is refused if the two servers disagree about them. Links within
+	// a cluster are not checked, because there the first log entry decides.
 	Topology shard.Topology
-	Keys     *txn.KeyRing // the first is the one that this server proves to others
-	// Authority comes from Keys. With it every connection is under TLS, and clients show a token. nil: the bank is open.
+	Keys     *txn.KeyRing // this server proves the first key when it dials, and accepts any
+	// Authority is derived from Keys. If it is set, every connection uses TLS and clients must
+	// present a token. It is nil in an open bank.
 	Authority *keys.Authority
-	Peers     []shard.Server // the servers of the configuration; this one is skipped. SetPlacement adds more
-	Listen    string         // host:port; port 0 takes a free one
+	Peers     []shard.Server // configured servers, which may include this one; SetPlacement adds more
+	Listen    string         // host:port; port 0 picks a free port
 	Listener  net.Listener   // if not nil, it is used in place of Listen, and Close closes it
 	Logger    *slog.Logger
-	Requests  *requestlog.Log // gets the changing requests of clients; may be nil
+	Requests  *requestlog.Log // logs the client requests that change the bank; may be nil
 
+	// AllowFaults enables SetFaults.
 	AllowFaults bool
-	// MaxClients bounds client connections; 0: 1024. Over it the one that has been silent for longest makes room.
+	// MaxClients bounds the number of client connections. At the limit, a new client evicts the
+	// least active connection of the token that has the most. The default is 1024.
 	MaxClients int
-	// QueueBytes bounds what waits for one connection; 0: 32 MiB.
+	// QueueBytes bounds the unsent bytes of each connection. The default is 32 MiB.
 	QueueBytes int
-	// ClientsBytes bounds what all client connections together hold: answers unsent, and requests half received; 0: 64 MiB.
+	// ClientsBytes is the memory budget that all client connections share, for unsent replies and
+	// partly received requests. The default is 64 MiB.
 	ClientsBytes int
 }
 
@@ -63,52 +69,56 @@ const (
 	defaultMaxClients = 1024
 	defaultQueueBytes = 32 << 20
 	defaultTotalBytes = 64 << 20
-	// strangers is how many connections may be in their handshake at a time.
+	// maxHandshakes bounds the accepted connections whose handshake is not complete.
 	strangers = 128
-	// acceptPause is the pause after the system refused a connection (no descriptors left).
+	// acceptPause is the wait after Accept fails, for example because no file descriptors are left.
 	acceptPause = 50 * time.Millisecond
 )
 
-// ErrListen says that the address cannot be listened on: this machine does not have it, or may not.
+// ErrListen means that the server cannot listen on its address, for example because the machine
+// does not have the address or permission is denied.
 var ErrListen = errors.New("cannot listen")
 
-// ErrPortInUse says that another process listens on the server's port.
+// ErrPortInUse means that another process is listening on the server's port.
 var ErrPortInUse = errors.New("port is in use")
 
-// Server is a server's side of the transport: one listener, one link to each other server.
+// A Server is the network endpoint of one raftbank server. It has one listener, and one link to
+// each other server.
 type Server struct {
 	o            Options
 	handler      Handler
 	listener     net.Listener
-	founding     atomic.Pointer[shard.Topology] // with the addresses in force
+	founding     atomic.Pointer[shard.Topology] // the founding clusters, with their current addresses
 	peers        peers
-	table        atomic.Pointer[txn.Table]
-	peerTable    atomic.Pointer[txn.Table] // the newest of a peer's handshake
+	table        atomic.Pointer[txn.Table] // the applied placement table
+	peerTable    atomic.Pointer[txn.Table] // the newest table from a peer's handshake
 	faults       atomic.Pointer[Faults]
 	revoked      atomic.Pointer[revokedList]
-	budget       atomic.Int64  // bytes of all client connections, at most ClientsBytes
-	working      chan struct{} // has a token for each client that reads a large request
-	dropped      atomic.Uint64 // client connections ended for what they held
-	displaced    atomic.Uint64 // likewise, to make room for newcomers
-	legacyHellos atomic.Uint64 // of clients that cannot follow a split
+	budget       atomic.Int64  // bytes charged by all client connections; see enforceBudget
+	working      chan struct{} // semaphore for clients that are processing a large request
+	dropped      atomic.Uint64 // see Dropped
+	displaced    atomic.Uint64 // see Displaced
+	legacyHellos atomic.Uint64 // see LegacyHellos
 	stop         context.CancelFunc
 	wg           sync.WaitGroup
 
 	mu sync.Mutex
 	// guarded by mu
-	lastConn  uint64
-	clients   map[uint64]*Conn // at most MaxClients
-	strangers []net.Conn       // in their handshake, the oldest first; at most strangers
+	lastConn  uint64           // the number of the newest client connection
+	clients   map[uint64]*Conn // by number; at most MaxClients
+	strangers []net.Conn       // connections in their handshake, oldest first; at most maxHandshakes
 }
 
-// Envelope is a message with its destination: a peer, or a client's connection if Server is 0.
+// An Envelope is a message with its destination: the peer Server or, if that is 0, the client
+// connection Conn.
 type Envelope struct {
 	Server  shard.ServerID
 	Conn    uint64
 	Message wire.Message
 }
 
-// Listen opens the port. Nothing is accepted or sent before Serve.
+// Listen opens the port. The server neither accepts nor dials until Serve is called.
+//
 // Errors: ErrPortInUse, ErrListen.
 func Listen(o Options) (*Server, error) {
 	if o.MaxClients == 0 {
@@ -150,7 +160,8 @@ func Listen(o Options) (*Server, error) {
 	return s, nil
 }
 
-// Serve starts to accept and send, until Close. It returns at once and is called once.
+// Serve starts accepting connections and dialling peers in the background, until Close. It must be
+// called only once.
 func (s *Server) Serve(h Handler) {
 	ctx, stop := context.WithCancel(context.Background())
 	s.handler, s.stop = h, stop
@@ -161,8 +172,8 @@ func (s *Server) Serve(h Handler) {
 // Addr returns the address that the server listens on.
 func (s *Server) Addr() string { return s.listener.Addr().String() }
 
-// Close stops listening, sends what is queued (bounded by 1 s), closes every connection and returns
-// when all goroutines have ended.
+// Close stops listening, spends up to 1 s on writing queued frames, closes every connection, and
+// waits for all goroutines to exit.
 func (s *Server) Close() {
 	s.listener.Close()
 	if s.stop != nil {
@@ -171,12 +182,12 @@ func (s *Server) Close() {
 	s.wg.Wait()
 }
 
-// StopAccepting closes the listener: connections stay, new ones are refused.
+// StopAccepting closes the listener. Existing connections stay open.
 func (s *Server) StopAccepting() { s.listener.Close() }
 
-// Send queues messages and wakes each connection once. It never blocks and reports nothing: what
-// cannot be sent is dropped (peers) or ends the connection (a client that reads too slowly).
-// It may be called from one goroutine at a time with messages that must keep their order.
+// Send queues all messages and then flushes their connections. It never blocks and returns no
+// error: a message that cannot be queued for a peer is dropped, and a client that reads too slowly
+// is disconnected. Send is safe for concurrent use, but concurrent calls have no defined order.
 func (s *Server) Send(es ...Envelope) {
 	faults := s.faults.Load()
 	var touched []*Conn
@@ -188,7 +199,7 @@ func (s *Server) Send(es ...Envelope) {
 		} else if l := s.peers.link(e.Server); l != nil {
 			c = faults.send(l, e.Message)
 		}
-		// Runs of messages for one connection are common: wake it at the end of each.
+		// Consecutive messages often go to the same connection, which then needs only one flush.
 		if c != nil && (len(touched) == 0 || touched[len(touched)-1] != c) {
 			touched = append(touched, c)
 		}
@@ -199,13 +210,15 @@ func (s *Server) Send(es ...Envelope) {
 	s.relieve()
 }
 
-// Dropped returns how many client connections were ended because they held too much.
+// Dropped returns how many client connections were closed because they exceeded their send queue or
+// the shared memory budget.
 func (s *Server) Dropped() uint64 { return s.dropped.Load() }
 
-// Displaced returns how many client connections were ended because they were silent and a newcomer needed their place.
+// Displaced returns how many client connections were evicted for new ones at Options.MaxClients.
 func (s *Server) Displaced() uint64 { return s.displaced.Load() }
 
-// Unsent returns how many bytes of answers wait because a client does not read them; 0 for a connection that has ended.
+// Unsent returns how many bytes of replies have not been written to a client yet, or 0 if the
+// connection has ended.
 func (s *Server) Unsent(conn uint64) int {
 	s.mu.Lock()
 	c := s.clients[conn]
@@ -218,6 +231,8 @@ func (s *Server) Unsent(conn uint64) int {
 	return len(c.queued) + c.size
 }
 
+// sendClient queues a message for a client and returns the connection to flush, or nil. It
+// disconnects the client if the message cannot be queued.
 func (s *Server) sendClient(e *Envelope) *Conn {
 	s.mu.Lock()
 	c := s.clients[e.Conn]
@@ -236,7 +251,8 @@ func (s *Server) sendClient(e *Envelope) *Conn {
 		c.log.reply(r)
 	}
 	if ok && errors.Is(err, wire.ErrTooLarge) && len(r.Body) > 0 {
-		// Only answers about a server's insides have no bound of their own; the caller can ask for less.
+		// Only replies that dump a server's internal state have no size limit of their own. Report
+		// the error, so that the caller can ask for less.
 		err = c.queue(&wire.Reply{Request: r.Request, Status: wire.StatusBadRequest, Text: fmt.Sprintf(
 			"the response of %d bytes exceeds the frame size limit: request fewer rows", len(r.Body))})
 	}
@@ -251,7 +267,7 @@ func (s *Server) sendClient(e *Envelope) *Conn {
 	return nil
 }
 
-// acceptAll takes connections until the listener closes.
+// acceptAll accepts connections until the listener is closed.
 func (s *Server) acceptAll(ctx context.Context) {
 	for {
 		nc, err := s.listener.Accept()
@@ -272,7 +288,7 @@ func (s *Server) acceptAll(ctx context.Context) {
 	}
 }
 
-// serve handles one accepted connection to its end.
+// serve performs the handshake on an accepted connection, and then reads from it until it ends.
 func (s *Server) serve(ctx context.Context, nc net.Conn) {
 	defer nc.Close()
 	unwatch := afterFunc(ctx, func() { nc.Close() })
@@ -294,10 +310,10 @@ func (s *Server) serve(ctx context.Context, nc net.Conn) {
 	switch {
 	case ctx.Err() != nil:
 	case errors.Is(err, io.EOF):
-		// Somebody looked whether the port is open.
+		// Probably a health check that only tests whether the port is open.
 	case wentAway(err): // a command may exit while some of its connections are still being set up
 		s.o.Logger.Debug("connection closed during the handshake", "remote", nc.RemoteAddr().String(), "err", err)
-	case errors.Is(err, errSilent): // strangers could fill the log
+	case errors.Is(err, errSilent): // Debug, or unauthenticated clients could flood the log
 		s.o.Logger.Debug("connection refused", "remote", nc.RemoteAddr().String(), "err", err)
 	case err != nil:
 		s.o.Logger.Warn("connection refused", "remote", nc.RemoteAddr().String(), "err", err)
@@ -317,7 +333,8 @@ func wentAway(err error) bool {
 		errors.Is(err, syscall.ECONNABORTED) || errors.Is(err, syscall.EPIPE)
 }
 
-// servePeer reads another server's link. One that hangs half-open after a crash ends when TCP finds out.
+// servePeer reads another server's link until it ends. If the peer's machine crashes, the
+// connection stays half-open until TCP keep-alive detects that.
 func (s *Server) servePeer(ctx context.Context, nc net.Conn, r *bufio.Reader, h *wire.Hello) {
 	defer afterFunc(ctx, func() { nc.Close() })()
 	defer s.peers.callers.add(h.Server, nc.RemoteAddr())()
@@ -327,6 +344,8 @@ func (s *Server) servePeer(ctx context.Context, nc net.Conn, r *bufio.Reader, h 
 	}
 }
 
+// readPeer passes a peer's messages to the Handler. addr is the address that the peer announced, or
+// "".
 func (s *Server) readPeer(r *bufio.Reader, from shard.ServerID, addr string) error {
 	if addr != "" {
 		withdraw, err := s.peers.announce(shard.Server{ID: from, Addr: addr})
@@ -352,7 +371,8 @@ func (s *Server) readPeer(r *bufio.Reader, from shard.ServerID, addr string) err
 	}
 }
 
-// serveClient reads a client's requests, as long as its token is good.
+// serveClient reads a client's requests until the connection ends, or the token expires or is
+// revoked.
 func (s *Server) serveClient(ctx context.Context, in *meter, r *bufio.Reader, h *wire.Hello, token *keys.Token) {
 	c := newConn(in.nc, r, s.o.QueueBytes)
 	c.budget, c.legacy, in.c = &s.budget, h.Legacy, c
@@ -363,7 +383,7 @@ func (s *Server) serveClient(ctx context.Context, in *meter, r *bufio.Reader, h 
 	c.use.read()
 	go c.write()
 	id := s.enter(c)
-	if c.legacy && s.hasSplit() { // since its handshake
+	if c.legacy && s.hasSplit() { // the split may have happened since the handshake
 		c.fail(errLegacyClient)
 	}
 	unwatch := afterFunc(ctx, func() { c.Close() })
@@ -374,19 +394,21 @@ func (s *Server) serveClient(ctx context.Context, in *meter, r *bufio.Reader, h 
 	err := s.readClient(in, id, token)
 	in.rest()
 	s.mu.Lock()
-	_, had := s.clients[id] // else a newcomer has its place
+	_, had := s.clients[id] // false if the connection was evicted
 	delete(s.clients, id)
 	s.mu.Unlock()
 	s.handler.ClientClosed(id)
 	c.log.close()
 	unwatch()
 	c.end(0)
-	c.refund(c.charged()) // of a request that never became whole
+	c.refund(c.charged()) // for a partly received request
 	if had && ctx.Err() == nil && !errors.Is(err, io.EOF) {
 		s.o.Logger.Info("client connection closed", "remote", c.Remote(), "err", err)
 	}
 }
 
+// readClient checks each request against the token's rights, and passes it to the Handler.
+// Revocation is checked on every request, so it also affects open connections.
 func (s *Server) readClient(in *meter, id uint64, token *keys.Token) error {
 	via := ""
 	if token != nil {
@@ -398,7 +420,7 @@ func (s *Server) readClient(in *meter, id uint64, token *keys.Token) error {
 			return err
 		}
 		if prepare, ok := m.(*wire.PrepareRequest); ok {
-			prepare.CheckDigests() // saves the event loop the work; the replica reports a wrong one
+			prepare.CheckDigests() // hashes outside the event loop; the replica reports a mismatch
 		}
 		in.rest()
 		in.whole()
@@ -423,7 +445,7 @@ func (s *Server) readClient(in *meter, id uint64, token *keys.Token) error {
 	}
 }
 
-// afterFunc is context.AfterFunc, except that the returned function also waits for f if it runs.
+// afterFunc is like context.AfterFunc, except that stop also waits for f if f has started.
 func afterFunc(ctx context.Context, f func()) (stop func()) {
 	done := make(chan struct{})
 	cancel := context.AfterFunc(ctx, func() {

@@ -8,17 +8,18 @@ import (
 	"unsafe"
 )
 
-// socket reads and writes a TCP connection by read(2) and write(2), which never wait for it. A call that may wait is announced to Go's
-// scheduler, which wakes its monitor thread for that if the process has been idle: with one request at a time that happens at
-// every message, and costs more than the call. These are not announced.
+// A socket reads or writes a non-blocking TCP socket with raw system calls, which bypass Go's
+// scheduler. An ordinary system call notifies the scheduler, which wakes its monitor thread
+// (sysmon) if the process has been idle. With one request at a time, that happens for every message
+// and costs more than the call itself. Raw calls are safe here because they never block.
 //
-// One goroutine at a time may read, and one write: each has a socket of its own.
+// A socket is not safe for concurrent use, so a connection has one for reading and one for writing.
 type socket struct {
 	raw   syscall.RawConn
-	do    func(fd uintptr) bool // made once: a closure for each call would be an allocation
-	b     []byte
-	n     int
-	errno syscall.Errno
+	do    func(fd uintptr) bool // created once, to avoid allocating a closure per call
+	b     []byte                // buffer of the current call
+	n     int                   // bytes of b written so far; always 0 for reads
+	errno syscall.Errno         // of the last system call
 }
 
 func newSocket(nc net.Conn) *socket {
@@ -30,7 +31,8 @@ func newSocket(nc net.Conn) *socket {
 	return nil
 }
 
-// call does one read or write of what s.b holds behind s.n.
+// call reads into or writes s.b[s.n:], and retries if it is interrupted. It returns the number of
+// bytes, or 0 with s.errno set.
 func (s *socket) call(trap, fd uintptr) int {
 	for {
 		n, _, e := syscall.RawSyscall(trap, fd, uintptr(unsafe.Pointer(&s.b[s.n])), uintptr(len(s.b)-s.n))
@@ -44,7 +46,7 @@ func (s *socket) call(trap, fd uintptr) int {
 	}
 }
 
-// newDirect returns what writes as much as the socket takes; nil for a connection that is no socket.
+// newDirect returns a socket for non-blocking writes, or nil if nc has no file descriptor.
 func newDirect(nc net.Conn) *socket {
 	s := newSocket(nc)
 	if s != nil {
@@ -56,13 +58,14 @@ func newDirect(nc net.Conn) *socket {
 				}
 				s.n += n
 			}
-			return true // do not wait
+			return true // do not wait for the socket to become writable
 		}
 	}
 	return s
 }
 
-// write returns how much of b was written, and no error: why it was not more shows at the next write that may wait.
+// write writes as much of b as the socket accepts without blocking. It never returns an error: the
+// writer goroutine retries the rest with a blocking write, which reports any failure.
 func (s *socket) write(b []byte) (int, error) {
 	s.b, s.n = b, 0
 	if s.raw.Write(s.do) != nil { // closed, or past its deadline
@@ -72,7 +75,8 @@ func (s *socket) write(b []byte) (int, error) {
 	return s.n, nil
 }
 
-// newReader returns what reads from nc, as nc does, and cheaper if it is a socket.
+// newReader returns a reader that behaves like nc.Read, but uses raw system calls if nc has a file
+// descriptor.
 func newReader(nc net.Conn) io.Reader {
 	s := newSocket(nc)
 	if s == nil {
@@ -81,7 +85,7 @@ func newReader(nc net.Conn) io.Reader {
 	var got int
 	s.do = func(fd uintptr) bool {
 		got = s.call(syscall.SYS_READ, fd)
-		return s.errno != syscall.EAGAIN // else wait
+		return s.errno != syscall.EAGAIN // false waits until the socket is readable
 	}
 	return readerFunc(func(b []byte) (int, error) {
 		if len(b) == 0 {
@@ -102,7 +106,7 @@ func newReader(nc net.Conn) io.Reader {
 	})
 }
 
-// readerFunc is a function as io.Reader.
+// readerFunc adapts a function to io.Reader.
 type readerFunc func(b []byte) (int, error)
 
 // Read implements io.Reader.

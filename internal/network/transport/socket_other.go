@@ -7,7 +7,7 @@ import (
 	"net"
 )
 
-// socket exists on Linux; here the writer's goroutine writes everything.
+// socket is implemented only on Linux. Elsewhere, the writer goroutine does all writes.
 type socket struct{}
 
 func newReader(nc net.Conn) io.Reader { return nc }

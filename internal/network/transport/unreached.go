@@ -14,20 +14,21 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// Unreached describes a peer to which this server has no link.
+// Unreached describes a peer to which this server's link is down.
 type Unreached struct {
 	Peer  shard.ServerID
-	Addr  string        // where it is dialled first
-	Cause string        // of the last failure; the same text for every failure of one kind
+	Addr  string        // the address that is dialled first
+	Cause string        // of the last failure; failures of the same kind have the same text
 	For   time.Duration // since the last link broke, or since the first attempt
-	// Caller is the host from which the peer has connected since the last link broke, if that
-	// connection is still open. It shows that the peer is running. CallerFor is its age.
+	// Caller is the host of an open connection that the peer has dialled since the link broke, or
+	// "" if there is none. Such a connection shows that the peer is running. CallerFor is the
+	// connection's age.
 	Caller    string
 	CallerFor time.Duration
 }
 
-// Unreached returns the peers without a link, by id. Servers of a planned split are left out,
-// because Reached reports on them.
+// Unreached returns the peers whose link is down, sorted by id. It omits the servers of a planned
+// split, because Reached reports on them.
 func (s *Server) Unreached() (all []Unreached) {
 	for id, l := range *s.peers.links.Load() {
 		down := l.down.Load()
@@ -44,14 +45,15 @@ func (s *Server) Unreached() (all []Unreached) {
 	return all
 }
 
-// downtime says since when and why a link has no connection. It is never changed.
+// A downtime records since when and why a link has had no connection. It is immutable.
 type downtime struct {
 	since time.Time
 	cause string
 }
 
-// noteDown records a failed attempt, or the end of a connection that has worked. A connection that
-// ends at once does not interrupt the downtime.
+// noteDown records a failed attempt or the end of a connection. A new downtime starts only if the
+// connection worked, that is, lasted at least backoffMax. During a downtime, only failures at the
+// first address update the cause.
 func (l *link) noteDown(addr, cause string, started time.Time, worked bool) {
 	switch old := l.down.Load(); {
 	case worked:
@@ -94,7 +96,7 @@ type caller struct {
 	since time.Time
 }
 
-// add notes a connection until remove is called.
+// add records a connection from a peer. The caller calls remove when the connection ends.
 func (c *callers) add(id shard.ServerID, remote net.Addr) (remove func()) {
 	host, _, _ := net.SplitHostPort(remote.String()) // a TCP address has a port
 	added := &caller{host, time.Now()}
