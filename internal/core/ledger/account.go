@@ -27,7 +27,7 @@ const (
 	AccountClosed    = accounts.Closed
 )
 
-// MaxAmount is 2^127-1, the bound of every sum.
+// MaxAmount is 2^127-1, the upper limit of each of an account's sums.
 var MaxAmount = accounts.MaxAmount
 
 // MaxMoved is 2^96-1, the most that one record moves. It keeps the net of an operation within 128

@@ -54,7 +54,8 @@ func (r *Row) ChangedAccount() (shard.Account, uint32) {
 	return r.Record.Credit(), uint32(r.Record.data())
 }
 
-// HoldAt returns a hold as the row that placed, resized, extended or ended it left it. Reserved is zero.
+// HoldAt returns a hold as the row that placed, resized, extended or ended it left it. Reserved is
+// zero.
 func (s *State) HoldAt(r *Row) Hold {
 	placed, t := s.firstRow(r), TransferOf(&r.Record)
 	h := Hold{

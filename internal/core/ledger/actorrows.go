@@ -21,7 +21,7 @@ type ActorLink uint16
 
 const (
 	linkPeriod = math.MaxUint16
-	// linkReach is how far back an item's first row may link. The rest is room for its other rows.
+	// linkReach is how far back an item's first row may link. The margin allows for its other rows.
 	linkReach = linkPeriod - 1024
 	// maxRecentActors bounds the RowActor rows that the state remembers.
 	maxRecentActors = 1024
@@ -73,7 +73,8 @@ func (t *actorTable) at(position uint64) (Actor, bool) {
 	return t.recent[i].actor, true
 }
 
-// appendTo encodes the number of recent rows in 4 bytes, then for each its position in 8 and its actor.
+// appendTo encodes the number of recent rows in 4 bytes, then for each its position in 8 and its
+// actor.
 func (t *actorTable) appendTo(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(t.recent)))
 	for _, row := range t.recent {
@@ -96,7 +97,7 @@ func (t *actorTable) decode(r *codec.Reader, rows uint64) {
 	}
 }
 
-// attribution says to whom the rows that are being written belong.
+// attribution identifies the actor of the rows that are being written.
 type attribution struct {
 	actors    Actors // of the current command
 	firstItem uint32 // of that command in its entry
@@ -162,8 +163,8 @@ func (s *State) ActorAt(position uint64, link ActorLink) Actor {
 	return a
 }
 
-// ActorOf returns the actor of a row. A commit or an abort has that of its vote, because finishing
-// a transfer is nobody's change.
+// ActorOf returns the actor of a row. A commit or an abort has the actor of its vote, because
+// finishing a transfer only completes that request.
 func (s *State) ActorOf(r *Row) Actor {
 	if len(s.actors.recent) > 0 && (r.Kind == RowCommit || r.Kind == RowAbort) {
 		vote := &Row{}

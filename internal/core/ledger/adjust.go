@@ -5,9 +5,9 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// An adjustment increases or decreases a hold (docs/internals/protocol.md, "Adjusting a hold"). It has
-// an id of its own, names its hold by row as a capture does, and is decided by the payer's shard alone.
-// If it is accepted, it writes:
+// An adjustment increases or decreases a hold (docs/internals/protocol.md, "Adjusting a hold"). It
+// has an id of its own, names its hold by row as a capture does, and is decided by the payer's
+// shard alone. If it is accepted, it writes:
 //
 //   - a RowAdjust with the request as it came, so that retries are answered like any other;
 //   - a RowResize under the hold's id, with the hold as it now is (holdrows.go);
@@ -49,8 +49,8 @@ func (s *State) submitAdjustment(op Operation, settled shard.Account) Result {
 	return result
 }
 
-// decideAdjustment is decide for an adjustment, and also returns its hold. ReasonHoldExceeded is never
-// recorded: it means that the amount of a decrease depends on how prepared captures end.
+// decideAdjustment is decide for an adjustment, and also returns its hold. ReasonHoldExceeded is
+// never recorded: it means that the amount of a decrease depends on how prepared captures end.
 func (s *State) decideAdjustment(r *Record, now int64) (*hold, refusal) {
 	h := s.holds.get(s.holds.placedBy(r.data() - 1))
 	no := refusal{account: r.Debit()}

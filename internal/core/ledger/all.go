@@ -9,7 +9,8 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// A transfer of everything available has FlagAll, and two forms (docs/internals/protocol.md, section 8):
+// A transfer of everything available has FlagAll, and two forms (docs/internals/protocol.md,
+// section 8):
 //
 //   - The request has the amount 0, and goes to the payer's shard alone.
 //   - That shard fixes the amount, and posts or prepares the fixed form. This is an ordinary
@@ -50,8 +51,9 @@ func (o Operation) Eventual() Operation {
 	return o.WithAmount(Units(1))
 }
 
-// available returns what an answer reports as Available: for a refusal the funds, and for an
-// accepted transfer of everything available, or hold of up to an amount, what was fixed.
+// available returns the value of Result.Available. For a refusal, that is the funds. For an
+// accepted transfer of everything available, or hold of up to an amount, it is the amount that the
+// shard fixed.
 func (r *Row) available() Amount {
 	if (r.Record.all() || r.Record.upTo()) && r.State != Aborted {
 		return r.Record.amount()
@@ -112,7 +114,7 @@ func (s *State) submitAll(request Operation, settled shard.Account) Result {
 	return s.post(op, postings, s.audit.epoch)
 }
 
-// answers reports whether the record is the fixed form of the request with a digest.
+// isFixedFormOf reports whether the record is the fixed form of the request with a digest.
 func (r *Record) answers(digest *Digest) bool {
 	return r.all() && Operation{*r}.Request().Digest() == *digest
 }

@@ -10,9 +10,10 @@ import (
 )
 
 // A restored bank continues the histories of another bank, which may have gone on after the backup.
-// From some row on, the same position therefore means different things in the two banks. Every shard
-// records where that is for all shards (docs/internals/protocol.md, "Positions after a restore"). The record is
-// in the history, so it reaches new servers, children and later backups like any other row.
+// From some row on, the same position therefore means different things in the two banks. Every
+// shard records where that is for all shards (docs/internals/protocol.md, "Positions after a
+// restore"). The record is in the history, so it reaches new servers, children and later backups
+// like any other row.
 
 // Ancestor is a bank from which this one was restored, directly or through other banks.
 type Ancestor struct {
@@ -123,7 +124,7 @@ func (s *State) UntagCursor(text string) (string, error) {
 	return "", fmt.Errorf("%w: it is damaged, or from before this bank was restored. Read the statement again from its first page", ErrCursor)
 }
 
-// shares reports whether an ancestor has the first n rows of this shard's history.
+// sharesRows reports whether an ancestor has the first n rows of this shard's history.
 func (s *State) shares(a *Ancestor, n uint64) bool {
 	if n == 0 || n > s.history.Len() {
 		return false

@@ -6,9 +6,11 @@ import "raftbank/internal/core/shard"
 // be used by another goroutine while entries are applied, so long reads do not delay payments. One
 // goroutine uses it at a time.
 type Archive struct {
-	// rows has only a shard, a genesis, a placement, a history and recent actors. Methods that need more must not be called.
+	// rows has only a shard, a genesis, a placement, a history and recent actors. Methods that need
+	// more must not be called.
 	rows State
-	// Pause, if set, is called between the chunks of a report's read, which can take seconds. It may sleep.
+	// Pause, if set, is called between the chunks of a report's read, which can take seconds. It
+	// may sleep.
 	Pause func()
 }
 
@@ -44,10 +46,10 @@ func (a *Archive) Len() uint64 { return a.rows.history.Len() }
 // Read copies the row at a position below Len into r. It fails as History.Read does.
 func (a *Archive) Read(position uint64, r *Row) { a.rows.history.Read(position, r) }
 
-// OperationOf returns the operation of a row.
+// OperationOf is State.OperationOf.
 func (a *Archive) OperationOf(r *Row) Operation { return a.rows.OperationOf(r) }
 
-// TextOf returns the text that came with the operation of a row.
+// TextOf is State.TextOf.
 func (a *Archive) TextOf(r *Row) string { return a.rows.TextOf(r) }
 
 // TextAt is State.TextAt.

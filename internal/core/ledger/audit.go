@@ -12,40 +12,41 @@ import (
 	"raftbank/internal/support/mix"
 )
 
-// Stage is how an audit's number stands at a shard (docs/internals/protocol.md, section 9).
+// Stage is the state of an audit at one shard (docs/internals/protocol.md, section 9).
 type Stage uint8
 
-// Stages of a number that cut the log here. Withholding is the only one that changes.
+// The stages of an audit that has cut this shard's log. All but StageWithholding are final.
 const (
-	StageWithholding Stage = 1 + iota // from BARRIER on nothing is disclosed that depends on a later entry
+	StageWithholding Stage = 1 + iota // no reply that depends on an entry after BARRIER is sent
 	StageReleased                     // RELEASE ended the withholding
-	StageVoid                         // VOID, a higher number or a FINISH did: the audit proves nothing
+	StageVoid                         // ended by VOID, a later cut or a split, or cut by a FINISH
 )
 
-// Cut is where an audit's number cuts this shard's log. Votes before it have lower epochs, votes
-// after it have this one or a higher one. Only Stage and Backup change.
+// Cut is the position at which an audit cuts this shard's log. Votes before it have an epoch below
+// Number, and votes after it have at least Number. Only Stage and Backup change.
 type Cut struct {
 	Number uint32
 	Stage  Stage
-	Backup bool   // a backup took it, and no longer needs it (backupcuts.go)
-	Index  uint64 // raft index of the entry that took it
+	Backup bool   // a backup made the cut, and no longer needs it (backupcuts.go)
+	Index  uint64 // Raft index of the entry that made the cut
 	Term   uint64
-	Item   uint32 // position in the entry
-	Rows   uint64 // rows of history before the cut
+	Item   uint32 // index of the item within that entry
+	Rows   uint64 // length of the history at the cut
 }
 
-// audit is what a shard knows of audits. It allocates nothing per transfer: what a cut contains is
-// worked out from the history when somebody asks.
+// audit is a shard's replicated state of audits. It keeps nothing per transfer: the contents of a
+// snapshot are computed from the history on demand.
 type audit struct {
-	// allocated is the highest number given out; of the first shard alone.
+	// allocated is the highest audit number allocated so far. It is 0 except on the first shard.
 	allocated uint32
-	// epoch is the number of the newest cut: every vote carries it.
+	// epoch is the number of the newest cut. Every new vote records it.
 	epoch uint32
-	// cuts are those that are kept, by number. The newest is always among them. Only the last may be withholding.
+	// cuts are the retained cuts, in ascending order of their numbers. The newest is always
+	// retained, and only it can be in StageWithholding.
 	cuts []Cut
 }
 
-// newest returns the last cut, nil before the first.
+// newest returns the last cut, or nil if there is none.
 func (a *audit) newest() *Cut {
 	if len(a.cuts) == 0 {
 		return nil
@@ -53,7 +54,7 @@ func (a *audit) newest() *Cut {
 	return &a.cuts[len(a.cuts)-1]
 }
 
-// find returns the cut of a number, nil if it was never taken here or is forgotten.
+// find returns the cut with a number, or nil if it was never made here or is no longer retained.
 func (a *audit) find(number uint32) *Cut {
 	i, ok := slices.BinarySearchFunc(a.cuts, number, func(c Cut, n uint32) int { return cmp.Compare(c.Number, n) })
 	if !ok {
@@ -62,7 +63,7 @@ func (a *audit) find(number uint32) *Cut {
 	return &a.cuts[i]
 }
 
-// hash stands for the audit's part in the state hash; 0 as long as there was no audit.
+// hash returns the audit state's term of the state hash. It is 0 until the first audit.
 func (a *audit) hash() uint64 {
 	if a.allocated == 0 && len(a.cuts) == 0 {
 		return 0
@@ -90,7 +91,7 @@ func (s *State) applyAudit(kind CommandKind, number uint32) Result {
 	panic("unreachable: audit command")
 }
 
-// applyAllocate gives out the next number. Only the first shard does, so that numbers are unique.
+// applyAllocate allocates the next audit number. Only the first shard does, so numbers are unique.
 func (s *State) applyAllocate() Result {
 	number := max(s.audit.allocated, s.audit.epoch) + 1
 	if !s.allocates() || number == 0 {
@@ -100,11 +101,12 @@ func (s *State) applyAllocate() Result {
 	return Result{Code: ResultAllocated, Epoch: number, Index: s.index}
 }
 
-// allocates reports whether this is the shard that gives out the numbers.
+// isFirstShard reports whether this is the bank's first shard, which allocates the numbers of
+// audits and plans.
 func (s *State) allocates() bool { return s.genesis != nil && s.shard == s.placement.table.First() }
 
-// applyBarrier cuts the log: from here on the shard withholds. A number that is not above the epoch
-// comes too late: transfers after the cut that it would need may have been disclosed.
+// applyBarrier cuts the log and starts withholding. It makes no cut for a number that is not above
+// the epoch, because transfers that would have to follow that cut may already have been disclosed.
 func (s *State) applyBarrier(number uint32) Result {
 	switch {
 	case s.genesis == nil || number == 0:
@@ -118,7 +120,8 @@ func (s *State) applyBarrier(number uint32) Result {
 	return s.auditResult(number)
 }
 
-// endWithholding is VOID, before the audit was proven, and RELEASE, after it.
+// endWithholding applies VOID or RELEASE. It changes nothing unless the shard is withholding for
+// this number.
 func (s *State) endWithholding(number uint32, stage Stage) Result {
 	if number == 0 || number > s.audit.epoch {
 		return Result{Code: ResultNoEffect}
@@ -129,8 +132,8 @@ func (s *State) endWithholding(number uint32, stage Stage) Result {
 	return s.auditResult(number)
 }
 
-// advance takes a cut. What was withheld for a lower number is void: its audit can no longer be
-// confirmed here.
+// makeCut cuts the log at the current item, and raises the epoch to number. An earlier audit that
+// is still withholding becomes void, because it can no longer be confirmed here.
 func (s *State) advance(number uint32, stage Stage) {
 	a := &s.audit
 	invariant.Check(number > a.epoch, "the audit epoch grows")
@@ -147,7 +150,8 @@ func (s *State) advance(number uint32, stage Stage) {
 	a.epoch = number
 }
 
-// auditResult says how a number that is not above the epoch stands.
+// auditResult reports the stage of an audit whose number is not above the epoch. An audit without a
+// retained cut counts as void.
 func (s *State) auditResult(number uint32) Result {
 	r := Result{Code: ResultVoid, Epoch: number}
 	c := s.audit.find(number)
@@ -165,11 +169,12 @@ func (s *State) auditResult(number uint32) Result {
 	return r
 }
 
-// Epoch returns the number of the newest cut, which every vote carries; 0 before the first.
+// Epoch returns the number of the newest cut, which every new vote records, or 0 if there is none.
 func (s *State) Epoch() uint32 { return s.audit.epoch }
 
-// Withholding returns the number for which the shard withholds, 0 if it does not: what depends on
-// an entry after that number's BARRIER must not leave any replica (docs/internals/protocol.md, section 9).
+// Withholding returns the number of the audit for which the shard is withholding replies, or 0.
+// While it is set, no replica may send a reply that depends on an entry after that audit's BARRIER
+// (docs/internals/protocol.md, section 9).
 func (s *State) Withholding() uint32 {
 	if c := s.audit.newest(); c != nil && c.Stage == StageWithholding {
 		return c.Number
@@ -177,7 +182,7 @@ func (s *State) Withholding() uint32 {
 	return 0
 }
 
-// Cut returns the cut of a number; false if it was never taken here or is forgotten.
+// Cut returns the cut with a number, or false if it was never made here or is no longer retained.
 func (s *State) Cut(number uint32) (Cut, bool) {
 	c := s.audit.find(number)
 	if c == nil {
@@ -186,8 +191,8 @@ func (s *State) Cut(number uint32) (Cut, bool) {
 	return *c, true
 }
 
-// collectable returns the cut of a number, or nil if it is unknown or older than the table. The
-// shards of a newer table do not add up at that cut.
+// collectable returns the cut with a number, or nil if it is unknown or precedes the latest split.
+// The subtotals of the present shards would not add up at such a cut.
 func (s *State) collectable(number uint32) *Cut {
 	if c := s.audit.find(number); c != nil && c.Rows >= s.placement.eras[len(s.placement.eras)-1].first {
 		return c
@@ -195,12 +200,12 @@ func (s *State) collectable(number uint32) *Cut {
 	return nil
 }
 
-// PreparedBefore returns the transfers in P whose votes stand before a number's cut, in vote order.
+// PreparedBefore returns the prepared transfers whose votes precede an audit's cut, in vote order.
 func (s *State) PreparedBefore(number uint32) []TransferID {
 	var ids []TransferID
 	for n := range s.prepared.all {
 		if n.epoch >= number {
-			break // epochs grow with the votes
+			break // later votes have no lower epoch
 		}
 		ids = append(ids, n.record.ID())
 	}
@@ -215,28 +220,31 @@ func (s *State) HasPreparedBefore(number uint32) bool {
 	return false
 }
 
-// Snapshot is this shard's part of a snapshot, which contains exactly the transfers with a commit
-// epoch below the number.
+// Snapshot is this shard's subtotal of an audit. It includes exactly the transfers whose commit
+// epoch is below the audit's number.
 type Snapshot struct {
 	Cut      Cut
 	Accounts uint64 // of customers
 	// AccountsByCurrency splits Accounts by currency.
 	AccountsByCurrency map[shard.Currency]uint64
 	Totals             []Total
-	// Unfinished is how many transfers were under way between shards: contained, and finished here after the cut.
+	// Unfinished counts the cross-shard transfers that are in the snapshot, but were finished here
+	// after the cut.
 	Unfinished int
 }
 
-// Total is what all accounts of a shard in one currency hold together. Over all shards, customers and bank add up to zero.
+// Total is the sum of a shard's balances in one currency. Over all shards, Customers and Bank add
+// up to zero.
 type Total struct {
 	Currency  shard.Currency
 	Customers *big.Int
-	Bank      *big.Int // the part of the bank's own accounts
-	// In and Out are the customers' sides of transfers that were under way at the cut. Customers has them in it.
+	Bank      *big.Int // this shard's shares of the company accounts
+	// In and Out are the customers' credits and debits in the transfers that Snapshot.Unfinished
+	// counts. Customers includes them.
 	In, Out *big.Int
 }
 
-// sums adds up what comes in and leaves.
+// sums accumulates credits (in) and debits (out).
 type sums struct{ in, out wideSum }
 
 func (s *sums) add(debit bool, a Amount) {
@@ -252,7 +260,8 @@ func (s *sums) big() *big.Int {
 	return n.Sub(n, s.out.big())
 }
 
-// totals are sums by currency: of customers, of the bank, and of what was under way.
+// totals has three sums for each currency: of the customers' accounts, of the company accounts, and
+// of the customers' sides of unfinished transfers.
 type totals map[shard.Currency]*[3]sums
 
 func (t totals) of(c shard.Currency) *[3]sums {
@@ -262,10 +271,11 @@ func (t totals) of(c shard.Currency) *[3]sums {
 	return t[c]
 }
 
-// class is 1 for the bank's own accounts, else 0.
+// totalsIndex returns an account's index in totals: 1 for a company account, otherwise 0.
 func class(bank bool) int { return int(flag(bank)) }
 
-// Snapshot is Archive.Snapshot for a number, with a count of all accounts at once.
+// Snapshot counts all accounts at once, and calls Archive.Snapshot for an audit's cut. It returns
+// false if the cut is unknown or precedes the latest split.
 func (s *State) Snapshot(number uint32) (Snapshot, bool) {
 	c := s.collectable(number)
 	if c == nil {
@@ -274,9 +284,11 @@ func (s *State) Snapshot(number uint32) (Snapshot, bool) {
 	return s.Archive().Snapshot(*c, s.Count()), true
 }
 
-// Snapshot works out this shard's part of a snapshot: the counted accounts, less what came between
-// the cut and the count. It reads those rows. No contained transfer may have been in P when the count
-// began (PreparedBefore), and the placement table must not have changed since the cut.
+// Snapshot computes this shard's subtotal at a cut. It starts from a count of the accounts, and
+// subtracts the rows between the cut and the count, except for transfers that are in the snapshot.
+//
+// No transfer of the snapshot may have been prepared when the count began (see PreparedBefore), and
+// the placement table must not have changed since the cut.
 func (a *Archive) Snapshot(c Cut, count *Count) Snapshot {
 	n := Snapshot{Cut: c, AccountsByCurrency: map[shard.Currency]uint64{}}
 	later := totals{}
@@ -314,13 +326,15 @@ func (a *Archive) Snapshot(c Cut, count *Count) Snapshot {
 	return n
 }
 
-// MaxClosingRows bounds the rows that a page of Closing reads: the server does nothing else meanwhile.
+// MaxClosingRows bounds the rows that one call of Closing reads, because it blocks the event loop.
 const MaxClosingRows = 1 << 13
 
-// ClosingPlace says where Closing goes on.
+// ClosingPlace is the cursor at which Closing continues.
 type ClosingPlace struct {
-	Slot int     // place of an account
-	Rest *Cursor // in the middle of its rows, with its posted sums as they were before the ones that were read; nil: from its newest on
+	Slot int // of the next account
+	// Rest is set if the previous page ended within that account's rows. It has the next row, and
+	// the sums with the rows read so far undone. If it is nil, Closing starts at the newest row.
+	Rest *Cursor
 	// BankOnly skips the accounts of customers.
 	BankOnly bool
 }
@@ -328,10 +342,11 @@ type ClosingPlace struct {
 // maxSkippedSlots bounds the accounts that one call of Closing examines with BankOnly.
 const maxSkippedSlots = 1 << 14
 
-// Closing returns up to n accounts with what they had at a number's cut, from a place on. It goes on at next, unless that is nil. If ok is false, the cut
-// is not known or the place does not fit. No transfer that the cut contains may be in P any more (PreparedBefore).
+// Closing returns up to n accounts with their posted sums at an audit's cut, starting at from. next
+// is where to continue, or nil at the end. ok is false if the cut is unknown or from is invalid. No
+// transfer of the snapshot may still be prepared (see PreparedBefore).
 //
-// It takes back what the rows after the cut say, but for transfers that the cut contains.
+// It undoes each account's rows after the cut, except for transfers that are in the snapshot.
 func (s *State) Closing(number uint32, from ClosingPlace, n int) (list []Named, next *ClosingPlace, ok bool) {
 	c := s.audit.find(number)
 	if c == nil {
@@ -374,13 +389,13 @@ func (s *State) Closing(number uint32, from ClosingPlace, n int) (list []Named, 
 			if later {
 				enough, more := false, false
 				*posted, enough = posted.Sub(e.amount)
-				if a.DebitsPosted, more = a.DebitsPosted.Sub(e.captured); !enough || !more { // anybody can write a cursor
+				if a.DebitsPosted, more = a.DebitsPosted.Sub(e.captured); !enough || !more { // the cursor may be forged
 					return nil, nil, false
 				}
 			}
 			before = at
 		}
-		if !a.Bank || used || before > 0 { // the bank's part may have been made after the cut
+		if !a.Bank || used || before > 0 { // omit a share that was first used after the cut
 			list = append(list, a)
 		}
 	}
@@ -407,7 +422,7 @@ func (s *State) Totals() []Total { return s.Count().Totals() }
 // cutSize is the size in bytes of an encoded cut.
 const cutSize = 4 + 1 + 8 + 8 + 4 + 8
 
-// appendTo encodes allocated 4, number of cuts 4, cuts.
+// appendTo encodes, with sizes in bytes: allocated 4, number of cuts 4, cuts.
 func (a *audit) appendTo(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint32(b, a.allocated)
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(a.cuts)))
@@ -423,7 +438,7 @@ func (a *audit) appendTo(b []byte) []byte {
 	return b
 }
 
-// decodeAudit reads the audit's part of a checkpoint of a format level.
+// decodeAudit reads what audit.appendTo wrote to a checkpoint of the given format level.
 func (s *State) decodeAudit(r *codec.Reader, level uint32) {
 	a := &s.audit
 	a.allocated = r.Uint32()

@@ -15,9 +15,9 @@ import (
 const (
 	// keptCuts is how many audits a shard remembers. Below LevelNames, backups count among them.
 	keptCuts = 16
-	// backupCuts is the room for marked cuts from LevelNames on.
+	// backupCuts is the extra capacity for marked cuts, from LevelNames on.
 	backupCuts = 4
-	// runningCuts is the room for the cuts of backups that have not marked them yet.
+	// runningCuts is the extra capacity for the cuts of backups that have not marked them yet.
 	runningCuts = 4
 )
 
@@ -37,7 +37,8 @@ func MarkBackupCut(number uint32) Change {
 	return binary.LittleEndian.AppendUint32([]byte{byte(ChangeBackupCut)}, number)
 }
 
-// applyBackupCut applies a ChangeBackupCut. A cut that is unknown needs no mark, so that succeeds too.
+// applyBackupCut applies a ChangeBackupCut. A cut that is unknown needs no mark, so that succeeds
+// too.
 func (s *State) applyBackupCut(r *codec.Reader) Result {
 	number := r.Uint32()
 	if r.End() != nil || s.marks.Level < LevelNames {
@@ -53,8 +54,8 @@ func (s *State) markBackupCut(number uint32) {
 	}
 }
 
-// forgetCut makes room for a cut. It drops the oldest marked cut if backups have used up their room,
-// and otherwise the oldest of all.
+// forgetCut drops one cut: the oldest marked one if at least backupCuts are marked, and otherwise
+// the oldest of all.
 func (a *audit) forgetCut() {
 	at, marked := 0, 0
 	for i, c := range slices.Backward(a.cuts) {

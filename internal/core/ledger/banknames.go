@@ -8,10 +8,10 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// Records refer to the bank's own accounts by number, and GENESIS only says how many there are. From
+// Records refer to the company accounts by number, and GENESIS only says how many there are. From
 // LevelNames on, a shard also records which name each number has, so that a configuration cannot
-// give one account's money to another (docs/internals/protocol.md, "Names of the company accounts").
-// The built-in names are constants of the format and have no rows.
+// give one account's money to another (docs/internals/protocol.md, "Names of the company
+// accounts"). The built-in names are constants of the format and have no rows.
 
 // firstNamed is the number of the first account of bank_accounts.
 const firstNamed = shard.Exchange + 1

@@ -16,12 +16,14 @@ type Booked struct {
 	Row      uint64 // position of its first row
 	CommitNs int64
 	Parts    Operation // without a refund's link, and without text
-	// Founding marks the opening balances of the founding accounts. Its one part has no credit account.
+	// Founding marks the opening balances of the founding accounts. Its one part has no credit
+	// account.
 	Founding bool
-	// Untimed marks a transfer between shards that has no commit time. Each participant dates it by its
-	// own row, so at a period's boundary some may count it and others not.
+	// Untimed marks a transfer between shards that has no commit time. Each participant dates it by
+	// its own row, so at a period's boundary some may count it and others not.
 	Untimed bool
-	// local says that all sides are known to be in this shard's present sums, which saves routing them.
+	// local says that all sides are known to be in this shard's present sums, which saves routing
+	// them.
 	local bool
 }
 
@@ -38,8 +40,9 @@ func (a *Archive) Payments(rows RowRange, visit func(*Booked) bool) (next uint64
 	return a.payments(rows, false, visit)
 }
 
-// MergedPayments is Payments for a caller that does not tell numbered accounts apart. It may visit
-// consecutive transfers between them as one, which has the first one's accounts and the amount of all.
+// MergedPayments is Payments for a caller that does not distinguish the numbered accounts. It may
+// visit consecutive transfers between them as one, which has the first one's accounts and their
+// total amount.
 func (a *Archive) MergedPayments(rows RowRange, visit func(*Booked) bool) (next uint64) {
 	return a.payments(rows, true, visit)
 }
@@ -121,8 +124,8 @@ type Side struct {
 }
 
 // Sides appends the sides of a payment that are in this shard's present sums, so that all shards
-// together have each side once. A customer's side has moved with the account in a split. The bank's
-// side has stayed on the shard that wrote the row.
+// together have each side once. A customer's side has moved with the account in a split. A company
+// account's side has stayed on the shard that wrote the row.
 func (a *Archive) Sides(sides []Side, b *Booked) []Side {
 	if b.Founding {
 		return a.foundingSides(sides, b)
@@ -185,9 +188,9 @@ type ChainLimit struct {
 	Budget  int    // as in Archive.Rewind
 }
 
-// AccountPayments follows an account's chain of rows from at.Row on, newest first, and calls visit for
-// its committed payments. It sets at.Row to where it continues, which is 0 at the end of the chain,
-// and returns how much of the budget it has used. Errors: ErrCursor.
+// AccountPayments follows an account's chain of rows from at.Row on, newest first, and calls visit
+// for its committed payments. It sets at.Row to where it continues, which is 0 at the end of the
+// chain, and returns how much of the budget it has used. Errors: ErrCursor.
 func (a *Archive) AccountPayments(at *Cursor, limit ChainLimit, visit func(*AccountPayment)) (spent int, err error) {
 	var p AccountPayment
 	var sides []Side
@@ -238,7 +241,7 @@ func (a *Archive) Line(account shard.Account, c shard.Currency, r *Row) Statemen
 	return line
 }
 
-// Sum adds up amounts without a bound that payments can reach. The zero Sum is 0.
+// Sum is a sum of amounts that is too wide for payments to overflow it. The zero Sum is 0.
 type Sum struct{ wide wideSum }
 
 // Add adds an amount.

@@ -1,6 +1,7 @@
 package ledger
 
-// This file has the times of the books (docs/internals/protocol.md, "Commit time"). All are Unix nanoseconds.
+// This file has the times of the books (docs/internals/protocol.md, "Commit time"). All are Unix
+// nanoseconds.
 //
 // A shard has two times. Its clock is the latest time of a log entry, and decides when holds expire.
 // Its book time dates the rows: it follows the clock, and also the commit times of the transfers
@@ -75,8 +76,8 @@ func (s *State) certifiedByOthers(facts []ShardFact, route *Routing) int64 {
 	return timeNs
 }
 
-// date gives the row of a commit its commit time, if it has one, and raises the book time to it.
-// Otherwise a later row could spend the money at a time before it arrived.
+// setCommitTime gives the row of a commit its commit time, if it has one, and raises the book time
+// to it. Otherwise a later row could spend the money at a time before it arrived.
 func (s *State) date(row *Row, commitNs int64) {
 	s.bookNs = max(s.bookNs, commitNs)
 	row.TimeNs, row.CommitNs = s.bookNs, commitNs

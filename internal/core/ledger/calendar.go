@@ -66,5 +66,6 @@ func (p *Span) DayOf(b *Booked) Day {
 	return p.Calendar.DayOf(b.CommitNs)
 }
 
-// After reports whether a payment that counts on a day is in neither the span nor its opening balances.
+// After reports whether a payment that counts on a day is in neither the span nor its opening
+// balances.
 func (p *Span) After(b *Booked, day Day) bool { return day > p.To || b.CommitNs > p.KnownNs }

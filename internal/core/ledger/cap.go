@@ -66,13 +66,14 @@ func (o Operation) ignoresCaps() bool {
 	return refund || o[0].Forced()
 }
 
-// exceeds reports whether the effect is a net credit for which a cap leaves no room.
+// exceeds reports whether the effect is a net credit that would take the account above a cap.
 func (e *effect) exceeds(limit Cap, sums *Sums) bool {
 	net := e.withoutHold()
 	return net.receives() && limit.ExceededBy(sums, net.amount)
 }
 
-// decideCaps is the last step of decide. Its refusal has no figures, because the payer receives it.
+// decideCaps is the last step of decide. Its refusal includes no amounts, because the payer must
+// not learn the payee's balance.
 func (s *State) decideCaps(postings []posting) refusal {
 	for i := range postings {
 		p := &postings[i]

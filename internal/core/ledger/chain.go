@@ -9,15 +9,16 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// HashPoint is what replicas compare: equal index means equal state hash and equal chain.
+// HashPoint is what replicas compare to detect divergence. At the same Index, they must have the
+// same state hash and the same chain.
 type HashPoint struct {
 	Index uint64
 	State uint64
 	Chain [32]byte
 }
 
-// Hashes of the last keptPoints multiples of pointEvery are kept, so that replicas at different
-// indexes have one in common.
+// A state keeps a HashPoint for the last keptPoints indexes that are multiples of pointEvery, so
+// that replicas at different indexes still have one in common.
 const (
 	pointEvery = 64
 	keptPoints = 1024
@@ -28,18 +29,18 @@ const pointSize = 8 + 8 + 32
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// chain covers every applied entry: its index and term, its bytes and its result codes.
+// chain is a running hash of all applied entries: their indexes, terms, bytes and result codes.
 type chain struct {
 	crc uint32
 	sum [32]byte
-	// points is cut to the newest keptPoints when it holds twice as many.
+	// points is trimmed to the newest keptPoints whenever it reaches twice that length.
 	points []HashPoint
 
 	sha hash.Hash
 	buf []byte
 }
 
-// extend adds one entry. data is empty for an entry without payload.
+// extend adds one entry. data is empty for an entry without a payload.
 func (c *chain) extend(index, term uint64, data []byte, results []Result) {
 	if c.sha == nil {
 		c.sha = sha256.New()
@@ -64,7 +65,7 @@ func (c *chain) extend(index, term uint64, data []byte, results []Result) {
 	c.crc = crc32.Update(c.crc, castagnoli, codes)
 }
 
-// note keeps a hash point.
+// note adds a hash point for the current chain.
 func (c *chain) note(index, state uint64) {
 	if len(c.points) == 2*keptPoints {
 		c.points = append(c.points[:0], c.points[keptPoints:]...)
@@ -77,7 +78,7 @@ func (c *chain) kept() []HashPoint {
 	return c.points[max(0, len(c.points)-keptPoints):]
 }
 
-// appendTo encodes CRC 4, chain 32, number of hash points 4, hash points.
+// appendTo encodes, with sizes in bytes: CRC 4, chain 32, number of hash points 4, hash points.
 func (c *chain) appendTo(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint32(b, c.crc)
 	b = append(b, c.sum[:]...)
@@ -91,7 +92,8 @@ func (c *chain) appendTo(b []byte) []byte {
 	return b
 }
 
-// decode reads what appendTo wrote, of a state that has applied up to an index.
+// decode reads what appendTo wrote. applied is the state's applied index, which no point may
+// exceed.
 func (c *chain) decode(r *codec.Reader, applied uint64) {
 	c.crc = r.Uint32()
 	r.Fill(c.sum[:])

@@ -7,16 +7,16 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// Change is what one shard is told to do that moves no money. Everybody else carries it as bytes. It may come twice: the second time
-// it finds what it wanted.
+// Change is an encoded request to one shard that moves no money, such as opening an account. Other
+// packages pass it on as opaque bytes. Changes are idempotent, because a client may send one twice.
 //
-// Layout: kind 1, then what the kind needs.
+// The first byte is the ChangeKind, and the rest depends on the kind.
 type Change []byte
 
-// ChangeKind says what a Change does. The numbers are log format.
+// ChangeKind says what a Change does. The numbers are part of the log format.
 type ChangeKind uint8
 
-// Kinds of changes.
+// Kinds of changes, with the fields that follow the kind and their sizes in bytes.
 const (
 	ChangeRevoke ChangeKind = 1 // until 8, token
 	ChangeOpen   ChangeKind = 2 // currency 4, credit line 16, name
@@ -46,10 +46,10 @@ const (
 	ChangeRevokeName ChangeKind = 18 // request 8, name (revoke.go)
 )
 
-// MaxChangeBytes bounds a Change.
+// MaxChangeBytes bounds the length of a Change.
 const MaxChangeBytes = 2 << 10
 
-// Kind returns what the change does; 0: it is empty.
+// Kind returns the kind of the change, or 0 if it is empty.
 func (c Change) Kind() ChangeKind {
 	if len(c) == 0 {
 		return 0
@@ -70,7 +70,8 @@ func (c Change) Subject() (id TransferID, account string) {
 	return id, account
 }
 
-// Known reports whether this program knows the kind. A replica that meets another one stops, as with records.
+// Known reports whether this program knows the kind. A replica stops at an unknown kind, as it does
+// for records.
 func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeRevokeName }
 
 func (s *State) applyChange(c Change) Result {

@@ -13,7 +13,7 @@ import (
 // decides their order, and clients copy them to the other shards, so that each shard has a prefix of
 // the first one's list (docs/internals/protocol.md, "The chart").
 
-// AccountType says where reports show one of the bank's own accounts. The numbers are log format.
+// AccountType says where reports show a company account. The numbers are part of the log format.
 type AccountType uint8
 
 // Types of accounts.
@@ -39,7 +39,7 @@ func ParseAccountType(name string) (t AccountType, ok bool) {
 
 func (t AccountType) assignable() bool { return TypeAsset <= t && t <= TypeExpense }
 
-// ChartKind says what a ChartEntry does. The numbers are log format.
+// ChartKind says what a ChartEntry does. The numbers are part of the log format.
 type ChartKind uint8
 
 // Kinds of entries.
@@ -90,7 +90,8 @@ func (e ChartEntry) Change(index int) Change {
 	return e.AppendTo(binary.LittleEndian.AppendUint32([]byte{byte(ChangeChart)}, uint32(index)))
 }
 
-// ChartEntry is the inverse of ChartEntry.Change. ok is false for any other change, or a malformed one.
+// ChartEntry is the inverse of ChartEntry.Change. ok is false for any other change, or a malformed
+// one.
 func (c Change) ChartEntry() (e ChartEntry, index int, ok bool) {
 	r := codec.NewReader(c)
 	if ChangeKind(r.Byte()) != ChangeChart {
@@ -101,7 +102,7 @@ func (c Change) ChartEntry() (e ChartEntry, index int, ok bool) {
 	return e, index, r.End() == nil
 }
 
-// CompanyAccount is one of the bank's own accounts.
+// CompanyAccount describes a company account in the chart.
 type CompanyAccount struct {
 	Number shard.Account
 	Name   string
@@ -110,8 +111,9 @@ type CompanyAccount struct {
 	NoRefund bool
 }
 
-// CanBeRefundable reports whether the account is refundable unless it has NoRefund. An asset stands for
-// money outside the bank, so a refund from it would create money. An account without a type may be one.
+// CanBeRefundable reports whether the account is refundable unless it has NoRefund. An asset stands
+// for money outside the bank, so a refund from it would create money. An account without a type may
+// be one.
 func (a *CompanyAccount) CanBeRefundable() bool {
 	return a.Number != shard.World && a.Number != shard.Exchange && a.Type != TypeAsset && a.Type != TypeUnclassified
 }
@@ -121,7 +123,7 @@ type Chart struct {
 	Entries        []ChartEntry // the MainList
 	Offsets        RecordedOffsets
 	RefundSettings []ChartEntry // the RefundList
-	// Accounts are all of the bank's own accounts, in the order of their numbers. The first Usable
+	// Accounts are all of the company accounts, in the order of their numbers. The first Usable
 	// ones are known to exist on every shard.
 	Accounts []CompanyAccount
 	Usable   int
@@ -129,11 +131,11 @@ type Chart struct {
 	// ZoneFixed is set by a zone and by the first lock, because another zone would move payments
 	// between days.
 	ZoneFixed bool
-	// Locked is the last day for which dated payments are refused. Closed is the last one whose amounts
-	// are known to be final, and is never later.
+	// Locked is the last day for which dated payments are refused. Closed is the last one whose
+	// amounts are known to be final, and is never later.
 	Locked, Closed Day
-	// Actors has the actors of each list's entries. Those on the first shard count: on the others, Via
-	// is the client that copied the entry.
+	// Actors has the actors of each list's entries. Those on the first shard count: on the others,
+	// Via is the client that copied the entry.
 	Actors ChartActors
 }
 
@@ -178,7 +180,7 @@ func (c *Chart) Named(name string) *CompanyAccount {
 // NextNumber returns the number of the next account to be opened.
 func (c *Chart) NextNumber() shard.Account { return shard.World + shard.Account(len(c.Accounts)) }
 
-// Refundable reports whether the right refund may take money from one of the bank's own accounts.
+// Refundable reports whether the right refund may take money from a company account.
 func (c *Chart) Refundable(a shard.Account) bool {
 	own := c.Account(a)
 	return own != nil && own.CanBeRefundable() && !own.NoRefund

@@ -14,7 +14,7 @@ func OffsetEntry(seconds int32, untilNs int64) ChartEntry {
 	return ChartEntry{Kind: ChartOffset, Text: fmt.Sprintf(offsetText, seconds, untilNs)}
 }
 
-// offsetText is log format.
+// offsetText is part of the log format.
 const offsetText = "%d until %d"
 
 // offset is the inverse of OffsetEntry. ok is false for any other entry, and for a day or more.
@@ -63,7 +63,8 @@ func (r *RecordedOffsets) At(timeNs int64) (seconds int32, untilNs int64) {
 	return seconds, min(untilNs, r.UntilNs)
 }
 
-// NeedsZoneData reports whether it takes zone data to tell the payments of a day and all earlier ones.
+// NeedsZoneData reports whether zone data is needed to find the payments up to the end of a day,
+// because the recorded offsets do not reach that far.
 func (c *Chart) NeedsZoneData(d Day) bool {
 	return c.Zone != "" && c.Zone != "UTC" && c.Offsets.UntilNs < d.OverNs()
 }

@@ -36,13 +36,13 @@ func (s *State) EncodedChart() (entries, timesNs []byte) {
 // must not change them.
 func (s *State) EncodedList(l ChartList) []byte { return s.chart.encoded[l] }
 
-// hasBankAccount reports whether a number of the bank's own accounts is in use.
+// hasBankAccount reports whether the company account with a number exists.
 func (s *State) hasBankAccount(a shard.Account) bool {
 	return int(a-shard.World) < s.genesis.BankAccounts || s.chart.chart != nil && s.chart.chart.Account(a) != nil
 }
 
-// locked reports whether an operation is dated in a period that is locked. Only a vote on an unknown
-// id may ask: a vote that was given before the lock must still be finished.
+// locked reports whether an operation is dated in a locked period. It must be called only for a
+// vote on an unknown id, because a vote from before the lock must still be finished.
 func (s *State) locked(op Operation) bool {
 	day := op.Terms().Day
 	return day != 0 && s.chart.chart != nil && day <= s.chart.chart.Locked
@@ -79,7 +79,8 @@ func (s *State) writeChart(e ChartEntry) Reason {
 	return ReasonNone
 }
 
-// ChartEntryOf returns the entry of a RowChart's operation. Its first record alone has all but the text.
+// ChartEntryOf returns the entry of a RowChart's operation. Its first record alone has all but the
+// text.
 func ChartEntryOf(op Operation) ChartEntry {
 	t := TransferOf(&op[0])
 	return ChartEntry{Kind: ChartKind(t.Code), Account: t.Credit, Type: AccountType(t.UserData >> 16), Day: Day(t.UserData), Text: op.Text()}

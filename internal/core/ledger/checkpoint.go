@@ -12,24 +12,26 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// Frozen is the state as of one applied index, written out in steps while the state goes on. It
-// belongs to the state's goroutine.
+// Frozen is a checkpoint in progress: the state as of one applied index, which is written out in
+// steps while later entries are applied. It belongs to the state's goroutine.
 type Frozen struct {
-	// Index and Term are of the last applied entry, Rows is the length of the history.
+	// Index and Term identify the last applied entry. Rows is the length of the history.
 	Index, Term, Rows uint64
 
 	*accounts.Checkpoint // the pages that changed since the last checkpoint
 	head                 []byte
 }
 
-// checkpointMagic begins the encoded part of a checkpoint beside its pages. Its version follows: checkpointVersion at LevelFirst, and one more with each
-// level. So an older server can fetch it in the middle of an upgrade.
+// A checkpoint consists of the accounts' pages and a head, which has everything else. The head
+// begins with checkpointMagic and a version, which is checkpointVersion plus the shard's format
+// level. The version thus depends on the shard and not on the program, so an older server can still
+// fetch a checkpoint during a rolling upgrade.
 const (
 	checkpointMagic   = "RBCHECK"
 	checkpointVersion = 4
 )
 
-// SavedLevel returns the level of the shard whose checkpoint has a head.
+// SavedLevel returns the format level of a checkpoint, given its head.
 func SavedLevel(head []byte) uint32 {
 	if len(head) <= len(checkpointMagic) || head[len(checkpointMagic)] < checkpointVersion {
 		return 0 // Restore refuses it
@@ -47,7 +49,7 @@ const (
 // grown reports whether the shard knows of a split or a plan.
 func (s *State) grown() bool { return s.Version() > shard.FirstVersion || !s.plans.empty() }
 
-// SavedPages returns the number of pages of the checkpoint that has a head, or 0 if it is invalid.
+// SavedPages returns the number of pages of a checkpoint, given its head, or 0 if that is invalid.
 func SavedPages(head []byte) int {
 	r := codec.NewReader(head)
 	r.Bytes(uint64(len(checkpointMagic)) + 1 + 4)
@@ -64,9 +66,9 @@ func SavedPages(head []byte) int {
 // nodeSize is the size in bytes of a prepared operation in a checkpoint.
 const nodeSize = RecordSize + digestSize + 4 + 8
 
-// Freeze begins a checkpoint of the state as it is. What is not paged is copied at once: hash points, audits, and
-// the transfers in P. One at a time: the previous one's Step must have returned true, and its pages are
-// then taken to be saved.
+// Freeze begins a checkpoint of the current state. It copies the head at once, including the hash
+// points, audits and prepared transfers. Only one checkpoint can be in progress: Step of the
+// previous one must have returned true, and its pages are then assumed to be saved.
 func (s *State) Freeze() *Frozen {
 	f := &Frozen{Index: s.index, Term: s.term, Rows: s.history.Len(), Checkpoint: s.accounts.Freeze(&s.holds)}
 	head := s.appendHead(nil, f.Rows)
@@ -94,7 +96,7 @@ func (s *State) RestoreReads(yield func(position uint64) bool) {
 	}
 }
 
-// Head returns what a checkpoint holds beside accounts and history. The caller must not change it.
+// Head returns the encoded state other than accounts and history. The caller must not change it.
 func (f *Frozen) Head() []byte { return f.head }
 
 // PlainPageBytes is the unit of work of Frozen.Step: the size of a page without names and holds.
@@ -103,12 +105,18 @@ const PlainPageBytes = accounts.PlainPageBytes
 // DirtyBytes estimates the size of the pages that the next checkpoint has to save.
 func (s *State) DirtyBytes() uint64 { return uint64(s.accounts.DirtyBytes(s.holds.Len() * holdSize)) }
 
-// appendHead encodes, little endian: magic 7, version 1, shard 4, index 8, term 8, time 8, rows 8, state hash of the
-// accounts 8, CRC 4, chain 32, number of hash points 4, hash points, genesis flag 1, genesis, number of accounts 4,
-// with headGrown the placement and the plans, members, terms and witnesses, revoked tokens, audits, and
-// marks from LevelMarks on, decimal places and book time 8 from LevelFacts on, the rows of the bank's names,
-// of its ancestors and of the chart from LevelNames on, and the recent actors from LevelControls on. The
-// transfers in P follow.
+// appendHead encodes the head up to the prepared transfers, which Freeze appends. The layout is
+// little endian, with sizes in bytes:
+//
+//   - magic 7, version 1, shard 4, index 8, term 8, time 8, rows 8, hash of the accounts 8;
+//   - CRC 4, chain 32, number of hash points 4, hash points;
+//   - genesis flag 1, and unless it is headEmpty, genesis and number of accounts 4;
+//   - with headGrown, the placement and the plans;
+//   - members, terms and witnesses, revoked tokens, audits;
+//   - from LevelMarks on, the marks;
+//   - from LevelFacts on, decimal places and book time 8;
+//   - from LevelNames on, the rows of the company accounts' names, the ancestors and the chart;
+//   - from LevelControls on, the recent actors.
 func (s *State) appendHead(b []byte, rows uint64) []byte {
 	invariant.Check(s.marks.Level >= LevelMarks || s.marks == Marks{}, "without a level there are no marks")
 	b = append(append(b, checkpointMagic...), byte(checkpointVersion+s.marks.Level))
@@ -155,18 +163,21 @@ func (n *node) appendTo(b []byte) []byte {
 	return binary.LittleEndian.AppendUint64(b, n.position)
 }
 
-// ErrBadState is wrapped by every error of Restore but those of Page and a FormatError.
+// ErrBadState is wrapped by every error of Restore, except a FormatError and those of Saved.Page.
 var ErrBadState = errors.New("invalid ledger state")
 
-// Saved is a checkpoint that is read back: what Head returned, and the newest data of every page.
+// Saved is a stored checkpoint: the result of Frozen.Head, and the newest version of every page.
 type Saved struct {
 	Head []byte
 	Page func(number uint32) ([]byte, error)
 }
 
-// Restore returns the state of a checkpoint over a history of exactly its length and the index that goes
-// with it. id is as for New. It believes no sum: the accounts must have the state hash that was saved, and what is in P must be
-// what they hold as pending. Errors wrap ErrBadState, but for those of Page and a FormatError.
+// Restore returns the state that a checkpoint describes. h must have exactly the checkpoint's rows,
+// and x must be its index. id is as for New.
+//
+// Restore verifies what it reads: the accounts must have the saved state hash, and their pending
+// sums must match the prepared transfers. Errors wrap ErrBadState, except a FormatError and those
+// of c.Page.
 func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	if len(c.Head) <= len(checkpointMagic) || string(c.Head[:len(checkpointMagic)]) != checkpointMagic {
 		return nil, fmt.Errorf("%w: the checkpoint does not begin with %q", ErrBadState, checkpointMagic)
@@ -249,7 +260,7 @@ func (s *State) restoreGenesis(r *codec.Reader, level uint32) (n int) {
 		r.Invalid("the genesis flag announces a split or a plan, but there is none")
 	}
 	own, ok := s.Table().Range(s.shard)
-	switch shares := int(flag(s.shard == g.Shard)); { // a founding shard has one of @world
+	switch shares := int(flag(s.shard == g.Shard)); { // a founding shard also has a share of @world
 	case !ok || Lineage(s.Table(), s.shard)[0] != g.Shard || own.Len() > shard.MaxAccounts:
 		r.Invalid("the genesis record does not belong to this shard")
 	case n < int(own.Len())+shares || n > accounts.MaxSlots:
@@ -260,8 +271,8 @@ func (s *State) restoreGenesis(r *codec.Reader, level uint32) (n int) {
 	return n
 }
 
-// restoreAccounts reads the pages of n accounts. The error is one of reading a page; what is wrong with
-// the content is noted in r.
+// restoreAccounts reads the pages of n accounts. It returns an error only if a page cannot be read.
+// Invalid content fails r instead.
 func (s *State) restoreAccounts(r *codec.Reader, n int, page func(uint32) ([]byte, error)) error {
 	for p := 0; s.accounts.Len() < n && r.Err() == nil; p++ {
 		data, err := page(uint32(p))
@@ -283,10 +294,11 @@ func (s *State) restoreAccount(r *codec.Reader, slot int) {
 	s.decodeHolds(r, slot)
 }
 
-// restorePrepared reads the transfers in P. What they have announced must be what the accounts and holds say.
+// restorePrepared reads the prepared transfers, and checks that they add up to the pending sums of
+// the accounts and the reserved amounts of the holds.
 func (s *State) restorePrepared(r *codec.Reader, rows uint64) {
 	pending, reserved := map[int]Sums{}, map[uint64]Amount{}
-	next := uint64(0) // the lowest position that a vote may have
+	next := uint64(0) // votes must have ascending positions
 	for range r.Count(nodeSize) {
 		n := node{}
 		r.Fill(n.record[:])
@@ -349,5 +361,5 @@ func (s *State) restorePrepared(r *codec.Reader, rows uint64) {
 	}
 }
 
-// Pages returns the number of pages that the accounts take, 0 before GENESIS.
+// Pages returns the number of pages that the accounts take, which is 0 before GENESIS.
 func (s *State) Pages() int { return s.accounts.Pages() }

@@ -6,8 +6,8 @@ import (
 )
 
 // A closing lists accounts in the order of their slots. A split renumbers the slots but keeps their
-// order, so a rank names a place in that order without a slot: it is the number of a founding account,
-// and firstOpenedRank plus the row of the opening for any other.
+// order, so a rank names a place in that order without a slot: it is the number of a founding
+// account, and firstOpenedRank plus the row of the opening for any other.
 
 // firstOpenedRank is above the numbers of all founding accounts.
 const firstOpenedRank = 1 << 40

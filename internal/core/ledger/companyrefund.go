@@ -80,9 +80,9 @@ func (o Operation) UserData() uint64 {
 	return o[0].data()
 }
 
-// PassedOn reports whether, in a payment, a company account paid one that is not Refundable, directly
-// or through any other accounts. That money may have left the bank, so a refund from the first account
-// would pay it out twice.
+// PassedOn reports whether, in a payment, a company account paid one that is not Refundable,
+// directly or through any other accounts. That money may have left the bank, so a refund from the
+// first account would pay it out twice.
 func (c *Chart) PassedOn(payment Operation, from shard.Account) bool {
 	if !from.OfBank() {
 		return false

@@ -16,7 +16,7 @@ type Count struct {
 	At       HashPoint // the entry
 	Rows     uint64    // length of the history
 	Prepared int       // transfers that were prepared
-	Negative int       // as of State.Negative
+	Negative int       // see State.Negative
 
 	currencies map[shard.Currency]*currencyCount
 	last       *currencyCount // of the previous account, which usually saves a lookup
@@ -81,7 +81,7 @@ func (c *Count) add(a *Account) {
 	}
 }
 
-// Totals returns what the accounts hold together, by currency.
+// Totals returns the sums of the balances, sorted by currency.
 func (c *Count) Totals() (all []Total) {
 	for _, currency := range slices.Sorted(maps.Keys(c.currencies)) {
 		t := c.currencies[currency]

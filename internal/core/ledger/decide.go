@@ -7,10 +7,10 @@ import (
 )
 
 // submit applies one operation. If digest is nil, all its accounts are on this shard and it is
-// posted at once. Otherwise it gets this shard's vote, which never changes (docs/internals/protocol.md, V1).
-// settled is an account on which the leader has settled all prepared operations, or 0.
+// posted at once. Otherwise it gets this shard's vote, which never changes
+// (docs/internals/protocol.md, V1). settled is Command.Settled.
 //
-// Every answer before the last switch leaves no trace, so the id stays unused.
+// ResultNoEffect and ResultDefer write no row, so an unused id stays unused.
 func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Result {
 	if s.genesis == nil {
 		return Result{Code: ResultNoEffect}
@@ -91,7 +91,7 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 		return s.prepare(op, postings, &node{digest: *digest, peer: route.peerOf(s.shard)}, s.newVote(s.audit.epoch))
 	}
 	result := s.post(op, postings, s.audit.epoch)
-	s.acting.use(0) // what follows for the hold is the bank's own act, as it is after a FINISH
+	s.acting.use(0) // the hold's rows below have no actor, just as after a FINISH
 	s.endIfEmptied(postings)
 	s.lowerLinkedHold(op)
 	return result
@@ -122,7 +122,7 @@ func (s *State) decide(postings []posting, now int64) refusal {
 	for i := range postings {
 		p := &postings[i]
 		if p.slot == accounts.NoSlot {
-			continue // an unused share of the bank's own account allows everything
+			continue // an unused share of a company account allows everything
 		}
 		// A capture is not a debit here: its money was set aside while the account allowed that.
 		switch state := s.accounts.At(p.slot).State; {
@@ -170,7 +170,8 @@ func (n *refusal) lacksFunds() bool {
 	return n.reason == ReasonInsufficientFunds || n.reason == ReasonHoldExceeded
 }
 
-// misnames reports whether the operation names an account that is missing or has another currency.
+// namesBadAccount reports whether the operation was refused because an account is missing or has
+// another currency.
 func (n *refusal) misnames() bool {
 	return n.reason == ReasonNoAccount || n.reason == ReasonBadCurrency
 }

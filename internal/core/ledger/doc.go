@@ -1,13 +1,24 @@
-// Package ledger is the replicated state machine of one shard: it decides operations and remembers
-// the outcome of every id.
+// Package ledger is the replicated state machine of one shard. It decides operations, and remembers
+// the outcome of every id. Start with State.Apply in state.go, and submit in decide.go.
 //
-// It is deterministic: the same entries in the same order give byte-identical state. It reads no
-// clock, no randomness and no map in range order, and it starts no goroutine. Apply never panics on
-// input that a client can cause: a refusal is a Result, replicated like a success.
+// It is deterministic: the same entries in the same order give byte-identical state. No result
+// depends on a clock, on randomness or on the order of a map, and the package starts no goroutine.
+// Apply never panics on input that a client can cause: a refusal is a Result, and is replicated
+// like a success.
 //
-// The transition table of the commit protocol (docs/internals/protocol.md) is evaluated here, at apply.
-// Certificates are not: a leader verifies them before it proposes, so that replicas do not depend
-// on key files. Package accounts, below this one, stores, hashes and saves the accounts.
+// Apply evaluates the transition table of the commit protocol. It does not verify certificates: the
+// leader does that before it proposes, so that replicas do not depend on key files. Section and
+// rule numbers in comments refer to docs/internals/protocol.md. Package accounts, below this one,
+// stores, hashes and saves the accounts.
+//
+// # Invariants
+//
+//   - A shard votes once on an id, and never forgets an outcome.
+//   - Only certified facts end a prepared transfer (finish.go).
+//   - Every change to an account writes a row to the history, so Replay can rebuild and verify all
+//     balances.
+//   - An operation's text and actor never affect its outcome.
+//   - A change to what Apply decides or stores needs a new format level (marks.go).
 //
 // # The path of an operation
 //
@@ -25,17 +36,18 @@
 // refusals come before those of decide. The period lock (chartrows.go) comes before all of them,
 // and the rules of controls.go come last.
 //
-// The rows link to the actor who asked for them (actorrows.go), which decides nothing.
+// Each row links to the actor that requested it (actorrows.go).
 //
-// A prepared operation later gets its outcome in finish.go. Audits cut the log by numbered barriers,
-// and compute what a cut contains from the history (audit.go).
+// A prepared operation waits in the prepared set (prepared.go) until a FINISH gives it its outcome
+// (finish.go). Audits cut the log with numbered barriers, and compute their snapshots from the
+// history (audit.go).
 //
 // # Splits
 //
-// The placement table is part of the state (table.go), and a command counts only if it was made by
-// the logged version. Plans (plan.go) lead to SPLIT, which divides the state between a parent and its
-// child (split.go). The child continues the parent's log and rows, so code that reads an old row must
-// use the table and the shard of that row: TableAt, ShardAt, RouteAt.
+// The placement table is part of the state (table.go), and a command has an effect only if it was
+// routed by the logged version. Plans (plan.go) lead to SPLIT, which divides the state between a
+// parent and its child (split.go). The child continues the parent's log and rows, so code that
+// reads an old row must use the table and the shard of that row: TableAt, ShardAt, RouteAt.
 //
 // # Adding a kind of record
 //
@@ -50,4 +62,37 @@
 //  5. Build the records in package client. HTTP and the command line call the client.
 //  6. State the rule again in the simulator's reference model (lab/sim/refbank.go), and generate
 //     the kind in lab/sim/clerks.go.
+//
+// # Where to find things
+//
+//   - Deciding whether a transfer, a hold or a capture is refused: decide in decide.go.
+//   - Refusing a credit above a maximum balance: decideCaps in cap.go.
+//   - Applying freezes and caps to single parts: decideControls in controls.go.
+//   - Computing the effect of a transfer on each account: postings in effect.go.
+//   - Checking effective dates and overdraw: termsFit in terms.go; datesPlausible in
+//     internal/server/replica/books.go.
+//   - Refusing a payment in a closed period: locked in chartrows.go.
+//   - Deciding which accounts the right "refund" may debit: Refundable in chart.go; forbiddenDebit
+//     in internal/server/replica/refundrights.go.
+//   - Choosing the keeper of a part between company accounts: anchor in companyrefund.go.
+//   - Replacing and erasing an account's metadata: writeSettings in metadata.go.
+//   - Deciding which operations an erasure covers: selects in related.go.
+//   - Deciding whether a refund fits its payment: decide in refundtally.go.
+//   - Finding the refunds of a payment: RefundsOf in refundindex.go.
+//   - Fixing the amount of a transfer of everything available: submitAll in all.go.
+//   - Applying a forced capture to its hold: lowerLinkedHold in forcedcapture.go.
+//   - Releasing or expiring a hold: endHold in hold.go.
+//   - Increasing or decreasing a hold: decideAdjustment in adjust.go.
+//   - Granting a hold of up to an amount: grant in upto.go.
+//   - Extending a hold: extendHold in holdend.go.
+//   - Ending a hold that is captured in full: endIfEmptied in holdend.go.
+//   - Deciding which shards take part in an operation, and which of them pay: Route in route.go.
+//   - Checking that the facts of a FINISH suffice: factsSuffice in finish.go.
+//   - Deciding which copy of a transfer's text counts: TextShard in onetext.go; textElsewhere in
+//     internal/core/txn/text.go.
+//   - Computing a shard's subtotal for an audit: Snapshot in audit.go.
+//   - Computing a balance at a past time: Rewind in rewind.go.
+//   - Sorting the statement of a period by commit time: Period in period.go.
+//   - Dividing accounts, holds and votes at SPLIT: logSplit in split.go.
+//   - Limiting what a log may contain during a rolling upgrade: Level in marks.go.
 package ledger

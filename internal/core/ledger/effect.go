@@ -78,8 +78,8 @@ type posting struct {
 	effect
 	account  shard.Account
 	currency shard.Currency
-	// slot is accounts.NoSlot if the account is missing, and also for a share of one of the bank's
-	// own accounts that no operation has used yet.
+	// slot is accounts.NoSlot if the account is missing, and also for a share of a company account
+	// that no operation has used yet.
 	slot    int
 	missing bool // the bank has no such account
 	capped  bool // the account has a cap that applies to the operation

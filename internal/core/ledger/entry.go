@@ -14,21 +14,21 @@ import (
 // entryVersion is the first byte of every encoded entry.
 const entryVersion = 3
 
-// Sizes in bytes of encoded parts.
+// Sizes in bytes of the elements of an encoded entry.
 const (
 	entryHeaderSize   = 1 + 8 + 8 + 8 + 4
 	commandHeaderSize = 1 + 8 + 4
 	digestSize        = 32
 	finishSize        = 16 + digestSize + 1 + 1 + 2 // before its facts
 	factSize          = 4 + 1 + 4 + 3*8
-	factTimeSize      = 8 // more, in a fact that is marked factTimed
+	factTimeSize      = 8 // in addition, if the fact is marked factTimed
 	poisonSize        = 16 + digestSize + 1
 	finishVotesSize   = 8 + 4 // before the number of its facts
 	cancelSize        = 16
 	numberSize        = 4
 	greetingSize      = 4 + 8
 	changeSize        = 4 + 1                          // at least
-	genesisSize       = 16 + 4 + 8 + 4 + 4 + 4 + 4 + 4 // before map parts and members
+	genesisSize       = 16 + 4 + 8 + 4 + 4 + 4 + 4 + 4 // before the map's assignments and the members
 	partSize          = 4 + 8 + 8
 	memberSize        = 8
 )
@@ -56,17 +56,22 @@ const MaxFacts = 1<<16 - 1
 // MaxVotes bounds the votes of one FinishVotes.
 const MaxVotes = 4096
 
-// ErrBadEntry is wrapped by every error of DecodeEntry but those that wrap ErrFormat.
+// ErrBadEntry is wrapped by every error of DecodeEntry, except those that wrap ErrFormat.
 var ErrBadEntry = errors.New("invalid ledger entry")
 
 // EncodeEntry returns the entry's bytes for the log. Equal entries have equal bytes.
 //
-// Layout, little endian: version 1, proposer 8, seq 8, time 8, number of commands 4; then each
-// command: kind 1, with commandVersioned the version 4, settled account 8, number of records or items 4, these; of PREPARE number of digests 4, digests;
-// with commandAttributed the actors.
+// The layout is little endian, with sizes in bytes: version 1, proposer 8, seq 8, time 8, number of
+// commands 4. Each command then has:
+//
+//   - kind 1, followed by the table's version 4 if it has commandVersioned;
+//   - settled account 8;
+//   - number of records or items 4, and those records or items;
+//   - in a PREPARE, number of digests 4, and the digests;
+//   - the actors, if the kind has commandAttributed.
 func EncodeEntry(e *Entry) []byte { return AppendEntry(nil, e) }
 
-// AppendEntry appends to b what EncodeEntry returns.
+// AppendEntry is like EncodeEntry, but appends to b.
 func AppendEntry(b []byte, e *Entry) []byte {
 	size := entryHeaderSize
 	for i := range e.Commands {
@@ -238,20 +243,21 @@ func flag(set bool) byte {
 	return 0
 }
 
-// DecodeEntry reads what EncodeEntry wrote, and only that: it accepts no second encoding of an
-// entry. Any input is safe; what it allocates is bounded by the input's length. Errors wrap ErrFormat
-// if the entry has a version or a kind of content that this version does not know, else ErrBadEntry.
+// DecodeEntry is the inverse of EncodeEntry, and rejects any other encoding of an entry. It is safe
+// on any input, and its allocations are bounded by the input's length. Errors wrap ErrFormat if the
+// entry has a version or a kind of content that this program does not know, and otherwise
+// ErrBadEntry.
 func DecodeEntry(b []byte) (*Entry, error) {
 	e := &Entry{}
 	if err := e.Decode(b); err != nil {
 		return nil, err
 	}
-	e.memory = memory{} // it is not decoded into again
+	e.memory = memory{} // the entry will not be reused
 	return e, nil
 }
 
-// Decode is DecodeEntry into an entry whose memory is used again: what it held before is gone. So it is after an error, and
-// then the entry is of no use.
+// Decode is like DecodeEntry, but reuses e's memory. It invalidates everything that e held before,
+// including slices taken from it, even if it fails. After an error, e's contents are undefined.
 func (e *Entry) Decode(b []byte) error {
 	e.reset()
 	r := codec.NewReader(b)
@@ -271,15 +277,15 @@ func (e *Entry) Decode(b []byte) error {
 	return fmt.Errorf("%w: %w", ErrBadEntry, err)
 }
 
-// reset empties an entry. It keeps its memory.
+// reset empties the entry, but keeps its memory.
 func (e *Entry) reset() {
 	clear(e.Commands)
 	*e = Entry{Commands: e.Commands[:0], memory: e.memory}
 	e.memory.reset()
 }
 
-// memory is where the items of a decoded entry's commands lie: all of a kind in one piece, wherever in the entry they stand.
-// So it is no larger than the largest entries need, however many commands those have.
+// arena backs the slices of a decoded entry's commands. All commands share one buffer for each type
+// of item, so its size depends on the largest entry, and not on how that is divided into commands.
 type memory struct {
 	records  []Record
 	digests  []Digest
@@ -291,7 +297,7 @@ type memory struct {
 	numbers  []uint32
 }
 
-// reset takes back all that room has handed out.
+// reset makes everything that alloc has returned available again.
 func (m *memory) reset() {
 	*m = memory{
 		records: m.records[:0], digests: m.digests[:0], finishes: m.finishes[:0], votes: m.votes[:0],
@@ -299,9 +305,12 @@ func (m *memory) reset() {
 	}
 }
 
-// room takes n elements off a piece of memory, whatever they hold. If the piece is too short, a new one takes its place, and what
-// was handed out stays in the old one. The new one is at least twice as large, so that all old ones together are no larger,
-// and less than twice what the entry needs, or just that. Appending to the elements moves them away.
+// alloc returns the next n elements of a buffer, without clearing them. The result has no spare
+// capacity, so appending to it cannot overwrite other elements.
+//
+// If the buffer is too short, alloc replaces it, and earlier results keep pointing into the old
+// one. The new buffer is at least twice as large, so all old ones together are no larger than it
+// is. It is also less than twice as large as the entry needs.
 func room[T any](piece *[]T, n int) []T {
 	if n == 0 {
 		return nil
@@ -315,7 +324,7 @@ func room[T any](piece *[]T, n int) []T {
 	return (*piece)[from:to:to]
 }
 
-// decode reads a command. Its items lie in m.
+// decode reads a command, and allocates its items from m.
 func (c *Command) decode(r *codec.Reader, m *memory) {
 	*c = Command{Kind: CommandKind(r.Byte())}
 	var flags CommandKind // an unknown kind keeps its bits, for the error

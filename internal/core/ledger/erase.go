@@ -2,10 +2,12 @@ package ledger
 
 import "raftbank/internal/support/codec"
 
-// EraseText returns the change that blanks what an operation has as text, for good. Its money and its id stay. Each shard that takes part has the text.
+// EraseText returns the change that permanently blanks an operation's text. The operation's amounts
+// and id stay. Every participant has a copy of the text, and needs the change.
 func EraseText(id TransferID) Change { return append([]byte{byte(ChangeErase)}, id[:]...) }
 
-// erase blanks the text of an operation. A row says so: whoever takes over rows that are older blanks it too.
+// erase applies a ChangeErase. It writes a RowErase with the position and the number of the text's
+// rows, so that a reader that has already copied those rows, such as a backup, can blank them too.
 func (s *State) erase(r *codec.Reader) Result {
 	var id TransferID
 	r.Fill(id[:])
@@ -29,7 +31,8 @@ func (s *State) erase(r *codec.Reader) Result {
 	return Result{Code: ResultChanged, Index: s.index}
 }
 
-// eraseText writes the row of an erasure. The rest happens at the end of the entry, for all of them together.
+// eraseText writes a RowErase. endErasing blanks the text at the end of the entry, for all of the
+// entry's erasures together.
 func (s *State) eraseText(r Record) {
 	s.write(s.newRow(RowErase, Committed, s.audit.epoch), Operation{r}, nil)
 	s.erased.rows = append(s.erased.rows, erasedBy(&r)...)
@@ -43,7 +46,8 @@ func (s *State) endErasing() {
 	}
 }
 
-// ErasedBy returns the positions of the text that an encoded row says is erased.
+// ErasedBy returns the positions of the rows that an encoded RowErase erases, or nil for any other
+// row.
 func ErasedBy(row []byte) []uint64 {
 	if RowKind(row[96]) != RowErase {
 		return nil
@@ -58,7 +62,7 @@ func erasedBy(r *Record) (positions []uint64) {
 	return positions
 }
 
-// EraseRow blanks the text of an encoded row, and reports whether there was any.
+// EraseRow blanks an encoded row of text, and reports whether it was not blank already.
 func EraseRow(row []byte) bool {
 	for i := range textBytes {
 		if row[i] != 0 {

@@ -23,7 +23,8 @@ func (s *State) WatchErasures() *ErasureWatch {
 	return s.erased.watch
 }
 
-// announce tells all watches of an erasure. That of an account's metadata has no id, and is left out.
+// announce reports an erasure to all watches. An erasure of an account's metadata has no id, and is
+// left out.
 func (e *erasures) announce(id TransferID) {
 	if e.watch == nil || id.IsZero() {
 		return

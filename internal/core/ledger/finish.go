@@ -7,9 +7,9 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// applyFinish moves a prepared transfer to its outcome, or notes an abort that this shard hears of
-// before it has voted. Facts come verified; whether they suffice is checked here, against what
-// this shard has stored.
+// applyFinish gives a prepared transfer its outcome, or writes a tombstone if an abort arrives
+// before this shard has voted. The leader has verified the facts' certificates. Whether the facts
+// suffice is checked here, against the stored transfer.
 func (s *State) applyFinish(f *Finish) Result {
 	if s.genesis == nil || f.ID.IsZero() {
 		return Result{Code: ResultNoEffect}
@@ -24,7 +24,7 @@ func (s *State) applyFinish(f *Finish) Result {
 		invariant.Sometimes("ledger: finish(commit) of an unknown transfer")
 		return Result{Code: ResultUnknownHere}
 	}
-	// This shard has not voted, so an abort is always safe; it needs an ABORTED all the same.
+	// This shard has not voted, so an abort is always safe. It still requires an ABORTED fact.
 	aborted := slices.ContainsFunc(f.Facts, func(x ShardFact) bool { return x.Fact == FactAborted && !s.outdated(&x) })
 	if !aborted {
 		return Result{Code: ResultNoEffect}
@@ -41,14 +41,15 @@ func (s *State) finishPrepared(at ref, f *Finish) Result {
 	return s.finishVote(at, -1, f, &decision{})
 }
 
-// decision is what the facts of a FINISH decided for one operation. It also holds for the next one
-// with the same peer and vote epoch, which then need not be routed.
+// decision caches what the facts of a FINISH decided for one operation. It also applies to the next
+// one with the same peer and vote epoch, which then need not be routed.
 type decision struct {
-	peer          shard.ID
+	peer shard.ID
+	// own is this shard's vote epoch, and epoch is the resulting commit epoch.
 	own, epoch    uint32
-	othersNs      int64 // what the other participants' times give for the commit time
+	othersNs      int64 // JoinTimes of the times in the facts
 	ok            bool
-	textElsewhere bool // of the run of votes
+	textElsewhere bool // FinishVotes.TextElsewhere of the current run
 }
 
 func (d *decision) holdsFor(peer shard.ID, own uint32) bool {
@@ -64,21 +65,22 @@ func (s *State) peerOf(n *node) shard.ID {
 	return n.peer
 }
 
-// Concluded is how a prepared transfer has ended.
+// Concluded is the outcome of a transfer that was prepared.
 type Concluded struct {
 	ID     TransferID
 	State  TransferState
 	Reason Reason
 }
 
-// Finished returns the prepared transfers that the last applied entry finished, and those that it could not finish since its facts
-// did not suffice.
+// Finished returns the prepared transfers that the last applied entry finished, and those that it
+// could not finish because its facts were insufficient.
 func (s *State) Finished() (done []Concluded, insufficient []TransferID) {
 	return s.finished, s.insufficient
 }
 
-// finishVote gives a transfer in P its outcome, if the facts suffice. vote is as in preparedSet.remove.
-// last is what f decided for another transfer, if it did, and becomes what it decides for this one.
+// finishVote gives a prepared transfer its outcome, if the facts suffice. vote is as in
+// preparedSet.remove. last is the decision of f for the previous transfer, or zero. It is updated
+// for this one.
 func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 	n, v := &s.prepared.nodes[at], s.preparedAt(at, vote)
 	if peer := s.peerOf(n); !last.holdsFor(peer, n.epoch) {
@@ -97,8 +99,8 @@ func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 		return Result{Code: ResultNoEffect, State: Prepared, Epoch: n.epoch}
 	}
 	if f.Commit && epoch > s.audit.epoch {
-		// Another shard disclosed a vote from beyond its cut, so that audit is void. The cut is taken here
-		// all the same: no row before a cut has its epoch.
+		// Another shard has disclosed a vote from after its cut, so that audit is void. This shard
+		// still makes the cut, so that no row before a cut has that cut's epoch.
 		invariant.Sometimes("ledger: a FINISH advanced the audit epoch")
 		s.advance(epoch, StageVoid)
 	}
@@ -113,9 +115,9 @@ func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 	return result
 }
 
-// decides reports whether the facts suffice for what f wants, and the commit epoch: the highest
-// vote epoch. Facts of shards outside the participants count for nothing: a bystander that wrote a
-// tombstone must not be able to undo a vote.
+// factsSuffice reports whether the facts justify the outcome that f asks for. For a commit it also
+// returns the commit epoch, which is the highest vote epoch. Facts of shards that are not
+// participants are ignored, because a bystander's tombstone must not undo a vote.
 func (s *State) decides(f *Finish, participants []shard.ID, ownEpoch uint32) (epoch uint32, ok bool) {
 	epoch = ownEpoch
 	var memory [MaxShards]bool
@@ -147,12 +149,13 @@ func (s *State) decides(f *Finish, participants []shard.ID, ownEpoch uint32) (ep
 		return ownEpoch, aborted
 	}
 	if i, found := slices.BinarySearch(participants, s.shard); found {
-		voted[i] = true // being in P is this shard's own YES
+		voted[i] = true // being prepared is this shard's own YES
 	}
 	return epoch, committed || !slices.Contains(voted, false)
 }
 
-// applyPoison makes sure that this shard never votes yes on a content it has not voted on.
+// applyPoison writes a tombstone for one content of an unused id, so that this shard can never vote
+// yes on it. For a known id, it returns the recorded state or a conflict.
 func (s *State) applyPoison(p *Poison) Result {
 	if s.genesis == nil || p.ID.IsZero() {
 		return Result{Code: ResultNoEffect}
@@ -163,7 +166,8 @@ func (s *State) applyPoison(p *Poison) Result {
 	return s.tombstone(p.ID, p.Digest, p.Reason)
 }
 
-// applyCancel is applyPoison for every content of the id; a known id answers its outcome.
+// applyCancel is like applyPoison, but for any content of the id. For a known id, it returns the
+// recorded state.
 func (s *State) applyCancel(id TransferID, reason Reason) Result {
 	if s.genesis == nil || id.IsZero() {
 		return Result{Code: ResultNoEffect}

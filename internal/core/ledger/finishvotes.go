@@ -25,9 +25,9 @@ func repeatsFacts(runs []FinishVotes, i int) bool {
 	return i > 0 && slices.Equal(runs[i].Facts, runs[i-1].Facts)
 }
 
-// applyFinishVotes commits the votes of some runs that are still in P. A vote with several parts or
-// with text takes several rows and so is a run of its own. Prefetching and the decision therefore
-// span runs.
+// applyFinishVotes commits those votes of the runs that are still prepared. A vote with several
+// parts or with text takes several rows, and so is a run of its own. Prefetching and the cached
+// decision therefore span runs.
 func (s *State) applyFinishVotes(runs []FinishVotes, results []Result) []Result {
 	indexes := s.prepared.appendIndexes(s.scratch.votes[:0], runs)
 	s.scratch.votes = indexes

@@ -1,8 +1,8 @@
 package ledger
 
-// The memory that parts of the state take, in bytes. Each is at least about twice the live data,
-// which leaves room for garbage, for the accounts that change while a checkpoint waits for the
-// disk, and for the second state that a server loads to check a fetched checkpoint.
+// The memory that parts of the state take, in bytes. Each is at least about twice the live data.
+// That allows for garbage, for the accounts that change while a checkpoint waits for the disk, and
+// for the second state that a server loads to check a fetched checkpoint.
 const (
 	accountBytes  = 280 // every account
 	indexedBytes  = 200 // in addition for one that was opened, without its name

@@ -6,7 +6,8 @@ import (
 	"raftbank/internal/core/accounts"
 )
 
-// This file applies a forced capture to its hold (models/force.pml). The vote never looks at the hold.
+// This file applies a forced capture to its hold (models/force.pml). The vote never looks at the
+// hold.
 
 // lowerLinkedHold runs after an operation has committed. Like endIfEmptied, it writes rows of its
 // own, which a replay carries out one by one. It reads no old row.
@@ -25,7 +26,8 @@ func (s *State) lowerLinkedHold(op Operation) {
 	}
 	end := h.End
 	if link.ReleaseRest && !h.Reserved.IsZero() {
-		// Neither can a commit wait, nor a hold end while a capture is prepared on it. So it expires.
+		// The hold cannot end while a capture is prepared on it, and this commit cannot wait. The
+		// hold's expiry therefore moves to the present.
 		end = min(end, max(1, s.timeNs/1e9))
 	}
 	s.lowerHold(link.Hold, op[0].amount(), end)

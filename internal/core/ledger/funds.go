@@ -2,24 +2,27 @@ package ledger
 
 import "raftbank/internal/core/shard"
 
-// Funds are what an account, or the hold from which an operation captures, had for the operation at some instant. A leader counts in what
-// it learns later of transfers that were prepared then.
+// Funds is a snapshot of what an account, and the hold that an operation captures, had available
+// when the operation was deferred. The leader adds the outcomes of the transfers that were prepared
+// at that instant, to find out whether a refusal is justified (docs/internals/protocol.md, section
+// 8).
 type Funds struct {
 	number  shard.Account
 	account Account
 	need    effect
 	capped  effect // as much of need as must fit under limit
 	limit   Cap
-	all     bool   // the operation takes whatever there is
-	rest    Amount // of the hold, less what was reserved
+	all     bool   // the operation transfers everything available
+	rest    Amount // what is left of the captured hold, minus what is reserved
 	// lowered says that a forced capture has committed, and may have freed held money.
 	lowered bool
 }
 
-// FundsFor returns the funds of an account for an operation.
+// FundsFor returns the current funds of an account for an operation.
 func (s *State) FundsFor(op Operation, a shard.Account) Funds {
 	if op.AwaitsAmount() && a != op[0].Debit() {
-		// The payee's cap is in the way. What is prepared on the payer can only raise the amount.
+		// The payee's cap caused the deferral. The transfers that are prepared on the payer can
+		// only raise the amount.
 		payer, _ := s.Account(op[0].Debit())
 		op = op.WithAmount(ownFunds(&payer))
 	}
@@ -28,7 +31,7 @@ func (s *State) FundsFor(op Operation, a shard.Account) Funds {
 	f.capped = s.cappedEffect(op, a)
 	f.limit = s.CapOf(a)
 	if op.UpTo() {
-		f.need.held = Units(1) // it is refused only if there is nothing
+		f.need.held = Units(1) // such a hold is refused only if no funds are available
 	}
 	if !f.need.captured.IsZero() {
 		f.rest = s.holds.get(s.holds.placedBy(f.need.holdRow)).unreserved()
@@ -36,7 +39,7 @@ func (s *State) FundsFor(op Operation, a shard.Account) Funds {
 	return f
 }
 
-// Finish counts in how a prepared operation ended.
+// Finish adds the outcome of an operation that was prepared when the snapshot was taken.
 func (f *Funds) Finish(op Operation, end TransferState) {
 	e := op.net(f.number)
 	f.account.Finish(e.debit, e.amount, end == Committed)
@@ -44,15 +47,15 @@ func (f *Funds) Finish(op Operation, end TransferState) {
 		f.lowered = true
 	}
 	if e.captured != (Amount{}) && end != Committed && e.holdRow == f.need.holdRow {
-		f.rest = f.rest.MustAdd(e.captured) // it is free again
+		f.rest = f.rest.MustAdd(e.captured) // the reservation is released
 	}
 	if e.captured != (Amount{}) && end == Committed {
 		f.account.Capture(e.captured)
 	}
 }
 
-// Short reports whether the operation lacks funds, or room below the cap. One that ends a hold
-// lacks neither.
+// Short reports whether the operation lacks funds, or would exceed the cap. It is always false for
+// an operation that ends a hold.
 func (f *Funds) Short() bool {
 	if f.lowered {
 		return false // the operation is decided again, with the hold as it is by then

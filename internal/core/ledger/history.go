@@ -1,35 +1,39 @@
 package ledger
 
-// History is the append-only list of rows, addressed by position from 0. Rows never change, but for text that is erased. The
-// ledger calls it from Apply, in order, from one goroutine; an implementation on disk must not
-// return from Read with a row it did not verify: it panics instead. If that interrupts Apply, the
-// State must be discarded.
+// History is the append-only list of a shard's rows, addressed by position from 0. A row never
+// changes, except that its text can be erased. The ledger calls it from Apply, in order, on one
+// goroutine.
+//
+// An implementation on disk must verify each row that it reads, and panic if that fails. If such a
+// panic interrupts Apply, the State must be discarded.
 type History interface {
-	// Append adds a row and returns its position. The row may be reused by the caller.
+	// Append adds a row and returns its position. It does not retain r.
 	Append(r *Row) uint64
 	// Read copies the row at a position below Len into r.
 	Read(position uint64, r *Row)
-	// Raw appends rows from a position below Len on, as Row.Encode writes them: up to n, and at least one.
+	// Raw appends between 1 and n rows to b, as Row.Encode writes them. It starts at a position
+	// below Len.
 	Raw(b []byte, position uint64, n int) []byte
-	// EraseText blanks the text of rows below Len (EraseRow), for good.
+	// EraseText permanently blanks the text of the rows at some positions below Len. See EraseRow.
 	EraseText(positions []uint64)
 	// Len returns the number of rows.
 	Len() uint64
 }
 
-// Index finds the row with the outcome of a transfer id. With the prepared set it is the duplicate
-// check: what is in neither was never seen by the shard. Called like History.
+// Index maps an id to the row with its final outcome. Together with the prepared set and the hold
+// table, it detects duplicates: an id that is in none of them is unused on this shard. It is called
+// under the same rules as History.
 //
-// A transfer in P is not in the index: its row is known to the prepared set, which is part of every
-// checkpoint. So every id is put once, and an index that forgets what was put after a checkpoint
-// forgets nothing that the checkpoint's history holds.
+// Prepared transfers and open holds are not in the index; every checkpoint contains them instead.
+// Each id is therefore put only once, and an index that loses everything put after a checkpoint
+// still covers that checkpoint's history.
 type Index interface {
-	// Warm fetches ahead what Get and Put will need for the records: the loads do not depend on each other, so that their cache
-	// misses overlap. It changes nothing.
+	// Warm prefetches what Get and Put will need for the records, and changes nothing. The loads
+	// are independent, so their cache misses overlap.
 	Warm(records []Record)
-	// Get returns the position of the id's last row.
+	// Get returns the position of the id's outcome.
 	Get(id TransferID) (position uint64, ok bool)
-	// Put notes the last row of the id.
+	// Put records the position of the id's outcome.
 	Put(id TransferID, position uint64)
 }
 
@@ -45,8 +49,8 @@ func (x *memoryIndex) Get(id TransferID) (uint64, bool) {
 
 func (x *memoryIndex) Put(id TransferID, position uint64) { x.ids.Put(id, int32(position)+1) }
 
-// chunkRows is how many rows the history in memory allocates at once: it never copies rows to grow. A
-// chunk of 256 is some 60 KiB, which a simulated server that starts for a moment can afford.
+// chunkRows is how many rows a memoryHistory allocates at once, so that it never copies rows to
+// grow. A chunk takes about 60 KiB, which is cheap even for a short-lived simulated server.
 const chunkRows = 1 << 8
 
 // memoryHistory keeps every row in memory.

@@ -15,65 +15,74 @@ import (
 	"raftbank/internal/support/mix"
 )
 
-// A hold sets a customer's money aside for somebody else. It is no transfer in P: it may last for months, and nobody asks how it ends.
+// A hold sets a customer's money aside for a payee. It is not a prepared transfer: it may last for
+// months, and no other shard waits for its outcome.
 //
-//   - Placing it (KindHold) is decided by the payer's shard alone, like a transfer. The payee is only named.
-//   - A capture (KindCapture) is a transfer whose money comes out of the hold. Several may be under way, also to other shards.
-//   - Its end gives back what is left. Whoever asks for it (KindRelease) waits for captures that are prepared; the leader that finds its time
-//     passed (KindExpire) comes again.
+//   - The payer's shard alone decides whether to place it (KindHold). The payee is only named.
+//   - A capture (KindCapture) is a transfer that is paid from the hold. Several can be prepared at
+//     once, and their payees may be on other shards.
+//   - When the hold ends, the rest returns to the payer. It cannot end while a capture is prepared:
+//     a release (KindRelease) is deferred, and the leader tries an expiry (KindExpire) again later.
 //   - It also ends when all of it is captured, and its expiry can be extended (holdend.go).
 //   - Its amount can be adjusted (adjust.go), and may be less than was requested (upto.go).
 //
-// A hold is known by its id, and by the row that placed it: the row is what captures name.
+// A hold is identified by its id, and also by the position of the row that placed it. Captures name
+// it by that position.
 
-// Hold is a customer's money that is set aside.
+// Hold is an amount that is set aside in a customer's account.
 type Hold struct {
 	ID       TransferID
 	Row      uint64 // position of the row that placed it
 	Payer    shard.Account
 	Payee    shard.Account
 	Amount   Amount // as placed, with its adjustments
-	Rest     Amount // what is left of it
-	Reserved Amount // of the rest: for captures that are prepared
-	End      int64  // Unix seconds: then the rest goes back
+	Rest     Amount // Amount, minus what has been captured
+	Reserved Amount // how much of Rest prepared captures have reserved
+	End      int64  // the expiry, in Unix seconds
 	Resized  uint64 // position plus 1 of its newest RowResize; 0: it was never adjusted
 	Currency shard.Currency
 }
 
-// holdRef names a hold in the table; 0: none.
+// holdRef is the index of a hold in a holdTable. 0 means none.
 type holdRef int32
 
+// hold is a Hold with its links in the holdTable.
 type hold struct {
 	Hold
-	slot  int32
-	next  holdRef // the payer's next older one
-	due   int32   // where it stands in due
-	ended bool    // its place is not free yet: only what comes before knows it
+	slot int32
+	next holdRef // the payer's next older hold
+	due  int32   // index in holdTable.due
+	// ended marks a hold that has ended but is still linked in its payer's list. remove frees such
+	// holds together once they outnumber the open ones.
+	ended bool
 }
 
-// holdList is the holds of an account.
+// holdList is the singly linked list of one account's holds, newest first.
 type holdList struct {
-	newest holdRef // 0: it has none
-	count  int16
-	ended  int16 // how many more are in the chain
+	newest holdRef // 0 if the list is empty
+	// count is the number of open holds.
+	count int16
+	// ended is the number of ended holds that are still linked.
+	ended int16
 }
 
-// holdTable is every hold that has not ended.
+// holdTable has all open holds of a shard.
 type holdTable struct {
-	// chunks never move, so that a hold costs the same however many there are. The first of all holds is unused.
+	// chunks stores the holds. Growing never copies a full chunk, so the cost of adding a hold does
+	// not depend on their number. The element at index 0 is unused.
 	chunks  [][]hold
 	free    []holdRef
 	hash    IDHash
 	byID    holdIndex
 	byRow   holdIndex
-	due     []dueHold // a heap: none ends before the one at (i-1)/2
+	due     []dueHold // a min-heap by end
 	byPayee *btree.BTreeG[payeeHold]
-	// bySlot has the lists of the accounts' slots, in chunks that are allocated on first use.
+	// bySlot has the list of each account's slot, in chunks that are allocated on first use.
 	bySlot []*[chunkHolds]holdList
 	warmed uint64 // see warm.go
 }
 
-// dueHold says when a hold ends.
+// dueHold is an element of the heap of expiries. end is the result of State.dueAt.
 type dueHold struct {
 	end int64
 	at  holdRef
@@ -107,13 +116,14 @@ func checkHold(r *Record) Reason {
 	return checkTransfer(r)
 }
 
-// MaxHolds bounds the holds of one account that have not ended: a checkpoint saves them with the account, and sends that in one piece.
+// MaxHolds bounds the open holds of one account, because a checkpoint stores them in the account's
+// page, and a page is sent in one piece.
 const MaxHolds = 1024
 
-// MaxHoldEnd is the latest end of a hold, in Unix seconds: the year 9999.
+// MaxHoldEnd is the latest expiry of a hold, in Unix seconds: the end of the year 9999.
 const MaxHoldEnd = 253402300799
 
-// checkEnd checks what ends a hold: its id, and the account that pays.
+// checkEnd checks a release or an expiry, which needs only the hold's id and its payer.
 func checkEnd(r *Record) Reason {
 	if r.Debit() == 0 || r.Debit().OfBank() {
 		return ReasonNoAccount
@@ -123,10 +133,10 @@ func checkEnd(r *Record) Reason {
 
 const chunkHolds = 1 << 10
 
-// get returns a hold. For 0 that is nobody's.
+// get returns a hold. For 0 it returns a zero hold, whose Payer matches no account.
 func (t *holdTable) get(at holdRef) *hold { return &t.chunks[at/chunkHolds][at%chunkHolds] }
 
-// grow returns a place for a hold.
+// alloc returns an unused element, and prefers one that was freed.
 func (t *holdTable) grow() holdRef {
 	if last := len(t.free) - 1; last >= 0 {
 		at := t.free[last]
@@ -142,7 +152,8 @@ func (t *holdTable) grow() holdRef {
 	return holdRef(last*chunkHolds + len(t.chunks[last]) - 1)
 }
 
-// find returns the hold of an id; 0: there is none. Every transfer asks whether a hold has its id, and mostly sees in one slot that none has.
+// find returns the open hold with an id, or 0. Every transfer looks up its id here, and a miss
+// usually reads only one slot of the index.
 func (t *holdTable) find(id TransferID) holdRef {
 	if t.byID.used == 0 {
 		return 0
@@ -150,14 +161,14 @@ func (t *holdTable) find(id TransferID) holdRef {
 	return t.byID.find(t.hashOf(id), func(at holdRef) bool { return t.get(at).ID == id })
 }
 
-// placedBy returns the hold that a row placed; 0: it is not there.
+// placedBy returns the open hold that a row placed, or 0.
 func (t *holdTable) placedBy(row uint64) holdRef {
 	return t.byRow.find(hashRow(row), func(at holdRef) bool { return t.get(at).Row == row })
 }
 
 func (t *holdTable) hashOf(id TransferID) uint32 { return uint32(t.hash.Of(&id)) }
 
-// hashRow puts the rows of a group side by side, as IDHash does with ids.
+// hashRow gives neighbouring rows neighbouring hashes, as IDHash does for ids.
 func hashRow(row uint64) uint32 {
 	return uint32(mix.Fold(row/idGroup^mix.K0, mix.K1))&^(idGroup-1) | uint32(row%idGroup)
 }
@@ -230,7 +241,8 @@ func (t *holdTable) add(h *Hold, slot int) {
 	heap.Fix(t, len(t.due)-1)
 }
 
-// doubled makes room in a slice that is full: append would copy a large one four times as often.
+// growIfFull doubles the capacity of a full slice. append grows a large slice by only a quarter,
+// and would copy it about four times as often.
 func doubled[T any](list []T) []T {
 	if len(list) < cap(list) {
 		return list
@@ -238,7 +250,8 @@ func doubled[T any](list []T) []T {
 	return slices.Grow(list, len(list)+1)
 }
 
-// warmFor loads what some records need: whether a hold has their id, the holds from which they capture, and the places of new ones.
+// warmFor prefetches what up to warmAhead records need: the index slots of their ids, the holds
+// that they capture, and the free elements that new holds will take. See warm.go.
 func (t *holdTable) warmFor(records []Record) (loaded uint64) {
 	var need [warmAhead]holdRef
 	placed := 0
@@ -261,7 +274,8 @@ func (t *holdTable) warmFor(records []Record) (loaded uint64) {
 	return loaded
 }
 
-// warm loads several chains at once, for each hold must be there before the next one is known.
+// warm prefetches several accounts' lists. It walks them in lockstep so that the cache misses
+// overlap: within one list, each load depends on the previous one.
 func (t *holdTable) warm(chains []holdRef) (loaded uint64) {
 	for more := true; more; {
 		more = false
@@ -275,7 +289,8 @@ func (t *holdTable) warm(chains []holdRef) (loaded uint64) {
 	return loaded
 }
 
-// remove ends a hold.
+// remove takes a hold out of the indexes, and marks it as ended. Unlinking it could mean walking a
+// list of MaxHolds, so ended holds are freed together once they outnumber the open ones.
 func (t *holdTable) remove(at holdRef) {
 	h := t.get(at)
 	own := t.editList(int(h.slot))
@@ -288,7 +303,7 @@ func (t *holdTable) remove(at holdRef) {
 	if own.ended++; own.ended <= own.count {
 		return
 	}
-	for ref := &own.newest; *ref != 0; { // not at each end: it may be the last one of a thousand
+	for ref := &own.newest; *ref != 0; {
 		if h := t.get(*ref); h.ended {
 			t.free = append(t.free, *ref)
 			*ref, *h = h.next, hold{}
@@ -299,8 +314,9 @@ func (t *holdTable) remove(at holdRef) {
 	own.ended = 0
 }
 
-// endHold gives back what is left of a hold. Its id has been in the table until now; from here on the row that says so stands for it.
-// withExpiry selects the form of that row: see endHasExpiry.
+// endHold applies a release or an expiry, which returns the rest of a hold to its payer. The hold's
+// id moves from the hold table to the id index, where it points to the new RowHoldEnd. withExpiry
+// selects the form of that row: see endHasExpiry.
 func (s *State) endHold(r *Record, withExpiry bool) Result {
 	at := s.holds.find(r.ID())
 	if at == 0 {
@@ -345,13 +361,13 @@ func (s *State) readEnd(id TransferID) (*Row, bool) {
 	return row, row.Kind == RowHoldEnd
 }
 
-// Hold returns a hold that has not ended.
+// Hold returns the open hold with an id.
 func (s *State) Hold(id TransferID) (Hold, bool) {
 	at := s.holds.find(id)
 	return s.holds.get(at).Hold, at != 0
 }
 
-// EndedHold returns a hold as it was when it ended. Rest is what was given back then.
+// EndedHold returns a hold as it was when it ended. Rest is what returned to the payer.
 func (s *State) EndedHold(id TransferID) (Hold, bool) {
 	row, ok := s.readEnd(id)
 	if !ok {
@@ -360,7 +376,7 @@ func (s *State) EndedHold(id TransferID) (Hold, bool) {
 	return s.HoldAt(row), true
 }
 
-// HoldsOf returns the holds of an account that have not ended, the newest first: n at most, of those that were placed before a row.
+// HoldsOf returns up to n open holds of a payer that were placed before a row, newest first.
 func (s *State) HoldsOf(a shard.Account, before uint64, n int) []Hold {
 	slot := s.accounts.Find(a, 0)
 	if slot == accounts.NoSlot {
@@ -375,12 +391,12 @@ func (s *State) HoldsOf(a shard.Account, before uint64, n int) []Hold {
 	return out
 }
 
-// DueHolds returns up to n records that end holds whose time has passed, but for those from which something is captured now.
-// It also releases the holds that scheduleEmptyHolds has found.
+// DueHolds returns up to n records that end the holds which have expired at timeNs, except for
+// holds with a prepared capture. It also releases the holds that scheduleEmptyHolds has found.
 func (s *State) DueHolds(timeNs int64, n int) []Record {
 	var due []Record
 	var look func(i int)
-	look = func(i int) { // at a hold, and at those that end no earlier
+	look = func(i int) { // visits the subtree of the heap at i
 		if i >= len(s.holds.due) || len(due) == n || s.holds.due[i].end != 0 && s.holds.due[i].end > s.holdClock(timeNs) {
 			return
 		}
@@ -404,7 +420,8 @@ const holdSize = 16 + 8 + 8 + 3*16 + 8
 // hold in 8 bytes.
 const holdResized = 1 << 63
 
-// appendTo encodes id 16, row 8, payee 8, amount, rest and reserved 16 each, end 8. The account knows the rest.
+// appendTo encodes, with sizes in bytes: id 16, row 8, payee 8, amount, rest and reserved 16 each,
+// end 8. The payer and the currency follow from the account in whose page the hold is stored.
 func (h *Hold) appendTo(b []byte) []byte {
 	le, own := binary.LittleEndian, [holdSize]byte{}
 	copy(own[:], h.ID[:])

@@ -1,7 +1,8 @@
 package ledger
 
-// holdIndex finds holds by a hash of what stands in them, so that a slot is a third of an IDTable's. No result depends on its order. The zero value is
-// not ready: newHoldIndex.
+// holdIndex is a hash table of holds. It stores only hashes and references, and compares keys in
+// the holds themselves, so a slot is a third of the size of an IDTable's. It grows incrementally.
+// No result depends on its order. Create one with newHoldIndex.
 type holdIndex struct {
 	slots holdSlots
 	used  int
@@ -18,7 +19,7 @@ type holdSlots []holdSlot
 // before the next doubling.
 const holdMoves = 32
 
-// holdSlot names a hold; at 0: the slot is free.
+// holdSlot refers to a hold. The slot is free if at is 0.
 type holdSlot struct {
 	hash uint32
 	at   holdRef
@@ -26,7 +27,7 @@ type holdSlot struct {
 
 func newHoldIndex() holdIndex { return holdIndex{slots: make([]holdSlot, minIDSlots)} }
 
-// find returns the hold with a hash that is the one; 0: there is none.
+// find returns the hold that has the hash and satisfies is, or 0.
 func (x *holdIndex) find(hash uint32, is func(holdRef) bool) holdRef {
 	at := x.slots.find(hash, is)
 	if at == 0 && x.old != nil {
@@ -61,7 +62,7 @@ func (x *holdIndex) move() {
 	}
 }
 
-// remove takes a hold out that is there.
+// remove removes a hold, which must be in the index.
 func (x *holdIndex) remove(hash uint32, at holdRef) {
 	if !x.slots.remove(hash, at) {
 		x.old.remove(hash, at)
@@ -97,7 +98,7 @@ func (slots holdSlots) remove(hash uint32, at holdRef) bool {
 			return false
 		}
 	}
-	// What follows without a gap moves up, unless it would come before the place where a search for it begins.
+	// Backward-shift deletion, as in IDTable.Delete.
 	for next := (i + 1) & mask; slots[next].at != 0; next = (next + 1) & mask {
 		if (next-slots[next].hash)&mask >= (next-i)&mask {
 			slots[i] = slots[next]
@@ -108,5 +109,5 @@ func (slots holdSlots) remove(hash uint32, at holdRef) bool {
 	return true
 }
 
-// first returns the slot at which a search begins.
+// first returns the slot at which a search for the hash begins.
 func (x *holdIndex) first(hash uint32) holdSlot { return x.slots[hash&uint32(len(x.slots)-1)] }

@@ -2,20 +2,22 @@ package ledger
 
 import "hash/maphash"
 
-// idGroup is how many ids that follow each other get hashes that follow each other.
+// idGroup is how many consecutive ids get adjacent hashes.
 const idGroup = 8
 
-// IDHash hashes ids for tables of open addressing. A client counts its ids up, and transfers of one request are looked up
-// one after the other: eight of them lie side by side in a table, so that a look-up finds most of its memory
-// near. Groups lie anywhere: the seed is drawn by the process, and clients cannot choose groups that collide. No
-// result depends on a hash. The zero value is not ready: NewIDHash.
+// IDHash hashes ids for tables with open addressing. A client generates consecutive ids, and the
+// transfers of a request are looked up in order. Each group of eight consecutive ids therefore gets
+// adjacent slots, so most lookups hit memory that is already cached.
+//
+// Groups are placed by a hash with a random seed, so clients cannot choose ids that collide. No
+// result of the ledger depends on a hash. Create an IDHash with NewIDHash.
 type IDHash struct {
 	seed maphash.Seed
-	last TransferID // the first of the group of the last id
-	hash uint64     // of that group
+	last TransferID // the first id of the group that was hashed last
+	hash uint64     // the hash of that group
 }
 
-// NewIDHash returns a hash with a seed of its own.
+// NewIDHash returns an IDHash with a new random seed.
 func NewIDHash() IDHash {
 	h := IDHash{seed: maphash.MakeSeed()}
 	h.hash = h.of(&h.last)
@@ -26,7 +28,8 @@ func (h *IDHash) of(first *TransferID) uint64 {
 	return maphash.Comparable(h.seed, *first) &^ (idGroup - 1)
 }
 
-// Of returns the hash of an id. The ids of a group differ in the lowest bits, and in the highest.
+// Of returns the hash of an id. The hashes within a group differ only in their lowest and highest
+// three bits.
 func (h *IDHash) Of(id *TransferID) uint64 {
 	first := *id
 	first[len(first)-1] &^= idGroup - 1

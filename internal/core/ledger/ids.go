@@ -8,8 +8,8 @@ import (
 	"github.com/oklog/ulid/v2"
 )
 
-// TransferID is the client-given 128-bit id of a transfer. Any value but zero is valid; ids that
-// are ordered by time (ULIDs) take the least room in the id index.
+// TransferID is the 128-bit id that a client gives to an operation. Any value but zero is valid.
+// Ids that are ordered by time, such as ULIDs, take the least space in the id index.
 type TransferID [16]byte
 
 // ErrBadID is wrapped by every error of ParseTransferID.

@@ -1,18 +1,18 @@
 package ledger
 
-// IDTable maps ids to numbers above 0, in one array: what is not there is mostly known after one look, where a Go map
-// takes several. It forgets nothing by itself and is never listed, so that no result depends on its order. The zero
-// value is not ready: NewIDTable.
+// IDTable is a hash table from ids to positive numbers, with linear probing in one array. A lookup
+// of a missing id usually needs one memory access, where a Go map needs several. It never evicts an
+// id, and cannot be iterated, so no result depends on its order. Create one with NewIDTable.
 type IDTable struct {
 	hash  IDHash
-	slots []idSlot // open addressing; the length is a power of two
+	slots []idSlot // the length is a power of two
 	used  int
 }
 
-// idSlot is an id with its number; 0: the slot is free.
+// idSlot is an id with its number. The slot is free if number is 0.
 type idSlot struct {
 	id     TransferID
-	hash   uint32 // the low bits
+	hash   uint32 // the low 32 bits of the id's hash
 	number int32
 }
 
@@ -27,7 +27,7 @@ func NewIDTable() IDTable {
 // Len returns the number of ids.
 func (t *IDTable) Len() int { return t.used }
 
-// find returns where the id is or belongs, and its hash.
+// find returns the slot that has the id, or else the free slot where it belongs, and the id's hash.
 func (t *IDTable) find(id *TransferID) (at, hash uint32) {
 	hash = uint32(t.hash.Of(id))
 	mask := uint32(len(t.slots) - 1)
@@ -38,7 +38,7 @@ func (t *IDTable) find(id *TransferID) (at, hash uint32) {
 	}
 }
 
-// Get returns the number of an id; 0: it is not there.
+// Get returns the number of an id, or 0 if the id is not in the table.
 func (t *IDTable) Get(id TransferID) int32 {
 	if t.used == 0 {
 		return 0
@@ -47,7 +47,7 @@ func (t *IDTable) Get(id TransferID) int32 {
 	return t.slots[at].number
 }
 
-// Put gives an id a number above 0, and returns the one that it had; 0: none.
+// Put sets the number of an id, which must be positive. It returns the previous number, or 0.
 func (t *IDTable) Put(id TransferID, number int32) (before int32) {
 	if t.used >= len(t.slots)/2 {
 		t.resize(2 * len(t.slots))
@@ -62,7 +62,7 @@ func (t *IDTable) Put(id TransferID, number int32) (before int32) {
 	return before
 }
 
-// PutNew gives an id a number above 0, unless it has one, and reports whether it did.
+// PutNew is like Put, but leaves an existing id unchanged. It reports whether it added the id.
 func (t *IDTable) PutNew(id TransferID, number int32) bool {
 	if t.used >= len(t.slots)/2 {
 		t.resize(2 * len(t.slots))
@@ -77,7 +77,7 @@ func (t *IDTable) PutNew(id TransferID, number int32) bool {
 	return true
 }
 
-// Delete takes an id out, and returns the number that it had; 0: it was not there.
+// Delete removes an id and returns its number, or 0 if the id was not in the table.
 func (t *IDTable) Delete(id TransferID) int32 {
 	if t.used == 0 {
 		return 0
@@ -88,7 +88,8 @@ func (t *IDTable) Delete(id TransferID) int32 {
 		return 0
 	}
 	t.used--
-	// What follows without a gap moves up, unless it would come before the place where a search for it begins.
+	// Backward-shift deletion: later elements of the run move into the gap, except those that would
+	// then precede their home slot.
 	mask := uint32(len(t.slots) - 1)
 	for next := (at + 1) & mask; t.slots[next].number != 0; next = (next + 1) & mask {
 		if (next-t.slots[next].hash)&mask >= (next-at)&mask {

@@ -24,8 +24,8 @@ func (s *State) PreparedLinks(a shard.Account) iter.Seq2[TransferID, HoldLink] {
 	}
 }
 
-// LinkedHolds has copies of the holds that prepared forced captures name. A strong read that counts
-// in such a capture must also lower its hold, or it would subtract the amount twice.
+// LinkedHolds has copies of the holds that prepared forced captures name. A strong read that
+// includes such a capture must also lower its hold, or it would subtract the amount twice.
 type LinkedHolds struct{ byID map[TransferID]*hold }
 
 // Add copies the linked holds of an account as they are now.

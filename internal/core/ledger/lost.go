@@ -8,7 +8,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// Lost is an operation that another shard has committed, and whose side this one has lost.
+// Lost is an operation that another shard has committed, but that this shard has lost. A restore
+// applies this shard's side again (docs/internals/protocol.md, section 12).
 type Lost struct {
 	Operation Operation
 	Epoch     uint32 // of the commit
@@ -16,8 +17,8 @@ type Lost struct {
 	Actor     Actor  // as the other shard has recorded it
 }
 
-// Survivor is what is left of a shard's history: the first rows of a state. That is the shard's own
-// state, or one that has those rows in common with it because of a split.
+// Survivor is what is left of a shard's history: the first Rows rows of State. That is either the
+// shard's own state, or the other side of a split, which shares those rows.
 type Survivor struct {
 	Shard shard.ID
 	State *State
@@ -25,7 +26,8 @@ type Survivor struct {
 }
 
 // voted reports whether the surviving rows have a YES vote or a commit for an operation. A refusal
-// of an operation that another shard has committed cannot have reached a majority, and does not count.
+// of an operation that another shard has committed cannot have reached a majority, and does not
+// count.
 func (v Survivor) voted(op Operation) bool {
 	o, known := v.State.Lookup(op.ID())
 	switch {
@@ -39,15 +41,15 @@ func (v Survivor) voted(op Operation) bool {
 	return v.State.operationAt(o.VotePos).Same(op) // it was prepared when the rows ended
 }
 
-// LostBy returns the operations that by has committed, and whose side a participant has lost.
-// table is the bank's newest placement table.
+// LostBy returns the operations that the state by has committed, in which the survivor's shard
+// takes part, and which the survivor has lost. table is the bank's newest placement table.
 func LostBy(of Survivor, by *State, table shard.Map) (lost []Lost) {
 	for from := uint64(0); from < by.RowCount(); from += 1024 {
 		for _, row := range by.Rows(from, 1024) {
 			if row.Later || row.Kind != RowCommit {
 				continue
 			}
-			op := by.operationAt(row.Prev - 1) // the vote has the text, too
+			op := by.operationAt(row.Prev - 1) // unlike the commit, the vote includes the text
 			if route, _ := Route(table, op); route.Has(of.Shard) && !of.voted(op) {
 				lost = append(lost, Lost{Operation: slices.Clone(op), Epoch: row.Epoch, CommitNs: row.CommitNs, Actor: by.ActorOf(&row)})
 			}
@@ -56,8 +58,8 @@ func LostBy(of Survivor, by *State, table shard.Map) (lost []Lost) {
 	return lost
 }
 
-// Lose says, before the first row, what the shard has lost. End carries it out again. Several
-// participants may report the same operation: it is carried out once.
+// SetLost sets the operations that the shard has lost, and that End applies again. It must be
+// called before the first Add. An operation that several participants report is applied once.
 func (p *Replay) Lose(lost []Lost) {
 	p.lost, p.isLost = nil, make(map[TransferID]bool, len(lost))
 	listed := make(map[Digest]bool, len(lost))
@@ -69,7 +71,7 @@ func (p *Replay) Lose(lost []Lost) {
 	}
 }
 
-// refusedInVain takes a refusal back: the id is free.
+// undoRefusal rewrites the rows that refused a lost operation, so that its id is unused again.
 func refusedInVain(rows []Row) {
 	for i := range rows {
 		if r := &rows[i]; r.State == Aborted {
@@ -78,8 +80,8 @@ func refusedInVain(rows []Row) {
 	}
 }
 
-// again carries out this shard's side of a transfer that it has lost: by the rules if they allow it, else all the same. An account that is lost, too, is
-// opened again.
+// reapply commits this shard's side of a lost operation. It prepares and commits it as usual if the
+// rules allow that, and otherwise forces it. Accounts that were lost too are opened first.
 func (p *Replay) again(l Lost) error {
 	p.state.acting.use(0)
 	p.openLost(l.Operation)
@@ -95,7 +97,8 @@ func (p *Replay) again(l Lost) error {
 	return nil
 }
 
-// force carries out what the rules do not allow: what a customer has paid may leave him below his floor, and comes out of his balance, not out of a hold.
+// force commits a lost operation that the rules would refuse. A payer may end up below its floor,
+// and a capture is paid from the balance instead of the hold.
 func (p *Replay) force(l Lost) error {
 	s, op := p.state, l.Operation
 	postings := p.postings(op)
@@ -115,7 +118,8 @@ func (p *Replay) force(l Lost) error {
 	return nil
 }
 
-// openLost opens the accounts of an operation that this shard has lost, under names that tell so: the number is known, and the name is not.
+// openLost opens the accounts of an operation that this shard has lost. Only their numbers are
+// known, so it names them "lost-N:NUMBER", with an N that puts the name in the account's series.
 func (p *Replay) openLost(op Operation) {
 	s := p.state
 	route, _ := s.Route(op)

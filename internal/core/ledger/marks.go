@@ -7,25 +7,29 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// Marks are what a shard keeps of the bank as a whole.
+// Marks are the values of the whole bank of which each shard keeps a copy. At LevelFirst they are
+// all zero.
 type Marks struct {
-	// Level says what the shard's log and checkpoints may hold. It grows with `raftbank upgrade finish`, so that no program meets what it does
-	// not know. Clusters are raised one after the other: whatever crosses them keeps to the lowest level among them. At LevelFirst there are no marks.
+	// Level is the format level, which limits what the shard's log and checkpoints may contain.
+	// `raftbank upgrade finish` raises it, so no server receives data that it cannot read. Clusters
+	// are raised one at a time, and anything that involves several must obey the lowest of their
+	// levels.
 	Level uint32
-	// Backup is the newest one that was complete.
+	// Backup is the newest completed backup.
 	Backup Backup
-	// NumbersFrom is the number in each series behind which accounts are opened. A restored bank gives out none that the former one may have given out
-	// after the backup.
+	// NumbersFrom is a lower bound for new accounts: in each series, they get numbers above it. A
+	// restore sets it so as not to reuse a number that the old bank may have assigned after the
+	// backup.
 	NumbersFrom uint64
-	// HoldsUntil is the Unix second before which no hold ends by its time. So what was captured after a backup can be captured again when it is
-	// restored.
+	// HoldsUntil is the Unix second before which no hold expires. A restore sets it so that
+	// captures that were made after the backup can be repeated.
 	HoldsUntil int64
 }
 
-// Levels.
+// Format levels. Level is the highest one that this program supports.
 const (
 	LevelFirst uint32 = 0 // a shard before its first upgrade
-	LevelMarks uint32 = 1 // 0.2: backups are noted, text can be erased
+	LevelMarks uint32 = 1 // 0.2: backups are recorded, and text can be erased
 	LevelFacts uint32 = 2 // everything that 0.2.0 cannot read or decides differently; see docs/reference/formats.md
 	LevelNames uint32 = 3 // everything that release 718673ab cannot read or decides differently
 
@@ -37,10 +41,10 @@ const (
 	Level = LevelControls
 )
 
-// NewerError says that a newer program wrote what is read.
+// NewerError reports data that requires a higher format level than this program supports.
 type NewerError struct{ Level uint32 }
 
-// Error says what to do, too.
+// Error names both levels, and advises the operator what to do.
 func (e NewerError) Error() string {
 	return fmt.Sprintf("requires format level %d, but this program supports only up to level %d: %s", e.Level, Level, newerAdvice)
 }
@@ -48,19 +52,19 @@ func (e NewerError) Error() string {
 // Unwrap returns ErrFormat.
 func (NewerError) Unwrap() error { return ErrFormat }
 
-// Backup says that a backup was taken.
+// Backup identifies a completed backup.
 type Backup struct {
-	Cut    uint32 // number of the audit at whose cut it stands
-	TimeNs int64  // of the cut, Unix nanoseconds
+	Cut    uint32 // number of the audit at whose cut it was taken
+	TimeNs int64  // time of the cut, in Unix nanoseconds
 }
 
-// Marks returns what the shard keeps of the bank as a whole.
+// Marks returns the shard's marks.
 func (s *State) Marks() Marks { return s.marks }
 
-// levelSize is the length of a change of the level.
+// levelSize is the size in bytes of a ChangeLevel.
 const levelSize = 5
 
-// RaiseLevel returns the change that lets a shard's log hold what belongs to a level.
+// RaiseLevel returns the change that raises a shard's format level.
 func RaiseLevel(level uint32) Change {
 	return binary.LittleEndian.AppendUint32([]byte{byte(ChangeLevel)}, level)
 }
@@ -73,13 +77,13 @@ func (c Change) Raises() (level uint32, ok bool) {
 	return binary.LittleEndian.Uint32(c[1:]), true
 }
 
-// Change returns the note of a backup as a change.
+// Change returns the change that records the backup.
 func (v Backup) Change() Change {
 	b := binary.LittleEndian.AppendUint32([]byte{byte(ChangeBackup)}, v.Cut)
 	return binary.LittleEndian.AppendUint64(b, uint64(v.TimeNs))
 }
 
-// Level returns from which level on a shard's log may hold the change.
+// Level returns the lowest format level whose log may contain the change.
 func (c Change) Level() uint32 {
 	switch c.Kind() {
 	case ChangeBackup, ChangeErase:
@@ -96,11 +100,13 @@ func (c Change) Level() uint32 {
 	case ChangeRevokeName:
 		return LevelControls
 	}
-	return LevelFirst // the change of the level itself, too: whoever does not know it must stop
+	// This includes ChangeLevel itself: a replica that does not support the new level must stop.
+	return LevelFirst
 }
 
-// Check returns why this program cannot read the change; nil: it can. Errors: NewerError and others that wrap
-// ErrFormat; one for what no program wrote.
+// Check returns an error if this program cannot read the change. If a newer program wrote it, the
+// error is a NewerError or another one that wraps ErrFormat. Any other error means that the change
+// is malformed.
 func (c Change) Check() error {
 	if c.Kind() != 0 && !c.Known() {
 		return unknownKind("change kind", uint8(c.Kind()))
@@ -136,7 +142,8 @@ func (s *State) noteBackup(r *codec.Reader) Result {
 	return Result{Code: ResultChanged}
 }
 
-// appendTo encodes level 4, cut 4, time 8, numbers 8, holds 8.
+// appendTo encodes, with sizes in bytes: Level 4, the backup's cut 4 and time 8, NumbersFrom 8,
+// HoldsUntil 8.
 func (m *Marks) appendTo(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint32(b, m.Level)
 	b = binary.LittleEndian.AppendUint32(b, m.Backup.Cut)

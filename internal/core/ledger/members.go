@@ -8,35 +8,38 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// Members is the membership of a shard's group, which entries of raft change one member at a time.
+// Members is the membership of a shard's Raft group. Configuration changes alter it one member at a
+// time.
 type Members struct {
-	// Voters and Learners are raft ids (server << 32 | incarnation), ascending.
+	// Voters and Learners are Raft ids (server << 32 | incarnation), in ascending order.
 	Voters, Learners []uint64
-	// Removed were members and never will be again: a raft id is not used twice.
+	// Removed has the former members. They can never rejoin, because a Raft id is not reused.
 	Removed []uint64
 }
 
-// maxMemberList bounds voters and learners. Those that were removed only grow: a cluster must not end with a number of replacements.
+// maxMemberList bounds Voters and Learners. Removed has no bound: it only grows, so a bound would
+// limit how often a cluster's servers can be replaced.
 const maxMemberList = 4096
 
-// Clone returns a copy that shares nothing.
+// Clone returns a deep copy.
 func (m Members) Clone() Members {
 	return Members{Voters: slices.Clone(m.Voters), Learners: slices.Clone(m.Learners), Removed: slices.Clone(m.Removed)}
 }
 
-// Has reports whether a raft id is a voter or a learner.
+// Has reports whether a Raft id is a voter or a learner.
 func (m Members) Has(id uint64) bool {
 	return slices.Contains(m.Voters, id) || slices.Contains(m.Learners, id)
 }
 
-// All returns voters and learners, ascending.
+// All returns the voters and learners, in ascending order.
 func (m Members) All() []uint64 {
 	all := append(slices.Clone(m.Voters), m.Learners...)
 	slices.Sort(all)
 	return all
 }
 
-// Members returns the membership as of the last applied entry; ok is false while it is the founding one.
+// Members returns the membership as of the last applied entry. ok is false if the founding
+// membership has never changed.
 func (s *State) Members() (m Members, ok bool) {
 	if s.members == nil {
 		return Members{}, false
@@ -44,7 +47,7 @@ func (s *State) Members() (m Members, ok bool) {
 	return s.members.Clone(), true
 }
 
-// ChangeMembers is Skip for an entry that has changed the membership to m.
+// ChangeMembers is like Skip, for an entry that changes the membership to m.
 func (s *State) ChangeMembers(index, term uint64, m Members) {
 	invariant.Check(len(m.Voters) > 0 && len(m.Voters) <= maxMemberList && len(m.Learners) <= maxMemberList,
 		"a membership has voters, and bounds")
@@ -53,7 +56,8 @@ func (s *State) ChangeMembers(index, term uint64, m Members) {
 	s.Skip(index, term)
 }
 
-// appendMembers encodes a flag 1, and if it is set the three lists: number 4, raft ids 8 each.
+// appendMembers encodes a flag byte, followed by the three lists if it is set. Each list has its
+// length in 4 bytes, and each Raft id in 8.
 func (s *State) appendMembers(b []byte) []byte {
 	b = append(b, flag(s.members != nil))
 	if s.members == nil {

@@ -40,9 +40,10 @@ func (s *State) eraseMetadataAt(a shard.Account, position uint64) {
 	}
 }
 
-// EraseMetadata returns the change that erases the metadata which an account had when a split moved
-// it away from a shard, if a version up to through has set it. It is for the other shards, after the
-// account's own has replaced that text. Later text may be current, and a backup has only one copy of it.
+// EraseMetadata returns the change that erases the copy of an account's metadata that a shard kept
+// when a split moved the account away. It is sent to the other shards after the account's own shard
+// has replaced that text. It erases only text that a version up to through has set: later text may
+// still be current, and a backup has only one copy of it.
 func EraseMetadata(a shard.Account, through uint32) Change {
 	return binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint64([]byte{byte(ChangeEraseMetadata)}, uint64(a)), through)
 }

@@ -2,17 +2,19 @@ package ledger
 
 import "bytes"
 
-// Text travels with an operation as records of a kind of its own, behind its parts. It is kept in the history beside them and decides nothing.
-// A record of text has it in its first bytes, zeros behind its end, and no id.
+// An operation's text is stored in records of KindText, which follow its parts. The history keeps
+// them with the parts, and they never affect an outcome. Such a record has no id: its first
+// textBytes bytes are text, padded with zeros.
 
 const (
-	textBytes = RecordSize - 2 // of a record
+	textBytes = RecordSize - 2 // per record
 	// MaxText bounds the text of an operation in bytes.
 	MaxText        = 1 << 10
 	maxTextRecords = (MaxText + textBytes - 1) / textBytes
 )
 
-// WithText adds text without zero bytes to an operation that has none. It must not be longer than MaxText.
+// WithText adds text to an operation that has none. The text must contain no zero bytes, and must
+// not be longer than MaxText.
 func (o Operation) WithText(text string) Operation {
 	for len(text) > 0 {
 		r := Record{63: byte(KindText)}

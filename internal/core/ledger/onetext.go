@@ -7,8 +7,8 @@ import "raftbank/internal/core/shard"
 // flags its commit if it could not confirm that its copy is the same, and readers then ask the text
 // shard (docs/internals/protocol.md, "One text per transfer"). The same holds for the actor.
 //
-// Apply must never decide anything by stored text. After a restart, it replays entries over rows whose
-// text a later entry has already erased.
+// Apply must never decide anything by stored text. After a restart, it replays entries over rows
+// whose text a later entry has already erased.
 
 // ReasonOtherText is not a refusal and is never stored. A leader adds it to a YES or a commit that it
 // reports again, if the text that counts may differ from the request's. Clients of 0.2.0 ignore it.

@@ -9,16 +9,16 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// Opening says which account is to be opened.
+// Opening is a request to open a named account.
 type Opening struct {
 	Name       string
 	Currency   shard.Currency
 	CreditLine Amount
 	Metadata   string // becomes version 1 of a new account, and is ignored if the account exists
-	Cap        Cap    // without one, the opening also finds an account that has one
+	Cap        Cap    // if it is not set, the opening also matches an existing account with a cap
 }
 
-// Change returns the opening as a change. The same again finds the account that is there.
+// Change returns the opening as a change. Repeating it returns the existing account.
 func (o Opening) Change() Change {
 	b := binary.LittleEndian.AppendUint32([]byte{byte(ChangeOpen)}, uint32(o.Currency))
 	b = o.CreditLine.AppendTo(b)
@@ -33,8 +33,9 @@ func (o Opening) Change() Change {
 	return c
 }
 
-// openAccount gives a name the next number of its series. ResultChanged: the account is there, with these settings, and Account is its number.
-// What is refused leaves no trace.
+// openAccount opens an account under the next number of its name's series. ResultChanged means that
+// the account now exists and was opened with these settings; Result.Account is its number. A
+// refusal writes no row.
 func (s *State) openAccount(r *codec.Reader, withMetadata bool, limit Cap) Result {
 	o := Opening{Currency: shard.Currency(r.Uint32()), CreditLine: accounts.ReadAmount(r), Cap: limit}
 	if withMetadata {
@@ -77,7 +78,7 @@ func (s *State) openAccount(r *codec.Reader, withMetadata bool, limit Cap) Resul
 	return Result{Code: ResultChanged, Account: number, Index: s.index}
 }
 
-// open adds an account.
+// open adds an account and writes its RowOpen.
 func (s *State) open(o Opening, number shard.Account) {
 	row := s.newRow(RowOpen, Committed, s.audit.epoch)
 	id := accounts.Identity{Number: number, Name: o.Name, OpenedRow: s.history.Len()}
@@ -87,10 +88,10 @@ func (s *State) open(o Opening, number shard.Account) {
 	s.write(row, op, []posting{{slot: slot, side: 1}})
 }
 
-// Settings are what can be changed of an account.
+// Settings are the properties of an account that can be changed.
 type Settings struct {
 	Account    shard.Account
-	Version    uint32 // of the account that is to be changed
+	Version    uint32 // the account's current version; the change creates the next one
 	CreditLine Amount
 	State      AccountState
 	// SetsMetadata says that Metadata, which may be empty, replaces the account's metadata.
@@ -101,7 +102,7 @@ type Settings struct {
 	Cap     Cap
 }
 
-// Change returns the settings as a change. The same again finds them.
+// Change returns the settings as a change. Repeating it changes nothing; see hasSettings.
 func (v Settings) Change() Change {
 	b := binary.LittleEndian.AppendUint64([]byte{byte(ChangeSet)}, uint64(v.Account))
 	b = binary.LittleEndian.AppendUint32(b, v.Version)
@@ -149,8 +150,8 @@ func (s *State) changeSettings(v *Settings) Result {
 }
 
 // hasSettings reports whether an earlier copy of a change has made the account's current version.
-// Apply cannot tell that for metadata: after a restart, the stored text may already have been erased
-// by a later entry. Such a copy gets a conflict, and the client compares the text.
+// Apply cannot determine that for metadata: after a restart, the stored text may already have been
+// erased by a later entry. Such a copy gets a conflict, and the client compares the text.
 func (s *State) hasSettings(slot int, v *Settings) bool {
 	a := s.accounts.At(slot)
 	return a.Version == v.Version+1 && a.CreditLine == v.CreditLine && a.State == v.State && s.accounts.Cap(slot) == v.Cap
@@ -190,7 +191,7 @@ func (s *State) named(slot int) Named {
 	return Named{Name: id.Name, Number: id.Number, Account: s.accounts.At(slot).Account, Cap: s.accounts.Cap(slot)}
 }
 
-// Find returns the account of a name.
+// Find returns the account with a name.
 func (s *State) Find(name string) (Named, bool) {
 	if slot := s.accounts.FindName(name); slot != accounts.NoSlot {
 		return s.named(slot), true

@@ -94,7 +94,7 @@ func (a *Archive) Subtract(t *Tally, atNs int64, rows RowRange, budget int) (nex
 }
 
 // counts reports whether a side of a row's part is in this shard's present sums. A customer's side
-// has moved with the account. The bank's side has stayed on the shard that wrote the row.
+// has moved with the account. A company account's side has stayed on the shard that wrote the row.
 func (a *Archive) counts(route *Routing, part, side int, account shard.Account, position uint64) bool {
 	if !account.OfBank() {
 		return a.Has(account)

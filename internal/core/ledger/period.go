@@ -55,10 +55,11 @@ type PeriodCursor struct {
 // from the first one that does not fit.
 const maxWaiting = 128
 
-// maxOverdraft is the multiple of its budget after which a page gives up reading the chain again.
+// maxBudgetFactor is the multiple of its budget after which a page gives up reading the chain
+// again.
 const maxOverdraft = 256
 
-// periodPrefix tells a PeriodCursor from a Cursor, whose text begins with "A".
+// periodPrefix distinguishes a PeriodCursor from a Cursor, whose text begins with "A".
 const periodPrefix = "p"
 
 // PeriodCursor returns where to read an account's statement: from the text of a PeriodCursor or a

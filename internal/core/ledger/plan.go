@@ -16,7 +16,7 @@ type Plan struct {
 	Split   shard.Split
 }
 
-// StepKind says what a Step does. The numbers are log format.
+// StepKind says what a Step does. The numbers are part of the log format.
 type StepKind uint8
 
 // Kinds of steps, with the fields of Step that each uses.
@@ -217,7 +217,7 @@ func (s *State) applySplit(number uint32, voters []uint64) Result {
 	return planChanged(number)
 }
 
-// HoldsSplit reports whether an encoded entry is a SPLIT. It decodes no other kind of command.
+// IsSplitEntry reports whether an encoded entry is a SPLIT. It decodes no other kind of command.
 func HoldsSplit(data []byte) bool {
 	if len(data) <= entryHeaderSize || CommandKind(data[entryHeaderSize]&^commandVersioned) != CmdPlacement {
 		return false
@@ -234,7 +234,8 @@ func (s *State) areLearners(ids []uint64) bool {
 // runsOn reports whether a raft id is an incarnation of a server.
 func runsOn(id uint64, server shard.Server) bool { return id>>32 == uint64(server.ID) }
 
-// childMembers returns the child's first membership. Earlier incarnations of its servers stay removed.
+// childMembers returns the child's first membership. Earlier incarnations of its servers stay
+// removed.
 func (s *State) childMembers(voters []uint64, servers []shard.Server) *Members {
 	parent, _ := s.Members()
 	return &Members{Voters: slices.Clone(voters), Removed: slices.DeleteFunc(parent.Removed, func(id uint64) bool {
@@ -284,7 +285,8 @@ func (p *plans) empty() bool {
 	return p.opened == 0 && p.cancelled == 0 && p.handover.Stage == 0 && len(p.founders) == 0
 }
 
-// appendTo encodes opened 4, the open plan, cancelled 4, the handover (plan, stage 1, entry 16, voters), founders.
+// appendTo encodes opened 4, the open plan, cancelled 4, the handover (plan, stage 1, entry 16,
+// voters), founders.
 func (p *plans) appendTo(b []byte) []byte {
 	b = p.open.AppendTo(binary.LittleEndian.AppendUint32(b, p.opened))
 	b = p.handover.Plan.AppendTo(binary.LittleEndian.AppendUint32(b, p.cancelled))

@@ -115,8 +115,8 @@ func (s *State) addPrepared(op Operation, postings []posting, n *node) {
 	s.prepared.add(n, postings, &s.accounts)
 }
 
-// addBankShares adds the shares of the bank's own accounts that an accepted operation is the first
-// to use. A refused operation must not add any, because it can name any currency.
+// addBankShares adds the shares of the company accounts that an accepted operation is the first to
+// use. A refused operation must not add any, because it can name any currency.
 func (s *State) addBankShares(postings []posting) {
 	for i := range postings {
 		if p := &postings[i]; p.slot == accounts.NoSlot {

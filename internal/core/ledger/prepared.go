@@ -9,10 +9,10 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// ref names a node, a posting or a later part of the prepared set; 0 is none.
+// ref is an index into the nodes, postings or later parts of a preparedSet. 0 means none.
 type ref = int32
 
-// node is an operation in P.
+// node is a prepared operation.
 type node struct {
 	record   Record
 	digest   Digest
@@ -27,7 +27,7 @@ type node struct {
 	timed bool // the vote certifies timeNs
 }
 
-// keptPosting is a posting of an operation in P, and its place in the list of the account.
+// keptPosting is a posting of a prepared operation, and an element of its account's list.
 type keptPosting struct {
 	amount     Amount // net
 	slot       int32
@@ -46,21 +46,24 @@ type laterPart struct {
 	next   ref // the operation's next part, or the next free element; 0: none
 }
 
-// vote is a place in the order of votes.
+// vote is an element of preparedSet.votes.
 type vote struct {
 	position uint64 // of its row
-	at       ref    // 0: its transfer has left P
+	at       ref    // its node, or 0 if the transfer is no longer prepared
 }
 
-// preparedSet is every transfer in P, in vote order, and by account. Nodes lie in one slice and are reused, so that a
-// million of them are nothing to the garbage collector.
+// preparedSet has all prepared transfers, indexed by id, in vote order, and by account. Its
+// elements are stored in slices, contain no pointers and are reused, so even a million of them
+// cause almost no work for the garbage collector.
 type preparedSet struct {
-	byID  IDTable // of refs
+	byID  IDTable // the ref of each id's node
 	nodes []node  // nodes[0] is unused
 	free  []ref
-	votes []vote // by position
-	left  int    // how many of votes have left P
-	first int    // all votes before this one have left P
+	// votes is sorted by position. remove only clears an element, and add compacts the slice once
+	// more than half of it is cleared.
+	votes []vote
+	left  int // the number of cleared elements in votes
+	first int // all votes before this index are cleared
 
 	postings    []keptPosting // postings[0] is unused
 	freePosting ref
@@ -72,16 +75,16 @@ func newPreparedSet() preparedSet {
 	return preparedSet{byID: NewIDTable(), nodes: make([]node, 1), postings: make([]keptPosting, 1), later: make([]laterPart, 1)}
 }
 
-// find returns the position of the vote of a transfer in P.
+// find returns the position of a prepared transfer's vote.
 func (p *preparedSet) find(id TransferID) (position uint64, ok bool) {
 	at := p.at(id)
 	return p.nodes[at].position, at != 0
 }
 
-// at returns the node of a transfer in P; 0: it is not there.
+// at returns the node of a prepared transfer, or 0 if the id is not prepared.
 func (p *preparedSet) at(id TransferID) ref { return p.byID.Get(id) }
 
-// add puts an operation at the end of the set, and of the lists of the accounts in its postings.
+// add appends an operation to the set, and to the list of each account in its postings.
 func (p *preparedSet) add(n *node, postings []posting, x *accounts.Table) {
 	var at ref
 	if last := len(p.free) - 1; last >= 0 {
@@ -138,7 +141,8 @@ func (p *preparedSet) appendPostings(list []posting, n *node, op Operation) []po
 	return list
 }
 
-// keepParts stores the later parts of an operation until remove, and returns the value for node.later.
+// keepParts stores the later parts of an operation until remove, and returns the value for
+// node.later.
 func (p *preparedSet) keepParts(parts []Record) (first ref) {
 	for i := len(parts) - 1; i >= 0; i-- {
 		at := p.freeLater
@@ -162,13 +166,14 @@ func (p *preparedSet) appendParts(op Operation, n *node) Operation {
 	return op
 }
 
-// search returns where in votes the first one from a position on stands.
+// search returns the index in votes of the first vote at or after a position.
 func (p *preparedSet) search(position uint64) int {
 	i, _ := slices.BinarySearchFunc(p.votes, position, func(v vote, position uint64) int { return cmp.Compare(v.position, position) })
 	return i
 }
 
-// remove takes an operation out of the set, and out of its accounts' lists. vote is its place in votes, negative: it is to be found.
+// remove takes an operation out of the set, and out of its accounts' lists. vote is its index in
+// votes, or negative if remove has to search for it.
 func (p *preparedSet) remove(at ref, vote int, x *accounts.Table) {
 	n := &p.nodes[at]
 	p.byID.Delete(n.record.ID())

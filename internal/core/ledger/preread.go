@@ -6,8 +6,9 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// The methods of this file read the old rows that applying something would read, and change nothing.
-// They fail as History.Read does, so a leader can keep out of the log what needs a damaged block.
+// The methods in this file read the old rows that applying an item would read, and change nothing.
+// They fail as History.Read does, so a leader can avoid proposing an item that needs a damaged
+// block.
 
 // PrereadID reads the outcome and the text of an id.
 func (s *State) PrereadID(id TransferID) {

@@ -9,16 +9,16 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// Shard returns the shard whose state this is.
+// Shard returns the shard that this state belongs to.
 func (s *State) Shard() shard.ID { return s.shard }
 
-// Applied returns the raft index and term of the last applied entry; zeros before the first.
+// Applied returns the Raft index and term of the last applied entry, or zeros if there is none.
 func (s *State) Applied() (index, term uint64) { return s.index, s.term }
 
-// Genesis returns how the shard was opened, nil before that. The caller must not change it.
+// Genesis returns the shard's GENESIS, or nil until it is applied. The caller must not change it.
 func (s *State) Genesis() *Genesis { return s.genesis }
 
-// Lookup returns what the shard holds for an id; false: nothing, state NONE.
+// Lookup returns what the shard has recorded about an id, or false if the id's state is None.
 func (s *State) Lookup(id TransferID) (Outcome, bool) {
 	position, ok := s.find(id)
 	if !ok {
@@ -61,7 +61,8 @@ func (s *State) Lookup(id TransferID) (Outcome, bool) {
 	return o, true
 }
 
-// Account returns an account of this shard as it is now. Of the bank's own accounts it is the part in the currency of the founding accounts.
+// Account returns the current state of an account on this shard. For a company account, it returns
+// this shard's share in the founding currency.
 func (s *State) Account(a shard.Account) (Account, bool) {
 	if s.genesis == nil {
 		return Account{}, false
@@ -69,7 +70,8 @@ func (s *State) Account(a shard.Account) (Account, bool) {
 	return s.Part(a, s.genesis.Currency)
 }
 
-// Part is Account for a currency, which counts for the bank's own accounts alone.
+// Share is like Account, but returns a company account's share in currency c. For a customer's
+// account, c is ignored.
 func (s *State) Part(a shard.Account, c shard.Currency) (Account, bool) {
 	i := s.accounts.Find(a, c)
 	if i == accounts.NoSlot {
@@ -78,7 +80,8 @@ func (s *State) Part(a shard.Account, c shard.Currency) (Account, bool) {
 	return s.accounts.At(i).Account, true
 }
 
-// Parts returns an account; of the bank's own ones this shard's part in each currency.
+// Shares returns this shard's share of a company account in each currency. For a customer's
+// account, it returns only that account.
 func (s *State) Parts(a shard.Account) (parts []Account) {
 	for slot := range s.accounts.FindAll(a) {
 		parts = append(parts, s.accounts.At(slot).Account)
@@ -86,16 +89,16 @@ func (s *State) Parts(a shard.Account) (parts []Account) {
 	return parts
 }
 
-// Customers returns how many accounts of customers there are.
+// Customers returns the number of customer accounts.
 func (s *State) Customers() int { return s.accounts.Customers() }
 
-// PreparedCount returns how many transfers are in P.
+// PreparedCount returns the number of prepared transfers.
 func (s *State) PreparedCount() int { return s.prepared.byID.Len() }
 
-// Prepared returns the transfers in P in vote order.
+// Prepared returns the prepared transfers in vote order.
 func (s *State) Prepared() []TransferID { return s.FirstPrepared(s.PreparedCount()) }
 
-// FirstPrepared returns the oldest transfers in P in vote order, up to a limit.
+// FirstPrepared returns the oldest prepared transfers in vote order, up to a limit.
 func (s *State) FirstPrepared(limit int) []TransferID {
 	ids := make([]TransferID, 0, min(limit, s.PreparedCount()))
 	for n := range s.prepared.all {
@@ -107,7 +110,7 @@ func (s *State) FirstPrepared(limit int) []TransferID {
 	return ids
 }
 
-// OldestPrepared returns the transfer in P that was voted on first; false: P is empty.
+// OldestPrepared returns the prepared transfer with the oldest vote, or false if there is none.
 func (s *State) OldestPrepared() (TransferID, bool) {
 	for n := range s.prepared.all {
 		return n.record.ID(), true
@@ -115,7 +118,7 @@ func (s *State) OldestPrepared() (TransferID, bool) {
 	return TransferID{}, false
 }
 
-// VoteAt returns the transfer in P whose vote stands at a position of history.
+// VoteAt returns the prepared transfer whose vote is at a position of the history.
 func (s *State) VoteAt(position uint64) (TransferID, bool) {
 	i := s.prepared.search(position)
 	if i == len(s.prepared.votes) || s.prepared.votes[i].position != position || s.prepared.votes[i].at == 0 {
@@ -124,7 +127,8 @@ func (s *State) VoteAt(position uint64) (TransferID, bool) {
 	return s.prepared.nodes[s.prepared.votes[i].at].record.ID(), true
 }
 
-// PreparedOn returns the transfers in P that touch an account, in vote order; of the bank's own accounts by currency.
+// PreparedOn returns the transfers that are prepared on an account, in vote order. For a company
+// account, they are grouped by currency.
 func (s *State) PreparedOn(a shard.Account) (ids []TransferID) {
 	for slot := range s.accounts.FindAll(a) {
 		ids = append(ids, s.prepared.ids(s.accounts.At(slot).Prepared)...)
@@ -142,10 +146,10 @@ func (s *State) HasPreparedOn(a shard.Account) bool {
 	return false
 }
 
-// RowCount returns the number of rows of history.
+// RowCount returns the length of the history.
 func (s *State) RowCount() uint64 { return s.history.Len() }
 
-// Rows returns up to n rows from a position on.
+// Rows returns up to n rows, starting at position from.
 func (s *State) Rows(from uint64, n int) []Row {
 	length := s.history.Len()
 	if from >= length || n <= 0 {
@@ -158,7 +162,7 @@ func (s *State) Rows(from uint64, n int) []Row {
 	return rows
 }
 
-// RawRows returns up to n rows from a position on, as Row.Encode writes them.
+// RawRows is like Rows, but returns the rows as Row.Encode writes them.
 func (s *State) RawRows(from uint64, n int) (raw []byte) {
 	to := min(from+uint64(n), s.history.Len())
 	if from < to {
@@ -188,14 +192,14 @@ func (s *State) RowsOf(id TransferID) []Row {
 	return rows
 }
 
-// Hash returns the state hash: the sum modulo 2^64 of a mix of every account and of what is known of
-// audits.
+// Hash returns the state hash: the sum, modulo 2^64, of the hashes of all accounts and of the audit
+// state.
 func (s *State) Hash() uint64 { return s.accounts.Hash() + s.audit.hash() }
 
 // Chain returns the CRC32C and the SHA-256 over every applied entry and its results.
 func (s *State) Chain() (crc uint32, sum [32]byte) { return s.chain.crc, s.chain.sum }
 
-// Hashes returns the hashes kept at multiples of 64, newest last.
+// Hashes returns the retained hash points, oldest first. There is one for every 64th index.
 func (s *State) Hashes() []HashPoint { return slices.Clone(s.chain.kept()) }
 
 // Total returns the sum of the customers' posted balances in the currency of the founding accounts.
@@ -206,7 +210,9 @@ func (s *State) Total() *big.Int {
 	return s.Count().Tally().sums.of(s.genesis.Currency)[0].big()
 }
 
-// Negative returns how many accounts are below their floor though no credit line was lowered: 0, or the ledger is wrong.
+// Negative returns the number of accounts whose Lowered flag does not match their balance, such as
+// one that fell below its floor without a lowered credit line or an overdraw. It is 0 unless the
+// ledger has a bug.
 func (s *State) Negative() int {
 	n := 0
 	for _, a := range s.accounts.All {
@@ -217,7 +223,7 @@ func (s *State) Negative() int {
 	return n
 }
 
-// wideSum adds up amounts without a bound that accounts can reach.
+// wideSum is a 192-bit sum of amounts, which the accounts of a shard cannot overflow.
 type wideSum struct {
 	lo, mid, hi uint64
 }

@@ -10,12 +10,14 @@ import (
 // RecordSize is the size in bytes of a Record.
 const RecordSize = 64
 
-// Record is one part of an operation in its canonical form: what clients send, what the log holds and what digests cover.
-// Only this package looks inside; everybody else knows an operation's id, its digest, the shards that take part, and how it ended.
+// Record is one part of an operation in its canonical form, which clients send, the log stores and
+// digests cover. Only this package interprets it. The replication and commit code needs only an
+// operation's id, digest, participants and outcome.
 //
-// Every part debits one account and credits another with the same amount. So all kinds have one layout, little endian: id 16,
-// debit 8, credit 8, amount 16 (low word first), what the kind needs 8, currency 4, code 2, flags 1, kind 1. Text is the exception
-// (note.go).
+// Every part debits one account and credits another by the same amount, so all kinds share one
+// layout. In bytes, little endian: id 16, debit 8, credit 8, amount 16 (low word first), data 8,
+// currency 4, code 2, flags 1, kind 1. The meaning of data depends on the kind. Records of text
+// have a layout of their own (note.go).
 type Record [RecordSize]byte
 
 // Flags modify a record.
@@ -33,10 +35,10 @@ const (
 	FlagUpTo     Flags = 64 // the hold may be smaller than its amount (upto.go)
 )
 
-// Kind says what a record does. The numbers are wire and log format.
+// Kind says what a record does. The numbers are part of the wire and log formats.
 type Kind uint8
 
-// Kinds of records, each in a file of its own.
+// Kinds of records, with the files that implement them.
 const (
 	KindTransfer Kind = 0 // transfer.go
 	KindText     Kind = 1 // note.go
@@ -60,13 +62,14 @@ func (k Kind) transfers() bool { return k == KindTransfer || k == KindCompanyRef
 // isText reports whether records of the kind have text in place of an id, accounts and an amount.
 func (k Kind) isText() bool { return k == KindText || k == KindPermanentText }
 
-// rules are all that is special about a kind of record. Its effect on accounts is in effect.go.
+// rules describes one kind of record. Its effect on accounts is in effect.go.
 type rules struct {
-	// check says what is wrong with a record that no state could mend.
+	// check makes the checks that need no state, and returns ReasonNone if the record passes.
 	check func(*Record) Reason
 	// level is the lowest format level whose log may contain the kind. Older programs stop at it.
 	level uint32
-	// alone: an operation of this kind has no other part.
+	// alone means that the record must be its operation's only part. Such a record changes only its
+	// debit account.
 	alone bool
 }
 
@@ -91,14 +94,14 @@ var kinds = [...]rules{
 // ID returns the operation's id.
 func (r *Record) ID() TransferID { return TransferID(r[:16]) }
 
-// SetID gives the operation another id.
+// SetID sets the id of this record.
 func (r *Record) SetID(id TransferID) { copy(r[:], id[:]) }
 
 // Linked reports whether the next record belongs to the same operation.
 func (r *Record) Linked() bool { return Flags(r[62])&FlagLinked != 0 }
 func (r *Record) kind() Kind   { return Kind(r[63]) }
 
-// Debit returns the account that pays. It may be of another shard, as may the other one.
+// Debit returns the account that pays. Either account of a record may be on another shard.
 func (r *Record) Debit() shard.Account { return shard.Account(binary.LittleEndian.Uint64(r[16:])) }
 
 // Credit returns the account that is paid.
@@ -116,14 +119,16 @@ func (r *Record) amount() Amount {
 	return Amount{Lo: binary.LittleEndian.Uint64(r[32:]), Hi: binary.LittleEndian.Uint64(r[40:])}
 }
 
-// data is what the kind needs.
+// data returns the field whose meaning depends on the kind: the user data of a transfer, the expiry
+// of a hold or an extension, or the hold's row plus 1 in a capture or an adjustment.
 func (r *Record) data() uint64 { return binary.LittleEndian.Uint64(r[48:]) }
 
 func (r *Record) currency() shard.Currency {
 	return shard.Currency(binary.LittleEndian.Uint32(r[56:]))
 }
 
-// Known reports whether this program knows the kind. A replica that meets another one stops: it cannot tell what the others did.
+// Known reports whether this program knows the record's kind. A replica stops at an unknown kind,
+// because it cannot apply the record as newer replicas do.
 func (r *Record) Known() bool { return int(r.kind()) < len(kinds) }
 
 // Touches reports whether a record names an account.
@@ -131,15 +136,15 @@ func (r *Record) Touches(a shard.Account) bool {
 	return !r.kind().isText() && (r.Debit() == a || r.Credit() == a)
 }
 
-// Operation is what one id stands for: 1 to MaxParts parts that happen together or not at all, then
-// the link of a refund or a forced capture, then text. All records but the last are flagged as
-// linked. Each part has the id.
+// Operation is everything that is submitted under one id: 1 to MaxParts parts that take effect
+// atomically, then the link record of a refund or a forced capture, if any, and then any text. All
+// records but the last have FlagLinked. Every part has the operation's id.
 type Operation []Record
 
 // MaxParts is the most parts of an operation, not counting a link or text.
 const MaxParts = 16
 
-// First takes the first operation off some records.
+// First splits records into their first operation and the rest.
 func First(records []Record) (op Operation, rest []Record) {
 	n := 1
 	for n < len(records) && records[n-1].Linked() {
@@ -148,7 +153,7 @@ func First(records []Record) (op Operation, rest []Record) {
 	return records[:n:n], records[n:]
 }
 
-// Operations counts the operations of some records.
+// Operations returns the number of operations in records.
 func Operations(records []Record) int {
 	n := len(records)
 	for i := range n - 1 {
@@ -201,16 +206,18 @@ func (o Operation) Level() uint32 {
 	return level
 }
 
-// PlacesHold reports whether the operation sets money aside. Its row is what captures name.
+// PlacesHold reports whether the operation places a hold.
 func (o Operation) PlacesHold() bool { return o[0].kind() == KindHold }
 
-// EndsHold reports whether the operation ends a hold. It bears the hold's id, so what is known under that says nothing of it.
+// EndsHold reports whether the operation releases or expires a hold. It has the hold's id, so the
+// outcome that is recorded for that id is not its own.
 func (o Operation) EndsHold() bool { return o[0].kind() == KindRelease || o[0].kind() == KindExpire }
 
-// ChangesHold reports whether the operation ends or extends a hold, and so bears an id that is taken.
+// ChangesHold reports whether the operation ends or extends a hold. Both reuse the hold's id.
 func (o Operation) ChangesHold() bool { return o.EndsHold() || o[0].kind() == KindExtend }
 
-// Digest returns the SHA-256 of the operation's parts. Text is no part of it, so that it can be erased.
+// Digest returns the SHA-256 hash of the operation's records. It excludes text, so that text can be
+// erased.
 func (o Operation) Digest() Digest { return DigestOf(o...) }
 
 // Same reports whether two operations have the same records, apart from text.
@@ -227,7 +234,8 @@ func (o Operation) Same(other Operation) bool {
 	return true
 }
 
-// Check checks what needs no state. An operation that fails is refused before the log and leaves no trace. ReasonNone: it is well-formed.
+// Check returns why an operation is malformed, or ReasonNone. It needs no state. A leader rejects a
+// malformed operation before it reaches the log, so its id stays unused.
 func Check(op Operation) Reason {
 	if op.IsCompanyRefund() && op.link() == nil {
 		return ReasonBadRefund
@@ -289,7 +297,7 @@ func checkPart(r *Record, linked bool) Reason {
 	return kinds[r.kind()].check(r)
 }
 
-// DigestOf returns the digest of an operation: the SHA-256 of its parts.
+// DigestOf returns the digest of the operation that consists of records. See Operation.Digest.
 func DigestOf(records ...Record) Digest {
 	if len(records) == 1 {
 		return sha256.Sum256(records[0][:])

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// This file defines the records of a refund (docs/reference/formats.md, "Refunds"). refundtally.go decides
-// whether a shard accepts one.
+// This file defines the records of a refund (docs/reference/formats.md, "Refunds"). refundtally.go
+// decides whether a shard accepts one.
 //
 // A refund is an operation with an id of its own. Each of its parts is an ordinary transfer that
 // mirrors one part of the payment, called a leg. A link record follows the parts and is covered by

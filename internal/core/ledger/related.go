@@ -64,7 +64,8 @@ type Related struct {
 	Hold   TransferID    // that a forced capture names
 	// HasText says that this shard has a copy of its text that is not erased.
 	HasText bool
-	// Leads says that it may have refunds or captures which the same Subjects does not select.
+	// Leads says that it may have refunds or captures that the same Subjects does not select, so
+	// the search must continue with it as a Target.
 	Leads bool
 }
 

@@ -9,33 +9,36 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// Replay works out the state of a shard from its rows of history, by the functions that have made them. Each row that comes out must be the one
-// that went in: so a row that was changed, or is missing, is noticed, and a balance is proven by everything that led to it.
+// Replay rebuilds the state of a shard from its history, by running the same functions that wrote
+// the rows. Each row that they produce must equal the row that was passed in. A replay therefore
+// detects a changed or missing row, and verifies each balance against everything that led to it.
 //
-// It rests on one rule: whatever changes an account leaves a row.
+// This relies on one invariant: every change to an account writes a row.
 type Replay struct {
 	state   *State
 	genesis Genesis   // of the founding ancestor
-	table   shard.Map // that the shard has at the end
+	table   shard.Map // the placement table that the shard has at the end
 	rows    replayedRows
-	// linked are the operations in P that have several parts: a history that is not kept cannot tell them.
+	// linked has the prepared operations with several records, because a discardHistory cannot
+	// return them.
 	linked map[TransferID]Operation
-	lost   []Lost // what End carries out again
+	lost   []Lost // operations that End applies again
 	isLost map[TransferID]bool
 	chart  *Chart // see CompleteChart
 }
 
-// replayedRows is the history of a replay.
+// replayedRows wraps the history of a replay, and checks each row that is appended.
 type replayedRows struct {
 	History
-	want []Row // of the operation that is carried out
+	want []Row // the rows that the current operation has yet to produce
 	err  error
-	// ahead has the rows that a RowSplit or a RowAdjust led to, until Add is given them. collect is set meanwhile.
+	// ahead has the further rows that a RowSplit or a RowAdjust has produced, until Add is called
+	// with them. collect is set while they are being produced.
 	ahead   []Row
 	collect bool
 }
 
-// Append compares a row with the one that the history has there.
+// Append compares a row with the expected one, and records the first mismatch in err.
 func (h *replayedRows) Append(r *Row) uint64 {
 	if len(h.want) == 0 && h.collect {
 		h.ahead = append(h.ahead, *r)
@@ -49,7 +52,7 @@ func (h *replayedRows) Append(r *Row) uint64 {
 	return h.History.Append(r)
 }
 
-// forgottenRows is a history that keeps nothing but its length.
+// discardHistory is a History that keeps only its length.
 type forgottenRows uint64
 
 func (h *forgottenRows) Append(*Row) uint64 { *h++; return uint64(*h) - 1 }
@@ -63,16 +66,20 @@ func (h *forgottenRows) Raw(b []byte, position uint64, _ int) []byte {
 	return b
 }
 
-// forgottenIDs is an index that keeps nothing: a history has each id once.
+// discardIndex is an Index that keeps nothing. A replay needs no duplicate check, because a history
+// has only one outcome for each id.
 type forgottenIDs struct{}
 
 func (forgottenIDs) Warm([]Record)                 {}
 func (forgottenIDs) Get(TransferID) (uint64, bool) { return 0, false }
 func (forgottenIDs) Put(TransferID, uint64)        {}
 
-// NewReplay begins with an empty state, which takes the rows over. Without one only the accounts are worked out, and nothing is kept of the rows.
-// g says how the shard was opened; its bank and members may be others than they were. For a bank that has
-// split, g.Map is the whole table and g.Shard the shard wanted at the end; the rows begin with those of its ancestors.
+// NewReplay returns a replay into s, which must be empty and receives the rows. If s is nil, the
+// replay computes only the accounts, and discards the rows.
+//
+// g is the shard's genesis; its bank id and members may differ from the original ones. For a bank
+// that has split, g.Map is the whole table and g.Shard is the shard wanted at the end. The rows
+// then begin with those of its ancestors.
 func NewReplay(s *State, g Genesis) *Replay {
 	if s == nil {
 		s = NewOn(g.Shard, new(forgottenRows), forgottenIDs{})
@@ -85,13 +92,13 @@ func NewReplay(s *State, g Genesis) *Replay {
 	return p
 }
 
-// Add carries out the operation of some rows: one and those that go on with it. Positions are those at which the rows stand.
-// Error: the rows do not follow from those before.
+// Add replays the rows of one operation: its first row and all continuation rows. Their Position
+// fields must be set. It returns an error if they do not follow from the earlier rows.
 func (p *Replay) Add(rows []Row) (err error) {
 	s, r := p.state, &rows[0]
 	defer func() {
 		s.acting = attribution{}
-		if failure := recover(); failure != nil { // a sum that cannot be, and the like
+		if failure := recover(); failure != nil { // invalid rows can violate an invariant
 			err = fmt.Errorf("row %d cannot be replayed: %v", r.Position, failure)
 		}
 	}()
@@ -119,6 +126,7 @@ func (p *Replay) Add(rows []Row) (err error) {
 	return p.rows.err
 }
 
+// applyRows calls the function that originally wrote the rows of an operation.
 func (p *Replay) carryOut(rows []Row) error {
 	s, r := p.state, &rows[0]
 	op := make(Operation, len(rows))
@@ -198,11 +206,11 @@ func (p *Replay) carryOut(rows []Row) error {
 	return nil
 }
 
-// submit posts or prepares what the shard has once accepted.
+// submit posts or prepares an operation that the shard had accepted.
 func (p *Replay) submit(op Operation, r *Row) error {
 	s := p.state
 	postings := p.postings(op)
-	// A restored bank lets holds last longer, and its rows do not say how long.
+	// Expiries are not checked, because a restored bank extends holds without recording it in rows.
 	if no := s.decide(postings, noExpiry); no.reason != ReasonNone || len(postings) == 0 {
 		return fmt.Errorf("%s was accepted, but should have been refused: account %s, %s", op.ID(), no.account, no.reason)
 	}
@@ -231,16 +239,17 @@ func (p *Replay) conclude(at ref, op Operation, end *Row) {
 	p.state.conclude(&v, end.State, end.Reason, end.Epoch)
 }
 
-// Vote is a transfer that was prepared when the rows ended.
+// Vote describes a transfer that is still prepared at the end of the rows.
 type Vote struct {
 	ID     TransferID
 	Digest Digest
 	Epoch  uint32
-	TimeNs int64      // that the vote certifies; 0: it is not timed
-	Shards []shard.ID // that take part
+	TimeNs int64      // the time that the vote certifies; 0 if it is not timed
+	Shards []shard.ID // the participants
 }
 
-// Votes returns what is prepared under the whole table, in the order of the votes. No row may be added afterwards.
+// Votes returns the prepared transfers in vote order, after applying any splits of the table that
+// the rows lack. No row may be added afterwards.
 func (p *Replay) Votes() (votes []Vote) {
 	p.catchUp()
 	for n := range p.state.prepared.all {
@@ -262,17 +271,18 @@ func (p *Replay) operation(n *node) Operation {
 	return Operation{n.record}
 }
 
-// Commit is what a shard's rows say of a transfer that it has committed.
+// Commit is what a shard's rows record about a transfer that it has committed.
 type Commit struct {
 	Digest Digest
 	Epoch  uint32
 	TimeNs int64 // Row.CommitNs
 }
 
-// Endings says how the prepared operations end, for each shard of a bank whose histories all end at
-// one cut. An operation commits if all participants voted for it, or if one of them has committed
-// it: a third one may have lost its vote, and carries it out again (Lose). committed looks for an
-// operation in the rows of a shard where it is not prepared.
+// Endings decides the outcomes of the prepared operations of a bank whose histories all end at one
+// cut. An operation commits if all participants have voted for it, or if one of them has committed
+// it. In the second case another participant may have lost its vote, and applies the operation
+// again (see SetLost). committed looks up an operation in the rows of a shard where it is not
+// prepared.
 func Endings(votes map[shard.ID][]Vote, committed func(shard.ID, TransferID) (Commit, bool)) map[shard.ID][]Ending {
 	type at struct {
 		shard shard.ID
@@ -296,7 +306,7 @@ func Endings(votes map[shard.ID][]Vote, committed func(shard.ID, TransferID) (Co
 					finished = finished || ok && c.Digest == v.Digest
 				}
 				e.Commit, e.Epoch = e.Commit && ok && c.Digest == v.Digest, max(e.Epoch, c.Epoch)
-				if ok && c.Digest == v.Digest { // a commit time is not before a vote that is missing
+				if ok && c.Digest == v.Digest { // a commit time also covers the missing votes
 					e.CommitNs = JoinTimes(e.CommitNs, c.TimeNs)
 				}
 			}
@@ -307,19 +317,23 @@ func Endings(votes map[shard.ID][]Vote, committed func(shard.ID, TransferID) (Co
 	return endings
 }
 
-// Ending says what becomes of a transfer that was prepared.
+// Ending is the outcome that a restore gives to a prepared transfer.
 type Ending struct {
 	ID TransferID
-	// Epoch is that of the commit, if it is committed. Else the shard forgets it: whoever sends it again, under the same id, is served.
+	// If Commit is set, the transfer commits with the commit epoch Epoch. Otherwise the shard
+	// discards it, and its id can be used again.
 	Commit bool
 	Epoch  uint32
 	// CommitNs is its commit time, the same that the old bank gave it or would have given it.
 	CommitNs int64
 }
 
-// End ends what is prepared, carries out again what was lost, and cuts the log for an audit's number. All that is one entry behind the last row. The state
-// is that of a shard which nobody has greeted yet, and whose membership is the founding one.
-// Error: a transfer is not prepared, or one is left.
+// End completes a restore. It finishes the prepared transfers, applies the lost ones again, and
+// makes a released cut for the audit with the given number. All this counts as one entry after the
+// last row. The resulting state has no witnesses, and has the founding membership.
+//
+// It returns an error if an ending names a transfer that is not prepared, or if a prepared transfer
+// has no ending.
 func (p *Replay) End(number uint32, endings []Ending) error {
 	s := p.state
 	s.history = p.rows.History
@@ -330,7 +344,7 @@ func (p *Replay) End(number uint32, endings []Ending) error {
 	s.index++
 	s.terms = nil
 	s.noteTerm(EntryID{Index: s.index, Term: s.term})
-	s.audit.epoch = number - 1 // of the rows that follow: none of any shard has a higher one
+	s.audit.epoch = number - 1 // for the rows below; no shard has a row with a higher epoch
 	for i, e := range endings {
 		at := s.prepared.at(e.ID)
 		if at == 0 || e.Epoch >= number {
@@ -369,13 +383,14 @@ func (p *Replay) End(number uint32, endings []Ending) error {
 	return nil
 }
 
-// State returns the state that the rows have led to.
+// State returns the replayed state.
 func (p *Replay) State() *State { return p.state }
 
-// SetMarks gives a restored shard its marks.
+// SetMarks sets the marks of a restored shard.
 func (s *State) SetMarks(m Marks) { s.marks = m }
 
-// LastNumber returns the highest number that was given out in any series.
+// LastNumber returns the highest number within a series that may have been given to an account. It
+// is at least Marks.NumbersFrom.
 func (s *State) LastNumber() uint64 {
 	last := s.marks.NumbersFrom
 	for series := range uint32(shard.Series) {

@@ -97,8 +97,8 @@ func (a *Archive) undo(c *Cursor, l *link) error {
 // row, and its sums without the rows that were undone so far.
 type Rewind []Cursor
 
-// Rewind returns accounts as they are now. Those that the shard does not have are left out, and one
-// of the bank's own accounts has an entry for each currency.
+// Rewind returns accounts as they are now. Those that the shard does not have are left out, and a
+// company account has an entry for each currency.
 func (s *State) Rewind(numbers []shard.Account) (w Rewind) {
 	for _, a := range numbers {
 		for slot := range s.accounts.FindAll(a) {
@@ -173,8 +173,8 @@ type PastAccount struct {
 	SettingsKnown bool
 }
 
-// AccountsThen completes a finished Rewind with the names, and with the settings that the first
-// rows of the history had left. Accounts that did not exist then are left out.
+// PastAccounts returns the accounts of a finished Rewind, with their names, and with their settings
+// as of the first rows of the history. Accounts that did not exist then are left out.
 func (s *State) AccountsThen(w Rewind, rows uint64) (list []PastAccount) {
 	for i := range w {
 		c := &w[i]
@@ -182,7 +182,7 @@ func (s *State) AccountsThen(w Rewind, rows uint64) (list []PastAccount) {
 		if slot == accounts.NoSlot {
 			continue
 		}
-		// A share of one of the bank's own accounts has no opening: it exists once it is used.
+		// A share of a company account has no opening: it exists once it is used.
 		opened := !c.Account.OfBank() && s.accounts.Identity(slot).OpenedRow < rows
 		if !opened && c.Sums.CreditsPosted.IsZero() && c.Sums.DebitsPosted.IsZero() {
 			continue

@@ -93,9 +93,9 @@ func (r *Routing) routeSingle(m *shard.Map, record *Record) bool {
 }
 
 // partShards returns the shards of a part's debit and credit account, or 0 for an account that no
-// shard has. The bank's own accounts exist on every shard: their side happens where the part's
-// other side does. If both are the bank's, the part happens with the operation's first customer,
-// or in a refund with the payment's anchor.
+// shard has. The company accounts exist on every shard: their side happens where the part's other
+// side does. If both are company accounts, the part happens with the operation's first customer, or
+// in a refund with the payment's anchor.
 func partShards(m *shard.Map, op Operation, accounts [2]shard.Account) [2]shard.ID {
 	debit, _ := m.Shard(accounts[0])
 	credit, _ := m.Shard(accounts[1])
@@ -181,7 +181,7 @@ func (r *Routing) peerOf(id shard.ID) shard.ID {
 
 // Pays reports whether a shard is a payer shard: a customer on it has a negative net, or a hold
 // there is placed or captured, or it keeps a leg that is refunded. Only payer shards can lack
-// funds. The bank's own accounts never do.
+// funds. The company accounts never do.
 func (r *Routing) Pays(id shard.ID) bool {
 	i := slices.Index(r.Shards(), id)
 	return i >= 0 && r.payers&(1<<i) != 0

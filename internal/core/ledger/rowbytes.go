@@ -7,15 +7,15 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// RowSize is the size in bytes of a row of history on disk and in backups.
+// RowSize is the size in bytes of an encoded row, on disk and in backups.
 const RowSize = 128
 
 // Flag bits of a row.
 const (
 	rowWildcard      = 1 << iota
 	rowOfDebit       // the refusal is about the operation's debit account
-	rowOfCredit      // or about its credit account
-	rowLater         // the row goes on with the operation of the row before
+	rowOfCredit      // the refusal is about its credit account
+	rowLater         // Row.Continuation
 	rowTimed         // Row.Timed
 	rowDated         // the row has a commit time
 	rowTextElsewhere // Row.TextElsewhere
@@ -26,28 +26,38 @@ const (
 // prevMask selects the 6 bytes of Row.Prev, which allow for 32 PiB of rows.
 const prevMask = 1<<48 - 1
 
-// errRow says that 128 bytes are no row; their block's checksum was right, so the writer was wrong.
+// errRow means that the bytes are not a valid row. Their block has passed its checksum, so the
+// writer was at fault.
 var errRow = errors.New("row cannot be decoded")
 
-// refused reports whether a row is a durable no: it changed no account, and needs room for the numbers that
-// explain it.
+// refused reports whether a row records a refusal. Such a row changed no account, so it stores
+// Available in place of PrevOf.
 func refused(r *Row) bool {
 	return r.State == Aborted && (r.Kind == RowIntra || r.Kind == RowPrepare)
 }
 
-// hasDigest reports whether the row's digest is the one of its record. A leader proposes no other
-// (replica: a request with another one is refused), so 4 bytes of it suffice to notice a fault. That of several records is not kept.
+// hasDigest reports whether the row has a Digest, which is then that of its only record: the leader
+// rejects a request with any other. Decode can therefore recompute it, and only 4 bytes are stored,
+// as a check. The digest of an operation with several records is not stored.
 func hasDigest(r *Row) bool {
 	return (r.Kind == RowPrepare || r.Kind == RowCommit || r.Kind == RowAbort) && !r.Later && !r.Record.Linked()
 }
 
-// Encode writes a row into b, which is RowSize long. Its position is where it stands.
+// Encode writes a row into b, which must have RowSize bytes. Position is not encoded, because it
+// follows from where the row is stored. The layout is little endian:
 //
-// Layout, little endian: record 64 (of a tombstone id 16, digest 32); index 8, term 8, time 8, item 4,
-// epoch 4, kind 1, state 1, reason 1, flags 1; of a refusal what could be spent 16, else the previous rows of
-// the debit and the credit account 8 each; the id's previous row 6; the link to the actor 2; the digest's first 4 bytes.
-// A commit time takes the place of those 4 bytes (low half), and of the top 4 bytes of the amount,
-// which are zero (high half).
+//	offset  size
+//	     0    64  record; in a tombstone, id 16 and digest 32
+//	    64    24  index 8, term 8, time 8
+//	    88     8  item 4, epoch 4
+//	    96     4  kind, state, reason, flags
+//	   100    16  Available in a refusal, otherwise PrevOf
+//	   116     6  Prev
+//	   122     2  ActorLink
+//	   124     4  the first bytes of the digest
+//
+// A commit time replaces the last 4 bytes with its low half, and the top 4 bytes of the amount,
+// which are always zero, with its high half. For the rows of holds, see also encodeHoldFields.
 func (r *Row) Encode(b []byte) {
 	le := binary.LittleEndian
 	_ = b[RowSize-1]
@@ -116,8 +126,8 @@ func rowFlags(r *Row) byte {
 	return flags
 }
 
-// Decode reads what Encode wrote. The position is the caller's to set. The error wraps ErrFormat if
-// the row has a kind or flags that this version does not know.
+// Decode reads what Encode wrote. The caller must set Position. The error wraps ErrFormat if the
+// row has a kind or flags that this version does not know.
 func (r *Row) Decode(b []byte) error {
 	le := binary.LittleEndian
 	_ = b[RowSize-1]
@@ -174,7 +184,7 @@ func (r *Row) Decode(b []byte) error {
 	return nil
 }
 
-// RowOutcome returns the id of an encoded row that holds the outcome of a transfer.
+// RowOutcome returns the id in an encoded row, and whether the row is that id's final outcome.
 func RowOutcome(b []byte) (TransferID, bool) {
 	r := Row{Kind: RowKind(b[96]), State: TransferState(b[97]), Later: b[99]&rowLater != 0}
 	return TransferID(b[:16]), r.Outcome()

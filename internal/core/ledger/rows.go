@@ -18,8 +18,9 @@ func (s *State) newRow(kind RowKind, state TransferState, epoch uint32) *Row {
 	return r
 }
 
-// write appends one row for each record of an operation. r has what the rows share, and describes
-// the first one afterwards. The rows become the newest ones of the accounts in postings.
+// write appends one row for each record of an operation. r has the fields that the rows share, and
+// describes the first row afterwards. The rows are linked into the chains of the accounts in
+// postings. A final outcome is also added to the id index.
 func (s *State) write(r *Row, op Operation, postings []posting) {
 	first, prev, about, commitNs := s.history.Len(), r.Prev, r.Account, r.CommitNs
 	for i := range op {
@@ -32,7 +33,7 @@ func (s *State) write(r *Row, op Operation, postings []posting) {
 			r.Prev = prev + uint64(i)
 		}
 		if op[i].kind() == KindText {
-			r.CommitNs = 0 // text leaves no room for it
+			r.CommitNs = 0 // a record of text has no spare bytes for it
 		}
 		r.PrevOf = [2]uint64{}
 		for ; len(postings) > 0 && int(postings[0].part) == i; postings = postings[1:] {
@@ -53,7 +54,7 @@ func (s *State) write(r *Row, op Operation, postings []posting) {
 	}
 }
 
-// result returns the answer that a row gives, at first and to every retry.
+// result returns the Result that a row records, both for the first request and for every retry.
 func (r *Row) result() Result {
 	return Result{
 		Code: ResultState, State: r.State, Reason: r.Reason,
@@ -63,7 +64,7 @@ func (r *Row) result() Result {
 	}
 }
 
-// Outcome reports whether the row holds the final outcome of an id. For a hold, that is its end.
+// Outcome reports whether the row records the final outcome of an id. For a hold, that is its end.
 func (r *Row) Outcome() bool {
 	switch r.Kind {
 	case RowGenesis, RowHold, RowHoldLowered, RowOpen, RowSet, RowErase, RowExtend, RowResize, RowSplit, RowHandover, RowMoved, RowName, RowAncestor, RowChart, RowActor, RowRevoke:
@@ -73,7 +74,8 @@ func (r *Row) Outcome() bool {
 	return r.State != Prepared && r.State != None && !r.Later
 }
 
-// moves reports whether the row changed a sum of its accounts.
+// changesSums reports whether the row is in the chains of its accounts, which have every row that
+// opened them or changed their sums.
 func (r *Row) moves() bool {
 	switch r.Kind {
 	case RowIntra:
@@ -146,8 +148,8 @@ func (s *State) answerRow(row *Row, same bool) Result {
 	return Result{Code: ResultConflict, State: Aborted, Reason: ReasonIDConflict}
 }
 
-// explain returns the account that the refusal of several records is about. It is stored in the
-// rows of the parts that name it.
+// refusalDetails returns Account and Available of a refused operation with several records, given
+// its first row. They are stored only in the rows of the parts that name that account.
 func (s *State) explain(position uint64) (shard.Account, Amount) {
 	var r Row
 	for p := position; p < s.history.Len(); p++ {
@@ -167,7 +169,7 @@ func (s *State) matches(r *Row, digest *Digest) bool {
 	return r.Wildcard || s.digestOf(r) == *digest || r.Record.answers(digest) || r.Record.grants(r.Requested(), digest)
 }
 
-// digestOf returns the digest of the operation whose first row is given.
+// digestOf returns the digest of the operation that begins at row r.
 func (s *State) digestOf(r *Row) Digest {
 	switch {
 	case r.Kind == RowTombstone || r.Digest != (Digest{}):
@@ -193,7 +195,7 @@ func (s *State) operationAt(position uint64) Operation {
 	return op
 }
 
-// OperationOf returns the operation of a row.
+// OperationOf returns the operation that a row belongs to.
 func (s *State) OperationOf(r *Row) Operation {
 	op, _ := s.operationOf(r)
 	return op
@@ -211,7 +213,7 @@ func (s *State) operationOf(r *Row) (op Operation, part int) {
 	return s.operationAt(first), int(r.Position - first)
 }
 
-// TextOf returns the text that came with the operation of a row.
+// TextOf returns the text of the operation that a row belongs to.
 func (s *State) TextOf(r *Row) string {
 	if r = s.firstRow(r); !r.Record.Linked() {
 		return ""

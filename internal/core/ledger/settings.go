@@ -18,7 +18,8 @@ type SettingsKey struct {
 
 // SettingsIndex finds the rows that changed accounts' settings. It is called like History.
 type SettingsIndex interface {
-	// Get returns the position of the row that created a version; false: it is not indexed yet.
+	// Get returns the position of the row that created a version, or false if it is not indexed
+	// yet.
 	Get(SettingsKey) (position uint64, ok bool)
 	// Put notes that position. It may be called more than once for a row.
 	Put(key SettingsKey, position uint64)
@@ -128,7 +129,8 @@ func (v Settings) ApplyTo(a *Account) {
 	a.Capped = v.Cap.Set
 }
 
-// useSettingsOfThen gives each line of a statement, newest first, the settings at its row.
+// usePastSettings gives each line of a statement the settings at its row. The lines must be newest
+// first.
 func (s *State) useSettingsOfThen(a shard.Account, lines []StatementLine) {
 	var then PastSettings
 	known := false

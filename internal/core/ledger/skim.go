@@ -13,7 +13,7 @@ type RowHead struct {
 	Kind   RowKind
 	State  TransferState
 	Reason Reason
-	DateNs int64  // as of Row.DateNs
+	DateNs int64  // see Row.DateNs
 	Prev   uint64 // as in the first Row
 
 	ActorLink ActorLink

@@ -9,16 +9,16 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// This file divides a shard's state at SPLIT (docs/internals/protocol.md, "Splitting a cluster"). Parent and
-// child run the same code on the same state, and each keeps its part:
+// This file divides a shard's state at SPLIT (docs/internals/protocol.md, "Splitting a cluster").
+// Parent and child run the same code on the same state, and each keeps its part:
 //
 //   - A customer's account, with its name, holds and rows, goes to the shard that the new table names.
-//   - The bank's own accounts keep their balances on the parent, and start empty on the child.
+//   - The company accounts keep their balances on the parent, and start empty on the child.
 //   - A vote stays on each side that still takes part, with its row, epoch and time.
 //   - The id of any other vote or hold stays taken, by a tombstone with ReasonMoved. Otherwise this
 //     side could accept content that the parent has already refused by certificate.
 //   - Both keep everything else: the history and its indexes, the clocks, the audit epoch, witnesses,
-//     revoked tokens, marks, decimal places and the names of the bank's own accounts.
+//     revoked tokens, marks, decimal places and the names of the company accounts.
 //
 // The work grows with the accounts, holds and votes. No row is read.
 
@@ -56,7 +56,7 @@ func (s *State) logSplit(split shard.Split) {
 type openVote struct {
 	node
 	op   Operation // without text
-	bank []posting // on the bank's own accounts, under the old table
+	bank []posting // on the company accounts, under the old table
 }
 
 // openVotes returns the prepared set in vote order.
@@ -70,7 +70,7 @@ func (s *State) openVotes() []openVote {
 	return votes
 }
 
-// ofBank returns a copy of the postings on the bank's own accounts.
+// ofBank returns a copy of the postings on the company accounts.
 func ofBank(postings []posting) (bank []posting) {
 	for i := range postings {
 		if postings[i].account.OfBank() {
@@ -106,7 +106,7 @@ func (s *State) keepAccounts(parent bool) {
 }
 
 // keepVotes rebuilds the prepared set under the new table. What is pending on a customer's account
-// does not depend on the table. On the bank's own accounts it does, because their side of a part
+// does not depend on the table. On the company accounts it does, because their side of a part
 // happens where the customer's side does.
 func (s *State) keepVotes(votes []openVote, parent bool) {
 	s.prepared, s.refunds.prepared = newPreparedSet(), map[TransferID][]TransferID{}
@@ -148,8 +148,8 @@ func (s *State) withdraw(postings []posting) {
 	}
 }
 
-// keepID writes the tombstone of a vote or hold that is now the other side's. A zero digest matches
-// no content.
+// writeMovedTombstone keeps the id of a vote or a hold in use after it has moved to the other side.
+// A zero digest matches no content.
 func (s *State) keepID(id TransferID, digest Digest, position uint64) {
 	row := s.newRow(RowTombstone, Aborted, s.audit.epoch)
 	row.Reason, row.Digest, row.Prev = ReasonMoved, digest, position+1
@@ -162,7 +162,7 @@ func (o *Outcome) Moved() bool {
 	return o.Reason == ReasonMoved && !o.HasRecord && o.VotePos != o.FinalPos
 }
 
-// beforeMove returns the sums of one of the bank's own accounts before a RowMoved changed them.
+// beforeMove returns the sums of a company account before a RowMoved changed them.
 func (s *State) beforeMove(c *Cursor, r *Row) (sums Sums, ok bool) {
 	op, i := s.OperationOf(r), s.placement.eraAt(r.Position)
 	if i == 0 {

@@ -10,12 +10,12 @@ import (
 
 // State is the replicated state of one shard. One goroutine owns it.
 type State struct {
-	shard     shard.ID // whose state it is now; see Following
+	shard     shard.ID // the shard that the state belongs to now; see Following
 	placement placement
 	plans     plans
-	genesis   *Genesis // nil until it is applied
-	members   *Members // nil while they are the founding ones
-	// index and term are of the last applied entry.
+	genesis   *Genesis // nil until GENESIS is applied
+	members   *Members // nil until the founding membership changes
+	// index and term identify the last applied entry, or during Apply the current one.
 	index, term uint64
 	// timeNs is the shard's clock and bookNs its book time (booktime.go). Neither decreases.
 	timeNs, bookNs int64
@@ -28,7 +28,8 @@ type State struct {
 	ids      Index
 	chain    chain
 	audit    audit
-	// terms says with which entry each term began, the newest last; witnesses is what is known of other shards, by their ids.
+	// terms has the first entry of each recent term, oldest first. witnesses is sorted by shard.
+	// Both serve to detect lost data (witness.go).
 	terms     []EntryID
 	witnesses []Witness
 	revoked   []Revocation // sorted by compareRevocations
@@ -41,10 +42,11 @@ type State struct {
 	erased    erasures
 	actors    actorTable
 
-	// item is the position in the entry that is being applied.
+	// item is the index, within its entry, of the item that is being applied.
 	item   uint32
 	acting attribution
-	// finished and insufficient are the prepared transfers that the last entry finished, and that it could not finish.
+	// finished has the prepared transfers that the last entry finished. insufficient has those for
+	// which it had a FINISH with insufficient facts.
 	finished     []Concluded
 	insufficient []TransferID
 
@@ -71,7 +73,7 @@ func New(id shard.ID) *State {
 	return NewOn(id, &memoryHistory{}, &memoryIndex{NewIDTable()})
 }
 
-// NewOn is New with the given, empty, history and index.
+// NewOn is like New, but uses the given history and index, which must be empty.
 func NewOn(id shard.ID, h History, x Index) *State {
 	return &State{
 		shard: id, prepared: newPreparedSet(), holds: newHoldTable(), history: h, ids: x,
@@ -79,15 +81,16 @@ func NewOn(id shard.ID, h History, x Index) *State {
 	}
 }
 
-// Apply applies the entry at a raft index and returns one result per item, in order of commands
-// and items. Indexes come without gaps, Skip included. It never fails: what a client can cause is
-// answered by a Result.
+// Apply applies the entry at a Raft index, and returns one result per item, in the order of the
+// commands and their items. Successive calls of Apply, Skip and ChangeMembers must have consecutive
+// indexes. Apply never fails: anything that a client can cause is reported in a Result.
 func (s *State) Apply(index, term uint64, e *Entry) []Result {
 	return slices.Clone(s.ApplyEncoded(index, term, e, EncodeEntry(e)))
 }
 
-// ApplyEncoded is Apply for a caller that has the entry's bytes at hand, as a replica has: data
-// must be what EncodeEntry returns for e. Neither is kept. The results are good until the next entry is applied.
+// ApplyEncoded is Apply for a caller that already has the encoded entry, as a replica does. data
+// must equal EncodeEntry(e). Neither is retained. The results are valid until the next entry is
+// applied.
 func (s *State) ApplyEncoded(index, term uint64, e *Entry, data []byte) []Result {
 	s.begin(index, term)
 	s.timeNs, s.bookNs = max(s.timeNs, e.TimeNs), max(s.bookNs, e.TimeNs)
@@ -108,8 +111,8 @@ func (s *State) ApplyEncoded(index, term uint64, e *Entry, data []byte) []Result
 	return results
 }
 
-// Skip advances the applied index over an entry without payload: raft's empty entry of a new term,
-// or a change of membership.
+// Skip advances the applied index over an entry without a payload, such as Raft's empty entry at
+// the start of a term, or a membership change.
 func (s *State) Skip(index, term uint64) {
 	s.begin(index, term)
 	s.end(nil, nil)
@@ -199,21 +202,23 @@ func (s *State) applyCommand(c *Command, results []Result) []Result {
 	return results
 }
 
-// outOfVersion reports whether a command was made by another table than the logged one. The check
-// at its arrival is not enough: the table may change between the proposal and this entry.
+// wrongTableVersion reports whether a command was routed by another version of the placement table
+// than the logged one. The leader's check on arrival is not enough, because the table may change
+// between the proposal and this entry.
 func (s *State) outOfVersion(c *Command) bool {
 	return max(c.Version, shard.FirstVersion) != s.Version() && c.Kind != CmdGenesis && c.Kind != CmdGreet && c.Kind != CmdPlacement
 }
 
-// answer appends the result of the current item and goes on to the next.
+// appendResult appends the result of the current item, and advances to the next item.
 func (s *State) answer(results []Result, r Result) []Result {
 	s.item++
 	s.acting.linked = false
 	return append(results, r)
 }
 
-// applyGenesis opens the shard's accounts. What does not fit this shard changes nothing, on every
-// replica alike; the node compares GENESIS with its configuration and refuses to serve.
+// applyGenesis creates the shard's founding accounts. A GENESIS that does not fit this shard
+// changes nothing, on every replica alike. The server compares GENESIS with its configuration, and
+// refuses to serve if they differ.
 func (s *State) applyGenesis(g *Genesis) Result {
 	r, ok := g.Map.Range(g.Shard)
 	if s.genesis != nil || !s.placement.admits(g.Shard, g.Map) || !ok || r.Len() > shard.MaxAccounts {

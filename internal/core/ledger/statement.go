@@ -11,15 +11,16 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// ErrCursor is wrapped by errors about a statement's cursor that fits no place in the account's history.
+// ErrCursor is wrapped by errors about a cursor that is malformed, or does not point into the
+// account's history.
 var ErrCursor = errors.New("invalid cursor")
 
-// ErrStatement says that an account's rows do not add up to its sums: the state is damaged, or the cursor that
-// brought sums along was forged.
+// ErrStatement means that an account's rows do not add up to its sums. Either the state is damaged,
+// or the sums came from a forged cursor.
 var ErrStatement = errors.New("the account's rows do not add up")
 
-// rowOf reads a row of an account's statement, by its position plus 1, and returns that of the one before; false: the row did not
-// change the account.
+// rowOf reads the row whose position plus 1 is at into r, and returns the position plus 1 of the
+// account's previous row. ok is false if the row did not change the account.
 func (s *State) rowOf(a shard.Account, at uint64, r *Row) (before uint64, ok bool) {
 	if at == 0 || at > s.history.Len() {
 		return 0, false
@@ -36,7 +37,8 @@ func (s *State) rowOf(a shard.Account, at uint64, r *Row) (before uint64, ok boo
 	return r.PrevOf[1], true
 }
 
-// share returns the parts of an operation from a row on, and what they do to an account. Its share begins with that row: no earlier part names it.
+// effectOn returns the effect of a row's operation on an account, and the operation's records from
+// that row on. r must be in the account's chain, so no earlier part names the account.
 func (s *State) share(a shard.Account, c shard.Currency, r *Row) (rest Operation, e effect) {
 	op, first := s.operationOf(r)
 	op = op.WithoutText()
@@ -49,8 +51,9 @@ func (s *State) share(a shard.Account, c shard.Currency, r *Row) (rest Operation
 	return op[first:], s.placement.eras[s.placement.eraAt(r.Position)].bankEffect(op, &Cursor{Account: a, Currency: c})
 }
 
-// sumsBefore returns the sums of an account that a row changed into s. e is the effect of the row's
-// operation on the account.
+// sumsBefore undoes a row: given an account's sums s after the row, it returns those before it. e
+// is the effect of the row's operation on the account. It returns false if the row does not fit the
+// sums.
 func sumsBefore(s Sums, r *Row, e *effect) (Sums, bool) {
 	posted, pending := s.Side(e.debit)
 	ok := true
@@ -90,22 +93,22 @@ func sumsBefore(s Sums, r *Row, e *effect) (Sums, bool) {
 	return s, ok
 }
 
-// StatementLine is a row that changed an account.
+// StatementLine describes a row that changed an account.
 type StatementLine struct {
 	Row     Row
-	Parts   Operation // what moved money, from the part on that names the account first
-	Debit   bool      // Amount left the account
-	Amount  Amount    // net, with what was captured from a hold
-	Opening bool      // the account began with After
-	After   Account   // as it was when this row had changed it
-	// SettingsKnown is false for the bank's own accounts, and while the SettingsIndex is incomplete.
+	Parts   Operation // the operation's parts, from the first that names the account
+	Debit   bool      // Amount was debited, not credited
+	Amount  Amount    // the net amount, including what was captured from a hold
+	Opening bool      // the line is the account's opening
+	After   Account   // the account after this row
+	// SettingsKnown is false for the company accounts, and while the SettingsIndex is incomplete.
 	// After then has the current credit line and state.
 	SettingsKnown bool
-	Cap           Cap        // of that time, if SettingsKnown
-	RefundOf      TransferID // the payment, if the line is of a refund
+	Cap           Cap        // the cap at that time, if SettingsKnown
+	RefundOf      TransferID // the refunded payment, if the line is a refund
 }
 
-// describe sets what the line's row moved. op and e are the results of share.
+// describe sets the line's parts and amount. op and e are the results of effectOn.
 func (l *StatementLine) describe(op Operation, e effect) {
 	whole := e
 	whole.move(true, e.captured.WideAdd(e.held))
@@ -119,18 +122,22 @@ func (l *StatementLine) describe(op Operation, e effect) {
 	l.RefundOf, _ = op.RefundOf()
 }
 
-// Cursor says where a statement goes on. Rows before it never change, so it is good for ever, on every replica of
-// the shard that has come as far.
+// Cursor is the position at which a statement continues. Rows never change, so a cursor stays valid
+// permanently, on every replica of the shard that has its row.
 type Cursor struct {
 	Account  shard.Account
 	Currency shard.Currency
-	Row      uint64 // position plus 1 of the next row to tell
-	Sums     Sums   // of the account when that row had changed it
+	Row      uint64 // position plus 1 of the next row to read
+	Sums     Sums   // the account's sums after that row
 }
 
-// Statement returns up to n lines, n at least 1, newest first: the newest of all, or those from a cursor on. The currency counts for the bank's own
-// accounts alone. Next is where the following page begins; nil: there is none. It reads n rows.
-// Errors: ErrCursor, ErrStatement; no lines and no error for an account that is not here.
+// Statement returns up to n lines of an account's statement, newest first. n must be at least 1. It
+// starts at from, or at the newest row if from is nil, and follows about n rows of the account's
+// chain. c selects the share of a company account, and is otherwise ignored. next is where the
+// following page begins, or nil at the end.
+//
+// For an account that is not on this shard, it returns no lines and no error. Errors: ErrCursor,
+// ErrStatement.
 func (s *State) Statement(a shard.Account, c shard.Currency, from *Cursor, n int) (lines []StatementLine, next *Cursor, err error) {
 	lines, next, err = s.statement(a, c, from, n)
 	s.useSettingsOfThen(a, lines)
@@ -165,7 +172,7 @@ func (s *State) statement(a shard.Account, c shard.Currency, from *Cursor, n int
 			}
 			return append(lines, l), nil, nil
 		}
-		if l.Row.Kind == RowMoved { // no line: the parent's statement has the vote
+		if l.Row.Kind == RowMoved { // not a line: the parent's statement shows the vote
 			at.Sums, ok = s.beforeMove(&at, &l.Row)
 		} else {
 			op, e := s.share(a, account.Currency, &l.Row)
@@ -182,12 +189,12 @@ func (s *State) statement(a shard.Account, c shard.Currency, from *Cursor, n int
 	case at.Row > 0:
 		return lines, &at, nil
 	case account.Bank && at.Sums == (Sums{}):
-		return lines, nil, nil // made when it was first used
+		return lines, nil, nil // a share has no opening row: its first use creates it
 	}
 	return nil, nil, fmt.Errorf("%w: the rows of account %s end before its opening", ErrStatement, a)
 }
 
-// opening is what an account has at first.
+// openingSums returns the sums with which a RowOpen or the RowGenesis creates a customer's account.
 func (s *State) opening(r *Row) Sums {
 	if r.Kind == RowOpen {
 		return Sums{}
@@ -198,7 +205,7 @@ func (s *State) opening(r *Row) Sums {
 // cursorVersion is the first byte of a cursor.
 const cursorVersion = 1
 
-// String returns the cursor as one word that ParseCursor reads. People pass it on and need not understand it.
+// String returns the cursor as an opaque token that ParseCursor reads.
 func (c *Cursor) String() string {
 	b := binary.AppendUvarint([]byte{cursorVersion}, uint64(c.Account))
 	b = binary.AppendUvarint(binary.AppendUvarint(b, c.Row), uint64(c.Currency))

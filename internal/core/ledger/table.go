@@ -8,7 +8,8 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// placement is the logged placement table with its past. Its slices only grow, so a copy is a snapshot.
+// placement is the logged placement table with its earlier versions. Its slices only grow, so a
+// copy is a snapshot.
 type placement struct {
 	table shard.Map
 	// eras has one element for each version of the table, and none before GENESIS.
@@ -34,8 +35,8 @@ func Lineage(m shard.Map, id shard.ID) []shard.ID {
 	return []shard.ID{id}
 }
 
-// SetLineage tells the state of a new server the result of Lineage for its own shard. It needs that
-// to apply the SPLIT that made its parent. An empty lineage changes nothing.
+// SetLineage gives the state of a new server the result of Lineage for its own shard. The state
+// needs it to apply the SPLIT that made its parent. An empty lineage changes nothing.
 func (s *State) SetLineage(lineage []shard.ID) {
 	if len(lineage) > 0 {
 		s.placement.lineage = slices.Clone(lineage)
@@ -93,7 +94,7 @@ func (s *State) SplitRow(v shard.Version) (position uint64, ok bool) {
 	return s.placement.eras[v-shard.FirstVersion].first - 1, true
 }
 
-// Origin says where a shard's history parts from that of its parent.
+// Origin says where a shard's history diverges from that of its parent.
 type Origin struct {
 	Parent shard.ID
 	Row    uint64   // position of the RowSplit, the last row that both have
@@ -169,7 +170,7 @@ func (r *Row) Split() (parent, child shard.ID, v shard.Version) {
 	return shard.ID(t.UserData >> 32), shard.ID(uint32(t.UserData)), shard.Version(t.Code)
 }
 
-// Sizes in bytes of encoded parts.
+// Sizes in bytes of an encoded split and of one of its servers.
 const (
 	splitSize  = 4 + 4 + 4 // before its servers
 	serverSize = 4 + 4     // before its address

@@ -131,7 +131,7 @@ var commandNames = [...]string{
 	CmdPlacement: "placement",
 }
 
-// String returns the kind's word, for example "prepare".
+// String returns the kind's name, for example "prepare".
 func (k CommandKind) String() string {
 	if k != 0 && int(k) < len(commandNames) {
 		return commandNames[k]

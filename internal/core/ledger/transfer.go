@@ -6,13 +6,13 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// Transfer is the readable form of a record that moves money: amount minor units from Debit to Credit.
+// Transfer is the decoded form of a Record. It moves Amount minor units from Debit to Credit.
 type Transfer struct {
 	ID       TransferID
 	Debit    shard.Account
 	Credit   shard.Account
 	Amount   Amount
-	UserData uint64 // for the caller; kinds other than KindTransfer have a use of their own for it
+	UserData uint64 // opaque in a KindTransfer; other kinds use it as Record.data describes
 	Currency shard.Currency
 	Code     uint16
 	Kind     Kind
@@ -21,8 +21,7 @@ type Transfer struct {
 	Terms    Terms // a Day replaces Code
 }
 
-// Record returns the canonical form: id 16, debit 8, credit 8, amount 16 (low word first), user data 8, currency 4, code 2, flags 1,
-// kind 1; little endian.
+// Record returns the transfer in its canonical form.
 func (t Transfer) Record() Record {
 	var r Record
 	le := binary.LittleEndian
@@ -45,7 +44,7 @@ func (t Transfer) Record() Record {
 	return r
 }
 
-// TransferOf reads what Transfer.Record wrote. Every record reads as some transfer; Check says whether it is one.
+// TransferOf is the inverse of Transfer.Record. It accepts any record; use Check to validate it.
 func TransferOf(r *Record) Transfer {
 	le := binary.LittleEndian
 	t := Transfer{
@@ -58,7 +57,7 @@ func TransferOf(r *Record) Transfer {
 	return t
 }
 
-// Link makes one operation of records: it flags all but the last.
+// Link joins records into one operation, in place, by setting FlagLinked on all but the last.
 func Link(records ...Record) Operation {
 	for i := range records {
 		records[i][62] &^= byte(FlagLinked)

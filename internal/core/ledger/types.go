@@ -4,11 +4,11 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// TransferState is what a shard knows of a transfer id (docs/internals/protocol.md, section 2).
+// TransferState is the state of an id at one shard (docs/internals/protocol.md, section 2).
 type TransferState uint8
 
-// The states of an id at a shard. Prepared leaves only by a certified FINISH; Committed and
-// Aborted are for ever.
+// The states of an id at a shard. Only a FINISH with certified facts ends Prepared. Committed and
+// Aborted are permanent.
 const (
 	None TransferState = iota
 	Prepared
@@ -29,59 +29,59 @@ const (
 	ReasonBadAmount         Reason = 4
 	ReasonOverflow          Reason = 5
 	ReasonAccountClosed     Reason = 6
-	ReasonIDConflict        Reason = 7 // same id, other content
+	ReasonIDConflict        Reason = 7 // the id is already used for other content
 	ReasonCancelled         Reason = 8 // tombstone written by CANCEL
 	ReasonTimedOut          Reason = 9 // tombstone written by recovery or by a client at its deadline
 	ReasonBadCurrency       Reason = 10
 	ReasonBadFlags          Reason = 11
 	ReasonBadID             Reason = 12 // the zero id
-	ReasonFull              Reason = 13 // a list has no room
-	ReasonNoDebits          Reason = 14 // the account's state lets nothing leave
-	ReasonNoCredits         Reason = 15 // ... or come in
-	ReasonBadParts          Reason = 16 // too many parts, or kinds that do not go together
+	ReasonFull              Reason = 13 // a bounded list or table is full
+	ReasonNoDebits          Reason = 14 // the account's state blocks debits
+	ReasonNoCredits         Reason = 15 // the account's state blocks credits
+	ReasonBadParts          Reason = 16 // too many parts, or kinds that cannot be combined
 	ReasonTooManyShards     Reason = 17 // below LevelFacts: the accounts are on more than two shards
 	ReasonPayersApart       Reason = 18 // below LevelFacts: customers on two shards pay
-	ReasonNoHold            Reason = 19 // there is no such hold, or its time has passed
-	ReasonHoldExceeded      Reason = 20 // the hold has less left
+	ReasonNoHold            Reason = 19 // the hold does not exist, or has expired
+	ReasonHoldExceeded      Reason = 20 // the amount exceeds what is left of the hold
 	ReasonBadName           Reason = 21
-	ReasonSettings          Reason = 22 // the account has other settings, or was changed meanwhile
-	ReasonNotEmpty          Reason = 23 // an account that is closed has to be zero everywhere
-	ReasonRestored          Reason = 24 // it was prepared when the backup was taken from which the bank was restored: its id is free again
+	ReasonSettings          Reason = 22 // the settings are invalid, or conflict with stored ones
+	ReasonNotEmpty          Reason = 23 // an account to be closed has money, holds or votes
+	ReasonRestored          Reason = 24 // a restore discarded it (the id is free) or forced it
 	ReasonNoPayment         Reason = 25 // a refund names no committed payment
-	ReasonNotRefundable     Reason = 26 // it names a refund, a hold, or a company part without KindCompanyRefund
-	ReasonBadRefund         Reason = 27 // its parts do not mirror the legs that it names
-	ReasonPartialExchange   Reason = 28 // it does not reverse an exchange whole
-	ReasonRefundExceeded    Reason = 29 // a leg has less left
+	ReasonNotRefundable     Reason = 26 // a refund of a refund, a hold, or a company part without KindCompanyRefund
+	ReasonBadRefund         Reason = 27 // a refund's parts do not mirror the legs that it names
+	ReasonPartialExchange   Reason = 28 // a refund reverses only some of an exchange
+	ReasonRefundExceeded    Reason = 29 // a refund exceeds what is left of a leg
 	ReasonTooManyRefunds    Reason = 30 // see MaxPartialRefunds
 	ReasonMoved             Reason = 31 // a split moved the transfer to another shard: this is not its outcome
 	ReasonPeriodLocked      Reason = 32 // its effective date is in a period that is locked
-	ReasonMaxBalance        Reason = 33 // a payee's cap leaves no room
+	ReasonMaxBalance        Reason = 33 // it would take a payee above its maximum balance
 )
 
-// Digest is the SHA-256 of an operation's parts.
+// Digest is the SHA-256 hash of an operation's content, that is, of all its records except text.
 type Digest [32]byte
 
-// CommandKind says what a Command does. The numbers are log format.
+// CommandKind says what a Command does. The numbers are part of the log format.
 type CommandKind uint8
 
 // Command kinds.
 const (
 	CmdGenesis  CommandKind = 1
-	CmdTransfer CommandKind = 2 // records whose accounts are all on this shard
-	CmdPrepare  CommandKind = 3 // records with accounts on more than one shard
+	CmdTransfer CommandKind = 2 // operations whose accounts are all on this shard
+	CmdPrepare  CommandKind = 3 // operations with accounts on more than one shard
 	CmdFinish   CommandKind = 4
-	CmdPoison   CommandKind = 5 // tombstone for one digest
-	CmdCancel   CommandKind = 6 // wildcard tombstone: any content
-	// The audit (docs/internals/protocol.md, section 9).
-	CmdBarrier  CommandKind = 7  // cut the log and withhold
-	CmdVoid     CommandKind = 8  // stop withholding: the audit proves nothing
-	CmdRelease  CommandKind = 9  // stop withholding: the audit is proven
-	CmdAllocate CommandKind = 10 // give out the next audit's number; first shard only
-	// CmdFinishVotes is CmdFinish for transfers whose votes follow each other.
+	CmdPoison   CommandKind = 5 // writes a tombstone for one content of an id
+	CmdCancel   CommandKind = 6 // writes a wildcard tombstone, for any content of an id
+	// The commands of an audit (docs/internals/protocol.md, section 9).
+	CmdBarrier  CommandKind = 7  // cuts the log and starts withholding replies
+	CmdVoid     CommandKind = 8  // ends withholding; the snapshot was not confirmed
+	CmdRelease  CommandKind = 9  // ends withholding; the snapshot was confirmed
+	CmdAllocate CommandKind = 10 // allocates the next audit number; first shard only
+	// CmdFinishVotes is a compact CmdFinish that commits transfers with consecutive votes.
 	CmdFinishVotes CommandKind = 11
-	// CmdGreet notes the term in which another shard's leader has asked what is known of its log (section 10).
+	// CmdGreet records the term of another shard's new leader (section 10).
 	CmdGreet CommandKind = 12
-	// CmdChange does what moves no money (change.go).
+	// CmdChange makes changes that move no money, such as opening accounts (change.go).
 	CmdChange CommandKind = 13
 	// CmdPlacement changes the placement table, or a plan to do so (plan.go).
 	CmdPlacement CommandKind = 14
@@ -96,7 +96,8 @@ const (
 	FactYes       Fact = 1
 	FactAborted   Fact = 2
 	FactCommitted Fact = 3
-	// FactNumber is about no transfer: the first shard's log has given out the audit number Epoch.
+	// FactNumber is not about a transfer. It states that the first shard has allocated the audit
+	// number in Epoch.
 	FactNumber Fact = 4
 )
 
@@ -105,7 +106,8 @@ type ShardFact struct {
 	Shard shard.ID
 	Fact  Fact
 	Epoch uint32
-	// Signed is the term in which Shard certified it, Entry the newest entry of its log that the certifying replica had applied.
+	// SignedTerm is the term in which Shard certified the fact. Entry is the newest entry that the
+	// certifying replica had applied. Both serve to detect lost data (witness.go).
 	Signed uint64
 	Entry  EntryID
 	// TimeNs is the time of the vote for YES, and the commit time for COMMITTED. It is 0 if there is
@@ -113,24 +115,27 @@ type ShardFact struct {
 	TimeNs int64
 }
 
-// Finish moves a prepared transfer to its outcome. Apply checks Facts against the stored
-// participants: commit needs YES or COMMITTED from every other shard of the stored P (this shard's
-// own state P is its own YES) or COMMITTED from one; abort needs ABORTED from one.
+// Finish gives a prepared transfer its outcome. Apply checks Facts against the participants of the
+// stored transfer. A commit needs YES or COMMITTED from every other participant, or COMMITTED from
+// any one. This shard needs no fact of its own, because Prepared is its YES. An abort needs ABORTED
+// from any participant.
 type Finish struct {
 	ID     TransferID
 	Digest Digest
 	Commit bool
-	Reason Reason // why it aborted, for display; taken from the certificate
+	Reason Reason // of an abort, from the certificate; only for display
 	Facts  []ShardFact
 }
 
-// FinishVotes commits transfers in P whose votes stand in history rows that follow each other, and for which
-// the facts are the same: what a batch of PREPAREs mostly comes to. A row is of one transfer with one content, for ever and on
-// every replica, so its position says what id and digest say in Finish. A transfer that has left P by then stays as it is.
+// FinishVotes commits a run of prepared transfers whose votes are in consecutive history rows and
+// which have the same facts. That is the usual result of a batch of PREPAREs.
+//
+// A row position identifies one id and content, permanently and on every replica, so it replaces
+// the ID and Digest of a Finish. A transfer that is no longer prepared is left unchanged.
 type FinishVotes struct {
 	First uint64 // position of the first vote's row
 	Count uint32 // at most MaxVotes
-	// TextElsewhere becomes that of the rows. Leaders set it only from LevelFacts on.
+	// TextElsewhere is copied to the commit rows. Leaders set it only from LevelFacts on.
 	TextElsewhere bool
 	// SameFacts leaves Facts out of the log, because they are those of the command's previous run.
 	// Decoding fills them in. Leaders set it only from LevelCorrections on.
@@ -138,15 +143,15 @@ type FinishVotes struct {
 	Facts     []ShardFact
 }
 
-// Poison writes a tombstone for one content of an id that this shard has not voted on.
+// Poison writes a tombstone for one content of an id, unless this shard already knows the id.
 type Poison struct {
 	ID     TransferID
 	Digest Digest
 	Reason Reason // ReasonCancelled or ReasonTimedOut
 }
 
-// Genesis opens the shard. The first one applied counts; a second changes nothing. A shard that came
-// from a split has that of its founding ancestor.
+// Genesis initializes a shard. Only the first one that is applied has an effect. A shard that came
+// from a split has the Genesis of its founding ancestor.
 type Genesis struct {
 	Bank           [16]byte
 	Shard          shard.ID
@@ -154,16 +159,20 @@ type Genesis struct {
 	Members        []uint64       // raft ids (server << 32 | incarnation), sorted
 	OpeningBalance uint64         // minor units per account
 	Currency       shard.Currency // of the founding accounts
-	BankAccounts   int            // how many accounts the bank itself has
+	BankAccounts   int            // the number of company accounts at the founding
 }
 
-// Command is one section of an entry. Only the fields of its Kind are set.
+// Command is a batch of items of one kind, within an Entry. Each item yields one Result. Only the
+// fields that its Kind uses are set.
 type Command struct {
 	Kind CommandKind
-	// Version is that of the table by which the command was made; 0 means shard.FirstVersion. It
-	// does not matter for CmdGenesis, CmdGreet and CmdPlacement.
-	Version   shard.Version
-	Settled   shard.Account // CmdTransfer, CmdPrepare: for this account the leader has settled what was pending; refuse, do not defer
+	// Version is the version of the placement table by which the command was routed; 0 means
+	// shard.FirstVersion. It is ignored for CmdGenesis, CmdGreet and CmdPlacement.
+	Version shard.Version
+	// Settled, in CmdTransfer and CmdPrepare, is an account whose prepared transfers the leader has
+	// settled, or 0. An operation that lacks funds on this account is refused instead of deferred
+	// (section 8). See also SettledOnce and SettledFor.
+	Settled   shard.Account
 	Records   []Record      // CmdTransfer, CmdPrepare: operations, one after the other
 	Digests   []Digest      // CmdPrepare, one for each operation
 	Finishes  []Finish      // CmdFinish
@@ -173,13 +182,13 @@ type Command struct {
 	Greetings []Greeting    // CmdGreet
 	Changes   []Change      // CmdChange
 	Steps     []Step        // CmdPlacement
-	Numbers   []uint32      // CmdBarrier, CmdVoid, CmdRelease; of CmdAllocate one zero for each number wanted
+	Numbers   []uint32      // CmdBarrier, CmdVoid, CmdRelease; CmdAllocate has a 0 for each request
 	Genesis   *Genesis      // CmdGenesis
-	// Actors are those of the items. Leaders set them only from LevelControls on.
+	// Actors has the actors of the items. Leaders set it only from LevelControls on.
 	Actors Actors
 }
 
-// Items returns how many results the command yields. It looks at each record.
+// Items returns how many results the command yields. For CmdTransfer it has to scan the records.
 func (c *Command) Items() int {
 	switch c.Kind {
 	case CmdGenesis:
@@ -229,44 +238,51 @@ func (c *Command) Add(o *Command) {
 	c.Steps = append(c.Steps, o.Steps...)
 }
 
-// Entry is the payload of one raft log entry.
+// Entry is the payload of one Raft log entry.
 type Entry struct {
-	Proposer uint64 // raft id of the proposing leader
-	Seq      uint64 // the proposer's number for the entry; (Proposer, Seq) finds the waiting callers
-	TimeNs   int64  // what a majority of the cluster's clocks had reached, in Unix nanoseconds
+	Proposer uint64 // Raft id of the proposing leader
+	Seq      uint64 // the proposer's sequence number; (Proposer, Seq) finds the waiting callers
+	TimeNs   int64  // a time that a majority of the cluster's clocks had reached, in Unix nanoseconds
 	Commands []Command
 
-	memory memory // of Decode
+	memory memory // backs the commands' slices after Decode
 }
 
-// ResultCode is how one item of a command ended.
+// ResultCode classifies the result of one item of a command.
 type ResultCode uint8
 
 // Result codes.
 const (
-	// ResultState: State (and Reason) is the id's outcome at this shard, new or recorded.
+	// ResultState means that State and Reason are the id's state at this shard, whether this item
+	// caused it or found it.
 	ResultState ResultCode = iota
-	// ResultDefer: funds short while transfers are pending on the account; not a vote (section 8).
+	// ResultDefer means that the decision depends on how prepared transfers end, usually because
+	// funds are insufficient without them. It is not a vote, and nothing changed (section 8).
 	ResultDefer
-	// ResultConflict: the id is taken by other content. For the asked content this is an abort.
+	// ResultConflict means that the id is used for other content, which amounts to an abort of the
+	// requested content. For a change or a step, it means that the request contradicts the state.
 	ResultConflict
-	// ResultUnknownHere: FINISH(commit) for an id that this shard never voted on. Nothing changed.
+	// ResultUnknownHere answers a FINISH(commit) for an id that this shard never voted on. Nothing
+	// changed.
 	ResultUnknownHere
-	// ResultNoEffect: a second GENESIS, or a FINISH whose facts do not suffice. Nothing changed.
+	// ResultNoEffect means that the item is invalid or does not apply, such as a second GENESIS or
+	// a FINISH with insufficient facts. Nothing changed.
 	ResultNoEffect
-	// ResultAllocated: Epoch is an audit number that nobody else was given.
+	// ResultAllocated means that Epoch is a new, unique audit number.
 	ResultAllocated
-	// ResultWithholding: the shard withholds for the audit number Epoch.
+	// ResultWithholding means that the shard is withholding replies for the audit numbered Epoch.
 	ResultWithholding
-	// ResultReleased: it withheld for that number until it was released.
+	// ResultReleased means that the shard withheld replies for that audit until its RELEASE.
 	ResultReleased
-	// ResultVoid: the number proves nothing here: it came too late, or the shard lost patience.
+	// ResultVoid means that the audit cannot be confirmed here, for example because its BARRIER
+	// came too late or the withholding timed out.
 	ResultVoid
-	// ResultGreeted: the term is noted.
+	// ResultGreeted means that the greeting's term is recorded.
 	ResultGreeted
-	// ResultChanged: what a change wanted is so, by it or already.
+	// ResultChanged means that a change or a step is in effect, whether or not it already was.
 	ResultChanged
-	// ResultWrongShard: the item was made by another version of the table. Nothing changed.
+	// ResultWrongShard means that the item was routed by another version of the placement table.
+	// Nothing changed.
 	ResultWrongShard
 )
 
@@ -276,17 +292,20 @@ type Result struct {
 	State  TransferState
 	Reason Reason
 	Timed  bool // a certificate of State includes DateNs and TextHash
-	// ActorLink is that of Row.
+	// ActorLink is the actor link of the row at position Row.
 	ActorLink ActorLink
-	// Account and Available explain a refusal: which account, and what it could spend.
+	// Account and Available explain a refusal: the account that caused it, and what that account
+	// could spend. See Row.available for accepted operations.
 	Account   shard.Account
 	Available Amount
 	Epoch     uint32 // vote epoch, or commit epoch once committed
-	Index     uint64 // raft index at which the state was entered
-	TimeNs    int64  // when that was, by the clock of the leader of then, if the item found it so; 0: the item did it
-	Row       uint64 // position of the history row that says so
-	DateNs    int64  // Row.DateNs of that row: the time of the vote, or of the commit
-	TextHash  uint64 // for the certificate; the leader sets it, not Apply
+	Index     uint64 // Raft index at which State was entered
+	// TimeNs is DateNs if the item found State already recorded, and 0 if the item caused it. Some
+	// changes return a time of their own here.
+	TimeNs   int64
+	Row      uint64 // position of the history row that records State
+	DateNs   int64  // Row.DateNs of that row: the time of the vote, or of the commit
+	TextHash uint64 // for the certificate; the leader sets it, not Apply
 }
 
 // RowKind says what a history row records.
@@ -300,16 +319,16 @@ const (
 	RowCommit
 	RowAbort
 	RowTombstone
-	RowHold     // money is set aside
-	RowHoldEnd  // what is left of it is given back
+	RowHold     // a hold is placed
+	RowHoldEnd  // a hold ends, and the rest returns to the payer
 	RowOpen     // an account is opened
-	RowSet      // its credit line or state is changed
+	RowSet      // an account's settings are changed
 	RowErase    // text is erased
 	RowExtend   // the expiry of a hold is moved to a later time
 	RowSplit    // the table gets its next version (table.go)
-	RowHandover // follows the RowSplit on the parent alone: here its history parts from the child's
-	RowMoved    // a split changed what a vote has pending on the bank's own accounts (split.go)
-	RowName     // one of the bank's own accounts gets its name (banknames.go)
+	RowHandover // follows the RowSplit on the parent only; the histories diverge here
+	RowMoved    // a split changed what a vote has pending on the company accounts (split.go)
+	RowName     // a company account gets its name (banknames.go)
 	RowAncestor // a restore took the rows of one shard from another bank (ancestors.go)
 	RowChart    // an entry of the chart (chartrows.go)
 
@@ -321,65 +340,70 @@ const (
 	RowRevoke // a token or a name is revoked (revoke.go)
 )
 
-// Row is one line of history: a record of an operation, or a state change of one. An operation of several records has as many rows, which follow each
-// other. The first one is known by the id.
+// Row is one element of the history: a record of an operation, or a change of its state. An
+// operation with several records takes as many consecutive rows, and the id index points to the
+// first.
 type Row struct {
-	Position uint64 // number of the row, from 0
-	Index    uint64 // raft index of the entry
+	Position uint64 // in the history, from 0
+	Index    uint64 // Raft index of the entry that wrote the row
 	Term     uint64
-	Item     uint32 // position in the entry
+	Item     uint32 // index of the item within that entry
 	TimeNs   int64  // the shard's book time when the row was written
-	// CommitNs is the commit time of a transfer between shards, in the rows that commit it. It is 0 if
-	// one of the votes was not timed. In a RowMoved it is the time of the vote.
+	// CommitNs is the commit time of a transfer between shards, in the rows that commit it. It is 0
+	// if one of the votes was not timed. In a RowMoved it is the time of the vote.
 	CommitNs int64
 	Kind     RowKind
 	State    TransferState // state entered
 	Reason   Reason
 	Epoch    uint32
 	Timed    bool   // a YES vote that certifies its time; see LevelFacts
-	Later    bool   // the row goes on with the operation of the row before
-	Record   Record // of a tombstone only ID is set
-	Digest   Digest // prepare, commit and abort of a single record, tombstone of one content
-	Wildcard bool   // tombstone of CANCEL: any content
-	Prev     uint64 // position of the id's previous row plus 1; 0: this is its first
-	// RefundKey marks the link of a committed refund of which this shard keeps a leg (refundindex.go).
+	Later    bool   // the row belongs to the same operation as the previous row
+	Record   Record // in a tombstone, only the ID is set
+	Digest   Digest // set in a prepare, commit or abort of a single record, and in a tombstone for one content
+	Wildcard bool   // a tombstone of CANCEL, which applies to any content
+	Prev     uint64 // position plus 1 of the id's previous row; 0 in its first row
+	// RefundKey marks the link of a committed refund of which this shard keeps a leg
+	// (refundindex.go).
 	RefundKey bool
-	// TextElsewhere marks a commit whose text or actor may differ from the one that counts (onetext.go).
+	// TextElsewhere marks a commit whose text or actor may differ from the one that counts
+	// (onetext.go).
 	TextElsewhere bool
-	// ActorLink leads to the actor who asked for the row. See State.ActorOf.
+	// ActorLink identifies the actor that requested the row. See State.ActorOf.
 	ActorLink ActorLink
-	// PrevOf leads from row to row of an account, which makes its statement: positions plus 1 of the rows before, for the debit and the
-	// credit account. 0: the account is another shard's, or an earlier row of the operation has it.
+	// PrevOf links the rows of each account into a chain, from which statements are read. It has
+	// the position plus 1 of the previous row of the debit account and of the credit account. An
+	// element is 0 if the account is on another shard, or if an earlier row of the same operation
+	// has the link.
 	PrevOf [2]uint64
 	// Resized is Hold.Resized as it was before a RowResize, a RowExtend or a RowHoldEnd.
 	Resized uint64
-	// Account and Available explain a refusal. Available is also the requested amount in a RowHold with
-	// FlagUpTo, the applied one in a RowAdjust, and the hold's new one in a RowResize.
+	// Account and Available explain a refusal. Available is also the requested amount in a RowHold
+	// with FlagUpTo, the applied one in a RowAdjust, and the hold's new one in a RowResize.
 	Account   shard.Account
 	Available Amount
 }
 
-// Outcome is what the shard holds for an id, for ever.
+// Outcome is what a shard has recorded about an id. It is final unless State is Prepared.
 type Outcome struct {
 	State       TransferState
 	Reason      Reason
-	Wildcard    bool      // tombstone of CANCEL: any content
-	HasRecord   bool      // Record is known (false for a tombstone)
-	Record      Record    // the first one
-	Rest        Operation // the others, text included; nil: there are none
-	Digest      Digest    // set for transfers between shards and tombstones of one content
+	Wildcard    bool      // a tombstone of CANCEL, which applies to any content
+	HasRecord   bool      // Record is known; false for a tombstone
+	Record      Record    // the operation's first record
+	Rest        Operation // its other records, including text; nil if there are none
+	Digest      Digest    // set for cross-shard transfers, and tombstones for one content
 	VoteEpoch   uint32
 	CommitEpoch uint32
 	Account     shard.Account
 	Available   Amount
-	requested   Amount // as of Row.Requested
-	Index       uint64 // raft index at which State was entered
-	TimeNs      int64  // when that was, by the clock of the leader of then
-	DateNs      int64  // as in Result, with the next field
+	requested   Amount // see Row.Requested
+	Index       uint64 // Raft index at which State was entered
+	TimeNs      int64  // book time at which State was entered
+	DateNs      int64  // DateNs and Timed are as in Result
 	Timed       bool
 	ActorLink   ActorLink // of the row at VotePos
-	VotePos     uint64    // history position of the first row
-	FinalPos    uint64    // history position of the row that entered C or A
+	VotePos     uint64    // position of the id's first row
+	FinalPos    uint64    // position of the row that committed or aborted it; 0 while prepared
 }
 
 // Operation returns all records of the outcome.

@@ -9,35 +9,38 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// EntryID names one entry of a shard's raft log. Terms are never used twice, not even after disks were put back to an
-// earlier moment, so no other entry ever has the same.
+// EntryID identifies one entry of a shard's Raft log. Terms are never reused, even after disks are
+// rolled back, so no two entries have the same EntryID.
 type EntryID struct {
 	Index, Term uint64
 }
 
-// Witness is what a shard knows of another shard's log. It stands in its own log, so it does not depend on the other one's
-// disks (docs/internals/protocol.md, section 10).
+// Witness is what a shard has recorded about another shard's log. It is derived from the recording
+// shard's own log, so it survives the loss of the other shard's disks (docs/internals/protocol.md,
+// section 10).
 type Witness struct {
-	Shard shard.ID // the other one
-	// GreetedIn is the newest term whose leader has greeted this shard. What was certified in an earlier term has no effect here.
+	Shard shard.ID // the other shard
+	// GreetedIn is the newest term in which a leader of Shard has greeted this shard. Facts that
+	// Shard certified in earlier terms are ignored.
 	GreetedIn uint64
-	// Newest is the entry with the highest index by which this shard has finished a transfer, committed or aborted.
+	// Newest is the highest entry of Shard that was named in a fact with which this shard committed
+	// or aborted a transfer. If Shard lacks that entry, it has lost data.
 	Newest EntryID
 }
 
-// Greeting is what the leader of another shard asks in a new term: what do you know of us?
+// Greeting announces the new leader of another shard, which asks for the Witness of its log.
 type Greeting struct {
-	Shard shard.ID // who asks
-	Term  uint64   // of its leader
+	Shard shard.ID // the sender's shard
+	Term  uint64   // the leader's term
 }
 
-// keptTerms is how many terms a state remembers at least.
+// keptTerms is the least number of recent terms that a state remembers.
 const keptTerms = 1024
 
 // witnessSize is the size in bytes of an encoded Witness.
 const witnessSize = 4 + 3*8
 
-// Witness returns what this shard knows of another one's log.
+// Witness returns what this shard has recorded about another shard's log.
 func (s *State) Witness(other shard.ID) Witness {
 	if i, ok := s.findWitness(other); ok {
 		return s.witnesses[i]
@@ -45,11 +48,11 @@ func (s *State) Witness(other shard.ID) Witness {
 	return Witness{Shard: other}
 }
 
-// GreetedIn returns the newest term whose leader has greeted this shard, of another one.
+// GreetedIn returns the newest term in which another shard's leader has greeted this shard.
 func (s *State) GreetedIn(other shard.ID) uint64 { return s.Witness(other).GreetedIn }
 
-// TermAt returns the term of an applied entry; false: it is not applied, or so old that it is forgotten. Unlike the log it knows
-// what was cut.
+// TermAt returns the term of an applied entry, even if the Raft log has been truncated past it. ok
+// is false if the entry is not applied yet, or is older than the remembered terms.
 func (s *State) TermAt(index uint64) (term uint64, ok bool) {
 	i, found := slices.BinarySearchFunc(s.terms, index, func(e EntryID, index uint64) int { return cmp.Compare(e.Index, index) })
 	if !found {
@@ -65,7 +68,7 @@ func (s *State) findWitness(other shard.ID) (int, bool) {
 	return slices.BinarySearchFunc(s.witnesses, other, func(w Witness, id shard.ID) int { return cmp.Compare(w.Shard, id) })
 }
 
-// witnessOf returns what is known of another shard, to be changed.
+// witnessOf returns the witness of another shard for modification, and adds it if necessary.
 func (s *State) witnessOf(other shard.ID) *Witness {
 	i, ok := s.findWitness(other)
 	if !ok {
@@ -74,7 +77,8 @@ func (s *State) witnessOf(other shard.ID) *Witness {
 	return &s.witnesses[i]
 }
 
-// applyGreeting notes the term of another shard's leader. ResultGreeted: from now on no certificate of an earlier one has an effect.
+// applyGreeting records the term of another shard's leader. After ResultGreeted, that shard's
+// certificates from earlier terms have no effect.
 func (s *State) applyGreeting(g *Greeting) Result {
 	if s.genesis == nil || g.Shard == s.shard {
 		return Result{Code: ResultNoEffect}
@@ -90,13 +94,13 @@ func (s *State) applyGreeting(g *Greeting) Result {
 	return Result{Code: ResultGreeted}
 }
 
-// outdated reports whether a fact was certified before the newest leader of its shard has greeted this one: that shard may have
-// lost since what made it true.
+// outdated reports whether a fact was certified in a term before its shard's newest greeting. That
+// shard may since have lost the entry on which the fact rests.
 func (s *State) outdated(f *ShardFact) bool {
 	return f.Signed < s.GreetedIn(f.Shard)
 }
 
-// noteFacts remembers the entries by which a transfer is finished.
+// noteFacts updates the witnesses with the facts that finish a transfer.
 func (s *State) noteFacts(facts []ShardFact) {
 	for i := range facts {
 		f := &facts[i]
@@ -109,7 +113,7 @@ func (s *State) noteFacts(facts []ShardFact) {
 	}
 }
 
-// noteTerm remembers with which entry a term began.
+// noteTerm records the first entry of a term.
 func (s *State) noteTerm(e EntryID) {
 	if len(s.terms) == 2*keptTerms {
 		s.terms = append(s.terms[:0], s.terms[keptTerms:]...)
@@ -117,8 +121,8 @@ func (s *State) noteTerm(e EntryID) {
 	s.terms = append(s.terms, e)
 }
 
-// appendWitnesses encodes: number of terms 4, per term index 8 and term 8; number of witnesses 4, per witness shard 4, asked 8, index 8,
-// term 8.
+// appendWitnesses encodes, with sizes in bytes: number of terms 4, and for each index 8, term 8;
+// number of witnesses 4, and for each shard 4, GreetedIn 8, index 8, term 8.
 func (s *State) appendWitnesses(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(s.terms)))
 	for _, e := range s.terms {
