@@ -10,8 +10,9 @@ import (
 // actorContext separates the hashes of actors from any other use of the key.
 const actorContext = "raftbank actor"
 
-// ActorHasher computes what an actor adds to Vote.TextHash, by XOR. Participants thus compare their
-// actors together with their texts. It caches one hash, since the votes of a batch share an actor.
+// ActorHasher hashes actors. The hash is combined into Vote.TextHash by XOR, so that participants
+// compare their actors together with their texts. The last hash is cached, because the votes of a
+// batch share an actor.
 type ActorHasher struct {
 	actor ledger.Actor
 	hash  uint64

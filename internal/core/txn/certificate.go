@@ -11,56 +11,67 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// BankID names the bank; drawn when its key file is made.
+// BankID identifies a bank. It is chosen at random when the bank's key file is created.
 type BankID [16]byte
 
-// KeyID names one key of the bank's key file.
+// KeyID identifies a key in the bank's key file.
 type KeyID uint32
 
-// Key is one key known to servers alone.
+// Key is a secret key of the bank. Only servers know it.
 type Key struct {
 	ID     KeyID
 	Secret [32]byte
 }
 
-// PublicKey is what clients may know of a Key (package keys): its number, the public half of what signs tokens, and the SHA-256 of
-// the public half of the servers' TLS key. In an open bank only the number is set.
+// PublicKey is the part of a Key that clients may know. Package keys derives it. In an open bank,
+// only ID is set.
 type PublicKey struct {
-	ID      KeyID
-	Tokens  [32]byte
+	ID KeyID
+	// Tokens is the public key that verifies tokens.
+	Tokens [32]byte
+	// Servers is the SHA-256 hash of the servers' public TLS key.
 	Servers [32]byte
 }
 
-// KeyRing holds the keys of a bank: it signs with the first and accepts any.
+// KeyRing holds the keys of a bank. It signs with the first key and verifies with any of them,
+// which allows keys to be rotated.
 type KeyRing struct {
 	Bank BankID
 	Keys []Key
-	Open bool // clients need no token (package keys)
+	Open bool // the bank is open: clients need no token
 }
 
-// Vote is one certified fact about a transfer at the block's shard.
+// Vote is one fact in a Block: the signing shard's YES, ABORTED or COMMITTED for one id and digest.
 type Vote struct {
 	ID     ledger.TransferID
 	Digest ledger.Digest
 	Fact   ledger.Fact
-	Reason ledger.Reason // why it aborted, for display
-	Epoch  uint32
+	Reason ledger.Reason // for ABORTED: the reason, which is only reported
+	// Epoch is the audit epoch of the vote, or the commit epoch for COMMITTED.
+	Epoch uint32
 	// TimeNs is the time of the vote for YES, and the commit time for COMMITTED. It is 0 for other
-	// facts, and if the vote, or for COMMITTED any vote, was cast below ledger.LevelFacts.
+	// facts. It is also 0 if the vote (for COMMITTED, any participant's vote) was cast below
+	// ledger.LevelFacts.
 	TimeNs int64
-	// TextHash identifies the stored text and actor if this is the text shard (text.go). It decides nothing.
+	// TextHash identifies the stored text and actor if the signer is the text shard (text.go). It
+	// never affects the outcome.
 	TextHash uint64
 }
 
-// Stamp says when a shard signed: what it names, the shard's log held and had committed then.
+// Stamp records the state of the signer's log at the time of signing. Other shards remember it, so
+// that they can detect if the signer's cluster later loses committed entries
+// (docs/internals/protocol.md, section 10).
 type Stamp struct {
-	Term  uint64         // the signing replica's
+	Term  uint64         // the signing replica's term
 	Entry ledger.EntryID // an applied entry, no older than the votes; zero if they predate the log
 }
 
-// Block is a list of facts stated by one shard under one MAC, so that a batch pays one MAC and not
-// thousands. Votes of one block share a participant set, so that forwarding a block tells a shard
-// nothing of strangers. Facts are permanent: a copy of any age is valid.
+// Block is a certificate block: a list of facts that one shard has signed with one MAC, so that a
+// batch needs one MAC instead of thousands. All transfers in a block have the same participants, so
+// forwarding it reveals nothing to a shard about transfers in which it takes no part.
+//
+// Facts never change, so a block does not expire with time. A receiver does ignore blocks from
+// terms before that of the signer's latest greeting: see Participant.accepts.
 type Block struct {
 	Bank  BankID
 	Shard shard.ID
@@ -72,8 +83,8 @@ type Block struct {
 	Placement shard.Version
 }
 
-// Version returns the version of the table that the signer had. A receiver with an older table must
-// not use the block: by the signer's table, the signer may be a bystander.
+// Version returns the version of the signer's placement table. A receiver with an older table must
+// not use the block, because the signer may be a bystander under the newer table.
 func (b *Block) Version() shard.Version { return max(b.Placement, shard.FirstVersion) }
 
 // Errors of Verify.
@@ -91,8 +102,8 @@ func (r *KeyRing) Sign(s shard.ID, at Stamp, votes []Vote) Block {
 	return r.SignAt(s, shard.FirstVersion, at, votes)
 }
 
-// SignAt returns a block of votes stated by a shard whose table has the given version. It panics if
-// the ring holds no key.
+// SignAt signs votes in the name of shard s, whose placement table has version v. It panics if the
+// ring has no key.
 func (r *KeyRing) SignAt(s shard.ID, v shard.Version, at Stamp, votes []Vote) Block {
 	b := Block{Bank: r.Bank, Shard: s, KeyID: r.Keys[0].ID, Stamp: at, Votes: votes}
 	if v > shard.FirstVersion {
@@ -102,7 +113,7 @@ func (r *KeyRing) SignAt(s shard.ID, v shard.Version, at Stamp, votes []Vote) Bl
 	return b
 }
 
-// Verify checks that a server of this bank stated the block.
+// Verify checks that a server of this bank signed the block.
 // Errors: ErrForeignBank, ErrUnknownKey, ErrForged.
 func (r *KeyRing) Verify(b *Block) error {
 	if b.Bank != r.Bank {
@@ -121,9 +132,11 @@ func (r *KeyRing) Verify(b *Block) error {
 	return ErrUnknownKey
 }
 
-// macVotes is how many votes are encoded at a time for their MAC: few enough to be still near when they are hashed.
+// macVotes is how many votes mac encodes at a time. The buffer is small, so that it is still in the
+// CPU cache when it is hashed.
 const macVotes = 32
 
+// mac returns the HMAC-SHA-256 of the block's header and of its slots, as AppendSlots encodes them.
 func (b *Block) mac(k *Key) [32]byte {
 	var room [macVotes * VoteSize]byte
 	buf := append(room[:0], blockContext...)
@@ -156,7 +169,7 @@ func (b *Block) mac(k *Key) [32]byte {
 // StampSize is the size in bytes of an encoded Stamp.
 const StampSize = 3 * 8
 
-// AppendTo appends the fixed encoding of the stamp, which is also what the MAC covers: term, index and term of the entry.
+// AppendTo appends the stamp as the MAC covers it: Term, Entry.Index and Entry.Term.
 func (t *Stamp) AppendTo(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint64(b, t.Term)
 	b = binary.LittleEndian.AppendUint64(b, t.Entry.Index)

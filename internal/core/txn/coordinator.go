@@ -7,16 +7,16 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// Decision is how a transfer stands for its coordinator.
+// Decision is the outcome of a transfer as far as its coordinator knows it.
 type Decision uint8
 
-// Decisions. Undecided is the only one that changes.
+// Decisions. A coordinator starts as Undecided, and changes its decision only once.
 const (
 	Undecided          Decision = iota
-	DecidedCommitted            // every participant voted YES, or one says COMMITTED
-	DecidedAborted              // one participant says ABORTED
-	DecidedUnavailable          // surely not applied: every send was refused before any log
-	DecidedUnknown              // the wait ended; the transfer may still go either way
+	DecidedCommitted            // every participant voted YES, or one reported COMMITTED
+	DecidedAborted              // a participant reported ABORTED
+	DecidedUnavailable          // not applied: every copy was rejected before it reached a log
+	DecidedUnknown              // the coordinator gave up; the transfer may commit or abort
 )
 
 // String returns "undecided", "committed", "aborted", "unavailable" or "unknown".
@@ -36,139 +36,158 @@ func (d Decision) String() string {
 	panic("unreachable: decision")
 }
 
-// ActionKind says what a coordinator wants done.
+// ActionKind says what a coordinator's caller must do.
 type ActionKind uint8
 
 // Action kinds.
 const (
-	ActTransfer ActionKind = 1 + iota // send the record to the one shard that holds both accounts
-	ActPrepare                        // ask Shard for its vote
-	ActInquire                        // ask Shard with poison
-	ActFinish                         // send Blocks to Shard
-	ActDone                           // the decision stands: tell the caller
+	ActTransfer ActionKind = 1 + iota // send TRANSFER to Shard, the only participant
+	ActPrepare                        // send PREPARE to Shard
+	ActInquire                        // send INQUIRE with poison to Shard
+	ActFinish                         // send FINISH with Blocks to Shard
+	ActDone                           // the decision is final: report it
 )
 
-// Action is one thing that a coordinator wants done, as data.
+// Action is a step that the coordinator's caller must carry out.
 type Action struct {
-	Kind   ActionKind
-	Shard  shard.ID // of all but ActDone
+	Kind  ActionKind
+	Shard shard.ID // the recipient; not set for ActDone
+	// Reason is the reason that the tombstone of an ActInquire records.
 	Reason ledger.Reason
-	// Blocks of ActFinish are shared with the replies they came in: they are never changed.
+	// Blocks are the certificates of an ActFinish. They share memory with the replies in which they
+	// arrived, and must not be modified.
 	Blocks []*Block
 }
 
-// Answer is what one shard said about the transfer. Vote and Block are nil if no certificate came
-// with it.
+// Answer is one shard's result for the transfer. Vote and Block are nil if the reply had no
+// certificate for it.
 type Answer struct {
 	Code      ledger.ResultCode
 	State     ledger.TransferState
 	Reason    ledger.Reason
 	Account   shard.Account
 	Available ledger.Amount
-	Row       uint64 // of a hold that was placed
-	TimeNs    int64  // when the shard had come to State, if that was before it was asked
-	CommitNs  int64  // of a transfer of one shard that committed; 0: the shard did not say
+	Row       uint64 // for a hold that was placed: its position in the history
+	TimeNs    int64  // when the shard entered State; 0 if this request caused that
+	CommitNs  int64  // commit time of a single-shard transfer; 0 if not reported
 	Vote      *Vote
 	Block     *Block
 }
 
-// phase is where a coordinator stands.
+// phase is the stage of a coordinator. It only moves forward.
 type phase uint8
 
 const (
-	phaseRun    phase = iota // asking for votes
-	phaseSettle              // poisoning what has not answered
+	phaseRun    phase = iota // collecting votes
+	phaseSettle              // poisoning the participants whose votes are missing
 	phaseOver
 )
 
-// MaxActions is the most that the coordinator of a transfer between two shards wants done at once.
-// With room for that many, only transfers over more shards make it allocate.
+// MaxActions is the most actions that one call returns for a transfer between two shards: ActDone
+// and two ActFinish. If the caller's slice has this capacity, only transfers with more participants
+// allocate.
 const MaxActions = 3
 
 // Coordinator is the client's side of one transfer (docs/internals/protocol.md, sections 3 and 5).
 //
-// It carries messages and never decides: a transfer is committed because every participant voted
-// YES, aborted because one participant entered A. What it adds is the rule for silence: a transfer
-// counts as surely not applied only if every copy of it was refused before any log.
+// Unlike the coordinator of classic two-phase commit, it only learns the outcome and does not
+// choose it. A transfer is committed because every participant voted YES, or aborted because one
+// participant entered Aborted. If answers are missing, the coordinator reports the transfer as not
+// applied only if every copy of the request was rejected before it reached a log. Otherwise the
+// outcome is unknown.
 //
 // Payer shards are asked one after the other in table order, and all other participants together
 // with the first. If all payer shards were asked at once, two transfers could each reserve money on
 // one of them and be refused on the other, and neither would be paid (models/order.pml).
 //
-// It is single-threaded and pure. Callers carry out the actions in order, report every copy that
-// leaves with Sent and every sure refusal with Refused, and call Expire at the deadline and again
-// after the grace. Methods append their actions to a slice that the caller lends them.
+// A Coordinator is not safe for concurrent use. Its methods append actions to the slice that is
+// passed in, and return it. The caller must:
+//
+//   - carry out the actions in order;
+//   - call Sent for every copy of the request that it sends, and Refused for every copy that a
+//     server rejects with the guarantee that it had no effect;
+//   - pass every result to OnAnswer;
+//   - call Expire at the deadline, and again after the grace period.
 type Coordinator struct {
-	op     ledger.Operation // never changed
-	digest ledger.Digest    // zero for one shard
+	op     ledger.Operation // read-only
+	digest ledger.Digest    // zero for a single-shard transfer
 	roster roster
 	level  uint32
 	phase  phase
-	// reason of the tombstone that poison writes.
+	// poisonReason is the reason that the tombstones of this coordinator's inquiries record.
 	reason ledger.Reason
-	// recovery: this coordinator did not start the transfer, so silence proves nothing.
+	// recovery is set if another coordinator may have sent the transfer. This one's count of copies
+	// then cannot prove that the transfer was not applied.
 	recovery bool
-	// inherited: the table changed after a copy had left, so any participant may have inherited its effect.
+	// inherited is set if the placement table changed while a copy may have been applied. Any
+	// participant may then have inherited the transfer in a split, even if it was never asked.
 	inherited bool
-	// wasSingle: under an earlier table, the transfer had one participant.
+	// wasSingle is set if the transfer had one participant under an earlier table.
 	wasSingle bool
 	decision  Decision
 	cause     ledger.Reason
-	// unrefused counts copies that left and were not surely refused: any of them may be appended.
+	// unrefused is the number of calls of Sent minus those of Refused. Each of the copies that it
+	// counts may be in a log, or may still get there.
 	unrefused int
-	// lastNs is the time of the last YES that was cast before this coordinator asked for it.
+	// lastEarlierVoteNs is the time of the latest YES that was cast before this coordinator asked
+	// for it. If all votes were, it is the time at which the transfer was decided.
 	lastNs int64
-	// votesNs is what the YES votes so far give for the commit time.
+	// commitNs combines the times of the YES votes received so far (ledger.JoinTimes). Once all
+	// have arrived, it is the commit time.
 	votesNs   int64
 	explained Explanation
 }
 
-// Explanation is what a shard said beside a transfer's outcome.
+// Explanation holds the details that the shards reported with a transfer's outcome.
 type Explanation struct {
-	Account   shard.Account // that a refusal names
-	Available ledger.Amount // what it could spend
-	Row       uint64        // of a hold that was placed
-	TimeNs    int64         // when the transfer had been decided, if that was before this coordinator asked; else 0
-	// CommitNs is the commit time of a transfer that committed. It is 0 if a vote was not timed, or the
-	// server is of 0.2.0.
+	Account   shard.Account // for a refusal: the account that caused it
+	Available ledger.Amount // for a refusal: what Account could spend
+	Row       uint64        // for a hold that was placed: its position in the history
+	// TimeNs is when the transfer was decided, if that was before this coordinator sent it.
+	// Otherwise it is 0.
+	TimeNs int64
+	// CommitNs is the commit time of a committed transfer. It is 0 if a vote had no time, or if the
+	// server runs release 0.2.0.
 	CommitNs int64
-	Text     TextCheck // of a transfer that committed
+	Text     TextCheck // set for a committed transfer
 }
 
-// TextCheck says whether the text that counts for a transfer is the one that was sent.
+// TextCheck says whether the text that the bank has stored for a transfer is the one that this
+// coordinator sent. It can differ if the id was sent before (docs/internals/protocol.md, section
+// 16).
 type TextCheck uint8
 
-// Results of comparing the texts, from the least to the most doubtful.
+// Results of comparing the texts. A higher value overrides a lower one.
 const (
 	TextSame      TextCheck = iota
-	TextUnchecked           // a vote was learnt by an inquiry, which carries no text
-	TextOther               // a participant has other text, or could not confirm its own
+	TextUnchecked           // a vote was learned through an inquiry, which carries no text
+	TextOther               // a participant has different text, or could not confirm its copy
 )
 
-// NewCoordinator returns the coordinator of a new transfer, or of one that is sent again under its
-// id. The routing is that of the operation.
+// NewCoordinator returns the coordinator of a new transfer, or of a retry with the same id. routing
+// must be the routing of op.
 func NewCoordinator(op ledger.Operation, routing *ledger.Routing) *Coordinator {
 	c := &Coordinator{}
 	c.Init(op, routing)
 	return c
 }
 
-// NewRecovery returns the coordinator of a transfer that another client began: it asks every
-// participant with poison, so that each vote becomes defined, and finishes what comes out.
+// NewRecovery returns a coordinator for a transfer that another client began. It sends an inquiry
+// with poison to every participant, which forces all missing votes, and then finishes the transfer.
 func NewRecovery(op ledger.Operation, routing *ledger.Routing, reason ledger.Reason) *Coordinator {
 	c := NewCoordinator(op, routing)
 	c.recovery, c.reason = true, reason
 	return c
 }
 
-// Init makes a zero coordinator what NewCoordinator returns, for callers that allocate many at
-// once. The operation is not copied and must not change.
+// Init is NewCoordinator for a zero Coordinator that the caller has allocated, for example as part
+// of an array. The operation is not copied and must not change.
 func (c *Coordinator) Init(op ledger.Operation, routing *ledger.Routing) {
 	c.op, c.reason, c.votesNs = op, ledger.ReasonTimedOut, ledger.BeforeAllVotes
 	c.route(routing)
 }
 
-// route sets everything that follows from the participants.
+// route sets the fields that depend on the participants.
 func (c *Coordinator) route(routing *ledger.Routing) {
 	c.level = max(c.op.Level(), routing.Level())
 	c.roster.init(routing)
@@ -183,11 +202,11 @@ func (c *Coordinator) Level() uint32 { return c.level }
 // Operation returns the transfer.
 func (c *Coordinator) Operation() ledger.Operation { return c.op }
 
-// Digest returns the transfer's digest, zero if it has one participant.
+// Digest returns the transfer's digest, or zero for a single-shard transfer.
 func (c *Coordinator) Digest() ledger.Digest { return c.digest }
 
-// Content returns the digest by which an inquiry names the transfer's content, whatever the number
-// of its participants.
+// ContentDigest returns the digest that an inquiry about the transfer must carry. Unlike Digest, it
+// also computes one for a single-shard transfer.
 func (c *Coordinator) Content() ledger.Digest {
 	if c.Cross() {
 		return c.digest
@@ -201,13 +220,13 @@ func (c *Coordinator) Participants() []shard.ID { return c.roster.shards() }
 // Cross reports whether the transfer has more than one participant.
 func (c *Coordinator) Cross() bool { return c.roster.count > 1 }
 
-// Decision returns how the transfer stands, and with DecidedAborted why.
+// Decision returns the decision so far and, for DecidedAborted, the reason.
 func (c *Coordinator) Decision() (Decision, ledger.Reason) { return c.decision, c.cause }
 
-// Explanation returns what is known beside the decision.
+// Explanation returns the details of the decision.
 func (c *Coordinator) Explanation() *Explanation { return &c.explained }
 
-// Silent returns the first participant whose vote is not known.
+// MissingVote returns the first participant whose vote is not known, and whether there is one.
 func (c *Coordinator) Silent() (shard.ID, bool) {
 	for i, m := range c.roster.members() {
 		if m.fact == ledger.FactNone {
@@ -217,19 +236,19 @@ func (c *Coordinator) Silent() (shard.ID, bool) {
 	return 0, false
 }
 
-// AskedAll reports whether every participant's turn has come.
+// AskedAll reports whether the coordinator has asked every participant.
 func (c *Coordinator) AskedAll() bool { return c.roster.asked() == int(c.roster.count) }
 
 // MayBeApplied reports whether any copy of the transfer may have had an effect.
 func (c *Coordinator) MayBeApplied() bool { return c.unrefused > 0 || c.recovery }
 
-// Settling reports whether the coordinator has begun to poison.
+// Poisoning reports whether the coordinator has begun to send poison and is still undecided.
 func (c *Coordinator) Settling() bool { return c.phase == phaseSettle }
 
-// Sent tells that a copy of the transfer (a TRANSFER or PREPARE) was handed to a connection.
+// Sent records that a copy of the transfer (a TRANSFER or PREPARE) was handed to a connection.
 func (c *Coordinator) Sent() { c.unrefused++ }
 
-// Refused tells that a copy was surely refused before any log.
+// Refused records that a copy was rejected with the guarantee that it never reaches a log.
 func (c *Coordinator) Refused() {
 	if c.unrefused == 0 {
 		panic("txn: more refusals than sends")
@@ -237,7 +256,8 @@ func (c *Coordinator) Refused() {
 	c.unrefused--
 }
 
-// Start asks the first payer shard and every participant on which no customer pays.
+// Start returns the first actions. It asks the first payer shard, and all participants that are not
+// payer shards. A recovery coordinator poisons all participants instead.
 func (c *Coordinator) Start(actions []Action) []Action {
 	if c.recovery {
 		c.phase = phaseSettle
@@ -246,8 +266,8 @@ func (c *Coordinator) Start(actions []Action) []Action {
 	return c.ask(actions)
 }
 
-// ask asks the participants whose turn has come. A payer shard's turn comes when all earlier ones
-// have answered.
+// ask requests the votes that may be requested now and have not been yet. A payer shard is asked
+// only after all earlier payer shards have answered.
 func (c *Coordinator) ask(actions []Action) []Action {
 	if c.phase != phaseRun {
 		return actions
@@ -267,15 +287,17 @@ func (c *Coordinator) ask(actions []Action) []Action {
 	return actions
 }
 
-// PoisonsAtDeadline reports whether the transfer's deadline forces a decision. That is not needed if
-// no copy can have been appended. A forced request of one shard must not be refused, and reserves
-// nothing while it is undecided, so its outcome stays unknown until a retry (models/deadline.pml).
+// PoisonsAtDeadline reports whether Expire forces a decision at the transfer's deadline. That is
+// unnecessary if no copy can have reached a log. A forced single-shard request is not poisoned
+// either: it must not be refused, and it reserves nothing while it is undecided. Its outcome stays
+// unknown until a retry (models/deadline.pml).
 func (c *Coordinator) PoisonsAtDeadline() bool {
 	return c.MayBeApplied() && (c.Cross() || !c.op[0].Forced())
 }
 
-// Expire ends the present wait. At the deadline the coordinator poisons every participant whose
-// vote it does not know; after the grace it gives up. Unless PoisonsAtDeadline, it gives up at once.
+// Expire ends the current wait. The first call, at the deadline, poisons every participant whose
+// vote is not known, or gives up at once if PoisonsAtDeadline is false. The second call, after the
+// grace period, gives up.
 func (c *Coordinator) Expire(actions []Action) []Action {
 	switch c.phase {
 	case phaseRun:
@@ -295,8 +317,9 @@ func (c *Coordinator) Expire(actions []Action) []Action {
 	panic("unreachable: phase")
 }
 
-// Poison turns a coordinator into one of recovery, which records the reason at every participant that
-// has not voted. It does nothing if poisoning has begun.
+// Poison turns c into a recovery coordinator, as from NewRecovery. Every participant that has not
+// voted will write a tombstone with the given reason. Poison does nothing if c is already poisoning
+// or has decided.
 func (c *Coordinator) Poison(actions []Action, reason ledger.Reason) []Action {
 	if c.phase != phaseRun {
 		return actions
@@ -305,7 +328,8 @@ func (c *Coordinator) Poison(actions []Action, reason ledger.Reason) []Action {
 	return c.Start(actions)
 }
 
-// GiveUp ends the wait for the caller: unavailable if surely nothing was appended, else unknown.
+// GiveUp stops waiting for answers. The decision is DecidedAborted if a participant has reported
+// ABORTED, DecidedUnavailable if no copy can have been applied, and DecidedUnknown otherwise.
 func (c *Coordinator) GiveUp(actions []Action) []Action {
 	switch {
 	case c.phase == phaseOver:
@@ -318,8 +342,9 @@ func (c *Coordinator) GiveUp(actions []Action) []Action {
 	return c.decide(actions, DecidedUnavailable)
 }
 
-// inquire poisons the participants without a known vote, also those whose turn has not come: an
-// earlier coordinator of the same transfer may have asked them. A YES already held stays a YES.
+// inquire poisons every participant whose vote is not known. That includes those that this
+// coordinator has not asked yet, because an earlier coordinator of the same transfer may have.
+// Poison does not change a vote that has been cast.
 func (c *Coordinator) inquire(actions []Action) []Action {
 	members := c.roster.members()
 	for i, s := range c.Participants() {
@@ -331,11 +356,12 @@ func (c *Coordinator) inquire(actions []Action) []Action {
 	return actions
 }
 
-// OnAnswer takes what a shard said, to whichever question and however late.
+// OnAnswer processes a shard's result for any TRANSFER, PREPARE or INQUIRE of this transfer.
+// Answers may be late, repeated or out of order.
 func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Action {
 	i := slices.Index(c.Participants(), from)
 	if i < 0 || c.phase == phaseOver {
-		return actions // a bystander's word changes nothing; a decision stands
+		return actions // ignore bystanders, and all answers after the decision
 	}
 	if a.Reason == ledger.ReasonOtherText {
 		c.explained.Text = TextOther
@@ -356,16 +382,18 @@ func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Act
 	if fact == ledger.FactYes {
 		c.votesNs = ledger.JoinTimes(c.votesNs, a.Vote.TimeNs)
 	}
-	if m.fact != ledger.FactAborted { // a late YES does not replace an outcome
+	if m.fact != ledger.FactAborted { // a late YES must not replace ABORTED
 		m.fact, c.roster.blocks()[i] = fact, a.Block
 	}
 	switch {
 	case fact == ledger.FactCommitted:
 		c.explained.CommitNs = a.Vote.TimeNs
-		if c.wasSingle && a.Block.Version() == shard.FirstVersion { // it certifies no time for a single-shard transfer
+		// Under the founding table, the certificate of a single-shard transfer has no time.
+		if c.wasSingle && a.Block.Version() == shard.FirstVersion {
 			c.explained.CommitNs = a.CommitNs
 		}
 		return c.committed(actions, a)
+	// Use the first ABORTED, and a later one only if it names the account.
 	case fact == ledger.FactAborted && (!refused || a.Account != 0):
 		c.explain(a)
 		if a.Vote != nil {
@@ -374,9 +402,9 @@ func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Act
 		if a.Code == ledger.ResultConflict {
 			c.cause = ledger.ReasonIDConflict
 		}
-		// Of an earlier refusal for insufficient funds or an exceeded refund, only the shard that
-		// refused knows the account and what was left. So the payer shards are asked until that one
-		// has answered.
+		// If a retry finds an earlier refusal for insufficient funds or an exceeded refund, only
+		// the shard that refused knows the account and the available amount. In that case, keep
+		// asking payer shards until that shard has answered.
 		if a.TimeNs == 0 || a.Account != 0 || c.cause != ledger.ReasonInsufficientFunds && c.cause != ledger.ReasonRefundExceeded {
 			return c.decide(actions, DecidedAborted)
 		}
@@ -389,14 +417,16 @@ func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Act
 	}
 	c.explained.CommitNs = c.votesNs
 	if !slices.ContainsFunc(c.roster.members(), func(m member) bool { return !m.before }) {
-		return c.committed(actions, &Answer{TimeNs: c.lastNs}) // all votes stood already: that was the decision
+		// Every vote predates this coordinator, so the transfer was decided by the last of them.
+		return c.committed(actions, &Answer{TimeNs: c.lastNs})
 	}
 	return c.decide(actions, DecidedCommitted)
 }
 
-// factOf returns the fact that an answer bears. Success needs the shape of a certificate: the
-// client cannot check a MAC, so it checks that the shard speaks of this id and this content. A
-// refusal is believed without one: the client then reports a failure and spreads nothing.
+// factOf returns the fact that an answer states, or FactNone. YES and COMMITTED require a
+// certificate. A client has no key to verify the MAC, so it checks only that the certificate names
+// this shard, id and digest. A refusal is accepted without a certificate, because the client then
+// only reports the failure and forwards nothing.
 func (c *Coordinator) factOf(from shard.ID, a *Answer) ledger.Fact {
 	v := a.Vote
 	if v != nil && a.Block != nil && a.Block.Shard == from && v.ID == c.op.ID() && v.Digest == c.digest {
@@ -409,9 +439,9 @@ func (c *Coordinator) factOf(from shard.ID, a *Answer) ledger.Fact {
 	return ledger.FactNone
 }
 
-// onSingle takes the answer of the only participant, whose log decides at once. For an operation that
-// awaits its amount, DecidedCommitted means only that the amount is fixed. If the payee is on another
-// shard, the caller must then send the transfer with that amount.
+// onSingle processes the answer for a single-shard transfer, which one log entry decides. For an
+// operation that awaits its amount, DecidedCommitted means only that the amount is fixed. If the
+// payee is on another shard, the caller must then send the transfer with that amount.
 func (c *Coordinator) onSingle(actions []Action, a *Answer) []Action {
 	switch {
 	case a.Code == ledger.ResultConflict:
@@ -429,40 +459,45 @@ func (c *Coordinator) onSingle(actions []Action, a *Answer) []Action {
 	return actions
 }
 
+// explain records the reason and the details of a refusal.
 func (c *Coordinator) explain(a *Answer) {
 	c.cause, c.explained = a.Reason, Explanation{Account: a.Account, Available: a.Available}
 	c.tellTime(a)
 }
 
+// recordDecisionTime reports to the caller that the transfer had been decided before, and when. It
+// does not if this coordinator may have caused that decision itself, with a copy that it has since
+// repeated, rerouted or followed with poison.
 func (c *Coordinator) tellTime(a *Answer) {
 	if c.recovery || c.phase == phaseRun && !c.inherited && c.unrefused <= c.roster.asked() {
 		c.explained.TimeNs = a.TimeNs
 	}
 }
 
-// committed takes an answer that says COMMITTED. It tells when that was, unless we may have done it: by an earlier copy, or
-// by the one after which we had to inquire.
+// committed decides that the transfer is committed, with the row and the time from a.
 func (c *Coordinator) committed(actions []Action, a *Answer) []Action {
 	c.explained.Row = a.Row
 	c.tellTime(a)
 	return c.decide(actions, DecidedCommitted)
 }
 
-// refusedForGood reports whether a participant has said ABORTED.
+// anyAborted reports whether a participant has reported ABORTED.
 func (c *Coordinator) refusedForGood() bool {
 	return slices.ContainsFunc(c.roster.members(), func(m member) bool { return m.fact == ledger.FactAborted })
 }
 
-// decide fixes the decision, tells the caller first, and spreads the certificates.
+// decide makes the decision final. It returns ActDone first, so that the caller does not wait for
+// the FINISHes, and then an ActFinish for each participant that may still be prepared.
 func (c *Coordinator) decide(actions []Action, d Decision) []Action {
 	c.decision, c.phase = d, phaseOver
 	actions = append(actions, Action{Kind: ActDone})
 	if !c.Cross() || (d != DecidedCommitted && d != DecidedAborted) {
 		return actions
 	}
-	blocks := slices.DeleteFunc(c.roster.blocks(), func(b *Block) bool { return b == nil }) // their positions are not needed any more
+	// This compacts the roster's list in place. It is not indexed by participant any more.
+	blocks := slices.DeleteFunc(c.roster.blocks(), func(b *Block) bool { return b == nil })
 	if len(blocks) == 0 {
-		return actions // an abort without certificate: recovery spreads it
+		return actions // an abort without a certificate: recovery will finish the transfer
 	}
 	for i, m := range c.roster.members() {
 		// A shard that was never asked has reserved nothing for this coordinator.

@@ -9,39 +9,41 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// Inquiry names one transfer that a shard is asked about.
+// Inquiry identifies a transfer whose state is requested from another shard.
 type Inquiry struct {
 	ID           ledger.TransferID
 	Digest       ledger.Digest
 	Participants []shard.ID // sorted
 }
 
-// concernedBy reports whether a shard's fact counts for a transfer: it is about the same content, and the shard takes part. A
-// bystander's certificate must not undo a vote.
+// countsVote reports whether a fact from a shard counts for this transfer. It must be about the
+// same content, and come from a participant. A bystander may have a tombstone for the id, which
+// must not undo a vote.
 func (q *Inquiry) concernedBy(from shard.ID, v *Vote) bool {
 	same := v.Digest == q.Digest
 	return same && slices.Contains(q.Participants, from)
 }
 
-// Ask is an inquiry that the participant wants sent to another shard.
+// Ask is an INQUIRE request that the caller must send to another shard.
 type Ask struct {
 	Shard  shard.ID
-	Seq    uint64 // comes back with the answer
+	Seq    uint64 // the request number, which the reply repeats
 	Poison bool
 	Items  []Inquiry
 }
 
-// Ledger is what the participant reads of its shard's applied state.
+// Ledger is the participant's read-only view of its shard's applied state.
 type Ledger interface {
-	// Lookup returns the outcome held for an id.
+	// Lookup returns the recorded state of an id, and whether the id is known.
 	Lookup(id ledger.TransferID) (ledger.Outcome, bool)
 	// Route reports which shards take part in an operation.
 	Route(op ledger.Operation) (ledger.Routing, ledger.Reason)
 	// Prepared lists the prepared transfers in vote order.
 	Prepared() []ledger.TransferID
-	// VoteAt returns the prepared transfer whose vote stands at a position of history.
+	// VoteAt returns the prepared transfer whose vote is the history row at a position.
 	VoteAt(position uint64) (ledger.TransferID, bool)
-	// GreetedIn returns the term from which on another shard's certificates have an effect here.
+	// GreetedIn returns the latest term in which another shard's leader has greeted this shard.
+	// That shard's certificates from earlier terms have no effect here.
 	GreetedIn(other shard.ID) uint64
 	// ActorAt returns the actor to which a row links.
 	ActorAt(position uint64, link ledger.ActorLink) ledger.Actor
@@ -51,99 +53,118 @@ type Ledger interface {
 
 // Timing holds the participant's timers in ticks of the replica.
 type Timing struct {
-	InquireTicks uint64 // t1: age at which the others are asked (default 20: 1 s)
-	PoisonTicks  uint64 // t2: age at which they are asked with poison (default 100: 5 s)
-	SettleTicks  uint64 // how often a settlement asks again (default 4: 200 ms)
+	InquireTicks uint64 // t1: age at which inquiries begin, and their interval (default 20: 1 s)
+	PoisonTicks  uint64 // t2: age from which inquiries carry poison (default 100: 5 s)
+	SettleTicks  uint64 // interval between the inquiries of a settlement (default 4: 200 ms)
 }
 
 // DefaultTiming is the timing of docs/internals/protocol.md, section 5, for ticks of 50 ms.
 var DefaultTiming = Timing{InquireTicks: 20, PoisonTicks: 100, SettleTicks: 4}
 
-// maxAsk bounds the items of one inquiry.
+// maxAsk is the most items in one Ask.
 const maxAsk = 4096
 
-// maxAskPerTick bounds the transfers that one tick asks about; the rest follow at the next ones. So a
-// leader that takes over a million prepared transfers spreads their inquiries over some seconds.
+// maxAskPerTick is the most transfers that one Tick inquires about. The rest wait for the following
+// ticks, so a leader that takes over a million prepared transfers spreads its inquiries over
+// several seconds.
 const maxAskPerTick = 4 * maxAsk
 
-// Participant is a leader's volatile knowledge of its shard's prepared transfers. It finishes them:
-// from a client's FINISH, from the answers of other shards when the client is silent for t1, and
-// with poison after t2. It never decides by a timer: a FINISH is proposed only on certified facts.
+// Participant is a leader's side of the protocol. It tracks the shard's prepared transfers,
+// collects the other participants' certificates for them, and proposes a FINISH once those
+// determine the outcome. A timer never decides an outcome.
 //
-// It lives from election to loss of leadership; losing it loses time, never an outcome.
+// The certificates normally arrive in the client's FINISH. If a transfer is still prepared after
+// t1, the participant requests them from the other shards, and after t2 it does so with poison. A
+// Settlement requests them at once.
+//
+// The replica calls Voted and Finished as it applies entries, OnBlocks and NotVoted as messages
+// arrive, and Tick. It then carries out the effects that Take returns.
+//
+// A Participant exists only in memory, for one leader's term. The next leader rebuilds it from the
+// ledger, which restarts the timers but cannot change an outcome.
 type Participant struct {
 	self   shard.ID
 	keys   *KeyRing
 	actors ActorHasher
 	state  Ledger
 	timing Timing
-	// greeted reports whether another shard has answered this leader's greeting.
+	// greeted is ParticipantOptions.Greeted.
 	greeted   func(shard.ID) bool
 	placement Placement
 
+	// now is the current tick. It starts at 1, so that 0 can mean "never".
 	now      uint64
 	pending  pendingSet
 	takeover takeover
 	lists    [16][]shard.ID // see sharedList
-	// due holds every pending id once, by the tick of its next inquiry: a queue, since the wait is always the
-	// same. Finished ones are dropped when their turn comes.
+	// due has one entry for each pending transfer, ordered by the tick of its next inquiry. A FIFO
+	// queue is enough, because the interval is always t1. The entry of a finished transfer is
+	// dropped when it reaches the front.
 	due dueQueue
-	// again holds ids to be looked at with the next tick: their FINISH was not taken or had no
-	// effect, or their vote predates the table.
+	// recheck holds the transfers that the next Tick must look at even if they are not due: their
+	// FINISH was dropped or had no effect, or their vote predates the placement table.
 	again []ledger.TransferID
-	// settling holds the transfers that a settlement waits for, in order of arrival.
+	// settling holds the transfers that settlements wait for, in order of arrival. askSettling
+	// removes those that have finished or are no longer waited for.
 	settling []ledger.TransferID
-	// asksNow says that some of settling may have to be asked about before the next tick; askedAt is the tick of the last look at them. There may
-	// be very many, and they wait for as long as another shard is silent: a turn must not cost what they are.
+	// askSettling scans settling only if settlingChanged is set, or if settlingScannedAt, the tick
+	// of its last scan, has passed. The list can be very long while another shard is down, so
+	// scanning it in every turn of the event loop would be too expensive.
 	asksNow bool
 	askedAt uint64
 
+	// nextSeq is the Seq of the next Ask. Its upper 32 bits are the term.
 	nextSeq     uint64
-	settlements uint64                  // begun so far
-	sent        map[uint64]*sentInquiry // by number
+	settlements uint64                  // number of settlements begun so far
+	sent        map[uint64]*sentInquiry // recent inquiries, by Seq
 
+	// The following fields collect the Effects that the next Take returns.
 	asks     []Ask
-	growing  map[askKind]int // position in asks of the inquiry that still grows
+	growing  map[askKind]int // for each kind, the index in asks to which items are added
 	finishes []ledger.Finish
 	votes    []ledger.FinishVotes
-	kept     []ledger.ShardFact // of finishes, where the next ones go
+	kept     []ledger.ShardFact // memory for the facts of proposals: see keepFacts
 	settled  []*Settlement
 	suspects []ledger.TransferID
-	// Ignored counts votes that changed nothing: forged, from a bystander, or about other content.
+	// Ignored counts the votes that were discarded, for example because they were forged or
+	// outdated, came from a bystander, or were about different content.
 	Ignored uint64
 }
 
-// askKind is what the items of one inquiry have in common.
+// askKind is what the items of one Ask have in common.
 type askKind struct {
 	shard  shard.ID
 	poison bool
 }
 
-// sentInquiry is remembered for its answers: there may be several.
+// sentInquiry is the record of an Ask, which is needed to interpret its replies. One Ask can get
+// several replies, so the record is kept until it expires (forgetSent).
 type sentInquiry struct {
 	askKind
 	ids  []ledger.TransferID
 	tick uint64
 }
 
-// ParticipantOptions are what a leader's participant stands on.
+// ParticipantOptions configure a Participant.
 type ParticipantOptions struct {
 	Shard  shard.ID
-	Term   uint64 // of the leadership
+	Term   uint64 // the term in which this replica leads
 	Keys   *KeyRing
 	State  Ledger
 	Timing Timing
-	// Greeted reports whether another shard has answered this leader's greeting: until then no tombstone is written for a
-	// transfer with it. nil: all have.
+	// Greeted reports whether another shard has answered this leader's greeting. Until it has, its
+	// certificates cause no tombstone here (docs/internals/protocol.md, section 10). If Greeted is
+	// nil, all shards count as having answered.
 	Greeted   func(shard.ID) bool
 	Placement Placement
-	// LoadPerTick is how many prepared transfers a new leader reads in one tick; 0: the default.
+	// LoadPerTick is how many prepared transfers a new leader reads in one tick, or 0 for the
+	// default.
 	LoadPerTick int
 }
 
 // NewParticipant returns the participant of a new leader, which takes over the transfers that are
-// prepared in the applied state (takeover.go). The term makes its inquiry numbers unlike those
-// of every earlier leadership, so that a late answer to one of those is not taken for an answer.
+// prepared in the applied state (takeover.go). Inquiry numbers include the term, so that a late
+// reply to an earlier leader's inquiry is never mistaken for a reply to this one's.
 func NewParticipant(o ParticipantOptions) *Participant {
 	p := &Participant{
 		self: o.Shard, keys: o.Keys, state: o.State, timing: o.Timing,
@@ -155,13 +176,14 @@ func NewParticipant(o ParticipantOptions) *Participant {
 	return p
 }
 
-// Voted tells that a transfer is prepared, maybe for long, and where in history its vote stands.
-// link is that of the vote's row.
+// Voted starts tracking a prepared transfer, unless it is tracked already. Its timers start now,
+// however old the vote is. position and link are the history position and the actor link of the
+// vote's row.
 func (p *Participant) Voted(op ledger.Operation, digest *ledger.Digest, position uint64, link ledger.ActorLink) {
 	id := op.ID()
 	t := p.pending.add(id)
 	if t == nil {
-		return // known already
+		return // already tracked
 	}
 	route, no := p.state.Route(op)
 	if no != ledger.ReasonNone {
@@ -192,8 +214,8 @@ func (p *Participant) Participants(op ledger.Operation, digest *ledger.Digest) [
 	return p.sharedList(route.Shards())
 }
 
-// sharedList returns a copy of a list of participants that nothing changes. Operations share the
-// copies that were made most recently, so that a vote rarely allocates.
+// sharedList returns a read-only copy of a list of participants. The most recent copies are cached
+// in p.lists and shared between transfers, so that a vote rarely allocates.
 func (p *Participant) sharedList(shards []shard.ID) []shard.ID {
 	for _, list := range p.lists {
 		if slices.Equal(list, shards) {
@@ -205,14 +227,14 @@ func (p *Participant) sharedList(shards []shard.ID) []shard.ID {
 	return p.lists[0]
 }
 
-// Finished tells that id has left P.
+// Finished stops tracking a transfer that is no longer prepared. Settlements stop waiting for it.
 func (p *Participant) Finished(id ledger.TransferID) {
 	for _, s := range p.pending.remove(id) {
 		p.release(s)
 	}
 }
 
-// Age returns for how many ticks this leader has known a prepared transfer.
+// Age returns for how many ticks this leader has tracked a prepared transfer.
 func (p *Participant) Age(id ledger.TransferID) (ticks uint64, ok bool) {
 	t := p.pending.get(id)
 	if t == nil {
@@ -221,8 +243,8 @@ func (p *Participant) Age(id ledger.TransferID) (ticks uint64, ok bool) {
 	return p.now - t.since, true
 }
 
-// Facts takes the blocks of a FINISH or of an inquiry's answer. Blocks that do not verify are
-// counted and ignored.
+// OnBlocks processes the certificates in a FINISH or in the reply to an inquiry. The votes of a
+// block that is not accepted are counted in Ignored.
 func (p *Participant) Facts(blocks []Block) {
 	for i := range blocks {
 		b := &blocks[i]
@@ -239,8 +261,14 @@ func (p *Participant) Facts(blocks []Block) {
 	}
 }
 
-// believes reports whether a server of the bank has signed a block, and not before the newest leader of its shard that has greeted
-// this one. A block of a newer table does not count: by that table, its signer may be a bystander.
+// accepts reports whether the facts of a block may be used. That requires all of the following:
+//
+//   - The signer's placement table is not newer than this shard's. Under a newer table, the signer
+//     may be a bystander.
+//   - The block was not signed in a term before that of the signer's latest greeting. The reply to
+//     that greeting could not include the block's entry, so the signer's new leader has not checked
+//     that it still has it.
+//   - The MAC is valid.
 func (p *Participant) believes(b *Block) bool {
 	if b.Version() > max(p.placement.Version, shard.FirstVersion) {
 		return false
@@ -249,8 +277,9 @@ func (p *Participant) believes(b *Block) bool {
 	return recent && p.keys.Verify(b) == nil
 }
 
-// concerns reports whether a block could change anything here, so that copies cost no MAC. What this shard itself has certified
-// matters only if it knows nothing of it.
+// isRelevant reports whether a block could have any effect here, so that duplicates are skipped
+// without computing their MAC. A block that this shard signed itself matters only if it names an id
+// that the ledger does not know: see strayFact.
 func (p *Participant) concerns(b *Block) bool {
 	return slices.ContainsFunc(b.Votes, func(v Vote) bool {
 		if t := p.pending.get(v.ID); t != nil {
@@ -261,8 +290,9 @@ func (p *Participant) concerns(b *Block) bool {
 	})
 }
 
-// factOf is what a vote of a block says. Below LevelFacts the log cannot contain its time, and does
-// not need it: this shard's own vote is not timed, so the transfer has no commit time.
+// factOf converts a vote into the form in which a FINISH logs it. Below ledger.LevelFacts the log
+// cannot store the vote's time. It is not needed either: this shard's own vote has no time, so the
+// transfer has no commit time.
 func (p *Participant) factOf(b *Block, v *Vote) ledger.ShardFact {
 	f := ledger.ShardFact{Shard: b.Shard, Fact: v.Fact, Epoch: v.Epoch, Signed: b.Stamp.Term, Entry: b.Stamp.Entry}
 	if v.TimeNs > 0 && p.state.Marks().Level >= ledger.LevelFacts {
@@ -271,6 +301,7 @@ func (p *Participant) factOf(b *Block, v *Vote) ledger.ShardFact {
 	return f
 }
 
+// onVote records one fact of an accepted block, and proposes a FINISH if the outcome is now known.
 func (p *Participant) fact(b *Block, v *Vote) {
 	t, from := p.pending.get(v.ID), b.Shard
 	switch {
@@ -291,7 +322,7 @@ func (p *Participant) fact(b *Block, v *Vote) {
 	case i < 0:
 		t.facts = append(t.facts, p.factOf(b, v))
 	case t.facts[i].Fact == ledger.FactYes:
-		// The shard may have finished since, also with an abort if a third one refused.
+		// An outcome replaces a YES. It can be ABORTED, if a third shard refused.
 		t.facts[i] = p.factOf(b, v)
 	}
 	if v.Fact == ledger.FactAborted && !t.proposed {
@@ -303,19 +334,23 @@ func (p *Participant) fact(b *Block, v *Vote) {
 	}
 }
 
-// strayFact handles a certificate about an id that is not prepared here.
+// strayFact handles a certificate for an id that is not tracked. It matters only if the ledger does
+// not know the id at all.
 func (p *Participant) strayFact(b *Block, v *Vote) {
 	if _, known := p.state.Lookup(v.ID); known {
 		return
 	}
 	switch {
 	case b.Shard == p.self:
+		// This shard has certified a vote that its ledger does not have: see Effects.Suspects.
 		if v.Fact == ledger.FactYes || v.Fact == ledger.FactCommitted {
 			p.suspects = append(p.suspects, v.ID)
 		}
 	case v.Fact == ledger.FactAborted && (p.greeted == nil || p.greeted(b.Shard)):
-		// This shard has not voted, so a tombstone is safe; it answers late copies of PREPARE.
-		// It depends on no entry of the signer, and the certificate may be meant for other shards.
+		// This shard has not voted, so it can safely write a tombstone, which answers late copies
+		// of PREPARE. The fact's Entry is cleared, so that this shard does not record it as a
+		// witness: the tombstone depends on no entry of the signer, and the certificate may have
+		// been meant for other shards.
 		fact := p.factOf(b, v)
 		fact.Entry = ledger.EntryID{}
 		p.finishes = append(p.finishes, ledger.Finish{
@@ -341,6 +376,7 @@ func (p *Participant) decide(t *pending) {
 	}
 }
 
+// propose adds the FINISH of a decided transfer to the effects.
 func (p *Participant) propose(t *pending, commit bool) {
 	t.proposed = true
 	if commit {
@@ -353,7 +389,9 @@ func (p *Participant) propose(t *pending, commit bool) {
 	})
 }
 
-// commitVote adds a transfer to the votes that are finished together, where it fits.
+// proposeCommit adds the commit of a transfer to the effects. It extends the last run of commits if
+// the vote is in the next history row and the facts are the same, so that a batch takes little
+// space in the log.
 func (p *Participant) commitVote(t *pending) {
 	elsewhere := p.textElsewhere(t)
 	if last := len(p.votes) - 1; last >= 0 && p.votes[last].TextElsewhere == elsewhere && slices.EqualFunc(p.votes[last].Facts, t.facts, sayTheSame) {
@@ -371,14 +409,16 @@ func (p *Participant) commitVote(t *pending) {
 	p.votes = append(p.votes, ledger.FinishVotes{First: t.position, Count: 1, TextElsewhere: elsewhere, Facts: p.keepFacts(t.facts)})
 }
 
-// sayTheSame reports whether two facts have the same effect. Which entries they name may differ: the newest one stands for all.
+// sameEffect reports whether two facts are equal except for Entry. A run of commits keeps only the
+// newest Entry, which implies the older ones.
 func sayTheSame(a, b ledger.ShardFact) bool {
 	a.Entry = b.Entry
 	return a == b
 }
 
-// Insufficient tells that a FINISH of a transfer that is still in P had no effect: its facts were certified before the other
-// shard's new leader has greeted this one. They are asked for again.
+// FinishHadNoEffect handles a FINISH that was applied but left the transfer prepared. That happens
+// if another shard's new leader greeted this shard after the facts were signed. The participant
+// discards the facts and requests them again.
 func (p *Participant) Insufficient(id ledger.TransferID) {
 	if t := p.pending.get(id); t != nil {
 		t.proposed, t.facts, t.askedAt, p.asksNow = false, t.facts[:0], 0, true
@@ -386,7 +426,7 @@ func (p *Participant) Insufficient(id ledger.TransferID) {
 	}
 }
 
-// WithdrawnVotes is Withdrawn for votes that were to be finished together.
+// CommitsDropped calls ProposalDropped for each transfer in a run of commits.
 func (p *Participant) WithdrawnVotes(v *ledger.FinishVotes) {
 	for i := range uint64(v.Count) {
 		if id, ok := p.state.VoteAt(v.First + i); ok {
@@ -395,7 +435,7 @@ func (p *Participant) WithdrawnVotes(v *ledger.FinishVotes) {
 	}
 }
 
-// Withdrawn tells that a proposed FINISH was not taken by raft: it is proposed again at the next tick.
+// ProposalDropped handles a FINISH that Raft did not accept. The next Tick proposes it again.
 func (p *Participant) Withdrawn(id ledger.TransferID) {
 	if t := p.pending.get(id); t != nil {
 		t.proposed = false
@@ -403,8 +443,9 @@ func (p *Participant) Withdrawn(id ledger.TransferID) {
 	}
 }
 
-// Tick advances the participant's clock and asks about transfers whose client is silent. Its cost is that of
-// what is due, not of what is prepared.
+// Tick advances the clock, and sends inquiries about the transfers that have been prepared for too
+// long. Its cost depends on the number of transfers that are due, not on the number that are
+// prepared.
 func (p *Participant) Tick() {
 	p.now++
 	p.forgetSent()
@@ -431,7 +472,7 @@ func (p *Participant) Tick() {
 		id, t := d.id, p.pending.at(d.number)
 		p.due.pop()
 		if t.inquiry.ID != id {
-			continue // it is finished
+			continue // the transfer has finished, and its slot is free or reused
 		}
 		p.decide(t)
 		if !t.proposed {
@@ -442,22 +483,24 @@ func (p *Participant) Tick() {
 	}
 }
 
-// askInTime asks plainly, or with poison once t2 has passed.
+// inquireOrPoison asks the other participants about a transfer, with poison if its age is at least
+// t2.
 func (p *Participant) askInTime(t *pending) {
 	poison := p.now-t.since >= p.timing.PoisonTicks
 	p.ask(t, poison)
 }
 
 const (
-	// sentTicks after an inquiry, every answer worth having has come: 20 s.
+	// sentTicks (20 s) is how long an inquiry is remembered. Later replies are of no use.
 	sentTicks = 400
-	// maxSent is how many transfers inquiries may name that are remembered for so long. Each strong read asks about all that is prepared
-	// on its account: there may be a million in a second. Above, an inquiry is forgotten after soonTicks: 5 s.
+	// maxSent limits the memory of remembered inquiries. If they name more transfers than this in
+	// total, they are kept only for shortSentTicks (5 s). Each strong read asks about all transfers
+	// that are prepared on its account, which can add up to a million per second.
 	maxSent   = 1 << 20
 	soonTicks = 100
 )
 
-// forgetSent drops old inquiries.
+// forgetSent drops the records of expired inquiries.
 func (p *Participant) forgetSent() {
 	named, keep := 0, uint64(sentTicks)
 	for _, a := range p.sent { // order does not show: it is a sum
@@ -473,8 +516,8 @@ func (p *Participant) forgetSent() {
 	}
 }
 
-// ask queues an inquiry to every other participant. One whose YES is known is asked too: it may
-// know the outcome while the shard that is still missing is down.
+// ask queues an inquiry to every other participant. That includes those whose YES is known, because
+// they may have learned the outcome from a shard that is now down.
 func (p *Participant) ask(t *pending, poison bool) {
 	t.askedAt = p.now
 	if poison {
@@ -487,7 +530,8 @@ func (p *Participant) ask(t *pending, poison bool) {
 	}
 }
 
-// askShard adds a transfer to the next inquiry of a kind.
+// askShard adds a transfer to the open Ask of a kind, and starts a new Ask if there is none or it
+// is full.
 func (p *Participant) askShard(t *pending, kind askKind) {
 	i, ok := p.growing[kind]
 	if !ok || len(p.asks[i].Items) == maxAsk {
@@ -498,18 +542,19 @@ func (p *Participant) askShard(t *pending, kind askKind) {
 	p.asks[i].Items = append(p.asks[i].Items, t.inquiry)
 }
 
-// Effects are what the participant wants done; taking them empties it.
+// Effects is the work that the participant's caller must do.
 type Effects struct {
-	Asks     []Ask                // to send to other shards
-	Finishes []ledger.Finish      // to propose: aborts
-	Votes    []ledger.FinishVotes // to propose: commits
-	Settled  []*Settlement        // that are over
-	// Suspects are transfers for which this shard has certified a YES, and which its applied state does not know. Unless the state
-	// is merely behind, data was lost.
+	Asks     []Ask                // inquiries to send to other shards
+	Finishes []ledger.Finish      // aborts to propose
+	Votes    []ledger.FinishVotes // commits to propose
+	Settled  []*Settlement        // settlements that have ended
+	// Suspects are the transfers for which this shard has certified YES or COMMITTED, but which its
+	// applied state does not know. The caller must look them up again after a linearizable read. If
+	// one is still unknown, the shard has lost data.
 	Suspects []ledger.TransferID
 }
 
-// Take returns the effects since the last call.
+// Take returns the effects that have accumulated since the last call, and clears them.
 func (p *Participant) Take() Effects {
 	p.askSettling()
 	for i := range p.asks {
@@ -528,7 +573,7 @@ func (p *Participant) Take() Effects {
 	return e
 }
 
-// HasEffects reports whether Take would return anything.
+// HasEffects reports whether Take has work to do before the next tick.
 func (p *Participant) HasEffects() bool {
 	return len(p.asks)+len(p.finishes)+len(p.votes)+len(p.settled)+len(p.suspects) > 0 || p.asksNow && len(p.settling) > 0
 }

@@ -7,30 +7,32 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// pending is one prepared transfer.
+// pending is a leader's state for one prepared transfer.
 type pending struct {
 	inquiry  Inquiry
-	number   int32  // in its pendingSet
-	position uint64 // of its vote's row
-	since    uint64 // tick at which this leader learnt of it
-	askedAt  uint64 // tick of the last inquiry; 0: never
-	facts    []ledger.ShardFact
-	first    [1]ledger.ShardFact // room for facts: mostly there is one other shard
-	// nones has, for each participant, the newest inquiry that it answered with None. It is nil
-	// until there is such an answer.
-	nones       []uint64
+	number   int32  // its slot in the pendingSet, from 1
+	position uint64 // history position of this shard's vote
+	since    uint64 // tick at which this leader began to track it
+	askedAt  uint64 // tick of the last inquiry; 0 if there was none, or a new one is needed
+	// facts has the latest fact of each other participant that has been heard from.
+	facts []ledger.ShardFact
+	first [1]ledger.ShardFact // backs facts in the usual case of one other participant
+	// nones has, for each participant, the Seq of the newest inquiry that it answered with None. It
+	// is parallel to inquiry.Participants, and nil until there is such an answer.
+	nones []uint64
+	// reason is the reason in an ABORTED fact, which the FINISH records.
 	reason      ledger.Reason
-	proposed    bool          // a FINISH is on its way through the log
-	settlements []*Settlement // that wait for it
-	settles     bool          // it stands in Participant.settling
+	proposed    bool          // a FINISH has been proposed and is not applied yet
+	settlements []*Settlement // the settlements that wait for this transfer
+	settles     bool          // its id is in Participant.settling
 
-	textConfirmed bool // textShard has certified textHash
+	textConfirmed bool // the text shard has certified the same text and actor (text.go)
 	bare          bool // this copy has no actor, and its digest shows that no copy has text
 	textShard     shard.ID
-	textHash      uint64 // of this shard's text and actor, unless this is the text shard
+	textHash      uint64 // hash of this shard's text and actor; not set on the text shard
 }
 
-// factFrom returns the position in facts of what a shard has certified, or -1.
+// factFrom returns the index in facts of a shard's fact, or -1.
 func (t *pending) factFrom(s shard.ID) int {
 	return slices.IndexFunc(t.facts, func(f ledger.ShardFact) bool { return f.Shard == s })
 }
@@ -38,17 +40,19 @@ func (t *pending) factFrom(s shard.ID) int {
 // pendingChunk is how many transfers are allocated together.
 const pendingChunk = 256
 
-// pendingSet is the prepared transfers by id. They lie in chunks, do not move, and are used again, so that a
-// million of them are little to the garbage collector.
+// pendingSet holds the prepared transfers by id. They are stored in chunks of slots that never move
+// and are reused, so that a million transfers cause little work for the garbage collector.
 type pendingSet struct {
-	byID   ledger.IDTable // numbers of chunks, 1 and up
+	byID   ledger.IDTable // slot numbers, from 1
 	chunks [][]pending
-	free   []int32
+	// free has the numbers of the unused slots.
+	free []int32
 }
 
 func newPendingSet() pendingSet { return pendingSet{byID: ledger.NewIDTable()} }
 
-// get returns a transfer, nil if it is not there. It is good until the transfer is removed.
+// get returns a transfer, or nil if it is not in the set. The pointer is valid until the transfer
+// is removed.
 func (s *pendingSet) get(id ledger.TransferID) *pending {
 	n := s.byID.Get(id)
 	if n == 0 {
@@ -59,7 +63,7 @@ func (s *pendingSet) get(id ledger.TransferID) *pending {
 
 func (s *pendingSet) at(n int32) *pending { return &s.chunks[(n-1)/pendingChunk][(n-1)%pendingChunk] }
 
-// add returns a new transfer for an id, nil if it is there.
+// add adds a transfer and returns its empty slot, or nil if the id is already in the set.
 func (s *pendingSet) add(id ledger.TransferID) *pending {
 	if len(s.free) == 0 {
 		first := int32(len(s.chunks)*pendingChunk) + 1
@@ -80,7 +84,7 @@ func (s *pendingSet) add(id ledger.TransferID) *pending {
 	return t
 }
 
-// remove forgets a transfer, if it is there, and returns the settlements that wait for it.
+// remove removes a transfer, if it is in the set, and returns the settlements that wait for it.
 func (s *pendingSet) remove(id ledger.TransferID) []*Settlement {
 	n := s.byID.Delete(id)
 	if n == 0 {
@@ -96,7 +100,8 @@ func (s *pendingSet) remove(id ledger.TransferID) []*Settlement {
 // factsChunk is how many facts of proposed FINISHes are allocated together.
 const factsChunk = 1024
 
-// keepFacts returns a copy of facts that nobody changes.
+// keepFacts returns a copy of facts for a proposal, which stays valid when the transfer's slot is
+// modified or reused.
 func (p *Participant) keepFacts(facts []ledger.ShardFact) []ledger.ShardFact {
 	if cap(p.kept)-len(p.kept) < len(facts) {
 		p.kept = make([]ledger.ShardFact, 0, max(factsChunk, len(facts)))
@@ -106,17 +111,17 @@ func (p *Participant) keepFacts(facts []ledger.ShardFact) []ledger.ShardFact {
 	return p.kept[from:len(p.kept):len(p.kept)]
 }
 
-// due is a transfer that waits for its inquiry.
+// due schedules the next inquiry about a transfer.
 type due struct {
 	id     ledger.TransferID
-	number int32 // of its pending, which another transfer may use once this one is finished
+	number int32 // its slot in the pendingSet, which is reused once the transfer has finished
 	tick   uint64
 }
 
-// dueQueue is a queue that stays where it is in memory.
+// dueQueue is a FIFO queue that reuses its array, so that it does not allocate in a steady state.
 type dueQueue struct {
 	list []due
-	head int // those before it are gone
+	head int // index of the first element in list
 }
 
 func (q *dueQueue) push(d due) {
@@ -127,7 +132,7 @@ func (q *dueQueue) push(d due) {
 	q.list = append(q.list, d)
 }
 
-// first returns the one whose turn is next; nil: there is none.
+// first returns the element at the front, or nil if the queue is empty.
 func (q *dueQueue) first() *due {
 	if q.head == len(q.list) {
 		return nil

@@ -6,14 +6,14 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// PlanFact is what a certificate says about a plan. Its value separates the MAC from any other use
-// of the key.
+// PlanFact is what a certificate states about the plan of a split. Its value also separates the MAC
+// from any other use of the key.
 type PlanFact string
 
 // Facts about a plan. Both are permanent.
 const (
-	PlanOpened    PlanFact = "raftbank plan opened"    // the first shard has given out its number
-	PlanCancelled PlanFact = "raftbank plan cancelled" // its parent will never carry it out
+	PlanOpened    PlanFact = "raftbank plan opened"    // the first shard has assigned the plan's number
+	PlanCancelled PlanFact = "raftbank plan cancelled" // the parent shard will never carry it out
 )
 
 // SignPlan returns the certificate of a fact about a plan: the key's id in 4 bytes, and the MAC.

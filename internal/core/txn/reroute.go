@@ -7,7 +7,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// This file says what happens to open transfers when a newer placement table arrives
+// This file handles a new placement table for transfers that are in progress
 // (docs/internals/protocol.md, section 17).
 
 // OrderBy makes the coordinator ask payer shards in table order. Call it before Start, with the map
@@ -35,13 +35,13 @@ func (c *Coordinator) OrderBy(m shard.Map) {
 	}
 }
 
-// Reroute gives a started coordinator its routing by a newer map, and asks every participant whose
-// vote it does not know once more, when its turn comes. The caller drops the transfer's earlier
-// requests that have not left, and still reports refusals of those that have.
+// Reroute switches a started coordinator to the routing of a newer map. Every participant whose
+// vote is not known is asked again, in the usual order. The caller must drop the transfer's unsent
+// requests, and must still call Refused for those that were sent and are rejected.
 //
 // The coordinator keeps the facts of shards that still take part, because a shard's vote covers all
-// accounts that it keeps. It also keeps its count of copies: WRONG_SHARD speaks for one copy only,
-// and an earlier one may have been voted on.
+// accounts that it keeps. It also keeps its count of copies: a WRONG_SHARD reply applies to one
+// copy only, and a shard may have voted on an earlier one.
 func (c *Coordinator) Reroute(actions []Action, routing *ledger.Routing, m shard.Map) []Action {
 	if c.phase == phaseOver {
 		return actions
@@ -71,9 +71,10 @@ type Placement struct {
 	Since uint64
 }
 
-// Reroute tells the participant that its shard has applied a newer table. It starts over as a new
-// leader does, except that transfers keep their age. Its settlements never end, so the caller must
-// answer whatever waits for them. FINISHes that are proposed already have no effect.
+// Reroute resets the participant after its shard has applied a newer table. It starts over as a new
+// leader does, except that transfers keep their age. Its current settlements will never end, so the
+// caller must answer the requests that wait for them. FINISHes that were proposed under the old
+// table have no effect when they are applied.
 func (p *Participant) Reroute(to Placement) {
 	old := *p
 	*p = Participant{

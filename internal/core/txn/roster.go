@@ -5,22 +5,24 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// member is what a coordinator knows of one participant.
+// member is a coordinator's state for one participant.
 type member struct {
+	// fact is what the participant has reported, or FactNone if its vote is not known.
 	fact  ledger.Fact
 	pays  bool // it is a payer shard
-	asked bool // for its vote, or with poison
-	// before: it had voted YES before it was asked.
+	asked bool // it has been sent the transfer, or an inquiry with poison
+	// votedEarlier is set if it had voted YES before this coordinator's request arrived.
 	before bool
-	// turn is its place in the order in which payer shards are asked.
+	// turn is its position in the order in which payer shards are asked.
 	turn uint8
 }
 
 // owesVote reports whether the member is a payer shard whose vote is not known.
 func (m member) owesVote() bool { return m.pays && m.fact == ledger.FactNone }
 
-// roster is a coordinator's participants in ascending order. Its three lists are parallel. A client
-// has a roster for every transfer in flight, so one or two participants need no allocation.
+// roster holds a coordinator's participants, sorted by shard id, in three parallel lists: members,
+// shards and blocks. A client has a roster for every transfer in flight, so up to two participants
+// are stored inline, without an allocation.
 type roster struct {
 	count      uint8
 	twoMembers [2]member

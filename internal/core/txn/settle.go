@@ -7,20 +7,24 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// Settlement waits until other shards have said how prepared transfers ended. It is over once each of them is finished here, or was
-// undecided at some instant after the settlement began.
+// Settlement finds out the outcomes of prepared transfers without forcing them. Strong reads and
+// deferred transfers need that (docs/internals/protocol.md, sections 7 and 8). It ends once each of
+// its transfers has either been finished on this shard, or is known to have been undecided at some
+// instant after the settlement began.
 type Settlement struct {
 	Transfers []ledger.TransferID
-	// Undecided are those of them that were found undecided before they were finished. The others are finished.
+	// Undecided lists the transfers that were found to be undecided. When the settlement has ended,
+	// all others are finished.
 	Undecided []ledger.TransferID
-	// Seq grows from one settlement of a participant to the next.
+	// Seq numbers a participant's settlements in the order in which they began.
 	Seq uint64
 
-	asks uint64 // number of the first inquiry that was sent after it began
-	left int    // transfers that it still waits for
+	asks uint64 // Seq of the first Ask that was sent after the settlement began
+	left int    // number of transfers that it still waits for
 }
 
-// Settle begins a settlement of those of the transfers that are prepared. It comes out of Effects.Settled.
+// Settle begins a settlement. Ids that are not prepared count as finished. When the settlement has
+// ended, Take returns it in Effects.Settled.
 func (p *Participant) Settle(ids []ledger.TransferID) *Settlement {
 	p.settlements++
 	s := &Settlement{Transfers: ids, Seq: p.settlements, asks: p.nextSeq}
@@ -45,15 +49,17 @@ func (p *Participant) Settle(ids []ledger.TransferID) *Settlement {
 	return s
 }
 
-// release tells a settlement that it need not wait for one of its transfers any more.
+// release records that a settlement has one transfer less to wait for, and ends it after the last
+// one.
 func (p *Participant) release(s *Settlement) {
 	if s.left--; s.left == 0 {
 		p.settled = append(p.settled, s)
 	}
 }
 
-// Forget ends settlements that nobody waits for any more: they will not come out of Effects.Settled. Thousands may wait for one transfer, so they are
-// forgotten together.
+// Forget cancels settlements whose results are no longer needed. They will not appear in
+// Effects.Settled. It takes a set because thousands of settlements may wait for one transfer, whose
+// list is then filtered only once.
 func (p *Participant) Forget(gone map[*Settlement]bool) {
 	isGone := func(s *Settlement) bool { return gone[s] }
 	p.settled = slices.DeleteFunc(p.settled, isGone)
@@ -67,7 +73,7 @@ func (p *Participant) Forget(gone map[*Settlement]bool) {
 	}
 }
 
-// NotVoted takes another shard's linearizable None for a transfer of inquiry seq.
+// NotVoted processes another shard's linearizable None for a transfer, in reply to inquiry seq.
 func (p *Participant) NotVoted(from shard.ID, seq uint64, id ledger.TransferID) {
 	t := p.pending.get(id)
 	if t == nil || len(t.settlements) == 0 { // a later settlement cannot use this answer
@@ -82,7 +88,7 @@ func (p *Participant) NotVoted(from shard.ID, seq uint64, id ledger.TransferID) 
 	}
 }
 
-// releaseUndecided ends the wait of the settlements for which a transfer has proved undecided.
+// releaseUndecided releases t from each settlement during which it is known to have been undecided.
 func (p *Participant) releaseUndecided(t *pending) {
 	t.settlements = slices.DeleteFunc(t.settlements, func(s *Settlement) bool {
 		if !p.wasUndecided(t, s) {
@@ -112,19 +118,20 @@ func (p *Participant) wasUndecided(t *pending, s *Settlement) bool {
 	return none
 }
 
-// votedYes reports whether the last that a shard has certified is its YES.
+// votedYes reports whether the latest fact from a shard is YES.
 func (t *pending) votedYes(s shard.ID) bool {
 	i := t.factFrom(s)
 	return i >= 0 && t.facts[i].Fact == ledger.FactYes
 }
 
-// tells reports whether a None in answer to inquiry seq counts for a settlement. One that was asked
-// for before the settlement began says nothing about the time since.
+// noneCounts reports whether a None in reply to inquiry seq counts for a settlement. If the inquiry
+// was sent before the settlement began, the shard may have voted in between.
 func (t *pending) tells(s *Settlement, seq uint64) bool {
 	return seq >= s.asks
 }
 
-// Inquired returns the ids of inquiry seq by item, and the shard that was asked.
+// Inquired returns the ids in inquiry seq, in the order of its items, and the shard that was asked.
+// ok is false if the inquiry is unknown or has expired.
 func (p *Participant) Inquired(seq uint64) (ids []ledger.TransferID, from shard.ID, ok bool) {
 	a, ok := p.sent[seq]
 	if !ok {
@@ -149,7 +156,9 @@ func (p *Participant) Reask(seq uint64) {
 	}
 }
 
-// askSettling asks at once about every transfer that a settlement waits for. Without a new one it looks at them once a tick.
+// askSettling sends inquiries without poison about the transfers that settlements wait for: at once
+// for a new settlement, and then every SettleTicks. Unless settlingChanged is set, it runs at most
+// once per tick.
 func (p *Participant) askSettling() {
 	if !p.asksNow && p.askedAt == p.now {
 		return

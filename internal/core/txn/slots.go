@@ -11,15 +11,17 @@ import (
 // This file encodes the votes of a block as slots of VoteSize bytes, for frames and for the MAC.
 //
 // Each vote has one slot. If any vote has a time or a text hash, detail slots follow. A client of
-// 0.2.0 takes those for votes on transfers that it does not know and relays them with the block, so
-// its FINISH is as good as any other. The MAC keeps them from being removed.
+// release 0.2.0 takes those for votes on transfers that it does not know, and forwards them with
+// the block, so its FINISH remains valid. The MAC covers them, so they cannot be removed.
 //
-// A detail slot has two runs, then detailsMark where a vote has its fact, then zeros. A run says
-// that the next votes have the same details: their number 8, time 8, text hash 8. The runs are as
-// long as possible and account for all votes, and an unused second run is zero.
+// A detail slot contains two runs, then detailsMark at the offset of a vote's fact, then zeros. A
+// run describes consecutive votes with the same details in three 8-byte fields: the number of
+// votes, the time and the text hash. Runs are as long as possible and together cover all votes. An
+// unused second run is zero.
 //
-// After a split, a last slot has the version of the signer's table in 4 bytes, versionMark where a
-// vote has its fact, and otherwise zeros. A block of the first version has no such slot.
+// After a split, a final slot contains the version of the signer's table in its first 4 bytes,
+// versionMark at the offset of a vote's fact, and otherwise zeros. A block that was signed under
+// the founding table has no such slot.
 
 // VoteSize is the size in bytes of a slot.
 const VoteSize = 16 + 32 + 1 + 1 + 4
@@ -109,7 +111,7 @@ func appendVoteSlots(b []byte, votes []Vote) []byte {
 	return b
 }
 
-// detailed returns the votes if they need detail slots, otherwise none.
+// detailed returns votes if any of them needs a detail slot, and nil otherwise.
 func detailed(votes []Vote) []Vote {
 	for i := range votes {
 		if votes[i].TimeNs != 0 || votes[i].TextHash != 0 {
@@ -169,7 +171,8 @@ func decodeVoteSlots(b []byte) (votes []Vote, ok bool) {
 	return votes, hasDetails(b, votes)
 }
 
-// hasDetails reports whether b is exactly the detail slots of the votes.
+// hasDetails reports whether b is exactly what appendVoteSlots writes as the detail slots of votes.
+// This check gives every block a single valid encoding.
 func hasDetails(b []byte, votes []Vote) bool {
 	var memory [VoteSize]byte
 	for rest := detailed(votes); len(rest) > 0; b = b[VoteSize:] {

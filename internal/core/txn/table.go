@@ -8,9 +8,10 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// Table is a placement table that a server has signed: all splits since the bank's founding, so a
-// receiver can skip versions. Only applied state is signed, which proves that every split has
-// happened. The zero Table is the founding one, and needs no signature.
+// Table is a placement table that a server has signed. It lists all splits since the bank's
+// founding, so a receiver can skip versions. Servers sign only applied state, so the signature
+// proves that every split has happened. The zero Table is the founding table, and needs no
+// signature.
 type Table struct {
 	Splits []shard.Split
 	KeyID  KeyID

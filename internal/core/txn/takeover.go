@@ -2,11 +2,13 @@ package txn
 
 import "raftbank/internal/core/ledger"
 
-// takeover holds the prepared transfers that a new leader has not read from the history yet. Reading
-// a million at once would take longer than an election timeout, for every leader in turn.
+// takeover holds the prepared transfers that a new leader has not read from the history yet. They
+// are read over several ticks. Reading a million at once would take longer than an election
+// timeout, so each new leader would lose its leadership again.
 //
-// A transfer's timers start when it is read. Until then its certificates are ignored, like lost
-// messages. A settlement must not overlook it, so Settle reads it at once.
+// A transfer's timers start when it is read. Until then its certificates are ignored, as if the
+// messages had been lost. A settlement must not overlook an unread transfer, so Settle reads it at
+// once.
 type takeover struct {
 	unread  []ledger.TransferID // in vote order
 	perTick int

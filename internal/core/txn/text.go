@@ -31,11 +31,12 @@ func (r *KeyRing) TextHash(op ledger.Operation) uint64 {
 	return binary.LittleEndian.Uint64(sum[:]) | 1
 }
 
-// CompareText completes a shard's result for a request: it sets the TextHash for the certificate, and
-// ledger.ReasonOtherText if that applies. repeated says that the shard knew the id before the request.
+// CompareText completes a shard's result for a request. It sets res.TextHash for the certificate.
+// If the request is a retry, and the stored text differs or may not be the one that counts, it also
+// sets ledger.ReasonOtherText. repeated says that the shard knew the id before the request.
 func (r *KeyRing) CompareText(s *ledger.State, request ledger.Operation, res *ledger.Result, repeated bool) {
 	accepted := res.Code == ledger.ResultState && (res.State == ledger.Prepared || res.State == ledger.Committed)
-	if !accepted || request.ChangesHold() || len(request) == 1 { // the digest shows that one record has no text
+	if !accepted || request.ChangesHold() || len(request) == 1 { // a single record has no text
 		return
 	}
 	stored := request
@@ -54,12 +55,14 @@ func (r *KeyRing) CompareText(s *ledger.State, request ledger.Operation, res *le
 }
 
 // confirmsText reports whether a vote of the text shard shows that this shard has the same text and
-// actor. A vote without a time is from below ledger.LevelFacts, and has neither a hash nor an actor.
+// actor. A vote without a time was cast below ledger.LevelFacts, and has neither a hash nor an
+// actor.
 func (t *pending) confirmsText(v *Vote) bool {
 	return (v.TimeNs != 0 || t.bare) && v.TextHash == t.textHash
 }
 
-// textElsewhere reports whether the commit of a transfer must be flagged.
+// textElsewhere reports whether the commit of a transfer must be flagged, so that readers fetch its
+// text from the text shard. That is necessary unless this shard's copy is known to be the same.
 func (p *Participant) textElsewhere(t *pending) bool {
 	if t.textShard == p.self || t.textConfirmed || p.state.Marks().Level < ledger.LevelFacts {
 		return false

@@ -2,9 +2,9 @@ package txn
 
 import "raftbank/internal/core/ledger"
 
-// Verdict applies the commit rule of docs/internals/protocol.md, section 3, to a transfer with a number of
-// participants. facts has at most one fact from each of them, in any order. A participant that has
-// not voted, or not answered, is left out or given as FactNone.
+// Verdict applies the commit rule (docs/internals/protocol.md, section 5) to a transfer with the
+// given number of participants. facts has at most one fact from each of them, in any order. A
+// participant that has not voted, or not answered, is left out or given as FactNone.
 //
 // The transfer is committed if all have voted YES, or if one has committed it, which it does only
 // after all have voted YES. Otherwise it is aborted if one has aborted it, and undecided if none has.
