@@ -11,9 +11,9 @@ type Account struct {
 	Sums
 	CreditLine Amount // how far the balance may go below zero
 	Currency   shard.Currency
-	Version    uint32 // grows with each change of credit line or state
+	Version    uint32 // incremented by each change of the account's settings
 	State      State
-	Bank       bool // the bank's own account: it has no floor and is not in the customers' totals
+	Bank       bool // a company account: it has no floor, and is not in the customers' totals
 	// Lowered says that the credit line was lowered below what is drawn, or that the account was
 	// overdrawn on purpose. Nothing may be debited until the balance has recovered.
 	Lowered bool
@@ -42,7 +42,7 @@ type Sums struct {
 	CreditsPosted  Amount
 	DebitsPending  Amount // reserved: the sum of prepared debits
 	CreditsPending Amount // incoming: the sum of prepared credits
-	Held           Amount // what is left of the account's holds
+	Held           Amount // the remaining amounts of the account's holds
 }
 
 // Side returns the debit sums or the credit sums.
@@ -53,8 +53,8 @@ func (s *Sums) Side(debit bool) (posted, pending *Amount) {
 	return &s.CreditsPosted, &s.CreditsPending
 }
 
-// HasRoom reports whether posted + pending + held + amount stays within MaxAmount on one side. If
-// so, no later commit can overflow.
+// HasRoom reports whether an amount can be added to the debits or the credits: posted + pending +
+// amount, plus held for debits, must stay within MaxAmount. If so, no later commit can overflow.
 func (s *Sums) HasRoom(debit bool, amount Amount) bool {
 	posted, pending := s.Side(debit)
 	if posted.Hi|pending.Hi|s.Held.Hi|amount.Hi == 0 {
@@ -95,7 +95,7 @@ func (s *Sums) Capture(amount Amount) {
 }
 
 // headroom returns credits posted + credit line - debits posted - debits pending - held. The last
-// three together are below 2^127 (HasRoom), so every intermediate sum fits 128 bits.
+// three together are below 2^127 (see HasRoom), so every intermediate sum fits in 128 bits.
 func (a *Account) headroom() (magnitude Amount, negative bool) {
 	plus := a.CreditsPosted.WideAdd(a.CreditLine)
 	minus := a.DebitsPosted.WideAdd(a.DebitsPending).WideAdd(a.Held)
@@ -107,8 +107,8 @@ func (a *Account) headroom() (magnitude Amount, negative bool) {
 	return magnitude, true
 }
 
-// Spendable returns what the account may still pay: balance + credit line - reserved - held. It is
-// at most MaxAmount, which is also what the bank's own accounts can pay.
+// Spendable returns what the account may still pay: balance + credit line - reserved - held,
+// limited to the range from zero to MaxAmount. For a company account it is always MaxAmount.
 func (a *Account) Spendable() Amount {
 	magnitude, negative := a.headroom()
 	switch {
@@ -130,8 +130,8 @@ func (a *Account) Shortfall() Amount {
 	return magnitude
 }
 
-// Balance returns credits posted - debits posted. It can be negative within a credit line, and for
-// the bank's own accounts.
+// Balance returns credits posted - debits posted. It can be negative if the account has a credit
+// line, was overdrawn, or is a company account.
 func (a Account) Balance() *big.Int {
 	n := a.CreditsPosted.Big()
 	return n.Sub(n, a.DebitsPosted.Big())
@@ -149,7 +149,7 @@ func (a *Account) Configure(creditLine Amount, state State, version uint32) {
 	a.Lowered = a.BelowFloor()
 }
 
-// flags returns Bank in bit 0 and Lowered in bit 1, as pages and the hash have them.
+// flags returns Bank in bit 0 and Lowered in bit 1, as they are encoded in pages and hashed.
 func (a *Account) flags() (flags byte) {
 	if a.Bank {
 		flags |= flagBank

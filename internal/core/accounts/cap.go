@@ -44,7 +44,7 @@ func (c Cap) String() string {
 }
 
 // ExceededBy reports whether a credit would take a balance, with its prepared credits, above the
-// cap. Prepared debits and holds make no room, because they may never be posted.
+// cap. Prepared debits and holds are not subtracted, because they may never be posted.
 func (c Cap) ExceededBy(s *Sums, credit Amount) bool {
 	in := s.CreditsPosted.WideAdd(s.CreditsPending).WideAdd(credit)
 	return c.Set && in.Cmp(s.DebitsPosted.WideAdd(c.Max)) > 0

@@ -13,4 +13,10 @@
 //	table.CheckFloor(slot)
 //
 // Read first: Account in account.go, then Table in table.go.
+//
+// # Where to find things
+//
+//   - Storing, hashing and saving accounts: Edit in table.go.
+//   - Writing a checkpoint while accounts change: copySlot in checkpoint.go. The store writes the
+//     pages: Step in internal/storage/store/checkpoint.go.
 package accounts

@@ -41,7 +41,7 @@ type numberRun struct {
 
 func (r *numberRun) end() uint64 { return r.first + uint64(len(r.slots)) }
 
-// bankKey identifies a share of one of the bank's own accounts, which have one per currency.
+// bankKey identifies a share of a company account, which has one for each currency.
 func bankKey(a shard.Account, c shard.Currency) uint64 { return uint64(c)<<32 | uint64(a-shard.World) }
 
 func (x *index) add(slot int, id Identity, c shard.Currency) {
@@ -95,7 +95,7 @@ func (x *index) find(a shard.Account, c shard.Currency) int {
 	return NoSlot
 }
 
-// opened returns where the slot of an opened account is stored, or nil.
+// opened returns a pointer to the slot number of an opened account, or nil if there is none.
 func (x *index) opened(a shard.Account) *int32 {
 	if series := a.Series(); int(series) < len(x.bySeries) {
 		n, runs := uint64(a-shard.InSeries(series, 0)), &x.bySeries[series]
@@ -115,8 +115,7 @@ func (x *index) opened(a shard.Account) *int32 {
 // NoSlot is the slot of an account that the table does not have.
 const NoSlot = -1
 
-// Find returns the slot of an account, or NoSlot. The currency matters only for the bank's own
-// accounts.
+// Find returns the slot of an account, or NoSlot. The currency matters only for company accounts.
 func (t *Table) Find(a shard.Account, c shard.Currency) int {
 	if i := a - t.first; i < shard.Account(t.founding) { // below first, i wraps to a large number
 		return int(i)
@@ -152,8 +151,8 @@ func (t *Table) FindName(name string) int {
 	return NoSlot
 }
 
-// FindAll yields the slot of a customer's account, or the slots of one of the bank's own accounts
-// in all its currencies.
+// FindAll yields the slot of a customer account, or the slots of a company account in all its
+// currencies.
 func (t *Table) FindAll(a shard.Account) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		if !a.OfBank() {
@@ -170,7 +169,7 @@ func (t *Table) FindAll(a shard.Account) iter.Seq[int] {
 	}
 }
 
-// NamesFrom yields the names from one on, in ascending order, with their slots.
+// NamesFrom yields the names that are not less than first, in ascending order, with their slots.
 func (t *Table) NamesFrom(first string) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		for name, position := range t.index.byName.from(&t.index.identities, first) {

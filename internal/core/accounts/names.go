@@ -51,7 +51,7 @@ func (t *Table) SortedNames() SortedNames {
 	return SortedNames{t.index.byName.snapshot(), t.index.identities}
 }
 
-// From yields the names from one on, in ascending order.
+// From yields the names that are not less than first, in ascending order.
 func (n SortedNames) From(first string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for name := range n.tree.from(&n.identities, first) {

@@ -14,7 +14,7 @@ const maxLeafNames = 64
 // nameTree sorts the entries of an identityList by name. It stores only their positions in that
 // list, so an account costs it a few bytes and no pointer.
 type nameTree struct {
-	// leaves has each leaf under the lowest name that belongs into it. That of the first is "".
+	// leaves is keyed by the lower bound of each leaf's names. The key of the first leaf is "".
 	leaves btree.Map[string, nameLeaf]
 	count  int
 }
@@ -28,7 +28,7 @@ func (l nameLeaf) search(ids *identityList, name string) (i int, found bool) {
 	})
 }
 
-// leafFor returns the leaf into which a name belongs, and its key.
+// leafFor returns the leaf in which a name belongs, and its key.
 func (t *nameTree) leafFor(name string) (key string, leaf nameLeaf) {
 	t.leaves.Descend(name, func(k string, l nameLeaf) bool {
 		key, leaf = k, l
@@ -67,7 +67,7 @@ func (t *nameTree) set(ids *identityList, position int) {
 	t.leaves.Set(key, leaf)
 }
 
-// from yields the names from one on, in ascending order, with their positions.
+// from yields the names that are not less than first, in ascending order, with their positions.
 func (t *nameTree) from(ids *identityList, first string) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		key, leaf := t.leafFor(first)
@@ -87,8 +87,8 @@ func (t *nameTree) from(ids *identityList, first string) iter.Seq2[string, int] 
 // snapshot returns the tree as it is now, in constant time.
 func (t *nameTree) snapshot() nameTree { return nameTree{leaves: *t.leaves.Copy(), count: t.count} }
 
-// renumbered returns the tree of another list, which has the entries for which move returns true at
-// the positions that it returns.
+// renumbered returns the tree for a filtered copy of the identity list. For each old position, move
+// returns the new position and whether the entry was kept.
 func (t *nameTree) renumbered(move func(position int) (int, bool)) (moved nameTree) {
 	t.leaves.Scan(func(key string, leaf nameLeaf) bool {
 		kept := make(nameLeaf, 0, len(leaf))

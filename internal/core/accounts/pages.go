@@ -45,10 +45,14 @@ func (a *Account) amounts() [6]*Amount {
 	return [6]*Amount{&a.DebitsPosted, &a.CreditsPosted, &a.DebitsPending, &a.CreditsPending, &a.Held, &a.CreditLine}
 }
 
-// AppendSlot appends a slot as a page has it, without its attachment: six amounts 16 each, currency
-// 4, version 4, state 1, flags 1, last row 8, with flagMetadata the metadata's row 8, and with
-// flagCap the cap 16. Unless it is a founding account, number 8, opening row 8, length of the name 1
-// and the name follow.
+// AppendSlot appends the encoding of a slot in a page, without its attachment. The fields and their
+// sizes in bytes are:
+//
+//   - six amounts (16 each), currency (4), version (4), state (1), flags (1) and last row (8);
+//   - with flagMetadata, the position of the metadata's row (8);
+//   - with flagCap, the cap (16);
+//   - unless it is a founding account, its number (8), its opening row (8), the length of its name
+//     (1) and the name.
 func (t *Table) AppendSlot(b []byte, slot int) []byte {
 	a, le := t.At(slot), binary.LittleEndian
 	for _, v := range a.amounts() {

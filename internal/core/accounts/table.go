@@ -7,7 +7,8 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// Slot is an account together with what every transfer needs of it. It fills two cache lines.
+// Slot is an Account together with the bookkeeping that every transfer needs. It fills two cache
+// lines.
 type Slot struct {
 	Account
 	// Prepared belongs to the caller and is neither hashed nor saved.
@@ -35,9 +36,9 @@ type chunk struct {
 	stale  []uint8 // 1 if the slot was edited after its hash was computed
 }
 
-// Table holds the accounts of one shard. The founding accounts have the first slots, in the order of
-// their numbers. Opened accounts and the shard's shares of the bank's own accounts follow as they are
-// added. The zero Table is empty. One goroutine owns it.
+// Table holds the accounts of one shard. The founding accounts have the first slots, in the order
+// of their numbers. Opened accounts and the shard's shares of company accounts follow in the order
+// in which they are added. The zero Table is empty. It is not safe for concurrent use.
 type Table struct {
 	first    shard.Account // number of the first founding account
 	founding int           // how many founding accounts there are
@@ -51,7 +52,7 @@ type Table struct {
 
 	hash   uint64  // sum of the cached hashes
 	stale  []int32 // slots whose cached hash is out of date
-	warmed uint64  // keeps the loads of Warm in Hash
+	warmed uint64  // sums Warm's results, so that the compiler keeps its loads
 
 	pages      []pageMarks
 	dirtyPages int
@@ -60,8 +61,8 @@ type Table struct {
 	walk       *Walk       // the running one, or nil
 }
 
-// Found adds the founding accounts to an empty table, each with the same balance, and the share of
-// @world that pays for them. It returns the total.
+// AddFounding adds the founding accounts to an empty table, each with the same balance, and the
+// share of @world that pays for them. It returns the total.
 func (t *Table) Found(numbers shard.Range, balance uint64, c shard.Currency) Amount {
 	t.SetFounding(numbers)
 	t.grow(t.founding)
@@ -74,7 +75,7 @@ func (t *Table) Found(numbers shard.Range, balance uint64, c shard.Currency) Amo
 	return total
 }
 
-// SetFounding tells an empty table the numbers of its founding accounts, before RestorePage.
+// SetFounding sets the numbers of an empty table's founding accounts. Call it before RestorePage.
 func (t *Table) SetFounding(numbers shard.Range) {
 	invariant.Check(t.count == 0, "the founding accounts come first")
 	t.first, t.founding = numbers.First, int(numbers.Len())
@@ -119,7 +120,7 @@ func (t *Table) grow(n int) int {
 // Len returns the number of slots.
 func (t *Table) Len() int { return t.count }
 
-// Customers returns the number of accounts that are not the bank's own.
+// Customers returns the number of customer accounts.
 func (t *Table) Customers() int { return t.founding + t.index.byName.count }
 
 // At returns a slot for reading. The pointer is valid until the next Add.

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Addresses says where servers listen, as host:port. A map that has been handed on is never changed.
+// Addresses maps servers to their host:port. A map must not be modified once it has been shared.
 type Addresses map[ServerID]string
 
 // Addresses returns the address of every server.
@@ -17,7 +17,7 @@ func (t *Topology) Addresses() Addresses {
 	return all
 }
 
-// With returns the addresses of a, with those of newer added or in their place.
+// With returns the union of a and newer. For a server that is in both, newer takes precedence.
 func (a Addresses) With(newer Addresses) Addresses {
 	all := Addresses{}
 	maps.Copy(all, a)
@@ -25,7 +25,7 @@ func (a Addresses) With(newer Addresses) Addresses {
 	return all
 }
 
-// Apply returns a copy of servers in which those that a lists have their address from a.
+// Apply returns a copy of servers, with the addresses replaced for those that are in a.
 func (a Addresses) Apply(servers []Server) []Server {
 	servers = slices.Clone(servers)
 	for i, s := range servers {
@@ -36,7 +36,7 @@ func (a Addresses) Apply(servers []Server) []Server {
 	return servers
 }
 
-// WithAddresses returns a copy of t in which the servers that a lists have their address from a.
+// WithAddresses returns a copy of t, with the addresses replaced for the servers that are in a.
 func (t *Topology) WithAddresses(a Addresses) *Topology {
 	next := *t
 	next.Clusters = slices.Clone(t.Clusters)

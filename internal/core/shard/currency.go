@@ -9,14 +9,15 @@ import (
 	"slices"
 )
 
-// Currency is one to four capital letters or digits, one in each byte, the first one lowest. The zero Currency has no name: it is that
-// of a bank whose configuration names none.
+// Currency is a code of one to four capital letters or digits that begins with a letter. Each byte
+// holds one character, starting with the lowest byte. The zero Currency is the unnamed currency of
+// a bank whose configuration specifies none.
 type Currency uint32
 
 // ErrCurrency is wrapped by the errors of ParseCurrency.
 var ErrCurrency = errors.New("invalid currency")
 
-// ParseCurrency reads a currency's code, for example EUR; "" is the one without a name.
+// ParseCurrency parses a currency code, for example EUR. "" is the unnamed currency.
 func ParseCurrency(text string) (Currency, error) {
 	var c Currency
 	if len(text) > 4 {
@@ -41,7 +42,7 @@ func (c Currency) Valid() bool {
 	return true
 }
 
-// fits reports whether a byte can be the i-th of a currency's code.
+// isCodeByte reports whether b is allowed at position i of a currency code.
 func fits(i int, b byte) bool { return 'A' <= b && b <= 'Z' || '0' <= b && b <= '9' && i > 0 }
 
 // String returns the code.

@@ -8,9 +8,10 @@ import (
 	"strings"
 )
 
-// Difference names the first difference between the configuration here and that of a server, with both values; "": there is
-// none. Addresses may differ, and either side may know of later splits than the other. Every other
-// difference would make a client route and count wrongly.
+// Difference describes the first difference between t and a server's configuration, with both
+// values. It returns "" if there is none. Addresses may differ, and either side may know of later
+// splits than the other. Any other difference would make a client route requests or compute totals
+// incorrectly.
 func (t *Topology) Difference(server ServerID, there *Topology) string {
 	t, there = t.At(there.Version()), there.At(t.Version())
 	differ := func(what string, here, there any) string {
@@ -46,7 +47,8 @@ func (t *Topology) Difference(server ServerID, there *Topology) string {
 // ErrOtherBankAccounts is wrapped by the error of CompareBankAccounts.
 var ErrOtherBankAccounts = errors.New("bank_accounts differs from the list that the bank has recorded")
 
-// CompareBankAccounts returns an error if a configuration's list bank_accounts is not the bank's.
+// CompareBankAccounts returns an error if the configured bank_accounts differ from those that the
+// bank has recorded.
 func CompareBankAccounts(configured, recorded []string) error {
 	if slices.Equal(configured, recorded) {
 		return nil

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Directory says which servers store each shard, and where they listen. It knows nothing of
-// accounts: that is the Map. It is immutable, and the zero Directory is empty.
+// Directory says which servers store each shard, and where they listen. Accounts are in the Map
+// instead. A Directory is immutable, and the zero Directory is empty.
 type Directory struct {
 	servers map[ID][]Server
 	shardOf map[ServerID]ID

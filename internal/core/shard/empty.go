@@ -2,9 +2,10 @@ package shard
 
 import "slices"
 
-// An empty bank has no founding accounts that users see. Released programs reject a founding cluster
-// without accounts, so each has one placeholder, with a number that nobody types by mistake. The ledger
-// treats it like any other account. Only reports leave it out, and only while it has no money.
+// An empty bank has no founding accounts that users see. Released programs reject a founding
+// cluster without accounts, so each has one placeholder account, whose number is unlikely to be
+// typed by mistake. The ledger treats it like any other account. Only reports leave it out, and
+// only while it has no money.
 
 // placeholderBase is the number before that of the first cluster's placeholder.
 const placeholderBase = seriesSize - 10_000
@@ -45,9 +46,10 @@ func (t *Topology) Numbered(c *Cluster) Range {
 	return c.Range
 }
 
-// Hides reports whether lists leave out an account with a balance in minor units. In an empty bank
-// they do for a placeholder without money, and for a zero balance of a company account in the unnamed
-// currency, which @world has from founding the placeholders.
+// Hides reports whether lists leave out an account that has the given balance in minor units. In an
+// empty bank, they leave out placeholders with a zero balance. They also leave out a company
+// account's zero balance in the unnamed currency, which @world has because it funded the
+// placeholders.
 func (t *Topology) Hides(a Account, c Currency, balance string) bool {
 	return balance == "0" && (a.isPlaceholder() || a.OfBank() && c == 0) && t.Empty()
 }

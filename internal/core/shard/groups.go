@@ -20,7 +20,7 @@ const (
 // MaxPatterns bounds the patterns of a Grouping.
 const MaxPatterns = 32
 
-// Check says what is wrong with the patterns.
+// Check returns an error if the patterns are invalid.
 func (g Grouping) Check() error {
 	if len(g) > MaxPatterns {
 		return fmt.Errorf("%d group patterns: the limit is %d", len(g), MaxPatterns)

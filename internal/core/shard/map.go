@@ -6,12 +6,12 @@ import (
 	"slices"
 )
 
-// Range is a run of account ids, both ends included. The zero Range is empty.
+// Range is an inclusive range of account numbers. The zero Range is empty.
 type Range struct {
 	First, Last Account
 }
 
-// Contains reports whether a lies in the range.
+// Contains reports whether a is in the range.
 func (r Range) Contains(a Account) bool { return a != 0 && r.First <= a && a <= r.Last }
 
 // Len returns the number of accounts in the range.
@@ -30,7 +30,7 @@ func (r Range) String() string {
 	return fmt.Sprintf("%d-%d", r.First, r.Last)
 }
 
-// Assignment says that a shard holds a range.
+// Assignment assigns a range of founding accounts to a shard.
 type Assignment struct {
 	Shard ID
 	Range Range
@@ -41,26 +41,27 @@ func byAccount(a, b Assignment) int {
 	return cmp.Or(cmp.Compare(a.Range.First, b.Range.First), cmp.Compare(a.Shard, b.Shard))
 }
 
-// Map is one version of the placement table: it assigns accounts to shards. It is immutable; the
-// zero Map holds nothing.
+// Map is one version of the placement table, which assigns accounts to shards. It is immutable. The
+// zero Map has no shards.
 type Map struct {
-	founding []Assignment // of FirstVersion, in account order
+	founding []Assignment // the ranges at FirstVersion, in account order
 	splits   []Split
 
-	// The rest follows from the fields above.
+	// The following fields are derived from those above.
 	rows  []row        // in table order, which is also the order of the series
 	parts []Assignment // the ranges that are not empty, in account order
 }
 
-// row is what one shard holds.
+// row is one shard's founding accounts and its inclusive range of series.
 type row struct {
 	shard                   ID
 	accounts                Range
 	firstSeries, lastSeries uint32
 }
 
-// NewMap builds a bank's founding map from assignments in any order. Each shard holds one range.
-// Errors: an empty or reversed range, an overlap, a shard named twice, a number that founding accounts cannot have.
+// NewMap builds a bank's founding map from assignments in any order, one for each shard. It fails
+// if a range is empty or reversed, if ranges overlap, if a shard appears twice, or if a number is
+// too high for a founding account.
 func NewMap(parts []Assignment) (Map, error) {
 	sorted := slices.Clone(parts)
 	slices.SortFunc(sorted, byAccount)
@@ -122,12 +123,13 @@ func (m Map) Version() Version { return FirstVersion + Version(len(m.splits)) }
 // split may have none. The caller must not change them.
 func (m Map) Assignments() []Assignment { return m.parts }
 
-// Shard returns the shard that holds a, and whether any does. The bank's own accounts are on all of them.
+// Shard returns the shard that stores a, and whether there is one. For a company account it returns
+// false, because every shard has a share of it.
 func (m Map) Shard(a Account) (ID, bool) { return shardOf(m.rows, m.parts, a) }
 
-// shardOf is Map.Shard, which the compiler then inlines without copying the map. It runs several
-// times for each payment. Its searches are written by hand and do not branch on the account, which
-// a processor could not predict.
+// shardOf implements Map.Shard. As a separate function, it lets the compiler inline that method
+// without copying the map. It runs several times for each payment, so its binary searches are
+// written by hand to avoid branches on the account, which the CPU could not predict.
 func shardOf(rows []row, parts []Assignment, a Account) (ID, bool) {
 	if a >= seriesSize {
 		return seriesShard(rows, a.Series())
@@ -206,7 +208,7 @@ func (m Map) Equal(o Map) bool {
 	return slices.Equal(m.founding, o.founding) && slices.EqualFunc(m.splits, o.splits, Split.Same)
 }
 
-// String lists the parts, for example "C1 1-1000, C2 1001-2000".
+// String lists the ranges of founding accounts, for example "C1 1-1000, C2 1001-2000".
 func (m Map) String() string {
 	var s string
 	for i, p := range m.parts {

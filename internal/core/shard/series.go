@@ -8,39 +8,44 @@ import (
 	"strings"
 )
 
-// An account that somebody opens has a name, user-42:eur, and a number, which its shard gives out: series * 10^12 + n. The series
-// follows from the name's owner, user-42. So all accounts of an owner live on one shard, and name and number lead to the same place.
-// The accounts with which the bank was founded have small numbers and no names. All numbers are exact in JavaScript.
+// An account that a user opens has a name, such as user-42:eur, and a number that its shard
+// assigns: series * 10^12 + n. The series is a hash of the name's owner, user-42, and the Map
+// assigns each series to a shard. All accounts of an owner are therefore on one shard, which can be
+// found from either the name or the number.
+//
+// Founding accounts have numbers below 10^12, and no names. All account numbers are below 2^53, so
+// JavaScript represents them exactly.
 
 const (
 	seriesSize Account = 1_000_000_000_000
-	// Series is how many series there are, from 1 on.
+	// Series is the number of series. They are numbered from 1.
 	Series = 4095
-	// bankBase is the number before those of the bank's own accounts: @world, @fees, @fx, and those that the configuration names.
+	// bankBase is the number before that of the first company account. @world, @fees and @fx come
+	// first, followed by those that the configuration lists.
 	bankBase = 9000 * seriesSize
-	// MaxBankAccounts bounds the accounts that a configuration may add.
+	// MaxBankAccounts is the most company accounts that a configuration may add.
 	MaxBankAccounts = 1000
 	// MaxName is the length of the longest name in bytes.
 	MaxName = 64
 )
 
-// The bank's own accounts. Each has a part on every shard, for every currency, and no floor: money comes from @world and leaves
-// to it.
+// The built-in company accounts. Every shard has a share of each, in every currency, and its
+// balance may be negative without limit. Money enters and leaves the bank through @world.
 const (
 	World Account = bankBase + 1 + iota
 	Fees
 	Exchange
 )
 
-// bankNames are the names that every bank has, in the order of their numbers.
+// bankNames are the names of the built-in company accounts, in the order of their numbers.
 var bankNames = []string{"@world", "@fees", "@fx"}
 
-// OfBank reports whether the account is one of the bank's own.
+// OfBank reports whether a is a company account.
 func (a Account) OfBank() bool {
 	return a > bankBase && a <= bankBase+Account(len(bankNames)+MaxBankAccounts)
 }
 
-// Series returns the series of an opened account's number; 0: it is another one.
+// Series returns the series of an opened account, or 0 for a founding or company account.
 func (a Account) Series() uint32 {
 	if s := a / seriesSize; s <= Series && a%seriesSize != 0 {
 		return uint32(s)
@@ -48,10 +53,10 @@ func (a Account) Series() uint32 {
 	return 0
 }
 
-// InSeries returns the n-th number of a series, n from 1 on.
+// InSeries returns the n-th account number of a series. The first has n = 1.
 func InSeries(series uint32, n uint64) Account { return Account(series)*seriesSize + Account(n) }
 
-// OwnerOf returns the owner in an account's name: what stands before the first colon.
+// OwnerOf returns the owner in an account name, which is the text before the first colon.
 func OwnerOf(name string) string {
 	owner, _, _ := strings.Cut(name, ":")
 	return owner
@@ -66,9 +71,10 @@ func SeriesOf(owner string) uint32 {
 // ErrName is wrapped by the errors of CheckName.
 var ErrName = errors.New("invalid account name")
 
-// CheckName says what is wrong with an account name. A name has 1 to 64 lower-case letters, digits
-// and . _ -, with colons between its segments. It begins with a letter or a digit, and contains a
-// letter or a colon, so that no name is also an account number, an amount or a date.
+// CheckName returns an error if name is not a valid account name. A name has 1 to 64 characters:
+// lower-case letters, digits and . _ -, with colons between its segments. It begins with a letter
+// or a digit, and contains a letter or a colon, so that no name is also an account number, an
+// amount or a date.
 func CheckName(name string) error {
 	switch {
 	case name == "" || len(name) > MaxName:
@@ -91,7 +97,8 @@ func CheckName(name string) error {
 
 func isLetter(c rune) bool { return 'a' <= c && c <= 'z' }
 
-// BeginsWithDigit reports whether a name is one that raftbank 0.2.0 does not accept.
+// BeginsWithDigit reports whether a name begins with a digit. Release 0.2.0 does not accept such
+// names.
 func BeginsWithDigit(name string) bool { return name != "" && '0' <= name[0] && name[0] <= '9' }
 
 // IsName reports whether a word that a user typed is meant as a name rather than an account number.
@@ -105,7 +112,7 @@ func IsOwner(text string) bool {
 	return !strings.Contains(text, ":") && (CheckName(text) == nil || CheckName(text+":0") == nil)
 }
 
-// BankAccount returns the number of one of the bank's own accounts.
+// BankAccount returns the number of the company account with a name, and whether there is one.
 func (t *Topology) BankAccount(name string) (Account, bool) {
 	for i, own := range t.BankNames() {
 		if own == name {
@@ -115,12 +122,12 @@ func (t *Topology) BankAccount(name string) (Account, bool) {
 	return 0, false
 }
 
-// BankNames returns the names of the bank's own accounts, in the order of their numbers.
+// BankNames returns the names of the company accounts, in the order of their numbers.
 func (t *Topology) BankNames() []string {
 	return append(bankNames[:len(bankNames):len(bankNames)], t.BankAccounts...)
 }
 
-// NameOf returns the name of one of the bank's own accounts; "": it is another one.
+// NameOf returns the name of a company account, or "" for any other account.
 func (t *Topology) NameOf(a Account) string {
 	if names := t.BankNames(); a.OfBank() && int(a-bankBase) <= len(names) {
 		return names[a-bankBase-1]

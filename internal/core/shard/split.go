@@ -30,7 +30,8 @@ func (s Split) String() string {
 	return fmt.Sprintf("%s from %s (servers %s)", s.Child, s.Parent, list(s.Servers, Server.name))
 }
 
-// halves divides a range. The lower half gets the odd account, so the upper half may be empty.
+// halves divides a range. If its length is odd, the lower half is the longer one, so the upper half
+// may be empty.
 func (r Range) halves() (lower, upper Range) {
 	moved := Account(r.Len() / 2)
 	if moved == 0 {

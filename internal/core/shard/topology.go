@@ -18,12 +18,13 @@ type Cluster struct {
 	Range   Range    // the founding accounts that it holds now; may be empty after a split
 	Servers []Server // sorted by ID; 1, 3 or 5 of them
 	Parent  ID       `json:",omitempty"` // the shard that it was split from; 0 for a founding cluster
-	// Added are those of Servers that were added after the founding, sorted. They never found a cluster.
+	// Added lists the Servers that were added after the founding, sorted. They never act as
+	// founders of the cluster.
 	Added []ServerID `json:",omitempty"`
 }
 
-// Silence says that no server of the cluster answers. A host that they share is named once:
-// "no server of C1 answers (127.0.0.1:9001, 9002, 9003)".
+// Silence returns the message that no server of the cluster answers. A shared host is named only
+// once: "no server of C1 answers (127.0.0.1:9001, 9002, 9003)".
 func (c *Cluster) Silence() string {
 	addresses, last := make([]string, len(c.Servers)), ""
 	for i, s := range c.Servers {
@@ -42,25 +43,25 @@ func (c *Cluster) Silence() string {
 // servers (added.go).
 type Topology struct {
 	Clusters       []Cluster // sorted by Shard
-	OpeningBalance uint64    // minor units with which every founding account opens
-	Currency       Currency  // of the founding accounts
-	BankAccounts   []string  // names of further accounts of the bank itself, beside @world, @fees and @fx
-	// Decimals says how many digits people write behind the point, for currencies that ISO 4217 does not know. It may
-	// differ between servers; what the bank has recorded in its logs takes precedence.
+	OpeningBalance uint64    // initial balance of each founding account, in minor units
+	Currency       Currency  // currency of the founding accounts
+	BankAccounts   []string  // names of company accounts other than @world, @fees and @fx
+	// Decimals has the decimal places of currencies that are not in ISO 4217. It may differ between
+	// servers. What the bank has recorded in its logs takes precedence.
 	Decimals []Decimals
-	// Label tells people which bank this is, such as "staging". It may differ between servers,
-	// and is in no handshake, log entry or backup.
+	// Label shows users which bank this is, such as "staging". It may differ between servers, and
+	// is not part of any handshake, log entry or backup.
 	Label string `json:",omitempty"`
 }
 
-// Decimals are the digits of a currency behind the point.
+// Decimals is the number of decimal places of a currency.
 type Decimals struct {
 	Currency Currency
 	Digits   uint8
 }
 
-// DefaultTopology returns the compiled-in bank: three clusters of three servers on the loopback
-// ports 9001-9009, accounts 1-3000, opening balance 10.
+// DefaultTopology returns the default bank: three clusters of three servers on the loopback ports
+// 9001-9009, with the accounts 1-3000 and an opening balance of 10.
 func DefaultTopology() *Topology {
 	t := &Topology{OpeningBalance: 10, Clusters: NewClusters(3)}
 	t.Place("127.0.0.1", "127.0.0.1", "127.0.0.1")
@@ -77,7 +78,8 @@ func NewClusters(n int) []Cluster {
 	return clusters
 }
 
-// Place gives every cluster one server on each host, in place of those that it had. Server N listens on port 9000 + N.
+// Place replaces the servers of every cluster with one server on each host. Server N listens on
+// port 9000 + N.
 func (t *Topology) Place(hosts ...string) {
 	id := ServerID(0)
 	for i := range t.Clusters {
@@ -94,7 +96,7 @@ func defaultServer(id ServerID, host string) Server {
 	return Server{ID: id, Addr: fmt.Sprintf("%s:%d", host, 9000+id)}
 }
 
-// Map returns which shard holds which accounts. It panics on a topology that Validate refuses.
+// Map returns the placement table. It panics if the topology is not valid.
 func (t *Topology) Map() Map {
 	m, err := t.placement()
 	if err != nil {
@@ -136,7 +138,7 @@ func (t *Topology) ShardOf(a Account) (ID, bool) {
 	return 0, false
 }
 
-// Cluster returns the cluster of a shard, nil if there is none. The caller must not change it.
+// Cluster returns the cluster of a shard, or nil if there is none. The caller must not change it.
 func (t *Topology) Cluster(id ID) *Cluster {
 	for i := range t.Clusters {
 		if t.Clusters[i].Shard == id {
@@ -167,13 +169,15 @@ func (t *Topology) Servers() []Server {
 	return all
 }
 
-// Total returns what the bank opens with: the opening balance times the number of accounts.
+// Total returns the bank's opening total: the opening balance times the number of founding
+// accounts.
 func (t *Topology) Total() *big.Int {
 	n := t.accounts()
 	return n.Mul(n, new(big.Int).SetUint64(t.OpeningBalance))
 }
 
-// accounts returns the number of accounts; it cannot overflow, whatever the ranges.
+// accounts returns the number of founding accounts. It uses a big.Int because the ranges may not
+// have been validated yet.
 func (t *Topology) accounts() *big.Int {
 	n := new(big.Int)
 	for i := range t.Clusters {
@@ -202,7 +206,7 @@ func (t *Topology) Accounts() string {
 	return whole.String()
 }
 
-// ServerNames is "server 4" or "servers 4, 5".
+// ServerNames formats server numbers as "server 4" or "servers 4, 5".
 func ServerNames(ns []int) string {
 	words := strings.Trim(strings.ReplaceAll(fmt.Sprint(ns), " ", ", "), "[]")
 	if len(ns) == 1 {

@@ -18,7 +18,7 @@ const (
 	MaxOpeningBalance = 1<<63 - 1 // minor units per account: the largest integer of TOML
 )
 
-// Validate reports every problem of the topology, one line each; nil if a bank can open with it.
+// Validate returns an error with one line for each problem of the topology, or nil if it is valid.
 func (t *Topology) Validate() error {
 	if len(t.Clusters) == 0 {
 		return errors.New("no clusters are configured: a bank needs at least one")
@@ -50,7 +50,7 @@ func isBankSyntax(name string) bool {
 // IsBankName reports whether bank_accounts may list a name: it is well-formed and not built in.
 func IsBankName(name string) bool { return isBankSyntax(name) && !slices.Contains(bankNames, name) }
 
-// checkBankAccounts finds wrong names of the bank's own accounts.
+// checkBankAccounts finds invalid and duplicate names of company accounts.
 func (t *Topology) checkBankAccounts() []error {
 	var problems []error
 	if n := len(t.BankAccounts); n > MaxBankAccounts {
@@ -103,7 +103,8 @@ func (t *Topology) checkRanges() []error {
 	}
 	slices.SortStableFunc(sorted, byAccount)
 	for i := 1; i < len(sorted); i++ {
-		// last is the part before that reaches furthest: ranges may lie inside others.
+		// last is the earlier range that ends highest. That need not be sorted[i-1], because ranges
+		// may be nested.
 		last := slices.MaxFunc(sorted[:i], func(a, b Assignment) int { return cmp.Compare(a.Range.Last, b.Range.Last) })
 		p := sorted[i]
 		switch {
@@ -154,7 +155,8 @@ func (t *Topology) checkServers() []error {
 	return problems
 }
 
-// canonicalAddr checks host:port and returns it in a form under which equal addresses are equal.
+// canonicalAddr validates host:port and normalizes it, so that duplicates can be found by comparing
+// strings.
 func canonicalAddr(addr string) (string, error) {
 	bad := func(why string) (string, error) {
 		return "", fmt.Errorf("address %q: %s; expected host:port, for example 127.0.0.1:9001", addr, why)

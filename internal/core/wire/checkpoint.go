@@ -8,14 +8,14 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// Manifest says what a checkpoint consists of. It is the data of raft's snapshot message; the checkpoint itself
-// is fetched with CheckpointAsk.
+// Manifest describes a checkpoint. It is the data of Raft's snapshot message. The receiver then
+// fetches the checkpoint itself in parts, with CheckpointAsk.
 type Manifest struct {
-	Index, Term uint64   // of the last applied entry
-	Rows        uint64   // of history
-	Pages       uint32   // of accounts
-	HeadBytes   uint64   // of what the checkpoint holds beside rows and pages
-	HeadSum     [32]byte // SHA-256 of the head, in which the accounts' state hash stands
+	Index, Term uint64   // the last applied entry
+	Rows        uint64   // number of history rows
+	Pages       uint32   // number of account pages
+	HeadBytes   uint64   // size of the head, which is all state other than rows and pages
+	HeadSum     [32]byte // SHA-256 of the head, which includes the accounts' state hash
 }
 
 // AppendTo appends the encoded manifest to b.
@@ -28,38 +28,40 @@ func DecodeManifest(b []byte) (m Manifest, ok bool) {
 	return m, r.End() == nil
 }
 
-// PartKind says what a part of a checkpoint holds.
+// PartKind says what a part of a checkpoint contains.
 type PartKind uint8
 
-// Kinds of parts, in the order in which they are fetched.
+// Kinds of parts, in the order in which they are normally fetched.
 const (
-	PartRows  PartKind = 1 // of history: Position is that of the first
-	PartPages PartKind = 2 // of accounts: Position is the number of the first
-	PartHead  PartKind = 3 // of the head: Position is a byte
-	// PartNone is asked for to learn of which checkpoint parts can be had.
+	PartRows  PartKind = 1 // history rows; Position is that of the first row
+	PartPages PartKind = 2 // account pages; Position is the number of the first page
+	PartHead  PartKind = 3 // bytes of the head; Position is their offset
+	// PartNone marks a CheckpointPart without data, which only names the checkpoint that the sender
+	// can serve.
 	PartNone PartKind = 4
 )
 
-// CheckpointAsk asks another replica of the shard for a part of its checkpoint at an index.
+// CheckpointAsk requests one part of another replica's checkpoint at Index.
 type CheckpointAsk struct {
 	Shard    shard.ID
-	From     uint64 // raft id of the asker
+	From     uint64 // the sender's Raft id
 	Index    uint64
 	Kind     PartKind
 	Position uint64
-	// Known is the newest entry that the asker knows as committed. A source that lacks it answers with a ProbeReply that says so.
+	// Known is the newest entry that the sender knows to be committed. A receiver that lacks it
+	// replies with a ProbeReply in which Lacks is set.
 	Known ledger.EntryID
 }
 
-// CheckpointPart answers CheckpointAsk. If the asked checkpoint cannot be had any more, Manifest is that of another, and
-// there is no data.
+// CheckpointPart answers CheckpointAsk. If the requested checkpoint is no longer available,
+// Manifest describes the one that is, and Kind is PartNone.
 type CheckpointPart struct {
 	Shard    shard.ID
-	From     uint64 // raft id of the sender
+	From     uint64 // the sender's Raft id
 	Manifest Manifest
 	Kind     PartKind
 	Position uint64
-	Sum      uint32 // CRC32C of Data, made where it was read
+	Sum      uint32 // CRC32C of Data, computed by the replica that read it
 	Data     []byte
 }
 
@@ -79,5 +81,5 @@ func (p *CheckpointPart) End() uint64 {
 	}
 }
 
-// SumPart returns the checksum that a part's data travels with.
+// PartChecksum returns the value of CheckpointPart.Sum for data.
 func SumPart(data []byte) uint32 { return crc32.Checksum(data, castagnoli) }

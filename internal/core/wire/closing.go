@@ -2,8 +2,8 @@ package wire
 
 import "fmt"
 
-// BankOnly, as the Text of a query.Closing, asks for the bank's own accounts alone. Servers of
-// version 0.2 ignore it and return all accounts.
+// BankOnly, as the Text of a query.Closing, requests only the company accounts. Servers of version
+// 0.2 ignore it and return all accounts.
 const BankOnly = "@"
 
 // RankMark precedes a rank in the Cursor of a query.Closing.

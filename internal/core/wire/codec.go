@@ -11,14 +11,14 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// maxTextBytes is where a text is cut.
+// maxTextBytes is the longest encoded string. Longer ones are truncated.
 const maxTextBytes = 64 << 10
 
 func appendU32(b []byte, n uint32) []byte { return binary.LittleEndian.AppendUint32(b, n) }
 func appendU64(b []byte, n uint64) []byte { return binary.LittleEndian.AppendUint64(b, n) }
 
-// appendFields appends what pointers point to. Numbers and truth values are little endian, in their own size. What has no fixed
-// length stands behind its length in 4 bytes. What may be missing stands behind a truth value. Structs go field by field.
+// appendFields appends the values that fields point to, encoded as the package comment describes. A
+// struct is encoded field by field, without the fields that legacyFields excludes.
 func appendFields(b []byte, fields ...any) []byte {
 	for _, f := range fields {
 		b = appendValue(b, reflect.ValueOf(f).Elem())
@@ -50,7 +50,7 @@ func appendValue(b []byte, v reflect.Value) []byte {
 		if v.Type().Elem().Kind() == reflect.Uint8 {
 			return append(b, v.Bytes()...)
 		}
-		if records, ok := v.Addr().Interface().(*[]ledger.Record); ok { // a batch has thousands
+		if records, ok := v.Addr().Interface().(*[]ledger.Record); ok { // fast path: a batch has thousands
 			b = slices.Grow(b, len(*records)*ledger.RecordSize)
 			for i := range *records {
 				b = append(b, (*records)[i][:]...)
@@ -83,7 +83,8 @@ func appendText(b []byte, s string) []byte {
 	return append(appendU32(b, uint32(len(s))), s...)
 }
 
-// least returns the size of the shortest encoding of a type.
+// minEncodedSize returns the size of the shortest encoding of a type. It lets the decoder reject an
+// impossible list length before it allocates the list.
 func least(t reflect.Type) int {
 	if t == reflect.TypeFor[txn.Block]() {
 		return blockBytes
@@ -165,7 +166,8 @@ func (r *reader) value(v reflect.Value) {
 	}
 }
 
-// count reads the length of a list of at most bound elements, each of at least size bytes.
+// count reads the length of a list. The reader fails if the length is above bound, or if the
+// remaining input is too short for that many elements of size bytes.
 func (r *reader) count(size, bound int) int {
 	n := int(r.Uint32())
 	if n > bound {
@@ -177,7 +179,7 @@ func (r *reader) count(size, bound int) int {
 	return n
 }
 
-// bytes reads a byte string that shares memory with the payload; nil if it is empty.
+// bytes reads a byte string, which shares memory with the payload. It returns nil for an empty one.
 func (r *reader) bytes() []byte {
 	if n := r.count(1, MaxFrameBytes); n > 0 {
 		return r.Bytes(uint64(n))
@@ -187,7 +189,7 @@ func (r *reader) bytes() []byte {
 
 func (r *reader) text() string { return string(r.Bytes(uint64(r.count(1, maxTextBytes)))) }
 
-// list reads a list of arrays, each as it stands in memory.
+// list reads n byte arrays.
 func list[T ledger.Record | ledger.Digest | ledger.TransferID](r *reader, n int) []T {
 	if n == 0 {
 		return nil

@@ -1,26 +1,39 @@
-// Package wire defines the messages between clients and servers, and encodes them as frames.
+// Package wire defines the messages that clients and servers exchange, and encodes them as frames.
 //
-// # A frame
+// # Frame format
 //
-//	4  length of what follows the checksum
-//	4  CRC32C of the same
-//	1  version of the format
-//	1  type of the message (types.go)
-//	   its fields, in the order of the struct (messages.go)
+// A frame has these fields, with their sizes in bytes:
 //
-// Version 8 appends the fields that splits need. A message without them is sent as version 7, which
-// release 0.2.0 reads (version8.go).
+//	4  length of everything after the checksum
+//	4  CRC32C of everything after the checksum
+//	1  format version
+//	1  message type (types.go)
+//	   the message's fields, in the order of its struct (messages.go)
 //
-// Numbers are little endian, in their own size. A truth value is one byte, 0 or 1. A text or a list stands behind its length in 4
-// bytes, and what may be missing behind a truth value. Four messages differ a little: packed.go.
+// Integers are little endian and have the size of their Go type. A boolean is one byte, 0 or 1. A
+// string or a list is preceded by its length in 4 bytes, and an optional value by a boolean. Four
+// messages have hand-written encodings that differ slightly (packed.go).
 //
-// A reader refuses a frame that is too long, ends early, or has a wrong checksum, another version, an unknown type or a field that no
-// encoder writes. Nothing can be read from the connection after that. A message has one encoding: decoders refuse any other, and take
-// any input without panic and without much memory.
+// Version 8 appends the fields that splits need (version8.go), and version 9 appends a request's
+// actors (version9.go). A message is sent in the oldest version that can carry it. That is usually
+// version 7, which release 0.2.0 reads.
 //
-// A few texts inside messages are wire format too: frozen.go.
+// # Invariants
 //
-// A new message takes its struct, a Type and a line in types.go. A change of a field takes a new Version.
+//   - A reader rejects a frame that is too long or truncated, or that has a wrong checksum, an
+//     unknown version or type, or a value that no encoder writes. The connection cannot be read any
+//     further after that.
+//   - A message has exactly one valid encoding.
+//   - Decoding never panics, and allocates at most a small multiple of the input's size.
+//   - A few strings inside messages are part of the wire format, and must not be reworded
+//     (frozen.go).
+//
+// To add a message, declare its struct, and add a Type and a table entry in types.go. Changing a
+// message's fields requires a new Version.
 //
 // Read first: Append and ReadFrame in frame.go, then messages.go.
+//
+// # Where to find things
+//
+//   - Message types: Hello in messages.go, and the types that follow it.
 package wire

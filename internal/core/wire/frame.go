@@ -13,14 +13,14 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// Errors of decoding. All of them mean that the connection cannot be read any further, because
-// the position of the next frame is no longer certain or the peer speaks another language.
+// Decoding errors. After any of them the connection cannot be read any further, because the
+// position of the next frame is uncertain or the peer uses a different protocol.
 var (
 	// ErrVersion says that the frame has another wire format version.
 	ErrVersion = errors.New("wire: unknown format version")
-	// ErrChecksum says that the frame was damaged on its way, or that the peer is no raftbank.
+	// ErrChecksum says that the frame was damaged in transit, or that the peer is not raftbank.
 	ErrChecksum = errors.New("wire: checksum does not match")
-	// ErrTooLarge says that a frame or a list in it is over its bound.
+	// ErrTooLarge says that a frame, or a list in it, exceeds its limit.
 	ErrTooLarge = errors.New("wire: too large")
 	// ErrTruncated says that a frame or a field ends early.
 	ErrTruncated = codec.ErrTruncated
@@ -32,21 +32,22 @@ var (
 	ErrMalformed = codec.ErrMalformed
 )
 
-// HeaderBytes is the size of what stands before a frame's payload: length, checksum, version, type.
+// HeaderBytes is the size of a frame's header: length, checksum, version and type.
 const HeaderBytes = 10
 
-// prefixBytes precede what length and checksum cover.
+// prefixBytes is the size of the length and the checksum, which both cover the rest of the frame.
 const prefixBytes = 8
 
-// firstReadBytes is how much is allocated on the word of a length alone: a stranger cannot have memory reserved by naming a
-// size. The buffer grows as the bytes arrive.
+// firstReadBytes is the most that is allocated for a frame before its bytes arrive, so that an
+// unauthenticated peer cannot reserve memory just by announcing a large length. The buffer then
+// grows as the bytes arrive.
 const firstReadBytes = 64 << 10
 
 // castagnoli is read-only after its construction.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Append appends the whole frame of m to b. A message whose frame would be over MaxFrameBytes is
-// not Append's to refuse: who queues frames checks the length (see package transport).
+// Append appends the frame of m to b. It does not enforce MaxFrameBytes: the caller must check the
+// length before it sends the frame, as package transport does.
 func Append(b []byte, m Message) []byte {
 	start := len(b)
 	b = append(b, make([]byte, prefixBytes)...)
@@ -75,9 +76,9 @@ func appendMessage(b []byte, version byte, m Message) []byte {
 	return b
 }
 
-// ReadFrame reads the next message, which owns its memory.
-// Errors: io.EOF at the end between two frames, ErrTruncated within one, the other errors of this
-// package, and those of r.
+// ReadFrame reads the next message, which shares no memory with r. It returns io.EOF if the input
+// ends between two frames, and ErrTruncated if it ends within one. It can also return this
+// package's other errors, and those of r.
 func ReadFrame(r *bufio.Reader) (Message, error) {
 	return readFrame(r, MaxFrameBytes, firstReadBytes)
 }
@@ -109,7 +110,8 @@ func readFrame(r *bufio.Reader, maxBytes, firstBytes int) (Message, error) {
 	if sum := crc32.Checksum(body, castagnoli); sum != binary.LittleEndian.Uint32(prefix[4:]) {
 		return nil, fmt.Errorf("%w: frame of %d bytes", ErrChecksum, size)
 	}
-	// A newer program that dials learns from the answer which version to speak (docs/reference/formats.md).
+	// Accept a Hello of a slightly newer version. The dialler learns from the reply which version
+	// to use (docs/reference/formats.md).
 	version, typ := body[0], Type(body[1])
 	if typ == TypeHello && (version == ActorsVersion || version == ActorsVersion+1) {
 		version = Version
@@ -140,8 +142,8 @@ func readBody(r *bufio.Reader, size, first int) ([]byte, error) {
 	return body, err
 }
 
-// decode reads the payload of a message, which the message may share. It never panics, and allocates no more than a small multiple
-// of the payload's size.
+// decode decodes a payload. The message may share memory with it. decode never panics, and
+// allocates at most a small multiple of the payload's size.
 func decode(version byte, typ Type, payload []byte) (Message, error) {
 	if !typ.known() {
 		return nil, fmt.Errorf("%w: %d", ErrUnknownType, uint8(typ))

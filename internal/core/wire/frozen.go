@@ -23,7 +23,7 @@ const (
 	frozenOf      = " of "
 )
 
-// Encode returns the notice as Reply.Text and the note of a status answer carry it.
+// Encode returns the notice in the form that Reply.Text and the note of a status answer carry.
 func (n Notice) Encode() string {
 	text := n.Detail
 	switch n.Code {

@@ -6,22 +6,25 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// Versions of the wire format. This build reads and writes both (version8.go), and ActorsVersion.
+// Versions of the wire format. This build reads and writes both (version8.go), as well as
+// ActorsVersion.
 const (
 	Version       = 8
-	LegacyVersion = 7 // that of release 0.2.0, which knows nothing of splits
+	LegacyVersion = 7 // the version of release 0.2.0, which does not support splits
 )
 
-// MaxFrameBytes bounds one frame; a longer one closes the connection.
+// MaxFrameBytes is the largest frame. A receiver closes the connection if it gets a longer one.
 const MaxFrameBytes = 8 << 20
 
-// MaxBatch bounds the records, ids or inquiries of one request.
+// MaxBatch is the most records, ids or inquiries in one request.
 const MaxBatch = 8190
 
-// MaxAsked bounds the ids, accounts or inquiries of a client's question: each may have to be looked up on the disk.
+// MaxQueryItems is the most ids, accounts or inquiries in one query from a client. It is lower than
+// MaxBatch because each of them may need a disk read.
 const MaxAsked = 1024
 
-// MaxCancels bounds the ids of a CancelRequest: a shard takes few of those that it does not know.
+// MaxCancels is the most ids in one CancelRequest. It is low because a shard limits the rate at
+// which it writes tombstones for unknown ids.
 const MaxCancels = 100
 
 // DeferMs is how long a leader lets a transfer without sufficient funds wait for other shards. It
@@ -37,16 +40,16 @@ const (
 	RolePeer   Role = 2
 )
 
-// Hello is the first message of a connection, from the side that dials.
+// Hello is the first message on a connection. The side that dials sends it.
 type Hello struct {
 	Role   Role
 	Bank   txn.BankID // zero from a client
 	KeyID  txn.KeyID  // peers only
 	Server shard.ServerID
 	Nonce  [16]byte // the dialler's challenge
-	Token  string   // of a client; empty: the bank is open. For peers see SetAddr
-	// Legacy says that the frame has LegacyVersion: the dialler cannot follow a split. Both versions
-	// have the same layout, and servers of 0.2.0 accept both.
+	Token  string   // a client's token, which an open bank does not need; for peers see SetAddr
+	// Legacy says that the frame has LegacyVersion, which means that the dialler does not support
+	// splits. Both versions have the same layout, and servers of 0.2.0 accept both.
 	Legacy bool
 }
 
@@ -58,15 +61,16 @@ func (h *Hello) SetAddr(addr string) { h.Token = addr }
 // Addr returns what SetAddr has added to a peer's Hello, or "".
 func (h *Hello) Addr() string { return h.Token }
 
-// SetLogsCallers says in a client's Hello that it has a request log with every payment that it sends.
-// It takes the place of the server's id, which clients do not have and older servers ignore.
+// SetLogsCallers declares in a client's Hello that the client records every payment in its own
+// request log. The flag is stored in Server, which clients do not otherwise set and older servers
+// ignore.
 func (h *Hello) SetLogsCallers() { h.Server = 1 }
 
 // LogsCallers reports whether a client has called SetLogsCallers.
 func (h *Hello) LogsCallers() bool { return h.Role == RoleClient && h.Server == 1 }
 
-// HelloReply answers Hello. For peers both sides then prove that they hold the key: Proof is the
-// HMAC over the dialler's nonce, and the dialler answers with a Proof message over Nonce.
+// HelloReply answers Hello. Two servers also prove to each other that they have the bank's key:
+// Proof is the HMAC of the dialler's nonce, and the dialler replies with a Proof message for Nonce.
 type HelloReply struct {
 	Bank   txn.BankID
 	Server shard.ServerID
@@ -75,12 +79,12 @@ type HelloReply struct {
 	Placement shard.Version
 	Nonce     [16]byte
 	Proof     [32]byte
-	Refuse    string          // why the connection is refused; empty if it is not. With it nothing else is said
-	Keys      []txn.PublicKey // of the server's key file, in its order
+	Refuse    string          // why the connection is refused, or empty; if set, the other fields are not
+	Keys      []txn.PublicKey // the public parts of the server's keys, in the key file's order
 	// Revoked has the ledger.Revocation.Text of each revocation that the server knows.
 	Revoked []string
-	// Topology is the server's configuration without splits: the dialling side compares it with its
-	// own, or learns it.
+	// Topology is the server's configuration without splits. The dialler compares it with its own,
+	// or adopts it if it has none.
 	Topology shard.Topology
 	// Table has the splits that the server has applied. It is not sent with Legacy.
 	Table txn.Table
@@ -93,20 +97,21 @@ type Proof struct {
 	MAC [32]byte
 }
 
-// Raft carries raft messages between two replicas of a shard. From and To are raft ids
-// (server << 32 | incarnation): a message for another incarnation is refused.
+// Raft carries Raft messages between two replicas of a shard. From and To are Raft ids (server <<
+// 32 | incarnation). A replica rejects messages for another incarnation of its server.
 type Raft struct {
 	Shard    shard.ID
 	From, To uint64
 	TimeNs   int64 // the sender's wall clock
-	// Messages are encoded by package replica.
+	// Messages are the encoded Raft messages. This package treats them as opaque bytes.
 	Messages [][]byte
-	// Data, if not nil, has for each message the parts that follow it in the encoding: entries that messages to several
-	// peers share. A decoded frame has everything in Messages.
+	// Data, if not nil, is parallel to Messages. The byte slices in Data[i] are sent directly after
+	// Messages[i], so that messages to several peers can share their log entries without a copy. In
+	// a decoded frame, everything is in Messages.
 	Data [][][]byte
 }
 
-// Size returns the bytes of the i-th message with its data.
+// Size returns the size in bytes of the i-th message, including its Data.
 func (m *Raft) Size(i int) int {
 	n := len(m.Messages[i])
 	if m.Data != nil {
@@ -117,7 +122,7 @@ func (m *Raft) Size(i int) int {
 	return n
 }
 
-// Part returns the messages from the i-th up to but without the j-th, as a frame of their own.
+// Slice returns a Raft message that carries only the messages in [i, j).
 func (m *Raft) Part(i, j int) *Raft {
 	p := &Raft{Shard: m.Shard, From: m.From, To: m.To, TimeNs: m.TimeNs, Messages: m.Messages[i:j]}
 	if m.Data != nil {
@@ -126,54 +131,56 @@ func (m *Raft) Part(i, j int) *Raft {
 	return p
 }
 
-// ReplicaState says how far a replica's directory has come.
+// ReplicaState says whether a replica's data directory belongs to a Raft group yet.
 type ReplicaState uint8
 
 // Replica states.
 const (
 	ReplicaEmpty       ReplicaState = 1 // has never been part of a group
 	ReplicaInitialised ReplicaState = 2 // has a membership and perhaps a log
-	ReplicaJoining     ReplicaState = 3 // empty, and started to take the place of its server's earlier incarnation
+	ReplicaJoining     ReplicaState = 3 // is empty, and is to replace its server's earlier incarnation
 )
 
-// Probe asks the other replicas of a shard what they are, before the first vote of a process.
+// Probe asks another replica of the shard for its state, and for its Verdict on the sender. A
+// starting server sends probes before it casts any Raft vote, to find out whether it may take part.
 type Probe struct {
 	Shard       shard.ID
 	Server      shard.ServerID
 	Incarnation uint32
 	State       ReplicaState
-	Term        uint64 // of the asker's HardState
-	LastIndex   uint64 // of the asker's log
-	// Known is the newest entry that the asker's disk knows as committed; the zero value: none.
+	Term        uint64 // from the sender's HardState
+	LastIndex   uint64 // last index of the sender's log
+	// Known is the newest entry that the sender has recorded on disk as committed, or zero.
 	Known ledger.EntryID
-	// Founding are the raft ids that founded the asker's group, if it is initialised: what a group is known by.
+	// Founding are the Raft ids that founded the sender's group, if it is initialised. They
+	// identify the group.
 	Founding []uint64
 }
 
-// Checkpoint tells the other replicas of a shard up to which entry the sender's checkpoint reaches: it will
-// never need that entry or one before it. There is no answer.
+// Checkpoint announces to the other replicas of a shard that the sender has a checkpoint at Index.
+// It will never need that entry or an earlier one from them. There is no reply.
 type Checkpoint struct {
 	Shard shard.ID
-	From  uint64 // raft id
+	From  uint64 // the sender's Raft id
 	Index uint64
-	Term  uint64 // of entry Index
-	// Point is the sender's newest hash point, for the others to compare; the zero value: none yet.
+	Term  uint64 // term of the entry at Index
+	// Point is the sender's newest hash point, or zero. The receivers compare it with their own.
 	Point ledger.HashPoint
 }
 
-// Verdict is what the asked replica makes of the asker.
+// Verdict is a replica's answer to whether the sender of a Probe may take part in its group.
 type Verdict uint8
 
 // Verdicts.
 const (
 	VerdictOK         Verdict = 1
-	VerdictStranger   Verdict = 2 // the group exists and the asker's incarnation is not in it
-	VerdictRolledBack Verdict = 3 // the asker's term or last index is below what it once acknowledged
-	VerdictForeign    Verdict = 4 // the asker belongs to another shard or configuration
-	VerdictReplaced   Verdict = 5 // the asker's incarnation was removed from the group for good
+	VerdictStranger   Verdict = 2 // the group exists, and the prober's incarnation is not in it
+	VerdictRolledBack Verdict = 3 // the prober's term or last index is below what it once acknowledged
+	VerdictForeign    Verdict = 4 // the prober belongs to another shard or configuration
+	VerdictReplaced   Verdict = 5 // the prober's incarnation was permanently removed from the group
 )
 
-// ProbeReply answers Probe.
+// ProbeReply answers Probe. The fields up to Founding describe the replica that replies.
 type ProbeReply struct {
 	Shard       shard.ID
 	Server      shard.ServerID
@@ -181,54 +188,60 @@ type ProbeReply struct {
 	State       ReplicaState
 	Term        uint64
 	LastIndex   uint64
-	Lead        uint64   // raft id of the leader that the sender follows, or is; 0: none
-	Members     []uint64 // raft ids of the group as the sender has applied it, if initialised
-	Founding    []uint64 // those that founded it
-	About       uint64   // raft id of the asker: a late answer may reach another incarnation
+	Lead        uint64   // Raft id of the current leader, or 0 if unknown
+	Members     []uint64 // Raft ids of the applied membership, if initialised
+	Founding    []uint64 // Raft ids of the group's founders
+	About       uint64   // the prober's Raft id, since a late reply may reach another incarnation
 	Verdict     Verdict
-	// What the verdict rests on, for the message to the user.
+	// RememberedTerm and RememberedIndex are what the prober once acknowledged. They explain
+	// VerdictRolledBack to the operator.
 	RememberedTerm, RememberedIndex uint64
-	// Lacks is the Known of the probe if the sender's log does not hold that entry; the zero value: it does, or cannot tell.
+	// Lacks repeats Probe.Known if the replying replica's log lacks that entry. It is zero if the
+	// log has the entry, or if the replica cannot determine that.
 	Lacks ledger.EntryID
-	// Lost are the raft ids of voters that have lost their data, if they leave no majority.
+	// Lost are the Raft ids of the voters that have lost their data. It is set only if the
+	// remaining voters are no majority.
 	Lost []uint64
 }
 
-// Greet asks a server of another shard what that shard knows of the asker's log (docs/internals/protocol.md, section 10).
+// Greet asks a server of another shard what that shard has recorded about the sender's log, so that
+// the sender can detect lost data (docs/internals/protocol.md, section 10).
 type Greet struct {
-	Shard shard.ID // of the asker
-	Term  uint64   // of the asking leader; 0: a server asks whose cluster has no log yet
-	// Known is the newest entry of the asked shard's log that the asker's shard knows; the zero value: none.
+	Shard shard.ID // the sender's shard
+	Term  uint64   // the sending leader's term; 0 from a server whose cluster has no log yet
+	// Known is the newest entry of the receiver's log that the sender's shard has recorded, or
+	// zero.
 	Known ledger.EntryID
-	Table txn.Table // of the asker
+	Table txn.Table // the sender's placement table
 }
 
-// GreetState says what a GreetReply is worth.
+// GreetState is the status of a GreetReply.
 type GreetState uint8
 
 // Greet states.
 const (
-	// GreetAnswered: Witness is what the shard's log says.
+	// GreetAnswered means that Witness is set from the shard's log.
 	GreetAnswered GreetState = 1
-	// GreetNotLeader: ask the leader, if it is named.
+	// GreetNotLeader means that the greeting must go to the leader, which Leader names if it is
+	// known.
 	GreetNotLeader GreetState = 2
-	// GreetEmpty: the sender's own directory is empty, so it knows of nobody.
+	// GreetEmpty means that the replying server's directory is empty, so it has no witnesses.
 	GreetEmpty GreetState = 3
 )
 
 // GreetReply answers Greet.
 type GreetReply struct {
-	Shard   shard.ID // of the sender
-	Term    uint64   // of the Greet
+	Shard   shard.ID // the replying shard
+	Term    uint64   // repeats Greet.Term
 	State   GreetState
 	Leader  shard.ServerID // with GreetNotLeader; 0: unknown
 	Witness ledger.Witness // with GreetAnswered
-	Table   txn.Table      // of the sender, with GreetAnswered
+	Table   txn.Table      // with GreetAnswered: the replying shard's table
 }
 
 // Header is common to all requests.
 type Header struct {
-	Request uint64 // the caller's number; comes back in the reply
+	Request uint64 // chosen by the caller, and repeated in the reply
 	Shard   shard.ID
 	// Placement is the version of the table by which the caller routed the request.
 	Placement shard.Version
@@ -239,7 +252,7 @@ type Header struct {
 
 func (h *Header) header() *Header { return h }
 
-// HeaderOf returns the header of a request, or nil if m is no request.
+// HeaderOf returns the header of a request, or nil if m is not a request.
 func HeaderOf(m Message) *Header {
 	if r, ok := m.(interface{ header() *Header }); ok {
 		return r.header()
@@ -247,19 +260,21 @@ func HeaderOf(m Message) *Header {
 	return nil
 }
 
-// TransferRequest asks for transfers whose accounts are all on one shard. Again says that a copy may have been
-// taken before, so that the leader looks for the outcomes before it proposes; without it a known id is answered
-// all the same, by way of the log.
+// TransferRequest submits single-shard transfers.
 type TransferRequest struct {
 	Header
+	// Again says that a copy may have been received before, so the leader looks up the ids before
+	// it proposes them. It is only an optimization: without it, a known id gets the same answer
+	// when its entry is applied.
 	Again   bool
 	Records []ledger.Record
-	// Restricted is not sent. The server that receives the request sets it if the sender's token may pay
-	// from the bank's own accounts only by refunds, and only from those that the chart allows.
+	// Restricted is not sent. The receiving server sets it if the sender's token may pay from
+	// company accounts only by refunds, and only from those that the chart allows.
 	Restricted bool
 }
 
-// PrepareRequest asks one participant for its votes. There is a digest for each operation of Records. Again is as in TransferRequest.
+// PrepareRequest asks one participant for its votes. Digests has one digest for each operation in
+// Records. Again is as in TransferRequest.
 type PrepareRequest struct {
 	Header
 	Again   bool
@@ -277,8 +292,9 @@ type ChangeRequest struct {
 	Changes []ledger.Change
 }
 
-// FinishRequest carries certified facts to a participant, which finishes every transfer that they
-// decide. It is answered with StatusOK once taken; the facts need no further reply.
+// FinishRequest delivers certificates to a participant, which finishes every transfer that they
+// decide. The only reply is its status. StatusOK means that the leader has received the
+// certificates, not that it has applied them.
 type FinishRequest struct {
 	Header
 	Blocks []txn.Block
@@ -287,12 +303,13 @@ type FinishRequest struct {
 // Inquiry names one transfer of an InquireRequest.
 type Inquiry = txn.Inquiry
 
-// InquireRequest asks a participant what it knows. P, C and A are answered by any replica, with a
-// certificate; NONE only linearizably, by the leader. With Poison, NONE becomes A through the log.
+// InquireRequest asks a participant for the state of transfers. Any replica can answer Prepared,
+// Committed or Aborted, with a certificate. Only the leader can answer None, after a linearizable
+// read. With Poison, the leader first changes None to Aborted by logging a tombstone.
 type InquireRequest struct {
 	Header
 	Poison bool
-	Reason ledger.Reason // of the tombstone: ReasonCancelled or ReasonTimedOut
+	Reason ledger.Reason // for the tombstone: ReasonCancelled or ReasonTimedOut
 	Items  []Inquiry
 }
 
@@ -309,9 +326,10 @@ type CancelRequest struct {
 	IDs []ledger.TransferID
 }
 
-// BalanceRequest reads accounts: strongly (section 7, leader only), or from what the asked replica
-// has applied. Unlike query.Accounts, a strong read first settles the transfers that are prepared on
-// the accounts, which needs their other shards.
+// BalanceRequest reads accounts. A strong read goes to the leader (docs/internals/protocol.md,
+// section 7). Any other read returns what the receiving replica has applied. Unlike query.Accounts,
+// a strong read first settles the transfers that are prepared on the accounts, which requires their
+// other participants.
 type BalanceRequest struct {
 	Header
 	Strong   bool
@@ -321,14 +339,15 @@ type BalanceRequest struct {
 // AuditStep is what an AuditRequest asks for (docs/internals/protocol.md, section 9).
 type AuditStep uint8
 
-// Steps of an audit, in their order. Void is sent instead of the last two if one shard did not confirm.
+// Steps of an audit, in order. If a shard does not confirm, AuditVoid is sent instead of
+// AuditRelease and AuditCollect.
 const (
-	AuditAllocate AuditStep = 1 // the first shard: a number, certified
-	AuditBarrier  AuditStep = 2 // cut the log at the number and withhold
-	AuditConfirm  AuditStep = 3 // linearizably: does the shard still withhold for the number?
-	AuditRelease  AuditStep = 4 // all have confirmed: stop withholding
-	AuditCollect  AuditStep = 5 // the shard's part of the total at the cut: Reply.Body is an api.ShardAudit
-	AuditVoid     AuditStep = 6 // stop withholding: the audit proves nothing
+	AuditAllocate AuditStep = 1 // get a certified audit number from the first shard
+	AuditBarrier  AuditStep = 2 // make the cut for that number, and begin to withhold replies
+	AuditConfirm  AuditStep = 3 // check linearizably that the shard still withholds for the number
+	AuditRelease  AuditStep = 4 // stop withholding, because all shards have confirmed
+	AuditCollect  AuditStep = 5 // get the subtotal at the cut: Reply.Body is an api.ShardAudit
+	AuditVoid     AuditStep = 6 // stop withholding, because the attempt has failed
 )
 
 // AuditRequest asks a shard's leader for one step of an audit. The reply has one result.
@@ -342,8 +361,9 @@ type AuditRequest struct {
 // QueryKind says what a QueryRequest asks for. Package internal/serverapi/query declares the kinds.
 type QueryKind uint8
 
-// QueryRequest reads from a shard: linearizably from the leader if it is Strong, and otherwise what
-// the asked replica has applied. The kind's declaration says what the later fields mean.
+// QueryRequest reads from a shard: linearizably from the leader if Strong is set, and otherwise
+// from the receiving replica's applied state. The declaration of Kind defines what the other fields
+// mean.
 type QueryRequest struct {
 	Header
 	Kind     QueryKind
@@ -365,8 +385,8 @@ type TableRequest struct {
 	Table txn.Table
 }
 
-// AdminRequest asks one server something rare; Body and the reply's Body are JSON of the types in
-// package serverapi, named by Kind (see the Admin constants).
+// AdminRequest is an administrative request to one server. Body and the reply's Body are JSON, and
+// Kind determines their types (see the Admin constants).
 type AdminRequest struct {
 	Header
 	Kind string
@@ -386,24 +406,25 @@ const (
 	AdminGrow      = "grow"      // the steps of a split: see grow.go in package serverapi
 )
 
-// Status is how a server took a request as a whole.
+// Status is a server's response to a request as a whole.
 type Status uint8
 
-// Statuses. Only StatusLost and no answer at all leave open whether something was applied:
-// after NotLeader, Busy, WrongShard, NotReady and BadRequest nothing of the unanswered items was appended.
+// Statuses. NotLeader, Busy, WrongShard, NotReady and BadRequest guarantee that none of the
+// unanswered items was appended to the log. Only StatusLost, or the lack of a reply, leaves their
+// outcome unknown.
 const (
 	StatusOK         Status = 1
-	StatusNotLeader  Status = 2 // Leader may name who is
-	StatusBusy       Status = 3 // over a bound; try again later
-	StatusWrongShard Status = 4 // the server's map disagrees: no vote, no state
-	StatusNotReady   Status = 5 // forming its group, replaying, or refusing to serve: Text says why
+	StatusNotLeader  Status = 2 // Reply.Leader names the leader, if it is known
+	StatusBusy       Status = 3 // a limit was reached; retry later
+	StatusWrongShard Status = 4 // the server's placement table differs; this is not a vote
+	StatusNotReady   Status = 5 // forming its group, replaying or refusing to serve; Text says why
 	StatusBadRequest Status = 6 // Text says what is wrong
-	StatusLost       Status = 7 // leadership lost after appending: ask again with the same ids
+	StatusLost       Status = 7 // leadership was lost after appending; retry with the same ids
 )
 
 // Result is the answer to one item of a request.
 type Result struct {
-	Item      uint32 // position in the request
+	Item      uint32 // the item's position in the request
 	Code      ledger.ResultCode
 	State     ledger.TransferState
 	Reason    ledger.Reason
@@ -411,19 +432,22 @@ type Result struct {
 	Available ledger.Amount
 	Epoch     uint32
 	Index     uint64
-	Row       uint64   // of a hold that was placed
-	TimeNs    int64    // when State was entered, by the clock of the leader of then, if the request found it so; else 0
-	Content   *Content // StatusRequest: the content that the shard holds under the id; nil: it knows of none
+	Row       uint64 // for a hold that was placed: its position in the history
+	// TimeNs is when State was entered, by the clock of the leader at that time. It is 0 if this
+	// request caused that.
+	TimeNs int64
+	// Content is what the shard has under the id, or nil. Only a StatusRequest gets it.
+	Content *Content
 }
 
-// Content is the content that a shard holds under an id: apart from Result, for replies have thousands of results
-// without.
+// Content is the content that a shard has stored under an id. It is a separate struct to keep
+// Result small, because a reply can have thousands of results without content.
 type Content struct {
-	Records []ledger.Record // none: it is a tombstone's, and only the digest is known
+	Records []ledger.Record // empty for a tombstone, which has only the digest
 	Digest  ledger.Digest
 }
 
-// ContentOf returns the content of a transfer's state, nil if it has none: an id that is not known, or a wildcard.
+// ContentOf returns the content in an outcome, or nil for an unknown id or a wildcard tombstone.
 func ContentOf(o *ledger.Outcome) *Content {
 	if !o.HasRecord && o.Digest == (ledger.Digest{}) {
 		return nil
@@ -446,36 +470,37 @@ type Balance struct {
 	CreditLine ledger.Amount
 }
 
-// Run names items of a request that follow each other.
+// Run is a range of consecutive items of a request.
 type Run struct {
 	First, Count uint32
 }
 
-// Reply answers any request. Items may be answered in several replies (a deferred transfer comes
-// later); a request is over when every item has been answered, or on a Status other than OK, which
-// holds for all items that are still open.
+// Reply answers any request. A request can get several replies, for example because a deferred
+// transfer is answered later. It is complete when every item has been answered, or when a reply has
+// a Status other than StatusOK, which applies to all items that are still unanswered.
 //
-// A reply to request 0 answers nothing: a leader that is slow says with it that it works at what was asked over this
-// connection.
+// A reply to request 0 is a keepalive. A slow leader sends it to show that it is still working on
+// the connection's requests.
 //
-// Of a TransferRequest the transfers that committed are named in runs, and only the others have a result
-// each. One that had committed before the request may have either.
+// The reply to a TransferRequest lists the committed transfers as runs, and has a Result only for
+// each of the others. A transfer that had committed before the request may appear in either form.
 type Reply struct {
 	Request   uint64
 	Status    Status
-	Leader    shard.ServerID // with StatusNotLeader: who leads, 0 if unknown
+	Leader    shard.ServerID // with StatusNotLeader: the leader, or 0 if unknown
 	Text      string
-	Committed []Run // answers TransferRequest; in ascending order, disjoint, none empty
-	Voted     []Run // answers PrepareRequest, likewise: what this shard voted YES on and is still in P
+	Committed []Run // for a TransferRequest: ascending, disjoint and not empty
+	Voted     []Run // for a PrepareRequest, in the same form: the items that are prepared
 	Results   []Result
-	Blocks    []txn.Block // certificates for what PREPARE and INQUIRE were answered, in the order of the items
+	Blocks    []txn.Block // certificates for PREPARE and INQUIRE, in the order of the items
 	Balances  []Balance
-	// Of the answering replica, with Balances. Applied is the index as of which they stand; a strong read
-	// also shows what was pending there and has been finished since.
+	// Term, Applied and Role describe the replica that returned Balances. The balances are as of
+	// the log index Applied. A strong read also includes the transfers that were pending at that
+	// index and have been finished since. SetCommitNs uses Applied for another purpose.
 	Term, Applied uint64
 	Role          uint8  // raft.StateType
-	Body          []byte // AdminRequest: JSON
-	// Table is the shard's placement table, for a caller that has another version. A table without
-	// splits is that of the first version, and is not sent.
+	Body          []byte // JSON for an AdminRequest; see also caps.go and status.go
+	// Table is the shard's placement table, for a caller that has a different version. The founding
+	// table has no splits, and is not sent.
 	Table txn.Table
 }

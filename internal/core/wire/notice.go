@@ -12,7 +12,7 @@ type NoticeCode uint8
 
 // Codes of a Notice.
 const (
-	NoticeOther    NoticeCode = iota // only people read it
+	NoticeOther    NoticeCode = iota // has no meaning to programs
 	NoticeLostData                   // the alarm: committed entries are lost, and the shard stops
 	NoticeWaiting                    // a starting server has not heard from some of its peers
 )

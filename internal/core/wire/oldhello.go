@@ -7,7 +7,7 @@ import (
 	"hash/crc32"
 )
 
-// Release 0.1.0 closes a connection without a word when it sees a later frame version. It can
+// Release 0.1.0 closes the connection without a reply when it sees a later frame version. It can
 // only be recognised by its reply to a Hello of its own version.
 const (
 	firstVersion    = 2

@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// packed is a message whose encoding is not that of its fields in their order (codec.go).
+// packed is a message with a hand-written encoding, instead of the generic one in codec.go.
 type packed interface {
 	Message
 	appendTo(b []byte) []byte
@@ -85,7 +85,7 @@ func (m *Reply) decode(r *reader) {
 	r.fields(&m.Balances, &m.Term, &m.Applied, &m.Role, &m.Body)
 }
 
-// appendResults appends results field by field: a hold has one each.
+// appendResults encodes results without reflection, because a batch of holds has one for each hold.
 func appendResults(b []byte, results []Result) []byte {
 	b = appendU32(b, uint32(len(results)))
 	for i := range results {
@@ -125,7 +125,7 @@ func (r *reader) results() []Result {
 	return out
 }
 
-// checkRuns refuses runs of a batch's items that are empty, overlap or are out of order.
+// checkRuns fails the reader if runs are empty, overlap, are out of order or go beyond MaxBatch.
 func (r *reader) checkRuns(runs []Run) {
 	end := uint64(0)
 	for _, v := range runs {
@@ -137,7 +137,8 @@ func (r *reader) checkRuns(runs []Run) {
 	}
 }
 
-// appendBlocks appends certificates: the MAC stands before the votes, of which there are thousands.
+// appendBlocks appends certificate blocks. Unlike appendValue, it puts a block's MAC before its
+// votes.
 func appendBlocks(b []byte, blocks []txn.Block) []byte {
 	b = appendU32(b, uint32(len(blocks)))
 	for i := range blocks {

@@ -2,10 +2,11 @@ package wire
 
 import "raftbank/internal/core/txn"
 
-// itemBytes is about the memory of one thing that a message names.
+// itemBytes is the approximate memory of one item of a message.
 const itemBytes = 80
 
-// Items returns how many things a message names, in lists or in a text: for estimates of what it costs.
+// Items returns the number of items in a message, for estimating its cost. A string or a body
+// counts as one item per itemBytes.
 func Items(m Message) int {
 	switch m := m.(type) {
 	case *TransferRequest:
@@ -72,7 +73,7 @@ func blockItems(blocks []txn.Block) int {
 	return n
 }
 
-// MemoryOf estimates the memory of a message that waits.
+// MemoryOf estimates how many bytes a decoded message occupies while it is queued.
 func MemoryOf(m Message) int {
 	n := 128 + itemBytes*(Items(m)+len(actorsOf(m))) + actorsOf(m).Bytes()
 	switch m := m.(type) {

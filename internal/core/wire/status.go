@@ -7,7 +7,7 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// This file has what replies say beyond what version 0.2.0 reads of them.
+// This file adds information to replies in ways that clients of release 0.2.0 tolerate.
 
 // SetLevel adds the shard's format level to the reply to a StatusRequest.
 func (m *Reply) SetLevel(level uint32) { m.Body = binary.LittleEndian.AppendUint32(nil, level) }
@@ -36,8 +36,9 @@ func (m *Reply) SetCommitNs(ns int64) { m.Applied = uint64(ns) }
 func (m *Reply) CommitNs() int64 { return int64(m.Applied) }
 
 // HideVote makes the result of a StatusRequest say None instead of Prepared. It is for transfers
-// with more than two participants. Clients of 0.2.0 may overlook some of those, and would take the
-// votes of the rest for a commit. They now see a transfer that is not finished, which is true.
+// with more than two participants. Clients of 0.2.0 may overlook some of the participants, and
+// would take the votes of the rest for a commit. With the vote hidden, they correctly see a
+// transfer that is not finished.
 func (r *Result) HideVote() {
 	if r.State == ledger.Prepared {
 		r.State = ledger.None
@@ -53,7 +54,7 @@ func (r *Result) StoredState() ledger.TransferState {
 	return r.State
 }
 
-// MaxLookedUp is how many ids a lookup has at most.
+// MaxLookedUp is the most ids in one lookup. One further item is taken by lookupMark.
 const MaxLookedUp = MaxAsked - 1
 
 // lookupMark is the first id of a lookup. It is not the zero id, because a released client sends

@@ -2,7 +2,7 @@ package wire
 
 import "fmt"
 
-// Type tells messages apart on the wire. The numbers are wire format.
+// Type identifies the kind of message in a frame. The numbers are part of the wire format.
 type Type uint8
 
 // Message types.
@@ -17,7 +17,7 @@ const (
 	// TypeCheckpointAsk and TypeCheckpointPart move a checkpoint to a replica that is too far behind.
 	TypeCheckpointAsk  Type = 8
 	TypeCheckpointPart Type = 9
-	// TypeGreet and TypeGreetReply tell a shard what another one knows of its log.
+	// TypeGreet and TypeGreetReply let a shard learn what another shard has recorded about its log.
 	TypeGreet      Type = 10
 	TypeGreetReply Type = 11
 	TypeTransfer   Type = 16
@@ -35,7 +35,7 @@ const (
 	TypeTable      Type = 28
 )
 
-// messages says of every Type how it is called and what it is.
+// messages has the name and the constructor of each Type.
 var messages = [...]struct {
 	name  string
 	empty func() Message
@@ -73,7 +73,7 @@ func empty[T any, P interface {
 	return P(new(T))
 }
 
-// New returns an empty message of a type, nil if there is none.
+// New returns an empty message of a type, or nil if the type is unknown.
 func New(t Type) Message {
 	if !t.known() {
 		return nil
@@ -91,7 +91,8 @@ func (t Type) String() string {
 	return fmt.Sprintf("type-%d", uint8(t))
 }
 
-// Message is anything that travels in a frame: pointers to the types of this package (*Hello, *Reply, ...).
+// Message is the content of a frame: a pointer to one of this package's message types, such as
+// *Hello or *Reply.
 type Message interface{ kind() Type }
 
 // TypeOf returns a message's type byte.

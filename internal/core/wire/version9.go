@@ -12,8 +12,8 @@ const ActorsVersion = 9
 // MaxActorRuns bounds Header.Actors.
 const MaxActorRuns = 256
 
-// SetReadsActors tells a client that the server reads ActorsVersion. It takes the place of the proof,
-// which only peers get.
+// SetReadsActors announces to a client that the server reads ActorsVersion. The flag is stored in
+// Proof, which only peers need.
 func (h *HelloReply) SetReadsActors() { h.Proof[0] = ActorsVersion }
 
 // ReadsActors reports whether the reply to a client's Hello comes from SetReadsActors.
