@@ -15,4 +15,8 @@
 //  5. calls Lane.Shed after Lane.Take, to give up transfers under overload.
 //
 // Read lane.go first, then window.go and load.go.
+//
+// # Where to find things
+//
+//   - Detecting overload in a client: Tick in load.go.
 package lane

@@ -69,7 +69,7 @@ func (l *Lane[E]) dropFront(n int) {
 	l.queue = l.queue[n:]
 }
 
-// Take removes as many entries as the window has room for, and returns them in a new slice together
+// Take removes as many entries as fit into the window, and returns them in a new slice together
 // with the largest number that one request should carry. Some of them may no longer be pending.
 //
 // The oldest entries go first. The exception is a congested lane whose oldest entry is late: not
@@ -99,8 +99,8 @@ func (l *Lane[E]) Take(now uint64) (entries []E, perRequest int) {
 }
 
 // Backlogged reports whether the queue exceeds the window, not counting a batch of the given size:
-// a large batch that waits only for itself is not overload. Take passes over late transfers by this
-// rule, and the caller must shed by it too, so that none of them waits in vain.
+// a large batch that waits only for itself is not overload. Take skips late transfers by this rule.
+// The caller must shed by the same rule, or a skipped transfer would be neither sent nor given up.
 func (l *Lane[E]) Backlogged(batchSize int) bool { return len(l.queue)-batchSize > l.window.size }
 
 // Shed offers the pending entries to giveUp, oldest first, and stops at the first one that is still

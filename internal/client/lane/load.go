@@ -1,7 +1,8 @@
 package lane
 
 const (
-	periodTicks   = 25 // between two measurements of the backlog
+	periodTicks = 25 // between two measurements of the backlog
+	// growthPeriods is for how many periods in a row the backlog must grow to count as overload.
 	growthPeriods = 3
 	// maxOverloadTicks is the time after which overload has to be detected again. Callers that retry
 	// at once would otherwise keep it going, although they would be served if they waited.
@@ -27,7 +28,7 @@ type Load struct {
 	served int  // transfers that ended with an outcome in this period
 	busy   bool // a server answered BUSY in this period
 
-	backlog     int    // when this period began
+	backlog     int    // the backlog when this period began
 	grown       int    // consecutive periods in which the backlog grew
 	grownServed int    // transfers that were served in those periods
 	stallTick   uint64 // end of the last period without a reply

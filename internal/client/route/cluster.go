@@ -35,7 +35,7 @@ type Cluster struct {
 	pausedUntil uint64 // tick
 	hops        int    // consecutive refusals that named a leader
 	refusals    uint64 // consecutive refusals
-	refusal     string // the reason that a server gave last
+	refusal     string // the reason for the latest refusal
 }
 
 // New returns a cluster without connections. The configuration must not change afterwards.

@@ -14,4 +14,8 @@
 // A wrong choice of server only costs time, because a server that does not lead refuses the request.
 //
 // Read cluster.go first.
+//
+// # Where to find things
+//
+//   - Choosing the server that a client sends to: Target in cluster.go.
 package route

@@ -74,7 +74,8 @@ func (s *Server) Down(now uint64, cause Cause, reason string) {
 // Heard reports any message from the server, which ends a suspicion.
 func (s *Server) Heard(now uint64, r *wire.Reply) {
 	s.heardTick, s.suspectUntil, s.failures = now, 0, 0
-	// A reply to no request is a heartbeat: the server is slow, but it may say that it leads.
+	// A reply to request 0 is a keepalive from a slow server, which may also say that it is the
+	// leader.
 	if r.Request == 0 && r.Leader == s.id && s.cluster.leader == nil {
 		s.cluster.leader = s
 	}

@@ -39,7 +39,7 @@ var auditNames = [...]string{
 	auditRelease: "RELEASE", auditCollect: "COLLECT", auditVoid: "VOID",
 }
 
-// Pauses between two numbers, in ticks.
+// The pause between two attempts, in ticks.
 const (
 	auditPause    = 2  // doubled with every failed attempt
 	maxAuditPause = 50 // 500 ms
@@ -55,28 +55,28 @@ type Audit struct {
 	Abandoned []uint32
 }
 
-// audit is one audit in progress (docs/internals/protocol.md, section 9). It succeeds once every shard has
-// answered BARRIER and has then confirmed that it is still paused. At the instant of the last
-// BARRIER, no client had then learned of anything beyond the cut.
+// audit is one audit in progress (docs/internals/protocol.md, section 9). It succeeds once every
+// shard has answered BARRIER and has then confirmed that it is still paused. That proves that, at
+// the instant of the last BARRIER, no client had learned of anything beyond any shard's cut.
 type audit struct {
 	phase   auditPhase
 	number  uint32
 	blocks  []txn.Block // the number's certificate
 	retries int
-	waiting bool       // pauses before the next number
-	open    []*cluster // have not answered in this phase
+	waiting bool       // in the pause before the next attempt
+	open    []*cluster // the clusters that have not answered in this phase
 	parts   map[shard.ID][]byte
-	why     string // the last attempt failed
+	why     string // why the last attempt failed
 
 	abandoned []uint32 // as in Audit
 }
 
-// Audit takes the total of the whole bank at one cut.
+// Audit begins an audit, which computes a consistent total over all shards.
 func (e *Engine) Audit() OpID {
 	return e.beginOp(&op{kind: opAudit, audit: &audit{parts: map[shard.ID][]byte{}}}, e.o.AuditTicks)
 }
 
-// askAudit begins a phase: answers of earlier ones no longer count.
+// askAudit begins a phase. Answers to earlier phases are ignored from now on.
 func (e *Engine) askAudit(o *op, phase auditPhase) {
 	a := o.audit
 	o.closeItems()
@@ -145,7 +145,8 @@ func (e *Engine) onAudit(it *item, reply *wire.Reply) {
 	}
 }
 
-// auditAnswer reports whether the phase can continue. If not, it has begun another one.
+// auditAnswer checks a shard's answer, and reports whether the phase can continue. If not, it has
+// already voided the attempt or scheduled the next one.
 func (e *Engine) auditAnswer(o *op, from *cluster, res *wire.Result, reply *wire.Reply) bool {
 	a := o.audit
 	want := ledger.ResultWithholding
@@ -183,7 +184,7 @@ func (e *Engine) auditAnswer(o *op, from *cluster, res *wire.Result, reply *wire
 	return false
 }
 
-// nextNumber begins again, after a pause.
+// nextNumber abandons the current audit number, and schedules a new attempt after a pause.
 func (e *Engine) nextNumber(o *op) {
 	if a := o.audit; a.number != 0 {
 		a.abandoned = append(a.abandoned, a.number)
@@ -194,7 +195,7 @@ func (e *Engine) nextNumber(o *op) {
 	e.arm(uint64(min(auditPause<<min(o.audit.retries, 8), maxAuditPause)), timerAudit, uint64(o.id))
 }
 
-// resumeAudit ends the pause.
+// resumeAudit begins the attempt that nextNumber has scheduled.
 func (e *Engine) resumeAudit(o *op) {
 	if o.audit != nil && o.audit.waiting {
 		e.askAudit(o, auditAllocate)

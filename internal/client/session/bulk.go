@@ -16,7 +16,7 @@ type bulk struct {
 	op      *op
 	request *request
 	records []ledger.Record
-	places  []uint32 // of the records in the batch; nil: consecutive, starting at first
+	places  []uint32 // positions of the records in the batch; nil if they are consecutive from first
 	first   uint32
 }
 

@@ -11,13 +11,14 @@ import (
 
 // Call is one request whose reply is returned to the caller unchanged.
 type Call struct {
-	Shard  shard.ID       // its leader is asked, unless Server is set
+	Shard  shard.ID       // the shard whose leader is asked, unless Server is set
 	Server shard.ServerID // the only server to ask, whatever its role
 	Ticks  uint64         // how long to wait: default DeadlineTicks
 	// LongDeadline makes the call wait at least AuditTicks.
 	LongDeadline bool
-	// Version is that of the placement table by which the caller chose the shard. If the engine has
-	// or learns a newer table, the call ends with Result.Outdated. 0: the call suits any version.
+	// Version is the version of the placement table by which the caller chose the shard, or 0 if
+	// the call suits any version. If the engine has or learns a newer table, the call ends with
+	// Result.Outdated.
 	Version shard.Version
 	// Build returns the request with the given header. It is called again for every retry.
 	Build func(wire.Header) wire.Message

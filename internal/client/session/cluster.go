@@ -14,13 +14,13 @@ type cluster struct {
 	id    shard.ID
 	route *route.Cluster
 
-	lane     *lane.Lane[*item] // single-shard transfers, sent when the window has room
+	lane     *lane.Lane[*item] // single-shard transfers, sent as the window allows
 	ready    []*item           // all other items, sent with the next flush
 	finishes lane.Finishes
 	lookups  lookups
 
 	addedTick uint64 // when the engine learned of the cluster
-	delivery  *op    // of the engine's table, while the shard is known to be behind
+	delivery  *op    // the call that sends the engine's table to a shard that is behind
 	probing   bool
 	level     formatLevel
 	stalled   []*request // transfers and PREPAREs that were sent to a silent server, oldest first
@@ -98,8 +98,9 @@ func (e *Engine) connect() {
 }
 
 // unanswered handles a request that has waited for AnswerTicks. While its server shows signs of
-// life the request gets more time, because a copy would only add to the server's load. If the server
-// is silent, another replica is asked who leads. The request stays open, so a late reply counts.
+// life the request gets more time, because a copy would only add to the server's load. If the
+// server is silent, the engine probes another replica to find the leader. The request stays open,
+// so a late reply counts.
 func (e *Engine) unanswered(r *request) {
 	if !r.awaited() {
 		e.forget(r)

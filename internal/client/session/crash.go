@@ -8,33 +8,36 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// Crash points of docs/internals/protocol.md, section 11. Point 9, a client that lies, is not a crash.
+// The crash points of docs/internals/protocol.md, section 11. Point 9 is a dishonest client, which
+// is not a crash.
 const (
 	crashBeforeSend   = 1
 	crashAfterFirst   = 2 // one PREPARE has arrived
-	crashAfterAll     = 3 // every PREPARE has arrived, no reply is read
-	crashBeforeFinish = 4 // all votes are in
+	crashAfterAll     = 3 // every PREPARE has arrived, but no reply has been read
+	crashBeforeFinish = 4 // all votes have been received
 	crashAfterFinish  = 5 // one FINISH has arrived
-	crashAfterNo      = 6 // one NO is in
-	crashLateCopy     = 7 // like 2; a copy of the other PREPARE comes later
-	crashIncarnation  = 8 // like 3; another incarnation runs the same id
+	crashAfterNo      = 6 // one NO has been received
+	crashLateCopy     = 7 // like 2, and a copy of the other PREPARE arrives later
+	crashIncarnation  = 8 // like 3, and a second client sends the same transfer
 )
 
-// crashPatienceTicks ends the wait for the sign that a message has arrived.
+// crashPatienceTicks is the longest wait for the replies that show that the PREPAREs have arrived.
 const crashPatienceTicks = 100
 
-// crash makes a client die at one point of its first transfer. A message counts as arrived when its
-// reply has been received, which is then dropped. Otherwise the process could die before its
-// buffers reach the network, which would be a different crash point.
+// crash makes a client exit at a chosen point of its first transfer, for tests and the demo. A
+// message counts as arrived when its reply has been received, which is then dropped. Without that
+// wait, the process could exit before its buffers reach the network, which would be a different
+// crash point.
 type crash struct {
 	point   int
-	now     bool             // the point is reached, and nothing more may be sent
-	parts   []shard.ID       // of the transfer whose PREPAREs were sent
-	coord   *txn.Coordinator // of that transfer
+	now     bool             // the crash point is reached, and nothing more may be sent
+	parts   []shard.ID       // the shards at which a PREPARE must arrive before the crash
+	coord   *txn.Coordinator // coordinator of the first transfer that sent a PREPARE
 	arrived []shard.ID
-	since   uint64 // tick of the first unread answer; 0: none
-	decided bool   // committed, and FINISH goes to one participant alone
-	kept    *cluster
+	since   uint64 // tick of the first reply to a PREPARE or TRANSFER, or 0
+	decided bool   // with crashAfterFinish: the transfer has committed
+	// finishTarget is the only cluster that gets a FINISH once decided is set.
+	kept *cluster
 }
 
 func (e *Engine) crashOnSubmit() {
@@ -102,7 +105,7 @@ func (e *Engine) crashOnDecision(t *txn.Coordinator, d txn.Decision) {
 	}
 }
 
-// dropsFinish keeps FINISH from the shards that must not see one.
+// dropsFinish reports whether the crash point requires that a cluster gets no FINISH.
 func (c *crash) dropsFinish(to *cluster) bool {
 	if !c.decided {
 		return c.now

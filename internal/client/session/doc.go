@@ -29,8 +29,13 @@
 //     their deadline only under overload.
 //   - Queues, batches, retries and the number of transfers in flight are limited.
 //
-// An operation (engine.go) is a transfer or batch (transfer.go, bulk.go), a resolution (resolve.go),
-// an audit (audit.go) or a call (call.go). It queues items for clusters (item.go). Flush (flush.go)
-// groups the items into requests (request.go), and reply.go passes the answers back. Read the files
-// in that order. placement.go and reroute.go follow splits.
+// An operation (engine.go) is a transfer or batch (transfer.go, bulk.go), a resolution
+// (resolve.go), an audit (audit.go) or a call (call.go). It queues items for clusters (item.go).
+// Flush (flush.go) groups the items into requests (request.go), and reply.go passes the answers
+// back. Read the files in that order. placement.go and reroute.go handle splits.
+//
+// # Where to find things
+//
+//   - Refusing an id that has paid on other clusters: isOtherPayment in idcheck.go.
+//   - Deciding when a client retries: onRefusal in reply.go.
 package session

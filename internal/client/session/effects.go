@@ -49,7 +49,7 @@ type Send struct {
 // Step is one event in the timeline of an operation. The host adds the time.
 type Step struct {
 	Op      OpID
-	Actor   shard.ID // 0: the client
+	Actor   shard.ID // the shard that acted, or 0 for the client
 	Kind    StepKind
 	To      shard.ID // with StepSent
 	Request string   // with StepSent: its name in docs/internals/protocol.md
@@ -105,9 +105,10 @@ type Result struct {
 	NotFound  bool             // of Resolve: every shard answered, and none knows the id
 	Reused    bool             // with ReasonIDConflict: the other payment is on shards that take no part in this one
 	Operation ledger.Operation // the transfer; an empty record with the id if it was never found
-	Cross     bool
-	Reply     *wire.Reply // of a call
-	Outdated  bool        // of a call: the engine has a newer table than Call.Version
-	Audit     *Audit      // of an audit; nil if it failed, and then Shard and Detail say why
-	Server    shard.ServerID
+	// Cross is set if the transfer has several participants.
+	Cross    bool
+	Reply    *wire.Reply // of a call
+	Outdated bool        // of a call: the engine has a newer table than Call.Version
+	Audit    *Audit      // of an audit; nil if it failed, and then Shard and Detail say why
+	Server   shard.ServerID
 }

@@ -21,14 +21,14 @@ type Options struct {
 	// Topology is required, and must be valid. Its splits only supply addresses: the engine routes
 	// by the founding table until a server sends a newer one.
 	Topology      *shard.Topology
-	DeadlineTicks uint64 // after which a transfer is poisoned: default 300 (3 s)
+	DeadlineTicks uint64 // time until a transfer is poisoned: default 300 (3 s)
 	GraceTicks    uint64 // how long poisoning may take: default 100 (1 s)
 	AnswerTicks   uint64 // silence after which another replica is asked: default 50 (500 ms)
 	BusyTicks     uint64 // how long a transfer waits under overload: default 25 (250 ms)
 	AuditTicks    uint64 // how long an audit may try: default 1000 (10 s)
 	MaxInFlight   int    // operations in flight; more wait in a queue: default 65536
 	Trace         bool   // emit steps
-	CrashPoint    int    // docs/internals/protocol.md, section 11: 1 to 8; 0: never
+	CrashPoint    int    // 1 to 8 (docs/internals/protocol.md, section 11), or 0 for none
 }
 
 func (o Options) withDefaults() Options {
@@ -51,11 +51,11 @@ type Engine struct {
 	servers  map[shard.ServerID]*route.Server
 
 	now      uint64 // tick
-	begun    uint64 // operations so far
+	begun    uint64 // number of operations begun so far
 	caller   string // see ActFor
 	ops      Table[*op]
 	inFlight int       // admitted transfers and other operations
-	waiting  []pending // beyond MaxInFlight, oldest first
+	waiting  []pending // queued because of MaxInFlight, oldest first
 	load     *lane.Load
 	claims   map[ledger.TransferID]claim // by chosen id
 	wave     wave
@@ -106,19 +106,21 @@ type op struct {
 	caller    string
 
 	// With opTransfer.
-	size      int        // of a batch; 0 for a single transfer
+	size      int        // number of transfers in a batch; 0 for a single transfer
 	transfers []transfer // by position
-	origins   []Origin   // of their ids; nil: all are Drawn
-	bulks     []*bulk    // unanswered
+	origins   []Origin   // origins of their ids; nil if all are Generated
+	bulks     []*bulk    // the bulks that are not answered yet
 	live      int        // transfers that are not over
 	graceTick uint64     // when the newest timer for the end of a grace period fires
 
 	resolution *resolution // with opResolve
 	call       *Call       // with opCall
 	audit      *audit      // with opAudit
-	probes     *cluster    // set if the call is the engine's own: a probe, a lookup, or the delivery of a table
-	lookup     lookup      // set if it is a lookup
-	items      []*item     // all that were queued, except those of transfers
+	// ownCallTo is the called cluster if the call is the engine's own: a probe, a lookup, or the
+	// delivery of a table.
+	probes *cluster
+	lookup lookup  // set if it is a lookup
+	items  []*item // every item that was queued, except those of transfers
 }
 
 // New returns an engine without connections.
@@ -143,7 +145,7 @@ func (e *Engine) Tick() {
 	e.crashTick()
 }
 
-// Abandon answers an operation at once with what is known.
+// Abandon reports an operation's result at once, with what is known so far.
 func (e *Engine) Abandon(id OpID) {
 	switch o := e.ops.Get(uint64(id)); {
 	case o == nil:

@@ -22,7 +22,7 @@ func (e *Engine) Flush() *Effects {
 		e.flushDirect()
 	}
 	if !e.crash.now {
-		for _, c := range e.clusters { // the probes that the first round has queued
+		for _, c := range e.clusters { // send the probes that the first loop has queued
 			e.flushCluster(c)
 		}
 		e.connect()

@@ -25,11 +25,11 @@ type Origin bool
 
 // Origins of ids.
 const (
-	Drawn  Origin = false // it is new, or its caller does not want it checked
+	Drawn  Origin = false // the id is new, or its caller does not want it checked
 	Chosen Origin = true  // the caller may have used it before
 )
 
-// checkPhase is where a transfer stands in the id check.
+// checkPhase is a transfer's progress in the id check.
 type checkPhase uint8
 
 const (
@@ -39,18 +39,18 @@ const (
 	checkReused                    // another payment has the id
 )
 
-// idCheck is a transfer's share of the id check.
+// idCheck is a transfer's state in the id check.
 type idCheck struct {
 	origin  Origin
 	phase   checkPhase
-	claimed bool   // it counts in the claim on its id
-	round   uint16 // counts its checks: a new table starts another
+	claimed bool   // the transfer is counted in claim.copies
+	round   uint16 // incremented for each check; a new table starts another one
 	missing uint16 // lookups of this round that have not ended
 }
 
 // claim orders the transfers that have one chosen id.
 type claim struct {
-	content ledger.Operation // whose turn it is
+	content ledger.Operation // the content that may be sent now
 	copies  int              // transfers with that content that are not over
 	waiting []*transfer      // with another content, oldest first; some may be over
 }
@@ -67,16 +67,16 @@ type lookups struct {
 	distant bool // its leader has reported a long round trip to its followers
 }
 
-// wave makes concurrent callers move together: their lookups are sent when the previous ones have
-// ended, and their transfers when all of theirs have. Otherwise each reply would release a few
-// transfers, and the clusters would sync almost twice as often.
+// wave batches the id checks of concurrent callers. New lookups are sent when the previous ones
+// have ended, and transfers are sent when all lookups of their wave have ended. Otherwise each
+// reply would release a few transfers, and the clusters would sync almost twice as often.
 type wave struct {
 	open     int     // lookups that have not ended
-	sentTick uint64  // of the newest
-	passed   []asker // that are not sent yet
+	sentTick uint64  // when the newest lookup was sent
+	passed   []asker // transfers that have passed the check, and wait for the wave to end
 }
 
-// waveTicks bounds how long a lookup delays other transfers than its own.
+// waveTicks is the longest time for which a lookup delays transfers other than its own.
 const waveTicks = 2
 
 // distantLookups is how many lookups per cluster may be in flight without waves.
@@ -96,7 +96,7 @@ func (e *Engine) waveWaits() bool {
 // lookup is one STATUS request for the ids of several transfers.
 type lookup []asker
 
-// asker is a transfer in one round of its check.
+// lookupEntry is a transfer in one round of its check.
 type asker struct {
 	*transfer
 	round uint16
@@ -123,8 +123,8 @@ func (e *Engine) checkID(t *transfer) {
 	}
 }
 
-// claimID puts a transfer in line for its id, and reports whether it may go ahead. Copies of one
-// content may, because they meet at their participants.
+// claimID queues a transfer for its id, and reports whether it may proceed. Copies of one content
+// may proceed together, because their participants recognize them as duplicates.
 func (e *Engine) claimID(t *transfer) bool {
 	op := t.coord.Operation()
 	k := e.claims[op.ID()]
@@ -135,7 +135,7 @@ func (e *Engine) claimID(t *transfer) bool {
 	return t.check.claimed
 }
 
-// admit counts a transfer in the claim, unless another content has its turn.
+// admit counts a transfer in the claim and reports true, unless a different content is in progress.
 func (k *claim) admit(t *transfer) bool {
 	op := t.coord.Operation()
 	if k.copies > 0 && !op.Same(k.content) {
@@ -145,8 +145,8 @@ func (k *claim) admit(t *transfer) bool {
 	return true
 }
 
-// releaseID takes a transfer that is over out of its claim. After the last copy, the next content
-// has its turn.
+// releaseID removes a transfer that is over from its claim. After the last copy, it starts the
+// check of the next waiting content.
 func (e *Engine) releaseID(t *transfer) {
 	id := t.coord.Operation().ID()
 	k := e.claims[id]
@@ -180,7 +180,7 @@ func (e *Engine) lookUp(t *transfer) {
 	}
 }
 
-// pass sends what the id check has delayed.
+// pass ends a transfer's id check, and queues the requests that the check has delayed.
 func (e *Engine) pass(t *transfer) {
 	t.check.phase = checkPassed
 	for _, id := range t.coord.Participants() {
@@ -219,7 +219,7 @@ func (e *Engine) flushLookups() {
 	}
 }
 
-// lookupEnded takes the result of a lookup, which has no reply if the cluster has failed to give one.
+// lookupEnded processes the result of a lookup. r.Reply is nil if the cluster did not answer.
 func (e *Engine) lookupEnded(c *cluster, l lookup, r *Result) {
 	e.wave.open--
 	if r.Outdated { // its transfers are checked again under the new table
@@ -245,16 +245,17 @@ func (e *Engine) lookupEnded(c *cluster, l lookup, r *Result) {
 	}
 }
 
-// isOtherPayment reports whether a shard has a prepared or committed payment other than own. A shard
-// that does not take part has own itself if it inherited it in a split, or if it is the payee's shard
-// of a transfer of everything available.
+// isOtherPayment reports whether a shard has a prepared or committed payment other than own. Even a
+// shard that does not take part can have own: it may have inherited it in a split, or be the
+// payee's shard of a transfer of everything available.
 func isOtherPayment(found *wire.Result, own ledger.Operation) bool {
 	other := found.Payment()
 	return other != nil && found.State != ledger.Aborted && !own.Same(other) && !own.Same(other.Request())
 }
 
-// refuseReuse poisons a transfer whose id another payment has. Refusing it here would be wrong: a
-// copy of it may have committed, or may do so after its caller has paid under a new id.
+// refuseReuse poisons a transfer whose id belongs to another payment. Refusing it in the client
+// would be wrong: a copy of it may have committed, or may do so after its caller has paid under a
+// new id.
 func (e *Engine) refuseReuse(t *transfer) {
 	invariant.Sometimes("session: found another payment under a chosen id")
 	t.check.phase = checkReused
@@ -297,8 +298,8 @@ func (e *Engine) failLookups(c *cluster) {
 // probeSkippedTicks is the least time between two probes of a cluster that is skipped.
 const probeSkippedTicks = 10
 
-// probeSkipped looks for the return of the clusters that are skipped. It does so without traffic too,
-// or the first payment after an outage would not be checked.
+// probeSkipped probes the skipped clusters to notice when they are back. It does so even without
+// traffic, or the first payment after an outage would not be checked.
 func (e *Engine) probeSkipped() {
 	if e.now%probeSkippedTicks != 0 {
 		return

@@ -49,7 +49,7 @@ func (k itemKind) maxItems() int {
 	return wire.MaxBatch
 }
 
-// item is one thing that an operation asks of one cluster. It may be sent several times.
+// item is one operation's part of a request to one cluster. It may be sent several times.
 type item struct {
 	op       *op
 	transfer *transfer // with itemTransfer, itemPrepare and itemInquire
@@ -57,10 +57,10 @@ type item struct {
 	server   *route.Server // with a call to a specific server
 	kind     itemKind
 	reason   ledger.Reason
-	busy     uint8 // how often it was refused as a query too many, or by a server without the table
+	busy     uint8 // refusals so far by a busy server, or by one that lacks the table
 	queued   bool
 	closed   bool // must not be sent again
-	sent     bool // to this cluster, whatever was sent to other participants
+	sent     bool // a copy may have reached this cluster
 	alone    bool // must not share a request
 }
 

@@ -12,7 +12,7 @@ type formatLevel struct {
 	probe uint64 // op.serial of that probe
 }
 
-// noteLevel takes the reply to a probe, which is nil if there was none.
+// noteLevel records the level in the reply to a probe. reply is nil if there was none.
 func (c *cluster) noteLevel(probe *op, reply *wire.Reply) {
 	if reply != nil && reply.Status == wire.StatusOK {
 		c.level = formatLevel{value: reply.Level(), probe: probe.serial}

@@ -11,8 +11,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// Topology returns the bank as the newest known placement table describes it. The result is never
-// changed: a newer table gives a new one.
+// Topology returns the bank as the newest known placement table describes it. The result is
+// immutable: adopting a newer table creates a new Topology.
 func (e *Engine) Topology() *shard.Topology { return e.topology }
 
 // Adopt switches to a placement table that a server has sent, if it is newer than the engine's, and

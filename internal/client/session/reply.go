@@ -23,7 +23,7 @@ func (e *Engine) StepReply(from shard.ServerID, m wire.Message) {
 	e.onReply(s, reply)
 	// The table comes last, so that the transfers of a refused request are rerouted as unsent.
 	if len(reply.Table.Splits) > 0 {
-		_ = e.Adopt(reply.Table) // a table that does not fit has made WRONG_SHARD a permanent refusal
+		_ = e.Adopt(reply.Table) // onReply has handled a conflicting table as a permanent refusal
 	}
 }
 
@@ -140,7 +140,7 @@ func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinde
 		t.coord.Refused()
 	}
 	switch {
-	case t.over || it.requestKind() != r.kind: // the item asks for something else by now
+	case t.over || it.requestKind() != r.kind: // the item has become an inquiry since
 	case dropped && full && !t.coord.MayBeApplied():
 		e.endTransfer(t, &Result{
 			Decision: txn.DecidedUnavailable, Operation: t.coord.Operation(), Shard: from, Cause: route.CauseMemoryFull, Detail: route.MemoryFull(from),
@@ -195,7 +195,7 @@ func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 		return
 	}
 	lacksRight := reply.LacksRight()
-	if !lacksRight { // which says nothing about the cluster
+	if !lacksRight { // a missing right says nothing about the cluster's health
 		r.server.Refused(e.now, reply)
 	}
 	if reply.Status == wire.StatusBusy {
@@ -215,7 +215,7 @@ func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 			it.transfer.coord.Refused()
 		}
 		switch {
-		case it.requestKind() != r.kind: // the item asks for something else by now
+		case it.requestKind() != r.kind: // the item needs another kind of request by now
 		case it.closed && it.transfer != nil && it.transfer.rerouted: // a new item has replaced it
 		case lacksRight:
 			e.lacksRight(r, it, reply)

@@ -16,7 +16,7 @@ type request struct {
 	cluster *cluster
 	server  *route.Server
 
-	// It carries one of these three.
+	// Exactly one of the following three fields is set.
 	items  []*item // answered ones are nil
 	bulk   *bulk
 	finish *lane.Finish

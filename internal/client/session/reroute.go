@@ -6,8 +6,9 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// settleRequests prepares the open requests for a new table. Bulks become ordinary transfers, which
-// can be rerouted. Requests to all shards are dropped: answers of two versions must not be mixed.
+// prepareForNewTable prepares the open requests for a new table. Bulks become ordinary transfers,
+// which can be rerouted. Requests to all shards are dropped, because answers under two versions
+// must not be mixed.
 func (e *Engine) settleRequests() {
 	e.requests.All(func(_ uint64, r *request) {
 		e.expand(r)
@@ -50,11 +51,11 @@ func (e *Engine) Pin(id OpID, v shard.Version) {
 	}
 }
 
-// rerouteTransfer gives a transfer its new participants, if they have changed. One with a chosen
-// id also waits for a new id check, because a cluster that it did not know may have the id.
+// rerouteTransfer gives a transfer its new participants, if they have changed. A transfer with a
+// chosen id also waits for a new id check, because a new cluster may have the id.
 //
-// The old items are closed but stay valid, since requests in flight refer to them: the answers to
-// those still tell the coordinator what became of each copy.
+// The old items are closed but stay valid, because requests in flight refer to them. The
+// coordinator needs the replies to those requests to learn what became of each copy.
 func (e *Engine) rerouteTransfer(t *transfer, old shard.Map) {
 	records := t.coord.Operation()
 	before, _ := ledger.Route(old, records)

@@ -22,14 +22,15 @@ const maxResolveRounds = 3
 type resolution struct {
 	id       ledger.TransferID
 	cancel   bool
-	why      ledger.Reason // that a cancel records if the id is unused
+	why      ledger.Reason // the reason that a cancel records if the id is unused
 	round    int
 	answered []bool        // by position in Engine.clusters
-	results  []wire.Result // likewise, valid if answered
+	results  []wire.Result // parallel to answered; valid where that is set
 	found    []*transfer   // one for each content that was found
-	tombs    int           // wildcard tombstones confirmed
+	tombs    int           // number of shards that have confirmed the wildcard tombstone
+	// wildcard is set while CANCEL is being sent to every shard.
 	wildcard bool
-	reason   ledger.Reason // of the tombstones
+	reason   ledger.Reason // the reason that the tombstones record
 }
 
 // Resolve finds out the outcome of a transfer, and poisons it if it has none yet.
@@ -51,7 +52,7 @@ func (e *Engine) beginResolution(s *resolution) OpID {
 	return e.beginOp(&op{kind: opResolve, resolution: s}, e.o.DeadlineTicks+e.o.GraceTicks)
 }
 
-// makeRoom forgets all answers, and makes room for those of a number of shards.
+// resetAnswers discards all answers, and sizes the lists for the given number of shards.
 func (s *resolution) makeRoom(shards int) {
 	s.answered, s.results = make([]bool, shards), make([]wire.Result, shards)
 }
@@ -162,8 +163,9 @@ func (e *Engine) resolve(o *op) {
 	}
 }
 
-// answerOf returns the STATUS of a transfer's only participant, whose log has already decided. There
-// is none if the transfer has several, or if only a shard that inherited it in a split has answered.
+// answerOf returns the STATUS result from a single-shard transfer's participant, whose log has
+// already decided it. ok is false for a cross-shard transfer, or if only a shard that inherited the
+// transfer in a split has answered.
 func (s *resolution) answerOf(clusters []*cluster, c *txn.Coordinator) (a txn.Answer, ok bool) {
 	if c.Cross() {
 		return a, false
@@ -180,8 +182,8 @@ func (s *resolution) answerOf(clusters []*cluster, c *txn.Coordinator) (a txn.An
 // resolveUnseen handles an id for which every shard has answered and none has the records.
 func (e *Engine) resolveUnseen(o *op) {
 	s := o.resolution
-	// The id of a vote that moved in a split is no outcome. No shard has its records only if a
-	// restore has discarded the vote.
+	// ReasonMoved marks a vote that moved to another shard in a split, and is not an outcome. Treat
+	// it as an unknown id: no shard has the records, so a restore must have discarded the vote.
 	for i := range s.results {
 		if s.results[i].Reason == ledger.ReasonMoved {
 			s.results[i] = wire.Result{}

@@ -1,16 +1,18 @@
 package session
 
-// Table holds values under numbers that grow. Finding one takes no hashing, and what is left is kept together:
-// it takes the memory of the span from the oldest number to the newest. The zero value of T is nothing. The zero
-// Table is empty and its first number is 1.
+// Table maps increasing numbers, such as request ids, to values. It is a slice indexed by number,
+// so a lookup needs no hashing, and its memory is proportional to the span from the oldest number
+// in it to the newest. The zero value of T means that a number is absent, and must not be stored.
+// The zero Table is empty, and its first number is 1.
 type Table[T comparable] struct {
-	base    uint64 // number of entries[0]; 0: nothing was ever added
-	head    int    // entries before it are gone
+	base    uint64 // the number of entries[0]; 0 if the table was never used
+	head    int    // all entries before this index have been removed
 	entries []T
 	live    int
 }
 
-// compactAt is the number of dead entries from which a table moves the others to the front.
+// compactAt is how many removed entries must precede the first value before Remove moves the values
+// to the front.
 const compactAt = 256
 
 // Next returns the number that Add gives to the next value.
@@ -23,7 +25,7 @@ func (t *Table[T]) Add(v T) uint64 {
 	return n
 }
 
-// Put sets the value of a number that is in the table or above all that ever were.
+// Put sets the value of a number. The number must be in the table, or above all earlier numbers.
 func (t *Table[T]) Put(n uint64, v T) {
 	var none T
 	if len(t.entries) == 0 {
@@ -42,7 +44,7 @@ func (t *Table[T]) Put(n uint64, v T) {
 	*at = v
 }
 
-// Get returns the value of a number, nothing if there is none.
+// Get returns the value of a number, or the zero value if it is absent.
 func (t *Table[T]) Get(n uint64) T {
 	var none T
 	if n < t.base || n-t.base >= uint64(len(t.entries)) {
@@ -51,7 +53,7 @@ func (t *Table[T]) Get(n uint64) T {
 	return t.entries[n-t.base]
 }
 
-// Remove takes a number out and reports whether it was there.
+// Remove removes a number and reports whether it was present.
 func (t *Table[T]) Remove(n uint64) bool {
 	var none T
 	if t.Get(n) == none {
@@ -76,8 +78,8 @@ func (t *Table[T]) Remove(n uint64) bool {
 // Len returns how many values there are.
 func (t *Table[T]) Len() int { return t.live }
 
-// All calls f with each number and its value, in ascending order. f may remove numbers, and add some that
-// All does not reach.
+// All calls f with each number and its value, in ascending order. f may remove numbers. It may also
+// add numbers, which All does not visit.
 func (t *Table[T]) All(f func(n uint64, v T)) {
 	var none T
 	for n, end := t.base+uint64(t.head), t.base+uint64(len(t.entries)); n < end; n++ {

@@ -15,16 +15,17 @@ import (
 type transfer struct {
 	op    *op
 	coord txn.Coordinator
-	items [2]item // of the first two participants
-	more  []item  // of the others, or of all once it is rerouted
-	place uint32  // in its operation
+	items [2]item // items of the first two participants
+	more  []item  // items of the others, or of all participants after a reroute
+	place uint32  // position in its operation
 	check idCheck
 
 	admitted bool
 	rerouted bool // a split has changed its participants
 	reported bool // the caller has its result, but the protocol may continue
 	over     bool
-	// belowLevel is the refusal to report if it was poisoned for the format level.
+	// belowLevel is the reason to report if the transfer was poisoned because a participant's
+	// format level is too low.
 	belowLevel ledger.Reason
 	endTick    uint64 // when its grace period ends, once that has begun
 
@@ -47,7 +48,7 @@ func (t *transfer) item(id shard.ID) *item {
 	return &t.more[i-len(t.items)]
 }
 
-// single lets a transfer outside a batch cost only one allocation.
+// single holds all parts of a transfer outside a batch, so that they need only one allocation.
 type single struct {
 	op        op
 	record    [1]ledger.Record
@@ -55,8 +56,9 @@ type single struct {
 	transfers [1]transfer
 }
 
-// Transfer begins a transfer. One that can be refused without asking a shard is refused here and
-// leaves no trace. If it has several records, the engine keeps them, and they must not change.
+// Transfer begins a transfer. If it is malformed or names an account that belongs to no shard, it
+// is refused at once, and no shard records it. If it has several records, the engine keeps them,
+// and they must not change.
 func (e *Engine) Transfer(records ledger.Operation, id Origin) OpID {
 	s := &single{}
 	if len(records) == 1 {
@@ -75,7 +77,7 @@ func (e *Engine) Transfer(records ledger.Operation, id Origin) OpID {
 // TransferBatch begins one or more transfers of one record each, as one operation. They end in no
 // particular order, either in Effects.Committed or with a Done that gives their position. The
 // operation is over when all have ended. The engine keeps the records, and they must not change.
-// ids has the origin of each id, or is nil if all are Drawn.
+// ids has the origin of each id, or is nil if all are Generated.
 func (e *Engine) TransferBatch(records []ledger.Record, ids []Origin) OpID {
 	o := &op{kind: opTransfer, size: len(records), live: len(records), origins: ids}
 	e.addOp(o)
@@ -160,7 +162,7 @@ func (e *Engine) admitTransfer(t *transfer) {
 	e.act(t, t.coord.Start(actions[:0]))
 }
 
-// act carries out what a transfer's coordinator wants.
+// act carries out the actions of a transfer's coordinator.
 func (e *Engine) act(t *transfer, actions []txn.Action) {
 	for i := range actions {
 		a := &actions[i]
@@ -219,13 +221,13 @@ func (e *Engine) decided(t *transfer) {
 		e.stepOf(t, Step{Text: d.String()})
 	}
 	if t.check.phase == checkReused && d == txn.DecidedAborted && reason == ledger.ReasonCancelled {
-		res.Reason, res.TimeNs, res.Reused = ledger.ReasonIDConflict, 0, true // the tombstone is the id check's
+		res.Reason, res.TimeNs, res.Reused = ledger.ReasonIDConflict, 0, true // the id check wrote the tombstone
 	}
 	if t.belowLevel != ledger.ReasonNone && d == txn.DecidedAborted && reason == ledger.ReasonCancelled {
 		res.Reason, res.TimeNs = t.belowLevel, 0
 	}
 	if t.forbidden != nil && d == txn.DecidedAborted && reason == ledger.ReasonTimedOut {
-		res = *t.forbidden // it was poisoned for that, and not at its deadline
+		res = *t.forbidden // the missing right, not the deadline, caused the poison
 	}
 	e.endTransfer(t, &res)
 }
@@ -291,7 +293,8 @@ func (e *Engine) countEnded(o *op, n int) {
 	}
 }
 
-// each calls f with every transfer of an operation that is not over.
+// eachTransfer calls f with every transfer of an operation that is not over. It expands the
+// operation's bulks first.
 func (e *Engine) each(o *op, f func(*transfer)) {
 	for _, b := range slices.Clone(o.bulks) {
 		e.expand(b.request)
@@ -303,8 +306,8 @@ func (e *Engine) each(o *op, f func(*transfer)) {
 	}
 }
 
-// abandonTransfer answers a transfer at once with what is known. If it may have been applied, it
-// continues without its caller, so that it is finished and not left to recovery.
+// abandonTransfer reports a transfer's result at once, with what is known so far. If it may have
+// been applied, it continues without its caller, so that it is finished and not left to recovery.
 func (e *Engine) abandonTransfer(t *transfer) {
 	switch {
 	case t.reported:
