@@ -5,8 +5,9 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// admitActors drops a request's actors if the log cannot hold them yet. It answers BUSY while a new
-// leader does not know its format level, so that no change after an upgrade lacks its actor.
+// admitActors drops a request's actors if the shard's format level is too low to log them. A new
+// leader that does not know its format level yet replies BUSY and returns false instead, so that no
+// change after an upgrade lacks its actor.
 func (r *Replica) admitActors(c call, h *wire.Header) bool {
 	if h.Actors == nil || r.state.Marks().Level >= ledger.LevelControls {
 		return true
@@ -20,7 +21,8 @@ func (r *Replica) admitActors(c call, h *wire.Header) bool {
 	return true
 }
 
-// actorsFor returns the actors of a command that has the items of a request for which some waiters wait.
+// actorsFor selects from a request's actors those of the items that waiters cover, and renumbers
+// them for the command that has only those items.
 func actorsFor(waiters []waiter, request ledger.Actors) (actors ledger.Actors) {
 	item := 0
 	for i := 0; i < len(waiters) && request != nil; i++ {
@@ -34,7 +36,7 @@ func actorsFor(waiters []waiter, request ledger.Actors) (actors ledger.Actors) {
 
 // storedActor returns the actor that this shard has recorded for a prepared or committed transfer.
 func (r *Replica) storedActor(res *ledger.Result) ledger.Actor {
-	if res.State == ledger.Committed { // the row may be the commit, which leads to the vote
+	if res.State == ledger.Committed { // the row may be the commit, from which ActorOf finds the vote
 		return r.state.ActorOf(&r.state.Rows(res.Row, 1)[0])
 	}
 	return r.state.ActorAt(res.Row, res.ActorLink)

@@ -10,13 +10,13 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// tickMs is the length of a tick on a server, for ages shown to people.
+// tickMs is the length of a server's tick. It is used only to report ages.
 const tickMs = 50
 
-// maxAdminBody is ten times what any client of ours asks with.
+// maxAdminBody is ten times the size of the largest admin request that raftbank's clients send.
 const maxAdminBody = 4 << 10
 
-// view answers questions from the applied state.
+// view returns a view.View for answering queries from the applied state.
 func (r *Replica) view() *view.View {
 	st := r.Group.Status()
 	v := &view.View{State: r.state, Server: r.options.Server, Role: st.RoleText(), Term: st.Term, Commit: st.Commit}
@@ -32,13 +32,14 @@ func (r *Replica) view() *view.View {
 	return v
 }
 
-// ageMs returns for how long this leader has known a prepared transfer.
+// ageMs returns how long this leader has known about a prepared transfer.
 func (r *Replica) ageMs(id ledger.TransferID) int64 {
 	ticks, _ := r.lead.part.Age(id)
 	return int64(ticks) * tickMs
 }
 
-// tell answers with a body, or says what is wrong with the question.
+// answerWith replies with v as the encoded body, or rejects the request as invalid if err is not
+// nil.
 func (r *Replica) tell(c call, v any, err error) {
 	if err != nil {
 		r.answers.status(c, wire.StatusBadRequest, err.Error())
@@ -48,9 +49,10 @@ func (r *Replica) tell(c call, v any, err error) {
 	r.answers.ok(c).Body = view.Encode(v)
 }
 
-// admin answers rare questions from the applied state, on any replica.
+// admin serves an operator's request. Any replica answers it from its applied state, except for the
+// steps of a split.
 func (r *Replica) admin(c call, m *wire.AdminRequest) {
-	if len(m.Body) > maxAdminBody { // to read it would stop the shard for as long as a thousand transfers take
+	if len(m.Body) > maxAdminBody { // decoding a large body could block the shard for as long as a thousand transfers take
 		r.tell(c, nil, fmt.Errorf("the request has %d bytes; the limit is %d", len(m.Body), maxAdminBody))
 		return
 	}

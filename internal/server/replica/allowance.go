@@ -6,24 +6,25 @@ import "raftbank/internal/support/quota"
 type grant struct {
 	total int // for all token holders together
 	share int // the part of it that one holder may use
-	saved int // how much unused work can accumulate; 0: none
+	saved int // how much unused work can accumulate across ticks; 0 for none
 }
 
-// allowance counts the work that a class of queries may still do. A query may start while any is
-// left, and later ticks repay what it overdraws.
+// allowance tracks the work that a class of queries may still do, like a token bucket that can go
+// into debt. A query may start as long as any work is left, and later ticks repay the excess.
 //
-// A holder that keeps many queries waiting uses its share at the start of every tick. The rest of
-// the total is then still there for one that sends each query after the previous reply.
+// Each token holder may use only a share of the total. A holder that keeps many queries waiting
+// uses up its share at the start of every tick. The remainder is then still available to a holder
+// that sends each query only after the previous reply.
 type allowance struct {
-	left  int
-	share int
+	left  int                  // for all holders together; negative while in debt
+	share int                  // of the current tick's grant
 	used  map[quota.Holder]int // work that ticks have not repaid; has no zero values
 }
 
-// renew starts a tick.
+// renew adds the grant of a new tick.
 func (a *allowance) renew(g grant) {
 	a.left = min(a.left+g.total, max(g.total, g.saved))
-	for holder := range a.used { // order does not show
+	for holder := range a.used { // map order does not affect the result
 		a.used[holder] -= a.share
 		if a.used[holder] <= 0 {
 			delete(a.used, holder)

@@ -10,37 +10,42 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// call names a request of a caller. The zero call stands for work that the replica does for itself.
+// call identifies a request, and says where its reply goes. The zero call stands for the replica's
+// own work, which gets no reply.
 type call struct {
-	server  uint32 // asking server; 0: a client
+	server  uint32 // the sending server, or 0 for a client
 	conn    uint64
 	request uint64
 }
 
-// answers gathers the results of one turn into one reply per request.
+// answers collects the results of a turn by request, until flushAnswers sends them.
 type answers struct {
 	open   map[call]*answer
-	order  []call
+	order  []call          // keys of open in insertion order, which keeps the output deterministic
 	closed map[uint64]bool // connections closed since the last flush
 }
 
-// answer is a reply in the making, and a refusal of the items that are then still open.
+// answer is what one request has accumulated since the last flush.
 type answer struct {
-	reply, refusal *wire.Reply   // nil: none
-	earlier        []*wire.Reply // of a TRANSFER: replies with other commit times
-	groups         []voteGroup
-	audit          bool // about an audit's course alone: never withheld
+	// reply has the results of items. refusal is sent after it, and has a status for all items that
+	// are still unanswered. Either may be nil.
+	reply, refusal *wire.Reply
+	earlier        []*wire.Reply // completed replies to a TRANSFER, with other commit times
+	groups         []voteGroup   // facts to sign and attach to reply
+	audit          bool          // reveals only the progress of an audit, and is never withheld
 }
 
-// voteGroup are votes that share a participant set and hence a MAC.
+// voteGroup holds facts about transfers with the same participants. They are signed together, as
+// one certificate block.
 type voteGroup struct {
 	parts []shard.ID
 	votes []txn.Vote
 	entry ledger.EntryID // the newest entry that one of the votes names
 }
 
-// groupsSearched bounds the search for a vote's group: a request that names thousands of participant sets must
-// not cost their square. A set beyond it may get a second block, which is as good.
+// groupsSearched bounds the linear search for a vote's group, so that a request with thousands of
+// participant sets does not take quadratic time. If the search misses a group, its participant set
+// gets a second block, which is equally valid.
 const groupsSearched = 64
 
 func (a *answers) init() { a.open, a.closed = map[call]*answer{}, map[uint64]bool{} }
@@ -55,7 +60,7 @@ func (a *answers) get(c call) *answer {
 	return ans
 }
 
-// ok returns the reply that carries results.
+// ok returns c's reply with the status OK, and creates it if necessary.
 func (a *answers) ok(c call) *wire.Reply {
 	ans := a.get(c)
 	if ans.reply == nil {
@@ -64,7 +69,8 @@ func (a *answers) ok(c call) *wire.Reply {
 	return ans.reply
 }
 
-// status answers all items of a request that are still open. LOST leaves most open and must not be hidden by a sure refusal.
+// status answers all items of a request that have no result yet. The first status wins, except that
+// LOST overrides any other: a definite refusal must not hide that an item may still commit.
 func (a *answers) status(c call, s wire.Status, text string) {
 	if c == (call{}) {
 		return
@@ -79,8 +85,9 @@ func (a *answers) result(c call, item uint32, res *ledger.Result) {
 	r.Results = append(r.Results, wireResult(item, res))
 }
 
-// date returns the reply for items of a TRANSFER with a commit time. A reply has one such time, so
-// a different one begins another reply. Only retries and deferrals cause that.
+// replyWithCommitTime returns the reply to which items of a TRANSFER with the given commit time are
+// added. A reply carries only one commit time, so a different time starts a new reply. That happens
+// only with retries and deferrals.
 func (a *answers) date(c call, commitNs int64) *wire.Reply {
 	ans := a.get(c)
 	if r := ans.reply; r != nil && r.CommitNs() == commitNs {
@@ -94,16 +101,17 @@ func (a *answers) date(c call, commitNs int64) *wire.Reply {
 	return r
 }
 
-// takesCommitTime reports whether a result has the commit time of its reply, even if that is 0.
+// takesCommitTime reports whether a result relies on the commit time of its reply, even if that
+// time is 0.
 func takesCommitTime(r wire.Result) bool { return r.State == ledger.Committed && r.TimeNs == 0 }
 
-// committed answers an item: it committed.
+// committed reports an item as committed.
 func (a *answers) committed(c call, item uint32, commitNs int64) {
 	r := a.date(c, commitNs)
 	r.Committed = withItem(r.Committed, item)
 }
 
-// voted answers an item of a PREPARE with YES; the vote comes by vote.
+// voted reports a yes vote for an item of a PREPARE. The certificate is added separately, by vote.
 func (a *answers) voted(c call, item uint32) {
 	r := a.ok(c)
 	r.Voted = withItem(r.Voted, item)
@@ -117,7 +125,8 @@ func withItem(runs []wire.Run, item uint32) []wire.Run {
 	return append(runs, wire.Run{First: item, Count: 1})
 }
 
-// joined sorts runs and makes one of those that touch: what was deferred may come late.
+// mergeRuns sorts runs and merges those that touch or overlap. Deferred items can be answered out
+// of order.
 func joined(runs []wire.Run) []wire.Run {
 	slices.SortFunc(runs, func(a, b wire.Run) int { return cmp.Compare(a.First, b.First) })
 	out := runs[:0]
@@ -137,7 +146,7 @@ func (a *answers) audit(c call, res *ledger.Result) {
 	a.result(c, 0, res)
 }
 
-// vote adds a certified fact. Votes with the same participants share a block.
+// vote adds a fact for flushAnswers to sign. Facts with the same participants share a block.
 func (a *answers) vote(c call, parts []shard.ID, v txn.Vote, entry ledger.EntryID) {
 	ans := a.get(c)
 	for i := len(ans.groups) - 1; i >= max(0, len(ans.groups)-groupsSearched); i-- {
@@ -152,7 +161,8 @@ func (a *answers) vote(c call, parts []shard.ID, v txn.Vote, entry ledger.EntryI
 	ans.groups = append(ans.groups, voteGroup{parts: slices.Clone(parts), votes: []txn.Vote{v}, entry: entry})
 }
 
-// flushAnswers signs and sends what the turn gathered.
+// flushAnswers signs the collected facts, and sends or withholds the replies. If an audit has
+// stopped withholding, it first sends the replies that were withheld.
 func (r *Replica) flushAnswers() {
 	a := &r.answers
 	if r.state.Withholding() == 0 {
@@ -186,6 +196,7 @@ func (r *Replica) flushAnswers() {
 	clear(a.closed)
 }
 
+// reply puts m into the output, with a hint about the leader. It bypasses withholding.
 func (r *Replica) reply(c call, m *wire.Reply) {
 	m.Leader = r.Group.Leader()
 	if m.Status == wire.StatusWrongShard {
@@ -201,12 +212,12 @@ func wireResult(item uint32, res *ledger.Result) wire.Result {
 	}
 }
 
-// withheld are the replies that may not leave before the shard's withholding for an audit ends, in their order.
+// withheld holds the replies that are delayed until the shard stops withholding for an audit.
 type withheld struct {
-	replies []withheldReply
-	calls   map[call]bool
+	replies []withheldReply // in the order in which they will be sent
+	calls   map[call]bool   // requests that have a reply in replies
 	bytes   int
-	voided  uint32 // number of the audit that was given up because of the bytes
+	voided  uint32 // the audit for which VOID was proposed because bytes exceeded its limit
 }
 
 type withheldReply struct {
@@ -215,16 +226,18 @@ type withheldReply struct {
 	bytes int
 }
 
-// withheldSize is about what it takes to keep a reply, beside what it says.
+// withheldSize approximates the memory of a withheld reply, in addition to its encoded size.
 const withheldSize = 272
 
-// tells reports whether a reply could depend on an entry: a refusal and a FINISH's "taken" do not.
+// revealsState reports whether a reply could depend on a log entry. A bare status, such as BUSY or
+// the acknowledgement of a FINISH, does not.
 func tells(m *wire.Reply) bool {
 	return len(m.Committed)+len(m.Voted)+len(m.Results)+len(m.Blocks)+len(m.Balances)+len(m.Body) > 0
 }
 
-// withhold keeps a reply while the shard withholds. A refusal of a request of which something is withheld waits behind it: it speaks of
-// the items that are then still open.
+// withhold queues m if the shard is withholding for an audit, and reports whether it did. A reply
+// that reveals no state is withheld only if an earlier reply to the same request is. A status
+// applies to all items without a result, so it must not overtake the results.
 func (r *Replica) withhold(c call, m *wire.Reply) bool {
 	h, number := &r.withheld, r.state.Withholding()
 	if number == 0 || !tells(m) && !h.calls[c] {
@@ -243,7 +256,7 @@ func (r *Replica) withhold(c call, m *wire.Reply) bool {
 	return true
 }
 
-// release sends what was withheld.
+// releaseWithheld sends all withheld replies in their original order.
 func (r *Replica) release() {
 	for _, w := range r.withheld.replies {
 		r.reply(w.call, w.reply)
@@ -251,7 +264,7 @@ func (r *Replica) release() {
 	r.withheld = withheld{}
 }
 
-// close drops what a client that has gone waited for.
+// close drops the withheld replies for a client connection that has closed.
 func (h *withheld) close(conn uint64) {
 	h.replies = slices.DeleteFunc(h.replies, func(w withheldReply) bool {
 		gone := w.call.server == 0 && w.call.conn == conn

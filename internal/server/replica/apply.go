@@ -10,11 +10,12 @@ import (
 	"raftbank/internal/server/raftgroup"
 )
 
-// apply applies a committed entry and answers those who wait for it.
+// apply applies a committed entry to the ledger. If this leader proposed the entry, apply also
+// answers the requests that wait for it.
 func (r *Replica) apply(e raftgroup.Entry) {
 	entry := &r.scratch.entry
 	if err := entry.Decode(e.Data); err != nil {
-		if errors.Is(err, ledger.ErrFormat) { // it says which version wrote the entry, and what to do
+		if errors.Is(err, ledger.ErrFormat) { // the error names the version that wrote the entry, and the remedy
 			r.out.Fail(fmt.Errorf("cannot apply entry %d of %s: %w", e.Index, r.options.Shard, err))
 			return
 		}
@@ -33,7 +34,7 @@ func (r *Replica) apply(e raftgroup.Entry) {
 	}
 	r.audits.see(r.Group.Now(), r.state.Withholding() != 0)
 	p := r.queue.take(e.Term, entry.Seq)
-	if len(entry.Commands) == 1 && entry.Commands[0].Kind == ledger.CmdPlacement { // queue.add gives it an entry of its own
+	if len(entry.Commands) == 1 && entry.Commands[0].Kind == ledger.CmdPlacement { // queue.add puts it in an entry of its own
 		r.followPlacement(e.Index)
 		if p != nil && p.then != nil {
 			p.then(&results[0])
@@ -45,7 +46,8 @@ func (r *Replica) apply(e raftgroup.Entry) {
 		waiters = p.waiters
 		r.refuseForMemory(p.refused...)
 	}
-	replayed := e.Index <= r.Group.ReplaysTo() // an earlier process has counted it
+	// Outcomes in a replayed entry were counted by the process that first applied it.
+	replayed := e.Index <= r.Group.ReplaysTo()
 	rest, items := results, r.scratch.items[:0]
 	for i := range entry.Commands {
 		c := &entry.Commands[i]
@@ -61,7 +63,8 @@ func (r *Replica) apply(e raftgroup.Entry) {
 	}
 	r.scratch.items = items
 	r.followFinished(e.Index)
-	// Answers come last: what a deferral finds prepared, the participant must know, and all of the entry is applied.
+	// Answer only after the participant has seen the results of the whole entry. A deferral settles
+	// whatever is prepared in the ledger, and the participant must know all of those transfers.
 	for i := 0; i < len(entry.Commands) && waiters != nil; i++ {
 		c := &entry.Commands[i]
 		r.deliver(c, results[:items[i]], waitersFor(&waiters, items[i]))
@@ -69,7 +72,8 @@ func (r *Replica) apply(e raftgroup.Entry) {
 	}
 }
 
-// followFinished tells the leader's participant and the log which transfers are prepared no more.
+// observeFinished reports to the leader's participant which prepared transfers the entry at index
+// has finished, and for which ones a FINISH had no effect. It also emits debug events.
 func (r *Replica) followFinished(index uint64) {
 	done, insufficient := r.state.Finished()
 	if r.lead.part != nil {
@@ -81,14 +85,16 @@ func (r *Replica) followFinished(index uint64) {
 		}
 	}
 	if r.options.Debug {
-		// Logging must not read stored data: a read can meet damage, and changes what is cached.
+		// These events must not read stored data, because a read could hit a damaged block and
+		// would change the caches.
 		for _, c := range done {
 			r.out.Event(raftgroup.LevelDebug, "finish", "txn", c.ID.String(), "index", index, "state", c.State.String(), "reason", c.Reason.String())
 		}
 	}
 }
 
-// follow tells the participant what is prepared now, and the log what has happened.
+// observeResults reports the transfers that a command has prepared to the leader's participant. It
+// also updates counters and emits events for votes and audit steps.
 func (r *Replica) follow(index uint64, c *ledger.Command, results []ledger.Result) {
 	records := c.Records
 	for i := range results {
@@ -105,7 +111,8 @@ func (r *Replica) follow(index uint64, c *ledger.Command, results []ledger.Resul
 					"deferred", res.Code == ledger.ResultDefer, "state", res.State.String(), "reason", res.Reason.String())
 			}
 		case c.Kind == ledger.CmdTransfer && res.State == ledger.Prepared && r.lead.part != nil:
-			// The shard has fixed the amount of a transfer of everything available, and voted on it.
+			// A request to transfer everything available has turned into a cross-shard transfer:
+			// the ledger has determined its amount and voted yes.
 			op := r.state.OperationOf(&r.state.Rows(res.Row, 1)[0])
 			digest := op.Digest()
 			r.lead.part.Voted(op, &digest, res.Row, res.ActorLink)
@@ -123,7 +130,7 @@ func (r *Replica) follow(index uint64, c *ledger.Command, results []ledger.Resul
 	}
 }
 
-// deliver answers those who wait for a command's items.
+// deliver passes each result of a command to the request that waits for it.
 func (r *Replica) deliver(c *ledger.Command, results []ledger.Result, waiters []waiter) {
 	at, rest := 0, c.Records
 	for _, w := range waiters {
@@ -140,15 +147,16 @@ func (r *Replica) deliver(c *ledger.Command, results []ledger.Result, waiters []
 	}
 }
 
-// at returns the waiter for the i-th of the items.
+// at returns a waiter for only the i-th of w's items.
 func (w waiter) at(i int) waiter {
 	w.item, w.count = w.item+uint32(i), 1
 	return w
 }
 
-// answer answers who waits for item i of a command. op is the item, if it is an operation.
+// answer replies to the waiter of item i of a command, or defers the item. op is the item's
+// operation, or nil if the command has no operations.
 func (r *Replica) answer(c *ledger.Command, i int, op ledger.Operation, res *ledger.Result, w waiter) {
-	if res.Code == ledger.ResultWrongShard { // the table changed while the command was on its way
+	if res.Code == ledger.ResultWrongShard { // the table changed between proposal and apply
 		r.wrongShard(w.call)
 		return
 	}
@@ -158,6 +166,8 @@ func (r *Replica) answer(c *ledger.Command, i int, op ledger.Operation, res *led
 	}
 	switch c.Kind {
 	case ledger.CmdTransfer:
+		// A nonzero res.TimeNs means that the id was already in this state, so the item is a
+		// duplicate.
 		r.options.Keys.CompareText(r.state, op, res, res.TimeNs != 0)
 		r.answerTransfer(op, nil, res, w)
 	case ledger.CmdPrepare:
@@ -181,11 +191,13 @@ func (r *Replica) answer(c *ledger.Command, i int, op ledger.Operation, res *led
 	}
 }
 
-// answerTransfer answers a transfer, or a PREPARE if it has a digest, with what this shard holds for it.
+// answerTransfer replies with the result of a single-shard transfer, or of a PREPARE if digest is
+// not nil. A new commit or a new yes vote is reported in compact form, as a run of item numbers.
+// Other results are sent in full. The reply to a PREPARE also gets a certificate.
 func (r *Replica) answerTransfer(op ledger.Operation, digest *ledger.Digest, res *ledger.Result, w waiter) {
 	switch {
-	case res.Code == ledger.ResultState && res.State == ledger.Committed && digest == nil && res.TimeNs == 0: // else it had committed before
-		if op.AwaitsAmount() || op.PlacesHold() || op.AdjustsHold() { // the answer carries the amount, or the row
+	case res.Code == ledger.ResultState && res.State == ledger.Committed && digest == nil && res.TimeNs == 0: // newly committed
+		if op.AwaitsAmount() || op.PlacesHold() || op.AdjustsHold() { // the caller needs the amount or the row
 			r.answers.date(w.call, res.DateNs)
 			r.answers.result(w.call, w.item, res)
 		} else {
@@ -193,7 +205,7 @@ func (r *Replica) answerTransfer(op ledger.Operation, digest *ledger.Digest, res
 		}
 	case op.AwaitsAmount():
 		r.answers.result(w.call, w.item, res)
-	case res.Code == ledger.ResultState && res.State == ledger.Prepared && res.TimeNs == 0: // else it had voted before
+	case res.Code == ledger.ResultState && res.State == ledger.Prepared && res.TimeNs == 0: // a new yes vote
 		r.answers.voted(w.call, w.item)
 	default:
 		r.answers.result(w.call, w.item, res)
@@ -203,17 +215,19 @@ func (r *Replica) answerTransfer(op ledger.Operation, digest *ledger.Digest, res
 	}
 }
 
-// certify adds the fact that a result for (id, digest) states, if it states one.
+// certify adds to c's reply a certificate for what res proves about (id, d): YES, COMMITTED or
+// ABORTED. It adds none if res proves no such fact, or if this server may not sign it yet (see
+// entryToCertify). parts are the transfer's participants.
 func (r *Replica) certify(c call, id ledger.TransferID, d ledger.Digest, res *ledger.Result, parts []shard.ID) {
 	v := txn.Vote{ID: id, Digest: d, Epoch: res.Epoch}
 	switch {
 	case res.Code == ledger.ResultConflict:
-		// The id is taken for ever by other content: this content can never be voted on here.
+		// Other content has taken the id permanently, so this shard can never vote yes on d.
 		v.Fact, v.Reason = ledger.FactAborted, ledger.ReasonIDConflict
 	case res.Code != ledger.ResultState || res.State == ledger.None:
 		return
 	case res.Reason == ledger.ReasonMoved:
-		return // it is not the transfer's outcome, and another shard must not record it as one
+		return // "moved" is not an outcome, and no other shard may record it as one
 	case res.State != ledger.Aborted && !res.Available.IsZero() && !r.votedOn(id, d):
 		return // d is a request to transfer everything; the vote is on the transfer with its amount
 	case res.State == ledger.Prepared:
@@ -234,8 +248,9 @@ func (r *Replica) certify(c call, id ledger.TransferID, d ledger.Digest, res *le
 	}
 }
 
-// committedAlone reports whether a committed transfer had no other participant, in a bank that has
-// split. Its accounts may be on two shards now, and then a retry gets the commit time from their certificates.
+// committedAlone reports whether the bank has split and the committed transfer id was a
+// single-shard transfer. Its accounts may now be on two shards. A retry is then sent as a PREPARE,
+// and takes the commit time from the certificates.
 func (r *Replica) committedAlone(id ledger.TransferID) bool {
 	if r.state.Version() == shard.FirstVersion {
 		return false
@@ -244,7 +259,7 @@ func (r *Replica) committedAlone(id ledger.TransferID) bool {
 	return o.VotePos == o.FinalPos
 }
 
-// votedOn reports whether the content that this shard has stored under an id has exactly this digest.
+// votedOn reports whether the content that this shard has stored under id has the digest d.
 func (r *Replica) votedOn(id ledger.TransferID, d ledger.Digest) bool {
 	o, _ := r.state.Lookup(id)
 	return o.Operation().Digest() == d

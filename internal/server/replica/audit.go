@@ -10,24 +10,25 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// auditPatienceTicks is for how long a leader lets its shard withhold before it logs VOID: 500 ms.
+// auditTimeoutTicks is how long a leader lets its shard withhold replies before it proposes VOID:
+// 500 ms.
 const auditPatienceTicks = 10
 
 // maxCollects bounds the audits whose transfers a leader settles at a time.
 const maxCollects = 16
 
-// auditScan is the kind of the scans for COLLECT. No query has it, so they do not queue up behind
-// their caller's other scans.
+// auditScan is the query kind under which the scans for COLLECT run. No real query has this kind,
+// so they get their own lane and do not wait behind the caller's other scans.
 const auditScan wire.QueryKind = 0
 
-// patience is a leader's clock on the number for which its shard withholds.
+// auditTimer measures how long this leader has seen its shard withhold replies for one audit.
 type patience struct {
-	number uint32
-	since  uint64 // tick
+	number uint32 // the audit
+	since  uint64 // tick at which the timer started
 }
 
-// audit serves the steps of an audit (docs/internals/protocol.md, section 9). What they are answered says nothing of
-// any entry after a BARRIER, so these answers are never withheld.
+// audit serves one step of an audit (docs/internals/protocol.md, section 9). The replies reveal
+// nothing about entries after the BARRIER, so they are never withheld.
 func (r *Replica) audit(c call, m *wire.AuditRequest) {
 	if !r.leading(c) || !r.room(c, 0) {
 		return
@@ -42,7 +43,8 @@ func (r *Replica) audit(c call, m *wire.AuditRequest) {
 		kind, m.Number = ledger.CmdAllocate, 0
 	case wire.AuditBarrier:
 		if m.Number > r.state.Epoch() && r.audits.busy(r.Group.Now()) {
-			// It would void the audit that runs, or leave callers no time between two.
+			// A new BARRIER would void the running audit, or cut short the pause between two
+			// audits.
 			r.answers.audit(c, &ledger.Result{Code: ledger.ResultDefer})
 			return
 		}
@@ -69,8 +71,9 @@ func (r *Replica) audit(c call, m *wire.AuditRequest) {
 	r.queue.add(ledger.Command{Kind: kind, Numbers: []uint32{m.Number}}, []waiter{one(c, 0)}, 64)
 }
 
-// badNumber says why a number was not given out to this client; "": it was. With any number a client could push the shards'
-// epochs to their end, after which no audit were possible, or end the audit of somebody else.
+// badAuditNumber returns "" if the request has the first shard's certificate for its audit number,
+// and otherwise the reason to reject it. Without this check, a client could end another client's
+// audit, or raise the epochs to their maximum and so prevent all further audits.
 func (r *Replica) badNumber(m *wire.AuditRequest) string {
 	for i := range m.Blocks {
 		b := &m.Blocks[i]
@@ -82,7 +85,7 @@ func (r *Replica) badNumber(m *wire.AuditRequest) string {
 	return fmt.Sprintf("the request has no certificate from %s for audit number %d", r.smap.First(), m.Number)
 }
 
-// readAuditStep serves CONFIRM and COLLECT at a read point that is applied.
+// readAuditStep serves CONFIRM or COLLECT once its read point has been applied.
 func (r *Replica) readAuditStep(c call, m *wire.AuditRequest) {
 	cut, known := r.state.Cut(m.Number)
 	res := ledger.Result{Code: ledger.ResultVoid, Epoch: m.Number, Index: cut.Index}
@@ -103,16 +106,20 @@ func (r *Replica) readAuditStep(c call, m *wire.AuditRequest) {
 	r.answers.audit(c, &res)
 }
 
-// usable reports whether a cut is recent enough to collect, and was made under the applied table.
+// cutUsable reports whether a cut is recent enough to collect, and was made under the applied
+// placement table.
 func (r *Replica) usable(cut *ledger.Cut) bool {
 	row, split := r.state.SplitRow(r.smap.Version())
 	return r.state.RowCount()-cut.Rows <= r.options.Limits.CutRows && (!split || cut.Rows > row)
 }
 
-// collect answers with this shard's part of a snapshot, after it has settled the transfers that voted before
-// the cut: those that are decided are finished here, and their commit epoch says whether they are contained.
-// All shards are past their cuts by now, so one that has not voted will vote with this number or a higher one:
-// the transfer is not contained, whatever becomes of it, and is not waited for.
+// collect replies with this shard's subtotal for an audit. It first settles the transfers that were
+// prepared before the cut. That finishes the decided ones, and their commit epochs determine
+// whether the snapshot contains them.
+//
+// collect need not wait for an undecided transfer. All shards are past their cuts by now, so the
+// missing vote will have this epoch or a higher one, and the snapshot excludes the transfer
+// whatever its outcome.
 func (r *Replica) collect(c call, number uint32) {
 	ids := r.state.PreparedBefore(number)
 	switch {
@@ -126,8 +133,9 @@ func (r *Replica) collect(c call, number uint32) {
 	}
 }
 
-// answerSnapshot counts the accounts, and then takes back the rows since the cut outside the event
-// loop. The cut's age is not judged again, so the payments made meanwhile cannot void the audit.
+// answerSnapshot computes the subtotal. It adds up all accounts, and then, outside the event loop,
+// subtracts the rows since the cut. The age of the cut is checked only before the count, so
+// payments made during the computation cannot void the audit.
 func (r *Replica) answerSnapshot(c call, number uint32) {
 	cut, known := r.state.Cut(number)
 	if !known || !r.usable(&cut) { // settling may have taken long
@@ -146,8 +154,9 @@ func (r *Replica) answerSnapshot(c call, number uint32) {
 	})
 }
 
-// losePatience logs VOID if this leader's shard has withheld for too long. Nothing is disclosed before it is
-// applied: a leader that just gave up might be deposed, and the next one confirm what is no longer withheld.
+// checkAuditTimeout proposes VOID if the shard has withheld replies for too long. The replies stay
+// withheld until that entry is applied. If the leader released them on its own and was then
+// deposed, its successor could still confirm the audit.
 func (r *Replica) losePatience() {
 	number, p := r.state.Withholding(), &r.lead.patience
 	switch {
@@ -155,7 +164,7 @@ func (r *Replica) losePatience() {
 	case p.number != number:
 		*p = patience{number: number, since: r.Group.Now()}
 	case r.Group.Now()-p.since >= auditPatienceTicks:
-		p.since = r.Group.Now() // once more if this one is lost
+		p.since = r.Group.Now() // try again later in case this proposal is dropped
 		r.giveUpAudit(number)
 	}
 }
@@ -165,7 +174,8 @@ func (r *Replica) giveUpAudit(number uint32) {
 	r.queue.add(ledger.Command{Kind: ledger.CmdVoid, Numbers: []uint32{number}}, nobody(1), 64)
 }
 
-// roomToWithhold answers BUSY if too much is withheld already. Nothing of the request has been taken then.
+// canWithhold replies BUSY and returns false if the withheld replies exceed Limits.WithheldBytes.
+// It must be called before any item of the request is queued.
 func (r *Replica) roomToWithhold(c call) bool {
 	if r.withheld.bytes <= r.options.Limits.WithheldBytes {
 		return true

@@ -7,51 +7,57 @@ import (
 )
 
 const (
-	// restTimes is for how many times as long as it withheld a shard answers everybody before it withholds again: audits have a
-	// tenth of the time at most, however many clients ask for them.
+	// auditPauseFactor sets the pause between audits. After withholding for n ticks, a shard does
+	// not withhold again for auditPauseFactor*n ticks. Audits thus take at most a tenth of the
+	// time, however many clients request them.
 	restTimes = 9
-	// auditorTicks is how long a client that waits for a number keeps its place in the line without asking again. An auditor
-	// asks every 500 ms at least.
+	// auditorTimeoutTicks is how long a client that waits for an audit number keeps its place in
+	// the queue without asking again. Auditors ask at least every 500 ms.
 	auditorTicks = 14
-	// othersTicks is by how much the rest of the other shards may end later than that of the first one.
+	// pauseSkewTicks is how much longer the first shard waits before it allocates a number, because
+	// the other shards' pauses may end slightly later than its own.
 	othersTicks = 2
-	// maxAuditors bounds the line.
+	// maxAuditors bounds the clients that wait for a number.
 	maxAuditors = 1024
 )
 
-// auditPace lets the bank have one audit at a time, and time for others between them. What it holds is volatile, and no proof
-// rests on it: it only says when a step is not proposed.
+// auditPace is the rate limit on audits. It allows one at a time, with a pause after each. Its
+// state is volatile, and correctness does not depend on it, because it only delays proposals.
 type auditPace struct {
-	withholds bool
+	withholds bool   // whether the shard was withholding at the last call of observe
 	began     uint64 // tick at which the shard began to withhold
-	restsTo   uint64 // no BARRIER before this tick
+	restsTo   uint64 // no BARRIER is proposed before this tick
 
-	// At the first shard alone: the last number, and the auditors who wait for the next one, in their order.
-	given uint64 // tick; 0: its audit has begun
-	line  []auditor
+	// Only the first shard, which allocates the audit numbers, uses these fields.
+	given uint64    // tick of the last allocation; 0 once that audit has begun
+	line  []auditor // in order of arrival
 }
 
+// auditor is a client that waits for an audit number.
 type auditor struct {
 	conn  uint64
-	asked uint64 // tick
+	asked uint64 // tick of its latest request
 }
 
-// see follows whether the shard withholds. A begun tick counts whole.
+// observe records whether the shard is withholding at tick now, and starts the pause when the
+// withholding ends. A partial tick counts as a whole one.
 func (p *auditPace) see(now uint64, withholds bool) {
 	switch {
 	case withholds && !p.withholds:
 		p.began, p.given = now, 0
 	case !withholds && p.withholds:
-		// That it took longer than a leader's patience was no auditor's fault: the shard had no majority.
+		// Withholding outlasts the timeout only if the shard had no majority. That is not the
+		// auditor's fault, so the excess does not lengthen the pause.
 		p.restsTo = now + restTimes*min(now-p.began+1, auditPatienceTicks+1)
 	}
 	p.withholds = withholds
 }
 
-// busy reports whether a new audit may not withhold now.
+// busy reports whether a new audit has to wait, for a running audit or for the pause after one.
 func (p *auditPace) busy(now uint64) bool { return p.withholds || now < p.restsTo }
 
-// turn reports whether a client may have the next number. Those who ask get one in the order in which they came.
+// mayAllocate reports whether a client may have the next audit number now. If not, the client joins
+// the queue or keeps its place in it. Numbers are allocated in order of arrival.
 func (p *auditPace) turn(conn, now uint64) bool {
 	p.line = slices.DeleteFunc(p.line, func(a auditor) bool { return now-a.asked > auditorTicks })
 	i := slices.IndexFunc(p.line, func(a auditor) bool { return a.conn == conn })
@@ -73,7 +79,7 @@ func (p *auditPace) turn(conn, now uint64) bool {
 	return true
 }
 
-// close gives a client's place to the next one.
+// close removes a closed connection from the queue.
 func (p *auditPace) close(conn uint64) {
 	p.line = slices.DeleteFunc(p.line, func(a auditor) bool { return a.conn == conn })
 }

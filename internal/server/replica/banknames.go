@@ -8,8 +8,9 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// This file keeps the server's list bank_accounts and the log's in agreement (docs/internals/protocol.md,
-// "Names of the company accounts"). Clients compare their list with the server's when they connect.
+// This file keeps the list bank_accounts in the server's configuration consistent with the list in
+// the log (docs/internals/protocol.md, "Names of the company accounts"). Clients compare their list
+// with the server's when they connect.
 
 // proposeChanges queues changes for the log. If they raise the shard to ledger.LevelNames, this
 // server's names follow in the same command, so no shard is at that level without them.
@@ -42,8 +43,9 @@ func (r *Replica) checkNames() {
 	}
 }
 
-// checkNameCount stops the server if its list has another length than the one in GENESIS. It waits
-// for the end of the replay, because the log may have the names, and checkNames can then show them.
+// checkNameCount stops the server if its list and the one in GENESIS differ in length. It waits
+// until the log has been replayed, because the log may have the names, in which case checkNames
+// gives a more helpful error.
 func (r *Replica) checkNameCount() {
 	g := r.state.Genesis()
 	if g == nil || len(r.state.BankAccounts()) > 0 {
@@ -56,8 +58,9 @@ func (r *Replica) checkNameCount() {
 	}
 }
 
-// namesChecked answers BUSY while entries that a new leader has yet to apply may record other names
-// than its own. It would stop there, but the operations that it had proposed could still commit.
+// namesChecked replies BUSY and returns false while a new leader has unapplied entries that may
+// record names other than its own. Applying those would stop the server, but operations that it had
+// proposed with the wrong names could still commit.
 func (r *Replica) namesChecked(c call) bool {
 	if r.lacksNames() && !r.Group.OwnTermApplied() {
 		r.busy(c, "the new leader is still applying its log")

@@ -7,11 +7,12 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// This file has the rules of the company's books that a leader enforces before it proposes, because
-// they depend on its clock. Clients check them too, so that they need not try.
+// This file has the rules of the company's books that depend on the clock, and that the leader
+// therefore enforces before it proposes. Clients check them too, to avoid sending such requests.
 
 // datesPlausible refuses a request with an effective date in the future or absurdly far back. The
-// entry gets a time that is no earlier than the one used here; reports rely on that (Day.EarliestNs).
+// entry gets a time that is no earlier than the one used here; reports rely on that
+// (Day.EarliestNs).
 func (r *Replica) datesPlausible(c call, records []ledger.Record) bool {
 	nowNs := r.Group.Time()
 	for i := range records {

@@ -15,9 +15,10 @@ type finalWait struct {
 	then  func()
 }
 
-// whenFinal calls then as soon as a moment is final on this shard, or when waiting has not helped,
-// so then must check State.Final. If the request is refused or leadership is lost, the caller gets
-// that status and then is not called. Only a leader may call whenFinal.
+// whenFinal calls then as soon as the moment atNs is final on this shard. It also calls then if the
+// wait times out or the moment is too far in the future, so then must check State.Final. If the
+// request is rejected or leadership is lost, c gets that status and then is not called. Only a
+// leader may call whenFinal.
 func (r *Replica) whenFinal(c call, atNs int64, then func()) {
 	switch {
 	case r.state.Final(atNs) || atNs > max(r.Group.Time(), r.timeNs, r.state.BookNs())+finalAheadNs:
@@ -30,8 +31,8 @@ func (r *Replica) whenFinal(c call, atNs int64, then func()) {
 }
 
 // advanceBookTime proposes an empty entry if a request waits for a moment that the clocks have
-// passed and the book time has not. It runs once per tick, so an idle bank that nobody asks writes
-// nothing, and readers cannot fill the log.
+// passed but the book time has not. An idle bank without such requests therefore writes nothing. It
+// runs only once per tick, so readers cannot fill the log.
 func (r *Replica) advanceBookTime() {
 	if len(r.lead.finalWaits) == 0 || len(r.queue.open)+len(r.queue.proposed) > 0 {
 		return

@@ -9,7 +9,7 @@ import (
 
 // cancelPace counts the unknown ids that were cancelled in the current second.
 type cancelPace struct {
-	began uint64       // tick
+	began uint64       // tick at which that second began
 	ids   *quota.Quota // nil before the first cancellation
 }
 

@@ -10,7 +10,8 @@ import (
 // maxChanges bounds the changes of one request.
 const maxChanges = 1024
 
-// change takes what moves no money into the log. It may come twice.
+// change serves a ChangeRequest. Changes, such as opening an account, move no money. They are
+// idempotent, so a duplicate request is simply proposed again.
 func (r *Replica) change(c call, m *wire.ChangeRequest) {
 	opens, level := false, ledger.LevelFirst
 	needsTime := false
@@ -50,7 +51,7 @@ func (r *Replica) change(c call, m *wire.ChangeRequest) {
 	r.takeChanges(c, m)
 }
 
-// takeChanges proposes the changes for which there is memory, and refuses the others.
+// admitChanges proposes the changes that fit into Limits.StateBytes, and refuses the others.
 func (r *Replica) takeChanges(c call, m *wire.ChangeRequest) {
 	var (
 		changes []ledger.Change
@@ -73,12 +74,12 @@ func (r *Replica) takeChanges(c call, m *wire.ChangeRequest) {
 	r.queue.expect(grows, refused)
 }
 
-// atLevel refuses what the shard's log may not hold yet.
+// atLevel reports whether the shard has reached a format level. If not, it rejects the request.
 func (r *Replica) atLevel(c call, level uint32) bool {
 	switch {
 	case r.state.Marks().Level >= level:
 		return true
-	case !r.Group.OwnTermApplied(): // it may have been raised
+	case !r.Group.OwnTermApplied(): // an entry that is not applied yet may raise the level
 		r.busy(c, "the new leader is still applying its log")
 	default:
 		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%s cannot accept this request until the upgrade is finished: raftbank upgrade finish", r.options.Shard))
@@ -86,7 +87,8 @@ func (r *Replica) atLevel(c call, level uint32) bool {
 	return false
 }
 
-// tellRevoked tells the server which tokens are good no more.
+// publishRevoked puts the current list of revocations into the output, so that the server rejects
+// those tokens.
 func (r *Replica) tellRevoked() {
 	r.out.Revoked = nil
 	for _, v := range r.state.Revoked() {

@@ -6,8 +6,8 @@ import "raftbank/internal/server/raftgroup"
 // clocks of other servers are known only as of their last message.
 const aheadAfterNs = 5e9
 
-// SetClock reports the server's time in Unix nanoseconds, and by how much its wall clock has jumped
-// away from that time without being followed yet.
+// SetClock sets the server's time, in Unix nanoseconds. jumpNs is the size of a jump of the wall
+// clock that this time has not followed yet, or 0.
 func (r *Replica) SetClock(nowNs, jumpNs int64) {
 	r.timeNs = max(r.timeNs, nowNs)
 	r.Group.SetClock(nowNs)

@@ -11,14 +11,15 @@ const (
 	turnWork = 500
 	// cheapWork is the most that a cheap query costs. Cheap queries have no limit per tick.
 	cheapWork = 40
-	// Reads get spare time: quietWork in each tick of an idle replica, which is half of the time.
-	// Each log entry and each row written takes some of it away, down to busyWork. That is reached at
-	// about 200 entries or 50,000 rows a second.
+	// Reads get the time that writes leave. An idle replica gives them quietWork per tick, which is
+	// half of the tick. Each log entry subtracts entryWork and each written row writtenRowWork,
+	// down to a minimum of busyWork. That is reached at about 200 entries or 50,000 rows a second.
 	quietWork      = 25_000
 	busyWork       = 5_000
 	entryWork      = 2_000
 	writtenRowWork = 8
-	// followers is how many token holders can read all new events, or all new rows, at any load.
+	// historyReaders is how many token holders can keep up with all new events, or all new rows, at
+	// any load.
 	followers = 4
 	// poisonWork is available to poison in each tick. Poison writes permanent rows, so it has its
 	// own allowance. After an outage, clients poison everything that they had in flight, so enough
@@ -28,8 +29,8 @@ const (
 	// idWork is available to one holder's lookups of the id check in each tick, which is a quarter of
 	// the time, or 500,000 unknown ids a second.
 	idWork = 12_500
-	// Payments wait for lookups of names, so each one that the leader takes adds paymentNameWork to
-	// the next tick, up to quietWork. That covers its payer and its payee.
+	// Payments wait for name lookups, so each payment that the leader accepts adds paymentNameWork
+	// to their next grant, up to quietWork. That covers its payer and its payee.
 	paymentNameWork = 2 * identityWork
 )
 
@@ -37,8 +38,8 @@ const (
 func (l *load) grants() [queryClasses]grant {
 	spare := max(quietWork-l.entries.times(entryWork)-l.rows.times(writtenRowWork), busyWork)
 	names := min(spare+paymentNameWork*l.taken, quietWork)
-	// A reader of the history gets what the new rows take, however fast the machine writes them, and
-	// spare time to catch up.
+	// A reader that follows the history is granted the work of reading the new rows, however fast
+	// they are written, plus some spare time to catch up.
 	following := func(newWork int) grant {
 		catchUp := min(spare, quietWork/2)
 		return grant{total: followers*newWork + 2*catchUp, share: newWork + catchUp}
@@ -59,22 +60,22 @@ func (l *load) grants() [queryClasses]grant {
 const (
 	// queuedBytes is the memory of the queries that wait for a turn.
 	queuedBytes = 16 << 20
-	// maxCancels is how many unknown ids a shard cancels in cancelTicks, which is one second. Each
-	// becomes a permanent row and costs its sender nothing.
+	// maxCancels is how many unknown ids a shard cancels in cancelTicks, which is one second. The
+	// limit is needed because each id becomes a permanent row at no cost to its sender.
 	maxCancels  = 1000
 	cancelTicks = 20
 )
 
 // Flow control of one connection.
 const (
-	// maxExpensive is how many of its expensive queries can wait, and how many for events or for
-	// rows. Further ones get BUSY.
+	// maxExpensive is how many queries can wait in each of the classes eventQuery, rowQuery and
+	// expensiveQuery. Further ones get BUSY.
 	maxExpensive = 64
-	// maxUnsentBytes of replies can stay unread before its queries have to wait.
+	// The connection's queries are paused while more than maxUnsentBytes of its replies are unsent.
 	maxUnsentBytes = 256 << 10
 )
 
-// classOf returns the class whose time a query uses.
+// classOf returns the class that a query is charged to.
 func (r *Replica) classOf(m wire.Message) queryClass {
 	if q, ok := m.(*wire.InquireRequest); ok && q.Poison {
 		return poisonQuery

@@ -7,21 +7,23 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// A read of a damaged block of the history panics. This file recovers where the read has changed
-// nothing, and lets the caller retry. Any other such panic reaches the replica's owner, which must
-// then call Abandon.
+// Reading a damaged block of the history panics. The functions in this file recover from that panic
+// in places where nothing has been modified yet, and make the client retry. Anywhere else, the
+// panic reaches the replica's owner, which must then call Abandon.
 
-// Damage tells a replica about damaged blocks of its history.
+// Damage reports damaged blocks of the history to a replica.
 type Damage interface {
 	// Known reports whether any block is known to be damaged.
 	Known() bool
 	// Cause returns the damage behind a recovered panic, or nil. Any goroutine may call it.
 	Cause(recovered any) error
-	// Delays notes that a request waits for the repair of a Cause, and returns what to tell its caller.
+	// Delays records that a request is waiting for the repair of a Cause, and returns the message
+	// for its caller.
 	Delays(cause error) string
 }
 
-// tryRead calls read, and returns the damage that has interrupted it. d may be nil.
+// tryRead calls read, and returns the damage that interrupted it, or nil. If d is nil, it does not
+// recover from panics.
 func tryRead(d Damage, read func()) (cause error) {
 	if d != nil {
 		defer func() {
@@ -39,7 +41,8 @@ func tryRead(d Damage, read func()) (cause error) {
 	return nil
 }
 
-// answerOrDelay calls answer, which must not read the history after it has proposed anything.
+// answerOrDelay calls answer, and replies BUSY if that hits a damaged block. BUSY promises that the
+// request had no effect, so answer must not read the history after it has proposed anything.
 func (r *Replica) answerOrDelay(c call, answer func()) {
 	if c == (call{}) { // the replica's own work, which no caller would retry
 		answer()
@@ -57,8 +60,8 @@ func (r *Replica) delay(c call, cause error) {
 	r.busy(c, r.options.Damage.Delays(cause))
 }
 
-// delayItem reports whether read meets a damaged block, and if so lets the caller retry one item
-// of its request. The other items are not affected.
+// delayItem calls read and reports whether it hit a damaged block. If so, it answers w's item with
+// DEFER, so that the caller retries it. The request's other items are not affected.
 func (r *Replica) delayItem(w waiter, read func()) bool {
 	cause := tryRead(r.options.Damage, read)
 	if cause == nil {
@@ -69,12 +72,14 @@ func (r *Replica) delayItem(w waiter, read func()) bool {
 	return true
 }
 
-// damaged reports whether a leader must read an entry's rows before it proposes the entry. If no
-// replica has them, that entry would stop the cluster.
+// damaged reports whether the history has known damage. The leader must then read the rows that a
+// command needs before it proposes the command. If no replica had those rows intact, applying the
+// entry would stop the whole cluster.
 func (r *Replica) damaged() bool { return r.options.Damage != nil && r.options.Damage.Known() }
 
-// Abandon ends a replica that a panic has interrupted. It does not read the state, which may have
-// half of an entry. All callers get LOST with a text, the one status that promises nothing.
+// Abandon shuts down a replica that a panic has interrupted. It does not read the state, in which
+// an entry may be only partly applied. All waiting clients get the given text and LOST, the only
+// status that promises nothing about the outcome.
 func (r *Replica) Abandon(text string) Output {
 	calls := slices.Concat(r.answers.order, r.queue.calls(), r.reads.drop(), r.settling.calls(), r.recounts.calls())
 	for _, w := range r.lead.finalWaits {

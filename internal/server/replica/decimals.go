@@ -8,7 +8,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// foundingChanges returns what follows GENESIS: the format level and the decimal places.
+// foundingChanges returns the changes that follow GENESIS, which set the format level and the
+// decimal places.
 //
 // The first shard decides the decimal places of every currency, so it alone records the whole table.
 // The others need only the founding currency, which they have accounts in.

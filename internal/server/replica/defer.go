@@ -10,28 +10,32 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// A transfer that lacks funds is not refused while others are prepared on its account: they may end so that the money is there. It is
-// deferred until it is known how they ended, and then proposed again (docs/internals/protocol.md, section 8).
+// A transfer that lacks funds is not refused while other transfers are prepared on its account,
+// because their outcomes could make the money available. The leader defers it, settles those
+// transfers, and then proposes it again. See docs/internals/protocol.md, section 8.
 
-// maxDeferrals bounds how often a transfer is deferred. Each time others have taken the money that it was waiting for.
+// maxDeferrals bounds how often one transfer is deferred. Another round is needed only if other
+// transfers have taken the money that it was waiting for.
 const maxDeferrals = 16
 
 // deferTicks is how long a deferred transfer waits for other shards, in ticks of 50 ms.
 const deferTicks = wire.DeferMs / 50
 
-// deferral is a transfer that waits.
+// deferral is a deferred transfer, with everything that is needed to propose it again.
 type deferral struct {
 	op      ledger.Operation
-	digest  []ledger.Digest // of a PREPARE
+	digest  []ledger.Digest // one digest for a PREPARE, otherwise nil
 	actor   ledger.Actor
 	waiter  waiter
-	account shard.Account // which lacked the money
-	funds   ledger.Funds  // as they were when the transfer was deferred
-	// tally replaces funds for a refund that waits for its payment or for other refunds.
+	account shard.Account // the account that lacked funds
+	funds   ledger.Funds  // that account's funds at the instant of the deferral
+	// tally is used instead of funds for a refund that waits for its payment or for other refunds.
+	// It is nil otherwise.
 	tally *ledger.RefundTally
 }
 
-// deferralOf copies op, which is item i of a command.
+// deferralOf returns a deferral for op, which is item i of a command. It copies op, whose memory is
+// reused for the next entry.
 func deferralOf(c *ledger.Command, i int, op ledger.Operation, w waiter) *deferral {
 	d := &deferral{op: slices.Clone(op), actor: c.Actors.At(i), waiter: w}
 	if c.Kind == ledger.CmdPrepare {
@@ -40,14 +44,15 @@ func deferralOf(c *ledger.Command, i int, op ledger.Operation, w waiter) *deferr
 	return d
 }
 
-// deferItem settles everything that is prepared on the account that lacks the money, or that stands
-// in the way of a refund. res is the ledger's ResultDefer.
+// deferItem handles the ledger's ResultDefer for a transfer. It settles the transfers that are
+// prepared on the account that lacks funds or, for a refund, the prepared payment and its other
+// refunds. proposeAgain continues from there.
 func (r *Replica) deferItem(d *deferral, res *ledger.Result) {
 	op, w := d.op, d.waiter
 	r.Group.Counters["deferred"]++
 	if r.settling.count[settleDeferral] >= r.options.Limits.Deferred || r.settling.transfers[settleDeferral] >= maxDeferredFor || w.deferrals == maxDeferrals {
-		// A status would refuse every open item of the request, and others may be waiting here. "Not
-		// voted" is about this one: the caller asks again.
+		// Reply "not voted" for this item alone, so that the caller retries it. BUSY would reject
+		// all unanswered items of the request, and some of them may be deferred and commit later.
 		r.Group.Counters["busy"]++
 		r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultDefer})
 		return
@@ -74,9 +79,12 @@ func (r *Replica) dropDeferral(d *deferral) {
 	r.answers.result(d.waiter.call, d.waiter.item, &ledger.Result{Code: ledger.ResultDefer, Reason: ledger.ReasonTimedOut, Account: d.account})
 }
 
-// proposeAgain proposes a deferred transfer once more. One that was surely short may be refused now, whatever is prepared: it is marked
-// settled. Any other is proposed as it came. What it can have now may have been reserved in the meantime, by transfers that are
-// decided too.
+// proposeAgain proposes a deferred transfer again after its settlement.
+//
+// If the funds were certainly insufficient at the deferral, the command is marked as settled, which
+// lets the ledger refuse it even if transfers are prepared. Otherwise the ledger may have to defer
+// it again: other transfers may have reserved the money in the meantime, and they too may already
+// be decided.
 func (r *Replica) proposeAgain(d *deferral, s *txn.Settlement) {
 	c := ledger.Command{Kind: ledger.CmdTransfer, Records: d.op, Digests: d.digest}
 	c.Actors.Set(0, d.actor)
@@ -111,8 +119,10 @@ func (r *Replica) settledForRefund(d *deferral, s *txn.Settlement) shard.Account
 	return 0
 }
 
-// surelyShort reports whether the account lacked the money at the instant of the deferral, even with all counted in that was decided
-// then. What was found undecided later was undecided then.
+// surelyShort reports whether the account lacked the funds at the instant of the deferral, even
+// after applying the outcome of every transfer that the settlement finished. A transfer that the
+// settlement found undecided was also undecided at that earlier instant, so it is rightly left
+// pending.
 func (r *Replica) surelyShort(d *deferral, s *txn.Settlement) bool {
 	for o := range r.finished(s) {
 		d.funds.Finish(o.Operation(), o.State)

@@ -1,32 +1,69 @@
-// Package replica is one replica of one shard as a pure state machine. It takes requests, proposes entries, applies what is
-// committed to the ledger, and answers. Consensus is package raftgroup: Replica.Group.
+// Package replica implements one replica of one shard as a deterministic state machine. It receives
+// requests, proposes log entries, applies committed entries to the ledger, and produces the
+// replies. Consensus is delegated to package raftgroup, through Replica.Group. The package does no
+// I/O, reads no clock, draws no random numbers and starts no goroutines.
 //
-// Inputs are Tick, StepPeer, StepClient and CloseConn. The caller then runs turns while HasWork:
+// # Driving a replica
 //
-//  1. out := Turn(now): everything stepped so far is coalesced into one proposal. out.Sends may
-//     leave at once: they promise nothing that the write below could lose.
-//  2. Append out.HardState and out.Entries to the log, with one fsync if out.Sync.
-//  3. out = Persisted(): entries that the write made durable are applied, and the messages that
-//     had to wait for it (votes and acknowledgements) leave.
+// The inputs are Tick, StepPeer, StepClient and CloseConn. After them, the caller runs turns as
+// long as HasWork returns true. A turn has three steps:
 //
-// Invariants: nothing is disclosed before its entry is committed and applied; a certificate is verified before a proposal, never at
-// apply; while the shard withholds for an audit, nothing leaves that could depend on a later entry.
+//  1. Call out := Turn(now), which batches the requests stepped so far into a proposal. out.Sends
+//     may be sent immediately, because none of them depends on the write in step 2.
+//  2. Append out.HardState and out.Entries to the log, with one fsync if out.Sync is set.
+//  3. Call out = Persisted(), which applies the entries that are now committed and durable, and
+//     returns the messages that had to wait for the write (Raft votes and acknowledgements).
 //
-// Everything has a bound, named in Limits or beside its use. Over it a request is answered BUSY, and nothing of it was taken.
+// # Invariants
 //
-// The package does no I/O, reads no clock, draws no randomness and starts no goroutine.
+//   - No reply reveals the effect of an entry before that entry is committed and applied.
+//   - Certificates are verified before a command is proposed, never when it is applied.
+//   - While the shard withholds replies for an audit, the replica sends no reply that could depend
+//     on an entry after the audit's BARRIER.
+//   - Every queue is bounded, by a field of Limits or by a constant next to its use. A request that
+//     would exceed a bound is rejected with BUSY and has no effect.
 //
-// Read first: Replica.Turn in replica.go. Then follow a transfer: StepClient in serve.go, take in orders.go, propose in queue.go, apply
-// in apply.go, flushAnswers in answers.go.
+// # Conventions
+//
+// Many checks, such as leading, initialized, hasCapacity and canQueueRead, take the call of a
+// request and return a bool. If one returns false, it has already replied to the request, and its
+// caller only has to return.
+//
+// A request can have many items, such as the transfers of a batch. A result answers one item. A
+// status such as BUSY or LOST answers all items that have no result yet.
+//
+// # Where to start
+//
+// Start with Replica.Turn in replica.go. Then follow a transfer through StepClient in serve.go,
+// acceptTransfers in transfers.go, propose in queue.go, apply in apply.go and flushAnswers in
+// answers.go. The other main files are:
 //
 //   - pace.go: when a proposal becomes an entry, and how many entries are in flight
-//   - defer.go: a transfer that lacks funds while others are prepared on its account
-//   - reads.go: strong reads; settle.go: what waits until other shards have said how prepared transfers ended
-//   - recover.go: how transfers end whose client is silent; inquire.go: what others ask about transfers
-//   - greet.go: what a new leader asks the other shards before it votes
+//   - defer.go: transfers that lack funds while other transfers are prepared on their account
+//   - reads.go: strong (linearizable) reads
+//   - settle.go: requests that wait until other shards have reported on prepared transfers
+//   - recover.go: finishing cross-shard transfers, including those whose client has gone silent
+//   - inquire.go: answering inquiries from other shards and from clients
+//   - greet.go: the check for lost data that a new leader makes before it votes
 //   - placement.go: the version of the placement table, and what happens when it changes
-//   - grow.go: the plan for a split; handover.go: how the parent's leader carries it out
-//   - audit.go, auditpace.go: the steps of an audit, and how often there may be one
+//   - grow.go, handover.go: planning a split, and how the parent's leader carries it out
+//   - audit.go, auditpace.go: the steps of an audit, and the rate limit on audits
 //   - querytable.go: the cost and handler of each kind of query; package query says how to add one
-//   - queries.go, allowance.go, costs.go: how time and memory for queries are divided among clients
+//   - queries.go, allowance.go, costs.go: how clients share the time and memory for queries
+//
+// # Where to find things
+//
+//   - Answering a duplicate request: answeredAtOnce in transfers.go.
+//   - Rejecting requests as "busy" under overload: hasCapacity in serve.go.
+//   - Deciding when a proposal becomes an entry: readyToPropose in pace.go.
+//   - Confirming "insufficient funds" while other transfers are prepared: surelyShort in defer.go.
+//   - Computing the balance that a strong read returns: readAccounts in reads.go.
+//   - Running the steps of an audit: audit in audit.go.
+//   - Adding up all accounts in slices: step in recount.go, and beforeEdit in
+//     internal/core/accounts/walk.go.
+//   - Running long reads outside the event loop: NextJob in jobs.go.
+//   - Answering the retries of a long read with one job: scanOnce in scans.go.
+//   - Delaying a request that needs a damaged block: answerOrDelay in damage.go.
+//   - Detecting lost data between clusters: checkWitness in greet.go.
+//   - Refusing new accounts and holds when memory is short: admitChange in memory.go.
 package replica

@@ -6,20 +6,21 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// Estimated work for the parts of a query. A lookup may have to read from disk.
+// Estimated work for the parts of a query, in microseconds of the event loop. Where a comment says
+// "in a microsecond", the constant is a rate instead, and is used as a divisor.
 const (
-	askWork      = 2
-	jsonWork     = 12
-	lookupWork   = 2
-	poisonedWork = 8   // an id that may get a row, on every replica, and a certificate
+	askWork      = 2   // any request
+	jsonWork     = 12  // a request that is answered in JSON
+	lookupWork   = 2   // looking up one id or account, which may read from disk
+	poisonedWork = 8   // an id that may need a certificate, and a row on every replica
 	statusWork   = 300 // a server's status, which needs system calls
-	checkWork    = 60
+	checkWork    = 60  // the conservation check, without its count
 	reportWork   = 100 // a snapshot of the names for a page of a report
-	rowsWork     = 4   // of the datastore, with its JSON
-	eventRowWork = 2   // a row that is searched for events, with its part of their JSON
+	rowsWork     = 4   // a row of the datastore, including its JSON
+	eventRowWork = 2   // a row that is searched for events, including its share of their JSON
 	compactWork  = 1   // the same for serverapi.CompactEvents
 	identityWork = 1   // an account's number, name and currency, with their JSON
-	lineWork     = 1   // of a statement
+	lineWork     = 1   // a line of a statement
 	cutRowsWork  = 10  // rows of an audit's cut that are scanned in a microsecond
 	filterWork   = 20  // accounts that are checked against a filter in a microsecond
 	placesWork   = 5   // accounts whose metadata is located, and later confirmed, in a microsecond
@@ -50,7 +51,7 @@ func (q *queries) chargeLines(conn uint64, answer any) {
 	}
 }
 
-// workOf estimates what a query costs.
+// workOf estimates the work of a query, in microseconds of the event loop.
 func (r *Replica) workOf(m wire.Message) int {
 	switch m := m.(type) {
 	case *wire.InquireRequest:
@@ -64,7 +65,7 @@ func (r *Replica) workOf(m wire.Message) int {
 	case *wire.QueryRequest:
 		return rowFor(m.Kind).cost(r, m).work
 	case *wire.AuditRequest:
-		if m.Step == wire.AuditCollect { // counts have their own pace (recount.go)
+		if m.Step == wire.AuditCollect { // counts have their own rate limit (recount.go)
 			return jsonWork
 		}
 		return askWork

@@ -7,7 +7,7 @@ import (
 
 // Pages of events have their own goroutines and their own quota, so they wait for no other job.
 const (
-	// MaxRunningPages is how many are built at once, beside MaxRunningJobs.
+	// MaxRunningPages is how many pages are built at once, in addition to MaxRunningJobs.
 	MaxRunningPages = 2
 	// maxQueuedPages is the quota of those that wait or run. One token holder can use half of it.
 	maxQueuedPages = 1024
@@ -23,8 +23,9 @@ func (q *jobs) quotaOf(l lane) (*quota.Quota, int) {
 	return q.scans, maxQueuedScans
 }
 
-// pageWaits reports whether a job is a page for which no goroutine is free, or whose connection has
-// not taken the earlier ones, which would pile up in memory. unsent may be nil.
+// pageWaits reports whether j builds a page of events and cannot start yet. It waits for a free
+// goroutine, and for its connection to drain earlier pages, which would otherwise pile up in
+// memory. unsent may be nil.
 func (q *jobs) pageWaits(j *Job, unsent func(conn uint64) int) bool {
 	if !j.lane.buildsPages() {
 		return false

@@ -5,14 +5,15 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// Every expireEveryTicks a leader ends up to maxExpiring holds whose time has passed. One from which something is captured now is left for later. One
-// that is on its way through the log already may go there again: that changes nothing. These are 32,000 a second, about as many as
-// can be placed.
+// Every expireEveryTicks, the leader proposes to end up to maxExpiring holds. That is about 32,000
+// per second, roughly the rate at which holds can be placed.
 const (
 	expireEveryTicks = 5
 	maxExpiring      = 8192
 )
 
+// expireHolds proposes the expiry of holds that are due. A hold with a prepared capture is left for
+// a later round. An expiry that is still in flight may be proposed again, which is harmless.
 func (r *Replica) expireHolds() {
 	if r.lead.part == nil || r.Group.Now()%expireEveryTicks != 0 {
 		return

@@ -7,40 +7,41 @@ import (
 	"raftbank/internal/server/raftgroup"
 )
 
-// Figures are what a replica shows to those who watch it. They are a copy.
+// Metrics is a snapshot of a replica's state for monitoring. It shares no memory with the replica.
 type Figures struct {
 	raftgroup.Status
-	NotServing string // why; "": it serves
+	NotServing string // why the replica is not serving, or ""
 	Applied    uint64
 	Alarms     map[string]bool
 	Peers      []raftgroup.Peer
-	Queued     int // items on their way through the log
-	Bytes      int // likewise
+	Queued     int // items that are queued or proposed, and not applied yet
+	Bytes      int // size of those items
 	Prepared   int
-	OldestMs   int64 // since this leader knows of the oldest prepared transfer
-	DueHolds   int   // whose time is over, and that have not ended; maxExpiring at most
+	OldestMs   int64 // see OldestPreparedMs
+	DueHolds   int   // holds that are due to expire but have not ended, up to maxExpiring
 	Ends       []Ends
 	Counters   map[string]uint64
 	Throttled  map[string]uint64 // requests that were delayed or refused, by quota
 	Marks      ledger.Marks
 	Placement  PlacementFigures
-	// These are as in api.ServerStatus.
+	// These are as in serverapi.ServerStatus.
 	StateBytes, StateLimitBytes uint64
 	TimeAheadNs, ClockJumpNs    int64
 }
 
-// Ends says how many transfers and holds have ended in one way that this replica has applied since its start.
+// OutcomeCount is the number of transfers and holds with one outcome that this replica has applied
+// since the process started.
 type Ends struct {
-	Cross   bool // with another shard
+	Cross   bool // cross-shard
 	Outcome string
-	Reason  string // of an abort
+	Reason  string // empty unless aborted
 	Count   uint64
 }
 
-// tally counts transfers by their end. Committed is the reason "none".
+// tally counts finished transfers by ledger.Reason. Commits are counted under ReasonNone.
 type tally [256]uint64
 
-// Figures returns them.
+// Metrics returns the replica's current metrics.
 func (r *Replica) Figures() *Figures {
 	f := &Figures{
 		Status: r.Group.Status(), NotServing: r.Group.NotServing(), Alarms: r.Group.Alarms(), Peers: r.Group.Peers(), Prepared: r.state.PreparedCount(),
@@ -66,7 +67,8 @@ func (r *Replica) Figures() *Figures {
 	return f
 }
 
-// counters returns what replica and group have counted since the start of the process.
+// counters returns a copy of the counters of the replica and its group, which start at 0 with the
+// process.
 func (r *Replica) counters() map[string]uint64 {
 	all := maps.Clone(r.Group.Counters)
 	if r.lead.part != nil {
@@ -75,7 +77,7 @@ func (r *Replica) counters() map[string]uint64 {
 	return all
 }
 
-// size returns how many items are on their way through the log, and their bytes.
+// size returns the number and size of the items in all open and proposed entries.
 func (q *queue) size() (items, bytes int) {
 	for _, ps := range [][]*proposal{q.proposed, q.open} {
 		for _, p := range ps {
@@ -88,7 +90,7 @@ func (q *queue) size() (items, bytes int) {
 	return items, bytes
 }
 
-// countEnds counts the transfers to which a command gave their end.
+// countOutcomes counts the transfers that a command has committed or aborted.
 func (r *Replica) countEnds(kind ledger.CommandKind, results []ledger.Result) {
 	t := &r.ends[1]
 	switch kind {
@@ -100,7 +102,7 @@ func (r *Replica) countEnds(kind ledger.CommandKind, results []ledger.Result) {
 	}
 	for i := range results {
 		res := &results[i]
-		if res.Code == ledger.ResultState && res.State >= ledger.Committed && res.TimeNs == 0 { // else it ended earlier
+		if res.Code == ledger.ResultState && res.State >= ledger.Committed && res.TimeNs == 0 { // TimeNs is set for a duplicate
 			t[res.Reason]++
 		}
 	}

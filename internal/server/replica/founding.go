@@ -6,7 +6,8 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// isFoundingQuery reports whether a query asks any replica about the time 0.
+// isFoundingQuery reports whether m is a stale Finality query for the time 0, which is how a client
+// asks for the cluster's founding time.
 func isFoundingQuery(m *wire.QueryRequest) bool {
 	return !m.Strong && m.Kind == query.Finality.Number && query.Finality.Args(m).At == query.At(0)
 }

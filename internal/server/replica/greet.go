@@ -13,18 +13,27 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// A new leader greets every other shard: this is what we know of your log, what do you know of ours? The answer comes out of the other shard's log, and
-// from then on certificates of earlier terms have no effect there. Whoever lacks an entry that the other one knows has lost data. Until a shard has
-// answered, this one writes no vote and no tombstone for transfers with it: they would hide what was lost. All else goes on, and every
-// leader answers at once, so shards never wait for each other in a circle. models/greet.pml searches this.
+// Greetings detect that a shard has lost committed entries, for example because its disks were
+// rolled back (docs/internals/protocol.md, section 10; models/greet.pml).
 //
-// Greetings and their answers carry the sender's table, which the receiver logs first. That is how
-// the other shards learn of a child, and how a parent finds out that it has lost its SPLIT.
+// Each shard records a witness for every other shard: the newest entry of that shard's log that it
+// has seen in a certificate. A new leader sends a greeting with its term and its witness to every
+// other shard. The receiver logs the greeting, ignores the sender's certificates of earlier terms
+// from then on, and replies with its own witness. If either side lacks the entry that the other has
+// witnessed, it has lost data and raises the alarm.
+//
+// Until a shard has answered, the new leader writes no vote and no tombstone for transfers that
+// involve that shard, because they could hide the loss. It serves everything else, and it answers
+// greetings without waiting for answers to its own, so shards cannot deadlock.
+//
+// Greetings and their answers carry the sender's placement table, which the receiver logs first.
+// That is how the other shards learn of a child, and how a parent finds out that it has lost its
+// SPLIT.
 
-// greetEveryTicks is how often a shard that does not answer is asked again: 100 ms.
+// greetEveryTicks is how often an unanswered greeting is sent again: every 100 ms.
 const greetEveryTicks = 2
 
-// greet asks the shards that have not answered.
+// greet sends a greeting to every shard that has not answered yet.
 func (r *Replica) greet() {
 	for _, id := range slices.Sorted(maps.Keys(r.lead.ungreeted)) {
 		r.greetShard(id)
@@ -35,32 +44,35 @@ func (r *Replica) greetShard(id shard.ID) {
 	r.tellShard(id, &wire.Greet{Shard: r.options.Shard, Term: r.lead.term, Known: r.state.Witness(id).Newest, Table: r.table})
 }
 
-// greeted reports whether another shard has answered this leader.
+// greeted reports whether another shard has answered this leader's greeting.
 func (r *Replica) greeted(id shard.ID) bool { return !r.lead.ungreeted[id] }
 
-// greetedAll reports whether all of some shards have.
+// greetedAll reports whether all of the given shards have answered this leader's greeting.
 func (r *Replica) greetedAll(ids []shard.ID) bool {
 	return len(r.lead.ungreeted) == 0 || !slices.ContainsFunc(ids, func(id shard.ID) bool { return r.lead.ungreeted[id] })
 }
 
-// mayVote reports whether this leader may vote on a transfer between some shards.
+// mayVote reports whether this leader may vote on a transfer with the given participants.
 func (r *Replica) mayVote(parts []shard.ID) bool {
 	return r.greetedAll(parts)
 }
 
-// mayPoison reports whether this leader may write a tombstone for a transfer between some shards.
+// mayPoison reports whether this leader may write a tombstone for a transfer with the given
+// participants.
 func (r *Replica) mayPoison(parts ...shard.ID) bool {
 	return r.greetedAll(parts)
 }
 
-// evidence returns the log entry that a certificate about a known id names, and false if this server
-// must not sign one yet.
+// entryToCertify returns the log entry that a certificate about a known id names. It returns false
+// if this server must not sign a certificate yet.
 //
-// The other shards keep only the highest entry that they have seen. If this shard was rolled back, an
-// entry written since could replace the lost one there and hide the loss. So until the participants
-// have answered its greeting, a server certifies only its shard's vote, and names the entry of that
-// vote: the leader that wrote it had been answered. A tombstone, or a row with other content, may
-// have been written without their answer.
+// The other shards keep only the highest entry that they have seen. If this shard was rolled back,
+// an entry written after the rollback could replace the lost one in their witnesses, and hide the
+// loss. So only a leader whose greeting all participants have answered names its newest entry.
+//
+// Any other server certifies only its shard's vote, and names the entry of that vote, which is safe
+// because the leader that wrote it had those answers. It does not certify a tombstone or a
+// conflict, since those rows may have been written without them.
 func (r *Replica) evidence(id ledger.TransferID, res *ledger.Result, parts []shard.ID) (ledger.EntryID, bool) {
 	if r.lead.part != nil && r.greetedAll(parts) {
 		return r.newestEntry(), true
@@ -82,10 +94,11 @@ func (r *Replica) newestEntry() ledger.EntryID {
 	return ledger.EntryID{Index: index, Term: term}
 }
 
-// stepGreet takes the question of another shard's leader, or of a server whose cluster has no log yet.
+// stepGreet processes a greeting from another shard's leader, or from a server whose cluster has no
+// log yet.
 func (r *Replica) stepGreet(from shard.ServerID, m *wire.Greet) {
 	r.followLeadership()
-	newer := m.Table.Version() > r.smap.Version() // then the directory may lack the sender
+	newer := m.Table.Version() > r.smap.Version() // if so, the directory may not list the sender yet
 	if sender, ok := r.directory.ShardOf(from); !newer && (!ok || sender != m.Shard || m.Shard == r.options.Shard) {
 		r.Group.Counters["bad_messages"]++
 		return
@@ -103,23 +116,26 @@ func (r *Replica) stepGreet(from shard.ServerID, m *wire.Greet) {
 	r.reads.addUnversioned(call{}, func() { r.takeGreeting(from, m) })
 }
 
-// takeGreeting notes a greeting at a read point that is applied: before the answer, this shard must hold what the asker's knows of it.
+// logGreeting runs at a read point. It checks that this shard still has the entry that the sender's
+// shard has witnessed, and proposes the greeting. answerGreet replies once that is applied.
 func (r *Replica) takeGreeting(from shard.ServerID, m *wire.Greet) {
 	if r.lead.part == nil || r.lostTo(m.Shard, m.Known) {
-		return // it is asked again
+		return // the sender will retry
 	}
 	g := ledger.Greeting{Shard: m.Shard, Term: m.Term}
 	r.queue.add(ledger.Command{Kind: ledger.CmdGreet, Greetings: []ledger.Greeting{g}}, []waiter{one(call{server: uint32(from), request: m.Term}, 0)}, 64)
 }
 
-// answerGreet tells another shard what the log says of it. It tells nothing of any transfer, so no audit withholds it.
+// answerGreet replies to a greeting with this shard's witness for the shard of. The reply reveals
+// nothing about any transfer, so it is not withheld during an audit.
 func (r *Replica) answerGreet(to shard.ServerID, of shard.ID, term uint64) {
 	r.out.Send(to, &wire.GreetReply{
 		Shard: r.options.Shard, Term: term, State: wire.GreetAnswered, Witness: r.state.Witness(of), Table: r.table})
 }
 
-// stepGreetReply takes an answer. Whether this shard has the entry that it names is read linearizably: a leader that was deposed and does
-// not know it lacks entries that nobody has lost.
+// stepGreetReply processes the answer to a greeting. The witnessed entry is checked with a
+// linearizable read. Otherwise a leader that has been deposed without knowing it could mistake its
+// successor's entries for lost ones.
 func (r *Replica) stepGreetReply(from shard.ServerID, m *wire.GreetReply) {
 	sender, ok := r.directory.ShardOf(from)
 	if !ok || sender != m.Shard || r.lead.part == nil || m.Term != r.lead.term || r.greeted(m.Shard) {
@@ -135,22 +151,26 @@ func (r *Replica) stepGreetReply(from shard.ServerID, m *wire.GreetReply) {
 		r.judgeBelowLevel(m.Shard, m.Witness.Newest)
 		r.adopt(call{}, &m.Table, func() { r.stepGreetReply(from, m) })
 	case m.Witness.GreetedIn > r.lead.term:
-		// A later leader was there: of disks that were put back since. This one goes on above it.
+		// The other shard was greeted in a later term, so this shard's disks have been rolled back
+		// since. It ignores certificates of earlier terms, so move to a term above that one.
 		r.Group.Adopt(m.Witness.GreetedIn)
 	default:
 		r.reads.addUnversioned(call{}, func() { r.judgeWitness(m.Shard, m.Witness.Newest) })
 	}
 }
 
-// judgeWitness compares what another shard knows with the applied state, which holds all that was committed.
+// checkWitness runs at a read point, where the applied state includes every committed entry. If it
+// includes the entry e that another shard has witnessed, that shard's greeting is complete.
+// Otherwise the alarm is raised.
 func (r *Replica) judgeWitness(other shard.ID, e ledger.EntryID) {
 	if r.lead.part != nil && !r.greeted(other) && !r.lostTo(other, e) {
 		delete(r.lead.ungreeted, other)
 	}
 }
 
-// judgeBelowLevel looks for lost data in a greeting or an answer whose table this shard cannot log.
-// All shards had the format level before the split, so this one has probably been rolled back.
+// checkWitnessBelowLevel checks for lost data when a greeting or an answer carries a table that
+// this shard's format level is too low to log, so that the usual check would never be reached. A
+// split requires that level on all shards, so this shard has probably been rolled back.
 func (r *Replica) judgeBelowLevel(other shard.ID, e ledger.EntryID) {
 	if r.state.Marks().Level >= ledger.LevelFacts {
 		return
@@ -162,7 +182,8 @@ func (r *Replica) judgeBelowLevel(other shard.ID, e ledger.EntryID) {
 	})
 }
 
-// lostTo raises the alarm if the applied state lacks an entry of this shard's log that another shard knows.
+// alarmIfLost raises the alarm and returns true if the applied state lacks the entry e, which
+// another shard has witnessed. It must be called at a read point.
 func (r *Replica) lostTo(other shard.ID, e ledger.EntryID) bool {
 	if applied, _ := r.state.Applied(); e.Index <= applied && !r.Group.Lacks(e) {
 		return false
@@ -173,7 +194,8 @@ func (r *Replica) lostTo(other shard.ID, e ledger.EntryID) bool {
 	return true
 }
 
-// waitsForGreetings names the shards that have not answered; "": all have.
+// waitsForGreetings returns a message that names the shards that have not answered the greeting, or
+// "" if all have.
 func (r *Replica) waitsForGreetings() string {
 	if len(r.lead.ungreeted) == 0 {
 		return ""

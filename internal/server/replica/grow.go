@@ -16,7 +16,8 @@ import (
 // The first shard opens one plan at a time, and the parent accepts or cancels it. A client carries
 // the certificates between them (docs/internals/protocol.md, section 17; models/plan.pml).
 
-// grow serves wire.AdminGrow. Every step starts from a read point, so a repeated one writes nothing.
+// grow serves wire.AdminGrow. Every step first checks the state at a read point, so repeating a
+// step that has been applied writes nothing.
 func (r *Replica) grow(c call, m *wire.AdminRequest) {
 	q, err := view.Decode[serverapi.GrowRequest](m.Body)
 	if err != nil {
@@ -61,7 +62,7 @@ func (r *Replica) openPlan(c call, p ledger.Plan) {
 	case !r.isShard(c, r.smap.First()):
 	case p.CarriedOut(r.smap), isOpen && open.Version == p.Version && open.Split.Same(p.Split):
 		r.answerPlan(c, p)
-	case p.Version > r.smap.Version()+1: // the open plan may be the one that the caller's table has closed
+	case p.Version > r.smap.Version()+1: // the caller's newer table may have closed the open plan
 		r.wrongShard(c)
 	case p.Version <= r.smap.Version():
 		r.refusePlan(c, "cannot add %s: the bank has grown since it was planned, and its placement table has version %d", p.Split, r.smap.Version())
@@ -76,8 +77,8 @@ func (r *Replica) openPlan(c call, p ledger.Plan) {
 	}
 }
 
-// checkSplit says why a split cannot be the next one. It compares addresses with those of the
-// configuration where that has them, since logged addresses may be outdated.
+// checkSplit returns an error if s cannot be the next split. Where the configuration has a server's
+// address, it uses that one, because the logged address may be outdated.
 func (r *Replica) checkSplit(s shard.Split) error {
 	t, err := r.options.Topology.At(r.smap.Version()).Extend(r.smap.Splits())
 	if err != nil { // the configuration lists a split that did not happen
@@ -110,13 +111,14 @@ func (r *Replica) acceptPlan(c call, p ledger.Plan, certificate []byte) {
 	}
 }
 
-// replacing reports whether a server of this shard has no voter.
+// replacing reports whether a server of this shard is being replaced, and is therefore not a voter.
 func (r *Replica) replacing() bool {
 	m, changed := r.state.Members()
 	return changed && len(m.Voters) < len(r.directory.Servers(r.options.Shard))
 }
 
-// cancelPlan needs the first shard's certificate, because cancelling a number also refuses all lower ones.
+// cancelPlan cancels a plan on its parent. It requires the first shard's certificate, because
+// cancelling a plan number also rules out all lower ones.
 func (r *Replica) cancelPlan(c call, p ledger.Plan, certificate []byte) {
 	switch {
 	case !r.certified(c, txn.PlanOpened, p, certificate) || !r.isShard(c, p.Split.Parent):
@@ -140,7 +142,7 @@ func (r *Replica) closePlan(c call, p ledger.Plan, certificate []byte) {
 	}
 }
 
-// certified refuses a plan without a valid certificate for a fact.
+// certified reports whether certificate proves a fact about a plan, and rejects the request if not.
 func (r *Replica) certified(c call, fact txn.PlanFact, p ledger.Plan, certificate []byte) bool {
 	err := r.options.Keys.VerifyPlan(fact, p, certificate)
 	if err != nil {
@@ -149,7 +151,7 @@ func (r *Replica) certified(c call, fact txn.PlanFact, p ledger.Plan, certificat
 	return err == nil
 }
 
-// isShard refuses a step that another shard has to take.
+// isShard reports whether this is the shard id, and rejects the step if not.
 func (r *Replica) isShard(c call, id shard.ID) bool {
 	if id != r.options.Shard {
 		r.refusePlan(c, "this step is for %s, but server %s belongs to %s", id, r.options.Server, r.options.Shard)
@@ -172,7 +174,8 @@ func (r *Replica) logPlan(c call, kind ledger.StepKind, p ledger.Plan) {
 	})
 }
 
-// phaseOf returns how far this shard is with a plan, or "" if it is not the parent or has not seen it.
+// phaseOf returns the phase of a plan on this shard, or "" if this shard is not its parent or has
+// not seen it.
 func (r *Replica) phaseOf(p ledger.Plan) string {
 	h, _ := r.state.Handover()
 	same := h.Plan.Version == p.Version && h.Plan.Split.Same(p.Split)
@@ -190,8 +193,8 @@ func (r *Replica) phaseOf(p ledger.Plan) string {
 	return ""
 }
 
-// answerPlan answers with the applied state of a plan. Without one, it describes the plan that this
-// shard is working on.
+// answerPlan replies with the applied state of the plan p. If p is empty, it describes the plan
+// that this shard is carrying out.
 func (r *Replica) answerPlan(c call, p ledger.Plan) {
 	reply := &serverapi.GrowReply{Version: uint32(r.smap.Version())}
 	if open, ok := r.state.OpenPlan(); ok {

@@ -14,8 +14,8 @@ func (r *Replica) advanceHandover() {
 		return
 	}
 	step, ok := r.Group.AdvanceHandover()
-	// A shard that has not answered the greeting may know of lost entries. The child would inherit
-	// that loss, and nothing would show it there.
+	// SPLIT waits until all shards have answered the greeting. One of them may know of lost
+	// entries, and the child would inherit that loss with no way to detect it.
 	if !ok || step.Kind == ledger.StepSplit && len(r.lead.ungreeted) > 0 {
 		return
 	}

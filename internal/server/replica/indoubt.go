@@ -1,7 +1,7 @@
 package replica
 
-// OldestPreparedMs returns for how long this leader has known the oldest prepared transfer. It is 0
-// on a follower, and if there is none.
+// OldestPreparedMs returns how long this leader has known about the oldest prepared transfer. It
+// returns 0 on a follower, or if no transfer is prepared.
 func (r *Replica) OldestPreparedMs() int64 {
 	if id, ok := r.state.OldestPrepared(); ok && r.lead.part != nil {
 		return r.ageMs(id)

@@ -8,10 +8,11 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// What others ask about transfers: shards and clients inquire, ask for outcomes, and cancel.
+// This file serves the requests that name transfers by id: inquiries from shards and clients,
+// STATUS requests and cancellations.
 
-// answerKnown answers an item of an inquiry if this replica knows its id. Outcomes and votes are permanent, so
-// any replica may.
+// answerKnown answers item i of an inquiry if the applied state knows its id, and reports whether
+// it did. Votes and outcomes never change, so a follower may answer too.
 func (r *Replica) answerKnown(c call, m *wire.InquireRequest, i int) bool {
 	q := &m.Items[i]
 	o, known := r.state.Lookup(q.ID)
@@ -36,8 +37,8 @@ func (r *Replica) storedTextHash(id ledger.TransferID, res *ledger.Result) uint6
 	return r.options.Keys.TextHash(op)
 }
 
-// badInquiry says what is wrong with an inquiry, before any item is taken: a status refuses every open item of
-// a request, so none may wait in a queue when one is refused.
+// badInquiry returns why an inquiry is invalid, or "" if it is valid. All items are validated
+// before any is queued, because a status rejects every unanswered item of the request.
 func (r *Replica) badInquiry(m *wire.InquireRequest) string {
 	if len(m.Items) > wire.MaxBatch {
 		return fmt.Sprintf("%d inquiries in one request: at most %d", len(m.Items), wire.MaxBatch)
@@ -54,14 +55,16 @@ func (r *Replica) badInquiry(m *wire.InquireRequest) string {
 	return ""
 }
 
-// inquire tells what this shard knows of transfers. With poison, what it does not know can never be voted on here.
+// inquire reports this shard's state of each transfer in an inquiry. Any replica answers for the
+// ids that it knows. For an unknown id, the leader either answers None after a linearizable read
+// or, if the inquiry poisons, writes a tombstone so that the shard can never vote yes on it.
 func (r *Replica) inquire(c call, m *wire.InquireRequest) {
 	if text := r.badInquiry(m); text != "" {
 		r.answers.status(c, wire.StatusBadRequest, text)
 		return
 	}
 	r.followLeadership()
-	var open []int // items that this replica does not know
+	var open []int // items whose ids this replica does not know
 	for i := range m.Items {
 		if !r.answerKnown(c, m, i) {
 			open = append(open, i)
@@ -76,7 +79,7 @@ func (r *Replica) inquire(c call, m *wire.InquireRequest) {
 	}
 	switch {
 	case len(open) == 0:
-	case !r.leading(c): // only a linearizable "none" means anything
+	case !r.leading(c): // a follower's None could be stale
 	case m.Poison:
 		r.poison(c, m, open)
 	case r.roomToRead(c):
@@ -84,7 +87,8 @@ func (r *Replica) inquire(c call, m *wire.InquireRequest) {
 	}
 }
 
-// poison writes tombstones for some items of an inquiry.
+// poison proposes tombstones for the items of an inquiry whose positions are listed in open. An
+// item gets DEFER instead if one of its participants has not answered this leader's greeting.
 func (r *Replica) poison(c call, m *wire.InquireRequest, open []int) {
 	reason := m.Reason
 	if reason != ledger.ReasonCancelled {
@@ -108,10 +112,11 @@ func (r *Replica) poison(c call, m *wire.InquireRequest, open []int) {
 	}
 }
 
+// lookUpOutcomes serves a StatusRequest with a linearizable read.
 func (r *Replica) outcomes(c call, m *wire.StatusRequest) {
 	if r.leading(c) && r.roomToRead(c) {
 		r.reads.add(c, func() {
-			if !r.open(c) { // its format level is not known yet
+			if !r.open(c) { // the format level is not known before GENESIS
 				return
 			}
 			r.answers.ok(c).SetLevel(r.state.Marks().Level)
@@ -126,7 +131,8 @@ func (r *Replica) outcomes(c call, m *wire.StatusRequest) {
 	}
 }
 
-// answerStatus tells how a transfer ended, and its content. A lookup gets no result for an unknown id.
+// answerStatus adds the state and content of a transfer to c's reply. For a lookup of the id check,
+// an unknown id gets no result at all.
 func (r *Replica) answerStatus(c call, item uint32, id ledger.TransferID, lookup bool) {
 	o, known := r.state.Lookup(id)
 	if lookup && !known {
@@ -149,6 +155,7 @@ func (r *Replica) answerStatus(c call, item uint32, id ledger.TransferID, lookup
 	reply.Results = append(reply.Results, res)
 }
 
+// cancel serves a CancelRequest by proposing a CANCEL command for its ids.
 func (r *Replica) cancel(c call, m *wire.CancelRequest) {
 	if slices.ContainsFunc(m.IDs, ledger.TransferID.IsZero) {
 		r.answers.status(c, wire.StatusBadRequest, "a transfer id is zero")

@@ -11,7 +11,8 @@ import (
 
 // Limits of the work outside the event loop.
 const (
-	// MaxRunningJobs is how many jobs run at once: those that share goroutines, and the background sums.
+	// MaxRunningJobs is how many jobs run at once, apart from pages of events: maxSharedJobs, and
+	// one for the background sums.
 	MaxRunningJobs = maxSharedJobs + 1
 	maxSharedJobs  = 2
 	// maxQueuedScans is the quota of scans that wait or run. One token holder can use half of it.
@@ -27,9 +28,9 @@ type Job struct {
 	damage  Damage
 	failure error // the damage that has interrupted run
 
-	// The server's own jobs have none of these.
+	// These fields are zero in the server's own jobs.
 	calls    []call  // copies of one request, from one connection
-	key      scanKey // zero unless copies may join
+	key      scanKey // zero unless retries may share the job
 	applied  uint64  // index of the state from which the scan starts
 	queuedAt uint64  // tick
 }
@@ -39,7 +40,7 @@ type Job struct {
 type lane struct {
 	holder quota.Holder
 	kind   wire.QueryKind
-	sums   bool // the background sums, which no other job must wait for
+	sums   bool // the background sums, which have their own goroutine and so delay no other job
 }
 
 // shared reports whether the lane's jobs count against maxSharedJobs.
@@ -63,7 +64,7 @@ type jobs struct {
 
 func (q *jobs) add(j *Job) { q.queued = append(q.queued, j) }
 
-// mayStart reports whether a lane is free, and a goroutine for it.
+// mayStart reports whether a lane has no running job, and a goroutine is available for it.
 func (q *jobs) mayStart(l lane) bool {
 	shared := 0
 	for _, j := range q.running {
@@ -98,7 +99,7 @@ func (r *Replica) NextJob() *Job {
 	return nil
 }
 
-// JobDone completes a job that has run. Its reply leaves with the next turn.
+// JobDone completes a job that has run. Its reply is sent in the next turn.
 func (r *Replica) JobDone(j *Job) {
 	r.jobs.running = slices.DeleteFunc(r.jobs.running, func(other *Job) bool { return other == j })
 	j.done()
@@ -107,7 +108,7 @@ func (r *Replica) JobDone(j *Job) {
 // RunningJobs returns how many jobs have started and are not done. They read the history's files.
 func (r *Replica) RunningJobs() int { return len(r.jobs.running) }
 
-// dropJobs tells the clients of all queued scans to ask again.
+// dropJobs discards all queued jobs, and replies BUSY to their clients.
 func (r *Replica) dropJobs() {
 	for _, j := range r.jobs.queued {
 		for _, c := range j.calls {

@@ -11,29 +11,34 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// leadership is what a replica holds only while it leads.
+// leadership is the volatile state of a leader. It is reset whenever the replica gains or loses
+// leadership.
 type leadership struct {
 	term uint64
-	part *txn.Participant // nil: not leading
-	// founded says that this leader has proposed GENESIS.
+	part *txn.Participant // nil if and only if the replica is not acting as leader
+	// genesisProposed is set once this leader has proposed GENESIS.
 	founded bool
-	// ungreeted are the other shards that have not answered this leader's greeting.
+	// ungreeted has the other shards that have not answered this leader's greeting yet. A shard is
+	// removed once its answer has shown that no entry is lost (see greet.go).
 	ungreeted map[shard.ID]bool
-	// patience is with the audit that runs.
+	// auditTimer measures how long the shard has been withholding replies for the current audit.
 	patience patience
 	// finalWaits are the requests that wait for a moment to become final.
 	finalWaits []finalWait
 	refunds    refundPace
-	// handoverStep is the last proposal of advanceHandover.
+	// handoverStep is the most recent proposal of advanceHandover, which proposes one step at a
+	// time.
 	handoverStep *proposal
 }
 
+// leadershipChanged reports whether r.lead is out of date. That includes a leader that has been
+// elected again in a later term.
 func (r *Replica) leadershipChanged() bool {
 	leads := r.Group.IsLeader()
 	return leads != (r.lead.part != nil) || leads && r.Group.Term() != r.lead.term
 }
 
-// followLeadership makes the leader's volatile part appear and vanish with leadership.
+// syncLeadership brings r.lead in line with the replica's Raft role and term.
 func (r *Replica) followLeadership() {
 	if !r.leadershipChanged() {
 		return
@@ -46,6 +51,7 @@ func (r *Replica) followLeadership() {
 	}
 }
 
+// becomeLeader creates the leader's volatile state and greets the other shards.
 func (r *Replica) becomeLeader() {
 	r.lead = leadership{
 		term: r.Group.Term(),
@@ -64,7 +70,9 @@ func (r *Replica) becomeLeader() {
 	r.greet()
 }
 
-// found opens a new bank at the newest level. Before the leader has applied its log, it cannot know that there is no older bank in it.
+// proposeGenesis initializes a new shard by proposing GENESIS and the founding changes. The leader
+// must first apply an entry of its own term, because until then the log may hold a GENESIS that it
+// has not seen.
 func (r *Replica) found() {
 	if r.lead.part == nil || r.lead.founded || r.state.Genesis() != nil || !r.Group.OwnTermApplied() {
 		return
@@ -75,8 +83,9 @@ func (r *Replica) found() {
 	r.proposeChanges(changes, nobody(len(changes)), nil)
 }
 
-// stepDown answers everybody who waits: what was proposed may still be committed (LOST), the rest
-// surely was not (NOT_LEADER).
+// stepDown discards the leader's state and fails the requests that wait for it. Requests that were
+// proposed get LOST, because the next leader may still commit them. All others get NOT_LEADER,
+// because they are certainly not in the log.
 func (r *Replica) stepDown() {
 	if r.lead.part != nil {
 		r.out.Event(raftgroup.LevelInfo, "lost leadership", "term", raftgroup.Elections(r.lead.term), raftgroup.EventKey, raftgroup.EventDeposed)
@@ -95,14 +104,16 @@ func (r *Replica) stepDown() {
 	}
 }
 
-// notLeading sends away those whose requests have left no trace.
+// rejectNotLeader replies NOT_LEADER to all pending reads, and to the writes that have not been
+// proposed yet.
 func (r *Replica) notLeading() {
 	for _, c := range append(r.queue.drop(false), r.reads.drop()...) {
 		r.answers.status(c, wire.StatusNotLeader, "")
 	}
 }
 
-// genesis is what the first leader proposes. A shard that came from a split has its founding ancestor's.
+// genesis returns the GENESIS that the server's configuration implies. A shard that was created by
+// a split has the GENESIS of its founding ancestor.
 func (r *Replica) genesis() *ledger.Genesis {
 	return &ledger.Genesis{
 		Bank:           r.options.Keys.Bank,
@@ -117,8 +128,8 @@ func (r *Replica) genesis() *ledger.Genesis {
 
 const genesisRemedy = "start the server with the configuration that the bank was created with, or check that --data-dir is correct"
 
-// checkGenesis compares the bank that was opened with this server's configuration, except for the
-// bank's own accounts (banknames.go).
+// checkGenesis stops the server if the applied GENESIS contradicts its configuration. The company
+// accounts are checked separately, in banknames.go.
 func (r *Replica) checkGenesis(g *ledger.Genesis) {
 	say := func(what string, config, opened any) {
 		r.out.Fail(fmt.Errorf("the configuration says %s %v, but %s was created with %v: %s",

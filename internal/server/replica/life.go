@@ -7,13 +7,18 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// lifeTicks is how often a leader tells clients that have waited for so long that it works: 100 ms. A client that
-// hears nothing for half a second looks for another leader.
+// keepaliveTicks is the interval between keepalives, and how long a proposal or a scan must have
+// waited to get one: 100 ms. A client that hears nothing for half a second looks for another
+// leader.
 const lifeTicks = 2
 
-// showLife tells the clients that have waited for a while that their requests are being worked at, so that they do
-// not send copies: those would come on top of what the leader is slow with already. A leader whose log does not
-// move, for it has lost its majority or its disk hangs, says nothing. The sign answers no request.
+// sendKeepalives sends an empty reply, which answers no request, to the clients whose requests are
+// queued, in the log, settling, withheld or being scanned. Without it, they would resend their
+// requests and add to the load of a leader that is already slow.
+//
+// A leader that has proposals in flight but has applied nothing since the last call sends no
+// keepalives. It may have lost its majority or have a stalled disk, so its clients should try
+// another server.
 func (r *Replica) showLife() {
 	applied, _ := r.state.Applied()
 	moved := applied > r.shownAt
@@ -30,7 +35,7 @@ func (r *Replica) showLife() {
 			calls = r.queue.calls()
 		}
 	}
-	calls = append(append(calls, r.settling.calls()...), slices.Collect(maps.Keys(r.withheld.calls))...) // order does not show: conns are sorted
+	calls = append(append(calls, r.settling.calls()...), slices.Collect(maps.Keys(r.withheld.calls))...) // map order is harmless: conns is sorted below
 	// Scans and counts need no majority, and must not keep clients at a leader that has lost it.
 	if r.Group.HearsMajority(lifeTicks) {
 		calls = slices.Concat(calls, r.recounts.calls(), r.jobs.overdue(r.Group.Now()))

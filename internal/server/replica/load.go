@@ -6,7 +6,7 @@ const loadTicks = 16
 // load measures how busy a replica is, for the allowances that depend on it.
 type load struct {
 	applied, rowCount uint64 // at the last tick
-	taken             int    // payments that the leader has taken since then
+	taken             int    // payments that the leader has accepted since then
 
 	entries, rows, payments average
 }
@@ -30,5 +30,5 @@ func (a *average) add(count int) {
 	a.sum += count
 }
 
-// times returns the work per tick if each counted item takes some work.
+// times returns the average multiplied by work, which is the cost of one counted item.
 func (a *average) times(work int) int { return a.sum * work / loadTicks }

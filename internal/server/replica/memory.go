@@ -3,8 +3,9 @@ package replica
 import "raftbank/internal/core/ledger"
 
 // All replicas keep the same accounts and holds in memory, so they would all run out of it at once.
-// The leader therefore proposes none beyond Limits.StateBytes. Such a refusal is not logged and is
-// not final, and it concerns one item, so the other items of a request are served.
+// The leader therefore proposes no new ones beyond Limits.StateBytes. Such a refusal is not logged,
+// so a retry can succeed later. It applies to a single item, and the request's other items are
+// served.
 
 // refuseForMemory answers items for which there is no memory.
 func (r *Replica) refuseForMemory(items ...waiter) {
@@ -14,14 +15,14 @@ func (r *Replica) refuseForMemory(items ...waiter) {
 	}
 }
 
-// holdShare is the fraction of Limits.StateBytes that holds may take even if accounts have used it
-// up. Holds are payments between existing accounts, which a flood of new accounts must not stop.
+// Holds may use 1/holdShare of Limits.StateBytes even if accounts have exhausted the limit. Holds
+// are payments between existing accounts, and a flood of new accounts must not block them.
 const holdShare = 4
 
-// growth is the memory that the items of one request will take once they are applied.
+// growth is the memory that the ledger will need for some items once they are applied.
 type growth ledger.Footprint
 
-// expected returns the footprint after everything that is on its way through the log, and g.
+// expected returns what the footprint will be once g and all queued proposals are applied.
 func (g *growth) expected(r *Replica) ledger.Footprint {
 	f := r.state.Footprint()
 	f.AccountBytes += r.queue.growth.AccountBytes + g.AccountBytes
@@ -29,8 +30,8 @@ func (g *growth) expected(r *Replica) ledger.Footprint {
 	return f
 }
 
-// admitChange reports whether a change may be proposed, and counts it. An opening of an account that
-// exists always may.
+// admitChange reports whether there is memory for a change, and if so adds it to g. Opening an
+// account that already exists needs none, and is always admitted.
 func (g *growth) admitChange(r *Replica, c ledger.Change) bool {
 	name, bytes, opens := c.Opens()
 	limit := r.options.Limits.StateBytes
@@ -47,7 +48,8 @@ func (g *growth) admitChange(r *Replica, c ledger.Change) bool {
 	return true
 }
 
-// admitOperation is admitChange for an operation. A hold whose id is known always may be proposed.
+// admitOperation is like admitChange, for an operation. A hold whose id is known is always
+// admitted.
 func (g *growth) admitOperation(r *Replica, op ledger.Operation) bool {
 	limit := r.options.Limits.StateBytes
 	if !op.PlacesHold() || limit == 0 {
@@ -61,8 +63,8 @@ func (g *growth) admitOperation(r *Replica, op ledger.Operation) bool {
 	return known
 }
 
-// expect charges a growth to the newest open proposal, until that is applied or dropped. The refused
-// items are answered together with the proposal's own.
+// reserveGrowth charges g to the newest open proposal, until that is applied or dropped. The
+// refused items are answered together with the proposal's own.
 func (q *queue) expect(g growth, refused []waiter) {
 	p := q.open[len(q.open)-1]
 	p.refused = append(p.refused, refused...)

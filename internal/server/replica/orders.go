@@ -8,8 +8,9 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// take takes transfers inside this shard, or PREPAREs of transfers with others. What this shard knows is answered at once, the rest goes
-// into the log. again says that the request may be a copy.
+// acceptTransfers serves a batch of single-shard transfers or of PREPAREs. It answers immediately
+// the items that need no log entry or cannot have one yet, and queues the others as one command.
+// again is set if the client may have sent the request before.
 func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 	if !r.leading(c) || !r.acceptable(c, &cmd) || !r.room(c, len(cmd.Digests)) {
 		return
@@ -17,14 +18,14 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 	items := cmd.Items()
 	r.Group.Counters[cmd.Kind.String()+"s"] += uint64(items)
 	r.queries.load.taken += items
-	records, digests := cmd.Records[:0], cmd.Digests[:0] // that go into the log
+	records, digests := cmd.Records[:0], cmd.Digests[:0] // filtered in place: the items to propose
 	var ws []waiter
 	var grows growth
 	damaged := r.damaged()
 	for item, rest := uint32(0), cmd.Records; len(rest) > 0; item++ {
 		op, others := ledger.First(rest)
 		rest = others
-		var digest *ledger.Digest // nil: a transfer inside this shard
+		var digest *ledger.Digest // nil for a single-shard transfer
 		if cmd.Digests != nil {
 			digest = &cmd.Digests[item]
 		}
@@ -57,7 +58,9 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 	}
 }
 
-// answeredAtOnce answers a transfer that this shard knows, or may not vote on yet. It returns false for one that goes into the log.
+// answeredAtOnce answers a transfer without a log entry if it can, and reports whether it did. A
+// retry of a known id gets the recorded result. A transfer that must not be proposed yet gets
+// DEFER.
 func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w waiter, again bool) bool {
 	if again && !op.ChangesHold() {
 		var res *ledger.Result
@@ -72,25 +75,26 @@ func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w w
 		}
 		if res != nil {
 			if res.Reason != ledger.ReasonOtherText && (res.State == ledger.Prepared || digest == nil && res.State == ledger.Committed) {
-				res.TimeNs = 0 // perhaps by an earlier copy of this very call: to its caller it is new
+				res.TimeNs = 0 // an earlier copy of this call may have caused it, so do not report a duplicate
 			}
 			r.answerTransfer(op, digest, res, w)
 			return true
 		}
 	}
 	if payment, ok := op.RefundOf(); ok && !r.mayRefund(w.call, payment) {
-		r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultDefer}) // not voted: the caller asks again
+		r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultDefer}) // "not voted": the caller retries
 		return true
 	}
 	if (digest != nil || op.AwaitsAmount()) && !r.mayVoteOn(op.Eventual()) {
-		r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultDefer}) // not voted: the caller asks again
+		r.answers.result(w.call, w.item, &ledger.Result{Code: ledger.ResultDefer}) // "not voted": the caller retries
 		return true
 	}
 	return false
 }
 
-// acceptable checks that every operation is well formed, belongs to this shard, and is allowed at its
-// format level. It does so before any is taken, so that a request is refused as a whole.
+// acceptable checks that every operation is well formed, belongs to this shard, and is allowed at
+// its format level. It runs before any operation is queued, so that a request is rejected as a
+// whole.
 func (r *Replica) acceptable(c call, cmd *ledger.Command) bool {
 	cross := cmd.Kind == ledger.CmdPrepare
 	if len(cmd.Records) > wire.MaxBatch || cross && len(cmd.Digests) != ledger.Operations(cmd.Records) {
@@ -108,7 +112,7 @@ func (r *Replica) acceptable(c call, cmd *ledger.Command) bool {
 			route, reason = ledger.Route(r.smap, op)
 		}
 		switch {
-		case reason != ledger.ReasonNone: // refused before the log, without a trace
+		case reason != ledger.ReasonNone: // rejected without a log entry, so the id stays unused
 			why = reason.String()
 		case !route.Has(r.options.Shard) || route.Cross() != cross:
 			status, why = wire.StatusWrongShard, fmt.Sprintf("it belongs to shards %v, but this is %s", slices.Clone(route.Shards()), r.options.Shard)
@@ -122,7 +126,8 @@ func (r *Replica) acceptable(c call, cmd *ledger.Command) bool {
 	return r.atLevel(c, level) && r.namesChecked(c) && (level < ledger.LevelNames || r.datesPlausible(c, cmd.Records))
 }
 
-// digestsMatch refuses a PREPARE with a digest that is not that of its operation.
+// digestsMatch reports whether each digest of a PREPARE matches its operation, and rejects the
+// request if not.
 func (r *Replica) digestsMatch(c call, m *wire.PrepareRequest) bool {
 	wrong := m.CheckDigests()
 	if wrong != nil {
@@ -140,8 +145,8 @@ func (r *Replica) mayVoteOn(op ledger.Operation) bool {
 	return r.mayVote(route.Shards())
 }
 
-// recorded answers from what the shard knows of an id: outcomes are permanent, so no log entry is needed. digest is that of the
-// content that is asked about.
+// recordedResult returns the result for a request with the given digest, whose id the shard has
+// recorded as o. Votes and outcomes never change, so this needs no log entry.
 func recorded(o *ledger.Outcome, digest ledger.Digest) *ledger.Result {
 	if !o.Matches(digest) {
 		return &ledger.Result{Code: ledger.ResultConflict, Reason: ledger.ReasonIDConflict, Index: o.Index}
@@ -149,7 +154,7 @@ func recorded(o *ledger.Outcome, digest ledger.Digest) *ledger.Result {
 	return stateOf(o)
 }
 
-// stateOf is what is known of a transfer, as a result.
+// stateOf converts the recorded state of a transfer to a result.
 func stateOf(o *ledger.Outcome) *ledger.Result {
 	epoch := o.VoteEpoch
 	if o.State == ledger.Committed {

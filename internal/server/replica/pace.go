@@ -2,12 +2,12 @@ package replica
 
 import "raftbank/internal/core/wire"
 
-// Every entry costs each replica a sync, so a leader lets proposals wait and grow. This file decides
-// for how long. No outcome depends on it: entries are applied in the order of their proposals, and
-// only apply decides.
+// Every entry costs each replica an fsync, so a leader delays proposals to batch more commands into
+// them. This file decides for how long. The delay cannot affect correctness, because entries are
+// applied in the order in which they were proposed, and outcomes are decided only at apply.
 
 const (
-	// fullBytes is the size from which a proposal does not wait.
+	// fullBytes is the size at which a proposal is sent without further delay.
 	fullBytes = 64 << 10
 	// With distant followers, burstEntries may be in flight at any time, and up to maxEntries if
 	// they are spacingNs apart. Without the spacing, a busy leader would use them all at once and
@@ -17,7 +17,7 @@ const (
 	spacingNs    = 4e6
 )
 
-// readyToPropose reports whether the open proposals go to raft now.
+// readyToPropose reports whether the open proposals should be given to Raft now.
 func (r *Replica) readyToPropose() bool {
 	open := r.queue.open
 	switch {
@@ -31,8 +31,9 @@ func (r *Replica) readyToPropose() bool {
 	return r.roomInFlight()
 }
 
-// roomInFlight reports whether a small entry may follow those in flight. On a fast network it waits
-// for them, because their callers have mostly sent their next requests by then.
+// canPipeline reports whether a small entry may be proposed, given the entries in flight. On a fast
+// network it waits until they are applied. By then most clients have sent their next requests,
+// which can share the entry.
 func (r *Replica) roomInFlight() bool {
 	n := len(r.queue.proposed)
 	switch {
@@ -44,15 +45,16 @@ func (r *Replica) roomInFlight() bool {
 	return n < burstEntries || r.timeNs-r.queue.proposed[n-1].sinceNs >= spacingNs
 }
 
-// releaseFinishes ends the wait of FINISH commands for a write.
+// releaseFinishes stops a proposal that has only FINISH commands from waiting for another write.
 func (q *queue) releaseFinishes() {
 	if len(q.open) > 0 {
 		q.open[0].awaitsWrite = false
 	}
 }
 
-// isLookup reports whether a query belongs to the id check. That treats prepared and committed
-// payments alike, and a write usually follows it, so it is no reason to release a FINISH.
+// isLookup reports whether a query is a lookup of the client's id check. Such a query does not
+// release waiting FINISH commands: it treats prepared and committed payments alike, and a write
+// usually follows it.
 func isLookup(m wire.Message) bool {
 	status, ok := m.(*wire.StatusRequest)
 	return ok && status.IsLookup()

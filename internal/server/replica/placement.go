@@ -11,13 +11,13 @@ import (
 	"raftbank/internal/server/raftgroup"
 )
 
-// A request is served only under the version of the table by which its caller routed it
-// (docs/internals/protocol.md, section 17). admit checks the version on arrival. Log commands carry it, so the
-// ledger checks it again when they are applied. Everything else that waits is refused when the table
-// changes, by changeTable; a scan, when it has run.
+// A request is served only under the version of the placement table by which its caller routed it
+// (docs/internals/protocol.md, section 17). admit checks the version when the request arrives. Log
+// commands carry the version, and the ledger checks it again when it applies them. Scans and counts
+// check it when they finish. All other waiting requests are rejected by changeTable.
 
-// placement is what follows from the applied table. The configuration supplies only the founding
-// clusters: it may lack splits, or list one that has not happened.
+// placement is derived from the applied placement table. Only the founding clusters are taken from
+// the configuration, which may lack splits or list one that has not happened.
 type placement struct {
 	smap      shard.Map
 	directory shard.Directory
@@ -42,8 +42,8 @@ func (r *Replica) loadPlacement() {
 	r.preferredLeader = r.options.preferredLeader(r.smap.Splits())
 }
 
-// preferredLeader returns the server that should lead after some splits, or 0. Hosts come from the
-// configuration where it has them, because a server may have moved since its split.
+// preferredLeader returns the server that should lead after the given splits, or 0. It prefers the
+// hosts in the configuration to those in the splits, because a server may have moved since.
 func (o *Options) preferredLeader(splits []shard.Split) shard.ServerID {
 	if o.PreferredLeader == nil {
 		return 0
@@ -55,7 +55,8 @@ func (o *Options) preferredLeader(splits []shard.Split) shard.ServerID {
 	return o.PreferredLeader(t, o.Shard)
 }
 
-// tellPlacement tells the server which table to offer, and which servers to reach.
+// publishPlacement puts into the output the table that the server should offer to others, and the
+// servers of a planned split, which it must be able to reach.
 func (r *Replica) tellPlacement() {
 	h, _ := r.state.Handover()
 	r.out.Placement = &Placement{Table: r.table, Planned: h.Plan.Split.Servers}
@@ -67,7 +68,7 @@ func (r *Replica) participantPlacement() txn.Placement {
 	return txn.Placement{Version: r.smap.Version(), Since: since}
 }
 
-// followPlacement is called after an entry with a ledger.CmdPlacement has been applied.
+// syncPlacement updates the replica after an entry with a ledger.CmdPlacement has been applied.
 func (r *Replica) followPlacement(index uint64) {
 	if r.state.Version() != r.smap.Version() {
 		r.changeTable()
@@ -79,7 +80,7 @@ func (r *Replica) followPlacement(index uint64) {
 
 // changeTable switches to the table that the state has just applied.
 func (r *Replica) changeTable() {
-	r.flushAnswers() // their certificates state facts under the old table, and must carry its version
+	r.flushAnswers() // pending certificates are about the old table, and must be signed with its version
 	old := r.smap
 	r.loadPlacement()
 	if r.lead.part == nil {
@@ -95,8 +96,9 @@ func (r *Replica) changeTable() {
 	}
 }
 
-// dropWaits forgets the reads, deferrals and audit steps that were admitted under the old table,
-// and returns their callers. Their accounts may have moved, or their transfers' participants.
+// dropWaits discards the reads, deferrals and audit steps that were admitted under the old table,
+// and returns their requests. Their accounts may have moved, and their transfers may have other
+// participants now.
 func (r *Replica) dropWaits() []call {
 	calls := r.reads.dropVersioned()
 	calls = append(calls, r.settling.drop()...)
@@ -107,15 +109,16 @@ func (r *Replica) dropWaits() []call {
 	return calls
 }
 
-// wrongShard refuses the open items of a request that was routed by another table. The reply
-// carries this shard's table.
+// wrongShard rejects the unanswered items of a request that was routed by another version of the
+// table. The reply carries this shard's table.
 func (r *Replica) wrongShard(c call) {
 	r.Group.Counters["wrong_shard"]++
 	r.answers.status(c, wire.StatusWrongShard,
 		fmt.Sprintf("%s has version %d of the placement table, and the request was routed by another", r.options.Shard, r.smap.Version()))
 }
 
-// atVersion refuses a request whose version is not that of the applied table.
+// atVersion reports whether a request can be served under the applied table, and rejects it if not.
+// Apart from the exceptions below, it must have been routed by the same version.
 func (r *Replica) atVersion(c call, m wire.Message) bool {
 	v, own := wire.HeaderOf(m).Placement, r.smap.Version()
 	switch typ := wire.TypeOf(m); {
@@ -131,23 +134,25 @@ func (r *Replica) atVersion(c call, m wire.Message) bool {
 	return false
 }
 
-// takeTable serves a TableRequest. The reply has this shard's table, which is then at least as new.
+// serveTable serves a TableRequest: it logs the offered table if that is newer, and then replies
+// with this shard's table.
 func (r *Replica) takeTable(c call, m *wire.TableRequest) {
 	if r.leading(c) {
 		r.adopt(c, &m.Table, func() { r.answers.ok(c).Table = r.table })
 	}
 }
 
-// OfferTable gives a leader a table that its server has come across. It may be called on every tick.
-// A cluster that has lost all its data and whose configuration lacks its child finds out this way.
+// OfferTable gives the leader a table that its server has learned of. It may be called on every
+// tick. If a cluster has lost all its data and its configuration does not list its child, this is
+// how it detects the loss.
 func (r *Replica) OfferTable(t *txn.Table) {
 	if r.lead.part != nil && !r.leadershipChanged() && r.Group.Now()%greetEveryTicks == 0 {
 		r.adopt(call{}, t, func() {})
 	}
 }
 
-// adopt logs a table unless the shard has it, and then calls then. If that fails, c is told why
-// instead; the zero call is told nothing. Only a leader may call adopt.
+// adoptTable logs a table if it is newer than the applied one, and then calls then. On failure it
+// replies to c with the reason instead, unless c is the zero call. Only a leader may call it.
 func (r *Replica) adopt(c call, t *txn.Table, then func()) {
 	if t.Version() <= r.smap.Version() {
 		then()
@@ -187,8 +192,9 @@ func (r *Replica) missingSplit(t *txn.Table) *shard.Split {
 	return nil
 }
 
-// judgeTable continues adopt at a read point. A signed table proves that its splits were committed,
-// so a parent that still lacks its SPLIT has lost data, and would serve the child's accounts.
+// checkMissingSplit continues adoptTable at a read point. A signed table proves that its splits
+// were committed. A parent that still lacks its SPLIT has therefore lost data, and would serve
+// accounts that belong to the child, so it raises the alarm.
 func (r *Replica) judgeTable(c call, t *txn.Table, then func()) {
 	s := r.missingSplit(t)
 	if s == nil {
@@ -199,8 +205,9 @@ func (r *Replica) judgeTable(c call, t *txn.Table, then func()) {
 	r.answers.status(c, wire.StatusNotReady, r.Group.Alarm())
 }
 
-// proposeStep proposes a step as an entry of its own, and calls then, unless it is nil, with its
-// result. If leadership is lost first, c gets that status instead.
+// proposeStep proposes a step of a split in an entry of its own. Once it is applied, then is called
+// with the result, unless then is nil. If leadership is lost first, c gets LOST or NOT_LEADER
+// instead.
 func (r *Replica) proposeStep(c call, step ledger.Step, then func(*ledger.Result)) {
 	r.queue.add(ledger.Command{Kind: ledger.CmdPlacement, Steps: []ledger.Step{step}}, []waiter{{call: c, count: 1, some: c != call{}}}, 256)
 	r.queue.open[len(r.queue.open)-1].then = then

@@ -24,9 +24,9 @@ const (
 	queryClasses
 )
 
-// queries holds the clients' queries until a turn has time for them. A few bytes can ask for
-// thousands of rows, so queries are charged by their estimated work (estimates.go), not by their
-// number. Transfers, PREPAREs and FINISHes never wait here.
+// queries holds the clients' queries until a turn has time for them. A request of a few bytes can
+// ask for thousands of rows, so queries are charged by their estimated work (estimates.go), not by
+// their number. Transfers, PREPAREs and FINISHes never wait here.
 type queries struct {
 	classes   [queryClasses]rotation
 	memory    *quota.Quota      // bytes of the waiting queries
@@ -37,11 +37,11 @@ type queries struct {
 
 // rotation serves the connections that have queries of one class in round-robin order.
 type rotation struct {
-	all   map[uint64]*backlog
-	order []*backlog // those that are not empty; the first is served next
+	all   map[uint64]*backlog // by connection; an entry stays until its connection closes
+	order []*backlog          // the backlogs that are not empty; the first is served next
 	// allowance is nil for cheap queries, which have no limit per tick.
 	allowance *allowance
-	// stalled is set, until the next tick, when no connection in order can be served.
+	// stalled is set when no connection in order can be served. The next tick or query clears it.
 	stalled bool
 }
 
@@ -50,7 +50,7 @@ type backlog struct {
 	conn    uint64
 	holder  quota.Holder
 	queries []wire.Message
-	delayed int // how many of the first queries have been counted as throttled
+	delayed int // how many queries at the front have already been counted as throttled
 }
 
 func (q *queries) init(state *ledger.State) {
@@ -104,7 +104,7 @@ func (r *Replica) renewAllowances() {
 	q.load.tick(applied, r.state.RowCount())
 }
 
-// conns returns the connections that are waiting for a reply.
+// conns returns the connections that have queued queries, possibly with duplicates.
 func (q *queries) conns() (conns []uint64) {
 	for i := range q.classes {
 		for _, b := range q.classes[i].order {
@@ -129,8 +129,8 @@ func (q *queries) close(conn uint64) {
 	}
 }
 
-// add appends a query to its connection's backlog. A new connection is served first, unless its
-// holder is waiting already.
+// add appends a query to its connection's backlog. A new connection goes to the front of the
+// rotation, unless its holder already has queries waiting.
 func (c *rotation) add(conn uint64, holder quota.Holder, m wire.Message) {
 	b, position := c.all[conn], len(c.order)
 	if b == nil {
@@ -147,8 +147,8 @@ func (c *rotation) add(conn uint64, holder quota.Holder, m wire.Message) {
 	c.stalled = false
 }
 
-// next removes a query of the first connection that has time left and is reading its replies. It
-// returns nil if there is none. unsent may be nil.
+// next removes and returns a query of the first connection that has allowance left and is reading
+// its replies. It returns nil if there is none. unsent may be nil.
 func (c *rotation) next(unsent func(conn uint64) int) (b *backlog, m wire.Message) {
 	if c.allowance != nil && c.allowance.left <= 0 {
 		c.stalled = true
@@ -172,8 +172,8 @@ func (c *rotation) next(unsent func(conn uint64) int) (b *backlog, m wire.Messag
 	return nil, nil
 }
 
-// yield moves all connections of a holder behind those of the others, so that a holder gets one
-// turn per round however many connections it has.
+// yield moves all connections of a holder to the back of the rotation, so that a holder is served
+// once per round however many connections it has.
 func (c *rotation) yield(holder quota.Holder) {
 	var own []*backlog
 	others := c.order[:0]
@@ -187,7 +187,8 @@ func (c *rotation) yield(holder quota.Holder) {
 	c.order = append(others, own...)
 }
 
-// enqueue makes a query wait for a turn, which may be the current one.
+// enqueue queues a query for answerQueries, or rejects it if it is too large or too many are
+// queued.
 func (r *Replica) enqueue(conn uint64, m wire.Message) {
 	q, c := &r.queries, call{conn: conn, request: wire.HeaderOf(m).Request}
 	bound := wire.MaxAsked

@@ -7,14 +7,14 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// cost is the estimated work of a query in the event loop, without its scan or count, and the class
-// whose time it uses unless it is cheap.
+// cost has the estimated work of a query in the event loop, not including its scan or count. Unless
+// the query is cheap, that work is charged to class.
 type cost struct {
 	work  int
 	class queryClass
 }
 
-// readCost is the cost of an ordinary read that does some work and answers in JSON.
+// readCost returns the cost of an ordinary read that does the given work and answers in JSON.
 func readCost(work int) cost { return cost{jsonWork + work, expensiveQuery} }
 
 // fixedCost is for a query that makes a few lookups in the loop, whatever its arguments are.

@@ -50,8 +50,8 @@ type queryRow struct {
 	handle func(*view.View, *wire.QueryRequest) (any, error)
 }
 
-// serves returns a row. Its handler returns the kind's answer, or a *view.Scan or view.AfterCount
-// that leads to it.
+// serves builds a row of queryTable. handle returns the answer, or a *view.Scan or view.AfterCount
+// that produces it later.
 func serves[A, R, H any](k query.Kind[A, R], estimate func(*Replica, A) cost, wait func(*pendingQuery, A),
 	handle func(*view.View, A) (H, error)) queryRow {
 	return queryRow{
@@ -73,7 +73,8 @@ func byKind(rows ...queryRow) map[wire.QueryKind]queryRow {
 	return table
 }
 
-// rowFor returns the row of a kind. For a kind of a later release, it returns one that refuses it.
+// rowFor returns the row for a kind of query. For an unknown kind, such as one of a later release,
+// it returns a row that rejects the query.
 func rowFor(kind wire.QueryKind) queryRow {
 	if row, ok := queryTable[kind]; ok {
 		return row
@@ -83,10 +84,12 @@ func rowFor(kind wire.QueryKind) queryRow {
 	})
 }
 
-// HandleQuery calls the handler of a query at once. It is for tests that have a state but no replica.
+// HandleQuery calls the handler of a query at once. It is for tests that have a state but no
+// replica.
 func HandleQuery(v *view.View, m *wire.QueryRequest) (any, error) { return rowFor(m.Kind).handle(v, m) }
 
-// query answers a query, at once from what is applied, or linearizably.
+// query serves a QueryRequest. A stale query is answered immediately from the applied state. A
+// strong one first waits for a read point, and then for whatever its row of queryTable requires.
 func (r *Replica) query(c call, m *wire.QueryRequest) {
 	q := &pendingQuery{r: r, call: c, request: m, row: rowFor(m.Kind)}
 	switch {
@@ -100,7 +103,7 @@ func (r *Replica) query(c call, m *wire.QueryRequest) {
 	}
 }
 
-// pendingQuery is a query that has had its turn and is not answered yet.
+// pendingQuery is a query that has left the queue and has not been answered yet.
 type pendingQuery struct {
 	r         *Replica
 	call      call

@@ -7,8 +7,8 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// This file has what strong queries wait for after their read point. An answer must include every
-// transfer that was acknowledged, and such a transfer may still be prepared on this shard
+// This file defines what each strong query waits for after its read point. An answer must include
+// every acknowledged transfer, and such a transfer may still be prepared on this shard
 // (docs/internals/protocol.md, section 7). Only the first page of a list waits.
 
 func noWait[A any](q *pendingQuery, _ A) { q.answer() }

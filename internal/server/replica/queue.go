@@ -11,63 +11,71 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// waiter is who waits for items of a proposal that follow each other, as they do in the request. A zero call
-// is nobody's.
+// waiter links consecutive items of a proposal to the consecutive items of the request that they
+// came from. Every item of a proposal has a waiter, even if no request waits for it.
 type waiter struct {
 	call  call
-	item  uint32 // of the request, the first one
+	item  uint32 // position of the first item in the request
 	count uint32
-	some  bool
-	// parts are the participants that an inquiry named: votes of one block share them.
+	// hasCaller is false for items that the replica has proposed for itself, which get no reply.
+	some bool
+	// participants are those that a poisoning inquiry has named for the item. They are needed to
+	// certify its result.
 	parts []shard.ID
-	// deferrals is how often the item has been deferred.
+	// deferrals counts how often the item has been deferred.
 	deferrals uint8
 }
 
-// proposal is an entry in the making or on its way through the log.
+// proposal is a future log entry. It is open while it collects commands, and proposed from when it
+// is given to Raft until it is applied.
 type proposal struct {
 	commands  []ledger.Command
-	waiters   []waiter // of all items, in the entry's order
-	bytes     int
-	prepares  int
-	growth    growth
-	refused   []waiter // for lack of memory; a request for changes gets a single reply
-	term, seq uint64   // of the leader that gave it to raft, and its number
-	since     uint64   // tick at which that was
-	sinceNs   int64    // likewise, by the clock: a turn that takes long has no ticks
-	// awaitsWrite: it has only FINISH commands, whose callers have their answers already. It waits
-	// to share an entry with a write, at most until the next tick or query.
+	waiters   []waiter // cover all items, in the order of the entry
+	bytes     int      // an estimate while open, the encoded size once proposed
+	prepares  int      // number of items in PREPARE commands
+	growth    growth   // memory that the ledger will need for it
+	refused   []waiter // changes refused for lack of memory; a request's changes share one reply
+	term, seq uint64   // identify the entry when it is applied
+	since     uint64   // tick at which it was proposed
+	sinceNs   int64    // the same by the clock, because ticks do not advance during a long turn
+	// awaitsWrite is set while the proposal has only FINISH commands. Their callers already have
+	// their replies, so it waits to share an entry with another write, at most until the next tick
+	// or query.
 	awaitsWrite bool
-	// alone marks a ledger.CmdPlacement, which shares its entry with nothing: the other commands'
-	// answers would be made under the wrong table. then, if not nil, takes its result.
+	// alone is set for a ledger.CmdPlacement, which needs an entry of its own. Other commands in
+	// the same entry would be answered under the wrong table.
 	alone bool
-	then  func(*ledger.Result)
+	// then, if not nil, receives the result of the ledger.CmdPlacement.
+	then func(*ledger.Result)
 }
 
-// queue holds proposals before and after they are given to raft. A leader's own entries are applied in the order in which it
-// proposed them.
+// queue holds a leader's proposals until they are applied. A leader's own entries are applied in
+// the order in which it proposed them, so only the head of proposed can match an applied entry.
 type queue struct {
-	open     []*proposal // the last one still grows
-	proposed []*proposal // oldest first
-	seq      uint64
-	bytes    int    // of proposed
-	prepares int    // items of PREPARE in open and proposed
-	growth   growth // of open and proposed
-	// version is that of the applied table. Commands carry it, and have no effect under another.
+	open     []*proposal // not given to Raft yet; new commands go into the last one
+	proposed []*proposal // given to Raft and not applied yet, oldest first
+	seq      uint64      // sequence number of the last proposal
+	bytes    int         // total size of proposed
+	prepares int         // number of PREPARE items in open and proposed
+	growth   growth      // total of open and proposed
+	// version is the version of the applied placement table. Commands are stamped with it, and have
+	// no effect if they are applied under another version.
 	version shard.Version
 }
 
-// maxJoined bounds the items of a command that others have joined: a large one is not worth the copy.
+// maxMergedItems bounds the items of a command that add builds by merging smaller ones. Merging
+// large commands is not worth the copy.
 const maxJoined = 256
 
-// nobody waits for n items.
+// noWaiter returns the placeholder waiter for n items that no request waits for.
 func nobody(n int) []waiter { return []waiter{{count: uint32(n)}} }
 
-// one waits for one item.
+// oneWaiter returns the waiter for a single item of a request.
 func one(c call, item uint32) waiter { return waiter{call: c, item: item, count: 1, some: true} }
 
-// add appends a command; waiters are those of its items, bytes estimates its size. Small commands of
-// one kind that follow each other become one; a proposal is closed at entryBytes.
+// add appends a command to the last open proposal, or starts a new proposal if that would exceed
+// entryBytes. waiters must cover exactly the command's items, and bytes is an estimate of its size.
+// Consecutive small commands of the same kind are merged.
 func (q *queue) add(c ledger.Command, waiters []waiter, bytes int) {
 	waited := 0
 	for i := range waiters {
@@ -102,7 +110,8 @@ func (q *queue) add(c ledger.Command, waiters []waiter, bytes int) {
 	p.commands = append(p.commands, c)
 }
 
-// take removes an applied proposal; nil if it is none of this leadership's.
+// popApplied removes and returns the proposal of an applied entry. It returns nil if the entry was
+// not proposed during the current leadership.
 func (q *queue) take(term, seq uint64) *proposal {
 	if len(q.proposed) == 0 || q.proposed[0].term != term || q.proposed[0].seq != seq {
 		return nil
@@ -115,7 +124,7 @@ func (q *queue) take(term, seq uint64) *proposal {
 	return p
 }
 
-// oldest returns the proposal that has been on its way through the log for longest; nil: none is.
+// oldest returns the proposal that has been in flight the longest, or nil if none is in flight.
 func (q *queue) oldest() *proposal {
 	if len(q.proposed) == 0 {
 		return nil
@@ -123,7 +132,7 @@ func (q *queue) oldest() *proposal {
 	return q.proposed[0]
 }
 
-// calls returns whose requests wait for a proposal; some more than once.
+// calls returns the requests that wait for any proposal, possibly with duplicates.
 func (q *queue) calls() (calls []call) {
 	for _, p := range slices.Concat(q.proposed, q.open) {
 		calls = append(calls, p.calls()...)
@@ -131,7 +140,8 @@ func (q *queue) calls() (calls []call) {
 	return calls
 }
 
-// drop forgets everything that was not given to raft, or everything that was, and returns whose requests wait for it.
+// drop discards the proposals in flight if proposed is true, and otherwise the open ones. It
+// returns the requests that were waiting for them.
 func (q *queue) drop(proposed bool) (calls []call) {
 	ps := &q.open
 	if proposed {
@@ -146,7 +156,7 @@ func (q *queue) drop(proposed bool) (calls []call) {
 	return calls
 }
 
-// calls returns whose requests wait for a proposal; some more than once.
+// calls returns the requests that wait for p, possibly with duplicates.
 func (p *proposal) calls() (calls []call) {
 	for i := range p.waiters {
 		if p.waiters[i].some {
@@ -156,7 +166,8 @@ func (p *proposal) calls() (calls []call) {
 	return calls
 }
 
-// waitersFor takes those of n items off the front of ws. A waiter's items are of one command.
+// popWaiters removes and returns the waiters for the first n items of ws. A waiter never spans two
+// commands, so none has to be split.
 func waitersFor(ws *[]waiter, n int) []waiter {
 	k := 0
 	for rest := n; rest > 0; k++ {
@@ -167,7 +178,7 @@ func waitersFor(ws *[]waiter, n int) []waiter {
 	return out
 }
 
-// propose gives the open proposals to raft.
+// propose hands the open proposals to Raft, if readyToPropose allows it.
 func (r *Replica) propose() {
 	if r.lead.part == nil {
 		r.notLeading()
@@ -184,7 +195,7 @@ func (r *Replica) propose() {
 	for _, p := range open {
 		r.queue.seq++
 		p.term, p.seq, p.since, p.sinceNs = r.lead.term, r.queue.seq, r.Group.Now(), r.timeNs
-		// raft copies what is proposed.
+		// Raft copies the data, so the buffer can be reused.
 		data := ledger.AppendEntry(r.scratch.encoded[:0], &ledger.Entry{
 			Proposer: r.Group.ID(), Seq: p.seq, TimeNs: r.Group.Time(), Commands: p.commands,
 		})
@@ -200,9 +211,12 @@ func (r *Replica) propose() {
 	}
 }
 
-// notTaken answers the waiters of a proposal that raft refused: surely not appended. But a status
-// speaks of every open item of its request, and a deferred one comes alone: of its siblings nothing
-// is sure.
+// rejectProposal fails the requests of a proposal that Raft has refused, and that is therefore
+// certainly not in the log.
+//
+// A request with a deferred item gets LOST instead of a definite refusal. A status applies to all
+// unanswered items of a request, and a deferred item is proposed separately from the others, which
+// may still commit.
 func (r *Replica) notTaken(p *proposal, err error) {
 	r.queue.prepares -= p.prepares
 	r.queue.growth.remove(p.growth)

@@ -11,40 +11,40 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// read waits for a read point.
+// read is a linearizable read that waits for its read point (Raft's read index) to be applied.
 type read struct {
-	call  call // zero: nobody's
+	call  call // zero for the replica's own reads
 	serve func()
-	// unversioned: it is served even if the table changes before its read point.
+	// unversioned is set if the read is served even if the placement table changes while it waits.
 	unversioned bool
 }
 
-// readBatch shares one read point.
+// readBatch is a group of reads that share one read point.
 type readBatch struct {
 	reads []read
 	point *raftgroup.ReadPoint
 }
 
-// reads holds linearizable reads.
+// reads holds a leader's pending linearizable reads.
 type reads struct {
-	fresh   []read
-	batches []readBatch
-	waiting int
+	fresh   []read      // no read point has been requested for these yet
+	batches []readBatch // waiting for their read points to be confirmed and applied
+	waiting int         // number of reads in unissued and batches
 }
 
-// add lets a read wait; serve is called once its point is applied.
+// add queues a read. serve is called once the read's point has been applied.
 func (q *reads) add(c call, serve func()) {
 	q.fresh = append(q.fresh, read{call: c, serve: serve})
 	q.waiting++
 }
 
-// addUnversioned is add for a read that was not routed by a table.
+// addUnversioned is like add, for a read that does not depend on the placement table.
 func (q *reads) addUnversioned(c call, serve func()) {
 	q.add(c, serve)
 	q.fresh[len(q.fresh)-1].unversioned = true
 }
 
-// dropVersioned forgets the reads that depend on the table, and returns their callers.
+// dropVersioned discards the reads that depend on the placement table, and returns their requests.
 func (q *reads) dropVersioned() (calls []call) {
 	versioned := func(op read) bool {
 		if !op.unversioned {
@@ -60,7 +60,7 @@ func (q *reads) dropVersioned() (calls []call) {
 	return calls
 }
 
-// drop forgets all reads and returns those who asked for them.
+// drop discards all reads, and returns their requests.
 func (q *reads) drop() (calls []call) {
 	for _, b := range append(q.batches, readBatch{reads: q.fresh}) {
 		for _, op := range b.reads {
@@ -73,7 +73,7 @@ func (q *reads) drop() (calls []call) {
 	return calls
 }
 
-// roomToRead answers BUSY if too many reads wait.
+// canQueueRead replies BUSY and returns false if too many reads are waiting.
 func (r *Replica) roomToRead(c call) bool {
 	if r.reads.waiting+r.settling.count[settleRead] < maxReads {
 		r.Group.Counters["reads"]++
@@ -83,7 +83,8 @@ func (r *Replica) roomToRead(c call) bool {
 	return false
 }
 
-// issueReads asks for a read point for all fresh reads at once.
+// issueReads requests one read point for all unissued reads. A new leader first has to apply an
+// entry of its own term, because until then its commit index may miss acknowledged entries.
 func (r *Replica) issueReads() {
 	q := &r.reads
 	switch {
@@ -111,20 +112,21 @@ func (r *Replica) serveReads() {
 	}
 }
 
-// accountView is what a read shows: accounts as of an applied index.
+// accountView is the result of a balance read: some accounts as of one applied index.
 type accountView struct {
 	balances []wire.Balance
 	caps     []byte // see wire.AppendCap
 	applied  uint64
-	first    map[shard.Account]int // of a strong read: where each account stands first
-	holds    ledger.LinkedHolds    // of a strong read
+	first    map[shard.Account]int // position of each account's first mention; strong reads only
+	holds    ledger.LinkedHolds    // strong reads only
 }
 
+// balances serves a BalanceRequest, as a stale read or as a strong read.
 func (r *Replica) balances(c call, m *wire.BalanceRequest) {
 	if !r.open(c) {
 		return
 	}
-	if slices.ContainsFunc(m.Accounts, shard.Account.OfBank) { // what a transfer does to them depends on its other accounts
+	if slices.ContainsFunc(m.Accounts, shard.Account.OfBank) { // a transfer's effect on a company account depends on its other accounts
 		r.answers.status(c, wire.StatusBadRequest, "a company account has one balance per currency: query the account instead of a single balance")
 		return
 	}
@@ -137,13 +139,17 @@ func (r *Replica) balances(c call, m *wire.BalanceRequest) {
 	}
 }
 
-// readAccounts answers a strong read whose point is applied, after it has settled what is prepared on the accounts
-// there (section 7).
+// readAccounts serves a strong read whose read point has been applied (docs/internals/protocol.md,
+// section 7). It copies the accounts, settles the transfers that are prepared on them, and applies
+// the outcomes to the copy.
 //
-// What was posted after the read point and was not prepared there stays out: an earlier transfer that was
-// acknowledged may still be prepared, and the view would show the later one without it. A transfer that was found
-// undecided stays out too, even if it has been posted since: a read with a later point that was answered
-// meanwhile may have shown the account without it. Both are found undecided by the same answer.
+// The reply cannot use the current balances. A transfer X that was prepared after the read point
+// may be acknowledged while it is still prepared here. If its caller's next transfer Y is then
+// posted, the current balances show Y without X.
+//
+// A transfer that the settlement found undecided stays pending in the reply, even if it has been
+// posted since. A read with a later read point may already have returned a result without it, and
+// the two reads must agree on the order. Both learn that it is undecided from the same reply.
 func (r *Replica) readAccounts(c call, accounts []shard.Account) {
 	view := r.viewOf(accounts)
 	view.first = make(map[shard.Account]int, len(accounts))
@@ -158,14 +164,15 @@ func (r *Replica) readAccounts(c call, accounts []shard.Account) {
 			view.finish(&o)
 		}
 		r.leaveOut(&view, s.Undecided)
-		for i, a := range accounts { // one may be named often
+		for i, a := range accounts { // a request may name an account more than once
 			view.balances[i] = view.balances[view.first[a]]
 		}
 		r.answerView(c, view)
 	})
 }
 
-// leaveOut leaves transfers as they are in a view that were undecided, even if they have been posted since.
+// markExcluded only marks a rare case for the simulator: a transfer that was found undecided has
+// been posted since. It does not change the view, in which such a transfer stays pending.
 func (r *Replica) leaveOut(v *accountView, undecided []ledger.TransferID) {
 	for _, id := range undecided {
 		if o, _ := r.state.Lookup(id); o.State == ledger.Committed {
@@ -174,13 +181,14 @@ func (r *Replica) leaveOut(v *accountView, undecided []ledger.TransferID) {
 	}
 }
 
-// finish takes a transfer out of what is prepared, and posts it if it was committed.
+// finish applies the outcome of a prepared transfer to the view. It removes the pending amounts,
+// and posts them if the transfer committed.
 func (v *accountView) finish(o *ledger.Outcome) {
 	op := o.Operation()
 	var done []int
 	for i := range op.Parts() {
 		for _, a := range op[i].Accounts() {
-			if at, named := v.first[a]; named && v.balances[at].Exists && !slices.Contains(done, at) { // else it is another shard's
+			if at, named := v.first[a]; named && v.balances[at].Exists && !slices.Contains(done, at) { // skip accounts of other shards
 				v.holds.FinishOn(op, &v.balances[at].Sums, a, o.State)
 				done = append(done, at)
 			}

@@ -15,9 +15,10 @@ const (
 	// countSlice is the default of Limits.CountSlice, and takes a few milliseconds. A smaller slice
 	// would let audits time out on a busy server, which may make only 20 turns a second.
 	countSlice = 1 << 18
-	// After a count, the next one waits a tick for every restAccounts accounts, so that repeated
-	// requests leave time for payments. maxRestTicks is the pause between the two passes of the
-	// conservation check, whose released clients wait only a second for each.
+	// After a count, the next one waits one tick for every accountsPerPauseTick accounts, so that
+	// repeated requests leave time for payments. maxCountPauseTicks caps that pause, because the
+	// conservation check needs two counts in a row, and released clients wait only a second for
+	// each.
 	restAccounts = 1 << 15
 	maxRestTicks = 5
 	// maxCountWaiters is the quota of requests that wait for a count. One token holder can use half.
@@ -29,9 +30,9 @@ const (
 // arrived meanwhile share the next one, so no caller waits for more than two.
 type recounts struct {
 	count   *ledger.Count // nil if none is running
-	walk    *ledger.Walk
-	served  []countWaiter // by the running count
-	waiting []countWaiter
+	walk    *ledger.Walk  // the running count's progress through the accounts
+	served  []countWaiter // requests that the running count will answer
+	waiting []countWaiter // requests for the next count
 	quota   *quota.Quota
 	restsTo uint64 // no count begins before this tick
 }
@@ -94,8 +95,9 @@ func (q *recounts) close(conn uint64) {
 // Counting reports whether the replica is in the middle of adding up its accounts.
 func (r *Replica) Counting() bool { return r.recounts.count != nil }
 
-// recount calls done with a count as of the applied entry or a later one, or replies BUSY. A count
-// reads only committed state, so it continues if the replica loses leadership.
+// recount calls done with the totals of all accounts, as of the applied entry or a later one, or
+// replies BUSY. A count reads only committed state, so it continues if the replica loses
+// leadership.
 func (r *Replica) recount(c call, done func(*ledger.Count)) {
 	holder := r.queries.holder(c.conn)
 	if !r.recounts.quota.Take(holder, 1) {
@@ -107,7 +109,8 @@ func (r *Replica) recount(c call, done func(*ledger.Count)) {
 	r.recounts.waiting = append(r.recounts.waiting, countWaiter{call: c, holder: holder, done: answer})
 }
 
-// answerAfterCount is recount for a request that was routed by the applied placement table.
+// answerAfterCount is like recount, for a request that depends on the placement table. It rejects
+// the request if the table has changed by the end of the count.
 func (r *Replica) answerAfterCount(c call, kind wire.QueryKind, answer view.AfterCount) {
 	version := r.state.Version()
 	r.recount(c, func(count *ledger.Count) {

@@ -9,12 +9,14 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// The leader's participant (package txn) finishes transfers between shards: on the word of the client, or if that is silent, on the word
-// of the other shards, which it asks. Here its wishes become proposals and messages.
+// The leader's txn.Participant finishes cross-shard transfers. It normally gets the certificates
+// from the client's FINISH. If the client goes silent, it asks the other shards for them. This file
+// passes those messages to the participant, and turns its effects into proposals and messages.
 
-// finish takes certified facts. They are answered at once: recovery guards what they enable, and so it does
-// if they are refused for want of room. They have twice the room of what begins transfers, since a FINISH
-// ends one.
+// finish passes the certificates of a FINISH to the participant. It acknowledges them immediately,
+// without waiting for the log, because recovery finishes the transfers if the certificates are lost
+// or rejected with BUSY. A FINISH releases resources, so it is allowed twice the in-flight bytes of
+// a request that starts a transfer.
 func (r *Replica) finish(c call, m *wire.FinishRequest) {
 	if !r.leading(c) {
 		return
@@ -27,7 +29,7 @@ func (r *Replica) finish(c call, m *wire.FinishRequest) {
 	r.answers.ok(c)
 }
 
-// stepInquiryReply takes another shard's answer to this leader's inquiry.
+// stepInquiryReply processes another shard's reply to an inquiry of this leader.
 func (r *Replica) stepInquiryReply(from shard.ServerID, m *wire.Reply) {
 	sender, ok := r.directory.ShardOf(from)
 	if !ok || r.lead.part == nil {
@@ -46,11 +48,11 @@ func (r *Replica) stepInquiryReply(from shard.ServerID, m *wire.Reply) {
 	}
 	switch m.Status {
 	case wire.StatusWrongShard:
-		if m.Table.Version() < r.smap.Version() { // the reply to this has the inquiry's number
+		if m.Table.Version() < r.smap.Version() { // the other shard is behind: send it the table, under the inquiry's request number
 			r.out.Send(from, &wire.TableRequest{Header: wire.Header{Request: m.Request, Shard: asked, Placement: r.smap.Version()}, Table: r.table})
 		}
 	case wire.StatusOK:
-		if len(m.Table.Splits) > 0 { // the shard has logged the table
+		if len(m.Table.Splits) > 0 { // this acknowledges the table sent above
 			r.lead.part.Reask(m.Request)
 			return
 		}
@@ -62,7 +64,8 @@ func (r *Replica) stepInquiryReply(from shard.ServerID, m *wire.Reply) {
 		}
 		r.lead.part.Facts(m.Blocks)
 	case wire.StatusNotLeader:
-		// A broadcast reaches the leader anyway; after a wrong guess ask again at once.
+		// Retry immediately if the reply names another leader. Otherwise the participant's own
+		// retry is broadcast, and reaches the leader that way.
 		if m.Leader != 0 && m.Leader != from {
 			r.lead.part.Reask(m.Request)
 		}
@@ -86,13 +89,13 @@ func (r *Replica) drainParticipant() {
 	for _, s := range e.Settled {
 		switch w := r.settling.take(s); {
 		case w == nil:
-		case w.kind == settleDeferral: // BUSY would also refuse the request's other transfers
+		case w.kind == settleDeferral: // not answerOrDelay, whose BUSY would also reject the request's other transfers
 			w.done(s)
 		default:
 			r.answerOrDelay(w.call, func() { w.done(s) })
 		}
 	}
-	// What counts as a FINISH's size is what applying it costs.
+	// The size of 96 bytes per item reflects the cost of applying a FINISH, not its encoding.
 	for part := range slices.Chunk(e.Finishes, 4096) {
 		r.Group.Counters["finishes"] += uint64(len(part))
 		r.queue.add(ledger.Command{Kind: ledger.CmdFinish, Finishes: part}, nobody(len(part)), 96*len(part))
@@ -109,17 +112,20 @@ func (r *Replica) drainParticipant() {
 	}
 }
 
-// judgeSuspect stops serving if the shard certified a YES that a linearizable state does not hold.
+// checkSuspect runs at a read point, for a transfer on which this shard has certified a yes vote.
+// If the state does not know the transfer, a committed entry has been lost, and it raises the
+// alarm.
 func (r *Replica) judgeSuspect(id ledger.TransferID) {
 	if _, known := r.state.Lookup(id); !known {
 		r.Group.Raise(fmt.Sprintf("%s certified a vote for transfer %s, which is not in its log", r.options.Shard, id))
 	}
 }
 
-// tellShard sends a message to the believed leader of a shard, or to all its servers.
+// sendToShard sends a message to the last known leader of a shard, or to all of its servers if no
+// leader is known.
 func (r *Replica) tellShard(id shard.ID, m wire.Message) {
 	if leader := r.guess[id]; leader != 0 {
-		delete(r.guess, id) // one that does not answer must not be believed for ever
+		delete(r.guess, id) // use a hint only once, in case that server no longer answers
 		r.out.Send(leader, m)
 		return
 	}

@@ -5,9 +5,9 @@ import (
 	"raftbank/internal/support/quota"
 )
 
-// refundReads is how many earlier refunds the refunds of one tick may make apply read. A keeper adds
-// up all refunds of a payment for each new one, at up to 17 rows each. Without this limit, one batch
-// of refunds could stop every replica for seconds.
+// refundReads bounds how many earlier refunds the ledger has to read in order to apply the refunds
+// accepted in one tick. For each new refund, a keeper adds up all refunds of the payment, at up to
+// 17 rows each. Without this limit, one batch of refunds could block every replica for seconds.
 const refundReads = 4096
 
 // refundPace counts the work of the refunds that a leader has accepted in the current tick.

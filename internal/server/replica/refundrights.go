@@ -5,8 +5,9 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// mayDebit refuses a restricted request that takes money from a company account for which the right
-// refund is not enough. An id that the shard knows gets its recorded outcome, which moves no more money.
+// mayDebit checks a request that has only the right "refund". It rejects the request and returns
+// false if an operation debits a company account for which that right is not enough. An id that the
+// shard already knows passes, because it gets its recorded outcome and moves no more money.
 func (r *Replica) mayDebit(c call, records []ledger.Record) bool {
 	if !r.leading(c) {
 		return false
@@ -30,8 +31,9 @@ func (r *Replica) mayDebit(c call, records []ledger.Record) bool {
 	return true
 }
 
-// forbiddenDebit describes an account that an operation debits and the right refund may not, or
-// returns "". Only a part's keeper is sure to have the payment, and no refund commits without it.
+// forbiddenDebit describes an account that op debits although the right "refund" does not allow it,
+// or returns "". The checks that need the original payment are made only by a part's keeper. Only
+// the keeper is sure to have the payment, and no refund commits without the keeper's vote.
 func forbiddenDebit(s *ledger.State, op ledger.Operation) string {
 	chart, kept := s.Chart(), ledger.Operation(nil)
 	route, _ := s.Route(op)

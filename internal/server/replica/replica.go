@@ -15,34 +15,37 @@ import (
 	"raftbank/internal/support/quota"
 )
 
-// Limits bound what a replica keeps for its callers; above them: BUSY. Zero fields take the defaults.
+// Limits bound the memory and work that a replica spends on its callers. A request that would
+// exceed a bound is rejected with BUSY. Zero fields take their defaults.
 type Limits struct {
 	Prepared      int // prepared transfers per shard, default 1,000,000
-	InflightBytes int // proposed and not yet applied, default 16 MiB
+	InflightBytes int // bytes proposed but not yet applied, default 16 MiB
 	Deferred      int // deferred transfers, default 100,000
-	WithheldBytes int // replies withheld for an audit, default 32 MiB; the leader gives the audit up, too
+	WithheldBytes int // replies withheld for an audit, default 32 MiB; more voids the audit
 	ScanBudget    int // as in view.View
-	CountSlice    int // accounts that a count adds up in one turn, default 262,144
+	CountSlice    int // accounts that a count adds up per turn, default 262,144
 	LoadPerTick   int // as in txn.ParticipantOptions
-	PartBytes     int // as in raftgroup.Options, with the next two
+	PartBytes     int // as in raftgroup.Options, like the next two
 	PartsPerTick  int
 	SilentTicks   int
-	// StateBytes limits the ledger.Footprint: the leader proposes no new accounts or holds beyond it.
-	// 0: there is no limit.
+	// StateBytes limits the ledger.Footprint. The leader proposes no new accounts or holds that
+	// would exceed it. 0 means no limit.
 	StateBytes uint64
 	// CutRows is how many rows may follow an audit's cut before it is too old to collect. The
 	// default is 1,048,576.
 	CutRows uint64
 }
 
-// Limits that nobody sets.
+// Limits that are not configurable.
 const (
-	// lateBytes that were proposed are BUSY too if the oldest has been on its way for lateNs.
+	// The leader rejects new writes with BUSY if at least lagBytes are proposed but not applied,
+	// and the oldest proposal has been in flight for lagNs.
 	lateBytes = 256 << 10
 	lateNs    = 200_000_000
-	// maxReads wait at a time, and inquiries, those that settle included.
+	// maxReads bounds the linearizable reads and inquiries that wait at a time, whether for their
+	// read point or for a settlement.
 	maxReads = 100_000
-	// entryBytes is the size at which a proposal is closed.
+	// entryBytes is the size above which further commands go into a new proposal.
 	entryBytes = 1 << 20
 )
 
@@ -60,63 +63,69 @@ type Options struct {
 	Server      shard.ServerID
 	Shard       shard.ID
 	Incarnation uint32   // of the data directory
-	Members     []uint64 // founding raft ids, sorted; entries of raft have changed them since
-	// Topology is the configuration. It must have this server, and may lack splits or list a planned one.
+	Members     []uint64 // sorted Raft ids of the founding members; the log has any later changes
+	// Topology is the server's configuration, and must include this server. It may lack splits that
+	// have happened, or list one that is only planned.
 	Topology *shard.Topology
 	Keys     *txn.KeyRing
 	Log      raft.Storage
-	// State is what a checkpoint restored; nil: nothing was applied yet.
+	// State is the state restored from a checkpoint, or nil to start from an empty ledger.
 	State   *ledger.State
 	Limits  Limits
 	Timing  txn.Timing // zero: txn.DefaultTiming
 	Debug   bool       // emit an event for every PREPARE, vote and FINISH
-	Version string     // of the program, for status
-	// FoundingLevel is the format level at which a new bank is founded; 0: the newest. The simulator
-	// sets it to test upgrades.
+	Version string     // the program's version, as shown in the status
+	// FoundingLevel is the format level at which a new bank is founded, or 0 for the newest. The
+	// simulator sets it to test upgrades.
 	FoundingLevel uint32
-	// FoundingDecimals are the decimal places that a new bank records. They include the founding currency.
+	// FoundingDecimals are the decimal places that a new bank records. They must include the
+	// founding currency.
 	FoundingDecimals []shard.Decimals
-	// Alarm, DoubtTerm, Random, Source and Intake are those of raftgroup.Options.
+	// Alarm, DoubtTerm, Random, Source and Intake are passed on to raftgroup.Options.
 	Alarm     string
 	DoubtTerm uint64
 	Random    uint64
 	Source    raftgroup.Source
 	Intake    raftgroup.Intake
-	// Damage recognizes damaged blocks of the history; nil: every failed read panics.
+	// Damage recognizes damaged blocks of the history. If it is nil, every failed read panics.
 	Damage Damage
-	// Search answers searches and totals; nil: they are refused.
+	// Search answers queries for searches and totals. If it is nil, they are rejected.
 	Search view.SearchIndex
-	// Zones has the calendars for the sums that are made in the background; nil: none are made.
+	// Zones provides the calendars for summing the history in the background. If it is nil, no sums
+	// are computed in the background.
 	Zones view.ZoneData
-	// Unsent returns how many bytes of answers to a client's connection have not left; nil: never any.
+	// Unsent returns how many bytes of replies are still buffered for a client connection. If it is
+	// nil, that number is taken to be 0.
 	Unsent func(conn uint64) int
-	// MoreStatus adds to a status what only the caller knows. May be nil.
+	// MoreStatus fills in the fields of a status that only the replica's owner knows. It may be
+	// nil.
 	MoreStatus func(*serverapi.ServerStatus)
-	// Scrub answers check storage; nil: it is refused.
+	// Scrub answers `raftbank check storage`. If it is nil, those requests are rejected.
 	Scrub func(serverapi.ScrubRequest) *serverapi.ScrubReply
-	// PreferredLeader is usually raftgroup.PreferredLeader; nil: no server is preferred.
+	// PreferredLeader is usually raftgroup.PreferredLeader. If it is nil, no server is preferred.
 	PreferredLeader func(*shard.Topology, shard.ID) shard.ServerID
 }
 
-// Output is what a turn wants done.
+// Output is the work that a turn hands to the caller, such as entries to write and messages to
+// send.
 type Output = raftgroup.Output
 
-// Placement is what a server needs to know of the applied table and plan.
+// Placement is the applied placement table, together with the servers of a planned split.
 type Placement = raftgroup.Placement
 
-// Send is a message that leaves.
+// Send is an outgoing message.
 type Send = raftgroup.Send
 
-// Replica is one replica of one shard. One goroutine owns it.
+// Replica is one replica of one shard. It is not safe for concurrent use.
 type Replica struct {
-	// Group is the consensus with the shard's other replicas.
+	// Group runs Raft with the shard's other replicas.
 	Group   *raftgroup.Group
 	options Options
 	placement
 	state   *ledger.State
-	out     *Output // gathered for the next turn
-	timeNs  int64   // last stamp, never decreasing
-	jumpNs  int64   // of the wall clock, not followed yet
+	out     *Output // accumulates until Turn or Persisted returns it; shared with Group
+	timeNs  int64   // the highest time that the server has reported
+	jumpNs  int64   // a jump of the wall clock that timeNs has not followed yet
 	scratch scratch
 
 	lead     leadership
@@ -129,23 +138,25 @@ type Replica struct {
 	withheld withheld
 	audits   auditPace
 	cancels  cancelPace
-	shownAt  uint64 // index at the last look of showLife
+	shownAt  uint64 // applied index when sendKeepalives last ran
 	settling settling
-	ends     [2]tally // of transfers within the shard, and with others
-	// guess is the believed leader of each other shard.
+	ends     [2]tally // index 0 counts single-shard transfers, index 1 cross-shard ones
+	// leaderHints has the last known leader of each other shard. sendToShard consumes a hint, and a
+	// reply from that shard renews it.
 	guess map[shard.ID]shard.ServerID
 }
 
-// scratch is memory that every entry uses again: entries are large, and memory that was never used is dear.
+// scratch holds buffers that are reused for every entry. Entries are large, and touching newly
+// allocated memory is expensive.
 type scratch struct {
-	entry   ledger.Entry // the last one applied
-	encoded []byte       // the last one proposed
+	entry   ledger.Entry // the entry that was applied last
+	encoded []byte       // the entry that was proposed last
 	actors  txn.ActorHasher
-	items   []int // of each command of the last one applied
+	items   []int // number of items in each command of entry
 }
 
-// New returns a replica over a log, with nothing applied but what Options.State holds: committed entries after that
-// come out of its first turns. Errors: those of raftgroup.New.
+// New returns a replica that starts from Options.State. Its first turns apply the committed entries
+// that the log has beyond that state. It fails only if raftgroup.New does.
 func New(o Options) (*Replica, error) {
 	o.Timing = cmp.Or(o.Timing, txn.DefaultTiming)
 	o.Limits.setDefaults()
@@ -210,7 +221,7 @@ func (r *Replica) Tick() {
 	r.serveFinalWaits()
 }
 
-// State returns the applied state, for whoever checks it from outside. It must not be changed.
+// State returns the applied state. The caller must not modify it.
 func (r *Replica) State() *ledger.State { return r.state }
 
 // HasWork reports whether a turn would do anything.
@@ -220,8 +231,9 @@ func (r *Replica) HasWork() bool {
 		(r.lead.part != nil && r.lead.part.HasEffects()) || r.recounts.ready(r.Group.Now())
 }
 
-// Turn coalesces everything stepped since the last one. nowNs is the server's time in Unix
-// nanoseconds. See the package comment for what must follow.
+// Turn begins a turn: it answers queued queries, and proposes the writes that have been stepped
+// since the last turn. nowNs is the server's time in Unix nanoseconds. The caller must then write
+// the output to the log and call Persisted, as the package comment describes.
 func (r *Replica) Turn(nowNs int64) Output {
 	r.timeNs = max(r.timeNs, nowNs)
 	r.Group.SetClock(nowNs)
@@ -236,7 +248,7 @@ func (r *Replica) Turn(nowNs int64) Output {
 	return r.gather()
 }
 
-// Persisted ends the turn after its write.
+// Persisted ends a turn. The caller calls it once the output of Turn is written to the log.
 func (r *Replica) Persisted() Output {
 	r.Group.Persisted(r.apply)
 	r.followLeadership()
@@ -247,16 +259,18 @@ func (r *Replica) Persisted() Output {
 	return r.gather()
 }
 
-// gather returns what is to be done, with the answers of this turn.
+// takeOutput adds this turn's replies to the accumulated output, and returns and resets it.
 func (r *Replica) gather() Output {
 	r.checkNameCount()
 	r.flushAnswers()
 	return r.out.Take()
 }
 
-// CloseConn forgets a client's connection: answers to it are dropped.
+// CloseConn reports that a client connection has closed. Its queued queries and unsent replies are
+// dropped. Writes that it has submitted may still commit.
 func (r *Replica) CloseConn(conn uint64) {
-	r.queue.releaseFinishes() // a command has ended, and the next one may read any replica
+	// The client's next command may read from any replica, so stop delaying FINISH commands.
+	r.queue.releaseFinishes()
 	r.queries.close(conn)
 	r.jobs.close(conn)
 	r.recounts.close(conn)
@@ -265,8 +279,8 @@ func (r *Replica) CloseConn(conn uint64) {
 	r.withheld.close(conn)
 }
 
-// Retire ends a replica whose successor begins behind a checkpoint that was fetched: whoever waits is told to ask
-// again.
+// Retire shuts the replica down so that a new one can start from a fetched checkpoint. Waiting
+// requests get a status that makes their callers retry.
 func (r *Replica) Retire() Output {
 	r.stepDown()
 	r.dropJobs()
@@ -276,10 +290,11 @@ func (r *Replica) Retire() Output {
 	return r.gather()
 }
 
-// Succeed takes over what a retired replica of the same process remembers of the others.
+// InheritFrom takes over the volatile state of the retired replica that r replaces in the same
+// process: what it knew about other servers, its queued queries and its withheld replies.
 func (r *Replica) Succeed(old *Replica) {
 	r.Group.Succeed(old.Group)
-	old.queries.load = r.queries.load // the rows of the checkpoint are not load
+	old.queries.load = r.queries.load // the checkpoint's rows must not count as new load
 	r.timeNs, r.guess, r.queries, r.audits, r.ends = old.timeNs, maps.Clone(old.guess), old.queries, old.audits, old.ends
-	r.withheld = old.withheld // they leave once the state behind the checkpoint knows the end of the audit
+	r.withheld = old.withheld // they are sent once the new state shows that the audit has ended
 }

@@ -11,11 +11,11 @@ import (
 
 // This file keeps track of the clients that wait for jobs.
 
-// scanPatienceTicks is how long a scan stays queued: 10 s, the default deadline of a report. A
-// client does not report that it has given up, and one that still waits asks again after BUSY.
+// scanTimeoutTicks is how long a scan stays queued: 10 s, the default deadline of a report. Clients
+// do not report that they have given up, and one that is still waiting retries after BUSY.
 const scanPatienceTicks = 200
 
-// scanKey is equal for the copies of one query.
+// scanKey identifies a query. A retry on the same connection has the same key.
 type scanKey struct {
 	conn      uint64
 	digest    [sha256.Size]byte // of the request without its number
@@ -40,9 +40,10 @@ func (r *Replica) scan(c call, kind wire.QueryKind, s *view.Scan) *Job {
 	return j
 }
 
-// scanOnce is scan for a query that may be a retry, in which case one job answers both copies.
-// A retry looks like a new query with the same content, so no copy may get an answer that is older
-// than its own read point.
+// scanOnce is like scan, but lets one job answer a query and its retries. A retry cannot be
+// distinguished from a new query with the same content, so no copy may get an answer that is older
+// than its own read point. A queued job therefore switches to the newer scan, and a running job is
+// shared only if no entry has been applied since its scan was created.
 func (r *Replica) scanOnce(c call, m *wire.QueryRequest, s *view.Scan, unsettled bool) {
 	key := scanKeyOf(c, *m, unsettled)
 	applied, _ := r.state.Applied()
@@ -80,7 +81,7 @@ func (r *Replica) admitScan(c call, l lane) bool {
 	return true
 }
 
-// setScan gives a job that has not started a scan of the applied state.
+// setScan makes j run s, which was created from the applied state. j must not have started.
 func (r *Replica) setScan(j *Job, s *view.Scan) {
 	version := r.state.Version()
 	j.applied, _ = r.state.Applied()
@@ -147,7 +148,7 @@ func (q *jobs) close(conn uint64) {
 	}
 }
 
-// expireScans refuses the scans that have been queued for scanPatienceTicks.
+// expireScans rejects the scans that have been queued for scanTimeoutTicks.
 func (r *Replica) expireScans() {
 	expired := func(j *Job) bool { return r.Group.Now()-j.queuedAt >= scanPatienceTicks }
 	for _, c := range r.jobs.dropScans(expired) {

@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// scrub passes a request of check storage to the replica's owner.
+// scrub passes a request of `raftbank check storage` to the replica's owner.
 func (r *Replica) scrub(m *wire.AdminRequest) (any, error) {
 	if r.options.Scrub == nil {
 		return nil, fmt.Errorf("server %s runs without a scrub", r.options.Server)

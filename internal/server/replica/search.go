@@ -6,7 +6,7 @@ const (
 	// maxSettledForTotals is how many prepared transfers a query for totals waits for. With more, the
 	// totals are marked as behind.
 	maxSettledForTotals = 1024
-	// totalsPatienceTicks is how long it waits for them.
+	// totalsTimeoutTicks is how long the query waits for them.
 	totalsPatienceTicks = 10
 )
 

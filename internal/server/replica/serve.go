@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// StepPeer takes a message of another server. The transport has authenticated the sender.
+// StepPeer processes a message from another server. The transport has authenticated the sender.
 func (r *Replica) StepPeer(from shard.ServerID, m wire.Message) {
 	if r.Group.Alarm() != "" && wire.TypeOf(m) != wire.TypeProbe && wire.TypeOf(m) != wire.TypeInquire {
 		return
@@ -38,7 +38,8 @@ func (r *Replica) StepPeer(from shard.ServerID, m wire.Message) {
 	}
 }
 
-// StepClient takes a request of a client's connection. Queries wait for their turn.
+// StepClient processes a request from a client connection. Transfers, PREPAREs, FINISHes, changes
+// and placement tables are served immediately. All other requests are queued (see queries.go).
 func (r *Replica) StepClient(conn uint64, m wire.Message) {
 	switch m.(type) {
 	case *wire.TransferRequest, *wire.PrepareRequest, *wire.FinishRequest, *wire.ChangeRequest, *wire.TableRequest:
@@ -51,11 +52,11 @@ func (r *Replica) StepClient(conn uint64, m wire.Message) {
 	}
 }
 
-// serve serves a client's request, if this replica can.
+// serve makes the checks that all client requests share, and dispatches a request by its type.
 func (r *Replica) serve(conn uint64, m wire.Message) {
 	c := call{conn: conn, request: wire.HeaderOf(m).Request}
 	if m, ok := m.(*wire.AdminRequest); ok {
-		r.admin(c, m) // in every state, and whatever shard it names
+		r.admin(c, m) // served in every state, whichever shard it names
 		return
 	}
 	if !r.admit(c, m) || !r.admitActors(c, wire.HeaderOf(m)) {
@@ -93,7 +94,7 @@ func (r *Replica) serve(conn uint64, m wire.Message) {
 	}
 }
 
-// admit answers requests that this replica cannot serve at all.
+// admit reports whether this replica can serve a request at all. If not, it rejects the request.
 func (r *Replica) admit(c call, m wire.Message) bool {
 	if id := wire.HeaderOf(m).Shard; id != r.options.Shard {
 		r.answers.status(c, wire.StatusWrongShard, fmt.Sprintf("server %s serves %s, not %s", r.options.Server, r.options.Shard, id))
@@ -102,7 +103,8 @@ func (r *Replica) admit(c call, m wire.Message) bool {
 	return r.serving(c) && r.atVersion(c, m) && r.roomToWithhold(c)
 }
 
-// serving answers NOT_READY unless the applied state may be used.
+// serving reports whether the applied state may be used. It replies NOT_READY during an alarm,
+// while the log is being replayed, and on the learner of a split.
 func (r *Replica) serving(c call) bool {
 	switch {
 	case r.Group.Alarm() != "":
@@ -115,7 +117,8 @@ func (r *Replica) serving(c call) bool {
 	return false
 }
 
-// stillLearner answers NOT_READY on a new server that has not applied its SPLIT. Its state is the parent's.
+// stillLearner reports whether this server belongs to a new cluster and has not applied its SPLIT
+// yet, and if so replies NOT_READY. Until then its state is a copy of the parent's.
 func (r *Replica) stillLearner(c call) bool {
 	if !r.state.Following() {
 		return false
@@ -124,7 +127,9 @@ func (r *Replica) stillLearner(c call) bool {
 	return true
 }
 
-// leading answers NOT_LEADER unless this replica leads, and BUSY for the moment in which what it proposes could come before GENESIS.
+// leading reports whether this replica is the leader and may propose. A follower replies
+// NOT_LEADER. The leader of a new shard replies BUSY until it has proposed GENESIS, because no
+// command may precede that in the log.
 func (r *Replica) leading(c call) bool {
 	r.followLeadership()
 	switch {
@@ -138,7 +143,8 @@ func (r *Replica) leading(c call) bool {
 	return false
 }
 
-// room answers BUSY over a bound. Nothing of the request has been taken then.
+// hasCapacity reports whether the log can accept a write that prepares up to the given number of
+// transfers. If not, it replies BUSY. It must be called before any item of the request is queued.
 func (r *Replica) room(c call, prepares int) bool {
 	l := &r.options.Limits
 	switch {
@@ -154,7 +160,8 @@ func (r *Replica) room(c call, prepares int) bool {
 	return false
 }
 
-// roomOnDisk answers BUSY while disks of the shard are nearly full. What ends transfers does not ask, nor do reads.
+// hasDiskSpace replies BUSY and returns false while the disk of a server that the majority depends
+// on is nearly full. Reads and commands that finish transfers skip this check.
 func (r *Replica) roomOnDisk(c call) bool {
 	full := r.Group.NoRoom()
 	if full != "" {
@@ -163,7 +170,8 @@ func (r *Replica) roomOnDisk(c call) bool {
 	return full == ""
 }
 
-// late reports whether the log is behind by more than a stall of the disk explains.
+// logLagging reports whether the log has a backlog that is both large and old. A brief stall of the
+// disk does not count.
 func (r *Replica) late() bool {
 	if r.queue.bytes < lateBytes {
 		return false
@@ -177,7 +185,9 @@ func (r *Replica) busy(c call, why string) {
 	r.answers.status(c, wire.StatusBusy, why)
 }
 
-// open answers NOT_READY before the bank is open: its accounts exist by the map, and must not be reported as missing.
+// initialized reports whether GENESIS has been applied, and replies NOT_READY if not. The placement
+// table already assigns the founding accounts to this shard, so they must not be reported as
+// missing.
 func (r *Replica) open(c call) bool {
 	if r.state.Genesis() == nil {
 		r.answers.status(c, wire.StatusNotReady, r.options.Shard.String()+" is not initialized yet")

@@ -14,22 +14,27 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// Some answers wait until other shards have said how prepared transfers ended: a deferred transfer, a strong read, an audit's part.
-// The participant asks for them, and finishes what is decided (docs/internals/protocol.md, sections 7 to 9).
+// Deferred transfers, strong reads and audit subtotals all depend on the outcomes of transfers that
+// are prepared on this shard. They wait while the leader settles those transfers: its participant
+// asks the other shards about them, and finishes the ones that are decided. See
+// docs/internals/protocol.md, sections 7 to 9.
 
-// settleReadTicks is for how long a strong read waits for other shards before it is given up.
+// settleReadTicks is how long a strong read waits for other shards before it gets BUSY.
 const settleReadTicks = 100
 
-// giveUpEveryTicks is how often the leader looks for answers that have waited too long.
+// giveUpEveryTicks is how often the leader checks for waits that have timed out.
 const giveUpEveryTicks = 5
 
-// maxSettles bounds the transfers that reads wait for, counted for each read: one account may have very many.
+// maxSettles bounds the total number of transfers that reads wait for. A transfer counts once for
+// each read. Bounding the reads is not enough, because one account can have many prepared
+// transfers.
 const maxSettles = 100_000
 
-// maxDeferredFor bounds the transfers that deferrals wait for, counted for each deferral: many may wait for the same very many.
+// maxDeferredFor is the same bound for deferrals, many of which may wait for the same large set of
+// transfers.
 const maxDeferredFor = 1_000_000
 
-// settleKind says what waits.
+// settleKind is the kind of request that waits for a settlement. Each kind has its own limits.
 type settleKind uint8
 
 const (
@@ -39,27 +44,28 @@ const (
 	settleKinds
 )
 
-// settler is an answer that waits for a settlement.
+// settleWait is a request that waits for a settlement.
 type settler struct {
 	kind  settleKind
 	call  call
-	since uint64 // tick
+	since uint64 // tick at which the wait began
 	done  func(*txn.Settlement)
-	// giveUp answers in place of done once the wait has lasted for patience ticks; nil: no limit.
+	// giveUp is called instead of done once the wait has lasted timeoutTicks. If it is nil, the
+	// wait has no timeout.
 	giveUp   func()
 	patience uint64
 }
 
-// settling are the answers of a leader that wait for settlements.
+// settling tracks the requests that wait for settlements. It is empty on a follower.
 type settling struct {
 	waits     map[*txn.Settlement]*settler
-	count     [settleKinds]int
-	transfers [settleKinds]int // that they wait for, counted for each
+	count     [settleKinds]int // number of waits of each kind
+	transfers [settleKinds]int // sum over those waits of the transfers in each
 }
 
 func (s *settling) init() { s.waits = map[*txn.Settlement]*settler{} }
 
-// take removes the answer that waits for a settlement; nil: there is none any more.
+// take removes and returns the wait for a settlement, or nil if it has been dropped.
 func (s *settling) take(of *txn.Settlement) *settler {
 	w := s.waits[of]
 	if w != nil {
@@ -70,12 +76,12 @@ func (s *settling) take(of *txn.Settlement) *settler {
 	return w
 }
 
-// oldestFirst returns the settlements that somebody waits for.
+// oldestFirst returns the awaited settlements in the order in which they were started.
 func (s *settling) oldestFirst() []*txn.Settlement {
 	return slices.SortedFunc(maps.Keys(s.waits), func(a, b *txn.Settlement) int { return cmp.Compare(a.Seq, b.Seq) })
 }
 
-// calls returns whose answers wait.
+// calls returns the waiting requests, oldest first.
 func (s *settling) calls() (calls []call) {
 	for _, of := range s.oldestFirst() {
 		calls = append(calls, s.waits[of].call)
@@ -83,7 +89,7 @@ func (s *settling) calls() (calls []call) {
 	return calls
 }
 
-// drop forgets all and returns whose answers waited.
+// drop discards all waits and returns their requests.
 func (s *settling) drop() []call {
 	calls := s.calls()
 	*s = settling{}
@@ -91,7 +97,9 @@ func (s *settling) drop() []call {
 	return calls
 }
 
-// settle lets an answer wait until other shards have said how prepared transfers ended. Only a leader can.
+// settle starts to settle the given prepared transfers. w.done is called once each of them is
+// finished or was found to be undecided. Only a leader can settle, so a follower replies
+// NOT_LEADER.
 func (r *Replica) settle(prepared []ledger.TransferID, w *settler) {
 	if r.lead.part == nil {
 		r.answers.status(w.call, wire.StatusNotLeader, "")
@@ -104,7 +112,8 @@ func (r *Replica) settle(prepared []ledger.TransferID, w *settler) {
 	s.transfers[w.kind] += len(prepared)
 }
 
-// settlePrepared calls answer once it is known how what is prepared on accounts at this moment ends, or that it was undecided.
+// settlePrepared settles, for a read, the transfers that are now prepared on any of the accounts,
+// and then calls answer.
 func (r *Replica) settlePrepared(c call, accounts []shard.Account, answer func(*txn.Settlement)) {
 	if !r.roomToSettle(c) {
 		return
@@ -112,7 +121,7 @@ func (r *Replica) settlePrepared(c call, accounts []shard.Account, answer func(*
 	accounts = slices.Clone(accounts)
 	slices.Sort(accounts)
 	var prepared []ledger.TransferID
-	for _, a := range slices.Compact(accounts) { // named often, an account must not multiply what waits
+	for _, a := range slices.Compact(accounts) { // repeating an account must not multiply the work
 		prepared = append(prepared, r.state.PreparedOn(a)...)
 	}
 	slices.SortFunc(prepared, func(a, b ledger.TransferID) int { return bytes.Compare(a[:], b[:]) })
@@ -120,7 +129,7 @@ func (r *Replica) settlePrepared(c call, accounts []shard.Account, answer func(*
 	r.settleForRead(c, prepared, answer)
 }
 
-// roomToSettle answers BUSY if reads are waiting for too many transfers.
+// canSettle replies BUSY and returns false if reads are waiting for too many transfers.
 func (r *Replica) roomToSettle(c call) bool {
 	if r.settling.transfers[settleRead] >= maxSettles {
 		r.busy(c, "too many transfers are being settled for reads")
@@ -129,7 +138,8 @@ func (r *Replica) roomToSettle(c call) bool {
 	return true
 }
 
-// settleForRead calls answer once each of the prepared transfers is finished or was found undecided.
+// settleForRead calls answer once each of the prepared transfers is finished or was found to be
+// undecided. It replies BUSY instead if that takes longer than settleReadTicks.
 func (r *Replica) settleForRead(c call, prepared []ledger.TransferID, answer func(*txn.Settlement)) {
 	if len(prepared) == 0 {
 		answer(&txn.Settlement{})
@@ -160,7 +170,8 @@ func (r *Replica) expireWaits() {
 	r.lead.part.Forget(gone)
 }
 
-// finished walks over how the transfers of a settlement ended, but for those that were found undecided.
+// settledOutcomes yields the outcome of each transfer in a completed settlement. It skips those
+// that were found to be undecided, even if they have finished since.
 func (r *Replica) finished(s *txn.Settlement) iter.Seq[ledger.Outcome] {
 	undecided := make(map[ledger.TransferID]bool, len(s.Undecided))
 	for _, id := range s.Undecided {
@@ -175,7 +186,7 @@ func (r *Replica) finished(s *txn.Settlement) iter.Seq[ledger.Outcome] {
 	}
 }
 
-// endOf returns how a transfer ended that is finished here.
+// finishedOutcome returns the outcome of a transfer that must have finished on this shard.
 func (r *Replica) endOf(id ledger.TransferID) ledger.Outcome {
 	o, ok := r.state.Lookup(id)
 	invariant.Check(ok && o.State != ledger.Prepared, "what was settled and not undecided is finished")

@@ -7,10 +7,10 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// PlacementFigures are what an operator needs to plan a split and to watch it.
+// PlacementMetrics has what an operator needs to plan a split and to monitor it.
 type PlacementFigures struct {
 	Version  shard.Version
-	Accounts uint64 // of customers
+	Accounts uint64 // number of customer accounts
 	// Learner says that this server belongs to a new cluster and has not applied its split.
 	Learner bool
 	Split   *serverapi.SplitStatus // nil: none is under way
@@ -21,7 +21,7 @@ func (r *Replica) placementFigures() PlacementFigures {
 	if _, ok := r.options.Topology.Placeholder(r.state.Shard()); ok && f.Accounts > 0 {
 		f.Accounts--
 	}
-	if own, ok := r.Group.Joining(); ok { // its state has the parent's plans, perhaps old ones
+	if own, ok := r.Group.Joining(); ok { // a learner's state has the parent's plans, which may be old
 		me, cluster, _ := r.options.Topology.Server(r.options.Server)
 		applied, _ := r.state.Applied()
 		split := shard.Split{Parent: cluster.Parent, Child: cluster.Shard, Servers: []shard.Server{me}}
@@ -79,7 +79,7 @@ func percentCopied(l raftgroup.LearnerStatus, commit uint64) int {
 	return int(100 * min(have, of) / max(of, 1))
 }
 
-// describePlacement adds the placement figures and the load to a status.
+// describePlacement adds the placement metrics and the number of committed transfers to a status.
 func (r *Replica) describePlacement(s *serverapi.ServerStatus) {
 	f := r.placementFigures()
 	s.Placement, s.Accounts, s.Split = uint32(f.Version), f.Accounts, f.Split

@@ -7,19 +7,20 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// After a block, a busy server rests sumRestFactor times as long as it took, but at most a second.
+// After summing a block, a busy server pauses for sumPauseFactor times as long as the job took, but
+// for at most a second.
 const (
 	sumRestFactor   = 4
 	maxSumRestTicks = 20
 )
 
-// summing paces the jobs of a view.Summer. An idle server starts one per tick. A busy one rests in
-// between, but still adds up rows twice as fast as they are written.
+// summing paces the jobs of a view.CacheWarmer. An idle server starts one per tick. A busy server
+// pauses between jobs, but still sums rows twice as fast as they are written.
 type summing struct {
 	summer    view.Summer
-	active    bool   // a job is queued or runs
-	startRows uint64 // of the history when the last job was queued
-	restTicks int    // that are left
+	active    bool   // a job is queued or running
+	startRows uint64 // length of the history when the last job was queued
+	restTicks int    // remaining length of the pause
 }
 
 // tick queues a job if one is due.
@@ -35,7 +36,7 @@ func (s *summing) tick(r *Replica) {
 	v := view.View{State: r.state, Sums: &r.jobs.sums, ScanBudget: r.options.Limits.ScanBudget}
 	written := r.state.RowCount() - s.startRows
 	resting := s.restTicks > 0 && written > 0 && written < v.BlockRows()/2
-	// A report that runs is probably reading the same block.
+	// A running trial balance is probably reading the same block.
 	if resting || slices.ContainsFunc(r.jobs.running, isTrialBalance) {
 		return
 	}

@@ -39,8 +39,8 @@ func newThrottles() throttles {
 	return throttles{counts: counts, nextLog: map[string]uint64{}}
 }
 
-// throttled counts a request that a quota has delayed or refused. Only the log names its token,
-// because metrics can be read without one.
+// throttled counts a request that a quota has delayed or refused. The token's name appears only in
+// the log, because metrics can be read without authentication.
 func (r *Replica) throttled(conn uint64, quota string) {
 	t := &r.queries.throttles
 	t.counts[quota]++
