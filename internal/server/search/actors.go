@@ -9,8 +9,8 @@ func actorTerm(name string) term {
 	return newTerm(actorLists+hash.list()%actorListCount, hash.tag())
 }
 
-// actorMark is a segment's last posting of an actor. As in paymentList, a posting stands for markRows
-// rows, so a batch needs few.
+// actorMark is a segment's last posting of an actor. As in paymentList, a posting stands for
+// markRows rows, so a batch needs few.
 type actorMark struct {
 	actor ledger.Actor
 	end   uint64 // of the rows that it stands for

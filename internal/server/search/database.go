@@ -26,7 +26,8 @@ const maxOpenFiles = 80
 // errOtherHistory says that the database was built from other rows, or by another version.
 var errOtherHistory = errors.New("the index does not match the history or this version")
 
-// progress says how far an index reaches, and identifies the history that it was built from.
+// progress records how many rows an index covers, and identifies the history that it was built
+// from.
 type progress struct {
 	rows uint64
 	last uint32 // fingerprint of the last row
@@ -36,13 +37,14 @@ type progress struct {
 // which an erasure may change.
 func fingerprint(row []byte) uint32 { return crc32.ChecksumIEEE(row[ledger.RecordSize:ledger.RowSize]) }
 
-// database is one life of the Pebble database, which ends at its first failure.
+// database is one open instance of the Pebble database. Its first failure ends its use.
 type database struct {
 	pebble *pebble.DB
-	header []byte // begins the record of progress
-	// fail ends the life. Whatever could wait for Pebble forever also waits for that.
+	header []byte // prefix of the stored progress record
+	// fail reports a failure, which cancels the instance. Every wait that Pebble could block
+	// forever also ends on that cancellation.
 	fail  context.CancelCauseFunc
-	users sync.WaitGroup // that may access pebble
+	users sync.WaitGroup // goroutines that may access pebble
 }
 
 // openDatabase opens or creates the database. Every failure of Pebble is reported to fail.
@@ -143,7 +145,8 @@ func (l failureLogger) Fatalf(format string, args ...any) {
 	select {}
 }
 
-// guardedFS reports a directory that cannot be synced to fail instead of to Pebble, which would panic.
+// guardedFS passes a failed sync of a directory to fail, and hides it from Pebble, which would
+// panic.
 type guardedFS struct {
 	vfs.FS
 	fail func(error)

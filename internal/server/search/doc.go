@@ -22,12 +22,12 @@
 //
 // # Layout
 //
-// A posting says that a row has a term: a word, a metadata pair, an account or an actor. A list has all terms
-// with the same hash prefix, or all accounts of a series. New postings are appended to their list in
-// a segment in memory, already in their stored form (run.go). A full segment is written with about
-// one key per list, so a posting costs 1 to 5 bytes and no key of its own. A word that is frequent
-// gets its own key, so that it does not slow down the rare words of its list. A search for an owner's
-// payments intersects the words with the owner's accounts.
+// A posting says that a row has a term: a word, a metadata pair, an account or an actor. A list has
+// all terms with the same hash prefix, or all accounts of a series. New postings are appended to
+// their list in a segment in memory, already in their stored form (run.go). A full segment is
+// written with about one key per list, so a posting costs 1 to 5 bytes and no key of its own. A
+// word that is frequent gets its own key, so that it does not slow down the rare words of its list.
+// A search for an owner's payments intersects the words with the owner's accounts.
 //
 // A text is indexed under its words as it has them. A search that ignores how letters are grouped
 // into words therefore looks up the groupings that could match (pattern.go, spelling.go).
@@ -43,5 +43,11 @@
 //	span 4, "t", series 2, offset 4        totals by account, quarter hour and currency (tallylog.go)
 //	span 4, "z"                            the versions, and how far it reaches; the last one counts
 //
-// Read first: index.go, then segment.go and query.go.
+// Start with index.go, then read segment.go and query.go.
+//
+// # Where to find things
+//
+//   - Deciding whether a payment matches a search: match in match.go.
+//   - Deciding whether a text has the words of a search: matches in pattern.go.
+//   - Deciding what counts as volume: setShare in tally.go.
 package search

@@ -18,8 +18,9 @@ import (
 const DefaultMemoryBytes = 48 << 20
 
 const (
-	// backlogTime is until when a call of Update continues beyond the rows that are due. A server calls
-	// it once per tick of 50 ms, so a rebuild uses at most half of one processor.
+	// backlogTime is how long a call of Update may run in order to index more than the rows that
+	// are due. A server calls it once per tick of 50 ms, so a rebuild uses at most half of one
+	// processor.
 	backlogTime = 25 * time.Millisecond
 	// maxDueRows bounds a call of Update, for which the scrub, a fetched checkpoint and a shutdown wait.
 	maxDueRows = 1 << 18
@@ -48,8 +49,8 @@ type Index struct {
 	options  Options
 	stop     context.CancelFunc
 	opened   chan struct{} // closed when the first attempt to open the database has ended
-	stopped  chan struct{} // closed when the database is
-	wake     chan struct{} // tells the writer that there is a sealed segment
+	stopped  chan struct{} // closed once the database has been closed
+	wake     chan struct{} // signals to the writer that there is a sealed segment
 	indexed  atomic.Uint64
 	offered  atomic.Uint64 // rows of the history at the last Update
 	diskFull atomic.Bool
@@ -90,9 +91,9 @@ func (x *Index) Indexed() uint64 { return x.indexed.Load() }
 // SetDiskFull stops or resumes writing. The space that is left belongs to the log.
 func (x *Index) SetDiskFull(full bool) { x.diskFull.Store(full) }
 
-// Update indexes a quarter more rows than the history has gained since the last call, however long
-// other goroutines make that take, and further ones until backlogTime has passed. It fails as
-// Archive.Read does.
+// Update indexes new rows. It always indexes 25% more rows than the history has gained since the
+// last call, up to maxDueRows, however long that takes. It then continues until backlogTime has
+// passed. It fails as Archive.Read does.
 func (x *Index) Update(a *ledger.Archive) {
 	gained := a.Len() - min(a.Len(), x.offered.Swap(a.Len()))
 	due := x.Indexed() + min(gained+gained/4, maxDueRows)
@@ -161,7 +162,7 @@ func (x *Index) verify(a *ledger.Archive, complete bool) bool {
 	return x.verified
 }
 
-// seal hands the open segment to the writer, unless that still has one.
+// seal hands the open segment to the writer, unless the writer is still busy with the previous one.
 func (x *Index) seal() bool {
 	if x.sealed != nil {
 		return false
@@ -273,7 +274,8 @@ func (x *Index) attach(ctx context.Context, db *database) error {
 	}
 }
 
-// nextToWrite returns the sealed segment or nil. It seals one whose erasures have waited long enough.
+// nextToWrite returns the sealed segment or nil. It seals one whose erasures have waited long
+// enough.
 func (x *Index) nextToWrite() *segment {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -82,7 +82,7 @@ func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *
 	}
 }
 
-// keeperIf returns a shard if it keeps a payment, and otherwise 0.
+// keeperIf returns id if keeps is true, and otherwise 0.
 func keeperIf(keeps bool, id shard.ID) shard.ID {
 	if keeps {
 		return id

@@ -126,7 +126,8 @@ func (m *matcher) matchParts(op ledger.Operation) bool {
 	return false
 }
 
-// captures reports whether a part is a capture of the query's hold, given that it has the same payer.
+// captures reports whether a part is a capture of the query's hold, given that it has the same
+// payer.
 func (m *matcher) captures(op ledger.Operation, part int) bool {
 	if link, ok := op.HoldLink(); ok {
 		return part == 0 && link.Hold.String() == m.query.HoldID

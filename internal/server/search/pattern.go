@@ -17,8 +17,8 @@ const (
 )
 
 // pattern is the words of a search. Those that were typed without a space between them, such as the
-// four of mia.berg@example.com, must be adjacent and in that order in one text. Otherwise their order
-// does not matter.
+// four of mia.berg@example.com, must be adjacent and in that order in one text. Otherwise their
+// order does not matter.
 type pattern struct {
 	letters string // the words of the class letter, without any separator
 	// ends[i] has each j, in ascending order, for which letters[i:j] may be one word of a text.

@@ -70,7 +70,7 @@ func (l lookup) candidates(m *matcher) rowSet {
 	all := &intersection{deadline: l.deadline}
 	require := func(t term) { all.sets = append(all.sets, l.termSet(t)) }
 	// The owner's set is first, so that a search that runs out of time stops at a row of that set.
-	// Its cursor would otherwise tell where other payments have a word.
+	// Its cursor would otherwise reveal where other payments have a word.
 	if q.Series != 0 {
 		var tags []uint16
 		for _, a := range q.Accounts {
@@ -114,9 +114,10 @@ func (l lookup) candidates(m *matcher) rowSet {
 	return union{named, all}
 }
 
-// rowsDatedBefore returns a number of rows that includes the first row of every payment that is dated
-// before a time. A payment is not dated before its first row, unless a restore has written a lost
-// side again. Those rows all have the same time, and their dates are after the rows that survived.
+// rowsDatedBefore returns a number of rows that includes the first row of every payment that is
+// dated before a time. A payment is not dated before its first row, unless a restore has written a
+// lost side again. Those rows all have the same time, and their dates are after the rows that
+// survived.
 func rowsDatedBefore(a *ledger.Archive, timeNs int64) uint64 {
 	next := firstRowSince(a, timeNs)
 	if next == a.Len() {

@@ -19,7 +19,7 @@ type keyedTally struct {
 	sum tally
 }
 
-// queue is post, but takes effect only by the next flush.
+// queue is like post, but the posting may not be visible until the next flush.
 func (s *segment) queue(t term, row uint64) {
 	s.queued = append(s.queued, queuedPosting{t, row})
 	if len(s.queued) == queueLength {
@@ -39,7 +39,7 @@ func (s *segment) postQueued() {
 	s.queued = s.queued[:0]
 }
 
-// queue is add, but takes effect only by the segment's next flush.
+// queue is like add, but the tally may not be visible until the segment's next flush.
 func (t *tallies) queue(key tallyKey, share *tally) {
 	t.queued = append(t.queued, keyedTally{key, *share})
 	if len(t.queued) == queueLength {

@@ -37,7 +37,7 @@ func (p positions) upTo(from uint64) positions {
 	return p[:end]
 }
 
-// rowsFrom is the set of all rows from one on.
+// rowsFrom is the set of all rows from a given row onwards.
 type rowsFrom uint64
 
 func (r rowsFrom) seek(from, floor uint64) uint64 {
@@ -47,7 +47,7 @@ func (r rowsFrom) seek(from, floor uint64) uint64 {
 	return 0
 }
 
-// marked has the markRows rows from each row of a set on.
+// marked expands each row of a set into the markRows rows that start there.
 type marked struct{ marks rowSet }
 
 func (m marked) seek(from, floor uint64) uint64 {

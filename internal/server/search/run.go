@@ -74,7 +74,8 @@ func (r run) appendPositions(p positions, span uint64, tagged bool, tags []uint1
 }
 
 // splitFrequent divides a run of words into an untagged run for each frequent one, and the rest. It
-// counts by a part of the tag, so a rare word is occasionally moved too. Readers look in both places.
+// counts by a part of the tag, so a rare word is occasionally moved too. Readers look in both
+// places.
 func (r run) splitFrequent() (rest run, frequent map[uint16]*run) {
 	if len(r.data) < 3*frequentPostings {
 		return r, nil

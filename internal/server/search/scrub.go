@@ -11,8 +11,9 @@ func (x *Index) Tables() scrub.Source { return tables{x} }
 
 type tables struct{ index *Index }
 
-// acquire returns the database with one more user, or nil while it is being replaced. It waits for
-// the first attempt to open it, or a pass that begins with the server would leave the index out.
+// acquire returns the database and counts the caller as a user, or returns nil while the database
+// is being replaced. It waits for the first attempt to open it. Otherwise a scrub pass that begins
+// when the server starts would skip the index.
 func (t tables) acquire() *database {
 	x := t.index
 	<-x.opened

@@ -14,8 +14,9 @@ const (
 	firstBytes = 64
 )
 
-// segment is what the index has learned from a range of rows within one span. The bytes of its slices
-// never change, so a query that has copied a slice under the index's lock can read it without.
+// segment holds the index data for a range of rows within one span. Its slices are only appended
+// to, so a query that has copied a slice header under the index's lock can read the bytes without
+// the lock.
 type segment struct {
 	first     uint64           // its first row
 	end       progress         // the rows up to its end

@@ -20,8 +20,8 @@ type snapshot struct {
 }
 
 // snapshot brings the index up to date and returns its state, which the caller must release. The
-// segments in memory can change afterwards, so it passes them to take, oldest first, which copies the
-// slices that the query needs. take runs under the lock and must not read the database.
+// segments in memory can change afterwards, so it passes them to take, oldest first, which copies
+// the slices that the query needs. take runs under the lock and must not read the database.
 func (x *Index) snapshot(a *ledger.Archive, take func(s *snapshot, recent []*segment)) *snapshot {
 	x.catchUp(a)
 	return x.currentSnapshot(take)

@@ -58,9 +58,10 @@ func (s *spellings) seek(from, floor uint64) uint64 {
 	return 0
 }
 
-// bound returns a position in [floor, from] after which no row up to from is in the set. It is from
-// if that row is in the set. A sequence of steps cannot match after the last row of its rarest word.
-// Words are looked up only if they can improve on a sequence that is known, which spares most.
+// bound returns a position in [floor, from] after which no row up to from is in the set. It returns
+// from if that row is in the set. A sequence of steps cannot match after the last row of its rarest
+// word. A word is looked up only if it could improve on a known sequence, which avoids most
+// lookups.
 func (s *spellings) bound(from, floor uint64) uint64 {
 	clear(s.best)
 	s.best[0] = from

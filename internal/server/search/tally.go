@@ -180,8 +180,9 @@ func touches(parts ledger.Operation, a shard.Account) bool {
 	return false
 }
 
-// setShare sets an empty tally to what a payment means for a customer's account, and reports whether
-// that is anything. Money that the account passes on within the payment counts for the next one.
+// setShare fills an empty tally with a payment's effect on a customer's account, and reports
+// whether there is any. Money that the account passes on within the payment counts as volume for
+// its next recipient only.
 func (t *tally) setShare(parts ledger.Operation, a shard.Account, refund bool) (counts bool) {
 	var received, sent ledger.Amount
 	for i := range parts {

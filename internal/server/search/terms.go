@@ -7,7 +7,7 @@ import (
 	"raftbank/internal/support/mix"
 )
 
-// A term is a list and a tag of 16 bits, which tells the terms of one list apart.
+// A term is a list and a tag of 16 bits, which distinguishes the terms of one list.
 type (
 	listID uint16
 	term   uint32

@@ -73,7 +73,7 @@ type periodSum struct {
 	toCompany, fromCompany typeSums
 }
 
-// take adds a tally. company is that of its key, and types those of the query.
+// addTally adds a tally. company comes from the tally's key, and types from the query.
 func (p *periodSum) take(company uint32, t *tally, types []byte) {
 	if company == 0 {
 		p.add(t)

@@ -94,7 +94,8 @@ var plainLetters = strings.NewReplacer("ø", "o", "ł", "l", "đ", "d", "ð", "d
 // tatweel stretches an Arabic word, and is no part of its spelling.
 const tatweel = '\u0640'
 
-// fold removes the differences of case, accents, width, the script of digits and Unicode normal form.
+// fold removes the differences of case, accents, width, the script of digits and Unicode normal
+// form.
 func fold(text string) string {
 	if !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf }) {
 		return strings.ToLower(text)

@@ -28,8 +28,8 @@ func stateOf(s ledger.AccountState) api.AccountState {
 	return api.AccountState(ledger.AccountStateName(s))
 }
 
-// closingCursor reads the audit's number, and the place from which to go on: number.slot.rest, of which the last two may be missing,
-// or the result of wire.ClosingFromRank.
+// closingCursor parses a cursor into the audit's number and the place at which to continue. The
+// cursor is either "number[.slot[.rest]]" or a result of wire.ClosingFromRank.
 func (v *View) closingCursor(m query.ClosingArgs) (number uint32, from ledger.ClosingPlace, err error) {
 	text, place, more := strings.Cut(m.Cursor, ".")
 	n, err := strconv.ParseUint(text, 10, 32)
@@ -57,7 +57,8 @@ func CutOf(m query.ClosingArgs) uint32 {
 	return uint32(number)
 }
 
-// Closing returns a page of all accounts, with the balances that an audit's cut found. Credit line and state are those of now.
+// Closing returns a page of all accounts, with their balances at an audit's cut. Credit lines and
+// states are the current ones.
 func (v *View) Closing(m query.ClosingArgs) (*serverapi.Accounts, error) {
 	number, from, err := v.closingCursor(m)
 	if err != nil {
@@ -106,7 +107,7 @@ func (v *View) Accounts(m query.AccountsArgs) (any, error) {
 	return out, nil
 }
 
-// identities returns what never changes of the accounts with some names and numbers.
+// identities returns the immutable fields of the accounts that a request gives by name or number.
 func (v *View) identities(m query.AccountsArgs) *serverapi.Identities {
 	list := v.named(m)
 	out := &serverapi.Identities{Accounts: make([]serverapi.Identity, len(list))}
@@ -208,7 +209,7 @@ func changeOf(c *ledger.AccountChange, version uint32) serverapi.AccountChange {
 	return out
 }
 
-// Holds returns the hold of an id, ended or not, or the active holds of a payer.
+// Holds returns the hold with a given id, even if it has ended, or the active holds of a payer.
 func (v *View) Holds(m query.HoldsArgs) (*serverapi.Holds, error) {
 	if m.ID.IsZero() {
 		return v.holdPage(m.AccountPage, v.State.HoldsOf), nil
@@ -238,7 +239,7 @@ func (v *View) holdPage(m query.AccountPage, list func(a shard.Account, before u
 	return out
 }
 
-// endedHoldInfo converts a hold that has ended with a row, and says how.
+// endedHoldInfo converts a hold that has ended. The row end determines its status.
 func endedHoldInfo(history holdSource, h *ledger.Hold, end *ledger.Row) serverapi.Hold {
 	out := holdInfo(history, h, "ended")
 	out.EndActor = actorOf(history, end)
@@ -253,7 +254,7 @@ func endedHoldInfo(history holdSource, h *ledger.Hold, end *ledger.Row) serverap
 	return out
 }
 
-// has reports whether a customer's account is on this shard now.
+// hasAccount reports whether a customer's account is on this shard now.
 func (v *View) has(a shard.Account) bool {
 	_, ok := v.State.Account(a)
 	return ok

@@ -24,7 +24,8 @@ func (v *View) Chart() *serverapi.ChartCopy {
 	return c
 }
 
-// describeChartRow words an entry of the chart for the datastore. A name follows in the next row.
+// describeChartRow describes an entry of the chart for the datastore. If the entry has a name, that
+// is in the next row.
 func describeChartRow(e *serverapi.Entry, c ledger.ChartEntry) {
 	e.ID, e.From, e.Amount = "", "", ""
 	if c.Account == 0 {
@@ -55,7 +56,7 @@ func describeChartRow(e *serverapi.Entry, c ledger.ChartEntry) {
 // maxZoneOffsets bounds a calendar, which is searched for each payment. It allows for two centuries.
 const maxZoneOffsets = 400
 
-// ChartCopy is Chart for a query.
+// ChartCopy is the query handler for Chart.
 func (v *View) ChartCopy(query.AtTime) (*serverapi.ChartCopy, error) { return v.Chart(), nil }
 
 // report decodes and checks the query for a page of one of the company's reports.

@@ -56,7 +56,8 @@ type datedReader struct {
 	read   *datedRun            // nil if it has read none
 }
 
-// worthCaching reports whether a run was read that is not a whole statement of a single page.
+// worthCaching reports whether a new run was read. A run that covers a whole statement of only one
+// page does not count.
 func (r *datedReader) worthCaching() bool {
 	if r.read == nil {
 		return false
@@ -105,7 +106,7 @@ func (r *datedReader) nextRun(a *ledger.Archive) (*datedRun, error) {
 		return nil, nil
 	}
 	limit := ledger.ChainLimit{SinceNs: min(q.From.EarliestNs(), q.To.EarliestNs(), q.KnownNs), Budget: r.budget}
-	for start := range r.cached { // order does not show: it finds a maximum
+	for start := range r.cached { // map order is harmless: it finds a maximum
 		if start < r.at.Row {
 			limit.StopRow = max(limit.StopRow, start)
 		}
@@ -134,7 +135,8 @@ func highest(lists [][]serverapi.LineKey, n int) (keys []serverapi.LineKey) {
 	return keys
 }
 
-// datedLine reads the line of an account with a key. Its text is never cached, because it can be erased.
+// datedLine reads the line of an account with a key. Its text is never cached, because it can be
+// erased.
 func datedLine(a *ledger.Archive, at ledger.Cursor, key serverapi.LineKey) (line serverapi.HistoryLine, err error) {
 	at.Row = key.Row + 1
 	_, err = a.AccountPayments(&at, ledger.ChainLimit{Budget: 1}, func(p *ledger.AccountPayment) {

@@ -1,13 +1,28 @@
 // Package view answers queries about one server's applied state: history rows, statements,
 // transfers and totals. The answers are types of package serverapi.
 //
-// It changes no state, and only keeps what scans and the Summer have added up in a SumCache.
-// Every answer is bounded, because it is made in the server's event loop, between
-// transfers. A query that has to read more returns a Scan, which runs outside the loop.
+// The package never modifies the ledger. Its only state is derived data, in a SumCache and a
+// StatementCache. Handlers run in the server's event loop, between transfers, so the work for every
+// answer is bounded. A query that has to read more returns a Scan, which runs outside the loop.
 //
-// After a split, parent and child have the same rows up to it. What concerns a customer's account is
-// answered by the shard that has the account now. Events, the bank's own accounts and the bank's totals
-// are answered by the shard that wrote the row, under the table of that time.
+// After a split, parent and child share the rows from before it. Queries about a customer's account
+// are answered by the shard that has the account now. Events, company accounts and the bank's
+// totals are answered by the shard that wrote the row, under the placement table of that time.
 //
-// Read first: View in view.go.
+// Start with View in view.go.
+//
+// # Where to find things
+//
+//   - Reading a payment from the ledger's records: paymentOf in payment.go.
+//   - Adding up a trial balance: trialPage in trialbalance.go, and Sides in
+//     internal/core/ledger/booked.go.
+//   - Deciding whether cached sums answer a report: serves in daysums.go.
+//   - Deciding which cached sums to evict: put in sumcache.go.
+//   - Adding up blocks in the background: Next in cachewarmer.go, paced by tick in
+//     internal/server/replica/summing.go.
+//   - Finding accounts by their metadata: SearchAccounts in accountsearch.go.
+//   - Sorting a statement by effective date: page in dated.go.
+//   - Limiting the cache of sorted statements: shrink in statementcache.go.
+//   - Deciding which shard reports a transfer as an event: transferEvent in events.go.
+//   - Keeping erased text out of a page of events: finish in eventpage.go.
 package view

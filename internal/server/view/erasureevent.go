@@ -30,7 +30,8 @@ func (v *View) erasureEvent(row *ledger.Row) (e serverapi.Event, own bool) {
 		e.Erased.Refused = state == ledger.Aborted
 		return e, true
 	}
-	// The shard that has reported the operation reports its erasure, so that the two stay in order.
+	// The shard that reported the operation also reports its erasure, so that the two events stay
+	// in order.
 	route, _ := ledger.Route(table, op)
 	first := reporter(table, &route)
 	if first != here {

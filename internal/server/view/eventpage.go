@@ -32,7 +32,7 @@ type eventPage struct {
 	body    encoded // the answer, unless a draft is empty or has erased text
 }
 
-// eventDraft is an event as build has left it.
+// eventDraft is an event between build and finish.
 type eventDraft struct {
 	row  uint64
 	size int // in eventPage.entries; 0: it needs the state
@@ -56,7 +56,7 @@ func newEventPage(s *ledger.State, m query.EventsArgs, first uint64, rows int) *
 	if m.Encoding == serverapi.CompactEvents {
 		p.encoding = serverapi.CompactEvents
 	}
-	for _, kind := range eventTypes { // order does not show
+	for _, kind := range eventTypes { // map order does not affect the result
 		if slices.Contains(m.Types, kind) {
 			p.types[kind] = true
 		}

@@ -20,8 +20,9 @@ const RowsPerEvent = 4
 // Clients up to version 0.3.0 send no limit, and get just those rows.
 func eventLimit(m query.EventsArgs) int { return int(min(m.Limit, serverapi.BulkEvents)) }
 
-// EventRows returns the rows that a question for events looks at: n from first on. ok is false if there is no such first row.
-// A child skips the rows that it inherited, because its parent reports those.
+// EventRows returns the rows that a query for events covers: n rows, starting at first. ok is false
+// if the cursor is invalid or beyond the history. A child skips the rows that it inherited, because
+// its parent reports those.
 func EventRows(s *ledger.State, m query.EventsArgs) (first uint64, n int, ok bool) {
 	count := s.RowCount()
 	if m.Cursor == "" {
@@ -40,8 +41,8 @@ func EventRows(s *ledger.State, m query.EventsArgs) (first uint64, n int, ok boo
 // a snapshot, so a reader that has caught up causes no job.
 const inlineRows = 64
 
-// Events returns the events of the requested types in some rows, oldest first: an encoded serverapi.Events,
-// or a *Scan that leads to one.
+// Events returns the events of the requested types in some rows, oldest first: an encoded
+// serverapi.Events, or a *Scan that leads to one.
 func (v *View) Events(m query.EventsArgs) (any, error) {
 	first, n, ok := EventRows(v.State, m)
 	if !ok {
@@ -72,7 +73,7 @@ func eventType(row *ledger.Row) string {
 	return eventTypes[row.Kind]
 }
 
-// needsState reports whether events of a type take more than the history.
+// needsState reports whether events of a type need the ledger's state in addition to the history.
 func needsState(kind string) bool {
 	return kind == serverapi.EventTextErased || kind == serverapi.EventAccountOpened || kind == serverapi.EventAccountChanged
 }
@@ -99,8 +100,9 @@ var eventTypes = map[ledger.RowKind]string{
 }
 
 // transferEvent returns the event of a row that commits a transfer. Every participant has such a
-// row, and only the first one in table order reports it: own is false on the others. A split puts the
-// child directly after its parent, so participants that commit under different tables agree on that.
+// row, and only the first one in table order reports it: own is false on the others. A split puts
+// the child directly after its parent, so participants that commit under different tables agree on
+// that.
 func transferEvent(history eventSource, row *ledger.Row) (e serverapi.Event, own bool) {
 	op, table := history.OperationOf(row), history.TableAt(row.Position)
 	route, _ := ledger.Route(table, op)
@@ -151,7 +153,7 @@ func (v *View) accountEvent(row *ledger.Row) (e serverapi.Event, indexed bool) {
 		e.Account.Name = v.State.NameOf(a)
 		e.Account.Change, indexed = v.accountChange(a, version)
 		return e, indexed
-	case row.Kind == ledger.RowOpen: // the account has moved since, but this row says it all
+	case row.Kind == ledger.RowOpen: // the account has moved since, but this row has all that the event needs
 		opening := ledger.AccountChange{Settings: ledger.Settings{CreditLine: row.Record.Amount(), Cap: row.Record.Cap()}, TimeNs: row.TimeNs}
 		opening.Actor = v.State.ActorOf(row)
 		e.Account.Name, e.Account.Change = v.State.TextOf(row), changeOf(&opening, 0)

@@ -14,8 +14,8 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// Datastore returns the newest rows that match, within the bounds of one request; Next tells where the next
-// one goes on.
+// Datastore returns the newest history rows that match q, up to the limits of one request. If there
+// may be more, Next is the value of q.Before for the following page.
 func (v *View) Datastore(q *serverapi.DatastoreQuery) (*serverapi.ServerDatastore, error) {
 	s := v.State.Shard()
 	d := &serverapi.ServerDatastore{Server: int(v.Server), Shard: int(s), Cluster: s.String(), Up: true, Entries: []serverapi.Entry{}}
@@ -48,7 +48,7 @@ func (v *View) Datastore(q *serverapi.DatastoreQuery) (*serverapi.ServerDatastor
 	case account != 0:
 		v.search(d, account, lo, hi, limit)
 	case hi > lo:
-		// The others are counted without a look at them.
+		// Without a filter, the older rows can be counted without reading them.
 		from := hi - min(hi-lo, uint64(limit))
 		rows := v.State.Rows(from, int(hi-from))
 		for i := len(rows) - 1; i >= 0; i-- {
@@ -63,7 +63,8 @@ func (v *View) Datastore(q *serverapi.DatastoreQuery) (*serverapi.ServerDatastor
 	return d, nil
 }
 
-// search looks through a part of the history for an account, newest first, within the bounds of one request.
+// findAccountRows adds to d the rows in [lo, hi) that touch an account, newest first. It stops
+// after limit matches or MaxScanned rows, and then sets d.Next.
 func (v *View) search(d *serverapi.ServerDatastore, account shard.Account, lo, hi uint64, limit int) {
 	stop := hi - min(hi-lo, MaxScanned)
 	const page = 1024
@@ -84,7 +85,7 @@ func (v *View) search(d *serverapi.ServerDatastore, account shard.Account, lo, h
 	}
 }
 
-// take adds a row if it touches the account; 0: any.
+// addRow adds a row to d if it touches the account, or if account is 0.
 func (v *View) take(d *serverapi.ServerDatastore, row *ledger.Row, account shard.Account) {
 	if account == 0 || row.Record.Touches(account) {
 		d.Total++
@@ -104,7 +105,7 @@ func parseAccount(text string) (shard.Account, error) {
 	return shard.Account(n), nil
 }
 
-// Rows returns rows of the history as they are stored. Any replica has the same.
+// Rows returns rows of the history in their stored form, which is the same on every replica.
 func (v *View) Rows(m query.RowsArgs) (any, error) {
 	first, err := strconv.ParseUint(m.Cursor, 10, 64)
 	if err != nil {
@@ -121,7 +122,7 @@ func Lines(limit uint32) int {
 	return int(limit)
 }
 
-// Statement returns a page of an account's history, and the account as it is.
+// Statement returns a page of an account's history, together with its current balances.
 func (v *View) Statement(m query.StatementArgs) (*serverapi.History, error) {
 	h, err := v.statementHead(m)
 	if err != nil {
@@ -169,8 +170,8 @@ func (v *View) statementHead(m query.StatementArgs) (*serverapi.History, error) 
 	}, nil
 }
 
-// emptyOnChild reports whether a query is for one of the bank's own accounts that has no entries on
-// this new cluster yet. Its earlier entries stayed on the parent.
+// emptyOnChild reports whether a query is for a company account that has no entries on this child
+// shard yet. Its entries from before the split stayed on the parent.
 func (v *View) emptyOnChild(m query.StatementArgs) bool {
 	_, child := v.State.Origin()
 	_, has := v.State.Part(m.Account, m.Currency)
@@ -183,7 +184,7 @@ func (v *View) markVotes(lines []ledger.StatementLine, out []serverapi.HistoryLi
 	finished := map[string]int{}
 	for i := range lines {
 		switch row, l := &lines[i].Row, &out[i]; {
-		case !row.Later && !row.Record.Linked() && l.Actor.IsZero(): // it has nothing that could differ
+		case !row.Later && !row.Record.Linked() && l.Actor.IsZero(): // no text or actor that could differ between shards
 		case row.Kind != ledger.RowPrepare:
 			finished[l.ID] = l.TextAt
 		default:
@@ -196,7 +197,7 @@ func (v *View) markVotes(lines []ledger.StatementLine, out []serverapi.HistoryLi
 	}
 }
 
-// availableOf is what an account can spend. The bank's own accounts have no bound.
+// availableOf formats the amount that an account can spend. Company accounts have no limit.
 func availableOf(a *ledger.Account) string {
 	if a.Bank {
 		return "unlimited"
@@ -204,7 +205,8 @@ func availableOf(a *ledger.Account) string {
 	return a.Spendable().String()
 }
 
-// linePayment returns the payment or hold of a line, from the first part on that names the account.
+// linePayment returns the payment or hold of a statement line. Its parts begin with the first one
+// that names the account.
 func linePayment(rows rowSource, l *ledger.StatementLine) serverapi.Payment {
 	if l.Opening {
 		return serverapi.Payment{}

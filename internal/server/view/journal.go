@@ -28,7 +28,8 @@ func journalPage(a *ledger.Archive, q *serverapi.ReportQuery, firstOwn uint64, b
 	return page
 }
 
-// reports reports whether this shard's journal has a payment that it wrote.
+// inOwnJournal reports whether a payment that this shard wrote belongs in its journal, and not in
+// that of another participant.
 func reports(a *ledger.Archive, b *ledger.Booked) bool {
 	if b.Founding {
 		return !b.Parts[0].Amount().IsZero()

@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// OverdrawnSlots is the most accounts that the event loop copies for an serverapi.OverdrawnPage.
+// OverdrawnSlots is the most accounts that the event loop copies for a serverapi.OverdrawnPage.
 const OverdrawnSlots = 2048
 
 // CustomerSums adds up the customers' balances in each currency.
@@ -23,7 +23,7 @@ func customerSums(_ *View, count *ledger.Count) any {
 	return sums
 }
 
-// Overdrawn returns a scan that takes some accounts back to the end of a span, and adds up those
+// Overdrawn returns a scan that rewinds a page of accounts to the end of a span, and adds up those
 // that were overdrawn then.
 func (v *View) Overdrawn(m query.ReportArgs) (*Scan, error) {
 	q, err := v.finalReport(m.Query)
@@ -42,7 +42,8 @@ type overdrawnScan struct {
 	budget, spent int
 }
 
-// page spends at most twice the budget: the last account that it begins has a whole one.
+// page reads at most twice the budget, because the last account that it starts gets a full budget
+// of its own.
 func (s *overdrawnScan) page(a *ledger.Archive) (*serverapi.OverdrawnPage, error) {
 	page := &serverapi.OverdrawnPage{Next: s.next}
 	sums := map[serverapi.TrialKey]*big.Int{}

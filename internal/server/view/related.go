@@ -26,8 +26,8 @@ func (v *View) Related(m query.RelatedArgs) (*Scan, error) {
 	}, nil
 }
 
-// relatedFinder answers an serverapi.RelatedQuery. It reads the history wherever the index cannot help,
-// so its answers are complete whatever the state of the index.
+// relatedFinder answers a serverapi.RelatedQuery. It reads the history wherever the index cannot
+// help, so its answers are complete whatever the state of the index.
 type relatedFinder struct {
 	index  SearchIndex // may be nil
 	budget uint64      // of rows to read for a page
@@ -68,7 +68,7 @@ func (f relatedFinder) lookUp(a *ledger.Archive, q *ledger.Subjects, first uint6
 	if f.index == nil || len(q.Accounts) > 0 { // the index of accounts lacks refused transfers
 		return nil, first
 	}
-	targets := slices.Collect(maps.Keys(q.Targets)) // order does not show: the rows are sorted
+	targets := slices.Collect(maps.Keys(q.Targets)) // map order is harmless: the rows are sorted
 	rows, next := f.index.Linked(targets, first, a.Len())
 	for i, row := range rows {
 		if i == relatedRows {

@@ -12,7 +12,7 @@ type Scan struct {
 	Answer func(*View) (any, error)
 }
 
-// encoded is an answer that Encode has already been applied to.
+// encoded is an answer that is already in its wire form. Encode returns it unchanged.
 type encoded []byte
 
 // scanOnly returns a scan whose whole answer is built and encoded outside the event loop.

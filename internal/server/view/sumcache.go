@@ -81,7 +81,8 @@ func (s *sumSnapshot[T]) at(row uint64) *T {
 	return nil
 }
 
-// below returns the highest row under a positive one at which sums begin, or 0.
+// below returns the highest row before the given one at which sums begin, or 0. row must be
+// positive.
 func (s *sumSnapshot[T]) below(row uint64) (found uint64) {
 	s.entries.Descend(row-1, func(at uint64, _ sumEntry) bool {
 		found = at
@@ -113,7 +114,7 @@ func (s *sumSnapshot[T]) savedAfter(scan *Scan) *Scan {
 	}}
 }
 
-// follow empties the cache if the table has changed.
+// resetIfSplit empties the cache if the placement table has changed.
 func (c *SumCache) follow(s *ledger.State) {
 	if c.version != s.Version() {
 		*c = SumCache{limitBytes: c.limitBytes, version: s.Version()}
@@ -147,7 +148,7 @@ func (c *SumCache) put(name string, e sumEntry, nowNs int64) {
 
 func (c *SumCache) overfull() bool { return c.bytes > cmp.Or(c.limitBytes, defaultSumBytes) }
 
-// victim returns an idle series, or else the one whose size comes first in an order.
+// victim returns an idle series, or else the series whose size comes first according to before.
 func (c *SumCache) victim(nowNs int64, before func(a, b int) bool) (found *sumSeries) {
 	c.series.Scan(func(_ string, s *sumSeries) bool {
 		idle := nowNs-s.usedNs > sumIdleNs

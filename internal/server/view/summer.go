@@ -14,18 +14,21 @@ import (
 // only sums that agree with its own.
 type ZoneData func(zone string, recorded *ledger.RecordedOffsets, untilNs int64) ledger.Calendar
 
-// Summer fills a SumCache ahead of reports. It adds up each full block of the history once, oldest
-// first, as a trial balance without patterns would. It does not return to a block that was evicted,
-// damaged or too large to cache, unless a split or another calendar makes it start over.
+// CacheWarmer fills a SumCache in the background, before reports need it. It adds up each full
+// block of the history once, oldest first, as a trial balance without patterns would. It does not
+// return to a block that was evicted, damaged or too large to cache, unless a split or a change of
+// the calendar makes it start over.
 //
-// A cross-shard transfer counts at the row of its commit, so unfinished ones hold up no block.
+// A cross-shard transfer counts at the row of its commit, so a block never waits for unfinished
+// transfers.
 //
-// A Summer belongs to the event loop and to one State. The zero value is ready to use.
+// A CacheWarmer belongs to the event loop and to one State. The zero value is ready to use.
 type Summer struct {
 	version shard.Version
 	zone    zoneKey
 	done    summedRows
-	// useless is set once there are so many groups that the bank's reports need patterns.
+	// disabled is set once a block has more groups than a report can show. The bank's reports then
+	// need patterns, and cannot use these sums.
 	useless bool
 }
 
@@ -35,8 +38,8 @@ type zoneKey struct {
 	offsets int
 }
 
-// summedRows describes the blocks before a row. The other fields are as in daySums, but calendar is
-// nil until there is a payment.
+// summedRows describes the blocks that have been summed, which are those before the row end. The
+// other fields are as in daySums, but calendar is nil until there is a payment.
 type summedRows struct {
 	end             uint64
 	firstNs, lastNs int64
@@ -55,7 +58,8 @@ func (r *summedRows) include(d *daySums, c ledger.Calendar) {
 	r.calendar = c.Between(r.firstNs, r.lastNs)
 }
 
-// agree reports whether a calendar gives the payments the days that they were summed by.
+// agree reports whether c assigns the summed payments to the same days as the calendar that was
+// used for them.
 func (r *summedRows) agree(c ledger.Calendar) bool {
 	return r.calendar == nil || slices.Equal(r.calendar, c.Between(r.firstNs, r.lastNs))
 }
@@ -63,7 +67,8 @@ func (r *summedRows) agree(c ledger.Calendar) bool {
 // BlockRows returns the number of rows in a block of cached sums.
 func (v *View) BlockRows() uint64 { return uint64(v.budget()) }
 
-// Next returns the next job, or nil if there is nothing to do. The previous one must be done.
+// Next returns the next job, or nil if there is nothing to do. Done must have been called for the
+// previous job.
 func (s *Summer) Next(v *View, zones ZoneData) *SumJob {
 	if s.version != v.State.Version() {
 		*s = Summer{version: v.State.Version()}
@@ -86,7 +91,8 @@ func (s *Summer) Next(v *View, zones ZoneData) *SumJob {
 	}
 }
 
-// Done takes the result of a job, also if a damaged block has interrupted it.
+// Done stores the result of a job. It must be called even if a damaged block has interrupted the
+// job.
 func (s *Summer) Done(v *View, j *SumJob) {
 	*s = j.next
 	j.cached.save(v)
@@ -94,11 +100,11 @@ func (s *Summer) Done(v *View, j *SumJob) {
 
 // SumJob adds up at most one block.
 type SumJob struct {
-	next      Summer // as it is after the job
+	next      Summer // the warmer's state after the job
 	zones     ZoneData
 	offsets   ledger.RecordedOffsets
 	nowNs     int64
-	rows      uint64 // of the history when names was taken; later ones may have other accounts
+	rows      uint64 // length of the history when names was taken; later rows may have newer accounts
 	blockRows uint64
 	names     *ledger.Names
 	cached    *sumSnapshot[trialBlock]

@@ -72,7 +72,7 @@ func (t *trialScan) trialPage(a *ledger.Archive) *serverapi.TrialPage {
 	return page
 }
 
-// read adds up rows from one on, at most to the end of its block. It caches only a whole block.
+// read adds up the rows from row to at most the end of its block. It caches only a whole block.
 func (t *trialScan) read(a *ledger.Archive, row uint64) *trialBlock {
 	size := uint64(t.budget)
 	rows := ledger.RowRange{From: row, To: min(row-row%size+size, t.query.End)}

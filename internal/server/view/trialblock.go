@@ -65,7 +65,8 @@ func (r *sideAdder) take(a *ledger.Archive, b *ledger.Booked) {
 	}
 }
 
-// warm loads the text of the names in a loop that is short enough for the cache misses to overlap.
+// warm prefetches the text of the names, in a loop that is short enough for the cache misses to
+// overlap.
 func (r *sideAdder) warm() {
 	for _, name := range r.found {
 		if name != "" {

@@ -14,32 +14,35 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// Bounds of the work for one answer: it is made in the server's loop, between transfers, and every row may have to be read from the
-// disk. Who wants more asks again for the rows below, or with the cursor.
+// Limits on the work for one answer. Answers are built in the server's event loop, between
+// transfers, and every row may have to be read from disk. A client gets more by requesting the next
+// page.
 const (
-	MaxRows       = 512    // of a datastore
-	MaxLines      = 256    // of a statement
-	MaxUnfinished = 10_000 // prepared transfers
-	MaxScanned    = 4096   // rows of a datastore that are looked at
-	MaxRawRows    = 16384  // 2 MiB
-	maxHashes     = 64
+	MaxRows       = 512    // rows in a page of the datastore
+	MaxLines      = 256    // lines in a page of a statement
+	MaxUnfinished = 10_000 // prepared transfers that InDoubt lists
+	MaxScanned    = 4096   // rows examined for a page of the datastore
+	MaxRawRows    = 16384  // rows that Rows returns: 2 MiB
+	maxHashes     = 64     // state hashes that Check returns
 )
 
-// View answers questions about the applied state of one server.
+// View answers queries about the applied state of one server.
 type View struct {
 	State  *ledger.State
 	Server shard.ServerID
 	Role   string
-	Term   uint64 // as people see it
+	Term   uint64 // as displayed to operators (see raftgroup.Elections)
 	Commit uint64
-	Index  SearchIndex // nil: this server has none
-	// AgeMs returns for how long a leader has known a prepared transfer; nil: it is not known.
+	Index  SearchIndex // nil if this server has none
+	// AgeMs returns how long the leader has known about a prepared transfer. It is nil on a
+	// follower.
 	AgeMs func(ledger.TransferID) int64
-	// ScanBudget bounds the rows that one Scan reads; 0: the default.
+	// ScanBudget bounds the rows that one Scan reads. 0 selects the default.
 	ScanBudget int
-	// Sums caches what scans have added up; nil: they read every row.
+	// Sums caches the sums that scans have computed. If it is nil, scans read every row.
 	Sums *SumCache
-	// Statements caches the order of statements by effective date; nil: each page reads its period.
+	// Statements caches the order of statements by effective date. If it is nil, each page reads
+	// its whole period.
 	Statements *StatementCache
 	// Topology is the server's configuration.
 	Topology *shard.Topology
@@ -51,7 +54,7 @@ type View struct {
 	Unsettled bool
 }
 
-// Encode returns an answer as it travels.
+// Encode returns an answer as the body of a reply. That is JSON, unless v is already encoded.
 func Encode(v any) []byte {
 	if body, ok := v.(encoded); ok {
 		return body
@@ -63,7 +66,7 @@ func Encode(v any) []byte {
 	return body
 }
 
-// Decode reads a question.
+// Decode parses the JSON body of a request.
 func Decode[T any](body []byte) (v T, err error) {
 	err = json.Unmarshal(body, &v)
 	return v, err
@@ -102,12 +105,12 @@ func (v *View) freshness(strong bool) serverapi.Freshness {
 	return serverapi.Freshness{Server: int(v.Server), Role: v.Role, Strong: strong, Term: v.Term, Applied: v.applied()}
 }
 
-// TransferByID is Transfer for a query.
+// TransferByID is the query handler for Transfer.
 func (v *View) TransferByID(m query.ByID) (*serverapi.ShardTransfer, error) {
 	return v.Transfer(m.ID, v.Strong), nil
 }
 
-// Transfer tells what the shard knows under an id.
+// Transfer returns what the shard has recorded under an id.
 func (v *View) Transfer(id ledger.TransferID, strong bool) *serverapi.ShardTransfer {
 	o, _ := v.State.Lookup(id)
 	rows := v.State.RowsOf(id)
@@ -154,7 +157,7 @@ func (v *View) Transfer(id ledger.TransferID, strong bool) *serverapi.ShardTrans
 	return t
 }
 
-// InDoubt lists what is prepared and not finished.
+// InDoubt lists the prepared transfers, up to MaxUnfinished.
 func (v *View) InDoubt() *serverapi.ServerInDoubt {
 	s, ids := v.State.Shard(), v.State.FirstPrepared(MaxUnfinished)
 	d := &serverapi.ServerInDoubt{Server: int(v.Server), Shard: int(s), Leader: v.AgeMs != nil, Transfers: []serverapi.InDoubtTransfer{}, Total: v.State.PreparedCount()}
@@ -177,7 +180,8 @@ func (v *View) InDoubt() *serverapi.ServerInDoubt {
 	return d
 }
 
-// Check returns the api.ServerCheck that the conservation check compares, as of the count's entry.
+// Check returns the serverapi.ServerCheck that the conservation check compares, as of the count's
+// entry.
 func (v *View) Check(count *ledger.Count) any {
 	c := &serverapi.ServerCheck{
 		Server: int(v.Server), Shard: int(v.State.Shard()), Up: true, Leader: v.AgeMs != nil,
@@ -192,7 +196,7 @@ func (v *View) Check(count *ledger.Count) any {
 	return c
 }
 
-// HashText is a state's hash as people see it.
+// HashText formats a state hash for display.
 func HashText(h uint64) string { return fmt.Sprintf("%016x", h) }
 
 func hashAt(p ledger.HashPoint) serverapi.HashAt {
@@ -210,7 +214,7 @@ func totalsOf(totals []ledger.Total) []serverapi.Total {
 	return out
 }
 
-// Audit is the shard's part of an audit.
+// Audit converts a snapshot to this shard's subtotal of an audit.
 func (v *View) Audit(n *ledger.Snapshot) *serverapi.ShardAudit {
 	s := v.State.Shard()
 	accounts := map[string]uint64{}
@@ -231,7 +235,7 @@ func reasonText(r ledger.Reason) string {
 	return r.String()
 }
 
-// entry is entryOf with the actor, for a row that may be inherited.
+// entry is like entryOf, but adds the actor and, for an inherited row, the shard that wrote it.
 func (v *View) entry(row *ledger.Row) serverapi.Entry {
 	e := entryOf(row)
 	e.Actor = actorOf(v.State, row)
