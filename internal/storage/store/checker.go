@@ -6,20 +6,20 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// Checker verifies the history as it is on disk, past the block cache and the kernel's cache. One
-// goroutine at a time may use it, while the Store is in use and until that is closed.
+// Checker verifies the history as it is on disk, bypassing the block cache and the page cache. One
+// goroutine at a time may use it, concurrently with the Store, until the Store is closed.
 type Checker struct {
 	from   *History // a reader of its own
-	blocks uint64   // that were in files when it was made
+	blocks uint64   // number of blocks in files when the checker was created
 	buf    []byte
 }
 
 // Checked is the result of Checker.Check.
 type Checked struct {
 	Next    uint64 // the position at which to continue
-	Bytes   uint64 // that the blocks take in their plain form
-	Damaged int    // blocks, which are in Store.Damage now
-	Headers int    // that were damaged, and have been written again
+	Bytes   uint64 // size of the checked blocks in their plain form
+	Damaged int    // number of damaged blocks, which Store.Damage now lists
+	Headers int    // number of damaged headers, which have been rewritten
 }
 
 // Checker returns a checker of the rows that are in files now.
@@ -30,9 +30,11 @@ func (h *History) checker() *Checker { return &Checker{from: h.reader(), blocks:
 // Rows returns the position at which the checker's work ends.
 func (c *Checker) Rows() uint64 { return c.blocks * blockRows }
 
-// Check verifies up to that many blocks of one file, from the one that has a position on, and
-// updates Store.Damage. With a file's first block it verifies the header, and repairs that.
-// Errors: datadir.ErrGone; those of the disk that are not damage.
+// Check verifies up to the given number of blocks of one file, beginning with the block that
+// contains position, and updates Store.Damage. If that is the file's first block, it also verifies
+// the header, and repairs it if necessary.
+//
+// Errors: datadir.ErrGone, and I/O errors that do not indicate damage.
 func (c *Checker) Check(position uint64, blocks int) (Checked, error) {
 	h, first := c.from, position/blockRows
 	if first >= c.blocks {

@@ -14,10 +14,11 @@ import (
 )
 
 const (
-	// defaultJobBytes is less than the smallest step of a Keeper, so each step yields a Job. The end
-	// of that Job causes the next step, and an idle server does not wait for ticks.
+	// defaultJobBytes is less than the smallest step of a Checkpointer, so each step yields a Job.
+	// The end of that Job triggers the next step, so an idle server does not wait for ticks.
 	defaultJobBytes = 128 << 10
-	// maxReadyJobs times Options.JobBytes of pages may wait for the disk: 4 MiB.
+	// maxReadyJobs limits the encoded pages that wait for the disk, as a multiple of
+	// Options.JobBytes: 4 MiB by default.
 	maxReadyJobs = 32
 )
 
@@ -27,14 +28,14 @@ type runningCheckpoint struct {
 	frozen *ledger.Frozen
 	tail   []byte // the rows after the last full block of the history
 	bytes  uint64 // of the pages that were given to jobs
-	job    *Job   // nil: none is under way
+	job    *Job   // the job that is running, or nil
 }
 
 // Busy reports whether a checkpoint is under way.
 func (s *Store) Busy() bool { return s.running != nil }
 
-// Begin begins a checkpoint of the state as it is. segment is the number of the log segment that
-// holds the last applied entry. One at a time.
+// Begin starts a checkpoint of the current state. segment is the result of Log.SegmentFor for the
+// last applied entry. No other checkpoint may be in progress.
 func (s *Store) Begin(segment uint64) error {
 	invariant.Check(!s.Busy(), "one checkpoint at a time")
 	if s.settings.err != nil {
@@ -100,7 +101,7 @@ func (s *Store) lastJob() *Job {
 	return j
 }
 
-// Done takes note of a Job whose Run has returned nil.
+// Done records that a Job's Run has returned nil.
 func (s *Store) Done(j *Job) {
 	invariant.Check(s.Busy() && j == s.running.job, "the job is the one under way")
 	s.running.job = nil
@@ -118,25 +119,25 @@ func (s *Store) Done(j *Job) {
 // Job can do this work outside the event loop.
 type pendingKeys func(*Batch)
 
-// Job is a part of a checkpoint that waits for the disk. It may run on any goroutine.
+// Job is a part of a checkpoint that does disk I/O. It may run on any goroutine.
 type Job struct {
-	store *Store // of which it uses only what never changes
+	store *Store // the job uses only its immutable fields
 	to    Checkpoint
 	pages []ledger.Page
 	bytes uint64 // of the checkpoint's pages, up to and including these
 
 	// Only the last job of a checkpoint has these.
-	rest    []pendingKeys // all keys but those of pages
-	files   []*historyFile
-	names   bool
-	level   uint32 // the format level of the checkpoint
-	indexed uint64 // as indexState.indexed
+	rest    []pendingKeys  // all keys except those of pages
+	files   []*historyFile // history files to sync
+	names   bool           // whether the history's directory must be synced too
+	level   uint32         // the format level of the checkpoint
+	indexed uint64         // as indexState.indexed
 }
 
 // Last reports whether the checkpoint is durable once this job has run.
 func (j *Job) Last() bool { return j.rest != nil }
 
-// Run does the job. After an error nothing is known of the disk, and the process must end.
+// Run performs the job. After an error the state of the disk is unknown, and the process must exit.
 func (j *Job) Run() error {
 	table := j.store.table
 	if !j.Last() {
@@ -156,7 +157,8 @@ func (j *Job) Run() error {
 			return err
 		}
 	}
-	// Before anybody relies on it.
+	// Record the checkpoint in CHECKPOINT before the log is compacted, so that checkDurable can
+	// detect its loss.
 	body := binary.LittleEndian.AppendUint64(nil, j.to.Index)
 	return j.store.dir.Write(j.store.inDir(durableName), durableMagic, body)
 }
@@ -188,5 +190,5 @@ func (j *Job) syncFiles() error {
 	return nil
 }
 
-// Checkpoint returns where the job's checkpoint reaches.
+// Checkpoint returns the checkpoint of which the job is a part.
 func (j *Job) Checkpoint() Checkpoint { return j.to }

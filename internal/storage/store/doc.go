@@ -1,24 +1,29 @@
-// Package store is one replica's applied state on disk: the ledger's history, the index of ids, and checkpoints, also those
-// that are fetched from another replica.
+// Package store keeps one replica's applied state on disk: the ledger's history, the id index, and
+// checkpoints, including those fetched from another replica.
 //
-// A Store belongs to the goroutine that owns the replica, but for Job.Run and a Checker. Pebble has goroutines of its own: what they fail at
-// shows in Store.Health.
+// A Store must be used only by the goroutine that owns the replica. Job.Run and a Checker may run
+// on other goroutines. Pebble has background goroutines of its own, whose failures Store.Health
+// reports.
 //
 // # Invariants
 //
-//   - A checkpoint is durable before the log is cut behind it. Its steps and their order stand at Store.
-//   - A start restores the last durable checkpoint, or fails with datadir.ErrDamaged: also if files of pebble are damaged or
-//     missing, or the table comes back with less than was once durable.
-//   - Rows behind a checkpoint's end never count.
+//   - A checkpoint is durable before the Raft log is compacted up to it. The comment on Store lists
+//     the steps of a checkpoint in order.
+//   - Open restores the last durable checkpoint, or fails with datadir.ErrDamaged. It also fails if
+//     Pebble's files are damaged or missing, or if the table has lost a checkpoint that was once
+//     durable.
+//   - After a restart, rows beyond the checkpoint's end are ignored. Replaying the log writes them
+//     again.
 //
-// It must not decide anything about money: the ledger does, and store keeps what it is given.
+// The package makes no decisions about money. It only stores what the ledger gives it.
 //
 // # The id index
 //
-// The index maps an id to the position of its row. It is derived from the history, and the row has the last word:
-// an entry counts only if the row at its position is the outcome of that id. Surplus entries, such as those from
-// before a crash, are therefore harmless. A missing entry would let a transfer be paid twice, so every id before
-// indexState.indexed is durable in the table, and a start reads all later ones from the history.
+// The index maps an id to the position of its row. It is derived from the history, and the history
+// is authoritative: an index entry is valid only if the row at its position is the outcome of that
+// id. Surplus entries, such as those from before a crash, are therefore harmless. A missing entry
+// would let a transfer be paid twice, so the ids of all rows before indexState.indexed are durable
+// in the table, and Open reads all later ones from the history.
 //
 //	window.go      the newest ids, in memory
 //	idrun.go       writes a full window to the table, and decides which of its ids are ordered and which scattered
@@ -26,18 +31,20 @@
 //	idranges.go    rules out the groups for a new id
 //	idbucket.go    scattered ids (hashes of text, random UUIDs), many under one key, appended without a read
 //	idfilter.go    rules out the buckets for a new id; it is loaded from them and never stored
-//	indexstate.go  what a checkpoint records, and how 0.2.0 and this version take over from each other
+//	indexstate.go  what a checkpoint records, and how the index survives an upgrade from or rollback to 0.2.0
 //
 // # Files
 //
-// A generation is a directory of the applied state: state, then state-0000000002, ... A checkpoint that is fetched fills the next one.
-// Small files have the header of package datadir alone, and numbers of 8 bytes in its body:
+// A generation is a directory that holds the applied state: state, then state-0000000002, and so
+// on. Fetching a checkpoint fills the next generation. The small files consist only of the header
+// of package datadir, and the numbers in their bodies have 8 bytes. Below, a number after a field
+// is its size in bytes.
 //
-//	CURRENT                  the generation that counts; without it, the first
+//	CURRENT                  the current generation; if the file is missing, the first
 //	state*/CHECKPOINT        index of a checkpoint that was durable: the table must hold it, or a later one
 //	state*/PROGRESS          of a checkpoint that is being fetched: rows that are durable, rows whose ids are in the table,
 //	                         the state of the index (Intake.readProgress)
-//	state*/ERASING           blocks of history that are written again without their text: number 8, block 4096; or,
+//	state*/ERASING           history blocks that are being rewritten without their text: number 8, block 4096; or,
 //	                         under another magic, patches of packed files: number 8, old and new extent 8 each, packed block
 //	state*/history-*.seg     rows of history, plain or packed
 //	state*/PACKING.tmp       the packed copy of a history file, or its repaired copy, until it replaces the original
@@ -45,15 +52,17 @@
 //	state*/index/            the table, a pebble database without a log of its own
 //	state*/index/*.tmp       ids or a checkpoint that the table has not ingested yet; a start removes them
 //
-// A plain history file begins with datadir's header, in 4096 bytes. The header's body is the file's number 8, from 0, and its room in
-// blocks 8. Blocks of 4096 bytes follow, little endian:
+// A plain history file begins with datadir's header, padded to 4096 bytes. The header's body is the
+// file's number, from 0, and its capacity in blocks, 8 bytes each. Blocks of 4096 bytes follow,
+// with numbers in little endian:
 //
 //	3968  31 rows of 128 bytes (ledger.Row.Encode)
-//	   8  number of the block, from 0, over all files
-//	   4  CRC32C of both, begun with the directory's identity
+//	   8  block number, from 0, across all files
+//	   4  CRC32C of both, seeded with the directory's identity
 //	 116  zeros
 //
-// The rows behind the last full block stand in the checkpoint. So a torn write harms no row that counts.
+// The rows after the last full block are stored in the checkpoint. Blocks are therefore written
+// whole, and a torn write cannot harm a row that a checkpoint relies on.
 //
 // From format level 3 on, full files before the last checkpoint are packed in the background. docs/reference/formats.md has their format.
 //
@@ -65,7 +74,7 @@
 // The table's keys and values, with numbers in keys big endian:
 //
 //	"checkpoint"             the last checkpoint (Store.encode)
-//	"checkpoint-index"       which ids of the table count at that checkpoint (Store.checkpointKeys)
+//	"checkpoint-index"       which ids of the table are valid at that checkpoint (Store.checkpointKeys)
 //	"a", number 4            a page of accounts
 //	"b"                      the number of rows whose changes of settings are all in the table (settings.go)
 //	"b", account 8, version 4   the position of a row that changed an account's settings
@@ -92,6 +101,11 @@
 //	frombackup.go     lists erasures for a repair from a backup, and checks the origin of its rows
 //	repairfile.go     writes the repaired blocks
 //
-// Read first: Store in store.go, then Index in index.go and Intake in intake.go. Keeper says when checkpoints are made,
-// and checkpoint.go writes them.
+// Start with Store in store.go, then read Index in index.go and Intake in intake.go. Checkpointer
+// decides when checkpoints are made, and checkpoint.go writes them.
+//
+// # Where to find things
+//
+//   - Deciding when a history file is packed: tick in packer.go.
+//   - Erasing text in a packed history file: erasePacked in packederase.go.
 package store

@@ -5,8 +5,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// dropCache tells the kernel that a file's bytes before an offset need not stay in memory. Only what is on the disk already
-// is dropped. It is a hint: what fails changes nothing.
+// dropCache asks the kernel to evict a file's bytes before an offset from the page cache. Only
+// pages that are already on disk are evicted. It is only a hint, so errors are ignored.
 func dropCache(f vfs.File, before int64) {
 	if before <= 0 || f.Fd() == vfs.InvalidFd {
 		return

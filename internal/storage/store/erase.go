@@ -16,13 +16,15 @@ const erasingMagic datadir.Magic = "RBANKERA"
 
 const (
 	erasingName = "ERASING"
-	// erasingBlocks is how many blocks ERASING holds at most: a small file's room.
+	// erasingBlocks is the maximum number of blocks in ERASING, which must fit into a datadir
+	// header.
 	erasingBlocks = 15
 	erasingSize   = 8 + historyBlock // number of the block, the block
 )
 
-// EraseText implements ledger.History. Blocks that are in files already are written again. ERASING has them meanwhile, so that the next start mends a torn
-// write. It panics as Append does.
+// EraseText implements ledger.History. Blocks that are already in files are overwritten in place.
+// They are first saved in ERASING, so that a restart can repair a torn write. It panics on failure,
+// like Append.
 func (h *History) EraseText(positions []uint64) {
 	slices.Sort(positions)
 	var blocks []byte
@@ -32,7 +34,7 @@ func (h *History) EraseText(positions []uint64) {
 		for ; len(positions) > 0 && positions[0]/blockRows == n; positions = positions[1:] {
 			changed = ledger.EraseRow(block[positions[0]%blockRows*ledger.RowSize:][:ledger.RowSize]) || changed
 		}
-		if changed && n < h.rows/blockRows { // else it has no checksum yet
+		if changed && n < h.rows/blockRows { // the tail block has no checksum yet
 			binary.LittleEndian.PutUint32(block[trailerOffset+8:], h.sum(block))
 			if n < h.firstWaiting() {
 				blocks = append(binary.LittleEndian.AppendUint64(blocks, n), block...)
@@ -83,7 +85,8 @@ func (h *History) erasePlain(blocks []byte) error {
 	return h.writeAgain(blocks)
 }
 
-// writeAgain writes blocks in place and makes them durable.
+// writeInPlace overwrites blocks of plain files and makes them durable. blocks is in the format of
+// ERASING.
 func (h *History) writeAgain(blocks []byte) error {
 	h.rewriting.Lock()
 	defer h.rewriting.Unlock()
@@ -102,14 +105,16 @@ func (h *History) writeAgain(blocks []byte) error {
 	return nil
 }
 
-// endErasing ends what a crash has interrupted. Blocks behind the checkpoint do not count: the log leads to them, and to the erasure, again.
-// Nor do those of a file that was packed since: that happened after the erasure had ended.
+// recoverErasure completes an erasure that a crash may have interrupted, and removes ERASING. It
+// skips blocks beyond the checkpoint, because replaying the log writes and erases them again. It
+// also skips the blocks of files that have been packed since, which only happens after the erasure
+// is complete.
 func (h *History) endErasing() error {
 	blocks, err := h.dir.Read(h.erasing(), erasingMagic)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if errors.Is(err, datadir.ErrDamaged) { // or of the other kind
+	if errors.Is(err, datadir.ErrDamaged) { // the file may have patchesMagic instead
 		if patches, other := h.dir.Read(h.erasing(), patchesMagic); !errors.Is(other, datadir.ErrDamaged) {
 			if err = other; err == nil {
 				err = h.endPatching(patches)

@@ -10,13 +10,16 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// A generation is a directory with history, id index and checkpoints. A checkpoint that was fetched from another replica
-// makes a new one.
+// A generation is a directory with history, id index and checkpoints. Fetching a checkpoint from
+// another replica creates a new generation.
 
 const (
-	// currentName is the file that says which generation of the applied state counts. Without it, it is the first.
+	// currentName is the file that names the current generation. If it is missing, the first
+	// generation is current.
 	currentName = "CURRENT"
-	// durableName is the file in a generation that says which checkpoint its table must hold at least. Without it, any.
+	// durableName is the file in a generation that records the index of a durable checkpoint. The
+	// table must hold that checkpoint or a later one. If the file is missing, there is no such
+	// bound.
 	durableName = "CHECKPOINT"
 
 	currentMagic datadir.Magic = "RBANKCUR"
@@ -34,7 +37,7 @@ func generationName(generation uint64) string {
 	return laterNames.Name(generation)
 }
 
-// generations lists those that are there, ascending.
+// generations returns the numbers of the existing generations in ascending order.
 func generations(d *datadir.Dir) ([]uint64, error) {
 	gens, err := laterNames.In(d.FS(), d.Path())
 	if _, missing := d.FS().Stat(d.File(firstName)); missing == nil {
@@ -43,7 +46,8 @@ func generations(d *datadir.Dir) ([]uint64, error) {
 	return gens, err
 }
 
-// readNumber reads a file whose body is one number; 0: there is no such file.
+// readNumber reads a file whose body is one non-zero number. It returns 0 if the file does not
+// exist.
 func readNumber(d *datadir.Dir, name string, magic datadir.Magic) (uint64, error) {
 	body, err := d.Read(name, magic)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -58,7 +62,7 @@ func readNumber(d *datadir.Dir, name string, magic datadir.Magic) (uint64, error
 	return binary.LittleEndian.Uint64(body), nil
 }
 
-// currentGeneration reads CURRENT, and checks that the directory it names is there.
+// currentGeneration reads CURRENT, and checks that the directory that it names exists.
 func currentGeneration(d *datadir.Dir) (uint64, error) {
 	gens, err := generations(d)
 	if err != nil {
@@ -79,7 +83,7 @@ func currentGeneration(d *datadir.Dir) (uint64, error) {
 	return current, nil
 }
 
-// setCurrent lets a generation count from now on, durably.
+// setCurrent durably makes a generation the current one.
 func setCurrent(d *datadir.Dir, generation uint64) error {
 	body := binary.LittleEndian.AppendUint64(nil, generation)
 	return d.Write(currentName, currentMagic, body)
@@ -110,8 +114,9 @@ func removeGeneration(d *datadir.Dir, generation uint64) error {
 	return d.Sync()
 }
 
-// checkDurable refuses a table that has lost the checkpoint that was once durable, or fell back to an earlier one: pebble
-// takes a MANIFEST that ends early for one that was being written. The log might no longer hold what is missing.
+// checkDurable refuses a table that has lost a checkpoint that was once durable, or has fallen back
+// to an earlier one. Pebble does not detect this itself, because it takes a truncated MANIFEST for
+// an interrupted write. The log may no longer have the entries that the table has lost.
 func (s *Store) checkDurable() error {
 	index := s.dir.FS().PathJoin(s.path, indexName)
 	durable, err := readNumber(s.dir, s.inDir(durableName), durableMagic)

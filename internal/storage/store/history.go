@@ -16,54 +16,59 @@ import (
 
 const (
 	historyMagic datadir.Magic = "RBANKHIS"
-	// historyBlock is what is written and verified as a whole.
+	// historyBlock is the size of a block, the unit that is written and verified.
 	historyBlock = 4096
-	// blockRows rows fill a block but for its trailer: number 8, CRC32C 4.
+	// blockRows is the number of rows in a block. They are followed by a trailer with the block
+	// number (8 bytes) and a CRC32C (4 bytes).
 	blockRows     = 31
 	trailerOffset = blockRows * ledger.RowSize
 
 	// defaultHistoryBytes is the size of a history file before it is packed: half a million rows.
 	defaultHistoryBytes = 64 << 20
-	// writeBehind is how many bytes of full blocks wait to be written together.
+	// writeBehind is how many bytes of full blocks are buffered before they are written together.
 	writeBehind = 256 << 10
 )
 
-// History is the history of one replica on disk: rows of 128 bytes in blocks of 31, in files of fixed
-// size. It implements ledger.History and belongs to the goroutine that owns the ledger's state, but for what
-// a Job does.
+// History is the history of one replica on disk: rows of 128 bytes in blocks of 31, in files of
+// fixed size. It implements ledger.History. It must be used only by the goroutine that owns the
+// ledger's state, although a Job syncs its files on another.
 //
-// Only full blocks are written, and none is written again once a checkpoint relies on it, but by an erasure or a repair: the rows behind the last
-// full block are part of the checkpoint. So a torn write can harm no row that counts. What lies behind the
-// checkpoint's length is never read; it is overwritten. A packer replaces the full files before
-// that length with packed ones.
+// Only full blocks are written to the files, and the checkpoint stores the rows after the last full
+// block. Once a checkpoint relies on a block, only an erasure or a repair writes that block again.
+// A torn append therefore cannot harm a checkpointed row. After a restart, anything beyond the
+// checkpoint's length is never read, only overwritten. A packer replaces the full files before that
+// length with packed ones.
 //
-// A block that cannot be read or verified panics with a *datadir.ReadError. If that wraps a
-// *HistoryDamage, the History remains usable, but an entry that was being applied is incomplete.
+// Reading a block that is unreadable or fails verification panics with a *datadir.ReadError. If
+// that wraps a *HistoryDamage, the History remains usable, but an entry that was being applied is
+// incomplete.
 type History struct {
 	fs         vfs.FS
 	path       string
 	dir        *datadir.Dir
 	seed       uint32 // of the blocks' checksums
-	fileBlocks uint64
+	fileBlocks uint64 // capacity of a file in blocks
 
-	rows uint64
-	// buf holds the full blocks that are not written, and behind them the block that is being filled. Its blocks are used again
-	// without being cleared: every row is written whole, and what follows the trailer stays zero.
+	rows uint64 // number of rows, including those in buf
+	// buf holds the full blocks that have not been written yet, followed by the block that is being
+	// filled. Its blocks are reused without being cleared. That is safe because every row is
+	// overwritten completely, and the padding after the trailer stays zero.
 	buf []byte
 
 	files []*historyFile // by number
-	// synced is how many of them were there when a Job took what must be synced: all but the last of these are full and durable.
+	// synced is the number of files at the last call of takeUnsynced. All but the last of those
+	// were full then, and need no further sync.
 	synced  int
-	cache   []cachedBlock // block n can lie in one place only, so that finding it is one look
-	written uint64
+	cache   []cachedBlock // direct-mapped: block n can only be at n % len(cache)
+	written uint64        // bytes written since the history was opened
 	// rewriting keeps snapshots from reading a block while an erasure overwrites it, or while its
 	// file is replaced.
 	rewriting *sync.RWMutex
-	packing   *packJob // under way, or nil
+	packing   *packJob // the job in progress, or nil
 	// damage is shared with readers. They update it while they hold rewriting, so what they found
 	// before a repair is never recorded after it.
 	damage *damageSet
-	// openErasure is the position of the first row whose erasure is not carried out yet; 0: none.
+	// openErasure is the position of an erase row whose text EraseText has not erased yet, or 0.
 	openErasure uint64
 	start       *startReads // nil in a reader
 
@@ -72,11 +77,12 @@ type History struct {
 
 // cachedBlock is a verified block.
 type cachedBlock struct {
-	next uint64 // its number plus 1; 0: none
+	next uint64 // the block's number plus 1, or 0 if the slot is empty
 	data []byte
 }
 
-// catchReadError is deferred: it turns the panic of a failed read into an error.
+// catchReadError, when deferred, recovers a panic with a *datadir.ReadError and stores the cause in
+// err.
 func catchReadError(err *error) {
 	v := recover()
 	if v == nil {
@@ -96,14 +102,15 @@ func tryReading(read func()) (err error) {
 	return nil
 }
 
-// historyEnd is where a checkpoint says that the history ends: its length, and the rows behind the last
-// full block.
+// historyEnd is the end of the history as a checkpoint records it: the number of rows, and the
+// encoded rows after the last full block.
 type historyEnd struct {
 	rows uint64
 	tail []byte
 }
 
-// openHistory opens the history in a directory, as long as a checkpoint says. What lies behind is forgotten.
+// openHistory opens the history in a directory, and discards everything beyond end.
+//
 // Errors: datadir.ErrDamaged, datadir.ErrForeignDir.
 func openHistory(d *datadir.Dir, path string, end historyEnd, o Options) (*History, error) {
 	if o.HistoryBytes == 0 {
@@ -148,7 +155,8 @@ func (h *History) isPacked(n uint64) bool {
 	return n < uint64(len(h.files)) && h.files[n].packed != nil
 }
 
-// forgetLater removes the files that lie wholly behind the end: they are made anew when rows reach them.
+// removeFilesPastEnd removes the files that are entirely beyond the end of the history. They are
+// created again when new rows reach them.
 func (h *History) forgetLater() error {
 	files, err := historyFiles.In(h.fs, h.path)
 	if err != nil {
@@ -167,7 +175,7 @@ func (h *History) forgetLater() error {
 	return nil
 }
 
-// full returns the full blocks that are not written.
+// full returns the full blocks that have not been written yet.
 func (h *History) full() []byte { return h.buf[:len(h.buf)-historyBlock] }
 
 // tail returns the block that is being filled.
@@ -176,8 +184,8 @@ func (h *History) tail() []byte { return h.buf[len(h.buf)-historyBlock:] }
 // Len returns the number of rows.
 func (h *History) Len() uint64 { return h.rows }
 
-// Append adds a row and returns its position. It panics with a *datadir.ReadError if a write fails: the ledger has no use
-// for a history that has stopped.
+// Append adds a row and returns its position. If a write fails, it panics with a
+// *datadir.ReadError, because the ledger cannot continue without its history.
 func (h *History) Append(r *ledger.Row) uint64 {
 	at := h.rows % blockRows * ledger.RowSize
 	r.Encode(h.tail()[at : at+ledger.RowSize])
@@ -190,14 +198,15 @@ func (h *History) Append(r *ledger.Row) uint64 {
 	return h.rows - 1
 }
 
-// appendRaw adds a row in its form on disk.
+// appendRaw adds a row that is already encoded.
 func (h *History) appendRaw(row []byte) error {
 	at := h.rows % blockRows * ledger.RowSize
 	copy(h.tail()[at:at+ledger.RowSize], row)
 	return h.added()
 }
 
-// added counts a row. If its block is full, that waits to be written, and the next one begins.
+// added counts the row that was just put into the tail block. If that fills the block, added seals
+// it and starts a new one. It writes the buffered blocks once they reach writeBehind.
 func (h *History) added() error {
 	h.rows++
 	if h.rows%blockRows != 0 {
@@ -228,12 +237,12 @@ func (h *History) sum(block []byte) uint32 {
 	return datadir.Checksum(h.seed, block[:trailerOffset+8])
 }
 
-// firstWaiting returns the number of the first block that is not written.
+// firstUnwritten returns the number of the first block that has not been written to a file.
 func (h *History) firstWaiting() uint64 {
 	return h.rows/blockRows - uint64(len(h.full())/historyBlock)
 }
 
-// writeOut gives all full blocks to the files. They are not synced.
+// writeOut writes all buffered full blocks to their files, without syncing them.
 func (h *History) writeOut() error {
 	full, first := h.full(), h.firstWaiting()
 	done := 0
@@ -245,7 +254,7 @@ func (h *History) writeOut() error {
 				return err
 			}
 		}
-		take := min(len(full)-done, int(h.fileBlocks-in)*historyBlock) // what follows is the next file's
+		take := min(len(full)-done, int(h.fileBlocks-in)*historyBlock) // the rest goes into the next file
 		if _, err := h.files[n].WriteAt(full[done:done+take], int64(1+in)*historyBlock); err != nil {
 			return fmt.Errorf("write %s: %w (this server must stop)", historyFiles.Name(n), err)
 		}
@@ -275,7 +284,8 @@ func (h *History) end() historyEnd {
 	return historyEnd{rows: h.rows, tail: slices.Clone(h.tail()[:h.rows%blockRows*ledger.RowSize])}
 }
 
-// last returns the file that is being written, and its length; nil: there is none, or it is full.
+// last returns the file that is being filled, and its length in bytes. It returns nil if there is
+// no file or the last one is full.
 func (h *History) last() (f vfs.File, length int64) {
 	n := len(h.files)
 	if n == 0 || h.firstWaiting() == uint64(n)*h.fileBlocks {
@@ -285,8 +295,9 @@ func (h *History) last() (f vfs.File, length int64) {
 	return h.files[n-1], int64(1+blocks) * historyBlock
 }
 
-// takeUnsynced returns what must be synced to make everything written so far durable. The caller does it, on
-// whatever goroutine.
+// takeUnsynced returns the files that must be synced to make all writes so far durable. newFiles is
+// true if the directory must be synced too. The caller must perform the syncs, and may do so on any
+// goroutine.
 func (h *History) takeUnsynced() (files []*historyFile, names bool) {
 	files, names = slices.Clone(h.files[max(0, h.synced-1):]), len(h.files) > h.synced
 	h.synced = len(h.files)
@@ -320,7 +331,7 @@ func (h *History) outcomeAt(position uint64) (ledger.TransferID, bool) {
 	return ledger.RowOutcome(h.block(position / blockRows)[in : in+ledger.RowSize])
 }
 
-// block returns a block, good until the next call of any method.
+// block returns block n, which is valid until the next call of any method.
 func (h *History) block(n uint64) []byte {
 	if n == h.rows/blockRows {
 		return h.tail()
@@ -329,7 +340,9 @@ func (h *History) block(n uint64) []byte {
 		return h.buf[(n-first)*historyBlock:][:historyBlock]
 	}
 	c := &h.cache[n%uint64(len(h.cache))]
-	if c.next != n+1 || h.damage.overlaps(blockRange(n, n+1)) { // a trial read must fail if a later one can
+	// A block with known damage bypasses the cache. Otherwise a trial read could succeed, and the
+	// real read then fail after an eviction.
+	if c.next != n+1 || h.damage.overlaps(blockRange(n, n+1)) {
 		if c.data == nil {
 			c.data = make([]byte, historyBlock)
 		}
@@ -345,7 +358,8 @@ func (h *History) block(n uint64) []byte {
 	return c.data
 }
 
-// load reads and verifies as many blocks as data has room for, from block n on. They must be in one file.
+// load reads and verifies enough blocks to fill data, beginning with block n. They must all be in
+// one file.
 func (h *History) load(n uint64, data []byte) error {
 	damaged, err := h.loadIntact(n, data)
 	if len(damaged) > 0 {
@@ -401,7 +415,8 @@ func (h *History) loadPlain(f vfs.File, n uint64, data []byte) error {
 	return nil
 }
 
-// Close closes the files. What no checkpoint has made durable is lost, and comes again from the log.
+// Close closes the files. Rows after the last checkpoint are lost, and replaying the log restores
+// them.
 func (h *History) Close() error {
 	var err error
 	for i := range h.files {

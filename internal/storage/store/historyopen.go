@@ -14,7 +14,8 @@ import (
 // This file opens the files of a history, whatever damage they have. It repairs headers, and records
 // the blocks of short and missing files as damaged.
 
-// olderFileBlocks is the capacity of the files of a history that a release up to 718673ab began.
+// olderFileBlocks is the capacity of the files in a history that an early version of raftbank
+// created.
 const olderFileBlocks = 65536
 
 // openFiles opens the files that have the first blocks of the history.
@@ -93,7 +94,8 @@ func isUnreadable(f vfs.File, offset int64) bool {
 	return errors.Is(err, syscall.EIO)
 }
 
-// open opens file n, of which that many blocks count. A missing file is created as a plain one.
+// open opens file n, which must contain the given number of blocks. A missing file is created as a
+// plain one.
 func (h *History) open(n, blocks uint64) error {
 	name := h.fileName(n)
 	_, statErr := h.fs.Stat(name)

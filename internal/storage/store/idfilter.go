@@ -35,8 +35,8 @@ const (
 	memberBits = partitionBits + fingerprintBits
 )
 
-// idFilter tells, without reading the table, that an id is not in its bucket. It is a blocked Bloom
-// filter for each partition of 16 neighboring buckets.
+// idFilter can show, without reading the table, that an id is not in its bucket. It is a blocked
+// Bloom filter for each partition of 16 neighboring buckets.
 //
 // The filter is only a cache of the table and is never stored, so no crash or damaged file can make
 // it wrong. A partition that is not loaded answers "maybe". A loaded one contains every entry of its
@@ -131,7 +131,7 @@ func (f *idFilter) warm(hashes []uint64) (sum uint32) {
 	return sum
 }
 
-// add takes note of a run that is now in the table.
+// add adds the entries of a run that is now in the table.
 func (f *idFilter) add(r *bucketRun) {
 	for ids := range slices.Chunk(r.ids, 64) {
 		for _, e := range ids { // as in warm

@@ -9,12 +9,14 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// The table holds ordered ids in groups: those that differ in their last byte alone share one key, the id's first bytes behind
-// indexPrefix. Clients count ids up, so that a group is mostly full, and what the table costs is counted in groups.
+// The table stores ordered ids in groups. Ids that differ only in their last byte share one key,
+// which is indexPrefix followed by the other 15 bytes. Clients generate ids by counting up, so most
+// groups are full. That makes the table cheap, because its cost is per key.
 //
-// A group's value is a list of stretches, whose ids ascend and whose positions follow each other: number of ids less one 1,
-// position of the first 8, little endian, the last byte of each id. A value holds every id of its group that the
-// table has ever held: who writes some more of them reads the others first.
+// A group's value is a list of stretches. A stretch has ascending ids whose rows are at consecutive
+// positions. It is encoded as the number of ids minus one (1 byte), the position of the first (8
+// bytes, little endian), and the last byte of each id. A value must keep every id that its group
+// has ever had, so a run that adds ids to a group first reads the existing value.
 
 const (
 	indexPrefix = 'i'
@@ -28,7 +30,7 @@ func groupKey(b []byte, id *ledger.TransferID) []byte {
 	return append(append(b, indexPrefix), id[:lastByte]...)
 }
 
-// appendGroup appends the value of a group: its ids, which ascend.
+// appendGroup appends the encoded value of a group. ids must be sorted.
 func appendGroup(b []byte, ids []windowEntry) []byte {
 	for len(ids) > 0 {
 		n := 1
@@ -45,7 +47,8 @@ func appendGroup(b []byte, ids []windowEntry) []byte {
 	return b
 }
 
-// stretch takes the first stretch off a group's value.
+// stretch decodes the first stretch of a group's value. It returns the position of its first id,
+// the last byte of each of its ids, and the rest of the value.
 func stretch(value []byte) (position uint64, lasts, rest []byte, err error) {
 	if len(value) < stretchHead || len(value) < stretchHead+int(value[0])+1 {
 		return 0, nil, nil, datadir.Damaged("id index", "contains a truncated group of ids (%d bytes)", len(value))
@@ -54,7 +57,7 @@ func stretch(value []byte) (position uint64, lasts, rest []byte, err error) {
 	return binary.LittleEndian.Uint64(value[1:]), value[stretchHead:end], value[end:], nil
 }
 
-// findInGroup returns the position that a group's value gives an id; false: none.
+// findInGroup looks up the position of an id in a group's value. ok is false if the id is absent.
 func findInGroup(value []byte, id *ledger.TransferID) (position uint64, ok bool, err error) {
 	for len(value) > 0 {
 		first, lasts, rest, err := stretch(value)
@@ -69,7 +72,8 @@ func findInGroup(value []byte, id *ledger.TransferID) (position uint64, ok bool,
 	return 0, false, nil
 }
 
-// mergeGroup returns ids, which ascend, with those that the value of their group has beside them.
+// mergeGroup returns the sorted union of ids, which must be sorted, and the ids in their group's
+// existing value.
 func mergeGroup(value []byte, ids []windowEntry) ([]windowEntry, error) {
 	merged := slices.Clone(ids)
 	for len(value) > 0 {
@@ -80,7 +84,7 @@ func mergeGroup(value []byte, ids []windowEntry) ([]windowEntry, error) {
 		for i, last := range lasts {
 			e := windowEntry{id: ids[0].id, position: first + uint64(i)}
 			e.id[lastByte] = last
-			if _, again := slices.BinarySearchFunc(ids, e, compareIDs); !again { // else what comes now counts
+			if _, again := slices.BinarySearchFunc(ids, e, compareIDs); !again { // the new position wins
 				merged = append(merged, e)
 			}
 		}
@@ -90,17 +94,20 @@ func mergeGroup(value []byte, ids []windowEntry) ([]windowEntry, error) {
 	return merged, nil
 }
 
-// idGroups gives ids, which ascend, to a table that holds ids within the ranges alone, and then these too.
+// idGroups turns sorted ids into a Run of groups, and merges them with the groups that the table
+// already has.
 type idGroups struct {
-	ids    []windowEntry
-	table  Table
+	ids   []windowEntry
+	table Table
+	// stored covers the ids in the table's groups, so a group outside it and outside earlier need
+	// not be read. run extends it with the new ids.
 	stored *idRanges
 	// earlier contains further ids of the table that must be preserved: groupState.ranges.
 	earlier idRanges
-	err     error // of the table, at which the run ends
+	err     error // the error that ended the run early
 }
 
-// run is the Run of the groups.
+// run is the Run that yields each group's key and value.
 func (g *idGroups) run(yield func(key, value []byte) bool) {
 	var key, value []byte
 	for ids := g.ids; len(ids) > 0; {

@@ -10,24 +10,25 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// maxRanges bounds an idRanges.
+// maxRanges is the maximum number of ranges in an idRanges.
 const maxRanges = 64
 
-// idRange is a run of ids, ends included.
+// idRange is an inclusive range of ids.
 type idRange struct {
 	lo, hi ledger.TransferID
 }
 
-// idRanges is a superset of a set of ids, as few disjoint ranges: what lies in none of them is surely not in the
-// set. It keeps the widest gaps, so that ids ordered by time cost nothing even if some client's clock is
-// years ahead: its ids get a range of their own.
+// idRanges approximates a set of ids by a few disjoint ranges. An id outside all ranges is
+// definitely not in the set. When there are too many ranges, the two closest are merged, so the
+// widest gaps remain. If one client's clock is years ahead, its ids thus get a range of their own,
+// and the new time-ordered ids of other clients still need no lookup.
 type idRanges struct {
 	ranges []idRange // ascending
 	// narrowest is the width of the narrowest gap between two ranges once there are maxRanges.
 	narrowest uint64
 }
 
-// high is the part of an id by which gaps are measured.
+// high returns the first 8 bytes of an id as a number. Gaps between ids are measured by it.
 func high(id *ledger.TransferID) uint64 { return binary.BigEndian.Uint64(id[:8]) }
 
 func less(a, b *ledger.TransferID) bool {
@@ -37,33 +38,33 @@ func less(a, b *ledger.TransferID) bool {
 	return binary.BigEndian.Uint64(a[8:]) < binary.BigEndian.Uint64(b[8:])
 }
 
-// clone returns a copy that shares nothing.
+// clone returns a deep copy.
 func (x *idRanges) clone() idRanges {
 	return idRanges{ranges: slices.Clone(x.ranges), narrowest: x.narrowest}
 }
 
-// place returns the first range that does not end before id.
+// place returns the index of the first range that does not end before id, or len(x.ranges).
 func (x *idRanges) place(id *ledger.TransferID) int {
 	if n := len(x.ranges); n == 0 || less(&x.ranges[n-1].hi, id) {
-		return n // as mostly, if ids are ordered by time
+		return n // the common case for time-ordered ids
 	}
 	return sort.Search(len(x.ranges), func(i int) bool { return !less(&x.ranges[i].hi, id) })
 }
 
-// mayHoldAny reports whether the set may hold an id from lo to hi.
+// mayHoldAny reports whether the set may contain an id in [lo, hi].
 func (x *idRanges) mayHoldAny(lo, hi *ledger.TransferID) bool {
 	i := x.place(lo)
 	return i < len(x.ranges) && !less(hi, &x.ranges[i].lo)
 }
 
-// cover puts all ids from lo to hi into the set.
+// cover adds all ids in [lo, hi] to the set.
 func (x *idRanges) cover(lo, hi ledger.TransferID) {
 	from := x.place(&lo)
 	to := from
 	for to < len(x.ranges) && !less(&hi, &x.ranges[to].lo) {
 		to++
 	}
-	if from < to { // the ranges between are taken in
+	if from < to { // absorb the ranges that overlap
 		if less(&x.ranges[from].lo, &lo) {
 			lo = x.ranges[from].lo
 		}
@@ -71,7 +72,8 @@ func (x *idRanges) cover(lo, hi ledger.TransferID) {
 			hi = x.ranges[to-1].hi
 		}
 	} else if from > 0 && len(x.ranges) == maxRanges && high(&lo)-high(&x.ranges[from-1].hi) <= x.narrowest {
-		// No two ranges are nearer to each other than this one is to the range before it.
+		// The gap to the previous range would be the narrowest, so merge would close it. Extend
+		// that range instead.
 		x.ranges[from-1].hi = hi
 		if from < maxRanges {
 			x.narrowest = min(x.narrowest, x.gap(from))
@@ -85,7 +87,7 @@ func (x *idRanges) cover(lo, hi ledger.TransferID) {
 // gap returns the width of the gap before range i.
 func (x *idRanges) gap(i int) uint64 { return high(&x.ranges[i].lo) - high(&x.ranges[i-1].hi) }
 
-// merge joins two ranges if there is one too many, and measures the gaps.
+// merge joins the two closest ranges if there are more than maxRanges, and updates narrowest.
 func (x *idRanges) merge() {
 	if len(x.ranges) < maxRanges {
 		return
@@ -104,7 +106,7 @@ func (x *idRanges) merge() {
 	}
 }
 
-// appendTo encodes number of ranges 1, ranges.
+// appendTo appends the number of ranges (1 byte), followed by the bounds of each.
 func (x *idRanges) appendTo(b []byte) []byte {
 	b = append(b, byte(len(x.ranges)))
 	for i := range x.ranges {

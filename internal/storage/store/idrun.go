@@ -19,19 +19,19 @@ const (
 	orderedNeighbors = 8
 )
 
-// idRun is a full generation of ids on its way into the table. It may be written on any goroutine: it shares
-// only what nobody changes in the meantime.
+// idRun writes a full generation of the window to the table. It may run on any goroutine, because
+// the index does not modify the data that they share until done is closed.
 type idRun struct {
 	ids     []windowEntry
 	hash    bucketHash
 	buffers *runBuffers
 	state   indexState    // of the table; includes this run once it is written
 	buckets bucketRun     // the scattered ids
-	done    chan struct{} // closed at the end
+	done    chan struct{} // closed when write returns
 	err     error
 }
 
-// runBuffers is the memory that one run after another is sorted in.
+// runBuffers is memory for sorting, which successive runs reuse.
 type runBuffers struct {
 	candidates, sorted []windowEntry
 	hashed, bucketed   []hashedID
@@ -75,7 +75,7 @@ func (r *idRun) split() []windowEntry {
 	b := r.buffers
 	b.hashed = b.hashed[:0]
 	candidates := r.ids
-	if r.ids[len(r.ids)-1].position >= 1<<positionBits { // an entry of a bucket has no room for it
+	if r.ids[len(r.ids)-1].position >= 1<<positionBits { // the position would not fit into a bucket's entry
 		return b.sort(candidates)
 	}
 	if slices.ContainsFunc(r.ids, func(e windowEntry) bool { return e.id[0] >= orderedFirstByte }) {
@@ -121,7 +121,7 @@ func (b *runBuffers) sort(ids []windowEntry) []windowEntry {
 	return b.sorted
 }
 
-// writeGroups puts ids, which ascend, into their groups.
+// writeGroups adds sorted ids to their groups in the table.
 func (r *idRun) writeGroups(table Table, ids []windowEntry) error {
 	s := &r.state
 	if r.ids[len(r.ids)-1].position < s.groups.indexed { // 0.2.0 has written them
@@ -139,10 +139,12 @@ func (r *idRun) writeGroups(table Table, ids []windowEntry) error {
 
 func compareIDs(a, b windowEntry) int { return bytes.Compare(a.id[:], b.id[:]) }
 
-// sortIDs writes from into to, which is as long, in the order of ids. The ids are spread by their high
-// halves over as many buckets as there are ids, so that a bucket of ids that came evenly holds one or two.
+// sortIDs copies from into to, which has the same length, sorted by id. It is a bucket sort on
+// high(id) with up to as many buckets as ids, so each bucket has one or two ids if they are evenly
+// distributed.
 //
-// Between its steps others may use the processor: the server's own loop must not wait for the scheduler's 10 ms.
+// It yields the processor between its phases, so that the event loop does not have to wait 10 ms
+// for the scheduler to preempt it.
 func sortIDs(to, from []windowEntry) {
 	if len(from) == 0 {
 		return
@@ -156,7 +158,7 @@ func sortIDs(to, from []windowEntry) {
 	for (hi-lo)>>shift >= uint64(len(from)) {
 		shift++
 	}
-	ends := make([]uint32, (hi-lo)>>shift+2) // of the buckets; while they are filled, of what is there
+	ends := make([]uint32, (hi-lo)>>shift+2) // first the start of each bucket, and once it is filled, its end
 	for i := range from {
 		ends[(high(&from[i].id)-lo)>>shift+1]++
 	}

@@ -15,38 +15,43 @@ const defaultWindow = 1 << 18
 // maxPreloadWorkers bounds the goroutines that load the filter at a start.
 const maxPreloadWorkers = 8
 
-// Index is the id index of one replica: a window of the newest ids in memory before a Table. It
-// implements ledger.Index and belongs to the goroutine that owns the ledger's state.
+// Index is the id index of one replica. It keeps the newest ids in a window in memory, and all
+// others in a Table. It implements ledger.Index, and must be used only by the goroutine that owns
+// the ledger's state.
 //
-// The window is two generations. When the newer one is full it grows old, and is written to the table as one
-// run, once, while the next one fills; only then it is forgotten. So what is in neither was never put or is in
-// the table: in a group if it is ordered (idgroup.go), or in a bucket if it is scattered (idbucket.go). Most new ids
-// need no read of the table, because they are outside the ranges of the groups and the filter rules out the buckets.
+// The window has two generations, cur and old. When cur is full, it becomes old, and is written to
+// the table as one run while the new cur fills. A generation is emptied only after its run is
+// written. So an id that is in neither generation was either never put, or is in the table: in a
+// group if it is ordered (idgroup.go), or in a bucket if it is scattered (idbucket.go). Most new
+// ids need no read of the table, because they are outside the ranges of the groups and the filter
+// rules out the buckets.
 //
-// A checkpoint does not wait for the window: it notes from which row on ids may be missing in the table, and
-// openIndex reads those from the history.
+// A checkpoint does not flush the window. It records the first row whose id may be missing from the
+// table, and openIndex reads the ids from that row on from the history.
 //
-// The table may hold rows from the future, put before a crash and behind the checkpoint that was restored:
-// a position at or behind the history's end counts as absent, and a row is believed only if it bears the id.
+// After a crash, the table may have entries for rows beyond the checkpoint that was restored. So a
+// position at or beyond the end of the history counts as absent, and any other is accepted only if
+// its row has the id.
 //
-// An error of the table panics with a *datadir.ReadError.
+// An error of the table causes a panic with a *datadir.ReadError.
 type Index struct {
 	table   Table
 	history *History
 	hash    ledger.IDHash
 	cur     *generation
 	old     *generation
-	limit   int // of entries in cur
-	// writing is old on its way to the table; nil: it is there.
+	limit   int // number of entries at which cur is full
+	// writing is the run that writes old to the table. It is nil once awaitRun has collected its
+	// result.
 	writing *idRun
-	// aside says that runs are written on a goroutine of their own.
+	// background is true if runs are written on a goroutine of their own.
 	aside  bool
 	state  indexState
 	bucket bucketHash
 	filter idFilter
 
-	puts       uint64 // since the start
-	lookups    uint64 // questions that the table had to answer
+	puts       uint64 // since the index was opened
+	lookups    uint64 // reads of the table
 	waits      uint64 // times that the window was full before the previous run was written
 	key, value []byte
 	warmed     uint32      // keeps the compiler from dropping the loads of Warm
@@ -58,7 +63,8 @@ type Index struct {
 type indexOptions struct {
 	Window int  // ids in a generation; 0: defaultWindow
 	Aside  bool // write runs on a goroutine of their own
-	// Place of Places spreads the replicas of a shard, whose generations would all be full at one position.
+	// Place and Places stagger the replicas of a shard, whose generations would otherwise all fill
+	// up at the same row. See Options.Place.
 	Place, Places int
 	FilterBytes   int64        // 0: defaultFilterBytes
 	Layout        BucketLayout // if the state has none
@@ -80,7 +86,7 @@ func openIndex(table Table, h *History, state indexState, o indexOptions) *Index
 	}
 	opened := false
 	defer func() {
-		if !opened { // a block of history is damaged: nobody else knows of the run on its way
+		if !opened { // a damaged block caused a panic, and the caller cannot wait for the run
 			_ = x.close()
 		}
 	}()
@@ -143,7 +149,8 @@ func (x *Index) Get(id ledger.TransferID) (uint64, bool) {
 	return x.findInBuckets(&id)
 }
 
-// read returns the value of x.key, which is empty if the table has none. It is good until the next read.
+// read returns the value of x.key, which is empty if the table has none. It is valid until the next
+// read.
 func (x *Index) read() []byte {
 	x.lookups++
 	var err error
@@ -210,7 +217,8 @@ func (x *Index) Put(id ledger.TransferID, position uint64) {
 	x.puts++
 }
 
-// rotate makes room: the older generation is forgotten once it is in the table, and the newer one grows old and follows it.
+// rotate swaps the generations when cur is full. It waits until old is in the table, reuses its
+// memory for the new cur, and starts writing the full generation.
 func (x *Index) rotate() {
 	if x.writing != nil && !x.writing.ended() {
 		x.waits++
@@ -228,7 +236,8 @@ func (x *Index) rotate() {
 	x.take()
 }
 
-// take waits for the run that is being written, if there is one, and notes that it is in the table.
+// awaitRun waits for the run that is being written, if any, and updates the state and the filter to
+// include it.
 func (x *Index) take() {
 	panicIfFailed(x.wait())
 	if w := x.writing; w != nil {
@@ -239,7 +248,7 @@ func (x *Index) take() {
 	}
 }
 
-// wait returns once nothing is being written.
+// wait waits for the run that is being written, if any, and returns its error.
 func (x *Index) wait() error {
 	if x.writing == nil {
 		return nil

@@ -19,7 +19,8 @@ const indexStateVersion = 1
 // the ranges of 0.2.0 may span without the index being rebuilt: 1/256.
 const maxAdoptedWidth = 1 << 56
 
-// indexState says which of the table's ids count. The table may hold more, from before a crash.
+// indexState describes which ids the table is known to have. The table may have more, from before a
+// crash.
 type indexState struct {
 	// indexed is the position of the first row whose id may be missing from the table.
 	indexed uint64
@@ -37,8 +38,8 @@ type indexState struct {
 type groupState struct {
 	// indexed is the position of the first row whose id may not be in a group.
 	indexed uint64
-	// ranges contains, together with indexState.ordered, every id in a group that counts. Such a
-	// group must be read before it is written.
+	// ranges, together with indexState.ordered, covers every valid id in a group. Such a group must
+	// be read before it is written.
 	ranges idRanges
 }
 

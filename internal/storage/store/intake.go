@@ -19,44 +19,51 @@ const progressMagic datadir.Magic = "RBANKPRG"
 
 const (
 	progressName = "PROGRESS" // in the directory of a generation that is being filled
-	// defaultProgressRows is after how many rows their number is kept on disk, so that a restart goes on from there: 16 MiB.
+	// defaultProgressRows is the default of IntakeOptions.ProgressRows: 16 MiB of rows.
 	defaultProgressRows = 128 << 10
-	// intakeWindow is the window of ids of an index that is being filled: nobody asks it.
+	// intakeWindow is Options.Window for the index that is being filled. It can be small, because
+	// that index serves no lookups.
 	intakeWindow = 1 << 16
-	// maxHeadBytes bounds a head: 4,000,000 transfers in P.
+	// maxHeadBytes limits the size of a checkpoint's head. It is enough for 4,000,000 prepared
+	// transfers.
 	maxHeadBytes = 1 << 30
 )
 
 // IntakeOptions say how a checkpoint is fetched.
 type IntakeOptions struct {
-	// ProgressRows is after how many rows progress is made durable. Default 131,072.
+	// ProgressRows is the number of rows after which progress is made durable, so that a restart
+	// can resume from there. Default 131,072.
 	ProgressRows uint64
 }
 
-// Intake fills a new generation of the applied state with another replica's checkpoint: rows of history first, of which
-// this replica's own are copied, then pages of accounts and the head. The generation that counts stays as it is until
-// Install. It belongs to the goroutine that owns the Store.
+// Intake receives another replica's checkpoint into a new generation. It first fills the history,
+// copying the rows that this replica already has, and then takes the pages of accounts and the
+// head. The current generation is not changed until Install. An Intake must be used only by the
+// goroutine that owns the Store.
 //
-// Rows of one shard are the same on every replica and in every checkpoint, so those that are there stay when another
-// checkpoint is aimed at, and after a restart: PROGRESS says how many are durable. It is written after the rows and
-// their ids were synced, and removed before anything of them is.
+// A shard's rows are the same on every replica and in every checkpoint. Rows that have been
+// received are therefore kept if the target checkpoint changes, and across restarts. The file
+// PROGRESS records how many are durable. It is written after the rows and their ids are synced, and
+// removed before any of them are deleted.
 type Intake struct {
-	store  *Store // the generation that counts
+	store  *Store // the current generation
 	o      IntakeOptions
-	next   *Store // being filled; nil: not begun
+	next   *Store // the generation being filled, or nil before the fetch begins
 	target wire.Manifest
-	pages  uint32
-	head   []byte
-	saved  uint64 // rows of PROGRESS
-	index  uint64 // of the last row
-	row    ledger.Row
+	pages  uint32     // number of pages received
+	head   []byte     // the part of the head received so far
+	saved  uint64     // number of rows recorded in PROGRESS
+	index  uint64     // log index of the last row received; it must never decrease
+	row    ledger.Row // buffer for decoding
 	// unflushed is set while the table has refund keys that are not durable.
 	unflushed bool
-	// damagedEnd is the end of the last damaged block of the own history. Its rows are fetched instead.
+	// damagedEnd is the end of the last damaged block found in this replica's own history. The rows
+	// of that block are fetched instead of copied.
 	damagedEnd uint64
 }
 
-// NewIntake returns an intake beside a store. It touches no disk before Aim.
+// NewIntake returns an Intake for the generation after that of s. It does not touch the disk before
+// Aim is called.
 func (s *Store) NewIntake(o IntakeOptions) *Intake {
 	if o.ProgressRows == 0 {
 		o.ProgressRows = defaultProgressRows
@@ -64,8 +71,9 @@ func (s *Store) NewIntake(o IntakeOptions) *Intake {
 	return &Intake{store: s, o: o}
 }
 
-// Aim says which checkpoint is to be fetched. ok is false if it cannot be one.
-// Errors: those of the disk.
+// Aim sets the checkpoint to fetch. If the target changes, the pages and head received so far are
+// discarded. The rows are kept, unless there are more than m has. ok is false if m is not a valid
+// manifest. It returns only I/O errors.
 func (in *Intake) Aim(m wire.Manifest) (ok bool, err error) {
 	if m.Index == 0 || m.Term == 0 || m.HeadBytes == 0 || m.HeadBytes > maxHeadBytes {
 		return false, nil
@@ -86,7 +94,7 @@ func (in *Intake) Aim(m wire.Manifest) (ok bool, err error) {
 	return true, nil
 }
 
-// begin opens the next generation, with what an earlier process has put there.
+// begin opens the next generation, resuming from the progress of an earlier process if possible.
 func (in *Intake) begin() error {
 	err := in.open()
 	if errors.Is(err, datadir.ErrDamaged) {
@@ -166,7 +174,7 @@ func (in *Intake) readProgress(name string) (end historyEnd, ids indexState, err
 	return end, ids, nil
 }
 
-// restart forgets everything that was fetched.
+// restart discards everything that was fetched, and opens an empty generation.
 func (in *Intake) restart() error {
 	if err := in.Drop(); err != nil {
 		return err
@@ -196,7 +204,7 @@ func (in *Intake) Drop() error {
 	if _, err := d.FS().Stat(d.File(name)); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	// PROGRESS goes first: without it nothing of the rest counts.
+	// Remove PROGRESS first. Without it, anything that a crash leaves of the rest is ignored.
 	progress := d.FS().PathJoin(d.File(name), progressName)
 	if err := d.FS().Remove(progress); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -216,13 +224,13 @@ func (in *Intake) closeNext() error {
 	return next.Close()
 }
 
-// Close closes files; what was fetched stays for a later process.
+// Close closes the files. The rows that were fetched remain on disk for a later process.
 func (in *Intake) Close() error { return in.closeNext() }
 
-// Target returns the manifest that Aim was given last.
+// Target returns the manifest of the checkpoint being fetched.
 func (in *Intake) Target() wire.Manifest { return in.target }
 
-// local returns up to where this replica's own rows are of use.
+// local returns the position up to which rows can be copied from this replica's own history.
 func (in *Intake) local() uint64 {
 	if rows := in.next.history.Len(); rows < in.damagedEnd && rows+blockRows >= in.damagedEnd {
 		return rows
@@ -230,7 +238,8 @@ func (in *Intake) local() uint64 {
 	return min(in.store.history.Len(), in.target.Rows)
 }
 
-// Work copies up to n of this replica's own rows. Parts can be asked for when there are none left.
+// Work copies up to n rows from this replica's own history. Wants asks for no part while there are
+// rows to copy.
 func (in *Intake) Work(n int) error {
 	if in.next == nil {
 		return nil
@@ -255,7 +264,8 @@ func (in *Intake) Work(n int) error {
 	return nil
 }
 
-// Wants returns which part comes next; PartNone: none can be taken now, or the checkpoint is complete.
+// Wants returns the next part to fetch. It returns wire.PartNone if no part can be accepted now, or
+// if the checkpoint is complete.
 func (in *Intake) Wants() (kind wire.PartKind, position uint64) {
 	switch m := &in.target; {
 	case in.next == nil || in.next.history.Len() < in.local():
@@ -288,13 +298,14 @@ func (in *Intake) mayPack() bool {
 	return !in.next.packer.off && in.next.history.fullFiles(in.target.Rows) > 0
 }
 
-// Complete reports whether every part is there.
+// Complete reports whether every part of the target has been received.
 func (in *Intake) Complete() bool {
 	m := &in.target
 	return in.next != nil && m.Index > 0 && in.next.history.Len() == m.Rows && in.pages == m.Pages && uint64(len(in.head)) == m.HeadBytes
 }
 
-// Done estimates how many bytes of disk the target has taken, and how many it takes in all.
+// Done estimates the disk space in bytes that the target uses so far, and that it will use when it
+// is complete.
 func (in *Intake) Done() (have, of uint64) {
 	if in.next == nil {
 		return 0, 0
@@ -308,12 +319,12 @@ func (in *Intake) Done() (have, of uint64) {
 	return have, in.target.Rows*row + uint64(in.target.Pages)*page + in.target.HeadBytes
 }
 
-// pageBytes is about what a page of accounts takes.
+// pageBytes is the approximate size of a page of accounts.
 const pageBytes = 6 << 10
 
-// Take takes the part that Wants named. ok is false if it is none, or was damaged on its way: it is to be asked for
-// again.
-// Errors: those of the disk.
+// Take stores the part that Wants asked for. ok is false if p is a different part, is invalid, or
+// was damaged in transit. The caller should then request the part again. It returns only I/O
+// errors.
 func (in *Intake) Take(p *wire.CheckpointPart) (ok bool, err error) {
 	kind, position := in.Wants()
 	if kind == wire.PartNone || p.Kind != kind || p.Position != position || p.Manifest != in.target || len(p.Data) == 0 {
@@ -340,7 +351,8 @@ func (in *Intake) Take(p *wire.CheckpointPart) (ok bool, err error) {
 	return false, nil
 }
 
-// takeRows adds rows to history and index: all of them or none.
+// takeRows validates rows and appends them to the history and the index. If any row is invalid, it
+// returns false and adds none.
 func (in *Intake) takeRows(raw []byte) (bool, error) {
 	h := in.next.history
 	if len(raw)%ledger.RowSize != 0 || uint64(len(raw)/ledger.RowSize) > in.target.Rows-h.Len() {
@@ -356,7 +368,7 @@ func (in *Intake) takeRows(raw []byte) (bool, error) {
 	in.index = last
 	var refunds Batch
 	for rest := raw; len(rest) > 0; rest = rest[ledger.RowSize:] {
-		if erased := ledger.ErasedBy(rest[:ledger.RowSize]); erased != nil { // some rows may be from before
+		if erased := ledger.ErasedBy(rest[:ledger.RowSize]); erased != nil { // the rows to erase may have been received before this erasure happened
 			if err := tryReading(func() { h.EraseText(erased) }); err != nil {
 				return false, err
 			}
@@ -385,7 +397,8 @@ func (in *Intake) takeRows(raw []byte) (bool, error) {
 }
 
 // handsOver reports whether a row begins the part of a parent's history that this server's shard
-// does not share. Such rows must not stay when a checkpoint of the child is aimed at.
+// does not share. Such rows are refused, because they would be wrong once the target becomes a
+// checkpoint of the child.
 func (in *Intake) handsOver(r *ledger.Row) bool {
 	if r.Kind != ledger.RowHandover {
 		return false
@@ -411,7 +424,8 @@ func (in *Intake) takePages(data []byte) (bool, error) {
 	return true, in.next.table.Apply(b)
 }
 
-// save makes the rows durable, and then their number, and packs the files that they fill.
+// save syncs the full blocks of history, records their rows in PROGRESS, and packs the files that
+// they fill.
 func (in *Intake) save() error {
 	rows := in.next.history.Len() / blockRows * blockRows
 	if err := in.sync(); err != nil {
@@ -432,7 +446,7 @@ func (in *Intake) save() error {
 		return err
 	}
 	in.saved = rows
-	in.next.packer.cover(rows, in.level()) // or the copy would need several times the space of the original
+	in.next.packer.cover(rows, in.level()) // unpacked, the copy would be several times as large as the original
 	return in.next.packer.catchUp()
 }
 
@@ -447,13 +461,15 @@ func (in *Intake) sync() error {
 	return j.syncFiles()
 }
 
-// Install makes the complete checkpoint durable, checks that it fits together, and lets its generation count. segment
-// is the number of the log segment at which a start begins to read; see Log.SegmentFor. From then on the store that counted
-// is out of date: close it, the log and the intake, and open the directory anew. A log that ends before the checkpoint
-// begins anew behind it then.
+// Install makes the complete checkpoint durable, checks that it is consistent, and makes its
+// generation the current one. segment is the log segment at which recovery must begin; see
+// Log.SegmentFor.
 //
-// ok is false if the parts do not fit together; they are fetched again.
-// Errors: those of the disk.
+// After a successful Install, the old Store is out of date. The caller must close it, the log and
+// the Intake, and open the directory again. If the log ends before the checkpoint, raftlog.Open
+// then resets it.
+//
+// ok is false if the parts are inconsistent, and must be fetched again. It returns only I/O errors.
 func (in *Intake) Install(segment uint64) (ok bool, err error) {
 	invariant.Check(in.Complete(), "a checkpoint is complete before it is installed")
 	if sha256.Sum256(in.head) != in.target.HeadSum {
@@ -491,7 +507,7 @@ func (in *Intake) Install(segment uint64) (ok bool, err error) {
 	return true, in.closeNext()
 }
 
-// verify reads the checkpoint as a start will.
+// verify loads the checkpoint in the same way as a restart will.
 func (in *Intake) verify() error {
 	n := in.next
 	v, ok, err := n.checkpoint(n.table)

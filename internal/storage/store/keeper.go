@@ -5,49 +5,62 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// defaultMaxLogBytes is how much log is kept for members that are silent, if KeeperOptions does not say.
+// defaultMaxLogBytes is the default of CheckpointerOptions.MaxLogBytes.
 const defaultMaxLogBytes = 1 << 30
 
-// defaultCheckpointBytes is after how many bytes of log the next checkpoint begins, if KeeperOptions names none.
+// defaultCheckpointBytes is the default of CheckpointerOptions.EveryBytes.
 const defaultCheckpointBytes = 64 << 20
 
 const (
-	// stepPages is how many pages of accounts a step saves at least.
+	// stepPages is how many pages of accounts a step encodes if there is no load.
 	stepPages = 32
-	// stepRows applied since the last step let it save one page more: background work keeps pace with load.
+	// A step encodes one more page for every stepRows rows applied since the last step, so that the
+	// checkpoint keeps pace with the load.
 	stepRows = 32
 )
 
-// KeeperOptions say when checkpoints are made.
+// CheckpointerOptions control when checkpoints are made and how much log is retained.
 type KeeperOptions struct {
-	// EveryBytes of log a checkpoint begins. Default 64 MiB. If the last one wrote more than that default, the next one waits for as much log: it must not
-	// cost more than what it saves. After four times EveryBytes it begins in any case, since a start reads that.
+	// EveryBytes is the amount of log between the beginnings of two checkpoints. Default 64 MiB.
+	//
+	// If a checkpoint wrote more than 64 MiB, the next one waits until the log has grown by as much
+	// as it wrote, so that checkpoints do not cost more than they save. The wait is capped at four
+	// times EveryBytes, because a restart has to replay that log.
 	EveryBytes int64
-	// MaxLogBytes of segments on disk, the log is cut without regard to members that are silent. Default 1 GiB.
+	// MaxLogBytes limits the log that is retained for unresponsive members. Beyond it, compaction
+	// ignores them. Default 1 GiB.
 	MaxLogBytes int64
-	// Place of Places spreads the replicas of a shard: they see the same log, and must not all make their
-	// checkpoints at one position of it.
+	// Place is this replica's position among the Places replicas of its shard. All of them see the
+	// same log, and Place keeps them from making their checkpoints at the same time.
 	Place, Places int
 }
 
-// Keeper makes checkpoints of a Store and cuts the Log, in small steps between the turns of the loop. It
-// belongs to the goroutine that owns both.
+// Checkpointer makes checkpoints of a Store and compacts the Raft log, in small steps between the
+// turns of the event loop. It must be used only by the goroutine that owns both.
 type Keeper struct {
 	store *Store
 	log   *raftlog.Log
+	// every and maxLogBytes are EveryBytes and MaxLogBytes of the options.
 	every int64
-	most  int64  // MaxLogBytes
-	began uint64 // Log.Appended at the beginning of the last checkpoint
-	next  uint64 // that at which the next one begins
-	known uint64 // index that was committed at the start: what is read again up to there makes no checkpoint
-	rows  uint64 // at the last step
+	most  int64
+	// began and next are the values of Log.Appended at which the last checkpoint began and at which
+	// the next one is due.
+	began uint64
+	next  uint64
+	// startCommit is the commit index at startup. No checkpoint begins until the log has been
+	// replayed up to it.
+	known uint64
+	// rows is the length of the history at the last step.
+	rows uint64
+	// compactedTo is the highest index that was passed to Log.Compact.
 	cutTo uint64
-	// paused and due are those of Schedule.
+	// paused and due are set by Schedule.
 	paused bool
 	due    uint64
 }
 
-// NewKeeper returns the keeper of a store and the log that was opened at the store's checkpoint.
+// NewCheckpointer returns a Checkpointer for s and for l, which must have been opened at the
+// checkpoint of s.
 func NewKeeper(s *Store, l *raftlog.Log, o KeeperOptions) *Keeper {
 	if o.EveryBytes == 0 {
 		o.EveryBytes = defaultCheckpointBytes
@@ -56,7 +69,8 @@ func NewKeeper(s *Store, l *raftlog.Log, o KeeperOptions) *Keeper {
 		o.MaxLogBytes = defaultMaxLogBytes
 	}
 	k := &Keeper{store: s, log: l, every: o.EveryBytes, most: o.MaxLogBytes, rows: s.history.Len()}
-	// What was read at the start counts: it is read again at the next one.
+	// Log.Appended includes the log that was loaded at startup. That counts toward the first
+	// checkpoint, because the next restart would replay it again.
 	k.next = uint64(o.EveryBytes) + uint64(o.EveryBytes)*uint64(o.Place)/uint64(max(1, o.Places))
 	if hs, _, err := l.InitialState(); err == nil {
 		k.known = hs.GetCommit()
@@ -64,13 +78,16 @@ func NewKeeper(s *Store, l *raftlog.Log, o KeeperOptions) *Keeper {
 	return k
 }
 
-// Schedule overrides when checkpoints begin: none does while paused is set, and otherwise one does
-// at once if the last one ends before the index due. A checkpoint that has begun is completed.
+// Schedule overrides when checkpoints begin. None begins while paused is true. Otherwise one begins
+// immediately if the last checkpoint ends before the index due. A checkpoint that has already begun
+// is always completed.
 func (k *Keeper) Schedule(paused bool, due uint64) { k.paused, k.due = paused, due }
 
-// Step follows a turn, or a tick of an idle loop. If it returns a Job, the caller runs it, on whatever
-// goroutine, and then calls Done. needless is the highest index that every member's checkpoint holds; live is the same
-// without the members that are silent.
+// Step should be called after every turn, and on every tick while the loop is idle. If it returns a
+// Job, the caller runs it on any goroutine and then calls Done.
+//
+// all is the highest index that the checkpoints of all members cover, so no member needs the log up
+// to it. live is the same index without the unresponsive members.
 func (k *Keeper) Step(needless, live uint64) (*Job, error) {
 	applied, _ := k.store.state.Applied()
 	k.log.Trim(applied)
@@ -94,7 +111,8 @@ func (k *Keeper) Step(needless, live uint64) (*Job, error) {
 	if !k.store.Busy() && due && !k.paused && applied >= k.known {
 		k.began = k.log.Appended()
 		k.next = k.began + uint64(k.every)
-		// Saving begins at the next step: this one has copied what is not paged.
+		// Begin has just copied all state that is not in pages. To keep the step short, pages are
+		// encoded from the next step on.
 		return nil, k.store.Begin(k.log.SegmentFor(applied))
 	}
 	rows := k.store.history.Len()
@@ -103,7 +121,8 @@ func (k *Keeper) Step(needless, live uint64) (*Job, error) {
 	return k.store.Step(n), nil
 }
 
-// cut gives up what nobody needs. Segments go as a whole, so it is tried when an index has moved on.
+// compact compacts the log up to index, unless it has done so already or the scrub is reading the
+// log.
 func (k *Keeper) cut(index uint64) error {
 	if index <= k.cutTo || k.log.Checking() {
 		return nil
@@ -113,7 +132,7 @@ func (k *Keeper) cut(index uint64) error {
 	return k.log.Cut(index)
 }
 
-// Done takes note of a Job whose Run has returned nil, and returns the last durable checkpoint.
+// Done records that a Job's Run has returned nil, and returns the last durable checkpoint.
 func (k *Keeper) Done(j *Job) Checkpoint {
 	if j.bytes > defaultCheckpointBytes {
 		k.next = max(k.next, k.began+min(j.bytes, 4*uint64(k.every)))

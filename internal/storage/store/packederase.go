@@ -11,7 +11,8 @@ import (
 )
 
 // patchesMagic marks an ERASING that has patches of packed files instead of whole blocks. Both
-// kinds share one name, so that each erasure replaces the other texts that the last one has copied.
+// kinds use the same file name. Each erasure therefore overwrites the previous one's copy, which
+// may contain the text that is now being erased.
 const patchesMagic datadir.Magic = "RBANKERP"
 
 // patch replaces a packed block. It names every byte that it writes, so it can be applied again
@@ -94,8 +95,8 @@ func (h *History) applyPatches(patches []patch) error {
 	return nil
 }
 
-// endPatching applies the patches of ERASING again. Those of a file whose replacement was lost in
-// the crash do not count: the log leads to that erasure again.
+// recoverPatches applies the patches of ERASING again. It skips those of a file whose packed form
+// was lost in the crash, because replaying the log repeats that erasure.
 func (h *History) endPatching(body []byte) error {
 	var patches []patch
 	r := codec.NewReader(body)

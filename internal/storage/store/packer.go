@@ -24,7 +24,7 @@ const (
 	longIdleTicks = 1200
 	// smallCheckpointBytes is the size of a checkpoint that is too cheap to put off.
 	smallCheckpointBytes = 1 << 20
-	// fullDiskTicks is how long packing pauses when the disk has no room for a copy: one minute.
+	// fullDiskTicks is how long packing pauses when the disk is too full for a copy: one minute.
 	fullDiskTicks = 1200
 )
 
@@ -55,7 +55,8 @@ func newPacker(h *History, o Options) packer {
 	return packer{history: h, off: off, aside: o.Table == nil, rows: h.rows, paced: h.rows}
 }
 
-// cover notes that a start will keep that many rows, and that the shard has a format level.
+// cover records that the first rows are durable and will survive a restart, and that the shard has
+// the given format level. It queues the files that may now be packed.
 func (p *packer) cover(rows uint64, level uint32) {
 	p.level = level
 	if !p.packsAt(level) {

@@ -25,44 +25,52 @@ const (
 	defaultMemTableBytes   = 4 << 20
 	defaultTableCacheBytes = 32 << 20
 	defaultStagedFileBytes = 4 << 20
-	// runBytesPerSync is after how much of a run the kernel is told to write it: the sync at its end must not be long,
-	// since the log's wait for the same disk.
+	// runBytesPerSync is how much of a run is written before the kernel is asked to write it to
+	// disk. That keeps the final sync short, which matters because the log's syncs wait for the
+	// same disk.
 	runBytesPerSync = 512 << 10
-	// runYield is how many keys of a run are written before others may use the processor.
+	// runYield is how many keys of a run are written between calls of runtime.Gosched.
 	runYield = 512
 	runName  = "run.tmp"
-	// failureGrace is how long a call may go on once something has failed: it may wait for what never succeeds.
+	// failureGrace is how long a call may continue after a background failure. It may be waiting
+	// for something that will never succeed.
 	failureGrace = 2 * time.Second
 )
 
 // PebbleOptions bound the memory and the files of a table on disk. Zero fields take the defaults.
 type PebbleOptions struct {
-	MemTableBytes   int64 // of one memtable, of fetched checkpoints alone; up to four exist. Default 4 MiB
+	// MemTableBytes is the size of one memtable, of which up to four exist. Only fetched
+	// checkpoints use them. Default 4 MiB.
+	MemTableBytes   int64
 	CacheBytes      int64 // of blocks and filters. Default 32 MiB
 	StagedFileBytes int64 // of one file of a checkpoint. Default 4 MiB
 }
 
-// pebbleTable is a Table in a pebble database without its write-ahead log: the raft log is ours already.
+// pebbleTable is a Table in a Pebble database. Pebble's write-ahead log is disabled, because the
+// Raft log already serves that purpose.
 //
-// What pebble's own goroutines cannot write they try again for ever, and writers wait meanwhile. So whatever may wait for them
-// goes through call, which gives up soon after the first failure.
+// Pebble's background goroutines retry a failed write forever, and writers block in the meantime.
+// So every operation that may wait for them goes through call, which gives up soon after the first
+// failure.
 type pebbleTable struct {
 	db      *pebble.DB
 	options *pebble.Options
 	files   *pebbleFiles
 	path    string
-	run     string // the file of a run in the making
+	run     string // temporary file of the run being written
 	failure *pebbleFailure
 	grace   time.Duration // failureGrace
 
 	staged          stagedFiles // belongs to the caller of Stage while use is read-locked
 	stagedFileBytes int64
 
-	use    sync.RWMutex // read-locked by calls, also of callers that have given up
+	use    sync.RWMutex // read-locked during a call, even after its caller has given up
 	closed bool         // guarded by use
 }
 
-// OpenPebble opens or makes a table in a directory of its own. Errors: those of the disk, and datadir.ErrDamaged.
+// OpenPebble opens or creates a table in a directory of its own.
+//
+// Errors: datadir.ErrDamaged, and I/O errors.
 func OpenPebble(fsys vfs.FS, path string, o PebbleOptions) (Table, error) {
 	if o.MemTableBytes == 0 {
 		o.MemTableBytes = defaultMemTableBytes
@@ -117,7 +125,8 @@ func pebbleOptions(fsys vfs.FS, o PebbleOptions, failure *pebbleFailure) *pebble
 		},
 	}
 	for i := range options.Levels {
-		// A new id that lies among old ones is a miss: the filter spares reading a block for it.
+		// Looking up a new id that sorts among old ones is a miss. The filter avoids reading a
+		// block for it.
 		options.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 	}
 	// Loading the id filter scans every bucket, which must not trigger compactions.
@@ -130,7 +139,8 @@ func pebbleOptions(fsys vfs.FS, o PebbleOptions, failure *pebbleFailure) *pebble
 	return options
 }
 
-// call runs what may wait for pebble's own goroutines, unless something has failed already.
+// call runs an operation that may wait for Pebble's background goroutines. It fails immediately if
+// the table has already failed or is closed.
 func (t *pebbleTable) call(doing string, f func() error) error {
 	if err := t.Health(); err != nil {
 		return err
@@ -145,7 +155,8 @@ func (t *pebbleTable) call(doing string, f func() error) error {
 	})
 }
 
-// await returns once f has ended, or has not ended soon after a failure.
+// await runs f on another goroutine and returns its result. If the table fails and f does not
+// return within the grace period, await abandons f and returns the failure.
 func (t *pebbleTable) await(doing string, f func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- f() }()
@@ -166,7 +177,7 @@ func (t *pebbleTable) await(doing string, f func() error) error {
 // Health implements Table.
 func (t *pebbleTable) Health() error { return t.failure.get() }
 
-// Get implements Table. It waits for none of pebble's goroutines.
+// Get implements Table. It never waits for Pebble's background goroutines.
 func (t *pebbleTable) Get(key, into []byte) ([]byte, bool, error) { return t.get(t.db, key, into) }
 
 func (t *pebbleTable) get(r pebble.Reader, key, into []byte) ([]byte, bool, error) {
@@ -181,7 +192,7 @@ func (t *pebbleTable) get(r pebble.Reader, key, into []byte) ([]byte, bool, erro
 	return into, true, closer.Close()
 }
 
-// Scan implements Table. It waits for none of pebble's goroutines.
+// Scan implements Table. It never waits for Pebble's background goroutines.
 func (t *pebbleTable) Scan(from, to []byte, each func(key, value []byte) error) error {
 	it, err := t.db.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
 	if err != nil {
@@ -196,7 +207,7 @@ func (t *pebbleTable) Scan(from, to []byte, each func(key, value []byte) error) 
 	return pebbleError(t.path, "read id index", cmp.Or(it.Close(), err))
 }
 
-// pebbleView is a pebble table as it was.
+// pebbleView is a View backed by a Pebble snapshot.
 type pebbleView struct {
 	table    *pebbleTable
 	snapshot *pebble.Snapshot
@@ -247,10 +258,10 @@ func (t *pebbleTable) ingest(r Run, add addFunc) error {
 	if err := t.Health(); err != nil {
 		return err
 	}
-	if err := t.writeRun(r, add); err != nil { // a file of our own, from the beginning: nothing is damaged
+	if err := t.writeRun(r, add); err != nil { // the file is new, so an error does not mean damage
 		return stoppingError(t.path, "write a sorted run for the id index", err)
 	}
-	// Ingest removes the file's first name.
+	// Ingest links the file into the database and removes the temporary name.
 	return t.call("ingest a sorted run into the id index", func() error { return t.db.Ingest(context.Background(), []string{t.run}) })
 }
 
@@ -264,7 +275,7 @@ func (t *pebbleTable) createSorted(name string) (*sstable.Writer, error) {
 	return sstable.NewWriter(objstorageprovider.NewFileWritable(f), t.options.MakeWriterOptions(0, t.db.TableFormat())), nil
 }
 
-// writeRun makes a sorted table of a run, and syncs it.
+// writeRun writes a run to a new sorted table, and syncs it.
 func (t *pebbleTable) writeRun(r Run, add addFunc) error {
 	w, err := t.createSorted(t.run)
 	if err != nil {
@@ -285,8 +296,9 @@ func (t *pebbleTable) writeRun(r Run, add addFunc) error {
 // Flush implements Table.
 func (t *pebbleTable) Flush() error { return t.call("flush id index", t.db.Flush) }
 
-// Close implements Table. What still waits after a failure is left to the end of the process, and pebble open: a write that goes on must
-// not find it closed.
+// Close implements Table. If a call is still blocked after a failure, Close gives up and leaves
+// Pebble open until the process exits, because that call might resume and must not find the
+// database closed.
 func (t *pebbleTable) Close() error {
 	return t.await("close id index", func() error {
 		t.use.Lock()
@@ -296,11 +308,15 @@ func (t *pebbleTable) Close() error {
 	})
 }
 
-// markersFS makes names durable in their order: pebble creates a manifest and then the marker that points to it, and makes both names
-// durable together. A file system that keeps the second and not the first would leave a table that cannot be opened. Pebble also removes
-// the marker before a new one without a sync between.
+// markersFS syncs the directory before Pebble creates or removes a marker file, so that directory
+// changes become durable in order.
 //
-// A directory that cannot be synced is the end, noted as a failure: pebble's markers panic at it, on whatever goroutine.
+// Pebble creates a manifest and then the marker that points to it, and syncs the directory only
+// after both. If a crash kept the marker but not the manifest, the table could not be opened.
+// Pebble also removes the previous marker without first syncing the new one.
+//
+// A failed directory sync is recorded as a fatal failure and never returned, because Pebble's
+// marker code would panic on it, possibly on a background goroutine.
 type markersFS struct {
 	vfs.FS
 	failure *pebbleFailure

@@ -15,19 +15,20 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// maxCauseBytes of pebble's own words are shown: it lists every table that is missing.
+// maxCauseBytes limits how much of Pebble's error message is shown, because it may list every
+// missing table.
 const maxCauseBytes = 240
 
-// pebbleFailure keeps the first thing that pebble's own goroutines have failed at, for Health. It is pebble's logger too, and
-// drops all but what pebble says before its process should end.
+// pebbleFailure records the first failure of Pebble's background goroutines, for Health. It is also
+// Pebble's logger, and discards everything except fatal messages.
 type pebbleFailure struct {
 	path string
 	once sync.Once
-	seen chan struct{} // closed with the failure
+	seen chan struct{} // closed at the first failure
 	err  error         // set before seen is closed
 
 	last  sync.Once
-	fatal chan struct{} // closed by Fatalf: what waits for pebble now may wait for ever
+	fatal chan struct{} // closed by Fatalf; a call into Pebble may now block forever
 
 	damage pebbleDamage
 }
@@ -65,11 +66,12 @@ func (p *pebbleFailure) Infof(string, ...any) {}
 // Errorf implements pebble.Logger.
 func (p *pebbleFailure) Errorf(string, ...any) {}
 
-// Fatalf implements pebble.Logger: it notes the failure and never returns, as pebble expects. Its goroutine stops where it
-// is, with the locks that it holds, so that nobody goes on from there. The owner ends the process by Health.
+// Fatalf implements pebble.Logger. It records the failure and, as Pebble expects, never returns.
+// The calling goroutine blocks forever and keeps its locks, so that no other goroutine continues
+// from an inconsistent state. The store's owner sees the failure in Health and ends the process.
 func (p *pebbleFailure) Fatalf(f string, v ...any) {
 	err := fmt.Errorf(f, v...)
-	for _, a := range v { // the cause comes as an argument, mostly of %s
+	for _, a := range v { // Pebble passes the cause as an argument, usually for %s
 		if cause, ok := a.(error); ok {
 			err = cause
 		}
@@ -79,8 +81,9 @@ func (p *pebbleFailure) Fatalf(f string, v ...any) {
 	select {}
 }
 
-// pebbleError is an error of pebble, nil or not, in our words: datadir.ErrDamaged, if it says that a file is wrong, ends early or is
-// missing. All else is no reason to replace a server: the disk has refused, or this program is wrong.
+// pebbleError classifies an error from Pebble, and returns nil for nil. If a file is corrupt,
+// truncated or missing, the result is a datadir.ErrDamaged. Any other error comes from a disk
+// failure or a bug, and is no reason to replace the server.
 func pebbleError(path, doing string, err error) error {
 	info := pebble.ExtractDataCorruptionInfo(err)
 	switch {
@@ -94,7 +97,8 @@ func pebbleError(path, doing string, err error) error {
 	return stoppingError(path, doing, err)
 }
 
-// openError is an error of opening a database, nil or not: what is not the disk's comes from what the files hold, and pebble does not mark all of that.
+// openError classifies an error from pebble.Open, and returns nil for nil. Any error that does not
+// come from a system call counts as damage, because Pebble does not mark all corruption as such.
 func openError(path string, err error) error {
 	if system := syscall.Errno(0); err == nil || errors.As(err, &system) || pebble.ExtractDataCorruptionInfo(err) != nil {
 		return err
@@ -106,7 +110,7 @@ func stoppingError(path, doing string, err error) error {
 	return fmt.Errorf("%s in %s: %w (this server must stop)", doing, path, err)
 }
 
-// damagedTable is the datadir.ErrDamaged of a file or directory of a table that pebble does not understand.
+// damagedTable returns a datadir.ErrDamaged for a file or directory that Pebble cannot use.
 func damagedTable(path string, err error) error {
 	text := strings.ReplaceAll(strings.TrimSpace(err.Error()), "\n", "; ")
 	if len(text) > maxCauseBytes {
@@ -115,8 +119,9 @@ func damagedTable(path string, err error) error {
 	return datadir.Damaged(path, "cannot be used as the id index (%s)", text)
 }
 
-// checkPebbleNames refuses a directory that has lost the name which says what counts in it: pebble would take it for an empty one,
-// and remove the rest. It writes that name before the first OPTIONS.
+// checkPebbleNames refuses a directory that has lost its manifest marker. Pebble would take it for
+// an empty database and delete the other files. Pebble writes the marker before the first OPTIONS
+// file, so OPTIONS without a marker proves the loss.
 func checkPebbleNames(fsys vfs.FS, path string) error {
 	was, err := pebble.Peek(path, fsys)
 	if system := syscall.Errno(0); errors.As(err, &system) {

@@ -89,7 +89,8 @@ func (f *manifestFile) Sync() error {
 	return nil
 }
 
-// rememberManifest comes before the database is opened, which keeps its manifest until the first change.
+// rememberManifest records the manifest's checksum. It is called before the database is opened,
+// because Pebble keeps that manifest until the first change.
 func (p *pebbleFiles) rememberManifest() error {
 	names, err := pebble.Peek(p.dir, p.FS)
 	if err != nil || !names.Exists {
@@ -101,7 +102,8 @@ func (p *pebbleFiles) rememberManifest() error {
 	return err
 }
 
-// rememberOptions comes after the database is opened, which writes them.
+// rememberOptions records the options file. It is called after the database is opened, which writes
+// that file.
 func (p *pebbleFiles) rememberOptions() error {
 	names, err := pebble.Peek(p.dir, p.FS)
 	if err != nil {

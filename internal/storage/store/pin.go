@@ -10,17 +10,20 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// pinned is a checkpoint that other replicas fetch: what the table held when it was taken, and the history up to its
-// length, which never changes.
+// pinned is a checkpoint that other replicas are fetching. view preserves its pages while newer
+// checkpoints are written. Its rows need no snapshot, because the history is append-only apart from
+// erasures.
 type pinned struct {
 	manifest wire.Manifest
 	head     []byte
 	view     View
 }
 
-// Pin keeps the newest checkpoint readable for Part until Unpin, and says what it consists of; false: there is none
-// yet. A checkpoint that is pinned already stays.
-// Errors: datadir.ErrDamaged, those of the disk.
+// Pin keeps the newest checkpoint readable through Part until Unpin is called, and returns its
+// manifest. If a checkpoint is already pinned, Pin returns that one. It returns false if there is
+// no checkpoint yet.
+//
+// Errors: datadir.ErrDamaged, and I/O errors.
 func (s *Store) Pin() (wire.Manifest, bool, error) {
 	if s.pinned != nil {
 		return s.pinned.manifest, true, nil
@@ -46,9 +49,10 @@ func (s *Store) Pin() (wire.Manifest, bool, error) {
 	return s.pinned.manifest, true, nil
 }
 
-// Part reads a part of the pinned checkpoint, of about max bytes and at least one row or page. ok is false if
-// there is no such part.
-// Errors: *HistoryDamage, those of the disk.
+// Part reads a part of the pinned checkpoint. The part has about max bytes, but at least one row or
+// page. ok is false if there is no such part.
+//
+// Errors: *HistoryDamage, and I/O errors.
 func (s *Store) Part(kind wire.PartKind, position uint64, max int) (data []byte, ok bool, err error) {
 	p := s.pinned
 	if p == nil {
@@ -84,7 +88,7 @@ func (s *Store) Part(kind wire.PartKind, position uint64, max int) (data []byte,
 	return nil, false, nil
 }
 
-// Unpin ends what Pin began.
+// Unpin releases the pinned checkpoint, if there is one.
 func (s *Store) Unpin() error {
 	if s.pinned == nil {
 		return nil

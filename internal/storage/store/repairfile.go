@@ -150,7 +150,7 @@ func (h *History) markRepaired(blocks []uint64) {
 	h.damage.countRepairs(len(blocks), 0)
 }
 
-// unlessDiskFull is repairError for a step that can be tried again once the disk has room.
+// unlessDiskFull is repairError for a step that can be retried once the disk has free space.
 func (h *History) unlessDiskFull(file uint64, err error) error {
 	if errors.Is(err, syscall.ENOSPC) {
 		return fmt.Errorf("%w: write %s: %w", ErrNotRepaired, h.fileName(file), err)

@@ -43,7 +43,7 @@ func (s snapshot) Raw(b []byte, position uint64, n int) []byte {
 		panic(&datadir.ReadError{Err: err})
 	}
 	for block := range slices.Chunk(blocks, historyBlock) {
-		b = append(b, block[:trailerOffset]...) // which closes the gaps of the trailers in place
+		b = append(b, block[:trailerOffset]...) // in place, dropping the trailers
 	}
 	return b
 }

@@ -13,14 +13,15 @@ import (
 )
 
 const (
-	indexName = "index" // in a generation's directory, of the table
-	// checkpointVersion is the first byte of the checkpoint's value at the shard's first level; it grows with the level.
+	indexName = "index" // the table's directory within a generation
+	// checkpointVersion is the first byte of an encoded checkpoint at the first format level. Each
+	// further level adds one.
 	checkpointVersion = 2
 	newestCheckpoint  = checkpointVersion + ledger.Level
 	defaultCacheBytes = 4 << 20
 )
 
-// Keys of the table beside those of ids.
+// checkpointKey is the table key of the last checkpoint. doc.go lists all keys.
 var checkpointKey = []byte("checkpoint")
 
 const pagePrefix = 'a'
@@ -31,10 +32,12 @@ func pageKey(b []byte, number uint32) []byte {
 
 // Options bound a store's memory and files. Zero fields take the defaults.
 type Options struct {
-	// Table opens what keeps index and checkpoints under a path; nil: a pebble database, with Pebble.
+	// Table opens the Table that holds the index and the checkpoints at a path. If it is nil, the
+	// store uses a Pebble database with the options in Pebble.
 	Table  func(path string) (Table, error)
 	Pebble PebbleOptions
-	// Window is how many ids each of two generations holds in memory, in all 90 bytes each. Default 262,144.
+	// Window is the capacity, in ids, of each of the two in-memory generations of the id index.
+	// Both together take 90 bytes per unit of Window. Default 262,144.
 	Window int
 	// FilterBytes limits the memory of the filter of scattered ids, which takes 2 to 5 bytes per id
 	// until it reaches the limit. Default 128 MiB.
@@ -45,64 +48,68 @@ type Options struct {
 	Lineage []shard.ID
 	// WithoutIndex opens the store for Head and RawRows only, and leaves the id index as it is.
 	WithoutIndex bool
-	// Place of Places spreads the work of a shard's replicas, which put the same ids at the same time.
+	// Place is this replica's position among the Places replicas of its shard. All of them index
+	// the same ids at the same time, and Place staggers their writes.
 	Place, Places int
-	// CacheBytes is the memory for blocks of history that were read. Default 4 MiB.
+	// CacheBytes is the size of the cache of history blocks. Default 4 MiB.
 	CacheBytes int64
 	// HistoryBytes is the size of a new history's files before they are packed. Default 64 MiB.
 	HistoryBytes int64
 	// WithoutPacking leaves full history files as they are. The simulator's older seeds need it.
 	WithoutPacking bool
-	// JobBytes is how many bytes of a checkpoint's pages are enough for a Job. Default 128 KiB.
+	// JobBytes is how many bytes of a checkpoint's pages are collected before a Job writes them.
+	// Default 128 KiB.
 	JobBytes int
 }
 
-// Checkpoint says up to where the store's last durable checkpoint reaches. The zero value says that
-// there is none.
+// Checkpoint identifies a checkpoint by where it ends in the log and in the history. The zero value
+// means that there is none.
 type Checkpoint struct {
 	raftlog.Start
-	Rows uint64 // of history
+	Rows uint64 // length of the history
 }
 
-// Store is the applied state of one replica on disk: history, id index and checkpoints. It belongs to the
-// goroutine that owns the replica, but for Job.Run.
+// Store is the applied state of one replica on disk: history, id index and checkpoints. It is not
+// safe for concurrent use, except for Job.Run.
 //
-// A checkpoint at index i is made in this order, which crashes dictate:
+// To be crash-safe, a checkpoint at log index i is written in this order:
 //
-//  1. The pages of accounts that changed are staged in the table, where they do not count yet.
-//  2. The history is synced as far as i.
-//  3. The head is staged: what is in P, the hashes, from which row on ids may be missing in the
-//     table, and i itself.
-//  4. The table commits pages and head in one durable step.
-//  5. CHECKPOINT is written. Only then may the log be cut.
+//  1. The changed pages of accounts are staged in the table, where they are not visible yet.
+//  2. The history is synced up to i.
+//  3. The head is staged. It has the prepared transfers, the hashes, the first row whose id may be
+//     missing from the table, and i itself.
+//  4. The table commits the pages and the head atomically and durably.
+//  5. The file CHECKPOINT is written. Only then may the log be compacted.
 //
-// So whatever a crash leaves, the table's newest checkpoint has its history, and with it its ids;
-// and a table that comes back with less than CHECKPOINT says is damaged.
+// After any crash, the table's newest checkpoint therefore has all its history, from which missing
+// ids can be recovered. A table whose checkpoint is older than CHECKPOINT says is damaged.
 type Store struct {
 	dir        *datadir.Dir
 	options    Options
 	generation uint64
-	path       string // of the generation
+	path       string // of the generation's directory
 	table      Table
-	pinned     *pinned // what other replicas fetch; nil: none does
+	pinned     *pinned // the checkpoint that other replicas are fetching, or nil
 	history    *History
 	index      *Index     // nil while damaged history keeps it from being opened
-	ids        indexState // of the checkpoint that was read
+	ids        indexState // as of the checkpoint that Open read
 	settings   settingsIndex
 	refunds    refundIndex
 	state      *ledger.State
 	back       writeBack
 	packer     packer
-	last       Checkpoint
-	head       []byte // of the checkpoint that was read; nil once the state is made
+	last       Checkpoint // the last durable checkpoint
+	head       []byte     // of the checkpoint that Open read; State releases it
 
-	running *runningCheckpoint // nil: none is under way
+	running *runningCheckpoint // the checkpoint being written, or nil
 }
 
-// Open opens the applied state of a directory, as its last checkpoint has it. Of several generations the one that
-// CURRENT names counts; older ones are removed. Damage that Repair can undo is no error here: State
-// reports it if the start needs those rows.
-// Errors: datadir.ErrDamaged, datadir.ErrForeignDir, datadir.ErrNewerFormat, datadir.ErrOlderFormat, those of the disk.
+// Open opens the applied state of a directory as of its last checkpoint. It uses the generation
+// that CURRENT names, and removes older ones. Damage that Repair can fix is not an error here:
+// State reports it if it needs those rows.
+//
+// Errors: datadir.ErrDamaged, datadir.ErrForeignDir, datadir.ErrNewerFormat,
+// datadir.ErrOlderFormat, and I/O errors.
 func Open(d *datadir.Dir, o Options) (*Store, error) {
 	generation, err := currentGeneration(d)
 	if err != nil {
@@ -122,7 +129,7 @@ func Open(d *datadir.Dir, o Options) (*Store, error) {
 	return s, nil
 }
 
-// openTables opens or makes the directory of a generation, and its table.
+// openTables opens or creates the directory of a generation and its table.
 func openTables(d *datadir.Dir, generation uint64, o Options) (*Store, error) {
 	s := &Store{dir: d, path: d.File(generationName(generation)), generation: generation}
 	if err := datadir.MakeDir(d.FS(), s.path); err != nil {
@@ -137,7 +144,7 @@ func openTables(d *datadir.Dir, generation uint64, o Options) (*Store, error) {
 	return s, err
 }
 
-// open reads the checkpoint and what stands in the window.
+// open reads the last checkpoint, and opens the history and the id index as of that checkpoint.
 func (s *Store) open(o Options) error {
 	v, _, err := s.checkpoint(s.table)
 	if err != nil {
@@ -158,7 +165,7 @@ func (s *Store) open(o Options) error {
 	return nil
 }
 
-// openParts opens history and index as a checkpoint has them.
+// openParts opens the history with the given end, and the id index in the given state.
 func (s *Store) openParts(end historyEnd, ids indexState, o Options) (err error) {
 	if o.CacheBytes == 0 {
 		o.CacheBytes = defaultCacheBytes
@@ -184,9 +191,15 @@ func (s *Store) loadIndex(o Options) (err error) {
 	return nil
 }
 
-// encode returns the checkpoint's value, little endian: version 1, identity 28, index, term, rows,
-// segment of the log, groupState.indexed 8 each; as uvarint-counted bytes the rows behind the last
-// full block and the ledger's head; groupState.ranges; CRC32C over all of it 4.
+// encode returns the value of checkpointKey. Numbers are little endian, and sizes are in bytes:
+//
+//	 1  version
+//	28  identity of the directory
+//	40  index, term, rows, log segment and groupState.indexed, 8 each
+//	 n  the rows after the last full block, preceded by their length as a uvarint
+//	 n  the ledger's head, likewise
+//	 n  groupState.ranges
+//	 4  CRC32C of all the above
 func (s *Store) encode(c Checkpoint, groups groupState, tail, head []byte) []byte {
 	b := append(make([]byte, 0, 8192+len(head)), byte(checkpointVersion+ledger.SavedLevel(head)))
 	b = s.dir.Identity().AppendTo(b)
@@ -199,7 +212,7 @@ func (s *Store) encode(c Checkpoint, groups groupState, tail, head []byte) []byt
 	return binary.LittleEndian.AppendUint32(b, datadir.Checksum(0, b))
 }
 
-// checkpointValue is what encode wrote.
+// checkpointValue is the decoded value of checkpointKey.
 type checkpointValue struct {
 	at     Checkpoint
 	end    historyEnd
@@ -208,7 +221,7 @@ type checkpointValue struct {
 	sum    uint32
 }
 
-// checkpoint reads the checkpoint of a table; false: it has none.
+// checkpoint reads the checkpoint in a table or view. ok is false if there is none.
 func (s *Store) checkpoint(from View) (v checkpointValue, ok bool, err error) {
 	value, ok, err := from.Get(checkpointKey, nil)
 	if err == nil && ok {
@@ -250,11 +263,13 @@ func (s *Store) decode(b []byte) (v checkpointValue, err error) {
 	return v, nil
 }
 
-// State returns the shard's state as of the last checkpoint, or an empty one. It comes once; from then on
-// the store follows it. The format of the ledger's checkpoint is checked here and not in Open, which
+// State returns the shard's state as of the last checkpoint, or an empty state if there is none. It
+// may succeed only once. From then on, the state appends to this store's history, and checkpoints
+// are taken of it. The format of the ledger's checkpoint is checked here and not in Open, which
 // must also succeed on a directory that is being migrated.
-// Errors: *HistoryDamage, after whose repair it may be called again; datadir.ErrDamaged,
-// datadir.ErrNewerFormat, datadir.ErrOlderFormat, those of the disk.
+//
+// Errors: *HistoryDamage, after whose repair State may be called again; datadir.ErrDamaged,
+// datadir.ErrNewerFormat, datadir.ErrOlderFormat, and I/O errors.
 func (s *Store) State(id shard.ID) (_ *ledger.State, err error) {
 	invariant.Check(s.state == nil, "a store has one state")
 	defer catchReadError(&err)
@@ -284,7 +299,7 @@ func (s *Store) State(id shard.ID) (_ *ledger.State, err error) {
 	return s.state, s.openIndexes()
 }
 
-// openIndexes gives a state that was just made its lineage, and its indexes of refunds and settings.
+// openIndexes attaches the lineage and the indexes of refunds and settings to a new state.
 func (s *Store) openIndexes() error {
 	s.state.SetLineage(s.options.Lineage)
 	s.refunds.open(s.table, s.path, s.state)
@@ -299,7 +314,7 @@ func (s *Store) page(from View, number uint32) ([]byte, error) {
 	return data, err
 }
 
-// inDir returns the name that a file of the generation has in the data directory.
+// inDir returns the path of one of the generation's files, relative to the data directory.
 func (s *Store) inDir(name string) string {
 	return s.dir.FS().PathJoin(generationName(s.generation), name)
 }
@@ -307,20 +322,21 @@ func (s *Store) inDir(name string) string {
 // Last returns the last durable checkpoint.
 func (s *Store) Last() Checkpoint { return s.last }
 
-// Tick continues the work in the background: it packs the history, and scans a part of it that the
-// index of account settings lacks. It must be called after State. Both wait for the repair of damaged
-// blocks; other failures show in Health.
+// Tick advances the background work: packing the history, and scanning rows that the index of
+// account settings lacks. It must not be called before State. Both tasks wait for damaged blocks to
+// be repaired. Health reports their other failures.
 func (s *Store) Tick() {
 	s.settings.tick(s.history.damage)
 	s.packer.tick()
 }
 
-// Health returns the error that has stopped work in the background, if one has.
+// Health returns the error that has stopped background work, or nil.
 func (s *Store) Health() error {
 	return errors.Join(s.table.Health(), s.back.err, s.settings.err, s.packer.err)
 }
 
-// Figures returns what the store has done since it was opened.
+// Metrics returns the store's counters and gauges by name. Counters start at 0 when the store is
+// opened.
 func (s *Store) Figures() map[string]uint64 {
 	queued, level := uint64(len(s.packer.queue)), s.packer.level
 	if s.state != nil {
@@ -340,7 +356,7 @@ func (s *Store) Figures() map[string]uint64 {
 	return figures
 }
 
-// Close closes the files, and abandons a checkpoint that is under way. A Job must have returned.
+// Close closes the files and abandons any checkpoint in progress. No Job may be running.
 func (s *Store) Close() error {
 	err := s.Unpin()
 	if s.index != nil {
@@ -356,7 +372,8 @@ func (s *Store) Close() error {
 	return err
 }
 
-// Files returns the files that the store counts on, but for those that its table removes by itself.
+// Files returns the files that must not disappear or be replaced while the store is open. For the
+// table it lists only the directory, because the table removes files by itself.
 func (s *Store) Files() []datadir.Watched {
 	files := []datadir.Watched{{Name: s.dir.FS().PathJoin(s.path, indexName), Open: true}}
 	s.history.rewriting.RLock()

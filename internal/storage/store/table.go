@@ -9,18 +9,18 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// Table keeps keys with values: the id index and the checkpoints. It has no log of its own: after a
-// crash it holds what it held after some batch, at least that of the last Flush. Batches are never torn and
-// never change their order.
+// Table is the key-value store that holds the id index and the checkpoints. It has no write-ahead
+// log. After a crash it contains a prefix of the batches that were applied, including at least all
+// those before the last Flush. Batches are atomic and are never reordered.
 //
-// All methods but Close may be called from several goroutines.
+// All methods except Close may be called concurrently.
 type Table interface {
-	// Get appends the value of a key to into; false: there is none.
+	// Get appends the value of key to into. ok is false if the key does not exist.
 	Get(key, into []byte) (value []byte, ok bool, err error)
-	// Apply makes a batch visible at once. It is durable after the next Flush, or earlier.
+	// Apply makes a batch visible immediately. It is durable after the next Flush at the latest.
 	Apply(b Batch) error
-	// Ingest makes a sorted run visible at once, and is durable when it returns: earlier than batches that were
-	// applied before it. Its keys are in no such batch.
+	// Ingest makes a sorted run visible and durable before it returns. The run may thus become
+	// durable before batches that were applied earlier, so it must not share keys with them.
 	Ingest(r Run) error
 	// Append is Ingest, but each value is added to the value that its key already has. The result is
 	// the concatenation of all of them, in no particular order.
@@ -31,42 +31,46 @@ type Table interface {
 	Stage(b Batch) error
 	// Commit makes everything that was staged visible and durable in one step.
 	Commit() error
-	// Scan calls each for every key from from up to but excluding to, in ascending order, until it
-	// returns an error. Key and value are good until each returns.
+	// Scan calls each for every key in [from, to) in ascending order, and stops at the first error.
+	// Key and value are valid only during the call.
 	Scan(from, to []byte, each func(key, value []byte) error) error
 	// Flush returns once everything that was applied before is durable.
 	Flush() error
-	// View returns the table as it is now. It must be closed before the table.
+	// View returns a snapshot of the table. It must be closed before the table is.
 	View() (View, error)
-	// Health returns the error that has stopped the table's own work, if one has: a Flush may then never
-	// return.
+	// Health returns the error that has stopped the table's background work, or nil. After such an
+	// error, Flush may never return.
 	Health() error
-	// Close ends the table; what was not flushed may be lost.
+	// Close closes the table. Batches that were not flushed may be lost.
 	Close() error
 }
 
-// View is a Table as it was at one moment, for reading. It belongs to the goroutine that owns the table.
+// View is a read-only snapshot of a Table. It must be used only by the goroutine that owns the
+// table.
 type View interface {
 	// Get is Table.Get.
 	Get(key, into []byte) (value []byte, ok bool, err error)
-	// Close ends the view.
+	// Close releases the snapshot.
 	Close() error
 }
 
-// Run is a sequence of keys with values. Keys ascend, each one once, and are good until the next.
+// Run is a sequence of keys with values, in strictly ascending order of keys. Each pair is valid
+// only until the next one is yielded.
 type Run = iter.Seq2[[]byte, []byte]
 
-// Batch is a list of keys with values that become visible and durable together. A later value of a key counts.
+// Batch is a list of keys with values that become visible and durable together. If a key occurs
+// more than once, its last value wins.
 type Batch []Pair
 
 // Pair is a key with its value.
 type Pair struct{ Key, Value []byte }
 
-// Set adds a key with its value. Both must stay as they are until the batch is applied.
+// Set adds a key with its value. Neither may be modified until the batch is applied.
 func (b *Batch) Set(key, value []byte) { *b = append(*b, Pair{key, value}) }
 
-// MemoryTable is a deterministic Table in memory for one goroutine, for the simulator and as the reference for the one on
-// disk. It outlives Close, like a disk; Crash says what a crash leaves.
+// MemoryTable is a deterministic in-memory Table, used by the simulator and as the reference for
+// the one on disk. It is not safe for concurrent use. Like a disk, it keeps its contents after
+// Close. Crash simulates a crash.
 type MemoryTable struct {
 	durable, live map[string][]byte
 	pending       []Batch
@@ -179,8 +183,8 @@ func (t *MemoryTable) Close() error {
 // Pending returns how many batches were applied since the last Flush.
 func (t *MemoryTable) Pending() int { return len(t.pending) }
 
-// Crash is the end of the process that used the table: of the batches since the last Flush the first keep
-// remain.
+// Crash simulates a crash of the process that uses the table. Of the batches applied since the last
+// Flush, only the first keep survive.
 func (t *MemoryTable) Crash(keep int) {
 	t.staged = nil
 	t.pending = t.pending[:keep]
@@ -188,10 +192,10 @@ func (t *MemoryTable) Crash(keep int) {
 	t.live = maps.Clone(t.durable)
 }
 
-// Flushed returns a table of its own that holds what the last Flush made durable.
+// Flushed returns a separate table that contains only the durable keys.
 func (t *MemoryTable) Flushed() *MemoryTable {
 	return &MemoryTable{durable: maps.Clone(t.durable), live: maps.Clone(t.durable)}
 }
 
-// Keys returns the keys that are there, sorted.
+// Keys returns the visible keys in sorted order.
 func (t *MemoryTable) Keys() []string { return slices.Sorted(maps.Keys(t.live)) }

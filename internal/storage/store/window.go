@@ -12,14 +12,17 @@ type windowEntry struct {
 	position uint64
 }
 
-// generation is a run of ids in the order in which they came, with a hash table over it. Everything is
-// allocated when the generation is made. Once it is full it only is read, until it is emptied.
+// windowGeneration is one half of the index's in-memory window: a list of ids in insertion order,
+// with a hash table over it. All its memory is allocated up front. Once it is full, it is read-only
+// until it is emptied.
 type generation struct {
 	entries []windowEntry
-	// slots is an open-addressing table: number of the entry plus 1, and above it bits of the id's hash.
+	// slots is an open-addressing hash table. The low bits of a slot are the entry's number plus 1,
+	// and the high bits come from the id's hash. 0 is an empty slot.
 	slots   []uint32
-	numbers uint32 // mask of a slot's number
-	// highest is the largest high half of an id. Ascending ids exceed it, and then need no probe.
+	numbers uint32 // mask for the low bits of a slot
+	// highest is the maximum of high(id) over all entries. An id above it cannot be present, so
+	// lookups of ascending ids need no probe.
 	highest uint64
 }
 
@@ -30,7 +33,8 @@ func newGeneration(window int) *generation {
 	}
 }
 
-// probe returns the slot where the id is or belongs, and the number of its entry plus 1; 0: it is not there.
+// probe returns the slot that holds the id, and the number of its entry plus 1. If the id is
+// absent, it returns the free slot for it and 0.
 func (g *generation) probe(id *ledger.TransferID, hash uint64) (slot uint64, number uint32) {
 	mask := uint64(len(g.slots) - 1)
 	tag := uint32(hash>>32) &^ g.numbers
@@ -45,7 +49,8 @@ func (g *generation) probe(id *ledger.TransferID, hash uint64) (slot uint64, num
 	}
 }
 
-// warm loads the slots at which the probes for the hashes begin.
+// warm prefetches the slots at which the probes for the hashes begin. The result only keeps the
+// compiler from removing the loads.
 func (g *generation) warm(hashes []uint64) (sum uint32) {
 	slots, mask := g.slots, uint64(len(g.slots)-1)
 	for _, hash := range hashes {
@@ -61,7 +66,7 @@ func (g *generation) add(slot, hash uint64, e windowEntry) {
 	g.slots[slot] = uint32(hash>>32)&^g.numbers | uint32(len(g.entries))
 }
 
-// empty makes the generation new; what it has allocated stays.
+// empty removes all entries, and keeps the allocated memory.
 func (g *generation) empty() {
 	clear(g.slots)
 	g.entries = g.entries[:0]

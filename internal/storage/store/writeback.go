@@ -6,23 +6,26 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// writeBackBytes is after how much of history the kernel is told to write it to the disk. What a checkpoint syncs at
-// its end is little then: the log's syncs wait behind it.
+// writeBackBytes is how much history is written before the kernel is asked to start writing it to
+// disk. That keeps the sync at the end of a checkpoint short, which matters because the log's syncs
+// queue behind it.
 const writeBackBytes = 4 << 20
 
-// keptBytes is how much of the newest history stays in the kernel's cache. What is older is dropped once it is on the disk, so that
-// the kernel uses its pages again: pages that were never used, or long ago, cost a virtual machine more than all else that is done
-// for a transfer.
+// keptBytes is how much of the newest history stays in the page cache. Older pages are dropped once
+// they are on disk, so that the kernel reuses them. In a virtual machine, touching a page that is
+// new or has long been unused costs more than all the other work for a transfer.
 const keptBytes = 16 << 20
 
-// writeBack has the kernel write files early, on a goroutine of its own, once at a time. It makes nothing durable.
+// writeBack makes the kernel write files to disk early. It runs at most one write-back at a time,
+// on a goroutine of its own. It does not make anything durable.
 type writeBack struct {
-	done chan error // nil: nothing is under way
-	from uint64     // bytes that were written when the last one began
-	err  error      // what failed: the pages may be lost, and a later sync may say nothing of it
+	done chan error // result of the running write-back, or nil if there is none
+	from uint64     // History.written when the last write-back began
+	err  error      // the first failure: pages may be lost, although a later sync succeeds
 }
 
-// step begins to write a file back, up to an offset, once enough has been written since the last time.
+// step starts a write-back of f up to offset, if none is running and enough has been written since
+// the last one.
 func (w *writeBack) step(written uint64, f vfs.File, offset int64) {
 	if w.done != nil {
 		select {
@@ -52,7 +55,7 @@ func (w *writeBack) ended(err error) {
 	}
 }
 
-// wait returns once nothing is under way.
+// wait waits for the running write-back, if any, and returns the first failure.
 func (w *writeBack) wait() error {
 	if w.done != nil {
 		w.ended(<-w.done)
