@@ -19,7 +19,7 @@ const (
 	alarmName    = "ALARM"
 )
 
-// maxMembers bounds the founding membership.
+// maxMembers is the maximum number of founding members.
 const maxMembers = 64
 
 // Dir is a server's data directory, locked while open.
@@ -28,16 +28,17 @@ type Dir struct {
 	path string
 	lock io.Closer
 	id   Identity
-	// hadLog is durable in the identity file once the first segment of the log is: from then on a directory
-	// without segments has lost them.
+	// hadLog is recorded in IDENTITY once the first log segment is durable. From then on, a
+	// directory without segments is damaged and not new.
 	hadLog  bool
-	members []uint64 // nil: the directory is empty
+	members []uint64 // Raft ids of the founders; nil if the server was never in a group
 	small   smallFiles
 }
 
-// Open opens the data directory at path for the server named by want, and locks it. A missing
-// or empty directory is given want's identity, durably, before Open returns; in one that is there
-// the incarnation of want is ignored.
+// Open opens and locks the data directory at path for the server that want names. If the directory
+// is missing or empty, Open durably gives it the identity want. An existing directory keeps its own
+// incarnation, and that of want is ignored.
+//
 // Errors: ErrLocked, ErrForeignDir, ErrNewerFormat, ErrDamaged.
 func Open(fsys vfs.FS, path string, want Identity) (*Dir, error) {
 	if err := MakeDir(fsys, path); err != nil {
@@ -57,13 +58,13 @@ func Open(fsys vfs.FS, path string, want Identity) (*Dir, error) {
 	return d, nil
 }
 
-// load reads the identity and the members, or gives the directory its identity.
+// load reads the identity and the members, or initializes a new directory.
 func (d *Dir) load(want Identity) error {
 	if err := d.removeTemporary(); err != nil {
 		return err
 	}
-	// A process that was killed may have renamed a file and not synced the name: what is read below
-	// must not vanish after it was relied on.
+	// A killed process may have renamed a file without syncing the directory. Sync it now, so that
+	// a file that this process relies on cannot vanish in a later crash.
 	if err := d.Sync(); err != nil {
 		return err
 	}
@@ -78,7 +79,7 @@ func (d *Dir) load(want Identity) error {
 		return Damaged(d.File(identityName), "has invalid content")
 	}
 	if id.Bank != want.Bank && body[0] == 0 && !d.hasMembers() {
-		return d.found(want) // it holds nothing: its server never took part in that bank
+		return d.found(want) // safe to take over: its server never took part in the other bank
 	}
 	if err := d.compare(id, want); err != nil {
 		return err
@@ -88,7 +89,8 @@ func (d *Dir) load(want Identity) error {
 	return d.loadMembers()
 }
 
-// found gives a directory without an identity the wanted one.
+// initialize gives the directory the identity want. It refuses a directory that has belonged to a
+// group, because that one has lost its identity file.
 func (d *Dir) found(want Identity) error {
 	if want.Incarnation == 0 {
 		return fmt.Errorf("data directory %s: the incarnation of a new directory must not be 0", d.path)
@@ -104,7 +106,8 @@ func (d *Dir) found(want Identity) error {
 	return d.writeIdentity()
 }
 
-// proofOfGroup returns the name of a file that only the directory of a group's member holds, "" if there is none.
+// proofOfGroup returns the name of a file that proves that the directory has belonged to a group,
+// or "" if there is none.
 func proofOfGroup(fsys vfs.FS, path string) (string, error) {
 	names, err := fsys.List(path)
 	if err != nil {
@@ -151,7 +154,7 @@ func (d *Dir) loadMembers() error {
 	body, err := d.Read(membersName, membersMagic)
 	if isNotExist(err) {
 		if d.hadLog {
-			return Damaged(d.File(membersName), "is missing, although the directory has had a raft log") // else it would pass for a new one
+			return Damaged(d.File(membersName), "is missing, although the directory has had a raft log") // it must not be mistaken for a new one
 		}
 		return nil
 	}
@@ -167,7 +170,7 @@ func (d *Dir) loadMembers() error {
 	return nil
 }
 
-// removeTemporary deletes what a crash left half made.
+// removeTemporary deletes the incomplete files that a crash has left.
 func (d *Dir) removeTemporary() error {
 	names, err := d.fs.List(d.path)
 	if err != nil {
@@ -185,18 +188,18 @@ func (d *Dir) removeTemporary() error {
 	return nil
 }
 
-// Identity returns whose directory it is, with the incarnation that the directory bears.
+// Identity returns the directory's identity, including its incarnation.
 func (d *Dir) Identity() Identity { return d.id }
 
-// Members returns the raft ids that founded the group; ok is false in a directory that is empty,
-// that is, whose server never was a member of a group.
+// Members returns the Raft ids of the group's founders. ok is false if the server has never been a
+// member of a group.
 func (d *Dir) Members() (ids []uint64, ok bool) {
 	return slices.Clone(d.members), len(d.members) > 0
 }
 
-// SetMembers records the founding membership durably. It must come before the log is made, and comes once:
-// the same ids again change nothing.
-// Errors: ErrMembersSet.
+// SetMembers durably records the founding members. It must be called before the log is created. The
+// members cannot be changed: another call with the same ids does nothing, and one with different
+// ids fails with ErrMembersSet.
 func (d *Dir) SetMembers(ids []uint64) error {
 	if len(ids) == 0 || len(ids) > maxMembers {
 		return fmt.Errorf("data directory %s: %d founding members; it must be 1 to %d", d.path, len(ids), maxMembers)
@@ -218,10 +221,10 @@ func (d *Dir) SetMembers(ids []uint64) error {
 	return nil
 }
 
-// HadLog reports whether the directory has held a raft log, which must be there then.
+// HadLog reports whether the directory has ever held a Raft log. If so, a missing log is damage.
 func (d *Dir) HadLog() bool { return d.hadLog }
 
-// SetHadLog notes durably that the first segment of the log is there.
+// SetHadLog durably records that the first log segment exists.
 func (d *Dir) SetHadLog() error {
 	if d.hadLog {
 		return nil
@@ -230,8 +233,9 @@ func (d *Dir) SetHadLog() error {
 	return d.writeIdentity()
 }
 
-// Alarm returns the alarm that the directory keeps, "" if none. Whoever has mended what it tells of removes
-// the file ALARM.
+// Alarm returns the stored alarm, or "" if there is none. An operator clears it by removing the
+// file ALARM after fixing its cause.
+//
 // Errors: ErrDamaged, ErrForeignDir, ErrNewerFormat.
 func (d *Dir) Alarm() (string, error) {
 	text, err := d.Read(alarmName, alarmMagic)
@@ -241,7 +245,7 @@ func (d *Dir) Alarm() (string, error) {
 	return string(text), err
 }
 
-// SetAlarm keeps an alarm durably. What is longer than a header may hold is cut.
+// SetAlarm durably stores an alarm. Text that does not fit into a header is truncated.
 func (d *Dir) SetAlarm(text string) error {
 	return d.Write(alarmName, alarmMagic, []byte(text[:min(len(text), maxBodySize)]))
 }

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// Errors that callers tell apart. The errors returned wrap them and name the file, both values,
-// and what to do.
+// Sentinel errors for use with errors.Is. The errors that are returned wrap them, and name the
+// file, the actual and expected values, and what to do.
 var (
 	// ErrForeignDir says that a directory or a file in it belongs to another bank, shard or server.
 	ErrForeignDir = errors.New("data directory is foreign")
@@ -26,22 +26,25 @@ var (
 	ErrGone = errors.New("data directory is gone")
 	// ErrMembersSet says that the founding members are recorded already and differ.
 	ErrMembersSet = errors.New("founding members cannot be set")
-	// ErrKeyFile says that the key file is missing, unreadable, garbled or open to others.
+	// ErrKeyFile says that the key file is missing, unreadable, corrupt or accessible to other
+	// users.
 	ErrKeyFile = errors.New("key file is unusable")
-	// ErrNoKey says that there is no key file, and that no directory there belongs to a bank. It is an ErrKeyFile.
+	// ErrNoKey says that there is no key file, and that no data directory next to it belongs to a
+	// bank. It wraps ErrKeyFile.
 	ErrNoKey = fmt.Errorf("%w: it is missing", ErrKeyFile)
-	// ErrKeyLost says that a directory belongs to a bank whose key file is gone. It is an ErrKeyFile.
+	// ErrKeyLost says that a directory belongs to a bank whose key file is missing. It wraps
+	// ErrKeyFile.
 	ErrKeyLost = fmt.Errorf("%w: it is lost", ErrKeyFile)
 )
 
-// restoreHint is the next step after damage, for a replica that has peers.
+// restoreHint is the advice that follows a report of damage. It assumes that the replica has peers.
 const restoreHint = "keep the directory, and leave this server stopped; its cluster continues if a majority of its servers is healthy." +
 	" Either restore the whole directory from a copy made while the server was stopped, or replace the server:" +
 	" move the directory aside, start the server with a new one, and run raftbank replace with its number." +
 	" If a majority of the cluster is damaged, do not replace servers: see raftbank restore --help"
 
-// What returns the description of the damage that err wraps, without the advice that follows it,
-// for callers that give different advice. For any other error it returns the whole message.
+// DamageText returns the description of the damage that err wraps, without the advice that follows
+// it, for callers that give different advice. For any other error it returns the whole message.
 func What(err error) string {
 	var damage *damageError
 	if errors.As(err, &damage) {
@@ -64,8 +67,9 @@ func (e *damageError) Error() string { return e.what + ": " + restoreHint }
 
 func (e *damageError) Unwrap() error { return ErrDamaged }
 
-// ReadError is thrown, as a panic, by a read of the log, the history or the id index that failed or found damage, where raft
-// and the ledger have no use for an error. The process must end with it.
+// ReadError is the panic value for a failed access to the log, the history or the id index, in
+// places where Raft or the ledger cannot handle an error. The process must exit, unless Err is a
+// *store.HistoryDamage, which can be repaired.
 type ReadError struct{ Err error }
 
 // Error says what could not be read.
@@ -74,8 +78,8 @@ func (e *ReadError) Error() string { return e.Err.Error() }
 // Unwrap returns the cause.
 func (e *ReadError) Unwrap() error { return e.Err }
 
-// explained is a sentence for people that errors.Is recognises as its sentinel. Wrapping with
-// %w would repeat the sentinel's words in front of the sentence.
+// explained is an error with a message of its own that errors.Is matches with a sentinel. Wrapping
+// with %w would add the sentinel's text to the message.
 type explained struct {
 	text string
 	kind error
@@ -85,17 +89,19 @@ func (e *explained) Error() string { return e.text }
 
 func (e *explained) Unwrap() error { return e.kind }
 
-// Explain returns an error that says only the text, and is kind.
+// Explain returns an error that wraps kind, but whose message is only the formatted text.
 func Explain(kind error, format string, args ...any) error {
 	return &explained{kind: kind, text: fmt.Sprintf(format, args...)}
 }
 
-// Damaged returns the ErrDamaged of a file: "it" and the text say what is wrong.
+// Damaged returns an ErrDamaged for a file. The formatted text completes the sentence "FILE is
+// damaged: it ...".
 func Damaged(file, format string, args ...any) error {
 	return DamagedAt("%s is damaged: it %s", file, fmt.Sprintf(format, args...))
 }
 
-// DamagedAt is Damaged for a part of a file, with a sentence of its own.
+// DamagedAt is like Damaged, but the formatted text is the whole description. It suits damage to a
+// part of a file.
 func DamagedAt(format string, args ...any) error {
 	return &damageError{what: fmt.Sprintf(format, args...)}
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// TempSuffix ends the name of every file that is not complete. Open removes them.
+// TempSuffix ends the name of every incomplete file. Open removes such files from the data
+// directory.
 const TempSuffix = ".tmp"
 
 // maxSmallFile bounds the files that are read as a whole, in bytes.
@@ -17,7 +18,8 @@ const maxSmallFile = 64 << 10
 
 func isNotExist(err error) bool { return errors.Is(err, fs.ErrNotExist) }
 
-// readSmall reads a file, but for what is behind maxSmallFile and one more byte.
+// readSmall reads at most maxSmallFile+1 bytes of a file. The extra byte lets the caller detect a
+// file that is too large.
 func readSmall(fsys vfs.FS, name string) ([]byte, error) {
 	f, err := fsys.Open(name)
 	if err != nil {
@@ -30,7 +32,8 @@ func readSmall(fsys vfs.FS, name string) ([]byte, error) {
 	return raw, nil
 }
 
-// WriteAtomic puts a complete, durable file under name, or leaves what was there.
+// WriteAtomic durably creates or replaces the file name. After a crash or an error, the file has
+// either its old or its new content.
 func WriteAtomic(fsys vfs.FS, name string, data []byte) error {
 	tmp := name + TempSuffix
 	if err := writeNew(fsys, tmp, data); err != nil {
@@ -42,7 +45,7 @@ func WriteAtomic(fsys vfs.FS, name string, data []byte) error {
 	return SyncDir(fsys, fsys.PathDir(name))
 }
 
-// writeNew creates a file that only its owner can read, writes and syncs it.
+// writeNew creates a file that only its owner can read, and writes and syncs it.
 func writeNew(fsys vfs.FS, name string, data []byte) error {
 	f, err := fsys.Create(name, vfs.WriteCategoryUnspecified)
 	if err != nil {
@@ -60,7 +63,7 @@ func writeNew(fsys vfs.FS, name string, data []byte) error {
 	return nil
 }
 
-// SyncDir makes the names in a directory durable.
+// SyncDir syncs a directory, which makes the creation, renaming and removal of its files durable.
 func SyncDir(fsys vfs.FS, path string) error {
 	d, err := fsys.OpenDir(path)
 	if err != nil {
@@ -72,13 +75,14 @@ func SyncDir(fsys vfs.FS, path string) error {
 	return nil
 }
 
-// MakeDir creates path with its missing parents, and makes their names durable: also those that another
-// process made a moment ago and may not have synced.
+// MakeDir durably creates path and its missing parents. It syncs the entries of path and its parent
+// even if they exist, because another process may have just created them without syncing.
 func MakeDir(fsys vfs.FS, path string) error {
 	return makeDir(fsys, path, 2) // the data directory, and the one that holds all servers' directories
 }
 
-// makeDir is MakeDir. The names of the last few directories are synced in any case.
+// makeDir implements MakeDir. sync is the number of trailing path elements whose entries are synced
+// even if they exist.
 func makeDir(fsys vfs.FS, path string, sync int) error {
 	parent := fsys.PathDir(path)
 	if parent == path {
@@ -98,7 +102,7 @@ func makeDir(fsys vfs.FS, path string, sync int) error {
 	}
 	err := SyncDir(fsys, parent)
 	if isNotExist(err) || errors.Is(err, fs.ErrPermission) {
-		return nil // a parent that may be passed through but not read is somebody else's, and older than we are
+		return nil // a parent that is not readable belongs to another user, and is not new
 	}
 	return err
 }

@@ -8,18 +8,18 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// Identity says whose a data directory is.
+// Identity names the bank, shard and server that own a data directory.
 type Identity struct {
 	Bank        txn.BankID
 	Shard       shard.ID
 	Server      shard.ServerID
-	Incarnation uint32 // drawn with the directory, never 0
+	Incarnation uint32 // chosen at random when the directory is created; never 0
 }
 
 // formatVersion is the only format that this program writes and reads.
 const formatVersion = 1
 
-// A Magic is the first eight bytes of a file, and says its kind.
+// A Magic is the first eight bytes of a file, which identify its kind.
 type Magic string
 
 const (
@@ -32,16 +32,17 @@ const (
 const (
 	// IdentitySize is the size of an encoded Identity in bytes.
 	IdentitySize = 16 + 4 + 4 + 4
-	// headerFixedSize is magic, version, identity and the body's length.
+	// headerFixedSize is the size of the fields before the body: magic, version, identity and
+	// length.
 	headerFixedSize = 8 + 4 + IdentitySize + 4
-	// maxBodySize bounds what a header may claim.
+	// maxBodySize is the maximum length of a header's body.
 	maxBodySize = maxSmallFile - 1024
 )
 
-// castagnoli is the CRC32C table: constant, and computed once by the standard library.
+// castagnoli is the CRC32C table. It is never modified.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Checksum returns the CRC32C of b, which goes on from seed.
+// Checksum returns the CRC32C of b, continuing from the checksum seed.
 func Checksum(seed uint32, b []byte) uint32 { return crc32.Update(seed, castagnoli, b) }
 
 // AppendTo appends the identity in IdentitySize bytes, little endian.
@@ -60,7 +61,8 @@ func DecodeIdentity(b []byte) Identity {
 	}
 }
 
-// Seed starts the checksum of every block in a directory, so that a block of another one is never valid there.
+// Seed returns the initial value for the checksums of the directory's blocks. It ensures that a
+// block from another directory is never valid.
 func (id Identity) Seed() uint32 { return Checksum(0, id.AppendTo(nil)) }
 
 // appendHeader appends magic, version, identity, a small body and the checksum over all of it.
@@ -80,7 +82,8 @@ func decodeHeader(name string, raw []byte, magic Magic) (id Identity, body []byt
 	if len(raw) < headerFixedSize || Magic(raw[:8]) != magic {
 		return Identity{}, nil, Damaged(name, "does not start with %q", string(magic))
 	}
-	// The version is judged before the checksum: a newer format may keep its checksum elsewhere.
+	// Check the version before the checksum, because a newer format may store its checksum
+	// elsewhere.
 	version := binary.LittleEndian.Uint32(raw[8:])
 	if version > formatVersion {
 		return Identity{}, nil, Explain(ErrNewerFormat,

@@ -17,7 +17,8 @@ import (
 	"raftbank/internal/text/textenc"
 )
 
-// maxKeys bounds the keys of a file: an old and a new one while they are exchanged, and some room.
+// maxKeys is the maximum number of keys in a file. A key rotation needs two, and the rest is a
+// margin.
 const maxKeys = 16
 
 const keyFileComment = `# raftbank key file. Anyone who has it can act as a server of this bank: keep it secret,
@@ -30,12 +31,13 @@ const openComment = `
 open = true
 `
 
-// keyFileText is the file's form. Format comes first and alone tells a newer file.
+// keyFileText is the TOML structure of the key file. Format is decoded first and by itself, so that
+// a newer file is recognized whatever its other fields are.
 type keyFileText struct {
 	Format int    `toml:"format"`
 	Bank   string `toml:"bank"`
-	// Check is the start of a SHA-256 over bank and keys: a garbled or a missing key would otherwise
-	// show itself only in peers that refuse each other.
+	// Check is a prefix of the SHA-256 of the bank id and the keys. Without it, a corrupt or
+	// missing key would only show as peers that reject each other.
 	Check string    `toml:"check"`
 	Open  bool      `toml:"open"`
 	Keys  []keyText `toml:"key"`
@@ -54,7 +56,7 @@ func KeyFile(fsys vfs.FS, path, dataDir string) (*txn.KeyRing, error) {
 		return ring, err
 	}
 	owned := ownedDirs(fsys, path, dataDir)
-	// Perhaps another server made both between the two looks.
+	// Another server may have created the key file and its directory since the first read.
 	if ring, err = readKeyFile(fsys, path); !isNotExist(err) {
 		return ring, err
 	}
@@ -67,9 +69,9 @@ func KeyFile(fsys vfs.FS, path, dataDir string) (*txn.KeyRing, error) {
 		path, owned[0].path, owned[0].bankText())
 }
 
-// VerifyKeyFile returns as damage why a server of a bank could not start with the key file at path.
-// Other keys of that bank are no damage, because the file is replaced before a restart.
-// Errors: those of the disk that say nothing about the file.
+// VerifyKeyFile checks that a server of bank could start with the key file at path, and returns the
+// reason in damage if not. Different keys of the same bank are not damage, because a key rotation
+// replaces the file before the restart. err is an I/O error that says nothing about the file.
 func VerifyKeyFile(fsys vfs.FS, path string, bank txn.BankID) (damage, err error) {
 	const remedy = "copy it from another server of this bank"
 	_, err = readSmall(fsys, path)
@@ -88,7 +90,7 @@ func VerifyKeyFile(fsys vfs.FS, path string, bank txn.BankID) (damage, err error
 	return damage, nil
 }
 
-// ReplaceKeyFile puts other keys into the key file at path.
+// ReplaceKeyFile atomically replaces the key file at path with one that contains ring.
 func ReplaceKeyFile(fsys vfs.FS, path string, ring *txn.KeyRing) error {
 	return WriteAtomic(fsys, path, encodeKeyFile(ring))
 }
@@ -120,7 +122,7 @@ func keyCheck(ring *txn.KeyRing) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// readKeyFile returns an error that isNotExist if the file is missing.
+// readKeyFile reads and validates the key file. If it is missing, the error satisfies isNotExist.
 func readKeyFile(fsys vfs.FS, path string) (*txn.KeyRing, error) {
 	raw, err := readSmall(fsys, path)
 	if isNotExist(err) {

@@ -4,14 +4,14 @@ package datadir
 
 import "github.com/cockroachdb/pebble/v2/vfs"
 
-// keepPrivate does nothing where files have no such mode.
+// keepPrivate does nothing on systems without Unix permissions.
 func keepPrivate(vfs.File) error { return nil }
 
-// closeToOthers does nothing where directories have no such mode.
+// closeToOthers does nothing on systems without Unix permissions.
 func closeToOthers(vfs.FS, string) error { return nil }
 
-// checkPrivate accepts any file where files have no such mode.
+// checkPrivate accepts any file on systems without Unix permissions.
 func checkPrivate(vfs.FS, string) error { return nil }
 
-// fileNumber tells nothing where files have no number.
+// fileNumber returns 0, for unknown, on systems without inode numbers.
 func fileNumber(vfs.FileInfo) uint64 { return 0 }

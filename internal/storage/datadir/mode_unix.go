@@ -12,8 +12,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// keepPrivate makes a new file readable by its owner alone, before anything is in it. A file
-// that is not the operating system's has no mode.
+// keepPrivate makes a new file accessible only to its owner. It must be called before anything is
+// written. It does nothing for a file without a descriptor, such as an in-memory one.
 func keepPrivate(f vfs.File) error {
 	if f.Fd() == vfs.InvalidFd {
 		return nil
@@ -21,8 +21,8 @@ func keepPrivate(f vfs.File) error {
 	return syscall.Fchmod(int(f.Fd()), 0o600)
 }
 
-// closeToOthers lets nobody but its owner into a data directory, also one that an earlier version made. One that is another
-// user's stays as it is.
+// closeToOthers makes a data directory accessible only to its owner, even if an earlier version
+// created it with wider permissions. A directory that another user owns is left unchanged.
 func closeToOthers(fsys vfs.FS, path string) error {
 	d, err := fsys.OpenDir(path)
 	if err != nil {
@@ -73,7 +73,7 @@ func checkAccess(path string, mode fs.FileMode, owner uint32, ownGroup bool) err
 	return keyFileError(path, fmt.Sprintf("is accessible to other users (mode %#o)", mode), remedy)
 }
 
-// fileNumber tells a file from others on its file system; 0: unknown.
+// fileNumber returns a file's inode number, or 0 if it is unknown.
 func fileNumber(info vfs.FileInfo) uint64 {
 	if st, ok := info.Sys().(*syscall.Stat_t); ok {
 		return uint64(st.Ino)

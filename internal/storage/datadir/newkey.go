@@ -13,19 +13,21 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// NewKeyFile returns the content of the key file at path, and makes it, with a new bank drawn from random, if it is
-// missing: an open bank, or one that asks for tokens. Of several servers that do so at once one makes it, and all return
-// its content.
+// NewKeyFile returns the content of the key file at path. If the file is missing, NewKeyFile
+// creates it for a new bank, whose id and key it reads from random. open selects a bank that
+// requires no tokens. If several servers call it at once, exactly one creates the file, and all
+// return its content.
 //
-// It refuses if a directory there belongs to a bank already: that bank's key was lost, and a new one would not open it.
-// The key comes before any directory that belongs to its bank. So whoever sees such a directory sees the key too, unless
-// it is lost.
+// It refuses to create the file if dataDir or a directory next to path already belongs to a bank. A
+// key file is always created before the directories of its bank, so that bank's key must have been
+// lost, and a new bank could not use the directory.
+//
 // Errors: ErrKeyLost, ErrKeyFile, ErrNewerFormat.
 func NewKeyFile(fsys vfs.FS, path, dataDir string, open bool, random io.Reader) (ring *txn.KeyRing, made bool, err error) {
 	ring, err = readKeyFile(fsys, path)
 	if isNotExist(err) {
 		if len(ownedDirs(fsys, path, dataDir)) > 0 {
-			ring, err = KeyFile(fsys, path, dataDir) // made a moment ago, or lost
+			ring, err = KeyFile(fsys, path, dataDir) // another server has just created it, or it is lost
 		} else {
 			made, err = createKeyFile(fsys, path, &txn.KeyRing{Open: open}, random)
 			if err == nil {
@@ -36,12 +38,15 @@ func NewKeyFile(fsys vfs.FS, path, dataDir string, open bool, random io.Reader) 
 	if err != nil {
 		return nil, false, err
 	}
-	// The name may be another server's, made a moment ago: it must not vanish after we used it.
+	// Another server may have just created the file. Sync the directory, so that the file cannot
+	// vanish after this server has used it.
 	return ring, made, SyncDir(fsys, fsys.PathDir(path))
 }
 
-// RenewKeyFile makes a new key for the bank whose directories lie beside path, or at dataDir: every copy of its key file
-// is lost. No server may run on them.
+// RenewKeyFile creates a key file with a new key for an existing bank, after every copy of its key
+// file was lost. It takes the bank's id from the data directories next to path or at dataDir. No
+// server may be running on them.
+//
 // Errors: ErrKeyFile, ErrLocked, ErrForeignDir.
 func RenewKeyFile(fsys vfs.FS, path, dataDir string, random io.Reader) (ring *txn.KeyRing, err error) {
 	if _, err := fsys.Stat(path); !isNotExist(err) {
@@ -60,7 +65,7 @@ func RenewKeyFile(fsys vfs.FS, path, dataDir string, random io.Reader) (ring *tx
 		if err != nil {
 			return nil, err
 		}
-		defer lock.Close() // nothing is written under it
+		defer lock.Close() // the lock only keeps servers out; nothing is written there
 	}
 	if owned[0].bank == (txn.BankID{}) {
 		return nil, Damaged(fsys.PathJoin(owned[0].path, identityName), "does not identify its bank")
@@ -84,7 +89,8 @@ func (d ownedDir) bankText() string {
 	return "bank " + hex.EncodeToString(d.bank[:])
 }
 
-// ownedDirs returns dataDir, if it is not "" and belongs to a bank, and such directories beside the key file.
+// ownedDirs returns the data directories that belong to a bank, among dataDir (which may be "") and
+// the directories next to the key file.
 func ownedDirs(fsys vfs.FS, keyFile, dataDir string) (owned []ownedDir) {
 	parent := fsys.PathDir(keyFile)
 	names, _ := fsys.List(parent) // none if it is missing; a file cannot be made there either
@@ -104,7 +110,8 @@ func ownedDirs(fsys vfs.FS, keyFile, dataDir string) (owned []ownedDir) {
 	return owned
 }
 
-// owner reports whether path is a data directory that belongs to a bank. What cannot be read is somebody else's.
+// owner reports whether path is a data directory that belongs to a bank. A directory that cannot be
+// read is assumed to be another user's, and is ignored.
 func owner(fsys vfs.FS, path string) (ownedDir, bool) {
 	d := ownedDir{path: path}
 	name := fsys.PathJoin(path, identityName)
@@ -119,8 +126,9 @@ func owner(fsys vfs.FS, path string) (ownedDir, bool) {
 	return d, err == nil && proof != ""
 }
 
-// createKeyFile links a complete file to path, with a new key for the ring's bank; a zero one is drawn. A file that is there
-// already stays and is no error.
+// createKeyFile creates the key file with a new key for the ring's bank, or for a new random bank
+// id if that is zero. It hard-links a complete temporary file to path, which never replaces an
+// existing file. If one exists, made is false and there is no error.
 func createKeyFile(fsys vfs.FS, path string, ring *txn.KeyRing, random io.Reader) (made bool, err error) {
 	if err := MakeDir(fsys, fsys.PathDir(path)); err != nil {
 		return false, err
@@ -134,7 +142,7 @@ func createKeyFile(fsys vfs.FS, path string, ring *txn.KeyRing, random io.Reader
 		copy(ring.Bank[:], drawn[:16])
 	}
 	copy(ring.Keys[0].Secret[:], drawn[16:48])
-	// The name is drawn too: another server may be creating the same file.
+	// The temporary name is random too, because another server may be creating the same file.
 	tmp := path + "." + hex.EncodeToString(drawn[48:]) + TempSuffix
 	if err := writeNew(fsys, tmp, encodeKeyFile(ring)); err != nil {
 		return false, fmt.Errorf("create key file %s: %w", path, err)

@@ -7,16 +7,17 @@ import (
 // FS returns the file system that the directory is on.
 func (d *Dir) FS() vfs.FS { return d.fs }
 
-// Path returns where the directory is.
+// Path returns the directory's path.
 func (d *Dir) Path() string { return d.path }
 
 // File returns the path of a file in the directory.
 func (d *Dir) File(name string) string { return d.fs.PathJoin(d.path, name) }
 
-// Sync makes the names in the directory durable.
+// Sync syncs the directory itself; see SyncDir.
 func (d *Dir) Sync() error { return SyncDir(d.fs, d.path) }
 
-// Write puts a small file that bears the directory's identity under a name, complete and durable, or leaves what was there.
+// Write atomically and durably creates or replaces a small file, which consists of a header with
+// the directory's identity and the given body.
 func (d *Dir) Write(name string, magic Magic, body []byte) error {
 	d.small.mu.Lock()
 	defer d.small.mu.Unlock()
@@ -40,7 +41,7 @@ func (d *Dir) Read(name string, magic Magic) (body []byte, err error) {
 	return body, nil
 }
 
-// read is Read for a file of any identity.
+// read is like Read, but returns the file's identity instead of checking it.
 func (d *Dir) read(name string, magic Magic) (id Identity, body []byte, err error) {
 	return readHeaderFile(d.fs, d.File(name), magic)
 }
@@ -56,7 +57,8 @@ func readHeaderFile(fsys vfs.FS, name string, magic Magic) (id Identity, body []
 	return decodeHeader(name, raw, magic)
 }
 
-// Header returns what a file of the directory begins with: magic, version, identity, a small body, and their checksum.
+// Header returns the encoded header for a file of the directory: magic, version, identity, body and
+// checksum.
 func (d *Dir) Header(magic Magic, body []byte) []byte { return appendHeader(nil, magic, d.id, body) }
 
 // CheckHeader returns the body of the header at the start of a file of the directory. name is the file's path.
@@ -69,7 +71,8 @@ func (d *Dir) CheckHeader(name string, raw []byte, magic Magic) (body []byte, er
 	return body, d.Belongs(name, id)
 }
 
-// Belongs checks that a file in the directory was written for it.
+// Belongs returns ErrForeignDir unless id, which was read from the file name, is the directory's
+// identity.
 func (d *Dir) Belongs(name string, id Identity) error {
 	if id == d.id {
 		return nil
@@ -79,8 +82,8 @@ func (d *Dir) Belongs(name string, id Identity) error {
 		name, id.Server, id.Shard, id.Incarnation, d.id.Server, d.id.Shard, d.id.Incarnation)
 }
 
-// Whose returns whose data directory stands at a path.
-// Errors: it is none, or its identity cannot be read.
+// ReadIdentity returns the identity of the data directory at path, without locking it. It fails if
+// path is not a data directory or its identity cannot be read.
 func Whose(fsys vfs.FS, path string) (Identity, error) {
 	name := fsys.PathJoin(path, identityName)
 	raw, err := readSmall(fsys, name)

@@ -31,7 +31,8 @@ func (s *smallFiles) remember(name string, magic Magic, body []byte) {
 	s.copies[name] = smallFile{magic: magic, body: bytes.Clone(body), required: s.copies[name].required}
 }
 
-// Require says that it is damage if a small file that was read goes missing. Others may be removed.
+// Require makes it count as damage if the named small file, which has been read, goes missing.
+// Other small files may be removed.
 func (d *Dir) Require(name string) {
 	d.small.mu.Lock()
 	defer d.small.mu.Unlock()
@@ -77,8 +78,8 @@ func (d *Dir) verify(fsys vfs.FS, name string) error {
 	return d.Belongs(d.File(name), id)
 }
 
-// Rewrite writes one of DamagedFiles again from memory, unless it has been replaced or removed since.
-// It belongs to the goroutine that removes small files, or a removed one could come back.
+// Rewrite restores one of DamagedFiles from memory, unless it has been replaced or removed since.
+// It must be called on the goroutine that removes small files, or it could recreate a removed one.
 // Errors: ErrForeignDir, because another server's files are never overwritten; those of the disk.
 func (d *Dir) Rewrite(name string) error {
 	d.small.mu.Lock()

@@ -7,19 +7,22 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Watch notices when the names of files that a server has open lead nowhere, or to other files: the directory was removed,
-// renamed, replaced or unmounted. The process could go on writing then, but nothing of it would be there after its end.
-// One goroutine may use it; it need not be the one that owns the log.
+// Watch detects that a running server's files or data directory have been removed, renamed,
+// replaced or unmounted. The process could keep writing through its open descriptors, but the data
+// would be lost when it exits. A Watch is not safe for concurrent use, but need not be used by the
+// goroutine that owns the log.
 type Watch struct {
-	dir *Dir // of which it uses only what never changes
-	// seen has the number of the file that stood behind each name at the last look; 0: it is not known, or may change.
+	dir *Dir // only its immutable fields are used
+	// seen holds the inode number of each file at the last Check, or 0 if that is unknown or may
+	// change.
 	seen map[Watched]uint64
 }
 
-// Watched is the name of a file that a server counts on.
+// Watched describes a file that a server relies on.
 type Watched struct {
 	Name string
-	// Open files keep their number. Of others some file systems forget it, so only that they are there can be told.
+	// Open is true if the server keeps the file open, so that its inode number is stable. Some file
+	// systems renumber other files, so only their existence is checked.
 	Open bool
 	// Replaced counts how often the server itself has put another file under the name.
 	Replaced int
@@ -33,8 +36,9 @@ func (d *Dir) Watch() *Watch {
 	return w
 }
 
-// Look returns the first name that leads nowhere, or to another file than at the last look, or "". Files are what
-// Log.Files and Store.Files returned a moment ago: one that was given up since then may be among the lost.
+// Check returns the first name that no longer exists or that refers to a different file than at the
+// last Check, or "" if there is none. files should be recent results of Log.Files and Store.Files.
+// A file that the server itself has released since then may be reported too.
 func (w *Watch) Look(files []Watched) (lost string) {
 	last := w.seen
 	w.seen = map[Watched]uint64{}
@@ -46,8 +50,8 @@ func (w *Watch) Look(files []Watched) (lost string) {
 		}
 		w.seen[f] = number
 	}
-	// This file is replaced by the server itself, so its content counts. Damage is left to the scrub,
-	// which can repair it only while the server runs.
+	// The server replaces IDENTITY itself, so compare its content and not its inode. Damage is left
+	// to the scrub, which can repair it only while the server runs.
 	id, _, err := w.dir.read(identityName, identityMagic)
 	if isGone(err) || err == nil && id != w.dir.id {
 		return w.dir.File(identityName)
@@ -55,7 +59,8 @@ func (w *Watch) Look(files []Watched) (lost string) {
 	return ""
 }
 
-// file returns the number of the file behind a name. What cannot be looked at counts as there: writing will show what is wrong.
+// file returns the inode number of f, and whether it exists. If Stat fails for another reason, the
+// file counts as existing, because a write will reveal the problem.
 func (w *Watch) file(f Watched) (number uint64, there bool) {
 	info, err := w.dir.fs.Stat(f.Name)
 	if err != nil || !f.Open {
@@ -64,8 +69,8 @@ func (w *Watch) file(f Watched) (number uint64, there bool) {
 	return fileNumber(info), true
 }
 
-// Unlinked reports whether the name of an open file now leads nowhere, or to another file. It
-// returns false on file systems that do not number their files.
+// Unlinked reports whether the name of an open file no longer exists or refers to another file. It
+// returns false on file systems without inode numbers.
 func (d *Dir) Unlinked(name string, f vfs.File) bool {
 	open, err := f.Stat()
 	if err != nil || fileNumber(open) == 0 {
@@ -80,7 +85,7 @@ func (d *Dir) Unlinked(name string, f vfs.File) bool {
 
 func isGone(err error) bool { return isNotExist(err) || errors.Is(err, syscall.ENOTDIR) }
 
-// GoneError says that a name leads nowhere any more, or to another file.
+// GoneError returns the ErrGone for a name that no longer exists or refers to another file.
 func (d *Dir) GoneError(name string) error {
 	what := "file " + name
 	if name == d.path {
