@@ -15,7 +15,7 @@ const (
 	MaxRemembered = 128
 )
 
-// record is what outlives a restart.
+// record is the state of the scrub that survives a restart.
 type record struct {
 	Pass       int64             `json:"pass"`      // the newest that has begun
 	LastPass   int64             `json:"last_pass"` // the newest that is complete

@@ -31,8 +31,8 @@ type Scrubber struct {
 	file    file
 	record  record
 
-	wanted    int64 // the pass that Hurry has promised
-	hurry     int   // ticks of it that remain
+	wanted    int64 // the pass that Hurry has requested
+	hurry     int   // ticks of full speed that remain
 	wait      int   // ticks until the next step
 	stepping  bool
 	rechecked bool  // the damaged blocks of the record have been read since Open
@@ -107,7 +107,7 @@ func (s *Scrubber) budget() uint64 {
 	return min(s.options.BytesPerTick*stepTicks, hurriedBytes)
 }
 
-// Done takes a step that has run.
+// Done records the result of a step that has run.
 func (s *Scrubber) Done(step *Step) {
 	s.stepping = false
 	s.record = step.record
@@ -120,7 +120,7 @@ func (s *Scrubber) Done(step *Step) {
 		s.wait = retryTicks
 	case s.hurry > 0:
 		s.wait = int(step.bytes / hurriedBytes)
-	case s.options.BytesPerTick > 0: // a table is read whole, which a longer pause makes up for
+	case s.options.BytesPerTick > 0: // a table is read whole and may exceed the budget, so pause longer
 		s.wait = int(step.bytes / s.options.BytesPerTick)
 	}
 	if !s.underWay() {

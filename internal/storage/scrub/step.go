@@ -3,7 +3,7 @@ package scrub
 // A Source is stored data in numbered units, such as blocks or files. Its errors are failures to
 // read that say nothing about the data, such as a lack of file descriptors.
 type Source interface {
-	// Size returns a number above those of all units, and their total size.
+	// Size returns an exclusive upper bound on the unit numbers, and the total size of the units.
 	Size() (end, bytes uint64, err error)
 	// Verify reads units of a span from the disk, in order: about budget bytes, and at least one unit.
 	Verify(s Span, budget uint64) (Result, error)
@@ -15,10 +15,10 @@ type Span struct{ From, To uint64 }
 // Result is the outcome of Source.Verify.
 type Result struct {
 	Next      uint64   // the unit at which to continue
-	Bytes     uint64   // that were read
+	Bytes     uint64   // number of bytes read
 	Damage    string   // describes a damaged table; the history keeps its own list
-	Headers   int      // of history files, that were damaged and have been written again
-	Rewritten []string // whole files, likewise
+	Headers   int      // number of damaged history file headers that were rewritten
+	Rewritten []string // damaged files that were rewritten as a whole
 }
 
 // The sources of a server. Their numbers are in the saved record.
@@ -43,7 +43,7 @@ type Step struct {
 	file    file
 	record  record
 	nowNs   int64
-	pass    int64 // begins, if it is newer than the record's
+	pass    int64 // a new pass begins if this is newer than the record's
 	budget  uint64
 	recheck bool // the record's damaged blocks are still to be read
 
@@ -102,7 +102,8 @@ func (s *Step) read(from Sources) error {
 	return nil
 }
 
-// begin fixes what the new pass reads, so that it ends however fast the data grows.
+// begin records the range that the new pass will read, so that the pass ends however fast the data
+// grows.
 func (s *Step) begin(from Sources) error {
 	r := s.record
 	r.Pass = s.pass
