@@ -43,10 +43,10 @@ type fileServer struct {
 	Addr string `toml:"addr"`
 }
 
-// MaxDecimals is the most digits behind the point that a currency can have.
+// MaxDecimals is the largest number of decimal places that a currency can have.
 const MaxDecimals = shard.MaxDigits
 
-// Load reads and validates the file at path; "" stands for the compiled-in bank.
+// Load reads and validates the file at path. If path is "", it returns the built-in default bank.
 func Load(path string) (*shard.Topology, Storage, error) {
 	if path == "" {
 		return shard.DefaultTopology(), DefaultStorage(), nil
@@ -73,8 +73,8 @@ func read(path string) ([]byte, error) {
 	return data, nil
 }
 
-// Parse reads and validates a configuration; name stands for it in errors. Every problem is
-// reported, one line each, beginning with the name.
+// Parse parses and validates a configuration. The error has one line for each problem, up to
+// maxProblems, and each line begins with name.
 func Parse(data []byte, name string) (*shard.Topology, Storage, error) {
 	if len(data) > maxFileBytes {
 		return nil, Storage{}, fmt.Errorf("%s: file is too large: %d bytes, the limit is %d", name, len(data), maxFileBytes)
@@ -128,7 +128,7 @@ func (f *file) topology() (*shard.Topology, []shard.Split, []error) {
 		problems = append(problems, fmt.Errorf("currency: %w", err))
 	}
 	t.Currency = currency
-	if len(f.BankAccounts) > 0 { // an empty list is none
+	if len(f.BankAccounts) > 0 { // treat an empty list like a missing one
 		t.BankAccounts = f.BankAccounts
 	}
 	for _, code := range slices.Sorted(maps.Keys(f.Decimals)) {
@@ -187,7 +187,7 @@ func parseRange(s string) (shard.Range, error) {
 	return shard.Range{First: shard.Account(a), Last: shard.Account(b)}, nil
 }
 
-// syntaxError gives the reader's errors the form name:line: what.
+// syntaxError rewrites the TOML decoder's errors in the form "name:line: problem".
 func syntaxError(err error, name string, data []byte) error {
 	var missing *toml.StrictMissingError
 	if errors.As(err, &missing) {
@@ -202,13 +202,14 @@ func syntaxError(err error, name string, data []byte) error {
 	if errors.As(err, &decode) {
 		line, _ := decode.Position()
 		key, text := strings.Join(decode.Key(), "."), strings.TrimPrefix(decode.Error(), "toml: ")
-		// Text copied from a web page or a word processor has these, and the reader names only their first byte.
+		// Text copied from a web page or a word processor often has these characters, and the
+		// decoder's message shows only their first byte.
 		if all := strings.Split(string(data), "\n"); 0 < line && line <= len(all) {
 			if code, _, _ := strings.Cut(all[line-1], "#"); strings.ContainsAny(code, "\u00a0“”„‘’") {
 				return fmt.Errorf("%s:%d: the line contains a no-break space or typographic quotes; use plain spaces and \"", name, line)
 			}
 		}
-		// The reader speaks of Go types here.
+		// These messages of the decoder mention Go types, which mean nothing to an operator.
 		mistyped := strings.Contains(text, "cannot decode") || strings.Contains(text, "cannot be stored")
 		switch want := wanted[key]; {
 		case want != "" && mistyped:
@@ -223,7 +224,7 @@ func syntaxError(err error, name string, data []byte) error {
 	return fmt.Errorf("%s: %w", name, err)
 }
 
-// wanted says what a key's value must look like.
+// wanted describes the expected value of each key, for error messages.
 var wanted = map[string]string{
 	"opening_balance":     "a whole number of minor units, 0 or more",
 	"label":               `a string, for example "staging"`,
@@ -244,7 +245,7 @@ var wanted = map[string]string{
 	"cluster.server.addr": `a string of the form "host:port", for example "127.0.0.1:9001"`,
 }
 
-// lines takes a joined error apart.
+// lines splits the result of errors.Join into its errors.
 func lines(err error) []error {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		return slices.Clone(joined.Unwrap())

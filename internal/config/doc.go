@@ -1,7 +1,14 @@
-// Package config reads and writes the bank's configuration file: TOML that names the clusters,
-// their account ranges and servers, and the opening balance. What a file leaves out is as in the
-// compiled-in bank. Environment and flags are the business of package cli.
+// Package config reads and writes the bank's configuration file. The file is TOML, and lists the
+// clusters with their account ranges and servers, the opening balance and the storage limits.
+// Anything that it omits has the value of the built-in default bank. Package cli handles flags and
+// environment variables.
 //
-// Errors name the file, the line where the reader knows it, the field, and what is wanted; all
-// problems of a topology are reported at once. Read first: Parse.
+// An error names the file, the line if it is known, the field and the expected value. All problems
+// of a topology are reported together.
+//
+// Read first: Parse.
+//
+// # Where to find things
+//
+//   - Reloading addresses from the configuration file: Check in watch.go.
 package config

@@ -7,10 +7,11 @@ import (
 	"unicode/utf8"
 )
 
-// maxLabel is the most characters of a label. That many fit into the console's header on a phone.
+// maxLabel bounds a label's length in characters, so that it fits the console's header on a phone.
 const maxLabel = 32
 
-// CheckLabel reports whether a text can be a bank's label. The empty text means that there is none.
+// CheckLabel returns an error if label is not a valid label for a bank. An empty label is valid,
+// and means that the bank has none.
 func CheckLabel(label string) error {
 	unprintable := func(c rune) bool { return !unicode.IsPrint(c) || c == utf8.RuneError }
 	if utf8.RuneCountInString(label) > maxLabel || strings.ContainsFunc(label, unprintable) {

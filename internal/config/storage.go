@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Storage bounds what a server holds in memory and in its log. It is the table [storage] of the file.
+// Storage bounds a server's caches and the size of its log. It is the file's [storage] table.
 type Storage struct {
 	LogMemoryMiB     int64 `toml:"log_memory_mib"`
 	IndexWindow      int64 `toml:"index_window"`
@@ -17,22 +17,22 @@ type Storage struct {
 	MaxLogMiB        int64 `toml:"max_log_mib"`
 }
 
-// StorageField is one value of a Storage.
+// A StorageField describes one setting of a Storage.
 type StorageField struct {
 	Key      string // in the file
-	Flag     string // of the command server
+	Flag     string // of raftbank server
 	Value    *int64
 	Min, Max int64
 	Meaning  string
 }
 
-// DefaultStorage returns what counts where neither file nor flags say anything.
+// DefaultStorage returns the settings that apply unless the file or a flag overrides them.
 func DefaultStorage() Storage {
 	return Storage{LogMemoryMiB: 32, IndexWindow: 1 << 18, IndexMemoryMiB: 32, IndexFilterMiB: 128, HistoryMemoryMiB: 4,
 		LogSegmentMiB: 8, CheckpointMiB: 64, MaxLogMiB: 1024}
 }
 
-// Fields returns the values of s, which may be changed through them.
+// Fields returns the settings of s. Each Value points into s.
 func (s *Storage) Fields() []StorageField {
 	return []StorageField{
 		{"log_memory_mib", "log-memory", &s.LogMemoryMiB, 1, 1 << 16, "keep the newest `MIB` of log entries in memory"},
@@ -46,7 +46,7 @@ func (s *Storage) Fields() []StorageField {
 	}
 }
 
-// problems lists the values out of range, by their keys.
+// problems returns an error for each setting that is out of range.
 func (s *Storage) problems() (all []error) {
 	for _, f := range s.Fields() {
 		if err := f.Check(f.Key); err != nil {
@@ -56,7 +56,7 @@ func (s *Storage) problems() (all []error) {
 	return all
 }
 
-// Check says whether the value is in range; name stands for it in the error.
+// Check returns an error if the value is out of range. The error refers to the setting as name.
 func (f *StorageField) Check(name string) error {
 	if *f.Value < f.Min || *f.Value > f.Max {
 		return fmt.Errorf("%s is %d: must be between %d and %d", name, *f.Value, f.Min, f.Max)
@@ -64,7 +64,8 @@ func (f *StorageField) Check(name string) error {
 	return nil
 }
 
-// FormatStorage returns the table [storage] as TOML, with the values that are not the default; "" if there is none.
+// FormatStorage returns a [storage] table with the settings that differ from their defaults, or ""
+// if none does.
 func FormatStorage(s Storage) string {
 	var b strings.Builder
 	usual := DefaultStorage()

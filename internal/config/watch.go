@@ -17,17 +17,17 @@ import (
 // Watcher follows the servers' addresses in the configuration file of a running process. Nothing
 // else in the file takes effect before a restart.
 type Watcher struct {
-	// Addresses has the addresses in force, and may be read by any goroutine. A server that
+	// Addresses holds the current addresses, and may be read by any goroutine. A server that
 	// disappears from the file keeps its address.
 	Addresses atomic.Pointer[shard.Addresses]
 
 	path     string
 	founding *shard.Topology
-	seen     reading // at the last check
-	judged   bool    // seen has been applied or refused
+	seen     reading // the file at the last check
+	judged   bool    // seen has been applied or rejected
 }
 
-// reading is the content of the file, or why it cannot be read.
+// A reading is the content of the file, or the error from reading it.
 type reading struct {
 	data    []byte
 	failure string
@@ -44,12 +44,12 @@ func NewWatcher(path string, t *shard.Topology) *Watcher {
 	return w
 }
 
-// Check reads the file, and returns the servers whose address has changed, by id. New content counts
-// only once two checks in a row have seen it, because a file that is being overwritten can be valid
-// by chance. With force it counts at once.
+// Check reads the file, and returns the servers whose address has changed, sorted by id. New
+// content is applied only after two consecutive checks have seen it, because a file that is half
+// overwritten can happen to be valid. With force, it is applied at once.
 //
-// After an error the previous addresses stay in force. Each content is reported once, unless force
-// is set. Check must be called from one goroutine at a time.
+// After an error, the previous addresses stay in effect. The same content is reported only once,
+// unless force is set. Check must not be called concurrently.
 func (w *Watcher) Check(force bool) (moved []shard.Server, err error) {
 	var now reading
 	if now.data, err = read(w.path); err != nil {
@@ -74,7 +74,8 @@ func (w *Watcher) apply(data []byte) (moved []shard.Server, err error) {
 	}
 	old, listed := *w.Addresses.Load(), t.Addresses()
 	next := old.With(listed)
-	// The beginning of a file is a valid configuration of the default bank, on loopback.
+	// A truncated file can be a valid configuration of the default bank, whose servers are on
+	// loopback.
 	if !listsFoundingClusters(data) && !maps.Equal(old, old.With(t.Founding().WithoutAdded().Addresses())) {
 		return nil, fmt.Errorf("%s does not list the bank's clusters, so it seems to be incomplete", w.path)
 	}
@@ -92,7 +93,7 @@ func (w *Watcher) apply(data []byte) (moved []shard.Server, err error) {
 	return moved, nil
 }
 
-// listsFoundingClusters takes a file that Parse has accepted.
+// listsFoundingClusters reports whether a file that Parse has accepted lists a founding cluster.
 func listsFoundingClusters(data []byte) bool {
 	var f file
 	return toml.Unmarshal(data, &f) == nil && slices.ContainsFunc(f.Clusters, func(c fileCluster) bool { return c.Parent == 0 })

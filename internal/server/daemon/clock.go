@@ -21,10 +21,12 @@ type hostClock struct {
 	fs   vfs.FS
 	path string
 	boot string // identifies the machine's boot; "": unknown, and nothing is saved
-	// last is the previous look at Go's clocks, and monotonicNs the monotonic clock at that moment.
+	// last is the previous result of time.Now, and monotonicNs is the monotonic clock at that
+	// moment.
 	last        time.Time
 	monotonicNs int64
-	savedNs     int64
+	// savedNs is the offset that was last loaded or saved.
+	savedNs int64
 }
 
 func newHostClock(fs vfs.FS, path string) *hostClock {
@@ -35,8 +37,9 @@ func newHostClock(fs vfs.FS, path string) *hostClock {
 	return c
 }
 
-// read returns both clocks. Go's monotonic clock is cheap but stops while the machine is suspended,
-// so the system is asked whenever the two clocks have moved apart.
+// read returns the wall clock and the monotonic clock. Go's monotonic clock is cheap to read but
+// stops while the machine is suspended, so read asks the kernel for the time since boot whenever
+// the two clocks have advanced by different amounts.
 func (c *hostClock) read() eventloop.Reading {
 	now := time.Now()
 	passed := now.Sub(c.last)

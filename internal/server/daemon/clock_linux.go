@@ -14,7 +14,8 @@ func sinceBoot() (ns int64, ok bool) {
 	return t.Nano(), err == nil
 }
 
-// bootID returns a word that changes at each boot of the machine, or "" if it cannot be read.
+// bootID returns an identifier that changes at each boot of the machine, or "" if it cannot be
+// read.
 func bootID() string {
 	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	return strings.TrimSpace(string(id))

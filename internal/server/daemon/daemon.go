@@ -32,40 +32,44 @@ import (
 // tickInterval is the length of the replica's tick.
 const tickInterval = 50 * time.Millisecond
 
-// Options of a server.
+// Options configures a server.
 type Options struct {
 	Server   shard.ServerID
 	Topology *shard.Topology
 	// Addresses, if not nil, has the other servers' current addresses, which replace those of Topology.
 	Addresses *atomic.Pointer[shard.Addresses]
-	// DataDir is made if it is missing.
+	// DataDir is created if it does not exist.
 	DataDir string
-	// KeyFile must exist if it is given. Empty: bank.key beside DataDir, which a new bank on loopback makes for itself.
+	// KeyFile is the path of the bank's key file, which must exist. If it is empty, the server uses
+	// bank.key next to DataDir, and a new bank on loopback creates that file itself.
 	KeyFile string
-	// Listen is the interface to listen on, perhaps with a port. Empty: as the topology says.
+	// Listen is the host to listen on, optionally with a port. The default is the server's address
+	// in Topology.
 	Listen string
-	// AllowFaults lets clients cut this server's network (AdminFault).
+	// AllowFaults lets clients inject faults into this server's links (wire.AdminFault).
 	AllowFaults bool
-	// ForceBootstrap forms the group without the servers that do not answer.
+	// ForceBootstrap founds the cluster without waiting for servers that do not answer.
 	ForceBootstrap bool
 	// NoFounding lets a server with an empty directory join a cluster, but never found one.
 	NoFounding bool
 	// SpreadLeaders lets this server hand leadership to its cluster's preferred leader.
 	SpreadLeaders bool
-	// Replace lets a server with an empty directory wait until its group takes it as a new incarnation (raftbank replace).
-	// With any other directory it changes nothing.
+	// Replace lets a server with an empty directory wait until its cluster admits it as a new
+	// incarnation (raftbank replace). It has no effect if the directory has data.
 	Replace bool
 	Logger  *slog.Logger
-	// Requests gets the changing requests of clients, from when DataDir exists. May be nil.
+	// Requests logs the client requests that change the bank. It is not used before DataDir exists,
+	// and may be nil.
 	Requests *requestlog.Log
 	Storage  Storage
-	// SilentAfter is after how long without a word another server counts as away. Default 30 s.
+	// SilentAfter is how long another server may send nothing before it counts as down. The default
+	// is 30 s.
 	SilentAfter time.Duration
-	// Version of the program, for status.
+	// Version is the program's version, which the server reports in its status.
 	Version string
 	// Ready is called once the port is open, with its address. May be nil.
 	Ready func(addr string)
-	// Monitor lets others look at the running server. May be nil.
+	// Monitor exposes the server's metrics and readiness to other goroutines. May be nil.
 	Monitor *Monitor
 
 	// MaxPrepared is how many transfers may be prepared before this server, as leader, refuses
@@ -83,18 +87,19 @@ func (o *Options) preferredLeader(t *shard.Topology, id shard.ID) shard.ServerID
 	return raftgroup.PreferredLeader(t, id)
 }
 
-// Storage bounds what a server holds in memory, whatever the history's length, and its log on disk. Zero fields take the defaults.
+// Storage bounds a server's caches, however long its history is, and the size of its log on disk. A
+// zero field selects the default.
 type Storage struct {
-	LogBytes       int64 // of the newest log entries, for followers that are a little behind. Default 32 MiB
-	IndexWindow    int   // newest ids, of which up to twice as many are held, 90 bytes each in all. Default 262,144
-	IndexBytes     int64 // of blocks and filters of the id index that were read. Default 32 MiB
-	FilterBytes    int64 // at most, of the filter of scattered ids. Default 128 MiB
-	HistoryBytes   int64 // of blocks of history that were read. Default 4 MiB
-	SearchBytes    int64 // of the search index. Default 48 MiB
-	SegmentSize    int64 // of a file of the log. Default 8 MiB
-	CheckpointSize int64 // bytes of log from one checkpoint to the next. Default 64 MiB
-	// MaxLogSize is how many bytes of log are kept on disk for a server that is silent. One that was away for longer
-	// fetches a checkpoint. Default 1 GiB.
+	LogBytes       int64 // cache of the newest log entries, for lagging followers. Default 32 MiB
+	IndexWindow    int   // newest ids in memory; up to twice as many are kept, at 90 bytes each. Default 262,144
+	IndexBytes     int64 // cache of the id index's blocks and filters. Default 32 MiB
+	FilterBytes    int64 // largest size of the id filter. Default 128 MiB
+	HistoryBytes   int64 // cache of history blocks. Default 4 MiB
+	SearchBytes    int64 // memory of the search index. Default 48 MiB
+	SegmentSize    int64 // size of a log segment. Default 8 MiB
+	CheckpointSize int64 // bytes of log between two checkpoints. Default 64 MiB
+	// MaxLogSize is how many bytes of log are kept on disk for a server that is down. A server that
+	// falls further behind must fetch a checkpoint. Default 1 GiB.
 	MaxLogSize int64
 	// HistoryFileSize is the size of a new history's files. Default 64 MiB.
 	HistoryFileSize int64
@@ -110,29 +115,31 @@ type node struct {
 	authority *keys.Authority // nil: the bank is open
 	dir       *datadir.Dir
 	clock     *hostClock
-	listener  net.Listener // of a temporary server; nil: the server opens its port
+	listener  net.Listener // set by RunTemporary; if nil, the server opens its own port
 	net       *transport.Server
 	listening time.Time        // when the port was opened
-	addresses *shard.Addresses // that net was given last
+	addresses *shard.Addresses // the addresses that were last passed to net
 	front     *front
 	server    *eventloop.Server
 	search    indexFeed
-	diskBytes uint64 // of the data directory, when it was last measured
-	// contradicted says that the log has a split that the configuration contradicts.
+	diskBytes uint64 // size of the data directory at the last measurement
+	// contradicted is set once the server has reported that the configuration contradicts a logged
+	// split, so that it reports this only once.
 	contradicted bool
-	split        *serverapi.SplitStatus // as it was last logged
+	split        *serverapi.SplitStatus // the stage that logSplit last reported
 }
 
-// Run runs a server until ctx ends or something fails. At the end of ctx it hands over leadership
-// (bounded by 2 s) and returns nil. Any other return is an error that tells what to do; the
-// process must end then, and nothing that was acknowledged is lost.
+// Run runs a server until ctx ends or the server fails. When ctx ends, it spends up to 2 s on
+// transferring leadership and returns nil. After an error the process must exit. The error's text
+// advises the operator, and no acknowledged write is lost.
 func Run(ctx context.Context, o Options) error { return run(ctx, o, vfs.Default) }
 
 func run(ctx context.Context, o Options, fs vfs.FS) error {
 	return (&node{o: o}).run(ctx, fs, tickInterval)
 }
 
-// run runs the server. Its ticks have the length firstTicks until it leads, and tickInterval from then on.
+// run runs the server. The tick interval is firstTicks until the server first becomes leader, and
+// tickInterval after that.
 func (n *node) run(ctx context.Context, fs vfs.FS, firstTicks time.Duration) (err error) {
 	defer n.close()
 	if err := n.open(fs); err != nil {
@@ -150,7 +157,7 @@ func (n *node) run(ctx context.Context, fs vfs.FS, firstTicks time.Duration) (er
 	return l.run(ctx, ticker.C)
 }
 
-// serverOptions says what this process decides about the server's parts.
+// serverOptions builds the event loop's options from those of the process.
 func (n *node) serverOptions(ctx context.Context) eventloop.Options {
 	m := n.o.Storage
 	return eventloop.Options{
@@ -175,7 +182,7 @@ func (n *node) serverOptions(ctx context.Context) eventloop.Options {
 	}
 }
 
-// open takes what a server needs before it can talk: key, directory, port.
+// open reads the key file, opens the data directory and starts listening.
 func (n *node) open(fs vfs.FS) error {
 	var ok bool
 	if n.me, n.cluster, ok = n.o.Topology.Server(n.o.Server); !ok {
@@ -198,8 +205,10 @@ func (n *node) open(fs vfs.FS) error {
 	return n.listen(listen)
 }
 
-// readKeys reads the bank's key file. Servers that only this machine reaches share one directory, so the first of them
-// may make it. Others would each make their own: an operator makes it for them (Init).
+// readKeys reads the bank's key file. Servers that listen only on loopback share a machine and a
+// parent directory, so the first of them may create the file, for an open bank. Servers on
+// different machines would each create a different key, so there the operator must create it
+// (Init).
 func (n *node) readKeys(fs vfs.FS, listen string) (err error) {
 	host, _, err := net.SplitHostPort(listen)
 	if err != nil {
@@ -227,7 +236,8 @@ func (n *node) readKeys(fs vfs.FS, listen string) (err error) {
 	return nil
 }
 
-// listen opens the port and serves it.
+// listen opens the port and starts the transport. Requests are refused until the loop calls
+// front.open.
 func (n *node) listen(addr string) (err error) {
 	places, warning, err := clientPlaces(fileLimit())
 	if err != nil {
@@ -265,26 +275,28 @@ func (n *node) listenAddr() (string, error) {
 			host, port = h, p
 		}
 	} else if own, err := net.ResolveIPAddr("ip", host); err == nil && own.IP.IsLoopback() && !isLoopback(host) {
-		host = "" // many a machine knows its own name as 127.0.1.1, where the others do not reach it
+		// Many machines resolve their own name to 127.0.1.1, which other machines cannot reach, so
+		// listen on all interfaces.
+		host = ""
 	}
 	return net.JoinHostPort(host, port), nil
 }
 
-// isLoopback reports whether only this machine reaches the interface. A name that is not
-// "localhost" may mean anything.
+// isLoopback reports whether host is reachable only from this machine. Names other than "localhost"
+// count as reachable from outside, because they could resolve to any address.
 func isLoopback(host string) bool {
 	ip := net.ParseIP(host)
 	return host == "localhost" || (ip != nil && ip.IsLoopback())
 }
 
-// drawNumber draws any number.
 func drawNumber() uint64 {
 	var b [8]byte
 	rand.Read(b[:])
 	return binary.LittleEndian.Uint64(b[:])
 }
 
-// drawIncarnation draws a number for a new directory; 0 means none.
+// randomIncarnation returns an incarnation for a new data directory. It is never 0, which means
+// none.
 func drawIncarnation() uint32 {
 	for {
 		var b [4]byte
@@ -295,7 +307,8 @@ func drawIncarnation() uint32 {
 	}
 }
 
-// close ends everything that open started. Errors of closing tell nothing: what counts was synced.
+// close releases everything that run has opened. Errors are only logged, because all data that
+// matters has already been synced.
 func (n *node) close() {
 	if n.front != nil {
 		n.front.inbox.close()

@@ -7,7 +7,8 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// describe adds to a status what the replica does not know. The loop's goroutine calls it.
+// describe completes a status with what the replica does not know, such as the state of the
+// network, the disk and the process. It runs on the loop's goroutine.
 func (n *node) describe(s *serverapi.ServerStatus) {
 	n.explainWaiting(s.Split)
 	n.describeLinks(s)

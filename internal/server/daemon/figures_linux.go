@@ -8,7 +8,8 @@ import (
 	"syscall"
 )
 
-// fileLimit returns how many files this process may have open. Go has raised the soft limit to the hard one at its start.
+// fileLimit returns the process's limit on open files, or 0 if it is unknown. The Go runtime has
+// already raised the soft limit to the hard limit.
 func fileLimit() uint64 {
 	var r syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &r) != nil {
@@ -17,8 +18,9 @@ func fileLimit() uint64 {
 	return r.Cur
 }
 
-// processFigures adds what the kernel says of this process: CPU time in microseconds, resident memory
-// now, open files, sockets included, and bytes that it caused to be written to disks. What the kernel does not say is left out.
+// addProcessCounters adds the kernel's measurements of this process: CPU time in microseconds,
+// resident memory, open files including sockets, and bytes written to disk. It omits any that the
+// kernel does not provide.
 func processFigures(m map[string]uint64) {
 	var u syscall.Rusage
 	if syscall.Getrusage(syscall.RUSAGE_SELF, &u) == nil {
@@ -32,7 +34,7 @@ func processFigures(m map[string]uint64) {
 		}
 	}
 	if files, err := os.ReadDir("/proc/self/fd"); err == nil {
-		m["open_files"] = uint64(len(files)) - 1 // without the one that reads this
+		m["open_files"] = uint64(len(files)) - 1 // excluding the descriptor that ReadDir used
 	}
 	if b, err := os.ReadFile("/proc/self/io"); err == nil {
 		for line := range bytes.Lines(b) {

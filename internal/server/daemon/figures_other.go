@@ -2,8 +2,8 @@
 
 package daemon
 
-// processFigures adds nothing: only Linux is asked for a process's own figures.
+// addProcessCounters is implemented only on Linux.
 func processFigures(map[string]uint64) {}
 
-// fileLimit returns 0: how many files the process may have open is not known.
+// fileLimit returns 0, which means that the limit on open files is unknown.
 func fileLimit() uint64 { return 0 }

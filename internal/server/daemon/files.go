@@ -2,19 +2,21 @@ package daemon
 
 import "fmt"
 
-// MetricsConnections is how many connections a metrics port keeps open at most.
+// MetricsConnections bounds the open connections of a metrics port.
 const MetricsConnections = 32
 
 const (
-	// ownFiles are for everything but clients: 480 for log, history and indexes, links of peers and
-	// handshakes, and the rest for the metrics port.
+	// reservedFiles is the number of file descriptors that clients cannot use: 480 for the log, the
+	// history, the indexes, links to peers and handshakes, and the rest for the metrics port.
 	ownFiles = 480 + MetricsConnections
-	// mostClients is how many places clients have if the limit of open files allows it, leastClients what a server does not start without.
+	// A server allows maxClients client connections if the limit on open files permits. It refuses
+	// to start if it cannot allow minClients.
 	mostClients, leastClients = 1024, 32
 )
 
-// clientPlaces returns how many clients may be connected under a limit of open files; 0: no limit is known. warning, if not "", says
-// that the limit is low. Error: a server could run out of files, and would end in the midst of its work.
+// clientLimit returns how many clients may connect, given the limit on open files (0 if unknown).
+// It returns a warning if that is fewer than maxClients. If it is fewer than minClients it returns
+// an error, rather than let the server run out of descriptors and exit later.
 func clientPlaces(limit uint64) (places int, warning string, err error) {
 	const advice = "raise the limit, for example with ulimit -n 4096, or with LimitNOFILE=4096 in the systemd unit"
 	switch {

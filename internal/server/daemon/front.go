@@ -10,23 +10,24 @@ import (
 	"raftbank/internal/network/transport"
 )
 
-// network is what front needs of the transport.
+// network is the part of transport.Server that front uses.
 type network interface {
 	Send(es ...transport.Envelope)
 	SetFaults(transport.Faults) error
 	Addresses() shard.Addresses
 }
 
-// front takes what arrives on connections, on their own goroutines: it answers what needs no
-// replica and puts the rest into the inbox.
+// front is the server's transport.Handler, so it runs on the connections' goroutines. It answers
+// the requests that do not need the replica, and puts all other messages into the inbox.
 type front struct {
 	inbox *inbox
 	net   network
-	// closedText is why requests are refused; nil once the server takes input.
+	// closedText is the reason for refusing requests during startup. It is nil once open has been
+	// called.
 	closedText atomic.Pointer[string]
 }
 
-// newFront returns a front that refuses requests with text until open.
+// newFront returns a front that refuses requests, with text as the reason, until open is called.
 func newFront(net network, text string) *front {
 	f := &front{inbox: newInbox(), net: net}
 	f.closedText.Store(&text)
@@ -60,7 +61,7 @@ func (f *front) Client(conn uint64, token string, m wire.Message) {
 	f.net.Send(transport.Envelope{Conn: conn, Message: &reply})
 }
 
-// fault changes the faults of this server's transport.
+// fault handles a wire.AdminFault request, which replaces the faults that the transport injects.
 func (f *front) fault(m *wire.AdminRequest, reply *wire.Reply) {
 	reply.Status = wire.StatusBadRequest
 	var faults transport.Faults

@@ -10,35 +10,37 @@ import (
 	"raftbank/internal/support/quota"
 )
 
-// Bounds of the inbox, in bytes as estimated by wire.MemoryOf. Any single message fits an empty inbox.
+// Limits of the inbox, in bytes as estimated by wire.MemoryOf. Any single message fits an empty
+// inbox.
 const (
-	// clientInboxBytes is the quota of all clients, so one token holder can use half of it.
+	// clientInboxBytes is the quota that all clients share. One token holder can use half of it.
 	clientInboxBytes = 32 << 20
 	peerInboxBytes   = 64 << 20
-	// windowBytes is how much the loop takes from one connection at a time. The connection is not
-	// read while its window is full. A query counts as at least 1/windowQueries of the window.
+	// windowBytes bounds what one connection can add to the inbox in one turn. The connection is
+	// not read while its window is full. Each query counts as at least 1/windowQueries of the
+	// window, which also bounds the number of queries.
 	windowBytes   = 2 << 20
 	windowQueries = 64
 )
 
-// inbox holds what has arrived since the loop looked last.
+// An inbox collects the messages that arrive between two turns of the loop.
 type inbox struct {
-	// ready has a token while the inbox may hold something.
+	// ready has capacity 1, and is signalled whenever an item is added.
 	ready chan struct{}
 	// refused counts the requests that exceeded their quota.
 	refused atomic.Uint64
 
 	mu sync.Mutex
-	// space is signalled, under mu, when the inbox is emptied or closed; resumed when connections are no longer paused, or it is
-	// closed.
+	// Both conditions use mu. space is signalled when the inbox is emptied, and resumed when paused
+	// connections are resumed. close signals both.
 	space, resumed *sync.Cond
 	// guarded by mu
 	items     []eventloop.Input
-	spare     []eventloop.Input // what take returned last, to be used again
+	spare     []eventloop.Input // the slice that take returned last, kept for reuse
 	peerBytes int
 	clients   *quota.Quota
 	windows   map[uint64]int  // bytes by connection
-	paused    map[uint64]bool // connections that are not read before the next tick
+	paused    map[uint64]bool // connections whose queries wait for the next tick
 	closed    bool
 }
 
@@ -48,8 +50,8 @@ func newInbox() *inbox {
 	return b
 }
 
-// putClient adds a client's request. It waits while the connection is paused or its window is full,
-// and returns false if the token holder's quota is used up.
+// putClient adds a client's request. It blocks while the connection's window is full and, for a
+// query, while the connection is paused. It returns false if the token holder's quota is used up.
 func (b *inbox) putClient(conn uint64, token string, m wire.Message) bool {
 	bytes, query := min(wire.MemoryOf(m), clientInboxBytes), isQuery(m)
 	window := bytes
@@ -73,14 +75,16 @@ func (b *inbox) putClient(conn uint64, token string, m wire.Message) bool {
 	return true
 }
 
-// putClosed adds the end of a client's connection, which always fits: connections are bounded.
+// putClosed adds the notice that a client's connection has ended. It needs no limit, because the
+// number of connections is bounded.
 func (b *inbox) putClosed(conn uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.add(eventloop.Input{Conn: conn})
 }
 
-// putPeer adds a peer's message. While the inbox is full it waits, and with it the peer's link.
+// putPeer adds a peer's message. It blocks while the peers' share of the inbox is full, which stops
+// the reading of that peer's link.
 func (b *inbox) putPeer(from shard.ServerID, m wire.Message) {
 	cost := wire.MemoryOf(m)
 	b.mu.Lock()
@@ -103,7 +107,8 @@ func (b *inbox) add(in eventloop.Input) {
 	}
 }
 
-// take returns everything that is there. The slice is good until the next call.
+// take removes and returns all items, and resets the limits. The slice is valid until the next
+// call.
 func (b *inbox) take() []eventloop.Input {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -117,7 +122,7 @@ func (b *inbox) take() []eventloop.Input {
 	return out
 }
 
-// pause holds back the queries of connections until resume is called.
+// pause delays the queries of the given connections until resume is called.
 func (b *inbox) pause(conns []uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -126,7 +131,7 @@ func (b *inbox) pause(conns []uint64) {
 	}
 }
 
-// resume ends every pause.
+// resume resumes all paused connections.
 func (b *inbox) resume() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -136,7 +141,8 @@ func (b *inbox) resume() {
 	}
 }
 
-// isQuery reports whether a client's request moves no money.
+// isQuery reports whether a client's request is anything other than a transfer, a prepare or a
+// finish.
 func isQuery(m wire.Message) bool {
 	switch wire.TypeOf(m) {
 	case wire.TypeTransfer, wire.TypePrepare, wire.TypeFinish:
@@ -145,7 +151,7 @@ func isQuery(m wire.Message) bool {
 	return true
 }
 
-// close drops what comes from now on and lets nobody wait.
+// close unblocks all waiting goroutines, and makes the inbox drop further items.
 func (b *inbox) close() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -12,24 +12,26 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// keyFileName is the default key file's name, beside the data directory.
+// keyFileName is the name of the default key file, which is next to the data directory.
 const keyFileName = "bank.key"
 
-// KeyFileOf returns where the server of a data directory looks for the bank's key, unless it is told.
+// KeyFileOf returns the default path of the key file for a data directory.
 func KeyFileOf(dataDir string) string {
 	return filepath.Join(filepath.Dir(filepath.Clean(dataDir)), keyFileName)
 }
 
-// InitOptions say which key file to make.
+// InitOptions configures Init.
 type InitOptions struct {
 	KeyFile string
-	DataDir string // of a server of the bank, if it does not lie beside KeyFile; may be ""
-	// LostKey makes a new key for the bank whose data directories are there.
+	DataDir string // a data directory of the bank, needed only if it is not next to KeyFile
+	// LostKey creates a new key for an existing bank, whose data directories must be present.
 	LostKey bool
 }
 
-// Init makes the key file of a new bank, and returns the bank's id. A file that is there stays as it is.
-// Errors: datadir.ErrKeyFile, ErrKeyLost, ErrLocked, ErrForeignDir; those of the disk.
+// Init creates the key file of a new bank, and returns the bank's id. It never overwrites an
+// existing file.
+//
+// Errors: ErrHasKey, I/O errors, and datadir's ErrKeyFile, ErrKeyLost, ErrLocked and ErrForeignDir.
 func Init(o InitOptions) (bank string, err error) {
 	var ring *txn.KeyRing
 	made := true

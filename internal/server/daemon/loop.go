@@ -18,26 +18,28 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// saveTimeout bounds how long the end of a server waits for a checkpoint under way. It is lost then, and the one
-// before it counts.
+// saveTimeout bounds how long shutdown waits for a checkpoint that is being saved, and again for
+// running jobs. An unfinished checkpoint is discarded, and the previous one stays valid.
 const saveTimeout = 5 * time.Second
 
-// loop carries out the steps of a server's life. Its goroutine alone touches the server.
+// A loop executes the steps that eventloop.Server returns. Only the loop's goroutine may use
+// server.
 type loop struct {
-	node      *node
-	server    *eventloop.Server
-	watch     *watch          // nil until the server serves
-	saved     chan error      // results of checkpoints, capacity 1
-	saving    bool            // one is under way
-	worked    chan workResult // has room for every running job
-	working   int             // jobs whose results have not been taken
-	pace      scanPace
-	turns     turnTimer
-	stalls    stallWatch
-	busy      chan struct{} // closed
-	disk      vfs.DiskUsage // at the last look
+	node    *node
+	server  *eventloop.Server
+	watch   *watch          // nil while no replica is serving
+	saved   chan error      // capacity 1; receives the result of saving a checkpoint
+	saving  bool            // a checkpoint is being saved
+	worked  chan workResult // buffered for every job that can run at once
+	working int             // jobs whose results have not been received
+	pace    scanPace
+	turns   turnTimer
+	stalls  stallWatch
+	busy    chan struct{} // always closed; makes the select in wait non-blocking
+	disk    vfs.DiskUsage // from the latest check
+	// envelopes is a buffer that send reuses.
 	envelopes []transport.Envelope
-	hurried   *time.Ticker // ticks too fast, until this server leads; nil: ticks have their usual length
+	hurried   *time.Ticker // the ticker, while it runs faster than tickInterval; otherwise nil
 }
 
 func newLoop(n *node) *loop {
@@ -47,9 +49,9 @@ func newLoop(n *node) *loop {
 	return l
 }
 
-// run goes on until ctx has ended and leadership is handed over, or something fails. ticks is a
-// ticker's channel: it holds one tick at most, so that after a pause of the process the replica's
-// time goes on where it stood.
+// run executes steps until ctx has ended and leadership has been transferred, or until something
+// fails. ticks must be a ticker's channel, which drops missed ticks. After a pause of the process,
+// the replica's time therefore continues where it stopped.
 func (l *loop) run(ctx context.Context, ticks <-chan time.Time) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -113,19 +115,20 @@ func (l *loop) run(ctx context.Context, ticks <-chan time.Time) (err error) {
 
 // beginServing runs before a replica's first turn.
 func (l *loop) beginServing() error {
-	if l.watch != nil { // it is not the first replica of this process
+	if l.watch != nil { // the files and servers were checked for an earlier replica
 		return nil
 	}
 	n := l.node
 	l.watch = n.newWatch()
-	// A server that starts on a full disk must not be ready until the watch's first look.
+	// Measure the disk now. Otherwise a server that starts on a full disk would report that it is
+	// ready until the first periodic check.
 	l.disk, _ = n.dir.FS().GetDiskUsage(n.dir.Path())
 	l.server.Replica().Group.SetDisk(l.disk.AvailBytes, l.disk.TotalBytes)
 	return n.checkServers()
 }
 
-// wait waits until something has arrived, and hands over all that is there. While the server is busy it takes only
-// what is there already.
+// wait blocks until the next event, handles it, and passes the contents of the inbox to the server.
+// If busy is set, the server has more work to do, and wait does not block.
 func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) error {
 	var work <-chan struct{}
 	if busy {
@@ -188,7 +191,8 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 		}
 	case <-in.ready:
 		l.turns.begin(time.Now())
-		// Other connections that have something to read go first: one write to the log then covers theirs too.
+		// Let other connections with pending input run first, so that one write to the log covers
+		// their requests too.
 		runtime.Gosched()
 	case <-work:
 		l.turns.begin(time.Now())
@@ -197,7 +201,8 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 	return nil
 }
 
-// send logs an output's events and sends its messages.
+// send logs an output's events, applies its changes to the transport and the inbox, and sends its
+// messages.
 func (l *loop) send(out *replica.Output) {
 	for i := range out.Events {
 		e := &out.Events[i]
@@ -206,7 +211,7 @@ func (l *loop) send(out *replica.Output) {
 	if out.Revoked != nil {
 		l.node.net.Revoke(out.Revoked)
 	}
-	if out.Placement != nil { // before the sends: old clients must get no reply from after a split
+	if out.Placement != nil { // first, so that legacy clients get no reply from after a split
 		l.node.follow(out.Placement)
 	}
 	if len(out.Pause) > 0 {
@@ -224,8 +229,8 @@ func (l *loop) send(out *replica.Output) {
 	}
 }
 
-// waitForCheckpoint returns once no checkpoint is being saved: the files may be closed then. One that does not end,
-// since the disk has failed, is left to the end of the process.
+// waitForCheckpoint waits until no checkpoint is being saved, so that the files can be closed. It
+// gives up after saveTimeout, because a save on a failed disk may never return.
 func (l *loop) waitForCheckpoint() {
 	if !l.saving {
 		return
@@ -238,7 +243,7 @@ func (l *loop) waitForCheckpoint() {
 	}
 }
 
-// workResult is a job that has run. err is set if it could not read the history.
+// A workResult is a finished job. err is set if the job could not read the history.
 type workResult struct {
 	job *replica.Job
 	err error
@@ -256,7 +261,7 @@ func (l *loop) work(job *replica.Job) {
 	job.Run()
 }
 
-// waitForJobs is waitForCheckpoint for the running jobs.
+// waitForJobs waits for the running jobs, for at most saveTimeout.
 func (l *loop) waitForJobs() {
 	timer := time.NewTimer(saveTimeout)
 	defer timer.Stop()
@@ -269,7 +274,8 @@ func (l *loop) waitForJobs() {
 	}
 }
 
-// readFailure turns the panic of a failed read into the error with which the process ends.
+// readFailure adds to *err the error of a failed disk read, which the storage layer raises as a
+// panic. Any other panic value is raised again.
 func readFailure(v any, err *error) {
 	failure, ok := v.(*datadir.ReadError)
 	if !ok {

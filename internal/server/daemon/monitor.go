@@ -14,29 +14,30 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// lookTimeout is how long somebody who looks at a server waits for its loop. It answers at each tick.
+// snapshotTimeout is how long a Monitor waits for the loop, which normally answers at its next
+// tick.
 const lookTimeout = 2 * time.Second
 
-// Monitor shows a running server to other goroutines, and to Prometheus as a Collector. The loop answers when it is asked: nobody who does not
-// look costs anything.
+// A Monitor exposes a running server's state to other goroutines, and to Prometheus as a Collector.
+// The loop takes a snapshot only on request, so metrics that are not scraped cost almost nothing.
 type Monitor struct {
 	asked  chan chan *figures
 	writes prometheus.Histogram
 }
 
-// figures are what a server shows. They are a copy.
+// A snapshot is a copy of the server's state for metrics and readiness checks.
 type figures struct {
-	*replica.Figures // nil until the server takes part
+	*replica.Figures // nil while the server has no replica
 	server           shard.ServerID
-	disk             vfs.DiskUsage // zero: not known
-	written          uint64        // bytes of log
-	checkpoint       uint64        // index
+	disk             vfs.DiskUsage // zero if unknown
+	written          uint64        // bytes written to the log
+	checkpoint       uint64        // log index of the latest checkpoint
 	unindexed        uint64        // rows that the search index lacks
 	dataBytes        uint64
 	longestTurn      time.Duration
 	oldClients       int
 	learner          bool
-	stalled          string // the damage that the server waits for, or ""
+	stalled          string // describes the damage whose repair the server is waiting for, or is ""
 	ownAlarm         string
 	unreached        []transport.Unreached
 	storage          *serverapi.StorageStatus
@@ -51,7 +52,7 @@ func NewMonitor() *Monitor {
 	})}
 }
 
-// look asks the loop; nil: it does not answer.
+// requestSnapshot asks the loop for a snapshot. It returns nil after snapshotTimeout.
 func (m *Monitor) look() *figures {
 	answer, timeout := make(chan *figures, 1), time.After(lookTimeout)
 	select {
@@ -67,7 +68,8 @@ func (m *Monitor) look() *figures {
 	}
 }
 
-// tick answers those who ask. The loop's goroutine calls it.
+// tick answers the pending requests for a snapshot. It runs on the loop's goroutine, and m may be
+// nil.
 func (m *Monitor) tick(take func() *figures) {
 	for m != nil {
 		select {
@@ -79,15 +81,15 @@ func (m *Monitor) tick(take func() *figures) {
 	}
 }
 
-// wrote notes how long a write that was synced has taken.
+// wrote records the duration of a synced write to the log. m may be nil.
 func (m *Monitor) wrote(since time.Time) {
 	if m != nil {
 		m.writes.Observe(time.Since(since).Seconds())
 	}
 }
 
-// Ready returns nil if the server takes part in its cluster, has no alarm of its own and could be
-// restarted, or says why not.
+// Ready returns nil if the server is participating in its cluster, has no alarm of its own and
+// could be restarted safely. Otherwise the error gives the reason.
 func (m *Monitor) Ready() error {
 	f := m.look()
 	if err := f.serving(); err != nil {
@@ -118,7 +120,7 @@ func (f *figures) serving() error {
 	return nil
 }
 
-// figures returns what the server shows now.
+// snapshot copies the server's current state.
 func (l *loop) figures() *figures {
 	n := l.node
 	f := &figures{server: n.me.ID, disk: l.disk, dataBytes: n.diskBytes, oldClients: n.net.LegacyClients(), unreached: n.net.Unreached()}
@@ -138,7 +140,8 @@ func (l *loop) figures() *figures {
 	return f
 }
 
-// Describe implements prometheus.Collector. It tells nothing: what there is to show depends on the server's state.
+// Describe implements prometheus.Collector. It sends no descriptors, which makes this an unchecked
+// collector, because the set of metrics depends on the server's state.
 func (m *Monitor) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.
@@ -215,10 +218,10 @@ func (s sheet) transfers(ends []replica.Ends) {
 	}
 }
 
-// sheet is where metrics are written.
+// A metricSink sends metrics to a Prometheus collection.
 type sheet struct{ to chan<- prometheus.Metric }
 
-// gauge shows a value. labels alternate names and values.
+// gauge emits a gauge. labels alternates names and values.
 func (s sheet) gauge(name, help string, value float64, labels ...string) {
 	s.show(prometheus.GaugeValue, name, help, value, labels)
 }

@@ -7,8 +7,8 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// describeLinks adds to a status the peers that this server cannot reach. Whether such a peer is
-// down or cut off is for the client to judge, which hears from both.
+// describeLinks adds to a status the peers that this server cannot reach. Only the client, which
+// queries both servers, can decide whether such a peer is down or partitioned.
 func (n *node) describeLinks(s *serverapi.ServerStatus) {
 	s.UptimeMs = max(time.Since(n.listening).Milliseconds(), 1)
 	for _, u := range n.net.Unreached() {
@@ -30,7 +30,7 @@ func (n *node) followAddresses() {
 	}
 }
 
-// unreached shows the peers without a link.
+// unreached emits a metric for each peer whose link is down.
 func (s sheet) unreached(peers []transport.Unreached) {
 	for _, u := range peers {
 		s.gauge("peer_unreachable_seconds", "How long this server has been unable to connect to another, which may be down. Absent while it is connected.",

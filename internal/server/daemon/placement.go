@@ -9,10 +9,11 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// follow makes the transport follow the logged table and plan.
+// follow passes the logged placement table and split plan to the transport.
 //
-// A configuration that contradicts the table is an error, but it does not end the server. The file
-// may still have a plan that was cancelled, and nothing but addresses is taken from its splits.
+// If the configuration contradicts the table, follow logs an error but the server keeps running.
+// The file may still list a cancelled plan, and the server uses the file's splits only for their
+// addresses.
 func (n *node) follow(p *replica.Placement) {
 	n.net.SetPlacement(p.Table, p.Planned)
 	if f := n.server.Replica().Figures().Placement; !f.Learner {
@@ -51,8 +52,9 @@ func (n *node) logSplit(now *serverapi.SplitStatus, done []shard.Split) {
 	n.split = now
 }
 
-// isLearner reports whether the server belongs to a new cluster and has not applied its split. It
-// has no replica until the parent has taken it.
+// isLearner reports whether the server belongs to a new cluster and has not applied its split yet.
+// f is nil until the parent has added the server as a learner, because it has no replica before
+// that.
 func (n *node) isLearner(f *replica.Figures) bool {
 	if f != nil {
 		return f.Placement.Learner
@@ -61,7 +63,7 @@ func (n *node) isLearner(f *replica.Figures) bool {
 	return n.cluster.Parent != 0 && !member && !n.o.Replace
 }
 
-// placement shows the table and the split that the server's cluster is working on.
+// placement emits the metrics of the placement table and of a split in progress.
 func (s sheet) placement(f *replica.PlacementFigures) {
 	s.gauge("placement_version", "Version of the server's placement table. Each split raises it by 1.", float64(f.Version))
 	s.gauge("accounts", "Customer accounts in the cluster.", float64(f.Accounts))
@@ -77,7 +79,8 @@ func (s sheet) placement(f *replica.PlacementFigures) {
 		float64(percent)/100)
 }
 
-// explainWaiting says why the parent's leader does not hear from the servers of a plan.
+// explainWaiting adds a note to each planned server that the parent's leader is still waiting for,
+// with the likely cause.
 func (n *node) explainWaiting(s *serverapi.SplitStatus) {
 	if s == nil || s.Stage != serverapi.SplitCopying || shard.ID(s.Parent) != n.cluster.Shard {
 		return

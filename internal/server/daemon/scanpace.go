@@ -11,14 +11,15 @@ const (
 	quietAfter = time.Second
 )
 
-// scanPace makes the scans of reports leave processor time to payments, if there are any. It belongs
-// to the loop.
+// scanPace throttles the scans of reports while payments are being made, to leave CPU time for
+// them. Only the loop's goroutine uses it.
 type scanPace struct {
-	rows   uint64    // of the history, when the last job started
-	grewAt time.Time // when a job last found more of them
+	rows   uint64    // length of the history when the last job started
+	grewAt time.Time // when a job last found that the history had grown
 }
 
-// pauses returns the Archive.Pause for a job that starts now on a history with some rows.
+// pauses returns the Archive.Pause for a job that starts now, given the history's length in rows.
+// It returns nil if the job may run at full speed.
 func (p *scanPace) pauses(rows uint64) func() {
 	awake := time.Now()
 	if rows != p.rows {

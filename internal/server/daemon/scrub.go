@@ -10,8 +10,8 @@ import (
 	"raftbank/internal/storage/scrub"
 )
 
-// ScrubPace is how fast a server verifies its stored data. With the zero value it does so only for
-// check storage.
+// ScrubPace sets how fast a server verifies its stored data. With the zero value, it scrubs only on
+// request (raftbank check storage).
 type ScrubPace struct {
 	BytesPerSecond uint64
 	Pause          time.Duration // between two passes
@@ -31,7 +31,8 @@ func (n *node) verifyKeyFile() (damage, err error) {
 	return datadir.VerifyKeyFile(scrub.Uncached{FS: n.dir.FS()}, path, n.keys.Bank)
 }
 
-// storage also shows the damage of a server that has stopped serving because of it.
+// storage emits the metrics of damage, repairs and the scrub. They need no replica, so they are
+// also available when the server has stopped serving because of damage.
 func (s sheet) storage(v *serverapi.StorageStatus) {
 	s.gauge("history_repairing_blocks", "Damaged blocks of the history that the server is trying to fetch from another replica.", float64(v.RepairingBlocks))
 	s.gauge("history_lost_blocks", "Damaged blocks of the history of which no replica has an intact copy.", float64(v.LostBlocks))

@@ -19,10 +19,12 @@ const (
 	indexEveryTicks = 20
 )
 
-// indexFeed keeps the search index up to date through background jobs. It belongs to the loop.
+// indexFeed keeps the search index up to date through background jobs. Only the loop's goroutine
+// uses it.
 type indexFeed struct {
 	index *search.Index
-	// updating is the replica that has a job. A replica that is retired may drop it without notice.
+	// updating is the replica that is running an update job, or nil. It is not just a flag because
+	// a replica that is replaced may drop its job without calling back.
 	updating  *replica.Replica
 	idleTicks int
 }

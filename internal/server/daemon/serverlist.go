@@ -10,8 +10,9 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// ErrOtherServers says that the configuration lists other servers than a cluster has. Clients refuse
-// a server with such a configuration, so it must not get the chance to lead.
+// ErrOtherServers means that the configuration's list of a cluster's servers differs from the
+// actual one. Clients refuse a server with such a configuration, so it must exit before it can
+// become leader.
 var ErrOtherServers = errors.New("a cluster's servers cannot be changed in the configuration")
 
 func otherServers(c *shard.Cluster, source string, actual []shard.ServerID) error {
@@ -28,7 +29,8 @@ func serverIDs(servers []shard.Server) (ids []shard.ServerID) {
 	return ids
 }
 
-// checkServers compares the configured servers with the actual ones, before the server's first vote.
+// checkServers compares the configured servers with the actual ones. It runs before the server
+// casts its first Raft vote.
 func (n *node) checkServers() error {
 	if n.cluster.Parent == 0 {
 		founders, _ := n.dir.Members()
@@ -40,9 +42,10 @@ func (n *node) checkServers() error {
 	return n.checkWithPeers(serverIDs(n.cluster.Servers))
 }
 
-// checkMembers compares a founding cluster with the raft ids of its founders and voters. They may
-// lack added servers, and others only if the cluster was founded by force. The longer list is recorded,
-// so that the server refuses the earlier configuration from then on.
+// checkMembers compares the configured servers of a founding cluster with members, the Raft ids of
+// its founders and voters. The configuration may list more servers only if they are added servers,
+// or if the cluster was founded with --force-bootstrap. The longer list is then recorded in the
+// data directory, so that the server refuses the earlier configuration from then on.
 func (n *node) checkMembers(members []uint64) error {
 	var actual []shard.ServerID
 	for _, id := range members {
@@ -82,8 +85,9 @@ func (n *node) checkMembers(members []uint64) error {
 		"start this server once more with that flag", refusal, n.cluster.Shard)
 }
 
-// checkWithPeers covers the other founding clusters, whose servers the data directory does not
-// record. The configuration is wrong if a majority of the given servers has another.
+// checkWithPeers checks the server lists of all founding clusters, because the data directory
+// records only this cluster's. The configuration counts as wrong if a majority of the given servers
+// is configured with a different list.
 func (n *node) checkWithPeers(servers []shard.ServerID) error {
 	for _, c := range n.o.Topology.Founding().Clusters {
 		differing := 0
@@ -104,7 +108,8 @@ func (n *node) checkWithPeers(servers []shard.ServerID) error {
 	return nil
 }
 
-// checkSplit compares a cluster that comes from a split with that split, once it has been applied.
+// checkSplit compares the configured servers of a cluster that was created by a split with those in
+// the applied split.
 func (n *node) checkSplit(splits []shard.Split) error {
 	for _, s := range splits {
 		actual := serverIDs(s.Servers)

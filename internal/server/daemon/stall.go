@@ -7,8 +7,8 @@ import (
 	"raftbank/internal/server/raftgroup"
 )
 
-// stallWatch logs that the event loop has stalled while the stall lasts: a disk that hangs may never
-// let the loop report it. The zero value is not watching yet.
+// stallWatch logs a warning from a timer when the event loop stalls. The loop cannot report that
+// itself, because a hung disk may block it indefinitely. The first call of tick starts the timer.
 type stallWatch struct{ timer *time.Timer }
 
 // tick notes that the loop is running.

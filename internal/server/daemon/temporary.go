@@ -8,12 +8,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// hurriedTickInterval is the length of a temporary server's ticks until it leads.
+// fastTickInterval is the tick interval of a temporary server until it becomes leader.
 const hurriedTickInterval = 4 * time.Millisecond
 
-// RunTemporary is Run for the only server of a cluster in a throwaway bank. It keeps its files in fs,
-// serves on l, which it closes, and shortens the election timeout before its first term: it has no
-// rival to wait for.
+// RunTemporary is Run for the only server of a cluster in a temporary bank. It keeps its files in
+// fs, and serves on l, which it closes. It shortens the first election timeout, because there is no
+// other candidate to wait for.
 func RunTemporary(ctx context.Context, o Options, fs vfs.FS, l net.Listener) error {
 	defer l.Close() // in case the server fails before it serves
 	return (&node{o: o, listener: l}).run(ctx, fs, hurriedTickInterval)

@@ -24,23 +24,25 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// NewToken says which token to make.
+// TokenOptions describes the token that CreateToken creates.
 type NewToken struct {
 	KeyFile string
-	List    string // file with the list of tokens; "": next to the key file
+	List    string // path of the token list; the default is next to the key file
 	Name    string
 	Rights  []string
-	Owner   string        // whose accounts alone it is for; "": all
-	Age     time.Duration // how long it is good
+	Owner   string        // if set, restricts the token to this owner's accounts
+	Age     time.Duration // lifetime
 }
 
-// ErrUnlisted says that the list of tokens cannot be written.
+// ErrUnlisted means that the token list cannot be written.
 var ErrUnlisted = errors.New("cannot write the list of tokens")
 
-// CreateToken makes a token with the bank's key, and notes it in the list of tokens. If the list
-// has a future cutoff for its name, the token begins then.
-// Errors: ErrUnlisted, which comes with a valid token;
-// datadir.ErrKeyFile, ErrNoKey, ErrKeyLost; those of keys.Authority.Sign.
+// CreateToken signs a new token with the bank's key, and records it in the token list. If the list
+// has a cutoff for the token's name that is still in the future, the token becomes valid at that
+// time.
+//
+// Errors: ErrUnlisted, with which the token is still returned and valid; datadir's ErrKeyFile,
+// ErrNoKey and ErrKeyLost; and those of keys.Authority.Sign.
 func CreateToken(o NewToken) (text string, t keys.Token, err error) {
 	ring, err := datadir.KeyFile(vfs.Default, o.KeyFile, "")
 	if err != nil {
@@ -73,8 +75,10 @@ func CreateToken(o NewToken) (text string, t keys.Token, err error) {
 	return text, t, note(tokenList(o.KeyFile, o.List), TokenNote{Token: t, Key: ring.Keys[0].ID})
 }
 
-// ShortToken returns a token for one command that runs where the key file lies, which may do everything anyway.
-// Errors: datadir.ErrKeyFile, ErrNoKey, ErrKeyLost.
+// ShortToken signs a short-lived token for a command that can read the key file, and so already has
+// full access to the bank. It returns "" for an open bank.
+//
+// Errors: datadir's ErrKeyFile, ErrNoKey and ErrKeyLost.
 func ShortToken(keyFile, name string, rights keys.Rights) (string, error) {
 	ring, err := datadir.KeyFile(vfs.Default, keyFile, "")
 	if err != nil || ring.Open {
@@ -84,14 +88,14 @@ func ShortToken(keyFile, name string, rights keys.Rights) (string, error) {
 	return keys.New(ring).Sign(keys.Token{Name: name, ID: rand.Text(), Rights: rights, From: now, Until: now.Add(keys.CommandAge)})
 }
 
-// TokenNote is a line of the list of tokens.
+// A TokenNote is a line of the token list.
 type TokenNote struct {
 	keys.Token
-	Key     txn.KeyID `json:"key"`               // by which it was signed
-	Revoked bool      `json:"revoked,omitempty"` // a later line about the same token
+	Key     txn.KeyID `json:"key"`               // the key that signed the token
+	Revoked bool      `json:"revoked,omitempty"` // set in a later line, which overrides the first
 }
 
-// NoteRevoked notes that a token was revoked.
+// NoteRevoked records in the token list that a token was revoked.
 func NoteRevoked(keyFile, list string, t TokenNote) error {
 	t.Revoked = true
 	return note(tokenList(keyFile, list), t)
@@ -103,7 +107,8 @@ type cutoffNote struct {
 	Cutoff time.Time `json:"cutoff"`
 }
 
-// NoteCutoff notes that the tokens of a name are revoked if they begin before a cutoff.
+// NoteCutoff records in the token list that the tokens of a name are revoked if they begin before
+// cutoff.
 func NoteCutoff(keyFile, list, name string, cutoff time.Time) error {
 	return note(tokenList(keyFile, list), cutoffNote{Name: name, Cutoff: cutoff})
 }
@@ -120,7 +125,9 @@ func notedCutoff(list, name string) (cutoff time.Time) {
 	return cutoff
 }
 
-// Authority returns what the bank's key file is good for. Errors: datadir.ErrKeyFile, ErrNoKey, ErrKeyLost.
+// Authority reads a key file and derives the bank's keys from it.
+//
+// Errors: datadir's ErrKeyFile, ErrNoKey and ErrKeyLost.
 func Authority(keyFile string) (*keys.Authority, error) {
 	ring, err := datadir.KeyFile(vfs.Default, keyFile, "")
 	if err != nil {
@@ -129,7 +136,9 @@ func Authority(keyFile string) (*keys.Authority, error) {
 	return keys.New(ring), nil
 }
 
-// tokenList is where the tokens that were made with a key file are noted, without what proves them. Servers do not read it.
+// tokenList returns the path of the token list. The list records the contents of the tokens that
+// were created with a key file, but not their signatures, so it holds no credentials. Servers do
+// not read it.
 func tokenList(keyFile, list string) string { return cmp.Or(list, keyFile+".tokens") }
 
 func note(list string, t any) error {
@@ -148,8 +157,8 @@ func note(list string, t any) error {
 	return nil
 }
 
-// Tokens returns the tokens in a list (see NewToken.List), oldest first. Those of a key that the file has no more are marked as
-// revoked: nobody takes them.
+// Tokens returns the tokens in a list (see TokenOptions.List), oldest first. A token whose key is
+// no longer in the key file is marked as revoked, because servers reject it.
 func Tokens(keyFile, list string) ([]TokenNote, error) {
 	ring, err := datadir.KeyFile(vfs.Default, keyFile, "")
 	if err != nil {
@@ -181,17 +190,19 @@ func Tokens(keyFile, list string) ([]TokenNote, error) {
 	return all, nil
 }
 
-// KeyStep is a step of changing a bank's key. Between two of them every server takes the file as it is then.
+// A KeyStep is a step in the rotation of a bank's key. After each step, every server must be
+// restarted with the new key file.
 type KeyStep int
 
-// The steps. After the last one the file has one key again.
+// The steps of a rotation, in order. After the last one, the file has a single key again.
 const (
 	KeyAdded   KeyStep = 1 // a new key is accepted, the old one still signs
 	KeyUsed    KeyStep = 2 // the new key signs, the old one is still accepted
-	KeyDropped KeyStep = 3 // the old key is gone, and every token that was made with it
+	KeyDropped KeyStep = 3 // the old key is removed, which invalidates the tokens that it signed
 )
 
-// nextKeys returns the keys after the next step. draw fills a secret.
+// nextKeys returns the keys after the next step of a rotation. draw fills a secret with random
+// bytes.
 func nextKeys(old []txn.Key, draw func([]byte)) ([]txn.Key, KeyStep) {
 	newest := slices.MaxFunc(old, func(a, b txn.Key) int { return int(int64(a.ID) - int64(b.ID)) })
 	switch {
@@ -206,12 +217,14 @@ func nextKeys(old []txn.Key, draw func([]byte)) ([]txn.Key, KeyStep) {
 	return []txn.Key{newest}, KeyDropped
 }
 
-// ErrOtherKeys says that a running server has not taken the key file as it is.
+// ErrOtherKeys means that a running server has not loaded the current key file.
 var ErrOtherKeys = errors.New("is running with keys that differ from the key file")
 
-// ChangeKey takes the next step of changing the bank's key in a key file. It refuses while a running server has not taken the
-// file as it is: the others would turn that server away. silent are the servers that did not answer.
-// Errors: ErrOtherKeys, datadir.ErrKeyFile, ErrNoKey, ErrKeyLost; those of the disk.
+// ChangeKey applies the next step of a key rotation to a key file. It refuses if a running server
+// has not loaded the current file yet, because after another step its peers would reject that
+// server. silent lists the servers that did not answer.
+//
+// Errors: ErrOtherKeys, I/O errors, and datadir's ErrKeyFile, ErrNoKey and ErrKeyLost.
 func ChangeKey(ctx context.Context, keyFile string, t *shard.Topology) (step KeyStep, silent []shard.ServerID, err error) {
 	ring, err := datadir.KeyFile(vfs.Default, keyFile, "")
 	if err != nil {
@@ -228,7 +241,7 @@ func ChangeKey(ctx context.Context, keyFile string, t *shard.Topology) (step Key
 	return step, silent, datadir.ReplaceKeyFile(vfs.Default, keyFile, ring)
 }
 
-// compareKeys asks every server for the numbers of its keys.
+// compareKeys compares the ids of each server's keys with those in ring.
 func compareKeys(ctx context.Context, ring *txn.KeyRing, servers []shard.Server, token string) (silent []shard.ServerID, err error) {
 	errs := make([]error, len(servers))
 	var wg sync.WaitGroup

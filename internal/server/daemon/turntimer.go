@@ -5,8 +5,8 @@ import "time"
 // turnSeconds is how long a turn is remembered. It is twice the default interval of Prometheus.
 const turnSeconds = 120
 
-// turnTimer finds the longest recent turn of the event loop. Reading it resets nothing, so any number
-// of scrapers see the same value. It belongs to the loop.
+// turnTimer finds the longest recent turn of the event loop. Reading it resets nothing, so any
+// number of scrapers see the same value. Only the loop's goroutine uses it.
 type turnTimer struct {
 	origin  time.Time // of the first turn
 	began   time.Time // of the current one

@@ -8,36 +8,38 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// watchEveryTicks is how often a server looks whether its files are still there: twice a second.
+// watchEveryTicks is how often a server checks that its files still exist: twice a second.
 const watchEveryTicks = 10
 
-// measureEveryLooks is how often a look also measures the data directory.
+// measureEveryChecks is how often a check also measures the size of the data directory.
 const measureEveryLooks = 10
 
-// watch looks whether the names of the files that a server writes to still lead to them, and what is free of its disk. The looks are made on a goroutine of
-// their own: they may wait for the disk.
+// A watch periodically checks that the files that a server writes have not been deleted or
+// replaced, and measures the free disk space. Writes to a deleted file still succeed, so the server
+// would not notice otherwise. Each check runs on its own goroutine, because it may block on the
+// disk. The methods of a nil watch, except finish, do nothing.
 type watch struct {
-	files func() []datadir.Watched // that count now; called on the loop's goroutine
+	files func() []datadir.Watched // the files in use now; called on the loop's goroutine
 	look  func([]datadir.Watched) sight
-	gone  func(name string) error // the error of a lost one
+	gone  func(name string) error // returns the error for a lost file
 	ticks int
-	asked []datadir.Watched // of the look under way; nil: there is none
-	found chan sight        // capacity 1: its result
+	asked []datadir.Watched // the files of the running check; nil if none is running
+	found chan sight        // capacity 1; receives the result of the running check
 }
 
-// sight is what a look has found.
+// A checkResult is the result of one check of a watch.
 type sight struct {
-	lost string        // a name that leads nowhere; "": there is none
-	disk vfs.DiskUsage // zero: the system does not say
-	used uint64        // bytes in the data directory; 0: not measured this time
+	lost string        // a file that was deleted or replaced, or ""
+	disk vfs.DiskUsage // zero if unknown
+	used uint64        // size of the data directory; 0 if this check did not measure it
 }
 
 func (n *node) newWatch() *watch {
 	files := func() []datadir.Watched { return append(n.server.Log().Files(), n.server.Store().Files()...) }
 	w := n.dir.Watch()
-	w.Look(files()) // remembers which files they are; what is lost already, the next look finds
+	w.Look(files()) // records the files' identities; the next check reports any loss
 	n.diskBytes = treeSize(n.dir.FS(), n.dir.Path())
-	looks := 0 // they run one at a time
+	looks := 0 // needs no lock: checks run one at a time
 	look := func(files []datadir.Watched) (s sight) {
 		if looks++; looks%measureEveryLooks == 0 {
 			s.used = treeSize(n.dir.FS(), n.dir.Path())
@@ -65,7 +67,7 @@ func treeSize(fs vfs.FS, dir string) (bytes uint64) {
 	return bytes
 }
 
-// results returns the channel of what looks have found.
+// results returns the channel on which a check delivers its result.
 func (w *watch) results() <-chan sight {
 	if w == nil {
 		return nil
@@ -73,7 +75,7 @@ func (w *watch) results() <-chan sight {
 	return w.found
 }
 
-// tick begins a look if it is time for one.
+// tick starts a check if one is due.
 func (w *watch) tick() {
 	if w == nil || w.asked != nil {
 		return
@@ -86,7 +88,8 @@ func (w *watch) tick() {
 	go func() { w.found <- w.look(files) }()
 }
 
-// judge takes the result of a look. A file that the server has given up or replaced meanwhile is no loss.
+// finish ends the running check, and returns an error if it found a lost file. A file that the
+// server itself has removed or replaced since the check began does not count as lost.
 func (w *watch) judge(lost string) error {
 	i := slices.IndexFunc(w.asked, func(f datadir.Watched) bool { return f.Name == lost })
 	givenUp := i >= 0 && !slices.Contains(w.files(), w.asked[i])
