@@ -21,8 +21,8 @@ const tempSuffix = ".tmp"
 // String implements Store.
 func (d Dir) String() string { return string(d) }
 
-// Make creates the directory, which only its owner can read because it has customers' data. It
-// removes the drafts that interrupted backups have left.
+// Make creates the directory, readable only by its owner because it holds customers' data. It
+// removes drafts that interrupted backups have left behind.
 func (d Dir) Make() error {
 	if err := os.MkdirAll(string(d), 0o700); err != nil {
 		return err
@@ -33,7 +33,7 @@ func (d Dir) Make() error {
 			continue
 		}
 		name = pathOf(d, name)
-		if info, statErr := os.Stat(name); statErr == nil && time.Since(info.ModTime()) > time.Hour { // else another backup may be writing it
+		if info, statErr := os.Stat(name); statErr == nil && time.Since(info.ModTime()) > time.Hour { // a newer one may belong to a running backup
 			err = errors.Join(err, os.Remove(name))
 		}
 	}

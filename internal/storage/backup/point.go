@@ -23,13 +23,13 @@ const (
 // Point is one backup: the whole bank at an audit's cut.
 type Point struct {
 	Format   int       `json:"format"`
-	Raftbank string    `json:"raftbank"` // version that took it
+	Raftbank string    `json:"raftbank"` // the version that took the backup
 	Bank     string    `json:"bank"`     // id
-	Open     bool      `json:"open"`     // nobody needed a token
-	Time     time.Time `json:"time"`     // of the cut, by the clock of the one who took it
+	Open     bool      `json:"open"`     // the bank required no tokens
+	Time     time.Time `json:"time"`     // of the cut, by the clock of the machine that took the backup
 	Cut      uint32    `json:"cut"`      // the audit's number
 	Shards   []Shard   `json:"shards"`
-	// Configuration is the bank's, as the file that config writes.
+	// Configuration is the text of the bank's configuration file.
 	Configuration string `json:"configuration"`
 	// Decimals are the decimal places that the bank had recorded, by currency; nil: it kept no table yet.
 	Decimals map[string]int `json:"decimals,omitzero"`
@@ -40,7 +40,7 @@ type Shard struct {
 	Shard    int               `json:"shard"`
 	Rows     uint64            `json:"rows"` // of history, before the cut
 	Accounts uint64            `json:"accounts"`
-	Totals   []serverapi.Total `json:"totals"` // as the audit has proven them
+	Totals   []serverapi.Total `json:"totals"` // as the audit recorded them
 	// BookNs is the cluster's book time, at the cut or later. Backups by 0.2.0 lack it.
 	BookNs int64 `json:"book_time_ns,omitempty"`
 	// A cluster that came from a split has the first Inherited rows in common with the cluster Parent.
@@ -71,15 +71,15 @@ func (p *Point) Rows() (n uint64) {
 	return n
 }
 
-// timeLayout is that of a point's file name, which works on every system.
+// timeLayout formats the time in a point's file name. It has no colons, which Windows forbids.
 const timeLayout = "2006-01-02T15-04-05.000Z"
 
 const pointSuffix = ".json"
 
-// Name returns what people call the point by: its time.
+// Name returns the name by which users refer to the point, which is its time.
 func (p *Point) Name() string { return p.Time.UTC().Format(timeLayout) }
 
-// ErrNone says that a store has no backup.
+// ErrNone means that a store has no backup.
 var ErrNone = errors.New("no backup")
 
 // Times returns when the backups of a store were taken, in order. It reads only their names.
@@ -103,8 +103,11 @@ func Times(ctx context.Context, s Store) (times []time.Time, err error) {
 	return times, nil
 }
 
-// Points returns the backups of a store, the oldest first: by the number of the cut, for clocks are put back.
-// Errors: *DamagedPoint, with the intact points; ErrNone; a file that cannot be read; a newer format.
+// Points returns the backups of a store, oldest first. They are sorted by cut rather than by time,
+// because clocks can be set back.
+//
+// Errors: *DamagedPoint, with which the intact points are still returned; ErrNone; a file that
+// cannot be read or has a newer format.
 func Points(ctx context.Context, s Store) ([]Point, error) {
 	times, err := Times(ctx, s)
 	if err != nil {
@@ -192,7 +195,7 @@ func readPoint(ctx context.Context, store Store, name string) (p Point, err erro
 	return p, nil
 }
 
-// Add writes a point, whole and durable, and sets its format. Its rows must be there.
+// Add sets a point's format and writes it atomically and durably. Its rows must already be stored.
 func Add(ctx context.Context, store Store, p Point) error {
 	p.Format = formatFounding
 	if slices.ContainsFunc(p.Shards, func(s Shard) bool { return s.Inherited > 0 }) {

@@ -17,10 +17,10 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// rowSize is ledger.RowSize: the bytes of a row.
+// rowSize equals ledger.RowSize.
 const rowSize = 128
 
-// fileRows is how many rows a file has at most: 512 MiB before it is compressed.
+// fileRows bounds the rows in a file, to 512 MiB before compression.
 const fileRows = 4 << 20
 
 const (
@@ -31,7 +31,7 @@ const (
 	rowsPattern = "C%d-%012d-%012d" + rowsSuffix
 )
 
-// header is what the rows of a bank's shard begin with.
+// header returns the bytes that precede the rows in a file.
 func header(bank string, shard int, first uint64) ([]byte, error) {
 	id, err := hex.DecodeString(bank)
 	if err != nil || len(id) != 16 {
@@ -42,13 +42,13 @@ func header(bank string, shard int, first uint64) ([]byte, error) {
 	return binary.LittleEndian.AppendUint64(b, first), nil
 }
 
-// span is a file of rows: from first up to but without end.
+// A span is a file with the rows [first, end).
 type span struct {
 	name       string
 	first, end uint64
 }
 
-// Rows are the files of rows that a store had when they were listed. It is safe for concurrent use.
+// Rows is a listing of a store's files of rows. It is safe for concurrent use.
 type Rows struct {
 	store Store
 	// spans has each cluster's files in order. A file that another one covers is left out, so both
@@ -104,15 +104,17 @@ func (r *Rows) Have(cluster *Shard) uint64 {
 	return rows
 }
 
-// Range is rows of a cluster, from From up to but without To.
+// A Range is the rows [From, To) of a cluster.
 type Range struct {
 	Shard    int
 	From, To uint64
 }
 
-// Read passes rows of a point's cluster to each, some at a time, including those that the cluster
-// has inherited. each may change the bytes, but must not keep them.
-// Errors: a row is missing, or a file is damaged, of another bank or of a newer format; that of each.
+// Read calls each with successive batches of the wanted rows, including those that the cluster has
+// inherited. each may modify the bytes, but must not retain them.
+//
+// Errors: a row is missing; a file is damaged, belongs to another bank or has a newer format; those
+// of each.
 func (r *Rows) Read(ctx context.Context, p *Point, want Range, each func(raw []byte) error) error {
 	if s := p.Shard(want.Shard); want.From < s.Inherited {
 		if err := r.Read(ctx, p, Range{s.Parent, want.From, min(want.To, s.Inherited)}, each); err != nil {

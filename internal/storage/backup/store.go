@@ -56,7 +56,7 @@ func ReadFile(ctx context.Context, s Store, name string) ([]byte, error) {
 	return io.ReadAll(f)
 }
 
-// WriteFile writes a small file, whole and durable.
+// WriteFile writes a small file atomically and durably.
 func WriteFile(ctx context.Context, s Store, name string, data []byte) error {
 	f, err := s.Create(ctx)
 	if err != nil {

@@ -10,25 +10,26 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Writer adds rows of a cluster behind those that a store has.
+// A Writer writes consecutive rows of a cluster to a store, and starts a new file every fileRows
+// rows.
 type Writer struct {
 	store       Store
 	bank        string
 	shard       int
-	first, next uint64 // of the file that is being written, and of what comes next
+	first, next uint64 // row numbers: the first of the current file, and the next to be written
 	file        Draft
 	buffer      *bufio.Writer
 	zstd        *zstd.Encoder
-	// Bytes is what has been written to the store.
+	// Bytes counts the compressed bytes written to the store.
 	Bytes int64
 }
 
-// NewWriter returns a writer whose first row has that number.
+// NewWriter returns a writer that starts at row number first.
 func NewWriter(store Store, bank string, shard int, first uint64) *Writer {
 	return &Writer{store: store, bank: bank, shard: shard, first: first, next: first}
 }
 
-// Write takes whole rows.
+// Write appends rows. len(raw) must be a multiple of the row size.
 func (w *Writer) Write(ctx context.Context, raw []byte) error {
 	for len(raw) > 0 {
 		if w.file == nil {

@@ -104,7 +104,8 @@ func (w withoutLock) ReadDir(name string) (kept []fs.DirEntry, err error) {
 // lockName is the file that a running server has locked.
 const lockName = "LOCK"
 
-// catchReadError is deferred: it turns the panic of a failed read into an error.
+// catchReadError stores in *err the error of a failed read, which is raised as a panic. It must be
+// deferred.
 func catchReadError(err *error) {
 	v := recover()
 	if failure, ok := v.(*datadir.ReadError); ok {

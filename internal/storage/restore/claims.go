@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/text/iso4217"
 )
 
-// This file checks what a backup's JSON file claims and a replay does not prove.
+// This file checks the values in a backup's JSON file that replaying the rows does not verify.
 
 // BookTimeChoice says what a restore does with a book time that is far ahead of its backup. With
 // the zero value, it refuses.
@@ -27,11 +27,12 @@ const (
 const (
 	// bookTimeLead is how far a book time may be past both the backup and its newest row.
 	bookTimeLead = 24 * time.Hour
-	// maxCut leaves a restored bank audit numbers for nine years of one backup a second.
+	// maxCut leaves a restored bank enough audit numbers for nine years of one backup a second.
 	maxCut = 4_000_000_000
 )
 
-// checkClaims refuses what no honest backup has. It follows the replay of the rows.
+// checkClaims rejects values that no honest backup has. It must run after the rows have been
+// replayed.
 func (b *books) checkClaims(replays []*ledger.Replay) error {
 	p := b.point
 	if p.Cut > maxCut {
@@ -51,7 +52,8 @@ func (b *books) checkClaims(replays []*ledger.Replay) error {
 	return nil
 }
 
-// doubtfulClaims returns what is unlikely in an honest backup. It follows work.
+// doubtfulClaims returns warnings about values that are unlikely in an honest backup. It must run
+// after verify.
 func (b *books) doubtfulClaims(now time.Time) (list []Warning) {
 	if problem := b.bookTimeProblem(now); problem != "" {
 		list = append(list, Warning{Kind: BookTimeAhead, Message: problem})

@@ -11,11 +11,12 @@ import (
 // commit is a transfer that one cluster has committed.
 type commit struct {
 	op ledger.Operation // without text; valid until the function that receives it returns
-	// route is by the backup's placement table, whichever table the transfer was made under. A new
-	// cluster inherits its parent's rows, so each cluster of the route has the commit in its history.
+	// route follows the backup's placement table, even if the transfer was made under an earlier
+	// one. A new cluster inherits its parent's rows, so each cluster of the route has the commit in
+	// its history.
 	route ledger.Routing
 	shard shard.ID
-	row   uint64 // the length of the history, if an ending commits it
+	row   uint64 // position of the first row, or the history's length if an ending commits it
 }
 
 // operations reads a cluster's history, and passes on the rows of one operation at a time.
@@ -53,8 +54,8 @@ func (b *books) operations(s *backup.Shard, each func(rows []ledger.Row) error) 
 	return nil
 }
 
-// commitFilter passes on the commits of one cluster in which it takes part. That leaves out what
-// only concerns accounts on the other side of a split.
+// A commitFilter passes on the commits in a cluster's history in which that cluster is a
+// participant. It omits inherited commits that concern only accounts on the other side of a split.
 type commitFilter struct {
 	table shard.Map
 	each  func(*commit)
@@ -65,7 +66,7 @@ func (b *books) filter(s *backup.Shard, each func(*commit)) *commitFilter {
 	return &commitFilter{table: b.topology.Map(), each: each, next: commit{shard: shard.ID(s.Shard)}}
 }
 
-// rows takes the rows of any operation.
+// rows passes on an operation if its rows are those of a commit.
 func (f *commitFilter) rows(rows []ledger.Row) {
 	r := &rows[0]
 	if r.State != ledger.Committed || r.Kind != ledger.RowIntra && r.Kind != ledger.RowCommit {
@@ -78,7 +79,7 @@ func (f *commitFilter) rows(rows []ledger.Row) {
 	f.pass(op, r.Position)
 }
 
-// ended takes the operations that the cluster's endings commit.
+// ended passes on the operations that the cluster's endings commit.
 func (f *commitFilter) ended(ops []ledger.Operation, rows uint64) {
 	for _, op := range ops {
 		f.pass(append(f.next.op[:0], op...), rows)
@@ -93,8 +94,8 @@ func (f *commitFilter) pass(op ledger.Operation, row uint64) {
 	}
 }
 
-// commits reads all that a cluster has committed, including its endings. The histories must have been
-// replayed.
+// commits calls each for every commit of a cluster, including those of its endings. It must run
+// after checkSides has set ended.
 func (b *books) commits(s *backup.Shard, each func(*commit)) error {
 	f := b.filter(s, each)
 	if err := b.operations(s, func(rows []ledger.Row) error { f.rows(rows); return nil }); err != nil {

@@ -1,13 +1,17 @@
-// Package restore verifies a backup and creates a new bank from it.
+// Package restore verifies a backup and creates a new bank from it. It can also create a bank from
+// surviving data directories (survivors.go), or from a bank of raftbank 0.1 (migrate.go).
 //
-// Everything rests on ledger.Replay: each balance is worked out from every row that led to it, and compared with what an audit has proven. What was
-// only prepared when the backup was taken ends by the rule of ledger.Endings, which looks at all clusters. The history keeps its positions and times,
-// so statements go on, and an id that was used is still known. The new bank records the old one as
-// its ancestor, so event positions go on too.
+// All of these use ledger.Replay, which recomputes every balance from the rows of the history. For
+// a backup, the totals are then compared with those that its audit recorded. Transfers that were
+// still prepared are committed or aborted by ledger.Endings, which considers the votes of all
+// clusters.
 //
-// The writer of a backup is not trusted: each transfer must be committed on all of its clusters or on
-// none (onesided.go). Inspect also lists what is suspicious but can be honest (warnings.go), from
-// facts that the replay writes to temporary files (spill.go).
+// Rows keep their positions and times, so statements continue and used ids are still recognized.
+// The new bank records the old one as its ancestor, so positions in the event feed stay valid too.
+//
+// The writer of a backup is not trusted: each transfer must be committed on all of its clusters or
+// on none (onesided.go). Inspect also lists what is suspicious but possible in an honest backup
+// (warnings.go), using facts that the replay writes to temporary files (spill.go).
 //
 // Read first: Verify, then Restore.
 package restore

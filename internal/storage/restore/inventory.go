@@ -14,7 +14,8 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// inventory is what was found in the surviving data directories. It chooses each cluster's history.
+// An inventory records what was found in the surviving data directories, and chooses each cluster's
+// history.
 type inventory struct {
 	bank     [16]byte
 	best     map[shard.ID]*member    // the one with the most up-to-date log
@@ -25,7 +26,7 @@ type inventory struct {
 	leftOut  []error
 }
 
-// knowledge is an entry of a cluster's log that a directory knows to be committed.
+// A committedEntry is an entry of a cluster's log that some directory knows to be committed.
 type knowledge struct {
 	path  string
 	shard shard.ID
@@ -41,7 +42,8 @@ func (in *inventory) members() (all []*member) {
 	return all
 }
 
-// read opens the directories. Parents come before their children, whose lineage they may reveal.
+// read opens the directories. It opens parents before their children, because a parent's log may
+// have a split that the configuration lacks, and that is needed to open the child.
 func (in *inventory) read(paths []string, t *shard.Topology) error {
 	ids := map[string]datadir.Identity{}
 	for _, path := range paths {
@@ -83,8 +85,8 @@ func (in *inventory) read(paths []string, t *shard.Topology) error {
 	return repairAcrossSplits(in.members(), table)
 }
 
-// openReplicas opens the directories of one cluster, and repairs them from each other. A member
-// with a failure is to be left out.
+// openReplicas opens the directories of one cluster, and repairs them from each other. The caller
+// must leave out any member whose failure is set.
 func (in *inventory) openReplicas(paths []string, ids map[string]datadir.Identity, table shard.Map) (_ []*member, err error) {
 	var replicas []*member
 	defer func() {
@@ -144,7 +146,8 @@ func (in *inventory) leaveOutForkedParent(child *member, table shard.Map) {
 	_ = parent.close() // it was only read
 }
 
-// keep notes what a member knows, and closes it or the one that it outdoes.
+// keep records the committed entries that m knows. Of m and its cluster's best member so far, it
+// keeps the more up-to-date one and closes the other.
 func (in *inventory) keep(m *member, id datadir.Identity) {
 	in.given[id.Server] = true
 	if m.log.Doubt().Term != 0 {
@@ -183,7 +186,7 @@ func (in *inventory) topology(configured *shard.Topology) (*shard.Topology, erro
 	return t.At(version), nil
 }
 
-// history returns the longest history of a cluster that any directory has.
+// history returns the most up-to-date history of a cluster that any directory has.
 func (in *inventory) history(t *shard.Topology, c *shard.Cluster) (best history, err error) {
 	if in.best[c.Shard] == nil && !in.unusable[c.Shard] && !in.handingOver(c) {
 		return best, fmt.Errorf("no usable data directory for %s: at least one of its servers (%s) must have survived. If none has, restore from a backup%s", c.Shard, serversOf(c), why(in.leftOut))
@@ -193,7 +196,10 @@ func (in *inventory) history(t *shard.Topology, c *shard.Cluster) (best history,
 			best = h
 		}
 	}
-	for _, k := range in.known { // else a majority that was put back, and has elected since, would win over what it had forgotten
+	// The chosen history must have every entry that is known to be committed. Otherwise a majority
+	// that was restored from old copies, and has held an election since, would win with its later
+	// term although it lacks committed entries.
+	for _, k := range in.known {
 		if k.shard == c.Shard && !best.has(k.entry) {
 			return best, fmt.Errorf("%s records entry %d of %s as committed, but %s lacks it despite having a later term: one of them was restored from an "+
 				"older copy. Specify only one of the two; anything that only the other one contains will be lost", k.path, k.entry.Index, k.shard, best.member.path)
@@ -219,8 +225,9 @@ type history struct {
 	end    ledger.EntryID // the last entry of that part
 }
 
-// historyIn returns what a member has of a cluster's history: all its rows, or those up to the split
-// at which the two clusters parted. It is the zero history if they never had a row in common.
+// historyIn returns the part of a member's history that also belongs to the cluster id: all its
+// rows, or those up to the split that separated the two clusters. It returns the zero history if
+// they never shared a row.
 func historyIn(m *member, id shard.ID, table shard.Map) history {
 	own, wanted := ledger.Lineage(table, m.state.Shard()), ledger.Lineage(table, id)
 	if own[0] != wanted[0] {
@@ -242,13 +249,15 @@ func historyIn(m *member, id shard.ID, table shard.Map) history {
 // own reports whether the history comes from a directory of the cluster itself.
 func (h history) own() bool { return h.State.Shard() == h.Shard }
 
-// outdoes compares by the rule of elections. If both end at one entry, the cluster's own counts.
+// supersedes reports whether h is more up to date than other, by Raft's election rule. If both end
+// at the same entry, the cluster's own history wins.
 func (h history) outdoes(other history) bool {
 	order := cmp.Or(cmp.Compare(h.end.Term, other.end.Term), cmp.Compare(h.end.Index, other.end.Index))
 	return order > 0 || order == 0 && h.own()
 }
 
-// has reports whether the history has come as far as an entry, and has this one there.
+// has reports whether the history contains e. If the term at e's index is no longer known, only the
+// index is compared.
 func (h history) has(e ledger.EntryID) bool {
 	term, known := h.State.TermAt(e.Index)
 	return e.Index <= h.end.Index && (!known || term == e.Term)

@@ -16,44 +16,47 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// Left is what is left of a bank whose cluster has lost its majority for good: the data directories that are there. Of each cluster the one with the
-// longest log counts, to its end.
+// Survivors are the remaining data directories of a bank in which a cluster has permanently lost
+// its majority. For each cluster, the directory with the most up-to-date log is used, including the
+// entries that it does not know to be committed.
 type Left struct {
 	Clusters []LeftCluster
-	// OneSided are the transfers between clusters that one of them has committed, and the other has lost: it carries them out again.
+	// OneSided lists the cross-shard transfers that one cluster has committed and another has lost.
+	// The restore applies them again on the cluster that lost them.
 	OneSided []OneSided
-	// Undecided is how many were prepared somewhere, and are left out: whoever sends them again, under the same ids, is served.
+	// Undecided counts the transfers that are still prepared, once for each cluster that has them.
+	// Those that the restore does not commit can be sent again under the same ids.
 	Undecided int
-	// LeftOut says of each directory that is of no use why.
+	// LeftOut has the reason for each directory that cannot be used.
 	LeftOut []error
 	// The caller may set Choices before Restore.
 	Choices
 
 	books     *books
-	members   []*member // the best of each cluster that has one
-	histories []history // by cluster
+	members   []*member // the most up-to-date directory of each cluster that has one
+	histories []history // parallel to Clusters
 }
 
-// LeftCluster says which directory counts for a cluster.
+// A SurvivingCluster describes the directory that is used for a cluster.
 type LeftCluster struct {
 	Shard   shard.ID
 	Server  shard.ServerID
 	Path    string
 	Index   uint64    // of the log's last entry
 	Time    time.Time // of the newest row of its history
-	Without []string  // servers whose directories are not given
+	Without []string  // servers whose directories were not given
 	// InDoubt says that the log has discarded its last block, which may have been acknowledged.
 	InDoubt bool
-	// From is set if the directory is that of another cluster, with which this one had its history
-	// in common until a split.
+	// From is set if the directory belongs to another cluster, with which this one shared its
+	// history until a split.
 	From shard.ID
 	// Repaired is how many damaged blocks of its history were taken from other directories.
 	Repaired int
 }
 
-// OneSided is a transfer of which one cluster has lost its side.
+// A OneSided is a transfer that one cluster has committed and another has lost.
 type OneSided struct {
-	By, Again shard.ID // which has committed it, and which carries it out again
+	By, Again shard.ID // By has committed it, and Again must apply it again
 	ledger.Lost
 }
 
@@ -72,9 +75,12 @@ func recordedDecimals(t *shard.Topology, found map[shard.ID]*member) (all map[st
 	return all
 }
 
-// OpenLeft reads the data directories that are left of a bank, whose servers have all stopped. It changes in them no more than a start would.
-// The splits are those that the directories have; the configuration may list fewer or more.
-// Errors: a cluster has none; one is of another bank, in use or damaged; the configuration is another one.
+// OpenSurvivors reads the remaining data directories of a bank, whose servers must all be stopped.
+// It modifies them only as starting their servers would. The splits are taken from the directories,
+// so the configuration may list fewer or more.
+//
+// Errors: a cluster has no usable directory; a directory belongs to another bank, is in use or is
+// damaged; the configuration is not the bank's.
 func OpenLeft(paths []string, t *shard.Topology) (l *Left, err error) {
 	l = &Left{books: &books{lost: map[shard.ID][]ledger.Lost{}, point: &backup.Point{}}}
 	in := &inventory{best: map[shard.ID]*member{}, given: map[shard.ServerID]bool{}, unusable: map[shard.ID]bool{}}
@@ -110,7 +116,7 @@ func OpenLeft(paths []string, t *shard.Topology) (l *Left, err error) {
 	return l, nil
 }
 
-// add notes the history that counts for a cluster.
+// add records the history that was chosen for a cluster.
 func (l *Left) add(c *shard.Cluster, h history, in *inventory) error {
 	at := LeftCluster{Shard: c.Shard, Server: h.member.dir.Identity().Server, Path: h.member.path, Index: h.end.Index, Repaired: h.member.repaired}
 	g, t := h.State.Genesis(), l.books.topology
@@ -141,7 +147,7 @@ func (l *Left) add(c *shard.Cluster, h history, in *inventory) error {
 	return nil
 }
 
-// why lists what is wrong with directories.
+// formatErrors returns the errors as indented lines.
 func why(leftOut []error) (text string) {
 	for _, err := range leftOut {
 		text += "\n  " + err.Error()
@@ -159,7 +165,7 @@ func serversOf(c *shard.Cluster) (text string) {
 	return text
 }
 
-// rows reads the histories.
+// rows is the source that reads the chosen histories.
 func (l *Left) rows(id int, from, to uint64, each func(raw []byte) error) error {
 	i := slices.IndexFunc(l.Clusters, func(c LeftCluster) bool { return int(c.Shard) == id })
 	for from < to {
@@ -202,9 +208,9 @@ func (l *Left) compare() {
 	}
 }
 
-// entriesLost reports whether a cluster lacks an entry on which another one has relied to finish an
-// operation (ledger.Witness). If so, every pair of clusters must be compared: a cluster that
-// committed on a second one's word has no record of the third one's vote.
+// entriesLost reports whether a cluster lacks an entry on which another one relied to finish an
+// operation (ledger.Witness). If so, every pair of clusters must be compared, because a cluster
+// that committed on the certificate of a second one has no record of a third one's vote.
 func (l *Left) entriesLost() bool {
 	for _, by := range l.histories {
 		for _, of := range l.histories {
@@ -216,7 +222,7 @@ func (l *Left) entriesLost() bool {
 	return false
 }
 
-// Name returns the name of an account, if a cluster has one for it, else its number.
+// Name returns an account's name if any cluster knows it, and otherwise its number.
 func (l *Left) Name(a shard.Account) string {
 	for _, m := range l.members {
 		if name := m.state.NameOf(a); name != "" {
@@ -232,14 +238,14 @@ func (l *Left) Name(a shard.Account) string {
 // Bank returns the id of the bank.
 func (l *Left) Bank() string { return l.books.point.Bank }
 
-// IsDataDir reports whether a directory is that of a server of a bank.
+// IsDataDir reports whether path is a server's data directory.
 func IsDataDir(path string) bool {
 	_, err := datadir.Whose(vfs.Default, path)
 	return err == nil
 }
 
-// Restore writes the data directories of a new bank, as Restore does.
-// Errors: as there.
+// Restore writes the data directories of a new bank. It behaves like the function Restore, and has
+// the same errors.
 func (l *Left) Restore(ctx context.Context, to string, progress Progress) (r Restored, err error) {
 	err = into(to, func(to string) error {
 		l.books.progress, l.books.rows, l.books.chosen = progress, until(ctx, l.rows), l.Choices

@@ -17,7 +17,7 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// member is an open data directory, with the state to which its whole log leads.
+// A member is an open data directory, with the state that results from applying its whole log.
 type member struct {
 	path  string
 	dir   *datadir.Dir
@@ -26,22 +26,24 @@ type member struct {
 	state *ledger.State
 	// committedRows is the length of the history at the last entry that the disk knows as committed.
 	committedRows uint64
-	// failure is why the state could not be loaded. The store may still have blocks for others.
+	// failure is the reason why the state could not be loaded. The store may still supply blocks
+	// for repairing other members.
 	failure  error
 	repaired int   // blocks of the history that came from other members
-	refusal  error // why the last copy that was of no use was refused
+	refusal  error // why the last unusable copy of a block was rejected
 
 	reading sync.Mutex // held by rows, which the replays of several clusters may call at once
 }
 
-// further reports whether a member's log goes further than another one's, by the rule of elections.
+// moreUpToDate reports whether m's log is more up to date than other's, by Raft's election rule.
 func (m *member) further(other *member) bool {
 	i, t := m.state.Applied()
 	j, u := other.state.Applied()
 	return cmp.Or(cmp.Compare(t, u), cmp.Compare(i, j)) > 0
 }
 
-// committed returns the newest entry that a member's own disk knows as committed; the zero one: it is not known.
+// committed returns the newest entry that the member's hard state records as committed, or the zero
+// EntryID if its term is unknown.
 func (m *member) committed() (e ledger.EntryID) {
 	if hs, _, err := m.log.InitialState(); err == nil {
 		if term, known := m.state.TermAt(hs.GetCommit()); known {
@@ -51,9 +53,9 @@ func (m *member) committed() (e ledger.EntryID) {
 	return e
 }
 
-// certainRows returns how many rows the old bank cannot have had differently. The most up-to-date log
-// of a majority has every committed entry. With fewer servers, a later leader may have replaced the
-// end of the log, and readers may have seen its rows instead.
+// certainRows returns how many of the member's rows are certain to be the same in the old bank. The
+// most up-to-date log of a majority has every committed entry. With fewer servers, a later leader
+// may have replaced the end of the log, and readers may have seen that leader's rows instead.
 // Servers in doubt count only if all servers are given.
 func (m *member) certainRows(in *inventory) uint64 {
 	voters := m.members().Voters
@@ -91,7 +93,9 @@ func (m *member) rows(from uint64, n int) (raw []byte, err error) {
 	return m.state.RawRows(from, n), nil
 }
 
-// thrown returns what a read of a store or log has thrown, else err. All else that is thrown is a bug.
+// readError takes the result of recover. It returns the error of a failed read, which stores and
+// logs raise as a panic, or err if there was no panic. Any other panic is a bug, and is raised
+// again.
 func thrown(recovered any, err error) error {
 	if e, ok := recovered.(*datadir.ReadError); ok {
 		return e
@@ -136,8 +140,9 @@ func (m *member) load(table shard.Map) (err error) {
 	return nil
 }
 
-// catchUp applies the log to its end, also what this server did not know as committed. The exception
-// is a SPLIT at the end of a learner's log: only the parent's directories can say whether it counts.
+// catchUp applies the log to its end, including entries that this server does not know to be
+// committed. The exception is a SPLIT at the end of a learner's log, because only the parent's
+// directories show whether it took effect.
 func (m *member) catchUp() error {
 	applied, _ := m.state.Applied()
 	last, err := m.log.LastIndex()
@@ -184,7 +189,8 @@ func (m *member) apply(e *raftpb.Entry) error {
 	return err
 }
 
-// changeMembers follows the membership, because a SPLIT takes effect only if its servers are learners.
+// changeMembers applies a membership change. The replay needs these, because a SPLIT takes effect
+// only if its servers are learners.
 func (m *member) changeMembers(e *raftpb.Entry) error {
 	var change raftpb.ConfChange
 	if err := proto.Unmarshal(e.GetData(), &change); err != nil {

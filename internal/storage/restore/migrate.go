@@ -13,7 +13,7 @@ import (
 	"raftbank/internal/storage/legacy"
 )
 
-// MigrateOptions say which bank of raftbank 0.1 is migrated, and where to.
+// MigrateOptions configures Migrate.
 type MigrateOptions struct {
 	From     []string        // data directories
 	To       string          // as in Options
@@ -32,9 +32,9 @@ func (e InputError) Unwrap() error { return e.error }
 
 // Migrate writes the data directories of a new bank with the whole history of a bank of raftbank 0.1.
 // It does not change the old directories.
-// Errors: InputError; that of Confirm; those of Restore. Nothing is created then.
+// Errors: InputError, and those of Confirm and Restore. After an error, no bank is created.
 func Migrate(ctx context.Context, o MigrateOptions) (r Restored, err error) {
-	target, _ := filepath.Abs(o.To) // without a working directory, nothing below works either
+	target, _ := filepath.Abs(o.To) // fails only without a working directory, and then so does what follows
 	for _, from := range o.From {
 		if source, _ := filepath.Abs(from); strings.HasPrefix(target, source+string(filepath.Separator)) {
 			return r, InputError{fmt.Errorf("the new bank cannot be inside the old data directory %s", from)}
@@ -65,7 +65,7 @@ func Migrate(ctx context.Context, o MigrateOptions) (r Restored, err error) {
 			b.point.Shards = append(b.point.Shards, backup.Shard{Shard: int(c.Shard), Rows: old.RowCount(c.Shard)})
 		}
 		err = b.work()
-		if b.endings != nil && !old.Complete(b.endings) { // this explains a wrong total, too
+		if b.endings != nil && !old.Complete(b.endings) { // checked before err, because it also explains a wrong total
 			return InputError{errors.New("a transfer between clusters is committed on only one of them: the directories were " +
 				"copied at different times. Stop all servers, then copy the directories again")}
 		}

@@ -16,9 +16,10 @@ import (
 // memory for the transfers of one bucket.
 const sideBuckets = 1024
 
-// sides sums up the hashes of the transfers that one cluster has committed with each other one. Two
-// clusters that have committed the same transfers have the same sums for each other. The seed is
-// random, so the writer of a backup cannot choose transfers that cancel out.
+// sides holds, for each other cluster, sums of the hashes of the transfers that one cluster has
+// committed together with it. Two clusters that have committed the same transfers have the same
+// sums for each other. The seed is random, so the writer of a backup cannot choose transfers that
+// cancel out.
 type sides struct {
 	seed maphash.Seed // the same for all clusters
 	with map[shard.ID]*[sideBuckets]uint64

@@ -18,8 +18,8 @@ import (
 // OverdueFile lists the overdue holds in the new bank's directory, if there are any.
 const OverdueFile = "overdue-holds.csv"
 
-// OverdueHold is an active hold whose expiry had passed at the time of the restore. The old bank may
-// have spent its money since, but the new one keeps it held for holdsLast.
+// OverdueHold is an active hold whose expiry had passed at the time of the restore. The old bank
+// may have spent its money since, but the new one keeps it held for holdGracePeriod.
 type OverdueHold struct {
 	Key       string
 	From      string // the payer's name, or else its number
@@ -41,7 +41,8 @@ type overdueHolds struct {
 	list []OverdueHold
 }
 
-// add takes those of a replayed cluster that does not have the new bank's marks.
+// add collects the overdue holds of a replayed cluster. It must run before the new bank's marks are
+// set, because they postpone expiry.
 func (o *overdueHolds) add(s *ledger.State) {
 	if o.at.IsZero() {
 		return

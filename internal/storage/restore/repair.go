@@ -27,8 +27,9 @@ func (m *member) findDamage() error {
 	return nil
 }
 
-// repairReplicas repairs the members of one cluster from each other, and loads those again that had
-// met a damaged block. It repeats that, because a member that has applied its log has more to give.
+// repairReplicas repairs the members of one cluster from each other, and reloads those that had
+// failed on a damaged block. It repeats until no block is repaired, because a member that has
+// applied its log has more rows to offer.
 func repairReplicas(replicas []*member, table shard.Map) error {
 	for again := true; again; {
 		again = false
@@ -54,8 +55,8 @@ func repairReplicas(replicas []*member, table shard.Map) error {
 	return nil
 }
 
-// repairFrom replaces the damaged blocks that another member has intact. store.Store.Repair keeps
-// text erased that the other one still has.
+// repairFrom replaces m's damaged blocks with intact ones from source. Text that m has erased stays
+// erased, even if source still has it (see store.Store.Repair).
 func (m *member) repairFrom(source *member, table shard.Map) error {
 	if m == source || m.store == nil || source.store == nil || len(m.store.Damage()) == 0 {
 		return nil
@@ -100,8 +101,8 @@ func (m *member) sharedRows(source *member, table shard.Map) (rows uint64) {
 	return there.Rows
 }
 
-// contradicts reports whether two replicas have committed different entries, which happens after a
-// majority was put back from older copies.
+// contradicts reports whether two replicas have committed different entries, which can happen after
+// a majority was restored from older copies.
 func (m *member) contradicts(other *member) bool {
 	if m.state == nil {
 		return false

@@ -27,13 +27,15 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// Options say what is restored, and where.
+// Options configures Restore.
 type Options struct {
 	From  backup.Store
 	Point *backup.Point
-	// To is made, or empty: it gets bank.key, bank.toml, and a data directory for each server, named by its number.
+	// To is the new bank's directory, which must be empty or not exist. It receives bank.key,
+	// bank.toml, and a data directory for each server, named by the server's number.
 	To string
-	// Topology may give the servers other addresses, and clusters other numbers of servers. Nil: as it was.
+	// Topology can change the servers' addresses and the number of servers in each cluster. If it
+	// is nil, the backup's configuration is used.
 	Topology *shard.Topology
 	Choices
 	BookTime BookTimeChoice
@@ -42,16 +44,17 @@ type Options struct {
 	Single *Single
 }
 
-// Choices are what the operator decides about the new bank, whatever it is created from.
+// Choices are the operator's settings for the new bank, whichever source it is created from.
 type Choices struct {
 	// Decimals are decimal places by currency, for an old bank that had not recorded any. They take
 	// precedence over the configuration.
 	Decimals map[string]int
-	// Hosts, if there are any, each get one server of every cluster, in place of the configured ones.
+	// Hosts, if not empty, replaces the configured addresses. Each host gets one server of every
+	// cluster.
 	Hosts []string
 }
 
-// Restored says what was made.
+// Restored describes the new bank.
 type Restored struct {
 	Bank     string // id
 	Topology *shard.Topology
@@ -62,14 +65,17 @@ type Restored struct {
 	Decimals map[string]int
 	// Closed is the last day of the closed periods, such as 2026-11-30, or "" if there is none.
 	Closed string
-	// Warnings are about claims of the backup that the new bank has adopted.
+	// Warnings lists doubtful values in the backup that the new bank has adopted.
 	Warnings []Warning
 	// Overdue are the holds that OverdueFile lists, in the order of their expiry.
 	Overdue []OverdueHold
 }
 
-// Restore writes the data directories of a new bank, with everything that a backup holds. Every balance is worked out and checked on the way.
-// Errors: To has something in it; the configuration has other clusters; those of Verify; those of the disk; the end of ctx. Then nothing is made.
+// Restore writes the data directories of a new bank with the contents of a backup, which it
+// verifies first. After an error it removes its unfinished output.
+//
+// Errors: To is not empty; the configuration has different clusters; I/O errors; those of Verify
+// and ctx.
 func Restore(ctx context.Context, o Options) (r Restored, err error) {
 	err = into(o.To, func(to string) error {
 		b, err := open(ctx, o.From, o.Point, o.Progress)
@@ -105,11 +111,11 @@ func Restore(ctx context.Context, o Options) (r Restored, err error) {
 	return r, err
 }
 
-// restoring is the directory in which a bank is written until it is whole.
+// restoring is the subdirectory in which a new bank is written until it is complete.
 const restoring = ".restoring"
 
-// Unfinished returns the output of a restore into a directory that is still running or was killed, or
-// "" if there is none.
+// Unfinished returns the path of the unfinished output that a running or killed restore has left in
+// dir, or "" if there is none.
 func Unfinished(dir string) string {
 	path := filepath.Join(dir, restoring)
 	if _, err := os.Stat(path); err != nil {
@@ -118,7 +124,8 @@ func Unfinished(dir string) string {
 	return path
 }
 
-// into has a bank written, and moves it to a path, which may be an empty directory: whole, or nothing.
+// writeStaged calls write with a staging directory inside path, and moves its contents to path only
+// if write succeeds. path must be empty or not exist.
 func into(path string, write func(to string) error) (err error) {
 	to := filepath.Join(path, restoring)
 	entries, err := datadir.Contents(path)
@@ -138,8 +145,8 @@ func into(path string, write func(to string) error) (err error) {
 		if err != nil {
 			err = errors.Join(err, os.RemoveAll(to))
 		}
-		if err != nil && isNew { // servers would take an empty directory for that of a new bank
-			_ = os.Remove(path) // it fails if part of the bank was moved there
+		if err != nil && isNew { // servers would start a new bank in an empty directory
+			_ = os.Remove(path) // fails, as intended, if part of the bank was already moved there
 		}
 	}()
 	if err := write(to); err != nil {
@@ -148,18 +155,23 @@ func into(path string, write func(to string) error) (err error) {
 	if entries, err = os.ReadDir(to); err != nil {
 		return err
 	}
-	for _, e := range entries { // by name: the servers come before bank.key, without which none starts
+	// The entries are sorted by name, so the data directories are moved before bank.key, without
+	// which no server starts.
+	for _, e := range entries {
 		if err := os.Rename(filepath.Join(to, e.Name()), filepath.Join(path, e.Name())); err != nil {
 			return err
 		}
 	}
-	return errors.Join(os.Remove(to), datadir.SyncDir(vfs.Default, path), datadir.MakeDir(vfs.Default, filepath.Clean(path))) // it syncs the parents that it may read
+	// MakeDir syncs those parent directories that the process may read.
+	return errors.Join(os.Remove(to), datadir.SyncDir(vfs.Default, path), datadir.MakeDir(vfs.Default, filepath.Clean(path)))
 }
 
-// MismatchError says that the configuration does not fit the backup, which is not damaged.
+// A MismatchError means that the configuration does not fit the backup. The backup itself is
+// intact.
 type MismatchError struct{ error }
 
-// sameBooks checks that another configuration has the same clusters and money.
+// sameBooks returns an error unless the configuration is has the same clusters, opening balance,
+// currencies and company accounts as the backup's configuration, was.
 func sameBooks(was, is *shard.Topology) error {
 	const remedy = "a restored bank must keep its clusters, accounts and currencies; only the addresses and the number of servers may change"
 	switch {
@@ -177,17 +189,19 @@ func sameBooks(was, is *shard.Topology) error {
 	return shard.CompareBankAccounts(is.BankAccounts, was.BankAccounts)
 }
 
-// sameClusters reports whether two configurations place all accounts alike, on whichever servers.
+// sameClusters reports whether two configurations assign all accounts to the same clusters. It
+// ignores their servers.
 func sameClusters(a, b *shard.Topology) bool {
 	return slices.EqualFunc(a.Clusters, b.Clusters, func(c, d shard.Cluster) bool {
 		return c.Shard == d.Shard && c.Range == d.Range && c.Parent == d.Parent
 	})
 }
 
-// mark gives the new bank its marks. Its accounts are numbered by the time, and a series has room for 10^12 numbers: a clock that is far off must not
-// begin them.
+// setMarks computes the new bank's marks: its format level, the earliest expiry of holds, and its
+// first account number. That number is derived from the time (see numbersSince). A series has only
+// 10^12 numbers, so a clock that is far off is an error.
 func (b *books) mark(now time.Time) error {
-	behind := time.Unix(0, b.newest).After(now) // this machine's clock, or the bank's was ahead
+	behind := time.Unix(0, b.newest).After(now) // this machine's clock is slow, or the old bank's was fast
 	if behind {
 		now = time.Unix(0, b.newest)
 	}
@@ -196,14 +210,16 @@ func (b *books) mark(now time.Time) error {
 		return fmt.Errorf("this machine's clock shows %s, but new account numbers are derived from the time: correct the clock and run the command again", now.UTC().Format(time.DateTime))
 	}
 	from := max(b.last, uint64(since.Milliseconds()))
-	if behind || from == b.last { // the time does not keep this bank apart from another one that is restored from the same backup
+	// In these cases from does not depend on the clock, so every bank that is restored from this
+	// backup would get the same value. A random gap keeps them apart.
+	if behind || from == b.last {
 		from += uint64(b.gap().Milliseconds())
 	}
 	b.marks = ledger.Marks{Level: ledger.Level, HoldsUntil: now.Add(holdsLast).Unix(), NumbersFrom: from}
 	return nil
 }
 
-// write makes key, configuration and data directories.
+// write creates the new bank's key file, configuration and data directories.
 func (b *books) write(to string, r *Restored) error {
 	if err := b.mark(b.now()); err != nil {
 		return err
@@ -241,7 +257,7 @@ func (b *books) write(to string, r *Restored) error {
 		return err
 	}
 	r.Bank = hex.EncodeToString(bank[:])
-	name := filepath.Join(to, "bank.toml") // every user may read it, though this process makes other files private
+	name := filepath.Join(to, "bank.toml") // world-readable, unlike the other files that this process creates
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
@@ -287,7 +303,8 @@ func (b *books) gap() time.Duration {
 	return mrand.N(clockGap)
 }
 
-// newBank returns the new bank's id. Unless that was given, it creates a key in a directory.
+// newBank returns the new bank's id, and creates its key file in dir. With a Single, the id is
+// given and no key file is created.
 func (b *books) newBank(dir string, open bool) (id [16]byte, err error) {
 	if b.single != nil {
 		return b.single.Bank, nil
@@ -315,7 +332,8 @@ func onLoopback(t *shard.Topology) bool {
 	})
 }
 
-// incarnation draws a number for a new directory; 0 means none.
+// incarnation returns a random incarnation for a new data directory. It is never 0, which means
+// none.
 func incarnation() uint32 {
 	var b [4]byte
 	for binary.LittleEndian.Uint32(b[:]) == 0 {
@@ -324,17 +342,22 @@ func incarnation() uint32 {
 	return binary.LittleEndian.Uint32(b[:])
 }
 
-// numbersSince is the beginning of time for account numbers. What a restored bank opens is numbered from the milliseconds since then. No bank opens
-// accounts that fast, so two banks that are restored from one backup never give out the same number.
+// numbersSince is the origin for account numbers. A restored bank numbers its new accounts starting
+// from the milliseconds between this time and the restore. This assumes that a bank opens less than
+// one account per millisecond on average, so that two banks restored from one backup do not assign
+// the same number.
 var numbersSince = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// clockGap is in how much time the beginning is drawn if the clock gives none.
+// clockGap bounds the random offset that setMarks adds to the first account number when it cannot
+// rely on the clock.
 const clockGap = 30 * 24 * time.Hour
 
-// holdsLast is how long holds stay open in a restored bank at least, for captures that are sent again.
+// holdGracePeriod is how long holds stay open at least after a restore, so that callers can resend
+// their captures.
 const holdsLast = 24 * time.Hour
 
-// server writes one server's data directory: history, ids and a checkpoint, and a log that goes on behind it.
+// writeServer writes one server's data directory: the history, the id index, a checkpoint, and an
+// empty log that starts after the checkpoint.
 func (b *books) server(path string, id datadir.Identity, g ledger.Genesis, s *backup.Shard) (err error) {
 	d, err := datadir.Open(vfs.Default, path, id)
 	if err != nil {

@@ -23,9 +23,9 @@ const (
 	maxPartitions = 512
 )
 
-// spill keeps what the search for warnings needs of each committed transfer in temporary files. They
-// have keys, row numbers and amounts, but neither text nor accounts. All facts about one id are in
-// the same partition, so the partitions can be examined one by one.
+// A spill stores facts about each committed transfer in temporary files, for the search for
+// warnings. The files contain keys, row numbers and amounts, but neither text nor accounts. All
+// facts about one id are in the same partition, so the partitions can be examined one by one.
 type spill struct {
 	seed maphash.Seed // random, so that the writer of a backup cannot choose collisions
 

@@ -17,13 +17,14 @@ import (
 	"raftbank/internal/storage/backup"
 )
 
-// Progress is called now and then with the rows that are worked out, and how many there are. It may come from several goroutines.
+// Progress is called periodically with the number of rows processed so far and their total. It may
+// be called from several goroutines at once.
 type Progress func(done, of uint64)
 
-// source gives rows of a cluster, as backup.Rows.Read does.
+// A source reads rows of a cluster, like backup.Rows.Read.
 type source func(shard int, from, to uint64, each func(raw []byte) error) error
 
-// until is a source that ends with a context.
+// withContext returns a source that stops with an error when ctx ends.
 func until(ctx context.Context, rows source) source {
 	return func(shard int, from, to uint64, each func(raw []byte) error) error {
 		return rows(shard, from, to, func(raw []byte) error {
@@ -35,45 +36,50 @@ func until(ctx context.Context, rows source) source {
 	}
 }
 
-// books are the rows of all clusters up to one moment, and what they say.
+// books holds the histories of all clusters, and the results of replaying them. A backup, surviving
+// directories and a migration each provide rows, point and topology. verify then fills in the
+// results, and write creates the new bank.
 type books struct {
 	rows     source
 	point    *backup.Point
 	topology *shard.Topology
-	// ofBackup says that the histories end at one cut. Data directories do not, and have other checks.
+	// ofBackup is set if all histories end at the same cut. Those of data directories do not, and
+	// are checked differently.
 	ofBackup bool
-	// lost are what clusters have lost of transfers that others have committed.
+	// lost lists, for each cluster, the transfers that it has lost although another has committed
+	// them.
 	lost map[shard.ID][]ledger.Lost
-	// endings say for each shard how what was prepared ends.
+	// endings lists, for each cluster, the outcomes of the transfers that are still prepared.
 	endings map[shard.ID][]ledger.Ending
-	ended   map[shard.ID][]ledger.Operation // what the endings commit; only of a backup
+	ended   map[shard.ID][]ledger.Operation // the operations that the endings commit; set only for a backup
 	last    uint64                          // highest account number of any series
-	newest  int64                           // Unix nanoseconds of the newest row: no single clock can move it
+	newest  int64                           // time of the newest row, in Unix nanoseconds; no single clock can move it
 	bookNs  int64                           // the latest book time of any cluster
 	marks   ledger.Marks
-	chart   *ledger.Chart // the longest lists of any cluster
-	// shared has, for each cluster, the rows that the old bank is known to have had as they are here.
-	// It is nil in a migration, which renumbers the rows.
+	chart   *ledger.Chart // the most complete chart, combined from all clusters
+	// shared has, for each cluster, the number of leading rows that are certain to be the same in
+	// the old bank. It is nil in a migration, which renumbers the rows.
 	shared     []uint64
-	currencies []shard.Currency // that have accounts, in no order
+	currencies []shard.Currency // those that have accounts, in no particular order
 	chosen     Choices
 	single     *Single          // nil: all servers are written
-	decimals   []shard.Decimals // that the new bank records
+	decimals   []shard.Decimals // the table that the new bank records
 	overdue    overdueHolds
 
-	// onCommit, unless it is nil, gets each committed transfer of the bank once. The clusters call it
-	// concurrently.
+	// onCommit, if not nil, is called once for each committed transfer of the bank. The replays of
+	// different clusters call it concurrently.
 	onCommit func(*commit)
 
 	progress Progress
-	done     atomic.Uint64
-	of       uint64
+	done     atomic.Uint64 // rows processed, for progress
+	of       uint64        // rows to process, for progress
 }
 
-// Verify works out every balance of a backup from the rows that led to it, and compares the totals with those that the audit has proven. It needs about
-// as much memory as a server of each cluster. It also checks that every transfer is committed on all of its
-// clusters or on none.
-// Errors: say what is damaged, missing or wrong; the end of ctx.
+// Verify recomputes every balance of a backup from its rows, and compares the totals with those
+// that the audit recorded. It also checks that every transfer is committed on all of its clusters
+// or on none. It needs about as much memory as one server of each cluster together.
+//
+// The error describes what is damaged, missing or wrong, or is that of ctx.
 func Verify(ctx context.Context, store backup.Store, p *backup.Point, progress Progress) error {
 	b, err := open(ctx, store, p, progress)
 	if err != nil {
@@ -115,7 +121,8 @@ func open(ctx context.Context, store backup.Store, p *backup.Point, progress Pro
 	return b, nil
 }
 
-// work works out every balance, and how ends what was prepared.
+// verify replays the histories of all clusters, decides the outcome of each transfer that is still
+// prepared, and checks the result.
 func (b *books) work() error {
 	p := b.point
 	for _, s := range p.Shards {
@@ -149,7 +156,7 @@ func (b *books) work() error {
 		c, ok := committed[s][id]
 		return c, ok
 	})
-	if b.ofBackup { // before the totals, which cannot say which transfer is wrong
+	if b.ofBackup { // before the totals, whose errors cannot name the wrong transfer
 		if err := b.checkClaims(replays); err != nil {
 			return err
 		}
@@ -170,7 +177,7 @@ func (b *books) work() error {
 			sums[t.Currency].Add(sums[t.Currency], t.Customers.Add(t.Customers, t.Bank))
 		}
 	}
-	for currency, sum := range sums { // order does not show: any one is told
+	for currency, sum := range sums { // order does not show: any one error will do
 		if sum.Sign() != 0 {
 			return fmt.Errorf("the balances of all accounts in %q add up to %s instead of 0", currency, sum)
 		}
@@ -178,7 +185,7 @@ func (b *books) work() error {
 	return nil
 }
 
-// each runs f for 0 to n-1, all at once, and returns the first error.
+// inParallel calls f for 0 to n-1 concurrently, and returns the error with the lowest index.
 func each(n int, f func(i int) error) error {
 	errs := make([]error, n)
 	var wg sync.WaitGroup
@@ -189,7 +196,8 @@ func each(n int, f func(i int) error) error {
 	return cmp.Or(errs...)
 }
 
-// genesis says how a cluster was opened, but for the bank.
+// genesis returns a cluster's GENESIS for the given bank id and members. The rest is as in the old
+// bank.
 func (b *books) genesis(s *backup.Shard, bank [16]byte, members []uint64) ledger.Genesis {
 	return ledger.Genesis{
 		Bank: bank, Members: members, Shard: shard.ID(s.Shard), Map: b.topology.Map(), OpeningBalance: b.topology.OpeningBalance,
@@ -197,7 +205,8 @@ func (b *books) genesis(s *backup.Shard, bank [16]byte, members []uint64) ledger
 	}
 }
 
-// replay carries out the rows of a cluster. commits, unless it is nil, sees those that are valid.
+// replay applies a cluster's rows to r. If commits is not nil, it receives each operation that r
+// accepts.
 func (b *books) replay(r *ledger.Replay, s *backup.Shard, commits *commitFilter) error {
 	r.Lose(b.lost[shard.ID(s.Shard)])
 	return b.operations(s, func(rows []ledger.Row) error {
@@ -209,8 +218,8 @@ func (b *books) replay(r *ledger.Replay, s *backup.Shard, commits *commitFilter)
 	})
 }
 
-// recorder returns a filter that adds a cluster's commits to its sides, and passes to onCommit those
-// of which it is the first cluster.
+// recorder returns a filter that adds a cluster's commits to its sides. It passes a commit to
+// onCommit only on the transfer's first cluster, so that each transfer is reported once.
 func (b *books) recorder(s *backup.Shard, own *sides) *commitFilter {
 	return b.filter(s, func(c *commit) {
 		own.add(c)
@@ -236,14 +245,15 @@ func (b *books) checkSides(replays []*ledger.Replay, all []*sides) error {
 	return b.compareSides(all)
 }
 
-// end ends what was prepared, and compares the totals with those that were proven.
+// finishPrepared applies a cluster's endings, and compares its totals with those that the audit
+// recorded.
 func (b *books) end(r *ledger.Replay, s *backup.Shard) error {
 	r.ResumeAfter(b.bookNs)
 	r.CompleteChart(b.chart)
 	if err := r.End(b.point.Cut, b.endings[shard.ID(s.Shard)]); err != nil {
 		return fmt.Errorf("%s: %w", shard.ID(s.Shard), err)
 	}
-	if s.Totals == nil { // nobody has proven any
+	if s.Totals == nil { // only a backup has audited totals
 		return nil
 	}
 	proven := map[string]*serverapi.Total{}
@@ -260,7 +270,7 @@ func (b *books) end(r *ledger.Replay, s *backup.Shard) error {
 			return fmt.Errorf("%s: the rows add up to %s %s for customers and %s for the bank, but the audit recorded %s and %s", shard.ID(s.Shard), t.Customers, t.Currency, t.Bank, want.Customers, want.Bank)
 		}
 	}
-	for currency, want := range proven { // order does not show: any one is told
+	for currency, want := range proven { // order does not show: any one error will do
 		if want.Customers != "0" || want.Bank != "0" {
 			return fmt.Errorf("%s: there are no rows in %q, but the audit recorded %s and %s", shard.ID(s.Shard), currency, want.Customers, want.Bank)
 		}
@@ -268,10 +278,12 @@ func (b *books) end(r *ledger.Replay, s *backup.Shard) error {
 	return nil
 }
 
-// scanRows is how many rows are looked through at once for commits. What another cluster had still prepared was committed lately.
+// scanRows is how many rows are searched for commits at a time. The search runs backwards, because
+// a transfer that is still prepared on another cluster was usually committed recently.
 const scanRows = 1 << 22
 
-// committed looks in each cluster for transfers that it does not have prepared, and others have.
+// committed finds, for each cluster, the commits of transfers that are still prepared on another
+// participant but not on this one.
 func (b *books) committed(votes map[shard.ID][]ledger.Vote) (map[shard.ID]map[ledger.TransferID]ledger.Commit, error) {
 	wanted := map[shard.ID]map[ledger.TransferID]bool{}
 	prepared := map[shard.ID]map[ledger.TransferID]bool{}
@@ -308,7 +320,9 @@ func (b *books) committed(votes map[shard.ID][]ledger.Vote) (map[shard.ID]map[le
 	return all, err
 }
 
-// scan takes what it finds out of wanted. An operation of several parts may begin before from: then its rows are read again.
+// scan searches a range of rows for the commits of wanted ids, and moves those ids from wanted to
+// found. It starts a little before from, in case an operation with several rows straddles the
+// boundary.
 func (b *books) scan(s *backup.Shard, from, to uint64, wanted map[ledger.TransferID]bool, found map[ledger.TransferID]ledger.Commit) error {
 	from -= min(from, ledger.MaxParts+1) // a refund has a link after its parts
 	var op ledger.Operation
@@ -323,7 +337,7 @@ func (b *books) scan(s *backup.Shard, from, to uint64, wanted map[ledger.Transfe
 	err := b.rows(s.Shard, from, to, func(raw []byte) error {
 		for ; len(raw) > 0; raw = raw[ledger.RowSize:] {
 			id, final := ledger.RowOutcome(raw[:ledger.RowSize])
-			if len(op) == 0 && (!final || !wanted[id]) { // as nearly always
+			if len(op) == 0 && (!final || !wanted[id]) { // the common case: skip the row without decoding it
 				continue
 			}
 			var row ledger.Row

@@ -23,8 +23,8 @@ const (
 	OtherDecimals WarningKind = "decimals"      // recorded decimal places differ from the configured ones
 )
 
-// Warning is something in a history that deserves a look, but that an honest bank can contain: earlier
-// releases allowed it, or a restore led to it.
+// A Warning reports something suspicious that an honest bank can nevertheless contain, because
+// earlier releases allowed it or a restore led to it.
 type Warning struct {
 	Kind    WarningKind `json:"kind"`
 	ID      string      `json:"id"` // the reused id, that of the payment, or the currency
@@ -39,7 +39,8 @@ type Warnings struct {
 
 const maxWarnings = 1000
 
-// inspect is work, and also looks for reused ids and excess refunds without reading the rows again.
+// inspect runs verify, and also looks for reused ids and excess refunds without reading the rows
+// again.
 func (b *books) inspect(ctx context.Context, rowsPerPartition uint64) (Warnings, error) {
 	facts := newSpill(b.point.Rows()/rowsPerPartition + 1)
 	defer facts.close()

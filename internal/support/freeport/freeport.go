@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// Ports lie below the range from which the kernel draws the ports of outgoing connections (32768 to 60999 by default on
-// Linux): a server's port must still be free when the server listens, and when it restarts.
+// Ports are chosen below the kernel's ephemeral range (32768 to 60999 by default on Linux), so that
+// no outgoing connection takes one before its server listens or while it restarts.
 const first, end = 12000, 32000
 
 // reservedFor outlasts any test, which may leave a port unused while it restarts a server.
@@ -21,7 +21,7 @@ const reservedFor = time.Hour
 
 // Take returns n different TCP ports of the loopback address that are not in use. No other call
 // returns them for an hour, or until this process exits.
-// Error: there are not enough, or n is more than half of all.
+// It fails if it cannot find enough, or if n is more than half of its range.
 func Take(n int) ([]int, error) {
 	var ports []int
 	var err error

@@ -1,9 +1,9 @@
-// Package invariant holds the assertions that stay on in release builds, and the register of rare
-// lines that tests and simulation must reach.
+// Package invariant provides assertions that stay on in release builds, and records which rare code
+// paths have run, so that tests and the simulator can require that they are reached.
 //
-// A failed Check is a bug in this program, never the world's or a client's fault: it panics, so
-// that a wrong replica stops instead of spreading what it holds.
+// A failed Check is always a bug in this program, never the result of bad input or a failing
+// machine. It panics, so that a replica with incorrect state stops instead of spreading that state.
 //
-// It is pure: no I/O, clock, goroutines or locks. The register is one atomic pointer to an immutable
-// set, so that a line that was reached before costs one map look-up.
+// The package is pure: it uses no I/O, clock, goroutines or locks. The reached paths are an
+// immutable set behind an atomic pointer, so passing a path again costs one map lookup.
 package invariant

@@ -7,24 +7,24 @@ import (
 	"sync/atomic"
 )
 
-// Check panics with msg, formatted with args, unless cond holds. On hot paths pass no args: they
-// are evaluated and boxed even if cond holds; use an if and Fail there.
+// Check panics with msg, formatted with args, unless cond holds. The args are evaluated and boxed
+// even if cond holds, so hot paths should pass none, or use an if statement and Fail.
 func Check(cond bool, msg string, args ...any) {
 	if !cond {
 		Fail(msg, args...)
 	}
 }
 
-// Fail panics: an invariant does not hold.
+// Fail panics to report a violated invariant.
 func Fail(msg string, args ...any) {
 	panic("invariant violated: " + fmt.Sprintf(msg, args...))
 }
 
-// reached is replaced, never changed, so that readers need no lock.
+// reached is copy-on-write, so that readers need no lock.
 var reached atomic.Pointer[map[string]struct{}]
 
-// Sometimes notes that a rare line was reached. The name says what happened there and is unique
-// in the program. Any goroutine may call it.
+// Sometimes records that a rare code path was reached. name describes the event, and must be unique
+// in the program. Sometimes is safe for concurrent use.
 func Sometimes(name string) {
 	for {
 		old := reached.Load()
@@ -43,7 +43,8 @@ func Sometimes(name string) {
 	}
 }
 
-// Reached returns the names that Sometimes has noted since the process started or since Forget, sorted.
+// Reached returns the sorted names that Sometimes has recorded since the process started, or since
+// the last call of Forget.
 func Reached() []string {
 	old := reached.Load()
 	if old == nil {
@@ -52,5 +53,5 @@ func Reached() []string {
 	return slices.Sorted(maps.Keys(*old))
 }
 
-// Forget empties the register, so that a test can tell what its own run reached.
+// Forget clears the recorded names, so that a test can see what its own run reaches.
 func Forget() { reached.Store(nil) }

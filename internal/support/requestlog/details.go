@@ -18,10 +18,11 @@ type Details struct {
 // Typical sizes of an item without its parts, and of a part.
 const itemBytes, partBytes = 40, 88
 
-// detailPools has unused Details. Those at index i have room for at least 1<<i bytes.
+// detailPools holds unused Details. Those at index i have a capacity of at least 1<<i bytes.
 type detailPools [bits.UintSize]sync.Pool
 
-// NewDetails returns empty details with room for some items and their parts. Add takes them back.
+// NewDetails returns empty details with capacity for the given numbers of items and parts. They are
+// recycled after Log.Add.
 func (l *Log) NewDetails(items, parts int) *Details {
 	class := bits.Len(uint(items*itemBytes + parts*partBytes))
 	if d, ok := l.unused[class].Get().(*Details); ok {

@@ -35,7 +35,7 @@ type Entry struct {
 	Counts
 	Details *Details // may be nil
 
-	detailsLost bool // the queue had no room for them
+	detailsLost bool // Details were dropped because the queue was full
 }
 
 // Counts describe a request with several items. Those in none of the last three have no known outcome.

@@ -52,8 +52,8 @@ type Log struct {
 	warned time.Time
 }
 
-// New starts a log. warn is told of lost lines, at most once a minute, and must not block. If to is a
-// *File, Close closes it.
+// New starts a log. warn is called with the number of lost lines, at most once a minute, and must
+// not block. If to is a *File, Close closes it.
 func New(to io.Writer, warn func(lost int, cause error)) *Log {
 	l := &Log{to: to, warn: warn, wake: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{})}
 	go l.run()
