@@ -13,17 +13,18 @@ import (
 const abandonTicks = 600
 
 // abandoned are the absent voters that an operator has given up. Servers in doubt stop waiting for
-// them, and the next leader removes them: one that returned with a lost entry would raise the alarm,
-// and stop the cluster again.
+// them, and the next leader removes them. The removal is needed because one that returned with a
+// lost entry would raise the alarm, and stop the cluster again.
 type abandoned struct {
 	ids   []uint64
-	until uint64 // tick
+	until uint64 // tick at which ids is cleared
 }
 
 func (a *abandoned) has(id uint64) bool { return slices.Contains(a.ids, id) }
 
-// Abandon gives up absent servers, if this replica has no leader. It reports whether this replica
-// leads and has removed them.
+// Abandon gives up the given servers, except for those that are alive. It has that effect only
+// while this replica has no leader. The result is true once this replica is the leader, none of the
+// servers is a voter any more, and the running voters know that.
 func (g *Group) Abandon(servers []shard.ServerID) (removed bool) {
 	a := g.doubt.abandoned
 	_, voters := g.doubt.newest()

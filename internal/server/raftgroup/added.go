@@ -7,11 +7,12 @@ import (
 )
 
 // An added server joins like a replacement whose old member is already removed (replace.go). Until
-// it votes it is pending, and counts towards no majority.
+// it votes, it is pending and counts towards no majority.
 //
-// Raft adds one voter at a time, so a single server passes through a cluster of two, which stops if
-// either fails. To keep that short, added servers are promoted in pairs: the first waits until a
-// second has caught up, and the leader promotes the second without being asked.
+// Raft adds one voter at a time, so a cluster that grows from one server passes through a size of
+// two, at which it stops if either fails. To keep that period short, added servers are promoted in
+// pairs: the first waits until a second has caught up, and the leader then promotes the second
+// without waiting for the operator's next request.
 
 // Pending returns the added servers that do not vote, as of the last applied entry.
 func (g *Group) Pending() (servers []int) {
@@ -61,8 +62,8 @@ func (r *replacement) completePair() {
 	}
 }
 
-// addedBeingReplaced returns an added server whose member was removed, and that can get its vote
-// back without a partner; 0 if there is none.
+// addedBeingReplaced returns an added server whose member was removed, and that can be promoted
+// again without a partner. It returns 0 if there is none.
 func (m *members) addedBeingReplaced() shard.ServerID {
 	for _, id := range m.current.Removed {
 		if m.evenVoters() && m.pending(ServerOf(id)) {

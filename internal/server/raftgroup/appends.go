@@ -6,19 +6,23 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// appends decides when a leader's appends leave. A network may delay or lose any message.
+// appends delays or drops some of a leader's MsgApp messages. That is always safe, because the
+// network may do the same.
 //
-// An append that tells a follower nothing but a new commit index waits for the next append, at the latest until the next tick. That
-// saves a message, a turn and an answer of each follower. An append that takes the place of one that waits says everything that it said.
+// An append that carries only a new commit index is delayed until the next tick. If another append
+// to the same follower comes first, it supersedes the delayed one, because it carries that commit
+// index too. This saves each follower a message, a turn and a response.
 type appends struct {
 	*core
-	waiting []waitingAppend       // oldest first
-	sent    map[uint64]sentAppend // by follower: the last one with entries
-	// hurry lets nothing wait while SPLIT is being committed: the moved accounts pause until the learners know.
+	waiting []waitingAppend       // the delayed appends, oldest first; at most one per follower
+	sent    map[uint64]sentAppend // the last append with entries, by follower
+	// hurry disables the delay while SPLIT is being committed, because the moved accounts are
+	// unavailable until the learners know of the commit.
 	hurry bool
 }
 
-// sentAppend is an append that was to leave: when, behind which entry its own begin, and how many they are.
+// sentAppend identifies an append by its tick, the index before its first entry, and its number of
+// entries.
 type sentAppend struct {
 	tick, index uint64
 	entries     int
@@ -26,11 +30,11 @@ type sentAppend struct {
 
 type waitingAppend struct {
 	message *raftpb.Message
-	tick    uint64 // since when
+	tick    uint64 // when it was delayed
 }
 
-// wait takes an append without entries that follows all that the log has. Any other append to the same follower takes the
-// place of one that waits.
+// delay reports whether m is held back. That applies to an append of the current term that has no
+// entries and follows the end of the log. Any append discards the delayed one to the same follower.
 func (a *appends) wait(m *raftpb.Message) bool {
 	if m.GetType() != raftpb.MsgApp {
 		return false
@@ -43,10 +47,12 @@ func (a *appends) wait(m *raftpb.Message) bool {
 	return true
 }
 
-// repeats reports whether the follower was sent the same entries last, in this tick. Then the append does not leave.
+// isDuplicate reports whether m repeats the entries that were last sent to its follower, within the
+// same tick. Such an append is dropped.
 //
-// A leader that does not know what a follower has sends all that it may lack, and does so for each answer to a heartbeat. Reads send
-// heartbeats too, and a follower that was paused for seconds answers thousands of them at once.
+// While a leader is probing a follower's log, it sends an append for every heartbeat response.
+// Reads send heartbeats too, so a follower that was paused for seconds answers thousands of them at
+// once.
 func (a *appends) repeats(m *raftpb.Message) bool {
 	if m.GetType() != raftpb.MsgApp || len(m.GetEntries()) == 0 {
 		return false
@@ -59,7 +65,8 @@ func (a *appends) repeats(m *raftpb.Message) bool {
 // due reports whether an append has waited long enough.
 func (a *appends) due() bool { return len(a.waiting) > 0 && a.waiting[0].tick < a.now }
 
-// takeDue returns the appends that have waited long enough. Those of a leadership that has ended are dropped.
+// takeDue removes and returns the appends that have waited long enough. If the replica is no longer
+// the leader, it drops all delayed appends.
 func (a *appends) takeDue() []*raftpb.Message {
 	if !a.IsLeader() {
 		a.waiting = nil

@@ -10,36 +10,42 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// checkpointEveryTicks is how often a replica tells the others how far its checkpoint reaches, and a hash of its state: 2 s.
+// checkpointEveryTicks is how often a replica sends the index of its checkpoint and a hash of its
+// state to the other members: 2 s.
 const checkpointEveryTicks = 40
 
-// checkpoints is how far the durable checkpoints of the members reach, as far as this process has heard. What
-// all of them hold is needed from nobody's log.
+// checkpoints tracks the members' durable checkpoints, as far as this replica has heard of them. An
+// entry that is in every member's checkpoint is no longer needed in any log.
 type checkpoints struct {
-	reach map[uint64]uint64 // by raft id
-	term  uint64            // of the entry that the own one reaches to
-	heard map[uint64]uint64 // tick at which the member told it last
+	reach map[uint64]uint64 // index of each member's checkpoint, including this one's, by raft id
+	term  uint64            // term of the last entry in this replica's checkpoint
+	heard map[uint64]uint64 // tick of each member's last report
 }
 
 func newCheckpoints() checkpoints {
 	return checkpoints{reach: map[uint64]uint64{}, heard: map[uint64]uint64{}}
 }
 
-// Checkpointed tells the group that this replica's checkpoint up to an index is durable. term is that entry's.
+// Checkpointed records that this replica has a durable checkpoint up to the entry with the given
+// index and term, and reports it to the other members.
 func (g *Group) Checkpointed(index, term uint64) {
 	g.checkpoints.reach[g.id], g.checkpoints.term = index, term
 	g.tellCheckpoint()
 }
 
-// Needless returns the highest index that every member's checkpoint holds: entries up to it may be cut from
-// the log. It is 0 until all members were heard of. live is the same without the members that have told nothing for
-// Options.SilentTicks, and without the learners of a split: if the log up to it is cut, those fetch a checkpoint. While a
-// checkpoint is being fetched from this replica, both stop at it, so that the receiver can continue from there.
+// CompactionLimits returns two indexes up to which the log may be compacted.
 //
-// A learner that is catching up after a fetch does count in live. If the log grows by more than its
-// limit during every fetch, it would otherwise never get past a checkpoint.
+// all is the highest index that is in every member's checkpoint, so compacting up to it affects no
+// member. It is 0 until every member has reported a checkpoint.
 //
-// On a disk that is nearly full, both count only the voters that take entries.
+// live ignores the members that have been silent for Options.SilentTicks, and the learners of a
+// split. If the log is compacted up to it, those may have to fetch a checkpoint. A learner that is
+// catching up after a fetch does count: if the log grows by more than its limit during every fetch,
+// the learner would otherwise never get past a checkpoint.
+//
+// While a checkpoint is being fetched from this replica, neither index exceeds it, so that the
+// receiver can continue from the log. If the disk is nearly full, that does not apply, and both
+// count only the voters that are accepting entries.
 func (g *Group) Needless() (all, live uint64) {
 	all = g.checkpoints.reach[g.id]
 	if g.DiskNearlyFull() {
@@ -64,11 +70,14 @@ func (g *Group) Needless() (all, live uint64) {
 	return all, live
 }
 
-// tellsCheckpoints reports whether a member belongs to this cluster and is not silent.
+// reportsCheckpoints reports whether a member belongs to this cluster, and has reported a
+// checkpoint within Options.SilentTicks.
 func (g *Group) tellsCheckpoints(id uint64) bool {
 	return g.has(ServerOf(id)) && g.now-g.checkpoints.heard[id] <= uint64(g.options.SilentTicks)
 }
 
+// broadcastCheckpoint sends this replica's checkpoint index and latest state hash to the other
+// members.
 func (g *Group) tellCheckpoint() {
 	m := wire.Checkpoint{From: g.id, Index: g.checkpoints.reach[g.id], Term: g.checkpoints.term}
 	if points := g.disk.state.Hashes(); len(points) > 0 {
@@ -83,22 +92,25 @@ func (g *Group) tellCheckpoint() {
 	}
 }
 
-// stepCheckpoint takes note of another member's checkpoint.
+// stepCheckpoint processes another member's report of its checkpoint and state hash.
 func (g *Group) stepCheckpoint(m *wire.Checkpoint) {
 	g.compare(m.From, m.Point)
 	if m.Index == 0 {
-		return // it has none yet
+		return // the member has no checkpoint yet
 	}
 	g.checkpoints.reach[m.From], g.checkpoints.heard[m.From] = m.Index, g.now
-	g.peers.note(m.From, 0, m.Index) // what a checkpoint holds was committed, and was durable in its log
+	g.peers.note(m.From, 0, m.Index) // the entries in a checkpoint are committed and durable
 	g.acknowledge(m)
 }
 
-// acknowledge tells raft what a member's checkpoint says. The acknowledgements of its entries may have been lost, or a
-// rejection of long ago may have come late: a leader that believed it would look for entries that are cut by now,
-// for ever. That a checkpoint holds an entry means that the member's log held it, durably, with all before it. It is this
-// leader's entry only if the terms agree: a leader that was deposed and does not know it may hold another one at the
-// index, which nobody has acknowledged.
+// acknowledge passes a member's checkpoint to raft as an acknowledgement. That is valid because the
+// member durably has the checkpoint's last entry and all earlier ones. It is needed because the
+// real acknowledgements may have been lost, or an old rejection may have arrived late. The leader
+// would then keep looking for entries that have been compacted. It is also how the leader learns
+// that a member has installed a fetched checkpoint.
+//
+// The terms must match. A leader that has been deposed without knowing it may have a different
+// entry at that index, which the member has not acknowledged.
 func (g *Group) acknowledge(m *wire.Checkpoint) {
 	if !g.IsLeader() || m.Index > g.disk.last() || g.progress(m.From).Match >= m.Index {
 		return
@@ -106,14 +118,15 @@ func (g *Group) acknowledge(m *wire.Checkpoint) {
 	if term, err := g.disk.log.Term(m.Index); err != nil || term != m.Term {
 		return
 	}
-	// Step's errors concern unknown senders, which speaks has excluded.
+	// Step fails only for responses from non-members, which can safely be ignored.
 	_ = g.node.Step(&raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: &m.From, To: &g.id, Term: new(g.Term()), Index: &m.Index})
 }
 
-// comparison is what a replica knows of the others' states. Equal index means equal state, unless
-// a program or a machine is wrong. One that differs from a majority stops.
+// stateComparison compares this replica's state hashes with those of the other members. Replicas at
+// the same index have the same state, unless software or hardware is faulty. A replica that differs
+// from a majority stops.
 type comparison struct {
-	waiting map[uint64]ledger.HashPoint // by raft id: of an index that this replica has yet to apply
+	waiting map[uint64]ledger.HashPoint // by raft id: a hash at an index that is not applied here yet
 	differs map[uint64]uint64           // by raft id: the index at which the states were seen to differ
 }
 
@@ -121,8 +134,9 @@ func newComparison() comparison {
 	return comparison{waiting: map[uint64]ledger.HashPoint{}, differs: map[uint64]uint64{}}
 }
 
-// compare takes another member's hash point. One that is ahead of this replica waits until it is reached; later ones come too late to
-// take its place, or a replica that lags behind would never compare anything.
+// compareState compares another member's state hash with this replica's hash at the same index. A
+// hash that is ahead of this replica is kept until a later call finds its index applied. Newer
+// hashes do not replace it, because a lagging replica would then never compare anything.
 func (g *Group) compare(from uint64, p ledger.HashPoint) {
 	c := &g.states
 	if _, waits := c.waiting[from]; p.Index > 0 && !waits {
@@ -137,7 +151,7 @@ func (g *Group) compare(from uint64, p ledger.HashPoint) {
 	i := slices.IndexFunc(points, func(own ledger.HashPoint) bool { return own.Index == p.Index })
 	switch {
 	case i < 0:
-		return // so old that it is forgotten
+		return // this replica no longer has its hash for that index
 	case points[i] == p:
 		delete(c.differs, from)
 		return

@@ -4,14 +4,15 @@ import (
 	"slices"
 )
 
-// SetClock tells what this server's wall clock says, in Unix nanoseconds.
+// SetClock records the reading of this server's wall clock, in Unix nanoseconds.
 func (g *Group) SetClock(ns int64) {
 	g.clocks[g.options.Server] = ns
 	g.reads.distance.clockNs = ns
 }
 
-// Time returns the latest instant that the clocks of a majority have passed, as far as this server has heard, in Unix nanoseconds; 0: it has not
-// heard enough. So no single clock can move it.
+// Time returns the latest instant that the clocks of a majority are known to have passed, in Unix
+// nanoseconds. A minority of wrong clocks therefore cannot move it forward. It returns 0 until this
+// server has heard from a majority. Added servers count only once they vote.
 func (g *Group) Time() int64 {
 	n := len(g.options.Cluster.Servers) - len(g.Pending())
 	times := make([]int64, 0, n)

@@ -9,25 +9,27 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// A raft message between replicas begins with its form. Appends, which carry all the data, have a form of their own:
-// the data stands behind everything else, so that messages to several followers share it, and a decoded entry shares
-// memory with the frame that it came in.
+// The first byte of an encoded raft message selects its form. Appends carry all the data, so they
+// have a form that avoids copies. The entries' data comes last, which lets the messages to several
+// followers share it, and lets a decoded entry point into the frame in which it arrived.
 const (
-	formProto  = 1 // the library's encoding follows
-	formAppend = 2 // appendHead, per entry entryHead, then the entries' data
+	formProto  = 1 // followed by the library's protobuf encoding
+	formAppend = 2 // appendHead, an entryHead for each entry, then the entries' data
 )
 
 const (
-	// appendHead is form, term, term and index of the entry before, commit index, number of entries.
+	// appendHead is the size of: form, term, previous term, previous index, commit index and number
+	// of entries.
 	appendHead = 1 + 8 + 8 + 8 + 8 + 4
-	// entryHead is term, type, length of the data.
+	// entryHead is the size of: term, type and length of the data.
 	entryHead = 8 + 1 + 4
 )
 
-// errRaftMessage says that a raft message cannot be decoded.
+// errRaftMessage means that a raft message cannot be decoded.
 var errRaftMessage = errors.New("raft message is malformed")
 
-// encodeRaft returns the encoding of a message: head, and behind it the parts of data, which are the entries' own.
+// encodeRaft encodes a message as head followed by the slices in data. Those slices share memory
+// with the message's entries.
 func encodeRaft(m *raftpb.Message) (head []byte, data [][]byte) {
 	if !plainAppend(m) {
 		head, err := proto.MarshalOptions{}.MarshalAppend([]byte{formProto}, m)
@@ -55,14 +57,16 @@ func encodeRaft(m *raftpb.Message) (head []byte, data [][]byte) {
 	return head, data
 }
 
-// plainAppend reports whether formAppend holds all of a message.
+// plainAppend reports whether a message is an append that formAppend can encode without loss.
 func plainAppend(m *raftpb.Message) bool {
 	return m.GetType() == raftpb.MsgApp && m.Snapshot == nil && !m.GetReject() && m.GetRejectHint() == 0 &&
 		len(m.GetContext()) == 0 && m.GetVote() == 0 && len(m.GetResponses()) == 0
 }
 
-// decodeRaft reads a message from one raft id to another. Its entries share memory with b.
-// Errors: errRaftMessage, and those of the library's decoder.
+// decodeRaft decodes a message from a frame with the given sender and receiver. The entries of an
+// append share memory with b.
+//
+// Errors: errRaftMessage, and those of the protobuf decoder.
 func decodeRaft(b []byte, from, to uint64) (*raftpb.Message, error) {
 	switch {
 	case len(b) == 0:

@@ -13,45 +13,47 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// State is the applied state, as far as consensus needs it.
+// State is the part of the applied state machine that this package needs.
 type State interface {
 	// Applied returns the last applied entry.
 	Applied() (index, term uint64)
-	// TermAt returns the term of an applied entry; ok is false if it is forgotten.
+	// TermAt returns the term of an applied entry. ok is false if the state does not know it.
 	TermAt(index uint64) (term uint64, ok bool)
-	// Members returns who takes part, if that has changed since the founding.
+	// Members returns the membership, or false if it has not changed since the founding.
 	Members() (ledger.Members, bool)
-	// ChangeMembers and Skip apply the entries that consensus makes for itself.
+	// ChangeMembers applies a membership change, and Skip applies an empty entry.
 	ChangeMembers(index, term uint64, m ledger.Members)
 	Skip(index, term uint64)
-	// Hashes returns hashes of the state at some indexes, oldest first.
+	// Hashes returns hashes of the state at some recent indexes, oldest first.
 	Hashes() []ledger.HashPoint
-	// Shard returns whose state it is: on a new server of a split, an ancestor's until SPLIT.
+	// Shard returns the shard to which the state belongs. On a new server of a split, that is an
+	// ancestor of its own shard until it has applied SPLIT.
 	Shard() shard.ID
 	// Table returns the logged placement table.
 	Table() shard.Map
-	// Handover returns the plan to split this shard, and Origin the split that made it.
+	// Handover returns the plan to split this shard, and Origin the split that created it.
 	Handover() (ledger.Handover, bool)
 	Origin() (ledger.Origin, bool)
 }
 
-// core is what all parts of a Group share: who this replica is, what it has on disk, its clock, raft, and what is to leave.
+// core is the state that all components of a Group share, by embedding a pointer to it.
 type core struct {
 	options Options
 	disk    evidence
-	id      uint64 // of raft
+	id      uint64 // this replica's raft id
 	node    *raft.RawNode
-	now     uint64 // ticks
+	now     uint64 // in ticks
 	out     *Output
-	// alarm is why this replica has stopped serving, "" if it has not; never cleared.
+	// alarm is the text of the lost data alarm, or "". Once set, it is never cleared, and the
+	// replica no longer takes part in Raft.
 	alarm string
-	// Counters are shown by status, under their names; monotonic since the start of the process.
+	// Counters are event counts that status shows by name. They only grow, and survive InheritFrom.
 	Counters map[string]uint64
-	// commits are the commit indexes at the ticks of the last second, the newest first.
+	// recentCommits has the commit index at each tick of the last second, newest first.
 	commits [reportTicks]uint64
-	// ballot is the term and vote on disk.
+	// ballot is the term and vote that are durable. During a turn, raft's own may be newer.
 	ballot ballot
-	// ledTerm is the last term that this Group has led; 0: none.
+	// ledTerm is the last term in which this Group was the leader, or 0. It is not persisted.
 	ledTerm uint64
 }
 
@@ -59,23 +61,26 @@ type ballot struct{ term, vote uint64 }
 
 func ballotOf(hs *raftpb.HardState) ballot { return ballot{hs.GetTerm(), hs.GetVote()} }
 
-// evidence is what a replica has on disk: its log, and the applied state, which knows the terms of what the log has cut.
+// diskState is what a replica has on disk: its log and its applied state. The state remembers the
+// terms of entries that were compacted out of the log.
 type evidence struct {
 	log   raft.Storage
 	state State
 }
 
-// Lacks reports whether an entry is surely not on this replica's disk.
+// Lacks reports whether this replica certainly does not have an entry. It returns false if it
+// cannot know.
 func (c *core) Lacks(e ledger.EntryID) bool { return c.disk.lacks(e) }
 
-// last returns the index at which the log ends.
+// lastIndex returns the index of the log's last entry.
 func (h evidence) last() uint64 {
 	last, err := h.log.LastIndex()
 	invariant.Check(err == nil, "an open log knows its end")
 	return last
 }
 
-// lacks reports whether an entry is surely not there: the log ends before it, or has another one in its place.
+// lacks reports whether an entry is certainly missing: the log ends before its index, or the entry
+// at that index has another term. It returns false if that term is no longer known.
 func (h evidence) lacks(e ledger.EntryID) bool {
 	if e.Index == 0 {
 		return false
@@ -90,7 +95,7 @@ func (h evidence) lacks(e ledger.EntryID) bool {
 	return err == nil && term != e.Term
 }
 
-// entryAt names the entry at an index; the zero value: its term is forgotten.
+// entryAt returns the index and term of an entry, or the zero value if its term is unknown.
 func (h evidence) entryAt(index uint64) ledger.EntryID {
 	term, ok := h.state.TermAt(index)
 	if !ok {
@@ -102,7 +107,7 @@ func (h evidence) entryAt(index uint64) ledger.EntryID {
 	return ledger.EntryID{Index: index, Term: term}
 }
 
-// known returns the newest entry that this replica knows as committed.
+// lastApplied returns the last applied entry, which is therefore known to be committed.
 func (h evidence) known() ledger.EntryID {
 	index, term := h.state.Applied()
 	return ledger.EntryID{Index: index, Term: term}
@@ -114,13 +119,14 @@ func (c *core) send(id uint64, m wire.Message) { c.out.Send(ServerOf(id), m) }
 // ID returns this replica's raft id.
 func (c *core) ID() uint64 { return c.id }
 
-// Now returns the tick.
+// Now returns the current time in ticks.
 func (c *core) Now() uint64 { return c.now }
 
-// Alarm returns why this replica serves nothing, "" if it does.
+// Alarm returns the text of the lost data alarm, or "" if it is not raised.
 func (c *core) Alarm() string { return c.alarm }
 
-// IsLeader reports whether this replica believes to lead its shard. With an alarm it leads nobody.
+// IsLeader reports whether this replica believes that it is the leader. It is always false once the
+// alarm is raised.
 func (c *core) IsLeader() bool {
 	return c.alarm == "" && c.node.BasicStatus().RaftState == raft.StateLeader
 }
@@ -128,7 +134,8 @@ func (c *core) IsLeader() bool {
 // Leader returns the server that this replica believes to lead its cluster, 0 if none.
 func (c *core) Leader() shard.ServerID { return ServerOf(c.lead()) }
 
-// lead returns the leader's raft id. The parent's leader, which a learner follows, does not count.
+// lead returns the raft id of this cluster's leader, or raft.None. The parent's leader, which a
+// learner follows before SPLIT, does not count.
 func (c *core) lead() uint64 {
 	if lead := c.node.BasicStatus().Lead; !c.inParent(ServerOf(lead)) {
 		return lead
@@ -139,14 +146,15 @@ func (c *core) lead() uint64 {
 // Term returns the raft term.
 func (c *core) Term() uint64 { return c.node.BasicStatus().GetTerm() }
 
-// OwnTermApplied reports whether this leader has applied an entry of its own term. Before that its commit
-// index may be older than what an earlier leader has acknowledged. The library waits for it, but
-// not in a group of one: there the commit index of the last write counts, and that write is not synced.
+// OwnTermApplied reports whether the replica has applied an entry of the current term. Until then,
+// a new leader's commit index may be behind what an earlier leader has acknowledged, so it must not
+// serve reads. The raft library enforces this itself, except in a group of one. There it uses the
+// commit index from the last HardState, which is written without a sync and may be stale.
 func (c *core) OwnTermApplied() bool { return c.disk.known().Term == c.Term() }
 
 func (c *core) commit() uint64 { return c.node.BasicStatus().GetCommit() }
 
-// progress returns how far a leader believes a member to be.
+// progress returns the leader's view of a member's log, or the zero value for an unknown id.
 func (c *core) progress(id uint64) (pr tracker.Progress) {
 	c.node.WithProgress(func(member uint64, _ raft.ProgressType, p tracker.Progress) {
 		if member == id {
@@ -156,21 +164,24 @@ func (c *core) progress(id uint64) (pr tracker.Progress) {
 	return pr
 }
 
-// Adopt lets raft follow a term that somebody else has told. A leader of an earlier one steps down.
+// AdoptTerm moves raft to a higher term that was learned outside of Raft's own messages. A leader
+// of an earlier term steps down. A term that is not higher has no effect.
 func (c *core) Adopt(term uint64) {
-	// A response of an unknown member would be refused; this one is local, and says nothing but its term.
+	// Raft has no call for this, so step a message that carries only the term. It names a local
+	// sender, because raft refuses responses from unknown members.
 	_ = c.node.Step(&raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(raft.LocalAppendThread), To: &c.id, Term: &term})
 }
 
-// has reports whether a server belongs to the cluster.
+// inCluster reports whether the configuration lists a server in this replica's cluster.
 func (c *core) has(s shard.ServerID) bool { return hasServer(c.options.Cluster.Servers, s) }
 
 func hasServer(servers []shard.Server, s shard.ServerID) bool {
 	return slices.ContainsFunc(servers, func(other shard.Server) bool { return other.ID == s })
 }
 
-// firstVoters returns the raft ids with which a cluster began. Those of a child come from its SPLIT,
-// unless it was restored from a backup: its founders are otherwise those of the log that it continues.
+// firstVoters returns the raft ids of a cluster's first voters. For the child of a split, these are
+// the voters that its SPLIT names, because its founders are inherited with the parent's log. For
+// any other cluster, including a child that was restored from a backup, they are the founders.
 func firstVoters(s State, founders []uint64) []uint64 {
 	if origin, _ := s.Origin(); len(origin.Voters) > 0 {
 		return origin.Voters

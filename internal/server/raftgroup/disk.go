@@ -9,35 +9,40 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// Disks fill up. A server whose disk is nearly full tells the others of its shard. Their leader takes nothing new once it cannot do without such
-// a server, so that what is under way still finds room. If only a minority is short of room, the cluster goes on as ever: a server whose disk is
-// full ends, and the others do not need it.
+// A server whose disk is nearly full warns the other servers of its shard. If the leader needs such
+// a server for its majority, it refuses new transfers, so that the remaining space is left for
+// those in progress. If only a minority is short of space, the cluster continues normally: a server
+// whose disk fills up stops, and the others do not need it.
 //
-// The copy of a checkpoint must not fill a disk either. A source that is short of room keeps no log
-// for it (Needless), and a server that does not vote cancels a copy that does not fit (fetcher.fits).
+// Copying a checkpoint must not fill a disk either. A source that is short of space does not retain
+// its log for the receiver (CompactionLimits), and a receiver that is not a voter cancels a copy
+// that does not fit (fetcher.fits).
 
-// scarceBytes free are enough on any disk, a twentieth of it on a smaller one.
+// A disk is nearly full if less than minFreeBytes and less than a twentieth of it are free.
 const scarceBytes = 2 << 30
 
-// disks is what a replica knows of its shard's disks.
+// disks is what a replica knows about the free space on its own disk and those of its peers.
 type disks struct {
-	free, size uint64                    // bytes; 0, 0: not known
-	own        string                    // what is free here, if that is too little; else ""
-	told       map[shard.ServerID]scarce // by the others
+	// free and size describe this server's disk, in bytes. Both are 0 until SetDisk is called.
+	free, size uint64
+	// own is this server's warning, or "" if its disk has enough space.
+	own string
+	// warnings has the latest warning of each peer, until it expires.
+	told map[shard.ServerID]scarce
 }
 
-// scarce is the word of a server that its disk is nearly full.
+// diskWarning is a peer's report that its disk is nearly full.
 type scarce struct {
 	text string
-	at   uint64 // tick
+	at   uint64 // tick of arrival
 }
 
-// hasRoom reports whether the disk is not nearly full after that many more bytes.
+// hasSpace reports whether that many more bytes can be written before the disk is nearly full.
 func (d *disks) hasRoom(bytes uint64) bool {
 	return d.size == 0 || d.free >= min(d.size/20, scarceBytes)+bytes
 }
 
-// SetDisk tells how many bytes are free of the disk with this server's data.
+// SetDisk records the free and total bytes of the disk that has this server's data.
 func (g *Group) SetDisk(free, size uint64) {
 	g.disks.free, g.disks.size = free, size
 	text := ""
@@ -62,8 +67,10 @@ func (g *Group) SetDisk(free, size uint64) {
 // DiskNearlyFull reports whether this server is short of disk space.
 func (g *Group) DiskNearlyFull() bool { return g.disks.own != "" }
 
-// tellDisk tells the others that this server's disk is nearly full. As with an alarm, a reply that nobody asked for needs no message of its own.
-// It is said again with each checkpoint, and forgotten once it was not.
+// broadcastDiskWarning sends this server's warning, if it has one, and expires those of its peers.
+// It runs every checkpointEveryTicks. Warnings are never withdrawn: they expire when they are no
+// longer repeated. Like the alarm, a warning is an unsolicited reply, so it needs no message type
+// of its own.
 func (g *Group) tellDisk() {
 	if g.disks.own != "" {
 		for _, s := range g.members.others() {
@@ -79,7 +86,7 @@ func (g *Group) tellDisk() {
 	}
 }
 
-// stepDisk takes another server's word that its disk is nearly full.
+// stepDisk records a peer's warning that its disk is nearly full.
 func (g *Group) stepDisk(from shard.ServerID, m *wire.Reply) {
 	if !g.has(from) && !g.planned(from) {
 		g.Counters["bad_messages"]++
@@ -88,8 +95,9 @@ func (g *Group) stepDisk(from shard.ServerID, m *wire.Reply) {
 	g.disks.told[from] = scarce{text: m.Text, at: g.now}
 }
 
-// NoRoom says whose disk is nearly full, if this leader needs that server for its majority; else "".
-// A voter that is fetching a checkpoint cannot stand in for it.
+// OutOfSpace returns the reason to refuse new transfers if the leader needs a server with a nearly
+// full disk for its majority, and otherwise "". Voters that are down or need a checkpoint cannot
+// take that server's place in the majority.
 func (g *Group) NoRoom() string {
 	if g.disks.own == "" && len(g.disks.told) == 0 {
 		return ""
@@ -113,8 +121,8 @@ func (g *Group) NoRoom() string {
 	return why + ". Until then, new transfers are refused"
 }
 
-// fetches reports whether a member cannot take entries until it has fetched a checkpoint. Only the
-// leader and the source of the checkpoint know.
+// needsCheckpoint reports whether a member cannot accept entries until it has fetched a checkpoint.
+// Only the leader and the source of the checkpoint can know this.
 func (g *Group) fetches(id uint64) bool {
 	if at, asked := g.feeder.askedAt[id]; asked && g.now-at <= snapshotTicks {
 		return true
@@ -122,7 +130,8 @@ func (g *Group) fetches(id uint64) bool {
 	if !g.IsLeader() || id == g.id {
 		return false
 	}
-	// Raft leaves StateSnapshot whenever it offers the checkpoint again.
+	// The state alone is not enough: raft leaves StateSnapshot briefly each time that it offers the
+	// checkpoint again.
 	pr := g.progress(id)
 	first, err := g.disk.log.FirstIndex()
 	return pr.State == tracker.StateSnapshot || err == nil && pr.Next < first

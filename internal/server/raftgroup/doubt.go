@@ -15,17 +15,20 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// A server that has discarded the last block of its log may have lost entries that it acknowledged
-// in its term. It has not lost the term or a vote (see Output.Mark). While it is in doubt, it takes
-// no part in that term, does not become a candidate, and votes only for a log that covers the doubt.
-// docs/internals/protocol.md, section 10, has the reasons, and models/doubt.pml checks them.
+// A server that has discarded the last block of its log is "in doubt": it may have lost entries
+// that it acknowledged in the term that it had then, the doubted term. It has not lost the term or
+// a vote (see Output.Mark). While it is in doubt, it takes no part in the doubted term, does not
+// become a candidate, and votes only for a log that is known to contain every committed entry of
+// the block (see covers). The doubt ends when its own log qualifies.
+//
+// docs/internals/protocol.md, section 10, has the reasons, and models/doubt.pml checks the rules.
 
 const (
-	// doubtTicks is how long a server in doubt waits for a handover, and for reports before it calls
-	// their senders absent. A report counts for as long: 2 s.
+	// doubtTicks is how long a server in doubt waits for the leader to hand over, how long it waits
+	// for a report before it considers the peer absent, and how long a report stays valid: 2 s.
 	doubtTicks = 40
-	// unknownIndex is the last index in the probes of a server in doubt. Peers therefore take its
-	// directory for an old copy only if it has an old term.
+	// unknownIndex is the last index that a server in doubt claims in its probes. Peers therefore
+	// judge its directory as rolled back only if its term is too old.
 	unknownIndex = math.MaxUint64
 )
 
@@ -33,16 +36,18 @@ const (
 type doubt struct {
 	*core
 	abandoned *abandoned
-	// term is the doubted term; 0: there is no doubt.
+	// term is the doubted term, or 0 if the server is not in doubt.
 	term uint64
-	// reports are those of peers that had left term, by raft id.
+	// reports has the recent log reports of peers that have durably left the doubted term, by raft
+	// id.
 	reports map[uint64]logReport
 	ticks   uint64 // since the end of the replay
 	// leaderless counts the ticks since the server last had a leader.
 	leaderless uint64
 }
 
-// newest returns the newest of the reported logs and this server's own, and its voters.
+// newest returns the last entry and the voters of the most up-to-date log, among the reported logs
+// and this server's own.
 func (d *doubt) newest() (last ledger.EntryID, voters []uint64) {
 	last = d.disk.entryAt(d.disk.last())
 	for _, id := range slices.Sorted(maps.Keys(d.reports)) {
@@ -56,7 +61,8 @@ func (d *doubt) newest() (last ledger.EntryID, voters []uint64) {
 	return last, voters
 }
 
-// missing returns the voters that may have a committed entry which no reported log has.
+// missing returns the voters whose reports are still needed, because they may have a committed
+// entry that no reported log has.
 func (d *doubt) missing(voters []uint64) (ids []uint64) {
 	for _, r := range d.reports { // order does not show: any one suffices
 		if r.ledTerm >= d.term {
@@ -71,7 +77,10 @@ func (d *doubt) missing(voters []uint64) (ids []uint64) {
 	return ids
 }
 
-// covers reports whether a log that ends with last has every committed entry of the discarded block.
+// covers reports whether a log that ends with last is certain to contain every committed entry of
+// the discarded block. That holds if it ends in a later term, whose leader had all committed
+// entries. It also holds if no report is missing, and the log is at least as up to date as every
+// reported one.
 func (d *doubt) covers(last ledger.EntryID) bool {
 	if last.Term > d.term {
 		return true
@@ -81,7 +90,8 @@ func (d *doubt) covers(last ledger.EntryID) bool {
 	return len(voters) > 0 && len(missing) == 0 && compareLogs(last, newest) >= 0
 }
 
-// admit takes the report in a raft message, and says whether raft may see the message.
+// admit reports whether a raft message may be stepped while the server is in doubt. It records the
+// log report that a pre-vote request carries.
 func (d *doubt) admit(m *raftpb.Message) bool {
 	if d.term == 0 {
 		return true
@@ -91,21 +101,24 @@ func (d *doubt) admit(m *raftpb.Message) bool {
 	}
 	switch {
 	case m.GetTerm() < d.Term():
-		m.Commit = nil // it may be beyond the log; raft answers only with its own term
+		m.Commit = nil // it may be beyond the log, and raft only answers with its own term
 		return true
 	case m.GetTerm() <= d.term:
-		return false // that leader would never send the acknowledged entries again
+		return false // the leader of that term would never resend the acknowledged entries
 	}
 	switch m.GetType() {
 	case raftpb.MsgPreVote, raftpb.MsgVote:
 		return d.covers(candidateLog(m))
+	// Granted pre-votes and MsgTimeoutNow are dropped, because they would make this server a
+	// candidate.
 	case raftpb.MsgPreVoteResp:
 		return m.GetReject()
 	}
 	return m.GetType() != raftpb.MsgTimeoutNow
 }
 
-// take keeps a report if its sender can no longer acknowledge entries of the doubted term.
+// noteReport keeps a report if its sender has left the doubted term. Otherwise the sender could
+// still acknowledge, and so commit, an entry that its report does not show.
 func (d *doubt) take(from uint64, r logReport) {
 	if r.term > d.term {
 		d.reports[from] = r
@@ -172,7 +185,8 @@ func (d *doubt) end() {
 // InDoubt reports whether this server's log may lack entries that it has acknowledged.
 func (g *Group) InDoubt() bool { return g.doubt.term != 0 }
 
-// Awaited returns the absent servers for which a server in doubt waits although a majority is present.
+// Awaited returns the absent servers that keep this server in doubt although a majority is present.
+// An operator can give them up with Abandon.
 func (g *Group) Awaited() []shard.ServerID { return g.doubt.awaited() }
 
 func (d *doubt) awaited() (servers []shard.ServerID) {
@@ -190,7 +204,7 @@ func (d *doubt) awaited() (servers []shard.ServerID) {
 	return servers
 }
 
-// text says what a server in doubt waits for.
+// text describes what a server in doubt is waiting for. It continues "server N ...".
 func (d *doubt) text() string {
 	const cause = "has discarded the unreadable last block of its log, and "
 	var names []string

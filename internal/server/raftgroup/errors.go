@@ -12,20 +12,23 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// Why a server must not take part; the texts say what to do.
+// These errors are the reasons why a server must not take part in its cluster. They are wrapped in
+// messages that tell the operator what to do.
 var (
-	// ErrEmptied: the directory is empty, but the group exists.
+	// ErrEmptied means that the directory is empty, but the cluster already exists.
 	ErrEmptied = errors.New("data directory is empty")
-	// ErrRolledBack: the directory holds less than this server once acknowledged.
+	// ErrRolledBack means that the directory contains less than this server has acknowledged.
 	ErrRolledBack = errors.New("data directory was rolled back")
-	// ErrReplaced: another incarnation of this server has taken its place.
+	// ErrReplaced means that this incarnation has been removed from the cluster.
 	ErrReplaced = errors.New("server was replaced")
-	// ErrGone: every directory of the cluster is empty, but other clusters know its log.
+	// ErrGone means that every directory of the cluster is empty, but another cluster has a record
+	// of it.
 	ErrGone = errors.New("all data of the cluster is gone")
-	// ErrLost: a majority of a cluster's servers has lost its data. Nobody can tell then what was committed, so none may
-	// be replaced.
+	// ErrLost means that a majority of the cluster's servers has lost its data. It is then unknown
+	// what was committed, so no server may be replaced.
 	ErrLost = errors.New("a majority has lost its data")
-	// ErrForeign: the peers serve another shard under this server's number.
+	// ErrForeign means that a peer's configuration does not have this server in its shard, or that
+	// the two directories belong to separately founded clusters.
 	ErrForeign = errors.New("configurations disagree")
 )
 
@@ -61,7 +64,8 @@ func rolledBackError(self, witness shard.ServerID, term, index uint64) error {
 		ErrRolledBack, witness, Elections(term), index, self)
 }
 
-// verdictError turns a peer's verdict into the error that a person reads; nil if the verdict is OK.
+// verdictError converts a peer's verdict into an error for the operator. It returns nil if the
+// verdict is OK, or does not apply to the replica as self describes it now.
 func verdictError(self *wire.Probe, r *wire.ProbeReply) error {
 	if len(r.Lost) > 0 && self.State == wire.ReplicaEmpty {
 		return lostError(self.Shard, r.Lost)
@@ -74,7 +78,7 @@ func verdictError(self *wire.Probe, r *wire.ProbeReply) error {
 			return nil
 		}
 		if len(self.Founding) > 0 && slices.Equal(self.Founding, r.Founding) {
-			return nil // a late answer to this directory when it was empty, from a peer that lags behind
+			return nil // a lagging peer's late answer to a probe from when this directory was empty
 		}
 		if self.State == wire.ReplicaInitialised {
 			return fmt.Errorf("%w: its data directory and that of server %s belong to separately created instances of %s. "+
@@ -87,7 +91,7 @@ func verdictError(self *wire.Probe, r *wire.ProbeReply) error {
 			ErrEmptied, self.Shard, Elections(r.Term), r.Server, self.Server)
 	case wire.VerdictRolledBack:
 		if self.Term >= r.RememberedTerm && self.LastIndex >= r.RememberedIndex {
-			return nil // a late answer to a probe of long ago: this directory holds what was acknowledged
+			return nil // a late answer to an old probe: the directory has all that was acknowledged
 		}
 		return rolledBackError(self.Server, r.Server, r.RememberedTerm, r.RememberedIndex)
 	case wire.VerdictForeign:

@@ -11,22 +11,28 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// Data directories are put back to earlier moments, copied while servers run, and lost. No replica can tell that of its own. It is
-// noticed by whoever knows an entry as committed that the others lack: that can never be while all disks are whole. Silence proves
-// nothing. docs/internals/protocol.md, section 10, has the rules, and models/torn.pml searches them.
+// Data directories can be lost, restored from old copies, or copied while their server runs. A
+// replica cannot detect this from its own disk. The loss shows when one replica knows that an entry
+// is committed and a leader or a majority lacks it, which Raft rules out while all disks are
+// intact. A server's failure to answer is never evidence. docs/internals/protocol.md, section 10,
+// has the rules, and models/torn.pml checks them.
 
-// alarmEveryTicks is how often a replica with the alarm tells the others of its shard.
+// alarmEveryTicks is how often a replica repeats its alarm to the rest of its cluster: 1 s.
 const alarmEveryTicks = 20
 
-// contradicts compares what a leader sends with what this replica has applied. Every leader of this term or a later one has that: if
-// not, data was lost, and the alarm is raised. It returns true then, and the message must not be stepped. So it does for the first messages of a new leader
-// until all is applied that is known as committed: they are sent again.
+// contradicts compares the entries that a leader's append or snapshot names with those that this
+// replica has applied. Every leader of the current or a later term must have the applied entries,
+// so a mismatch means that data was lost, and raises the alarm.
+//
+// It returns true if the message must not be stepped. Besides a mismatch, that is the case for a
+// message from a new leader while this replica has committed entries left to apply, because the
+// comparison would miss those. The leader sends the message again.
 func (g *Group) contradicts(m *raftpb.Message) bool {
 	st := g.node.BasicStatus()
 	if m.GetTerm() < st.GetTerm() {
 		return false
 	}
-	var named []ledger.EntryID // by the message, in their order
+	var named []ledger.EntryID // the entries that the message names, in order
 	switch m.GetType() {
 	case raftpb.MsgApp:
 		named = append(named, ledger.EntryID{Index: m.GetIndex(), Term: m.GetLogTerm()})
@@ -55,14 +61,15 @@ func (g *Group) contradicts(m *raftpb.Message) bool {
 	return false
 }
 
-// raiseLacking raises the alarm: a leader lacks an entry that this replica knows as committed.
+// raiseLacking raises the alarm because a leader lacks an entry that this replica has applied.
 func (g *Group) raiseLacking(leader uint64, e ledger.EntryID) {
 	invariant.Sometimes("replica: a leader lacks what a follower knows as committed")
 	g.Raise(fmt.Sprintf("server %s has committed entry %d of term %d, but its leader, server %s, does not have it",
 		g.options.Server, e.Index, Elections(e.Term), ServerOf(leader)))
 }
 
-// toldLacking takes the word of a leader that it lacks what this replica knows as committed.
+// checkLeaderLacks raises the alarm if a reply comes from a current leader, and says that the
+// leader lacks an entry that this replica has applied.
 func (g *Group) toldLacking(m *wire.ProbeReply) {
 	sender := RaftID(m.Server, m.Incarnation)
 	if m.Lacks.Index > 0 && m.Lead == sender && m.Term >= g.Term() && m.Lacks.Index <= g.disk.known().Index && !g.disk.lacks(m.Lacks) {
@@ -70,10 +77,12 @@ func (g *Group) toldLacking(m *wire.ProbeReply) {
 	}
 }
 
-// Raise sets the alarm: from now on this replica serves nothing, votes for nobody and takes no entry: what its disk
-// knows may be all that is left. The evidence may never
-// come again, so the alarm must outlive the leader that saw it: it is kept on disk, and the other replicas are
-// told, and tell those that start later. found says what was found.
+// RaiseAlarm raises the lost data alarm. found describes the evidence. From then on, the replica
+// serves no requests, does not vote and accepts no entries, because its disk may have the only
+// remaining copy of the data.
+//
+// The evidence may never appear again, so the alarm must outlive the process that saw it. It is
+// stored on disk and sent to the other replicas, which repeat it to those that start later.
 func (g *Group) Raise(found string) { g.raise(lostText(g.options.Cluster.Shard, found)) }
 
 func (g *Group) raise(text string) {
@@ -85,13 +94,13 @@ func (g *Group) raise(text string) {
 	g.tellAlarm()
 }
 
-// tellAlarm sends the alarm to the other replicas of the shard. It needs no message of its own: a reply that
-// nobody asked for, with request number 0, which no inquiry has.
+// broadcastAlarm sends the alarm to the other replicas of the shard. It is an unsolicited reply
+// with the request number 0, which no request uses, so it needs no message type of its own.
 func (g *Group) tellAlarm() {
 	g.members.tell(&wire.Reply{Status: wire.StatusNotReady, Text: g.alarm})
 }
 
-// stepAlarm takes the alarm of another replica of this shard.
+// stepAlarm adopts the alarm of another replica of this shard.
 func (g *Group) stepAlarm(from shard.ServerID, m *wire.Reply) {
 	if !g.has(from) || m.Status != wire.StatusNotReady || wire.DecodeNotice(m.Text).Code != wire.NoticeLostData {
 		g.Counters["bad_messages"]++
@@ -100,7 +109,7 @@ func (g *Group) stepAlarm(from shard.ServerID, m *wire.Reply) {
 	g.raise(m.Text)
 }
 
-// lostText is the alarm's text: what was found, and the way out.
+// lostText returns the text of the alarm: the evidence, followed by instructions for the operator.
 func lostText(s shard.ID, found string) string {
 	detail := fmt.Sprintf("%s. %s refuses all requests to prevent further loss. Stop all servers of the bank. "+
 		"Restore newer copies of the data directories that lack the entry, or create a new bank from the remaining directories or from a backup: raftbank restore. "+

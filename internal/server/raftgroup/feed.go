@@ -12,45 +12,53 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// ErrPartDamaged says that a Source cannot read a part because of damage.
+// ErrPartDamaged means that a Source cannot read a part because its data is damaged.
 var ErrPartDamaged = errors.New("a part of the checkpoint is damaged")
 
-// Source reads a checkpoint that other replicas fetch. Errors are fatal, except for ErrPartDamaged.
+// Source reads this replica's checkpoint for the replicas that fetch it. Errors are fatal, except
+// for ErrPartDamaged.
 type Source interface {
-	// Pin keeps the newest checkpoint readable until Unpin; false: there is none.
+	// Pin keeps the newest checkpoint readable until Unpin, and returns its manifest. It returns
+	// false if there is no checkpoint.
 	Pin() (wire.Manifest, bool, error)
-	// Part reads about max bytes from a position on; false: there is no such part.
+	// Part reads about max bytes of the pinned checkpoint, starting at a position. ok is false if
+	// there is no such part.
 	Part(kind wire.PartKind, position uint64, max int) (data []byte, ok bool, err error)
-	// Unpin ends Pin.
+	// Unpin releases the pinned checkpoint.
 	Unpin() error
 }
 
 const (
-	// pinTicks without a question, a checkpoint is not kept any longer: 10 s.
+	// pinTicks is how long a checkpoint stays pinned after the last request for it: 10 s. A
+	// receiver gives up on a silent source after the same time.
 	pinTicks = 200
-	// snapshotTicks without a question, raft is told that its snapshot message was lost: 2 s.
+	// snapshotTicks is how long a member may request no part before its fetch counts as stopped,
+	// and raft offers the snapshot again: 2 s.
 	snapshotTicks = 40
 )
 
-// feeder is what a replica holds for those that fetch its checkpoint.
+// feeder is the sending side of a checkpoint transfer, and fetch.go has the receiving side. It pins
+// one checkpoint at a time, which all receivers share.
 type feeder struct {
 	*core
-	pinned  wire.Manifest
+	pinned  wire.Manifest // valid only if hasPin is set
 	pins    bool
-	usedAt  uint64             // tick of the last question
+	usedAt  uint64             // tick of the last request from any member
 	streams map[uint64]*stream // by raft id
-	budget  int                // bytes that may leave in this tick
-	// askedAt is the tick of a member's last question; pausedAt that at which raft was seen to wait for it.
+	budget  int                // bytes that may still be sent in this tick
+	// askedAt has the tick of each member's last request. pausedAt has the tick at which the leader
+	// first saw the member in StateSnapshot.
 	askedAt, pausedAt map[uint64]uint64
-	sent              map[uint64]fetched // by raft id
+	sent              map[uint64]fetched // progress by raft id, for status
 }
 
-// fetched is about how many bytes of a checkpoint a member has, and of how many.
+// fetched is an estimate of how many bytes of a checkpoint a member has, and of the total.
 type fetched struct{ have, of uint64 }
 
 func (f fetched) percent() int { return int(100 * f.have / max(1, f.of)) }
 
-// fetchedBy returns how far the sender of a request for a part is.
+// fetchedBy estimates a member's progress from the part that it requests. Rows are fetched first,
+// then pages, and then the head.
 func fetchedBy(m *wire.Manifest, ask *wire.CheckpointAsk) fetched {
 	const page, row = 6 << 10, 128
 	rows, pages := m.Rows*row, uint64(m.Pages)*page
@@ -72,7 +80,8 @@ func newFeeder(c *core) *feeder {
 	return &feeder{core: c, streams: map[uint64]*stream{}, askedAt: map[uint64]uint64{}, pausedAt: map[uint64]uint64{}, sent: map[uint64]fetched{}}
 }
 
-// pin returns the checkpoint that others may fetch. One that nobody asks for any more gives way to the newest.
+// pin returns the checkpoint that other replicas may fetch, or false if there is none. If the
+// pinned one has not been requested for snapshotTicks, it switches to the newest.
 func (f *feeder) pin() (wire.Manifest, bool) {
 	if f.options.Source == nil {
 		return wire.Manifest{}, false
@@ -95,8 +104,9 @@ func (f *feeder) unpin() {
 	clear(f.streams)
 }
 
-// dropOvertakenPin ends the copy of a checkpoint behind which the log has been cut for lack of room
-// or because of damage. The receivers continue with the newest checkpoint, and keep their rows.
+// dropOvertakenPin releases the pinned checkpoint if the log entries that follow it have been
+// removed, for lack of space or because of damage. A receiver could not continue from it. The
+// receivers switch to the newest checkpoint, and keep the rows that they have.
 func (f *feeder) dropOvertakenPin() {
 	if first, err := f.disk.log.FirstIndex(); f.pins && err == nil && f.pinned.Index+1 < first {
 		f.out.Event(LevelWarn, "cancelled the copy of a checkpoint, because the log behind it is damaged or the disk has no room for it", "index", f.pinned.Index)
@@ -104,7 +114,8 @@ func (f *feeder) dropOvertakenPin() {
 	}
 }
 
-// stepAsk takes a question for a part of this replica's checkpoint.
+// stepAsk processes a request for a part of this replica's checkpoint. If this replica lacks the
+// requester's last applied entry, it reports that instead (see checkLeaderLacks).
 func (g *Group) stepAsk(m *wire.CheckpointAsk) {
 	if g.disk.lacks(m.Known) {
 		reply := g.answer(m.From)
@@ -121,7 +132,8 @@ func (g *Group) stepAsk(m *wire.CheckpointAsk) {
 	}
 }
 
-// ask passes a request to its member's stream.
+// ask passes a request to its member's stream. A request for another checkpoint is answered with
+// the manifest of the pinned one.
 func (f *feeder) ask(m *wire.CheckpointAsk) {
 	if m.Index != f.pinned.Index {
 		f.send(m.From, f.emptyPart())
@@ -134,12 +146,12 @@ func (f *feeder) ask(m *wire.CheckpointAsk) {
 	f.sent[m.From] = fetchedBy(&f.pinned, m)
 }
 
-// emptyPart only names the checkpoint that can be fetched.
+// emptyPart returns a part without data, which only names the pinned checkpoint.
 func (f *feeder) emptyPart() *wire.CheckpointPart {
 	return &wire.CheckpointPart{Shard: f.options.Cluster.Shard, From: f.id, Manifest: f.pinned, Kind: wire.PartNone}
 }
 
-// serve sends parts to the members in turn while there is budget; the rest waits for the next tick.
+// serve sends parts to the members in round-robin order until this tick's budget is spent.
 func (f *feeder) serve() {
 	ids := slices.Sorted(maps.Keys(f.streams))
 	for range maxParts {
@@ -155,9 +167,9 @@ func (f *feeder) serve() {
 func (f *feeder) sendNext(id uint64, s *stream) {
 	data, ok, err := f.options.Source.Part(s.kind, s.next, f.options.PartBytes)
 	s.ended = !ok || err != nil
-	asked := len(s.inFlight) == 0
+	asked := len(s.inFlight) == 0 // this part was requested, and is not sent ahead
 	switch {
-	case errors.Is(err, ErrPartDamaged): // the receiver asks again, or takes the next leader's offer
+	case errors.Is(err, ErrPartDamaged): // the receiver asks again, or accepts the next leader's offer
 	case err != nil:
 		f.out.Fail(err)
 	case ok:
@@ -176,6 +188,8 @@ func (f *feeder) sendNext(id uint64, s *stream) {
 	}
 }
 
+// tick renews the budget and releases an unused pin. On a leader, it also reports stopped fetches
+// to raft, which would otherwise wait in StateSnapshot indefinitely.
 func (f *feeder) tick() {
 	f.dropOvertakenPin()
 	f.budget = f.options.PartsPerTick
@@ -200,7 +214,7 @@ func (f *feeder) tick() {
 	})
 	slices.Sort(lost)
 	for _, id := range lost {
-		// It does not fetch, or does so from another replica: raft tries again.
+		// The member is not fetching, or is fetching from another replica. Let raft try again.
 		delete(f.pausedAt, id)
 		f.node.ReportSnapshot(id, raft.SnapshotFailure)
 	}

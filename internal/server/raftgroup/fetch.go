@@ -9,61 +9,69 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// A replica whose next entry is cut from the leader's log gets raft's snapshot message, of which the data is a manifest
-// alone. It is not stepped. The replica fetches the checkpoint part by part, asking for the next one when it has taken
-// the last, and its caller puts it on disk: whole, checked, and counting from one durable moment on. Then a
-// new Group begins behind it, and only that one tells the leader, with the message that tells of every checkpoint.
-// Raft would do the same by restoring the snapshot; a replica that begins anew needs no second way to change its state.
+// When the leader's log no longer has the next entry that a replica needs, raft sends the replica a
+// snapshot message. Its data is only the manifest of a checkpoint, and the message is not stepped.
+// Instead:
 //
-// The source sends several parts ahead of the requests: see stream.
+//  1. The replica fetches the checkpoint part by part. It requests one part at a time, and the
+//     source sends several ahead (see stream).
+//  2. The caller verifies the complete checkpoint, and installs it atomically and durably.
+//  3. The caller creates a new Group that starts from the checkpoint.
+//  4. The new Group reports its checkpoint as usual, and the leader treats that as the
+//     acknowledgement (see acknowledge).
 //
-// Until then the old state stays and serves. What was fetched survives a change of the source and a restart: the next
-// manifest is aimed at with the rows that are there.
+// Raft could restore the snapshot into the running node. Starting a new Group has the same effect,
+// and needs no second way to replace a replica's state.
+//
+// Until the installation, the old state stays in place and in use. The fetched rows survive a
+// restart and a change of the source or the checkpoint, so the next fetch continues from them.
 
-// Intake takes a checkpoint that is fetched from another replica; store.Intake is one. Errors are fatal.
+// Intake stores a checkpoint while it is fetched from another replica. store.Intake implements it.
+// Errors are fatal.
 type Intake interface {
-	// Aim says which checkpoint is fetched; false: it cannot be one.
+	// Aim selects the checkpoint to fetch. ok is false if the manifest is invalid.
 	Aim(m wire.Manifest) (ok bool, err error)
-	// Work copies up to that many rows that this replica has itself.
+	// Work copies up to that many rows from this replica's own history, which need not be fetched.
 	Work(rows int) error
-	// Wants returns the part to ask for; PartNone: none at present.
+	// Wants returns the next part to request, or PartNone if there is none at present.
 	Wants() (kind wire.PartKind, position uint64)
-	// Take takes the part that is wanted; false: it is another one, or damaged.
+	// Take stores a part. ok is false if the part is damaged, or is not the one that Wants returns.
 	Take(p *wire.CheckpointPart) (ok bool, err error)
-	// Complete reports whether all parts are there.
+	// Complete reports whether all parts have been stored.
 	Complete() bool
-	// Done returns how many bytes are there, and how many there will be, about.
+	// Done returns the number of bytes stored so far, and the approximate total.
 	Done() (have, of uint64)
 	// Drop removes what was fetched.
 	Drop() error
 }
 
 const (
-	// askTicks without an answer, a part is asked for again: 500 ms.
+	// askTicks is the timeout after which a request for a part is repeated: 500 ms.
 	askTicks = 10
-	// sourceTicks without an answer, another source is believed: 2 s.
+	// sourceTicks is how long the source must be silent before another offer is accepted: 2 s.
 	sourceTicks = 40
-	// copyRows is how many own rows are copied in a tick: 300,000 a second.
+	// copyRows is how many local rows are copied per tick: about 300,000 per second.
 	copyRows = 16 << 10
 )
 
-// fetcher is a checkpoint under way to this replica.
+// fetcher is the receiving side of a checkpoint transfer, and feed.go has the sending side.
 type fetcher struct {
 	*core
 	members *members
 	disks   *disks
 	// cancelledBytes is the size of target, if its copy was cancelled because it did not fit.
 	cancelledBytes uint64
-	active         bool
+	active         bool // target is being fetched
 	target         wire.Manifest
-	from           uint64 // raft id
-	heardAt        uint64 // tick
-	askedAt        uint64
-	installing     bool
+	from           uint64 // raft id of the source
+	heardAt        uint64 // tick of the source's last answer about target
+	askedAt        uint64 // tick of the last request; 0 before the first
+	installing     bool   // target is complete, and Output.Install was set
 	early          earlyParts
 }
 
-// manifestOf returns the manifest of a snapshot message; ok is false if it is none of this program.
+// manifestOf returns the manifest in a snapshot message. ok is false if it is malformed, or does
+// not match the message's metadata.
 func manifestOf(msg *raftpb.Message) (m wire.Manifest, ok bool) {
 	s := msg.GetSnapshot()
 	m, ok = wire.DecodeManifest(s.GetData())
@@ -71,7 +79,9 @@ func manifestOf(msg *raftpb.Message) (m wire.Manifest, ok bool) {
 	return m, ok && m.Index > 0 && meta.GetIndex() == m.Index && meta.GetTerm() == m.Term
 }
 
-// offered takes raft's snapshot message. It returns false if raft can answer it: this replica has what it offers.
+// stepOffer processes raft's snapshot message, and starts a fetch if it can. It returns false if
+// this replica already has the checkpoint's last entry. The message should then be stepped, because
+// raft answers it without restoring anything.
 func (f *fetcher) offered(msg *raftpb.Message) bool {
 	m, _ := manifestOf(msg)
 	if m.Index <= f.commit() {
@@ -86,7 +96,7 @@ func (f *fetcher) offered(msg *raftpb.Message) bool {
 	return true
 }
 
-// aim begins to fetch a checkpoint, or goes on with another one.
+// start begins to fetch a checkpoint from a source, in place of any fetch in progress.
 func (f *fetcher) aim(from uint64, m wire.Manifest) {
 	ok, err := f.options.Intake.Aim(m)
 	if err != nil || !ok {
@@ -100,7 +110,7 @@ func (f *fetcher) aim(from uint64, m wire.Manifest) {
 	f.ask()
 }
 
-// ask asks for the next part, or says that all are there.
+// ask requests the next part, or sets Output.Install if the checkpoint is complete.
 func (f *fetcher) ask() {
 	if f.options.Intake.Complete() {
 		f.installing, f.out.Install = true, true
@@ -114,12 +124,14 @@ func (f *fetcher) ask() {
 	}
 }
 
-// take takes a part of the checkpoint that this replica fetches.
+// stepPart processes a part from the source.
 func (f *fetcher) take(m *wire.CheckpointPart) {
 	if !f.active || f.installing || m.From != f.from {
 		return
 	}
-	if m.Manifest != f.target { // who has it no more is silent, so that another one's offer is taken
+	// The source no longer has the target. Switch to its checkpoint if that is newer. Otherwise
+	// leave heardAt as it is, so that another replica's offer is accepted soon.
+	if m.Manifest != f.target {
 		if m.Kind == wire.PartNone && m.Manifest.Index > f.target.Index {
 			f.aim(m.From, m.Manifest)
 		}
@@ -137,7 +149,8 @@ func (f *fetcher) take(m *wire.CheckpointPart) {
 	}
 }
 
-// takeNext passes on the part that the intake wants, and reports whether it was there and intact.
+// takeNext passes the part that the intake wants next to it, and reports whether that part had
+// arrived and was intact.
 func (f *fetcher) takeNext() bool {
 	p := f.early.remove(f.options.Intake.Wants())
 	if p == nil {
@@ -166,10 +179,10 @@ func (f *fetcher) tick() {
 		return
 	}
 	if kind, _ := f.options.Intake.Wants(); kind == wire.PartNone {
-		f.heardAt = f.now // own rows are being copied: nobody was asked
+		f.heardAt = f.now // local rows are being copied, so no answer is expected
 	}
 	if f.now-f.heardAt > pinTicks {
-		f.active = false // what is there stays
+		f.active = false // the intake keeps what was fetched, for the next offer
 		return
 	}
 	if f.askedAt == 0 || f.now-f.askedAt >= askTicks {
@@ -177,10 +190,11 @@ func (f *fetcher) tick() {
 	}
 }
 
-// votes reports whether this server is a voter. Its cluster may need it, so it fetches at any cost.
+// isVoter reports whether this server is a voter. Its cluster may need it, so a voter fetches a
+// checkpoint even if the disk is nearly full.
 func (f *fetcher) votes() bool { return slices.Contains(f.members.current.Voters, f.id) }
 
-// needBytes returns how much disk space a server that does not vote still needs for a checkpoint.
+// needBytes returns how much disk space the fetch still needs. It is always 0 for a voter.
 func (f *fetcher) needBytes() uint64 {
 	switch {
 	case f.votes() || !f.behind():
@@ -192,10 +206,12 @@ func (f *fetcher) needBytes() uint64 {
 	return f.cancelledBytes
 }
 
-// fits reports whether the copy may go on. Running servers may share this server's disk.
+// fits reports whether there is enough disk space to continue the fetch. Filling the disk could
+// stop other servers that share it.
 func (f *fetcher) fits() bool { return f.votes() || f.disks.hasRoom(f.needBytes()) }
 
-// cancel removes a copy that does not fit. It begins again once there is room for all of it.
+// cancel removes a copy that does not fit. The fetch starts again once there is space for all of
+// it.
 func (f *fetcher) cancel() {
 	_, f.cancelledBytes = f.options.Intake.Done()
 	f.active = false
@@ -205,15 +221,17 @@ func (f *fetcher) cancel() {
 
 func (f *fetcher) behind() bool { return !f.IsLeader() && f.commit() < f.target.Index }
 
-// overtaken drops what was fetched: the log has brought it.
+// dropOvertaken ends the fetch and removes its data, because the replica has caught up from a log.
 func (f *fetcher) overtaken() {
 	invariant.Sometimes("replica: caught up from a log while it fetched a checkpoint")
 	f.active, f.installing = false, false
 	f.out.Fail(f.options.Intake.Drop())
 }
 
-// StillBehind reports whether the checkpoint of Output.Install is still ahead of this replica. Since the last part came,
-// the log may have brought what it holds: then it is dropped, for a replica does not go back.
+// StillBehind reports whether the checkpoint of Output.Install is still ahead of this replica. The
+// caller must check this just before it installs the checkpoint, because the replica may have
+// caught up from a log since the last part arrived. In that case the checkpoint is dropped:
+// installing it would move the replica backwards.
 func (g *Group) StillBehind() bool {
 	behind := g.fetcher.behind()
 	if !behind {
@@ -222,5 +240,6 @@ func (g *Group) StillBehind() bool {
 	return behind
 }
 
-// FetchAgain says that what Output.Install was about does not fit together: it is fetched again.
+// FetchAgain restarts the fetch. The caller calls it if the checkpoint of Output.Install turns out
+// to be inconsistent.
 func (g *Group) FetchAgain() { g.fetcher.aim(g.fetcher.from, g.fetcher.target) }

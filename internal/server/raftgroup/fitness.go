@@ -10,46 +10,52 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// Every request waits for the leader's disk, but only for the faster of the followers. A leader
-// with a slow disk therefore hands over to a follower that is fit to lead and clearly faster. This
-// is Raft's ordinary leadership transfer, so a wrong decision costs time but never safety.
+// Every request waits for the leader's disk, but only for the fastest followers that complete a
+// majority. A leader with a slow disk therefore hands over to a follower that is fit to lead and
+// clearly faster. It uses Raft's ordinary leadership transfer, so a wrong decision costs time but
+// never safety.
 //
-// Leadership does not flap. A slow follower is not fit, so nothing happens if all disks are slow.
-// A server that has handed over is not fit for a while either, in case leading is what made it slow.
+// Two rules keep leadership from flapping. A slow follower is not fit, so nothing happens if all
+// disks are slow. A server that has handed over is not fit for a while either, in case leading is
+// what made it slow.
 
 const (
 	// fasterBy is the factor by which a successor's syncs must be faster.
 	fasterBy = 4
-	// confirmSyncs is how many slow syncs in a row must each find a successor. Disks that slow down
-	// together do not report it at the same moment.
+	// confirmSyncs is the number of consecutive slow syncs at which a successor must be available.
+	// It keeps the leader in place when all disks slow down, but the followers report it later.
 	confirmSyncs = 5
-	// retryYieldTicks is the pause after an attempt, which delays payments if it fails: 30 s.
+	// retryYieldTicks is the pause between attempts, because a failed one delays payments: 30 s.
 	retryYieldTicks = 600
-	// retryDamagedTicks is that pause on a damaged server, for which a replacement may wait: 5 s.
+	// retryDamagedTicks is the pause on a damaged server. It is shorter, because a replacement may
+	// be waiting for a leader that can supply it: 5 s.
 	retryDamagedTicks = 100
 	// restTicks is how long a server is not fit after it has handed over: 10 minutes.
 	restTicks = 12_000
-	// maxFitLag is how many committed entries a fit server may still have to store, and to apply.
+	// maxFitLag is the number of committed entries that a fit server may still have to store, and
+	// also the number that it may still have to apply.
 	maxFitLag = 256
 )
 
 // fitness is what a replica knows about which servers should lead.
 type fitness struct {
 	syncs     syncTimes
-	repairing bool
-	damaged   bool
+	repairing bool                         // see SetRepairing
+	damaged   bool                         // see SetDamaged
 	reports   map[shard.ServerID]fitReport // of followers
 	// outpaced counts the consecutive slow syncs at which this leader had a successor.
-	outpaced           int
-	retryAt, restUntil uint64 // ticks
+	outpaced int
+	// retryAt is the earliest tick for another attempt to hand over. Until restUntil, this server
+	// reports itself as not fit.
+	retryAt, restUntil uint64
 	spread             spread
 }
 
-// fitReport is what a follower says about itself with each answer to a heartbeat.
+// fitReport is what a follower reports about itself in each heartbeat response.
 type fitReport struct {
 	fit    bool
-	syncNs int64  // 0: not measured
-	at     uint64 // tick
+	syncNs int64  // 0 if not measured
+	at     uint64 // tick of arrival
 }
 
 // selfFit reports whether this server knows of no reason why it should not lead.
@@ -59,9 +65,9 @@ func (g *Group) selfFit() bool {
 	return current && !g.InDoubt() && !f.damaged && !f.syncs.slow && g.now >= f.restUntil && g.OwnAlarm() == ""
 }
 
-// addFitReport adds this server's report to an answer to a heartbeat. It uses a field that Raft
-// ignores there, so older servers are unaffected, and never count as fit. 0 means unfit, and any
-// other value is the duration of a sync plus 1.
+// addFitReport adds this server's report to a heartbeat response. It uses RejectHint, which Raft
+// ignores in that message, so servers of earlier releases are unaffected and never count as fit. 0
+// means not fit, and any other value is the duration of a sync plus 1.
 func (g *Group) addFitReport(m *raftpb.Message) {
 	if m.GetType() != raftpb.MsgHeartbeatResp || !g.selfFit() {
 		return
@@ -74,7 +80,7 @@ func (g *Group) addFitReport(m *raftpb.Message) {
 	m.RejectHint = &value
 }
 
-// noteFitReport takes what addFitReport has added.
+// noteFitReport records the report that a follower's addFitReport has added.
 func (g *Group) noteFitReport(from shard.ServerID, m *raftpb.Message) {
 	if m.GetType() != raftpb.MsgHeartbeatResp {
 		return
@@ -110,7 +116,8 @@ func (g *Group) fasterFollower() (best uint64) {
 	return best
 }
 
-// compareDisks runs after each sync, so an idle leader never acts on old measurements.
+// compareDisks counts the slow syncs at which a faster follower was available. It runs after each
+// sync instead of each tick, so that an idle leader never acts on old measurements.
 func (g *Group) compareDisks() {
 	f := &g.fitness
 	switch {
@@ -142,8 +149,8 @@ func (g *Group) tickFitness() {
 	g.node.TransferLeader(to)
 }
 
-// OwnAlarm describes an alarm about this server itself; "" if there is none. Differing states are
-// not one: healthy servers raise that alarm too, and the server that is wrong stops.
+// OwnAlarm describes an alarm about this server itself, or returns "". The alarm for differing
+// states is not included, because healthy servers raise it too, and the server that is wrong stops.
 func (g *Group) OwnAlarm() string {
 	alarm := cmp.Or(g.alarm, g.disks.own)
 	if alarm == "" && g.fitness.repairing {
@@ -152,12 +159,12 @@ func (g *Group) OwnAlarm() string {
 	return alarm
 }
 
-// SetRepairing tells whether the history has damage that another server may repair. Damage that
-// all servers share is no reason to prefer one of them.
+// SetRepairing records whether the history has damage that another server may be able to repair.
+// Damage that all servers share does not count, because it is no reason to prefer another leader.
 func (g *Group) SetRepairing(repairing bool) { g.fitness.repairing = repairing }
 
-// SetDamaged tells whether this server may be unable to supply followers with its checkpoint or log.
-// It then leads only while no other server is fit to.
+// SetDamaged records whether this server may be unable to supply followers with its checkpoint or
+// log. If so, it leads only while no other server is fit to lead.
 func (g *Group) SetDamaged(damaged bool) { g.fitness.damaged = damaged }
 
 func (g *Group) yieldIfDamaged() {

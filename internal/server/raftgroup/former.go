@@ -11,25 +11,26 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// FormerOptions configure a Former.
+// BootstrapOptions configure a Bootstrapper.
 type FormerOptions struct {
-	// Self is what this replica is: shard, server and incarnation. State tells an empty directory, and one that is to take
-	// another's place. What the log says is filled in by NewFormer.
+	// Self describes this replica in its probes. The caller sets Shard, Server, Incarnation and
+	// State, and NewBootstrapper fills in the rest from the log.
 	Self    wire.Probe
-	Peers   []shard.ServerID
+	Peers   []shard.ServerID // the other servers of the cluster
 	Added   []shard.ServerID // the cluster's added servers
-	Members []uint64         // of the directory; nil if empty
-	Force   bool             // --force-bootstrap: form with those who answer, after a wait
+	Members []uint64         // the founders that the directory records; nil if it is empty
+	Force   bool             // --force-bootstrap: after a wait, found with the peers that answer
 	// NoFounding keeps an empty directory out of the founding of a cluster. It overrides Force.
 	NoFounding bool
-	// Log and State are what the directory holds; nil if it is empty.
+	// Log and State are the contents of the directory. Both are nil if it is empty.
 	Log   raft.Storage
 	State State
-	// DoubtTerm is that of Options.
+	// DoubtTerm is the same as Options.DoubtTerm.
 	DoubtTerm uint64
-	// Others are the other clusters of the bank: an empty one asks them before it opens.
+	// Others are the other clusters of the bank. Before this cluster is founded, they are asked
+	// whether they have a record of it.
 	Others []shard.Cluster
-	// Parent is the cluster that this one is split from; nil for a founding cluster.
+	// Parent is the cluster that this one is split from, or nil for a founding cluster.
 	Parent *shard.Cluster
 }
 
@@ -37,41 +38,58 @@ const (
 	probeEveryTicks = 4  // 200 ms
 	verdictTicks    = 20 // how long an initialised replica waits for the verdicts of all peers
 	forceTicks      = 60 // how long --force-bootstrap waits for the others
-	lossTicks       = 20 // how long an empty server goes on to answer its peers once it is known that all data is gone
+	lossTicks       = 20 // how long an empty server still answers its peers before it fails with ErrGone
 )
 
-// Former decides, before a replica's first vote, whether it may take part: it forms the group when
-// every replica of the shard has an empty directory, joins the group that was formed with it, and
-// refuses a directory that was emptied or rolled back.
+// A Bootstrapper decides whether a starting replica may take part in Raft, before the replica casts
+// any vote. It probes the other servers, and reaches one of three results:
+//
+//   - It founds the cluster, if all its directories are empty and no other cluster has a record of
+//     it.
+//   - It joins the cluster, if the directory already belongs to it, or if the cluster lists this
+//     incarnation as a member.
+//   - It refuses to start, for example because the directory was emptied or rolled back.
+//
+// The caller feeds it with Tick and Step, and delivers its Sends, until Done or Refused reports the
+// result. bootstraploss.go has the checks for lost data, and bootstrapchild.go the rules for the
+// new servers of a split.
 type Former struct {
 	options FormerOptions
-	replies map[shard.ServerID]*wire.ProbeReply
+	replies map[shard.ServerID]*wire.ProbeReply // the latest of each peer
 	ticks   uint64
 	sends   []Send
+	// members and refused are the result, and at most one of them is ever set. members has the
+	// founders of the cluster that the replica may take part in.
 	members []uint64
 	refused error
 	alarm   string
-	// term is the highest that the servers of the group have told.
+	// term is the highest term that the cluster's servers have reported (see mergeTerms).
 	term uint64
-	// voters could have committed the newest entry that the directory knows as committed.
+	// voters are the voters as of Self.Known, the newest entry that the directory records as
+	// committed. It is nil if they are unknown.
 	voters []uint64
+	// others has the answers of the other clusters. It is nil unless the directory is founding.
 	others map[shard.ID]*acquaintance
-	// lostAt is the tick since which it is known that all directories are empty and another cluster remembers; 0: it is not.
+	// lostAt is the tick since which all the cluster's directories are known to be empty although
+	// the cluster has existed before, or 0. ErrGone follows lossTicks later, so that the peers can
+	// reach the same conclusion first.
 	lostAt uint64
-	// parentSays is the verdict of the parent's leader on an empty directory; 0: none yet.
+	// parentVerdict is the verdict of the parent's leader on an empty directory, or 0 if none has
+	// arrived.
 	parentSays wire.Verdict
 }
 
-// acquaintance is what another cluster has said to an empty one.
+// otherCluster is what another cluster has answered to the greetings of an empty server.
 type acquaintance struct {
-	empty map[shard.ServerID]bool // its servers whose directories are empty, too
-	// stranger says that its log knows nothing of this cluster, and knows that it does.
+	empty map[shard.ServerID]bool // its servers that have reported an empty directory
+	// noRecord is set if its leader has confirmed that it has no record of this cluster.
 	stranger bool
-	knows    *ledger.Witness
-	leader   shard.ServerID // as far as is known
+	// witness is its record of this cluster, or nil if it has not reported one.
+	knows  *ledger.Witness
+	leader shard.ServerID // receives the next greeting; if 0, all its servers do
 }
 
-// NewFormer returns a Former; its first Sends are its probes.
+// NewBootstrapper returns a Bootstrapper whose first probes are ready in Sends.
 func NewFormer(o FormerOptions) *Former {
 	if slices.Contains(o.Added, o.Self.Server) {
 		o.NoFounding = true
@@ -91,7 +109,7 @@ func NewFormer(o FormerOptions) *Former {
 	return f
 }
 
-// describe says what the log holds.
+// describeLog completes options.Self and voters from the contents of the directory.
 func (f *Former) describe() {
 	o := &f.options
 	hs, _, err := o.Log.InitialState()
@@ -107,7 +125,7 @@ func (f *Former) describe() {
 	}
 }
 
-// Self returns what this replica says of itself.
+// Self returns the probe with which this replica describes itself.
 func (f *Former) Self() wire.Probe { return f.options.Self }
 
 func (f *Former) self() uint64 { return RaftID(f.options.Self.Server, f.options.Self.Incarnation) }
@@ -116,9 +134,11 @@ func (f *Former) evidence() evidence { return evidence{f.options.Log, f.options.
 
 func (f *Former) empty() bool { return f.options.Self.State != wire.ReplicaInitialised }
 
+// joining reports whether the directory is empty and is meant to replace an earlier incarnation.
 func (f *Former) joining() bool { return f.options.Self.State == wire.ReplicaJoining }
 
-// founding reports whether this directory may become one of the first of its cluster.
+// founding reports whether this directory is a candidate for founding its cluster: it is empty, it
+// is not a replacement, and the cluster does not come from a split.
 func (f *Former) founding() bool {
 	return f.options.Self.State == wire.ReplicaEmpty && f.options.Parent == nil
 }
@@ -132,9 +152,11 @@ func (f *Former) Tick() {
 	f.decide()
 }
 
+// probe sends one round of probes and greetings.
 func (f *Former) probe() {
 	for _, p := range f.options.Peers {
-		// An empty peer may be initialised by the next time.
+		// An initialised peer's verdict is final, unless this server is waiting to be added as a
+		// member. An empty peer is probed again, because it may have been initialised since.
 		if r := f.replies[p]; r != nil && r.State == wire.ReplicaInitialised && !f.joining() && !f.emptyChild() {
 			continue
 		}
@@ -149,14 +171,15 @@ func (f *Former) probe() {
 	}
 }
 
-// Step takes a message of a peer; anything but Probe and ProbeReply is ignored.
+// Step processes a message from another server. It handles probes, greetings and their replies, and
+// ignores everything else.
 func (f *Former) Step(from shard.ServerID, m wire.Message) {
 	switch m := m.(type) {
 	case *wire.Probe:
 		f.answer(from, m)
 	case *wire.ProbeReply:
 		switch {
-		case m.Server != from || m.About != f.self():
+		case m.Server != from || m.About != f.self(): // misdirected, or for an earlier incarnation
 		case slices.Contains(f.options.Peers, from):
 			f.replies[from] = m
 			f.term = highest(f.term, m.Term)
@@ -175,7 +198,8 @@ func (f *Former) Step(from shard.ServerID, m wire.Message) {
 	}
 }
 
-// answer tells a starting peer what this replica is.
+// stepProbe answers a peer's probe with this replica's state and its verdict on the peer. The
+// verdict is more lenient than Group.verdictOn, because the log has not been replayed yet.
 func (f *Former) answer(from shard.ServerID, m *wire.Probe) {
 	s := &f.options.Self
 	reply := &wire.ProbeReply{
@@ -184,7 +208,7 @@ func (f *Former) answer(from shard.ServerID, m *wire.Probe) {
 		About: RaftID(m.Server, m.Incarnation), Verdict: wire.VerdictOK,
 	}
 	if f.empty() && f.members != nil {
-		// Formed in this process, and perhaps not yet written.
+		// This process has just founded or joined the cluster, and may not have stored that yet.
 		reply.State, reply.Members, reply.Founding = wire.ReplicaInitialised, f.members, f.members
 	} else if f.founding() && f.options.NoFounding {
 		reply.State = wire.ReplicaJoining // so that no peer counts it as a founder
@@ -193,13 +217,17 @@ func (f *Former) answer(from shard.ServerID, m *wire.Probe) {
 	case m.Shard != s.Shard || m.Server != from:
 		reply.Verdict = wire.VerdictForeign
 	case reply.State != wire.ReplicaInitialised || m.State == wire.ReplicaJoining || f.following():
+	// There is no basis for a verdict: this replica does not know the voters, or the peer is a
+	// replacement.
 	case m.State == wire.ReplicaInitialised && slices.Equal(m.Founding, reply.Founding):
-		// Of this group; whether it is a member still, the log tells, which is not replayed yet.
+		// The peer has the same founders. Whether it is still a member is known only after the
+		// replay.
 	case !slices.Contains(f.firstVoters(), RaftID(m.Server, m.Incarnation)):
 		reply.Verdict = wire.VerdictStranger
 	}
 	if m.Shard == s.Shard {
 		f.term = highest(f.term, m.Term)
+		// A server in doubt may lack entries up to its doubted term, which is no evidence of loss.
 		if !f.empty() && m.Known.Term > f.options.DoubtTerm && f.evidence().lacks(m.Known) {
 			reply.Lacks = m.Known
 		}
@@ -207,7 +235,9 @@ func (f *Former) answer(from shard.ServerID, m *wire.Probe) {
 	f.sends = append(f.sends, Send{Server: from, Message: reply})
 }
 
-// decide decides once enough is known.
+// decide sets members or refused as soon as the replies allow it. An initialised directory does not
+// need a majority: it waits at most verdictTicks for objections, and the Group handles those that
+// arrive later.
 func (f *Former) decide() {
 	if f.members != nil || f.refused != nil {
 		return
@@ -221,7 +251,8 @@ func (f *Former) decide() {
 			return
 		}
 		if f.empty() && r.State == wire.ReplicaInitialised && len(r.Founding) > 0 && slices.Contains(r.Members, f.self()) {
-			// This very directory is a member, and has not voted yet. Its cluster is known by its founders.
+			// The cluster lists this very incarnation as a member. The directory is empty only
+			// because it has not taken part yet, so it has no vote to forget.
 			f.members = slices.Clone(r.Founding)
 			return
 		}
@@ -239,7 +270,8 @@ func (f *Former) decide() {
 	}
 }
 
-// decideEmpty founds the cluster once all its directories are known to be empty.
+// decideEmpty founds the cluster once all its directories are known to be empty, and no other
+// cluster can have a record of it. Force ends the wait for both, but never overrides a record.
 func (f *Former) decideEmpty() {
 	if f.options.NoFounding {
 		return
@@ -260,18 +292,19 @@ func (f *Former) decideEmpty() {
 	}
 }
 
-// Sends returns what is to be sent since the last call.
+// Sends returns the messages that were produced since the last call.
 func (f *Former) Sends() []Send {
 	s := f.sends
 	f.sends = nil
 	return s
 }
 
-// Done returns the group's members once this replica may take part. The caller writes them to the
-// directory before anything else.
+// Done returns the founders of the cluster once this replica may take part. If the directory is
+// empty, the caller must store them in it before it writes to the log.
 func (f *Former) Done() (members []uint64, ok bool) { return f.members, f.members != nil }
 
-// Refused says why this replica must not take part: ErrEmptied, ErrRolledBack or ErrForeign.
+// Refused returns the reason why this replica must not take part, or nil. The error wraps
+// ErrEmptied, ErrRolledBack, ErrReplaced, ErrForeign, ErrLost or ErrGone.
 func (f *Former) Refused() error { return f.refused }
 
 // WaitingFor lists the peers that have not answered.
@@ -301,11 +334,12 @@ func (f *Former) NotFounding() (servers []shard.ServerID) {
 	return servers
 }
 
-// Alarm says that committed entries are lost, which this directory knows; "" if not. The replica must be given it.
+// Alarm returns the lost data alarm if a majority lacks an entry that this directory records as
+// committed, and otherwise "". The caller must store it, and pass it on as Options.Alarm.
 func (f *Former) Alarm() string { return f.alarm }
 
-// Lost says that the group cannot take this replica in, since a majority of it has lost its data; nil: it can. Once directories
-// are put back, it can again.
+// Lost returns an error if a peer reports that a majority of the cluster has lost its data, so that
+// this replica cannot be added. The condition is not final: it ends when directories are restored.
 func (f *Former) Lost() error {
 	for _, p := range f.options.Peers {
 		if r := f.replies[p]; r != nil && len(r.Lost) > 0 {

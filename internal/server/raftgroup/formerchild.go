@@ -8,19 +8,21 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// An empty server of a child never founds a cluster. It asks the parent and its own cluster until
-// one of them lists it as a member: the parent before the split, its own cluster as a replacement.
+// An empty server of a child never founds a cluster. It probes the parent and its own cluster until
+// one of them lists it as a member: the parent does so before the split, and its own cluster when
+// the server joins as a replacement.
 
 // emptyChild reports whether this is an empty directory of a cluster that comes from a split.
 func (f *Former) emptyChild() bool { return f.options.Parent != nil && f.empty() }
 
-// following reports whether the directory of a child has no checkpoint from after its SPLIT. Its
-// voters are then unknown until the log is replayed.
+// awaitingSplit reports whether this is a directory of a child that has no checkpoint from after
+// its SPLIT. Its voters are then unknown until the log is replayed.
 func (f *Former) following() bool {
 	return f.emptyChild() || !f.empty() && beforeSplit(f.options.State, f.options.Self.Shard, f.options.Parent)
 }
 
-// firstVoters returns the raft ids with which the cluster began. It must have been formed.
+// firstVoters returns the raft ids of the cluster's first voters. If the directory is empty,
+// members must be set.
 func (f *Former) firstVoters() []uint64 {
 	if f.empty() {
 		return f.members
@@ -36,7 +38,8 @@ func (f *Former) probeParent() {
 	}
 }
 
-// stepParentReply takes the parent's answer to an empty directory (see stepLearnerProbe).
+// stepParentReply processes the parent's answer to an empty directory (see stepLearnerProbe). Only
+// the leader's verdict counts, and VerdictStranger is final.
 func (f *Former) stepParentReply(from shard.ServerID, m *wire.ProbeReply) {
 	if !f.emptyChild() || !hasServer(f.options.Parent.Servers, from) || m.Shard != f.options.Parent.Shard || f.members != nil {
 		return
@@ -49,7 +52,8 @@ func (f *Former) stepParentReply(from shard.ServerID, m *wire.ProbeReply) {
 	}
 }
 
-// decideEmptyChild refuses to wait if the split has happened and all the child's directories are empty.
+// decideEmptyChild fails with ErrGone if the split has happened and all the child's directories are
+// empty.
 func (f *Former) decideEmptyChild() {
 	mayHaveData := func(p shard.ServerID) bool {
 		return f.replies[p] == nil || f.replies[p].State == wire.ReplicaInitialised
@@ -67,8 +71,8 @@ func (f *Former) decideEmptyChild() {
 	}
 }
 
-// WaitingForSplit says what an empty server of a child waits for; "" for any other server, and for
-// a replacement that waits for its own cluster.
+// WaitingForSplit describes what an empty server of a child is waiting for. It returns "" for any
+// other server, and for a replacement that is waiting for its own cluster.
 func (f *Former) WaitingForSplit() string {
 	if !f.emptyChild() || f.joining() && f.parentSays != wire.VerdictOK && f.parentSays != wire.VerdictForeign {
 		return ""

@@ -16,9 +16,11 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// What a Former finds out about lost data, before its replica votes (docs/internals/protocol.md, section 10).
+// This file has the checks for lost data that a Bootstrapper makes before its replica votes
+// (docs/internals/protocol.md, section 10).
 
-// votersAt returns who could vote when the entry at an index was committed: the membership of the checkpoint with the changes behind it.
+// votersAt returns the voters as of an index: those of the applied state, with the membership
+// changes in the log up to that index. It returns nil if the log cannot be read that far.
 func votersAt(log raft.Storage, s State, founding []uint64, index uint64) []uint64 {
 	voters := slices.Clone(founding)
 	if m, ok := s.Members(); ok {
@@ -27,7 +29,7 @@ func votersAt(log raft.Storage, s State, founding []uint64, index uint64) []uint
 	for from, _ := s.Applied(); from < index; {
 		entries, err := log.Entries(from+1, index+1, 64<<20)
 		if err != nil || len(entries) == 0 {
-			return nil // then nobody's loss is sure
+			return nil // without known voters, no loss can be proved
 		}
 		for _, e := range entries {
 			if e.GetType() == raftpb.EntryConfChange {
@@ -39,7 +41,8 @@ func votersAt(log raft.Storage, s State, founding []uint64, index uint64) []uint
 	return voters
 }
 
-// changed returns voters after an entry that changes the membership.
+// votersAfter returns the voters after a membership change, or nil if the entry is invalid. It
+// modifies its argument.
 func changed(voters []uint64, e *raftpb.Entry) []uint64 {
 	var cc raftpb.ConfChange
 	if proto.Unmarshal(e.GetData(), &cc) != nil {
@@ -52,7 +55,8 @@ func changed(voters []uint64, e *raftpb.Entry) []uint64 {
 	return voters
 }
 
-// decideKnown raises the alarm if a majority of those who could have committed an entry lacks it.
+// checkLostEntry raises the alarm if a majority of the voters lacks the newest entry that this
+// directory records as committed. A committed entry was on a majority, so a disk must have lost it.
 func (f *Former) decideKnown() {
 	known := f.options.Self.Known
 	var lacking []string
@@ -68,7 +72,8 @@ func (f *Former) decideKnown() {
 	}
 }
 
-// lacks reports whether a peer that could have committed an entry says that it lacks it. Silence says nothing.
+// lacks reports whether peer p is one of voters, and has replied that it lacks e. A peer that does
+// not answer is never evidence of loss.
 func (f *Former) lacks(p shard.ServerID, e ledger.EntryID) bool {
 	r := f.replies[p]
 	if r == nil || e.Index == 0 {
@@ -77,8 +82,12 @@ func (f *Former) lacks(p shard.ServerID, e ledger.EntryID) bool {
 	return r.Lacks == e && slices.Contains(f.voters, RaftID(r.Server, r.Incarnation))
 }
 
-// Begin returns what must be written to the log, durably, before the replica begins: a term that nobody has used; nil: nothing. A majority
-// that follows a leader without this server shows that no term can come twice. random is any number.
+// StartHardState returns a HardState with a fresh term (see term.go), which the caller must sync to
+// the log before it creates the Group. random may be any number.
+//
+// It returns nil if no fresh term is needed. That is the case if this replica is not a voter, or if
+// a majority of the cluster, not counting this server, follows one leader, which shows that no term
+// can be used twice.
 func (f *Former) Begin(log raft.Storage, random uint64) *raftpb.HardState {
 	following := map[[2]uint64]int{}
 	for _, r := range f.replies { // order does not show: numbers are counted
@@ -102,7 +111,7 @@ func (f *Former) Begin(log raft.Storage, random uint64) *raftpb.HardState {
 	return &raftpb.HardState{Term: new(freshTerm(highest(f.term, hs.GetTerm()), random)), Vote: new(uint64(0)), Commit: new(hs.GetCommit())}
 }
 
-// greet asks the other clusters whether they know this one.
+// greet asks the other clusters whether they have a record of this one.
 func (f *Former) greet() {
 	for i := range f.options.Others {
 		c := &f.options.Others[i]
@@ -115,11 +124,11 @@ func (f *Former) greet() {
 				f.sends = append(f.sends, Send{Server: s.ID, Message: &wire.Greet{Shard: f.options.Self.Shard}})
 			}
 		}
-		a.leader = 0 // one that does not answer must not be believed for ever
+		a.leader = 0 // if that leader does not answer, the next round asks all servers
 	}
 }
 
-// greeted takes another cluster's answer.
+// stepGreetReply processes another cluster's answer to a greeting.
 func (f *Former) greeted(from shard.ServerID, m *wire.GreetReply) {
 	a := f.others[m.Shard]
 	c := slices.IndexFunc(f.options.Others, func(c shard.Cluster) bool {
@@ -131,14 +140,15 @@ func (f *Former) greeted(from shard.ServerID, m *wire.GreetReply) {
 	delete(a.empty, from)
 	switch m.State {
 	case wire.GreetEmpty:
-		if !f.options.Others[c].IsAdded(from) { // it may never have had data
+		if !f.options.Others[c].IsAdded(from) { // an added server may never have had data
 			a.empty[from] = true
 		}
 	case wire.GreetNotLeader:
 		a.leader = m.Leader
 	case wire.GreetAnswered:
 		a.leader = from
-		// A child has no witness of its parent at first. But a bank splits only after all its founding clusters have begun.
+		// A table with a split counts as a record too. A child has no witness of its parent at
+		// first, but a bank splits only after all its founding clusters have started.
 		a.stranger = m.Witness.GreetedIn == 0 && m.Witness.Newest.Index == 0 && len(m.Table.Splits) == 0
 		if !a.stranger && a.knows == nil {
 			a.knows = &m.Witness
@@ -148,14 +158,16 @@ func (f *Former) greeted(from shard.ServerID, m *wire.GreetReply) {
 	f.decide()
 }
 
-// askAgain forgets which peers were empty: the cluster may have been founded since they said so.
+// forgetEmptyPeers discards the replies of empty peers, so that they must answer again. They may
+// have founded the cluster since, which would explain another cluster's record of it.
 func (f *Former) askAgain() {
 	// order does not show: entries are only deleted
 	maps.DeleteFunc(f.replies, func(_ shard.ServerID, r *wire.ProbeReply) bool { return r.State != wire.ReplicaInitialised })
 }
 
-// WaitingForClusters lists the other clusters whose answer an empty one waits for before it opens, since they may know it. One does not
-// if its leader says so, or if a majority of its servers is empty, too.
+// WaitingForClusters lists the other clusters that keep this one from being founded, because they
+// may have a record of it. A cluster is cleared once its leader confirms that it has no record, or
+// once a majority of its servers is empty too.
 func (f *Former) WaitingForClusters() []shard.ID {
 	if !f.founding() || f.members != nil {
 		return nil
@@ -171,8 +183,9 @@ func (f *Former) WaitingForClusters() []shard.ID {
 	return w
 }
 
-// decideLost refuses to found a cluster that another one knows, if all its directories are empty: ready says that nobody else is waited
-// for. It returns true if one knows it.
+// refuseIfRecorded reports whether another cluster has a record of this one, which forbids founding
+// it. ready means that no more peers are awaited, because all are empty or founding is forced. Once
+// that has held for lossTicks, the replica is refused with ErrGone.
 func (f *Former) decideLost(ready bool) bool {
 	for i := range f.options.Others {
 		other := f.options.Others[i].Shard

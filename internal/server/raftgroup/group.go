@@ -13,43 +13,54 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// Timing in ticks of the caller (50 ms on a server).
+// Raft's timeouts, in ticks of the caller. A server ticks every 50 ms.
 const (
 	ElectionTicks  = 10 // 500 ms to 1 s, jittered by the library
 	HeartbeatTicks = 1
 )
 
-// inflightBytes is how much a leader sends a follower ahead of its acknowledgements. A link holds twice as much unsent, and drops the rest.
+// inflightBytes limits the unacknowledged entries that a leader sends to one follower. The
+// transport queues twice as much on a link before it drops messages.
 const inflightBytes = 16 << 20
 
 // Options configure a Group.
 type Options struct {
+	// Server, Cluster and Incarnation identify the replica. Cluster lists the configured servers of
+	// the shard, and Incarnation belongs to the data directory.
 	Server      shard.ServerID
-	Cluster     *shard.Cluster // the servers of the shard
-	Incarnation uint32         // of the data directory
-	Founders    []uint64       // founding raft ids, sorted; entries of raft have changed them since
-	Log         raft.Storage
-	State       State
-	// Parent is the cluster that this one is split from; nil for a founding cluster.
+	Cluster     *shard.Cluster
+	Incarnation uint32
+	// Founders are the raft ids with which the log began, sorted. They are the voters until State
+	// has a membership of its own.
+	Founders []uint64
+	Log      raft.Storage
+	State    State
+	// Parent is the cluster that this one is split from, or nil for a founding cluster.
 	Parent *shard.Cluster
-	// Random is any number, another one at each start. The child's first term is drawn from it.
+	// Random must be drawn again at each start. It is the source of fresh terms (see freshTerm).
 	Random uint64
-	// Alarm is the alarm that a former process of this server raised (Output.Alarm), "" for none.
+	// Alarm is the Output.Alarm that an earlier process of this server has stored, or "".
 	Alarm string
-	// DoubtTerm is the last term in which the server can have acknowledged a block that its log has
-	// discarded; 0: there is no such block.
+	// DoubtTerm is nonzero if the log has discarded its last block. It is the last term in which
+	// the server can have acknowledged entries of that block (see doubt.go).
 	DoubtTerm uint64
-	// Source is read by replicas that are too far behind for the log, Intake takes what this one fetches when it is. nil: not
-	// possible.
+	// Source supplies this replica's checkpoint to replicas that are too far behind for the log.
+	// Intake stores the checkpoint that this replica fetches when it is behind itself. Either may
+	// be nil, which disables that direction.
 	Source Source
 	Intake Intake
 
-	PartBytes    int // a part of a checkpoint that another replica fetches, default 256 KiB
-	PartsPerTick int // bytes of such parts that leave in a tick, default 3.2 MiB: 64 MiB/s
-	SilentTicks  int // after which a member's checkpoint does not keep the log from being cut, default 600 (30 s)
+	// PartBytes is the size of the parts in which a checkpoint is sent. Default: 256 KiB.
+	PartBytes int
+	// PartBytesPerTick limits the rate of those parts, over all receivers. Default: 3,200 KiB,
+	// which is about 64 MiB/s.
+	PartsPerTick int
+	// SilentTicks is how long a member that has stopped reporting its checkpoint still holds back
+	// the compaction of the log (see CompactionLimits). Default: 600 (30 s).
+	SilentTicks int
 }
 
-// RaftID makes the raft id of a server's incarnation.
+// RaftID returns the raft id of one incarnation of a server.
 func RaftID(s shard.ServerID, incarnation uint32) uint64 {
 	return uint64(s)<<32 | uint64(incarnation)
 }
@@ -57,13 +68,14 @@ func RaftID(s shard.ServerID, incarnation uint32) uint64 {
 // ServerOf returns the server of a raft id.
 func ServerOf(raftID uint64) shard.ServerID { return shard.ServerID(raftID >> 32) }
 
-// Entry is a committed entry that somebody has proposed.
+// Entry is a committed entry with data from Propose. Membership changes and empty entries are
+// handled within this package.
 type Entry struct {
 	Index, Term uint64
 	Data        []byte
 }
 
-// Group is one shard's consensus, as one replica takes part in it. One goroutine owns it.
+// Group is one replica's part in the Raft group of its shard. It is not safe for concurrent use.
 type Group struct {
 	*core
 	members     *members
@@ -78,17 +90,26 @@ type Group struct {
 	states      comparison
 	reads       readPoints
 	appends     appends
-	ready       *raft.Ready
-	durable     uint64 // last index on this replica's disk
-	// startCommit is the commit index of the HardState at start: until it is applied the replica replays.
+	// ready is the Ready of the turn in progress. It is set from Turn until Persisted.
+	ready *raft.Ready
+	// durable is the last index that is on this replica's disk, and entries are applied only up to
+	// it. It moves back while a turn overwrites the end of the log.
+	durable uint64
+	// startCommit is the commit index that the HardState had when the Group was created. The
+	// replica is replaying until it has applied that index.
 	startCommit uint64
-	clocks      map[shard.ServerID]int64 // what the servers' clocks said last, this one's too
-	disks       disks
-	fitness     fitness
+	// clocks has the latest known wall clock reading of each server, including this one, in Unix
+	// nanoseconds. Peers send theirs with every frame of raft messages.
+	clocks  map[shard.ServerID]int64
+	disks   disks
+	fitness fitness
 }
 
-// New returns a group over a log and what was applied of it. out gets what is to leave.
-// Errors: ErrReplaced, and what raft finds wrong with the log.
+// New returns a Group that continues from o.Log and o.State. The Group adds its messages, writes
+// and events to out.
+//
+// Errors: ErrReplaced if the applied state has removed this incarnation, and errors from reading
+// the log or starting raft.
 func New(o Options, out *Output) (*Group, error) {
 	o.PartBytes = cmp.Or(o.PartBytes, 256<<10)
 	o.PartsPerTick = cmp.Or(o.PartsPerTick, 3200<<10)
@@ -172,7 +193,8 @@ func (g *Group) Tick() {
 	g.tickFitness()
 }
 
-// Step takes a message of another server. It returns false for one that is not about consensus.
+// Step processes a message from another server. It returns false if the message is not for this
+// package.
 func (g *Group) Step(from shard.ServerID, m wire.Message) bool {
 	switch m := m.(type) {
 	case *wire.Probe:
@@ -194,6 +216,7 @@ func (g *Group) Step(from shard.ServerID, m wire.Message) bool {
 			g.fetcher.take(m)
 		}
 	case *wire.Reply:
+		// Request number 0 marks an unsolicited reply, which carries a disk warning or an alarm.
 		switch {
 		case m.Request != 0:
 			return false
@@ -208,7 +231,13 @@ func (g *Group) Step(from shard.ServerID, m wire.Message) bool {
 	return true
 }
 
-// speaks reports whether a message of a raft id is taken: it comes from that member, whose directory was not rolled back.
+// acceptsSender reports whether to process a message that arrived from server from, and that names
+// shard s and the sender id. The three must agree, members.accepts must hold for id, and the
+// sender's directory must not be known as rolled back. The parent's servers are accepted only until
+// this replica has applied SPLIT.
+//
+// As a side effect, it sends its verdict to a sender that was rolled back or removed, and a probe
+// to an unknown one.
 func (g *Group) speaks(from shard.ServerID, s shard.ID, id uint64) bool {
 	if g.inParent(from) && !g.following() {
 		return false
@@ -227,8 +256,9 @@ func (g *Group) speaks(from shard.ServerID, s shard.ID, id uint64) bool {
 // HasWork reports whether a turn would do anything.
 func (g *Group) HasWork() bool { return g.node.HasReady() || !g.out.Empty() || g.appends.due() }
 
-// Turn begins a turn: the output gets what may be sent before the write, and what must be written. apply gets the committed
-// entries that are durable here already.
+// Turn begins a turn. It adds to the output what must be written, and the messages that may be sent
+// before that write. It calls apply for each committed entry that is already durable on this
+// replica. Persisted must be called before the next Turn.
 func (g *Group) Turn(apply func(Entry)) {
 	if g.ready != nil {
 		panic("raftgroup: Turn before Persisted")
@@ -243,6 +273,7 @@ func (g *Group) Turn(apply func(Entry)) {
 	g.tellRole(rd.SoftState)
 	g.sendRaft(rd.Messages, func(m *raftpb.Message) bool { return early(m.GetType()) && !g.appends.repeats(m) && !g.appends.wait(m) })
 	if len(rd.Entries) > 0 {
+		// These entries may overwrite a conflicting suffix, which then no longer counts.
 		g.durable = min(g.durable, rd.Entries[0].GetIndex()-1)
 	}
 	g.apply(apply)
@@ -253,7 +284,9 @@ func (g *Group) Turn(apply func(Entry)) {
 	g.out.Entries, g.out.Sync = rd.Entries, rd.MustSync
 }
 
-// Persisted ends the turn after its write. apply gets the committed entries that it made durable.
+// Persisted ends the turn, after the caller has completed the write. It adds the messages that
+// depend on the write to the output, and calls apply for each committed entry that the write has
+// made durable.
 func (g *Group) Persisted(apply func(Entry)) {
 	rd := g.ready
 	if rd == nil {
@@ -275,7 +308,10 @@ func (g *Group) Persisted(apply func(Entry)) {
 	}
 }
 
-// apply applies the committed entries of the present Ready that are durable here: those of consensus itself, others by do.
+// apply applies the committed entries of the current Ready, as far as they are durable on this
+// replica. It handles membership changes and empty entries itself, and passes the others to do. It
+// runs twice per turn, and skips what is already applied. It stops after a SPLIT that requires a
+// restart of raft, which then delivers the remaining entries again.
 func (g *Group) apply(do func(Entry)) {
 	applied, _ := g.disk.state.Applied()
 	for _, e := range g.ready.CommittedEntries {
@@ -298,8 +334,9 @@ func (g *Group) apply(do func(Entry)) {
 	}
 }
 
-// Propose gives an entry to raft, which copies it. It returns raft.ErrProposalDropped if too much is on its way, and another
-// error if this replica does not lead, or is handing over.
+// Propose proposes an entry. Raft copies data. The error is raft.ErrProposalDropped if raft refuses
+// the entry, for example because this replica is not the leader. While leadership is being
+// transferred, it is errHandsOver instead.
 func (g *Group) Propose(data []byte) error {
 	err := g.node.Propose(data)
 	if err == raft.ErrProposalDropped && g.node.BasicStatus().LeadTransferee != 0 {
@@ -312,7 +349,7 @@ func (g *Group) Propose(data []byte) error {
 // It does nothing while a handover is in progress, so it may be called on every tick.
 func (g *Group) TransferLeadership() { g.transferLeadership(raft.None) }
 
-// transferLeadership is TransferLeadership to any follower but one.
+// transferLeadership is like TransferLeadership, but never chooses the follower except.
 func (g *Group) transferLeadership(except uint64) {
 	if !g.IsLeader() || g.node.BasicStatus().LeadTransferee != raft.None {
 		return
@@ -328,7 +365,8 @@ func (g *Group) transferLeadership(except uint64) {
 	}
 }
 
-// Succeed takes over what a retired group of the same process remembers of the others.
+// InheritFrom copies the clock, the counters and the knowledge about peers from old, the Group that
+// this one replaces after a fetched checkpoint was installed.
 func (g *Group) Succeed(old *Group) {
 	g.now, g.Counters, g.reads.next = old.now, old.Counters, old.reads.next
 	g.peers, g.checkpoints, g.disks = old.peers, old.checkpoints, old.disks

@@ -14,51 +14,59 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// This file is the parent's side of a split; learner.go is the child's. The leader adds the servers
-// of the logged plan as learners, has SPLIT logged once they have caught up, feeds them until the
-// child has a leader, and removes them. The plan's stage and the membership say which step is next,
-// so a new leader needs nothing from the old one.
+// This file is the parent's side of a split, and learner.go is the child's. The parent's leader:
+//
+//  1. adds the servers of the logged plan as learners;
+//  2. has SPLIT logged once they have caught up;
+//  3. keeps replicating to them until the child has committed an entry of its own;
+//  4. removes them, and has the end of the handover logged.
+//
+// The next step follows from the plan's stage and the membership, which are both replicated, so a
+// new leader needs nothing from the old one.
 
 const (
-	// reportTicks is how long a learner's probe counts: 1 s.
+	// reportTicks is how long a learner's report stays valid: 1 s.
 	reportTicks = 20
-	// steadyReports in a row show that a learner keeps up at a distance: 5 s.
+	// steadyReports is how many consecutive reports show that a distant learner keeps up: 5 s.
 	steadyReports = 25
-	// overdueTicks after SPLIT, a handover that has not ended is reported: 10 s.
+	// overdueTicks is the time after SPLIT at which an unfinished handover is reported: 10 s.
 	overdueTicks = 200
 )
 
-// forSplit is the context of the membership changes of a handover. A learner that such a change
-// removes has never voted in this cluster, so a later plan may add it again.
+// forSplit is the ConfChange context that marks the membership changes of a handover. A learner
+// that such a change removes has never voted in this cluster, so it is not recorded as removed, and
+// a later plan may add it again.
 var forSplit = []byte{1}
 
-// handover is what a server of the parent has heard from the servers of the plan.
+// handover is what a server of the parent knows about the new servers of the plan. It is kept only
+// in memory.
 type handover struct {
 	*core
 	reports map[shard.ServerID]report
-	// plan is the number of the plan that the reports are about. An entry up to planAt has accepted it.
+	// plan is the number of the plan that the reports are about. planAt is this server's applied
+	// index when it got the first of them, so a learner that has applied planAt has seen the plan.
 	plan   uint32
 	planAt uint64
 	// gains has the learners that have fetched a checkpoint from this server, by raft id.
 	gains map[uint64]gain
-	// started is the newest child that has committed an entry of its own.
+	// started is the latest child that is known to have committed an entry of its own.
 	started shard.ID
-	// waited counts the ticks since SPLIT, while the handover lasts.
+	// waited counts the ticks since SPLIT. It is reset when the handover ends.
 	waited uint64
 }
 
-// report is the last probe of a server of the plan.
+// report is the progress of a new server, according to its last probe or reply.
 type report struct {
-	id       uint64 // of raft
-	at       uint64 // tick
+	id       uint64 // its raft id
+	at       uint64 // tick of arrival
 	applied  uint64
 	caughtUp bool
-	steady   int  // reports in a row that were behind, but by less than a second
+	steady   int  // consecutive reports that were behind, but by less than a second
 	promoted bool // it has applied SPLIT
 }
 
-// gain is the smallest number of entries by which a learner has been behind since its last request
-// for a part of a checkpoint, and the tick of that.
+// gain is the smallest lag, in entries, that a learner has had since it last requested a part of a
+// checkpoint, and the tick at which it reached that lag.
 type gain struct{ behind, at uint64 }
 
 func (h *handover) tick() {
@@ -69,8 +77,8 @@ func (h *handover) tick() {
 	}
 }
 
-// overdue describes a handover that takes too long; "" if there is none. The parent cannot give
-// up, because it may hold the only copy of the child's last entries.
+// overdue describes a handover that is taking too long, or returns "". The parent cannot give up,
+// because it may have the only copy of the child's last entries.
 func (h *handover) overdue() string {
 	plan, _ := h.disk.state.Handover()
 	if h.waited < overdueTicks || plan.Stage != ledger.HandoverSplit {
@@ -95,9 +103,13 @@ func (c *core) planned(s shard.ServerID) bool {
 	return ok && h.Stage != ledger.HandoverCancelled && hasServer(h.Plan.Split.Servers, s)
 }
 
-// stepLearnerProbe answers a server of another cluster that wants to follow this one. The verdict
-// is OK if the plan has a place for it, Stranger if its cluster has been split off without that
-// place or no longer needs it, and Foreign if there is no such plan. Only a leader's verdict counts.
+// stepLearnerProbe answers a server of another cluster that wants to follow this one as a learner.
+// Only the leader's verdict counts. It is:
+//
+//   - VerdictStranger if the server's cluster has already been split off, and this incarnation is
+//     not, or no longer, a learner here;
+//   - VerdictForeign if no plan includes the server, or if its directory has another log;
+//   - VerdictOK otherwise.
 func (g *Group) stepLearnerProbe(m *wire.Probe) {
 	id := RaftID(m.Server, m.Incarnation)
 	reply := g.answer(id)
@@ -112,16 +124,17 @@ func (g *Group) stepLearnerProbe(m *wire.Probe) {
 		g.handover.note(id, m.Known.Index)
 	}
 	if !g.OwnTermApplied() {
-		reply.Lead = raft.None // its state may be old
+		reply.Lead = raft.None // a new leader's state may be stale, so its verdict must not count yet
 	}
 	g.send(id, reply)
 }
 
-// note records how much a server of the plan has applied. Of two processes that claim to be the same
-// server, the first counts while it runs.
+// note records how far a server of the plan has applied the log. If two processes claim to be the
+// same server, the first one counts for as long as it keeps reporting.
 //
-// A learner has caught up if it has seen the plan and lacks only the last two ticks of the log. Under
-// load, a distant one never gets that close, so staying within a second for a while counts too.
+// A learner has caught up if it has seen the plan and lacks only the last two ticks of the log.
+// Under load, a distant learner never gets that close, so it also qualifies by staying within a
+// second for steadyReports reports.
 func (h *handover) note(id, applied uint64) {
 	old := h.recent(ServerOf(id))
 	if old.id != 0 && old.id != id {
@@ -145,21 +158,21 @@ func (h *handover) note(id, applied uint64) {
 	}
 }
 
-// fetches notes that a member has asked for a part of this server's checkpoint.
+// noteFetch records that a member has requested a part of this server's checkpoint.
 func (h *handover) fetches(id uint64) {
 	if h.planned(ServerOf(id)) {
 		h.gains[id] = gain{behind: math.MaxUint64, at: h.now}
 	}
 }
 
-// gaining reports whether a learner has fetched a checkpoint from this server and is still closing
-// the gap that has opened meanwhile.
+// gaining reports whether a learner has fetched a checkpoint from this server, and is still
+// reducing the lag that built up during the fetch.
 func (h *handover) gaining(id uint64) bool {
 	g, ok := h.gains[id]
 	return ok && h.now-g.at <= uint64(h.options.SilentTicks)
 }
 
-// stepChildReply takes the answer of a server that has applied SPLIT (see answerParent).
+// stepChildReply processes the reply of a server that has applied SPLIT (see answerParent).
 func (h *handover) stepChildReply(m *wire.ProbeReply) {
 	plan, _ := h.disk.state.Handover()
 	if m.Shard != plan.Plan.Split.Child || !h.planned(m.Server) {
@@ -171,10 +184,12 @@ func (h *handover) stepChildReply(m *wire.ProbeReply) {
 	}
 }
 
-// AdvanceHandover takes the next step of the logged plan, if this replica leads. It changes the
-// membership itself, and returns SPLIT and the end of the handover for the caller to propose, each
-// in an entry of its own. The caller calls it every tick, except while such an entry is on its way
-// through the log: a learner that SPLIT names must not be removed behind it.
+// AdvanceHandover takes the next step of the logged plan, if this replica is the leader. It
+// proposes membership changes itself. It returns SPLIT and the end of the handover to the caller,
+// which must propose each in an entry of its own.
+//
+// Call it on every tick, except while such an entry is proposed but not yet applied. Otherwise it
+// could remove a learner that the pending SPLIT names as a voter.
 func (g *Group) AdvanceHandover() (step ledger.Step, ok bool) {
 	g.appends.hurry = false
 	h, open := g.disk.state.Handover()
@@ -187,7 +202,7 @@ func (g *Group) AdvanceHandover() (step ledger.Step, ok bool) {
 		return ledger.Step{Kind: ledger.StepSplit, Plan: h.Plan, Voters: voters}, voters != nil
 	}
 	learners := slices.DeleteFunc(slices.Clone(g.members.current.Learners), func(id uint64) bool { return g.has(ServerOf(id)) })
-	// If a learner is gone already, an earlier leader has heard from the child.
+	// If a learner has already been removed, an earlier leader knew that the child had started.
 	childStarted := g.handover.started == h.Plan.Split.Child || len(learners) < len(h.Voters)
 	switch {
 	case len(learners) == 0:
@@ -198,7 +213,7 @@ func (g *Group) AdvanceHandover() (step ledger.Step, ok bool) {
 	return ledger.Step{}, false
 }
 
-// admitLearners makes the present incarnation of each server a learner. It returns their raft ids
+// admitLearners makes the running incarnation of each server a learner. It returns their raft ids
 // once all have caught up, and nil until then.
 func (g *Group) admitLearners(servers []shard.Server) []uint64 {
 	var ready []uint64
@@ -208,7 +223,7 @@ func (g *Group) admitLearners(servers []shard.Server) []uint64 {
 		case heard == 0:
 		case member == 0:
 			g.replacement.propose(&raftpb.ConfChange{Type: raftpb.ConfChangeAddLearnerNode.Enum(), NodeId: &heard, Context: forSplit})
-		case member != heard: // it was started again with an empty directory
+		case member != heard: // the server has restarted with an empty directory
 			g.replacement.propose(&raftpb.ConfChange{Type: raftpb.ConfChangeRemoveNode.Enum(), NodeId: &member, Context: forSplit})
 		case g.learnerStatus(s.ID).Phase == CaughtUp:
 			ready = append(ready, member)
@@ -220,7 +235,7 @@ func (g *Group) admitLearners(servers []shard.Server) []uint64 {
 	return ready
 }
 
-// CaughtUp is the phase of a learner that is ready for SPLIT. It follows Learner.
+// CaughtUp is the phase, after Learner, in which a new server is ready for SPLIT.
 const CaughtUp = "caught_up"
 
 // LearnerStatus is the progress of a new server of a split.
@@ -230,9 +245,10 @@ type LearnerStatus struct {
 	Phase string
 	// Behind is how many committed entries it has yet to apply.
 	Behind uint64
-	// Bytes of about TotalBytes of a checkpoint have arrived, while it is Streaming.
+	// Bytes is how much of a checkpoint it has received, and TotalBytes is the approximate size.
+	// Both are set only in the phase Streaming.
 	Bytes, TotalBytes uint64
-	// Note says what keeps it from becoming ready, apart from its progress; "" if nothing does.
+	// Note is a problem other than lag that keeps it from becoming ready, or "".
 	Note string
 }
 
@@ -268,7 +284,7 @@ func (g *Group) learnerStatus(s shard.ServerID) LearnerStatus {
 	return st
 }
 
-// forget drops what is known of a learner that a handover has removed.
+// forgetLearner drops all state about a learner that a handover has removed.
 func (g *Group) forget(id uint64) {
 	delete(g.states.differs, id)
 	delete(g.states.waiting, id)

@@ -11,43 +11,47 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// This file is the child's side of a split; handover.go is the parent's, and models/handover.pml
+// This file is the child's side of a split, and handover.go is the parent's. models/handover.pml
 // checks both.
 //
 // The logs of parent and child are equal up to SPLIT. Until a server of the child has applied that
-// entry it is a learner, and takes entries from the leader of either cluster. It never stores an
-// entry after a SPLIT that it has not applied. So its log is always a log of the child too, and
-// becoming a voter changes nothing on disk: after a crash, the replay reaches SPLIT again.
+// entry, it is a learner and accepts entries from the leader of either cluster. It never stores an
+// entry that follows a SPLIT which it has not applied. Its log is therefore always a valid log of
+// the child too, and becoming a voter changes nothing on disk: after a crash, the replay reaches
+// SPLIT again.
 
-// childTicks is how long a learner ignores the parent after a message of the child: 1 s. The
-// child's terms are higher, so an answer would depose the parent's leader. The limit lets the
-// parent feed the learner again if the child has fallen silent.
+// childTicks is how long a learner ignores the parent after a message from the child: 1 s. The
+// child's terms are higher, so a response would depose the parent's leader. The limit lets the
+// parent supply the learner again if the child has gone silent.
 const childTicks = 2 * ElectionTicks
 
 // learner is the state of a server of a child that has not applied its SPLIT, or has just done so.
 type learner struct {
 	*core
-	// fences are the unapplied SPLIT entries that were offered to the log. A SPLIT can be
-	// overwritten or have no effect, so a fence holds only until its index is applied.
+	// fences are the unapplied SPLIT entries that were passed to raft. No entry may be appended
+	// after a fence. A SPLIT can be overwritten or have no effect, so a fence lasts only until its
+	// index is applied.
 	fences []ledger.EntryID
-	// restart says that a SPLIT has just replaced the membership.
+	// restart is set when an applied SPLIT has replaced the membership. No further entry is applied
+	// until Persisted has restarted raft.
 	restart bool
-	// childUntil is the tick until which the parent's raft messages are ignored; 0: the child has
-	// not been heard.
+	// childUntil is the tick until which the parent's raft messages are ignored. It is 0 until a
+	// server of the child has been heard.
 	childUntil uint64
 	// splitAt is the index of this cluster's SPLIT, if this Group has applied it.
 	splitAt uint64
-	// campaignAt is the tick of the first election, if campaigns is set.
+	// campaigns is set while the child's first election is scheduled, for the tick campaignAt.
 	campaignAt uint64
 	campaigns  bool
-	// verdict is the last one of the parent's leader (see stepLearnerProbe); 0: none yet.
+	// verdict is the latest verdict of the parent's leader (see stepLearnerProbe), or 0.
 	verdict wire.Verdict
-	// newest is the highest index that a leader has reported.
+	// newest is how far the log extends according to the leaders' messages. It is used only to
+	// report progress.
 	newest uint64
 }
 
-// beforeSplit reports whether a state is still that of an ancestor of the cluster own, whose parent
-// is given; nil for a founding cluster.
+// beforeSplit reports whether a state still belongs to an ancestor of the shard own. parent is the
+// cluster that own is split from, or nil for a founding cluster.
 func beforeSplit(s State, own shard.ID, parent *shard.Cluster) bool {
 	if parent == nil {
 		return false
@@ -56,7 +60,7 @@ func beforeSplit(s State, own shard.ID, parent *shard.Cluster) bool {
 	return !split || s.Shard() != own
 }
 
-// following reports whether this server belongs to a child and has not applied its SPLIT.
+// awaitingSplit reports whether this server belongs to a child and has not applied its SPLIT.
 func (c *core) following() bool {
 	return beforeSplit(c.disk.state, c.options.Cluster.Shard, c.options.Parent)
 }
@@ -66,7 +70,7 @@ func (c *core) inParent(s shard.ServerID) bool {
 	return c.options.Parent != nil && hasServer(c.options.Parent.Servers, s)
 }
 
-// shardOf returns the shard that messages to and from a server name.
+// shardOf returns the shard id that messages to and from a server carry.
 func (c *core) shardOf(s shard.ServerID) shard.ID {
 	if c.inParent(s) {
 		return c.options.Parent.Shard
@@ -74,8 +78,8 @@ func (c *core) shardOf(s shard.ServerID) shard.ID {
 	return c.options.Cluster.Shard
 }
 
-// newLearner restores the fence from the log. Only its last entry can be one, except for committed
-// entries, and those are replayed before any message is taken.
+// newLearner restores the fence from the log. Only the last entry needs checking: a SPLIT with
+// entries after it is committed, and the replay applies it before any message is processed.
 func newLearner(c *core) *learner {
 	l := &learner{core: c}
 	if last := c.disk.last(); c.following() && last > c.disk.known().Index {
@@ -90,7 +94,8 @@ func holdsSplit(e *raftpb.Entry) bool {
 	return e.GetType() == raftpb.EntryNormal && ledger.HoldsSplit(e.GetData())
 }
 
-// admit reports whether a raft message may be stepped, and cuts it off at an unapplied SPLIT.
+// admit reports whether a raft message may be stepped on a server of a child. It may truncate an
+// append (see fence).
 func (l *learner) admit(from shard.ServerID, m *raftpb.Message) bool {
 	if l.options.Parent == nil {
 		return true
@@ -108,19 +113,23 @@ func (l *learner) admit(from shard.ServerID, m *raftpb.Message) bool {
 		l.newest = max(l.newest, m.GetCommit())
 		l.fence(m)
 	case (preVote || m.GetType() == raftpb.MsgVote) && l.inParent(ServerOf(l.node.BasicStatus().Lead)):
-		_ = l.node.ForgetLeader() // a server that has a leader does not vote; this cannot fail on a follower
+		// Raft ignores vote requests while it has a leader, so forget the parent's. This cannot
+		// fail on a follower.
+		_ = l.node.ForgetLeader()
 	}
 	return true
 }
 
-// fence removes from an append the entries after an unapplied SPLIT.
+// fence removes the entries that follow an unapplied SPLIT from an append, and records any SPLIT
+// that the append contains as a new fence.
 func (l *learner) fence(m *raftpb.Message) {
 	applied := l.disk.known().Index
 	l.fences = slices.DeleteFunc(l.fences, func(f ledger.EntryID) bool { return f.Index <= applied })
 	for _, f := range l.fences {
 		if m.GetIndex() > f.Index && m.GetTerm() == f.Term && l.disk.entryAt(f.Index) == f {
-			// The sender wrote this SPLIT, so it could have named it as the previous entry. Rejecting
-			// the append would delay the commit index by a round trip.
+			// The append starts beyond the fence, so raft would reject it, which would delay the
+			// commit index by a round trip. The sender wrote this SPLIT itself, so the append can
+			// be rewritten to name it as the previous entry.
 			m.Index, m.LogTerm = new(f.Index), new(f.Term)
 		}
 	}
@@ -138,31 +147,35 @@ func (l *learner) fence(m *raftpb.Message) {
 	}
 }
 
-// apply applies an entry on a server that is following, and notes whether it was the SPLIT that
-// made this cluster or one of its ancestors.
+// apply applies an entry on a server that is awaiting its SPLIT. It sets restart if the entry was
+// the SPLIT that created this cluster or one of its ancestors.
 func (l *learner) apply(e Entry, do func(Entry)) {
 	do(e)
 	origin, ok := l.disk.state.Origin()
 	l.restart = ok && origin.Entry == ledger.EntryID{Index: e.Index, Term: e.Term}
 }
 
-// changeSides restarts raft with the membership that a SPLIT has set. The log stays as it is.
+// restartAfterSplit restarts raft with the membership that a SPLIT has set, and schedules the
+// child's first election. The log stays as it is.
 func (g *Group) changeSides() {
 	l := g.learner
 	l.restart = false
-	g.out.Mark = true // so that a server which has acknowledged entries after SPLIT never starts as a learner
+	// The mark keeps SPLIT's commit index out of the last block, which a restart may discard. A
+	// server that has acknowledged entries after SPLIT must never start as a learner again.
+	g.out.Mark = true
 	now, _ := g.disk.state.Members()
 	g.members.set(now)
 	g.out.Fail(g.startNode())
 	if g.following() {
-		return // an ancestor's SPLIT
+		return // that was an ancestor's SPLIT
 	}
 	l.splitAt, l.fences = g.disk.known().Index, nil
 	g.states = newComparison() // from here on, the parent's hashes differ
 	g.out.Event(LevelInfo, "split from the parent cluster", "parent", g.options.Parent.Shard.String(), "index", l.splitAt, EventKey, EventSplit)
 	if rank := slices.Index(now.Voters, g.id); rank >= 0 {
-		// The first voter campaigns at once. The others follow in case it is down, before raft's own
-		// timeout would let them campaign in an old term. After a restart there may be a leader.
+		// The first voter campaigns at once. The others follow at intervals in case it is down, but
+		// before raft's own timeout, which would start an election without a fresh term. If the log
+		// continues after SPLIT, this is a replay, and the child may already have a leader.
 		wait := min(ElectionTicks-1, 3+2*rank)
 		switch {
 		case len(now.Voters) == 1 || rank == 0 && g.disk.last() == l.splitAt:
@@ -175,8 +188,9 @@ func (g *Group) changeSides() {
 	}
 }
 
-// campaign starts the child's first election when it is due, in a term that nobody has used: the
-// directories may have been put back to before SPLIT (see term.go).
+// campaign starts the child's first election when it is due, unless another server of the child has
+// just been heard. It uses a fresh term, because the directories may have been rolled back to
+// before SPLIT (see term.go).
 func (l *learner) campaign() {
 	if !l.campaigns || l.now < l.campaignAt || l.alarm != "" {
 		return
@@ -188,8 +202,8 @@ func (l *learner) campaign() {
 	}
 }
 
-// tickLearner reports this server's progress to the parent. Every server there is told, so that a
-// new leader knows it at once.
+// tickLearner reports this server's progress to the parent. It probes all the parent's servers, so
+// that a new leader knows the progress at once.
 func (g *Group) tickLearner() {
 	g.learner.campaign()
 	if g.now%probeEveryTicks != 0 || !g.following() || g.Replaying() {
@@ -205,8 +219,9 @@ func (g *Group) tickLearner() {
 	}
 }
 
-// plannedForOther returns the cluster to which the applied plan assigns this server, if that is not
-// its own; otherwise 0. Such a server would take the parent's side of the SPLIT.
+// plannedForOther returns the cluster to which the applied plan assigns this server if that differs
+// from its configured cluster, and otherwise 0. Such a server would end up with the parent's side
+// of the SPLIT.
 func (l *learner) plannedForOther() shard.ID {
 	h, _ := l.disk.state.Handover()
 	if child := h.Plan.Split.Child; l.planned(l.options.Server) && child != l.options.Cluster.Shard {
@@ -215,7 +230,7 @@ func (l *learner) plannedForOther() shard.ID {
 	return 0
 }
 
-// stepParentReply takes the parent's answer to a probe.
+// stepParentReply processes the parent's answer to a probe.
 func (g *Group) stepParentReply(m *wire.ProbeReply) {
 	if !g.following() || m.State != wire.ReplicaInitialised {
 		return
@@ -248,12 +263,14 @@ func (g *Group) answerParent(m *wire.Raft) {
 	g.send(m.From, reply)
 }
 
-// CheckpointRules says what a split requires of this server's checkpoints: none may begin if paused
-// is set, and one is due if the last one ends before the index due.
+// CheckpointRules returns the constraints that a split puts on this server's checkpoints. If paused
+// is set, no checkpoint may begin. If the last checkpoint is before the index due, a new one is
+// needed.
 //
-// The parent begins none during a handover, so that any of its servers can feed a learner from a
-// checkpoint before SPLIT and the log. The child takes one as soon as it has an entry of its own,
-// because a Former knows the child's voters only from a checkpoint.
+// The parent begins no checkpoint during a handover, so that any of its servers can supply a
+// learner with a checkpoint from before SPLIT and the log after it. The child takes one as soon as
+// it has applied an entry of its own, because a Bootstrapper can learn the child's voters only from
+// a checkpoint.
 func (g *Group) CheckpointRules() (paused bool, due uint64) {
 	h, _ := g.disk.state.Handover()
 	splitAt := g.learner.splitAt

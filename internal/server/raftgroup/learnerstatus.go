@@ -29,7 +29,8 @@ func (g *Group) Joining() (st LearnerStatus, ok bool) {
 	return st, true
 }
 
-// joiningText says what a server that is following does, or waits for.
+// joiningText describes what a server that is awaiting its SPLIT is doing or waiting for. It
+// continues "server N ...".
 func (g *Group) joiningText() string {
 	st, _ := g.Joining()
 	own, parent := g.options.Cluster.Shard, g.options.Parent.Shard

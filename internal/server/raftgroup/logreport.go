@@ -12,21 +12,21 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// A server in doubt (doubt.go) needs reports of its peers' logs. A report is a request for a
-// pre-vote, which states the sender's durable term and last entry. Servers of earlier releases send
+// A server in doubt (doubt.go) needs reports about its peers' logs. A report is a pre-vote request,
+// because that states the sender's durable term and last entry. Servers of earlier releases send
 // those too, whenever they have no leader.
 
-// msgAskReport asks a peer to leave the term LogTerm and to report its log. Replicas have no other
-// use for this type, and earlier releases drop it.
+// msgAskReport asks a peer to leave the term in the message's LogTerm, and to report its log.
+// Replicas never send MsgTransferLeader to each other otherwise, and earlier releases drop it.
 const msgAskReport = raftpb.MsgTransferLeader
 
-// logReport is what a server says about its disk.
+// logReport describes a peer's durable term and log.
 type logReport struct {
 	term uint64
 	last ledger.EntryID
-	// voters are those at the end of the log; nil from an earlier release.
+	// voters are the voters at the end of the log, or nil if the sender runs an earlier release.
 	voters []uint64
-	// ledTerm is the last term that the sender's present process has led; 0: none.
+	// ledTerm is the last term in which the sender's running Group was the leader, or 0.
 	ledTerm uint64
 	at      uint64 // tick of arrival
 }
@@ -46,7 +46,8 @@ func (c *core) lastVoters() []uint64 {
 	return votersAt(c.disk.log, c.disk.state, c.options.Founders, c.disk.last())
 }
 
-// addLogReport completes a request for a pre-vote, in fields that Raft ignores there.
+// addLogReport adds ledTerm and the voters to a pre-vote request, in fields that Raft ignores in
+// that message.
 func (c *core) addLogReport(m *raftpb.Message) {
 	if m.GetType() != raftpb.MsgPreVote {
 		return
@@ -57,7 +58,7 @@ func (c *core) addLogReport(m *raftpb.Message) {
 	}
 }
 
-// logReportOf reads a request for a pre-vote, which has the term after its sender's.
+// logReportOf reads the report in a pre-vote request, whose term is the sender's term plus 1.
 func logReportOf(m *raftpb.Message, now uint64) logReport {
 	r := logReport{term: max(m.GetTerm(), 1) - 1, last: candidateLog(m), ledTerm: m.GetCommit(), at: now}
 	for id := range slices.Chunk(m.GetContext(), 8) {
@@ -69,14 +70,15 @@ func logReportOf(m *raftpb.Message, now uint64) logReport {
 }
 
 // stepAskReport answers a server in doubt. A leader of the doubted term hands over, which pauses
-// payments far less than an election after a timeout.
+// payments far less than an election after a timeout. A replica without a leader first leaves the
+// doubted term, and reports its log when it is asked again.
 func (g *Group) stepAskReport(m *raftpb.Message) {
 	doubted := m.GetLogTerm()
 	switch {
 	case g.IsLeader() && g.Term() <= doubted:
 		invariant.Sometimes("replica: handed over for a server in doubt")
 		g.transferLeadership(m.GetFrom())
-	case g.lead() != raft.None:
+	case g.lead() != raft.None: // the server in doubt will catch up from the leader, or depose it
 	case g.Term() <= doubted:
 		g.Adopt(max(m.GetTerm(), doubted+1))
 	default:

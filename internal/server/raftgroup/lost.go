@@ -8,7 +8,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// noteEmptied records when a server first appeared without the data of its member.
+// noteEmptied records when a server first probed with an empty directory that is not a member. It
+// clears the record if the server has data again, or has become a member.
 func (m *members) noteEmptied(p *wire.Probe) {
 	switch _, noted := m.emptied[p.Server]; {
 	case p.State == wire.ReplicaInitialised || m.current.Has(RaftID(p.Server, p.Incarnation)):
@@ -19,8 +20,8 @@ func (m *members) noteEmptied(p *wire.Probe) {
 	m.logLost()
 }
 
-// noteBacking records a message which shows that its sender has no committed entry that this
-// replica lacks: it would vote for this replica, or follows it.
+// noteBacking records when a peer grants this replica a vote or pre-vote, or answers its heartbeat.
+// Either shows that the peer has no committed entry that this replica lacks.
 func (m *members) noteBacking(msg *raftpb.Message) {
 	if len(m.emptied) == 0 {
 		return
@@ -50,18 +51,19 @@ func (m *members) logLost() {
 	m.lostLogged = lost != nil
 }
 
-// lost returns the voters that have lost their data if they leave no majority, and nil otherwise.
+// lost returns the voters that have lost their data if the remaining ones are not a majority, and
+// nil otherwise.
 //
-// The voters are those at the end of this replica's log, since a membership change may have been
-// committed without this replica knowing. In a cluster of five, the change need not even be in its
-// log. The verdict therefore also requires that every other voter that still has its data has
-// shown, after the loss, that its log is no newer. If one is newer, that replica gives the verdict.
+// It uses the voters at the end of this replica's log, because a membership change may have been
+// committed without this replica's knowledge. In a cluster of five, the change need not even be in
+// its log. Every other voter that still has its data must therefore have shown, after the loss,
+// that its log is no newer. If one is newer, that replica reports the loss instead.
 func (m *members) lost() []uint64 {
 	if len(m.emptied) == 0 {
 		return nil
 	}
 	var lost, others []uint64
-	newest := uint64(0)
+	newest := uint64(0) // tick of the latest loss
 	voters := m.lastVoters()
 	for _, id := range voters {
 		switch since, emptied := m.emptied[ServerOf(id)]; {

@@ -13,30 +13,37 @@ import (
 )
 
 const (
-	// aliveTicks after its last message a member counts as alive: 2 s.
+	// aliveTicks is how long a member counts as alive after its last message: 2 s.
 	aliveTicks = 40
-	// onTheWayTicks is how long a message of a member that has died may still be on its way: 250 ms.
+	// maxDelayTicks is how long a message is assumed to be in transit at most: 250 ms. One that
+	// arrives later than that after an event is taken to have been sent after the event.
 	onTheWayTicks = 5
 )
 
-// members is who takes part in the group, as of the last applied entry, and what was heard of them.
+// members is the membership as of the last applied entry, and what this replica has heard from the
+// members.
 type members struct {
 	*core
 	current ledger.Members
 	all     []uint64 // voters and learners
-	// heard is the tick of a member's last raft message.
+	// heard has the tick of each member's last raft message.
 	heard map[uint64]uint64
-	// met are raft ids that this replica does not know as members, and that have shown that they are of this group: it
-	// may be behind.
-	met   map[uint64]bool
+	// verified has the raft ids that have named the same founders in a probe reply. Their messages
+	// are accepted even if they are not in current, because this replica may not have applied the
+	// change that added them.
+	met map[uint64]bool
+	// unknownAt is the tick at which probeUnknown last sent a message.
 	metAt uint64
-	// asked are servers whose raft id this replica did not know and asked about: their verdict on it is not asked for.
+	// probed has the servers that probeUnknown has probed. A VerdictStranger from one of them is
+	// ignored: it shows only that the two belong to separately founded clusters.
 	questioned map[shard.ServerID]bool
-	// emptied has for servers that came without their data the tick at which they did.
+	// emptied has the servers that have come back with an empty directory, and the tick of their
+	// first probe. An entry is deleted when the server has data again or its membership changes.
 	emptied map[shard.ServerID]uint64
-	// backed is the tick at which a member last showed that its log is no newer than this replica's.
+	// backed has the tick at which each member last showed that its log is no newer than this
+	// replica's (see noteBacking).
 	backed map[uint64]uint64
-	// lostLogged says that the current loss of a majority has been logged.
+	// lostLogged is set while the current loss of a majority has already been logged.
 	lostLogged bool
 }
 
@@ -59,15 +66,16 @@ func (m *members) confState() *raftpb.ConfState {
 	return &raftpb.ConfState{Voters: slices.Clone(m.current.Voters), Learners: slices.Clone(m.current.Learners)}
 }
 
-// takes reports whether messages of a raft id are taken.
+// accepts reports whether the replica processes messages from id: a current member, or a replica
+// that has named the same founders and has not been removed.
 func (m *members) takes(id uint64) bool { return m.current.Has(id) || m.met[id] && !m.gone(id) }
 
-// gone reports whether a raft id was a member and is none any more. It never becomes one again.
+// removed reports whether a raft id has been removed from the cluster. It can never join again.
 func (m *members) gone(id uint64) bool {
 	return slices.Contains(m.current.Removed, id)
 }
 
-// of returns the raft id of a server's member, 0 if there is none.
+// of returns the raft id of a server's member, or 0 if it has none, and whether it is a voter.
 func (m *members) of(s shard.ServerID) (id uint64, voter bool) {
 	for _, id := range m.all {
 		if ServerOf(id) == s {
@@ -77,7 +85,7 @@ func (m *members) of(s shard.ServerID) (id uint64, voter bool) {
 	return 0, false
 }
 
-// alive reports whether a member was heard of in the last 2 s.
+// alive reports whether a member is this replica, or has sent a message within aliveTicks.
 func (m *members) alive(id uint64) bool {
 	heard, ok := m.heard[id]
 	return id == m.id || ok && m.now-heard <= aliveTicks
@@ -96,8 +104,9 @@ func (g *Group) HearsMajority(ticks uint64) bool {
 	return heard > len(voters)/2
 }
 
-// others returns the servers of the other members. A server that is following may not have applied
-// the present membership of the parent or of its own cluster, so it gets all servers of both.
+// others returns the servers of the other members. A server that is awaiting its SPLIT may not have
+// applied the current membership of the parent or of its own cluster, so it gets all configured
+// servers of both.
 func (m *members) others() []shard.ServerID {
 	var servers []shard.ServerID
 	if m.following() {
@@ -116,7 +125,7 @@ func (m *members) others() []shard.ServerID {
 	return servers
 }
 
-// tell sends a message to the other members that belong to this cluster.
+// broadcast sends a message to the other members, except for those on the other side of a split.
 func (m *members) tell(msg wire.Message) {
 	for _, s := range m.others() {
 		if m.has(s) {
@@ -125,7 +134,8 @@ func (m *members) tell(msg wire.Message) {
 	}
 }
 
-// applyMembers applies an entry that changes the membership.
+// applyMembers applies a membership change to raft and to the state. If the change removes this
+// replica, the process stops with ErrReplaced.
 func (g *Group) applyMembers(e *raftpb.Entry) {
 	var cc raftpb.ConfChange
 	if err := proto.Unmarshal(e.GetData(), &cc); err != nil {

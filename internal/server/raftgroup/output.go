@@ -8,7 +8,8 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// Send is a message that leaves. Server is a peer; if it is 0, Conn is a client's connection.
+// Send is an outgoing message. It goes to the peer Server or, if Server is 0, to the client
+// connection Conn.
 type Send struct {
 	Server  shard.ServerID
 	Conn    uint64
@@ -37,40 +38,44 @@ const (
 	EventFollowing      = "following"
 	EventDeposed        = "deposed"
 	EventFetching       = "fetching_checkpoint"
-	EventSplit          = "split"           // a new server has applied the SPLIT that makes its cluster
-	EventUnplanned      = "split_cancelled" // the parent has no plan for this new server any more
+	EventSplit          = "split"           // a new server has applied the SPLIT that creates its cluster
+	EventUnplanned      = "split_cancelled" // the parent's plan no longer includes this new server
 )
 
-// Event is something that a log should tell. Attrs alternate keys and values.
+// Event is a line for the server's log. Attrs alternates keys and values, as in log/slog.
 type Event struct {
 	Level int
 	Text  string
 	Attrs []any
 }
 
-// Output is what a turn wants done.
+// Output collects the effects of a turn, which the caller carries out. Package replica adds to the
+// same Output.
 type Output struct {
 	Sends     []Send
-	HardState *raftpb.HardState // nil: unchanged
+	HardState *raftpb.HardState // nil if unchanged
 	Entries   []*raftpb.Entry
 	Sync      bool // the write must be durable before Persisted is called
 	Events    []Event
-	Fatal     error // the process must stop: cause and remedy
-	// Mark says that a synced mark block must follow the log's last block before Sends leave. A term
-	// or vote that others rely on is then never in the last block, which a start may discard.
+	Fatal     error // if set, the process must stop; the text gives the cause and the remedy
+	// Mark requires the caller to append and sync a mark block before it sends Sends. A term or
+	// vote that other servers rely on is then never in the log's last block, which a restart may
+	// discard.
 	Mark bool
-	// DoubtEnded says that later starts need no Options.DoubtTerm.
+	// DoubtEnded is set when the doubt has ended. Later starts need no Options.DoubtTerm.
 	DoubtEnded bool
-	// Pause names clients' connections, some more than once, whose questions were refused: nothing more should be read from them
-	// before the next tick.
+	// Pause lists the client connections whose queries were refused, possibly with duplicates. The
+	// caller should stop reading from them until the next tick.
 	Pause []uint64
-	// Install says that Options.Intake is complete and goes on disk now: see Group.StillBehind.
+	// Install is set when Options.Intake has a complete checkpoint, which the caller should now
+	// install (see Group.StillBehind).
 	Install bool
 	// Revoked, if not nil, has the ledger.Revocation.Text of every revocation.
 	Revoked []string
-	// Placement, if not nil, replaces the last one. The first output of a replica has it.
+	// Placement, if not nil, replaces the previous one. It is set in a replica's first output.
 	Placement *Placement
-	// Alarm, if not "", is to be kept on disk and given to every later start: data was lost.
+	// Alarm, if not "", is a newly raised lost data alarm. The caller must store it on disk, and
+	// pass it to every later start as Options.Alarm.
 	Alarm string
 }
 
@@ -85,19 +90,19 @@ func (o *Output) Send(to shard.ServerID, m wire.Message) {
 	o.Sends = append(o.Sends, Send{Server: to, Message: m})
 }
 
-// Event adds something for the log.
+// Event adds a line for the server's log.
 func (o *Output) Event(level int, text string, attrs ...any) {
 	o.Events = append(o.Events, Event{Level: level, Text: text, Attrs: attrs})
 }
 
-// Fail stops the process; the first cause counts.
+// Fail records an error that stops the process. It ignores nil, and keeps only the first error.
 func (o *Output) Fail(err error) {
 	if err != nil && o.Fatal == nil {
 		o.Fatal = err
 	}
 }
 
-// Take returns the output and begins a new one.
+// Take returns the collected output and resets o.
 func (o *Output) Take() Output {
 	taken := *o
 	*o = Output{}

@@ -11,36 +11,37 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// peerMemory is what this process remembers that others have acknowledged. A directory that holds
-// less than its replica once acknowledged was rolled back and must not vote again.
+// peerMemory records what each peer has acknowledged to this replica. A directory that contains
+// less than that was rolled back, and must not vote again. The record is kept only in memory.
 type peerMemory struct {
-	seen map[uint64]acknowledged
-	// out holds the verdict on raft ids judged rolled back, until a probe shows otherwise.
+	seen map[uint64]acknowledged // by raft id
+	// refused has the peers whose directories were found to be rolled back, by raft id. Their
+	// messages are dropped until they send a probe that passes the check.
 	out map[uint64]*refusedPeer
 }
 
 type refusedPeer struct {
 	verdict *wire.ProbeReply
-	toldAt  uint64 // tick
+	toldAt  uint64 // tick at which the verdict was last sent
 }
 
-// acknowledged is the most that a replica ever stated to this one.
+// acknowledged is a lower bound on what a peer's disk must contain.
 type acknowledged struct {
-	term  uint64 // of a message that it sent after writing
-	index uint64 // acknowledged and committed: no later leader can have removed it
+	term  uint64 // the highest term that the peer has shown to be durable
+	index uint64 // the highest acknowledged index that is also committed, so no leader can have removed it
 }
 
 func newPeerMemory() peerMemory {
 	return peerMemory{seen: map[uint64]acknowledged{}, out: map[uint64]*refusedPeer{}}
 }
 
-// note notes what a replica has stated.
+// note raises the lower bound for a peer.
 func (p *peerMemory) note(id, term, index uint64) {
 	a := p.seen[id]
 	p.seen[id] = acknowledged{term: max(a.term, term), index: max(a.index, index)}
 }
 
-// rolledBack reports whether a directory holds less than its replica has acknowledged.
+// rolledBack reports whether a probe shows less than its sender has acknowledged before.
 func (p *peerMemory) rolledBack(id uint64, m *wire.Probe) bool {
 	known := p.seen[id]
 	less := m.State == wire.ReplicaInitialised && (m.Term < known.term || m.LastIndex < known.index) ||
@@ -48,8 +49,8 @@ func (p *peerMemory) rolledBack(id uint64, m *wire.Probe) bool {
 	return less
 }
 
-// remember notes what a raft message proves about its sender's disk. Pre-votes prove nothing: they
-// carry a term that is not written.
+// remember records what a raft message proves about its sender's disk. commit is this replica's
+// commit index. Pre-votes prove nothing, because their term has not been written.
 func (p *peerMemory) remember(m *raftpb.Message, commit uint64) {
 	index := uint64(0)
 	switch m.GetType() {
@@ -60,15 +61,17 @@ func (p *peerMemory) remember(m *raftpb.Message, commit uint64) {
 			index = min(m.GetIndex(), commit)
 		}
 	case raftpb.MsgApp, raftpb.MsgHeartbeat:
-		// A leader writes and syncs what it appends before it takes the next message, so it holds durably whatever
-		// its followers have let it commit: its own acknowledgement goes to nobody else.
+		// A leader sends no acknowledgements, so its commit index is used instead. It syncs what it
+		// appends before it processes the next message, so it durably has every entry that it has
+		// committed.
 		index = m.GetCommit()
 	}
 	p.note(m.GetFrom(), m.GetTerm(), index)
 }
 
-// refuses reports whether a peer's directory was rolled back, and tells it so once a
-// tick. A peer that was judged by a probe of long ago answers with a new one.
+// refuses reports whether a peer's directory was found to be rolled back. If so, it resends the
+// verdict, at most once per tick. If the verdict was based on an outdated probe, the peer answers
+// with a new one (see stepProbeReply).
 func (g *Group) refuses(id uint64) bool {
 	p := g.peers.out[id]
 	if p != nil && p.toldAt != g.now {
@@ -78,7 +81,7 @@ func (g *Group) refuses(id uint64) bool {
 	return p != nil
 }
 
-// probe is what this replica says of itself.
+// probe returns a probe that describes this replica.
 func (g *Group) probe() *wire.Probe {
 	p := &wire.Probe{
 		Shard: g.options.Cluster.Shard, Server: g.options.Server, Incarnation: g.options.Incarnation, State: wire.ReplicaInitialised,
@@ -90,7 +93,8 @@ func (g *Group) probe() *wire.Probe {
 	return p
 }
 
-// answer is what this replica tells another one about itself and about that one.
+// probeReply returns a reply to the replica with the raft id about. It describes this replica, and
+// what the other one has acknowledged to it. The verdict is OK until the caller changes it.
 func (g *Group) answer(about uint64) *wire.ProbeReply {
 	known := g.peers.seen[about]
 	return &wire.ProbeReply{
@@ -100,7 +104,9 @@ func (g *Group) answer(about uint64) *wire.ProbeReply {
 	}
 }
 
-// meet asks a sender whom this replica does not know what it is, or tells it that it was removed; once a tick.
+// probeUnknown reacts to a message from a raft id that is not accepted. A removed member gets
+// VerdictReplaced. Any other sender gets a probe, because it may have joined through a membership
+// change that this replica has not applied yet. At most one such message is sent per tick.
 func (g *Group) meet(id uint64) {
 	m := g.members
 	if m.metAt == g.now {
@@ -117,7 +123,7 @@ func (g *Group) meet(id uint64) {
 	g.send(id, g.probe())
 }
 
-// stepProbe tells a starting replica what this one is and what it makes of the asker.
+// stepProbe answers a probe with this replica's state and its verdict on the sender.
 func (g *Group) stepProbe(from shard.ServerID, m *wire.Probe) {
 	if m.Server == from && m.Shard == g.options.Cluster.Shard && !g.has(from) {
 		g.stepLearnerProbe(m)
@@ -125,11 +131,12 @@ func (g *Group) stepProbe(from shard.ServerID, m *wire.Probe) {
 	}
 	asker := RaftID(m.Server, m.Incarnation)
 	reply := g.answer(asker)
+	// A server in doubt may lack entries up to its doubted term, which is no evidence of loss.
 	if m.Known.Term > g.doubt.term && g.disk.lacks(m.Known) {
 		reply.Lacks = m.Known
 	}
 	if m.Server == from {
-		delete(g.peers.out, asker) // a server speaks for itself alone
+		delete(g.peers.out, asker) // only the server itself can have its verdict reviewed
 		if m.Shard == g.options.Cluster.Shard && !g.following() {
 			g.members.noteEmptied(m)
 			reply.Lost = g.members.lost()
@@ -142,12 +149,13 @@ func (g *Group) stepProbe(from shard.ServerID, m *wire.Probe) {
 			"term", Elections(m.Term), "remembered_term", Elections(reply.RememberedTerm), "last_index", m.LastIndex, "remembered_index", reply.RememberedIndex)
 	}
 	if reply.Verdict == wire.VerdictOK && m.Term > reply.Term && reply.Lead == raft.None && g.alarm == "" && !g.following() {
-		g.Adopt(m.Term) // else the next election would take one round more
+		g.Adopt(m.Term) // saves the next election a round
 	}
 	g.out.Send(from, reply)
 }
 
-// verdictOn says what this replica makes of a server that starts.
+// verdictOn decides whether the sender of a probe may take part. It also registers a sender that is
+// waiting to replace an earlier incarnation.
 func (g *Group) verdictOn(from shard.ServerID, asker uint64, m *wire.Probe) wire.Verdict {
 	switch {
 	case m.Shard != g.options.Cluster.Shard || m.Server != from:
@@ -168,7 +176,9 @@ func (g *Group) verdictOn(from shard.ServerID, asker uint64, m *wire.Probe) wire
 	return wire.VerdictOK
 }
 
-// stepProbeReply takes a late verdict: this replica has started before a peer could answer.
+// stepProbeReply processes a reply that arrives while the Group is running. It may be a late answer
+// to the Bootstrapper, an answer to probeUnknown, a repeated verdict, or a message from the other
+// side of a split. A valid verdict against this replica stops the process.
 func (g *Group) stepProbeReply(from shard.ServerID, m *wire.ProbeReply) {
 	switch {
 	case m.Server != from || m.About != g.id:
@@ -185,7 +195,7 @@ func (g *Group) stepProbeReply(from shard.ServerID, m *wire.ProbeReply) {
 	}
 	g.toldLacking(m)
 	if m.Verdict == wire.VerdictStranger && g.members.questioned[from] {
-		return // two groups have met; this one goes on
+		return // the sender belongs to a separately founded cluster, and must not stop this one
 	}
 	self := g.probe()
 	if err := verdictError(self, m); err != nil {
@@ -193,7 +203,7 @@ func (g *Group) stepProbeReply(from shard.ServerID, m *wire.ProbeReply) {
 		return
 	}
 	if m.Verdict == wire.VerdictRolledBack {
-		// The verdict is about an old probe: show what this directory holds now.
+		// The verdict was based on an outdated probe, so send a current one.
 		g.out.Send(from, self)
 	}
 }

@@ -12,18 +12,20 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// errHandsOver says that another server is about to lead.
+// errHandsOver means that a proposal was dropped because leadership is being transferred.
 var errHandsOver = errors.New("leadership is being handed over")
 
-// early reports whether a raft message may leave before this turn's write: it promises nothing
-// that the write could lose. Everything else waits, above all votes and acknowledgements.
+// sendableBeforeWrite reports whether a raft message may be sent before this turn's write, because
+// it promises nothing about the sender's disk. A leader thus replicates entries while it writes
+// them itself (Raft thesis, section 10.2.1). All other messages wait, most importantly votes and
+// acknowledgements.
 func early(t raftpb.MessageType) bool {
 	return t == raftpb.MsgApp || t == raftpb.MsgHeartbeat
 }
 
-// sendRaft sends the chosen messages, grouped by receiver, in their order.
+// sendRaft sends the messages for which chosen returns true, in order, in one frame per receiver.
 func (g *Group) sendRaft(ms []*raftpb.Message, chosen func(*raftpb.Message) bool) {
-	var frames []*wire.Raft // few: one for each other member at most
+	var frames []*wire.Raft // at most one per member, so a linear search is enough
 	for _, m := range ms {
 		if !chosen(m) {
 			continue
@@ -48,13 +50,16 @@ func (g *Group) sendMessage(to uint64, m *raftpb.Message) {
 	g.sendRaft([]*raftpb.Message{m}, func(*raftpb.Message) bool { return true })
 }
 
-// stepRaft takes raft messages of a peer. Those for or from another incarnation are refused.
+// stepRaft processes a frame of raft messages from a peer. It drops frames that are addressed to
+// another incarnation of this server, or that come from a sender that is not accepted.
 func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 	switch {
 	case g.inParent(from) && !g.following():
 		g.answerParent(m)
 		return
-	case g.following() && g.Replaying(): // the log may already go on behind SPLIT, as the child's
+	// The log may already continue after SPLIT with entries of the child. The replica must reach
+	// SPLIT again before it accepts entries from either cluster.
+	case g.following() && g.Replaying():
 		return
 	case m.To != g.id:
 		g.Counters["wrong_incarnation"]++
@@ -87,12 +92,13 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 			continue
 		}
 		if msg.GetType() == raftpb.MsgHeartbeat && msg.GetCommit() > g.disk.last() {
-			// A leader lets this replica commit no more than it has acknowledged: the directory was rolled back, and the leader is
-			// the first to tell.
+			// A leader never sends a commit index beyond what this replica has acknowledged. So the
+			// directory was rolled back, and this heartbeat has arrived before any verdict on a
+			// probe. Raft would panic.
 			g.out.Fail(rolledBackError(g.options.Server, from, msg.GetTerm(), msg.GetCommit()))
 			return
 		}
-		// Step's errors concern unknown senders of responses, which speaks has excluded.
+		// Step fails only for responses from non-members, which can safely be ignored.
 		_ = g.node.Step(msg)
 		g.peers.remember(msg, g.commit())
 		g.members.noteBacking(msg)
@@ -100,8 +106,8 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 	}
 }
 
-// peerMaySend keeps out message types that replicas of this program never send each other, and
-// contexts that the library would read without checking their length.
+// peerMaySend rejects the message types that replicas never send to each other, malformed
+// snapshots, and heartbeat contexts that the library would read without checking their length.
 func peerMaySend(m *raftpb.Message) bool {
 	switch m.GetType() {
 	case raftpb.MsgApp, raftpb.MsgAppResp, raftpb.MsgVote, raftpb.MsgVoteResp, raftpb.MsgPreVote,
@@ -116,7 +122,8 @@ func peerMaySend(m *raftpb.Message) bool {
 	return false
 }
 
-// tellRole lets the log follow elections.
+// noteRoleChange logs a change of role or leader, and records a won election. soft is nil if
+// neither has changed.
 func (g *Group) tellRole(soft *raft.SoftState) {
 	if soft == nil {
 		return
@@ -136,7 +143,8 @@ func (g *Group) tellRole(soft *raft.SoftState) {
 	}
 }
 
-// raftStorage is the log as raft sees it: its configuration is that of the applied state, its snapshots are manifests.
+// raftStorage adapts the log for raft. It reports the membership of the applied state, and its
+// snapshots contain only the manifest of a checkpoint (see fetch.go).
 type raftStorage struct {
 	raft.Storage
 	g *Group
@@ -159,7 +167,8 @@ func (s raftStorage) Snapshot() (*raftpb.Snapshot, error) {
 	}}, nil
 }
 
-// quietLogger drops the raft library's log; the group's events tell what matters. Its panics stay.
+// quietLogger discards the raft library's log, because the Group reports what matters as events.
+// Fatal and Panic still panic.
 type quietLogger struct{}
 
 func (quietLogger) Debug(...any)              {}

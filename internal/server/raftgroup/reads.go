@@ -7,29 +7,35 @@ import (
 	"go.etcd.io/raft/v3"
 )
 
-// readRetryTicks without an answer, a read point is asked for again.
+// readRetryTicks is how long a read index request may stay unconfirmed before it is repeated.
 const readRetryTicks = 10
 
-// ReadPoint is an index of the log: whoever has applied it sees all that was acknowledged before the point was asked for.
+// A ReadIndex makes a read linearizable (Raft thesis, section 6.4). Once the replica has applied
+// this index, its state includes every write that was acknowledged before the ReadIndex was
+// requested.
 type ReadPoint struct {
-	contexts []uint64 // of every attempt
-	issued   uint64   // tick of the last one
+	contexts []uint64 // the number of each attempt; an answer to any of them is valid
+	issued   uint64   // tick of the last attempt
 	began    departure
-	known    bool
-	index    uint64
+	// confirmed is set, together with index, once a majority has confirmed the leadership.
+	known bool
+	index uint64
 }
 
-// readPoints are those that raft has yet to tell. Every attempt has a fresh context: reusing one has let a reader
-// take a read point from before its request.
+// pendingReads are the read index requests that Raft has not confirmed yet.
+//
+// Every attempt has a new context, made of a counter and the term. If a context were reused, a late
+// answer could give a read an index from before the read began.
 type readPoints struct {
 	*core
 	waiting  []*ReadPoint
-	next     uint64
+	next     uint64 // the number of the last attempt
 	askedAt  uint64 // tick of the last attempt
 	distance distance
 }
 
-// ReadPoint asks for a read point. Only a leader may ask, and only once OwnTermApplied.
+// ReadIndex requests a read index. The replica must be the leader, and OwnTermApplied must hold. If
+// the replica loses its leadership first, the request is never confirmed.
 func (g *Group) ReadPoint() *ReadPoint {
 	p := &ReadPoint{}
 	g.reads.waiting = append(g.reads.waiting, p)
@@ -37,7 +43,7 @@ func (g *Group) ReadPoint() *ReadPoint {
 	return p
 }
 
-// Passed reports whether a read point is applied.
+// ReadIndexApplied reports whether p is confirmed and applied, so that its reads may be served.
 func (g *Group) Passed(p *ReadPoint) bool { return p.known && p.index <= g.disk.known().Index }
 
 func (q *readPoints) ask(p *ReadPoint) {
@@ -49,7 +55,8 @@ func (q *readPoints) ask(p *ReadPoint) {
 	q.node.ReadIndex(binary.LittleEndian.AppendUint64(ctx, q.Term()))
 }
 
-// retry asks again for what has no answer. Without leadership nobody waits for it any more.
+// retry repeats the requests that have timed out. If the replica is no longer the leader, it drops
+// all requests.
 func (q *readPoints) retry() {
 	if !q.IsLeader() {
 		q.waiting = nil
@@ -61,7 +68,7 @@ func (q *readPoints) retry() {
 	}
 }
 
-// answered takes raft's answers.
+// confirm matches raft's answers to the pending requests, and ignores those of an earlier term.
 func (q *readPoints) answered(states []raft.ReadState) {
 	for _, s := range states {
 		if len(s.RequestCtx) != 16 || binary.LittleEndian.Uint64(s.RequestCtx[8:]) != q.Term() {
@@ -71,7 +78,7 @@ func (q *readPoints) answered(states []raft.ReadState) {
 		for i := len(q.waiting) - 1; i >= 0; i-- {
 			if p := q.waiting[i]; slices.Contains(p.contexts, n) {
 				p.known, p.index = true, s.Index
-				if len(p.contexts) == 1 { // otherwise the answer may be to an earlier attempt
+				if len(p.contexts) == 1 { // after a retry, the duration of the round trip is ambiguous
 					q.distance.arrive(p.began, p.issued)
 				}
 				q.waiting = slices.Delete(q.waiting, i, i+1)

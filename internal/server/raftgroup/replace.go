@@ -14,54 +14,67 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// A server that has lost its directory is replaced in three entries of raft, each of one member: the old incarnation is
-// removed, the new one added as a learner, and made a voter once it has caught up. Nothing but the membership says how far
-// that is. So an operator's command that dies, or a leader that does, leaves nothing to mend: the next question
-// takes the next step.
+// A server that has lost its directory is replaced with three single-member configuration changes:
+//
+//  1. The old incarnation is removed.
+//  2. The new incarnation is added as a learner.
+//  3. The learner is promoted to a voter once it has caught up.
+//
+// The operator's command drives this by polling Replace. The next step follows from the replicated
+// membership, so there is nothing to clean up if the command or the leader dies: the next request
+// continues where the last one ended.
 
 const (
-	// joinerTicks after its last probe a joining server is there: 3 s.
+	// joinerTicks is how long a joining server counts as present after its last probe, and an
+	// attempt after its last request: 3 s.
 	joinerTicks = 60
-	// changeTicks is how long a change of the membership that was proposed is waited for: 2 s.
+	// changeTicks is how long a proposed membership change blocks the next proposal, unless it is
+	// applied sooner: 2 s.
 	changeTicks = 40
-	// mayLack is how many entries a learner may lack when it is made a voter.
+	// maxLearnerLag is how many committed entries a learner may lack and still count as caught up.
 	mayLack = 16
-	// inFlightTicks: a distant learner may also lack the entries that were committed this recently, 0.5 s.
+	// A distant learner may also lack the entries that were committed in the last inFlightTicks:
+	// 0.5 s.
 	inFlightTicks = 10
 )
 
-// replacement is what a leader knows of servers that are being replaced.
+// replacement is the leader's in-memory state for replacing servers. All other membership changes
+// are proposed through it too.
 type replacement struct {
 	*core
 	members  *members
 	feeder   *feeder
 	distance *distance
-	// joiners are servers that wait to take an earlier incarnation's place.
+	// joiners are the servers that are waiting to replace their earlier incarnation.
 	joiners map[shard.ServerID]joiner
-	// questions are what operators have asked lately.
+	// attempts are the replacements that operators have requested recently.
 	questions map[attempt]*question
-	// changeAt is the tick at which this replica, as leader, proposed a change that is not applied yet; 0: none.
+	// changeAt is the tick at which this replica last proposed a membership change. It is reset to
+	// 0 when a change is applied.
 	changeAt uint64
-	// confirmTerm is the term in which this replica, as leader, proposed an empty entry after it had applied the last change,
-	// and confirmAfter is what its log ended with; confirmed is the entry's index, once it is applied.
+	// These fields track the empty entry that confirm proposes. confirmTerm is the term of the
+	// proposal, and confirmAfter the last index of the log at that time. confirmed is the entry's
+	// index once it is applied, and 0 until then. Each membership change requires a new entry.
 	confirmTerm, confirmAfter, confirmed uint64
 }
 
+// joiner is a new incarnation that has probed with ReplicaJoining.
 type joiner struct {
 	id           uint64
 	since, heard uint64 // ticks of its first and last probe
 }
 
-// attempt is one attempt of an operator to replace a server.
+// attempt identifies one run of an operator's command to replace a server.
 type attempt struct {
 	server shard.ServerID
 	number uint64
 }
 
-// question is how long an attempt has been going on.
+// attemptState is what the leader remembers between the requests of an attempt.
 type question struct {
 	since, heard uint64 // ticks of its first and last request
-	// Entries after index after were first sent after the question, by the leader of term.
+	// after is the last index of the log when this replica, as the leader of term, proposed an
+	// empty entry for the attempt. Later entries were first sent after the attempt began.
 	term, after uint64
 }
 
@@ -69,7 +82,7 @@ func newReplacement(m *members, f *feeder, d *distance) *replacement {
 	return &replacement{core: m.core, members: m, feeder: f, distance: d, joiners: map[shard.ServerID]joiner{}, questions: map[attempt]*question{}}
 }
 
-// joins notes that a server waits to take an earlier incarnation's place.
+// noteJoiner records a probe from a server that is waiting to replace its earlier incarnation.
 func (r *replacement) joins(s shard.ServerID, id uint64) {
 	j, ok := r.joiners[s]
 	if !ok || j.id != id || r.now-j.heard > joinerTicks {
@@ -79,7 +92,8 @@ func (r *replacement) joins(s shard.ServerID, id uint64) {
 	r.joiners[s] = j
 }
 
-// joinerOf returns the raft id of a new process that asks for the place of a server's member; 0: there is none.
+// joinerOf returns the raft id of the new incarnation that is waiting to join as server s, or 0 if
+// there is none.
 func (r *replacement) joinerOf(s shard.ServerID) uint64 {
 	j := r.joiners[s]
 	if member, _ := r.members.of(s); j.id == member || r.now-j.heard > joinerTicks {
@@ -88,7 +102,8 @@ func (r *replacement) joinerOf(s shard.ServerID) uint64 {
 	return j.id
 }
 
-// asks notes that an attempt to replace a server goes on, or begins.
+// noteRequest records a request of an attempt, and returns the attempt's state. It also drops the
+// attempts that have expired.
 func (r *replacement) asks(a attempt) *question {
 	// order does not show: entries are only deleted
 	maps.DeleteFunc(r.questions, func(_ attempt, old *question) bool { return r.now-old.heard > joinerTicks })
@@ -101,36 +116,38 @@ func (r *replacement) asks(a attempt) *question {
 	return q
 }
 
-// changed forgets what belongs to the membership before.
+// noteChangeApplied resets the state that refers to the previous membership.
 func (r *replacement) changed() { r.changeAt, r.confirmTerm, r.confirmed = 0, 0, 0 }
 
-// applied takes note of an empty entry.
+// noteEmptyEntry is called for each applied empty entry, to find the one that confirm has proposed.
 func (r *replacement) applied(index, term uint64) {
 	if r.confirmed == 0 && r.confirmTerm == term && term == r.Term() && index > r.confirmAfter {
 		r.confirmed = index
 	}
 }
 
-// Phases of a replacement, in their order.
+// The phases of a replacement, as reported to the operator.
 const (
 	Waiting   = "waiting"   // for the server's new process
-	Removed   = "removed"   // the old incarnation is no member any more
-	Learner   = "learner"   // the new incarnation gets the log, and does not vote
-	Streaming = "streaming" // it fetches a checkpoint
-	Promoted  = "promoted"  // it votes: done
+	Removed   = "removed"   // the old incarnation is no longer a member
+	Learner   = "learner"   // the new incarnation receives the log, but does not vote
+	Streaming = "streaming" // the learner is fetching a checkpoint
+	Promoted  = "promoted"  // the new incarnation votes, and the replacement is complete
 )
 
-// Replacement says how far replacing a server is.
+// Replacement is the progress of replacing a server.
 type Replacement struct {
-	Leader  shard.ServerID // 0: not known. The others take no step, and name no phase
-	Phase   string
-	Percent int // of the checkpoint, or of the log, that the new incarnation has
+	Leader  shard.ServerID // 0 if unknown
+	Phase   string         // set only by the leader
+	Percent int            // of the checkpoint, or of the log, that the new incarnation has
 	// Obstacle says why a learner that has caught up is not promoted.
 	Obstacle string
 }
 
-// Replace takes the next step of replacing a server, and says how far that is. Only the leader does. number is what an
-// operator draws once for all the questions of an attempt, and force replaces a server that is alive.
+// Replace takes the next step of replacing server s, and returns the progress. On a replica that is
+// not the leader, it only names the leader. number identifies the attempt: the operator's command
+// draws it once, and sends it with every request. force replaces a server even if its current
+// member is still running.
 func (g *Group) Replace(s shard.ServerID, number uint64, force bool) (Replacement, error) {
 	reply := Replacement{Leader: g.Leader()}
 	if !g.has(s) {
@@ -160,15 +177,16 @@ func (g *Group) Replace(s shard.ServerID, number uint64, force bool) (Replacemen
 	return reply, err
 }
 
-// stage is where replacing a server stands. The membership says it, and whether a new process of the server asks for a place.
+// stage is the state of a server's replacement. It is derived from the membership, and from whether
+// a new incarnation is waiting to join.
 type stage uint8
 
 const (
-	untouched stage = iota // the member is one of the founders, and nobody asks for its place
-	claimed                // a new incarnation asks for the place of the member
+	untouched stage = iota // the member is one of the first voters, and no new incarnation is waiting
+	claimed                // a new incarnation is waiting to replace the member
 	vacant                 // the server has no member
 	learning               // a new incarnation is a learner
-	voting                 // a new incarnation votes
+	voting                 // a new incarnation is a voter
 )
 
 func (r *replacement) firstVoters() []uint64 { return firstVoters(r.disk.state, r.options.Founders) }
@@ -188,7 +206,7 @@ func (r *replacement) stageOf(s shard.ServerID) stage {
 	return voting
 }
 
-// step takes the next step of replacing a server, and says how far that is.
+// step takes the next step of replacing a server, and returns the progress.
 func (r *replacement) step(a attempt, force bool) (phase string, percent int, err error) {
 	s, q := a.server, r.asks(a)
 	member, _ := r.members.of(s)
@@ -206,6 +224,8 @@ func (r *replacement) step(a attempt, force bool) (phase string, percent int, er
 		phase, percent = r.promote(member)
 		return phase, percent, nil
 	case voting:
+		// The member may be the result of an earlier replacement, and may have died since. Report
+		// success only if it is known to be running.
 		takesPart := r.takesPart(member, q)
 		switch {
 		case !r.members.alive(member):
@@ -218,7 +238,8 @@ func (r *replacement) step(a attempt, force bool) (phase string, percent int, er
 	panic("unreachable: stage")
 }
 
-// remove removes a member whose place is claimed, once it is known whether it is alive.
+// remove proposes to remove a member that a new incarnation is waiting to replace. It does nothing
+// until it is known whether the member is still running.
 func (r *replacement) remove(member uint64, q *question, force bool) error {
 	s := ServerOf(member)
 	alive, sure := r.lives(member, q)
@@ -239,7 +260,7 @@ func (r *replacement) remove(member uint64, q *question, force bool) error {
 	return nil
 }
 
-// add makes the new incarnation of a server a learner, if there is one.
+// add proposes to add the new incarnation of a server as a learner, if one is waiting.
 func (r *replacement) add(s shard.ServerID) error {
 	id := r.joinerOf(s)
 	if id == 0 {
@@ -252,12 +273,13 @@ func (r *replacement) add(s shard.ServerID) error {
 	return nil
 }
 
-// lives reports whether a member goes on to speak after an operator has asked to replace its server. It may have died a
-// moment before: sure is false until that is known. A message that was on its way for long may pass for a sign of life:
-// that only makes the operator wait.
+// stillAlive reports whether a member has sent messages since the attempt began. It may have died
+// just before, so sure is false until it either sends again or has been silent for aliveTicks. A
+// message that was delayed for long can be mistaken for a sign of life, which only makes the
+// operator wait.
 func (r *replacement) lives(id uint64, q *question) (alive, sure bool) {
 	switch {
-	case !r.members.alive(id): // whatever came late of it: it has been silent since
+	case !r.members.alive(id): // even if a late message has arrived, it has been silent since
 		return false, true
 	case id == r.id || r.members.heard[id] > q.since+onTheWayTicks:
 		return true, true
@@ -265,24 +287,26 @@ func (r *replacement) lives(id uint64, q *question) (alive, sure bool) {
 	return false, false
 }
 
-// takesPart reports whether a member has acknowledged an entry that did not exist when the operator began to ask: then
-// it did not die before, however late its messages come.
+// ackedNewEntry reports whether a member has acknowledged an entry that did not exist when the
+// attempt began. That proves that it was running after that time, however long its messages were
+// delayed. The first call in a term proposes an empty entry for this purpose.
 func (r *replacement) takesPart(id uint64, q *question) bool {
 	if id == r.id {
 		return true
 	}
 	if q.term != r.Term() {
 		if r.node.Propose(nil) != nil {
-			return false // it is asked for again
+			return false // the next request tries again
 		}
 		q.term, q.after = r.Term(), r.disk.last()
 	}
 	return r.progress(id).Match > q.after
 }
 
-// oneAtATime refuses to replace a server while the replacement of another one has begun and not ended. A group that was formed
-// by force may lack some servers from the beginning.
-// A server that does not vote may always join, because several can have been abandoned together.
+// oneAtATime refuses to remove the voter of server s while the replacement of another server is
+// unfinished. It checks the first voters instead of the configuration, because a cluster that was
+// founded by force may have lacked some servers from the start. A server that does not vote may
+// always join, because several can have been abandoned together.
 func (r *replacement) oneAtATime(s shard.ServerID) error {
 	if _, voter := r.members.of(s); !voter {
 		return nil
@@ -303,7 +327,8 @@ func beingReplacedError(s shard.ServerID) error {
 	return fmt.Errorf("server %s is being replaced: finish that replacement first: raftbank replace %s", s, s)
 }
 
-// keepsQuorum refuses to remove a voter if the others that are alive are no majority, with it or without it.
+// keepsQuorum refuses to remove a voter unless the other running voters are a majority, both before
+// and after the removal.
 func (r *replacement) keepsQuorum(old uint64) error {
 	if !slices.Contains(r.members.current.Voters, old) {
 		return nil
@@ -321,12 +346,13 @@ func (r *replacement) keepsQuorum(old uint64) error {
 	return nil
 }
 
-// change proposes a change of the membership, one at a time. One that is lost is asked for again.
+// change proposes a membership change of the given type (see propose).
 func (r *replacement) change(typ raftpb.ConfChangeType, id uint64) {
 	r.propose(&raftpb.ConfChange{Type: &typ, NodeId: &id})
 }
 
-// propose is change for any membership change. A handover shares it with replacements.
+// propose proposes a membership change, unless the previous one may still be in flight. Callers
+// repeat the call until their change is applied, which also covers proposals that were lost.
 func (r *replacement) propose(cc *raftpb.ConfChange) {
 	if r.changeAt != 0 && r.now-r.changeAt <= changeTicks {
 		return
@@ -336,7 +362,7 @@ func (r *replacement) propose(cc *raftpb.ConfChange) {
 	}
 }
 
-// promote makes a learner a voter once it has caught up, and says how far it is.
+// promote proposes to make a learner a voter once it has caught up, and returns its progress.
 func (r *replacement) promote(id uint64) (phase string, percent int) {
 	pr, commit := r.progress(id), r.commit()
 	if pr.State == tracker.StateSnapshot {
@@ -356,7 +382,8 @@ func (r *replacement) promote(id uint64) (phase string, percent int) {
 	return Learner, percent
 }
 
-// caughtUp reports whether a learner lacks few enough entries to vote.
+// caughtUp reports whether a learner is running, and close enough to the commit index to become a
+// voter.
 func (r *replacement) caughtUp(id uint64) bool {
 	pr, commit := r.progress(id), r.commit()
 	target := commit
@@ -366,13 +393,17 @@ func (r *replacement) caughtUp(id uint64) bool {
 	return pr.State == tracker.StateReplicate && pr.Match+mayLack >= target && r.members.alive(id)
 }
 
-// confirm makes sure that the others have applied the last change, and not only hold it in their logs. A member that has
-// not applied it still counts by the old membership, which may not bear the loss of one more server. An empty entry
-// follows the change: wherever it arrives, it brings the news that the change is committed.
+// confirm reports whether a majority of the voters is running, and all running voters know that the
+// last membership change is committed. Having the change in the log is not enough: a member that
+// has not applied it still uses the old membership, which may not survive the loss of one more
+// server.
+//
+// To find out, the first call proposes an empty entry. The append that carries it also carries a
+// commit index that includes the change, so acknowledging the entry proves that knowledge.
 func (r *replacement) confirm() bool {
 	if r.confirmTerm != r.Term() {
 		if r.node.Propose(nil) != nil {
-			return false // it is asked for again
+			return false // the next request tries again
 		}
 		r.confirmTerm, r.confirmAfter, r.confirmed = r.Term(), r.disk.last(), 0
 	}

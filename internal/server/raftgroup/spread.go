@@ -8,15 +8,16 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// A leader works more than a follower, so clusters that share machines should be led from different
-// ones. Each cluster has a preferred leader, which follows from the addresses alone, and any other
-// leader hands over to it once it has been fit for a while. Elections ignore the preference.
+// A leader does more work than a follower, so clusters that share machines should have their
+// leaders on different ones. Each cluster has a preferred leader, which is derived from the
+// addresses alone. Any other leader hands over to it once it has been fit to lead for a while.
+// Elections ignore the preference.
 
 const (
 	// steadyFitTicks is how long the preferred leader must have been fit without a break: 10 s.
 	steadyFitTicks = 200
-	// After an attempt, a server makes no other for a pause that grows from a minute to a day. That
-	// bounds the cost of a preferred leader that keeps failing, and of configurations that disagree.
+	// The pause between a server's attempts grows from a minute to a day. That bounds the cost of a
+	// preferred leader that keeps failing, and of configurations that disagree.
 	firstSpreadPauseTicks = 1200
 	maxSpreadPauseTicks   = 24 * 60 * firstSpreadPauseTicks
 	spreadPauseGrowth     = 4
@@ -69,7 +70,7 @@ func hostOf(s shard.Server) string {
 
 // spread decides when a leader hands over to the preferred one.
 type spread struct {
-	fitTicks   int
+	fitTicks   int    // how long the preferred leader has been fit without a break
 	pauseTicks uint64 // after the last attempt
 	retryAt    uint64 // tick
 }

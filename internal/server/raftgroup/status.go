@@ -12,22 +12,22 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// Status is what a replica believes of its group.
+// Status is a replica's view of its Raft group.
 type Status struct {
 	Role   raft.StateType
-	Leader shard.ServerID // 0: none is known
-	Term   uint64         // as people see it
+	Leader shard.ServerID // 0 if unknown
+	Term   uint64         // as shown to users (see Elections)
 	Commit uint64
-	// Learner says that this is a new server that has not applied its SPLIT.
+	// Learner is set on a new server of a split that has not applied its SPLIT.
 	Learner bool
 }
 
-// Status returns it.
+// Status returns this replica's view of its group.
 func (g *Group) Status() Status {
 	st := g.node.BasicStatus()
 	s := Status{Role: st.RaftState, Leader: g.Leader(), Term: Elections(st.GetTerm()), Commit: st.GetCommit(), Learner: g.following()}
 	if g.alarm != "" {
-		s.Role, s.Leader = raft.StateFollower, 0 // it leads nobody, and follows nobody
+		s.Role, s.Leader = raft.StateFollower, 0 // the replica no longer takes part in Raft
 	}
 	return s
 }
@@ -51,7 +51,8 @@ type Peer struct {
 	Server shard.ServerID
 	// Behind is how many committed entries it has not acknowledged. Only a leader knows.
 	Behind uint64
-	// AheadNs is how far this server's clock is ahead of its clock. Heard is false if that is not known: followers hear their leader alone.
+	// AheadNs is how far this server's clock is ahead of the peer's. It is valid only if Heard is
+	// set, which requires a recent message. Followers hear only from their leader.
 	AheadNs int64
 	Heard   bool
 }
@@ -67,7 +68,7 @@ func (g *Group) Peers() []Peer {
 		if g.IsLeader() {
 			p.Behind = g.commit() - min(g.commit(), g.progress(id).Match)
 		}
-		if at, ok := g.members.heard[id]; ok && g.now-at <= 2*HeartbeatTicks { // what it said earlier is too old to be compared
+		if at, ok := g.members.heard[id]; ok && g.now-at <= 2*HeartbeatTicks { // else too old to compare
 			p.Heard, p.AheadNs = true, g.clocks[g.options.Server]-g.clocks[p.Server]
 		}
 		peers = append(peers, p)
@@ -75,7 +76,7 @@ func (g *Group) Peers() []Peer {
 	return peers
 }
 
-// Alarms says of each alarm whether it is raised here.
+// Alarms reports, for each alarm by name, whether this replica has raised it.
 func (g *Group) Alarms() map[string]bool {
 	return map[string]bool{
 		"lost_data":        g.alarm != "" || g.members.lost() != nil,
@@ -84,16 +85,16 @@ func (g *Group) Alarms() map[string]bool {
 	}
 }
 
-// Members returns who takes part, as of the last applied entry.
+// Members returns the membership as of the last applied entry.
 func (g *Group) Members() ledger.Members { return g.members.current }
 
-// ReplaysTo returns the index up to which the log was known as committed when this process started.
+// ReplaysTo returns the commit index that the log had recorded when the Group was created.
 func (g *Group) ReplaysTo() uint64 { return g.startCommit }
 
 // Replaying reports whether the replica is still applying what was committed before it started.
 func (g *Group) Replaying() bool { return g.disk.known().Index < g.startCommit }
 
-// NotServing says why this replica takes no part in its group, "" if it does.
+// NotServing returns the reason why this replica cannot take part in its group, or "".
 func (g *Group) NotServing() string {
 	lost := g.members.lost()
 	switch {
@@ -116,7 +117,7 @@ func (g *Group) NotServing() string {
 	return ""
 }
 
-// Note says what is wrong with this replica, "" if nothing.
+// Note describes this replica's most important problem, or returns "" if it has none.
 func (g *Group) Note() string {
 	if text := g.NotServing(); text != "" {
 		return text

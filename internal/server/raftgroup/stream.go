@@ -12,10 +12,10 @@ const maxParts = 8
 
 // stream decides which parts of a checkpoint a source sends to one member.
 //
-// The member asks for one part at a time, because it cannot know where a later part begins. The
-// source sends the following parts unasked, and takes each request as an acknowledgement of the
-// parts before it. This needs no agreement between versions: every receiver takes the next part
-// whenever it arrives, and repeats its request if it does not.
+// The member requests one part at a time, because it cannot know where a later part begins. The
+// source sends the following parts without a request, and treats each request as an acknowledgement
+// of the parts before it. This works with every release: a receiver accepts the next part whenever
+// it arrives, and repeats its request if it does not.
 type stream struct {
 	index    uint64 // of the checkpoint
 	kind     wire.PartKind
@@ -28,7 +28,7 @@ type stream struct {
 	acked  int // parts, since the window last grew
 }
 
-// ask takes a request. One that acknowledges nothing starts the stream again at its position.
+// ask processes a request. One that acknowledges nothing restarts the stream at its position.
 func (s *stream) ask(m *wire.CheckpointAsk) {
 	acked := slices.Index(s.inFlight, m.Position)
 	if m.Position == s.next && !s.ended {
@@ -49,16 +49,17 @@ func (s *stream) ask(m *wire.CheckpointAsk) {
 // ready reports whether the part at next may be sent.
 func (s *stream) ready() bool { return !s.ended && len(s.inFlight) < s.window }
 
-// sent notes that the part at next has left.
+// sent records that the part at next has been sent.
 func (s *stream) sent(p *wire.CheckpointPart) {
 	s.inFlight = append(s.inFlight, p.Position)
 	s.next = p.End()
 }
 
-// earlyParts are the parts that a receiver has got and not taken yet, oldest first.
+// earlyParts buffers the parts that a receiver has not passed to its intake yet, oldest first.
 type earlyParts []*wire.CheckpointPart
 
-// add keeps a part, in place of an earlier copy or else of the oldest part if there are too many.
+// add buffers a part. It replaces an earlier copy, and evicts the oldest part if the buffer is
+// full.
 func (e *earlyParts) add(p *wire.CheckpointPart) {
 	e.remove(p.Kind, p.Position)
 	if len(*e) == maxParts {
@@ -67,7 +68,7 @@ func (e *earlyParts) add(p *wire.CheckpointPart) {
 	*e = append(*e, p)
 }
 
-// remove returns a part and forgets it; nil if it is not there.
+// remove removes and returns a part, or returns nil if it is not buffered.
 func (e *earlyParts) remove(kind wire.PartKind, position uint64) *wire.CheckpointPart {
 	for i, p := range *e {
 		if p.Kind == kind && p.Position == position {

@@ -3,30 +3,31 @@ package raftgroup
 import "slices"
 
 const (
-	// syncWindow is how many of the latest syncs describe a disk, and minSyncs how many it takes.
+	// A disk is judged by its latest syncWindow syncs, once there are at least minSyncs.
 	syncWindow = 15
 	minSyncs   = 8
-	// slowSyncNs is the median from which a disk is slow. It stays so until the median is below half
-	// of that, so that a disk near the threshold does not fill the log.
+	// slowSyncNs is the median at which a disk counts as slow. It stays slow until the median is
+	// below half of that, so that a disk near the threshold does not flood the log with events.
 	slowSyncNs = 100e6
-	// StallNs is the duration from which a single wait is reported.
+	// StallNs is the duration at which a single wait is reported as a stall.
 	StallNs = 2e9
 	// stallShownTicks is how long status shows a stall: 1 minute.
 	stallShownTicks = 1200
-	// forgetSyncsTicks without a write, the measurements no longer describe the disk: 5 minutes.
+	// forgetSyncsTicks is the idle time after which the measurements are discarded: 5 minutes.
 	forgetSyncsTicks = 6000
 )
 
 // syncTimes has the durations of this server's latest synced writes to the log.
 type syncTimes struct {
-	latest   [syncWindow]int64 // a ring
+	latest   [syncWindow]int64 // ring buffer, indexed by count
 	count    int
 	lastNs   int64
 	lastAt   uint64 // tick
-	medianNs int64  // 0 before minSyncs
+	medianNs int64  // 0 until there are minSyncs measurements
 	slow     bool
-	stallNs  int64
-	stallAt  uint64 // tick
+	// stallNs is the duration of the last stall, or 0 once it has expired.
+	stallNs int64
+	stallAt uint64 // tick
 }
 
 func (s *syncTimes) add(ns int64, now uint64) {
@@ -46,7 +47,7 @@ func (s *syncTimes) add(ns int64, now uint64) {
 	s.slow = s.medianNs >= slowSyncNs || s.slow && s.medianNs >= slowSyncNs/2
 }
 
-// expire forgets what is too old to be reported.
+// expire discards the measurements that are too old to be reported.
 func (s *syncTimes) expire(now uint64) {
 	if now-s.stallAt > stallShownTicks {
 		s.stallNs = 0
@@ -56,7 +57,7 @@ func (s *syncTimes) expire(now uint64) {
 	}
 }
 
-// Synced reports how long a synced write to the log has taken.
+// Synced records how long a synced write to the log has taken.
 func (g *Group) Synced(ns int64) {
 	s := &g.fitness.syncs
 	wasSlow := s.slow
