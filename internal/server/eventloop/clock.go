@@ -4,7 +4,7 @@ import (
 	"cmp"
 )
 
-// Reading is one look at the host's two clocks.
+// ClockReading is a simultaneous reading of the host's two clocks.
 type Reading struct {
 	WallNs int64 // Unix nanoseconds; may be set to anything at any time
 	// MonotonicNs counts from an arbitrary start and is never set. If it stops while the machine is
@@ -40,8 +40,8 @@ type steadyClock struct {
 	started  bool
 	last     Reading
 	offsetNs int64 // trusted wall clock minus monotonic clock
-	// jumpNs is the part of the wall clock's distance from the trusted offset that every reading of
-	// the last lastedNs has shown. 0: the clocks agree.
+	// jumpNs is the smallest deviation of the wall clock from the trusted offset during the current
+	// jump, which has lasted for lastedNs. It is 0 while the clocks agree.
 	jumpNs, lastedNs int64
 	// agreedNs is how long this process has seen the wall clock agree with the offset. Until it
 	// reaches lastsNs, the offset itself may stem from a jump.

@@ -15,9 +15,9 @@ const recheckTicks = 100
 
 // fileDamage is what a server knows about damage outside its history.
 type fileDamage struct {
-	log, index string // as they were last logged
-	small      string // a small file that the server cannot repair, and the remedy
-	repaired   uint64 // files
+	log, index string // the damage to the Raft log and the id index that was last logged
+	small      string // describes a small file that the server cannot repair, and the remedy
+	repaired   uint64 // number of repaired files
 	ticks      int
 }
 
@@ -46,7 +46,8 @@ func (c *fileCheck) Verify(s scrub.Span, _ uint64) (_ scrub.Result, err error) {
 	return scrub.Result{Next: s.To}, err
 }
 
-// repairFiles takes the result of a check, if it has run.
+// repairFiles rewrites the files that a completed check has found damaged, and records the damage
+// that remains.
 func (s *Server) repairFiles(c *fileCheck) {
 	if !c.done {
 		return
@@ -73,13 +74,14 @@ func (s *Server) noteRewritten(file string) {
 	s.event(raftgroup.LevelWarn, "rewrote a damaged file", "file", file)
 }
 
-// tickFileDamage acts on damage that remains.
+// tickFileDamage rechecks a damaged small file, logs new damage to the id index, and lets the Group
+// know whether damage makes this server unfit to lead.
 func (s *Server) tickFileDamage() {
 	d := &s.repairs.files
 	d.ticks++
 	if d.small != "" && d.ticks%recheckTicks == 0 {
 		c := s.newFileCheck()
-		verify := func(*ledger.Archive) { _, _ = c.Verify(scrub.Span{}, 0) } // the next one tries again
+		verify := func(*ledger.Archive) { _, _ = c.Verify(scrub.Span{}, 0) } // the next check retries
 		s.replica.Background(verify, func() { s.repairFiles(c) })
 	}
 	index := s.indexDamage()

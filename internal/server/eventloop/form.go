@@ -11,10 +11,12 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// waitingEveryTicks is how often the log names the servers that a start waits for: 2 s.
+// waitingEveryTicks is how often a server without a replica logs what it is waiting for: 2 s.
 const waitingEveryTicks = 40
 
-// start opens what the directory of a member holds.
+// start is the first stage. It opens the log and the state, unless the directory is empty. The
+// stages of a start are start, probe, form and join (which repeat until the bootstrapper has
+// decided), writeFreshTerm and serve.
 func (s *Server) start() (Step, error) {
 	if s.members == nil {
 		return s.probe()
@@ -26,7 +28,7 @@ func (s *Server) start() (Step, error) {
 	return Step{Do: Opened}, nil
 }
 
-// probe begins to ask the other servers what they are.
+// probe creates the bootstrapper, which begins to probe the other servers.
 func (s *Server) probe() (Step, error) {
 	id := s.o.Dir.Identity()
 	o := raftgroup.FormerOptions{
@@ -59,14 +61,15 @@ func (s *Server) probe() (Step, error) {
 	return s.form()
 }
 
-// form sends what forms the group.
+// form sends the bootstrapper's messages, and the replies to clients that have asked too early.
 func (s *Server) form() (Step, error) {
 	s.out = replica.Output{Sends: append(s.former.Sends(), s.answers...)}
 	s.answers = nil
 	return s.tell((*Server).join)
 }
 
-// join goes on once this server may take part in its group.
+// join waits until the bootstrapper has decided. If the server may take part and its directory is
+// empty, join records the founders and creates the log and the state.
 func (s *Server) join() (Step, error) {
 	if err := s.former.Refused(); err != nil {
 		return Step{}, err
@@ -92,7 +95,8 @@ func (s *Server) join() (Step, error) {
 			return Step{}, err
 		}
 	}
-	// Before anything is appended: from now on the directory is known to have been part of a group.
+	// Record the founders before anything is appended to the log, so that a directory that may have
+	// voted never looks empty.
 	if err := s.o.Dir.SetMembers(members); err != nil {
 		return Step{}, err
 	}
@@ -105,7 +109,7 @@ func (s *Server) join() (Step, error) {
 	return Step{Do: Opened}, nil
 }
 
-// begin writes a term that nobody has used, if the group needs one.
+// writeFreshTerm writes a term that has not been used before, if the bootstrapper requires one.
 func (s *Server) begin() (Step, error) {
 	hs := s.former.Begin(s.log, s.o.Random)
 	if hs == nil {
@@ -116,7 +120,8 @@ func (s *Server) begin() (Step, error) {
 	return Step{Do: Write, Output: &s.out}, nil
 }
 
-// serve puts a replica on the state that the disk has. After an install it follows the one before it.
+// serve creates a replica from the state on disk. After a checkpoint was installed, the new replica
+// inherits from the previous one.
 func (s *Server) serve() (Step, error) {
 	// The last block may have a term or a vote: see raftgroup.Output.Mark.
 	if err := s.log.Mark(); err != nil {
@@ -167,7 +172,7 @@ func (s *Server) logDoubt() {
 	}
 }
 
-// tellFormed tells of a group that was formed, or joined.
+// logFormed logs that the server has founded or joined its cluster.
 func (s *Server) tellFormed() {
 	if s.o.Replace || s.cluster.IsAdded(s.o.Replica.Server) {
 		s.event(raftgroup.LevelInfo, "joined the cluster as a new incarnation", "incarnation", s.o.Dir.Identity().Incarnation,
@@ -189,7 +194,7 @@ func (s *Server) tellFormed() {
 	}
 }
 
-// waiting says what a start waits for, to the log and to clients.
+// waiting describes what a server without a replica is waiting for, for the log and for clients.
 func (s *Server) waiting() wire.Notice {
 	me, cluster := s.o.Replica.Server, s.cluster.Shard
 	say := func(format string, args ...any) wire.Notice {
@@ -226,7 +231,7 @@ func (s *Server) waiting() wire.Notice {
 	return say("is joining the other servers of %s", cluster)
 }
 
-// logWaiting logs what a start waits for.
+// logWaiting logs what the server is waiting for.
 func (s *Server) logWaiting() {
 	notice, event := s.waiting(), raftgroup.EventWaiting
 	if notice.Code == wire.NoticeWaiting {
@@ -243,7 +248,8 @@ func namesOf[T fmt.Stringer](ids []T) []string {
 	return names
 }
 
-// stepForming takes what arrives before the server serves, or while it is stalled.
+// stepForming processes input before the server serves, or while it is stalled. Clients get
+// StatusNotReady.
 func (s *Server) stepForming(in *Input) {
 	if in.Peer != 0 {
 		if s.former != nil {

@@ -11,8 +11,8 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// yieldEveryTicks is the least time between two handovers because of an overdue repair: 5 s. The
-// next leader may lack the same rows.
+// yieldEveryTicks is the minimum time between two handovers because of an overdue repair: 5 s. The
+// limit is needed because the next leader may lack the same rows.
 const yieldEveryTicks = 100
 
 // repairs connects a server's repair.Exchange to its replica. It implements replica.Damage and
@@ -21,11 +21,11 @@ type repairs struct {
 	*store.Store // nil until it is opened
 
 	exchange *repair.Exchange
-	out      raftgroup.Output // of exchange, not sent yet
+	out      raftgroup.Output // what exchange has produced since the last flush
 	stall    *stall           // nil unless the server is stalled
-	// replayed are the rows that a reload has last tried to write again.
+	// replayed are the damaged rows that the last reload tried to rewrite by replaying the log.
 	replayed store.RowRange
-	// overdue says that a request has met an overdue repair since the last tick.
+	// overdue is set if a request has been delayed by an overdue repair since the last tick.
 	overdue    bool
 	yieldTicks int // until leadership may be handed over again
 
@@ -44,14 +44,15 @@ func newRepairs(cluster *shard.Cluster, self shard.ServerID) *repairs {
 	return r
 }
 
-// attach takes a store that was just opened.
+// attach switches to a store that was just opened.
 func (r *repairs) attach(s *store.Store, founders []uint64) {
 	r.Store = s
 	r.exchange.Attach(s, founders)
 }
 
-// tick advances the repairs. It reports whether a leader should hand over, so that the requests
-// that wait reach another replica: one of an earlier release sends no copies, but can answer them.
+// tick advances the repairs. It reports whether a leader should hand over, so that the waiting
+// requests reach another replica. A replica of an earlier release sends no copies, but can answer
+// those requests.
 func (r *repairs) tick() (yield bool) {
 	r.exchange.Tick()
 	r.yieldTicks = max(r.yieldTicks-1, 0)

@@ -9,12 +9,13 @@ import (
 	"raftbank/internal/server/restorepoint"
 )
 
-// A server that was restored separately waits here until the others confirm its backup. Meanwhile its
-// Former only tells empty servers that the cluster exists. It exchanges no verdicts with the others:
-// servers from different backups have different founders, and would end each other.
+// A server that was restored separately waits here until the others confirm its backup. Meanwhile,
+// its bootstrapper only answers empty servers, so that they know that the cluster exists. It
+// exchanges no verdicts with the others, because servers from different backups have different
+// founders, and would make each other exit.
 
-// loadRestorePoint runs whenever a state is opened, because a new server learns of the restore only
-// from a checkpoint.
+// loadRestorePoint sets up the comparison of backups if the bank was restored. It runs whenever a
+// state is opened, because a new server learns of the restore only from a checkpoint.
 func (s *Server) loadRestorePoint() error {
 	ancestors := s.state.Ancestors()
 	if len(ancestors) == 0 {

@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/storage/scrub"
 )
 
-// maxLostRanges bounds api.StorageStatus.LostRows.
+// maxLostRanges limits the length of serverapi.StorageStatus.LostRows.
 const maxLostRanges = 64
 
 // ScrubOptions configure the scrub, whose steps reach the host as Work.
@@ -56,7 +56,7 @@ func (s *Server) logScrub(was, now scrub.Status) {
 	}
 }
 
-// hurryScrub answers check storage.
+// hurryScrub answers a request of the command "raftbank check storage".
 func (s *Server) hurryScrub(q serverapi.ScrubRequest) *serverapi.ScrubReply {
 	pass := s.scrubber.Hurry(q.Pass, s.nowNs)
 	return &serverapi.ScrubReply{Pass: pass, Done: s.scrubber.Status().LastPass >= pass, Storage: *s.Storage()}

@@ -16,37 +16,41 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// Do says what the host does before it calls Next again.
+// Do is the action that the host must take before it calls Next again.
 type Do uint8
 
 const (
-	// Wait until something has arrived, then hand over all that is there: Tick, Take, Saved, Worked, Stop. With
-	// Step.Busy the host does not wait.
+	// Wait asks the host to block until there is input, and then to deliver all of it through Tick,
+	// Take, Saved, Worked and Stop. Those methods may be called only during this step. If Step.Busy
+	// is set, the host delivers what it has without blocking.
 	Wait Do = 1 + iota
-	// Send carries out Step.Output, but for its HardState and Entries.
+	// Send asks the host to carry out Step.Output, except for its HardState and Entries.
 	Send
-	// Write appends HardState and Entries of Step.Output to Log. With Output.Sync it returns when they are durable.
+	// Write asks the host to append the HardState and Entries of Step.Output to Log. If Output.Sync
+	// is set, they must be durable before the next call.
 	Write
-	// Save runs Step.Checkpoint on whatever goroutine, and hands the result to Saved.
+	// Save asks the host to run Step.Checkpoint on any goroutine, and to pass the result to Saved.
 	Save
-	// Prepare runs Step.Segment on whatever goroutine. Nobody needs to be told of its end.
+	// Prepare asks the host to run Step.Segment on any goroutine. Its completion is not reported.
 	Prepare
-	// Opened says that Log and Store are new.
+	// Opened notifies the host that Log and Store return new values.
 	Opened
-	// Serve says that Replica is new, and takes requests.
+	// Serve notifies the host that Replica returns a new replica, which accepts requests.
 	Serve
-	// Install says that Next will put the checkpoint of Intake on disk, in the place of the server's own.
+	// Install notifies the host that the next call will replace the server's state on disk with the
+	// checkpoint in Intake.
 	Install
-	// Stop says that the life has ended in an orderly way.
+	// Stop notifies the host that the server has shut down cleanly.
 	Stop
-	// Work runs Step.Job on another goroutine, and then hands it to Worked.
+	// Work asks the host to run Step.Job on another goroutine, and then to pass it to Worked.
 	Work
-	// Unloaded says that Replica is nil until the history is repaired. Opened and Serve come again
-	// then. The results of running jobs must still be handed over.
+	// Unloaded notifies the host that Replica is nil until the history is repaired. Opened and
+	// Serve follow after the repair. The host must still deliver the results of running jobs.
 	Unloaded
 )
 
-// Step is what Next wants done. Its Output is valid until the next call.
+// Step is the result of Next. Do determines which other field is set. Output is valid only until
+// the next call.
 type Step struct {
 	Do         Do
 	Busy       bool
@@ -56,72 +60,75 @@ type Step struct {
 	Job        *replica.Job
 }
 
-// Options of a Server.
+// Options configure a Server.
 type Options struct {
-	// Dir is open, and stays open when the server ends.
+	// Dir must be open. The server does not close it.
 	Dir *datadir.Dir
-	// Force forms the group without the servers that do not answer.
+	// Force founds the cluster without the servers that do not answer.
 	Force bool
-	// NoFounding is that of raftgroup.FormerOptions.
+	// NoFounding is passed on to raftgroup.BootstrapOptions.
 	NoFounding bool
-	// Replace lets a server with an empty directory wait until its group takes it as a new incarnation.
+	// Replace lets a server with an empty directory wait until its cluster adds it as a new
+	// incarnation.
 	Replace bool
-	// Random is any number, another one at each start.
+	// Random must be drawn again at each start.
 	Random uint64
 	Clock  ClockOptions
-	// What the host decides about the parts. The server adds what follows from directory and topology.
+	// These are the host's options for the components. The server fills in the fields that follow
+	// from the directory and the topology.
 	Store   store.Options
 	Log     raftlog.Options
 	Keeper  store.KeeperOptions
 	Intake  store.IntakeOptions
 	Replica replica.Options // Server, Topology and Keys are required
-	Scrub   *ScrubOptions   // nil: the server has no scrub
+	Scrub   *ScrubOptions   // nil disables the scrub
 }
 
-// Server is one life of a server.
+// Server is one run of a server, from its start until it stops or fails.
 type Server struct {
 	o       Options
 	cluster *shard.Cluster
-	parent  *shard.Cluster // that cluster is split from; nil for a founding cluster
-	next    part
+	parent  *shard.Cluster // the cluster that this one is split from; nil for a founding cluster
+	next    part           // what the next call of Next runs
 	clock   steadyClock
-	nowNs   int64 // by clock
+	nowNs   int64 // the server's time, according to clock
 	out     replica.Output
 	writeNs int64             // monotonic time at which the last Write began
-	events  []raftgroup.Event // of the server itself, for the next output
+	events  []raftgroup.Event // the server's own events, which flush adds to the next output
 
-	members []uint64          // founders of the group; nil until it is formed
+	members []uint64          // raft ids; nil until the directory has joined a cluster
 	former  *raftgroup.Former // nil once the server serves
-	answers []raftgroup.Send  // to clients that come too early
+	answers []raftgroup.Send  // for clients that ask while there is no replica
 	restore restorepoint.Comparison
 
 	log     *raftlog.Log
 	store   *store.Store
-	state   *ledger.State // of the last checkpoint, until the replica has it
+	state   *ledger.State // loaded from the last checkpoint; nil once the replica owns it
 	intake  *store.Intake
 	keeper  *store.Keeper
 	replica *replica.Replica
 
-	scrubber *scrub.Scrubber // of the newest replica; may be nil
+	scrubber *scrub.Scrubber // belongs to the newest replica; may be nil
 	repairs  *repairs
 
-	saving  *store.Job // under way
-	fetched bool       // intake is to be installed
+	saving  *store.Job // the checkpoint job that the host is running, or nil
+	fetched bool       // intake has a complete checkpoint, which is waiting to be installed
 	ticks   ticks
 }
 
-// ticks count what the server waits for.
+// ticks has the server's timers, which count ticks.
 type ticks struct {
 	idle     int // since the last write, up to markAfterTicks
-	forming  int
-	stopping int // since Stop, which counts as the first; 0: the server goes on
+	forming  int // without a replica; paces the log messages about waiting
+	stopping int // since Stop, which sets it to 1; 0 if the server is not stopping
 }
 
-// part is a part of the life. It names the one that follows.
+// A stage is one state of the server's state machine. It either calls the following stage directly,
+// or stores it in Server.next and returns a Step for the host.
 type part func(*Server) (Step, error)
 
-// New returns a server at the beginning of its life.
-// Errors: the topology does not have the server; those of datadir.Dir.CheckParent.
+// New returns a server that has not started yet. It fails if the topology does not include the
+// server, or if datadir.Dir.CheckParent fails.
 func New(o Options) (*Server, error) {
 	_, cluster, ok := o.Replica.Topology.Server(o.Replica.Server)
 	if !ok {
@@ -137,24 +144,26 @@ func New(o Options) (*Server, error) {
 	}
 	s.members, _ = o.Dir.Members()
 	s.repairs = newRepairs(cluster, o.Replica.Server)
-	// The replicas of a shard do the same work at other moments.
+	// Stagger the background work of a shard's replicas, so that they do not all do it at once.
 	place := slices.IndexFunc(cluster.Servers, func(p shard.Server) bool { return p.ID == o.Replica.Server })
 	s.o.Store.Place, s.o.Store.Places = place, len(cluster.Servers)
 	s.o.Keeper.Place, s.o.Keeper.Places = place, len(cluster.Servers)
 	return s, nil
 }
 
-// Next carries out the next part of the life and says what the host does then.
-// After an error the process must end: its text says what to do.
+// Next runs the next stage, and returns what the host must do. After an error, the process must
+// exit. The error's text tells the operator what to do.
 func (s *Server) Next(now Reading) (Step, error) {
 	s.nowNs = s.clock.read(now)
 	step, err := s.runPart()
-	if step.Do == 0 && err == nil { // the part has stalled the server
+	if step.Do == 0 && err == nil { // the stage has stalled the server
 		return s.next(s)
 	}
 	return step, err
 }
 
+// runStage runs the next stage. If that meets damage in the history, it stalls the server and
+// returns the zero Step.
 func (s *Server) runPart() (Step, error) {
 	defer s.stallOnPanic()
 	step, err := s.next(s)
@@ -170,10 +179,10 @@ func (s *Server) Log() *raftlog.Log { return s.log }
 // Store returns the applied state on disk, nil before Opened.
 func (s *Server) Store() *store.Store { return s.store }
 
-// Intake returns what the replica fetches, nil before Serve.
+// Intake returns the store for a checkpoint that the replica fetches, nil before Serve.
 func (s *Server) Intake() *store.Intake { return s.intake }
 
-// Former returns what forms the group, nil from Serve on.
+// Bootstrapper returns the bootstrapper of a starting server, nil from Serve on.
 func (s *Server) Former() *raftgroup.Former { return s.former }
 
 // Replica returns the replica, nil before Serve and after Unloaded.
@@ -181,7 +190,7 @@ func (s *Server) Replica() *replica.Replica { return s.replica }
 
 // open opens the applied state of the last checkpoint, and the log from there on.
 func (s *Server) open() (err error) {
-	if s.store == nil { // otherwise the state has waited for a repair
+	if s.store == nil { // it is already open if loading the state had to wait for a repair
 		if err := s.openFiles(); err != nil {
 			return err
 		}
@@ -204,7 +213,7 @@ func (s *Server) openFiles() (err error) {
 	return err
 }
 
-// Close closes log and applied state. No job may run.
+// Close closes the log and the applied state. No job may be running.
 func (s *Server) Close() error {
 	var err error
 	if s.intake != nil {
@@ -224,7 +233,9 @@ func (s *Server) event(level int, text string, attrs ...any) {
 	s.events = append(s.events, raftgroup.Event{Level: level, Text: text, Attrs: attrs})
 }
 
-// tell lets the host send the output that is ready. If the output says that the process must end, no message leaves.
+// flush returns a Send step for s.out, and continues with next. It first makes the writes that the
+// output requires before its messages are sent, and adds the messages and events of the other
+// components. If the output has a fatal error, it drops all messages and continues with fail.
 func (s *Server) tell(next part) (Step, error) {
 	o := &s.out
 	s.repairs.flush(o)
@@ -236,7 +247,7 @@ func (s *Server) tell(next part) (Step, error) {
 	}
 	o.Sends = append(o.Sends, s.restore.Sends()...)
 	if o.Alarm != "" {
-		if err := s.o.Dir.SetAlarm(o.Alarm); err != nil { // it is in force all the same, until the process ends
+		if err := s.o.Dir.SetAlarm(o.Alarm); err != nil { // the alarm still holds until the process ends
 			s.event(raftgroup.LevelError, "cannot write the alarm to disk", "alarm", o.Alarm, "err", err)
 		}
 	}
@@ -251,5 +262,5 @@ func (s *Server) tell(next part) (Step, error) {
 	return Step{Do: Send, Output: o}, nil
 }
 
-// fail ends the life for the reason that the last output gave.
+// fail ends the server with the fatal error of the last output.
 func (s *Server) fail() (Step, error) { return Step{}, s.out.Fatal }

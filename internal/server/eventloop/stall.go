@@ -8,26 +8,28 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// stall is a server that has met a damaged block while it loaded or changed its state. An entry may
-// be half applied, so the replica is discarded. The server only exchanges blocks with its peers,
-// and takes them from a backup, until that block is repaired. It then starts again from its
-// checkpoint. To Raft, this is a crash and a restart.
+// stall is the state of a server that has met a damaged block while it was loading or changing its
+// state. An entry may be half applied, so the replica is discarded. Until the block is repaired,
+// the server only exchanges blocks with its peers and accepts them from a backup. It then starts
+// again from its checkpoint. To Raft, this is a crash and a restart.
 type stall struct {
 	damage *store.HistoryDamage
-	// dirty says that the store has served a state, and must be opened again.
+	// dirty is set if a replica may have changed the store, which must then be reopened.
 	dirty bool
-	// jobs of the discarded replica are still reading the store's files.
+	// jobs counts the jobs of the discarded replica that may still be reading the store's files.
 	jobs int
 }
 
-// stallOnPanic is deferred around all that reads the history. Other panics pass through.
+// stallOnPanic stalls the server if a panic was caused by damage to the history. Other panics pass
+// through. Every entry point that may read the history defers it.
 func (s *Server) stallOnPanic() {
 	if v := recover(); v != nil && !s.stallOn(v, true) {
 		panic(v)
 	}
 }
 
-// stallOn stalls the server if an error or a recovered panic is damage to the history.
+// stallOn stalls the server if an error or a recovered panic is damage to the history, and reports
+// whether it did.
 func (s *Server) stallOn(failure any, dirty bool) bool {
 	damage, ok := store.AsHistoryDamage(failure)
 	if !ok {
@@ -49,7 +51,8 @@ func (s *Server) stallOn(failure any, dirty bool) bool {
 	return true
 }
 
-// unloaded tells the host that the replica is gone, and then its callers.
+// unloaded notifies the host that the replica is gone, and then sends the replica's last replies to
+// its waiting clients.
 func (s *Server) unloaded() (Step, error) {
 	s.next = func(s *Server) (Step, error) { return s.tell((*Server).stalled) }
 	return Step{Do: Unloaded}, nil
@@ -75,7 +78,8 @@ func (s *Server) resume() (Step, error) {
 	case progress.Done:
 		return s.reload()
 	case rows.End > s.store.Last().Rows && rows != r.replayed:
-		// The replay writes these rows again. It gets one attempt, since the disk may fail there.
+		// The rows are after the checkpoint, so a replay writes them again. Try that only once,
+		// because the disk may keep failing at that place.
 		r.replayed = rows
 		return s.reload()
 	}
@@ -83,8 +87,8 @@ func (s *Server) resume() (Step, error) {
 	return Step{Do: Wait}, nil
 }
 
-// readAgain reads the block on which a server without peers has stalled. If the read error has
-// passed, that ends the stall without a backup.
+// readAgain rereads the block on which a server without peers has stalled. If the read error was
+// transient, that ends the stall without a backup.
 func (s *Server) readAgain() error {
 	if s.repairs.stall == nil || len(s.cluster.Servers) > 1 {
 		return nil

@@ -12,21 +12,22 @@ import (
 )
 
 const (
-	// markAfterTicks without a write, the log gets its idle mark: 200 ms.
+	// markAfterTicks is the idle time after which a mark block is appended to the log, so that the
+	// last entries are no longer in its last block: 200 ms.
 	markAfterTicks = 4
-	// handoverTicks bound the search for another leader at the end: 2 s.
+	// handoverTicks limits how long a stopping server tries to hand over its leadership: 2 s.
 	handoverTicks = 40
 )
 
-// Input is one thing that has arrived.
+// Input is a message from a peer or a client, or the closing of a client's connection.
 type Input struct {
-	Peer    shard.ServerID // 0: from a client
+	Peer    shard.ServerID // 0 if the input is from a client
 	Conn    uint64
 	Token   string       // name of the client's token; "" in an open bank
-	Message wire.Message // nil: the client's connection has closed
+	Message wire.Message // nil if the client's connection has closed
 }
 
-// Take steps in what has arrived, while the server waits.
+// Take processes input. It may be called only during a Wait step.
 func (s *Server) Take(inputs []Input) {
 	for i := range inputs {
 		s.take(&inputs[i])
@@ -37,7 +38,8 @@ func (s *Server) take(in *Input) {
 	defer s.stallOnPanic()
 	switch {
 	case in.Peer != 0 && repair.IsMessage(in.Message):
-		// After a loss of entries, the servers may have different rows at one position.
+		// Do not repair while the alarm is raised: after a loss of entries, the servers may have
+		// different rows at the same position.
 		if s.replica == nil || s.replica.Group.Alarm() == "" {
 			s.repairs.exchange.Step(in.Peer, in.Message)
 		}
@@ -60,7 +62,8 @@ func (s *Server) take(in *Input) {
 	}
 }
 
-// Tick advances the server's time by 50 ms, while it waits. Errors: as of Next.
+// Tick advances the server's time by 50 ms. It may be called only during a Wait step. After an
+// error, the process must exit.
 func (s *Server) Tick() error {
 	defer s.stallOnPanic()
 	if s.ticks.stopping > 0 {
@@ -99,7 +102,8 @@ func (s *Server) Tick() error {
 	return nil
 }
 
-// Stop begins an orderly end, while the server waits: it hands over leadership and then stops.
+// Stop begins a clean shutdown, in which the server first hands over its leadership. It may be
+// called only during a Wait step.
 func (s *Server) Stop() {
 	if s.ticks.stopping > 0 {
 		return
@@ -110,7 +114,9 @@ func (s *Server) Stop() {
 	}
 }
 
-// turn is the first half of a turn of the replica, if it has work.
+// turn begins an iteration of the main loop, whose stages are turn, write, written, persisted,
+// advanceCheckpoint, prepareSegment and finishTurn. It runs the first half of the replica's turn,
+// and sends the messages that need not wait for the write.
 func (s *Server) turn() (Step, error) {
 	s.replica.SetClock(s.nowNs, s.clock.ignoredNs())
 	if !s.replica.HasWork() && len(s.events) == 0 && s.repairs.out.Empty() && !s.restore.HasSends() {
@@ -137,13 +143,15 @@ func (s *Server) written() (Step, error) {
 	return s.persisted()
 }
 
-// persisted is the second half of the turn.
+// persisted runs the second half of the replica's turn, and sends the messages that had to wait for
+// the write.
 func (s *Server) persisted() (Step, error) {
 	s.out = s.replica.Persisted()
 	return s.tell((*Server).keep)
 }
 
-// keep goes on with a checkpoint.
+// advanceCheckpoint lets the keeper work on a checkpoint and compact the log, and passes any
+// resulting job to the host.
 func (s *Server) keep() (Step, error) {
 	s.keeper.Schedule(s.replica.Group.CheckpointRules())
 	job, err := s.keeper.Step(s.replica.Group.Needless())
@@ -158,7 +166,8 @@ func (s *Server) keep() (Step, error) {
 	return Step{Do: Save, Checkpoint: job}, nil
 }
 
-// Saved takes the result of the Checkpoint that Save has run, while the server waits. Errors: as of Next.
+// Saved takes the result of the job of a Save step. It may be called only during a Wait step. After
+// an error, the process must exit.
 func (s *Server) Saved(err error) error {
 	if err != nil {
 		return fmt.Errorf("checkpoint: %w", err)
@@ -171,7 +180,8 @@ func (s *Server) Saved(err error) error {
 	return nil
 }
 
-// prepare makes the log's next segment in time, and deletes those that were cut.
+// prepareSegment passes the log's background work to the host: creating the next segment before it
+// is needed, and deleting compacted ones.
 func (s *Server) prepare() (Step, error) {
 	segment, err := s.log.NextTask()
 	if err != nil {
@@ -184,7 +194,7 @@ func (s *Server) prepare() (Step, error) {
 	return Step{Do: Prepare, Segment: segment}, nil
 }
 
-// Worked takes a job that Work has run, while the server waits.
+// Worked takes the completed job of a Work step. It may be called only during a Wait step.
 func (s *Server) Worked(j *replica.Job) {
 	if stall := s.repairs.stall; stall != nil {
 		stall.jobs--
@@ -194,7 +204,8 @@ func (s *Server) Worked(j *replica.Job) {
 	s.replica.JobDone(j)
 }
 
-// rest ends a round of the loop.
+// finishTurn ends an iteration of the main loop. It starts the replica's background jobs, and then
+// installs a fetched checkpoint, stops, or waits for input.
 func (s *Server) rest() (Step, error) {
 	if !s.fetched { // otherwise new jobs could delay the installation indefinitely
 		if job := s.replica.NextJob(); job != nil {
@@ -215,13 +226,14 @@ func (s *Server) rest() (Step, error) {
 		s.ticks.stopping > 0 && !busy && (len(s.cluster.Servers)-len(s.replica.Group.Pending()) == 1 || !s.replica.Group.IsLeader()) {
 		return Step{Do: Stop}, nil
 	}
-	s.out = replica.Output{} // nothing keeps its messages alive
+	s.out = replica.Output{} // lets the garbage collector free its messages
 	s.next = (*Server).turn
 	return Step{Do: Wait, Busy: busy}, nil
 }
 
-// install puts the checkpoint that was fetched on disk. From the moment at which it counts, nothing of the replica
-// counts any more. A crash before it leaves the old state, and one after it comes back with the checkpoint.
+// install replaces the state on disk with the fetched checkpoint, and retires the replica, whose
+// state is obsolete from then on. The switch is atomic: after a crash, the server starts with
+// either the old state or the checkpoint.
 func (s *Server) install() (Step, error) {
 	ok, err := s.intake.Install(s.log.SegmentFor(s.intake.Target().Index))
 	if err != nil {
@@ -236,7 +248,7 @@ func (s *Server) install() (Step, error) {
 	return s.tell((*Server).reopen)
 }
 
-// reopen opens the directory anew, behind the installed checkpoint.
+// reopen closes the log and the state, and opens them again from the installed checkpoint.
 func (s *Server) reopen() (Step, error) {
 	if err := s.Close(); err != nil {
 		return Step{}, fmt.Errorf("close the state before the checkpoint: %w", err)

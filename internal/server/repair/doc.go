@@ -5,9 +5,12 @@
 // It needs no leader, no log and no ledger, so it also runs on a server that cannot load its state.
 // It reads no clock and starts no goroutine, and reaches the disk only through a History.
 //
-// Invariants: servers exchange rows only within a cluster, and with the same founders; a copy
-// carries the number of rows whose erasures its source had applied; a range is requested for as
-// long as it is damaged, even if every peer has said that it has no copy.
+// # Invariants
 //
-// Read first: Exchange in exchange.go.
+//   - Servers exchange rows only within a cluster, and only if they have the same founders.
+//   - A copy carries the number of rows whose erasures its source had applied.
+//   - A range is requested for as long as it is damaged, even if every peer has answered that it
+//     has no copy.
+//
+// Start with Exchange in exchange.go.
 package repair

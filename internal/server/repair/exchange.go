@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// retryTicks is the least time between two requests for the same rows: 500 ms.
+	// retryTicks is the minimum time between two requests for the same rows: 500 ms.
 	retryTicks = 10
-	// overdueRequests is how often rows are requested before their repair counts as overdue.
+	// overdueRequests is the number of requests after which a repair counts as overdue.
 	overdueRequests = 3
 )
 
@@ -38,8 +38,8 @@ type History interface {
 // Options configure an Exchange.
 type Options struct {
 	Shard shard.ID
-	// Peers are the other servers of the cluster. Those of its parent or child are not: their older
-	// rows are the same, but each cluster has its own erasures.
+	// Peers are the other servers of the cluster. The servers of its parent or child are excluded:
+	// their older rows are the same, but each cluster has its own erasures.
 	Peers []shard.ServerID
 }
 
@@ -49,10 +49,11 @@ type Exchange struct {
 	out      *raftgroup.Output
 	history  History // nil before Attach
 	founders []uint64
-	now      uint64
+	now      uint64   // in ticks
 	fetches  []*fetch // one for each damaged range, ascending
-	repaired uint64   // blocks
-	// busyUntil is the tick until which this server counts as advancing, after a repair of its own.
+	repaired uint64   // number of repaired blocks
+	// busyUntil is the tick until which this server counts as making progress, after it has
+	// repaired a block of its own (see stepRequest).
 	busyUntil uint64
 }
 
@@ -108,8 +109,8 @@ func (x *Exchange) followDamage() {
 	x.fetches = fetches
 }
 
-// pieces cuts ranges to the size of a copy. A peer looks no further, so lost rows at the start of a
-// longer range would hide the rest.
+// pieces splits ranges so that each fits in one copy. A peer searches only that far for intact
+// rows, so lost rows at the start of a longer range would hide the rest.
 func pieces(ranges []store.RowRange) (cut []store.RowRange) {
 	for _, r := range ranges {
 		for r.First < r.End {
@@ -132,7 +133,7 @@ func (x *Exchange) overlapping(rows store.RowRange) *fetch {
 	return x.fetches[i]
 }
 
-// Step takes a message for which IsMessage holds. The transport has authenticated the sender.
+// Step processes a message for which IsMessage is true. The transport has authenticated the sender.
 func (x *Exchange) Step(from shard.ServerID, envelope wire.Message) {
 	m, ok := decode(envelope.(*wire.Reply).Body)
 	if !ok || x.history == nil || !slices.Contains(x.o.Peers, from) {
@@ -149,6 +150,8 @@ func (x *Exchange) Step(from shard.ServerID, envelope wire.Message) {
 	}
 }
 
+// stepRequest answers a peer's request with a copy of the rows, or with no rows if this server has
+// none of them intact.
 func (x *Exchange) answer(to shard.ServerID, wanted store.RowRange) {
 	c, err := x.history.Copy(wanted)
 	if err != nil {
@@ -156,13 +159,15 @@ func (x *Exchange) answer(to shard.ServerID, wanted store.RowRange) {
 		return
 	}
 	if len(c.Rows) == 0 && c.Applied < wanted.End && x.now < x.busyUntil {
-		return // during a long repair before its replay, this server would seem stuck
+		// This server may still reach the rows once its own repairs let it replay its log. Repeated
+		// answers without progress would make the peer declare them lost.
+		return
 	}
 	x.send(to, message{kind: kindAnswer, wanted: wanted, copy: c})
 }
 
-// take uses a peer's answer. It may be of any age, because History.Repair adds the erasures that
-// the copy lacks.
+// stepAnswer processes a peer's answer. The answer may be of any age, because History.Repair adds
+// the erasures that the copy lacks.
 func (x *Exchange) take(from shard.ServerID, m *message) {
 	f := x.overlapping(m.wanted)
 	if f == nil {
@@ -200,8 +205,8 @@ func (x *Exchange) noteRepaired(first uint64, blocks int, from any) {
 	x.followDamage()
 }
 
-// lost reports whether every peer has said that it has no copy, and none is about to get one. A
-// silent peer may have one.
+// lost reports whether every peer has answered that it has no copy, and none is about to get one. A
+// silent peer may have a copy, so it keeps the rows from counting as lost.
 func (x *Exchange) lost(f *fetch) bool { return len(f.lacking) == len(x.o.Peers) && !f.catchingUp() }
 
 func (x *Exchange) logIfLost(f *fetch) {

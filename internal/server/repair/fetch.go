@@ -5,8 +5,9 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// stuckRounds is after how many rounds without progress a peer that has not reached the rows counts
-// as having no copy: 10 s or more. It may itself be waiting for those rows, or for other lost ones.
+// stuckRounds is the number of rounds without progress after which a peer that has not reached the
+// rows counts as having no copy: 10 s or more. The peer may itself be waiting for those rows, or
+// for other lost ones.
 const stuckRounds = 20
 
 // fetch is the search for a copy of one damaged range. A range that changes gets a new one.
@@ -15,22 +16,23 @@ type fetch struct {
 	foundAt  uint64 // tick
 	dueAt    uint64 // tick of the next request
 	requests int
-	// lacking has the peers whose latest answer had none of the rows, and how far each had applied its
-	// log, up to rows.End. One that is short of that, as after a start, may yet write the rows.
+	// lacking has the peers whose latest answer had none of the rows, and the number of rows that
+	// each had applied, capped at rows.End. A peer that is below that, for example after a restart,
+	// may still write the rows.
 	lacking map[shard.ServerID]uint64
 	// answered has the peers that have sent such an answer since the last request.
 	answered map[shard.ServerID]bool
 	// idleRounds counts the requests that all peers have answered since lacking last changed. While
 	// one is silent, the others may be unable to advance.
 	idleRounds int
-	refusal    error // why the latest copy was not used
+	refusal    error // why the latest copy could not be used
 }
 
 func newFetch(rows store.RowRange, now uint64) *fetch {
 	return &fetch{rows: rows, foundAt: now, lacking: map[shard.ServerID]uint64{}, answered: map[shard.ServerID]bool{}}
 }
 
-// noteLacking takes an answer without rows from one of that many peers.
+// noteLacking records an answer without rows. peers is the total number of peers.
 func (f *fetch) noteLacking(from shard.ServerID, applied uint64, peers int) {
 	if !f.answered[from] && len(f.answered) == peers-1 {
 		f.idleRounds++

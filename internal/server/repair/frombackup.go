@@ -11,7 +11,7 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// maxRequestBytes leaves room for store.MaxCopyRows in base64.
+// maxRequestBytes is large enough for store.MaxCopyRows rows in base64.
 const maxRequestBytes = 3 << 19
 
 // IsRequest reports whether a client's message is for Exchange.Serve.

@@ -9,14 +9,15 @@ import (
 
 // Status is the state of a server's repairs.
 type Status struct {
-	// Lost counts the damaged blocks of which every peer has no copy, and Repairing the other ones.
+	// Lost counts the damaged blocks of which no peer has a copy, and Repairing the other damaged
+	// blocks.
 	Repairing, Lost int
 	// Repaired counts the blocks that this process has repaired.
 	Repaired uint64
 	// Text names the worst damage and its remedy; "" if there is none.
 	Text string
-	// Stalled says that the server cannot load or apply until a block is repaired. Package eventloop
-	// sets it.
+	// Stalled is set if the server cannot load its state or apply entries until a block is
+	// repaired. Package eventloop sets it.
 	Stalled bool
 }
 
@@ -59,7 +60,7 @@ func (x *Exchange) Lost() (lost []store.RowRange) {
 // Progress is the state of the repair of some rows.
 type Progress struct {
 	Done bool
-	// Overdue says that several requests have not helped, although a peer may have the rows.
+	// Overdue is set if several requests have not helped, although a peer may have the rows.
 	Overdue bool
 	// Text names the rows, and the remedy if an operator must act.
 	Text string

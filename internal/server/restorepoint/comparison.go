@@ -13,12 +13,12 @@ import (
 // askEveryTicks is how often a waiting server asks the others: 200 ms.
 const askEveryTicks = 4
 
-// Options of a Comparison.
+// Options configure a Comparison.
 type Options struct {
 	Server shard.ServerID
 	Shard  shard.ID
 	Own    Claim
-	// Shards are those of the restored state. Topology may list more, from later splits.
+	// Shards are the shards of the restored state. Topology may list more, from later splits.
 	Shards   []shard.ID
 	Topology *shard.Topology
 }
@@ -55,7 +55,8 @@ func (c *Comparison) Tick() {
 	}
 }
 
-// ask includes the servers that have answered, which may have been restored again since.
+// ask requests the claims of all other servers. That includes those that have answered, because
+// they may have been restored again since.
 func (c *Comparison) ask() {
 	if !c.Pending() {
 		return
@@ -69,7 +70,7 @@ func (c *Comparison) ask() {
 	}
 }
 
-// Step takes a message for which IsMessage is true.
+// Step processes a message for which IsMessage is true.
 func (c *Comparison) Step(from shard.ServerID, raw wire.Message) {
 	m, ok := decode(raw.(*wire.Reply).Body)
 	if !ok || !c.restored() {
@@ -90,7 +91,7 @@ func (c *Comparison) send(to shard.ServerID, m message) {
 // HasSends reports whether Sends would return anything.
 func (c *Comparison) HasSends() bool { return len(c.sends) > 0 }
 
-// Sends returns what is to be sent since the last call.
+// Sends returns the messages that were produced since the last call.
 func (c *Comparison) Sends() []raftgroup.Send {
 	sends := c.sends
 	c.sends = nil
@@ -102,7 +103,8 @@ func (c *Comparison) Awaited() []shard.ID {
 	return slices.DeleteFunc(slices.Clone(c.o.Shards), c.agrees)
 }
 
-// agrees reports whether a cluster can serve from no other point than this server's.
+// agrees reports whether a cluster is certain to serve from this server's restore point: a
+// confirmed server of it matches, or a majority of its servers does.
 func (c *Comparison) agrees(id shard.ID) bool {
 	servers := c.servers(id)
 	matching := 0
@@ -119,7 +121,8 @@ func (c *Comparison) agrees(id shard.ID) bool {
 	return matching > len(servers)/2
 }
 
-// matches reports whether a server of some cluster was restored like this one.
+// matches reports whether a claim from a server of cluster id matches this server's own. Within the
+// same cluster, the founders must match too.
 func (c *Comparison) matches(id shard.ID, claim Claim) bool {
 	if id == c.o.Shard && !slices.Equal(claim.Founders, c.o.Own.Founders) {
 		return false
@@ -134,7 +137,8 @@ func (c *Comparison) servers(id shard.ID) []shard.Server {
 	return nil
 }
 
-// Waiting says what a pending server waits for, and what to do. It continues "server N ...".
+// Waiting describes what a pending server is waiting for, and what the operator should do. It
+// continues "server N ...".
 func (c *Comparison) Waiting() string {
 	awaited := c.Awaited()
 	if len(awaited) == 0 {

@@ -3,12 +3,13 @@
 // destroy money.
 //
 // Such a server stays out of Raft until every cluster, including its own, agrees with it. A cluster
-// agrees if one of its confirmed servers has the same point, or a majority of its servers has. One
-// unconfirmed server is not enough, because it may be the only one of its cluster with that point.
-// Servers answer while they wait, so they never wait for each other in a circle. A different point
-// ends no process: it only does not count. models/restorepoint.pml checks these rules.
+// agrees if one of its confirmed servers has the same restore point, or if a majority of its
+// servers has. One unconfirmed server is not enough, because it may be the only one of its cluster
+// with that point. Servers answer while they wait, so the wait cannot deadlock. A different point
+// never stops a process: it just does not count as agreement. models/restorepoint.pml checks these
+// rules.
 //
-// The package is pure. Package eventloop delivers its messages and records its result.
+// The package does no I/O. Package eventloop delivers its messages and records its result.
 //
-// Read first: Comparison in comparison.go.
+// Start with Comparison in comparison.go.
 package restorepoint

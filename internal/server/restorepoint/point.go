@@ -9,15 +9,16 @@ import (
 
 // Point identifies the backup from which a server's data was restored.
 type Point struct {
-	// Ancestor is the newest one in the server's history.
+	// Ancestor is the newest ancestor in the server's history: the bank that was backed up.
 	ledger.Ancestor
 	// Name is the backup's name. It is empty on a server that was not restored separately, such as
 	// one that has replaced another.
 	Name string
 }
 
-// matches also compares the names, because two backups of an idle bank have the same rows, but
-// different audit numbers and book times.
+// matches reports whether two points are the same backup. It also compares the names if both are
+// known, because two backups of an idle bank have the same rows, but different audit numbers and
+// book times.
 func (p Point) matches(other Point) bool {
 	if p.Name != "" && other.Name != "" && p.Name != other.Name {
 		return false
