@@ -1,31 +1,35 @@
 package api
 
-// AccountState says what an account allows.
+// AccountState says which payments an account allows.
 type AccountState string
 
 // States of an account.
 const (
 	AccountOpen      AccountState = "open"
-	AccountNoDebits  AccountState = "no_debits"  // nothing leaves
-	AccountNoCredits AccountState = "no_credits" // nothing comes in
-	AccountFrozen    AccountState = "frozen"     // neither
-	AccountClosed    AccountState = "closed"     // for ever; only an account that is zero everywhere can be closed
+	AccountNoDebits  AccountState = "no_debits"  // the account cannot pay
+	AccountNoCredits AccountState = "no_credits" // the account cannot be paid
+	AccountFrozen    AccountState = "frozen"     // the account can neither pay nor be paid
+	AccountClosed    AccountState = "closed"     // permanent; needs a zero balance and nothing held or pending
 )
 
-// AccountInfo is an account as its cluster has it. Amounts are in the smallest unit.
+// AccountInfo describes an account: its identity, settings and balances. Amounts are decimal
+// integers in minor units.
 type AccountInfo struct {
-	Account    string       `json:"account"`        // its number
-	Name       string       `json:"name,omitempty"` // absent: a founding account
-	Currency   string       `json:"currency,omitempty"`
-	State      AccountState `json:"state"`
-	Version    uint32       `json:"version"` // grows with each change of credit line, state or metadata
-	Balance    string       `json:"balance"`
-	Available  string       `json:"available"` // balance - held - pending out + credit line
-	Held       string       `json:"held"`
-	PendingIn  string       `json:"pending_in"`
-	PendingOut string       `json:"pending_out"`
-	CreditLine string       `json:"credit_line"`
-	Metadata   *Metadata    `json:"metadata,omitempty"` // set by Describe and Accounts; nil if there is none
+	Account  string       `json:"account"`        // the account's number
+	Name     string       `json:"name,omitempty"` // empty for a founding account
+	Currency string       `json:"currency,omitempty"`
+	State    AccountState `json:"state"`
+	// Version increases with each change of the credit line, maximum balance, state or metadata.
+	Version uint32 `json:"version"`
+	Balance string `json:"balance"`
+	// Available is what the account can pay now: Balance + CreditLine - Held - PendingOut, but
+	// never less than zero. For a company account it is "unlimited" or empty.
+	Available  string    `json:"available"`
+	Held       string    `json:"held"`
+	PendingIn  string    `json:"pending_in"`
+	PendingOut string    `json:"pending_out"`
+	CreditLine string    `json:"credit_line"`
+	Metadata   *Metadata `json:"metadata,omitempty"` // set by Describe and Accounts; nil if there is none
 	// Provisional is set for an account at a past time that is not final on its cluster yet.
 	Provisional bool `json:"provisional,omitempty"`
 	// MaxBalance is the maximum balance, or "" if the account has none.

@@ -16,6 +16,6 @@ type AdjustmentInfo struct {
 	Decrease Amount `json:"decrease,omitzero"` // as applied: at most what was left of the hold
 	Forced   bool   `json:"forced,omitempty"`
 	TimeNs   int64  `json:"time_ns"`
-	Text     string `json:"text,omitempty"` // that came with it: client.ParseNote reads it
+	Text     string `json:"text,omitempty"` // the adjustment's note; decode it with client.ParseNote
 	Actor    Actor  `json:"actor,omitzero"`
 }

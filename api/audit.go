@@ -1,18 +1,19 @@
 package api
 
-// Audit is the total of the bank at one cut through all clusters' logs. Total, Expected, Posted and InFlight are in the currency of the founding
-// accounts; Totals has all.
+// Audit is the total of the whole bank at one consistent cut through all clusters' logs. Total,
+// Expected, Posted and InFlight are in the currency of the founding accounts. Totals covers every
+// currency.
 type Audit struct {
-	OK         *bool        `json:"ok"` // null: no cut could be had
+	OK         *bool        `json:"ok"` // the books balance; nil if no cut could be taken
 	Epoch      uint32       `json:"epoch"`
-	Total      string       `json:"total,omitempty"`    // what customers hold
-	Expected   string       `json:"expected,omitempty"` // what the company accounts say that they hold
+	Total      string       `json:"total,omitempty"`    // the sum of the customers' balances
+	Expected   string       `json:"expected,omitempty"` // what the company accounts show as owed to customers
 	Posted     string       `json:"posted,omitempty"`
-	InFlight   string       `json:"in_flight,omitempty"` // total - posted: money between clusters at the cut
+	InFlight   string       `json:"in_flight,omitempty"` // Total - Posted: money between clusters at the cut
 	Totals     []Total      `json:"totals"`              // by currency
 	Accounts   uint64       `json:"accounts"`
 	Unfinished int          `json:"unfinished"`
-	Retries    int          `json:"retries"` // numbers that proved nothing
+	Retries    int          `json:"retries"` // attempts that gave no consistent cut and were repeated
 	DurationUs int64        `json:"duration_us"`
 	Shards     []ShardAudit `json:"shards"`
 	Error      *Error       `json:"error,omitempty"`
@@ -22,13 +23,14 @@ type Audit struct {
 type ShardAudit struct {
 	Shard      int     `json:"shard"`
 	Cluster    string  `json:"cluster"`
-	Server     int     `json:"server"` // that answered
+	Server     int     `json:"server"` // the server that answered
 	Accounts   uint64  `json:"accounts"`
 	Totals     []Total `json:"totals"`     // at the cut
-	Unfinished int     `json:"unfinished"` // transfers that were under way between clusters at the cut, and are contained
-	CutIndex   uint64  `json:"cut_index"`  // raft index of the cut
-	CutRows    uint64  `json:"cut_rows"`   // rows of history before it
-	// InheritedRows is how many of them the cluster has in common with the one that it was split from.
+	Unfinished int     `json:"unfinished"` // cross-cluster transfers in progress at the cut; Totals includes them
+	CutIndex   uint64  `json:"cut_index"`  // the Raft log index of the cut
+	CutRows    uint64  `json:"cut_rows"`   // the number of history rows before the cut
+	// InheritedRows is how many of those rows the cluster shares with its parent, if a split
+	// created it.
 	InheritedRows uint64 `json:"inherited_rows,omitempty"`
 	// BookNs is the cluster's book time, at the cut or later. Servers of 0.2.0 do not report it.
 	BookNs int64 `json:"book_time_ns,omitempty"`
@@ -48,20 +50,21 @@ type ShardAudit struct {
 	Opened string `json:"opened" deprecated:"true"` // Deprecated: Use Totals.
 }
 
-// Total is what accounts in one currency hold together, at one cluster or at all.
+// Total is the sum of the balances in one currency, on one cluster or on all of them.
 type Total struct {
 	Currency  string `json:"currency,omitempty"`
 	Customers string `json:"customers"`
 	Bank      string `json:"bank"`          // the company accounts: @world, @fees, @fx, ...
-	In        string `json:"in,omitempty"`  // of Customers: credits that were under way between clusters at the cut
-	Out       string `json:"out,omitempty"` // and debits
+	In        string `json:"in,omitempty"`  // credits to customers that were in progress between clusters at the cut
+	Out       string `json:"out,omitempty"` // the same for debits; Customers includes both
 }
 
-// Check is the answer of check conservation. OK is null if transfers ran meanwhile.
+// Check is the result of Client.CheckConservation. OK is nil if the totals could not be compared,
+// for example because transfers were running.
 type Check struct {
 	OK       *bool        `json:"ok"`
-	Total    string       `json:"total"`    // what customers hold in the currency of the founding accounts
-	Expected string       `json:"expected"` // what the company accounts say that they hold
+	Total    string       `json:"total"`    // the sum of the customers' balances, in the founding accounts' currency
+	Expected string       `json:"expected"` // what the company accounts show as owed to customers
 	Totals   []Total      `json:"totals"`   // by currency
 	InFlight int          `json:"in_flight"`
 	Note     string       `json:"note,omitempty"`
@@ -69,9 +72,9 @@ type Check struct {
 	Error    *Error       `json:"error,omitempty"`
 }
 
-// IDCheck is the answer of check ids.
+// IDCheck is the result of Client.CheckIDs.
 type IDCheck struct {
-	Payments uint64     `json:"payments"` // committed payments that were looked at
+	Payments uint64     `json:"payments"` // the number of committed payments that were checked
 	Reused   []ReusedID `json:"reused"`   // in the order of the ids
 	// More is set if the check stopped early because it had found MaxReusedIDs ids.
 	More  bool   `json:"more,omitempty"`
@@ -86,7 +89,7 @@ type ReusedID struct {
 	ID       ID       `json:"id"`
 	SentID   string   `json:"sent_id,omitempty"` // the sender's text for the id, unless it is erased
 	Payments int      `json:"payments"`
-	Clusters []string `json:"clusters"` // that store one of them
+	Clusters []string `json:"clusters"` // the clusters that store one of the payments
 }
 
 // ShardCheck is one cluster's part of the check.
@@ -95,7 +98,7 @@ type ShardCheck struct {
 	Cluster  string        `json:"cluster"`
 	Totals   []Total       `json:"totals"`
 	InFlight int           `json:"in_flight"`
-	HashesOK *bool         `json:"hashes_ok"` // null: not comparable
+	HashesOK *bool         `json:"hashes_ok"` // the replicas' hashes agree; nil if they could not be compared
 	Note     string        `json:"note,omitempty"`
 	Servers  []ServerCheck `json:"servers"`
 
@@ -105,7 +108,7 @@ type ShardCheck struct {
 	Total string `json:"total"`
 }
 
-// ServerCheck is what a server says for the conservation check.
+// ServerCheck is one server's part of the conservation check.
 type ServerCheck struct {
 	Server   int      `json:"server"`
 	Shard    int      `json:"shard"`
@@ -115,10 +118,10 @@ type ServerCheck struct {
 	Applied  uint64   `json:"applied"`
 	Commit   uint64   `json:"commit"`
 	Prepared int      `json:"prepared"`
-	Totals   []Total  `json:"totals"`   // by currency: over all clusters, customers and bank add up to zero
-	Negative int      `json:"negative"` // accounts below their floor
+	Totals   []Total  `json:"totals"`   // by currency; over all clusters, Customers and Bank add up to zero
+	Negative int      `json:"negative"` // accounts below their credit line without a recorded cause; must be 0
 	Hash     HashAt   `json:"hash"`     // at Applied
-	Hashes   []HashAt `json:"hashes"`   // at the newest multiples of 64
+	Hashes   []HashAt `json:"hashes"`   // at the latest log indexes that are multiples of 64
 	// Pending is as in ServerStatus.
 	Pending []int `json:"pending_servers,omitempty"`
 
@@ -132,7 +135,8 @@ type ServerCheck struct {
 	Expected string `json:"expected"`
 }
 
-// HashAt is a state hash at an index.
+// HashAt is a replica's state hash and chain at a log index. Replicas at the same index must agree
+// on both.
 type HashAt struct {
 	Index uint64 `json:"index"`
 	State string `json:"state"`

@@ -1,5 +1,5 @@
-// Package api declares the values, errors and answers of a raftbank: ids, accounts, amounts and
-// currencies, the lines of a statement, and the reports that an operator asks for.
+// Package api declares the values, errors and results of a raftbank: ids, accounts, amounts and
+// currencies, the lines of a statement, and the reports for operators.
 //
 // Programs need not import it. Package client has an alias for every type here, so client.Amount
 // and api.Amount are the same type. The fields and methods are documented here.

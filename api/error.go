@@ -2,45 +2,46 @@ package api
 
 import "strings"
 
-// Error is what went wrong, for people and for programs. errors.Is compares it with the Err values of package client.
+// Error describes a failed call, with a message for people and codes for programs. Use errors.Is to
+// compare it with the Err values of package client.
 type Error struct {
-	Code      string `json:"code"` // one of the codes below
+	Code      string `json:"code"` // one of the Code constants
 	Message   string `json:"message"`
-	Shard     int    `json:"shard,omitempty"` // the cluster that did not answer, or refused
-	Phase     string `json:"phase,omitempty"` // route, prepare, finish, read, ...
+	Shard     int    `json:"shard,omitempty"` // the cluster that did not answer, or that refused
+	Phase     string `json:"phase,omitempty"` // the step that failed, such as route, prepare or read
 	Retryable bool   `json:"retryable"`       // the same call, with the same id, may succeed later
-	Hint      string `json:"hint,omitempty"`  // the next command
-	ID        string `json:"id,omitempty"`    // of the transfer: ParseID reads it
+	Hint      string `json:"hint,omitempty"`  // what to do next, usually a command
+	ID        string `json:"id,omitempty"`    // the id of the transfer; ParseID reads it
 
-	// Cause says more precisely than Code why a request got no answer; empty if nothing does.
+	// Cause says more precisely than Code why a request got no answer. It may be empty.
 	Cause Cause `json:"-"`
-	// Detail is the explanation alone, for callers that word the outcome and the next step
-	// themselves; empty if Message has nothing else.
+	// Detail is the explanation without the outcome and the next step, for callers that write their
+	// own message. It is empty if Message contains nothing else.
 	Detail string `json:"-"`
 
-	// Of a transfer that the bank refused.
+	// The remaining fields describe a transfer that the bank refused.
 	Reason    Reason  `json:"-"`
-	Account   Account `json:"-"` // which one lacks the funds, or does not exist
-	Available Amount  `json:"-"` // with insufficient funds, at that moment; with ErrRefundExceeded, what is left
+	Account   Account `json:"-"` // the account that caused the refusal
+	Available Amount  `json:"-"` // the available funds at that moment; with ErrRefundExceeded, what is left to refund
 	Asked     Amount  `json:"-"`
 }
 
 // Codes of an Error.
 const (
-	CodeUsage        = "usage"        // the call makes no sense, or the configurations differ
-	CodeRefused      = "refused"      // by the rules of the bank
-	CodeUnavailable  = "unavailable"  // surely not applied by this call; an earlier one under the same id may have been
-	CodeUnknown      = "unknown"      // outcome unknown: ask again with the id
-	CodeUnauthorised = "unauthorised" // the token is missing, or not good for this. Nothing was applied
-	CodeViolation    = "violation"    // a check proved that the bank broke a promise
+	CodeUsage        = "usage"        // the call is invalid, or the client's configuration is not the bank's
+	CodeRefused      = "refused"      // a rule of the bank refused the request
+	CodeUnavailable  = "unavailable"  // this call was not applied; an earlier one with the same id may have been
+	CodeUnknown      = "unknown"      // the outcome is unknown; retry with the same id
+	CodeUnauthorised = "unauthorised" // the token is missing, invalid or lacks a right; nothing was applied
+	CodeViolation    = "violation"    // a check proved that one of the bank's invariants is broken
 	CodeInternal     = "internal"
 )
 
-// Error implements error with the message alone.
+// Error returns Message.
 func (e *Error) Error() string { return e.Message }
 
-// OtherConfiguration reports whether the error comes from a configuration here that is not the bank's,
-// or from servers that now run another bank.
+// OtherConfiguration reports whether the error is caused by a client configuration that is not the
+// bank's, or by servers that now run another bank.
 func (e *Error) OtherConfiguration() bool {
 	return e.Cause == CauseOtherConfiguration || e.Cause == CauseOtherBank
 }
@@ -50,7 +51,8 @@ func (e *Error) Naming(name string) string {
 	return strings.Replace(e.Message, "account "+e.Account.String(), name, 1)
 }
 
-// Is lets errors.Is compare code and reason.
+// Is reports whether target is an *Error with the same Code and, if target has a Reason, the same
+// Reason. errors.Is calls it.
 func (e *Error) Is(target error) bool {
 	t, ok := target.(*Error)
 	return ok && t.Code == e.Code && (t.Reason == "" || t.Reason == e.Reason)
@@ -61,7 +63,7 @@ func (e *Error) Is(target error) bool {
 // later versions may add codes.
 type Cause string
 
-// Causes.
+// Values of Cause.
 const (
 	CauseNoServer           Cause = "no_server"           // no server of a cluster can be reached
 	CauseUnreachable        Cause = "unreachable"         // the one server that was asked cannot be reached

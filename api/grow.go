@@ -10,7 +10,7 @@ import (
 // Split describes a new cluster, which takes over half of the accounts of an existing one.
 type Split struct {
 	Parent  int           `json:"parent"`  // the number of the cluster that is split
-	Child   int           `json:"child"`   // that of the new cluster; higher than all others
+	Child   int           `json:"child"`   // the number of the new cluster; higher than all others
 	Servers []SplitServer `json:"servers"` // of the new cluster: 1, 3 or 5
 }
 
@@ -29,7 +29,7 @@ const (
 	GrowPlanned    GrowStage = "planned"    // the bank has recorded the plan
 	GrowCopying    GrowStage = "copying"    // the new servers copy the parent's data
 	GrowHandover   GrowStage = "handover"   // the accounts have moved, and the new cluster elects its leader
-	GrowAnnouncing GrowStage = "announcing" // the new cluster serves, and the others are told
+	GrowAnnouncing GrowStage = "announcing" // the new cluster serves, and the others get the new placement table
 	GrowDone       GrowStage = "done"
 	GrowCancelled  GrowStage = "cancelled"
 )
@@ -44,7 +44,7 @@ type Growth struct {
 	Percent int `json:"percent,omitempty"`
 	// Learners are the new servers, in GrowCopying and GrowHandover.
 	Learners []LearnerStatus `json:"learners,omitempty"`
-	// Waiting names what holds the split up, such as "servers 10, 11 to start".
+	// Waiting says what the split is waiting for, such as "servers 10, 11 to start".
 	Waiting string `json:"waiting,omitempty"`
 	// OldClients counts connected clients that cannot follow a split, and get errors after it. It
 	// is the highest count of any server, since one client connects to several.
@@ -75,7 +75,7 @@ type LearnerStatus struct {
 	Note    string `json:"note,omitempty"`
 }
 
-// Growth returns the split that is under way, or nil. A cancelled one is not.
+// Growth returns the split that is in progress, or nil if there is none or it was cancelled.
 func (s Status) Growth() *Growth {
 	if s.Split == nil || GrowStage(s.Split.Stage) == GrowCancelled {
 		return nil

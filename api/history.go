@@ -19,32 +19,34 @@ const (
 	LineHoldLowered = "hold_lowered" // a forced capture has paid the amount, so it is no longer held
 )
 
-// HistoryLine is one change of an account.
+// HistoryLine is one line of an account's statement. Amounts are decimal integers in minor units.
 type HistoryLine struct {
-	TimeNs       int64  `json:"time_ns"`                // leader's wall clock, for display
-	ID           string `json:"id,omitempty"`           // absent: the opening
-	Counterparty string `json:"counterparty,omitempty"` // who was paid, or who paid
-	Amount       string `json:"amount"`                 // below zero: the account pays. Balance follows it on posted lines alone
-	Parts        []Part `json:"parts,omitempty"`        // of a transfer with several; Amount is what they come to for the account
-	Text         string `json:"text,omitempty"`         // that travelled with the transfer
-	RefundOf     string `json:"refund_of,omitempty"`    // of a refund: the id of the payment
-	Result       string `json:"result"`                 // posted, reserved, announced, released, opening
-	Reason       string `json:"reason,omitempty"`       // of released
+	TimeNs       int64  `json:"time_ns"`                // the leader's wall clock, for display
+	ID           string `json:"id,omitempty"`           // empty for the opening line
+	Counterparty string `json:"counterparty,omitempty"` // the number of the other account
+	Amount       string `json:"amount"`                 // negative if the account pays; only posted lines change Balance
+	Parts        []Part `json:"parts,omitempty"`        // set if the transfer has several; Amount is then the account's net amount
+	Text         string `json:"text,omitempty"`         // the transfer's note; decode it with client.ParseNote
+	RefundOf     string `json:"refund_of,omitempty"`    // for a refund, the id of the payment
+	Result       string `json:"result"`                 // one of the Line constants
+	Reason       string `json:"reason,omitempty"`       // for LineReleased, why the transfer was aborted
 	Balance      string `json:"balance"`                // after this line
-	Available    string `json:"available"`              // after this line, less what was reserved then
+	Available    string `json:"available"`              // after this line, counting what was held and reserved then
 	Index        uint64 `json:"index"`
 	Term         uint64 `json:"term"`
-	Row          uint64 `json:"row"` // number of the row in the cluster's history, from 0
-	// CreditLine and State are those that the account had then. They are absent for company
-	// accounts, and if the server does not know them yet: Available then counts the current credit line.
+	Row          uint64 `json:"row"` // the position of the row in the cluster's history, from 0
+	// CreditLine and State are the account's settings at the time of the line. They are empty for
+	// company accounts, and if the server does not know them yet. Available then counts the current
+	// credit line.
 	CreditLine string `json:"credit_line,omitempty"`
 	State      string `json:"state,omitempty"`
-	// MaxBalance is likewise that of then. It is also absent if the account had none.
+	// MaxBalance is the maximum balance at that time. It is empty in the same cases, and if the
+	// account had none.
 	MaxBalance string `json:"max_balance,omitempty"`
 	// CommitNs is the commit time of a posted line's transfer. TimeNs can be later: it is when this
 	// account's cluster wrote the line. Servers of 0.2.0 do not send it.
 	CommitNs int64  `json:"commit_ns,omitempty"`
-	Hold     string `json:"hold,omitempty"` // of a capture or an adjustment, in its payer's statement: the id of the hold
+	Hold     string `json:"hold,omitempty"` // for a capture or an adjustment, the id of the hold; only in the payer's statement
 	// TextAt is the cluster whose text counts, if Text may differ from it. The client fetches that
 	// text, so callers see TextAt only in a stale read, with an empty Text, if the cluster did not answer.
 	TextAt int `json:"text_at,omitempty"`
@@ -66,39 +68,43 @@ func (l HistoryLine) CommittedAt() time.Time {
 	return time.Unix(0, cmp.Or(l.CommitNs, l.TimeNs)).UTC()
 }
 
-// Freshness says how new an answer is.
+// Freshness says which server answered a read, and how up to date the answer is.
 type Freshness struct {
-	Server int    `json:"server"` // that answered
+	Server int    `json:"server"` // the server that answered
 	Role   string `json:"role"`
-	Strong bool   `json:"strong"` // it contains all that had been answered when it was asked for
+	Strong bool   `json:"strong"` // the read was linearizable: it includes every write acknowledged before it began
 	Term   uint64 `json:"term"`
-	// Applied is the index up to which the answer goes; Behind, how many entries that is behind the furthest of the
-	// Heard replicas of its cluster that answered, itself included. Of a strong answer 0 and 0.
+	// Applied is the log index that the answer reflects. For a stale read, Heard counts the
+	// cluster's replicas that reported their progress, including this one, and Behind is how many
+	// entries the answer lags behind the most advanced of them. Both are 0 for a strong read.
 	Applied uint64 `json:"applied"`
 	Behind  uint64 `json:"behind"`
 	Heard   int    `json:"heard"`
 }
 
-// Entry is one row of a server's datastore.
+// Entry is one row of a server's history, as Client.Datastore and Client.Explain return it.
 type Entry struct {
-	Row      uint64 `json:"row"` // number of the row in the server's history, from 0
+	Row      uint64 `json:"row"` // the position of the row in the server's history, from 0
 	Index    uint64 `json:"index"`
-	Position uint32 `json:"position"` // of the row in its entry
+	Position uint32 `json:"position"` // the position of the row within its log entry
 	Term     uint64 `json:"term"`
-	Kind     string `json:"kind"`            // genesis, intra, prepare, commit, abort, tombstone, hold, hold-adjust, hold-resize, hold-extend, hold-end, open, set, split, handover, moved, name, ancestor, chart, actor, revoke
-	Later    bool   `json:"later,omitempty"` // the row goes on with the transfer of the row before
+	// Kind is the type of the row: genesis, intra, prepare, commit, abort, tombstone, hold,
+	// hold-adjust, hold-resize, hold-extend, hold-end, open, set, split, handover, moved, name,
+	// ancestor, chart, actor or revoke.
+	Kind     string `json:"kind"`
+	Later    bool   `json:"later,omitempty"` // the row continues the transfer of the previous row
 	ID       string `json:"id"`
 	From     string `json:"from"`
 	To       string `json:"to"`
 	Amount   string `json:"amount"`
 	Currency string `json:"currency,omitempty"`
 	Text     string `json:"text,omitempty"`
-	Parts    []Part `json:"parts,omitempty"`     // of a transfer with several, among events
-	RefundOf string `json:"refund_of,omitempty"` // the id of the payment, in the row that links a refund to it and among events
-	Outcome  string `json:"outcome"`             // committed, yes, no, aborted, moved
+	Parts    []Part `json:"parts,omitempty"`     // in events, set if the transfer has several parts
+	RefundOf string `json:"refund_of,omitempty"` // the id of the refunded payment, in a refund's link row and in events
+	Outcome  string `json:"outcome"`             // committed, aborted or moved; yes or no for a vote
 	Reason   string `json:"reason,omitempty"`
-	TimeNs   int64  `json:"time_ns"`         // leader's wall clock, for display
-	Epoch    uint32 `json:"epoch,omitempty"` // number of the newest audit's cut before the row; 0: none
+	TimeNs   int64  `json:"time_ns"`         // the leader's wall clock, for display
+	Epoch    uint32 `json:"epoch,omitempty"` // the number of the last audit cut before the row, or 0
 	// CommitNs is the commit time of a transfer between clusters, in the rows that commit it. It is
 	// absent if a cluster voted before `raftbank upgrade finish`.
 	CommitNs int64 `json:"commit_ns,omitempty"`
@@ -111,23 +117,23 @@ type Entry struct {
 	Actor         Actor  `json:"actor,omitzero"`
 }
 
-// ShardTransfer is what one shard knows under a transfer's id.
+// ShardTransfer is what one shard has recorded under a transfer's id.
 type ShardTransfer struct {
 	Shard   int    `json:"shard"`
 	Cluster string `json:"cluster"`
-	Up      bool   `json:"up"` // false: no answer, and nothing below counts
+	Up      bool   `json:"up"` // false if the shard did not answer; ignore the fields below then
 	Freshness
-	State    string `json:"state"` // none, prepared, committed, aborted; moved: a split gave it to another shard
+	State    string `json:"state"` // none, prepared, committed, aborted, or moved (to another shard, by a split)
 	Reason   string `json:"reason,omitempty"`
 	UserData uint64 `json:"user_data,omitempty,string"`
 	Code     uint16 `json:"code,omitempty"`
 	Text     string `json:"text,omitempty"`
-	Digest   string `json:"digest,omitempty"` // SHA-256 of the record, in hex: of a transfer between shards, or of a tombstone for one
-	Parts    []Part `json:"parts,omitempty"`  // what it moves; absent: the shard knows no more than the id
-	// Participants are the shards that take part in it.
+	Digest   string `json:"digest,omitempty"` // SHA-256 of the content, in hex; only for a cross-shard transfer or its tombstone
+	Parts    []Part `json:"parts,omitempty"`  // empty if the shard knows only the id
+	// Participants are the shards that take part in the transfer.
 	Participants []int   `json:"participants,omitempty"`
-	Hold         string  `json:"hold,omitempty"`      // of a capture: the id of the hold. The payer's shard alone knows it
-	RefundOf     string  `json:"refund_of,omitempty"` // of a refund: the id of the payment
+	Hold         string  `json:"hold,omitempty"`      // for a capture, the id of the hold; only the payer's shard knows it
+	RefundOf     string  `json:"refund_of,omitempty"` // for a refund, the id of the payment
 	Entries      []Entry `json:"entries"`             // oldest first
 	// RefundLegs has, for each of a refund's Parts, the number of the payment's part that it returns,
 	// from 1.
@@ -143,20 +149,20 @@ type ShardTransfer struct {
 	Actor         Actor  `json:"actor,omitzero"`
 }
 
-// HoldInfo is a hold as its cluster has it.
+// HoldInfo describes a hold. Amounts are decimal integers in minor units.
 type HoldInfo struct {
 	ID       string `json:"id"`
 	From     string `json:"from"`
 	To       string `json:"to"`
 	Amount   string `json:"amount"`
 	Currency string `json:"currency,omitempty"`
-	Status   string `json:"status"`         // held or ended; see also Placed
-	Rest     string `json:"rest"`           // what is left of it; of one that has ended: what was given back
-	Captured string `json:"captured"`       // what was taken out of it
-	Reserved string `json:"reserved"`       // of the rest: for captures that are under way
-	End      int64  `json:"end"`            // Unix seconds
-	Row      uint64 `json:"row"`            // that placed it
-	Text     string `json:"text,omitempty"` // that came with it: client.ParseNote reads it
+	Status   string `json:"status"`         // "held", "ended", HoldDeclined or HoldCancelled
+	Rest     string `json:"rest"`           // the amount still held; after the end, the amount that was given back
+	Captured string `json:"captured"`       // the sum of its captures
+	Reserved string `json:"reserved"`       // the part of Rest that is reserved for captures in progress
+	End      int64  `json:"end"`            // the expiry, in Unix seconds
+	Row      uint64 `json:"row"`            // the history row that placed it
+	Text     string `json:"text,omitempty"` // the hold's note; decode it with client.ParseNote
 	// PlacedNs is when it was placed, in Unix nanoseconds by its cluster's time. Servers of 0.2.0 do not send it.
 	PlacedNs int64 `json:"placed_ns,omitempty"`
 	// EndedBy says how it ended: "captured" (in full), "released" or "expired". It is empty while the

@@ -2,32 +2,32 @@ package api
 
 import "time"
 
-// DatastoreQuery selects rows; the newest Limit of those that match are returned, all with 0.
-// A server returns at most 2048 rows for one request, and looks for an account in at most 16,384;
-// the client asks for further pages.
+// DatastoreQuery selects rows of a server's history. The result has the newest Limit rows that
+// match. A server returns at most 2048 rows per request, and searches at most 16,384 for an
+// account; the client requests further pages as needed.
 type DatastoreQuery struct {
-	Limit   int    `json:"limit"`             // 0: no limit
-	From    uint64 `json:"from,omitempty"`    // lowest index
-	Before  uint64 `json:"before,omitempty"`  // rows below this row number only, for paging; 0: all
-	ID      string `json:"id,omitempty"`      // one transfer
-	Account string `json:"account,omitempty"` // transfers that touch it
+	Limit   int    `json:"limit"`             // 0 means no limit
+	From    uint64 `json:"from,omitempty"`    // the lowest log index
+	Before  uint64 `json:"before,omitempty"`  // only rows below this position, for paging; 0 means all
+	ID      string `json:"id,omitempty"`      // only the rows of this transfer
+	Account string `json:"account,omitempty"` // only the transfers that involve this account
 }
 
-// ServerDatastore is what one server has committed and applied.
+// ServerDatastore has the rows that one server has applied and that match a DatastoreQuery.
 type ServerDatastore struct {
 	Server     int     `json:"server"`
 	Shard      int     `json:"shard"`
 	Cluster    string  `json:"cluster"`
 	Up         bool    `json:"up"`
 	Note       string  `json:"note,omitempty"` // why rows are missing
-	FirstIndex uint64  `json:"first_index"`    // of the oldest matching row; with an account: of the oldest one found
-	Total      uint64  `json:"total"`          // rows that match; with an account: those found
-	Truncated  uint64  `json:"truncated"`      // rows known to match and left out
-	Next       uint64  `json:"next,omitempty"` // rows below this one were not looked at: ask for Before of it; absent: all were
+	FirstIndex uint64  `json:"first_index"`    // the log index of the oldest match; with an account, of the oldest one found
+	Total      uint64  `json:"total"`          // the number of matching rows; with an account, of those found
+	Truncated  uint64  `json:"truncated"`      // the number of rows that are known to match but were left out
+	Next       uint64  `json:"next,omitempty"` // if not 0, rows below this one were not searched; pass it as Before to continue
 	Entries    []Entry `json:"entries"`        // oldest first
 }
 
-// Datastore is what every server has committed.
+// Datastore is the result of Client.Datastore.
 type Datastore struct {
 	Servers []ServerDatastore `json:"servers"`
 	Error   *Error            `json:"error,omitempty"`
@@ -47,23 +47,24 @@ type InDoubtTransfer struct {
 	Participants []int  `json:"participants" doc:"The numbers of the clusters that take part."`
 }
 
-// InDoubtShard says how far one cluster's part of the list can be relied on.
+// InDoubtShard says which server supplied one cluster's part of an InDoubt list. Only a leader's
+// list is up to date.
 type InDoubtShard struct {
 	Shard   int    `json:"shard"`
 	Cluster string `json:"cluster"`
-	Leader  *int   `json:"leader"` // the leader whose list it is; null: no leader answered
-	Server  *int   `json:"server"` // whose list it is; null: no server answered
-	Total   int    `json:"total"`  // unfinished transfers there; the list may hold fewer
+	Leader  *int   `json:"leader"` // the server, if it is the leader; nil if no leader answered
+	Server  *int   `json:"server"` // the server that supplied the list; nil if none answered
+	Total   int    `json:"total"`  // the cluster's unfinished transfers; the list may have fewer
 }
 
-// InDoubt is every unfinished cross-shard transfer of the bank.
+// InDoubt lists the bank's unfinished cross-shard transfers.
 type InDoubt struct {
 	Transfers []InDoubtTransfer `json:"transfers"`
 	Shards    []InDoubtShard    `json:"shards"`
 	Error     *Error            `json:"error,omitempty"`
 }
 
-// ServerExplain is what one server knows of a transfer.
+// ServerExplain is what one server has recorded about a transfer.
 type ServerExplain struct {
 	Server  int     `json:"server"`
 	Shard   int     `json:"shard"`
@@ -84,32 +85,34 @@ type ExplainEvent struct {
 	Kind    string `json:"kind"`
 	Outcome string `json:"outcome"`
 	Reason  string `json:"reason,omitempty"`
-	Servers []int  `json:"servers"` // that have applied it
+	Servers []int  `json:"servers"` // the servers that have applied the row
 }
 
-// Explain is a transfer's way through all servers.
+// Explain is the timeline of one transfer, merged from the histories of all servers.
 type Explain struct {
 	Events  []ExplainEvent  `json:"events"`
 	Servers []ServerExplain `json:"servers"`
 }
 
-// ReplaceRequest asks for the next step of replacing a server whose directory is lost.
+// ReplaceRequest asks for the next step of replacing a server that has lost its data directory.
 type ReplaceRequest struct {
 	Server int `json:"server"`
-	// Attempt is a number that whoever asks draws once, and repeats with every step: done is then said only of a member
-	// that has been alive since the first of them.
+	// Attempt identifies one run of the replacement. Choose a random number, and send it with every
+	// step. The leader reports ReplacePromoted only for a member that has been alive since the
+	// first request with this number.
 	Attempt uint64 `json:"attempt"`
-	// Force replaces a server that is alive.
+	// Force replaces the server even if it is still running.
 	Force bool `json:"force"`
 }
 
-// ReplaceReply says how far a replacement is.
+// ReplaceReply reports the progress of a replacement.
 type ReplaceReply struct {
 	Server int `json:"server"`
-	// Leader is the server that leads, 0 if it is not known. The others take no step, and name no phase.
+	// Leader is the cluster's leader, or 0 if it is not known. Only the leader takes a step, so the
+	// reply of another server has no Phase.
 	Leader int    `json:"leader"`
-	Phase  string `json:"phase,omitempty"` // of raftgroup.Replacement
-	// Percent of the checkpoint, or of the log, that the new incarnation has.
+	Phase  string `json:"phase,omitempty"` // one of the Replace constants
+	// Percent is how much of the checkpoint, or of the log, the new incarnation has received.
 	Percent int `json:"percent"`
 	// Obstacle says, for people, why the leader cannot reach the server: its address differs from this
 	// client's, or the server is running and does not answer there.
@@ -118,17 +121,18 @@ type ReplaceReply struct {
 
 // Phases of a replacement, in their order.
 const (
-	ReplaceWaiting   = "waiting"   // for the server's new process
-	ReplaceRemoved   = "removed"   // the old incarnation is no member any more
-	ReplaceLearner   = "learner"   // the new incarnation gets the log, and does not vote
+	ReplaceWaiting   = "waiting"   // the leader waits for the server's new process
+	ReplaceRemoved   = "removed"   // the old incarnation is no longer a member
+	ReplaceLearner   = "learner"   // the new incarnation receives the log, and does not vote
 	ReplaceStreaming = "streaming" // it fetches a checkpoint
-	ReplacePromoted  = "promoted"  // it votes: done
+	ReplacePromoted  = "promoted"  // it is a voter, and the replacement is complete
 )
 
 // BackupOptions say how a backup is taken.
 type BackupOptions struct {
-	Version string // of this program, for the record
-	// Progress is called now and then with the rows that are copied, and how many there are to copy. May be nil.
+	Version string // the version of the calling program, which the backup records
+	// Progress, if not nil, is called periodically with the number of rows copied so far and the
+	// number to copy.
 	Progress func(done, of uint64)
 	// SkipListing relies on the store's record of its last backup instead of listing its files, so
 	// that the cost does not grow with their number. The backup then does not notice and replace
@@ -140,18 +144,19 @@ type BackupOptions struct {
 	SigningKeyFile, CheckpointDir string
 }
 
-// Backup is a backup that was taken.
+// Backup describes a completed backup.
 type Backup struct {
 	Dir    string    `json:"dir"`
-	Point  string    `json:"point"` // its name: the time of the cut
+	Point  string    `json:"point"` // the backup's name, which is the time of the cut
 	Time   time.Time `json:"time"`
 	Bank   string    `json:"bank"`
-	Cut    uint32    `json:"cut"`      // the audit's number
-	Rows   uint64    `json:"rows"`     // of history, in all clusters
-	New    uint64    `json:"new_rows"` // copied now; the others were there
-	Bytes  int64     `json:"bytes"`    // written now
-	Totals []Total   `json:"totals"`   // what customers and bank held
-	// Noted says that the clusters keep the time in their logs, for status and metrics.
+	Cut    uint32    `json:"cut"`      // the number of the audit that took the cut
+	Rows   uint64    `json:"rows"`     // the rows of history that it covers, over all clusters
+	New    uint64    `json:"new_rows"` // the rows that this call copied; earlier backups had the others
+	Bytes  int64     `json:"bytes"`    // the bytes that this call wrote
+	Totals []Total   `json:"totals"`   // the bank's totals at the cut
+	// Noted reports whether every cluster has recorded the backup's time in its log, for status and
+	// metrics. The backup is valid either way.
 	Noted bool `json:"noted"`
 	// Checkpoints are the names of the files that were written to BackupOptions.CheckpointDir.
 	Checkpoints []string `json:"checkpoint_files,omitempty"`

@@ -2,7 +2,7 @@ package api
 
 import "time"
 
-// Status is the whole bank.
+// Status is the state of all clusters and servers, as Client.Status returns it.
 type Status struct {
 	Shards []ShardStatus `json:"shards"`
 	Error  *Error        `json:"error,omitempty"`
@@ -18,7 +18,8 @@ type Status struct {
 	Label string `json:"label,omitempty" doc:"The bank's label, such as staging, from the configuration of this client server or else of a server."`
 }
 
-// ShardStatus is one cluster.
+// ShardStatus is the state of one cluster. First and Last are the range of its founding accounts,
+// and Leader is nil if it has no leader.
 type ShardStatus struct {
 	Shard   int            `json:"shard"`
 	Cluster string         `json:"cluster"`
@@ -42,13 +43,13 @@ type ServerStatus struct {
 	Commit   uint64 `json:"commit"`
 	Applied  uint64 `json:"applied"`
 	Prepared int    `json:"prepared"`
-	Hash     string `json:"hash"` // state hash at Applied
+	Hash     string `json:"hash"` // the state hash at Applied
 	Up       bool   `json:"up"`
-	Note     string `json:"note,omitempty"` // why it is not serving
+	Note     string `json:"note,omitempty"` // why the server is not serving
 	Version  string `json:"version,omitempty"`
-	BackupNs int64  `json:"backup_ns,omitempty"` // when the bank's last backup was taken, by the clock of whoever took it
-	Level    uint32 `json:"level,omitempty"`     // what the shard's log and checkpoints may hold
-	MaxLevel uint32 `json:"max_level,omitempty"` // the newest that the program knows; 0: version 0.1
+	BackupNs int64  `json:"backup_ns,omitempty"` // the time of the bank's last backup, by the clock of the client that took it
+	Level    uint32 `json:"level,omitempty"`     // the shard's format level
+	MaxLevel uint32 `json:"max_level,omitempty"` // the highest format level that the server supports; 0 for version 0.1
 	// TimeAheadNs is how far the cluster's time is ahead of its servers' clocks, which happens after
 	// a wrong clock was followed. Only leaders report it, and only above 5 s.
 	TimeAheadNs int64 `json:"time_ahead_ns,omitempty"`
@@ -79,7 +80,7 @@ type ServerStatus struct {
 	AwaitedServers []int `json:"awaited_servers,omitempty" doc:"Absent servers that may have the only copy of a block that this server has discarded from its log. The cluster waits for them."`
 	// OldClients counts the connected clients that cannot follow a split.
 	OldClients int `json:"old_clients,omitempty"`
-	// Split is the unfinished split in which the server's cluster has a part.
+	// Split is the unfinished split in which the server's cluster takes part.
 	Split *SplitStatus `json:"split,omitempty"`
 
 	// Pending are the servers that were added to the cluster and do not vote yet.
@@ -99,12 +100,13 @@ type ServerStatus struct {
 
 	// Cause says why the server is not Up: CauseNotServing if it runs but is not ready yet.
 	Cause Cause `json:"-"`
-	// Detail is Note for a list of servers. With CauseUnreachable it is the network error alone;
-	// of a server that runs it is a sentence that names the server once.
+	// Detail replaces Note in a list that already names the server. With CauseUnreachable it is
+	// only the network error. For a running server it is a sentence that names the server once.
 	Detail string `json:"-"`
 }
 
-// Backup returns when the bank's last backup was taken; the zero time: never, as far as the servers know that answered.
+// Backup returns the time of the bank's last backup, or the zero time if none of the servers that
+// answered knows of one.
 func (s Status) Backup() (last time.Time) {
 	for _, c := range s.Shards {
 		for i := range c.Servers {
@@ -116,7 +118,7 @@ func (s Status) Backup() (last time.Time) {
 	return last
 }
 
-// Cluster picks one cluster; the zero value if the answer lacks it.
+// Cluster returns the cluster with the given number, or the zero value if there is none.
 func (s Status) Cluster(id int) ShardStatus {
 	for _, c := range s.Shards {
 		if c.Shard == id {
@@ -126,8 +128,8 @@ func (s Status) Cluster(id int) ShardStatus {
 	return ShardStatus{}
 }
 
-// LeadingServer returns the server that leads in the highest term, or nil: a paused or cut-off leader may
-// believe in an older one.
+// LeadingServer returns the leader with the highest term, or nil if there is none. A paused or
+// partitioned server may still claim to lead in an older term.
 func (c ShardStatus) LeadingServer() *ServerStatus {
 	var leader *ServerStatus
 	for i := range c.Servers {

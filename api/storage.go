@@ -112,7 +112,7 @@ func (s *Status) StorageWarnings() (warnings []string) {
 	return warnings
 }
 
-// StorageCheck is the answer of check storage.
+// StorageCheck is the result of Client.CheckStorage.
 type StorageCheck struct {
 	// OK says that every server has read all its data, and that no damage remains.
 	OK      bool                 `json:"ok"`
@@ -126,9 +126,9 @@ type ServerStorageCheck struct {
 	Server         int           `json:"server"`
 	Cluster        string        `json:"cluster"`
 	Result         StorageResult `json:"result"`
-	Percent        int           `json:"percent"`         // of its data that it has read
-	RepairedBlocks uint64        `json:"repaired_blocks"` // of the history, during the check
-	DamagedBlocks  int           `json:"damaged_blocks"`  // of the history, that remain
+	Percent        int           `json:"percent"`         // how much of its data the server has read
+	RepairedBlocks uint64        `json:"repaired_blocks"` // history blocks that were repaired during the check
+	DamagedBlocks  int           `json:"damaged_blocks"`  // history blocks that remain damaged
 	SearchRebuilt  bool          `json:"search_rebuilt"`  // its search index was damaged
 	Note           string        `json:"note,omitempty"`  // what is damaged, or why it was not checked
 	// RepairedFiles counts the repairs of its Raft log and small files during the check.

@@ -8,15 +8,16 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// Upgrade says how far the bank is on its way to a newer version. Servers of neighbouring versions work together. What only the newer one can read has a
-// higher level, which FinishUpgrade lets the clusters use.
+// Upgrade reports the progress of a rolling upgrade. Servers of consecutive versions work together.
+// Features that only the newer version can read need a higher format level, which
+// Client.FinishUpgrade enables.
 type Upgrade struct {
-	Level    uint32         `json:"level"` // the newest that a server's program knows: there the upgrade leads
+	Level    uint32         `json:"level"` // the target: the highest format level that any server supports
 	Versions []VersionInUse `json:"versions"`
-	Old      []int          `json:"old"`            // servers whose program does not know it
-	Silent   []int          `json:"silent"`         // servers that do not answer: they count as old
-	Behind   []string       `json:"behind"`         // clusters that do not use it yet, as far as they answer
-	Next     string         `json:"next,omitempty"` // what to do; absent: the upgrade is finished
+	Old      []int          `json:"old"`            // servers that do not support Level
+	Silent   []int          `json:"silent"`         // servers that do not answer; they also block FinishUpgrade
+	Behind   []string       `json:"behind"`         // clusters of which no answering server is at Level yet
+	Next     string         `json:"next,omitempty"` // what to do next; empty if the upgrade is finished
 	Error    *Error         `json:"error,omitempty"`
 	// Decimals are the decimal places of each currency, if FinishUpgrade has just recorded them.
 	Decimals map[Currency]int `json:"decimals,omitempty"`
@@ -28,7 +29,7 @@ type Upgrade struct {
 // VersionInUse is a version of raftbank with the servers that run it.
 type VersionInUse struct {
 	Version string `json:"version"`
-	Level   uint32 `json:"level"` // the newest that it knows
+	Level   uint32 `json:"level"` // the highest format level that the version supports
 	Servers []int  `json:"servers"`
 }
 
@@ -41,7 +42,7 @@ type UpgradeOptions struct {
 
 const finishUpgrade = "raftbank upgrade finish"
 
-// Upgrade returns what is left of an upgrade.
+// Upgrade derives the progress of an upgrade from the servers' versions and format levels.
 func (s *Status) Upgrade() Upgrade {
 	u := Upgrade{Error: s.Error}
 	for _, cluster := range s.Shards {
@@ -60,7 +61,8 @@ func (s *Status) Upgrade() Upgrade {
 		}
 	}
 	for _, cluster := range s.Shards {
-		// A follower may not have applied yet what raised it.
+		// One server at the level is enough: a follower may not have applied the entry that raised
+		// it yet.
 		if !slices.ContainsFunc(cluster.Servers, func(s ServerStatus) bool {
 			return s.Level == u.Level && (s.DecimalsRecorded || u.Level < ledger.LevelFacts)
 		}) {

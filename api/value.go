@@ -11,13 +11,14 @@ import (
 	"raftbank/internal/text/iso4217"
 )
 
-// ID is the 128-bit id of a transfer. Any value but zero is valid; ids that are ordered by time, as client.NewID draws
-// them, take the least memory and disk space on the servers.
+// ID is the 128-bit id of a transfer or a hold. Any value except zero is valid. Ids that are
+// ordered by time, such as those of client.NewID, use the least memory and disk space on the
+// servers.
 type ID [16]byte
 
 // ParseID reads a ULID (26 characters) or a UUID (with or without dashes).
 func ParseID(text string) (ID, error) {
-	id, err := ledger.ParseTransferID(text[:min(len(text), 100)]) // no id is that long, and the error quotes it
+	id, err := ledger.ParseTransferID(text[:min(len(text), 100)]) // truncated, because the error quotes the text
 	return ID(id), err
 }
 
@@ -27,7 +28,7 @@ func (id ID) String() string { return ledger.TransferID(id).String() }
 // IsZero reports whether the id is unset.
 func (id ID) IsZero() bool { return id == ID{} }
 
-// MarshalText implements encoding.TextMarshaler: JSON has the text of String.
+// MarshalText implements encoding.TextMarshaler. It returns the same text as String.
 func (id ID) MarshalText() ([]byte, error) { return []byte(id.String()), nil }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
@@ -50,7 +51,7 @@ func ParseAccount(text string) (Account, error) {
 }
 
 // notANumber is the error of ParseAccount. Its message is formatted only on demand, because callers
-// use ParseAccount to tell every account name from a number.
+// try ParseAccount on every account name.
 type notANumber string
 
 func (e notANumber) Error() string {
@@ -60,7 +61,8 @@ func (e notANumber) Error() string {
 // String returns the decimal number.
 func (a Account) String() string { return shard.Account(a).String() }
 
-// MarshalText implements encoding.TextMarshaler: JSON has the number as a string, since many readers of JSON lose digits.
+// MarshalText implements encoding.TextMarshaler. JSON has the number as a string, because many JSON
+// parsers lose precision on large integers.
 func (a Account) MarshalText() ([]byte, error) { return strconv.AppendUint(nil, uint64(a), 10), nil }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
@@ -69,9 +71,10 @@ func (a *Account) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// Amount is a number of minor units, from 0 to 2^127-1: Units(1250) are 12.50 of a currency with cents.
+// Amount is a number of minor units, from 0 to 2^127-1. For example, Units(1250) is 12.50 in a
+// currency with cents.
 type Amount struct {
-	Lo, Hi uint64 // Hi counts 2^64
+	Lo, Hi uint64 // the value is Hi*2^64 + Lo
 }
 
 // Units returns n minor units.
@@ -79,7 +82,7 @@ func Units(n uint64) Amount { return Amount{Lo: n} }
 
 // ParseAmount reads a decimal integer of minor units.
 func ParseAmount(text string) (Amount, error) {
-	if n, err := strconv.ParseUint(text, 10, 64); err == nil { // nearly all: a big integer takes ten times as long
+	if n, err := strconv.ParseUint(text, 10, 64); err == nil { // fast path: a big integer takes ten times as long
 		return Units(n), nil
 	}
 	a, err := ledger.ParseAmount(text)
@@ -89,7 +92,7 @@ func ParseAmount(text string) (Amount, error) {
 // String returns the decimal digits without separators.
 func (a Amount) String() string { return ledger.Amount(a).String() }
 
-// MarshalText implements encoding.TextMarshaler: JSON has the digits as a string.
+// MarshalText implements encoding.TextMarshaler. JSON has the digits as a string.
 func (a Amount) MarshalText() ([]byte, error) {
 	if a.Hi == 0 {
 		return strconv.AppendUint(nil, a.Lo, 10), nil
@@ -97,7 +100,8 @@ func (a Amount) MarshalText() ([]byte, error) {
 	return []byte(a.String()), nil
 }
 
-// UnmarshalText implements encoding.TextUnmarshaler. It takes what MarshalText writes: 5, not +5 or 05.
+// UnmarshalText implements encoding.TextUnmarshaler. It accepts only the form that MarshalText
+// writes: 5, but not +5 or 05.
 func (a *Amount) UnmarshalText(text []byte) (err error) {
 	if len(text) > 1 && text[0] <= '0' {
 		return ledger.ErrNotInteger
@@ -109,10 +113,10 @@ func (a *Amount) UnmarshalText(text []byte) (err error) {
 // IsZero reports whether a is zero.
 func (a Amount) IsZero() bool { return a == Amount{} }
 
-// Cmp returns -1, 0 or 1.
+// Cmp returns -1 if a < b, 0 if a == b, and 1 if a > b.
 func (a Amount) Cmp(b Amount) int { return ledger.Amount(a).Cmp(ledger.Amount(b)) }
 
-// Add returns a+b; ok is false if the sum is no amount.
+// Add returns a+b. ok is false if the sum exceeds 2^127-1.
 func (a Amount) Add(b Amount) (sum Amount, ok bool) {
 	n, ok := ledger.Amount(a).Add(ledger.Amount(b))
 	return Amount(n), ok
@@ -127,12 +131,13 @@ func (a Account) Opened() bool { return shard.Account(a).Series() != 0 }
 // OfBank reports whether an account is a company account, such as @world.
 func (a Account) OfBank() bool { return shard.Account(a).OfBank() }
 
-// Part is one of several movements of money that happen together.
+// Part is one leg of a transfer: an amount that moves from one account to another. All parts of a
+// transfer take effect, or none does.
 type Part struct {
 	From     Account  `json:"from"`
 	To       Account  `json:"to"`
 	Amount   Amount   `json:"amount"`
-	Currency Currency `json:"currency,omitempty"` // "": that of the accounts
+	Currency Currency `json:"currency,omitempty"` // empty means the accounts' currency
 }
 
 // Customer returns the part's payer, or its payee if a company account pays. That is the
@@ -144,11 +149,13 @@ func (p Part) Customer() Account {
 	return p.From
 }
 
-// Currency is the code of a currency: 1 to 4 capital letters and digits, for example EUR. The founding accounts of a bank whose configuration
-// names none have "".
+// Currency is the code of a currency, such as EUR: 1 to 4 capital letters and digits, beginning
+// with a letter. It is empty for the founding accounts of a bank whose configuration names no
+// currency.
 type Currency string
 
-// ParseCurrency reads a currency's code. Error: *Error, usage.
+// ParseCurrency checks a currency code. If the code is invalid, it returns an *Error with
+// CodeUsage.
 func ParseCurrency(text string) (Currency, error) {
 	if _, err := shard.ParseCurrency(text); err != nil {
 		return "", &Error{Code: CodeUsage, Message: err.Error()}
