@@ -52,6 +52,7 @@ const eraseAttempts = 8
 // EraseMetadata permanently erases an account's metadata, also that of a closed account. erased is
 // false if there was none. As with EraseText, the text remains in the cluster's log until that is
 // truncated, and in earlier backups.
+//
 // Errors: as those of ChangeAccount.
 func (c *Client) EraseMetadata(ctx context.Context, a Account) (erased bool, err error) {
 	for range eraseAttempts {
@@ -91,8 +92,8 @@ type AccountChange struct {
 
 // ChangesQuery selects a page of an account's changes.
 type ChangesQuery struct {
-	After string // the next value of the previous page; "": the first page
-	Limit int    // at most 256, which 0 means
+	After string // the next value of the previous page; empty for the first page
+	Limit int    // at most 256; 0 means 256
 }
 
 func accountChangeOf(r *serverapi.AccountChange) AccountChange {
@@ -102,6 +103,7 @@ func accountChangeOf(r *serverapi.AccountChange) AccountChange {
 
 // AccountChanges lists when an account's settings or metadata changed, newest first and
 // ending with its opening. next is "" on the last page.
+//
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error: usage for a company account,
 // refused for an invalid After or if the cluster's leader runs version 0.2.0.
 func (c *Client) AccountChanges(ctx context.Context, a Account, q ChangesQuery) (changes []AccountChange, next string, err error) {

@@ -24,9 +24,9 @@ const (
 // AccountQuery selects a page of the named accounts. An account must match every filter that is set.
 type AccountQuery struct {
 	Owner    string // the text before the first colon of the name
-	Prefix   string // with which the names begin
-	After    string // a name, or the next value of the previous page; "": from the first account
-	Limit    int    // at most 256, which 0 means
+	Prefix   string // the beginning of the name
+	After    string // a name, or the next value of the previous page; empty for the first page
+	Limit    int    // at most 256; 0 means 256
 	Currency Currency
 	State    AccountState
 	// Text has words that must all be in the metadata values. They match as in a SearchQuery.
@@ -48,6 +48,7 @@ type AccountQuery struct {
 // Owner and Prefix are looked up in an index. The other filters are checked account by account, and
 // one call examines at most 131,072 accounts per cluster. With those filters, a page that is not the
 // last can be short or empty.
+//
 // Errors: ErrClosed; *Error: usage for an invalid filter, unavailable if a cluster that may have
 // matching accounts does not answer, refused for Text and Metadata if its leader is too old for them.
 func (c *Client) Accounts(ctx context.Context, q AccountQuery) (infos []AccountInfo, next string, err error) {

@@ -35,6 +35,7 @@ type AccountChanger interface {
 }
 
 // Apply changes an account. Values that it replaces or removes are permanently erased.
+//
 // Errors: as those of Client.ChangeAccount. Without a Version, ErrOtherSettings means that other changes
 // kept coming first.
 func (p AccountPatch) Apply(ctx context.Context, c AccountChanger, a Account) (err error) {

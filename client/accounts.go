@@ -25,11 +25,11 @@ func parseState(s AccountState, phase string) (ledger.AccountState, error) {
 	return state, nil
 }
 
-// Opening says which account is to be opened.
+// Opening describes an account to open.
 type Opening struct {
-	// Name has 1 to 64 lower-case letters, digits and . _ -, and parts with a colon between them: user-42:eur. What stands before the first colon is
-	// the owner. All accounts of an owner are on one cluster. A name that begins with a digit must
-	// contain a letter or a colon.
+	// Name has 1 to 64 characters: lower-case letters, digits and . _ -, with colons between
+	// segments, as in user-42:eur. The text before the first colon is the owner. All accounts of an
+	// owner are on one cluster. A name that begins with a digit must contain a letter or a colon.
 	Name       string
 	Currency   Currency
 	CreditLine Amount // how far the balance may go below zero
@@ -40,10 +40,14 @@ type Opening struct {
 	MaxBalance *Amount
 }
 
-// OpenAccount opens an account, or finds the one that has been opened with the same settings: so it can be repeated.
-// The first account in a currency records its decimal places (see DecimalPlaces), which needs the first cluster.
-// Errors: ErrClosed; *Error: usage for what is no name or if [decimals] contradicts the bank, ErrOtherSettings, unavailable
-// (with CauseMemoryFull if the cluster has no memory for a new account).
+// OpenAccount opens an account and returns its number. If the account already exists with the same
+// settings, it returns that account, so the call is safe to repeat. The first account in a currency
+// records the currency's decimal places (see DecimalPlaces), for which the first cluster must be
+// available.
+//
+// Errors: ErrClosed; ErrOtherSettings if the account exists with different settings;
+// ErrUnavailable, with CauseMemoryFull if the cluster has no memory for a new account; a usage
+// error for an invalid name, or if [decimals] in the configuration contradicts the bank.
 func (c *Client) OpenAccount(ctx context.Context, o Opening) (Account, error) {
 	accounts, err := c.OpenAccounts(ctx, o)
 	if len(accounts) == 0 {
@@ -55,8 +59,11 @@ func (c *Client) OpenAccount(ctx context.Context, o Opening) (Account, error) {
 // opensAtOnce is how many accounts one request opens.
 const opensAtOnce = 512
 
-// OpenAccounts is OpenAccount for many. Each is opened for itself: after an error call again with the same.
-// Errors: as those of OpenAccount, of the first that was not opened; its account is 0, or has other settings.
+// OpenAccounts is OpenAccount for several accounts. It is not atomic: after an error some of them
+// may have been opened, so repeat the call with the same arguments.
+//
+// Errors: as those of OpenAccount, for the first account that failed. Its number in the result is
+// 0, or that of the existing account with different settings.
 func (c *Client) OpenAccounts(ctx context.Context, openings ...Opening) ([]Account, error) {
 	return follow(c, func(c *Client) ([]Account, error) { return c.openAccounts(ctx, openings...) })
 }
@@ -108,7 +115,8 @@ func (c *Client) openAccounts(ctx context.Context, openings ...Opening) ([]Accou
 	return accounts, nil
 }
 
-// openSome opens the accounts at some places, which are all of one cluster.
+// openSome opens the accounts at the given indexes, which all belong to one cluster. It writes the
+// results to the same indexes of accounts and errs.
 func (c *Client) openSome(ctx context.Context, openings []Opening, all []ledger.Change, places []int, accounts []Account, errs []error) {
 	changes := make([]ledger.Change, len(places))
 	for i, at := range places {
@@ -133,7 +141,8 @@ func (c *Client) openSome(ctx context.Context, openings []Opening, all []ledger.
 	c.accounts.note(opened)
 }
 
-// otherSettings says how the account that is there differs from one that was to be opened.
+// openError explains why an account was not opened, usually because it exists with different
+// settings.
 func (c *Client) otherSettings(ctx context.Context, res *wire.Result, o *Opening) error {
 	if res.Reason == ledger.ReasonBadName && shard.BeginsWithDigit(o.Name) {
 		return &Error{Code: CodeUsage, Phase: "open", Hint: conn.FinishUpgrade,
@@ -160,16 +169,20 @@ func (c *Client) otherSettings(ctx context.Context, res *wire.Result, o *Opening
 	return conn.RefusedChange(res, "account %s already exists with a different credit line. To change it: raftbank account set %s --credit-line AMT", o.Name, o.Name)
 }
 
-// homeOf returns the shard of a name.
+// homeOf returns the shard that has, or would get, the account with a name.
 func (c *Client) homeOf(name string) shard.ID {
 	s, _ := c.routes.Shard(shard.InSeries(shard.SeriesOf(shard.OwnerOf(name)), 1))
 	return s
 }
 
-// Settings are what can be changed of an account.
+// Settings are the properties of an account that ChangeAccount can change.
 type Settings struct {
-	Version    uint32 // of the account that is changed: AccountInfo.Version
-	CreditLine Amount // it may be lowered below what is drawn: then nothing leaves until the balance has come up again
+	// Version is the account's current version, from AccountInfo.Version. The change is refused if
+	// the account has been changed since.
+	Version uint32
+	// CreditLine may be lowered below the amount in use. The account then cannot pay until its
+	// balance has recovered.
+	CreditLine Amount
 	State      AccountState
 	// Metadata replaces all of the account's metadata, and permanently erases the previous one. If it
 	// is nil, the metadata is kept. After a split, the clusters that have a copy must answer too.
@@ -180,10 +193,13 @@ type Settings struct {
 	RemoveMaxBalance bool
 }
 
-// ChangeAccount changes an account's credit line, maximum balance, state and metadata. The same again
-// changes nothing. A token with the right support can change only the state; see Settings.OnlyFreezes.
-// Errors: ErrClosed; *Error: usage, ErrNoAccount, ErrOtherSettings if the account was changed meanwhile (see
-// CauseOvertaken), ErrNotEmpty, unavailable.
+// ChangeAccount changes an account's credit line, maximum balance, state and metadata. Repeating
+// the call changes nothing. A token with the right support can change only the state; see
+// Settings.OnlyFreezes.
+//
+// Errors: ErrClosed, ErrNoAccount, ErrUnavailable, a usage error; ErrOtherSettings if the account
+// was changed concurrently (see CauseOvertaken); ErrNotEmpty if an account that is to be closed has
+// a balance, a hold or a pending transfer.
 func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error {
 	if err := c.following(func(c *Client) error { return c.changeAccount(ctx, a, v) }); err != nil || v.Metadata == nil {
 		return err
@@ -236,7 +252,7 @@ func (c *Client) changeAccount(ctx context.Context, a Account, v Settings) error
 	return overtakenIf(v.mayHaveApplied(ctx, c, a), stale)
 }
 
-// askAccounts asks a cluster for accounts, and remembers them.
+// askAccounts queries a cluster's leader for accounts, and caches their names and currencies.
 func (c *Client) askAccounts(ctx context.Context, s shard.ID, q query.AccountsArgs) (*serverapi.Accounts, error) {
 	page, err := conn.Query(ctx, c.view, s, 0, query.Accounts.With(q))
 	if err != nil {
@@ -249,8 +265,10 @@ func (c *Client) askAccounts(ctx context.Context, s shard.ID, q query.AccountsAr
 // identityOnly asks for what the client caches. The other fields of the answer may be empty.
 var identityOnly = wire.AccountOptions{Identity: true}
 
-// Describe returns accounts as they are, in the order of their numbers: name, currency, state, balances and metadata. What does not exist is left out.
-// Errors: ErrClosed; *Error, unavailable.
+// Describe returns the current name, currency, state, balances and metadata of accounts, sorted by
+// number. Accounts that do not exist are left out.
+//
+// Errors: ErrClosed, ErrUnavailable.
 func (c *Client) Describe(ctx context.Context, accounts ...Account) ([]AccountInfo, error) {
 	return c.describe(ctx, wire.AccountOptions{Metadata: true}, accounts...)
 }
@@ -280,7 +298,8 @@ func (c *Client) describeInView(ctx context.Context, o wire.AccountOptions, acco
 	return out, nil
 }
 
-// NameOf returns how people call an account: its name, or else its number. It asks the bank at most once, and if that fails the number does.
+// NameOf returns an account's name for display. It returns the number if the account has no name or
+// the lookup fails. Names are cached, so it queries the bank at most once.
 func (c *Client) NameOf(ctx context.Context, a Account) string {
 	if shard.Account(a).Series() == 0 {
 		return cmp.Or(c.Books().nameOf(ctx, a), a.String())
@@ -289,8 +308,8 @@ func (c *Client) NameOf(ctx context.Context, a Account) string {
 	return cmp.Or(info.Name, a.String())
 }
 
-// infoOf returns what never changes of an account that was opened by name. It asks the bank at most once.
-// Errors: ErrClosed; *Error, ErrNoAccount, unavailable.
+// infoOf returns the name and currency of an account, which never change. It queries the bank only
+// if they are not cached. Errors: ErrClosed, ErrNoAccount, ErrUnavailable.
 func (c *Client) infoOf(ctx context.Context, a Account) (named, error) {
 	if info, ok := c.accounts.of(a); ok {
 		return info, nil
@@ -305,8 +324,10 @@ func (c *Client) infoOf(ctx context.Context, a Account) (named, error) {
 	return named{infos[0].Name, infos[0].Currency}, nil
 }
 
-// OwnerOf returns the owner of an account: what stands in its name before the first colon. "": it has no name.
-// Errors: ErrClosed; *Error, ErrNoAccount, unavailable.
+// OwnerOf returns the owner of an account, which is the text before the first colon of its name. It
+// returns "" for a founding account or a company account.
+//
+// Errors: ErrClosed, ErrNoAccount, ErrUnavailable.
 func (c *Client) OwnerOf(ctx context.Context, a Account) (string, error) {
 	if shard.Account(a).Series() == 0 {
 		return "", nil
@@ -315,16 +336,17 @@ func (c *Client) OwnerOf(ctx context.Context, a Account) (string, error) {
 	return shard.OwnerOf(info.Name), err
 }
 
-// Accounts of the bank itself that every bank has.
+// The company accounts that every bank has.
 const (
-	World    = Account(shard.World)    // money comes from it, and leaves to it
-	Fees     = Account(shard.Fees)     // what the bank earns
-	Exchange = Account(shard.Exchange) // between currencies
+	World    = Account(shard.World)    // pays top-ups and receives payouts
+	Fees     = Account(shard.Fees)     // receives the fees that the company earns
+	Exchange = Account(shard.Exchange) // the counterparty of currency exchanges
 )
 
-// Names returns how people call accounts. It asks each cluster once for those whose names it does not know yet.
+// Names is NameOf for several accounts. It looks up the names that are not cached in batches, by
+// cluster.
 func (c *Client) Names(ctx context.Context, accounts ...Account) map[Account]string {
-	names, _ := c.requireNames(ctx, accounts) // a number stands in for a name that is not known
+	names, _ := c.requireNames(ctx, accounts) // an account whose name is unknown keeps its number
 	return names
 }
 

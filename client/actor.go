@@ -17,6 +17,7 @@ const OwnerActor = "owner"
 
 // ActingFor returns a context whose changes are recorded as made by a caller of this program, via the
 // client's own token. It grants no right. The name is permanent, so it must not identify a customer.
+//
 // Errors: *Error, usage unless the name has 1 to 120 bytes of UTF-8 without control characters.
 func ActingFor(ctx context.Context, name string) (context.Context, error) {
 	if err := ledger.CheckCaller(name); err != nil {

@@ -14,7 +14,7 @@ import (
 
 // Adjustment asks to change the amount of a hold. Set exactly one of Increase and Decrease.
 type Adjustment struct {
-	ID   ID // of this adjustment, as for a transfer; zero: NewID draws one
+	ID   ID // the adjustment's own id, as in Transfer; if zero, the client generates one
 	Hold ID
 	From Account // the hold's payer, as in Capture
 	// Increase is set aside in full, or refused.
@@ -28,6 +28,7 @@ type Adjustment struct {
 
 // AdjustHold increases or decreases a hold, at most once per id. Result.Applied is the amount by which
 // the hold has changed. A decrease waits for the captures whose money it would otherwise take.
+//
 // Errors: as those of Transfer; ErrHoldAmbiguous; ErrNoHold if the hold has ended, or was declined or
 // cancelled; ErrUnavailable with CauseHoldNotPlaced if it has not arrived: retry with the same id.
 func (c *Client) AdjustHold(ctx context.Context, q Adjustment) (res Result, err error) {
@@ -90,11 +91,12 @@ func Adjustable(h HoldInfo, err error) error {
 // AdjustedHold is a hold with the adjustments that it had at the same instant.
 type AdjustedHold struct {
 	Hold        HoldInfo
-	Adjustments []AdjustmentInfo // the newest 100 that were accepted, oldest first
+	Adjustments []AdjustmentInfo // the newest 100 accepted adjustments, oldest first
 	More        bool             // there are older ones, which the payer's statement lists
 }
 
 // HoldAdjustments returns a payer's hold with its adjustments.
+//
 // Errors: ErrClosed, ErrNoAccount, ErrNoHold, ErrUnavailable.
 func (c *Client) HoldAdjustments(ctx context.Context, id ID, from Account) (AdjustedHold, error) {
 	if err := c.checkHoldOf(id, from); err != nil {

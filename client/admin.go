@@ -20,6 +20,7 @@ func (c *Client) operator() admin.Operator { return admin.Operator{View: c.view,
 // Grow first makes the checks of CheckGrow. Once the split is planned, Grow waits for unavailable
 // servers until ctx ends, and the bank may finish the split even after that. Calling Grow again is
 // always safe: it continues the split, or reports AlreadyDone. A split cannot be undone.
+//
 // Errors: those of CheckGrow; ErrRefused if the split was cancelled; ErrUnavailable if ctx ends.
 func (c *Client) Grow(ctx context.Context, s Split, progress func(Growth)) (Growth, error) {
 	return c.operator().Grow(ctx, s, progress)
@@ -27,6 +28,7 @@ func (c *Client) Grow(ctx context.Context, s Split, progress func(Growth)) (Grow
 
 // CheckGrow reports whether Grow would accept a split, how far that split is, and whether old
 // clients are connected. It changes nothing.
+//
 // Errors: ErrClosed; *Error: usage if the split does not fit the bank; ErrRefused if another split
 // is under way or an upgrade is not finished; ErrUnavailable if a cluster has no majority.
 func (c *Client) CheckGrow(ctx context.Context, s Split) (Growth, error) {
@@ -35,18 +37,24 @@ func (c *Client) CheckGrow(ctx context.Context, s Split) (Growth, error) {
 
 // CancelGrow cancels the split that is under way. The stage is GrowCancelled, or GrowNotStarted if
 // there was none. It needs only the first cluster and the parent, and is safe to repeat.
+//
 // Errors: ErrClosed; ErrRefused if the accounts have already moved; ErrUnavailable: call it again.
 func (c *Client) CancelGrow(ctx context.Context) (Growth, error) {
 	return c.operator().CancelGrow(ctx)
 }
 
-// Replace takes the next step of replacing a server that has lost its directory, and says how far that is: its old
-// incarnation is removed from its cluster, the process that was started with an empty directory is
-// added as a learner, gets a checkpoint and the log, and is made a voter once it has caught up. Call it until the phase is
-// ReplacePromoted, with one number as Attempt, drawn at random: done is said only of a server that has taken part since
-// the first call. All steps are on record in the cluster, so that anybody can go on at any time. Force replaces a server
-// that is alive.
-// Errors: ErrClosed, *Error: the cluster refuses, or has no leader at present (retryable).
+// Replace takes the next step of replacing a server that has lost its data directory, and reports
+// the progress. The cluster removes the server's old incarnation, and adds the process that was
+// started with an empty directory as a learner. The learner receives a checkpoint and the log, and
+// becomes a voter once it has caught up.
+//
+// Call Replace repeatedly, with the same random q.Attempt, until the phase is ReplacePromoted. That
+// phase is reported only for a server that has been alive since the first call. Every step is
+// recorded in the cluster's log, so any client can continue an interrupted replacement. Set q.Force
+// to replace a server that is still running.
+//
+// Errors: ErrClosed; ErrRefused if the cluster refuses; ErrUnavailable if it has no leader at
+// present; a usage error if the bank has no such server.
 func (c *Client) Replace(ctx context.Context, q ReplaceRequest) (ReplaceReply, error) {
 	return c.operator().Replace(ctx, q)
 }
@@ -54,25 +62,32 @@ func (c *Client) Replace(ctx context.Context, q ReplaceRequest) (ReplaceReply, e
 // Abandon gives up absent servers for which their cluster waits (see ServerStatus.AwaitedServers), and
 // so accepts that the last payments before the outage may be lost. It returns once the cluster has a
 // leader and has removed them. Replace brings them back, with empty data directories.
+//
 // Errors: ErrClosed; ErrRefused unless each of their clusters waits for exactly these; ErrUnavailable.
 func (c *Client) Abandon(ctx context.Context, servers ...int) error {
 	return c.operator().Abandon(ctx, servers)
 }
 
-// Upgrade asks every server which version it runs. Errors: ErrClosed.
+// Upgrade asks every server which version it runs, and reports what is left of an upgrade.
+//
+// Errors: ErrClosed.
 func (c *Client) Upgrade(ctx context.Context) (Upgrade, error) {
 	s, err := c.Status(ctx)
 	return s.Upgrade(), err
 }
 
-// FinishUpgrade lets every cluster use what a new version has brought. Every server must answer, and run the new version. From then on no older one can read the
-// bank's logs. Once more changes nothing; after an interruption it goes on.
+// FinishUpgrade raises every cluster's format level, which enables the features of the new version.
+// Every server must be running that version, and must answer. Afterwards, older versions cannot
+// read the bank's logs. The call is safe to repeat, and continues after an interruption.
 //
-// The upgrade from 0.2.0 also records the decimal places of the bank's currencies. If the configurations
-// disagree about them, nothing is changed and the usage error lists them: decide with FinishUpgradeWith.
-// The upgrade to format level 3 permanently records the list bank_accounts, which must be the same
-// for this client and every server. Level 4 records this machine's zone offsets for the closed days.
-// Errors: ErrClosed, *Error: it names the servers that are old or silent, or the clusters that cannot be told yet.
+// The upgrade from 0.2.0 also records the decimal places of the bank's currencies. If the
+// configurations disagree about them, nothing is changed and the usage error lists them: decide
+// with FinishUpgradeWith. The upgrade to format level 3 permanently records the list bank_accounts,
+// which must be the same for this client and every server. Level 4 records this machine's zone
+// offsets for the closed days.
+//
+// Errors: ErrClosed; an *Error that names the servers that are too old or do not answer, or the
+// clusters that the upgrade has not reached yet.
 func (c *Client) FinishUpgrade(ctx context.Context) (Upgrade, error) {
 	return c.FinishUpgradeWith(ctx, UpgradeOptions{})
 }
@@ -86,9 +101,12 @@ func (c *Client) FinishUpgradeWith(ctx context.Context, o UpgradeOptions) (Upgra
 	return u, err
 }
 
-// RevokeToken ends a token before its time, by its id. Every cluster keeps the order in its log, and refuses the token from then on.
-// A program that serves others in front of the bank does within 10 s. until is the token's end. Once more changes nothing.
-// Errors: ErrClosed, *Error: one that can be retried names the clusters that do not know of it yet.
+// RevokeToken revokes the token with the given id. until must be the token's expiry. Every cluster
+// records the revocation in its log, and rejects the token from then on. Programs that check tokens
+// with Verify reject it within 10 s. The call is safe to repeat.
+//
+// Errors: ErrClosed; *Error. A retryable error names the clusters that the revocation has not
+// reached yet.
 func (c *Client) RevokeToken(ctx context.Context, id string, until time.Time) error {
 	return c.operator().RevokeToken(ctx, id, until)
 }
@@ -97,6 +115,7 @@ func (c *Client) RevokeToken(ctx context.Context, id string, until time.Time) er
 // skew, it covers those created before the returned cutoff, which is about a minute ahead of the
 // bank's clock. Tokens created from then on work, and another call sets a new cutoff.
 // It needs format level 5. Verify of releases up to 0.4.0 still accepts the tokens.
+//
 // Errors: as for RevokeToken.
 func (c *Client) RevokeTokensNamed(ctx context.Context, name string) (cutoff time.Time, err error) {
 	return c.operator().RevokeTokensNamed(ctx, name)

@@ -4,30 +4,31 @@ import "raftbank/api"
 
 // Values and errors. For the fields and methods of each, run: go doc raftbank/api.NAME
 type (
-	ID       = api.ID       // the 128-bit id of a transfer
+	ID       = api.ID       // the 128-bit id of a transfer or a hold
 	Account  = api.Account  // the number of an account
 	Amount   = api.Amount   // a number of minor units, from 0 to 2^127-1
 	Currency = api.Currency // the code of a currency, such as EUR
-	Part     = api.Part     // one of several movements of money that happen together
-	Error    = api.Error    // what went wrong; errors.Is compares it with the Err values of this package
+	Part     = api.Part     // one leg of a transfer
+	Error    = api.Error    // a failed call; errors.Is compares it with the Err values of this package
 	Reason   = api.Reason   // why a transfer was aborted
 	Cause    = api.Cause    // why a request got no answer
 )
 
 // Answers about accounts and transfers. For the fields and methods of each, run: go doc raftbank/api.NAME
 type (
-	AccountInfo    = api.AccountInfo    // an account as its cluster has it
-	AccountState   = api.AccountState   // what an account allows
+	AccountInfo    = api.AccountInfo    // an account's identity, settings and balances
+	AccountState   = api.AccountState   // which payments an account allows
 	Metadata       = api.Metadata       // an account's own data
-	HistoryLine    = api.HistoryLine    // one change of an account
-	HoldInfo       = api.HoldInfo       // a hold as its cluster has it
+	HistoryLine    = api.HistoryLine    // one line of an account's statement
+	HoldInfo       = api.HoldInfo       // the state of a hold
 	AdjustmentInfo = api.AdjustmentInfo // an accepted adjustment of a hold
-	ShardTransfer  = api.ShardTransfer  // what one shard knows under a transfer's id
-	Entry          = api.Entry          // one row of a server's datastore
-	Freshness      = api.Freshness      // how new an answer is
+	ShardTransfer  = api.ShardTransfer  // what one shard has recorded under a transfer's id
+	Entry          = api.Entry          // one row of a server's history
+	Freshness      = api.Freshness      // how up to date the answer to a read is
 )
 
-// Requests and answers of the operator's methods. For the fields and methods of each, run: go doc raftbank/api.NAME
+// Requests and answers of the operator's methods. For the fields and methods of each, run: go doc
+// raftbank/api.NAME
 type (
 	Status          = api.Status          // the state of the whole bank
 	ShardStatus     = api.ShardStatus     // the state of one cluster
@@ -37,28 +38,28 @@ type (
 	ClusterCapacity = api.ClusterCapacity // one cluster's part of Capacity
 	Audit           = api.Audit           // the total of the bank at one cut through all clusters' logs
 	ShardAudit      = api.ShardAudit      // one cluster's part of an audit
-	Total           = api.Total           // what the accounts in one currency hold together
+	Total           = api.Total           // the sum of the balances in one currency
 	Check           = api.Check           // the result of the conservation check
 	IDCheck         = api.IDCheck         // the result of the search for ids that have paid more than once
 	ReusedID        = api.ReusedID        // one such id
 	ShardCheck      = api.ShardCheck      // one cluster's part of the check
 	ServerCheck     = api.ServerCheck     // one server's part of the check
 	HashAt          = api.HashAt          // a state hash at an index
-	DatastoreQuery  = api.DatastoreQuery  // selects rows of a datastore
-	Datastore       = api.Datastore       // what every server has committed
-	ServerDatastore = api.ServerDatastore // what one server has committed and applied
+	DatastoreQuery  = api.DatastoreQuery  // selects rows of a server's history
+	Datastore       = api.Datastore       // the rows that the servers have applied
+	ServerDatastore = api.ServerDatastore // the rows that one server has applied
 	InDoubt         = api.InDoubt         // every unfinished cross-shard transfer of the bank
-	InDoubtShard    = api.InDoubtShard    // how far one cluster's part of that list can be relied on
+	InDoubtShard    = api.InDoubtShard    // which server supplied one cluster's part of that list
 	InDoubtTransfer = api.InDoubtTransfer // a prepared transfer that is not finished at a shard
-	Explain         = api.Explain         // a transfer's way through all servers
+	Explain         = api.Explain         // the timeline of a transfer on all servers
 	ExplainEvent    = api.ExplainEvent    // one line of a transfer's timeline
-	ServerExplain   = api.ServerExplain   // what one server knows of a transfer
+	ServerExplain   = api.ServerExplain   // what one server has recorded about a transfer
 	BackupOptions   = api.BackupOptions   // how a backup is taken
-	Backup          = api.Backup          // a backup that was taken
+	Backup          = api.Backup          // a completed backup
 	ReplaceRequest  = api.ReplaceRequest  // asks for the next step of replacing a server
-	ReplaceReply    = api.ReplaceReply    // how far a replacement is
+	ReplaceReply    = api.ReplaceReply    // the progress of a replacement
 	UpgradeOptions  = api.UpgradeOptions  // an operator's decisions for an upgrade
-	Upgrade         = api.Upgrade         // how far the bank is on its way to a newer version
+	Upgrade         = api.Upgrade         // the progress of a rolling upgrade
 	VersionInUse    = api.VersionInUse    // a version of raftbank with the servers that run it
 	Split           = api.Split           // describes a new cluster
 	SplitServer     = api.SplitServer     // a server of a new cluster
@@ -183,11 +184,12 @@ func ParseID(text string) (ID, error) { return api.ParseID(text) }
 // ParseAccount reads a decimal number.
 func ParseAccount(text string) (Account, error) { return api.ParseAccount(text) }
 
-// Units returns n minor units: Units(1250) are 12.50 of a currency with cents.
+// Units returns n minor units. For example, Units(1250) is 12.50 in a currency with cents.
 func Units(n uint64) Amount { return api.Units(n) }
 
 // ParseAmount reads a decimal integer of minor units.
 func ParseAmount(text string) (Amount, error) { return api.ParseAmount(text) }
 
-// ParseCurrency reads a currency's code. Error: *Error, usage.
+// ParseCurrency checks a currency code. If the code is invalid, it returns an *Error with
+// CodeUsage.
 func ParseCurrency(text string) (Currency, error) { return api.ParseCurrency(text) }

@@ -30,6 +30,7 @@ type BackupDraft = backup.Draft
 // running. An audit fixes the moment, and the history before it is then copied from followers. If
 // the directory has earlier backups of this bank, only what is new is copied. After an
 // interruption, the next call resumes.
+//
 // Errors: ErrClosed; *Error: usage if the directory has another bank's backups or encrypted ones,
 // unavailable, violation if the books do not balance.
 func (c *Client) Backup(ctx context.Context, dir string, o BackupOptions) (Backup, error) {

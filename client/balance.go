@@ -13,23 +13,23 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// AccountBalance is one account as a server answered it.
+// AccountBalance is an account's balances and settings, as read from one server.
 type AccountBalance struct {
 	Account    Account      `json:"account"`
-	Name       string       `json:"name,omitempty"` // absent: a founding account
+	Name       string       `json:"name,omitempty"` // empty for a founding account
 	Exists     bool         `json:"-"`
 	Currency   Currency     `json:"currency,omitempty"`
 	State      AccountState `json:"state"`
-	Version    uint32       `json:"version"`   // grows with each change of credit line or state
-	Balance    string       `json:"balance"`   // credits posted - debits posted; may be negative within a credit line
-	Available  Amount       `json:"available"` // balance - held - pending out + credit line; 0 if that is below zero
+	Version    uint32       `json:"version"`   // as in AccountInfo
+	Balance    string       `json:"balance"`   // In - Out; it can be negative
+	Available  Amount       `json:"available"` // Balance + CreditLine - Held - PendingOut, but not below zero
 	Held       Amount       `json:"held"`
 	PendingIn  Amount       `json:"pending_in"`
 	PendingOut Amount       `json:"pending_out"`
 	CreditLine Amount       `json:"credit_line"`
-	In         Amount       `json:"in"`     // credits posted so far, the opening included; they never become less
-	Out        Amount       `json:"out"`    // debits, likewise
-	Server     int          `json:"server"` // who answered
+	In         Amount       `json:"in"`     // all credits posted so far, including the opening balance; never decreases
+	Out        Amount       `json:"out"`    // all debits posted so far; never decreases
+	Server     int          `json:"server"` // the server that answered
 	Role       string       `json:"role"`
 	Term       uint64       `json:"term"`
 	Applied    uint64       `json:"applied"`
@@ -42,10 +42,10 @@ type AccountBalance struct {
 // ReplicaBalance is an account as one replica has applied it.
 type ReplicaBalance struct {
 	Server     int    `json:"server"`
-	Role       string `json:"role"` // leader, follower, candidate, learner, unknown
+	Role       string `json:"role"` // leader, follower, candidate or unknown
 	Term       uint64 `json:"term"`
 	Applied    uint64 `json:"applied"`
-	Behind     uint64 `json:"behind"` // entries behind the furthest replica that answered
+	Behind     uint64 `json:"behind"` // log entries behind the most advanced replica that answered
 	Balance    string `json:"balance"`
 	Available  string `json:"available"`
 	PendingIn  string `json:"pending_in"`
@@ -53,7 +53,8 @@ type ReplicaBalance struct {
 	Up         bool   `json:"up"`
 }
 
-// Balance is an account, read strongly, with what every replica has.
+// Balance is the result of Client.Replicas: a strong read of an account, and each replica's copy of
+// it.
 type Balance struct {
 	Account    string           `json:"account"`
 	Name       string           `json:"name,omitempty"`
@@ -68,7 +69,7 @@ type Balance struct {
 	CreditLine string           `json:"credit_line,omitempty"`
 	PendingIn  string           `json:"pending_in"`
 	PendingOut string           `json:"pending_out"`
-	Strong     bool             `json:"strong"` // false: no majority answered, Balance is the furthest replica's
+	Strong     bool             `json:"strong"` // if false, the strong read failed, and the amounts are the most advanced replica's
 	Replicas   []ReplicaBalance `json:"replicas"`
 	Error      *Error           `json:"error,omitempty"`
 	// Shortfall and MaxBalance are as in AccountBalance.
@@ -76,9 +77,11 @@ type Balance struct {
 	MaxBalance string `json:"max_balance,omitempty"`
 }
 
-// Balance reads an account strongly (docs/internals/protocol.md, section 7). For a company account
-// such as Fees, use BankAccount.
-// Errors: ErrClosed; *Error with code unavailable, or refused for an account that no shard has.
+// Balance reads an account from its cluster's leader. The read is linearizable: it includes every
+// transfer that was acknowledged before the call (docs/internals/protocol.md, section 7). For a
+// company account such as Fees, use BankAccount.
+//
+// Errors: ErrClosed, ErrNoAccount, ErrUnavailable.
 func (c *Client) Balance(ctx context.Context, a Account) (AccountBalance, error) {
 	return follow(c, func(c *Client) (AccountBalance, error) { return c.strongBalance(ctx, a) })
 }
@@ -102,8 +105,10 @@ func (c *Client) strongBalance(ctx context.Context, a Account) (AccountBalance, 
 	return b, err
 }
 
-// BalanceAt reads an account as one server has applied it: stale by choice.
-// Errors: ErrClosed; *Error with code unavailable or refused.
+// BalanceAt reads an account from server s, which need not be the leader. The result is what that
+// server has applied, so it may be stale.
+//
+// Errors: ErrClosed, ErrUnavailable; ErrRefused if the server does not have the account.
 func (c *Client) BalanceAt(ctx context.Context, s int, a Account) (AccountBalance, error) {
 	return follow(c, func(c *Client) (AccountBalance, error) { return c.balanceAt(ctx, s, a) })
 }
@@ -114,13 +119,13 @@ func (c *Client) balanceAt(ctx context.Context, s int, a Account) (AccountBalanc
 	}
 	_, _ = c.view.FindServer(ctx, s) // for a server of a new cluster; the request reports an unknown one
 	b, err := c.balance(ctx, session.Call{Server: shard.ServerID(s), Ticks: conn.SurveyTicks}, a)
-	if err == nil && !b.Exists { // its sums are no answer
+	if err == nil && !b.Exists { // the zero sums are not a balance
 		return b, &Error{Code: CodeRefused, Phase: "read", Message: fmt.Sprintf("server %d does not hold account %s", s, a)}
 	}
 	return b, err
 }
 
-// balance asks the leader that q names, strongly, or its one server.
+// balance reads an account from q.Server or, if that is 0, strongly from the leader of q.Shard.
 func (c *Client) balance(ctx context.Context, q session.Call, a Account) (AccountBalance, error) {
 	q.Build = func(h wire.Header) wire.Message {
 		return &wire.BalanceRequest{Header: h, Strong: q.Server == 0, Accounts: []shard.Account{shard.Account(a)}}
@@ -155,9 +160,11 @@ func roleText(role uint8) string {
 	return "unknown"
 }
 
-// Replicas reads an account strongly and from every replica of its cluster, down ones included.
-// Without a majority Strong is false and the balance is that of the furthest replica.
-// Errors: ErrClosed; *Error: refused, or unavailable if no replica answers.
+// Replicas reads an account strongly, and also from every replica of its cluster. Replicas that are
+// down are listed with Up false. If the strong read is unavailable, Strong is false and the balance
+// is that of the most advanced replica.
+//
+// Errors: ErrClosed, ErrNoAccount; ErrUnavailable if no replica answers.
 func (c *Client) Replicas(ctx context.Context, a Account) (Balance, error) {
 	return follow(c, func(c *Client) (Balance, error) { return c.replicas(ctx, a) })
 }
@@ -218,7 +225,7 @@ func replicaBalance(b AccountBalance, err error) ReplicaBalance {
 	}
 }
 
-// furthest returns the replica that has applied most; nil: none answered.
+// furthest returns the replica with the highest applied index, or nil if none answered.
 func furthest(replicas []ReplicaBalance) (most *ReplicaBalance) {
 	for i := range replicas {
 		if r := &replicas[i]; r.Up && (most == nil || r.Applied > most.Applied) {

@@ -12,7 +12,8 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// Tally is what became of many transfers: how many committed and when, and a result for each other one.
+// Tally is the result of TransferMany. It counts the transfers that committed, and has a Result for
+// each of the others.
 type Tally struct {
 	Committed []Commits
 	Others    []Other
@@ -20,37 +21,43 @@ type Tally struct {
 	TextDiffers []Other
 }
 
-// Commits are transfers of one kind that ended together, after Latency.
+// Commits counts transfers of one kind that committed together, Latency after the start of the
+// call.
 type Commits struct {
 	Kind    Kind
 	Count   int
 	Latency time.Duration
 }
 
-// Other is the result of the transfer at Index.
+// Other is the result of one transfer of TransferMany. Index is the transfer's position in the
+// request.
 type Other struct {
 	Index  int
 	Result Result
 }
 
-// batch is the transfers of one call and what became of them. The loop owns it until the call is done.
+// batch holds the transfers of one call and their outcomes. The connection's loop owns it until the
+// call is done. All of its slices are indexed by a transfer's position.
 type batch struct {
 	c       *Client
-	records []ledger.Record    // with their ids; the engine's
-	ops     []ledger.Operation // instead of records, if a transfer may have several
-	origins []session.Origin   // of their ids; nil: none is to be checked
-	ended   []bool             // parallel to them
-	results []*Result          // parallel, if the caller wants one of each; they begin with only their Transfer
-	tally   Tally              // if it does not
+	records []ledger.Record    // one per transfer, with its id; shared with the engine
+	ops     []ledger.Operation // used instead of records if a transfer may have several records
+	origins []session.Origin   // where each id came from; nil if none needs the id check
+	ended   []bool             // the transfer has its outcome
+	results []*Result          // nil for TransferMany; each starts with only Transfer set
+	tally   Tally              // used if results is nil
 }
 
-// TransferBatch carries out transfers as one call and returns their results in the same order when
-// the last of them has ended. They are independent of each other: each ends as with Transfer, in no
-// particular order, and each Latency runs to its own end. A batch saves the caller a goroutine per
-// transfer; steps are not recorded. A batch may have any size: see Options.MaxInFlight.
+// TransferBatch sends several transfers in one call, waits until all have ended, and returns their
+// results in the same order. The transfers are independent: each has its own outcome and Latency,
+// as with Transfer, and they are applied in no particular order. A batch saves the caller a
+// goroutine per transfer, but records no Steps. It may have any size; see Options.MaxInFlight.
 //
-// ctx's end gives what is open then Unknown (or Unavailable if surely nothing was appended).
-// Errors: that of the first transfer that did not commit; every Result has its own, by Err. ErrClosed: there are no results.
+// If ctx ends, the unfinished transfers get the outcome Unknown, or Unavailable if they were
+// definitely not applied.
+//
+// Errors: that of the first transfer that did not commit; Result.Err returns the error of each.
+// With ErrClosed there may be no results.
 func (c *Client) TransferBatch(ctx context.Context, ts []Transfer) ([]Result, error) {
 	if slices.ContainsFunc(ts, func(t Transfer) bool { return !t.plain() }) {
 		return c.transferMixed(ctx, ts)
@@ -76,9 +83,11 @@ func (c *Client) TransferBatch(ctx context.Context, ts []Transfer) ([]Result, er
 	return results, nil
 }
 
-// TransferMany is TransferBatch for callers to whom it is enough to know which transfers did not commit: the
-// others cost next to nothing. Others are in the order of their indexes. A transfer whose id the client drew
-// and that committed is not named: who needs its id draws it with NewID.
+// TransferMany is a cheaper TransferBatch for callers that need results only for the transfers that
+// did not commit. Tally.Others has those, sorted by Index. Committed transfers are only counted, so
+// the ids that the client generated for them are not returned. If you need those ids, set them
+// beforehand with NewID.
+//
 // Errors: as those of TransferBatch.
 func (c *Client) TransferMany(ctx context.Context, ts []Transfer) (Tally, error) {
 	if slices.ContainsFunc(ts, func(t Transfer) bool { return !t.plain() }) {
@@ -132,7 +141,7 @@ func (b *batch) each(visit func(at int, res *Result)) {
 	}
 }
 
-// operation returns the records of the transfer at a place.
+// operation returns the records of the transfer at a position.
 func (b *batch) operation(at int) ledger.Operation {
 	if b.ops != nil {
 		return b.ops[at]
@@ -155,7 +164,7 @@ func (c *Client) newBatch(ts []Transfer) *batch {
 	return b
 }
 
-// failed is the error of a batch of which this is the first transfer that did not commit.
+// failed returns the batch's error, given its first transfer that did not commit.
 func (b *batch) failed(at int, r *Result) error {
 	return fmt.Errorf("transfer %d of %d: %w", at+1, len(b.ended), r.Err())
 }
@@ -228,7 +237,7 @@ func kindWhen(cross bool) Kind {
 	return Intra
 }
 
-// count counts transfers that committed.
+// count adds n committed transfers to the tally.
 func (t *Tally) count(k Kind, n int, latency time.Duration) {
 	if last := len(t.Committed) - 1; last >= 0 {
 		if c := &t.Committed[last]; c.Kind == k && c.Latency == latency {

@@ -16,8 +16,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// Books are the company's books: its own accounts, the period lock and the reports. Dates are days in
-// the bank's time zone, in the form 2026-12-31. It is safe for concurrent use.
+// Books gives access to the company's books: its own accounts, the period lock and the reports.
+// Dates are days in the bank's time zone, in the form 2026-12-31. It is safe for concurrent use.
 //
 // The methods that change something need every cluster, and the right accounts unless they say otherwise.
 // They can be repeated, and a repetition completes a change that was interrupted.
@@ -91,6 +91,7 @@ type TypeChange struct {
 }
 
 // Chart returns the company's accounts and the state of its periods.
+//
 // Errors: ErrClosed; *Error, unavailable if no cluster answers.
 func (b Books) Chart(ctx context.Context) (Chart, error) {
 	c, err := b.current(ctx, conn.Patience)
@@ -147,6 +148,7 @@ func (c *Chart) Named(name string) (a CompanyAccount, ok bool) {
 
 // SetTimeZone sets the zone, such as Europe/Berlin, in which a payment without an effective date gets its
 // day. It applies to earlier payments too. It is UTC until then, and can be set once, before the first Close.
+//
 // Errors: ErrClosed; *Error: usage, ErrOtherSettings, unavailable.
 func (b Books) SetTimeZone(ctx context.Context, name string) (Chart, error) {
 	if invalid := checkZoneName(name); invalid != nil {
@@ -162,6 +164,7 @@ func (b Books) SetTimeZone(ctx context.Context, name string) (Chart, error) {
 // refused with ErrPeriodLocked. When it returns, the reports of those days are final, whatever the
 // reader's zone data and the later types of the accounts. It waits up to
 // DefaultAuditWait for the transfers that were under way. Closing a day that is closed changes nothing.
+//
 // Errors: ErrClosed; *Error: usage, unavailable.
 func (b Books) Close(ctx context.Context, through string) (Chart, error) {
 	day, err := parseDay("date", through)
@@ -172,6 +175,7 @@ func (b Books) Close(ctx context.Context, through string) (Chart, error) {
 }
 
 // Reopen unlocks a day and all later ones. It needs the right operate, and is recorded in Chart.Changes.
+//
 // Errors: ErrClosed; *Error: usage, unavailable.
 func (b Books) Reopen(ctx context.Context, from string) (Chart, error) {
 	day, err := parseDay("date", from)
@@ -246,8 +250,8 @@ func reopens(c ledger.Change) bool {
 	return e.Kind == ledger.ChartReopen
 }
 
-// setZone gives an update what it needs of the time zone. Error: usage, also if a day that is to be
-// closed has not ended.
+// setZone sets u.Calendar and u.EndNs from the bank's time zone, if the update needs them. It
+// returns a usage error if the zone is unknown, or if a day that is to be closed has not ended.
 func setZone(u *chart.Update, copies []chart.Copy) error {
 	longest := chart.Longest(copies).Chart
 	last := u.OffsetsThrough(longest)

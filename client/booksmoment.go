@@ -23,8 +23,9 @@ import (
 type Period struct {
 	From string // the first day; "": the beginning
 	To   string // the last day; "": today, or the day of KnownAt
-	// KnownAt leaves out the payments that were committed later, so that the report is as it stood then.
-	// If it is zero, the report has every payment that was acknowledged before the call.
+	// KnownAt leaves out the payments that were committed later, so that the report shows the books
+	// as they were then. If it is zero, the report has every payment that was acknowledged before
+	// the call.
 	KnownAt time.Time
 }
 
@@ -37,17 +38,19 @@ type ReportHead struct {
 	Closed   bool      `json:"closed" doc:"True if the books are closed through the last day, and the report has all of its payments."`
 }
 
-// moment is a period, fixed at a time that is final on every cluster.
+// moment is a report's period, pinned to a commit time that is final on every cluster. Cursors
+// carry it as JSON, so that all pages of a report cover the same payments.
 type moment struct {
 	Bank string
 	Head ReportHead
 	Span ledger.Span
-	Rows map[shard.ID]uint64 // that hold every payment up to that time
+	Rows map[shard.ID]uint64 // the length of each cluster's history; it includes every payment up to that time
 
 	chart *ledger.Chart // with the report's types; not in cursors
 }
 
-// fix waits until the period's time is final on all clusters of the view.
+// finalizePeriod chooses the commit time up to which a report includes payments, and waits until
+// that time is final on all clusters of the view.
 func (b Books) fix(ctx context.Context, p Period) (m moment, err error) {
 	if m.Span.From, err = parseDay("first day", p.From); err != nil {
 		return m, err

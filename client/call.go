@@ -7,14 +7,14 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// call is the sending of one transfer. Calls are pooled, so that a transfer allocates none.
+// call is the request for one transfer. Calls are pooled, so that a transfer need not allocate one.
 type call struct {
 	conn.Call
-	drawn   bool             // the client has drawn its id
-	checked bool             // its id needs no check, although it was not drawn
-	origin  session.Origin   // what the engine is told
+	drawn   bool             // the client generated the id
+	checked bool             // the id needs no id check, although the caller chose it
+	origin  session.Origin   // passed to the engine; see originOf
 	pin     shard.Version    // if not 0, see session.Engine.Pin
-	record  [1]ledger.Record // room for one that is plain
+	record  [1]ledger.Record // backs Op if the transfer has a single record
 }
 
 func newCall() *call {
@@ -29,7 +29,8 @@ func newCall() *call {
 	return k
 }
 
-// originOf tells the engine whether to check an id.
+// originOf returns the origin that decides whether the engine runs the id check. A generated id
+// cannot be in use elsewhere, so it needs none.
 func (s *shared) originOf(drawn bool) session.Origin {
 	if drawn || s.o.SkipIDCheck {
 		return session.Drawn
@@ -37,7 +38,7 @@ func (s *shared) originOf(drawn bool) session.Origin {
 	return session.Chosen
 }
 
-// release returns a call that is over to the pool.
+// release returns a finished call to the pool, unless the loop may still read it.
 func (c *Client) release(k *call) {
 	if k.Reset() {
 		*k = call{Call: k.Call}
@@ -45,7 +46,7 @@ func (c *Client) release(k *call) {
 	}
 }
 
-// stepsOf returns the steps of a call that is over.
+// stepsOf converts the steps of a finished call.
 func stepsOf(k *conn.Call) (steps []Step) {
 	for _, s := range k.Steps {
 		step := Step{At: s.At, Actor: "client", Text: s.Text, Kind: stepKinds[s.Kind], Request: s.Request}

@@ -14,20 +14,23 @@ import (
 	"raftbank/internal/serverapi/errcode"
 )
 
-// Clusters hear within milliseconds that a payment is aborted. Until then they cannot promise that its id is used up.
+// After a transfer is aborted, its clusters learn the outcome within milliseconds. Until then they
+// cannot confirm that its id is used up, so Cancel retries briefly.
 const (
 	cancelTries = 5
 	cancelPause = 50 * time.Millisecond
 )
 
-// Cancel makes sure that no money moves under an id, unless it already has. The error is nil if it never will: every cluster
-// has promised that.
-// Errors: ErrCommitted; ErrUnknownOutcome if a cluster has not promised: cancel again; ErrClosed.
+// Cancel makes sure that no money moves under an id, unless it already has. A nil error means that
+// every cluster has promised never to apply anything under the id.
+//
+// Errors: ErrClosed; ErrCommitted if it is too late; ErrUnknownOutcome if a cluster has not
+// confirmed the cancellation: call Cancel again.
 func (c *Client) Cancel(ctx context.Context, id ID) (Result, error) {
 	return c.cancel(ctx, id, ledger.ReasonCancelled)
 }
 
-// missingReasons are those that a tombstone can keep.
+// missingReasons are the reasons, besides a cancellation, that Refuse can record in a tombstone.
 var missingReasons = map[Reason]ledger.Reason{
 	ReasonNoAccount: ledger.ReasonNoAccount, ReasonNoHold: ledger.ReasonNoHold, ReasonNoPayment: ledger.ReasonNoPayment,
 }
@@ -36,6 +39,7 @@ var missingReasons = map[Reason]ledger.Reason{
 // unused, everything that is sent under it later is refused, even after the cause has gone away. The
 // bank keeps the reasons ReasonNoAccount, ReasonNoHold and ReasonNoPayment. For any other, and until
 // an upgrade from 0.2.0 is finished, it records ReasonCancelled.
+//
 // Errors: as those of Cancel.
 func (c *Client) Refuse(ctx context.Context, id ID, why Reason) (Result, error) {
 	if !errcode.Of(why).Final() || why == ReasonCancelled {
@@ -49,8 +53,9 @@ func (c *Client) cancel(ctx context.Context, id ID, why ledger.Reason) (Result, 
 	begin := func(e *session.Engine, id ledger.TransferID) session.OpID { return e.Refuse(id, why) }
 	for try := 1; ; try++ {
 		res, err := c.settle(ctx, begin, id)
-		// Of a payment that was found only its own clusters have said that it is aborted. If the id was given to two, another
-		// cluster may know the second one, or get it yet.
+		// An aborted payment was found, but only its own clusters have confirmed that. If the id
+		// was used for two payments, another cluster may have the second one, or may still receive
+		// it.
 		if err == nil && res.Outcome == Aborted && res.Transfer.From != 0 {
 			all, why := follow(c, func(c *Client) (bool, error) { return c.ruleOut(ctx, id) })
 			if why == nil && !all && try < cancelTries && conn.Pause(ctx, cancelPause) {
@@ -78,7 +83,8 @@ func (c *Client) cancel(ctx context.Context, id ID, why ledger.Reason) (Result, 
 	}
 }
 
-// ruleOut asks every cluster to promise that it will never apply anything under an id. all: they have.
+// cancelOnAllClusters asks every cluster to promise that it will never apply anything under an id.
+// all reports whether they all did.
 func (c *Client) ruleOut(ctx context.Context, id ID) (all bool, err error) {
 	answers, err := c.askAll(ctx, 1, func(h wire.Header) wire.Message {
 		return &wire.CancelRequest{Header: h, IDs: []ledger.TransferID{ledger.TransferID(id)}}
@@ -94,8 +100,8 @@ func (c *Client) ruleOut(ctx context.Context, id ID) (all bool, err error) {
 	return true, nil
 }
 
-// notRuledOut is the result of a Cancel that has found an aborted payment, and no promise of every cluster. why is nil if all have
-// answered.
+// unconfirmedCancel returns the result of a Cancel that found an aborted payment, but did not get
+// every cluster's promise. why is the error of a cluster that did not answer, or nil.
 func notRuledOut(found *Result, why error) Result {
 	out := Result{Transfer: Transfer{ID: found.Transfer.ID}, Outcome: Unknown, Steps: found.Steps,
 		Detail: "a transfer with this id is aborted, but another one with the same id is still unfinished on a cluster"}

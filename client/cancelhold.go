@@ -15,6 +15,7 @@ import (
 // CancelHold makes sure that a payer has nothing held under an id, now or later. It releases the hold
 // if it is active. If the hold has not arrived, it will be refused with ReasonCancelled. The status of
 // the result is ended, HoldDeclined or HoldCancelled. Repeating the call changes nothing.
+//
 // Errors: ErrClosed, ErrNoAccount; ErrUnavailable: call again; ErrIDConflict if the id is that of a
 // transfer or of another payer's hold, unless that is on another cluster that does not answer;
 // ErrUnauthorised without the right transfer; *Error, usage.

@@ -27,11 +27,11 @@ type chartCache struct {
 	// guarded by mu
 	copy   chart.Copy
 	readAt time.Time
-	bank   txn.BankID          // of the connection then
+	bank   txn.BankID          // the connection's bank at readAt
 	levels map[shard.ID]uint32 // the format levels that clusters are known to have
 }
 
-// note takes copies that were requested at a time.
+// note caches the longest of some copies, which were requested at the given time.
 func (k *chartCache) note(copies []chart.Copy, at time.Time, bank txn.BankID) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -92,7 +92,7 @@ func (b Books) copies(ctx context.Context, shards []shard.ID, finalNs int64) ([]
 }
 
 // current reads the chart strongly. One cluster's answer is enough, because a change is reported as
-// done only when all have it. The others have wait longer to answer.
+// done only when all have it. After the first answer, the others get at most wait to answer.
 func (b Books) current(ctx context.Context, wait time.Duration) (chart.Copy, error) {
 	return follow(b.c, func(c *Client) (chart.Copy, error) {
 		began := time.Now()
@@ -115,8 +115,8 @@ func (b Books) cached(ctx context.Context, enough func(*ledger.Chart) bool) (cha
 	return b.current(ctx, 0)
 }
 
-// find returns the company account with a name, once every cluster has it. A refusal uses up the id of
-// a payment, so it never rests on the cache.
+// find returns the company account with a name, once every cluster has it. A refusal uses up the id
+// of a payment, so find never refuses a name without reading the current chart.
 func (b Books) find(ctx context.Context, name string) (Account, error) {
 	usable := func(c *ledger.Chart) bool {
 		a := c.Named(name)

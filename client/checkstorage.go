@@ -30,6 +30,7 @@ const (
 //
 // OK is true only if every server was checked and no damage remains; otherwise Error says why. If
 // ctx ends, the servers finish the pass at their usual pace.
+//
 // Errors: ErrClosed; that of ctx; *Error if the token or the configuration is refused.
 func (c *Client) CheckStorage(ctx context.Context, progress func(StorageCheck)) (StorageCheck, error) {
 	return c.inspector().CheckStorage(ctx, progress)

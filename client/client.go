@@ -13,14 +13,15 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// Client talks to a bank. See the package comment.
+// Client is a connection to a bank. Create one with Open and share it: it is safe for concurrent
+// use. The package comment explains ids, outcomes and errors.
 type Client struct {
 	*shared
 	// A Client value sees one version of the placement table, and its requests carry that version.
 	// Code that depends on the version runs inside follow.
 	view     *conn.View
-	topology *shard.Topology // the view's
-	routes   shard.Map       // the view's
+	topology *shard.Topology // view.Topology
+	routes   shard.Map       // view.Routes
 }
 
 // shared is what all views of a client have in common.
@@ -32,15 +33,18 @@ type shared struct {
 	refunding  refundQueues
 	verifier   verifier
 	bystanders bystanders
-	holdWait   time.Duration // for slow clusters, in a search for a hold
-	silent     atomic.Uint64 // how many questions for events in a row a cluster has not answered
-	calls      sync.Pool     // of *call: those of transfers that are over
+	holdWait   time.Duration // how long a lookup on all clusters waits for the slow ones
+	silent     atomic.Uint64 // consecutive reads of events in which some cluster did not answer
+	calls      sync.Pool     // finished *call values, for reuse
 }
 
-// Open returns a client of the bank to which the named servers belong: "host:9001,host:9002". One of them has to answer; it
-// tells where the others are. ctx bounds that alone. Later the client connects when it needs to: a cluster that is down
-// shows at the first call.
-// Errors: *Error, ErrUnavailable if none of the servers answers, ErrUnauthorised if they want a token, or another one.
+// Open connects to a bank. servers is a comma-separated list of addresses, such as
+// "host:9001,host:9002". One of them must answer, and supplies the addresses of the others. ctx
+// bounds only that first request. The client then connects to servers as it needs them, so a
+// cluster that is down causes an error only in a call that uses it.
+//
+// Errors: ErrUnavailable if none of the servers answers; ErrUnauthorised if the token is missing or
+// is not accepted; a usage error if the list is empty.
 func Open(ctx context.Context, servers string) (*Client, error) {
 	return OpenWith(ctx, servers, Options{})
 }
@@ -65,8 +69,9 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 	return s.at(view), nil
 }
 
-// Close flushes FINISH messages that are still buffered (bounded by 1 s), ends every call with its
-// present knowledge and waits for the client's goroutines. Closing twice is harmless.
+// Close shuts the client down and waits for its goroutines. It first spends up to 1 s sending the
+// outcomes of decided transfers to their clusters. Calls in progress return with what is known by
+// then, which may be the outcome Unknown. It is safe to call Close more than once.
 func (c *Client) Close() error {
 	c.verifier.mu.Lock()
 	c.verifier.closed = true

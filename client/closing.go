@@ -17,12 +17,15 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// closingPage is how many accounts a cluster tells at once.
+// closingPage is how many accounts one request asks a cluster for.
 const closingPage = 256
 
-// Closing closes the books: it tells every account's balance at an audit's cut, while the bank works. each gets some accounts at a time, the company
-// accounts last. The clusters remember a cut for the 15 audits that follow.
-// Errors: ErrClosed; *Error, refused if the cut is not known, unavailable; the one that each returns.
+// Closing lists every account's balance at the cut of an audit, while payments continue. epoch is
+// the audit's Epoch. Closing calls each with one page of accounts at a time, and with the company
+// accounts last. The clusters keep a cut for the 15 audits that follow it.
+//
+// Errors: ErrClosed, ErrUnavailable; ErrRefused if the cut is not known; any error that each
+// returns.
 func (c *Client) Closing(ctx context.Context, epoch uint32, each func([]AccountInfo) error) error {
 	own, version := bankSums{}, c.latest().routes.Version()
 	for at := (closingCursor{position: fmt.Sprint(epoch)}); !at.atBank(); {
@@ -85,6 +88,7 @@ func (c *Client) bankClosing(ctx context.Context, epoch uint32) ([]AccountInfo, 
 // ClosingPage is Closing for callers that keep no state between requests. It returns the next
 // accounts of the same list, at most limit, and the cursor to pass as after for the following page.
 // The first page is after "", and the last page returns "".
+//
 // Errors: ErrClosed; *Error: usage for an invalid cursor or limit, refused if the audit is not
 // known, unavailable.
 func (c *Client) ClosingPage(ctx context.Context, epoch uint32, after string, limit int) (accounts []AccountInfo, next string, err error) {
@@ -122,9 +126,11 @@ func (c *Client) ClosingPage(ctx context.Context, epoch uint32, after string, li
 	return append(accounts, own[from:to]...), next, nil
 }
 
-// BankAccount returns a company account: its balance in each currency, added up over all clusters as they have it now. An audit has it
-// exactly.
-// Errors: ErrClosed; *Error, unavailable.
+// BankAccount returns a company account's balance in each currency, added up over all clusters. The
+// clusters are read at slightly different moments; Closing has the exact balances at an audit's
+// cut.
+//
+// Errors: ErrClosed, ErrUnavailable.
 func (c *Client) BankAccount(ctx context.Context, a Account) ([]AccountInfo, error) {
 	return follow(c, func(c *Client) ([]AccountInfo, error) { return c.bankAccount(ctx, a) })
 }
@@ -149,10 +155,10 @@ func (c *Client) sumShares(ctx context.Context, read func(context.Context, shard
 	return own.accounts(ctx, c), nil
 }
 
-// bankSums adds up the parts of the company accounts, by number and currency.
+// companySums adds up the clusters' shares of the company accounts, by number and currency.
 type bankSums map[[2]string]*big.Int
 
-// take adds an account, if it is the bank's.
+// addIfCompany adds a share of a company account. It returns false for a customer account.
 func (own bankSums) take(a AccountInfo) bool {
 	if !shard.Account(a.Number()).OfBank() {
 		return false

@@ -23,10 +23,10 @@ type closingCursor struct {
 }
 
 // closingMark says that a cluster whose last series was last had listed its accounts below a rank
-// (ledger.ClosingRank). If it has split since, all its heirs continue there.
+// (ledger.ClosingRank). If it has split since, it and all its descendants continue at that rank.
 type closingMark struct {
 	last uint32
-	rank uint64 // 0: a server of 0.2.0 did not say
+	rank uint64 // 0 from a server of 0.2.0, which does not report it
 }
 
 // atBank reports whether only the company accounts are left.

@@ -21,6 +21,7 @@ type CompanySettings struct {
 
 // OpenAccount adds a company account, such as @vat or @revenue:usage, or finds the one that has this
 // name and type. A bank can have 1,000 of them beside @world, @fees and @fx.
+//
 // Errors: ErrClosed; *Error: usage, ErrOtherSettings if it exists with another type, unavailable.
 func (b Books) OpenAccount(ctx context.Context, name string, t AccountType) (CompanyAccount, error) {
 	return b.OpenAccountWith(ctx, name, CompanySettings{Type: t})
@@ -53,6 +54,7 @@ func similarCompanyName(name string) string {
 
 // SetType gives a company account another type. Reports that end on a closed day keep the type that
 // the account had at that close, unless it had none.
+//
 // Errors: ErrClosed; *Error: usage, ErrNoAccount, unavailable.
 func (b Books) SetType(ctx context.Context, name string, t AccountType) (CompanyAccount, error) {
 	return b.ChangeAccount(ctx, name, CompanySettings{Type: t})
@@ -60,6 +62,7 @@ func (b Books) SetType(ctx context.Context, name string, t AccountType) (Company
 
 // ChangeAccount changes a company account's type as SetType does, whether it is refundable, or both.
 // When it succeeds, every cluster applies the settings to new refunds.
+//
 // Errors: ErrClosed; *Error: usage, ErrNoAccount, unavailable.
 func (b Books) ChangeAccount(ctx context.Context, name string, s CompanySettings) (CompanyAccount, error) {
 	if _, err := b.find(ctx, name); err != nil {

@@ -16,13 +16,14 @@ const newIDAdvice = "; use a new id only for a different payment, or if the firs
 type idHolder struct {
 	sameTerms    bool
 	forceDiffers bool
-	// difference has its terms in words, if nothing else differs. Otherwise the
-	// transfer may be none of the caller's business.
+	// difference describes the other transfer's terms, if nothing else differs. Otherwise it is
+	// empty, because the caller may not be entitled to see that transfer.
 	difference string
 	outcome    Outcome // empty if it is not finished
 }
 
-// holderOf finds the transfer that has an operation's id in the clusters' answers. It is nil if none has its content.
+// holderOf finds the transfer that has an operation's id in the clusters' answers. It is nil if
+// none has its content.
 func (c *Client) holderOf(op ledger.Operation, answers [][]wire.Result, item int) *idHolder {
 	other := c.known(op, answers, item).Other
 	if other == nil || other.Transfer.From == 0 {
@@ -42,7 +43,8 @@ func (c *Client) holderOf(op ledger.Operation, answers [][]wire.Result, item int
 	return h
 }
 
-// termsDifference words those terms of a stored payment that a request does not have. It is empty if they agree.
+// termsDifference describes the terms of a stored payment that differ from those of a request. It
+// returns "" if they agree.
 func termsDifference(stored, asked *Transfer) string {
 	var words []string
 	switch {
@@ -62,7 +64,7 @@ func termsDifference(stored, asked *Transfer) string {
 	return strings.Join(words, " and ")
 }
 
-// conflictReason words an id conflict.
+// conflictReason describes an id conflict.
 func (r *Result) conflictReason() string {
 	switch h := r.holder; {
 	case h == nil || h.difference == "":

@@ -36,6 +36,7 @@ type presented struct {
 }
 
 // NewCredential returns a credential that starts with the given token.
+//
 // Errors: ErrUnauthorised if the text is not a token.
 func NewCredential(token string) (*Credential, error) {
 	c := &Credential{}
@@ -57,6 +58,7 @@ func (o Options) WithCredential(c *Credential) Options {
 
 // Replace switches to another token. Clients reconnect with it, and resend calls in progress as
 // after any lost connection. Only the token's form is checked here; Client.Verify checks the rest.
+//
 // Errors: ErrUnauthorised if the text is not a token; the previous token then stays in use.
 func (c *Credential) Replace(token string) error {
 	token = keys.Clean(token)

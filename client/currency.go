@@ -15,6 +15,7 @@ func (c *Client) currencies() decimals.Table { return decimals.Table{View: c.vie
 // the client's configuration.
 //
 // With an error, digits is the best value known. It may be used to display an amount, but not to pay.
+//
 // Errors: ErrClosed; *Error: usage if configurations disagree with each other or with the bank,
 // refused if the currency is unknown, unavailable.
 func (c *Client) DecimalPlaces(ctx context.Context, code Currency) (digits int, err error) {

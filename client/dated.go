@@ -46,7 +46,8 @@ func (d *datedAccount) add(p *serverapi.DatedPage, limit int) {
 	d.lines = d.lines[:min(len(d.lines), limit)]
 }
 
-// dated reads an account from the clusters that have it. The currency counts for the company accounts.
+// dated reads an account from the clusters that have it. currency matters only for a company
+// account.
 func (b Books) dated(ctx context.Context, a Account, currency Currency, q serverapi.ReportQuery) (*datedAccount, error) {
 	shards := b.c.routes.Shards()
 	if home, ok := b.c.routes.Shard(shard.Account(a)); ok {
@@ -83,9 +84,10 @@ type DatedBalance struct {
 	Balance  string   `json:"balance" doc:"In minor units: the payments that the account received, minus those that it made, which count on this day or before."`
 }
 
-// Balance returns an account's balance at the end of p.To, by effective date. p.From must be empty. One
-// of the company accounts has an entry for each currency in which it has ever been used.
-// Errors: ErrClosed; *Error: usage, ErrNoAccount, unavailable.
+// Balance returns an account's balance at the end of p.To, by effective date. p.From must be empty.
+// A company account has an entry for each currency in which it has ever been used.
+//
+// Errors: ErrClosed, ErrNoAccount, ErrUnavailable, a usage error.
 func (b Books) Balance(ctx context.Context, a Account, p Period) (head ReportHead, balances []DatedBalance, err error) {
 	if p.From != "" {
 		return head, nil, badBooks("a balance has no first day; give only the last")

@@ -76,6 +76,7 @@ func (o HistoryOptions) withDeprecated() HistoryOptions {
 // GetTransferWith is the GetTransfer of version 0.1.0, which took ReadOptions. Shards lists every
 // shard that was asked. In a stale answer, the outcome not-found means only that the replicas that
 // were asked have not applied the transfer.
+//
 // Errors: ErrClosed; *Error with code usage if the bank has no such server.
 //
 // Deprecated: Use GetTransfer for the outcome and Explain for what each server has applied.
@@ -169,6 +170,7 @@ type FaultReply struct {
 }
 
 // Fault sets the network faults of one server. Servers refuse it without --allow-faults.
+//
 // Errors: ErrClosed, *Error.
 //
 // Deprecated: Use the demo's Partition and Heal commands.

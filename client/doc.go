@@ -1,24 +1,53 @@
-// Package client is the Go client of a raftbank: routing, batching, retries and the coordinator of
-// cross-shard transfers.
+// Package client is the Go client for raftbank. It routes each request to the right cluster,
+// retries it, and coordinates the transfers between clusters. Start with [Open], [Client.Transfer]
+// and [Result].
 //
-// A Client is safe for concurrent use; concurrent callers share frames. It keeps no state on disk:
-// a caller that wants to survive its own restart stores a transfer with its id before the first
-// call, and calls again with the same id afterwards. The same id is never applied twice, and another
-// payment under it is refused with ErrIDConflict (docs/manual/03-payments.md, "An id pays once", has the exceptions).
+// A [Client] is safe for concurrent use, and batches the requests of concurrent callers.
 //
-// Every transfer ends in exactly one of four outcomes: Committed, Aborted with a reason,
-// Unavailable (surely not applied) or Unknown (ask again: Resolve). A deadline ends the wait, not
-// the transfer.
+// # Ids and outcomes
 //
-// A program that executes other people's requests, such as the HTTP API, applies the rules for
-// owners and retries with Gateway and RefuseMissing.
+// Every transfer has an id, which is its idempotency key. The same id is never applied twice, and a
+// different payment under it is refused with [ErrIDConflict] (docs/manual/03-payments.md, "An id
+// pays once", has the exceptions). The client keeps no state on disk. To survive a restart of your
+// program, store each transfer with its id before the first call, and send it again with the same
+// id afterwards.
 //
-// Values such as ID and Amount, the type Error, and many answers are aliases of types in package
-// raftbank/api, which documents their fields and methods. Programs need to import only this package.
+// Every transfer ends in exactly one of four outcomes:
 //
-// A new operation on accounts or payments is a file here, and sends its requests through package
-// internal/client/conn. The operator's methods, in inspect.go and admin.go, forward to other
-// packages under internal/client.
+//   - [Committed]: the money moved.
+//   - [Aborted]: the transfer was refused, and Result.Reason says why.
+//   - [Unavailable]: this call was definitely not applied. Retry with the same id.
+//   - [Unknown]: the transfer may or may not have committed. Retry with the same id, or call
+//     [Client.Resolve].
 //
-// Read first: Open, Client.Transfer, Result.
+// A deadline ends only the wait for an outcome. The transfer itself may still commit.
+//
+// # Errors
+//
+// Most errors are of the type *[Error]. Test them with errors.Is and the Err values of this
+// package. A method's comment lists its errors after "Errors:". There, the words usage, refused,
+// unavailable and violation mean an *Error with [CodeUsage], [CodeRefused], [CodeUnavailable] or
+// [CodeViolation]. Any request can also fail with [ErrUnauthorised].
+//
+// # Other packages
+//
+// Values such as [ID] and [Amount], the type [Error], and many results are aliases of types in
+// package [raftbank/api], which documents their fields and methods. Programs need to import only
+// this package.
+//
+// A program that executes requests on behalf of others, as the HTTP API does, applies the rules for
+// owners and retries with [Gateway] and [RefuseMissing].
+//
+// # Where to find things
+//
+// This section is for contributors. A new operation on accounts or payments gets a file here, and
+// sends its requests through package internal/client/conn. The operator's methods, in inspect.go
+// and admin.go, forward to other packages under internal/client.
+//
+//   - Deciding which reason for a refusal an owner sees: VisibleReason in declined.go.
+//   - Deciding what a token with an owner may see: visibleParts in visibility.go.
+//   - Choosing among holds that have the same id: SelectHold in selecthold.go.
+//   - Merging the search results of all clusters: search in searchmerge.go.
+//   - Ordering the events of a parent and its child: reached in eventposition.go.
+//   - Continuing from an event position after a restore: inherit in eventposition.go.
 package client

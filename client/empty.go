@@ -6,15 +6,16 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// shown removes from a list the accounts that an empty bank hides.
+// withoutHidden removes from a list the accounts that an empty bank hides.
 func shown(t *shard.Topology, infos []AccountInfo) []AccountInfo {
 	return slices.DeleteFunc(infos, func(a AccountInfo) bool {
 		return t.Hides(shard.Account(a.Number()), shard.CurrencyOf(a.Currency), a.Balance)
 	})
 }
 
-// checkCurrencyGiven refuses a part between two company accounts of an empty bank that would be in the
-// unnamed currency, because no account tells its currency. Error: usage.
+// checkCurrencyGiven returns a usage error for a part between two company accounts of an empty bank
+// that has no currency. Neither account determines one, so the part would be in the unnamed
+// currency.
 func (c *Client) checkCurrencyGiven(currency Currency, from, to Account) error {
 	if currency == "" && from.OfBank() && to.OfBank() && c.topology.Empty() {
 		return &Error{Code: CodeUsage, Phase: "route", Message: "a transfer between two company accounts needs a currency, for example EUR"}

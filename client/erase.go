@@ -16,7 +16,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// erasedAtOnce is how many texts a cluster erases in one entry of its log.
+// erasedAtOnce is how many texts a cluster erases in one log entry.
 const erasedAtOnce = 64
 
 // Erasure says what Client.Erase erases. Set any of IDs, Account and Accounts.
@@ -53,6 +53,7 @@ type Erased struct {
 // It reads the whole history for accounts, and for ids whatever the search index lacks, so only ctx
 // bounds its time. If the error is nil, everything that existed when the call began is erased.
 // Otherwise some of it may be: repeat the call.
+//
 // Errors: ErrClosed, ErrNoAccount; ErrUnavailable, which names a cluster that may still have text;
 // *Error, usage, for a company account. Nothing is erased if an account is found to be missing or
 // the company's.
@@ -178,8 +179,9 @@ func (c *Client) eraseSome(ctx context.Context, ids []ID) (known []bool, err err
 	return c.eraseOn(ctx, c.routes.Shards(), changes, "the reference and metadata")
 }
 
-// eraseInheritedMetadata erases the copies of an account's earlier metadata that splits have left on
-// other clusters. The account's own cluster must have replaced or erased what the versions up to through have set.
+// eraseInheritedMetadata erases the copies of an account's earlier metadata that splits have left
+// on other clusters. The account's own cluster must have replaced or erased the metadata of all
+// versions up to and including through.
 func (c *Client) eraseInheritedMetadata(ctx context.Context, a Account, through uint32) error {
 	return c.following(func(c *Client) error {
 		home, _ := c.routes.Shard(shard.Account(a))

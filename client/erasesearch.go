@@ -58,7 +58,8 @@ func (e *eraser) addLead(target ledger.Target) {
 	}
 }
 
-// lookUp makes leads of the places of the holds that have some ids.
+// lookUp finds the holds among some ids, and adds their payers and rows as leads. Ordinary captures
+// name their hold in that way.
 func (e *eraser) lookUp(ctx context.Context, ids []ID) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)

@@ -7,24 +7,28 @@ import (
 	"raftbank/internal/client/conn"
 )
 
-// What errors.Is finds. Of a transfer, every one but ErrUnknownOutcome says that this call moved no money. After ErrUnknownOutcome only a transfer's own
-// outcome says more: ErrUnavailable of the next call does not.
+// Errors to test for with errors.Is. For a transfer, every error except ErrUnknownOutcome means
+// that this call moved no money. An earlier call with the same id may have: if a retry after
+// ErrUnknownOutcome fails with ErrUnavailable, the outcome is still unknown.
 var (
-	// ErrClosed: the client is closed.
+	// ErrClosed means that the client has been closed.
 	ErrClosed = conn.ErrClosed
-	// ErrNotFound: no shard knows the transfer.
+	// ErrNotFound means that no shard has a record of the transfer.
 	ErrNotFound = errors.New("no shard has a record of this transfer")
-	// ErrCommitted: it is too late to cancel the transfer.
+	// ErrCommitted means that the transfer has committed, so it is too late to cancel it.
 	ErrCommitted = errors.New("too late to cancel: the transfer is committed")
 
-	// ErrUnknownOutcome: nobody answered in time. Send the same transfer again, or call Resolve with Error.ID.
+	// ErrUnknownOutcome means that the client did not learn the outcome in time. Send the same
+	// transfer again, or call Resolve with Error.ID.
 	ErrUnknownOutcome error = &Error{Code: CodeUnknown, Message: "outcome unknown"}
-	// ErrUnavailable: a cluster that is needed cannot be reached, or is overloaded. Try again with the same id.
+	// ErrUnavailable means that a cluster that the call needs is unreachable or overloaded. Retry
+	// with the same id.
 	ErrUnavailable error = conn.ErrUnavailable
-	// ErrUnauthorised: the bank wants a token, or another one than Options.Token.
+	// ErrUnauthorised means that the token is missing, is not accepted, or lacks a right.
 	ErrUnauthorised error = &Error{Code: CodeUnauthorised, Message: "not authorised"}
 
-	// ErrRefused stands for every reason. The request never commits, so another attempt needs a new id.
+	// ErrRefused matches every refusal, whatever its reason. The request never commits, so another
+	// attempt needs a new id. Each of the following errors matches one Reason.
 	ErrRefused           error = conn.ErrRefused
 	ErrInsufficientFunds error = refusedFor(ReasonInsufficientFunds)
 	ErrNoAccount         error = refusedFor(ReasonNoAccount)
@@ -43,7 +47,8 @@ var (
 	// Capture.From, or use ReleaseHoldFrom or SelectHold.
 	ErrHoldAmbiguous error = refusedFor(ReasonHoldAmbiguous)
 
-	// Of refunds. After ErrPaymentAmbiguous, repeat the call with the same id and Refund.From.
+	// Refusals of refunds. After ErrPaymentAmbiguous, repeat the call with the same id and
+	// Refund.From.
 	ErrNoPayment        error = refusedFor(ReasonNoPayment)
 	ErrNotRefundable    error = refusedFor(ReasonNotRefundable)
 	ErrRefundExceeded   error = refusedFor(ReasonRefundExceeded)
@@ -53,7 +58,7 @@ var (
 	// several things. Nothing was sent: repeat the call with the same id and Refund.Total or Amounts.
 	ErrAmountAmbiguous error = refusedFor(ReasonAmountAmbiguous)
 
-	// Of accounts that are opened or changed.
+	// Refusals to open or change an account.
 	ErrOtherSettings error = refusedFor(ReasonOtherSettings)
 	ErrNotEmpty      error = refusedFor(ReasonNotEmpty)
 )

@@ -7,11 +7,12 @@ import (
 	"strings"
 )
 
-// position is how far a reader has come: a row of each cluster's history, in the order of their ids.
-// A position from before a split lacks the child, which then starts at its first own row.
+// position is a reader's place in the event feed: the next row of each cluster's history, in the
+// order of the clusters' ids. A position from before a split lacks the child, which then starts at
+// its first own row.
 type position struct {
-	bank string   // its id, in hex; empty: not known yet
-	rows []string // empty: the next one that will be written
+	bank string   // the bank's id, in hex; empty until a cluster has answered
+	rows []string // an empty string means the current end of that cluster's history
 }
 
 // String returns the text that Client.position reads.

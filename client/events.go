@@ -15,34 +15,42 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// Now is the position behind all that has happened.
+// Now is the event position after everything that has happened so far. Start there to get only new
+// events.
 const Now = "now"
 
 // ErrOtherBank means that an event position is not in this bank's feed. A restored bank accepts the
 // positions of the old bank up to the backup. For a later one, Events.Resume says where to continue.
 var ErrOtherBank = errors.New("this event position belongs to another bank")
 
-// Events are what happened between two positions.
+// Events is a page of the event feed.
 type Events struct {
 	Events []Event  // in order within a cluster; those of a new cluster follow its parent's from before the split
-	Next   string   // the position to go on from
+	Next   string   // the position to pass to the next call
 	Silent []string // clusters that did not answer; their events come later
 	More   bool     // a cluster that answered has further rows, which the next call reads
-	// Resume is set only beside ErrOtherBank, if this bank was restored from the position's bank and
-	// lacks events that precede the position. A reader that continues there misses no event of this bank.
+	// Resume is set only together with ErrOtherBank, if this bank was restored from the position's
+	// bank and lacks events that precede the position. A reader that continues at Resume misses no
+	// event of this bank.
 	Resume string
 }
 
-// Events returns the next transfers that committed after a position: empty for the first of all, Now, or one that an earlier call
-// gave. Nothing is left out, and nothing comes twice but to a caller who repeats a position. There may be none yet: ask again.
-// A cluster that does not answer holds up the others for 0.3 s, and now and then for Options.Deadline.
-// Errors: ErrClosed, ErrOtherBank; *Error: refused for what is no position, unavailable if no cluster answers, or not all for Now.
+// Events returns the next committed transfers after a position. Pass "" to start at the first
+// event, Now to start at the present, or the Next of an earlier call. A reader that follows Next
+// gets every event exactly once. The page is empty if there are no new events yet, so poll.
+//
+// A cluster that does not answer is listed in Events.Silent. It delays the call by 0.3 s, and
+// occasionally by Options.Deadline.
+//
+// Errors: ErrClosed, ErrOtherBank; ErrRefused for an invalid position; ErrUnavailable if no cluster
+// answers or, with Now, if any cluster does not.
 func (c *Client) Events(ctx context.Context, after string) (Events, error) {
 	return c.EventsOf(ctx, EventQuery{After: after})
 }
 
 // EventsOf is Events for a choice of event types. All types share their positions, so a reader can
 // add a type and continue from its saved position.
+//
 // Errors: as those of Events; *Error: usage for an unknown type, refused if a type other than
 // EventCommitted is requested and a cluster's leader runs a release that lacks it.
 func (c *Client) EventsOf(ctx context.Context, q EventQuery) (Events, error) {
@@ -109,7 +117,7 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 		return out, badPosition(after)
 	}
 	wait := conn.Patience
-	if c.silent.Load()%16 == 0 { // a cluster that was silent may have come back, and be far away
+	if c.silent.Load()%16 == 0 { // wait longer at times: a silent cluster may be back, but far away
 		wait = c.o.Deadline
 	}
 	told, errs := conn.QueryAll(ctx, c.view, wait, func(i int) query.Request[serverapi.Events] {

@@ -21,8 +21,9 @@ const (
 	EventHoldAdjusted   EventType = serverapi.EventHoldAdjusted // it is not among EventTypes
 	EventHoldEnded      EventType = serverapi.EventHoldEnded    // it was captured in full or released, or it expired
 	EventAccountOpened  EventType = serverapi.EventAccountOpened
-	EventAccountChanged EventType = serverapi.EventAccountChanged // its credit line, state or metadata
-	// EventTextErased tells those who keep copies that some text was erased. It can come more than once.
+	EventAccountChanged EventType = serverapi.EventAccountChanged // its settings or metadata changed
+	// EventTextErased reports that some text was erased, so that readers can erase their copies. It
+	// can be delivered more than once.
 	EventTextErased EventType = serverapi.EventTextErased
 )
 
@@ -68,7 +69,7 @@ func (q *EventQuery) clusterLimit(clusters int) uint32 {
 // ChangedAccount is an account with the version that an event created.
 type ChangedAccount struct {
 	Account  Account  `json:"account"`
-	Name     string   `json:"name,omitempty"` // absent: a founding account
+	Name     string   `json:"name,omitempty"` // empty for a founding account
 	Currency Currency `json:"currency,omitempty"`
 	AccountChange
 }

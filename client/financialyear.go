@@ -14,8 +14,8 @@ import (
 // retainedEarnings names the line for revenue minus expenses.
 const retainedEarnings = "retained earnings"
 
-// fixInYear is fix for a query that may have a YearStart. yearFrom is the first day of the financial
-// year in which the period begins, or 0 without one.
+// finalizePeriodInYear is finalizePeriod for a query that may have a YearStart. yearFrom is the
+// first day of the financial year in which the period begins, or 0 without one.
 func (b Books) fixInYear(ctx context.Context, q ReportQuery) (m moment, yearFrom ledger.Day, err error) {
 	start, err := time.Parse(time.DateOnly, "2001-"+q.YearStart) // not a leap year
 	if err != nil && q.YearStart != "" {

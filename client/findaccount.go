@@ -17,8 +17,11 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// Find returns the account that a text names: its name, its number, or a company account, such as @world.
-// Errors: ErrClosed; *Error: usage for what is neither, ErrNoAccount, unavailable.
+// Find returns the account that a text refers to: an account's name, its number, or the name of a
+// company account such as @world. It does not check that a number exists.
+//
+// Errors: ErrClosed, ErrNoAccount, ErrUnavailable; a usage error if the text is neither a valid
+// name nor a number.
 func (c *Client) Find(ctx context.Context, text string) (Account, error) {
 	found, err := c.FindAll(ctx, text)
 	if err != nil {
@@ -27,7 +30,8 @@ func (c *Client) Find(ctx context.Context, text string) (Account, error) {
 	return found[0], nil
 }
 
-// FindAll is Find for several texts. It asks each cluster once for all names that this client does not know yet.
+// FindAll is Find for several texts. It looks up the names that are not cached in batches, on all
+// their clusters at once.
 func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error) {
 	out := make([]Account, len(texts))
 	var names []string
@@ -81,7 +85,7 @@ func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error
 	return out, nil
 }
 
-// findNames asks all their clusters at once for the accounts of some names. Those that do not exist are left out.
+// findNames looks up names on their clusters, concurrently. Names that do not exist are left out.
 func (c *Client) findNames(ctx context.Context, names []string) (map[string]Account, error) {
 	byHome := map[shard.ID][]string{}
 	for _, name := range names {
@@ -107,7 +111,9 @@ func (c *Client) findNames(ctx context.Context, names []string) (map[string]Acco
 	return found, cmp.Or(errs...)
 }
 
-// learn asks a cluster which accounts have some names. If it has no leader, a replica that has them all will do: a name keeps its account for ever.
+// lookUpNames asks a cluster's leader for the accounts with some names. If the leader is
+// unavailable, it accepts the answer of any replica that has all of them, because a name never
+// changes its account.
 func (c *Client) learn(ctx context.Context, home shard.ID, names []string) (*serverapi.Accounts, error) {
 	q := query.AccountsArgs{Names: names, AccountList: query.AccountList{Options: identityOnly}}
 	page, err := c.askAccounts(ctx, home, q)

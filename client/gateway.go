@@ -33,6 +33,7 @@ type Gateway struct {
 var ErrNotSender = errors.New("only the sender of a transfer can cancel it")
 
 // Owns reports whether the caller may see an account and pay from it.
+//
 // Errors: as those of Client.OwnerOf.
 func (g Gateway) Owns(ctx context.Context, a Account) (bool, error) {
 	if g.Owner == "" {
@@ -43,6 +44,7 @@ func (g Gateway) Owns(ctx context.Context, a Account) (bool, error) {
 }
 
 // VisibleParts returns the parts of a transfer that pay from or to one of the caller's accounts.
+//
 // Errors: as those of Owns.
 func (g Gateway) VisibleParts(ctx context.Context, parts []Part) ([]Part, error) {
 	return g.visible(ctx, parts, standing{committed: true})
@@ -56,6 +58,7 @@ func (g Gateway) visible(ctx context.Context, parts []Part, s standing) ([]Part,
 }
 
 // MayCapture reports whether the caller may capture and release a hold, which only its payee may.
+//
 // Errors: as those of Owns.
 func (g Gateway) MayCapture(ctx context.Context, h HoldInfo) (bool, error) {
 	return g.Owns(ctx, h.Payee())
@@ -63,6 +66,7 @@ func (g Gateway) MayCapture(ctx context.Context, h HoldInfo) (bool, error) {
 
 // MayExtend reports whether the caller may extend a hold. Only its payer may, because the payee
 // could otherwise block the payer's money indefinitely.
+//
 // Errors: as those of Owns.
 func (g Gateway) MayExtend(ctx context.Context, h HoldInfo) (bool, error) {
 	return g.Owns(ctx, h.Payer())
@@ -70,6 +74,7 @@ func (g Gateway) MayExtend(ctx context.Context, h HoldInfo) (bool, error) {
 
 // SelectHold is Client.SelectHold for the hold that the caller names by its id or key, which replaces
 // q.ID. It also returns the key. Unless q.Visible is set, only the caller's holds are considered.
+//
 // Errors: as those of Client.SelectHold and TextID.
 func (g Gateway) SelectHold(ctx context.Context, text string, q HoldQuery) (h HoldInfo, key ID, err error) {
 	if q.ID, err = TextID("hold", g.Owner, text); err != nil {
@@ -105,6 +110,7 @@ func asKey(text string, id ID) (ID, bool) {
 
 // GetTransfer returns the transfer that the caller names by its id or key. An owner sees other
 // owners' transfers only if they involve its accounts, and not their failed attempts to pay it.
+//
 // Errors: ErrNotFound, also if the id is a hold's; ErrUnavailable if a silent cluster may know more;
 // those of TextID; ErrClosed.
 func (g Gateway) GetTransfer(ctx context.Context, text string) (VisibleTransfer, error) {
@@ -162,6 +168,7 @@ func placesHold(r *TransferRecord) bool {
 
 // Cancel is Client.Cancel for the transfer that the caller names by its id or key. Once the transfer
 // is identified, the end of ctx does not interrupt the cancellation.
+//
 // Errors: as those of Client.Cancel and GetTransfer; ErrNotSender; ErrNotFound if the id is a hold's.
 func (g Gateway) Cancel(ctx context.Context, text string) (Result, error) {
 	id, err := g.idToCancel(ctx, text)

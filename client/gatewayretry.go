@@ -15,6 +15,7 @@ func (r *Result) RefusedLocally() bool { return r.Outcome == Aborted && (r.Kind 
 // ConfirmRefusals asks the bank about the transfers that were refused locally, and corrects their
 // results. This client's configuration may be wrong, and another gateway may have executed an earlier
 // copy of the request. If the bank does not answer, their outcome becomes Unknown.
+//
 // Errors: as those of Client.LookUp.
 func (g Gateway) ConfirmRefusals(ctx context.Context, results []Result) error {
 	var refused []*Result

@@ -16,12 +16,15 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// GetTransfer returns all that the bank knows under a transfer's id: the record, its outcome, and every row of it at every
-// shard. It asks the leaders of all shards, since an id does not say who takes part. Once all participants have answered, it
-// waits only briefly for the others, and not at all for one that has just been silent.
+// GetTransfer returns everything that the bank has recorded under a transfer's id: its content, its
+// outcome, and its rows on every shard. It asks the leaders of all shards, because an id does not
+// say which of them take part. Once all participants have answered, it waits only briefly for the
+// other shards, and not at all for one that has recently failed to answer.
 //
-// Outcome is not-found if no shard had decided anything about the id when the call began; it may still come, unless Cancel
-// rules it out. Error is set if a shard did not answer and the outcome cannot be told without it.
+// The outcome is NotFound if no shard had a record of the id when the call began. The transfer may
+// still arrive; use Cancel to prevent that. TransferRecord.Error is set if the outcome depends on a
+// shard that did not answer.
+//
 // Errors: ErrClosed.
 func (c *Client) GetTransfer(ctx context.Context, id ID) (TransferRecord, error) {
 	return follow(c, func(c *Client) (TransferRecord, error) { return c.getTransfer(ctx, id) })
@@ -89,7 +92,8 @@ func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error)
 // shards that take part.
 func (c *Client) completeRecord(r *TransferRecord) {
 	c.chooseText(r)
-	// Whether a bystander answered before the participants did is chance: to name it as silent would be false.
+	// Drop the bystanders. Whether one answered in time is a matter of chance, so listing it as
+	// silent would be misleading.
 	var parts []int
 	for i := range r.Shards {
 		if t := &r.Shards[i]; r.Outcome != Committed || r.isAt(t) {
@@ -145,16 +149,16 @@ func unanswered(s shard.ID) ShardTransfer {
 
 // content is a transfer that a shard knows under an id. An id that was used twice may have several.
 type content struct {
-	parts  string // what it moves
-	digest string // of all of it; empty for a transfer within a shard, of which no other shard has a content
+	parts  string // the parts and terms, as text
+	digest string // the hash of the whole content; empty for a single-shard transfer, which has one copy
 }
 
 func contentOf(t *ShardTransfer) (content, bool) {
 	return content{fmt.Sprint(t.Parts, t.EffectiveDate, t.Overdraw, t.Forced), t.Digest}, len(t.Parts) > 0
 }
 
-// judgeTransfer fills in the transfer and its outcome from what the shards have answered so far; final: no answer that
-// is missing can change it.
+// judgeTransfer fills in the transfer and its outcome from the shards' answers so far. final
+// reports whether the missing answers can no longer change them.
 func judgeTransfer(out *TransferRecord) (final bool) {
 	contents := map[content]*ShardTransfer{}
 	tombs, moved, silent, reason := 0, 0, 0, Reason("")
@@ -182,7 +186,7 @@ func judgeTransfer(out *TransferRecord) (final bool) {
 		out.Outcome, out.Reason = Undecided, reason
 	}
 	final = len(contents) > 0 || silent == 0
-	best := 0 // committed counts before undecided, that before aborted: at most one content can move money at a shard
+	best := 0 // committed outranks undecided, which outranks aborted; a shard commits at most one content
 	for i := range out.Shards {
 		t := &out.Shards[i]
 		r, _ := contentOf(t)
@@ -216,8 +220,8 @@ func inheritedIntra(shards []ShardTransfer, r content) bool {
 	})
 }
 
-// judgeContent returns the outcome of one content from what its participants know. Known: every
-// participant has answered.
+// judgeContent returns the outcome of one content from its participants' answers. known reports
+// whether all the answers that it needs have arrived.
 func judgeContent(shards []ShardTransfer, r content, parts []int) (outcome Outcome, reason Reason, known bool) {
 	var facts []ledger.Fact
 	known = true

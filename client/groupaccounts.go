@@ -16,7 +16,7 @@ type GroupQuery struct {
 	ReportQuery        // of that trial balance
 	Group       string // the line's name
 	After       string // the Next of the previous page; "": the first page
-	Limit       int    // accounts that are examined: at most MaxGroupPage, which 0 means
+	Limit       int    // how many accounts to examine, at most MaxGroupPage; 0 means MaxGroupPage
 	Overdrawn   bool   // list only the accounts whose closing balance is a debit
 }
 
@@ -44,6 +44,7 @@ const groupPrefix = "G"
 
 // GroupAccounts returns a page of the accounts in a group, in all currencies, with the columns of a trial
 // balance. The lines of all pages add up to the group's line.
+//
 // Errors: ErrClosed; *Error: usage, refused for an invalid cursor, unavailable.
 func (b Books) GroupAccounts(ctx context.Context, q GroupQuery) (GroupPage, error) {
 	if err := shard.Grouping(q.Groups).Check(); err != nil {

@@ -16,13 +16,14 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// Bounds of a History call's lines.
+// The default and the maximum of HistoryOptions.Limit.
 const (
 	DefaultHistoryLines = 50
 	MaxHistoryLines     = 10_000
 )
 
-// History is a page of an account's statement, newest first, and the account as it is.
+// History is a page of an account's statement, newest line first, with the account's current
+// balances.
 type History struct {
 	Account string `json:"account"`
 	Shard   int    `json:"shard"`
@@ -36,7 +37,7 @@ type History struct {
 	PendingIn  string        `json:"pending_in"`
 	PendingOut string        `json:"pending_out"`
 	Lines      []HistoryLine `json:"lines"`
-	Next       string        `json:"next,omitempty"` // cursor of the next page; absent: the opening was reached
+	Next       string        `json:"next,omitempty"` // the cursor of the next page; empty on the last page
 	Error      *Error        `json:"error,omitempty"`
 
 	// With a period: the opening balance plus the amounts of all posted and opening lines is the
@@ -56,13 +57,13 @@ func historyFrom(p *serverapi.Period) History {
 	}
 }
 
-// HistoryOptions choose a page of a statement, and who answers. The zero value asks the leader for the newest lines,
-// linearizably: the answer contains all that anybody had been told before the call.
+// HistoryOptions select a page of a statement, and the server that answers. The zero value asks the
+// leader for the newest lines, in a linearizable read.
 type HistoryOptions struct {
-	Limit  int    // lines, at most MaxHistoryLines; 0: DefaultHistoryLines
-	Cursor string // Next of an earlier page; empty: the newest lines
-	Stale  bool   // ask any replica for what it has applied; the answer says how far that is behind
-	Server int    // ask this server alone, for what it has applied; 0: any
+	Limit  int    // lines per page, at most MaxHistoryLines; 0 means DefaultHistoryLines
+	Cursor string // the Next of the previous page; empty for the newest lines
+	Stale  bool   // read from any replica; History.Behind says how far it lags
+	Server int    // if not 0, read what this server has applied, which may be stale
 	// From and To select a period: lines at or after From, and before To. Zero means no bound. Posted
 	// lines are selected and sorted by their commit times. Finding old lines can take long, so a page
 	// can be short or empty and still have a Next.
@@ -85,19 +86,23 @@ type HistoryOptions struct {
 	period query.Interval // empty for the whole statement
 }
 
-// History reads a page of an account's statement: every change of its sums, newest first, with the running balance
-// (in minor units) after each. The pages that Next leads to make, with the first, the statement of the moment at which the
-// first was asked, whatever happens meanwhile. A transfer that was refused changed nothing and is no line.
+// History returns a page of an account's statement, newest line first. Each line is a change of the
+// account's balance or of its held or pending amounts, with the running balance in minor units. A
+// refused transfer changed nothing, so it has no line.
 //
-// Next remembers From, To, Cluster, Currency and Posted. They apply to the next page unless that call sets
-// them itself.
+// Pass Next as o.Cursor to get the following page. All pages together are the statement as it was
+// when the first page was read, whatever happens meanwhile. Next remembers From, To, Cluster,
+// Currency and Posted. They apply to the next page unless that call sets them itself.
 //
-// A strong statement contains every transfer that anybody had been told to be committed before the call. Of transfers
-// that run meanwhile, one between shards may still be told as reserved while a later one is posted.
+// A strong read includes every transfer that was reported as committed before the call. Among the
+// transfers that run during the call, a cross-shard one may still appear as reserved while a later
+// one is already posted.
 //
-// Servers give the lines in small pages; if one of them fails, Error says why, and Next goes on from there.
-// Errors: ErrClosed; *Error: usage for options that make no sense, refused for an account that no shard has or a
-// cursor that is not of this account, unavailable.
+// The client assembles a page from several requests. If one after the first fails, History.Error
+// says why, and Next continues from there.
+//
+// Errors: ErrClosed, ErrNoAccount, ErrUnavailable; ErrRefused for a cursor that does not belong to
+// this account; a usage error for invalid options.
 func (c *Client) History(ctx context.Context, a Account, o HistoryOptions) (History, error) {
 	return follow(c, func(c *Client) (History, error) { return c.history(ctx, a, o) })
 }
@@ -206,7 +211,7 @@ func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Acco
 	return out, nil
 }
 
-// scanBound is how long History looks for lines of a time long ago.
+// scanBound is how long a call keeps scanning to fill a page before it returns a short one.
 const scanBound = 2 * time.Second
 
 // historyBetween is historyOfPeriod for servers of 0.2.0, whose lines have no commit times and are
@@ -227,14 +232,14 @@ func (c *Client) historyBetween(ctx context.Context, cluster *shard.Cluster, a A
 		for i, l := range all {
 			at := time.Unix(0, l.TimeNs)
 			switch {
-			case at.Before(o.From): // and so are all that follow
+			case at.Before(o.From): // all following lines are older still
 				out.Next = ""
 				return out, nil
 			case !o.To.IsZero() && !at.Before(o.To):
 			case len(lines) < o.Limit:
 				lines = append(lines, l)
 				out.Lines = lines
-			default: // the next page begins with line i, which only its server knows how to say
+			default: // the next page begins at line i, and only the server can make that cursor
 				page.Limit = i
 				if !out.Strong {
 					page.Server = out.Server
@@ -259,7 +264,8 @@ func (c *Client) historyBetween(ctx context.Context, cluster *shard.Cluster, a A
 	}
 }
 
-// historyCluster checks what is asked for and returns the account's cluster.
+// historyCluster validates the options and returns the cluster to read from. For a company account,
+// it also fills in the default currency.
 func (c *Client) historyCluster(a Account, o *HistoryOptions) (*shard.Cluster, error) {
 	s, ok := c.routes.Shard(shard.Account(a))
 	if shard.Account(a).OfBank() {

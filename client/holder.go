@@ -15,41 +15,47 @@ import (
 )
 
 const (
-	// askEvery is how often servers are asked for the bank's keys and for the tokens that were revoked. What they said counts for
-	// keysAge: then no token opens anything until one of them answers again.
+	// keysRefreshEvery is how often Verify asks the servers for the bank's keys and revoked tokens.
+	// An answer is valid for keysMaxAge. After that, Verify accepts no token until a server answers
+	// again.
 	askEvery = 5 * time.Second
 	keysAge  = 10 * time.Second
-	// maxKnown bounds the tokens whose signature is not checked a second time.
+	// maxVerifiedTokens bounds the cache of tokens whose signatures have been checked.
 	maxKnown = 4096
 )
 
-// errNoKeys says that nobody could be asked by what tokens are known.
+// errNoKeys is the error of Verify while it has no recent keys and revocations.
 var errNoKeys = &Error{Code: CodeUnavailable, Message: "cannot verify tokens: no server has sent its keys and revoked tokens for 10 s", Phase: "token", Retryable: true}
 
-// Holder is who shows a token, and what they may do.
+// Holder is the identity and the rights that a valid token proves.
 type Holder struct {
-	Name   string    `json:"name"`
-	Rights []string  `json:"rights"`          // read, transfer, accounts, operate: every one that the token has
-	Owner  string    `json:"owner,omitempty"` // the rights are for this owner's accounts alone. The caller of Verify holds the token to that
-	Until  time.Time `json:"until"`           // the token's end
+	Name   string   `json:"name"`
+	Rights []string `json:"rights"` // all of its rights, including implied ones, such as "read" and "transfer"
+	// Owner, if set, limits the rights to this owner's accounts. The caller of Verify must enforce
+	// that, for example with a Gateway.
+	Owner string    `json:"owner,omitempty"`
+	Until time.Time `json:"until"` // the token's expiry
 }
 
-// verifier checks the tokens of others.
+// verifier is the state of Client.Verify.
 type verifier struct {
 	mu sync.Mutex
 	// guarded by mu
-	keys    *keys.Verifier           // nil: no server has told them yet; never changed in place
-	known   map[[32]byte]*keys.Token // by the token's SHA-256: those that were good under these keys
+	keys    *keys.Verifier           // nil until a server has answered; replaced, never modified
+	known   map[[32]byte]*keys.Token // tokens that are valid under keys, by their SHA-256
 	revoked transport.Revocations
 	told    time.Time     // when a server last answered
-	asked   time.Time     // when servers were asked last
-	asking  chan struct{} // closed with the first answer; nil: nobody is asked
+	asked   time.Time     // when the last refresh began; earlier after a failure, to retry sooner
+	asking  chan struct{} // closed at the first answer or when all have failed; nil unless a refresh is running
 	closed  bool
 }
 
-// Verify checks a token that somebody shows to this program, which serves others in front of the bank.
-// Errors: *Error, ErrUnauthorised with the reason and the next step, ErrUnavailable if no server has told the bank's keys yet, or for
-// 10 s which tokens were revoked.
+// Verify checks a token that a caller has presented to this program, and returns its holder. It is
+// for programs that serve requests in front of the bank, as the HTTP API does. It checks the token
+// locally, with keys and revocations that it refreshes from the servers every 5 s.
+//
+// Errors: ErrUnauthorised, whose message gives the reason and the next step; ErrUnavailable if no
+// server has sent the keys and revocations in the last 10 s.
 func (c *Client) Verify(token string) (Holder, error) {
 	v, now, sum := &c.verifier, time.Now(), sha256.Sum256([]byte(token))
 	v.mu.Lock()
@@ -70,7 +76,7 @@ func (c *Client) Verify(token string) (Holder, error) {
 	}
 	var err error
 	if t == nil || !now.Before(t.Until) {
-		t, err = bank.Check(token, now) // it takes long: whoever has a good token does not wait for those who try bad ones
+		t, err = bank.Check(token, now) // slow, so outside the lock: invalid tokens must not delay valid ones
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -81,12 +87,12 @@ func (c *Client) Verify(token string) (Holder, error) {
 		return Holder{}, &Error{Code: CodeUnauthorised, Message: err.Error(), Phase: "token"}
 	}
 	if len(known) < maxKnown {
-		known[sum] = t // if the keys have changed meanwhile, nobody looks there any more
+		known[sum] = t // harmless if the keys have changed meanwhile: v.known is then another map
 	}
 	return Holder{Name: t.Name, Rights: t.Rights.Names(), Owner: t.Owner, Until: t.Until}, nil
 }
 
-// askForKeys asks every server for the bank's keys and for the tokens that were revoked.
+// askForKeys asks every server for the bank's keys and revoked tokens.
 func (c *Client) askForKeys() {
 	ctx, cancel := context.WithTimeout(c.view.Context(), conn.DialTimeout)
 	defer cancel()
@@ -105,12 +111,13 @@ func (c *Client) askForKeys() {
 	v.mu.Lock()
 	v.asking = nil
 	if time.Since(v.told) >= askEvery {
-		v.asked = time.Now().Add(conn.DialTimeout - askEvery) // nobody answered
+		v.asked = time.Now().Add(conn.DialTimeout - askEvery) // no server answered: retry sooner than usual
 	}
 	v.mu.Unlock()
 }
 
-// take notes what a server has told. A server may be behind the others, so a token that one of them calls revoked stays so.
+// update stores the keys and revocations from a server's greeting. That server may lag behind the
+// others, so revocations are only added.
 func (v *verifier) take(hello *wire.HelloReply) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -29,7 +29,7 @@ func (h *Hold) expiry() error {
 	if h.For > 0 && !h.ID.IsZero() {
 		note := h.Note
 		note.HoldSeconds = int64(h.For / time.Second)
-		if note.Check() == nil { // a full note has no room for it
+		if note.Check() == nil { // a note that is already at its size limit goes without
 			h.Note = note
 		}
 	}
@@ -43,9 +43,9 @@ func checkExpiry(end time.Time) error {
 	return nil
 }
 
-// placeAgain handles an id conflict of t, a hold whose expiry may be all that differs from an earlier
-// request. If both asked for the same duration, t is a retry: it is sent again with the first expiry,
-// and gets the first answer. Otherwise the conflict stands, with an explanation.
+// placeAgain handles an id conflict of t, a hold whose expiry may be all that differs from an
+// earlier request. If both asked for the same duration, t is a retry: it is sent again with the
+// first expiry, and gets the first answer. Otherwise the conflict remains, with an explanation.
 func (c *Client) placeAgain(ctx context.Context, t *Transfer, lasts time.Duration, res *Result) error {
 	var home shard.ID
 	first, err := follow(c, func(c *Client) (ShardTransfer, error) {
@@ -94,8 +94,9 @@ func timeAhead(cluster shard.ID, timeNs, end int64) string {
 		"Check the clocks with raftbank status", timeText(bank), cluster, bank.Sub(now).Round(time.Second), timeText(time.Unix(end, 0)))
 }
 
-// explainNoHold words the refusal of a new hold, whose expiry is given, or of a capture, whose expiry
-// is 0. If the cluster does not answer, the general wording remains.
+// explainNoHold describes why a request was refused with ReasonNoHold. end is the expiry of a new
+// hold, or 0 for a capture or an extension. It returns "" if it has nothing to add to the general
+// message.
 func (c *Client) explainNoHold(ctx context.Context, id ID, payer Account, end int64) (why string) {
 	if end != 0 {
 		why = fmt.Sprintf("the hold's expiry time, %s, had already passed when the request arrived", timeText(time.Unix(end, 0)))
@@ -129,6 +130,7 @@ type Extension struct {
 
 // ExtendHold makes an active hold expire later, and returns the hold. Repeating the call changes
 // nothing. A hold cannot be shortened, and one that has expired cannot be revived.
+//
 // Errors: ErrClosed, ErrHoldAmbiguous, ErrUnavailable; ErrNoHold if there is no such hold or it has
 // ended; ErrUnknownOutcome: call again; ErrRefused if the payer's account does not allow debits or
 // an upgrade is unfinished; *Error, usage, if the hold already expires later.

@@ -14,13 +14,14 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// Hold asks to set a customer's money aside for somebody else, until an end.
+// Hold is a request to set aside money in a customer's account, From, for a payee, To. The payee
+// can capture it until the hold expires or is released.
 type Hold struct {
-	ID       ID // zero: NewID draws one
+	ID       ID // the idempotency key; if zero, the client generates one
 	From, To Account
 	Amount   Amount
-	Currency Currency  // "": that of the accounts
-	End      time.Time // in seconds: then what is left is free again
+	Currency Currency  // empty means the accounts' currency
+	End      time.Time // the expiry, in whole seconds; what is left is then released
 	Note     Note
 	// For gives the expiry as a duration from now, if End is zero. A later request with the same id
 	// and the same For is then a retry, although its expiry differs. If End is set as well, it is the
@@ -33,11 +34,14 @@ type Hold struct {
 	Force bool
 }
 
-// PlaceHold sets money aside: the balance stays, what is available falls. The same again changes nothing,
-// and succeeds even if the hold has ended since: FindHold shows whether it still holds money.
-// It returns ErrIDConflict if another hold has the id, even if only the expiry or duration differs:
-// use ExtendHold to change that. It can miss a hold on another cluster that is
-// placed at the same moment, or while that cluster is unreachable: see ErrHoldAmbiguous.
+// PlaceHold sets money aside. The payer's balance stays the same, and its available amount
+// decreases. Repeating the call changes nothing, and succeeds even if the hold has ended since.
+// FindHold shows whether it is still active.
+//
+// PlaceHold returns ErrIDConflict if another hold has the id, even if only the expiry or duration
+// differs: use ExtendHold to change that. This check can miss a hold on another cluster, if that
+// hold is placed at the same moment or its cluster is unreachable; see ErrHoldAmbiguous.
+//
 // Errors: as those of Transfer.
 func (c *Client) PlaceHold(ctx context.Context, h Hold) (res Result, err error) {
 	err = c.placeHold(ctx, &h, &res)
@@ -111,8 +115,8 @@ func checkPayee(ctx context.Context, c *Client, t *Transfer) error {
 	return nil
 }
 
-// heldAt is what a capture names of its hold. It never changes. The id and the payer together
-// identify the hold; the id alone does not.
+// holdRef has what a capture or an adjustment needs to refer to a hold. It never changes. The id
+// and the payer together identify the hold; the id alone does not.
 type heldAt struct {
 	id       ID
 	from, to Account
@@ -120,13 +124,13 @@ type heldAt struct {
 	row      uint64
 }
 
-// Capture asks to pay out of a hold.
+// Capture is a request to pay from a hold.
 type Capture struct {
-	ID     ID // of this payment; zero: NewID draws one
+	ID     ID // the capture's own id; if zero, the client generates one
 	Hold   ID
-	To     Account // zero: the account for which the money is held
+	To     Account // the payee; zero means the hold's payee
 	Amount Amount
-	And    []Part // further movements, for example a fee: all happen, or none
+	And    []Part // further parts, such as a fee; all take effect, or none does
 	Note   Note
 	// From is the hold's payer. It is required only if the hold's id is ambiguous, but a capture
 	// that sets it is faster and does not wait for unrelated clusters.
@@ -141,8 +145,9 @@ type Capture struct {
 	ReleaseRest bool
 }
 
-// CaptureHold pays out of a hold, all of it or a part, as often as there is something left.
-// The hold ends when nothing is left.
+// CaptureHold pays some or all of a hold. A hold can be captured several times, and ends when
+// nothing is left.
+//
 // Errors: as those of Transfer; ErrNoHold, ErrHoldExceeded, ErrHoldAmbiguous.
 func (c *Client) CaptureHold(ctx context.Context, q Capture) (res Result, err error) {
 	if q.Force || q.ReleaseRest {
@@ -172,7 +177,9 @@ func (c *Client) CaptureHold(ctx context.Context, q Capture) (res Result, err er
 	return res, err
 }
 
-// ReleaseHold ends a hold: what is left of it is free again. It waits for captures that are under way. Once more changes nothing.
+// ReleaseHold ends a hold, which makes the rest of it available to the payer again. It waits for
+// captures that are in progress. Repeating the call changes nothing.
+//
 // Errors: as those of Transfer; ErrNoHold, ErrHoldAmbiguous.
 func (c *Client) ReleaseHold(ctx context.Context, id ID) (HoldInfo, error) {
 	return c.ReleaseHoldFrom(ctx, id, 0)
@@ -180,6 +187,7 @@ func (c *Client) ReleaseHold(ctx context.Context, id ID) (HoldInfo, error) {
 
 // ReleaseHoldFrom is ReleaseHold for the hold of one payer. If from is zero, the id alone must
 // identify the hold.
+//
 // Errors: as those of ReleaseHold.
 func (c *Client) ReleaseHoldFrom(ctx context.Context, id ID, from Account) (HoldInfo, error) {
 	info, err := c.SelectHold(ctx, HoldQuery{ID: id, From: from})
@@ -188,7 +196,8 @@ func (c *Client) ReleaseHoldFrom(ctx context.Context, id ID, from Account) (Hold
 	}
 	from = info.Payer()
 	r := ledger.Transfer{ID: ledger.TransferID(id), Debit: shard.Account(from), Kind: ledger.KindRelease}.Record()
-	// It is asked for until somebody answers: to end a hold twice changes nothing.
+	// A release is idempotent, so it can be sent as a plain request that is retried until it is
+	// answered.
 	if _, err := follow(c, func(c *Client) (*session.Result, error) {
 		home, _ := c.routes.Shard(shard.Account(from))
 		return c.view.Ask(ctx, session.Call{Shard: home, Build: func(h wire.Header) wire.Message {
@@ -204,9 +213,10 @@ func (c *Client) ReleaseHoldFrom(ctx context.Context, id ID, from Account) (Hold
 	return info, err
 }
 
-// Holds lists the holds of an account that have not ended, the newest first. before is the next of an earlier page; 0: the first one. next is 0 behind
-// the last page.
-// Errors: ErrClosed, ErrNoAccount; *Error, unavailable.
+// Holds returns a page of the active holds of which an account is the payer, newest first. Pass 0
+// as before for the first page, and then the returned next, which is 0 on the last page.
+//
+// Errors: ErrClosed, ErrNoAccount, ErrUnavailable.
 func (c *Client) Holds(ctx context.Context, a Account, before uint64) (holds []HoldInfo, next uint64, err error) {
 	if _, ok := c.routes.Shard(shard.Account(a)); !ok {
 		return nil, 0, c.noAccount(a)

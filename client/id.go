@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// ids draws ULIDs that ascend even within a millisecond: there each is the last one plus one.
+// ids generates ascending ULIDs. Within one millisecond, each is the previous one plus one.
 var ids = struct {
 	sync.Mutex
 	// guarded by the mutex
@@ -17,14 +17,15 @@ var ids = struct {
 	random *ulid.MonotonicEntropy
 }{random: ulid.Monotonic(rand.Reader, 1)}
 
-// NewID draws a ULID. Any goroutine may call it.
+// NewID generates a unique id, a ULID. The ids of one process ascend. It is safe for concurrent
+// use.
 func NewID() ID {
 	ids.Lock()
 	defer ids.Unlock()
 	return nextID(ulid.Now())
 }
 
-// drawIDs gives every record without an id one.
+// drawIDs generates an id for every record that has none.
 func drawIDs(rs []ledger.Record) {
 	ids.Lock()
 	defer ids.Unlock()
@@ -36,10 +37,12 @@ func drawIDs(rs []ledger.Record) {
 	}
 }
 
-// nextID draws an id. A clock that was set back counts as standing still. The caller holds the mutex.
+// nextID generates an id. If the clock was set back, it keeps the previous id's time. The caller
+// holds the mutex.
 func nextID(now uint64) ID {
 	now = max(now, ids.last.Time())
-	// Neither can fail: the year is before 10,889, and 80 random bits do not run over within a millisecond.
+	// Neither call can fail: the year is before 10,889, and the 80 random bits do not overflow
+	// within a millisecond.
 	_ = ids.last.SetTime(now)
 	_ = ids.random.MonotonicRead(now, ids.last[6:])
 	return ID(ids.last)

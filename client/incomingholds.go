@@ -27,6 +27,7 @@ type IncomingQuery struct {
 // IncomingHolds lists the active holds of which an account is the payee, newest first. next is ""
 // on the last page. A hold that stays active while the pages are read appears exactly once. Holds
 // are stored with their payers, so every cluster must answer; a list is never silently incomplete.
+//
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error, usage, for an invalid After; ErrRefused
 // if a cluster's leader runs version 0.2.0.
 func (c *Client) IncomingHolds(ctx context.Context, q IncomingQuery) (holds []HoldInfo, next string, err error) {

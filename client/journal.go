@@ -50,6 +50,7 @@ type journalCursor struct {
 const journalPrefix = "J"
 
 // Journal returns a page of the journal.
+//
 // Errors: ErrClosed; *Error: usage, refused for an invalid cursor, unavailable.
 func (b Books) Journal(ctx context.Context, q JournalQuery) (JournalPage, error) {
 	if q.Limit = cmp.Or(q.Limit, MaxJournalPage); q.Limit < 0 || q.Limit > MaxJournalPage {

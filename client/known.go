@@ -5,17 +5,18 @@ import (
 	"sync"
 )
 
-// known caches what never changes: the number, name and currency of an account, and where a hold
-// is.
+// accountCache caches what never changes: the number, name and currency of an account, and the
+// holdRef of a hold.
 type known struct {
 	nameCache
 
 	holdsMu sync.Mutex
-	// holds are by the hash of their ids: a new one takes the place of an old one. nil: there was none. Guarded by holdsMu
+	// holds is a direct-mapped cache, indexed by slotOf: a new hold replaces the one in its slot.
+	// It is allocated at first use, and guarded by holdsMu.
 	holds []heldAt
 }
 
-// knownHolds is how many holds a client remembers at most. Of others it asks the bank where they are.
+// knownHolds is the number of slots for holds. A hold that is not cached is looked up in the bank.
 const knownHolds = 1 << 16
 
 func (k *known) noteHold(at heldAt) {
@@ -27,7 +28,8 @@ func (k *known) noteHold(at heldAt) {
 	k.holdsMu.Unlock()
 }
 
-// placeOf spreads ids that follow each other, at any distance.
+// slotOf returns the slot of an id. The multiplicative hash spreads ids that ascend by any fixed
+// step.
 func (k *known) placeOf(id ID) *heldAt {
 	return &k.holds[binary.BigEndian.Uint64(id[8:])*0x9e3779b97f4a7c15>>48]
 }

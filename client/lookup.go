@@ -13,22 +13,27 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// lookUpIDs is how many ids a question has at most: a server looks them up between two transfers, perhaps on its disk.
+// lookUpIDs bounds the ids in one request. A server looks them up between transfers, and may have
+// to read its disk for them.
 const lookUpIDs = 1000
 
-// Known is what the bank knows under the id of a transfer.
+// Known is what the bank has recorded under the id of a transfer. Client.LookUp returns it.
 type Known struct {
-	// Result is the transfer's outcome, with the time of it in Already. Outcome is zero if it has none: it was never
-	// sent, or is not finished. To send it is right then.
+	// Result has the transfer's outcome, and Result.Already the time when it was decided. The
+	// outcome is empty if the transfer was never sent or is not decided yet. It is then safe to
+	// send, unless Other is set.
 	Result Result
-	// Other is the transfer that has the id, with its outcome, if it is another one. Its accounts are zero if only
-	// that is known. Do not send yours: on other clusters than the other's it could be applied.
+	// Other is set if a different transfer has the id, and has that transfer and its outcome. Its
+	// accounts are zero if the bank does not have its content. Do not send your transfer then: if
+	// the two involve different clusters, both could be applied.
 	Other *Result
 }
 
-// LookUp tells what the bank knows under the ids of transfers, in their order, and changes nothing. It asks the leaders of all
-// clusters, since another transfer under an id may be anywhere. What anybody had been told before the call is in the answer.
-// Errors: ErrClosed; *Error, unavailable if one cluster does not answer.
+// LookUp returns what the bank has recorded under the id of each transfer, in the same order. It
+// changes nothing. It asks the leaders of all clusters, because a different transfer with the same
+// id could be on any of them. The result includes every outcome that was reported before the call.
+//
+// Errors: ErrClosed; ErrUnavailable if any cluster does not answer.
 func (c *Client) LookUp(ctx context.Context, ts []Transfer) ([]Known, error) {
 	return follow(c, func(c *Client) ([]Known, error) { return c.lookUp(ctx, ts) })
 }
@@ -78,7 +83,8 @@ func (c *Client) askAll(ctx context.Context, ids int, request func(wire.Header) 
 	return answers, nil
 }
 
-// known judges the answers about one transfer.
+// interpretStates derives the Known of the operation own from the clusters' answers, which are
+// indexed by cluster and then by item.
 func (c *Client) known(own ledger.Operation, answers [][]wire.Result, item int) Known {
 	asked := Amount(ledger.TransferOf(&own[0]).Amount)
 	for i := range answers {
@@ -108,7 +114,7 @@ func (c *Client) known(own ledger.Operation, answers [][]wire.Result, item int) 
 	return known
 }
 
-// isOf reports whether a shard's content is this transfer.
+// contentMatches reports whether the content that a shard has stored is that of op.
 func isOf(content *wire.Content, op ledger.Operation) bool {
 	if len(content.Records) > 0 {
 		return op.Same(content.Records) || op.Same(ledger.Operation(content.Records).Request())
@@ -127,8 +133,8 @@ func (c *Client) takesPart(op ledger.Operation, s shard.ID) bool {
 	return route.Has(s)
 }
 
-// factIn returns what a participant's answer says about an operation. If the participant has used
-// the id for something else, the fact is taken.
+// factIn returns what a participant's answer says about an operation. It returns the argument taken
+// if the participant has used the id for something else.
 func factIn(a *wire.Result, op ledger.Operation, taken ledger.Fact) ledger.Fact {
 	switch {
 	case keepsOnlyID(a), a.Content != nil && !isOf(a.Content, op):
@@ -172,8 +178,10 @@ func (c *Client) outcomeIn(op ledger.Operation, answers [][]wire.Result, item in
 	return res
 }
 
-// recognise corrects an id conflict of a transfer with itself. Text beside a transfer decides nothing, but a flag of the record says that some follows. So
-// the same transfer has two contents: one with text and one without.
+// recogniseRetry checks whether an id conflict is really a retry of the same transfer, and if so
+// replaces res with the first outcome. A note does not affect a transfer's identity, but a flag in
+// the record says whether one follows. The same transfer therefore has two contents, one with a
+// note and one without, and the bank reports them as a conflict.
 func (c *Client) recognise(ctx context.Context, op ledger.Operation, res *Result) {
 	c.withStates(ctx, []ledger.TransferID{op.ID()}, func(c *Client, answers [][]wire.Result, err error) {
 		c.correct(op, answers, 0, err, res)
@@ -191,7 +199,8 @@ func (c *Client) withStates(ctx context.Context, ids []ledger.TransferID, use fu
 	})
 }
 
-// recognise is Client.recognise for the transfers of a batch whose ids the caller has chosen.
+// recogniseRetry is Client.recogniseRetry for the transfers of a batch whose ids the caller has
+// chosen.
 func (b *batch) recognise(ctx context.Context, chosen func(at int) bool) {
 	type conflict struct {
 		at  int
@@ -216,7 +225,8 @@ func (b *batch) recognise(ctx context.Context, chosen func(at int) bool) {
 	}
 }
 
-// correct does what recognise says with the clusters' answers about one id.
+// correctConflict does the work of recogniseRetry, given the result of askStates. If the conflict
+// is real, it records in res which transfer has the id.
 func (c *Client) correct(op ledger.Operation, answers [][]wire.Result, item int, err error, res *Result) {
 	if err != nil {
 		res.refusalUnconfirmed("the id is already in use, possibly by this same transfer: " + err.Error())
@@ -258,7 +268,7 @@ func (c *Client) displaced(op ledger.Operation, answers [][]wire.Result, item in
 	return txn.Verdict(len(facts), facts) == txn.DecidedAborted
 }
 
-// bare is an operation as it would be without text.
+// withoutText returns a copy of an operation as it would be encoded without a note.
 func bare(op ledger.Operation) ledger.Operation {
 	return ledger.Link(slices.Clone(op.WithoutText())...)
 }

@@ -60,7 +60,8 @@ func (c *Client) transferMixed(ctx context.Context, ts []Transfer) ([]Result, er
 	return results, nil
 }
 
-// transferChunk carries out the transfers of the results at some places, and completes those results.
+// transferChunk sends the transfers of the results at the given indexes, and completes those
+// results.
 func (c *Client) transferChunk(ctx context.Context, results []Result, places []int) {
 	var alone sync.WaitGroup
 	defer alone.Wait()
@@ -104,7 +105,7 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 	b.completeRefusals(ctx)
 	for i, res := range sent {
 		if drawn[i] {
-			res.Already = time.Time{} // an earlier copy of this very call, if any, decided it
+			res.Already = time.Time{} // the id is new, so only this call can have decided the transfer
 		}
 	}
 	c.checkTexts(ctx, sent...)

@@ -7,13 +7,13 @@ import (
 	"sync"
 )
 
-// maxKnownAccounts bounds what a client remembers of accounts.
+// maxKnownAccounts is the default capacity of a nameCache.
 const maxKnownAccounts = 1 << 20
 
 // evictedShare is the part of a full cache that is evicted at once: one in this many accounts.
 const evictedShare = 64
 
-// named is what never changes of an account that was opened by name.
+// accountIdentity has the properties of an account that never change.
 type named struct{ Name, Currency string }
 
 // nameCache has the numbers, names and currencies of accounts. Missing names are not cached: they
@@ -52,7 +52,7 @@ func (c *nameCache) at(position uint64) nameEntry {
 	return nameEntry{Account(le.Uint64(b)), b[nameEntryHeadBytes:nameEnd], b[nameEnd:end]}
 }
 
-// note caches accounts, evicting others if there is no room.
+// note caches accounts, and evicts the oldest ones if the cache is full.
 func (c *nameCache) note(infos []AccountInfo) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

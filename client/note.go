@@ -10,26 +10,28 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// Bounds of a Note.
+// Limits of a Note. MaxNote is the size of its JSON encoding, in bytes.
 const (
 	MaxReference = 140 // characters
 	MaxNote      = ledger.MaxText
 )
 
-// MaxParts is how many movements one transfer has at most.
+// MaxParts is the maximum number of parts in one transfer.
 const MaxParts = ledger.MaxParts
 
 func (n *Note) empty() bool {
 	return n.ID == "" && n.Reference == "" && n.Date == "" && len(n.Metadata) == 0 && n.HoldSeconds == 0
 }
 
-// Check says what is wrong with a note before anything is sent: it is too long, or has no date. Error: *Error, usage.
+// Check validates a note without sending anything. It returns a usage error if the note or its
+// reference is too long, or if its date is invalid.
 func (n *Note) Check() error {
 	_, err := n.text()
 	return err
 }
 
-// text returns the note as it travels. Error: it is too long, or no text.
+// text returns the note as it is sent and stored: as JSON, or "" if it is empty. Errors: as those
+// of Check.
 func (n *Note) text() (string, error) {
 	if n.empty() {
 		return "", nil
@@ -59,7 +61,8 @@ func badNote(format string, args ...any) error {
 	return &Error{Code: CodeUsage, Phase: "route", Message: fmt.Sprintf(format, args...)}
 }
 
-// ParseNote reads the text that travelled with a transfer, as HistoryLine.Text and Entry.Text have it. Other text is a reference.
+// ParseNote decodes the stored text of a transfer or a hold, such as HistoryLine.Text or
+// Entry.Text. Text that is not an encoded Note is returned as its Reference.
 func ParseNote(text string) (n Note) {
 	if text != "" && json.Unmarshal([]byte(text), &n) != nil {
 		n = Note{Reference: text}

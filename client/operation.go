@@ -57,6 +57,7 @@ func (c *Client) operation(ctx context.Context, op ledger.Operation, t *Transfer
 
 // CurrencyOf returns the currency of the first customer account among its arguments, or that of the
 // founding accounts if there is none.
+//
 // Errors: ErrClosed; *Error, unavailable.
 func (c *Client) CurrencyOf(ctx context.Context, accounts ...Account) (Currency, error) {
 	return c.currencyOf(ctx, "", accounts...)
@@ -84,7 +85,8 @@ func (c *Client) currencyOf(ctx context.Context, given Currency, accounts ...Acc
 	return Currency(c.topology.Currency.String()), nil
 }
 
-// plain reports whether a transfer is one record and needs no lookup.
+// plain reports whether a transfer is encoded as a single record, and needs no lookup before it is
+// sent.
 func (t *Transfer) plain() bool {
 	return len(t.And) == 0 && !t.All && !t.upTo && !t.hasTerms() && t.Note.empty() &&
 		(t.Currency != "" || shard.Account(t.From).Series() == 0 && shard.Account(t.To).Series() == 0 && (!t.From.OfBank() || !t.To.OfBank()))

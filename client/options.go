@@ -14,16 +14,19 @@ import (
 	"raftbank/internal/network/keys"
 )
 
-// Options configure a Client. The zero value of a field takes its default.
+// Options configure a Client. A field that is zero takes its default.
 type Options struct {
-	Deadline time.Duration // of a transfer, default 3 s; then it is poisoned, within 1 s more
+	// Deadline is how long the client waits for the outcome of a transfer or another request. The
+	// default is 3 s. After that, it spends up to 1 s more trying to abort a cross-shard transfer
+	// that is still undecided.
+	Deadline time.Duration
 	// MaxInFlight limits the transfers and other operations in flight; the default is 65536. Further
 	// ones wait for their turn, and their Deadline starts then. They end as unavailable if their
 	// context ends first, or if the bank answers nothing for a whole Deadline.
 	MaxInFlight int
-	Trace       bool         // fill Result.Steps
-	Token       string       // who the caller is: of raftbank token create. Only an open bank needs none
-	Logger      *slog.Logger // default: discard
+	Trace       bool         // record Result.Steps
+	Token       string       // from "raftbank token create"; required unless the bank is open
+	Logger      *slog.Logger // by default, logs are discarded
 	// SkipIDCheck sends a payment with the caller's own id without first asking the other clusters
 	// whether they have a payment under it. That saves work in a bank with very many clusters, but an
 	// id that is reused for other accounts can then pay twice.

@@ -3,23 +3,23 @@ package client
 // Outcome is how a transfer ended.
 type Outcome string
 
-// Outcomes.
+// Values of Outcome.
 const (
 	Committed   Outcome = "committed"
 	Aborted     Outcome = "aborted"     // this request never commits; only Cancel blocks the whole id
-	Unavailable Outcome = "unavailable" // surely not applied by this call; of an id that was sent before, Resolve knows
-	Unknown     Outcome = "unknown"     // ask again with the id
+	Unavailable Outcome = "unavailable" // this call was not applied; an earlier one with the same id may have been
+	Unknown     Outcome = "unknown"     // it may or may not commit; retry with the same id, or call Resolve
 
-	// Outcomes of a TransferRecord and an Explain alone.
-	Undecided Outcome = "in-doubt"  // some participant has not voted, as far as was asked
-	NotFound  Outcome = "not-found" // nobody that was asked knows the id
+	// These outcomes occur only in lookups, such as GetTransfer.
+	Undecided Outcome = "in-doubt"  // the answers so far lack the vote of some participant
+	NotFound  Outcome = "not-found" // no cluster that was asked has a record of the id
 )
 
-// Kind is how a transfer is carried out.
+// Kind says whether a transfer involves one shard or several.
 type Kind string
 
-// Kinds.
+// Values of Kind.
 const (
-	Intra Kind = "intra" // both accounts on one shard
-	Cross Kind = "cross" // several shards, two-phase commit
+	Intra Kind = "intra" // all accounts are on one shard
+	Cross Kind = "cross" // the accounts are on several shards, so it takes a two-phase commit
 )

@@ -22,6 +22,7 @@ type CustomerBalances struct {
 
 // CustomerBalances adds up the present balances of all customers' accounts. The amounts can be off by
 // the transfers that are under way between clusters; a gross BalanceSheet has them exactly.
+//
 // Errors: ErrClosed; *Error: unavailable, refused if a leader is too old for it.
 func (b Books) CustomerBalances(ctx context.Context) (map[Currency]CustomerBalances, error) {
 	return follow(b.c, func(c *Client) (map[Currency]CustomerBalances, error) {

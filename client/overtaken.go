@@ -10,8 +10,9 @@ import (
 )
 
 // A change of settings has no id. Once another change has followed it, its retry looks like another
-// caller's late request for the same settings. Success could tell that caller that an open account is
-// frozen, so both are refused, and the refusal says whether the history has such a change.
+// caller's late request for the same settings. Reporting success could make that caller believe
+// that an open account is frozen. So both are refused, and the refusal says whether the history has
+// such a change.
 
 // CauseOvertaken is the cause of a refused change of an account, of the books or of a hold's expiry,
 // if an earlier copy of it may have been applied before another change. Read the current state.

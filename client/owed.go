@@ -11,12 +11,15 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// Owed returns what the company owes its customers in each currency, in minor units, at a time of commit
-// or, if that is zero, now. It is the opposite of the company accounts' balances, so it reads neither the
-// customers' accounts nor the whole history. The present amount can be off by the transfers that are under
-// way between clusters; a BalanceSheet has it exactly.
-// The amount is net: overdrawn accounts reduce it. CustomerBalances has both sides.
-// Errors: ErrClosed; *Error, unavailable.
+// Owed returns what the company owes its customers in each currency, in minor units, at the commit
+// time at, or now if at is zero. The amount is net: overdrawn accounts reduce it. CustomerBalances
+// has both sides.
+//
+// Owed negates the sum of the company accounts' balances, so it reads neither the customers'
+// accounts nor the whole history. The present amount can be off by the transfers that are in
+// progress between clusters; a BalanceSheet has it exactly.
+//
+// Errors: ErrClosed, ErrUnavailable.
 func (b Books) Owed(ctx context.Context, at time.Time) (map[Currency]string, error) {
 	current, err := b.current(ctx, 0)
 	if err != nil {

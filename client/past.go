@@ -24,8 +24,8 @@ func unixNs(t time.Time) int64 {
 
 // AccountAt returns an account as it was at a time: the sum of the payments that were committed at
 // or before it, what was held and pending then, and the credit line and state of that time. The
-// result is empty if the account did not exist yet. One of the company accounts has an entry for
-// each currency, with only its balance, added up over all clusters.
+// result is empty if the account did not exist yet. A company account has an entry for each
+// currency, with only its balance, added up over all clusters.
 //
 // The result never changes unless it is marked Provisional, which it is for a time in the future or
 // one at which a payment is still unfinished. CreditLine and State are empty if the server does not
@@ -64,6 +64,7 @@ func (c *Client) accountAt(ctx context.Context, a Account, at time.Time) ([]Acco
 // Available, CreditLine and State are those of that time, even if the settings were changed after
 // the line. If the account did not exist yet, the line's amounts are zero. AccountAt also says
 // whether the result is final.
+//
 // Errors: as those of History.
 func (c *Client) BalanceThen(ctx context.Context, a Account, at time.Time) (HistoryLine, error) {
 	return follow(c, func(c *Client) (HistoryLine, error) { return c.balanceThen(ctx, a, at) })
@@ -115,8 +116,8 @@ func explainOldServer(err error) error {
 		Message: fmt.Sprintf("%s cannot answer for a past time; upgrade all servers and run %q (%s)", shard.ID(e.Shard), conn.FinishUpgrade, e.Message)}
 }
 
-// rewind returns up to 256 accounts as they were at a time, in no particular order. For one of the
-// bank's own accounts it returns the share of each cluster.
+// rewind returns up to 256 accounts as they were at a time, in no particular order. For a company
+// account it returns the share of each cluster.
 func (c *Client) rewind(ctx context.Context, accounts []Account, at time.Time) ([]AccountInfo, error) {
 	infos, errs := conn.Gather(ctx, c.topology.Clusters, func(ctx context.Context, cluster shard.Cluster) ([]AccountInfo, error) {
 		q := query.PastAccountsArgs{At: query.At(unixNs(at))}
@@ -302,7 +303,8 @@ func (c *Client) closingAt(ctx context.Context, at time.Time, after string) (inf
 	return infos, next, nil
 }
 
-// foundingFrom returns the numbers of the founding accounts from one on: one more than fit a page.
+// foundingFrom returns the numbers of the founding accounts from first on. It returns at most
+// closingPage+1, so that the caller can see whether another page follows.
 func (c *Client) foundingFrom(first shard.Account) (numbers []Account) {
 	var ranges []shard.Range
 	for i := range c.topology.Clusters {

@@ -27,7 +27,7 @@ type PastAudit struct {
 	Error     *Error      `json:"error,omitempty"` // says which currency is wrong if OK is false
 }
 
-// PastTotal is what the accounts in one currency held together, in minor units.
+// PastTotal is the sum of the balances in one currency, in minor units.
 type PastTotal struct {
 	Currency  string `json:"currency,omitempty"`
 	Accounts  int64  `json:"accounts"` // of customers

@@ -9,20 +9,21 @@ import (
 
 // This file has the released shapes of a stored payment (serverapi.Payment), each with its one converter.
 
-// TransferRecord is all that the bank knows about one id.
+// TransferRecord is everything that the bank has recorded under one id. Client.GetTransfer returns
+// it.
 type TransferRecord struct {
 	ID       string          `json:"id"`
 	From     string          `json:"from,omitempty"`
 	To       string          `json:"to,omitempty"`
 	Amount   string          `json:"amount,omitempty"`    // "all" if a transfer of everything available was refused
-	Parts    []Part          `json:"parts,omitempty"`     // all that it moves; From, To and Amount are of the first
-	Text     string          `json:"text,omitempty"`      // that came with it: ParseNote reads it
-	Hold     string          `json:"hold,omitempty"`      // of a capture: the id of the hold
-	RefundOf string          `json:"refund_of,omitempty"` // of a refund: the id of the payment. Client.Refunds has the refunds of a payment
+	Parts    []Part          `json:"parts,omitempty"`     // all parts; From, To and Amount are those of the first
+	Text     string          `json:"text,omitempty"`      // the transfer's note; decode it with ParseNote
+	Hold     string          `json:"hold,omitempty"`      // for a capture, the id of the hold
+	RefundOf string          `json:"refund_of,omitempty"` // for a refund, the id of the payment; Client.Refunds is the reverse lookup
 	Kind     Kind            `json:"kind,omitempty"`
-	Outcome  Outcome         `json:"outcome,omitempty"` // committed, aborted, in-doubt, not-found; absent: Error says why
+	Outcome  Outcome         `json:"outcome,omitempty"` // Committed, Aborted, Undecided or NotFound; if empty, Error says why
 	Reason   Reason          `json:"reason,omitempty"`
-	Shards   []ShardTransfer `json:"shards"` // the participants; of an unknown transfer all
+	Shards   []ShardTransfer `json:"shards"` // the participants, or all shards if the participants are not known
 	Error    *Error          `json:"error,omitempty"`
 	// CommittedAt is the commit time, as in Result. It is zero unless the transfer is committed.
 	CommittedAt time.Time `json:"committed_at,omitzero"`
@@ -161,14 +162,14 @@ type Event struct {
 	// that a restored bank finishes or gets again has a new event, so recognize transfers by ID.
 	EventID string
 	Type    EventType
-	After   string    // the position behind it
-	Cluster string    // that reports it
+	After   string    // the position from which to continue after this event
+	Cluster string    // the cluster that reports the event
 	Time    time.Time // for a transfer, when it committed, as in Result.CommittedAt
 
 	// The transfer of an EventCommitted. For the event of a hold, these fields describe the hold as it
 	// was placed, with its adjustments so far.
 	ID       ID
-	From, To Account // Parts has more, if there are several
+	From, To Account // those of the first part
 	Amount   Amount
 	Parts    []Part
 	Note     Note

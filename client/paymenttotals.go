@@ -69,6 +69,7 @@ type PaymentTotals struct {
 
 // PaymentTotals returns the volume, fees, top-ups and payouts of the bank or of one owner, by day or
 // part of a day. Payments are dated by their commit time, and refunds by their own.
+//
 // Errors: as those of Search.
 func (c *Client) PaymentTotals(ctx context.Context, q TotalsQuery) (out PaymentTotals, err error) {
 	return follow(c, func(c *Client) (PaymentTotals, error) { return c.paymentTotals(ctx, q) })

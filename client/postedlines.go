@@ -50,7 +50,7 @@ func postedLines(o HistoryOptions, read func(HistoryOptions) (History, error)) (
 	return out, nil
 }
 
-// linesThatFit returns the length of the longest prefix that has at most room posted lines.
+// linesThatFit returns the length of the longest prefix that has at most limit posted lines.
 func linesThatFit(lines []HistoryLine, room int) int {
 	for i, l := range lines {
 		if isUnposted(l) {

@@ -16,7 +16,7 @@ import (
 // Amounts and All. docs/reference/payments.md, "Refunds of several parts", explains how Amount and
 // Total are divided over the parts.
 type Refund struct {
-	ID      ID // of this refund; zero: NewID draws one
+	ID      ID // the refund's own id; if zero, the client generates one
 	Payment ID
 	// Amount is what the payment's source gets back: the owner whose accounts paid more than they
 	// received. Every part, such as a fee, is refunded in proportion. With several sources, it is what
@@ -66,6 +66,7 @@ var ErrNotPayee = refund.ErrNotPayee
 // than that part, however many run at once. A refund is a transfer with its own id: a retry gets the
 // first outcome, and Result.Transfer has the parts that were paid back. A payment in several
 // currencies can only be refunded whole.
+//
 // Errors: as those of Transfer and Refunds; ErrRefundExceeded, with what is left in
 // Error.Available; ErrAmountAmbiguous; ErrNotPayee; ErrNeedsAccounts; the error of Allow.
 func (c *Client) Refund(ctx context.Context, q Refund) (res Result, err error) {
@@ -91,6 +92,7 @@ func (c *Client) Refund(ctx context.Context, q Refund) (res Result, err error) {
 
 // Reverse refunds what is left of a payment: it is Refund with All. A retry with the
 // same id reports what the first call paid back.
+//
 // Errors: as those of Refund; ErrRefundExceeded if nothing is left.
 func (c *Client) Reverse(ctx context.Context, q Refund) (Result, error) {
 	q.All = true
@@ -148,6 +150,7 @@ type Refunder interface {
 // q.Payment. An owner names a payment that it did not send by the key in its statement, and gets the
 // same answer for another owner's payment as for one that does not exist. That answer uses up the
 // refund's id, as in RefuseMissing.
+//
 // Errors: as those of Client.Refund, TextID and RefuseMissing.
 func (g Gateway) Refund(ctx context.Context, c Refunder, payment string, q Refund) (r Result, err error) {
 	if q.Payment, err = TextID("transfer", g.Owner, payment); err != nil {

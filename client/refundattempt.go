@@ -18,7 +18,7 @@ import (
 type refundCall struct {
 	c       *Client
 	q       *Refund
-	drawn   bool // the client has drawn the refund's id
+	drawn   bool // the client generated the refund's id
 	terms   ledger.Terms
 	payment *payment
 	plan    *refund.Plan
@@ -212,7 +212,7 @@ func (r *refundCall) look(ctx context.Context, c *Client, a *refund.Attempt) err
 	return refundError(a.Err())
 }
 
-// send submits a refund, and words a refusal in the terms of the request.
+// send submits a refund, and describes a refusal in the terms of the request.
 func (r *refundCall) send(ctx context.Context, step refund.Step, res *Result) error {
 	t := transferOf(step.Send)
 	t.Note = r.q.Note
@@ -260,7 +260,7 @@ type excess struct {
 	company bool // the request has left out company parts that can still be refunded
 }
 
-// reason words the refusal. e is nil if the request is not known, as in the result of Resolve.
+// reason describes the refusal. e is nil if the request is not known, as in the result of Resolve.
 func (e *excess) reason(left Amount, amount func(Amount) string) string {
 	subject := "the payment"
 	if e != nil && e.part != 0 {

@@ -37,9 +37,10 @@ type Refunds struct {
 	// what is left. Refundable is zero for the parts that need Refund.CompanyParts.
 	Refunded, Refundable []Amount
 	Refunds              []RefundInfo // oldest first
-	// Whole and Left describe the parts that the caller can refund as one figure: the request that
-	// refunds an untouched payment in full, and the largest that still fits. They are values of
-	// Refund.Total if ByTotal is set, because the payment has several sources, and else of Refund.Amount.
+	// Whole and Left each express the parts that the caller can refund as a single amount. Whole is
+	// the request that refunds an untouched payment in full, and Left the largest that still fits.
+	// They are values for Refund.Total if ByTotal is set, because the payment has several sources,
+	// and otherwise for Refund.Amount.
 	Whole, Left Amount
 	Currency    Currency // of Whole and Left; empty if the caller can refund nothing
 	ByTotal     bool
@@ -49,6 +50,7 @@ type Refunds struct {
 
 // Refunds returns the refunds of a payment, and what is left of each of its parts. The answer
 // includes every refund that was reported as committed before the call.
+//
 // Errors: ErrNoPayment, ErrPaymentAmbiguous; ErrNotRefundable if the id is that of a refund or a
 // hold; ErrUnavailable; a usage error from servers of version 0.2.0; ErrClosed.
 func (c *Client) Refunds(ctx context.Context, q RefundQuery) (Refunds, error) {

@@ -2,7 +2,7 @@ package client
 
 import "fmt"
 
-// noAccount says that the bank has no such account.
+// noAccount returns the ErrNoAccount for an account.
 func (c *Client) noAccount(a Account) *Error {
 	return &Error{
 		Code: CodeRefused, Phase: "route", Reason: ReasonNoAccount, Account: a,

@@ -19,6 +19,7 @@ type (
 // paused because of the damage. The token needs the right operate.
 //
 // OK is true only if every server was checked afterwards and no damage remains; otherwise Error says why.
+//
 // Errors: those of CheckStorage; *Error: usage for another bank's backups or encrypted ones,
 // violation for a damaged backup.
 func (c *Client) Repair(ctx context.Context, dir string, o RepairOptions) (Repair, error) {

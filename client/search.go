@@ -77,9 +77,11 @@ type HoldSearchPage struct {
 // Search finds committed and in-doubt payments on all clusters. Following Next returns each of them
 // once. Refused payments and erased text are not found. A cluster that does not respond within two
 // seconds is left out and named in the page.
-// Errors: ErrClosed, ErrNoHold; ErrNoPayment and ErrPaymentAmbiguous for RefundOf;
-// ErrUnavailable if no cluster responds, or not that of Owner;
-// ErrRefused if a leader runs version 0.2.0, or for Actor 0.4.0 or earlier; *Error, usage, for an invalid query or cursor.
+//
+// Errors: ErrClosed, ErrNoHold; ErrNoPayment and ErrPaymentAmbiguous for RefundOf; ErrUnavailable
+// if no cluster responds, or if Owner's cluster does not; ErrRefused if a leader runs version
+// 0.2.0, or if Actor is set and one runs 0.4.0 or earlier; a usage error for an invalid query or
+// cursor.
 func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) {
 	found, err := c.search(ctx, q, false)
 	if err != nil {
@@ -98,6 +100,7 @@ func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) 
 
 // SearchHolds is Search for holds, whether they are active or have ended. From and To refer to the
 // time when a hold was placed or declined.
+//
 // Errors: also ErrRefused for Declined if a leader runs version 0.4.0 or earlier.
 func (c *Client) SearchHolds(ctx context.Context, q SearchQuery) (HoldSearchPage, error) {
 	found, err := c.search(ctx, q, true)

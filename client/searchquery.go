@@ -46,8 +46,9 @@ func (c *searchCursor) inherit(splits []shard.Split) {
 	c.Splits = uint(len(splits))
 }
 
-// These begin a cursor with a filter on days, declines or an actor. Earlier versions refuse such a cursor, and so
-// cannot continue the search without its filter. Other cursors begin with "ey", the encoding of {".
+// These begin a cursor with a filter on days, declines or an actor. Earlier versions refuse such a
+// cursor, and so cannot continue the search without its filter. Other cursors begin with "ey", the
+// encoding of {".
 const (
 	daysPrefix     = "D"
 	since050Prefix = "N"
@@ -186,7 +187,7 @@ func (c *Client) serverQuery(ctx context.Context, at *searchCursor) (q serverapi
 		if len(q.Accounts) == 0 {
 			clear(at.Before)
 		} else if len(q.Accounts) > serverapi.MaxSearchAccounts {
-			q.Accounts = nil // the hits of the whole series are filtered by name instead
+			q.Accounts = nil // filter the hits of the whole series by name instead
 		}
 	}
 	if at.Hold != "" {

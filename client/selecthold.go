@@ -45,6 +45,7 @@ type HoldQuery struct {
 }
 
 // FindHold returns the hold with an id, whether it is active or has ended.
+//
 // Errors: as those of SelectHold.
 func (c *Client) FindHold(ctx context.Context, id ID) (HoldInfo, error) {
 	return c.SelectHold(ctx, HoldQuery{ID: id})
@@ -52,6 +53,7 @@ func (c *Client) FindHold(ctx context.Context, id ID) (HoldInfo, error) {
 
 // SelectHold returns the one hold that matches q, whether it is active or has ended. Without q.From
 // it queries every cluster, but once it has found a hold it waits only briefly for the others.
+//
 // Errors: ErrClosed, ErrNoHold, ErrHoldAmbiguous; ErrUnavailable if a cluster that may have the
 // hold does not answer; the error of q.Visible.
 func (c *Client) SelectHold(ctx context.Context, q HoldQuery) (HoldInfo, error) {
@@ -93,7 +95,8 @@ func noHold(id ID) error {
 	return &Error{Code: CodeRefused, Reason: ReasonNoHold, ID: id.String(), Phase: "route", Message: fmt.Sprintf("there is no hold %s", id)}
 }
 
-// request returns the query for a cluster. Only one with a limit is told of a hold that was not placed.
+// request returns the query for a cluster. Servers report a hold that was not placed only if the
+// query has a limit.
 func (q *HoldQuery) request() query.Request[serverapi.Holds] {
 	m := query.HoldsArgs{ID: ledger.TransferID(q.ID)}
 	if q.Unplaced {

@@ -18,7 +18,8 @@ import (
 
 func (t *Transfer) hasTerms() bool { return t.EffectiveDate != "" || t.Overdraw || t.Force }
 
-// terms returns the terms of a transfer of a kind. Error: usage.
+// terms returns a transfer's effective date, overdraw and force flags as ledger.Terms. Error:
+// usage.
 func (t *Transfer) terms() (ledger.Terms, error) {
 	day, err := parseDay("effective date", t.EffectiveDate)
 	switch {
@@ -30,10 +31,11 @@ func (t *Transfer) terms() (ledger.Terms, error) {
 	return ledger.Terms{Day: day, Overdraw: t.Overdraw, Force: t.Force}, err
 }
 
-// CheckEffectiveDate reports what Client.Transfer would find wrong with an effective date: it is no
-// date, in the future in the bank's time zone, or more than 30 years ago, or the bank needs an
-// upgrade. It does not look at the lock.
-// Errors: ErrClosed; *Error: usage, unavailable.
+// CheckEffectiveDate returns the error that Client.Transfer would return for an effective date: the
+// date is invalid, in the future in the bank's time zone, or more than 30 years ago, or the bank
+// needs an upgrade. It does not check whether the period is closed.
+//
+// Errors: ErrClosed, ErrUnavailable, a usage error.
 func (b Books) CheckEffectiveDate(ctx context.Context, date string) error {
 	day, err := parseDay("effective date", date)
 	if err != nil || day == 0 {
@@ -129,7 +131,8 @@ func (b Books) admitOperation(ctx context.Context, op ledger.Operation) error {
 	return b.admit(ctx, op.Terms(), participants)
 }
 
-// warm reports whether admit needs no request for any payment, after it has tried to make that so.
+// warm loads the chart and the clusters' format levels if they are not cached. It reports whether
+// they are now, so that admit can check dates and overdraw without a request.
 func (b Books) warm(ctx context.Context) bool {
 	isWarm := func() bool {
 		_, fresh := b.c.chart.fresh(b.c.view.Bank())

@@ -5,26 +5,33 @@ import (
 	"fmt"
 )
 
-// MaxTextID is the length of the longest text that names a transfer or a hold.
+// MaxTextID is the maximum length of a text id.
 const MaxTextID = 64
 
-// TransferID returns the id that a text stands for, for example order-4711:1. A ULID or a UUID is an id as it is; any other text of 1 to 64 letters,
-// digits and . _ - : @ is hashed. HTTP and the command line understand the same texts. Put the text into Note.ID, and it comes back as it was sent.
-// Error: *Error, usage.
+// TransferID converts a text id, such as order-4711:1, to an ID. A ULID or a UUID is used as it is.
+// Any other text of 1 to 64 letters, digits and . _ - : @ is hashed. The HTTP API and the command
+// line derive the same ID from the same text. A hash cannot be reversed, so put the text in Note.ID
+// if you want to read it back.
+//
+// TransferID returns a usage error for any other text.
 func TransferID(text string) (ID, error) { return TextID("transfer", "", text) }
 
-// HoldID is TransferID for the ids of holds: a hold and a transfer may have the same text.
+// HoldID is TransferID for holds. It hashes differently, so a hold and a transfer can use the same
+// text, unless that is a ULID or a UUID.
 func HoldID(text string) (ID, error) { return TextID("hold", "", text) }
 
-// TextID is for programs that serve others: the texts of two owners never meet, nor do those of two kinds, "transfer" and "hold".
-// Error: *Error, usage.
+// TextID is TransferID for programs that act on behalf of owners. kind is "transfer" or "hold".
+// Each kind and owner has its own namespace, so the same text gives different ids for different
+// owners. With an owner, even a ULID or a UUID is hashed.
+//
+// TextID returns a usage error for an invalid text.
 func TextID(kind, owner, text string) (ID, error) {
 	id, err := ParseID(text)
 	if err == nil && owner == "" {
 		return id, nil
 	}
 	if err == nil {
-		text = id.String() // in one of several forms
+		text = id.String() // the canonical form, so that all spellings give the same hash
 	}
 	if text == "" || len(text) > MaxTextID || !onlyTextIDCharacters(text) {
 		return ID{}, &Error{Code: CodeUsage, Phase: "route",
@@ -38,7 +45,9 @@ func TextID(kind, owner, text string) (ID, error) {
 	return ID(sum[:16]), nil
 }
 
-// SentID returns the text that was sent as an id, if this owner sent it; else the id. "" is who has no owner.
+// SentID returns the id to show to an owner for a transfer or hold with this note and the key id.
+// That is the original text, n.ID, if this owner sent it, and otherwise id. Pass an empty owner for
+// a caller without one.
 func (n *Note) SentID(owner, id string) string {
 	for _, kind := range []string{"transfer", "hold"} {
 		if sent, err := TextID(kind, owner, n.ID); err == nil && n.ID != "" && sent.String() == id {

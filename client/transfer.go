@@ -16,10 +16,15 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// Transfer carries out one transfer and returns its outcome. The error is nil if and only if the money moved; the Result
-// is complete either way, but for a closed client. ctx's end gives ErrUnknownOutcome, or ErrUnavailable if surely nothing was
-// appended.
-// Errors: *Error: ErrRefused and the errors of single reasons, ErrUnavailable, ErrUnknownOutcome; ErrClosed.
+// Transfer sends one transfer and waits for its outcome. The error is nil if and only if the
+// transfer has committed. The Result describes the outcome in either case, unless the client is
+// closed or the request is invalid.
+//
+// If ctx ends first, the error is ErrUnknownOutcome, or ErrUnavailable if the transfer was
+// definitely not applied. After either, retry with the same id, which Result.Transfer.ID has.
+//
+// Errors: for a refusal, both ErrRefused and the error of its reason, such as ErrInsufficientFunds;
+// ErrUnavailable, ErrUnknownOutcome, ErrClosed, a usage error.
 func (c *Client) Transfer(ctx context.Context, t Transfer) (res Result, err error) {
 	if t.All {
 		err = c.transferAll(ctx, &t, &res)
@@ -29,7 +34,9 @@ func (c *Client) Transfer(ctx context.Context, t Transfer) (res Result, err erro
 	return res, err
 }
 
-// carryOut draws an id if there is none, and has a transfer or an operation like it carried out. Its outcome goes to res, which is empty: it is large, and not copied.
+// submit encodes t as an operation of the given kind, sends it, and waits for the outcome. It
+// generates an id if t has none. The outcome is written to res, which must be empty; a Result is
+// too large to return by value on this path.
 func (c *Client) carryOut(ctx context.Context, t *Transfer, kind ledger.Kind, res *Result) error {
 	drawn := t.ID.IsZero()
 	if drawn {
@@ -49,7 +56,8 @@ func (c *Client) carryOut(ctx context.Context, t *Transfer, kind ledger.Kind, re
 	return c.execute(ctx, k, t, res)
 }
 
-// execute sends the records of a call from the pool, which are those of t, and waits for the outcome.
+// execute sends k.Op, which encodes t, and waits for the outcome. k must come from the pool, and
+// the caller must not use it afterwards.
 func (c *Client) execute(ctx context.Context, k *call, t *Transfer, res *Result) error {
 	op, drawn := k.Op, k.drawn
 	k.origin = c.originOf(drawn || k.checked)
@@ -61,7 +69,7 @@ func (c *Client) execute(ctx context.Context, k *call, t *Transfer, res *Result)
 	c.fill(res, r)
 	res.Transfer, res.Latency, res.Steps, res.row = *t, time.Since(k.Start), stepsOf(&k.Call), r.Row
 	if drawn {
-		res.Already = time.Time{} // an earlier copy of this very call, if any, decided it
+		res.Already = time.Time{} // the id is new, so only this call can have decided the transfer
 	} else if res.Reason == ReasonIDConflict && !res.reused {
 		c.recognise(ctx, op, res)
 	}
@@ -73,10 +81,12 @@ func (c *Client) execute(ctx context.Context, k *call, t *Transfer, res *Result)
 	return res.Err()
 }
 
-// Resolve settles a transfer whose outcome is unknown, or tells its outcome if it is settled. A transfer that is prepared
-// and undecided is aborted, as recovery would. The outcome is that of Result.Transfer.
-// Errors: as those of Transfer; ErrNotFound if no shard knows the id (all shards answered): Cancel makes sure that it never
-// applies.
+// Resolve finds out the outcome of a transfer, typically after ErrUnknownOutcome. If the transfer
+// is prepared but still undecided, Resolve aborts it, as the servers' recovery would. The outcome
+// applies to Result.Transfer, which is the transfer that the bank has under the id.
+//
+// Errors: as those of Transfer; ErrNotFound if all shards answered and none knows the id. The
+// transfer may then still arrive; use Cancel to prevent that.
 func (c *Client) Resolve(ctx context.Context, id ID) (Result, error) {
 	res, err := c.settle(ctx, (*session.Engine).Resolve, id)
 	if err != nil {
@@ -94,7 +104,7 @@ func (c *Client) settle(ctx context.Context, do func(*session.Engine, ledger.Tra
 	if err != nil {
 		return Result{Transfer: Transfer{ID: id}}, err
 	}
-	if r.Cause == route.CauseUnauthorised { // nobody was asked: this says nothing of the transfer
+	if r.Cause == route.CauseUnauthorised { // nothing was sent, so this says nothing about the transfer
 		return Result{Transfer: Transfer{ID: id}}, &Error{Code: CodeUnauthorised, Cause: CauseUnauthorised, Message: r.Detail, ID: id.String()}
 	}
 	res := Result{}
@@ -128,7 +138,7 @@ func (c *Client) settle(ctx context.Context, do func(*session.Engine, ledger.Tra
 	return res, nil
 }
 
-// unsent fills in the result of a transfer that failed before it was sent, and returns err.
+// failUnsent fills in the result of a transfer that failed before it was sent, and returns err.
 func unsent(res *Result, t *Transfer, err error) error {
 	res.Transfer, res.err = *t, err
 	if e := (*Error)(nil); errors.As(err, &e) {
@@ -143,7 +153,8 @@ func unsent(res *Result, t *Transfer, err error) error {
 	return err
 }
 
-// fill makes an empty result what the engine's says. Transfer, Latency and Steps are left to fill in.
+// fillResult converts the engine's result into res, which must be empty. The caller sets Transfer,
+// Latency and Steps.
 func (c *Client) fill(res *Result, r *session.Result) {
 	res.Outcome, res.Reason, res.Cause = outcomeOf(r.Decision), conn.ReasonOf(r.Reason), conn.CauseOf(r.Cause)
 	res.Account, res.Available, res.Shard, res.Detail = Account(r.Account), Amount(r.Available), int(r.Shard), r.Detail
@@ -159,7 +170,9 @@ func (c *Client) fill(res *Result, r *session.Result) {
 	if len(r.Operation) > 1 {
 		res.text = r.Text
 	}
-	if res.Reason == ReasonNoAccount && res.Account.OfBank() { // it is where the other one is, which is nowhere
+	// A company account is on the shard of its part's other account. If it has no shard, the other
+	// account is the one that does not exist.
+	if res.Reason == ReasonNoAccount && res.Account.OfBank() {
 		for i := range r.Operation.Parts() {
 			if a := r.Operation[i].Accounts(); slices.Contains(a[:], shard.Account(res.Account)) {
 				res.Account = Account(a[0] + a[1] - shard.Account(res.Account))
@@ -172,7 +185,7 @@ func (c *Client) fill(res *Result, r *session.Result) {
 	}
 }
 
-// decidedAt is a leader's clock; the zero time if there is none.
+// decidedAt converts a leader's timestamp. It returns the zero time for 0.
 func decidedAt(ns int64) time.Time {
 	if ns == 0 {
 		return time.Time{}
@@ -203,7 +216,8 @@ func outcomeOf(d txn.Decision) Outcome {
 	panic("unreachable: an operation ended undecided")
 }
 
-// Err returns what kept the transfer from being committed, as an error for people and programs; nil if it is committed.
+// Err returns nil if the transfer has committed, and otherwise the error that Client.Transfer
+// returns for this result.
 func (r *Result) Err() error {
 	if r.Outcome == Committed || r.err != nil {
 		return r.err
@@ -231,7 +245,7 @@ func (r *Result) Err() error {
 		if r.Hint != "" {
 			e.Hint, e.Message = r.Hint, "outcome unknown: "+r.Detail+"; "+r.Hint
 		}
-		if r.Unfit() { // the same command would end in the same way
+		if r.Unfit() { // resolving it would fail in the same way
 			e.Message = "outcome unknown: " + r.Detail
 			conn.Judge(e)
 		}
@@ -247,8 +261,9 @@ func (r *Result) refusalUnconfirmed(detail string) {
 	r.Outcome, r.Reason, r.Detail, r.Hint = Unknown, "", detail, "to find out, repeat the request with the same id"
 }
 
-// Unfit reports whether the client could not settle the transfer since its topology is not the bank's, or its token not good. Err
-// says more.
+// Unfit reports whether the call failed because this client cannot use the bank at all: its
+// configuration is not the bank's, its token is not accepted or lacks a right, or the servers are
+// too old or now run another bank. Retrying does not help until that is fixed. Err has the details.
 func (r *Result) Unfit() bool {
 	return r.Cause == CauseOtherConfiguration || r.Cause == CauseOtherBank || r.Cause == CauseUnauthorised || r.Cause == CauseOldServer
 }

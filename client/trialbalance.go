@@ -80,6 +80,7 @@ type TrialSums struct {
 // TrialBalance returns the trial balance of a period. The servers add up their whole histories for it,
 // while payments continue, and cache the sums for later reports with the same Groups.
 // The same period and KnownAt always give the same amounts.
+//
 // Errors: ErrClosed; *Error: usage, unavailable; a violation if debits and credits differ.
 func (b Books) TrialBalance(ctx context.Context, q ReportQuery) (TrialBalance, error) {
 	return follow(b.c, func(c *Client) (TrialBalance, error) {
@@ -100,7 +101,7 @@ type trialDraft struct {
 	yearFrom ledger.Day  // 0 without a YearStart
 }
 
-// draft fixes a query's period and reads its sums.
+// draft finalizes a query's period and reads its sums.
 func (b Books) draft(ctx context.Context, q ReportQuery) (*trialDraft, error) {
 	if err := shard.Grouping(q.Groups).Check(); err != nil {
 		return nil, badBooks("%v", err)

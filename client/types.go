@@ -6,12 +6,14 @@ import (
 	"raftbank/internal/core/txn"
 )
 
-// Transfer asks to move Amount minor units from From to To.
+// Transfer is a request to move Amount minor units from From to To.
 type Transfer struct {
-	ID       ID // zero: NewID draws one
+	ID       ID // the idempotency key; if zero, the client generates one
 	From, To Account
 	Amount   Amount
-	Currency Currency // "": that of the accounts
+	Currency Currency // empty means the accounts' currency
+	// UserData and Code are for the caller's own use. They are stored with the transfer, and a
+	// retry must repeat them.
 	UserData uint64
 	Code     uint16
 	// All moves everything that From has, without its holds and its credit line. Leave Amount zero: in
@@ -19,37 +21,40 @@ type Transfer struct {
 	// Transfer again. If there is nothing to move, the transfer is refused with ErrInsufficientFunds.
 	// From must be a customer's account, and And must be empty.
 	All  bool
-	And  []Part // further movements, at most 15: all happen, or none
+	And  []Part // up to 15 further parts; all take effect, or none does
 	Note Note
 	// EffectiveDate, such as 2026-12-31, is the day in whose books the transfer counts; by default that
 	// is the day of its commit. Funds are checked as they are now, whatever the date. It cannot be in the
 	// future, in a closed period, or combined with Code. It needs the right accounts.
 	EffectiveDate string
-	// Overdraw skips the check of the payers' funds, and no other. An account that is overdrawn pays
-	// nothing until it is covered again. It needs the right accounts.
+	// Overdraw skips the check of the payers' funds, and no other check. An overdrawn account
+	// cannot make ordinary payments until it has sufficient funds again. Overdraw needs the right
+	// accounts.
 	Overdraw bool
 	// Force skips the checks of funds, freezes and maximum balances, for a payment that has already
 	// happened elsewhere. Closed accounts and closed periods still refuse it. It needs the right accounts.
 	// With All, it never overdraws.
 	Force bool
 
-	upTo bool // of a Hold
+	upTo bool // set for a Hold with UpTo
 }
 
-// Note is text that is kept beside a transfer and decides nothing. As JSON it has 1,024 bytes at most.
+// Note is optional text that is stored with a transfer or a hold. It never affects an outcome, and
+// can be erased later. Its JSON encoding may take at most 1,024 bytes.
 type Note struct {
-	ID        string            `json:"id,omitempty"`        // the text that TextID made the id of
+	ID        string            `json:"id,omitempty"`        // the text from which TransferID or TextID derived the id
 	Reference string            `json:"reference,omitempty"` // shown in statements; at most 140 characters
-	Date      string            `json:"date,omitempty"`      // of value, as 2026-12-31
+	Date      string            `json:"date,omitempty"`      // the value date, in the form 2026-12-31
 	Metadata  map[string]string `json:"metadata,omitempty"`
 	// HoldSeconds is set by PlaceHold: the duration for which a hold was requested.
 	HoldSeconds int64 `json:"hold_seconds,omitempty"`
 }
 
-// Step is one part of a transfer's latency, since the client's initiation.
+// Step is one event in the trace of a transfer; see Options.Trace. At is the time since the start
+// of the call.
 type Step struct {
 	At    time.Duration
-	Actor string // "client" or a cluster, "C1"
+	Actor string // "client", or a cluster such as "C1"
 	Text  string // for people; programs test Kind
 	Kind  StepKind
 	// With StepSent: the name of the request, such as "PREPARE", and the cluster that it went to.
@@ -70,13 +75,14 @@ const (
 // Result is the outcome of a transfer.
 type Result struct {
 	Transfer  Transfer
-	Kind      Kind // empty if no shard has an account, or the transfer was never seen
+	Kind      Kind // empty if an account is on no shard, or if the bank never saw the transfer
 	Outcome   Outcome
-	Reason    Reason  // with Aborted
-	Account   Account // with insufficient funds, no account: which one
-	Available Amount  // with insufficient funds: when it was refused; with ReasonRefundExceeded: what is left
-	// Already is when the bank had committed or aborted the transfer, by its own clock, if that was before this call;
-	// zero: this call did it. Reason, Account and Available are of then.
+	Reason    Reason  // with Aborted: why
+	Account   Account // with Aborted: the account that caused the refusal, if it is known
+	Available Amount  // with insufficient funds: what was available; with ReasonRefundExceeded: what is left
+	// Already is set if the transfer had been committed or aborted before this call, as it has for
+	// a retry. It is the time of that decision, by the bank's clock, and Reason, Account and
+	// Available describe that moment. It is zero if this call decided the transfer.
 	Already time.Time
 	// CommittedAt is the commit time, by the bank's clocks and in UTC. Retries, GetTransfer, events and
 	// statements report the same time. It is zero unless the transfer is committed, and may be zero if
@@ -86,7 +92,7 @@ type Result struct {
 	Shard   int    // with Unavailable and Unknown: the cluster that did not answer
 	Cause   Cause  // with Unavailable and Unknown; may be empty
 	Detail  string // with Unavailable and Unknown: what was tried
-	Hint    string // with Unavailable: the next command; with Unknown: set if that is not Resolve
+	Hint    string // with Unavailable: what to do next; with Unknown: set only if that is not Resolve
 	Latency time.Duration
 	Steps   []Step // with Options.Trace
 	// Hold is set by Resolve and Cancel if the id is that of a hold or of its adjustment. Outcome is then
@@ -118,8 +124,8 @@ type Result struct {
 	why    string        // the reason for a refusal, if more is known than Reason says
 	holder *idHolder     // with ReasonIDConflict, if the transfer that has the id is known
 	excess *excess       // with ReasonRefundExceeded, if the request is known
-	row    uint64        // of a hold that was placed
-	err    error         // why nobody was asked
+	row    uint64        // the history row of a hold that was placed
+	err    error         // if set, Err returns it; usually why the transfer was not sent
 	reused bool          // with ReasonIDConflict: the id check has found the other payment
 	text   txn.TextCheck // what the clusters said about the text
 }

@@ -53,7 +53,8 @@ func (b Books) AccountTypes(ctx context.Context) (map[string]AccountType, error)
 	return types, nil
 }
 
-// types returns the present types for an serverapi.TotalsQuery, so that all clusters use the same ones.
+// types returns the present types for a serverapi.TotalsQuery, so that all clusters use the same
+// ones.
 func (b Books) types(ctx context.Context) (types []byte, err error) {
 	c, err := b.current(ctx, 0)
 	if err != nil {

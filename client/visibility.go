@@ -1,17 +1,18 @@
 package client
 
-// standing is what matters about a transfer, besides its parts, to an owner's view of it.
+// visibilityFacts are the properties of a transfer, besides its parts, that decide what an owner
+// may see of it.
 type standing struct {
 	committed bool
 	sender    bool // the owner has sent it
 }
 
-// visibleParts decides what an owner sees of a transfer, and so is what separates tenants. Lookups,
-// holds, statements, search, events and refunds all use it.
+// visibleParts returns the parts of a transfer that an owner may see. This rule separates tenants:
+// lookups, holds, statements, search, events and refunds all use it.
 //
-// An owner sees the parts that pay from or to its accounts. Of a transfer that it did not send and
-// that has not committed, it sees them only if it pays the first of them: what others tried to pay it
-// is not its business. Errors: those of owns.
+// An owner sees the parts that pay from or to its accounts. If it did not send the transfer and the
+// transfer has not committed, it sees them only if it pays the first of them. It therefore cannot
+// see others' failed attempts to pay it. Errors: those of owns.
 func visibleParts(parts []Part, s standing, owns func(Account) (bool, error)) (visible []Part, err error) {
 	for _, p := range parts {
 		pays, err := owns(p.From)

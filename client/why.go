@@ -9,7 +9,7 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// alreadyTime is how the moment of an earlier decision is told.
+// alreadyTime is the format of Result.When.
 const alreadyTime = "2006-01-02 at 15:04 UTC"
 
 // needsUpgrade ends the refusals of transfers that clusters of version 0.2.0 cannot take part in.
@@ -21,7 +21,7 @@ const refusedUntilUpgrade = ", which is possible only after an upgrade: run " + 
 // cancelledHoldText gets no advice to use a new id, which would undo the cancellation.
 const cancelledHoldText = "the hold was cancelled before it was placed"
 
-// When tells Already in words; empty if this call decided the transfer.
+// When formats Already for a message. It returns "" if this call decided the transfer.
 func (r *Result) When() string {
 	if r.Already.IsZero() {
 		return ""
@@ -29,11 +29,12 @@ func (r *Result) When() string {
 	return r.Already.UTC().Format(alreadyTime)
 }
 
-// Why says in a sentence why a transfer was aborted, with the numbers of the moment at which it was. An id stays aborted
-// for ever, so of one that was aborted before this call it says when, and that a new attempt takes a new id.
+// Why explains in one sentence why a transfer was aborted, with the amounts at the moment of the
+// refusal. A refusal is permanent, so if it happened before this call, the sentence also says when,
+// and that another attempt needs a new id.
 func (r *Result) Why() string { return r.WhyIn(Account.String, Amount.String) }
 
-// WhyIn is Why for a caller with other words for accounts and amounts.
+// WhyIn is Why with the caller's own formatting of accounts and amounts.
 func (r *Result) WhyIn(account func(Account) string, amount func(Amount) string) string {
 	why := r.ReasonIn(account, amount)
 	switch {
