@@ -2,7 +2,7 @@ package serverapi
 
 import "raftbank/internal/core/shard"
 
-// AbandonRequest tells a server without a leader to stop waiting for absent servers of its cluster.
+// AbandonRequest asks a server without a leader to stop waiting for absent servers of its cluster.
 type AbandonRequest struct {
 	Servers []shard.ServerID `json:"servers"`
 }

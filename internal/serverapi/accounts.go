@@ -27,6 +27,7 @@ type ChangedAccount struct {
 	Name     string        `json:"name,omitempty"`
 	Currency api.Currency  `json:"currency,omitempty"`
 	Change   AccountChange `json:"change"`
-	// Moved says that a split gave the account to another shard, which has Name and all of Change but its version.
+	// Moved says that a split gave the account to another shard, which has Name and all of Change
+	// but its version.
 	Moved bool `json:"moved,omitempty"`
 }

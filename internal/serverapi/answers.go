@@ -2,7 +2,8 @@ package serverapi
 
 import "raftbank/api"
 
-// History is a page of an account's statement, newest first, and the account as it is.
+// History is a page of an account's statement, newest line first, with the account's current
+// balances.
 type History struct {
 	Account string `json:"account"`
 	Shard   int    `json:"shard"`
@@ -16,19 +17,19 @@ type History struct {
 	PendingIn  string        `json:"pending_in"`
 	PendingOut string        `json:"pending_out"`
 	Lines      []HistoryLine `json:"lines"`
-	Next       string        `json:"next,omitempty"` // cursor of the next page; absent: the opening was reached
+	Next       string        `json:"next,omitempty"` // the cursor of the next page; empty on the last page
 }
 
 // StateMoved is the state of an id, and the outcome of a row, whose vote or hold a split gave to
 // another shard.
 const StateMoved = "moved"
 
-// ExplainQuery asks a server for what it knows of a transfer.
+// ExplainQuery asks a server for its rows of a transfer.
 type ExplainQuery struct {
 	ID string `json:"id"`
 }
 
-// ServerInDoubt is what one leader has prepared and not finished.
+// ServerInDoubt lists the transfers that one server has prepared and not finished.
 type ServerInDoubt struct {
 	Server    int               `json:"server"`
 	Shard     int               `json:"shard"`
@@ -37,7 +38,7 @@ type ServerInDoubt struct {
 	Total     int               `json:"total"`
 }
 
-// ServerCheck is what a server says for the conservation check.
+// ServerCheck is one server's part of the conservation check.
 type ServerCheck struct {
 	Server   int      `json:"server"`
 	Shard    int      `json:"shard"`
@@ -47,10 +48,10 @@ type ServerCheck struct {
 	Applied  uint64   `json:"applied"`
 	Commit   uint64   `json:"commit"`
 	Prepared int      `json:"prepared"`
-	Totals   []Total  `json:"totals"`   // by currency: over all clusters, customers and bank add up to zero
-	Negative int      `json:"negative"` // accounts below their floor
+	Totals   []Total  `json:"totals"`   // by currency; over all clusters, Customers and Bank add up to zero
+	Negative int      `json:"negative"` // see ledger.State.Negative; anything but 0 is a violation
 	Hash     HashAt   `json:"hash"`     // at Applied
-	Hashes   []HashAt `json:"hashes"`   // at the newest multiples of 64
+	Hashes   []HashAt `json:"hashes"`   // at the latest log indexes that are multiples of 64
 	Pending  []int    `json:"pending_servers,omitempty"`
 }
 
@@ -58,13 +59,14 @@ type ServerCheck struct {
 type ShardAudit struct {
 	Shard      int     `json:"shard"`
 	Cluster    string  `json:"cluster"`
-	Server     int     `json:"server"` // that answered
+	Server     int     `json:"server"` // the server that answered
 	Accounts   uint64  `json:"accounts"`
 	Totals     []Total `json:"totals"`     // at the cut
-	Unfinished int     `json:"unfinished"` // transfers that were under way between clusters at the cut, and are contained
-	CutIndex   uint64  `json:"cut_index"`  // raft index of the cut
-	CutRows    uint64  `json:"cut_rows"`   // rows of history before it
-	// InheritedRows is how many of them the cluster has in common with the one that it was split from.
+	Unfinished int     `json:"unfinished"` // cross-cluster transfers in progress at the cut; Totals includes them
+	CutIndex   uint64  `json:"cut_index"`  // the Raft log index of the cut
+	CutRows    uint64  `json:"cut_rows"`   // the number of history rows before the cut
+	// InheritedRows is how many of those rows the cluster shares with its parent, if a split
+	// created it.
 	InheritedRows uint64 `json:"inherited_rows,omitempty"`
 	// BookNs is the cluster's book time, at the cut or later. Servers of 0.2.0 do not report it.
 	BookNs int64 `json:"book_time_ns,omitempty"`
@@ -72,11 +74,12 @@ type ShardAudit struct {
 	AccountsByCurrency map[string]uint64 `json:"accounts_by_currency,omitempty"`
 }
 
-// Accounts are those that were asked for.
+// Accounts is the answer to a query for accounts, or one page of a list of them.
 type Accounts struct {
 	Accounts []Account `json:"accounts"`
-	Next     string    `json:"next,omitempty"` // the name behind which the next page begins; absent: there is none
-	// NextRank is set in a closing with a Next. It is the same place as a rank, which a split does not change.
+	Next     string    `json:"next,omitempty"` // the cursor of the next page, in a list by name the last name; empty on the last page
+	// NextRank is set in a closing that has a Next. It is the same position as a
+	// ledger.ClosingRank, which a split does not change.
 	NextRank uint64 `json:"next_rank,omitempty"`
 }
 
@@ -92,10 +95,10 @@ type Identities struct {
 	Accounts []Identity `json:"accounts"`
 }
 
-// Holds are those that were asked for, the newest first.
+// Holds is the answer to a query for holds, newest first.
 type Holds struct {
 	Holds []Hold `json:"holds"`
-	Next  uint64 `json:"next,omitempty"` // ask for holds before this row next; 0: there are none
+	Next  uint64 `json:"next,omitempty"` // the next page has the holds below this row; 0 on the last page
 	// TimeNs is the time of the cluster's newest entry. Servers of 0.2.0 do not send it.
 	TimeNs int64 `json:"time_ns,omitempty"`
 

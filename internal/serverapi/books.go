@@ -47,7 +47,7 @@ type ReportQuery struct {
 	Limit int      `json:"limit,omitempty"` // of lines or names; at most MaxReportLines
 }
 
-// TrialPage is one term of a trial balance, which is the sum of all pages of all shards.
+// TrialPage is one summand of a trial balance, which is the sum of all pages of all shards.
 type TrialPage struct {
 	Sums []TrialSum `json:"sums"`
 	Next uint64     `json:"next,omitempty"`
@@ -55,8 +55,8 @@ type TrialPage struct {
 	TooManyGroups bool `json:"too_many_groups,omitempty"`
 }
 
-// TrialKey names a line of a trial balance: one of the bank's own accounts, a group of customers, or
-// with neither, the money in transit.
+// TrialKey names a line of a trial balance: a company account, a group of customers or, with
+// neither, the money in transit.
 type TrialKey struct {
 	Account  shard.Account  `json:"account,omitempty"`
 	Group    string         `json:"group,omitempty"`

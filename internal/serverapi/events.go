@@ -29,11 +29,11 @@ const (
 	EventPageBytes = 2 << 20
 )
 
-// Events are the transfers that one shard tells, from a row of its history on. A transfer between shards is told by the first
-// of them alone.
+// Events is a page of the events that one shard reports, from a row of its history on. Only one
+// participant reports a cross-shard transfer.
 type Events struct {
 	Bank    string  `json:"bank"`    // the bank's id, in hex
-	Next    uint64  `json:"next"`    // the row from which to ask on
+	Next    uint64  `json:"next"`    // the row at which the next page begins
 	Entries []Event `json:"entries"` // oldest first
 	// Typed is absent from servers of 0.2.0, which ignore the requested types.
 	Typed bool `json:"typed,omitempty"`

@@ -36,7 +36,7 @@ type PastTotals struct {
 	NextNs int64 `json:"next_ns,omitempty"`
 }
 
-// PastTotal is what the accounts in one currency held together.
+// PastTotal is the sum of the balances in one currency.
 type PastTotal struct {
 	Currency  string `json:"currency,omitempty"`
 	Accounts  int64  `json:"accounts"` // of customers

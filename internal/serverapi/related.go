@@ -49,6 +49,7 @@ type ErasedText struct {
 	Account api.Account `json:"account,omitzero"`
 	Name    string      `json:"-"` // of the account; the client looks it up
 	Refused bool        `json:"refused,omitempty"`
-	// Unless is a shard that reports the same erasure, unless it has no copy of the text.
+	// Unless, if not 0, is another shard that reports the same erasure if it has a copy of the
+	// text. The client delivers this event only if that shard has none.
 	Unless int `json:"unless,omitempty"`
 }

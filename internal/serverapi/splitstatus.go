@@ -10,7 +10,7 @@ const (
 
 // Phases of a LearnerStatus, in their order.
 const (
-	LearnerWaiting   = "waiting"   // the parent's leader does not hear from it
+	LearnerWaiting   = "waiting"   // the parent's leader has no contact with it
 	LearnerStreaming = "streaming" // it fetches a checkpoint
 	LearnerFollowing = "learner"   // it gets the log
 	LearnerCaughtUp  = "caught_up" // it is ready for the split

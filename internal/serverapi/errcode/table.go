@@ -10,7 +10,7 @@ type Recorded uint8
 
 // Values of Recorded.
 const (
-	RecordedNo      Recorded = iota // it is no final refusal, or it follows from the request alone
+	RecordedNo      Recorded = iota // the answer is not a final refusal, or it follows from the request alone
 	RecordedYes                     // by the ledger, or with a tombstone if the client finds the cause
 	RecordedInRange                 // likewise, except for an account number that the bank can never have
 )
@@ -34,7 +34,7 @@ type Row struct {
 	Recorded Recorded
 	Applied  string
 	Retry    string
-	Status   int // of HTTP
+	Status   int // the HTTP status code
 	Title    string
 }
 
