@@ -67,7 +67,7 @@ func planAbandon(status api.Status, servers []int) (plan []abandonment, err erro
 				a.absent = append(a.absent, shard.ServerID(s.Server))
 			case len(s.AwaitedServers) > 0:
 				a.running = append(a.running, shard.ServerID(s.Server))
-			case s.Up: // it must know before a waiting server can elect it
+			case s.Up: // ask it first: it must know before a waiting server can elect it
 				a.running = slices.Insert(a.running, 0, shard.ServerID(s.Server))
 			}
 		}

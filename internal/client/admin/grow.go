@@ -96,7 +96,7 @@ func (op Operator) newGrowRun(ctx context.Context, s api.Split) (*growRun, error
 	return run, err
 }
 
-// drive sends the machine's requests until it has finished.
+// drive sends the requests of the state machine until it has finished.
 func (r *growRun) drive(ctx context.Context) (api.Growth, error) {
 	r.last = r.state()
 	for q, more := r.machine.Next(); more; q, more = r.machine.Next() {
@@ -121,7 +121,8 @@ func (r *growRun) drive(ctx context.Context) (api.Growth, error) {
 	return r.last, nil
 }
 
-// checkServers validates the new servers before a plan is opened. The machine has no addresses.
+// checkServers validates the new servers before a plan is opened. The state machine cannot do that,
+// because it does not know the addresses of the existing servers.
 func (r *growRun) checkServers(next *growth.Request) error {
 	p, bank := r.machine.Progress(), r.op.Latest().Topology
 	if !next.Advances || r.cancels || p.Stage != growth.NotStarted || bank.Cluster(p.Split.Child) != nil {
@@ -174,7 +175,7 @@ func (r *growRun) send(ctx context.Context, q *growth.Request) (wait bool, err e
 	if state.Stage == api.GrowCopying || state.Stage == api.GrowHandover {
 		status, _ := conn.AskServer[api.ServerStatus](ctx, r.op.View, res.Server, wire.AdminStatus, nil) // only for display
 		if s := status.Split; s != nil && s.Child == state.Child {
-			s.Stage = string(state.Stage) // the machine's reply is the one that counts
+			s.Stage = string(state.Stage) // the state machine's stage is the authoritative one
 			g := api.Status{Split: s}.Growth()
 			state.Learners, state.Percent, state.Waiting = g.Learners, g.Percent, g.Waiting
 		} else if ctx.Err() != nil && state.Stage == r.last.Stage {

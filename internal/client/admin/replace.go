@@ -19,7 +19,7 @@ func (op Operator) Replace(ctx context.Context, q api.ReplaceRequest) (api.Repla
 		return api.ReplaceReply{}, &api.Error{Code: api.CodeUsage, Phase: wire.AdminReplace, Message: op.notAMember(ctx, q.Server)}
 	}
 	var last error
-	unusable := 0 // servers that have another configuration, or refuse the token
+	unusable := 0 // counts the servers that have another configuration or reject the token
 	for i := range cluster.Servers {
 		reply, err := conn.AskServer[api.ReplaceReply](ctx, op.View, cluster.Servers[i].ID, wire.AdminReplace, q)
 		switch {

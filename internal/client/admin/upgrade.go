@@ -90,8 +90,9 @@ func otherConfiguration(status *api.Status) *api.Error {
 	return nil
 }
 
-// raiseClusters raises the first cluster, and then all others. Leaders record the names of the bank's
-// own accounts with the level, so the first cluster decides between runs whose names differ.
+// raiseClusters raises the format level of the first cluster, and then of all others. Leaders
+// record the names of the company accounts with the level, so the first cluster decides between
+// runs whose names differ.
 func (op Operator) raiseClusters(ctx context.Context, level uint32) (lack []string, err error) {
 	first := op.Topology.Clusters[0].Shard
 	if _, err := op.Change(ctx, session.Call{Shard: first}, ledger.RaiseLevel(level)); err != nil {

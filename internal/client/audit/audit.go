@@ -40,7 +40,8 @@ func (au Auditor) ForBackup(ctx context.Context) (api.Audit, error) {
 	return out, err
 }
 
-// audit also returns the numbers that a completed audit has used.
+// audit runs an audit. If it took a cut, numbers has the epoch of that cut and those of the
+// abandoned attempts.
 func (au Auditor) audit(ctx context.Context) (out api.Audit, numbers []uint32, err error) {
 	start := time.Now()
 	r, err := au.Do(ctx, &conn.Call{Asks: &wire.AuditRequest{}, Begin: func(e *session.Engine) session.OpID { return e.Audit() }})
@@ -64,7 +65,7 @@ func (au Auditor) audit(ctx context.Context) (out api.Audit, numbers []uint32, e
 	return out, numbers, nil
 }
 
-// noCut says why an audit came to nothing, and what to do.
+// noCutError explains why an audit could not take a cut, and what to do.
 func (au Auditor) noCut(ctx context.Context, r *session.Result) *api.Error {
 	e := au.Unavailable(r, Phase)
 	if e.Code == api.CodeUnauthorised { // the servers are not at fault
@@ -81,7 +82,7 @@ func (au Auditor) noCut(ctx context.Context, r *session.Result) *api.Error {
 	return e
 }
 
-// judgeAudit adds up the clusters' parts.
+// judgeAudit adds up the clusters' subtotals, and checks that every currency adds up to zero.
 func (au Auditor) judgeAudit(a *session.Audit) api.Audit {
 	out := api.Audit{Epoch: a.Number, Retries: a.Retries}
 	all := sums{}

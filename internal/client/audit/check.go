@@ -12,15 +12,16 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// Times of the conservation check.
+// Timing of the conservation check.
 const (
 	checkPause = 250 * time.Millisecond // between two passes
 	checkBound = 10 * time.Second
-	// hopelessPasses is after how many passes a cluster without majority ends the check.
+	// maxMinorityPasses is how many passes may find a cluster without a majority before the check
+	// gives up.
 	hopelessPasses = 4
 )
 
-// noteRunning is the check's answer while transfers run.
+// noteRunning is the check's result while transfers are running.
 const noteRunning = "cannot compare totals while transfers are running"
 
 // CheckConservation implements Client.CheckConservation of package client, which documents it.
@@ -62,7 +63,7 @@ func (au Auditor) checkConservation(ctx context.Context) (api.Check, error) {
 	}
 }
 
-// leaderless names the first cluster without a leader; "": all have one.
+// leaderless returns the name of the first cluster without a leader, or "".
 func (p *pass) leaderless() string {
 	for i := range p.shards {
 		if p.shards[i].authority == nil {
@@ -72,20 +73,21 @@ func (p *pass) leaderless() string {
 	return ""
 }
 
-// pass is what all servers said at about one time.
+// pass is one round of answers from all servers.
 type pass struct {
 	shards   []shardPass
 	down     int
-	minority bool // of some cluster no majority answered
+	minority bool // some cluster had no majority of answers
 	silent   *api.Error
-	unfit    *api.Error // a server has another configuration
-	currency string     // of the founding accounts
+	unfit    *api.Error // set if a server has another configuration or rejects the token
+	currency string     // the currency of the founding accounts
 }
 
 // shardPass is one cluster's part of a pass.
 type shardPass struct {
 	check api.ShardCheck
-	// authority is the leader of the highest term, if a majority answered; its total counts.
+	// leader is the leader with the highest term, whose totals the check uses. It is nil unless a
+	// majority answered.
 	authority *api.ServerCheck
 	up        int
 	violation string
@@ -165,8 +167,9 @@ func (s *shardPass) inspect() {
 	}
 }
 
-// compareHashes compares every index at which two replicas gave a hash. The hashes agree if every
-// replica could be compared with the first one that is up.
+// compareHashes compares the replicas' hashes at every index that two of them have reported.
+// HashesOK becomes false if any differ, and true only if every replica but the first that is up
+// shares an index with an earlier one.
 func (s *shardPass) compareHashes() {
 	type point struct {
 		server int
@@ -206,12 +209,13 @@ func (s *shardPass) compareHashes() {
 	}
 }
 
-// judge says what this pass and the one before prove.
+// judge returns the result that this pass and the previous one prove. before is nil in the first
+// pass. Totals are compared only if every cluster was at rest between the two.
 func (p *pass) judge(before *pass) api.Check {
 	out := api.Check{Shards: []api.ShardCheck{}, Total: "0", Expected: "0"}
 	all := sums{}
 	violation := ""
-	exact := before != nil && len(before.shards) == len(p.shards) && !p.minority // a split may lie between them
+	exact := before != nil && len(before.shards) == len(p.shards) && !p.minority // a split may have happened between them
 	for i := range p.shards {
 		s := &p.shards[i]
 		out.Shards = append(out.Shards, s.check)
@@ -262,8 +266,8 @@ func (p *pass) judge(before *pass) api.Check {
 	return out
 }
 
-// still reports whether the cluster is at rest: nothing is prepared, everything committed is
-// applied, and the same leader is where it was a pass ago.
+// atRest reports whether the cluster is idle: no transfer is prepared, every committed entry is
+// applied, and the leader, its term and its applied index are those of the previous pass.
 func (s *shardPass) still(before *api.ServerCheck) bool {
 	a := s.authority
 	return before != nil && before.Server == a.Server && before.Term == a.Term && before.Applied == a.Applied &&

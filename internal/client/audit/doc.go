@@ -5,4 +5,9 @@
 // It also finds the ids that have paid more than once.
 //
 // Read first: Audit in audit.go, CheckConservation in check.go, CheckIDs in ids.go.
+//
+// # Where to find things
+//
+//   - Adding up an audit: judgeAudit in audit.go.
+//   - Comparing replicas: judge in check.go.
 package audit

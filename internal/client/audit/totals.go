@@ -9,10 +9,10 @@ import (
 	"raftbank/api"
 )
 
-// sums are totals as numbers: customers, bank, in, out.
+// sums has the totals of each currency as numbers, in the order Customers, Bank, In, Out.
 type sums map[string]*[4]big.Int
 
-// add adds a cluster's totals. Error: one of them is no number.
+// add adds a cluster's totals. It fails if one of them is not a number.
 func (s sums) add(totals []api.Total) error {
 	for _, t := range totals {
 		if s[t.Currency] == nil {
@@ -32,7 +32,8 @@ func (s sums) add(totals []api.Total) error {
 	return nil
 }
 
-// totals returns the sums as text, and the first currency in which customers and bank do not add up to zero.
+// totals returns the sums as text. wrong is the first currency in which the customer and company
+// accounts do not add up to zero, or nil.
 func (s sums) totals() (all []api.Total, wrong *api.Total) {
 	all = []api.Total{}
 	for _, currency := range slices.Sorted(maps.Keys(s)) {
@@ -45,20 +46,20 @@ func (s sums) totals() (all []api.Total, wrong *api.Total) {
 	return all, wrong
 }
 
-// owed is what the bank's own accounts say that customers hold.
+// owed returns what the company accounts show as owed to customers, which is their negated balance.
 func owed(t *api.Total) string {
 	n, _ := new(big.Int).SetString(t.Bank, 10)
 	return new(big.Int).Neg(n).String()
 }
 
-// inFlight is the money of customers that was between clusters.
+// inFlight returns the net amount of customers' money that was between clusters at the cut.
 func inFlight(t *api.Total) *big.Int {
 	in, _ := new(big.Int).SetString(t.In, 10)
 	out, _ := new(big.Int).SetString(t.Out, 10)
 	return in.Sub(in, out)
 }
 
-// Money names an amount's currency behind it, if it has a name.
+// Money formats an amount with its currency, or alone if the currency has no name.
 func Money(amount, currency string) string {
 	if currency == "" {
 		return amount

@@ -47,7 +47,7 @@ func (c Copier) Backup(ctx context.Context, store backup.Store, o api.BackupOpti
 	}
 	p := backup.Point{Raftbank: o.Version, Bank: bank, Open: c.Options.Claims == nil, Time: now, Cut: a.Epoch}
 	var topology shard.Topology
-	if p.Decimals, topology, err = decimals.ForBackup(ctx, c.View); err != nil { // after the cut, so that it has every currency before it
+	if p.Decimals, topology, err = decimals.ForBackup(ctx, c.View); err != nil { // after the cut, so that the table has every currency in the backup
 		return api.Backup{}, err
 	}
 	// Each split since the cut has added one cluster that the audit does not have.
@@ -91,11 +91,11 @@ func (c Copier) Backup(ctx context.Context, store backup.Store, o api.BackupOpti
 		return out, storeError(headErr)
 	}
 	lack, err := c.ChangeAll(ctx, ledger.Backup{Cut: a.Epoch, TimeNs: now.UnixNano()}.Change())
-	out.Noted = err == nil && len(lack) == 0 // the backup is as good without
+	out.Noted = err == nil && len(lack) == 0 // only for status and metrics; the backup is valid without it
 	return out, nil
 }
 
-// shardsOf returns the clusters' parts of a point.
+// shardsOf converts the clusters' subtotals of an audit to the shards of a backup.Point.
 func shardsOf(audits []api.ShardAudit, topology *shard.Topology) (shards []backup.Shard, err error) {
 	for _, s := range audits {
 		if s.CutRows == 0 {

@@ -20,9 +20,10 @@ import (
 )
 
 const (
-	// backupPatience is for how long no server may tell rows of a cluster before a backup is given up.
+	// serverTimeout is how long a backup keeps trying while no server of a cluster returns the rows
+	// that it needs.
 	backupPatience = 30 * time.Second
-	// backupPause follows when a server has none to tell.
+	// backupPause is the wait after a round in which no server returned them.
 	backupPause = 100 * time.Millisecond
 	// saveGrace is how long an interrupted backup may take to store the rows that it has fetched.
 	saveGrace = 5 * time.Second
@@ -39,7 +40,8 @@ func (c Copier) plan(e *earlier, p *backup.Point, shards []api.ShardAudit) []row
 	return copies
 }
 
-// copyRows copies what a store lacks of a point, all clusters at once.
+// copyRows runs the copies of all clusters concurrently, and returns the rows and bytes that they
+// stored.
 func copyRows(ctx context.Context, copies []rowCopy, progress func(done, of uint64)) (rows uint64, bytes int64, err error) {
 	var done atomic.Uint64
 	var lacking uint64
@@ -57,7 +59,7 @@ func copyRows(ctx context.Context, copies []rowCopy, progress func(done, of uint
 	for i := range copies {
 		wg.Go(func() {
 			if err := copies[i].run(ctx); err != nil {
-				cancel(err) // the others keep what they have
+				cancel(err) // the other copies stop, and store what they have fetched
 			}
 		})
 	}
@@ -87,17 +89,18 @@ type rowCopy struct {
 	earlier  *earlier
 	point    *backup.Point
 	shard    *backup.Shard
-	servers  []shard.ServerID // in the order in which they are asked: the leader comes last
-	leader   shard.ServerID   // of the audit, which has every row of an earlier backup
-	have     uint64
-	gaps     []backup.Range // before have
-	recopied uint64         // rows of the gaps that are stored again
+	servers  []shard.ServerID // in the order in which they are asked; the leader starts last, to spare it the load
+	leader   shard.ServerID   // the server that answered the audit; it has every row of an earlier backup
+	have     uint64           // the first row that no earlier backup has copied
+	gaps     []backup.Range   // rows before firstNew whose files are missing
+	recopied uint64           // rows of the gaps that are stored again
 	done     *atomic.Uint64
 	bytes    int64
-	head     backup.HeadShard // the earlier one until run has succeeded
+	head     backup.HeadShard // the store's earlier head until run has succeeded
 	// pageRows is the most rows that the next request asks for.
 	pageRows uint64
-	// copied, if not nil, is given all rows from have on, in order, with the number of the first.
+	// copied, if not nil, is called with all rows from firstNew on, in order, and the number of the
+	// first.
 	copied func(first uint64, raw []byte)
 }
 
@@ -151,7 +154,8 @@ func (r *rowCopy) store(ctx context.Context, next, end uint64, copied func(first
 	return last, err
 }
 
-// closeWithGrace goes on for saveGrace after ctx ends, so that the next backup can resume.
+// closeWithGrace closes w. It continues for saveGrace after ctx ends, so that the next backup can
+// resume from the rows that were fetched.
 func closeWithGrace(ctx context.Context, w *backup.Writer) error {
 	saving, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
@@ -174,7 +178,7 @@ func (r *rowCopy) advanceHead(ctx context.Context, last []byte) (err error) {
 	return nil
 }
 
-// ask gets up to n rows from a server that has them. It is a pageSource.
+// fetchRows returns up to n rows from any server that has them. It is a pageSource.
 func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 	var last error
 	for began := time.Now(); time.Since(began) < backupPatience; {
@@ -199,7 +203,7 @@ func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 			case len(res.Reply.Body) == 0 || len(res.Reply.Body)%ledger.RowSize != 0:
 				last = fmt.Errorf("server %s has not reached row %d", s, first)
 			default:
-				if i > 0 { // the next rows come from here, too
+				if i > 0 { // ask this server first next time
 					r.servers = append(append([]shard.ServerID{s}, r.servers[:i]...), r.servers[i+1:]...)
 				}
 				if uint64(len(res.Reply.Body)) == r.pageRows*ledger.RowSize {

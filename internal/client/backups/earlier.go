@@ -71,7 +71,7 @@ func otherBank(store backup.Store, theirs, ours string) error {
 		Hint: "use a different directory; a restored bank has a new id"}
 }
 
-// have returns the first row of a cluster that no earlier backup has copied.
+// firstNewRow returns the first row of a cluster that no earlier backup has copied.
 func (e *earlier) have(s *backup.Shard) uint64 {
 	rows := max(s.Inherited, e.head.Shard(s.Shard).Rows)
 	if e.rows != nil {
@@ -106,7 +106,8 @@ func rowHash(row []byte) []byte {
 	return sum[:]
 }
 
-// continues checks that the bank has the last row that was copied before.
+// checkContinuity checks that the bank's history continues that of the earlier backups, by
+// comparing the last row that was copied before.
 func (r *rowCopy) continues(ctx context.Context) error {
 	end, head := min(r.have, r.shard.Rows), r.earlier.head.Shard(r.shard.Shard)
 	if r.earlier.rows == nil {
@@ -147,7 +148,7 @@ func (r *rowCopy) otherHistory(finding string) error {
 		Hint:    "keep that directory unchanged, and back up to a different one. To get the earlier bank back, run raftbank restore"}
 }
 
-// storeError turns a store's error into one of the API.
+// storeError converts a store's error to an *api.Error.
 func storeError(err error) error {
 	var access *backup.AccessError
 	switch {

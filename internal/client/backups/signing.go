@@ -39,8 +39,9 @@ func newSigning(o api.BackupOptions) (*signing, error) {
 	return &signing{signer: signer, dir: o.CheckpointDir}, nil
 }
 
-// follow resumes the trees from the head, and has the copies add their rows. Rows that are stored but
-// not yet in a tree are read from the servers: the store may be encrypted, or have been changed.
+// resumeTrees resumes the trees from the head, and makes the copies add their rows. Rows that are
+// stored but not yet in a tree are read from the servers: the store may be encrypted, or have been
+// changed.
 func (s *signing) follow(ctx context.Context, copies []rowCopy, progress func(done, of uint64)) error {
 	if s.signer == nil {
 		return nil

@@ -18,4 +18,10 @@
 // account: before a change of its type, and before the confirmation of its opening.
 //
 // Each copy only grows, so it does not matter that they are read at different moments.
+//
+// # Where to find things
+//
+//   - Opening a company account, and closing a period: Next in update.go.
+//   - Recording the time zone's offsets at a close: recordOffsets in offsets.go.
+//   - Choosing the account types of a report: ForReport in types.go.
 package chart

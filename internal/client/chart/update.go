@@ -50,7 +50,7 @@ func Longest(copies []Copy) Copy {
 	return slices.MaxFunc(copies, func(a, b Copy) int { return a.Chart.CompareLength(b.Chart) })
 }
 
-// Update is one change on its way to all shards.
+// Update is one change of the chart that is being applied to all shards.
 type Update struct {
 	// Entry is what is wanted. For ledger.ChartOpen and ledger.ChartType, Text names the account and
 	// Account is zero. ledger.ChartOffset stands for the offsets of the days that are locked already.

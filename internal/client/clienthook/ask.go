@@ -11,13 +11,13 @@ import (
 	"raftbank/internal/network/transport"
 )
 
-// Bounds of a request that goes past the client.
+// Timing of the requests that bypass the client.
 const (
 	askBound = 5 * time.Second
-	askPause = 50 * time.Millisecond // before the servers of a shard are asked again who leads
+	askPause = 50 * time.Millisecond // between two rounds of looking for a shard's leader
 )
 
-// Ask sends one request over a connection of its own and returns the reply.
+// Ask sends one request over a new connection and returns the reply.
 func Ask(ctx context.Context, addr string, m wire.Message) (*wire.Reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, askBound)
 	defer cancel()
@@ -42,7 +42,7 @@ func Ask(ctx context.Context, addr string, m wire.Message) (*wire.Reply, error) 
 	}
 }
 
-// askLeader sends a request to whoever leads a shard.
+// askLeader sends a request to each server of a shard in turn, until the leader accepts it.
 func askLeader(ctx context.Context, t bank, s shard.ID, build func(wire.Header) wire.Message) (*wire.Reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, askBound)
 	defer cancel()

@@ -2,7 +2,7 @@
 // that are not public: opening it with a configuration, crashing it at a chosen point, and sending
 // raw or forged requests.
 //
-// A Hook travels in the context of client.Open, so that nothing of it shows in the public package.
+// A Hook is passed in the context of client.Open, so that it does not appear in the public API.
 //
 // Read first: Hook, then Ask in ask.go.
 package clienthook

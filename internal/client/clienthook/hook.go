@@ -10,7 +10,7 @@ import (
 
 // Hook changes how client.Open opens a client.
 type Hook struct {
-	Topology *shard.Topology // the bank's configuration; nil: the servers tell it
+	Topology *shard.Topology // the bank's configuration; if nil, it is fetched from a server
 	// Latest, if not nil, is kept at the bank's topology under the newest placement table that the
 	// client knows. The caller must not change that topology.
 	Latest *atomic.Pointer[shard.Topology]
@@ -19,10 +19,11 @@ type Hook struct {
 	// ConfiguredOnly keeps the client from dialling addresses that it learns from servers. Tests set
 	// it so that the client does not bypass their proxies.
 	ConfiguredOnly bool
-	// CrashPoint makes Crash be called at one crash point of docs/internals/protocol.md, section 11 (1 to 8; point 9 is Lie); 0: never.
+	// CrashPoint, if not 0, makes the client call Crash at that crash point, 1 to 8
+	// (docs/internals/protocol.md, section 11). Point 9 is Lie.
 	CrashPoint int
-	// Crash ends the process; it must not return. Required with CrashPoint. If the caller has just been given an outcome,
-	// it is called 100 ms later, so that it can be said.
+	// Crash ends the process and must not return. It is required with CrashPoint. If an outcome has
+	// just been reported, Crash is called 100 ms later, so that the caller can print the outcome.
 	Crash func()
 	// HoldWait is how long a search for a hold waits for slow clusters; 0: the default. Tests on real
 	// clocks raise it, so that a busy machine does not look like an outage.
@@ -35,21 +36,23 @@ type Hook struct {
 	// NoSteps asks the command line for a client without Options.Trace, which saves CPU time when
 	// many transfers are sent and their steps are not shown.
 	NoSteps bool
-	// LogsCallers tells the servers that every payment of this client is in its own request log.
+	// LogsCallers declares to the servers that this client writes every payment to its own request
+	// log.
 	LogsCallers bool
 }
 
 type key struct{}
 
-// With returns a context with which client.Open takes the hook.
+// With returns a context that passes the hook to client.Open.
 func With(ctx context.Context, h Hook) context.Context { return context.WithValue(ctx, key{}, h) }
 
-// Topology returns a context with which client.Open asks no server for the configuration.
+// Topology returns a context that makes client.Open use t instead of fetching the configuration
+// from a server.
 func Topology(t *shard.Topology) context.Context {
 	return With(context.Background(), Hook{Topology: t})
 }
 
-// Of returns a context's hook; the zero value if it has none.
+// Of returns a context's hook, or the zero value if it has none.
 func Of(ctx context.Context) Hook {
 	h, _ := ctx.Value(key{}).(Hook)
 	return h

@@ -10,18 +10,19 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// ShardAnswer is what one shard said about a transfer.
+// ShardAnswer is one shard's answer about a transfer.
 type ShardAnswer struct {
 	Shard    shard.ID
 	State    ledger.TransferState
-	Conflict bool // the id is taken there by other content
+	Conflict bool // the shard has different content under the id
 	Reason   ledger.Reason
 
-	blocks []txn.Block // certificates that came with it
+	blocks []txn.Block // the certificates in the reply
 }
 
-// SendLatePrepare sends one PREPARE to the last participant of a transfer between two shards, as a copy that the network
-// delivers late, and returns the answer. It finishes nothing (docs/internals/protocol.md, section 11, point 7).
+// SendLatePrepare sends one PREPARE to the last participant of a transfer between two shards, as if
+// the network had delayed it, and returns the answer. It does not finish the transfer
+// (docs/internals/protocol.md, section 11, point 7).
 func SendLatePrepare(ctx context.Context, config *shard.Topology, r ledger.Record) (ShardAnswer, error) {
 	t, parts, err := crossParts(ctx, config, &r)
 	if err != nil {
@@ -67,20 +68,21 @@ func answerOf(ctx context.Context, t bank, s shard.ID, build func(wire.Header) w
 	return out, nil
 }
 
-// LieReport is what a lying client achieved.
+// LieReport is the result of Lie.
 type LieReport struct {
-	// Prepared are the votes on two contents under one id: one for each participant.
+	// Prepared has each participant's vote. Each got a different content under the same id.
 	Prepared []ShardAnswer
-	// After is what every participant knows after the forged FINISH and the uncertified cancel. A
-	// bank that keeps its promises knows what it knew before.
+	// After is each participant's state after the forged FINISH messages and the uncertified
+	// CANCEL. In a correct bank, these have changed nothing.
 	After []ShardAnswer
-	// Bank is the bank in whose name the certificates were forged, as the real ones name it.
+	// Bank is the bank id in the forged certificates, copied from a real one.
 	Bank txn.BankID
 }
 
-// Lie plays a client that breaks the protocol (docs/internals/protocol.md, section 11, point 9): it sends two contents under one id, a
-// FINISH with forged certificates, both ways, and a cancel without certificate. Nothing of it may move or release money;
-// recovery, or a client's Resolve, then aborts both contents.
+// Lie acts as a client that breaks the protocol (docs/internals/protocol.md, section 11, point 9).
+// It prepares two contents under one id, sends FINISH with forged certificates for both commit and
+// abort, and sends CANCEL without a certificate. None of this may move or release money. Recovery,
+// or a client's Resolve, later aborts both contents.
 func Lie(ctx context.Context, config *shard.Topology, r ledger.Record) (LieReport, error) {
 	var report LieReport
 	t, parts, err := crossParts(ctx, config, &r)
@@ -88,7 +90,7 @@ func Lie(ctx context.Context, config *shard.Topology, r ledger.Record) (LieRepor
 		return report, err
 	}
 	other := ledger.TransferOf(&r)
-	other.UserData++ // another content under the same id, just as affordable
+	other.UserData++ // a different content with the same id and amount
 	contents := [2]ledger.Record{r, other.Record()}
 	for i, s := range parts {
 		a, err := prepareAt(ctx, t, s, contents[i])
@@ -97,7 +99,8 @@ func Lie(ctx context.Context, config *shard.Topology, r ledger.Record) (LieRepor
 		}
 		report.Prepared = append(report.Prepared, a)
 	}
-	// What a liar has seen it can copy: bank and key. Only the MAC it cannot make.
+	// A dishonest client can copy the bank id and the key id from a real certificate, but cannot
+	// compute a MAC.
 	var seen txn.Block
 	for _, a := range report.Prepared {
 		if len(a.blocks) > 0 {
@@ -129,8 +132,8 @@ func Lie(ctx context.Context, config *shard.Topology, r ledger.Record) (LieRepor
 	return report, nil
 }
 
-// forged returns blocks that state a fact in the name of every participant, with bank and key of a block that
-// was seen, and a MAC that nobody made.
+// forged returns certificate blocks that assert a fact in the name of every participant. They copy
+// the bank id, key id and MAC of the real block seen, so the MAC does not match their content.
 func forged(seen txn.Block, parts []shard.ID, contents []ledger.Record, fact ledger.Fact) []txn.Block {
 	var blocks []txn.Block
 	for _, s := range parts {

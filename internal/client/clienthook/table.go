@@ -17,8 +17,8 @@ type bank struct {
 	table txn.Table
 }
 
-// present asks the servers of the first cluster for the placement table, which may have more or
-// fewer splits than the configuration t. If none answers, the table is the founding one.
+// currentBank asks the servers of the first cluster for the placement table, which may have more or
+// fewer splits than the configuration t. If none answers, it uses the founding table.
 func present(ctx context.Context, t *shard.Topology) (bank, error) {
 	var table txn.Table
 	for _, s := range t.Clusters[0].Servers {

@@ -33,7 +33,7 @@ type addressBook struct {
 	lookup   chan struct{}               // closed when that lookup has ended
 }
 
-// learn takes the addresses that a server of a bank has reported.
+// learn records the addresses that a server of a bank has reported.
 func (b *addressBook) learn(bank txn.BankID, addresses shard.Addresses) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -54,7 +54,7 @@ func (b *addressBook) learnedFor(id shard.ServerID) (txn.BankID, []string) {
 	return b.bank, b.learned[id]
 }
 
-// setReached records where a server has answered; "": nowhere.
+// setReached records the address at which a server answered. An empty addr means that it did not.
 func (b *addressBook) setReached(id shard.ServerID, addr string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

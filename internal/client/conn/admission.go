@@ -2,25 +2,26 @@ package conn
 
 import "raftbank/internal/client/session"
 
-// admission keeps calls out of the engine until it has room for them. The engine starts a deadline
-// when it gets an operation, so a backlog inside it would expire before it is sent. Here a call
-// waits for as long as its caller does, provided that the bank keeps answering.
+// admission queues calls until the engine has capacity for them. The engine starts an operation's
+// deadline when it gets the operation, so a backlog inside the engine would expire before it is
+// sent. A call in this queue waits for as long as its caller does, provided that the bank keeps
+// answering.
 //
-// Room is freed when the loop has an outcome, not when a caller reads it, so no caller can block
-// another. The loop owns an admission.
+// Capacity is freed when the loop has an outcome, not when a caller reads it, so no caller can
+// block another. Only the loop uses an admission.
 type admission struct {
 	driver        *session.Driver[*link, part]
 	limit         int
 	deadlineTicks uint64
 
-	inFlight int     // outcomes that the engine owes
+	inFlight int     // outcomes that the engine has yet to report
 	waiting  []*Call // oldest first; may include calls that were abandoned meanwhile
-	now      uint64  // tick
-	answered uint64  // tick at which the bank last gave an outcome
+	now      uint64  // the current tick
+	answered uint64  // the tick of the last outcome that came from the bank
 }
 
-// part is what one operation of the engine carries out: a call, or the transfers of its batch from
-// the position first on.
+// part is the share of a call that one operation of the engine carries out: the whole call, or a
+// range of its batch that begins at the position first.
 type part struct {
 	*Call
 	first uint32
@@ -69,10 +70,10 @@ func (a *admission) begin(k *Call, n int) {
 	a.driver.Await(k.number, n, p)
 }
 
-// admit begins the waiting calls for which there is room, and reports whether there were any. A
-// batch that does not fit is sent in parts, and other calls get their turn between them.
+// admit begins as many waiting calls as the limit allows, and reports whether it began any. A batch
+// that does not fit is sent in parts, and other calls get their turn between them.
 func (a *admission) admit() (began bool) {
-	const maxParts = 8 // that share the room, since small requests are inefficient
+	const maxParts = 8 // a part is at least 1/maxParts of the limit, since small requests are inefficient
 	for len(a.waiting) > 0 {
 		room, unsent := a.limit-a.inFlight, a.waiting[0].unsent
 		if unsent > 0 && room < min(unsent, max(a.limit/maxParts, 1)) {
@@ -111,8 +112,8 @@ func (a *admission) tick() {
 	}
 }
 
-// giveUp ends what a call has not sent. It goes through the engine, which knows what such a result
-// looks like for each kind of operation.
+// giveUp fails the unsent part of a call. It begins and immediately abandons it, because only the
+// engine knows the right result for each kind of operation.
 func (a *admission) giveUp(k *Call) {
 	if k.unsent > 0 {
 		a.begin(k, k.unsent)
@@ -127,7 +128,7 @@ func (a *admission) giveUpAll() {
 	}
 }
 
-// abandon answers a call at once with what is known.
+// abandon ends a call immediately, with the outcomes that are known so far.
 func (a *admission) abandon(k *Call) {
 	a.giveUp(k)
 	for _, id := range k.earlier {

@@ -67,7 +67,8 @@ func decode(r *session.Result, v any, phase string) error {
 	return nil
 }
 
-// Query puts a question to a shard's leader, which answers strongly, or to one server. Errors: ErrClosed, *api.Error.
+// Query sends a query to the leader of shard s as a strong read or, if server is not 0, to that
+// server as a stale read. Errors: ErrClosed, *api.Error.
 func Query[T any](ctx context.Context, v *View, s shard.ID, server shard.ServerID, q query.Request[T]) (T, error) {
 	call := session.Call{Shard: s, Server: server, Build: func(h wire.Header) wire.Message { return q.Message(h, server == 0) }}
 	if server != 0 {
@@ -92,9 +93,9 @@ func (v *View) AskResults(ctx context.Context, s shard.ID, ids int, request func
 	return r.Reply.Results, nil
 }
 
-// QueryAll sends a query to the leaders of all clusters at once. request gets a cluster's index in the
-// topology, and the answers and errors are in that order. Once one answer is enough, the other
-// clusters have at most wait longer.
+// QueryAll sends a query to the leaders of all clusters at once. request gets a cluster's index in
+// the topology, and the answers and errors are in that order. Once enough returns true for an
+// answer, the other clusters get at most wait to answer.
 func QueryAll[T any](ctx context.Context, v *View, wait time.Duration, request func(i int) query.Request[T], enough func(*T) bool) ([]T, []error) {
 	clusters := v.Topology.Clusters
 	values, errs := GatherUntil(ctx, clusters, func(ctx context.Context, cluster shard.Cluster) (T, error) {

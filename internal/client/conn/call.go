@@ -13,12 +13,12 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// Call is one caller's operation. The loop owns it while Do runs.
+// Call is one caller's operation or batch. The loop owns it while Do runs.
 type Call struct {
 	Begin func(*session.Engine) session.OpID // starts the operation, unless it is a batch; called by the loop
-	Asks  wire.Message                       // a message whose right the call needs; nil: a transfer
-	Op    ledger.Operation                   // of a single transfer
-	Batch Batch                              // of many transfers; nil: it is one operation
+	Asks  wire.Message                       // the token must have the right to send this; nil for transfers
+	Op    ledger.Operation                   // set for a single transfer
+	Batch Batch                              // set for a batch of transfers
 
 	Start time.Time // set by Do
 	Steps []Step    // set by Do, with Options.Trace
@@ -26,14 +26,14 @@ type Call struct {
 	caller    string         // see WithCaller
 	result    session.Result // written by the loop before done
 	done      chan struct{}  // capacity 1
-	abandoned bool           // owned by the caller: the loop may look at the call after done
+	abandoned bool           // the caller's ctx ended, so the loop may read the call even after done; caller only
 
 	// Owned by the loop's admission.
-	number   session.OpID   // of the newest operation
-	earlier  []session.OpID // of a batch that is sent in parts
-	unsent   int            // operations or transfers that the engine has not got yet
-	open     int            // outcomes that are missing
-	waitTick uint64         // since when it waits
+	number   session.OpID   // the engine's id of the call's newest operation
+	earlier  []session.OpID // the ids of the earlier parts of a batch
+	unsent   int            // operations or transfers not yet passed to the engine
+	open     int            // outcomes not yet reported; done is signalled when it reaches 0
+	waitTick uint64         // the tick at which the call last joined the queue
 }
 
 // Step is a step of the engine, with the time from the start of its call.
@@ -42,16 +42,17 @@ type Step struct {
 	At time.Duration
 }
 
-// Batch takes the outcomes of a call of many transfers. Each latency is from the start of the call.
+// Batch supplies the transfers of a call, and receives their outcomes. Each latency is measured
+// from the start of the call.
 type Batch interface {
 	Len() int
 	// Records returns the plain transfers, whose kinds decide the right that the call needs.
 	Records() []ledger.Record
 	// Begin starts the transfers at the positions from first up to, but not including, end.
 	Begin(e *session.Engine, first, end int) session.OpID
-	// Committed takes transfers that committed together. Their positions count from first.
+	// Committed receives transfers that committed together. Their positions count from first.
 	Committed(first uint32, c *session.Committed, latency time.Duration)
-	// Answer takes the result of one transfer.
+	// Answer receives the result of one transfer.
 	Answer(at uint32, r *session.Result, latency time.Duration)
 	// End gives one result to all transfers that have none yet.
 	End(r *session.Result, latency time.Duration)
@@ -84,9 +85,9 @@ func (c *Conn) submit(k *Call) error {
 	return nil
 }
 
-// Do carries out a call and returns its result, which is a part of the call. If too many are in
-// flight, it waits first. The end of ctx asks the engine for what it knows by then.
-// Errors: ErrClosed.
+// Do runs a call and returns its result, which points into k. If too many calls are in flight, it
+// waits first. If ctx ends, the engine abandons the call and reports what it knows by then. Errors:
+// ErrClosed.
 func (v *View) Do(ctx context.Context, k *Call) (*session.Result, error) {
 	invariant.Check(v.dropped == nil || k.Op == nil && k.Batch == nil, "no transfer is sent inside Follow, which may repeat it")
 	if why := v.forbidden(k); why != "" {
@@ -98,7 +99,7 @@ func (v *View) Do(ctx context.Context, k *Call) (*session.Result, error) {
 	if err := v.submit(k); err != nil {
 		return nil, err
 	}
-	if ctx.Done() == nil { // to wait for one thing is cheaper
+	if ctx.Done() == nil { // a plain receive is cheaper than a select
 		<-k.done
 		return &k.result, nil
 	}
@@ -112,10 +113,11 @@ func (v *View) Do(ctx context.Context, k *Call) (*session.Result, error) {
 	return &k.result, nil
 }
 
-// Forbidden says why the client's token does not allow an operation; "" if it does.
+// Forbidden returns why the client's token does not allow an operation, or "" if it does.
 func (c *Conn) Forbidden(op ledger.Operation) string { return c.forbidden(&Call{Op: op}) }
 
-// forbidden says why the client's token does not allow a call; "" if it does. The servers would say the same, each of them.
+// forbidden returns why the client's token does not allow a call, or "" if it does. Every server
+// would refuse the call for the same reason, so it need not be sent.
 func (c *Conn) forbidden(k *Call) string {
 	if c.Options.Claims == nil {
 		return ""
@@ -143,7 +145,7 @@ func (k *Call) refuse(why string) session.Result {
 	return r
 }
 
-// Pause waits; false: the context has ended.
+// Pause waits for d. It returns false if ctx ends first.
 func Pause(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):

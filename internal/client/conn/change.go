@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// Change has a shard's leader do what moves no money, and returns what came of it.
+// Change sends a ledger.Change, which moves no money, to a shard's leader, and returns its result.
 func (v *View) Change(ctx context.Context, q session.Call, change ledger.Change) (*wire.Result, error) {
 	results, err := v.Changes(ctx, q, []ledger.Change{change})
 	if err != nil {
@@ -21,7 +21,7 @@ func (v *View) Change(ctx context.Context, q session.Call, change ledger.Change)
 	return &results[0], nil
 }
 
-// Changes is Change for several, of which each happens for itself.
+// Changes is Change for several changes. Each succeeds or fails independently.
 func (v *View) Changes(ctx context.Context, q session.Call, changes []ledger.Change) ([]wire.Result, error) {
 	const phase = "change"
 	q.Build = func(h wire.Header) wire.Message {
@@ -37,8 +37,9 @@ func (v *View) Changes(ctx context.Context, q session.Call, changes []ledger.Cha
 	return r.Reply.Results, nil
 }
 
-// ChangeAll has every cluster do what moves no money. lack are those that did not answer, which is an error that can be retried.
-// Errors: ErrClosed, *Error, refused with the reason.
+// ChangeAll sends a change to every cluster. If some clusters fail with a retryable error,
+// unreached names them and err is one of those errors. Errors: ErrClosed; *api.Error, with the
+// reason if a cluster refused the change.
 func (v *View) ChangeAll(ctx context.Context, change ledger.Change) (lack []string, err error) {
 	return v.ChangeAllWith(ctx, change, func(*wire.Result) {})
 }

@@ -22,7 +22,8 @@ type Options struct {
 	Trace       bool          // fill Call.Steps
 	Logger      *slog.Logger
 	Dial        DialFunc
-	// Claims returns what the token that Dial presents says of itself. It is nil without a token.
+	// Claims returns the unverified claims of the token that Dial presents. It is nil without a
+	// token.
 	Claims func() *keys.Token
 	Hook   clienthook.Hook
 }
@@ -35,12 +36,13 @@ type Conn struct {
 	book      addressBook
 	differs   atomic.Bool           // the server that answered last has another configuration
 	refounded atomic.Pointer[error] // see Refounded
-	// ends cancels what dials; ended is closed when the loop has ended.
+	// ctx bounds all dials and links, and the loop cancels it when it stops. ended is closed after
+	// that.
 	ctx   context.Context
 	ends  context.CancelFunc
 	ended chan struct{}
 	links sync.WaitGroup // goroutines of links, and those of Go
-	wake  chan struct{}  // capacity 1: the inbox is not empty
+	wake  chan struct{}  // capacity 1; signals that the loop has work
 
 	mu sync.Mutex
 	// guarded by mu
@@ -82,8 +84,9 @@ func Open(ctx context.Context, servers string, o Options) (*View, error) {
 	return c.Latest(), nil
 }
 
-// Close flushes FINISH messages that are still buffered (bounded by 1 s), ends every call with its
-// present knowledge and waits for the connection's goroutines. Closing twice is harmless.
+// Close ends every call with the outcome that is known so far, sends the FINISH messages that are
+// still buffered (for up to closeFlush), and waits for the connection's goroutines. It is safe to
+// call more than once.
 func (c *Conn) Close() {
 	c.mu.Lock()
 	if !c.closed {
@@ -116,7 +119,7 @@ func (c *Conn) post(e event) {
 	c.poke()
 }
 
-// arrived returns how much waits in the inbox.
+// inboxLen returns the number of events in the inbox.
 func (c *Conn) arrived() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()

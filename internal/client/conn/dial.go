@@ -14,7 +14,8 @@ import (
 	"raftbank/internal/network/transport"
 )
 
-// DialWith returns what connects over the network with a token; "": without one.
+// DialWith returns a DialFunc that connects over the network and presents token, which may be
+// empty.
 func DialWith(token string) DialFunc {
 	return func(ctx context.Context, addr string) (Link, wire.HelloReply, error) {
 		h := wire.Hello{Role: wire.RoleClient, Token: token}
@@ -43,10 +44,12 @@ type Link interface {
 // DialFunc connects to a server as a client.
 type DialFunc func(ctx context.Context, addr string) (Link, wire.HelloReply, error)
 
-// DialTimeout bounds connecting, so that a paused server does not hold its place for long.
+// DialTimeout bounds one attempt to connect, so that a paused server does not block the client for
+// long.
 const DialTimeout = time.Second
 
-// discover asks the servers of a list for the bank's configuration, one after the other, until one tells it.
+// discover asks the servers of a comma-separated list for the bank's configuration, in order, until
+// one returns it.
 func (o *Options) discover(ctx context.Context, servers string) (*wire.HelloReply, error) {
 	var failed []error
 	for addr := range strings.SplitSeq(servers, ",") {

@@ -9,7 +9,16 @@
 // Requests are sent through a View, which fixes one version of the placement table. A result that
 // combines several requests is computed inside Follow, which starts over if a cluster splits meanwhile.
 //
-// The package knows nothing of names, currencies or what a payment means; package client does.
+// The package does not deal with names, currencies or the meaning of a payment; package client
+// does.
 //
 // Read first: Open in conn.go, Follow in view.go, GatherUntil in gather.go.
+//
+// # Where to find things
+//
+//   - Asking every cluster, and deciding how long to wait: GatherUntil in gather.go.
+//   - Repeating a read when a cluster has split meanwhile: Follow in view.go.
+//   - Making calls wait when a client has too many in flight: admit in admission.go.
+//   - Noticing in a client that the bank was founded again: compareFounding in founding.go.
+//   - Finding a server that has moved: reach in reach.go.
 package conn

@@ -23,12 +23,13 @@ var (
 	ErrRefused     error = &api.Error{Code: api.CodeRefused, Message: "refused"}
 )
 
-// NotAuthorised begins the text of everything that a client may not do, or not without another token.
+// NotAuthorised is the prefix of every message about a missing, invalid or insufficient token.
 const NotAuthorised = route.NotAuthorised
 
 const configurationHint = "use the configuration of the bank's servers: --config FILE"
 
-// TurnedAway words the error of a connection that was refused for want of a good token; nil: it is about something else.
+// TokenRefusal returns an error for users if err means that a server rejected the client's token,
+// and nil otherwise.
 func TurnedAway(err error) error {
 	switch refused := (*transport.RefusedError)(nil); {
 	case errors.As(err, &refused):
@@ -59,7 +60,8 @@ var causes = [...]api.Cause{
 	route.CauseMemoryFull:         api.CauseMemoryFull,
 }
 
-// Unavailable says that a cluster or a server did not answer a question, and what to do.
+// Unavailable returns the error, with a hint, for a request that a cluster or a server did not
+// answer.
 func (c *Conn) Unavailable(r *session.Result, phase string) *api.Error {
 	e := &api.Error{Code: api.CodeUnavailable, Message: r.Detail, Shard: int(r.Shard), Phase: phase, Retryable: true, Hint: c.StartHint(r)}
 	e.Cause = causes[r.Cause]
@@ -67,12 +69,13 @@ func (c *Conn) Unavailable(r *session.Result, phase string) *api.Error {
 	return e
 }
 
-// Judge gives an error its next step and its code, if no server can be asked as the client is: its configuration differs, or its
-// token is not good.
+// MarkSetupError adjusts e if its Cause shows that retrying cannot help: the client's token or
+// configuration is wrong, or the servers are too old or run another bank. It sets the code and the
+// hint, and clears Retryable. CodeUnknown is kept, because the outcome is still unknown.
 func Judge(e *api.Error) {
 	code := ""
 	switch e.Cause {
-	case api.CauseUnauthorised: // the text has the next step
+	case api.CauseUnauthorised: // the message already says what to do
 		code, e.Message, e.Hint = api.CodeUnauthorised, cmp.Or(e.Detail, e.Message), ""
 	case api.CauseOtherConfiguration:
 		code, e.Hint = api.CodeUsage, configurationHint
@@ -89,7 +92,8 @@ func Judge(e *api.Error) {
 	}
 }
 
-// Unfit reports whether Judge found that no server can be asked as the client is.
+// IsSetupError reports whether e has one of the codes that MarkSetupError sets: usage or
+// unauthorised.
 func Unfit(e *api.Error) bool { return e.Code == api.CodeUsage || e.Code == api.CodeUnauthorised }
 
 // MemoryFull is the error of a request for which a cluster has no memory.
@@ -97,8 +101,9 @@ func MemoryFull(s shard.ID, phase string) *api.Error {
 	return &api.Error{Code: api.CodeUnavailable, Cause: api.CauseMemoryFull, Shard: int(s), Phase: phase, Retryable: true, Message: route.MemoryFull(s)}
 }
 
-// StartHint says how to start the first server of a cluster, if none answered; else it is empty.
-// If another cluster has shown that the configuration is wrong, the bank may not have this one.
+// StartHint says how to start a server if none of the result's cluster answered, and otherwise
+// returns "". If another cluster has shown that the configuration is wrong, it says that instead,
+// because the bank may not have this cluster.
 func (c *Conn) StartHint(r *session.Result) string {
 	if cluster := c.Latest().Topology.Cluster(r.Shard); cluster != nil && r.Cause == route.CauseNoServer {
 		if c.differs.Load() {
@@ -117,7 +122,7 @@ func startServer(cluster *shard.Cluster) string {
 	return fmt.Sprintf("start a server with raftbank server %s, or a whole bank on this machine with raftbank start", first.ID)
 }
 
-// SilentCluster says that no server of a cluster answers.
+// SilentCluster returns the error for a cluster of which no server answers.
 func SilentCluster(cluster *shard.Cluster, phase string) *api.Error {
 	return &api.Error{
 		Code: api.CodeUnavailable, Cause: api.CauseNoServer, Shard: int(cluster.Shard), Phase: phase, Retryable: true, Message: cluster.Silence(), Hint: startServer(cluster),
@@ -156,8 +161,8 @@ func failureDetail(r *session.Result) string {
 	return ""
 }
 
-// UsageOf returns an error that says that the call makes no sense, that the server has another configuration, or that it refuses the
-// token; nil: it is none.
+// AsSetupError returns err as an *api.Error if the call is invalid, the server has another
+// configuration, or it rejects the token. Otherwise it returns nil.
 func UsageOf(err error) *api.Error {
 	if e := (*api.Error)(nil); errors.As(err, &e) && Unfit(e) {
 		return e

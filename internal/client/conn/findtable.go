@@ -29,7 +29,7 @@ func (l *loop) adopt(t txn.Table) {
 }
 
 // publish makes the engine's table the client's newest. It runs before results are reported, so a
-// caller that is told of a newer table finds it.
+// caller whose result is marked as outdated finds the newer table.
 func (l *loop) publish() {
 	if t := l.driver.Topology(); t != l.c.Latest().Topology {
 		l.c.setLatest(t)

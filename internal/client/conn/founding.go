@@ -94,7 +94,7 @@ func (f *foundingCheck) release() (ms []wire.Message, err error) {
 	}
 }
 
-// stepFounding takes the answer to a link's query.
+// stepFounding handles the reply to a link's founding query.
 func (l *loop) stepFounding(k *link, reply *wire.Reply) {
 	f := &k.founding
 	if f.passed {
@@ -126,8 +126,8 @@ func (l *loop) stepFounding(k *link, reply *wire.Reply) {
 	}
 }
 
-// refuseHeld tells the engine that these copies of requests were not applied. It still knows about
-// any earlier copy, whose outcome stays unknown.
+// refuseHeld reports to the engine that these copies of requests were not applied. The engine still
+// knows about any earlier copy, whose outcome stays unknown.
 func (l *loop) refuseHeld(k *link, held []wire.Message, refusal wire.Reply) {
 	for _, m := range held {
 		refusal.Request = wire.HeaderOf(m).Request
@@ -164,7 +164,8 @@ func (l *loop) leaveBank() {
 	}
 }
 
-// Refounded returns an error from the moment that the client has found a cluster founded anew.
+// Refounded returns an error once the client has found that a cluster was founded again. The error
+// is permanent.
 func (c *Conn) Refounded() error {
 	if err := c.refounded.Load(); err != nil {
 		return *err

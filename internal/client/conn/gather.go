@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Patience is how long clusters have to answer once another one has, where its answer is enough.
+// StragglerWait is how long to wait for the other clusters once one has given a sufficient answer.
 const Patience = 300 * time.Millisecond
 
 // ErrNotAwaited is the error of a target that GatherUntil stopped waiting for.
@@ -23,9 +23,9 @@ func Gather[K, T any](ctx context.Context, targets []K, ask func(context.Context
 }
 
 // GatherUntil is Gather for a caller that may not need every answer. It passes each answer to
-// arrived, one at a time, with the index of its target. Once arrived says that it has enough, the other
-// calls have at most wait longer, and then their context is cancelled. A call that fails after that
-// has the error ErrNotAwaited, and is not passed to arrived.
+// arrived, one at a time, with the index of its target. Once arrived returns enough, the other
+// calls get at most wait to finish, and then their context is cancelled. A call that fails after
+// that has the error ErrNotAwaited, and is not passed to arrived.
 func GatherUntil[K, T any](ctx context.Context, targets []K, ask func(context.Context, K) (T, error),
 	arrived func(i int, value *T, err error) (wait time.Duration, enough bool)) ([]T, []error) {
 	ctx, stop := context.WithCancelCause(ctx)

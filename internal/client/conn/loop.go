@@ -17,13 +17,14 @@ import (
 	"raftbank/internal/network/transport"
 )
 
-// crashDelay lets a caller say what it has just been told before the process ends.
+// crashDelay gives a caller time to print the outcome that it has just received, before a crash
+// point ends the process.
 const crashDelay = 100 * time.Millisecond
 
-// maxTicksAtOnce bounds how far the clock jumps after the process was stopped.
+// maxTicksAtOnce bounds how many ticks the loop catches up on after the process was suspended.
 const maxTicksAtOnce = 10
 
-// eventKind tells events apart.
+// eventKind is the type of an event.
 type eventKind uint8
 
 const (
@@ -43,11 +44,11 @@ type event struct {
 	link    *link
 	message wire.Message
 	err     error
-	cause   route.Cause // of eventDown
-	table   *txn.Table  // of eventUp and eventTable
+	cause   route.Cause // set for eventDown
+	table   *txn.Table  // set for eventUp and eventTable
 }
 
-// link is one connection, or an attempt at one.
+// link is one connection to a server, or an attempt to make one.
 type link struct {
 	server      shard.ServerID
 	conn        Link          // nil until connected; owned by the loop once eventUp has been posted
@@ -55,7 +56,8 @@ type link struct {
 	readsActors bool          // owned like conn
 }
 
-// loop owns the driver, and is its host. Everything reaches it through the client's inbox.
+// loop owns the engine's driver, and implements session.Host for it. All input reaches it through
+// Conn.inbox.
 type loop struct {
 	c      *Conn
 	driver *session.Driver[*link, part]
@@ -64,8 +66,9 @@ type loop struct {
 
 	closing bool
 	crashed bool
-	served  bool // a server has taken the client
-	// away are the servers that have not, with what they say if they refuse its token.
+	served  bool // some server has accepted a connection from this client
+	// disconnected has every server whose connection has failed or ended. The value is the server's
+	// reason if it rejected the token, and otherwise "".
 	away   map[shard.ServerID]string
 	seeker seeker
 	// connected has the links that are up, and addresses the last value of Hook.Addresses.
@@ -73,10 +76,12 @@ type loop struct {
 	addresses *shard.Addresses
 	foundedNs map[shard.ID]int64 // by founding cluster, as first seen
 	spare     []event
-	now       time.Time // one look at the clock for all of a turn's results; zero: not yet
+	now       time.Time // cached so that a turn reads the clock once; zero until since is called
 }
 
-// run is the client's one goroutine beside those of its connections.
+// run is the loop's goroutine. Each turn handles the inbox or the elapsed ticks, flushes the
+// engine's output, and admits waiting calls. After Close, it continues until the FINISH messages
+// are sent or closeFlush has passed.
 func (l *loop) run() {
 	defer close(l.c.ended)
 	ticker := time.NewTicker(Tick)
@@ -123,10 +128,11 @@ func (l *loop) run() {
 	}
 }
 
-// maxYields bounds how often a turn lets others run before it takes what has arrived.
+// maxYields bounds how often a turn yields before it drains the inbox.
 const maxYields = 8
 
-// linger lets those run who can, as long as they add something: one request is cheaper than many.
+// yieldToBatch yields to other goroutines for as long as they add events to the inbox. Their calls
+// then share a request, which is cheaper than one for each.
 func (l *loop) linger() {
 	n := l.c.arrived()
 	for range maxYields {
@@ -139,7 +145,7 @@ func (l *loop) linger() {
 	}
 }
 
-// drain steps in everything that has arrived.
+// drain handles all events in the inbox.
 func (l *loop) drain() {
 	l.c.mu.Lock()
 	events := l.c.inbox
@@ -196,8 +202,10 @@ func (l *loop) step(e *event) {
 	}
 }
 
-// refusal returns why the cluster of a server refuses the client's token: no server of it has taken the client, and one at least has said why. "": it does
-// not, as far as is known. One server alone may have another key than the bank.
+// clusterTokenRefusal returns why the cluster of a server rejects the client's token, or "" if it
+// is not known to. That requires a failed connection to every server of the cluster, and a
+// rejection by at least one. A single rejection is not enough, because that server may have the
+// wrong key.
 func (l *loop) refusal(id shard.ServerID) (why string) {
 	_, cluster, _ := l.driver.Topology().Server(id)
 	for _, s := range cluster.Servers {
@@ -217,7 +225,7 @@ func (l *loop) admissionOf(k *Call) *admission {
 	return &l.others
 }
 
-// abandonAll answers every call at once with what is known.
+// abandonAll ends every call immediately, with the outcomes that are known so far.
 func (l *loop) abandonAll() {
 	l.transfers.giveUpAll()
 	l.others.giveUpAll()
@@ -294,7 +302,8 @@ func (l *loop) since(k *Call) time.Duration {
 	return l.now.Sub(k.Start)
 }
 
-// serve is the goroutine of one connection.
+// serve is the goroutine of one link. It connects, checks the server's configuration, and then
+// posts the server's messages to the loop until the connection ends.
 func (c *Conn) serve(k *link, server shard.Server, s shard.ID) {
 	defer c.links.Done()
 	if err := c.Refounded(); err != nil {
@@ -321,7 +330,7 @@ func (c *Conn) serve(k *link, server shard.Server, s shard.ID) {
 		c.post(event{kind: eventDown, link: k, err: err, cause: cause})
 		return
 	}
-	// The end of the client ends the connection, so that Receive returns.
+	// Close the connection when the client is closed, so that Receive returns.
 	stop := context.AfterFunc(c.ctx, func() { nc.Close() })
 	defer stop()
 	defer nc.Close()
@@ -350,10 +359,12 @@ func linkError(err error) string {
 	return fmt.Sprint(err)
 }
 
-// configurationsDiffer begins the text of everything that a client cannot do since its configuration is not the bank's.
+// configurationsDiffer is the prefix of the errors of checkConfiguration.
 const configurationsDiffer = "the configurations differ: "
 
-// compare refuses a server that has another configuration: its accounts are not those that the client would ask it for.
+// checkConfiguration returns an error if the server in hello is not the expected one, or if its
+// configuration or placement table contradicts the client's. The client would otherwise send it
+// requests for the wrong accounts.
 func (c *Conn) compare(hello *wire.HelloReply, server shard.ServerID, s shard.ID, addr string) error {
 	if hello.Server != server || hello.Shard != s {
 		return fmt.Errorf("%s%s is server %s of %s, not server %s of %s", configurationsDiffer, addr, hello.Server, hello.Shard, server, s)
@@ -367,7 +378,7 @@ func (c *Conn) compare(hello *wire.HelloReply, server shard.ServerID, s shard.ID
 	return nil
 }
 
-// end closes the connections and answers what is left.
+// end closes the connections, and ends the remaining calls with an unknown outcome.
 func (l *loop) end() {
 	l.c.ends()
 	closed := session.Result{Decision: txn.DecidedUnknown, Detail: "the client was closed"}
@@ -388,7 +399,8 @@ func (l *loop) end() {
 	})
 }
 
-// turnAway ends every call: clusters share their keys, so what one refuses, all do.
+// failAllUnauthorised ends every call because a cluster has rejected the token. All clusters have
+// the same keys, so the others would reject it too.
 func (l *loop) turnAway(why string) {
 	for _, s := range l.driver.Topology().Servers() {
 		l.driver.ConnFailed(s.ID, route.CauseUnauthorised, why)

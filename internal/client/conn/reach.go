@@ -149,7 +149,7 @@ func (c *Conn) dialLearned(ctx context.Context, id shard.ServerID, tried *[]stri
 	return best, found
 }
 
-// learnFrom takes the addresses in the greeting of a server that was reached.
+// learnFrom records the addresses in the greeting of a server that was reached.
 func (c *Conn) learnFrom(a *attempt) {
 	c.book.setReached(a.hello.Server, a.addr)
 	if c.founding.Difference(a.hello.Server, &a.hello.Topology) == "" {
@@ -157,7 +157,7 @@ func (c *Conn) learnFrom(a *attempt) {
 	}
 }
 
-// learn takes addresses for the servers that the client knows. It may change the map.
+// learn records addresses for the servers that the client knows. It may change the map.
 func (c *Conn) learn(bank txn.BankID, addresses shard.Addresses) {
 	known, open := c.Latest().Topology.Addresses(), c.Options.Claims == nil
 	maps.DeleteFunc(addresses, func(id shard.ServerID, addr string) bool { return known[id] == "" || open && !isLoopback(addr) })

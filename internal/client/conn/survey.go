@@ -15,14 +15,14 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// SurveyTicks is how long a server may take to answer a question that is put to every server.
+// SurveyTicks is the timeout of a request to one particular server, such as those of Survey.
 const SurveyTicks = 100
 
 // checkTicks replaces SurveyTicks for the conservation check, for which a server adds up all accounts,
 // and for a repair, for which it may rewrite a file.
 const checkTicks = 300
 
-// AskServer puts an administrative question to one server. Errors: ErrClosed, *Error.
+// AskServer sends an administrative request to one server. Errors: ErrClosed, *api.Error.
 func AskServer[T any](ctx context.Context, v *View, s shard.ServerID, kind string, body any) (T, error) {
 	a := answerOf[T](ctx, v, shard.Server{ID: s}, kind, body)
 	return a.Value, a.Err
@@ -50,12 +50,12 @@ func answerOf[T any](ctx context.Context, v *View, s shard.Server, kind string, 
 	return a
 }
 
-// Answer is what one server said to an administrative question, or why it said nothing.
+// Answer is one server's reply to an administrative request, or the reason why there is none.
 type Answer[T any] struct {
 	Server shard.Server
 	Value  T
 	Err    error
-	Detail string // of Err, without the name of the server; may be empty
+	Detail string // describes Err without naming the server; may be empty
 }
 
 // Answers are those of a cluster's servers, in the order of the configuration.
@@ -64,8 +64,9 @@ type Answers[T any] struct {
 	Servers []Answer[T]
 }
 
-// Survey puts a question to every server of the bank at once. If the replies reveal a new cluster,
-// it asks all servers again. Errors: ErrClosed alone.
+// Survey sends an administrative request to every server of the bank at once. If the replies reveal
+// a new cluster, it asks all servers again. Errors: only ErrClosed; the servers' errors are in the
+// answers.
 func Survey[T any](ctx context.Context, v *View, kind string, body any) ([]Answers[T], error) {
 	return Follow(v, func(v *View) ([]Answers[T], error) {
 		defer v.DropIfBehind()
@@ -79,7 +80,7 @@ func Survey[T any](ctx context.Context, v *View, kind string, body any) ([]Answe
 	})
 }
 
-// surveyCluster puts a question to every server of a cluster at once. Errors: ErrClosed alone.
+// surveyCluster is Survey for the servers of one cluster.
 func surveyCluster[T any](ctx context.Context, v *View, cluster *shard.Cluster, kind string, body any) (Answers[T], error) {
 	servers, errs := Gather(ctx, cluster.Servers, func(ctx context.Context, s shard.Server) (Answer[T], error) {
 		a := answerOf[T](ctx, v, s, kind, body)
@@ -91,8 +92,8 @@ func surveyCluster[T any](ctx context.Context, v *View, cluster *shard.Cluster, 
 	return Answers[T]{cluster, servers}, nil
 }
 
-// Silent returns an error for the first cluster of which no server answered, or nil. One that says why no server can be asked comes
-// before those that are down.
+// Silent returns an error for the first cluster of which no server answered, or nil. A cluster that
+// rejects the client's token or configuration takes precedence over one that is down.
 func Silent[T any](all []Answers[T], phase string) *api.Error {
 	var down *api.Error
 	for _, cluster := range all {

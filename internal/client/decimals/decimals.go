@@ -18,7 +18,7 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// phaseDecimals names the question for decimal places in errors.
+// phaseDecimals names a query for decimal places in errors.
 const phaseDecimals = "decimals"
 
 // Cache is what a client has learned about decimal places.

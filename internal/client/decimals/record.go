@@ -224,7 +224,9 @@ func ForBackup(ctx context.Context, view *conn.View) (recorded map[string]int, t
 	return a.Recorded, t, err
 }
 
-// Check refuses what is no currency for a new account, since an account keeps its currency for ever: EURO, or none where the bank has one.
+// Check returns a usage error unless a new account may have the currency: a standard one, one in
+// the configuration, or that of the founding accounts. An account's currency is permanent, so a
+// mistake such as EURO, or a missing code, must be caught here.
 func (tab Table) Check(code api.Currency) error {
 	if _, err := api.ParseCurrency(string(code)); err != nil {
 		return err

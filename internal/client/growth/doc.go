@@ -1,4 +1,5 @@
-// Package growth adds a cluster to a bank, or cancels a plan to do so (docs/internals/protocol.md, section 17).
+// Package growth adds a cluster to a bank, or cancels a plan to do so (docs/internals/protocol.md,
+// section 17).
 //
 // A Growth is a state machine without I/O, so the Go client and the simulator run the same code. Its
 // caller sends the request of Next to a shard's leader, passes the reply to Take, and repeats until

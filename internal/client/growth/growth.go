@@ -281,8 +281,8 @@ func (g *Growth) afterFetch(t txn.Table) (step, error) {
 	return announce, nil
 }
 
-// afterClose follows the closing of a cancelled plan. If a Growth only came across it, the plan was
-// left by an interrupted cancellation, and the way is free now.
+// afterClose continues after a cancelled plan was closed. If this Growth had not started its own
+// split yet, the plan was left by an interrupted cancellation, and the split can begin now.
 func (g *Growth) afterClose() (step, error) {
 	if !g.cancelling && g.progress.Stage == NotStarted {
 		return readFirst, nil

@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// maxPages bounds how many replies one server's datastore may take.
+// maxPages bounds the number of pages that Datastore reads from one server.
 const maxPages = 100_000
 
 // Datastore implements Client.Datastore of package client, which documents it.
@@ -57,12 +57,13 @@ func (in Inspector) datastore(ctx context.Context, server int, q api.DatastoreQu
 	return out, nil
 }
 
-// older adds to a server's first page the pages below, until the query has enough or the rows end. Pages
-// go by position: rows that are written meanwhile move nothing.
-// Errors: ErrClosed alone; a server that fails in between is told in the answer.
+// addOlderPages extends a server's first page, d, with older pages until the query's limit is
+// reached or the rows end. Pages are addressed by row position, so concurrent writes do not shift
+// them. Errors: only ErrClosed; if the server fails between pages, the result has Up false and a
+// Note.
 func (in Inspector) older(ctx context.Context, d api.ServerDatastore, q api.DatastoreQuery) (api.ServerDatastore, error) {
 	limit := q.Limit
-	slices.Reverse(d.Entries) // the newest first, while older ones come
+	slices.Reverse(d.Entries) // newest first while older pages are appended
 	for pages := 1; d.Next != 0 && pages < maxPages && (limit == 0 || len(d.Entries) < limit); pages++ {
 		q.Before = d.Next
 		if limit != 0 {

@@ -3,4 +3,8 @@
 // are not linearizable. It changes nothing, and a server that is down is part of the answer.
 //
 // Read first: Status in status.go.
+//
+// # Where to find things
+//
+//   - Deciding whether a link between two servers is broken: brokenLinks in stalls.go.
 package inspect

@@ -23,7 +23,7 @@ const (
 )
 
 // brokenLinks returns the links that have been down for a while although their peer is running. A
-// server that is simply down is reported as such, and not once more by everyone who dials it.
+// server that is simply down is reported as such, and not again for each server that dials it.
 func brokenLinks(s *api.Status) (broken []api.BrokenLink) {
 	servers := map[int]*api.ServerStatus{}
 	for _, c := range s.Shards {

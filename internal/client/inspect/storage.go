@@ -18,8 +18,8 @@ import (
 
 const (
 	storagePollInterval = 200 * time.Millisecond
-	// storagePatience is how long the check waits for a server that has stopped serving, as one does
-	// during some repairs, and for a repair or a scrub that makes no progress.
+	// storageStallTimeout is how long the check waits for a server that has stopped serving, as one
+	// does during some repairs, and for a repair or a scrub that makes no progress.
 	storagePatience = 20 * time.Second
 )
 

@@ -141,8 +141,8 @@ func (a *Audit) nextCandidates() []ledger.Untimed {
 	return a.candidates[:min(len(a.candidates), lookupsAtOnce)]
 }
 
-// Take takes the bodies of the replies to a Round, in the same order.
-// Errors: *LevelError, *TooEarlyError, or a reply that cannot be read. The audit has then failed.
+// Take handles the bodies of the replies to a Round, in the same order. Errors: *LevelError,
+// *TooEarlyError, or a reply that cannot be read. The audit has then failed.
 func (a *Audit) Take(bodies [][]byte) error {
 	a.wait = nil
 	if a.stage == lookUp {

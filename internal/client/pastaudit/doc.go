@@ -15,4 +15,8 @@
 // The result depends only on rows that never change, so it is the same whenever it is computed.
 // After a split each shard adds up the accounts that it has now, and a child that did not exist at
 // the time is reported as a part of its parent.
+//
+// # Where to find things
+//
+//   - Running the steps of an audit of a past time: Round in audit.go.
 package pastaudit

@@ -21,7 +21,7 @@ type Result struct {
 	InTransit []InTransit // by id
 }
 
-// Total is what the accounts in one currency held together, in minor units.
+// Total is the sum of the balances in one currency, in minor units.
 type Total struct {
 	Currency string
 	Accounts int64 // of customers

@@ -40,7 +40,8 @@ const (
 	done
 )
 
-// Attempt is one copy of a request on its way to an outcome.
+// Attempt takes one copy of a request to its outcome. A copy is one call with the request's id,
+// such as a retry or a concurrent duplicate.
 //
 // Shares depend on earlier refunds, so two copies can differ. A shard accepts only one content under
 // an id, but two copies that have no shard in common could both commit. A copy therefore first uses
@@ -84,7 +85,7 @@ func (a *Attempt) Next(m shard.Map) (step Step, ok bool) {
 // *Refusal. It returns ErrNoTombstone, whether or not something was sent, if a copy may still commit.
 func (a *Attempt) Err() error { return a.err }
 
-// Sent takes the outcome of Step.Send, and the table that the caller has now.
+// Sent reports the outcome of Step.Send. m is the caller's current placement table.
 func (a *Attempt) Sent(m shard.Map, outcome txn.Decision) {
 	switch {
 	case outcome == txn.DecidedAborted && !a.plan.request.Sole:
@@ -98,7 +99,7 @@ func (a *Attempt) Sent(m shard.Map, outcome txn.Decision) {
 	}
 }
 
-// Looked takes the answers to STATUS, in the order of Step.Look, and the table of that step.
+// Looked reports the answers to STATUS, in the order of Step.Look. m is the table of that step.
 func (a *Attempt) Looked(m shard.Map, answers []wire.Result) {
 	step, _ := a.Next(m)
 	for i, s := range step.Look {

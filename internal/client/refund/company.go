@@ -17,8 +17,9 @@ func (e ambiguity) Error() string { return "the amount is ambiguous, because " +
 // Unwrap returns ErrAmbiguous.
 func (ambiguity) Unwrap() error { return ErrAmbiguous }
 
-// CheckFigure returns ErrAmbiguous if the request applies to a company part, and its Amount or Total
-// has two readings. Other requests keep the readings on which released programs rely.
+// CheckAmbiguity returns ErrAmbiguous if the request applies to a company part, and its Amount or
+// Total can be interpreted in two ways. Other requests keep the interpretation on which released
+// programs rely.
 func (plan *Plan) CheckFigure() error {
 	if !plan.HasCompanyParts() || plan.asked().IsZero() {
 		return nil

@@ -7,7 +7,7 @@
 //  1. Reads the Payment with its committed refunds. This must happen before step 3: a copy of the
 //     request that these sums include is then certain to be found under its id.
 //  2. Calls NewPlan, which selects the parts (plan.go) and finds their sources (sources.go).
-//     For a user's request, it also calls Plan.CheckFigure (company.go).
+//     For a user's request, it also calls Plan.CheckAmbiguity (company.go).
 //  3. Runs an Attempt (attempt.go): it carries out each Step and reports the result, until none is
 //     left. The attempt looks for an earlier copy of the request, and otherwise sends the shares
 //     that shares.go and flow.go compute.
@@ -18,4 +18,11 @@
 //   - The shares do not depend on the order of the payment's parts.
 //   - Rounding errors do not add up, and proportional refunds of the whole leave nothing.
 //   - An account that passed on all that it received gets back what it has to return.
+//
+// # Where to find things
+//
+//   - Dividing a refund over the parts of a payment: shares in shares.go.
+//   - Finding the sources of a payment: findSources in sources.go.
+//   - Keeping two copies of a refund from both committing: leftOut in attempt.go.
+//   - Recognizing the retry of a refund or reversal: sameRequest in plan.go.
 package refund

@@ -62,9 +62,9 @@ func (f *flow) follow(a shard.Account) {
 	near.apportion(group, round(total.Sub(total, shortfall)))
 }
 
-// apportion divides a total over a group of edges, as far as their room allows. Each gets what is
-// wanted, rounded down. A shortfall is spread in proportion to the payment, and the last units go by
-// the largest remainder.
+// apportion divides a total over a group of edges, within their capacities. Each gets what is
+// wanted, rounded down. A shortfall is spread in proportion to the payment, and the last units go
+// by the largest remainder.
 func (f *flow) apportion(group []int, total *big.Int) {
 	rest, remainder := new(big.Int).Set(total), make([]*big.Rat, len(f.edges))
 	for _, i := range group {

@@ -106,7 +106,7 @@ func (p *Payment) operation() ledger.Operation {
 	return ledger.Link(op...)
 }
 
-// Summary describes the caller's parts of a payment as one figure.
+// Summary expresses the caller's parts of a payment as single amounts.
 type Summary struct {
 	// Whole is the request that refunds an untouched payment in full, and Left the largest that
 	// still fits. Both are zero if the caller can refund nothing.

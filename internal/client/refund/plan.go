@@ -19,7 +19,7 @@ type Request struct {
 	All     bool
 	Text    string
 	Terms   ledger.Terms
-	Sole    bool // the id was just drawn, so there is no other copy of the request
+	Sole    bool // the id was just generated, so there is no other copy of the request
 	// CompanyParts includes the optional parts. They do not change what Amount and Total mean.
 	CompanyParts bool
 }
@@ -55,7 +55,7 @@ type Plan struct {
 	scope   []int           // indexes of the parts to which the request applies; never empty
 	byPart  []ledger.Amount // Request.Amounts by the indexes of all parts, or nil
 	sources *sources
-	measure measure // of the request's figure; nil if that is ambiguous
+	measure measure // gives the request's Amount or Total; nil if that is ambiguous
 }
 
 // NewPlan selects the parts to which a request applies. The payment must not change afterwards.
@@ -238,8 +238,9 @@ func (plan *Plan) sameRequest(op ledger.Operation) (amounts []ledger.Amount, sam
 	case plan.measure != nil && plan.measure.amount(amounts) == plan.asked():
 		return amounts, true
 	}
-	// Earlier releases read Amount as what the first part's account gets back, and the records do not
-	// say which release sent them. A conflict would tell the caller to refund again under a new id.
+	// Earlier releases read Amount as what the first part's account gets back, and the records do
+	// not say which release sent them. A conflict would advise the caller to refund again under a
+	// new id.
 	return amounts, positive(q.Amount) && plan.sources.byFirstPayer().amount(amounts) == q.Amount
 }
 

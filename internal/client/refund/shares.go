@@ -81,7 +81,7 @@ func (g *graph) measure(numbers []*big.Int) *big.Int {
 	return sum
 }
 
-// exact returns the unrounded share of an edge in a figure.
+// exact returns the unrounded share of edge i in a proportional refund with the given measure.
 func (g *graph) exact(i int, figure *big.Int) *big.Rat {
 	return new(big.Rat).SetFrac(mul(g.edges[i].paid, figure), g.whole)
 }
@@ -99,8 +99,9 @@ func (g *graph) targetsAfter(earlier, refunded []*big.Int) []*big.Int {
 	return refunded
 }
 
-// advance raises targets until they measure a figure. It starts from the earlier targets because
-// rounding each figure afresh would sometimes lower a target, and the unit would be refunded twice.
+// advance raises targets until they have the given measure. It starts from the earlier targets,
+// because rounding from scratch would sometimes lower a target, and the unit would be refunded
+// twice.
 func (g *graph) advance(targets []*big.Int, figure *big.Int) []*big.Int {
 	more := sub(figure, g.measure(targets))
 	if more.Sign() <= 0 {
@@ -118,7 +119,8 @@ func (g *graph) advance(targets []*big.Int, figure *big.Int) []*big.Int {
 	return next
 }
 
-// fit returns shares that measure exactly amount, lie between zero and room, and are close to wanted.
+// fit returns shares that measure exactly amount, are between zero and capacity, and are close to
+// wanted.
 func (g *graph) fit(amount *big.Int, wanted []*big.Rat, room []*big.Int) []*big.Int {
 	f := &flow{graph: g, wanted: slices.Clone(wanted), room: room, shares: make([]*big.Int, len(room))}
 	counted, gross := g.where(func(e edge) bool { return e.sign > 0 }), ratio(amount)

@@ -8,8 +8,9 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// measure turns the amounts of a refund, by part, into the one figure that a request gives. It has 1
-// for a part that counts, -1 for a part that counts against the figure, and 0 for any other.
+// measure reduces the amounts of a refund, by part, to the single number that a request gives as
+// Amount or Total. It has a weight for each part: 1 if the part is added, -1 if it is subtracted,
+// and 0 if it is ignored.
 type measure []int8
 
 func (m measure) of(amounts []ledger.Amount) *big.Int {
@@ -20,7 +21,7 @@ func (m measure) of(amounts []ledger.Amount) *big.Int {
 	return sum
 }
 
-// amount is of, or zero if that is negative.
+// amount is like the method of, but returns an Amount, which is zero if the sum is negative.
 func (m measure) amount(amounts []ledger.Amount) ledger.Amount { return amountOf(m.of(amounts)) }
 
 // party is an owner, or an account that counts by itself.
@@ -67,8 +68,8 @@ func (s *sources) findParties() {
 			}
 		}
 	}
-	// An optional part never counts towards a request's figure, so its two accounts count as one.
-	// Otherwise the second would look like a source of the money that it passes on.
+	// An optional part never counts towards a request's Amount or Total, so its two accounts count
+	// as one. Otherwise the second would look like a source of the money that it passes on.
 	for i, part := range p.Parts {
 		if !p.Optional(i) || part.Hidden || part.Currency != s.currency {
 			continue

@@ -5,4 +5,9 @@
 // that the server's history erases. The server decides whether they belong to its history.
 //
 // Read first: Target in target.go, then Source.
+//
+// # Where to find things
+//
+//   - Repairing lost history from a backup: Repair in target.go; CheckOrigin in
+//     internal/storage/store/frombackup.go.
 package repairer

@@ -29,7 +29,7 @@ type Target struct {
 	// Lineage has the server's cluster, and then those that it was split from, newest first.
 	Lineage []int
 
-	Blocks  int   // that the server has taken
+	Blocks  int   // the number of blocks that the server has repaired from the backup
 	Refusal error // why the last Repair has left damage; nil: it has left none
 
 	erasures erasures
