@@ -21,4 +21,9 @@
 // The answer types have JSON tags, because their encoding is the same in responses and in webhooks.
 //
 // Read first: Payment in payment.go, then Pay in pay.go.
+//
+// # Where to find things
+//
+//   - Deciding from which accounts a token may pay: mayPay in caller.go.
+//   - Using up the id of a request whose account or hold is missing: refuse in pay.go.
 package bank

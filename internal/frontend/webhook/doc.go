@@ -13,4 +13,8 @@
 //   - Secrets and URLs, which can contain credentials, appear in no log line, metric or error.
 //
 // Read first: Sender.Run in sender.go, then delivery.go.
+//
+// # Where to find things
+//
+//   - Retrying a webhook and saving its position: sendPage in delivery.go.
 package webhook
