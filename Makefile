@@ -59,7 +59,7 @@ chaos:
 
 # Measures every planted bug's budget of seeds again. ".ci/run full planted" only checks them.
 planted:
-	$(GO) run ./cmd/raftlab planted --record lab/sim/testdata/planted.txt
+	$(GO) run ./cmd/raftlab planted --record lab/planted/mutations
 
 models:
 	models/run.sh

@@ -32,7 +32,8 @@ func plantedCommand() command {
 			"all bugs are planted, every checker must also catch at least one. Run it in a\n" +
 			"checkout of raftbank: it builds the source there with the bugs applied.\n\n" +
 			"A bug's profile is the flags with which it is simulated. With --record, flags\n" +
-			"on the command line are added to the recorded profile.\n\n" +
+			"on the command line are added to the recorded profile. The bugs' own profiles\n" +
+			"are in the directory lab/planted/mutations, which you can give as FILE.\n\n" +
 			"Exit codes: 0 every bug was caught, 7 a bug survived or a checker caught none.",
 		define: func(a *App, f *flag.FlagSet) func(context.Context, []string) error {
 			var p plantedArgs
@@ -114,9 +115,8 @@ func (p *plantedArgs) profiles() ([]profile, error) {
 // simulatedBugs lists the bugs that have a profile, or need one because no package test catches them.
 func simulatedBugs(known map[string]profile) (names []string) {
 	for _, b := range planted.All() {
-		_, hasTest := planted.CaughtBy(b.Bug)
 		_, hasProfile := known[b.Name]
-		if hasProfile || !hasTest {
+		if hasProfile || !b.HasTest() {
 			names = append(names, b.Name)
 		}
 	}

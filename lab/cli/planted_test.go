@@ -2,6 +2,7 @@ package cli
 
 import (
 	"maps"
+	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -10,6 +11,8 @@ import (
 
 	"raftbank/lab/sim"
 )
+
+const mutations = "../planted/mutations"
 
 // failed is the report of a seed in which the checker durable has fired.
 func failed(seed uint64) *sim.Report {
@@ -52,7 +55,26 @@ func TestSearch(t *testing.T) {
 }
 
 func TestRecordKeepsOtherProfiles(t *testing.T) {
-	name := filepath.Join(t.TempDir(), "planted.txt")
+	t.Run("file", func(t *testing.T) {
+		checkRecording(t, filepath.Join(t.TempDir(), "planted.txt"))
+	})
+	t.Run("mutations", func(t *testing.T) {
+		checkRecording(t, writeMutations(t, "profile: 50 --rot"))
+	})
+}
+
+// writeMutations returns a directory that declares stale-read, and early-ack with the given field.
+func writeMutations(t *testing.T, field string) string {
+	dir := t.TempDir()
+	text := "bug 1 stale-read\nwhat: x\nbug 2 early-ack\nwhat: y\n" + field +
+		"\n@ p.go\n+ planted.On(planted.StaleRead) || planted.On(planted.EarlyAck)\n"
+	if err := os.WriteFile(filepath.Join(dir, "p.txt"), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func checkRecording(t *testing.T, name string) {
 	rare := profile{"early-ack", 70, sim.Options{
 		Seed: 7, DurationMs: 20_000, Shards: 2, Replicas: 5, Clients: 4, Faults: []string{"kill", "pause"}, Checkers: []string{"durable"},
 		Splits: true, IDCheck: true, Pack: true, Rot: true, Books: true, Cards: true, Actors: true,
@@ -81,6 +103,9 @@ func TestInvalidProfileNamesItsLine(t *testing.T) {
 			t.Errorf("%q: %v", line, err)
 		}
 	}
+	if _, err := readProfiles(writeMutations(t, "profile: 30 --nope")); err == nil || !strings.Contains(err.Error(), "p.txt:3: ") {
+		t.Errorf("in a mutation file: %v", err)
+	}
 }
 
 func TestReleasedFileOfSeedsIsRead(t *testing.T) {
@@ -93,7 +118,7 @@ func TestReleasedFileOfSeedsIsRead(t *testing.T) {
 }
 
 func TestEveryBugHasAProfileOrATest(t *testing.T) {
-	known, err := readProfiles("../sim/testdata/planted.txt")
+	known, err := readProfiles(mutations)
 	if err != nil {
 		t.Fatal(err)
 	}

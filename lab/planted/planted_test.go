@@ -7,55 +7,16 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"raftbank/lab/planted/overlay"
 )
 
-func TestNamesAreUnique(t *testing.T) {
-	seen := map[string]bool{}
-	for i, b := range All() {
-		if b.Bug != Bug(i+1) {
-			t.Errorf("%s stands at %d in the list and is number %d", b.Name, i+1, b.Bug)
-		}
-		if seen[b.Name] || b.Name == "" || b.What == "" {
-			t.Errorf("%q is named twice, or lacks a field: %+v", b.Name, b)
-		}
-		seen[b.Name] = true
+func TestNamed(t *testing.T) {
+	for _, b := range All() {
 		if got, ok := Named(b.Name); !ok || got != b {
 			t.Errorf("Named(%q) = %+v, %v", b.Name, got, ok)
 		}
 	}
 	if _, ok := Named("no-such-bug"); ok {
 		t.Error("a bug that does not exist has a description")
-	}
-}
-
-// TestEveryBugHasAMutation checks that every mutation still applies to the source, and that every
-// listed bug is used by one.
-func TestEveryBugHasAMutation(t *testing.T) {
-	files, err := overlay.Apply("../..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	hook := regexp.MustCompile(`planted\.On\(planted\.(\w+)\)`)
-	hooked := map[string]int{}
-	for _, text := range files {
-		for _, m := range hook.FindAllStringSubmatch(text, -1) {
-			hooked[m[1]]++
-		}
-	}
-	list, err := os.ReadFile("info.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	listed := regexp.MustCompile(`(?m)^\t\t\{(\w+),\s+"`).FindAllStringSubmatch(string(list), -1)
-	if len(listed) != len(All()) {
-		t.Fatalf("read %d bugs of %d from the source", len(listed), len(All()))
-	}
-	for _, m := range listed {
-		if hooked[m[1]] == 0 {
-			t.Errorf("%s has no mutation", m[1])
-		}
 	}
 }
 

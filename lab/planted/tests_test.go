@@ -1,4 +1,4 @@
-package planted
+package planted_test
 
 import (
 	"flag"
@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"raftbank/lab/planted"
 	"raftbank/lab/planted/overlay"
 )
 
@@ -18,7 +19,14 @@ var (
 	prefix  = flag.String("packages", "", "with -mutated, test only the packages whose directory has this `PREFIX`")
 )
 
-// TestPackageTestsCatchTheirBugs checks that each test of CaughtBy passes without its bug and fails with it.
+// TestEveryMutationApplies checks that the mutation files are valid and still match the source.
+func TestEveryMutationApplies(t *testing.T) {
+	if _, err := overlay.Apply("../.."); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestPackageTestsCatchTheirBugs checks that each bug's test passes without it and fails with it.
 func TestPackageTestsCatchTheirBugs(t *testing.T) {
 	if !*mutated {
 		t.Skip("needs -mutated")
@@ -33,9 +41,9 @@ func TestPackageTestsCatchTheirBugs(t *testing.T) {
 		t.Fatal(err)
 	}
 	packages := map[string]bool{}
-	for _, test := range caughtBy {
-		if strings.HasPrefix(test.Package, *prefix) {
-			packages["./"+test.Package] = true
+	for _, b := range planted.All() {
+		if b.HasTest() && strings.HasPrefix(b.Test.Package, *prefix) {
+			packages["./"+b.Test.Package] = true
 		}
 	}
 	if len(packages) == 0 {
@@ -46,15 +54,15 @@ func TestPackageTestsCatchTheirBugs(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build the tests with the mutations: %v\n%s", err, out)
 	}
-	run := func(test Test, bug string) (string, error) {
+	run := func(test planted.Test, bug string) (string, error) {
 		cmd := exec.Command(filepath.Join(dir, filepath.Base(test.Package)+".test"), "-test.run", test.Run, "-test.timeout", "2m")
 		cmd.Dir, cmd.Env = filepath.Join(root, test.Package), append(os.Environ(), "RAFTBANK_PLANTED="+bug)
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}
-	for _, b := range All() {
-		test, ok := CaughtBy(b.Bug)
-		if !ok || !packages["./"+test.Package] {
+	for _, b := range planted.All() {
+		test := b.Test
+		if !packages["./"+test.Package] {
 			continue
 		}
 		if out, err := run(test, ""); err != nil {

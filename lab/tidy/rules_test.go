@@ -153,7 +153,7 @@ var layers = map[string]layer{
 	"lab/fixtures/wallettest":  {},
 	"lab/fixtures/clienttest":  {},
 	"lab/sim":                  {Ordered: true},
-	"lab/planted":              {Pure: true},
+	"lab/planted":              {Pure: true, Allow: []string{"embed", "sync"}}, // to parse its own files once
 	"lab/planted/overlay":      {},
 	"lab/planted/mutate":       {},
 	"lab/bench":                {},

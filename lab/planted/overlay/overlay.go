@@ -4,22 +4,21 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"raftbank/lab/planted"
 )
 
 // Mutations is the directory of the mutation files, relative to the root of the repository.
 const Mutations = "lab/planted/mutations"
 
-// mutation is one change to one source file.
-type mutation struct {
-	origin string   // FILE:LINE of its "@" line
-	path   string   // relative to the root of the repository
-	lines  []string // each starts with ' ', '-' or '+'
-}
+// constantsFile is the file with the bugs' constants. It exists only in the overlay.
+const constantsFile = "lab/planted/constants.go"
 
 // Write applies the mutations to the repository at root and writes the changed files to dir. It
 // returns the path to pass to go build -overlay. The repository is not modified.
@@ -56,88 +55,59 @@ func Write(root, dir string) (string, error) {
 // Apply returns the text of every file that the mutations change or add, by its path relative to
 // root. The error lists every mutation that does not apply.
 func Apply(root string) (map[string]string, error) {
-	entries, err := os.ReadDir(filepath.Join(root, Mutations))
+	dir := filepath.Join(root, Mutations)
+	catalog, err := planted.Read(os.DirFS(dir))
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("read %s: %w", dir, err)
 	}
-	files, byPath := map[string]string{}, map[string][]mutation{}
-	var paths []string
-	for _, entry := range entries {
-		name := Mutations + "/" + entry.Name()
-		text, err := os.ReadFile(filepath.Join(root, name))
-		if err != nil {
-			return nil, err
-		}
-		mutations, err := parse(name, string(text), files)
-		if err != nil {
-			return nil, err
-		}
-		for _, m := range mutations {
-			if byPath[m.path] == nil {
-				paths = append(paths, m.path)
-			}
-			byPath[m.path] = append(byPath[m.path], m)
-		}
+	files := catalog.Added
+	files[constantsFile] = declareConstants(catalog.Constants)
+	byPath := map[string][]planted.Mutation{}
+	for _, m := range catalog.Mutations {
+		byPath[m.Path] = append(byPath[m.Path], m)
 	}
 	var errs []error
-	for _, path := range paths {
+	for _, path := range slices.Sorted(maps.Keys(byPath)) {
 		source, err := os.ReadFile(filepath.Join(root, path))
 		if err != nil {
-			errs = append(errs, fmt.Errorf("%s: %w", byPath[path][0].origin, err))
+			errs = append(errs, fmt.Errorf("%s: %w", byPath[path][0].Origin, err))
 			continue
 		}
 		files[path], err = mutate(string(source), byPath[path])
 		errs = append(errs, err)
 	}
 	if err := errors.Join(errs...); err != nil {
-		return nil, fmt.Errorf("%w\nupdate each mutation so that it plants the same bug in the current code", err)
+		return nil, fmt.Errorf("%w\nupdate each mutation in %s so that it plants the same bug in the current code", err, Mutations)
 	}
 	return files, nil
 }
 
-// parse reads a mutation file. A new source file at its end is stored in added.
-func parse(name, text string, added map[string]string) ([]mutation, error) {
-	var all []mutation
-	lines := strings.Split(text, "\n")
-	for i, line := range lines {
-		origin := fmt.Sprintf("%s:%d", name, i+1)
-		switch {
-		case strings.TrimSpace(line) == "" || line[0] == '#':
-		case strings.HasPrefix(line, "@ new "):
-			path := strings.TrimSpace(line[len("@ new "):])
-			if _, twice := added[path]; twice {
-				return nil, fmt.Errorf("%s: %s is added twice", origin, path)
-			}
-			added[path] = strings.Join(lines[i+1:], "\n")
-			return all, nil
-		case line[0] == '@':
-			all = append(all, mutation{origin: origin, path: strings.TrimSpace(line[1:])})
-		case len(all) > 0 && strings.Contains(" -+", line[:1]):
-			last := &all[len(all)-1]
-			last.lines = append(last.lines, line)
-		default:
-			return nil, fmt.Errorf(`%s: expected "@ FILE", followed by lines that start with " ", "-" or "+"`, origin)
-		}
+// declareConstants returns the text of constantsFile.
+func declareConstants(constants map[string]planted.Bug) string {
+	var text strings.Builder
+	text.WriteString("package planted\n\n")
+	for _, name := range slices.Sorted(maps.Keys(constants)) {
+		fmt.Fprintf(&text, "const %s Bug = %d\n", name, constants[name])
 	}
-	return all, nil
+	return text.String()
 }
 
 var packageClause = regexp.MustCompile(`(?m)^package \w+`)
 
 // mutate applies mutations to the text of one file.
-func mutate(source string, mutations []mutation) (string, error) {
+func mutate(source string, mutations []planted.Mutation) (string, error) {
 	lines := strings.Split(source, "\n")
 	before, after := make([]string, len(lines)), make([]string, len(lines))
 	removed := make([]bool, len(lines))
 	var errs []error
 	for _, m := range mutations {
-		matched, err := m.find(lines)
+		matched, err := find(m, lines)
 		if err != nil {
 			errs = append(errs, err)
 			continue
 		}
 		next := 0 // index in matched
-		for _, line := range m.lines {
+		for _, line := range m.Lines {
 			switch {
 			case code(line[1:]) == "":
 			case line[0] == '+' && next == 0:
@@ -145,7 +115,7 @@ func mutate(source string, mutations []mutation) (string, error) {
 			case line[0] == '+':
 				after[matched[next-1]] += line[1:] + "\n"
 			case line[0] == '-' && removed[matched[next]]:
-				errs = append(errs, fmt.Errorf("%s: another mutation replaces the same line of %s", m.origin, m.path))
+				errs = append(errs, fmt.Errorf("%s: another mutation replaces the same line of %s", m.Origin, m.Path))
 				next++
 			default:
 				removed[matched[next]] = removed[matched[next]] || line[0] == '-'
@@ -169,16 +139,16 @@ func mutate(source string, mutations []mutation) (string, error) {
 }
 
 // find returns the indexes in lines of the mutation's context and removed lines.
-func (m *mutation) find(lines []string) ([]int, error) {
+func find(m planted.Mutation, lines []string) ([]int, error) {
 	var want, have []string
 	var indexes []int
-	for _, line := range m.lines {
+	for _, line := range m.Lines {
 		if c := code(line[1:]); line[0] != '+' && c != "" {
 			want = append(want, c)
 		}
 	}
 	if len(want) == 0 {
-		return nil, fmt.Errorf("%s: the mutation needs a context line or a removed line", m.origin)
+		return nil, fmt.Errorf("%s: the mutation needs a context line or a removed line", m.Origin)
 	}
 	for i, line := range lines {
 		if c := code(line); c != "" {
@@ -195,7 +165,7 @@ func (m *mutation) find(lines []string) ([]int, error) {
 	}
 	if count != 1 {
 		return nil, fmt.Errorf("%s: these lines must occur once in %s, but occur %d times:\n\t%s",
-			m.origin, m.path, count, strings.Join(want, "\n\t"))
+			m.Origin, m.Path, count, strings.Join(want, "\n\t"))
 	}
 	return found, nil
 }

@@ -21,8 +21,10 @@ func f(a int) int {
 
 func TestApply(t *testing.T) {
 	for _, test := range []struct{ name, mutations, file, want, wantErr string }{
-		{name: "replace", mutations: "@ p.go\n- if a  > 0 {\n+ if planted.On(planted.X) {", file: "p.go",
+		{name: "replace", mutations: "bug 3 x\nwhat: y\n@ p.go\n- if a  > 0 {\n+ if planted.On(planted.X) {", file: "p.go",
 			want: "package p; import \"raftbank/lab/planted\"\n\nfunc f(a int) int {\n if planted.On(planted.X) {\n\t\t// A"},
+		{name: "constant", mutations: "bug 3 x\nwhat: y\n@ new q.go\nplanted.On(planted.X)", file: constantsFile,
+			want: "const X Bug = 3\n"},
 		{name: "context across comments", mutations: "@ p.go\n  if a > 0 {\n- return 1\n+ return 2", file: "p.go",
 			want: "\n return 2\n\t}\n\treturn 1\n"},
 		{name: "insert before and after", mutations: "@ p.go\n+ a++\n  if a > 0 {\n+ a--", file: "p.go",
