@@ -12,7 +12,7 @@ import (
 
 func TestAFullClusterNamesItsAccountLimit(t *testing.T) {
 	c := new(shared).at(&conn.View{Topology: shard.DefaultTopology(), Routes: shard.DefaultTopology().Map()})
-	err := c.otherSettings(t.Context(), &wire.Result{Code: ledger.ResultNoEffect, Reason: ledger.ReasonFull}, &Opening{Name: "alice"})
+	err := c.openError(t.Context(), &wire.Result{Code: ledger.ResultNoEffect, Reason: ledger.ReasonFull}, &Opening{Name: "alice"})
 	if err == nil || !strings.Contains(err.Error(), "the limit of 67108864 accounts") {
 		t.Errorf("opening an account in a full cluster: %v", err)
 	}

@@ -133,7 +133,7 @@ func (c *Client) openSome(ctx context.Context, openings []Opening, all []ledger.
 		}
 		accounts[at] = Account(results[i].Account)
 		if results[i].Code != ledger.ResultChanged {
-			errs[at] = c.otherSettings(ctx, &results[i], o)
+			errs[at] = c.openError(ctx, &results[i], o)
 			continue
 		}
 		opened = append(opened, AccountInfo{Account: accounts[at].String(), Name: o.Name, Currency: string(o.Currency)})
@@ -143,7 +143,7 @@ func (c *Client) openSome(ctx context.Context, openings []Opening, all []ledger.
 
 // openError explains why an account was not opened, usually because it exists with different
 // settings.
-func (c *Client) otherSettings(ctx context.Context, res *wire.Result, o *Opening) error {
+func (c *Client) openError(ctx context.Context, res *wire.Result, o *Opening) error {
 	if res.Reason == ledger.ReasonBadName && shard.BeginsWithDigit(o.Name) {
 		return &Error{Code: CodeUsage, Phase: "open", Hint: conn.FinishUpgrade,
 			Message: fmt.Sprintf("cannot open account %s: a name may begin with a digit only after the bank's upgrade is finished (%s)", o.Name, conn.FinishUpgrade)}
@@ -286,7 +286,7 @@ func (c *Client) describeInView(ctx context.Context, o wire.AccountOptions, acco
 		}
 	}
 	for s, numbers := range byShard {
-		for part := range slices.Chunk(numbers, wire.MaxAsked) {
+		for part := range slices.Chunk(numbers, wire.MaxQueryItems) {
 			page, err := c.askAccounts(ctx, s, query.AccountsArgs{Accounts: part, AccountList: query.AccountList{Options: o}})
 			if err != nil {
 				return nil, err
@@ -310,7 +310,7 @@ func (c *Client) NameOf(ctx context.Context, a Account) string {
 
 // infoOf returns the name and currency of an account, which never change. It queries the bank only
 // if they are not cached. Errors: ErrClosed, ErrNoAccount, ErrUnavailable.
-func (c *Client) infoOf(ctx context.Context, a Account) (named, error) {
+func (c *Client) infoOf(ctx context.Context, a Account) (accountIdentity, error) {
 	if info, ok := c.accounts.of(a); ok {
 		return info, nil
 	}
@@ -319,9 +319,9 @@ func (c *Client) infoOf(ctx context.Context, a Account) (named, error) {
 		err = c.noAccount(a)
 	}
 	if err != nil {
-		return named{}, err
+		return accountIdentity{}, err
 	}
-	return named{infos[0].Name, infos[0].Currency}, nil
+	return accountIdentity{infos[0].Name, infos[0].Currency}, nil
 }
 
 // OwnerOf returns the owner of an account, which is the text before the first colon of its name. It

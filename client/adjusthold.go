@@ -38,13 +38,13 @@ func (c *Client) AdjustHold(ctx context.Context, q Adjustment) (res Result, err 
 	}
 	h, err := q.hold(ctx, c)
 	if err != nil {
-		_ = unsent(&res, &t, err) // res keeps it
+		_ = failUnsent(&res, &t, err) // res keeps it
 		err = recordRefusal(ctx, c, &res)
 		return res, err
 	}
 	t.From, t.To = h.from, h.to
 	t.Currency, t.UserData = Currency(h.currency.String()), h.row+1
-	err = c.carryOut(ctx, &t, kind, &res)
+	err = c.submit(ctx, &t, kind, &res)
 	if err == nil {
 		res.Applied, res.Available = res.Available, Amount{}
 	}
@@ -52,25 +52,25 @@ func (c *Client) AdjustHold(ctx context.Context, q Adjustment) (res Result, err 
 }
 
 // hold checks the request and finds its hold.
-func (q *Adjustment) hold(ctx context.Context, c *Client) (heldAt, error) {
+func (q *Adjustment) hold(ctx context.Context, c *Client) (holdRef, error) {
 	switch {
 	case q.Increase.IsZero() == q.Decrease.IsZero():
-		return heldAt{}, &Error{Code: CodeUsage, Phase: "route", Message: "an adjustment requires exactly one of increase and decrease, with a positive amount"}
+		return holdRef{}, &Error{Code: CodeUsage, Phase: "route", Message: "an adjustment requires exactly one of increase and decrease, with a positive amount"}
 	case q.Force && q.Increase.IsZero():
-		return heldAt{}, &Error{Code: CodeUsage, Phase: "route", Message: "only an increase can be forced"}
+		return holdRef{}, &Error{Code: CodeUsage, Phase: "route", Message: "only an increase can be forced"}
 	case q.Hold.IsZero() || q.Hold == q.ID:
-		return heldAt{}, &Error{Code: CodeUsage, Phase: "route", Message: "an adjustment requires the id of its hold, and another id of its own"}
+		return holdRef{}, &Error{Code: CodeUsage, Phase: "route", Message: "an adjustment requires the id of its hold, and another id of its own"}
 	case q.From.OfBank():
-		return heldAt{}, &Error{Code: CodeUsage, Phase: "route", Message: "a company account has no holds"}
+		return holdRef{}, &Error{Code: CodeUsage, Phase: "route", Message: "a company account has no holds"}
 	}
 	if h, ok := c.accounts.hold(q.Hold, q.From); ok {
 		return h, nil
 	}
 	info, err := c.SelectHold(ctx, HoldQuery{ID: q.Hold, From: q.From, Capture: q.ID, Unplaced: true})
 	if err = Adjustable(info, err); err != nil {
-		return heldAt{}, err
+		return holdRef{}, err
 	}
-	h := heldAt{q.Hold, info.Payer(), info.Payee(), shard.CurrencyOf(Currency(info.Currency)), info.Row}
+	h := holdRef{q.Hold, info.Payer(), info.Payee(), shard.CurrencyOf(Currency(info.Currency)), info.Row}
 	c.accounts.noteHold(h)
 	return h, nil
 }

@@ -72,7 +72,7 @@ func (c *Client) TransferBatch(ctx context.Context, ts []Transfer) ([]Result, er
 	if err := b.do(ctx); err != nil {
 		return nil, err
 	}
-	b.recognise(ctx, func(at int) bool { return !ts[at].ID.IsZero() })
+	b.recogniseRetry(ctx, func(at int) bool { return !ts[at].ID.IsZero() })
 	b.completeRefusals(ctx)
 	b.checkTexts(ctx)
 	for i := range b.results {
@@ -98,7 +98,7 @@ func (c *Client) TransferMany(ctx context.Context, ts []Transfer) (Tally, error)
 	if err := b.do(ctx); err != nil {
 		return Tally{}, err
 	}
-	b.recognise(ctx, func(at int) bool { return !ts[at].ID.IsZero() })
+	b.recogniseRetry(ctx, func(at int) bool { return !ts[at].ID.IsZero() })
 	b.completeRefusals(ctx)
 	b.checkTexts(ctx)
 	b.tally.Others = slices.DeleteFunc(b.tally.Others, func(o Other) bool {
@@ -222,11 +222,11 @@ func (b *batch) Answer(at uint32, r *session.Result, latency time.Duration) {
 	}
 	if b.results != nil {
 		b.results[at].Latency = latency
-		b.c.fill(b.results[at], r)
+		b.c.fillResult(b.results[at], r)
 		return
 	}
 	res := Result{Transfer: transferOf(b.operation(int(at))), Latency: latency}
-	b.c.fill(&res, r)
+	b.c.fillResult(&res, r)
 	b.tally.Others = append(b.tally.Others, Other{Index: int(at), Result: res})
 }
 

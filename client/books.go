@@ -94,7 +94,7 @@ type TypeChange struct {
 //
 // Errors: ErrClosed; *Error, unavailable if no cluster answers.
 func (b Books) Chart(ctx context.Context) (Chart, error) {
-	c, err := b.current(ctx, conn.Patience)
+	c, err := b.current(ctx, conn.StragglerWait)
 	if err != nil {
 		return Chart{}, err
 	}
@@ -274,7 +274,7 @@ func setZone(u *chart.Update, copies []chart.Copy) error {
 
 // recordOffsets records the zone's offsets for the days that an earlier release has closed.
 func (b Books) recordOffsets(ctx context.Context) error {
-	c, err := b.current(ctx, conn.Patience)
+	c, err := b.current(ctx, conn.StragglerWait)
 	if err == nil && c.Chart.Locked != 0 {
 		_, err = b.update(ctx, ledger.ChartEntry{Kind: ledger.ChartOffset})
 	}

@@ -51,7 +51,7 @@ type moment struct {
 
 // finalizePeriod chooses the commit time up to which a report includes payments, and waits until
 // that time is final on all clusters of the view.
-func (b Books) fix(ctx context.Context, p Period) (m moment, err error) {
+func (b Books) finalizePeriod(ctx context.Context, p Period) (m moment, err error) {
 	if m.Span.From, err = parseDay("first day", p.From); err != nil {
 		return m, err
 	}

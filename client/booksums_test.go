@@ -73,7 +73,7 @@ func restoredState(t *testing.T, old *ledger.State) *ledger.State {
 	replay := ledger.NewReplay(ledger.New(old.Shard()), genesis)
 	for rows := old.Rows(0, int(old.RowCount())); len(rows) > 0; {
 		n := 1
-		for n < len(rows) && rows[n].Later {
+		for n < len(rows) && rows[n].Continuation {
 			n++
 		}
 		if err := replay.Add(rows[:n]); err != nil {

@@ -23,10 +23,10 @@ func TestLookupWaitsOnceForASilentBystander(t *testing.T) {
 				t.Errorf("%s after %v, want %v: %v, %v", r.Outcome, took, want, err, r.Error)
 			}
 		}
-		lookUp(conn.Patience)
+		lookUp(conn.StragglerWait)
 		lookUp(0)
 		<-time.After(lateFor) // of the bubble
-		lookUp(conn.Patience)
+		lookUp(conn.StragglerWait)
 	})
 }
 

@@ -33,7 +33,7 @@ func newCall() *call {
 // cannot be in use elsewhere, so it needs none.
 func (s *shared) originOf(drawn bool) session.Origin {
 	if drawn || s.o.SkipIDCheck {
-		return session.Drawn
+		return session.Generated
 	}
 	return session.Chosen
 }

@@ -52,12 +52,12 @@ func (c *Client) cancel(ctx context.Context, id ID, why ledger.Reason) (Result, 
 	start := time.Now()
 	begin := func(e *session.Engine, id ledger.TransferID) session.OpID { return e.Refuse(id, why) }
 	for try := 1; ; try++ {
-		res, err := c.settle(ctx, begin, id)
+		res, err := c.resolveWith(ctx, begin, id)
 		// An aborted payment was found, but only its own clusters have confirmed that. If the id
 		// was used for two payments, another cluster may have the second one, or may still receive
 		// it.
 		if err == nil && res.Outcome == Aborted && res.Transfer.From != 0 {
-			all, why := follow(c, func(c *Client) (bool, error) { return c.ruleOut(ctx, id) })
+			all, why := follow(c, func(c *Client) (bool, error) { return c.cancelOnAllClusters(ctx, id) })
 			if why == nil && !all && try < cancelTries && conn.Pause(ctx, cancelPause) {
 				continue
 			}
@@ -65,7 +65,7 @@ func (c *Client) cancel(ctx context.Context, id ID, why ledger.Reason) (Result, 
 				return Result{Transfer: Transfer{ID: id}}, why
 			}
 			if !all {
-				res = notRuledOut(&res, why)
+				res = unconfirmedCancel(&res, why)
 			}
 		}
 		res.Latency = time.Since(start)
@@ -85,7 +85,7 @@ func (c *Client) cancel(ctx context.Context, id ID, why ledger.Reason) (Result, 
 
 // cancelOnAllClusters asks every cluster to promise that it will never apply anything under an id.
 // all reports whether they all did.
-func (c *Client) ruleOut(ctx context.Context, id ID) (all bool, err error) {
+func (c *Client) cancelOnAllClusters(ctx context.Context, id ID) (all bool, err error) {
 	answers, err := c.askAll(ctx, 1, func(h wire.Header) wire.Message {
 		return &wire.CancelRequest{Header: h, IDs: []ledger.TransferID{ledger.TransferID(id)}}
 	})
@@ -102,7 +102,7 @@ func (c *Client) ruleOut(ctx context.Context, id ID) (all bool, err error) {
 
 // unconfirmedCancel returns the result of a Cancel that found an aborted payment, but did not get
 // every cluster's promise. why is the error of a cluster that did not answer, or nil.
-func notRuledOut(found *Result, why error) Result {
+func unconfirmedCancel(found *Result, why error) Result {
 	out := Result{Transfer: Transfer{ID: found.Transfer.ID}, Outcome: Unknown, Steps: found.Steps,
 		Detail: "a transfer with this id is aborted, but another one with the same id is still unfinished on a cluster"}
 	if e := (*Error)(nil); errors.As(why, &e) {

@@ -26,16 +26,16 @@ type Client struct {
 
 // shared is what all views of a client have in common.
 type shared struct {
-	o          Options
-	accounts   known
-	decimals   *decimals.Cache
-	chart      chartCache
-	refunding  refundQueues
-	verifier   verifier
-	bystanders bystanders
-	holdWait   time.Duration // how long a lookup on all clusters waits for the slow ones
-	silent     atomic.Uint64 // consecutive reads of events in which some cluster did not answer
-	calls      sync.Pool     // finished *call values, for reuse
+	o                Options
+	accounts         accountCache
+	decimals         *decimals.Cache
+	chart            chartCache
+	refunding        refundQueues
+	verifier         verifier
+	bystanders       bystanders
+	holdWait         time.Duration // how long a lookup on all clusters waits for the slow ones
+	silentEventReads atomic.Uint64 // consecutive reads of events in which some cluster did not answer
+	calls            sync.Pool     // finished *call values, for reuse
 }
 
 // Open connects to a bank. servers is a comma-separated list of addresses, such as
@@ -62,7 +62,7 @@ func OpenWith(ctx context.Context, servers string, o Options) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &shared{o: o, holdWait: cmp.Or(options.Hook.HoldWait, conn.Patience)}
+	s := &shared{o: o, holdWait: cmp.Or(options.Hook.HoldWait, conn.StragglerWait)}
 	s.accounts.limit = options.Hook.KnownAccounts
 	s.decimals = decimals.NewCache(view.Topology, options.Hook.Topology != nil)
 	s.calls.New = func() any { return newCall() }

@@ -27,14 +27,14 @@ const closingPage = 256
 // Errors: ErrClosed, ErrUnavailable; ErrRefused if the cut is not known; any error that each
 // returns.
 func (c *Client) Closing(ctx context.Context, epoch uint32, each func([]AccountInfo) error) error {
-	own, version := bankSums{}, c.latest().routes.Version()
+	own, version := companySums{}, c.latest().routes.Version()
 	for at := (closingCursor{position: fmt.Sprint(epoch)}); !at.atBank(); {
 		var page []AccountInfo
 		var err error
 		if page, at, err = c.closingStep(ctx, epoch, at, closingPage); err != nil {
 			return err
 		}
-		if err := each(slices.DeleteFunc(page, own.take)); err != nil {
+		if err := each(slices.DeleteFunc(page, own.addIfCompany)); err != nil {
 			return err
 		}
 	}
@@ -66,7 +66,7 @@ func (c *Client) closingStep(ctx context.Context, epoch uint32, at closingCursor
 		}
 		_, last := c.routes.Series(cluster)
 		next := at.after(&page, last, epoch)
-		return shown(c.topology, page.Accounts), next, err
+		return withoutHidden(c.topology, page.Accounts), next, err
 	})
 }
 
@@ -108,7 +108,7 @@ func (c *Client) ClosingPage(ctx context.Context, epoch uint32, after string, li
 		if page, at, err = c.closingStep(ctx, epoch, at, min(closingPage, limit-len(accounts))); err != nil {
 			return nil, "", err
 		}
-		accounts = append(accounts, slices.DeleteFunc(page, bankSums{}.take)...)
+		accounts = append(accounts, slices.DeleteFunc(page, companySums{}.addIfCompany)...)
 	}
 	own, err := c.bankClosing(ctx, epoch)
 	if err != nil {
@@ -148,18 +148,18 @@ func (c *Client) sumShares(ctx context.Context, read func(context.Context, shard
 	if err := cmp.Or(errs...); err != nil {
 		return nil, err
 	}
-	own := bankSums{}
+	own := companySums{}
 	for _, share := range slices.Concat(shares...) {
-		own.take(share)
+		own.addIfCompany(share)
 	}
 	return own.accounts(ctx, c), nil
 }
 
 // companySums adds up the clusters' shares of the company accounts, by number and currency.
-type bankSums map[[2]string]*big.Int
+type companySums map[[2]string]*big.Int
 
 // addIfCompany adds a share of a company account. It returns false for a customer account.
-func (own bankSums) take(a AccountInfo) bool {
+func (own companySums) addIfCompany(a AccountInfo) bool {
 	if !shard.Account(a.Number()).OfBank() {
 		return false
 	}
@@ -172,7 +172,7 @@ func (own bankSums) take(a AccountInfo) bool {
 	return true
 }
 
-func (own bankSums) accounts(ctx context.Context, c *Client) (infos []AccountInfo) {
+func (own companySums) accounts(ctx context.Context, c *Client) (infos []AccountInfo) {
 	for key, sum := range own {
 		a := AccountInfo{Account: key[0], Currency: key[1], State: AccountOpen, Balance: sum.String()}
 		a.Name = c.Books().nameOf(ctx, a.Number())
@@ -181,5 +181,5 @@ func (own bankSums) accounts(ctx context.Context, c *Client) (infos []AccountInf
 	slices.SortFunc(infos, func(a, b AccountInfo) int {
 		return cmp.Or(cmp.Compare(a.Account, b.Account), cmp.Compare(a.Currency, b.Currency))
 	})
-	return shown(c.topology, infos)
+	return withoutHidden(c.topology, infos)
 }

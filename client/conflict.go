@@ -25,7 +25,7 @@ type idHolder struct {
 // holderOf finds the transfer that has an operation's id in the clusters' answers. It is nil if
 // none has its content.
 func (c *Client) holderOf(op ledger.Operation, answers [][]wire.Result, item int) *idHolder {
-	other := c.known(op, answers, item).Other
+	other := c.interpretStates(op, answers, item).Other
 	if other == nil || other.Transfer.From == 0 {
 		return nil
 	}

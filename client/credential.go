@@ -62,7 +62,7 @@ func (o Options) WithCredential(c *Credential) Options {
 // Errors: ErrUnauthorised if the text is not a token; the previous token then stays in use.
 func (c *Credential) Replace(token string) error {
 	token = keys.Clean(token)
-	claims, err := keys.Unproven(token)
+	claims, err := keys.ParseUnverified(token)
 	if err != nil {
 		return conn.Unauthorised(conn.NotAuthorised+err.Error(), "open")
 	}
@@ -127,7 +127,7 @@ func (p *presented) record(addr string, server shard.ServerID, err error) {
 		delete(p.answers, p.addrs[server])
 		p.addrs[server] = addr
 	}
-	if why := conn.TurnedAway(err); err == nil || why != nil {
+	if why := conn.TokenRefusal(err); err == nil || why != nil {
 		p.answers[addr] = why
 	} else if p.answers[addr] == nil { // an unreachable server no longer vouches for the token
 		delete(p.answers, addr)

@@ -93,7 +93,7 @@ func (b Books) Balance(ctx context.Context, a Account, p Period) (head ReportHea
 		return head, nil, badBooks("a balance has no first day; give only the last")
 	}
 	err = b.c.following(func(c *Client) error {
-		m, err := c.Books().fix(ctx, p)
+		m, err := c.Books().finalizePeriod(ctx, p)
 		if err != nil {
 			return err
 		}
@@ -181,7 +181,7 @@ func (b Books) statementStart(ctx context.Context, a Account, o *HistoryOptions)
 			return at, err
 		}
 	}
-	at.Moment, err = b.fix(ctx, o.Effective)
+	at.Moment, err = b.finalizePeriod(ctx, o.Effective)
 	at.Moment.Rows = nil // not needed, and it would lengthen the cursor
 	return at, err
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // withoutHidden removes from a list the accounts that an empty bank hides.
-func shown(t *shard.Topology, infos []AccountInfo) []AccountInfo {
+func withoutHidden(t *shard.Topology, infos []AccountInfo) []AccountInfo {
 	return slices.DeleteFunc(infos, func(a AccountInfo) bool {
 		return t.Hides(shard.Account(a.Number()), shard.CurrencyOf(a.Currency), a.Balance)
 	})

@@ -209,10 +209,10 @@ func (c *Client) eraseOn(ctx context.Context, clusters []shard.ID, changes []led
 	}
 	if e, ok := err.(*Error); ok && e.Retryable {
 		slices.Sort(lack)
-		told := *e
-		told.Detail = "" // or a frontend would report it without the clusters
-		told.Message = fmt.Sprintf("%s may not be erased yet on %s: %s", what, strings.Join(lack, " and "), e.Message)
-		return nil, &told
+		explained := *e
+		explained.Detail = "" // or a frontend would report it without the clusters
+		explained.Message = fmt.Sprintf("%s may not be erased yet on %s: %s", what, strings.Join(lack, " and "), e.Message)
+		return nil, &explained
 	}
 	return known, err
 }

@@ -116,11 +116,11 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 		c.view.Refresh(ctx) // if the bank has grown, follow drops the error and starts over
 		return out, badPosition(after)
 	}
-	wait := conn.Patience
-	if c.silent.Load()%16 == 0 { // wait longer at times: a silent cluster may be back, but far away
+	wait := conn.StragglerWait
+	if c.silentEventReads.Load()%16 == 0 { // wait longer at times: a silent cluster may be back, but far away
 		wait = c.o.Deadline
 	}
-	told, errs := conn.QueryAll(ctx, c.view, wait, func(i int) query.Request[serverapi.Events] {
+	pages, errs := conn.QueryAll(ctx, c.view, wait, func(i int) query.Request[serverapi.Events] {
 		return query.Events.With(query.EventsArgs{Cursor: p.rows[i], Types: types, Limit: q.clusterLimit(len(clusters)), Encoding: serverapi.CompactEvents})
 	}, func(*serverapi.Events) bool { return after != Now })
 	for i := range clusters {
@@ -133,37 +133,37 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 			out.Silent = append(out.Silent, name)
 			continue
 		}
-		if types != nil && !told[i].Typed {
+		if types != nil && !pages[i].Typed {
 			return out, needsLevel(&Error{Code: CodeRefused, Phase: "read", Message: "the leader of " + name + " reports only transfers"}, "events of holds and accounts")
 		}
-		if slices.Contains(q.Types, EventTextErased) && !told[i].Erasures {
+		if slices.Contains(q.Types, EventTextErased) && !pages[i].Erasures {
 			return out, needsLevel(&Error{Code: CodeRefused, Phase: "read", Message: "the leader of " + name + " does not report erasures"}, "events of erasures")
 		}
 		if p.bank == "" {
-			p.bank = told[i].Bank
+			p.bank = pages[i].Bank
 		}
-		if p.bank != told[i].Bank {
+		if p.bank != pages[i].Bank {
 			return out, ErrOtherBank
 		}
 	}
-	c.silent.Add(1)
+	c.silentEventReads.Add(1)
 	if out.Silent == nil {
-		c.silent.Store(0)
+		c.silentEventReads.Store(0)
 	}
 	if len(out.Silent) == len(clusters) {
 		return out, errs[0]
 	}
 	names := eventNames{c: c}
-	for i := range told {
-		if errs[i] != nil || !p.reached(c.parentIndex(i), told[i].First) {
+	for i := range pages {
+		if errs[i] != nil || !p.reached(c.parentIndex(i), pages[i].First) {
 			continue
 		}
-		if out.Silent, err = c.completeEvents(ctx, &told[i], out.Silent); err != nil {
+		if out.Silent, err = c.completeEvents(ctx, &pages[i], out.Silent); err != nil {
 			return Events{Next: after}, err
 		}
-		out.Events = slices.Grow(out.Events, len(told[i].Entries))
-		for j := range told[i].Entries {
-			row := &told[i].Entries[j]
+		out.Events = slices.Grow(out.Events, len(pages[i].Entries))
+		for j := range pages[i].Entries {
+			row := &pages[i].Entries[j]
 			if row.Erased != nil && row.Erased.Unless != 0 { // that cluster reports it
 				continue
 			}
@@ -173,13 +173,13 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 				return out, err
 			}
 			if q.Named && names.awaitsSilent(&e, out.Silent) {
-				told[i].Next, told[i].More = row.Row, false
+				pages[i].Next, pages[i].More = row.Row, false
 				break
 			}
 			e.After = p.String()
 			out.Events = append(out.Events, e)
 		}
-		p.rows[i], out.More = fmt.Sprint(told[i].Next), out.More || told[i].More || !told[i].Typed && len(told[i].Entries) > 0
+		p.rows[i], out.More = fmt.Sprint(pages[i].Next), out.More || pages[i].More || !pages[i].Typed && len(pages[i].Entries) > 0
 	}
 	if err := names.fetch(ctx); err != nil {
 		return Events{Next: after}, err

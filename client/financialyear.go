@@ -16,12 +16,12 @@ const retainedEarnings = "retained earnings"
 
 // finalizePeriodInYear is finalizePeriod for a query that may have a YearStart. yearFrom is the
 // first day of the financial year in which the period begins, or 0 without one.
-func (b Books) fixInYear(ctx context.Context, q ReportQuery) (m moment, yearFrom ledger.Day, err error) {
+func (b Books) finalizePeriodInYear(ctx context.Context, q ReportQuery) (m moment, yearFrom ledger.Day, err error) {
 	start, err := time.Parse(time.DateOnly, "2001-"+q.YearStart) // not a leap year
 	if err != nil && q.YearStart != "" {
 		return m, 0, badBooks("invalid start of the financial year %.100q: must be a month and a day that every year has, such as 04-01 for 1 April", q.YearStart)
 	}
-	m, err = b.fix(ctx, q.Period)
+	m, err = b.finalizePeriod(ctx, q.Period)
 	if err != nil || q.YearStart == "" {
 		return m, 0, err
 	}

@@ -95,8 +95,8 @@ func (c *Client) findNames(ctx context.Context, names []string) (map[string]Acco
 	var mu sync.Mutex // guards found
 	found := make(map[string]Account, len(names))
 	_, errs := conn.Gather(ctx, slices.Sorted(maps.Keys(byHome)), func(ctx context.Context, home shard.ID) (none struct{}, _ error) {
-		for part := range slices.Chunk(byHome[home], wire.MaxAsked) {
-			page, err := c.learn(ctx, home, part)
+		for part := range slices.Chunk(byHome[home], wire.MaxQueryItems) {
+			page, err := c.lookUpNames(ctx, home, part)
 			if err != nil {
 				return none, err
 			}
@@ -114,7 +114,7 @@ func (c *Client) findNames(ctx context.Context, names []string) (map[string]Acco
 // lookUpNames asks a cluster's leader for the accounts with some names. If the leader is
 // unavailable, it accepts the answer of any replica that has all of them, because a name never
 // changes its account.
-func (c *Client) learn(ctx context.Context, home shard.ID, names []string) (*serverapi.Accounts, error) {
+func (c *Client) lookUpNames(ctx context.Context, home shard.ID, names []string) (*serverapi.Accounts, error) {
 	q := query.AccountsArgs{Names: names, AccountList: query.AccountList{Options: identityOnly}}
 	page, err := c.askAccounts(ctx, home, q)
 	if !errors.Is(err, ErrUnavailable) {

@@ -35,17 +35,17 @@ func (q *Capture) sendForced(ctx context.Context, c *Client, res *Result) error 
 		t.ID = NewID()
 	}
 	if err := q.checkForced(); err != nil {
-		return unsent(res, t, err)
+		return failUnsent(res, t, err)
 	}
 	op, err := c.operation(ctx, nil, t, ledger.KindTransfer)
 	if err == nil {
 		err = c.Books().admitOperation(ctx, op)
 	}
 	if err != nil {
-		return unsent(res, t, err)
+		return failUnsent(res, t, err)
 	}
 	k := c.calls.Get().(*call)
-	k.Op = bare(op).WithHoldLink(ledger.HoldLink{Hold: ledger.TransferID(q.Hold), ReleaseRest: q.ReleaseRest}).WithText(op.Text())
+	k.Op = withoutText(op).WithHoldLink(ledger.HoldLink{Hold: ledger.TransferID(q.Hold), ReleaseRest: q.ReleaseRest}).WithText(op.Text())
 	k.drawn, k.checked = q.ID.IsZero(), false
 	return c.execute(ctx, k, t, res)
 }

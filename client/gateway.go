@@ -47,10 +47,10 @@ func (g Gateway) Owns(ctx context.Context, a Account) (bool, error) {
 //
 // Errors: as those of Owns.
 func (g Gateway) VisibleParts(ctx context.Context, parts []Part) ([]Part, error) {
-	return g.visible(ctx, parts, standing{committed: true})
+	return g.visible(ctx, parts, visibilityFacts{committed: true})
 }
 
-func (g Gateway) visible(ctx context.Context, parts []Part, s standing) ([]Part, error) {
+func (g Gateway) visible(ctx context.Context, parts []Part, s visibilityFacts) ([]Part, error) {
 	if g.Owner == "" {
 		return parts, nil
 	}
@@ -134,7 +134,7 @@ func (g Gateway) GetTransfer(ctx context.Context, text string) (VisibleTransfer,
 	}
 	var all []VisibleTransfer
 	for _, r := range append([]TransferRecord{r}, r.Others...) {
-		parts, err := g.visible(ctx, r.Parts, standing{committed: r.Outcome == Committed, sender: sender})
+		parts, err := g.visible(ctx, r.Parts, visibilityFacts{committed: r.Outcome == Committed, sender: sender})
 		if err != nil {
 			return VisibleTransfer{}, err
 		}

@@ -107,7 +107,7 @@ func (b Books) groupStart(ctx context.Context, q GroupQuery) (at groupCursor, er
 		return at, badBooks("%.100q is not a group of this report: use the name of a group's line, such as *:wallet, with the same patterns", q.Group)
 	}
 	at = groupCursor{Groups: q.Groups, Group: q.Group}
-	at.Moment, _, err = b.fixInYear(ctx, q.ReportQuery)
+	at.Moment, _, err = b.finalizePeriodInYear(ctx, q.ReportQuery)
 	at.Moment.Rows = nil
 	return at, err
 }

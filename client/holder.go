@@ -18,10 +18,10 @@ const (
 	// keysRefreshEvery is how often Verify asks the servers for the bank's keys and revoked tokens.
 	// An answer is valid for keysMaxAge. After that, Verify accepts no token until a server answers
 	// again.
-	askEvery = 5 * time.Second
-	keysAge  = 10 * time.Second
+	keysRefreshEvery = 5 * time.Second
+	keysMaxAge       = 10 * time.Second
 	// maxVerifiedTokens bounds the cache of tokens whose signatures have been checked.
-	maxKnown = 4096
+	maxVerifiedTokens = 4096
 )
 
 // errNoKeys is the error of Verify while it has no recent keys and revocations.
@@ -41,13 +41,13 @@ type Holder struct {
 type verifier struct {
 	mu sync.Mutex
 	// guarded by mu
-	keys    *keys.Verifier           // nil until a server has answered; replaced, never modified
-	known   map[[32]byte]*keys.Token // tokens that are valid under keys, by their SHA-256
-	revoked transport.Revocations
-	told    time.Time     // when a server last answered
-	asked   time.Time     // when the last refresh began; earlier after a failure, to retry sooner
-	asking  chan struct{} // closed at the first answer or when all have failed; nil unless a refresh is running
-	closed  bool
+	keys       *keys.Verifier           // nil until a server has answered; replaced, never modified
+	known      map[[32]byte]*keys.Token // tokens that are valid under keys, by their SHA-256
+	revoked    transport.Revocations
+	answeredAt time.Time     // when a server last answered
+	askedAt    time.Time     // when the last refresh began; earlier after a failure, to retry sooner
+	asking     chan struct{} // closed at the first answer or when all have failed; nil unless a refresh is running
+	closed     bool
 }
 
 // Verify checks a token that a caller has presented to this program, and returns its holder. It is
@@ -59,17 +59,17 @@ type verifier struct {
 func (c *Client) Verify(token string) (Holder, error) {
 	v, now, sum := &c.verifier, time.Now(), sha256.Sum256([]byte(token))
 	v.mu.Lock()
-	if v.asking == nil && !v.closed && now.Sub(v.asked) >= askEvery {
-		v.asked, v.asking = now, make(chan struct{})
+	if v.asking == nil && !v.closed && now.Sub(v.askedAt) >= keysRefreshEvery {
+		v.askedAt, v.asking = now, make(chan struct{})
 		c.view.Go(c.askForKeys)
 	}
-	if answer := v.asking; answer != nil && now.Sub(v.told) >= keysAge {
+	if answer := v.asking; answer != nil && now.Sub(v.answeredAt) >= keysMaxAge {
 		v.mu.Unlock()
 		<-answer
 		v.mu.Lock()
 	}
 	bank, known, t := v.keys, v.known, v.known[sum]
-	old := time.Since(v.told) >= keysAge
+	old := time.Since(v.answeredAt) >= keysMaxAge
 	v.mu.Unlock()
 	if bank == nil || old {
 		return Holder{}, errNoKeys
@@ -86,7 +86,7 @@ func (c *Client) Verify(token string) (Holder, error) {
 	if err != nil {
 		return Holder{}, &Error{Code: CodeUnauthorised, Message: err.Error(), Phase: "token"}
 	}
-	if len(known) < maxKnown {
+	if len(known) < maxVerifiedTokens {
 		known[sum] = t // harmless if the keys have changed meanwhile: v.known is then another map
 	}
 	return Holder{Name: t.Name, Rights: t.Rights.Names(), Owner: t.Owner, Until: t.Until}, nil
@@ -102,7 +102,7 @@ func (c *Client) askForKeys() {
 	conn.Gather(ctx, c.latest().topology.Servers(), func(ctx context.Context, s shard.Server) (*wire.HelloReply, error) {
 		hello, err := c.view.Hello(ctx, s)
 		if err == nil {
-			v.take(hello)
+			v.update(hello)
 			first()
 		}
 		return hello, err
@@ -110,20 +110,20 @@ func (c *Client) askForKeys() {
 	first()
 	v.mu.Lock()
 	v.asking = nil
-	if time.Since(v.told) >= askEvery {
-		v.asked = time.Now().Add(conn.DialTimeout - askEvery) // no server answered: retry sooner than usual
+	if time.Since(v.answeredAt) >= keysRefreshEvery {
+		v.askedAt = time.Now().Add(conn.DialTimeout - keysRefreshEvery) // no server answered: retry sooner than usual
 	}
 	v.mu.Unlock()
 }
 
 // update stores the keys and revocations from a server's greeting. That server may lag behind the
 // others, so revocations are only added.
-func (v *verifier) take(hello *wire.HelloReply) {
+func (v *verifier) update(hello *wire.HelloReply) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.keys == nil || !slices.Equal(v.keys.Keys, hello.Keys) {
 		v.keys, v.known = &keys.Verifier{Bank: hello.Bank, Keys: hello.Keys}, map[[32]byte]*keys.Token{}
 	}
 	v.revoked.Add(hello.Revoked)
-	v.told = time.Now()
+	v.answeredAt = time.Now()
 }

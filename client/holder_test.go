@@ -62,23 +62,23 @@ func TestVerify(t *testing.T) {
 		synctest.Wait() // no server is asked any more
 		revoked = []string{"lost"}
 		want(lost, nil, "read,transfer")
-		<-time.After(askEvery)
+		<-time.After(keysRefreshEvery)
 		want(first, nil, "read,transfer") // and the servers are asked
 		synctest.Wait()
 		want(lost, ErrUnauthorised, "was revoked")
 		synctest.Wait()
 		revoked = nil // as a server says that is behind the others
-		<-time.After(askEvery)
+		<-time.After(keysRefreshEvery)
 		want(lost, ErrUnauthorised, "was revoked")
 		synctest.Wait()
 		up = false
-		<-time.After(keysAge / 2)
+		<-time.After(keysMaxAge / 2)
 		want(first, nil, "read,transfer")
-		<-time.After(keysAge)
+		<-time.After(keysMaxAge)
 		want(first, ErrUnavailable, "no server has sent its keys")
 		synctest.Wait()
 		up, has = true, next.Keys
-		<-time.After(keysAge)
+		<-time.After(keysMaxAge)
 		want(first, ErrUnauthorised, "no longer has")
 		want(second, nil, "read,transfer")
 		<-time.After(time.Minute)

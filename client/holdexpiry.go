@@ -61,7 +61,7 @@ func (c *Client) placeAgain(ctx context.Context, t *Transfer, lasts time.Duratio
 		return res.Err()
 	case lasts > 0 && sameDuration(&first, lasts):
 		t.UserData, *res = first.UserData, Result{}
-		return c.carryOut(ctx, t, ledger.KindHold, res)
+		return c.submit(ctx, t, ledger.KindHold, res)
 	case first.Entries[0].Kind == ledger.RowHold.String():
 		res.why = fmt.Sprintf("this id belongs to a hold that was placed with a different duration, until %s; "+
 			"a retry must repeat the first request's expiry, and an active hold can be extended",

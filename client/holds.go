@@ -56,33 +56,33 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 	t := Transfer{ID: h.ID, From: h.From, To: h.To, Amount: h.Amount, Currency: h.Currency, UserData: uint64(end), Note: h.Note, Force: h.Force}
 	t.upTo = h.UpTo
 	if h.UpTo && h.Force {
-		return unsent(res, &t, &Error{Code: CodeUsage, Phase: "route", Message: "a hold of up to an amount cannot be forced"})
+		return failUnsent(res, &t, &Error{Code: CodeUsage, Phase: "route", Message: "a hold of up to an amount cannot be forced"})
 	}
 	if h.From.OfBank() {
-		return unsent(res, &t, &Error{Code: CodeUsage, Phase: "route", Message: "a hold can be placed only on a customer account, not on a company account"})
+		return failUnsent(res, &t, &Error{Code: CodeUsage, Phase: "route", Message: "a hold can be placed only on a customer account, not on a company account"})
 	}
 	if err := checkPayee(ctx, c, &t); err != nil {
-		_ = unsent(res, &t, err) // res keeps it
+		_ = failUnsent(res, &t, err) // res keeps it
 		return recordRefusal(ctx, c, res)
 	}
 	var err error
 	if t.Currency, err = c.currencyOf(ctx, t.Currency, t.From, t.To); err != nil {
-		return unsent(res, &t, err)
+		return failUnsent(res, &t, err)
 	}
 	duplicate := false
 	if !t.ID.IsZero() {
 		duplicate, err = follow(c, func(c *Client) (bool, error) { return c.blockDuplicate(ctx, t.ID, t.From) })
 		if err != nil {
-			return unsent(res, &t, err)
+			return failUnsent(res, &t, err)
 		}
 	}
-	err = c.carryOut(ctx, &t, ledger.KindHold, res)
+	err = c.submit(ctx, &t, ledger.KindHold, res)
 	if res.Reason == ReasonIDConflict {
 		err = c.placeAgain(ctx, &t, h.For, res)
 	}
 	if err == nil {
 		res.Applied, res.Available = cmp.Or(res.Available, t.Amount), Amount{}
-		c.accounts.noteHold(heldAt{t.ID, t.From, t.To, shard.CurrencyOf(t.Currency), res.row})
+		c.accounts.noteHold(holdRef{t.ID, t.From, t.To, shard.CurrencyOf(t.Currency), res.row})
 	} else if duplicate && res.Reason == ReasonCancelled {
 		res.Reason, res.Already = ReasonIDConflict, time.Time{}
 		err = res.Err()
@@ -117,7 +117,7 @@ func checkPayee(ctx context.Context, c *Client, t *Transfer) error {
 
 // holdRef has what a capture or an adjustment needs to refer to a hold. It never changes. The id
 // and the payer together identify the hold; the id alone does not.
-type heldAt struct {
+type holdRef struct {
 	id       ID
 	from, to Account
 	currency shard.Currency
@@ -163,13 +163,13 @@ func (c *Client) CaptureHold(ctx context.Context, q Capture) (res Result, err er
 		if err != nil {
 			return Result{}, err
 		}
-		h = heldAt{q.Hold, info.Payer(), info.Payee(), shard.CurrencyOf(Currency(info.Currency)), info.Row}
+		h = holdRef{q.Hold, info.Payer(), info.Payee(), shard.CurrencyOf(Currency(info.Currency)), info.Row}
 		c.accounts.noteHold(h)
 	}
 	q.To = cmp.Or(q.To, h.to)
 	t := Transfer{ID: q.ID, From: h.from, To: q.To, Amount: q.Amount, Currency: Currency(h.currency.String()), UserData: h.row + 1, And: q.And, Note: q.Note,
 		EffectiveDate: q.EffectiveDate}
-	err = c.carryOut(ctx, &t, ledger.KindCapture, &res)
+	err = c.submit(ctx, &t, ledger.KindCapture, &res)
 	if res.Reason == ReasonNoHold && res.Already.IsZero() {
 		res.why = c.explainNoHold(ctx, q.Hold, h.from, 0)
 		err = res.Err()

@@ -82,7 +82,7 @@ func (b Books) journal(ctx context.Context, q JournalQuery) (JournalPage, error)
 
 func (b Books) journalStart(ctx context.Context, q JournalQuery) (at journalCursor, err error) {
 	if q.After == "" {
-		at.Moment, err = b.fix(ctx, q.Period)
+		at.Moment, err = b.finalizePeriod(ctx, q.Period)
 		at.Next = map[shard.ID]uint64{}
 		for s := range at.Moment.Rows {
 			at.Next[s] = 0

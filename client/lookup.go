@@ -57,7 +57,7 @@ func (c *Client) lookUp(ctx context.Context, ts []Transfer) ([]Known, error) {
 			if err != nil {
 				return nil, err
 			}
-			out = append(out, c.known(own, answers, i))
+			out = append(out, c.interpretStates(own, answers, i))
 		}
 	}
 	return out, nil
@@ -85,11 +85,11 @@ func (c *Client) askAll(ctx context.Context, ids int, request func(wire.Header) 
 
 // interpretStates derives the Known of the operation own from the clusters' answers, which are
 // indexed by cluster and then by item.
-func (c *Client) known(own ledger.Operation, answers [][]wire.Result, item int) Known {
+func (c *Client) interpretStates(own ledger.Operation, answers [][]wire.Result, item int) Known {
 	asked := Amount(ledger.TransferOf(&own[0]).Amount)
 	for i := range answers {
 		// Once the amount of a transfer of everything available is fixed, shards know it by that form.
-		if content := answers[i][item].Content; own.AwaitsAmount() && content != nil && len(content.Records) > 0 && isOf(content, own) {
+		if content := answers[i][item].Content; own.AwaitsAmount() && content != nil && len(content.Records) > 0 && contentMatches(content, own) {
 			own = content.Records
 		}
 	}
@@ -101,7 +101,7 @@ func (c *Client) known(own ledger.Operation, answers [][]wire.Result, item int) 
 	for i := range answers {
 		content := answers[i][item].Content
 		switch {
-		case content == nil || isOf(content, own) || keepsOnlyID(&answers[i][item]):
+		case content == nil || contentMatches(content, own) || keepsOnlyID(&answers[i][item]):
 		case len(content.Records) > 0:
 			other := c.outcomeIn(content.Records, answers, item)
 			if known.Other == nil || other.Outcome == Committed {
@@ -115,7 +115,7 @@ func (c *Client) known(own ledger.Operation, answers [][]wire.Result, item int) 
 }
 
 // contentMatches reports whether the content that a shard has stored is that of op.
-func isOf(content *wire.Content, op ledger.Operation) bool {
+func contentMatches(content *wire.Content, op ledger.Operation) bool {
 	if len(content.Records) > 0 {
 		return op.Same(content.Records) || op.Same(ledger.Operation(content.Records).Request())
 	}
@@ -137,7 +137,7 @@ func (c *Client) takesPart(op ledger.Operation, s shard.ID) bool {
 // if the participant has used the id for something else.
 func factIn(a *wire.Result, op ledger.Operation, taken ledger.Fact) ledger.Fact {
 	switch {
-	case keepsOnlyID(a), a.Content != nil && !isOf(a.Content, op):
+	case keepsOnlyID(a), a.Content != nil && !contentMatches(a.Content, op):
 		return taken
 	case a.StoredState() == ledger.None:
 		return ledger.FactNone
@@ -182,9 +182,9 @@ func (c *Client) outcomeIn(op ledger.Operation, answers [][]wire.Result, item in
 // replaces res with the first outcome. A note does not affect a transfer's identity, but a flag in
 // the record says whether one follows. The same transfer therefore has two contents, one with a
 // note and one without, and the bank reports them as a conflict.
-func (c *Client) recognise(ctx context.Context, op ledger.Operation, res *Result) {
+func (c *Client) recogniseRetry(ctx context.Context, op ledger.Operation, res *Result) {
 	c.withStates(ctx, []ledger.TransferID{op.ID()}, func(c *Client, answers [][]wire.Result, err error) {
-		c.correct(op, answers, 0, err, res)
+		c.correctConflict(op, answers, 0, err, res)
 	})
 }
 
@@ -201,7 +201,7 @@ func (c *Client) withStates(ctx context.Context, ids []ledger.TransferID, use fu
 
 // recogniseRetry is Client.recogniseRetry for the transfers of a batch whose ids the caller has
 // chosen.
-func (b *batch) recognise(ctx context.Context, chosen func(at int) bool) {
+func (b *batch) recogniseRetry(ctx context.Context, chosen func(at int) bool) {
 	type conflict struct {
 		at  int
 		res *Result
@@ -219,7 +219,7 @@ func (b *batch) recognise(ctx context.Context, chosen func(at int) bool) {
 		}
 		b.c.withStates(ctx, ids, func(c *Client, answers [][]wire.Result, err error) {
 			for n, x := range some {
-				c.correct(b.operation(x.at), answers, n, err, x.res)
+				c.correctConflict(b.operation(x.at), answers, n, err, x.res)
 			}
 		})
 	}
@@ -227,14 +227,14 @@ func (b *batch) recognise(ctx context.Context, chosen func(at int) bool) {
 
 // correctConflict does the work of recogniseRetry, given the result of askStates. If the conflict
 // is real, it records in res which transfer has the id.
-func (c *Client) correct(op ledger.Operation, answers [][]wire.Result, item int, err error, res *Result) {
+func (c *Client) correctConflict(op ledger.Operation, answers [][]wire.Result, item int, err error, res *Result) {
 	if err != nil {
 		res.refusalUnconfirmed("the id is already in use, possibly by this same transfer: " + err.Error())
 		return
 	}
 	for i := range answers {
 		a := &answers[i][item]
-		if a.Content == nil || len(a.Content.Records) == 0 || !bare(a.Content.Records).Request().Same(bare(op).Request()) {
+		if a.Content == nil || len(a.Content.Records) == 0 || !withoutText(a.Content.Records).Request().Same(withoutText(op).Request()) {
 			continue
 		}
 		first := c.outcomeIn(a.Content.Records, answers, item)
@@ -269,6 +269,6 @@ func (c *Client) displaced(op ledger.Operation, answers [][]wire.Result, item in
 }
 
 // withoutText returns a copy of an operation as it would be encoded without a note.
-func bare(op ledger.Operation) ledger.Operation {
+func withoutText(op ledger.Operation) ledger.Operation {
 	return ledger.Link(slices.Clone(op.WithoutText())...)
 }

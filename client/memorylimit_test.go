@@ -30,7 +30,7 @@ func TestLackOfMemoryIsNoFinalRefusal(t *testing.T) {
 				t.Errorf("%d requests in %v: the client must not wait, nor use up the id", requests, time.Since(start))
 			}
 		})
-		for _, err := range []error{sent, c.otherSettings(t.Context(), &full, &Opening{Name: "ann:eur"})} {
+		for _, err := range []error{sent, c.openError(t.Context(), &full, &Opening{Name: "ann:eur"})} {
 			e := apiError(t, err, CodeUnavailable)
 			if errors.Is(err, ErrRefused) || !e.Retryable || e.Cause != CauseMemoryFull || !strings.Contains(e.Message, "has no memory for more accounts or holds") {
 				t.Errorf("got %+v", *e)

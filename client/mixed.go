@@ -35,12 +35,12 @@ func (c *Client) transferMixed(ctx context.Context, ts []Transfer) ([]Result, er
 		}
 	}
 	var wg sync.WaitGroup
-	room := make(chan struct{}, chunksAtOnce)
+	slots := make(chan struct{}, chunksAtOnce)
 	for places := range slices.Chunk(othersAt, chunkTransfers) {
-		room <- struct{}{}
+		slots <- struct{}{}
 		wg.Go(func() {
 			c.transferChunk(ctx, results, places)
-			<-room
+			<-slots
 		})
 	}
 	some, err := c.TransferBatch(ctx, plain)
@@ -84,7 +84,7 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 			err = c.Books().admitOperation(ctx, op)
 		}
 		if err != nil {
-			_ = unsent(res, t, err) // the result keeps it
+			_ = failUnsent(res, t, err) // the result keeps it
 			continue
 		}
 		if why := c.view.Forbidden(op); why != "" {
@@ -101,7 +101,7 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 		}
 		return
 	}
-	b.recognise(ctx, func(at int) bool { return !drawn[at] })
+	b.recogniseRetry(ctx, func(at int) bool { return !drawn[at] })
 	b.completeRefusals(ctx)
 	for i, res := range sent {
 		if drawn[i] {

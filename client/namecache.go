@@ -14,7 +14,7 @@ const maxKnownAccounts = 1 << 20
 const evictedShare = 64
 
 // accountIdentity has the properties of an account that never change.
-type named struct{ Name, Currency string }
+type accountIdentity struct{ Name, Currency string }
 
 // nameCache has the numbers, names and currencies of accounts. Missing names are not cached: they
 // may be opened later.
@@ -109,16 +109,16 @@ func (c *nameCache) evictOldest() {
 	c.entries--
 }
 
-func (c *nameCache) of(a Account) (named, bool) {
+func (c *nameCache) of(a Account) (accountIdentity, bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	position, ok := c.byNumber[a]
 	if !ok {
-		return named{}, false
+		return accountIdentity{}, false
 	}
 	e := c.at(position)
 	both := string(e.name) + string(e.currency) // one allocation
-	return named{both[:len(e.name)], both[len(e.name):]}, true
+	return accountIdentity{both[:len(e.name)], both[len(e.name):]}, true
 }
 
 // fill sets the account of each name that is cached, and zero for the others.

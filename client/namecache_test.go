@@ -21,7 +21,7 @@ func TestFullCacheEvictsAPart(t *testing.T) {
 		found := make([]Account, atOnce)
 		k.fill(found, names)
 		for i, a := range found {
-			if info, _ := k.of(a); a != Account(first+i) || info != (named{names[i], "EUR"}) {
+			if info, _ := k.of(a); a != Account(first+i) || info != (accountIdentity{names[i], "EUR"}) {
 				t.Fatalf("%s was just added, and is %d, %+v", names[i], a, info)
 			}
 		}
@@ -47,14 +47,14 @@ func TestCacheKeepsTheLatestDescriptionOfAnAccount(t *testing.T) {
 	alice := AccountInfo{Account: "7", Name: "alice", Currency: "EUR"}
 	c.note([]AccountInfo{{Account: "7"}, alice, alice})
 	c.evictOldest()
-	if info, _ := c.of(7); info != (named{"alice", "EUR"}) || c.entries != 1 {
+	if info, _ := c.of(7); info != (accountIdentity{"alice", "EUR"}) || c.entries != 1 {
 		t.Errorf("account 7 is %+v, in %d entries", info, c.entries)
 	}
 }
 
 // BenchmarkCollectionWithFullNameCache measures one garbage collection.
 func BenchmarkCollectionWithFullNameCache(b *testing.B) {
-	var c known
+	var c accountCache
 	for i := range maxKnownAccounts {
 		number := strconv.Itoa(i + 1)
 		c.note([]AccountInfo{{Account: number, Name: "customer-" + number + ":eur", Currency: "EUR"}})

@@ -60,7 +60,7 @@ func (o *Options) connection(hook clienthook.Hook) (conn.Options, error) {
 	}
 	token := keys.Clean(o.Token)
 	if token != "" {
-		claims, err := keys.Unproven(token)
+		claims, err := keys.ParseUnverified(token)
 		if err != nil {
 			return out, conn.Unauthorised(conn.NotAuthorised+err.Error(), "open")
 		}

@@ -52,7 +52,7 @@ func (b Books) companyBalances(ctx context.Context, accounts []Account) ([]Accou
 		numbers[i] = shard.Account(a)
 	}
 	return b.c.sumShares(ctx, func(ctx context.Context, cluster shard.Cluster) (shares []AccountInfo, _ error) {
-		for some := range slices.Chunk(numbers, wire.MaxAsked) {
+		for some := range slices.Chunk(numbers, wire.MaxQueryItems) {
 			page, err := conn.Query(ctx, b.c.view, cluster.Shard, 0, query.Accounts.With(query.AccountsArgs{Accounts: some}))
 			if err != nil {
 				return nil, err

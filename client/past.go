@@ -163,14 +163,14 @@ func (c *Client) bankAccountsAt(ctx context.Context, accounts []Account, at time
 	if err := cmp.Or(errs...); err != nil {
 		return nil, explainOldServer(err)
 	}
-	own, provisional := bankSums{}, slices.ContainsFunc(finalities, func(f serverapi.Finality) bool { return !f.Final })
+	own, provisional := companySums{}, slices.ContainsFunc(finalities, func(f serverapi.Finality) bool { return !f.Final })
 	for some := range slices.Chunk(accounts, closingPage) {
 		shares, err := c.rewind(ctx, some, at)
 		if err != nil {
 			return nil, explainOldServer(err)
 		}
 		for _, share := range shares {
-			own.take(share)
+			own.addIfCompany(share)
 		}
 	}
 	infos := own.accounts(ctx, c)
@@ -270,7 +270,7 @@ func (c *Client) closingAt(ctx context.Context, at time.Time, after string) (inf
 			numbers, next = numbers[:closingPage], "founding."+numbers[closingPage].String()
 		}
 		infos, err = c.customersAt(ctx, numbers, at)
-		infos = shown(c.topology, infos)
+		infos = withoutHidden(c.topology, infos)
 	case stage == "named":
 		if infos, next, err = c.accountsAt(ctx, AccountQuery{At: at, After: position}); next == "" {
 			next = "bank"

@@ -30,10 +30,10 @@ func postedLines(o HistoryOptions, read func(HistoryOptions) (History, error)) (
 		o.Server = out.Server // another replica may lack the cursor's row
 	}
 	for out.Next != "" && out.Error == nil && len(out.Lines) < wanted && time.Since(began) < scanBound {
-		room := wanted - len(out.Lines)
-		o.Cursor, o.Limit = out.Next, max(room, linesPerSkip)
+		remaining := wanted - len(out.Lines)
+		o.Cursor, o.Limit = out.Next, max(remaining, linesPerSkip)
 		more, err := read(o)
-		if n := linesThatFit(more.Lines, room); err == nil && n < len(more.Lines) {
+		if n := linesThatFit(more.Lines, remaining); err == nil && n < len(more.Lines) {
 			o.Limit = n // only a server can make the cursor after them
 			more, err = read(o)
 		}
@@ -51,15 +51,15 @@ func postedLines(o HistoryOptions, read func(HistoryOptions) (History, error)) (
 }
 
 // linesThatFit returns the length of the longest prefix that has at most limit posted lines.
-func linesThatFit(lines []HistoryLine, room int) int {
+func linesThatFit(lines []HistoryLine, limit int) int {
 	for i, l := range lines {
 		if isUnposted(l) {
 			continue
 		}
-		if room == 0 {
+		if limit == 0 {
 			return i
 		}
-		room--
+		limit--
 	}
 	return len(lines)
 }

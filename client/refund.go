@@ -77,7 +77,7 @@ func (c *Client) Refund(ctx context.Context, q Refund) (res Result, err error) {
 	r := refundCall{c: c, q: &q, drawn: drawn}
 	if err = r.run(ctx, &res); err != nil && res.Outcome == "" {
 		res.Transfer = Transfer{ID: q.ID, Amount: cmp.Or(q.Amount, q.Total), Note: q.Note, EffectiveDate: q.EffectiveDate, Overdraw: q.Overdraw, Force: q.Force}
-		err = unsent(&res, &res.Transfer, err)
+		err = failUnsent(&res, &res.Transfer, err)
 		if res.Outcome == Aborted && res.Reason != ReasonIDConflict {
 			res.why = err.Error()
 		}

@@ -131,7 +131,7 @@ func (r *refundCall) read(ctx context.Context, query RefundQuery) (err error) {
 	if r.plan, err = refund.NewPlan(q, &r.payment.Payment); err != nil {
 		return refundError(err)
 	}
-	return refundError(r.plan.CheckFigure())
+	return refundError(r.plan.CheckAmbiguity())
 }
 
 // samePayment returns a query that never selects another payment with the same id.

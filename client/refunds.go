@@ -243,7 +243,7 @@ func (c *Client) paymentIn(ctx context.Context, q RefundQuery, page *serverapi.R
 		return owner == q.Owner, err
 	}
 	for i, leg := range page.Legs {
-		visible, err := visibleParts([]Part{leg.Part}, standing{committed: true}, owns)
+		visible, err := visibleParts([]Part{leg.Part}, visibilityFacts{committed: true}, owns)
 		if err != nil {
 			return nil, err
 		}

@@ -225,7 +225,7 @@ func (c *Client) completeOutcomes(ctx context.Context, hits []serverapi.SearchHi
 func (c *Client) restrictHit(ctx context.Context, h *serverapi.SearchHit, q *serverapi.SearchQuery, owner string) (visible bool, err error) {
 	note, key := ParseNote(h.Text), h.ID.String()
 	sender := note.SentID(owner, key) != key
-	h.Parts, err = visibleParts(h.Parts, standing{committed: h.CommitNs != 0 && !q.Declined, sender: sender}, func(a Account) (bool, error) {
+	h.Parts, err = visibleParts(h.Parts, visibilityFacts{committed: h.CommitNs != 0 && !q.Declined, sender: sender}, func(a Account) (bool, error) {
 		if q.Accounts != nil || shard.Account(a).Series() != q.Series {
 			return slices.Contains(q.Accounts, uint64(a)), nil
 		}

@@ -132,7 +132,7 @@ func TestIDReusedAcrossClusters(t *testing.T) {
 		res := Result{Transfer: second, Outcome: Aborted, Reason: ReasonIDConflict}
 		op, err := c.operation(t.Context(), nil, &second, ledger.KindTransfer)
 		wantError(t, "operation", err, nil)
-		c.recognise(t.Context(), op, &res)
+		c.recogniseRetry(t.Context(), op, &res)
 		wantError(t, "second transfer", res.Err(), ErrIDConflict)
 	})
 }

@@ -139,7 +139,7 @@ func (b Books) warm(ctx context.Context) bool {
 		return fresh && len(b.c.chart.unready(b.c.latest().routes.Shards(), ledger.LevelNames)) == 0
 	}
 	if !isWarm() {
-		_, _ = b.current(ctx, conn.Patience) // each payment reports its own error
+		_, _ = b.current(ctx, conn.StragglerWait) // each payment reports its own error
 	}
 	return isWarm()
 }

@@ -29,7 +29,7 @@ func (c *Client) Transfer(ctx context.Context, t Transfer) (res Result, err erro
 	if t.All {
 		err = c.transferAll(ctx, &t, &res)
 	} else {
-		err = c.carryOut(ctx, &t, ledger.KindTransfer, &res)
+		err = c.submit(ctx, &t, ledger.KindTransfer, &res)
 	}
 	return res, err
 }
@@ -37,7 +37,7 @@ func (c *Client) Transfer(ctx context.Context, t Transfer) (res Result, err erro
 // submit encodes t as an operation of the given kind, sends it, and waits for the outcome. It
 // generates an id if t has none. The outcome is written to res, which must be empty; a Result is
 // too large to return by value on this path.
-func (c *Client) carryOut(ctx context.Context, t *Transfer, kind ledger.Kind, res *Result) error {
+func (c *Client) submit(ctx context.Context, t *Transfer, kind ledger.Kind, res *Result) error {
 	drawn := t.ID.IsZero()
 	if drawn {
 		t.ID = NewID()
@@ -48,7 +48,7 @@ func (c *Client) carryOut(ctx context.Context, t *Transfer, kind ledger.Kind, re
 		err = c.Books().admitOperation(ctx, op)
 	}
 	if err != nil {
-		return unsent(res, t, err)
+		return failUnsent(res, t, err)
 	}
 	// Holds have a check of their own, and the first round of a transfer of everything available has
 	// checked the id for the second.
@@ -66,12 +66,12 @@ func (c *Client) execute(ctx context.Context, k *call, t *Transfer, res *Result)
 		res.Transfer, res.err = *t, err
 		return err
 	}
-	c.fill(res, r)
+	c.fillResult(res, r)
 	res.Transfer, res.Latency, res.Steps, res.row = *t, time.Since(k.Start), stepsOf(&k.Call), r.Row
 	if drawn {
 		res.Already = time.Time{} // the id is new, so only this call can have decided the transfer
 	} else if res.Reason == ReasonIDConflict && !res.reused {
-		c.recognise(ctx, op, res)
+		c.recogniseRetry(ctx, op, res)
 	}
 	c.completeRefusal(ctx, op, res)
 	if res.text != txn.TextSame {
@@ -88,14 +88,14 @@ func (c *Client) execute(ctx context.Context, k *call, t *Transfer, res *Result)
 // Errors: as those of Transfer; ErrNotFound if all shards answered and none knows the id. The
 // transfer may then still arrive; use Cancel to prevent that.
 func (c *Client) Resolve(ctx context.Context, id ID) (Result, error) {
-	res, err := c.settle(ctx, (*session.Engine).Resolve, id)
+	res, err := c.resolveWith(ctx, (*session.Engine).Resolve, id)
 	if err != nil {
 		return res, err
 	}
 	return res, res.Err()
 }
 
-func (c *Client) settle(ctx context.Context, do func(*session.Engine, ledger.TransferID) session.OpID, id ID) (Result, error) {
+func (c *Client) resolveWith(ctx context.Context, do func(*session.Engine, ledger.TransferID) session.OpID, id ID) (Result, error) {
 	if id.IsZero() {
 		return Result{}, &Error{Code: CodeUsage, Message: "the transfer id is zero"}
 	}
@@ -108,7 +108,7 @@ func (c *Client) settle(ctx context.Context, do func(*session.Engine, ledger.Tra
 		return Result{Transfer: Transfer{ID: id}}, &Error{Code: CodeUnauthorised, Cause: CauseUnauthorised, Message: r.Detail, ID: id.String()}
 	}
 	res := Result{}
-	c.fill(&res, r)
+	c.fillResult(&res, r)
 	res.Latency, res.Steps = time.Since(k.Start), stepsOf(k)
 	res.Transfer = transferOf(r.Operation)
 	res.Transfer.ID = id
@@ -139,7 +139,7 @@ func (c *Client) settle(ctx context.Context, do func(*session.Engine, ledger.Tra
 }
 
 // failUnsent fills in the result of a transfer that failed before it was sent, and returns err.
-func unsent(res *Result, t *Transfer, err error) error {
+func failUnsent(res *Result, t *Transfer, err error) error {
 	res.Transfer, res.err = *t, err
 	if e := (*Error)(nil); errors.As(err, &e) {
 		e.ID = t.ID.String()
@@ -155,7 +155,7 @@ func unsent(res *Result, t *Transfer, err error) error {
 
 // fillResult converts the engine's result into res, which must be empty. The caller sets Transfer,
 // Latency and Steps.
-func (c *Client) fill(res *Result, r *session.Result) {
+func (c *Client) fillResult(res *Result, r *session.Result) {
 	res.Outcome, res.Reason, res.Cause = outcomeOf(r.Decision), conn.ReasonOf(r.Reason), conn.CauseOf(r.Cause)
 	res.Account, res.Available, res.Shard, res.Detail = Account(r.Account), Amount(r.Available), int(r.Shard), r.Detail
 	res.reused = r.Reused
@@ -238,7 +238,7 @@ func (r *Result) Err() error {
 		if r.Cause == CauseNoServer {
 			e.Message = r.Detail
 		}
-		conn.Judge(e)
+		conn.MarkSetupError(e)
 	case Unknown:
 		e.Code, e.Hint, e.Retryable = CodeUnknown, "raftbank resolve "+e.ID, true
 		e.Message = "outcome unknown; to find out, run: " + e.Hint
@@ -247,7 +247,7 @@ func (r *Result) Err() error {
 		}
 		if r.Unfit() { // resolving it would fail in the same way
 			e.Message = "outcome unknown: " + r.Detail
-			conn.Judge(e)
+			conn.MarkSetupError(e)
 		}
 	default:
 		panic("unreachable: outcome of a result")

@@ -18,15 +18,15 @@ func (c *Client) transferAll(ctx context.Context, t *Transfer, res *Result) erro
 		t.ID = NewID()
 	}
 	if err := c.following(func(c *Client) error { return c.checkAll(ctx, t) }); err != nil {
-		return unsent(res, t, err)
+		return failUnsent(res, t, err)
 	}
-	err := c.carryOut(ctx, t, ledger.KindTransfer, res)
+	err := c.submit(ctx, t, ledger.KindTransfer, res)
 	if err == nil { // the amount is fixed, which does not yet mean that it has moved
 		t.Amount = res.Available
 		// The newest table is no older than that of the first round, and splits only separate accounts.
 		if c.latest().kindOf(ledger.Operation{c.recordOf(t, ledger.KindTransfer)}) == Cross {
 			*res = Result{}
-			_ = c.carryOut(ctx, t, ledger.KindTransfer, res) // res has the error
+			_ = c.submit(ctx, t, ledger.KindTransfer, res) // res has the error
 		}
 		switch res.Outcome {
 		case Committed:

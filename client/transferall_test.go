@@ -55,7 +55,7 @@ func TestLookUpOfAnAbandonedTransferAll(t *testing.T) {
 		}
 		answers[0][0] = wire.Result{State: ledger.Prepared, Content: &wire.Content{Records: fixed}}
 		answers[1][0] = wire.Result{State: ledger.Aborted, Reason: ledger.ReasonTimedOut, Content: &wire.Content{Digest: fixed.Digest()}}
-		if known := c.known(own, answers, 0); known.Other != nil || known.Result.Reason != ReasonTimedOut || !known.Result.Transfer.Amount.IsZero() {
+		if known := c.interpretStates(own, answers, 0); known.Other != nil || known.Result.Reason != ReasonTimedOut || !known.Result.Transfer.Amount.IsZero() {
 			t.Errorf("got %+v, want its own abort", known)
 		}
 	})

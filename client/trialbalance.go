@@ -106,7 +106,7 @@ func (b Books) draft(ctx context.Context, q ReportQuery) (*trialDraft, error) {
 	if err := shard.Grouping(q.Groups).Check(); err != nil {
 		return nil, badBooks("%v", err)
 	}
-	m, yearFrom, err := b.fixInYear(ctx, q)
+	m, yearFrom, err := b.finalizePeriodInYear(ctx, q)
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,7 @@ package client
 
 // visibilityFacts are the properties of a transfer, besides its parts, that decide what an owner
 // may see of it.
-type standing struct {
+type visibilityFacts struct {
 	committed bool
 	sender    bool // the owner has sent it
 }
@@ -13,7 +13,7 @@ type standing struct {
 // An owner sees the parts that pay from or to its accounts. If it did not send the transfer and the
 // transfer has not committed, it sees them only if it pays the first of them. It therefore cannot
 // see others' failed attempts to pay it. Errors: those of owns.
-func visibleParts(parts []Part, s standing, owns func(Account) (bool, error)) (visible []Part, err error) {
+func visibleParts(parts []Part, s visibilityFacts, owns func(Account) (bool, error)) (visible []Part, err error) {
 	for _, p := range parts {
 		pays, err := owns(p.From)
 		receives := false

@@ -3,7 +3,7 @@
  * NRD readers, each on either shard; -DONESHARD: all on shard 0.
  *
  * Rule checked (default):
- *   a. at the read point the reader keeps what is posted, and U = the transfers prepared there;
+ *   a. at the read index the reader keeps what is posted, and U = the transfers prepared there;
  *   b. each of U ends for it in one of two ways.  FINISH is applied here: shown if it was committed.  Or a linearizable
  *      NONE of the other shard arrives, asked for after the point: left out for good, even if it is posted later;
  *   c. either event ends the transfer for every reader that waits on it (and began before the question was asked);
@@ -17,7 +17,7 @@
  * shows it though it was pending there, if that is earlier.  A read with a later point shows it: if it began after the commit
  * point no NONE can come any more, and otherwise, by c, it did not learn of a NONE without the first one learning of it too.
  *
- * Faulty: -DBUG_POSTED    posted at the read point, nobody is asked
+ * Faulty: -DBUG_POSTED    posted at the read index, nobody is asked
  *         -DBUG_STALE     a lagging replica answers the inquiry
  *         -DBUG_FIRSTRULE each of U is decided from the inquiry alone, FINISH is not awaited (passes with one transfer)
  *         -DBUG_CURRENT   b, then the answer is what is posted at that time
@@ -154,7 +154,7 @@ proctype Reader(byte n; byte s; byte no) {
   byte must, u, i;
   atomic {
     point[s]==no -> point[s] = no+1;
-    must = SET(KNOWN) & MINE; shown[n] = SET(ISPOSTED);                /* the read point */
+    must = SET(KNOWN) & MINE; shown[n] = SET(ISPOSTED);                /* the read index */
 #ifndef BUG_POSTED
     u = SET(ISPENDING);
 #endif

@@ -134,7 +134,7 @@ proctype Reader(byte n; byte s; byte no) {
   byte must, u, i;
   atomic {
     point[s]==no -> point[s] = no+1;
-    failed[n] = SET(FAILED); must = SET(KNOWN) & MINE; shown[n] = SET(ISPOSTED);                /* the read point */
+    failed[n] = SET(FAILED); must = SET(KNOWN) & MINE; shown[n] = SET(ISPOSTED);                /* the read index */
 #ifndef BUG_POSTED
     u = SET(ISPENDING);
 #endif

@@ -25,7 +25,7 @@ func TestOwnTokenOfAClientServer(t *testing.T) {
 	// renew writes the client server's token file, and returns the line expected in its metrics.
 	renew := func(days string) string {
 		_, text := n.run("token", "create", "http", "--rights", "transfer", "--days", days, "-q")
-		token, err := keys.Unproven(strings.TrimSpace(text))
+		token, err := keys.ParseUnverified(strings.TrimSpace(text))
 		if err == nil {
 			err = os.WriteFile(filepath.Join(n.dir, "client.token"), []byte(text), 0o600)
 		}

@@ -163,7 +163,7 @@ func readJSON(r *codec.Reader, v any) {
 func mustJSON(v any) []byte {
 	body, err := json.Marshal(v)
 	if err != nil {
-		panic(fmt.Sprintf("api: marshal %T: %v", v, err))
+		panic(fmt.Sprintf("serverapi: marshal %T: %v", v, err))
 	}
 	return body
 }

@@ -160,7 +160,7 @@ func (n *cardNetwork) authorization(hold ledger.Transfer) cardMessage {
 	}
 	// Its row differs from the request, so it is not a content.
 	return func(c *clientProc) {
-		n.begun(c, c.driver.Transfer(op, session.Drawn), &submission{kind: askHold, id: hold.ID, answered: func(r *session.Result) {
+		n.begun(c, c.driver.Transfer(op, session.Generated), &submission{kind: askHold, id: hold.ID, answered: func(r *session.Result) {
 			n.w.check.cards.toldAmount(op, r)
 			if r.Decision == txn.DecidedAborted {
 				n.w.check.final.told(op, c.name())

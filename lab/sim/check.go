@@ -163,7 +163,7 @@ func (k *checker) restored(s *server) {
 
 // sameRow compares rows, one of which may lack a text that was erased.
 func sameRow(a, b ledger.Row) bool {
-	if kind := ledger.KindText; a.Later && ledger.TransferOf(&a.Record).Kind == kind && ledger.TransferOf(&b.Record).Kind == kind {
+	if kind := ledger.KindText; a.Continuation && ledger.TransferOf(&a.Record).Kind == kind && ledger.TransferOf(&b.Record).Kind == kind {
 		ledger.EraseRow(a.Record[:])
 		ledger.EraseRow(b.Record[:])
 	}
@@ -289,11 +289,11 @@ func (k *checker) followRows(t *shardTruth) {
 		if rows[i].Kind == ledger.RowSplit {
 			t.changes = append(t.changes, tableChange{rows[i].Index, rows[i].Position, rows[i].TimeNs})
 		}
-		if rows[i].Kind == ledger.RowMoved && !rows[i].Later {
+		if rows[i].Kind == ledger.RowMoved && !rows[i].Continuation {
 			k.w.count("split", "votes with amounts on the company accounts", 1)
 		}
 		k.followBooks(t, &rows[i])
-		if rows[i].Later || slices.Contains(noOutcome, rows[i].Kind) {
+		if rows[i].Continuation || slices.Contains(noOutcome, rows[i].Kind) {
 			continue
 		}
 		k.noteSweep(t, &rows[i])

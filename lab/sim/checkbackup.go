@@ -26,8 +26,8 @@ func (k *checker) backupsAreRight() {
 		k.sameChart(t, p.State(), "a backup")
 		k.refundIndexIsRight(t, p.State(), "a backup")
 		for key := range t.ref.accounts { // order does not show, but in the text of a failure
-			for _, want := range t.state.Parts(key.account) {
-				if got, _ := p.State().Part(key.account, want.Currency); got != want {
+			for _, want := range t.state.Shares(key.account) {
+				if got, _ := p.State().Share(key.account, want.Currency); got != want {
 					k.w.fail(CheckBackup, "account %d of %s is %+v, and its rows lead to %+v", key.account, t.id, want, got)
 					return
 				}
@@ -59,7 +59,7 @@ func (k *checker) replayed(t *shardTruth, rows uint64, table shard.Map) *ledger.
 			}
 			row.Position = at
 		}
-		if !row.Later && len(op) > 0 {
+		if !row.Continuation && len(op) > 0 {
 			if err := p.Add(op); err != nil {
 				k.w.fail(CheckBackup, "%s: %v", t.id, err)
 				return nil

@@ -10,12 +10,12 @@ import (
 
 // followBooks takes the first row of an operation or of a change.
 func (k *checker) followBooks(t *shardTruth, r *ledger.Row) {
-	if !r.Later && r.State != ledger.Aborted && r.Record.Forced() && !ledger.TransferOf(&r.Record).All {
+	if !r.Continuation && r.State != ledger.Aborted && r.Record.Forced() && !ledger.TransferOf(&r.Record).All {
 		for _, part := range t.state.OperationOf(r).Parts() {
 			k.belowFloor[part.Debit()] = true
 		}
 	}
-	if !k.w.o.Books || r.Later {
+	if !k.w.o.Books || r.Continuation {
 		return
 	}
 	switch r.Kind {

@@ -65,7 +65,7 @@ func (k *cardChecker) follow(t *shardTruth, rows []ledger.Row) {
 		return
 	}
 	for i := range rows {
-		if r := &rows[i]; !r.Later && ledger.TransferOf(&r.Record).Currency != 0 {
+		if r := &rows[i]; !r.Continuation && ledger.TransferOf(&r.Record).Currency != 0 {
 			k.row(t, r)
 		}
 	}
@@ -219,7 +219,7 @@ func (k *cardChecker) toldAmount(request ledger.Operation, r *session.Result) {
 	}
 }
 
-// readIsRight checks a strong read of a wallet. It may count in what was prepared at its read point,
+// readIsRight checks a strong read of a wallet. It may count in what was prepared at its read index,
 // which never raises the held amount. If it shows a clearing as paid, it shows the hold as lowered.
 func (k *cardChecker) readIsRight(reply *wire.Reply) {
 	got := &reply.Balances[0]

@@ -132,7 +132,7 @@ func (k *checker) outcomeStands(c *content) {
 // accountsAreModelled: all accounts of a shard are what the reference says. A violation is that of check.
 func (k *checker) accountsAreModelled(t *shardTruth, check Check) bool {
 	for key, want := range t.ref.accounts { // order does not show, but in the text of a failure
-		got, _ := t.state.Part(key.account, want.currency)
+		got, _ := t.state.Share(key.account, want.currency)
 		if got.CreditsPosted != amountOf(want.in) || got.DebitsPosted != amountOf(want.out) || got.Held != amountOf(want.held) ||
 			got.CreditsPending != amountOf(want.incoming) || got.DebitsPending != amountOf(want.reserved) ||
 			got.CreditLine != amountOf(want.line) || got.State != want.state {

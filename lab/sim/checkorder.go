@@ -85,7 +85,7 @@ func (k *checker) readsHaveAnOrder() {
 	}
 }
 
-// ordered compares a read with one that has the same or a later read point.
+// ordered compares a read with one that has the same or a later read index.
 func (k *checker) ordered(g, h *readAnswer, legs map[shard.Account][]postedLeg) bool {
 	for _, e := range g.early {
 		r := h.of(e.account)

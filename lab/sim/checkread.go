@@ -15,7 +15,7 @@ type readFact struct {
 	ask     *submission // reads of one request have it in common
 	by      string
 	end     int64
-	point   uint64 // the read point that the answer names
+	point   uint64 // the read index that the answer names
 	in, out ledger.Amount
 }
 
@@ -72,8 +72,8 @@ func (k *checker) knownCommits() map[*content]int64 {
 	return known
 }
 
-// readsAreRight: a strong read shows an account's sums at its read point, and some of the transfers that were pending
-// there and have been posted since; its read point is not before anything that was applied when it began; and it
+// readsAreRight: a strong read shows an account's sums at its read index, and some of the transfers that were pending
+// there and have been posted since; its read index is not before anything that was applied when it began; and it
 // shows every transfer that anybody was told to be committed, or that any finished read has shown on either of
 // its accounts, before it began, or before a transfer was asked for that it shows (docs/internals/protocol.md, section 7).
 //

@@ -30,13 +30,13 @@ type wallClock struct {
 }
 
 // readClocks returns what the machine's clocks show.
-func (s *server) readClocks() eventloop.Reading {
+func (s *server) readClocks() eventloop.ClockReading {
 	offNs := s.skewNs + s.clockNs
 	s.aheadNs, s.lastingNs = max(s.aheadNs, offNs+s.briefNs), max(s.lastingNs, offNs)
 	if s.offsetNs == nil && s.briefNs != 0 {
 		s.bootedInJump, s.lastingNs = true, max(s.lastingNs, offNs+s.briefNs)
 	}
-	return eventloop.Reading{WallNs: s.w.wallUs()*1000 + offNs + s.briefNs, MonotonicNs: s.w.now * 1000}
+	return eventloop.ClockReading{WallNs: s.w.wallUs()*1000 + offNs + s.briefNs, MonotonicNs: s.w.now * 1000}
 }
 
 // saveClock keeps the server's trusted offset, as package daemon does in the data directory.

@@ -22,9 +22,9 @@ func drawFetches(o Options, segmentBytes int64) fetchPlan {
 		logBytes:     pick(rng, []int64{1, 1, 1, 4 * segmentBytes}),
 		progressRows: pick(rng, []uint64{1, 100, 1000}),
 		limits: replica.Limits{
-			SilentTicks:  pick(rng, []int{5, 20, 60}),
-			PartBytes:    pick(rng, []int{4 << 10, 16 << 10, 256 << 10}),
-			PartsPerTick: pick(rng, []int{1, 64 << 10, 1 << 20}),
+			SilentTicks:      pick(rng, []int{5, 20, 60}),
+			PartBytes:        pick(rng, []int{4 << 10, 16 << 10, 256 << 10}),
+			PartBytesPerTick: pick(rng, []int{1, 64 << 10, 1 << 20}),
 		},
 		kill: pick(rng, []float64{0, 0.05, 0.3}),
 	}

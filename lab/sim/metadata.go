@@ -77,7 +77,7 @@ func (k *checker) metadataIsRight(t *shardTruth, s *server) {
 	}
 	stored := 0
 	for _, row := range state.Rows(0, int(state.RowCount())) {
-		if row.Kind == ledger.RowSet && !row.Later && state.TextOf(&row) != "" {
+		if row.Kind == ledger.RowSet && !row.Continuation && state.TextOf(&row) != "" {
 			stored++
 		}
 	}

@@ -67,7 +67,9 @@ func (n *nemesis) writes(s *server, entries []*raftpb.Entry) {
 	if plan == nil {
 		return
 	}
-	if slices.ContainsFunc(entries, func(e *raftpb.Entry) bool { return e.GetType() == raftpb.EntryNormal && ledger.HoldsSplit(e.GetData()) }) {
+	if slices.ContainsFunc(entries, func(e *raftpb.Entry) bool {
+		return e.GetType() == raftpb.EntryNormal && ledger.IsSplitEntry(e.GetData())
+	}) {
 		n.aim(plan.Split, s)
 		if s.leads {
 			n.w.load.behindSplit(s)

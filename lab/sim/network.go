@@ -100,7 +100,7 @@ func (n *network) peer(from, to shard.ServerID, m wire.Message) {
 			size += r.Size(j)
 			j++
 		}
-		n.frame(from, to, encoded(r.Part(i, j)))
+		n.frame(from, to, encoded(r.Slice(i, j)))
 		i = j
 	}
 }

@@ -204,7 +204,7 @@ func (s *refShard) greet(g ledger.Greeting) ledger.ResultCode {
 func (s *refShard) valid(facts []ledger.ShardFact) []ledger.ShardFact {
 	var out []ledger.ShardFact
 	for _, f := range facts {
-		if f.Signed >= s.asked[f.Shard] {
+		if f.SignedTerm >= s.asked[f.Shard] {
 			out = append(out, f)
 		}
 	}

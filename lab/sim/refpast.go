@@ -66,7 +66,7 @@ func (k *checker) books() *refBooks {
 		}
 		rows := t.state.Rows(0, int(t.state.RowCount()))
 		for i := range rows {
-			if !rows[i].Later {
+			if !rows[i].Continuation {
 				b.entries[t.id] = append(b.entries[t.id], k.entriesOf(b, t, &rows[i])...)
 			}
 		}

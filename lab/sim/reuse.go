@@ -12,7 +12,7 @@ const reuseShare = 0.15
 // holds, and the second round of a transfer of everything available.
 func (l *workload) originOf(op ledger.Operation) session.Origin {
 	if !l.w.o.IDCheck || !isPayment(op) || !op.Same(op.Request()) {
-		return session.Drawn
+		return session.Generated
 	}
 	return session.Chosen
 }

@@ -64,7 +64,7 @@ type process struct {
 	dir  *datadir.Dir
 	life *eventloop.Server
 	// What life holds at present, for the checkers. former is nil once the server serves, the others before.
-	former  *raftgroup.Former
+	former  *raftgroup.Bootstrapper
 	log     *raftlog.Log
 	store   *store.Store
 	intake  *store.Intake
@@ -206,10 +206,10 @@ func (s *server) open() {
 			CacheBytes: 4096, HistoryBytes: p.historyBytes, WithoutPacking: !s.w.o.Pack,
 			JobBytes: checkpointJobBytes(s.w.o.Seed),
 		},
-		Log:    raftlog.Options{SegmentBytes: p.segmentBytes, MemoryBytes: p.logMemory},
-		Keeper: store.KeeperOptions{EveryBytes: p.checkpointBytes, MaxLogBytes: p.fetches.logBytes},
-		Scrub:  s.scrubOptions(),
-		Intake: store.IntakeOptions{ProgressRows: p.fetches.progressRows},
+		Log:          raftlog.Options{SegmentBytes: p.segmentBytes, MemoryBytes: p.logMemory},
+		Checkpointer: store.CheckpointerOptions{EveryBytes: p.checkpointBytes, MaxLogBytes: p.fetches.logBytes},
+		Scrub:        s.scrubOptions(),
+		Intake:       store.IntakeOptions{ProgressRows: p.fetches.progressRows},
 		Replica: replica.Options{
 			Server: s.id, Topology: s.startingConfig(), Keys: s.w.keys, Version: "sim", Debug: s.w.story != nil, Limits: limits,
 			FoundingLevel: s.w.load.clerks.upgrade.from, PreferredLeader: s.preferredLeader, Zones: s.zoneData,
@@ -502,7 +502,7 @@ func (s *server) send(out *replica.Output) {
 		s.w.check.observe(s)
 		s.w.check.keepsToTheNames(s, out)
 	} else {
-		s.former = s.life.Former()
+		s.former = s.life.Bootstrapper()
 	}
 	for i := range out.Events {
 		s.w.say(s.name(), "%s %s", out.Events[i].Text, attrs(out.Events[i].Attrs))

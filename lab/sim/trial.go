@@ -112,7 +112,7 @@ func (k *checker) bookedSides() (sides []bookedSide) {
 		version := shard.FirstVersion
 		for _, r := range t.state.Rows(0, int(t.state.RowCount())) {
 			switch {
-			case r.Later:
+			case r.Continuation:
 			case r.Kind == ledger.RowSplit:
 				version++
 			case isChild && r.Position <= origin.row:

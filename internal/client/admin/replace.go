@@ -36,7 +36,7 @@ func (op Operator) Replace(ctx context.Context, q api.ReplaceRequest) (api.Repla
 				return reply, err
 			}
 			last = err
-			if e != nil && conn.Unfit(e) {
+			if e != nil && conn.IsSetupError(e) {
 				unusable++
 			}
 		}

@@ -45,13 +45,13 @@ func (op Operator) RevokeTokensNamed(ctx context.Context, name string) (time.Tim
 }
 
 // revocationError explains the result of ChangeAll for a revocation.
-func revocationError(lack []string, err error) error {
+func revocationError(unreached []string, err error) error {
 	var e *api.Error
 	switch {
-	case len(lack) > 0 && errors.As(err, &e):
-		told := *e
-		told.Message = fmt.Sprintf("the revocation has not reached %s, where the token may still be accepted: %s", strings.Join(lack, " and "), e.Message)
-		return &told
+	case len(unreached) > 0 && errors.As(err, &e):
+		explained := *e
+		explained.Message = fmt.Sprintf("the revocation has not reached %s, where the token may still be accepted: %s", strings.Join(unreached, " and "), e.Message)
+		return &explained
 	case errors.As(err, &e) && e.Reason == api.ReasonFull:
 		return &api.Error{Code: api.CodeRefused, Phase: "change", Message: fmt.Sprintf("the limit of %d revoked tokens has been reached", ledger.MaxRevoked),
 			Hint: "rotate the bank's key, which invalidates all existing tokens: raftbank key change"}

@@ -32,7 +32,7 @@ func (op Operator) raiseLevel(ctx context.Context, o api.UpgradeOptions) (api.Up
 	switch {
 	case err != nil:
 		return u, err
-	case u.Error != nil && conn.Unfit(u.Error):
+	case u.Error != nil && conn.IsSetupError(u.Error):
 		return u, u.Error
 	case u.Next == "" && len(chosen) == 0:
 		return u, nil

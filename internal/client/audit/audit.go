@@ -44,7 +44,7 @@ func (au Auditor) ForBackup(ctx context.Context) (api.Audit, error) {
 // abandoned attempts.
 func (au Auditor) audit(ctx context.Context) (out api.Audit, numbers []uint32, err error) {
 	start := time.Now()
-	r, err := au.Do(ctx, &conn.Call{Asks: &wire.AuditRequest{}, Begin: func(e *session.Engine) session.OpID { return e.Audit() }})
+	r, err := au.Do(ctx, &conn.Call{Request: &wire.AuditRequest{}, Begin: func(e *session.Engine) session.OpID { return e.Audit() }})
 	if err != nil {
 		return api.Audit{}, nil, err
 	}
@@ -53,7 +53,7 @@ func (au Auditor) audit(ctx context.Context) (out api.Audit, numbers []uint32, e
 		au.DropIfBehind() // inside follow, the cut must be of the view's shards
 		out = Auditor{&conn.View{Topology: au.Latest().Topology.At(r.Audit.Version)}}.judgeAudit(r.Audit)
 	} else {
-		out = api.Audit{Error: au.noCut(ctx, r)}
+		out = api.Audit{Error: au.noCutError(ctx, r)}
 	}
 	if out.Totals == nil {
 		out.Totals = []api.Total{}
@@ -66,7 +66,7 @@ func (au Auditor) audit(ctx context.Context) (out api.Audit, numbers []uint32, e
 }
 
 // noCutError explains why an audit could not take a cut, and what to do.
-func (au Auditor) noCut(ctx context.Context, r *session.Result) *api.Error {
+func (au Auditor) noCutError(ctx context.Context, r *session.Result) *api.Error {
 	e := au.Unavailable(r, Phase)
 	if e.Code == api.CodeUnauthorised { // the servers are not at fault
 		return e

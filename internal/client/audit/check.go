@@ -18,7 +18,7 @@ const (
 	checkBound = 10 * time.Second
 	// maxMinorityPasses is how many passes may find a cluster without a majority before the check
 	// gives up.
-	hopelessPasses = 4
+	maxMinorityPasses = 4
 )
 
 // noteRunning is the check's result while transfers are running.
@@ -54,7 +54,7 @@ func (au Auditor) checkConservation(ctx context.Context) (api.Check, error) {
 		before = now
 		select {
 		case <-time.After(checkPause):
-			if minority < hopelessPasses {
+			if minority < maxMinorityPasses {
 				continue
 			}
 		case <-ctx.Done():
@@ -66,7 +66,7 @@ func (au Auditor) checkConservation(ctx context.Context) (api.Check, error) {
 // leaderless returns the name of the first cluster without a leader, or "".
 func (p *pass) leaderless() string {
 	for i := range p.shards {
-		if p.shards[i].authority == nil {
+		if p.shards[i].leader == nil {
 			return p.shards[i].check.Cluster
 		}
 	}
@@ -79,7 +79,7 @@ type pass struct {
 	down     int
 	minority bool // some cluster had no majority of answers
 	silent   *api.Error
-	unfit    *api.Error // set if a server has another configuration or rejects the token
+	setupErr *api.Error // set if a server has another configuration or rejects the token
 	currency string     // the currency of the founding accounts
 }
 
@@ -88,7 +88,7 @@ type shardPass struct {
 	check api.ShardCheck
 	// leader is the leader with the highest term, whose totals the check uses. It is nil unless a
 	// majority answered.
-	authority *api.ServerCheck
+	leader    *api.ServerCheck
 	up        int
 	violation string
 }
@@ -109,8 +109,8 @@ func (au Auditor) checkPass(ctx context.Context) (*pass, error) {
 			} else {
 				p.down++
 			}
-			if e := conn.UsageOf(a.Err); e != nil {
-				p.unfit = e
+			if e := conn.AsSetupError(a.Err); e != nil {
+				p.setupErr = e
 			}
 			s.check.Servers = append(s.check.Servers, v)
 		}
@@ -147,23 +147,23 @@ func (s *shardPass) inspect() {
 			s.violation = fmt.Sprintf("server %d of %s: %d accounts have exceeded their credit line at index %d",
 				v.Server, s.check.Cluster, v.Negative, v.Applied)
 		}
-		if v.Leader && (s.authority == nil || v.Term > s.authority.Term) {
-			s.authority = v
+		if v.Leader && (s.leader == nil || v.Term > s.leader.Term) {
+			s.leader = v
 		}
 	}
 	switch {
 	case s.up == 0:
 		s.check.Note = "no server answers"
 	case !s.hasMajority():
-		s.authority = nil
+		s.leader = nil
 		s.check.Note = fmt.Sprintf("%d of %d servers answer: no majority", s.up, all)
-	case s.authority == nil:
+	case s.leader == nil:
 		s.check.Note = "no leader"
 	case s.up < all:
 		s.check.Note = fmt.Sprintf("%d of %d servers answer", s.up, all)
 	}
-	if s.authority != nil {
-		s.check.Totals, s.check.InFlight = s.authority.Totals, s.authority.Prepared
+	if s.leader != nil {
+		s.check.Totals, s.check.InFlight = s.leader.Totals, s.leader.Prepared
 	}
 }
 
@@ -223,14 +223,14 @@ func (p *pass) judge(before *pass) api.Check {
 		if s.violation != "" {
 			violation = s.violation
 		}
-		if s.authority == nil {
+		if s.leader == nil {
 			exact = false
 			continue
 		}
-		if err := all.add(s.authority.Totals); err != nil {
+		if err := all.add(s.leader.Totals); err != nil {
 			violation = err.Error()
 		}
-		exact = exact && s.still(before.shards[i].authority)
+		exact = exact && s.atRest(before.shards[i].leader)
 	}
 	totals, wrong := all.totals()
 	out.Totals = totals
@@ -249,8 +249,8 @@ func (p *pass) judge(before *pass) api.Check {
 	case exact:
 		ok := true
 		out.OK, out.Note = &ok, p.downNote()
-	case p.unfit != nil:
-		out.Note, out.Error = p.unfit.Message, p.unfit
+	case p.setupErr != nil:
+		out.Note, out.Error = p.setupErr.Message, p.setupErr
 	case p.silent != nil:
 		out.Note, out.Error = p.silent.Message, p.silent
 	case p.minority || p.leaderless() != "":
@@ -268,8 +268,8 @@ func (p *pass) judge(before *pass) api.Check {
 
 // atRest reports whether the cluster is idle: no transfer is prepared, every committed entry is
 // applied, and the leader, its term and its applied index are those of the previous pass.
-func (s *shardPass) still(before *api.ServerCheck) bool {
-	a := s.authority
+func (s *shardPass) atRest(before *api.ServerCheck) bool {
+	a := s.leader
 	return before != nil && before.Server == a.Server && before.Term == a.Term && before.Applied == a.Applied &&
 		a.Prepared == 0 && a.Applied == a.Commit
 }

@@ -66,7 +66,7 @@ func (c Copier) Backup(ctx context.Context, store backup.Store, o api.BackupOpti
 		return out, storeError(err)
 	}
 	copies := c.plan(&before, &p, a.Shards)
-	if err := signed.follow(ctx, copies, o.Progress); err != nil {
+	if err := signed.resumeTrees(ctx, copies, o.Progress); err != nil {
 		return out, err
 	}
 	out.New, out.Bytes, err = copyRows(ctx, copies, o.Progress)
@@ -115,7 +115,7 @@ func shardsOf(audits []api.ShardAudit, topology *shard.Topology) (shards []backu
 
 // bankID asks any server for the bank's id.
 func (c Copier) bankID(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, backupPatience)
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	var last error
 	for _, s := range c.Latest().Topology.Servers() {
@@ -126,7 +126,7 @@ func (c Copier) bankID(ctx context.Context) (string, error) {
 		}
 		return hex.EncodeToString(hello.Bank[:]), nil
 	}
-	if refused := conn.TurnedAway(last); refused != nil {
+	if refused := conn.TokenRefusal(last); refused != nil {
 		return "", conn.Unauthorised(refused.Error(), phaseBackup)
 	}
 	return "", &api.Error{Code: api.CodeUnavailable, Phase: phaseBackup, Message: fmt.Sprintf("no server answers: %v", last), Retryable: true}

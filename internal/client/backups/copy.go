@@ -22,7 +22,7 @@ import (
 const (
 	// serverTimeout is how long a backup keeps trying while no server of a cluster returns the rows
 	// that it needs.
-	backupPatience = 30 * time.Second
+	serverTimeout = 30 * time.Second
 	// backupPause is the wait after a round in which no server returned them.
 	backupPause = 100 * time.Millisecond
 	// saveGrace is how long an interrupted backup may take to store the rows that it has fetched.
@@ -34,7 +34,7 @@ func (c Copier) plan(e *earlier, p *backup.Point, shards []api.ShardAudit) []row
 	copies := make([]rowCopy, len(p.Shards))
 	for i := range copies {
 		s := &p.Shards[i]
-		copies[i] = rowCopy{c: c, earlier: e, point: p, shard: s, have: e.have(s), gaps: e.gaps(s), head: e.head.Shard(s.Shard), pageRows: minPageRows}
+		copies[i] = rowCopy{c: c, earlier: e, point: p, shard: s, firstNew: e.firstNewRow(s), gaps: e.gaps(s), head: e.head.Shard(s.Shard), pageRows: minPageRows}
 		copies[i].order(c.Latest().Topology.Cluster(shard.ID(s.Shard)), shards[i].Server)
 	}
 	return copies
@@ -48,7 +48,7 @@ func copyRows(ctx context.Context, copies []rowCopy, progress func(done, of uint
 	for i := range copies {
 		r := &copies[i]
 		r.done = &done
-		lacking += r.shard.Rows - min(r.shard.Rows, r.have)
+		lacking += r.shard.Rows - min(r.shard.Rows, r.firstNew)
 		for _, gap := range r.gaps {
 			lacking += gap.To - gap.From
 		}
@@ -91,7 +91,7 @@ type rowCopy struct {
 	shard    *backup.Shard
 	servers  []shard.ServerID // in the order in which they are asked; the leader starts last, to spare it the load
 	leader   shard.ServerID   // the server that answered the audit; it has every row of an earlier backup
-	have     uint64           // the first row that no earlier backup has copied
+	firstNew uint64           // the first row that no earlier backup has copied
 	gaps     []backup.Range   // rows before firstNew whose files are missing
 	recopied uint64           // rows of the gaps that are stored again
 	done     *atomic.Uint64
@@ -115,7 +115,7 @@ func (r *rowCopy) order(cluster *shard.Cluster, leader int) {
 }
 
 func (r *rowCopy) run(ctx context.Context) error {
-	if err := r.continues(ctx); err != nil {
+	if err := r.checkContinuity(ctx); err != nil {
 		return err
 	}
 	for _, gap := range r.gaps {
@@ -124,7 +124,7 @@ func (r *rowCopy) run(ctx context.Context) error {
 		}
 		r.recopied += gap.To - gap.From
 	}
-	last, err := r.store(ctx, r.have, r.shard.Rows, r.copied)
+	last, err := r.store(ctx, r.firstNew, r.shard.Rows, r.copied)
 	if err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func (r *rowCopy) run(ctx context.Context) error {
 // store copies the rows from next up to end, and returns the last one. copied may be nil.
 func (r *rowCopy) store(ctx context.Context, next, end uint64, copied func(first uint64, raw []byte)) (last []byte, err error) {
 	w := backup.NewWriter(r.earlier.store, r.point.Bank, r.shard.Shard, next)
-	err = pageSource(r.ask).read(ctx, next, end, func(raw []byte) error {
+	err = pageSource(r.fetchRows).read(ctx, next, end, func(raw []byte) error {
 		if err := w.Write(ctx, raw); err != nil {
 			return storeError(err)
 		}
@@ -170,7 +170,7 @@ func (r *rowCopy) advanceHead(ctx context.Context, last []byte) (err error) {
 		return nil
 	}
 	if last == nil {
-		if last, err = r.ask(ctx, r.shard.Rows-1, 1); err != nil {
+		if last, err = r.fetchRows(ctx, r.shard.Rows-1, 1); err != nil {
 			return err
 		}
 	}
@@ -179,9 +179,9 @@ func (r *rowCopy) advanceHead(ctx context.Context, last []byte) (err error) {
 }
 
 // fetchRows returns up to n rows from any server that has them. It is a pageSource.
-func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
+func (r *rowCopy) fetchRows(ctx context.Context, first, n uint64) ([]byte, error) {
 	var last error
-	for began := time.Now(); time.Since(began) < backupPatience; {
+	for began := time.Now(); time.Since(began) < serverTimeout; {
 		for i, s := range r.servers {
 			q := query.Rows.With(query.RowsArgs{Cursor: strconv.FormatUint(first, 10), Limit: uint32(min(n, r.pageRows))})
 			asked := time.Now()
@@ -193,7 +193,7 @@ func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 			switch {
 			case ctx.Err() != nil:
 				return nil, ctx.Err()
-			case errors.Is(err, conn.ErrClosed) || conn.UsageOf(err) != nil:
+			case errors.Is(err, conn.ErrClosed) || conn.AsSetupError(err) != nil:
 				return nil, err
 			case err != nil:
 				last = err
@@ -222,7 +222,7 @@ func (r *rowCopy) ask(ctx context.Context, first, n uint64) ([]byte, error) {
 		}
 	}
 	return nil, &api.Error{Code: api.CodeUnavailable, Phase: phaseBackup, Shard: r.shard.Shard, Retryable: true,
-		Message: fmt.Sprintf("no server of C%d returned its history within %v: %v", r.shard.Shard, backupPatience, last),
+		Message: fmt.Sprintf("no server of C%d returned its history within %v: %v", r.shard.Shard, serverTimeout, last),
 		Hint:    "run the command again; it resumes where it stopped"}
 }
 

@@ -72,7 +72,7 @@ func otherBank(store backup.Store, theirs, ours string) error {
 }
 
 // firstNewRow returns the first row of a cluster that no earlier backup has copied.
-func (e *earlier) have(s *backup.Shard) uint64 {
+func (e *earlier) firstNewRow(s *backup.Shard) uint64 {
 	rows := max(s.Inherited, e.head.Shard(s.Shard).Rows)
 	if e.rows != nil {
 		return max(rows, e.rows.End(s))
@@ -85,7 +85,7 @@ func (e *earlier) gaps(s *backup.Shard) []backup.Range {
 	if e.rows == nil {
 		return nil
 	}
-	return e.rows.Gaps(s, min(e.have(s), s.Rows))
+	return e.rows.Gaps(s, min(e.firstNewRow(s), s.Rows))
 }
 
 // confirmGaps lists the store again if rows seem to be missing, because a prune may be running.
@@ -108,8 +108,8 @@ func rowHash(row []byte) []byte {
 
 // checkContinuity checks that the bank's history continues that of the earlier backups, by
 // comparing the last row that was copied before.
-func (r *rowCopy) continues(ctx context.Context) error {
-	end, head := min(r.have, r.shard.Rows), r.earlier.head.Shard(r.shard.Shard)
+func (r *rowCopy) checkContinuity(ctx context.Context) error {
+	end, head := min(r.firstNew, r.shard.Rows), r.earlier.head.Shard(r.shard.Shard)
 	if r.earlier.rows == nil {
 		end = head.Rows
 	}
@@ -131,7 +131,7 @@ func (r *rowCopy) continues(ctx context.Context) error {
 			return storeError(err)
 		}
 	}
-	row, err := r.ask(ctx, end-1, 1)
+	row, err := r.fetchRows(ctx, end-1, 1)
 	if err != nil {
 		return err
 	}

@@ -141,7 +141,7 @@ func (r *repairRun) target(server int) *repairer.Target {
 	t := &repairer.Target{Source: r.source}
 	t.Ask = func(ctx context.Context, q serverapi.RepairRequest) (serverapi.RepairReply, error) {
 		reply, err := conn.AskServer[serverapi.RepairReply](ctx, r.view.Latest(), id, wire.AdminRepair, q)
-		if errors.As(err, new(*api.Error)) && conn.UsageOf(err) == nil {
+		if errors.As(err, new(*api.Error)) && conn.AsSetupError(err) == nil {
 			err = errors.Join(errNoAnswer, err)
 		}
 		return reply, err

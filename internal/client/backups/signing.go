@@ -42,12 +42,12 @@ func newSigning(o api.BackupOptions) (*signing, error) {
 // resumeTrees resumes the trees from the head, and makes the copies add their rows. Rows that are
 // stored but not yet in a tree are read from the servers: the store may be encrypted, or have been
 // changed.
-func (s *signing) follow(ctx context.Context, copies []rowCopy, progress func(done, of uint64)) error {
+func (s *signing) resumeTrees(ctx context.Context, copies []rowCopy, progress func(done, of uint64)) error {
 	if s.signer == nil {
 		return nil
 	}
 	var done, lacking uint64
-	stored := func(r *rowCopy) uint64 { return min(r.have, r.shard.Rows) }
+	stored := func(r *rowCopy) uint64 { return min(r.firstNew, r.shard.Rows) }
 	for i := range copies {
 		r := &copies[i]
 		tree := s.signer.Resume(r.point, r.shard.Shard, func(shard int) []byte { return r.earlier.head.Shard(shard).Tree })
@@ -58,7 +58,7 @@ func (s *signing) follow(ctx context.Context, copies []rowCopy, progress func(do
 	}
 	for i, tree := range s.trees {
 		for r := &copies[i]; tree.Size() < stored(r); {
-			raw, err := r.ask(ctx, tree.Size(), stored(r)-tree.Size())
+			raw, err := r.fetchRows(ctx, tree.Size(), stored(r)-tree.Size())
 			if err != nil {
 				return err
 			}

@@ -13,13 +13,13 @@ import (
 
 // Timing of the requests that bypass the client.
 const (
-	askBound = 5 * time.Second
-	askPause = 50 * time.Millisecond // between two rounds of looking for a shard's leader
+	askTimeout = 5 * time.Second
+	askPause   = 50 * time.Millisecond // between two rounds of looking for a shard's leader
 )
 
 // Ask sends one request over a new connection and returns the reply.
 func Ask(ctx context.Context, addr string, m wire.Message) (*wire.Reply, error) {
-	ctx, cancel := context.WithTimeout(ctx, askBound)
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	c, _, err := dial(ctx, addr)
 	if err != nil {
@@ -44,7 +44,7 @@ func Ask(ctx context.Context, addr string, m wire.Message) (*wire.Reply, error) 
 
 // askLeader sends a request to each server of a shard in turn, until the leader accepts it.
 func askLeader(ctx context.Context, t bank, s shard.ID, build func(wire.Header) wire.Message) (*wire.Reply, error) {
-	ctx, cancel := context.WithTimeout(ctx, askBound)
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	var last error
 	h := wire.Header{Request: 1, Shard: s, Placement: t.Version()}
@@ -75,7 +75,7 @@ func askLeader(ctx context.Context, t bank, s shard.ID, build func(wire.Header) 
 func Fault(ctx context.Context, t *shard.Topology, s shard.ServerID, f transport.Faults) error {
 	server, cluster, ok := t.Server(s)
 	if !ok { // it may belong to a cluster that the configuration lacks
-		if now, err := present(ctx, t); err == nil {
+		if now, err := currentBank(ctx, t); err == nil {
 			server, cluster, ok = now.Server(s)
 		}
 	}

@@ -33,7 +33,7 @@ func SendLatePrepare(ctx context.Context, config *shard.Topology, r ledger.Recor
 
 // crossParts returns the bank as it is now, and the participants of a transfer between clusters.
 func crossParts(ctx context.Context, config *shard.Topology, r *ledger.Record) (bank, []shard.ID, error) {
-	t, err := present(ctx, config)
+	t, err := currentBank(ctx, config)
 	if err != nil {
 		return t, nil, err
 	}

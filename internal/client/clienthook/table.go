@@ -19,7 +19,7 @@ type bank struct {
 
 // currentBank asks the servers of the first cluster for the placement table, which may have more or
 // fewer splits than the configuration t. If none answers, it uses the founding table.
-func present(ctx context.Context, t *shard.Topology) (bank, error) {
+func currentBank(ctx context.Context, t *shard.Topology) (bank, error) {
 	var table txn.Table
 	for _, s := range t.Clusters[0].Servers {
 		if c, hello, err := dial(ctx, s.Addr); err == nil {

@@ -29,11 +29,11 @@ type part struct {
 
 // add begins a call, or makes it wait.
 func (a *admission) add(k *Call) {
-	k.open = 1
+	k.pending = 1
 	if k.Batch != nil {
-		k.open = k.Batch.Len()
+		k.pending = k.Batch.Len()
 	}
-	if k.unsent = k.open; len(a.waiting) == 0 && a.inFlight+k.unsent <= a.limit {
+	if k.unsent = k.pending; len(a.waiting) == 0 && a.inFlight+k.unsent <= a.limit {
 		a.begin(k, k.unsent)
 		return
 	}
@@ -75,13 +75,13 @@ func (a *admission) begin(k *Call, n int) {
 func (a *admission) admit() (began bool) {
 	const maxParts = 8 // a part is at least 1/maxParts of the limit, since small requests are inefficient
 	for len(a.waiting) > 0 {
-		room, unsent := a.limit-a.inFlight, a.waiting[0].unsent
-		if unsent > 0 && room < min(unsent, max(a.limit/maxParts, 1)) {
+		free, unsent := a.limit-a.inFlight, a.waiting[0].unsent
+		if unsent > 0 && free < min(unsent, max(a.limit/maxParts, 1)) {
 			break
 		}
 		k := a.pop()
 		if unsent > 0 {
-			a.begin(k, min(unsent, room))
+			a.begin(k, min(unsent, free))
 			began = true
 			if k.unsent > 0 {
 				a.push(k)
@@ -98,7 +98,7 @@ func (a *admission) ended(k *Call, n int, answered bool) {
 	if answered {
 		a.answered = a.now
 	}
-	if k.open -= n; k.open == 0 {
+	if k.pending -= n; k.pending == 0 {
 		k.done <- struct{}{}
 	}
 }

@@ -41,7 +41,7 @@ func (v *View) Ask(ctx context.Context, q session.Call, phase string) (*session.
 
 // Call passes a call to the engine as it is. Errors: ErrClosed.
 func (v *View) Call(ctx context.Context, q session.Call) (*session.Result, error) {
-	return v.Do(ctx, &Call{Asks: q.Build(wire.Header{}), Begin: func(e *session.Engine) session.OpID { return e.Call(q) }})
+	return v.Do(ctx, &Call{Request: q.Build(wire.Header{}), Begin: func(e *session.Engine) session.OpID { return e.Call(q) }})
 }
 
 // AskFor is Ask for an answer in JSON.

@@ -15,10 +15,10 @@ import (
 
 // Call is one caller's operation or batch. The loop owns it while Do runs.
 type Call struct {
-	Begin func(*session.Engine) session.OpID // starts the operation, unless it is a batch; called by the loop
-	Asks  wire.Message                       // the token must have the right to send this; nil for transfers
-	Op    ledger.Operation                   // set for a single transfer
-	Batch Batch                              // set for a batch of transfers
+	Begin   func(*session.Engine) session.OpID // starts the operation, unless it is a batch; called by the loop
+	Request wire.Message                       // the token must have the right to send this; nil for transfers
+	Op      ledger.Operation                   // set for a single transfer
+	Batch   Batch                              // set for a batch of transfers
 
 	Start time.Time // set by Do
 	Steps []Step    // set by Do, with Options.Trace
@@ -32,7 +32,7 @@ type Call struct {
 	number   session.OpID   // the engine's id of the call's newest operation
 	earlier  []session.OpID // the ids of the earlier parts of a batch
 	unsent   int            // operations or transfers not yet passed to the engine
-	open     int            // outcomes not yet reported; done is signalled when it reaches 0
+	pending  int            // outcomes not yet reported; done is signalled when it reaches 0
 	waitTick uint64         // the tick at which the call last joined the queue
 }
 
@@ -81,7 +81,7 @@ func (c *Conn) submit(k *Call) error {
 	}
 	c.inbox = append(c.inbox, event{kind: eventCall, call: k})
 	c.mu.Unlock()
-	c.poke()
+	c.wakeLoop()
 	return nil
 }
 
@@ -122,15 +122,15 @@ func (c *Conn) forbidden(k *Call) string {
 	if c.Options.Claims == nil {
 		return ""
 	}
-	if k.Asks == nil {
+	if k.Request == nil {
 		records := k.Op
 		if k.Batch != nil {
 			records = k.Batch.Records()
 		}
-		k.Asks = &wire.TransferRequest{Records: records}
+		k.Request = &wire.TransferRequest{Records: records}
 	}
 	token := c.Options.Claims()
-	if why := transport.Refusal(token.Name, token.Rights, k.Asks); why != "" {
+	if why := transport.Refusal(token.Name, token.Rights, k.Request); why != "" {
 		return NotAuthorised + why
 	}
 	return ""

@@ -40,16 +40,16 @@ func (v *View) Changes(ctx context.Context, q session.Call, changes []ledger.Cha
 // ChangeAll sends a change to every cluster. If some clusters fail with a retryable error,
 // unreached names them and err is one of those errors. Errors: ErrClosed; *api.Error, with the
 // reason if a cluster refused the change.
-func (v *View) ChangeAll(ctx context.Context, change ledger.Change) (lack []string, err error) {
+func (v *View) ChangeAll(ctx context.Context, change ledger.Change) (unreached []string, err error) {
 	return v.ChangeAllWith(ctx, change, func(*wire.Result) {})
 }
 
 // ChangeAllWith is ChangeAll, and calls done with each successful result, one at a time.
-func (v *View) ChangeAllWith(ctx context.Context, change ledger.Change, done func(*wire.Result)) (lack []string, err error) {
+func (v *View) ChangeAllWith(ctx context.Context, change ledger.Change, done func(*wire.Result)) (unreached []string, err error) {
 	return Follow(v, func(v *View) ([]string, error) { return v.changeEach(ctx, change, done) })
 }
 
-func (v *View) changeEach(ctx context.Context, change ledger.Change, done func(*wire.Result)) (lack []string, err error) {
+func (v *View) changeEach(ctx context.Context, change ledger.Change, done func(*wire.Result)) (unreached []string, err error) {
 	results, errs := Gather(ctx, v.Topology.Clusters, func(ctx context.Context, cluster shard.Cluster) (*wire.Result, error) {
 		res, err := v.Change(ctx, session.Call{Shard: cluster.Shard}, change)
 		if err == nil && res.Code != ledger.ResultChanged {
@@ -65,10 +65,10 @@ func (v *View) changeEach(ctx context.Context, change ledger.Change, done func(*
 		case !errors.As(one, &e) || !e.Retryable:
 			return nil, one
 		default:
-			lack, err = append(lack, v.Topology.Clusters[i].Shard.String()), one
+			unreached, err = append(unreached, v.Topology.Clusters[i].Shard.String()), one
 		}
 	}
-	return lack, err
+	return unreached, err
 }
 
 // RefusedChange is the error of a change that the bank refused.

@@ -30,19 +30,19 @@ type Options struct {
 
 // Conn is what all views of a connection have in common. It is safe for concurrent use.
 type Conn struct {
-	Options   Options
-	founding  *shard.Topology // the configuration that servers must agree with
-	newest    atomic.Pointer[View]
-	book      addressBook
-	differs   atomic.Bool           // the server that answered last has another configuration
-	refounded atomic.Pointer[error] // see Refounded
+	Options       Options
+	founding      *shard.Topology // the configuration that servers must agree with
+	newest        atomic.Pointer[View]
+	book          addressBook
+	configDiffers atomic.Bool           // the server that answered last has another configuration
+	refounded     atomic.Pointer[error] // see Refounded
 	// ctx bounds all dials and links, and the loop cancels it when it stops. ended is closed after
 	// that.
-	ctx   context.Context
-	ends  context.CancelFunc
-	ended chan struct{}
-	links sync.WaitGroup // goroutines of links, and those of Go
-	wake  chan struct{}  // capacity 1; signals that the loop has work
+	ctx    context.Context
+	cancel context.CancelFunc
+	ended  chan struct{}
+	links  sync.WaitGroup // goroutines of links, and those of Go
+	wake   chan struct{}  // capacity 1; signals that the loop has work
 
 	mu sync.Mutex
 	// guarded by mu
@@ -64,8 +64,8 @@ func Open(ctx context.Context, servers string, o Options) (*View, error) {
 	}
 	c := &Conn{Options: o, founding: configured.Founding(), ended: make(chan struct{}), wake: make(chan struct{}, 1)}
 	c.setLatest(c.founding) // only servers can say which splits have happened
-	c.ctx, c.ends = context.WithCancel(context.Background())
-	l := &loop{c: c, away: map[shard.ServerID]string{}, seeker: seeker{configured: configured, down: map[shard.ServerID]bool{}}}
+	c.ctx, c.cancel = context.WithCancel(context.Background())
+	l := &loop{c: c, disconnected: map[shard.ServerID]string{}, seeker: seeker{configured: configured, down: map[shard.ServerID]bool{}}}
 	l.connected = map[shard.ServerID]*link{}
 	l.foundedNs = map[shard.ID]int64{}
 	deadlineTicks, limit := uint64(max(o.Deadline/Tick, 1)), cmp.Or(max(o.MaxInFlight, 0), session.DefaultMaxInFlight)
@@ -94,7 +94,7 @@ func (c *Conn) Close() {
 		c.inbox = append(c.inbox, event{kind: eventClose})
 	}
 	c.mu.Unlock()
-	c.poke()
+	c.wakeLoop()
 	<-c.ended
 	c.links.Wait()
 }
@@ -116,17 +116,17 @@ func (c *Conn) post(e event) {
 	c.mu.Lock()
 	c.inbox = append(c.inbox, e)
 	c.mu.Unlock()
-	c.poke()
+	c.wakeLoop()
 }
 
 // inboxLen returns the number of events in the inbox.
-func (c *Conn) arrived() int {
+func (c *Conn) inboxLen() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.inbox)
 }
 
-func (c *Conn) poke() {
+func (c *Conn) wakeLoop() {
 	select {
 	case c.wake <- struct{}{}:
 	default:

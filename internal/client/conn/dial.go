@@ -60,7 +60,7 @@ func (o *Options) discover(ctx context.Context, servers string) (*wire.HelloRepl
 		if err == nil {
 			return hello, nil
 		}
-		if refused := TurnedAway(err); refused != nil {
+		if refused := TokenRefusal(err); refused != nil {
 			return nil, Unauthorised(refused.Error(), "open")
 		}
 		failed = append(failed, err)

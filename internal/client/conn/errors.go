@@ -30,11 +30,11 @@ const configurationHint = "use the configuration of the bank's servers: --config
 
 // TokenRefusal returns an error for users if err means that a server rejected the client's token,
 // and nil otherwise.
-func TurnedAway(err error) error {
+func TokenRefusal(err error) error {
 	switch refused := (*transport.RefusedError)(nil); {
 	case errors.As(err, &refused):
 		return errors.New(NotAuthorised + refused.Reason)
-	case errors.Is(err, keys.ErrStranger):
+	case errors.Is(err, keys.ErrUnknownServer):
 		return fmt.Errorf("%sthe token was not signed with the servers' key: it belongs to another bank, or the bank's key was changed. "+
 			"Create a new token on a machine that has bank.key: raftbank token create NAME --rights RIGHTS", NotAuthorised)
 	}
@@ -65,14 +65,14 @@ var causes = [...]api.Cause{
 func (c *Conn) Unavailable(r *session.Result, phase string) *api.Error {
 	e := &api.Error{Code: api.CodeUnavailable, Message: r.Detail, Shard: int(r.Shard), Phase: phase, Retryable: true, Hint: c.StartHint(r)}
 	e.Cause = causes[r.Cause]
-	Judge(e)
+	MarkSetupError(e)
 	return e
 }
 
 // MarkSetupError adjusts e if its Cause shows that retrying cannot help: the client's token or
 // configuration is wrong, or the servers are too old or run another bank. It sets the code and the
 // hint, and clears Retryable. CodeUnknown is kept, because the outcome is still unknown.
-func Judge(e *api.Error) {
+func MarkSetupError(e *api.Error) {
 	code := ""
 	switch e.Cause {
 	case api.CauseUnauthorised: // the message already says what to do
@@ -94,7 +94,9 @@ func Judge(e *api.Error) {
 
 // IsSetupError reports whether e has one of the codes that MarkSetupError sets: usage or
 // unauthorised.
-func Unfit(e *api.Error) bool { return e.Code == api.CodeUsage || e.Code == api.CodeUnauthorised }
+func IsSetupError(e *api.Error) bool {
+	return e.Code == api.CodeUsage || e.Code == api.CodeUnauthorised
+}
 
 // MemoryFull is the error of a request for which a cluster has no memory.
 func MemoryFull(s shard.ID, phase string) *api.Error {
@@ -106,7 +108,7 @@ func MemoryFull(s shard.ID, phase string) *api.Error {
 // because the bank may not have this cluster.
 func (c *Conn) StartHint(r *session.Result) string {
 	if cluster := c.Latest().Topology.Cluster(r.Shard); cluster != nil && r.Cause == route.CauseNoServer {
-		if c.differs.Load() {
+		if c.configDiffers.Load() {
 			return "other servers answer, but have another configuration; " + configurationHint
 		}
 		return startServer(cluster)
@@ -163,8 +165,8 @@ func failureDetail(r *session.Result) string {
 
 // AsSetupError returns err as an *api.Error if the call is invalid, the server has another
 // configuration, or it rejects the token. Otherwise it returns nil.
-func UsageOf(err error) *api.Error {
-	if e := (*api.Error)(nil); errors.As(err, &e) && Unfit(e) {
+func AsSetupError(err error) *api.Error {
+	if e := (*api.Error)(nil); errors.As(err, &e) && IsSetupError(e) {
 		return e
 	}
 	return nil

@@ -78,7 +78,7 @@ func (s *seeker) candidates(known *shard.Topology, lost shard.ID) []shard.Server
 func (c *Conn) fetchTable(s shard.Server, of shard.ID) {
 	ctx, cancel := context.WithTimeout(c.ctx, DialTimeout)
 	defer cancel()
-	if hello, err := c.Hello(ctx, s); err == nil && c.compare(hello, s.ID, of, s.Addr) == nil {
+	if hello, err := c.Hello(ctx, s); err == nil && c.checkConfiguration(hello, s.ID, of, s.Addr) == nil {
 		c.post(event{kind: eventTable, table: &hello.Table})
 	}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // StragglerWait is how long to wait for the other clusters once one has given a sufficient answer.
-const Patience = 300 * time.Millisecond
+const StragglerWait = 300 * time.Millisecond
 
 // ErrNotAwaited is the error of a target that GatherUntil stopped waiting for.
 var ErrNotAwaited = errors.New("the answer was no longer awaited")

@@ -64,13 +64,13 @@ type loop struct {
 	// Transfers wait apart from other calls, so that a backlog of them does not delay reads.
 	transfers, others admission
 
-	closing bool
-	crashed bool
-	served  bool // some server has accepted a connection from this client
+	closing       bool
+	crashed       bool
+	everConnected bool // some server has accepted a connection from this client
 	// disconnected has every server whose connection has failed or ended. The value is the server's
 	// reason if it rejected the token, and otherwise "".
-	away   map[shard.ServerID]string
-	seeker seeker
+	disconnected map[shard.ServerID]string
+	seeker       seeker
 	// connected has the links that are up, and addresses the last value of Hook.Addresses.
 	connected map[shard.ServerID]*link
 	addresses *shard.Addresses
@@ -91,7 +91,7 @@ func (l *loop) run() {
 	for {
 		select {
 		case <-l.c.wake:
-			l.linger()
+			l.yieldToBatch()
 			l.drain()
 		case now := <-ticker.C:
 			for n := 0; now.Sub(last) >= Tick; n++ {
@@ -113,7 +113,7 @@ func (l *loop) run() {
 		l.publish()
 		l.driver.Flush()
 		if others, transfers := l.others.admit(), l.transfers.admit(); others || transfers {
-			l.c.poke() // the next turn sends them
+			l.c.wakeLoop() // the next turn sends them
 		}
 		if !l.closing {
 			continue
@@ -133,11 +133,11 @@ const maxYields = 8
 
 // yieldToBatch yields to other goroutines for as long as they add events to the inbox. Their calls
 // then share a request, which is cheaper than one for each.
-func (l *loop) linger() {
-	n := l.c.arrived()
+func (l *loop) yieldToBatch() {
+	n := l.c.inboxLen()
 	for range maxYields {
 		runtime.Gosched()
-		more := l.c.arrived()
+		more := l.c.inboxLen()
 		if more == n {
 			return
 		}
@@ -165,7 +165,7 @@ func (l *loop) step(e *event) {
 	case eventAbandon:
 		l.admissionOf(e.call).abandon(e.call)
 	case eventUp:
-		l.served, l.connected[e.link.server] = true, e.link
+		l.everConnected, l.connected[e.link.server] = true, e.link
 		delete(l.seeker.down, e.link.server)
 		l.adopt(*e.table)
 		l.driver.Up(e.link.server, e.link)
@@ -173,14 +173,14 @@ func (l *loop) step(e *event) {
 		l.c.Options.Logger.Debug("connection ended", "node", e.link.server, "err", e.err)
 		delete(l.connected, e.link.server)
 		l.driver.Down(e.link.server, e.link, e.cause, linkError(e.err))
-		_, known := l.away[e.link.server]
+		_, known := l.disconnected[e.link.server]
 		if e.cause == route.CauseUnauthorised {
-			l.away[e.link.server] = e.err.Error()
+			l.disconnected[e.link.server] = e.err.Error()
 		} else if !known {
-			l.away[e.link.server] = ""
+			l.disconnected[e.link.server] = ""
 		}
-		if why := l.refusal(e.link.server); why != "" && !l.served {
-			l.turnAway(why)
+		if why := l.clusterTokenRefusal(e.link.server); why != "" && !l.everConnected {
+			l.failAllUnauthorised(why)
 		}
 		if e.cause == route.CauseOther {
 			l.seekTable(e.link.server)
@@ -206,10 +206,10 @@ func (l *loop) step(e *event) {
 // is not known to. That requires a failed connection to every server of the cluster, and a
 // rejection by at least one. A single rejection is not enough, because that server may have the
 // wrong key.
-func (l *loop) refusal(id shard.ServerID) (why string) {
+func (l *loop) clusterTokenRefusal(id shard.ServerID) (why string) {
 	_, cluster, _ := l.driver.Topology().Server(id)
 	for _, s := range cluster.Servers {
-		said, ended := l.away[s.ID]
+		said, ended := l.disconnected[s.ID]
 		if !ended {
 			return ""
 		}
@@ -282,12 +282,12 @@ func (l *loop) Done(p part, d *session.Done, _ bool) {
 }
 
 // Crash implements session.Host.
-func (l *loop) Crash(told bool) {
+func (l *loop) Crash(reported bool) {
 	if l.crashed {
 		return
 	}
 	l.crashed = true
-	if !told {
+	if !reported {
 		l.c.Options.Hook.Crash()
 		return
 	}
@@ -316,12 +316,12 @@ func (c *Conn) serve(k *link, server shard.Server, s shard.ID) {
 	nc, hello, err := reached.link, reached.hello, reached.err
 	cause := route.CauseOther
 	if err == nil {
-		if err = c.compare(&hello, k.server, s, reached.addr); err != nil {
+		if err = c.checkConfiguration(&hello, k.server, s, reached.addr); err != nil {
 			cause = route.CauseOtherConfiguration
 			nc.Close()
 		}
-		c.differs.Store(err != nil)
-	} else if why := TurnedAway(err); why != nil {
+		c.configDiffers.Store(err != nil)
+	} else if why := TokenRefusal(err); why != nil {
 		err, cause = why, route.CauseUnauthorised
 	} else if errors.Is(err, transport.ErrOldServer) {
 		cause = route.CauseOldServer
@@ -365,7 +365,7 @@ const configurationsDiffer = "the configurations differ: "
 // checkConfiguration returns an error if the server in hello is not the expected one, or if its
 // configuration or placement table contradicts the client's. The client would otherwise send it
 // requests for the wrong accounts.
-func (c *Conn) compare(hello *wire.HelloReply, server shard.ServerID, s shard.ID, addr string) error {
+func (c *Conn) checkConfiguration(hello *wire.HelloReply, server shard.ServerID, s shard.ID, addr string) error {
 	if hello.Server != server || hello.Shard != s {
 		return fmt.Errorf("%s%s is server %s of %s, not server %s of %s", configurationsDiffer, addr, hello.Server, hello.Shard, server, s)
 	}
@@ -380,14 +380,14 @@ func (c *Conn) compare(hello *wire.HelloReply, server shard.ServerID, s shard.ID
 
 // end closes the connections, and ends the remaining calls with an unknown outcome.
 func (l *loop) end() {
-	l.c.ends()
+	l.c.cancel()
 	closed := session.Result{Decision: txn.DecidedUnknown, Detail: "the client was closed"}
 	l.driver.Calls(func(_ session.OpID, p part) {
 		k := p.Call
-		if k.open == 0 { // another part of its batch has ended it
+		if k.pending == 0 { // another part of its batch has ended it
 			return
 		}
-		k.open = 0
+		k.pending = 0
 		if k.Batch != nil {
 			k.Batch.End(&closed, time.Since(k.Start))
 			closed.Operation = nil
@@ -401,7 +401,7 @@ func (l *loop) end() {
 
 // failAllUnauthorised ends every call because a cluster has rejected the token. All clusters have
 // the same keys, so the others would reject it too.
-func (l *loop) turnAway(why string) {
+func (l *loop) failAllUnauthorised(why string) {
 	for _, s := range l.driver.Topology().Servers() {
 		l.driver.ConnFailed(s.ID, route.CauseUnauthorised, why)
 	}

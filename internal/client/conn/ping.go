@@ -35,7 +35,7 @@ func (v *View) Ping(ctx context.Context) error {
 		return nil
 	}
 	for _, err := range errs {
-		if err == ErrClosed || UsageOf(err) != nil {
+		if err == ErrClosed || AsSetupError(err) != nil {
 			return err
 		}
 	}

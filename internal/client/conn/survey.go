@@ -100,7 +100,7 @@ func Silent[T any](all []Answers[T], phase string) *api.Error {
 		up, unusable := false, (*api.Error)(nil)
 		for _, a := range cluster.Servers {
 			up = up || a.Err == nil
-			if e := UsageOf(a.Err); e != nil {
+			if e := AsSetupError(a.Err); e != nil {
 				unusable = e
 			}
 		}
@@ -139,7 +139,7 @@ func (v *View) ReadFrom(ctx context.Context, cluster *shard.Cluster, choice Repl
 	}
 	var f *api.Freshness
 	for _, from = range servers {
-		if f, err = read(from); !errors.Is(err, ErrUnavailable) && UsageOf(err) == nil {
+		if f, err = read(from); !errors.Is(err, ErrUnavailable) && AsSetupError(err) == nil {
 			break
 		}
 	}

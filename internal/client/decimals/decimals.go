@@ -177,13 +177,13 @@ func (tab Table) askDecimals(ctx context.Context, code *api.Currency) *bankTable
 
 func (tab Table) collectDecimals(ctx context.Context, code *api.Currency) *bankTables {
 	clusters := tab.Topology.Clusters
-	var questions []decimalsAnswer
+	var requests []decimalsAnswer
 	for i := range clusters {
-		questions = append(questions, decimalsAnswer{cluster: clusters[i].Shard, strong: true}, decimalsAnswer{cluster: clusters[i].Shard})
+		requests = append(requests, decimalsAnswer{cluster: clusters[i].Shard, strong: true}, decimalsAnswer{cluster: clusters[i].Shard})
 	}
 	t := &bankTables{recorded: map[api.Currency]int{}, configured: map[api.Currency]int{}, disputed: map[api.Currency]*api.Error{}, silent: conn.SilentCluster(&clusters[0], phaseDecimals)}
 	settled := false
-	conn.GatherUntil(ctx, questions, func(ctx context.Context, q decimalsAnswer) (decimalsAnswer, error) {
+	conn.GatherUntil(ctx, requests, func(ctx context.Context, q decimalsAnswer) (decimalsAnswer, error) {
 		a := askCluster(ctx, tab.View, q.cluster, q.strong)
 		return a, a.err
 	}, func(_ int, a *decimalsAnswer, _ error) (time.Duration, bool) {
@@ -200,7 +200,7 @@ func (tab Table) collectDecimals(ctx context.Context, code *api.Currency) *bankT
 		if settled = t.unconfirmed || recorded && shard.CurrencyOf(*code) != tab.Topology.Currency; settled {
 			return 0, true
 		}
-		return conn.Patience, recorded || t.silent == nil || code == nil && len(t.recorded) > 0
+		return conn.StragglerWait, recorded || t.silent == nil || code == nil && len(t.recorded) > 0
 	})
 	t.compared = !settled && !tab.Outdated()
 	return t

@@ -28,7 +28,7 @@ func (in Inspector) datastore(ctx context.Context, server int, q api.DatastoreQu
 		}
 		d, err := conn.AskServer[api.ServerDatastore](ctx, in.View, shard.ServerID(server), wire.AdminDatastore, q)
 		if err == nil {
-			d, err = in.older(ctx, d, q)
+			d, err = in.addOlderPages(ctx, d, q)
 		}
 		if err == nil {
 			out.Servers = append(out.Servers, d)
@@ -48,7 +48,7 @@ func (in Inspector) datastore(ctx context.Context, server int, q api.DatastoreQu
 				if e := (*api.Error)(nil); errors.As(a.Err, &e) && e.Code == api.CodeRefused {
 					return out, e
 				}
-			} else if d, err = in.older(ctx, d, q); err != nil {
+			} else if d, err = in.addOlderPages(ctx, d, q); err != nil {
 				return out, err
 			}
 			out.Servers = append(out.Servers, d)
@@ -61,7 +61,7 @@ func (in Inspector) datastore(ctx context.Context, server int, q api.DatastoreQu
 // reached or the rows end. Pages are addressed by row position, so concurrent writes do not shift
 // them. Errors: only ErrClosed; if the server fails between pages, the result has Up false and a
 // Note.
-func (in Inspector) older(ctx context.Context, d api.ServerDatastore, q api.DatastoreQuery) (api.ServerDatastore, error) {
+func (in Inspector) addOlderPages(ctx context.Context, d api.ServerDatastore, q api.DatastoreQuery) (api.ServerDatastore, error) {
 	limit := q.Limit
 	slices.Reverse(d.Entries) // newest first while older pages are appended
 	for pages := 1; d.Next != 0 && pages < maxPages && (limit == 0 || len(d.Entries) < limit); pages++ {

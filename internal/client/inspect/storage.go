@@ -20,7 +20,7 @@ const (
 	storagePollInterval = 200 * time.Millisecond
 	// storageStallTimeout is how long the check waits for a server that has stopped serving, as one
 	// does during some repairs, and for a repair or a scrub that makes no progress.
-	storagePatience = 20 * time.Second
+	storageStallTimeout = 20 * time.Second
 )
 
 // CheckStorage implements Client.CheckStorage of package client, which documents it.
@@ -142,7 +142,7 @@ func (c *serverCheck) answered(reply serverapi.ScrubReply, now time.Time) {
 
 func (c *serverCheck) giveUpIfStuck(now time.Time) {
 	switch {
-	case now.Sub(c.progressAt) < storagePatience:
+	case now.Sub(c.progressAt) < storageStallTimeout:
 	case c.damaged():
 		c.Result = api.StorageDamaged
 	default:

@@ -45,7 +45,7 @@ func TestStorageVerdict(t *testing.T) {
 				if !check.running() {
 					t.Fatalf("the result is %s before reply %d", check.Result, i)
 				}
-				now = now.Add(storagePatience / 2)
+				now = now.Add(storageStallTimeout / 2)
 				if reply == nil {
 					check.failed(errors.New("no answer"), now)
 				} else {

@@ -20,7 +20,7 @@ func (ambiguity) Unwrap() error { return ErrAmbiguous }
 // CheckAmbiguity returns ErrAmbiguous if the request applies to a company part, and its Amount or
 // Total can be interpreted in two ways. Other requests keep the interpretation on which released
 // programs rely.
-func (plan *Plan) CheckFigure() error {
+func (plan *Plan) CheckAmbiguity() error {
 	if !plan.HasCompanyParts() || plan.asked().IsZero() {
 		return nil
 	}

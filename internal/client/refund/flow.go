@@ -13,9 +13,9 @@ import (
 // corrects what that order cannot get right, such as money that moved in a circle.
 type flow struct {
 	*graph
-	wanted []*big.Rat
-	room   []*big.Int
-	shares []*big.Int // nil until the edge has its share
+	wanted   []*big.Rat
+	capacity []*big.Int
+	shares   []*big.Int // nil until the edge has its share
 }
 
 // nextPayer returns an account that paid a part without a share, preferring one whose incoming parts
@@ -48,7 +48,7 @@ func (f *flow) follow(a shard.Account) {
 	for _, i := range group {
 		w := new(big.Rat).SetFrac(f.edges[i].paid, larger)
 		adjusted[i] = w.Mul(w, extra).Add(w, f.wanted[i])
-		if over := new(big.Rat).Sub(w, ratio(f.room[i])); over.Sign() > 0 {
+		if over := new(big.Rat).Sub(w, ratio(f.capacity[i])); over.Sign() > 0 {
 			shortfall.Add(shortfall, over)
 		}
 		total.Add(total, w)
@@ -58,7 +58,7 @@ func (f *flow) follow(a shard.Account) {
 	if surplus := ratio(f.surplus(a)); f.passesOn(a) && surplus.Cmp(shortfall) < 0 {
 		shortfall = surplus
 	}
-	near := flow{f.graph, adjusted, f.room, f.shares}
+	near := flow{f.graph, adjusted, f.capacity, f.shares}
 	near.apportion(group, round(total.Sub(total, shortfall)))
 }
 
@@ -68,12 +68,12 @@ func (f *flow) follow(a shard.Account) {
 func (f *flow) apportion(group []int, total *big.Int) {
 	rest, remainder := new(big.Int).Set(total), make([]*big.Rat, len(f.edges))
 	for _, i := range group {
-		f.shares[i] = clamp(floor(f.wanted[i]), f.room[i])
+		f.shares[i] = clamp(floor(f.wanted[i]), f.capacity[i])
 		remainder[i] = new(big.Rat).Sub(f.wanted[i], ratio(f.shares[i]))
 		rest.Sub(rest, f.shares[i])
 	}
 	move := func(i int, by *big.Int) {
-		share := clamp(add(f.shares[i], by), f.room[i])
+		share := clamp(add(f.shares[i], by), f.capacity[i])
 		rest.Sub(rest, sub(share, f.shares[i]))
 		f.shares[i] = share
 	}
@@ -104,7 +104,7 @@ func (f *flow) slack(i, sign int) *big.Int {
 	if sign < 0 {
 		return f.shares[i]
 	}
-	return sub(f.room[i], f.shares[i])
+	return sub(f.capacity[i], f.shares[i])
 }
 
 // balance removes the deficits, as far as what is left allows, and makes the shares measure amount.
@@ -146,7 +146,7 @@ func (f *flow) inflow(a shard.Account, numbers []*big.Int) *big.Int {
 }
 
 // surplus returns what an account that passed everything on has got back and not yet returned.
-func (f *flow) surplus(a shard.Account) *big.Int { return clamp(f.inflow(a, f.room), nil) }
+func (f *flow) surplus(a shard.Account) *big.Int { return clamp(f.inflow(a, f.capacity), nil) }
 
 // deficit returns what an account that passed everything on would have to add of its own. It is
 // negative if the account gets back more than it returns.

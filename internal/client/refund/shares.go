@@ -82,18 +82,18 @@ func (g *graph) measure(numbers []*big.Int) *big.Int {
 }
 
 // exact returns the unrounded share of edge i in a proportional refund with the given measure.
-func (g *graph) exact(i int, figure *big.Int) *big.Rat {
-	return new(big.Rat).SetFrac(mul(g.edges[i].paid, figure), g.whole)
+func (g *graph) exact(i int, measured *big.Int) *big.Rat {
+	return new(big.Rat).SetFrac(mul(g.edges[i].paid, measured), g.whole)
 }
 
 // targetsAfter returns the targets that follow earlier ones when the refunds add up to refunded. Sums
 // that are proportional but for rounding are their own targets, whichever client rounded them.
 func (g *graph) targetsAfter(earlier, refunded []*big.Int) []*big.Int {
-	figure := g.measure(refunded)
+	measured := g.measure(refunded)
 	for i := range g.edges {
-		off := new(big.Rat).Sub(g.exact(i, figure), ratio(refunded[i]))
+		off := new(big.Rat).Sub(g.exact(i, measured), ratio(refunded[i]))
 		if off.Abs(off).Cmp(big.NewRat(1, 1)) >= 0 || refunded[i].Cmp(g.edges[i].paid) > 0 {
-			return g.advance(earlier, figure)
+			return g.advance(earlier, measured)
 		}
 	}
 	return refunded
@@ -102,17 +102,17 @@ func (g *graph) targetsAfter(earlier, refunded []*big.Int) []*big.Int {
 // advance raises targets until they have the given measure. It starts from the earlier targets,
 // because rounding from scratch would sometimes lower a target, and the unit would be refunded
 // twice.
-func (g *graph) advance(targets []*big.Int, figure *big.Int) []*big.Int {
-	more := sub(figure, g.measure(targets))
+func (g *graph) advance(targets []*big.Int, measured *big.Int) []*big.Int {
+	more := sub(measured, g.measure(targets))
 	if more.Sign() <= 0 {
 		return targets
 	}
-	next, room, wanted := make([]*big.Int, len(targets)), make([]*big.Int, len(targets)), make([]*big.Rat, len(targets))
+	next, capacity, wanted := make([]*big.Int, len(targets)), make([]*big.Int, len(targets)), make([]*big.Rat, len(targets))
 	for i, e := range g.edges {
-		next[i], room[i], wanted[i] = e.paid, sub(e.paid, targets[i]), new(big.Rat).Sub(g.exact(i, figure), ratio(targets[i]))
+		next[i], capacity[i], wanted[i] = e.paid, sub(e.paid, targets[i]), new(big.Rat).Sub(g.exact(i, measured), ratio(targets[i]))
 	}
-	if figure.Cmp(g.whole) < 0 {
-		for i, share := range g.fit(more, wanted, room) {
+	if measured.Cmp(g.whole) < 0 {
+		for i, share := range g.fit(more, wanted, capacity) {
 			next[i] = add(targets[i], share)
 		}
 	}
@@ -121,11 +121,11 @@ func (g *graph) advance(targets []*big.Int, figure *big.Int) []*big.Int {
 
 // fit returns shares that measure exactly amount, are between zero and capacity, and are close to
 // wanted.
-func (g *graph) fit(amount *big.Int, wanted []*big.Rat, room []*big.Int) []*big.Int {
-	f := &flow{graph: g, wanted: slices.Clone(wanted), room: room, shares: make([]*big.Int, len(room))}
+func (g *graph) fit(amount *big.Int, wanted []*big.Rat, capacity []*big.Int) []*big.Int {
+	f := &flow{graph: g, wanted: slices.Clone(wanted), capacity: capacity, shares: make([]*big.Int, len(capacity))}
 	counted, gross := g.where(func(e edge) bool { return e.sign > 0 }), ratio(amount)
 	for _, i := range g.where(func(e edge) bool { return e.sign < 0 }) {
-		gross.Add(gross, ratio(clamp(round(wanted[i]), room[i])))
+		gross.Add(gross, ratio(clamp(round(wanted[i]), capacity[i])))
 	}
 	f.apportion(counted, round(gross))
 	for slices.Contains(f.shares, nil) {

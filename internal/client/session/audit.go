@@ -66,7 +66,7 @@ type audit struct {
 	waiting bool       // in the pause before the next attempt
 	open    []*cluster // the clusters that have not answered in this phase
 	parts   map[shard.ID][]byte
-	why     string // why the last attempt failed
+	failure string // why the last attempt failed
 
 	abandoned []uint32 // as in Audit
 }
@@ -153,7 +153,7 @@ func (e *Engine) auditAnswer(o *op, from *cluster, res *wire.Result, reply *wire
 	switch a.phase {
 	case auditAllocate:
 		if res.Code != ledger.ResultAllocated || len(reply.Blocks) == 0 {
-			a.why = fmt.Sprintf("other audits are running, and %s allows only one at a time", from.id)
+			a.failure = fmt.Sprintf("other audits are running, and %s allows only one at a time", from.id)
 			e.nextNumber(o)
 			return false
 		}
@@ -174,7 +174,7 @@ func (e *Engine) auditAnswer(o *op, from *cluster, res *wire.Result, reply *wire
 		return true
 	}
 	invariant.Sometimes("session: an audit's number proved nothing")
-	a.why = fmt.Sprintf("%s did not stay paused for audit %d until all clusters had paused (%s)", from.id, a.number, res.Code)
+	a.failure = fmt.Sprintf("%s did not stay paused for audit %d until all clusters had paused (%s)", from.id, a.number, res.Code)
 	a.retries++
 	if a.phase == auditBarrier || a.phase == auditConfirm {
 		e.askAudit(o, auditVoid)
@@ -215,7 +215,7 @@ func (e *Engine) audited(o *op) {
 // blameAudit returns the cluster that kept an audit from ending, and why.
 func (e *Engine) blameAudit(a *audit) (shard.ID, route.Cause, string) {
 	if a.waiting || a.phase == auditVoid {
-		return 0, route.CauseOther, a.why
+		return 0, route.CauseOther, a.failure
 	}
 	s, cause, why := e.blameAny(a.open)
 	if a.phase == auditCollect {

@@ -51,7 +51,7 @@ func (e *Engine) blameTransfer(t *transfer) (shard.ID, route.Cause, string) {
 		waiting := c.lane.InFlight() + c.lane.Queued()
 		return c.id, route.CauseOverloaded, fmt.Sprintf("%s is slow, and %d transfers of this client are waiting for it", c.id, waiting)
 	}
-	id, ok := t.coord.Silent()
+	id, ok := t.coord.MissingVote()
 	if !ok {
 		id = participants[0]
 	}

@@ -48,7 +48,7 @@ func (e *Engine) probe(c *cluster) {
 // ownCall returns a call of the engine to a cluster's leader. It needs no admission, because the
 // operations in flight may be waiting for it.
 func (e *Engine) ownCall(c *cluster, build func(wire.Header) wire.Message) *op {
-	o := &op{kind: opCall, probes: c, call: &Call{Shard: c.id, Build: build}}
+	o := &op{kind: opCall, ownCallTo: c, call: &Call{Shard: c.id, Build: build}}
 	e.addOp(o)
 	e.arm(e.o.DeadlineTicks, timerOp, uint64(o.id))
 	return o

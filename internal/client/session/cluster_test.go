@@ -11,7 +11,7 @@ import (
 // still for long. The others must be dialled all the same.
 func TestALoneSilentServerIsNotEnough(t *testing.T) {
 	e := New(Options{Topology: smallBank()})
-	e.Transfer(ledger.Operation{record(nameID("a"), 1, 2, 3)}, Drawn)
+	e.Transfer(ledger.Operation{record(nameID("a"), 1, 2, 3)}, Generated)
 	first := smallBank().Clusters[0].Servers
 	e.Flush()
 	e.ConnUp(first[0].ID)

@@ -30,20 +30,20 @@ const crashPatienceTicks = 100
 // crash point.
 type crash struct {
 	point   int
-	now     bool             // the crash point is reached, and nothing more may be sent
-	parts   []shard.ID       // the shards at which a PREPARE must arrive before the crash
+	reached bool             // the crash point is reached, and nothing more may be sent
+	awaited []shard.ID       // the shards at which a PREPARE must arrive before the crash
 	coord   *txn.Coordinator // coordinator of the first transfer that sent a PREPARE
 	arrived []shard.ID
 	since   uint64 // tick of the first reply to a PREPARE or TRANSFER, or 0
 	decided bool   // with crashAfterFinish: the transfer has committed
 	// finishTarget is the only cluster that gets a FINISH once decided is set.
-	kept *cluster
+	finishTarget *cluster
 }
 
 func (e *Engine) crashOnSubmit() {
 	e.crash.point = e.o.CrashPoint
 	if e.crash.point == crashBeforeSend {
-		e.crash.now = true
+		e.crash.reached = true
 	}
 }
 
@@ -56,10 +56,10 @@ func (c *crash) delaysItem(it *item) bool {
 }
 
 func (c *crash) prepareSent(it *item) {
-	if c.parts == nil {
-		c.coord, c.parts = &it.transfer.coord, it.transfer.coord.Participants()
+	if c.awaited == nil {
+		c.coord, c.awaited = &it.transfer.coord, it.transfer.coord.Participants()
 		if c.point == crashAfterFirst || c.point == crashLateCopy {
-			c.parts = c.parts[:1]
+			c.awaited = c.awaited[:1]
 		}
 	}
 }
@@ -69,10 +69,10 @@ func (c *crash) dropsReply(now uint64, r *request, reply *wire.Reply) bool {
 	switch c.point {
 	case crashAfterFirst, crashAfterAll, crashLateCopy, crashIncarnation:
 	default:
-		return c.now
+		return c.reached
 	}
 	if reply.Status != wire.StatusOK || (r.kind != itemPrepare && r.kind != itemTransfer) {
-		return c.now
+		return c.reached
 	}
 	if c.since == 0 {
 		c.since = now
@@ -80,16 +80,16 @@ func (c *crash) dropsReply(now uint64, r *request, reply *wire.Reply) bool {
 	if s := r.cluster.id; !slices.Contains(c.arrived, s) {
 		c.arrived = append(c.arrived, s)
 	}
-	if len(c.arrived) >= len(c.parts) {
-		c.now = true
+	if len(c.arrived) >= len(c.awaited) {
+		c.reached = true
 	}
-	return c.now || c.coord == nil || c.coord.AskedAll() // the next payer shard's turn depends on this reply
+	return c.reached || c.coord == nil || c.coord.AskedAll() // the next payer shard's turn depends on this reply
 }
 
 // crashTick gives up waiting for the other PREPAREs to arrive.
 func (e *Engine) crashTick() {
 	if e.crash.since != 0 && e.now-e.crash.since >= crashPatienceTicks {
-		e.crash.now = true
+		e.crash.reached = true
 	}
 }
 
@@ -99,7 +99,7 @@ func (e *Engine) crashOnDecision(t *txn.Coordinator, d txn.Decision) {
 	case c.point == crashBeforeFinish && d == txn.DecidedCommitted,
 		c.point == crashAfterNo && d == txn.DecidedAborted,
 		c.point == crashAfterFinish && d == txn.DecidedCommitted && !t.Cross():
-		c.now = true
+		c.reached = true
 	case c.point == crashAfterFinish && d == txn.DecidedCommitted:
 		c.decided, e.draining = true, true
 	}
@@ -108,16 +108,16 @@ func (e *Engine) crashOnDecision(t *txn.Coordinator, d txn.Decision) {
 // dropsFinish reports whether the crash point requires that a cluster gets no FINISH.
 func (c *crash) dropsFinish(to *cluster) bool {
 	if !c.decided {
-		return c.now
+		return c.reached
 	}
-	if c.kept == nil {
-		c.kept = to
+	if c.finishTarget == nil {
+		c.finishTarget = to
 	}
-	return to != c.kept
+	return to != c.finishTarget
 }
 
 func (c *crash) finishAnswered() {
 	if c.decided {
-		c.now = true
+		c.reached = true
 	}
 }

@@ -118,9 +118,9 @@ type op struct {
 	audit      *audit      // with opAudit
 	// ownCallTo is the called cluster if the call is the engine's own: a probe, a lookup, or the
 	// delivery of a table.
-	probes *cluster
-	lookup lookup  // set if it is a lookup
-	items  []*item // every item that was queued, except those of transfers
+	ownCallTo *cluster
+	lookup    lookup  // set if it is a lookup
+	items     []*item // every item that was queued, except those of transfers
 }
 
 // New returns an engine without connections.
@@ -150,7 +150,7 @@ func (e *Engine) Abandon(id OpID) {
 	switch o := e.ops.Get(uint64(id)); {
 	case o == nil:
 	case o.kind == opTransfer:
-		e.each(o, e.abandonTransfer)
+		e.eachTransfer(o, e.abandonTransfer)
 	default:
 		e.expireOp(o)
 	}
@@ -228,7 +228,7 @@ func (e *Engine) complete(o *op, r Result) {
 	if o.admitted {
 		e.inFlight--
 	}
-	switch c := o.probes; {
+	switch c := o.ownCallTo; {
 	case c == nil:
 		e.out.Dones = append(e.out.Dones, Done{Op: o.id, Result: r})
 	case o.lookup != nil:
@@ -261,7 +261,7 @@ func (e *Engine) fail(o *op) {
 
 // step adds an event to an operation's timeline.
 func (e *Engine) step(o *op, s Step) {
-	if e.o.Trace && o.probes == nil {
+	if e.o.Trace && o.ownCallTo == nil {
 		s.Op = o.id
 		e.out.Steps = append(e.out.Steps, s)
 	}

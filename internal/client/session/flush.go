@@ -14,14 +14,14 @@ import (
 // since the last Flush.
 func (e *Engine) Flush() *Effects {
 	e.admitWaiting()
-	if !e.crash.now {
+	if !e.crash.reached {
 		e.flushLookups()
 		for _, c := range e.clusters {
 			e.flushCluster(c)
 		}
 		e.flushDirect()
 	}
-	if !e.crash.now {
+	if !e.crash.reached {
 		for _, c := range e.clusters { // send the probes that the first loop has queued
 			e.flushCluster(c)
 		}
@@ -29,7 +29,7 @@ func (e *Engine) Flush() *Effects {
 	}
 	e.admitWaiting()
 	e.flushed, e.out = e.out, e.flushed.emptied()
-	e.flushed.Crash = e.crash.now
+	e.flushed.Crash = e.crash.reached
 	return &e.flushed
 }
 

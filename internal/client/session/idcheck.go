@@ -25,8 +25,8 @@ type Origin bool
 
 // Origins of ids.
 const (
-	Drawn  Origin = false // the id is new, or its caller does not want it checked
-	Chosen Origin = true  // the caller may have used it before
+	Generated Origin = false // the id is new, or its caller does not want it checked
+	Chosen    Origin = true  // the caller may have used it before
 )
 
 // checkPhase is a transfer's progress in the id check.
@@ -71,9 +71,9 @@ type lookups struct {
 // have ended, and transfers are sent when all lookups of their wave have ended. Otherwise each
 // reply would release a few transfers, and the clusters would sync almost twice as often.
 type wave struct {
-	open     int     // lookups that have not ended
-	sentTick uint64  // when the newest lookup was sent
-	passed   []asker // transfers that have passed the check, and wait for the wave to end
+	open     int           // lookups that have not ended
+	sentTick uint64        // when the newest lookup was sent
+	passed   []lookupEntry // transfers that have passed the check, and wait for the wave to end
 }
 
 // waveTicks is the longest time for which a lookup delays transfers other than its own.
@@ -94,23 +94,23 @@ func (e *Engine) waveWaits() bool {
 }
 
 // lookup is one STATUS request for the ids of several transfers.
-type lookup []asker
+type lookup []lookupEntry
 
 // lookupEntry is a transfer in one round of its check.
-type asker struct {
+type lookupEntry struct {
 	*transfer
 	round uint16
 }
 
 // waits reports whether the result of the lookup still matters.
-func (a asker) waits() bool {
+func (a lookupEntry) waits() bool {
 	return !a.over && a.check.phase == checkLooking && a.check.round == a.round
 }
 
 // checkID begins the id check of a transfer, or begins it again under a new table. A bank of one
 // cluster needs none.
 func (e *Engine) checkID(t *transfer) {
-	if t.check.origin == Drawn || len(e.clusters) == 1 || t.check.phase == checkQueued || t.check.phase == checkReused {
+	if t.check.origin == Generated || len(e.clusters) == 1 || t.check.phase == checkQueued || t.check.phase == checkReused {
 		return
 	}
 	for _, id := range t.coord.Participants() {
@@ -171,7 +171,7 @@ func (e *Engine) lookUp(t *transfer) {
 	participants := t.coord.Participants()
 	for _, c := range e.clusters {
 		if !c.lookups.skipped && !slices.Contains(participants, c.id) {
-			c.lookups.unsent = append(c.lookups.unsent, asker{t, t.check.round})
+			c.lookups.unsent = append(c.lookups.unsent, lookupEntry{t, t.check.round})
 			t.check.missing++
 		}
 	}
@@ -203,7 +203,7 @@ func (e *Engine) flushLookups() {
 	}
 	w.passed = nil
 	for _, c := range e.clusters {
-		wanted := slices.DeleteFunc(c.lookups.unsent, func(a asker) bool { return !a.waits() })
+		wanted := slices.DeleteFunc(c.lookups.unsent, func(a lookupEntry) bool { return !a.waits() })
 		for some := range slices.Chunk(wanted, wire.MaxLookedUp) {
 			ids := make([]ledger.TransferID, len(some))
 			for i, a := range some {
@@ -275,7 +275,7 @@ func (e *Engine) isWorking(c *cluster) bool {
 // needs time to connect and to find the leader.
 func (e *Engine) lookupIsLate(o *op) {
 	waited := e.now - o.startTick
-	patient := e.isWorking(o.probes) || !o.probes.lookups.served && waited < reachTicks
+	patient := e.isWorking(o.ownCallTo) || !o.ownCallTo.lookups.served && waited < reachTicks
 	if patient && waited+e.o.AnswerTicks <= e.o.DeadlineTicks/2 {
 		e.arm(e.o.AnswerTicks, timerLookup, uint64(o.id))
 		return
@@ -289,7 +289,7 @@ func (e *Engine) failLookups(c *cluster) {
 		return
 	}
 	e.ops.All(func(_ uint64, o *op) {
-		if o.lookup != nil && o.probes == c {
+		if o.lookup != nil && o.ownCallTo == c {
 			e.fail(o)
 		}
 	})

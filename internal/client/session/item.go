@@ -41,7 +41,7 @@ func (k itemKind) maxItems() int {
 	case itemCall, itemAudit:
 		return 1
 	case itemInquire, itemInquireCancel, itemStatus:
-		return wire.MaxAsked
+		return wire.MaxQueryItems
 	case itemCancel, itemRefuse:
 		return wire.MaxCancels
 	case itemTransfer, itemPrepare, itemFinish:
@@ -57,7 +57,7 @@ type item struct {
 	server   *route.Server // with a call to a specific server
 	kind     itemKind
 	reason   ledger.Reason
-	busy     uint8 // refusals so far by a busy server, or by one that lacks the table
+	refusals uint8 // refusals so far by a busy server, or by one that lacks the table
 	queued   bool
 	closed   bool // must not be sent again
 	sent     bool // a copy may have reached this cluster

@@ -13,9 +13,9 @@ import (
 // not fail the ordinary transfers that were waiting with it.
 func TestLevelsDoNotShareARequest(t *testing.T) {
 	s := newSlowServer(0)
-	s.e.Transfer(ledger.Operation{record(ledger.TransferID{1}, 1, 2, 1)}, Drawn)
-	s.e.Transfer(ledger.Operation{ledger.Transfer{ID: ledger.TransferID{2}, Debit: 1, UserData: ledger.MaxHoldEnd, Kind: ledger.KindExtend}.Record()}, Drawn)
-	s.e.Transfer(ledger.Operation{record(ledger.TransferID{3}, 1, 2, 1)}, Drawn)
+	s.e.Transfer(ledger.Operation{record(ledger.TransferID{1}, 1, 2, 1)}, Generated)
+	s.e.Transfer(ledger.Operation{ledger.Transfer{ID: ledger.TransferID{2}, Debit: 1, UserData: ledger.MaxHoldEnd, Kind: ledger.KindExtend}.Record()}, Generated)
+	s.e.Transfer(ledger.Operation{record(ledger.TransferID{3}, 1, 2, 1)}, Generated)
 	s.tick(1)
 	if s.waiting != 3 {
 		t.Fatalf("%d records were sent, want 3", s.waiting)
@@ -43,7 +43,7 @@ func (w *world) raise(id shard.ID) {
 func TestTransferWaitsForEveryLevel(t *testing.T) {
 	w, op := payersApart(t, Options{})
 	for _, next := range []shard.ID{1, 2} {
-		w.e.Transfer(op, Drawn)
+		w.e.Transfer(op, Generated)
 		w.live(3)
 		if out := w.out.String(); !strings.Contains(out, "payers_apart") || strings.Contains(out, "PREPARE") {
 			t.Fatalf("before %s is upgraded:\n%s", next, out)
@@ -51,12 +51,12 @@ func TestTransferWaitsForEveryLevel(t *testing.T) {
 		w.out.Reset()
 		w.raise(next)
 	}
-	w.e.Transfer(op, Drawn)
+	w.e.Transfer(op, Generated)
 	w.live(5)
 	if out := w.out.String(); !strings.Contains(out, "cancelled") || strings.Contains(out, "committed") {
 		t.Fatalf("the same id after the upgrade:\n%s", out)
 	}
-	w.e.Transfer(ledger.Link(record(w.id("b"), 11, 2, 1), record(w.id("b"), 1, 2, 1)), Drawn)
+	w.e.Transfer(ledger.Link(record(w.id("b"), 11, 2, 1), record(w.id("b"), 1, 2, 1)), Generated)
 	w.live(5)
 	if !strings.Contains(w.out.String(), "committed") {
 		t.Fatalf("after the upgrade:\n%s", &w.out)
@@ -68,7 +68,7 @@ func TestCrashAfterAllPreparesInOrder(t *testing.T) {
 	w, op := payersApart(t, Options{CrashPoint: crashAfterAll})
 	w.raise(1)
 	w.raise(2)
-	w.e.Transfer(op, Drawn)
+	w.e.Transfer(op, Generated)
 	w.live(5)
 	if w.bank.Prepared() != 2 || !strings.Contains(w.out.String(), "CRASH") || strings.Contains(w.out.String(), "done") {
 		t.Fatalf("%d shards have voted:\n%s", w.bank.Prepared(), &w.out)

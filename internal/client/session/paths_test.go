@@ -46,7 +46,7 @@ func benchRoad(b *testing.B, credit uint64, batch bool) {
 			c.e.TransferBatch(records, nil)
 		} else {
 			for i := range records {
-				c.e.Transfer(records[i:i+1:i+1], Drawn)
+				c.e.Transfer(records[i:i+1:i+1], Generated)
 			}
 		}
 		c.flush()

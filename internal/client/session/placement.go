@@ -29,7 +29,7 @@ func (e *Engine) Adopt(t txn.Table) error {
 	if err != nil {
 		return fmt.Errorf("adopt placement table version=%d: %w", t.Version(), err)
 	}
-	e.settleRequests()
+	e.prepareForNewTable()
 	old := e.placement
 	e.table, e.topology, e.placement = t, topology, topology.Map()
 	e.addClusters()
@@ -95,7 +95,7 @@ func (e *Engine) onOtherVersion(r *request, reply *wire.Reply) {
 const maxTableWaits = 6
 
 func (e *Engine) awaitTable(it *item) {
-	if it.busy++; it.busy <= maxTableWaits {
+	if it.refusals++; it.refusals <= maxTableWaits {
 		e.retryLater(it, route.ElectionTicks)
 		return
 	}

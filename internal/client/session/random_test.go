@@ -96,7 +96,7 @@ func (c *chaos) step() {
 	case 1, 2:
 		n := rapid.Uint64Range(1, 4).Draw(c.rt, "id")
 		r := chaosRecord(n)
-		op := e.Transfer(ledger.Operation{r}, Drawn)
+		op := e.Transfer(ledger.Operation{r}, Generated)
 		c.owner[client][op] = r.ID()
 		c.begunOps = append(c.begunOps, begunOp{client, op})
 	case 3:

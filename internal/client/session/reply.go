@@ -248,8 +248,8 @@ func (e *Engine) retryQuery(r *request, reply *wire.Reply) {
 		if it == nil || it.over() {
 			continue
 		}
-		e.retryLater(it, min(uint64(queryPauseTicks)<<min(it.busy, 8), maxQueryPauseTicks))
-		it.busy++
+		e.retryLater(it, min(uint64(queryPauseTicks)<<min(it.refusals, 8), maxQueryPauseTicks))
+		it.refusals++
 	}
 }
 
@@ -260,7 +260,7 @@ func (e *Engine) refusedPermanently(it *item, by shard.ServerID, reply *wire.Rep
 	switch it.op.kind {
 	case opTransfer:
 		switch t := it.transfer; {
-		case !t.coord.Settling():
+		case !t.coord.Poisoning():
 			e.expire(t)
 		case !t.coord.MayBeApplied():
 			e.giveUp(t)

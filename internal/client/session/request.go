@@ -123,7 +123,7 @@ func (r *request) message(h wire.Header) wire.Message {
 		}
 		for i, it := range r.items {
 			c := &it.transfer.coord
-			m.Items[i] = wire.Inquiry{ID: c.Operation().ID(), Digest: c.Content(), Participants: c.Participants()}
+			m.Items[i] = wire.Inquiry{ID: c.Operation().ID(), Digest: c.ContentDigest(), Participants: c.Participants()}
 		}
 		return m
 	case itemStatus:

@@ -9,7 +9,7 @@ import (
 // prepareForNewTable prepares the open requests for a new table. Bulks become ordinary transfers,
 // which can be rerouted. Requests to all shards are dropped, because answers under two versions
 // must not be mixed.
-func (e *Engine) settleRequests() {
+func (e *Engine) prepareForNewTable() {
 	e.requests.All(func(_ uint64, r *request) {
 		e.expand(r)
 		if r.kind.asksAllShards() {
@@ -23,10 +23,10 @@ func (e *Engine) reroute(o *op, old shard.Map) {
 	switch o.kind {
 	case opTransfer:
 		if o.pinned {
-			e.each(o, e.giveUp)
+			e.eachTransfer(o, e.giveUp)
 			return
 		}
-		e.each(o, func(t *transfer) { e.rerouteTransfer(t, old) })
+		e.eachTransfer(o, func(t *transfer) { e.rerouteTransfer(t, old) })
 	case opResolve:
 		e.restartResolution(o)
 	case opAudit:
@@ -46,7 +46,7 @@ func (e *Engine) Pin(id OpID, v shard.Version) {
 	if o := e.ops.Get(uint64(id)); o != nil {
 		o.pinned = true
 		if v < e.placement.Version() {
-			e.each(o, e.giveUp)
+			e.eachTransfer(o, e.giveUp)
 		}
 	}
 }
@@ -60,7 +60,7 @@ func (e *Engine) rerouteTransfer(t *transfer, old shard.Map) {
 	records := t.coord.Operation()
 	before, _ := ledger.Route(old, records)
 	routing, _ := ledger.Route(e.placement, records)
-	if routing == before && t.check.origin == Drawn {
+	if routing == before && t.check.origin == Generated {
 		return
 	}
 	if !t.admitted {
@@ -93,7 +93,7 @@ func (e *Engine) restartResolution(o *op) {
 	}
 	o.closeItems()
 	s.found, s.wildcard = nil, false
-	s.makeRoom(len(e.clusters))
+	s.resetAnswers(len(e.clusters))
 	if o.admitted {
 		s.round--
 		e.askStatus(o)
@@ -112,7 +112,7 @@ func (e *Engine) restartAudit(o *op) {
 		e.askAudit(o, auditVoid)
 	default:
 		a.retries++
-		a.why = "a cluster was split during the audit"
+		a.failure = "a cluster was split during the audit"
 		if a.phase == auditCollect {
 			e.nextNumber(o)
 		} else {

@@ -20,14 +20,14 @@ const maxResolveRounds = 3
 // shard. Each content that is found under the id gets a recovery coordinator. An id that no shard
 // knows is reported as not found, or is used up with a wildcard tombstone on every shard.
 type resolution struct {
-	id       ledger.TransferID
-	cancel   bool
-	why      ledger.Reason // the reason that a cancel records if the id is unused
-	round    int
-	answered []bool        // by position in Engine.clusters
-	results  []wire.Result // parallel to answered; valid where that is set
-	found    []*transfer   // one for each content that was found
-	tombs    int           // number of shards that have confirmed the wildcard tombstone
+	id              ledger.TransferID
+	cancel          bool
+	requestedReason ledger.Reason // the reason that a cancel records if the id is unused
+	round           int
+	answered        []bool        // by position in Engine.clusters
+	results         []wire.Result // parallel to answered; valid where that is set
+	found           []*transfer   // one for each content that was found
+	tombs           int           // number of shards that have confirmed the wildcard tombstone
 	// wildcard is set while CANCEL is being sent to every shard.
 	wildcard bool
 	reason   ledger.Reason // the reason that the tombstones record
@@ -35,7 +35,7 @@ type resolution struct {
 
 // Resolve finds out the outcome of a transfer, and poisons it if it has none yet.
 func (e *Engine) Resolve(id ledger.TransferID) OpID {
-	return e.beginResolution(&resolution{id: id, why: ledger.ReasonCancelled})
+	return e.beginResolution(&resolution{id: id, requestedReason: ledger.ReasonCancelled})
 }
 
 // Cancel makes sure that a transfer is not applied, unless it already is.
@@ -44,16 +44,16 @@ func (e *Engine) Cancel(id ledger.TransferID) OpID { return e.Refuse(id, ledger.
 // Refuse is Cancel, but records why an unused id is used up: ReasonCancelled, or a reason for which
 // Missing is true. Shards below LevelFacts always record ReasonCancelled.
 func (e *Engine) Refuse(id ledger.TransferID, why ledger.Reason) OpID {
-	return e.beginResolution(&resolution{id: id, cancel: true, why: why})
+	return e.beginResolution(&resolution{id: id, cancel: true, requestedReason: why})
 }
 
 func (e *Engine) beginResolution(s *resolution) OpID {
-	s.makeRoom(len(e.clusters))
+	s.resetAnswers(len(e.clusters))
 	return e.beginOp(&op{kind: opResolve, resolution: s}, e.o.DeadlineTicks+e.o.GraceTicks)
 }
 
 // resetAnswers discards all answers, and sizes the lists for the given number of shards.
-func (s *resolution) makeRoom(shards int) {
+func (s *resolution) resetAnswers(shards int) {
 	s.answered, s.results = make([]bool, shards), make([]wire.Result, shards)
 }
 
@@ -66,7 +66,7 @@ func (s *resolution) placeholder() ledger.Operation {
 func (s *resolution) silent(clusters []*cluster) []*cluster {
 	var out []*cluster
 	for _, t := range s.found {
-		if p, ok := t.coord.Silent(); ok {
+		if p, ok := t.coord.MissingVote(); ok {
 			i := slices.IndexFunc(clusters, func(c *cluster) bool { return c.id == p })
 			return append(out, clusters[i])
 		}
@@ -192,7 +192,7 @@ func (e *Engine) resolveUnseen(o *op) {
 	tombs := 0
 	s.reason = ledger.ReasonCancelled
 	if !slices.ContainsFunc(s.results, func(r wire.Result) bool { return r.State == ledger.Aborted }) {
-		s.reason = s.why
+		s.reason = s.requestedReason
 	}
 	for i := range s.results {
 		if s.results[i].State != ledger.Aborted {

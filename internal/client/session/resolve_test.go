@@ -68,7 +68,7 @@ func TestDroppedDeferral(t *testing.T) {
 	for deadline, want := range map[uint64]string{300: "done a unavailable", 1000: "done a committed"} {
 		w := newWorld(t, Options{DeadlineTicks: deadline, AnswerTicks: 1000})
 		w.ups(1, 4)
-		w.ops[w.e.Transfer(ledger.Operation{record(w.id("a"), 1, 2, 1)}, Drawn)] = "a"
+		w.ops[w.e.Transfer(ledger.Operation{record(w.id("a"), 1, 2, 1)}, Generated)] = "a"
 		w.flush()
 		for range wire.DeferMs / 10 {
 			w.e.Tick()

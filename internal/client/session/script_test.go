@@ -463,7 +463,7 @@ func (w *world) submit(cmd string, args []string) {
 	name := args[0]
 	switch cmd {
 	case "transfer":
-		op := w.e.Transfer(ledger.Operation{record(w.id(name), number(args[1]), number(args[2]), number(args[3]))}, Drawn)
+		op := w.e.Transfer(ledger.Operation{record(w.id(name), number(args[1]), number(args[2]), number(args[3]))}, Generated)
 		w.ops[op] = name
 	case "pay":
 		w.ops[w.e.Transfer(ledger.Operation{record(w.id(args[1]), number(args[2]), number(args[3]), number(args[4]))}, Chosen)] = name
@@ -481,7 +481,7 @@ func (w *world) submit(cmd string, args []string) {
 			f := strings.Split(arg, ":")
 			records = append(records, record(w.id(name), number(f[0]), number(f[1]), number(f[2])))
 		}
-		w.ops[w.e.Transfer(ledger.Link(records...), Drawn)] = name
+		w.ops[w.e.Transfer(ledger.Link(records...), Generated)] = name
 	case "audit":
 		w.ops[w.e.Audit()] = name
 	case "resolve":

@@ -211,7 +211,7 @@ func TestRequestsAreBoundedInRecords(t *testing.T) {
 			for range ledger.MaxParts {
 				op = append(op, record(ledger.TransferID{1, byte(i), byte(i >> 8)}, 1, payee, 1))
 			}
-			s.e.Transfer(ledger.Link(op...).WithText("rent"), Drawn)
+			s.e.Transfer(ledger.Link(op...).WithText("rent"), Generated)
 		}
 		sent := map[ledger.TransferID]bool{}
 		for _, send := range s.e.Flush().Sends {

@@ -61,8 +61,8 @@ func (e *Engine) fire(kind timerKind, id uint64) {
 	switch kind {
 	case timerOp:
 		if o.kind == opTransfer {
-			e.each(o, func(t *transfer) {
-				if t.coord.Settling() || e.now >= o.startTick+e.o.DeadlineTicks {
+			e.eachTransfer(o, func(t *transfer) {
+				if t.coord.Poisoning() || e.now >= o.startTick+e.o.DeadlineTicks {
 					e.expire(t)
 				}
 			})
@@ -71,13 +71,13 @@ func (e *Engine) fire(kind timerKind, id uint64) {
 		}
 	case timerReach:
 		if o.kind == opTransfer {
-			e.each(o, e.giveUpIfUnreached)
+			e.eachTransfer(o, e.giveUpIfUnreached)
 		} else if e.unreachable(o.needs()) {
 			e.fail(o)
 		}
 	case timerBusy:
 		if o.bulks == nil { // otherwise the transfers have been sent
-			e.each(o, e.shed)
+			e.eachTransfer(o, e.shed)
 		}
 	case timerPatience:
 		e.resolveWithoutSilent(o)

@@ -134,7 +134,7 @@ func (o *op) transferAt(place uint32) *transfer {
 // origin returns the origin of the id at a position.
 func (o *op) origin(place uint32) Origin {
 	if o.origins == nil {
-		return Drawn
+		return Generated
 	}
 	return o.origins[place]
 }
@@ -295,7 +295,7 @@ func (e *Engine) countEnded(o *op, n int) {
 
 // eachTransfer calls f with every transfer of an operation that is not over. It expands the
 // operation's bulks first.
-func (e *Engine) each(o *op, f func(*transfer)) {
+func (e *Engine) eachTransfer(o *op, f func(*transfer)) {
 	for _, b := range slices.Clone(o.bulks) {
 		e.expand(b.request)
 	}
@@ -327,10 +327,10 @@ func (e *Engine) giveUp(t *transfer) {
 
 // expire ends a transfer's wait. If its coordinator poisons it, a grace period follows.
 func (e *Engine) expire(t *transfer) {
-	if t.coord.Settling() && e.now < t.endTick {
+	if t.coord.Poisoning() && e.now < t.endTick {
 		return // a refusal started the poisoning early, and its grace period is still running
 	}
-	if t.coord.PoisonsAtDeadline() && !t.coord.Settling() {
+	if t.coord.PoisonsAtDeadline() && !t.coord.Poisoning() {
 		e.stepOf(t, Step{Text: "deadline passed: forcing a decision"})
 		invariant.Sometimes("session: poisoned a transfer at its deadline")
 		t.endTick = e.now + e.o.GraceTicks

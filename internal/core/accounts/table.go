@@ -63,7 +63,7 @@ type Table struct {
 
 // AddFounding adds the founding accounts to an empty table, each with the same balance, and the
 // share of @world that pays for them. It returns the total.
-func (t *Table) Found(numbers shard.Range, balance uint64, c shard.Currency) Amount {
+func (t *Table) AddFounding(numbers shard.Range, balance uint64, c shard.Currency) Amount {
 	t.SetFounding(numbers)
 	t.grow(t.founding)
 	for slot := range t.founding {

@@ -115,7 +115,7 @@ func (s *State) submitAll(request Operation, settled shard.Account) Result {
 }
 
 // isFixedFormOf reports whether the record is the fixed form of the request with a digest.
-func (r *Record) answers(digest *Digest) bool {
+func (r *Record) isFixedFormOf(digest *Digest) bool {
 	return r.all() && Operation{*r}.Request().Digest() == *digest
 }
 
@@ -125,5 +125,5 @@ func (o *Outcome) Matches(digest Digest) bool {
 	if o.HasRecord {
 		own = o.Operation().Digest()
 	}
-	return o.Wildcard || own == digest || o.Record.answers(&digest) || o.Record.grants(o.requested, &digest)
+	return o.Wildcard || own == digest || o.Record.isFixedFormOf(&digest) || o.Record.grants(o.requested, &digest)
 }

@@ -118,14 +118,14 @@ func (s *State) UntagCursor(text string) (string, error) {
 		return cursor, nil
 	}
 	i := slices.IndexFunc(s.ancestry.banks, func(a Ancestor) bool { return cursorTag(a.Bank) == tag })
-	if c, err := ParseCursor(cursor); err == nil && i >= 0 && s.shares(&s.ancestry.banks[i], c.Row) {
+	if c, err := ParseCursor(cursor); err == nil && i >= 0 && s.sharesRows(&s.ancestry.banks[i], c.Row) {
 		return cursor, nil
 	}
 	return "", fmt.Errorf("%w: it is damaged, or from before this bank was restored. Read the statement again from its first page", ErrCursor)
 }
 
 // sharesRows reports whether an ancestor has the first n rows of this shard's history.
-func (s *State) shares(a *Ancestor, n uint64) bool {
+func (s *State) sharesRows(a *Ancestor, n uint64) bool {
 	if n == 0 || n > s.history.Len() {
 		return false
 	}

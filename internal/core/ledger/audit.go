@@ -94,7 +94,7 @@ func (s *State) applyAudit(kind CommandKind, number uint32) Result {
 // applyAllocate allocates the next audit number. Only the first shard does, so numbers are unique.
 func (s *State) applyAllocate() Result {
 	number := max(s.audit.allocated, s.audit.epoch) + 1
-	if !s.allocates() || number == 0 {
+	if !s.isFirstShard() || number == 0 {
 		return Result{Code: ResultNoEffect}
 	}
 	s.audit.allocated = number
@@ -103,7 +103,7 @@ func (s *State) applyAllocate() Result {
 
 // isFirstShard reports whether this is the bank's first shard, which allocates the numbers of
 // audits and plans.
-func (s *State) allocates() bool { return s.genesis != nil && s.shard == s.placement.table.First() }
+func (s *State) isFirstShard() bool { return s.genesis != nil && s.shard == s.placement.table.First() }
 
 // applyBarrier cuts the log and starts withholding. It makes no cut for a number that is not above
 // the epoch, because transfers that would have to follow that cut may already have been disclosed.
@@ -113,10 +113,10 @@ func (s *State) applyBarrier(number uint32) Result {
 		return Result{Code: ResultNoEffect}
 	case number <= s.audit.epoch:
 		return s.auditResult(number)
-	case s.allocates() && number > s.audit.allocated:
+	case s.isFirstShard() && number > s.audit.allocated:
 		return Result{Code: ResultNoEffect}
 	}
-	s.advance(number, StageWithholding)
+	s.makeCut(number, StageWithholding)
 	return s.auditResult(number)
 }
 
@@ -134,7 +134,7 @@ func (s *State) endWithholding(number uint32, stage Stage) Result {
 
 // makeCut cuts the log at the current item, and raises the epoch to number. An earlier audit that
 // is still withholding becomes void, because it can no longer be confirmed here.
-func (s *State) advance(number uint32, stage Stage) {
+func (s *State) makeCut(number uint32, stage Stage) {
 	a := &s.audit
 	invariant.Check(number > a.epoch, "the audit epoch grows")
 	if c := a.newest(); c != nil && c.Stage == StageWithholding {
@@ -272,7 +272,7 @@ func (t totals) of(c shard.Currency) *[3]sums {
 }
 
 // totalsIndex returns an account's index in totals: 1 for a company account, otherwise 0.
-func class(bank bool) int { return int(flag(bank)) }
+func totalsIndex(bank bool) int { return int(flag(bank)) }
 
 // Snapshot counts all accounts at once, and calls Archive.Snapshot for an audit's cut. It returns
 // false if the cut is unknown or precedes the latest split.
@@ -299,7 +299,7 @@ func (a *Archive) Snapshot(c Cut, count *Count) Snapshot {
 			continue
 		}
 		contained := r.Kind == RowCommit && r.Epoch < c.Number
-		if contained && !r.Later {
+		if contained && !r.Continuation {
 			n.Unfinished++
 		}
 		sums := later.of(r.Record.currency())
@@ -307,7 +307,7 @@ func (a *Archive) Snapshot(c Cut, count *Count) Snapshot {
 			switch here := a.sideHere(&r, side == 0); {
 			case !here:
 			case !contained:
-				sums[class(account.OfBank())].add(side == 0, r.Record.amount())
+				sums[totalsIndex(account.OfBank())].add(side == 0, r.Record.amount())
 			case !account.OfBank():
 				sums[2].add(side == 0, r.Record.amount())
 			}
@@ -382,7 +382,7 @@ func (s *State) Closing(number uint32, from ClosingPlace, n int) (list []Named, 
 			if !fits {
 				return nil, nil, false
 			}
-			_, e := s.share(a.Number, a.Currency, &r)
+			_, e := s.effectOn(a.Number, a.Currency, &r)
 			later := r.Kind == RowIntra || r.Kind == RowCommit && r.Epoch >= number
 			used = used || !later
 			posted, _ := a.Side(e.debit)
@@ -443,7 +443,7 @@ func (s *State) decodeAudit(r *codec.Reader, level uint32) {
 	a := &s.audit
 	a.allocated = r.Uint32()
 	n := r.Count(cutSize)
-	if n > maxCuts(level) || n > 0 && s.genesis == nil || a.allocated != 0 && !s.allocates() {
+	if n > maxCuts(level) || n > 0 && s.genesis == nil || a.allocated != 0 && !s.isFirstShard() {
 		r.Invalid("invalid audit state")
 		return
 	}

@@ -75,7 +75,7 @@ func (b *bank) do(id shard.ID, c Command) Result {
 func (b *bank) erase(id TransferID) {
 	texts := func(s *State) (all []string) {
 		for _, r := range s.Rows(0, int(s.RowCount())) {
-			if !r.Later && r.Kind != RowErase && r.Record.ID() != id {
+			if !r.Continuation && r.Kind != RowErase && r.Record.ID() != id {
 				all = append(all, s.TextOf(&r))
 			}
 		}

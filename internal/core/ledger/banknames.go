@@ -105,7 +105,7 @@ func (s *State) decodeBankNames(r *codec.Reader) {
 		if r.Err() == nil && s.genesis != nil && position < s.history.Len() {
 			s.history.Read(position, &row)
 		}
-		if row.Kind != RowName || row.Later || !s.noteName(row.Record.Credit(), s.TextOf(&row), position) {
+		if row.Kind != RowName || row.Continuation || !s.noteName(row.Record.Credit(), s.TextOf(&row), position) {
 			r.Invalid("row %d does not name a company account", position)
 			return
 		}

@@ -60,7 +60,7 @@ func (a *Archive) payments(rows RowRange, merge bool, visit func(*Booked) bool) 
 		for ; next < end; next++ {
 			row := raw[(next-first)*RowSize:]
 			kind, flags := RowKind(row[96]), row[99]
-			if kind != RowIntra && kind != RowCommit && kind != RowGenesis || flags&rowLater != 0 || TransferState(row[97]) != Committed {
+			if kind != RowIntra && kind != RowCommit && kind != RowGenesis || flags&rowContinuation != 0 || TransferState(row[97]) != Committed {
 				continue
 			}
 			op = SkimOperation(op[:0], row, &head)
@@ -88,7 +88,7 @@ func (a *Archive) underPresentTable(position uint64) bool {
 // between numbered accounts, and has an amount that cannot make a sum overflow.
 func isNumberedTransfer(rows []byte) bool {
 	r := (*Record)(rows)
-	alone := len(rows) == RowSize || rows[RowSize+99]&rowLater == 0
+	alone := len(rows) == RowSize || rows[RowSize+99]&rowContinuation == 0
 	return alone && isNumbered(r.Debit()) && isNumbered(r.Credit()) && r.amount().Hi == 0
 }
 
@@ -236,7 +236,7 @@ func (a *Archive) AccountPayments(at *Cursor, limit ChainLimit, visit func(*Acco
 func (a *Archive) Line(account shard.Account, c shard.Currency, r *Row) StatementLine {
 	line := StatementLine{Row: *r, Opening: r.Kind == RowGenesis || r.Kind == RowOpen}
 	if !line.Opening {
-		line.describe(a.rows.share(account, c, r))
+		line.describe(a.rows.effectOn(account, c, r))
 	}
 	return line
 }

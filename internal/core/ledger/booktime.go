@@ -78,7 +78,7 @@ func (s *State) certifiedByOthers(facts []ShardFact, route *Routing) int64 {
 
 // setCommitTime gives the row of a commit its commit time, if it has one, and raises the book time
 // to it. Otherwise a later row could spend the money at a time before it arrived.
-func (s *State) date(row *Row, commitNs int64) {
+func (s *State) setCommitTime(row *Row, commitNs int64) {
 	s.bookNs = max(s.bookNs, commitNs)
 	row.TimeNs, row.CommitNs = s.bookNs, commitNs
 }

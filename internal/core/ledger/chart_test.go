@@ -109,7 +109,7 @@ func TestChartSurvivesCheckpointAndReplay(t *testing.T) {
 		if _, times := s.EncodedChart(); !slices.Equal(times, want) {
 			t.Errorf("%s has the times %v, want %v", whose, times, want)
 		}
-		if vat, _ := s.Part(testVAT, 0); vat.CreditsPosted != Units(2) {
+		if vat, _ := s.Share(testVAT, 0); vat.CreditsPosted != Units(2) {
 			t.Errorf("%s has @vat as %+v", whose, vat)
 		}
 	}

@@ -118,7 +118,7 @@ func (s *State) decodeChart(r *codec.Reader) {
 		if r.Err() == nil && s.genesis != nil && position < s.history.Len() {
 			s.history.Read(position, &row)
 		}
-		if row.Kind != RowChart || row.Later || s.chartRefusal(ChartEntryOf(s.OperationOf(&row))) != ReasonNone {
+		if row.Kind != RowChart || row.Continuation || s.chartRefusal(ChartEntryOf(s.OperationOf(&row))) != ReasonNone {
 			r.Invalid("row %d is not the next entry of the chart", position)
 			return
 		}

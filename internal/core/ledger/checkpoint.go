@@ -322,7 +322,7 @@ func (s *State) restorePrepared(r *codec.Reader, rows uint64) {
 		}
 		route, _ := s.Route(op)
 		postings := s.postings(op, &route)
-		if no := s.decide(postings, noExpiry); no.misnames() || len(postings) == 0 {
+		if no := s.decide(postings, noExpiry); no.namesBadAccount() || len(postings) == 0 {
 			r.Invalid("a prepared transfer has no account on this shard")
 			return
 		}

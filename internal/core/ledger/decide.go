@@ -172,7 +172,7 @@ func (n *refusal) lacksFunds() bool {
 
 // namesBadAccount reports whether the operation was refused because an account is missing or has
 // another currency.
-func (n *refusal) misnames() bool {
+func (n *refusal) namesBadAccount() bool {
 	return n.reason == ReasonNoAccount || n.reason == ReasonBadCurrency
 }
 

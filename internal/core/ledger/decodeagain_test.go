@@ -21,7 +21,7 @@ func randomFacts(rng *rand.Rand) []ShardFact {
 	var facts []ShardFact
 	for range rng.IntN(4) {
 		facts = append(facts, ShardFact{Shard: shard.ID(rng.Uint32()), Fact: Fact(rng.IntN(5)), Epoch: rng.Uint32(),
-			Signed: rng.Uint64(), Entry: EntryID{Index: rng.Uint64(), Term: rng.Uint64()}})
+			SignedTerm: rng.Uint64(), Entry: EntryID{Index: rng.Uint64(), Term: rng.Uint64()}})
 	}
 	return facts
 }

@@ -29,7 +29,7 @@ const (
 	greetingSize      = 4 + 8
 	changeSize        = 4 + 1                          // at least
 	genesisSize       = 16 + 4 + 8 + 4 + 4 + 4 + 4 + 4 // before the map's assignments and the members
-	partSize          = 4 + 8 + 8
+	assignmentSize    = 4 + 8 + 8
 	memberSize        = 8
 )
 
@@ -206,7 +206,7 @@ func appendFacts(b []byte, facts []ShardFact) []byte {
 		}
 		b = append(b, kind)
 		b = binary.LittleEndian.AppendUint32(b, fact.Epoch)
-		b = binary.LittleEndian.AppendUint64(b, fact.Signed)
+		b = binary.LittleEndian.AppendUint64(b, fact.SignedTerm)
 		b = fact.Entry.appendTo(b)
 		if fact.TimeNs != 0 {
 			b = binary.LittleEndian.AppendUint64(b, uint64(fact.TimeNs))
@@ -252,7 +252,7 @@ func DecodeEntry(b []byte) (*Entry, error) {
 	if err := e.Decode(b); err != nil {
 		return nil, err
 	}
-	e.memory = memory{} // the entry will not be reused
+	e.arena = arena{} // the entry will not be reused
 	return e, nil
 }
 
@@ -268,7 +268,7 @@ func (e *Entry) Decode(b []byte) error {
 	n := r.Count(commandHeaderSize)
 	e.Commands = slices.Grow(e.Commands, n)[:n]
 	for i := range e.Commands {
-		e.Commands[i].decode(r, &e.memory)
+		e.Commands[i].decode(r, &e.arena)
 	}
 	err := r.End()
 	if err == nil || errors.Is(err, ErrFormat) {
@@ -280,13 +280,13 @@ func (e *Entry) Decode(b []byte) error {
 // reset empties the entry, but keeps its memory.
 func (e *Entry) reset() {
 	clear(e.Commands)
-	*e = Entry{Commands: e.Commands[:0], memory: e.memory}
-	e.memory.reset()
+	*e = Entry{Commands: e.Commands[:0], arena: e.arena}
+	e.arena.reset()
 }
 
 // arena backs the slices of a decoded entry's commands. All commands share one buffer for each type
 // of item, so its size depends on the largest entry, and not on how that is divided into commands.
-type memory struct {
+type arena struct {
 	records  []Record
 	digests  []Digest
 	finishes []Finish
@@ -298,8 +298,8 @@ type memory struct {
 }
 
 // reset makes everything that alloc has returned available again.
-func (m *memory) reset() {
-	*m = memory{
+func (m *arena) reset() {
+	*m = arena{
 		records: m.records[:0], digests: m.digests[:0], finishes: m.finishes[:0], votes: m.votes[:0],
 		facts: m.facts[:0], poisons: m.poisons[:0], cancels: m.cancels[:0], numbers: m.numbers[:0],
 	}
@@ -311,7 +311,7 @@ func (m *memory) reset() {
 // If the buffer is too short, alloc replaces it, and earlier results keep pointing into the old
 // one. The new buffer is at least twice as large, so all old ones together are no larger than it
 // is. It is also less than twice as large as the entry needs.
-func room[T any](piece *[]T, n int) []T {
+func alloc[T any](piece *[]T, n int) []T {
 	if n == 0 {
 		return nil
 	}
@@ -325,7 +325,7 @@ func room[T any](piece *[]T, n int) []T {
 }
 
 // decode reads a command, and allocates its items from m.
-func (c *Command) decode(r *codec.Reader, m *memory) {
+func (c *Command) decode(r *codec.Reader, m *arena) {
 	*c = Command{Kind: CommandKind(r.Byte())}
 	var flags CommandKind // an unknown kind keeps its bits, for the error
 	if kind := c.Kind &^ (commandVersioned | commandAttributed); kind != 0 && kind <= CmdPlacement {
@@ -347,7 +347,7 @@ func (c *Command) decode(r *codec.Reader, m *memory) {
 	}
 }
 
-func (c *Command) decodeItems(r *codec.Reader, m *memory) {
+func (c *Command) decodeItems(r *codec.Reader, m *arena) {
 	switch c.Kind {
 	case CmdGenesis:
 		if r.Count(genesisSize) != 1 {
@@ -359,7 +359,7 @@ func (c *Command) decodeItems(r *codec.Reader, m *memory) {
 		c.Records = readRecords(r, m)
 	case CmdPrepare:
 		c.Records = readRecords(r, m)
-		c.Digests = room(&m.digests, r.Count(digestSize))
+		c.Digests = alloc(&m.digests, r.Count(digestSize))
 		for i := range c.Digests {
 			r.Fill(c.Digests[i][:])
 		}
@@ -367,17 +367,17 @@ func (c *Command) decodeItems(r *codec.Reader, m *memory) {
 			r.Invalid("a PREPARE must have one digest for each operation")
 		}
 	case CmdFinish:
-		c.Finishes = room(&m.finishes, r.Count(finishSize))
+		c.Finishes = alloc(&m.finishes, r.Count(finishSize))
 		for i := range c.Finishes {
 			c.Finishes[i].decode(r, m)
 		}
 	case CmdFinishVotes:
-		c.Votes = room(&m.votes, r.Count(finishVotesSize))
+		c.Votes = alloc(&m.votes, r.Count(finishVotesSize))
 		for i := range c.Votes {
 			c.Votes[i].decode(r, m, c.Votes[:i])
 		}
 	case CmdPoison:
-		c.Poisons = room(&m.poisons, r.Count(poisonSize))
+		c.Poisons = alloc(&m.poisons, r.Count(poisonSize))
 		for i := range c.Poisons {
 			p := &c.Poisons[i]
 			r.Fill(p.ID[:])
@@ -385,12 +385,12 @@ func (c *Command) decodeItems(r *codec.Reader, m *memory) {
 			p.Reason = Reason(r.Byte())
 		}
 	case CmdCancel:
-		c.Cancels = room(&m.cancels, r.Count(cancelSize))
+		c.Cancels = alloc(&m.cancels, r.Count(cancelSize))
 		for i := range c.Cancels {
 			r.Fill(c.Cancels[i][:])
 		}
 	case CmdBarrier, CmdVoid, CmdRelease, CmdAllocate:
-		c.Numbers = room(&m.numbers, r.Count(numberSize))
+		c.Numbers = alloc(&m.numbers, r.Count(numberSize))
 		for i := range c.Numbers {
 			c.Numbers[i] = r.Uint32()
 			if c.Kind == CmdAllocate && c.Numbers[i] != 0 {
@@ -420,7 +420,7 @@ func (c *Command) decodeItems(r *codec.Reader, m *memory) {
 	}
 }
 
-func (f *Finish) decode(r *codec.Reader, m *memory) {
+func (f *Finish) decode(r *codec.Reader, m *arena) {
 	r.Fill(f.ID[:])
 	r.Fill(f.Digest[:])
 	f.Commit = r.Bool()
@@ -429,7 +429,7 @@ func (f *Finish) decode(r *codec.Reader, m *memory) {
 }
 
 // decode reads the run that follows the earlier ones of its command.
-func (f *FinishVotes) decode(r *codec.Reader, m *memory, earlier []FinishVotes) {
+func (f *FinishVotes) decode(r *codec.Reader, m *arena, earlier []FinishVotes) {
 	f.First, f.Count = r.Uint64(), r.Uint32()
 	f.TextElsewhere = f.Count&votesTextElsewhere != 0
 	f.SameFacts = f.Count&votesSameFacts != 0
@@ -447,8 +447,8 @@ func (f *FinishVotes) decode(r *codec.Reader, m *memory, earlier []FinishVotes) 
 	}
 }
 
-func readRecords(r *codec.Reader, m *memory) []Record {
-	records := room(&m.records, r.Count(RecordSize))
+func readRecords(r *codec.Reader, m *arena) []Record {
+	records := alloc(&m.records, r.Count(RecordSize))
 	b := r.Bytes(uint64(len(records)) * RecordSize) // Count has checked the length
 	for i := range records {
 		if records[i] = Record(b[i*RecordSize:]); !records[i].Known() {
@@ -459,14 +459,14 @@ func readRecords(r *codec.Reader, m *memory) []Record {
 	return records
 }
 
-func decodeFacts(r *codec.Reader, m *memory) []ShardFact {
+func decodeFacts(r *codec.Reader, m *arena) []ShardFact {
 	n := int(r.Uint16())
 	if !r.Has(n, factSize) {
 		return nil
 	}
-	facts := room(&m.facts, n)
+	facts := alloc(&m.facts, n)
 	for i := range facts {
-		facts[i] = ShardFact{Shard: shard.ID(r.Uint32()), Fact: Fact(r.Byte()), Epoch: r.Uint32(), Signed: r.Uint64(), Entry: readEntryID(r)}
+		facts[i] = ShardFact{Shard: shard.ID(r.Uint32()), Fact: Fact(r.Byte()), Epoch: r.Uint32(), SignedTerm: r.Uint64(), Entry: readEntryID(r)}
 		if f := &facts[i]; f.Fact&factTimed != 0 {
 			f.Fact &^= factTimed
 			if f.TimeNs = int64(r.Uint64()); f.TimeNs <= 0 {
@@ -484,7 +484,7 @@ func decodeGenesis(r *codec.Reader) *Genesis {
 	g.OpeningBalance = r.Uint64()
 	g.Currency, g.BankAccounts = shard.Currency(r.Uint32()), int(r.Uint32())
 	version, nParts, nMembers := shard.Version(r.Uint32()), int(r.Uint32()), int(r.Uint32())
-	if !r.Has(nParts, partSize) {
+	if !r.Has(nParts, assignmentSize) {
 		return g
 	}
 	parts := make([]shard.Assignment, nParts)

@@ -52,7 +52,7 @@ type decision struct {
 	textElsewhere bool // FinishVotes.TextElsewhere of the current run
 }
 
-func (d *decision) holdsFor(peer shard.ID, own uint32) bool {
+func (d *decision) appliesTo(peer shard.ID, own uint32) bool {
 	return peer != 0 && d.peer == peer && d.own == own
 }
 
@@ -83,11 +83,11 @@ func (s *State) Finished() (done []Concluded, insufficient []TransferID) {
 // for this one.
 func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 	n, v := &s.prepared.nodes[at], s.preparedAt(at, vote)
-	if peer := s.peerOf(n); !last.holdsFor(peer, n.epoch) {
+	if peer := s.peerOf(n); !last.appliesTo(peer, n.epoch) {
 		route, unroutable := s.Route(v.op)
 		invariant.Check(unroutable == ReasonNone, "the participants of a prepared transfer are known")
 		last.peer, last.own = peer, n.epoch
-		if last.epoch, last.ok = s.decides(f, route.Shards(), n.epoch); last.ok {
+		if last.epoch, last.ok = s.factsSuffice(f, route.Shards(), n.epoch); last.ok {
 			s.noteFacts(f.Facts)
 			last.othersNs = s.certifiedByOthers(f.Facts, &route)
 		}
@@ -102,7 +102,7 @@ func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 		// Another shard has disclosed a vote from after its cut, so that audit is void. This shard
 		// still makes the cut, so that no row before a cut has that cut's epoch.
 		invariant.Sometimes("ledger: a FINISH advanced the audit epoch")
-		s.advance(epoch, StageVoid)
+		s.makeCut(epoch, StageVoid)
 	}
 	if !f.Commit {
 		return s.conclude(&v, Aborted, f.Reason, epoch)
@@ -118,7 +118,7 @@ func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 // factsSuffice reports whether the facts justify the outcome that f asks for. For a commit it also
 // returns the commit epoch, which is the highest vote epoch. Facts of shards that are not
 // participants are ignored, because a bystander's tombstone must not undo a vote.
-func (s *State) decides(f *Finish, participants []shard.ID, ownEpoch uint32) (epoch uint32, ok bool) {
+func (s *State) factsSuffice(f *Finish, participants []shard.ID, ownEpoch uint32) (epoch uint32, ok bool) {
 	epoch = ownEpoch
 	var memory [MaxShards]bool
 	voted := memory[:len(participants)]

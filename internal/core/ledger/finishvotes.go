@@ -47,10 +47,10 @@ func (s *State) applyFinishVotes(runs []FinishVotes, results []Result) []Result 
 			item++
 			if x < 0 || s.prepared.votes[x].at == 0 {
 				invariant.Sometimes("ledger: finish of a vote that has left P")
-				results = s.answer(results, Result{Code: ResultNoEffect})
+				results = s.appendResult(results, Result{Code: ResultNoEffect})
 				continue
 			}
-			results = s.answer(results, s.finishVote(s.prepared.votes[x].at, x, &f, &last))
+			results = s.appendResult(results, s.finishVote(s.prepared.votes[x].at, x, &f, &last))
 		}
 	}
 	return results

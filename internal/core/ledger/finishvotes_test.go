@@ -104,8 +104,8 @@ func TestVotesInOrder(t *testing.T) {
 			id := testID(position)
 			p.add(&node{record: Transfer{ID: id}.Record(), position: position}, []posting{{slot: 0}}, &x)
 			in[position] = id
-			if p.left > len(p.votes)/2 {
-				t.Fatalf("%d of %d places are of votes that have left P", p.left, len(p.votes))
+			if p.cleared > len(p.votes)/2 {
+				t.Fatalf("%d of %d places are of votes that have left P", p.cleared, len(p.votes))
 			}
 			continue
 		}

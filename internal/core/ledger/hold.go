@@ -137,7 +137,7 @@ const chunkHolds = 1 << 10
 func (t *holdTable) get(at holdRef) *hold { return &t.chunks[at/chunkHolds][at%chunkHolds] }
 
 // alloc returns an unused element, and prefers one that was freed.
-func (t *holdTable) grow() holdRef {
+func (t *holdTable) alloc() holdRef {
 	if last := len(t.free) - 1; last >= 0 {
 		at := t.free[last]
 		t.free = t.free[:last]
@@ -229,7 +229,7 @@ func (t *holdTable) place(r *Record, row uint64, slot int) {
 
 // add adds a hold to the table, and to the list of its account.
 func (t *holdTable) add(h *Hold, slot int) {
-	at, own := t.grow(), t.editList(slot)
+	at, own := t.alloc(), t.editList(slot)
 	p := t.get(at)
 	p.Hold, p.slot, p.next, p.due = *h, int32(slot), own.newest, int32(len(t.due))
 	own.newest = at
@@ -237,13 +237,13 @@ func (t *holdTable) add(h *Hold, slot int) {
 	t.byID.put(t.hashOf(h.ID), at)
 	t.byRow.put(hashRow(h.Row), at)
 	t.byPayee.Set(payeeHold{h.Payee, h.Row})
-	t.due = append(doubled(t.due), dueHold{h.End, at})
+	t.due = append(growIfFull(t.due), dueHold{h.End, at})
 	heap.Fix(t, len(t.due)-1)
 }
 
 // growIfFull doubles the capacity of a full slice. append grows a large slice by only a quarter,
 // and would copy it about four times as often.
-func doubled[T any](list []T) []T {
+func growIfFull[T any](list []T) []T {
 	if len(list) < cap(list) {
 		return list
 	}

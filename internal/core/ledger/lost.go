@@ -46,7 +46,7 @@ func (v Survivor) voted(op Operation) bool {
 func LostBy(of Survivor, by *State, table shard.Map) (lost []Lost) {
 	for from := uint64(0); from < by.RowCount(); from += 1024 {
 		for _, row := range by.Rows(from, 1024) {
-			if row.Later || row.Kind != RowCommit {
+			if row.Continuation || row.Kind != RowCommit {
 				continue
 			}
 			op := by.operationAt(row.Prev - 1) // unlike the commit, the vote includes the text
@@ -60,7 +60,7 @@ func LostBy(of Survivor, by *State, table shard.Map) (lost []Lost) {
 
 // SetLost sets the operations that the shard has lost, and that End applies again. It must be
 // called before the first Add. An operation that several participants report is applied once.
-func (p *Replay) Lose(lost []Lost) {
+func (p *Replay) SetLost(lost []Lost) {
 	p.lost, p.isLost = nil, make(map[TransferID]bool, len(lost))
 	listed := make(map[Digest]bool, len(lost))
 	for _, l := range lost {
@@ -72,7 +72,7 @@ func (p *Replay) Lose(lost []Lost) {
 }
 
 // undoRefusal rewrites the rows that refused a lost operation, so that its id is unused again.
-func refusedInVain(rows []Row) {
+func undoRefusal(rows []Row) {
 	for i := range rows {
 		if r := &rows[i]; r.State == Aborted {
 			r.State, r.Reason, r.Account, r.Available = None, ReasonRestored, 0, Amount{}
@@ -82,7 +82,7 @@ func refusedInVain(rows []Row) {
 
 // reapply commits this shard's side of a lost operation. It prepares and commits it as usual if the
 // rules allow that, and otherwise forces it. Accounts that were lost too are opened first.
-func (p *Replay) again(l Lost) error {
+func (p *Replay) reapply(l Lost) error {
 	p.state.acting.use(0)
 	p.openLost(l.Operation)
 	p.state.acting.use(p.state.linkFor(l.Actor))
@@ -102,13 +102,13 @@ func (p *Replay) again(l Lost) error {
 func (p *Replay) force(l Lost) error {
 	s, op := p.state, l.Operation
 	postings := p.postings(op)
-	if no := s.decide(postings, noExpiry); no.misnames() {
+	if no := s.decide(postings, noExpiry); no.namesBadAccount() {
 		return fmt.Errorf("%s cannot be replayed: account %s, %s", op.ID(), no.account, no.reason)
 	}
 	s.addBankShares(postings)
 	row := s.newRow(RowIntra, Committed, l.Epoch)
 	row.Reason = ReasonRestored
-	s.date(row, l.CommitNs)
+	s.setCommitTime(row, l.CommitNs)
 	s.write(row, op, postings)
 	for i := range postings {
 		e, a := postings[i].withoutHold(), s.accounts.Edit(postings[i].slot)

@@ -260,8 +260,8 @@ func (n *naive) compareAudits(t failer, s *State) {
 			var list []Named
 			list, from, _ = s.Closing(number, *from, 2)
 			for _, a := range list {
-				sum[class(a.Bank)].Add(&sum[class(a.Bank)], a.Balance())
-				accounts += uint64(1 - class(a.Bank))
+				sum[totalsIndex(a.Bank)].Add(&sum[totalsIndex(a.Bank)], a.Balance())
+				accounts += uint64(1 - totalsIndex(a.Bank))
 			}
 		}
 		if sum[0].Cmp(want) != 0 || sum[1].Cmp(got.Totals[0].Bank) != 0 || accounts != got.Accounts {

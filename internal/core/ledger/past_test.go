@@ -59,7 +59,7 @@ func rewound(t *testing.T, s *State, a shard.Account, atNs int64) []PastAccount 
 			t.Fatal(err)
 		}
 		if done {
-			return s.AccountsThen(w, rows)
+			return s.PastAccounts(w, rows)
 		}
 		if w, err = ParseRewind(w.String()); err != nil {
 			t.Fatal(err)
@@ -131,7 +131,7 @@ func TestPastOfALostSide(t *testing.T) {
 	m.index = 49
 	m.transfer(testRecord(1, 2, 1, 1))
 	p := NewReplay(New(1), *m.Genesis())
-	p.Lose([]Lost{{Operation: Operation{testRecord(2, 11, 1, 7)}, CommitNs: 20}})
+	p.SetLost([]Lost{{Operation: Operation{testRecord(2, 11, 1, 7)}, CommitNs: 20}})
 	for _, row := range m.Rows(0, 2) {
 		if err := p.Add([]Row{row}); err != nil {
 			t.Fatal(err)
@@ -164,7 +164,7 @@ func FuzzPastCursors(f *testing.F) {
 		w, err := ParseRewind(text)
 		if err == nil {
 			_, _, err = m.Archive().Rewind(w, 3, 100, nil)
-			m.AccountsThen(w, 2)
+			m.PastAccounts(w, 2)
 		}
 		from, second := m.PeriodCursor(1, 0, periodPrefix+text)
 		if second == nil {

@@ -69,7 +69,7 @@ func (a *Archive) Subtract(t *Tally, atNs int64, rows RowRange, budget int) (nex
 	routed := false
 	for next = from; next < rows.To; next++ {
 		a.Read(next, &r)
-		if !r.Later {
+		if !r.Continuation {
 			if next-from >= uint64(budget) || len(t.Untimed) == maxUntimed {
 				return next
 			}
@@ -86,7 +86,7 @@ func (a *Archive) Subtract(t *Tally, atNs int64, rows RowRange, budget int) (nex
 		sums := t.sums.of(r.Record.currency())
 		for side, account := range r.Record.Accounts() {
 			if a.counts(&route, int(next-first), side, account, r.Position) {
-				sums[class(account.OfBank())].add(side != 0, r.Record.amount())
+				sums[totalsIndex(account.OfBank())].add(side != 0, r.Record.amount())
 			}
 		}
 	}
@@ -110,9 +110,9 @@ func (a *Archive) subtractFirst(t *Tally, r *Row, route *Routing) (posted bool) 
 	case r.Kind == RowGenesis:
 		founding, _ := a.Table().Range(a.Shard())
 		t.accounts[currency] -= int64(founding.Len())
-		t.sums.of(currency)[class(false)].add(true, a.foundingTotal())
+		t.sums.of(currency)[totalsIndex(false)].add(true, a.foundingTotal())
 		if !a.Inherited(r.Position) {
-			t.sums.of(currency)[class(true)].add(false, r.Record.amount())
+			t.sums.of(currency)[totalsIndex(true)].add(false, r.Record.amount())
 		}
 	case r.Kind == RowOpen && a.Has(r.Record.Credit()):
 		t.accounts[currency]--

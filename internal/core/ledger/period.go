@@ -57,7 +57,7 @@ const maxWaiting = 128
 
 // maxBudgetFactor is the multiple of its budget after which a page gives up reading the chain
 // again.
-const maxOverdraft = 256
+const maxBudgetFactor = 256
 
 // periodPrefix distinguishes a PeriodCursor from a Cursor, whose text begins with "A".
 const periodPrefix = "p"
@@ -227,7 +227,7 @@ func (p *periodReader) readOn(page *PeriodPage, budget int) error {
 	case p.last != 0 && p.spent >= budget+len(p.at.waiting)*seekCost && (len(p.waiting) <= maxWaiting || len(page.Lines) > 0):
 		page.Next = p.cursor()
 		return nil
-	case p.spent/maxOverdraft > max(budget, maxWaiting*seekCost):
+	case p.spent/maxBudgetFactor > max(budget, maxWaiting*seekCost):
 		return fmt.Errorf("%w: more than %d payments of account %s stayed unfinished for too long to sort them; read the statement without a period",
 			ErrCursor, maxWaiting, p.at.chain.Account)
 	}
@@ -259,7 +259,7 @@ func (p *periodReader) line(l *link) StatementLine {
 
 // CompletePeriod gives the lines of a page the account's currency, and the settings at their dates.
 func (s *State) CompletePeriod(a shard.Account, c shard.Currency, lines []StatementLine) {
-	now, _ := s.Part(a, c)
+	now, _ := s.Share(a, c)
 	settings := func(l *StatementLine) (PastSettings, bool) {
 		if l.Row.DateNs() < l.Row.TimeNs {
 			return s.SettingsAt(a, l.Row.DateNs())

@@ -136,7 +136,7 @@ func (s *State) openPlan(p Plan) Result {
 	open, isOpen := s.OpenPlan()
 	p.Number = s.plans.opened + 1
 	switch {
-	case !s.allocates() || p.Number == 0:
+	case !s.isFirstShard() || p.Number == 0:
 		return Result{Code: ResultNoEffect}
 	case isOpen && open.Version == p.Version && open.Split.Same(p.Split):
 		return planChanged(open.Number)
@@ -218,7 +218,7 @@ func (s *State) applySplit(number uint32, voters []uint64) Result {
 }
 
 // IsSplitEntry reports whether an encoded entry is a SPLIT. It decodes no other kind of command.
-func HoldsSplit(data []byte) bool {
+func IsSplitEntry(data []byte) bool {
 	if len(data) <= entryHeaderSize || CommandKind(data[entryHeaderSize]&^commandVersioned) != CmdPlacement {
 		return false
 	}

@@ -151,7 +151,7 @@ func (s *State) conclude(v *preparedOp, state TransferState, reason Reason, epoc
 	row.Reason, row.Prev = reason, n.position+1
 	if state == Committed {
 		row.Kind, row.TextElsewhere = RowCommit, v.textElsewhere
-		s.date(row, v.commitNs)
+		s.setCommitTime(row, v.commitNs)
 	}
 	if !n.record.Linked() {
 		row.Digest = n.digest

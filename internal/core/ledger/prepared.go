@@ -61,9 +61,9 @@ type preparedSet struct {
 	free  []ref
 	// votes is sorted by position. remove only clears an element, and add compacts the slice once
 	// more than half of it is cleared.
-	votes []vote
-	left  int // the number of cleared elements in votes
-	first int // all votes before this index are cleared
+	votes   []vote
+	cleared int // the number of cleared elements in votes
+	first   int // all votes before this index are cleared
 
 	postings    []keptPosting // postings[0] is unused
 	freePosting ref
@@ -100,9 +100,9 @@ func (p *preparedSet) add(n *node, postings []posting, x *accounts.Table) {
 	if last := len(p.votes) - 1; last >= 0 {
 		invariant.Check(p.votes[last].position < n.position, "votes stand in history in their order")
 	}
-	if p.left > len(p.votes)/2 {
+	if p.cleared > len(p.votes)/2 {
 		p.votes = slices.DeleteFunc(p.votes, func(v vote) bool { return v.at == 0 })
-		p.left, p.first = 0, 0
+		p.cleared, p.first = 0, 0
 	}
 	p.votes = append(p.votes, vote{position: n.position, at: at})
 }
@@ -191,7 +191,7 @@ func (p *preparedSet) remove(at ref, vote int, x *accounts.Table) {
 		vote = p.search(n.position)
 	}
 	p.votes[vote].at = 0
-	p.left++
+	p.cleared++
 	for p.first < len(p.votes) && p.votes[p.first].at == 0 {
 		p.first++
 	}

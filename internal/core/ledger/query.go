@@ -43,7 +43,7 @@ func (s *State) Lookup(id TransferID) (Outcome, bool) {
 			o.Digest = o.Operation().Digest()
 		}
 		if r.State == Aborted && o.Account == 0 {
-			o.Account, o.Available = s.explain(position)
+			o.Account, o.Available = s.refusalDetails(position)
 		}
 	}
 	if r.State == Committed {
@@ -67,12 +67,12 @@ func (s *State) Account(a shard.Account) (Account, bool) {
 	if s.genesis == nil {
 		return Account{}, false
 	}
-	return s.Part(a, s.genesis.Currency)
+	return s.Share(a, s.genesis.Currency)
 }
 
 // Share is like Account, but returns a company account's share in currency c. For a customer's
 // account, c is ignored.
-func (s *State) Part(a shard.Account, c shard.Currency) (Account, bool) {
+func (s *State) Share(a shard.Account, c shard.Currency) (Account, bool) {
 	i := s.accounts.Find(a, c)
 	if i == accounts.NoSlot {
 		return Account{}, false
@@ -82,7 +82,7 @@ func (s *State) Part(a shard.Account, c shard.Currency) (Account, bool) {
 
 // Shares returns this shard's share of a company account in each currency. For a customer's
 // account, it returns only that account.
-func (s *State) Parts(a shard.Account) (parts []Account) {
+func (s *State) Shares(a shard.Account) (parts []Account) {
 	for slot := range s.accounts.FindAll(a) {
 		parts = append(parts, s.accounts.At(slot).Account)
 	}

@@ -76,7 +76,7 @@ func (q *Subjects) Find(found []Related, rows []byte, position uint64) (_ []Rela
 	var head RowHead
 	for ; len(rows) > 0; rows, position = rows[len(op)*RowSize:], position+uint64(len(op)) {
 		op = SkimOperation(op[:0], rows, &head)
-		if rows[99]&rowLater != 0 || !head.Kind.BeginsOperation() {
+		if rows[99]&rowContinuation != 0 || !head.Kind.BeginsOperation() {
 			continue
 		}
 		if len(rows) == len(op)*RowSize && op[len(op)-1].Linked() {

@@ -53,26 +53,26 @@ func (h *replayedRows) Append(r *Row) uint64 {
 }
 
 // discardHistory is a History that keeps only its length.
-type forgottenRows uint64
+type discardHistory uint64
 
-func (h *forgottenRows) Append(*Row) uint64 { *h++; return uint64(*h) - 1 }
-func (h *forgottenRows) Len() uint64        { return uint64(*h) }
-func (h *forgottenRows) EraseText([]uint64) {}
-func (h *forgottenRows) Read(position uint64, _ *Row) {
+func (h *discardHistory) Append(*Row) uint64 { *h++; return uint64(*h) - 1 }
+func (h *discardHistory) Len() uint64        { return uint64(*h) }
+func (h *discardHistory) EraseText([]uint64) {}
+func (h *discardHistory) Read(position uint64, _ *Row) {
 	invariant.Fail("row %d of a history that is not kept", position)
 }
-func (h *forgottenRows) Raw(b []byte, position uint64, _ int) []byte {
+func (h *discardHistory) Raw(b []byte, position uint64, _ int) []byte {
 	h.Read(position, nil)
 	return b
 }
 
 // discardIndex is an Index that keeps nothing. A replay needs no duplicate check, because a history
 // has only one outcome for each id.
-type forgottenIDs struct{}
+type discardIndex struct{}
 
-func (forgottenIDs) Warm([]Record)                 {}
-func (forgottenIDs) Get(TransferID) (uint64, bool) { return 0, false }
-func (forgottenIDs) Put(TransferID, uint64)        {}
+func (discardIndex) Warm([]Record)                 {}
+func (discardIndex) Get(TransferID) (uint64, bool) { return 0, false }
+func (discardIndex) Put(TransferID, uint64)        {}
 
 // NewReplay returns a replay into s, which must be empty and receives the rows. If s is nil, the
 // replay computes only the accounts, and discards the rows.
@@ -82,7 +82,7 @@ func (forgottenIDs) Put(TransferID, uint64)        {}
 // then begin with those of its ancestors.
 func NewReplay(s *State, g Genesis) *Replay {
 	if s == nil {
-		s = NewOn(g.Shard, new(forgottenRows), forgottenIDs{})
+		s = NewOn(g.Shard, new(discardHistory), discardIndex{})
 	}
 	p := &Replay{state: s, genesis: g, table: g.Map, linked: map[TransferID]Operation{}}
 	s.SetLineage(Lineage(g.Map, g.Shard))
@@ -105,19 +105,19 @@ func (p *Replay) Add(rows []Row) (err error) {
 	if len(p.rows.ahead) > 0 {
 		return p.rows.confirm(rows)
 	}
-	if r.Later || r.Index < s.index || r.Term < s.term || (s.genesis == nil) != (r.Kind == RowGenesis) {
+	if r.Continuation || r.Index < s.index || r.Term < s.term || (s.genesis == nil) != (r.Kind == RowGenesis) {
 		return fmt.Errorf("row %d is out of sequence", r.Position)
 	}
 	s.index, s.term, s.item, s.timeNs, s.bookNs = r.Index, r.Term, r.Item, r.TimeNs, r.TimeNs
 	s.finished = s.finished[:0]
 	if p.isLost[r.Record.ID()] {
-		refusedInVain(rows)
+		undoRefusal(rows)
 	}
 	p.rows.want, p.rows.err = rows, nil
 	if r.Kind != RowCommit && r.Kind != RowAbort {
 		s.audit.epoch = max(s.audit.epoch, r.Epoch)
 	}
-	if err := p.carryOut(rows); err != nil {
+	if err := p.applyRows(rows); err != nil {
 		return fmt.Errorf("row %d: %w", r.Position, err)
 	}
 	if p.rows.err == nil && len(p.rows.want) > 0 {
@@ -127,7 +127,7 @@ func (p *Replay) Add(rows []Row) (err error) {
 }
 
 // applyRows calls the function that originally wrote the rows of an operation.
-func (p *Replay) carryOut(rows []Row) error {
+func (p *Replay) applyRows(rows []Row) error {
 	s, r := p.state, &rows[0]
 	op := make(Operation, len(rows))
 	for i := range rows {
@@ -177,7 +177,7 @@ func (p *Replay) carryOut(rows []Row) error {
 		s.lowerHold(op.ID(), r.Record.amount(), int64(r.Record.data()))
 	case r.Kind == RowAdjust:
 		return p.adjust(op)
-	case r.Kind == RowResize || op.AdjustsHold() && r.moves():
+	case r.Kind == RowResize || op.AdjustsHold() && r.changesSums():
 		return errors.New("it does not follow from an adjustment")
 	case r.Kind == RowHold && op.UpTo():
 		return p.grant(op, r)
@@ -367,7 +367,7 @@ func (p *Replay) End(number uint32, endings []Ending) error {
 	}
 	for _, l := range p.lost {
 		s.item++
-		if err := p.again(l); err != nil {
+		if err := p.reapply(l); err != nil {
 			return err
 		}
 		s.acting.use(0)
@@ -376,10 +376,10 @@ func (p *Replay) End(number uint32, endings []Ending) error {
 	s.item++
 	s.audit.cuts = []Cut{{Number: number, Stage: StageReleased, Index: s.index, Term: s.term, Item: s.item, Rows: s.history.Len()}}
 	s.audit.epoch = number
-	if s.allocates() {
+	if s.isFirstShard() {
 		s.audit.allocated = number
 	}
-	s.end(nil, nil)
+	s.endEntry(nil, nil)
 	return nil
 }
 

@@ -30,7 +30,7 @@ func replayed(t failer, s *State, rows uint64, lost ...Lost) *Replay {
 	g.Shard, g.Map = s.shard, s.Table()
 	g.Bank[0]++ // a restored bank is another one
 	p := NewReplay(NewOn(s.shard, &memoryHistory{}, &onceIndex{memoryIndex{NewIDTable()}, t}), g)
-	p.Lose(lost)
+	p.SetLost(lost)
 	rest := make([]Row, rows)
 	for i := range rest {
 		if err := rest[i].Decode(s.RawRows(uint64(i), 1)); err != nil {
@@ -40,7 +40,7 @@ func replayed(t failer, s *State, rows uint64, lost ...Lost) *Replay {
 	}
 	for len(rest) > 0 {
 		n := 1
-		for n < len(rest) && rest[n].Later {
+		for n < len(rest) && rest[n].Continuation {
 			n++
 		}
 		if err := p.Add(rest[:n]); err != nil {

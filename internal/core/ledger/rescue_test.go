@@ -15,7 +15,7 @@ func (b *bank) rescue(pick func(n int) int) {
 	for _, id := range b.ids {
 		s := b.shards[id].State
 		rows := uint64(pick(int(s.RowCount()))) + 1
-		for next := s.Rows(rows, 1); len(next) > 0 && next[0].Later; next = s.Rows(rows, 1) {
+		for next := s.Rows(rows, 1); len(next) > 0 && next[0].Continuation; next = s.Rows(rows, 1) {
 			rows++
 		}
 		p := replayed(b.t, s, rows)

@@ -77,11 +77,11 @@ func (a *Archive) undo(c *Cursor, l *link) error {
 	case r.Kind == RowGenesis && c.Account.OfBank():
 		c.Sums.DebitsPosted, ok = c.Sums.DebitsPosted.Sub(r.Record.amount())
 	case r.Kind == RowGenesis:
-		c.Sums.CreditsPosted, ok = c.Sums.CreditsPosted.Sub(a.rows.opening(&r).CreditsPosted)
+		c.Sums.CreditsPosted, ok = c.Sums.CreditsPosted.Sub(a.rows.openingSums(&r).CreditsPosted)
 	case r.Kind == RowMoved:
 		c.Sums, ok = a.rows.beforeMove(c, &r)
 	default:
-		_, e := a.rows.share(c.Account, c.Currency, &r)
+		_, e := a.rows.effectOn(c.Account, c.Currency, &r)
 		if l.direct {
 			r.Kind = RowIntra
 		}
@@ -175,7 +175,7 @@ type PastAccount struct {
 
 // PastAccounts returns the accounts of a finished Rewind, with their names, and with their settings
 // as of the first rows of the history. Accounts that did not exist then are left out.
-func (s *State) AccountsThen(w Rewind, rows uint64) (list []PastAccount) {
+func (s *State) PastAccounts(w Rewind, rows uint64) (list []PastAccount) {
 	for i := range w {
 		c := &w[i]
 		slot := s.accounts.Find(c.Account, c.Currency)

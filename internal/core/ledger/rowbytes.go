@@ -15,7 +15,7 @@ const (
 	rowWildcard      = 1 << iota
 	rowOfDebit       // the refusal is about the operation's debit account
 	rowOfCredit      // the refusal is about its credit account
-	rowLater         // Row.Continuation
+	rowContinuation  // Row.Continuation
 	rowTimed         // Row.Timed
 	rowDated         // the row has a commit time
 	rowTextElsewhere // Row.TextElsewhere
@@ -40,7 +40,7 @@ func refused(r *Row) bool {
 // rejects a request with any other. Decode can therefore recompute it, and only 4 bytes are stored,
 // as a check. The digest of an operation with several records is not stored.
 func hasDigest(r *Row) bool {
-	return (r.Kind == RowPrepare || r.Kind == RowCommit || r.Kind == RowAbort) && !r.Later && !r.Record.Linked()
+	return (r.Kind == RowPrepare || r.Kind == RowCommit || r.Kind == RowAbort) && !r.Continuation && !r.Record.Linked()
 }
 
 // Encode writes a row into b, which must have RowSize bytes. Position is not encoded, because it
@@ -99,8 +99,8 @@ func rowFlags(r *Row) byte {
 	if r.Wildcard {
 		flags = rowWildcard
 	}
-	if r.Later {
-		flags |= rowLater
+	if r.Continuation {
+		flags |= rowContinuation
 	}
 	if r.Timed {
 		flags |= rowTimed
@@ -146,7 +146,7 @@ func (r *Row) Decode(b []byte) error {
 	case flags&rowTextElsewhere != 0 && r.Kind != RowCommit, flags&rowRefundKey != 0 && !(*Record)(b).IsRefundLink():
 		return unknownKind("row flags", flags)
 	}
-	r.Wildcard, r.Later, r.Timed = flags&rowWildcard != 0, flags&rowLater != 0, flags&rowTimed != 0
+	r.Wildcard, r.Continuation, r.Timed = flags&rowWildcard != 0, flags&rowContinuation != 0, flags&rowTimed != 0
 	r.RefundKey, r.TextElsewhere = flags&rowRefundKey != 0, flags&rowTextElsewhere != 0
 	if r.Kind == RowTombstone {
 		copy(r.Record[:], b[:16])
@@ -186,6 +186,6 @@ func (r *Row) Decode(b []byte) error {
 
 // RowOutcome returns the id in an encoded row, and whether the row is that id's final outcome.
 func RowOutcome(b []byte) (TransferID, bool) {
-	r := Row{Kind: RowKind(b[96]), State: TransferState(b[97]), Later: b[99]&rowLater != 0}
+	r := Row{Kind: RowKind(b[96]), State: TransferState(b[97]), Continuation: b[99]&rowContinuation != 0}
 	return TransferID(b[:16]), r.Outcome()
 }

@@ -24,7 +24,7 @@ func (s *State) newRow(kind RowKind, state TransferState, epoch uint32) *Row {
 func (s *State) write(r *Row, op Operation, postings []posting) {
 	first, prev, about, commitNs := s.history.Len(), r.Prev, r.Account, r.CommitNs
 	for i := range op {
-		r.Position, r.Record, r.Later = first+uint64(i), op[i], i > 0
+		r.Position, r.Record, r.Continuation = first+uint64(i), op[i], i > 0
 		r.Account = about
 		if len(op) > 1 && !op[i].Touches(about) {
 			r.Account = 0 // another row explains the refusal
@@ -45,7 +45,7 @@ func (s *State) write(r *Row, op Operation, postings []posting) {
 		invariant.Check(position == r.Position, "history appends at its end")
 	}
 	if len(op) > 1 {
-		r.Position, r.Record, r.Later, r.Prev, r.Account = first, op[0], false, prev, about
+		r.Position, r.Record, r.Continuation, r.Prev, r.Account = first, op[0], false, prev, about
 		r.RefundKey = false
 		r.CommitNs = commitNs
 	}
@@ -71,12 +71,12 @@ func (r *Row) Outcome() bool {
 		return false
 	case RowIntra, RowPrepare, RowCommit, RowAbort, RowTombstone, RowHoldEnd, RowAdjust:
 	}
-	return r.State != Prepared && r.State != None && !r.Later
+	return r.State != Prepared && r.State != None && !r.Continuation
 }
 
 // changesSums reports whether the row is in the chains of its accounts, which have every row that
 // opened them or changed their sums.
-func (r *Row) moves() bool {
+func (r *Row) changesSums() bool {
 	switch r.Kind {
 	case RowIntra:
 		return r.State == Committed
@@ -139,7 +139,7 @@ func (s *State) answerRow(row *Row, same bool) Result {
 		res := row.result()
 		res.TimeNs = res.DateNs
 		if row.State == Aborted && row.Record.Linked() && res.Account == 0 {
-			res.Account, res.Available = s.explain(row.Position)
+			res.Account, res.Available = s.refusalDetails(row.Position)
 		}
 		return res
 	}
@@ -150,11 +150,11 @@ func (s *State) answerRow(row *Row, same bool) Result {
 
 // refusalDetails returns Account and Available of a refused operation with several records, given
 // its first row. They are stored only in the rows of the parts that name that account.
-func (s *State) explain(position uint64) (shard.Account, Amount) {
+func (s *State) refusalDetails(position uint64) (shard.Account, Amount) {
 	var r Row
 	for p := position; p < s.history.Len(); p++ {
 		s.history.Read(p, &r)
-		if p > position && !r.Later {
+		if p > position && !r.Continuation {
 			break
 		}
 		if r.Account != 0 {
@@ -166,7 +166,7 @@ func (s *State) explain(position uint64) (shard.Account, Amount) {
 
 // matches reports whether a row is about the content with this digest.
 func (s *State) matches(r *Row, digest *Digest) bool {
-	return r.Wildcard || s.digestOf(r) == *digest || r.Record.answers(digest) || r.Record.grants(r.Requested(), digest)
+	return r.Wildcard || s.digestOf(r) == *digest || r.Record.isFixedFormOf(digest) || r.Record.grants(r.Requested(), digest)
 }
 
 // digestOf returns the digest of the operation that begins at row r.
@@ -187,7 +187,7 @@ func (s *State) operationAt(position uint64) Operation {
 	var r Row
 	for p := position; p < s.history.Len(); p++ {
 		s.history.Read(p, &r)
-		if p > position && !r.Later {
+		if p > position && !r.Continuation {
 			break
 		}
 		op = append(op, r.Record)
@@ -203,11 +203,11 @@ func (s *State) OperationOf(r *Row) Operation {
 
 // operationOf reads the operation of a row, and returns which of its parts the row is.
 func (s *State) operationOf(r *Row) (op Operation, part int) {
-	if !r.Later && !r.Record.Linked() {
+	if !r.Continuation && !r.Record.Linked() {
 		return Operation{r.Record}, 0
 	}
 	first := r.Position
-	for before := *r; before.Later; first-- {
+	for before := *r; before.Continuation; first-- {
 		s.history.Read(first-1, &before)
 	}
 	return s.operationAt(first), int(r.Position - first)
@@ -224,9 +224,9 @@ func (s *State) TextOf(r *Row) string {
 // firstRow returns the first row that this shard wrote for the operation of a row. The operation's
 // other parts and its text follow it.
 func (s *State) firstRow(r *Row) *Row {
-	for r.Later || r.Kind == RowCommit || r.Kind == RowAbort || r.Kind == RowHoldEnd || r.Kind == RowHoldLowered || r.Kind == RowExtend || r.Kind == RowResize || r.Kind == RowTombstone && r.Prev != 0 {
+	for r.Continuation || r.Kind == RowCommit || r.Kind == RowAbort || r.Kind == RowHoldEnd || r.Kind == RowHoldLowered || r.Kind == RowExtend || r.Kind == RowResize || r.Kind == RowTombstone && r.Prev != 0 {
 		before := r.Position - 1
-		if !r.Later {
+		if !r.Continuation {
 			before = r.Prev - 1
 		}
 		r = &Row{}

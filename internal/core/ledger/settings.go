@@ -131,7 +131,7 @@ func (v Settings) ApplyTo(a *Account) {
 
 // usePastSettings gives each line of a statement the settings at its row. The lines must be newest
 // first.
-func (s *State) useSettingsOfThen(a shard.Account, lines []StatementLine) {
+func (s *State) usePastSettings(a shard.Account, lines []StatementLine) {
 	var then PastSettings
 	known := false
 	for i := range lines {

@@ -34,7 +34,7 @@ func SkimOperation(op Operation, rows []byte, head *RowHead) Operation {
 			head.DateNs = int64(le.Uint32(rows[44:]))<<32 | int64(le.Uint32(rows[124:]))
 			le.PutUint32(op[len(op)-1][44:], 0)
 		}
-		if rows = rows[RowSize:]; len(rows) == 0 || rows[99]&rowLater == 0 {
+		if rows = rows[RowSize:]; len(rows) == 0 || rows[99]&rowContinuation == 0 {
 			return op
 		}
 	}

@@ -99,7 +99,7 @@ func (s *State) keepAccounts(parent bool) {
 		if slot := slots[h.slot]; slot != accounts.NoSlot {
 			s.holds.add(&h.Hold, int(slot))
 		} else {
-			s.keepID(h.ID, Digest{}, h.Row)
+			s.writeMovedTombstone(h.ID, Digest{}, h.Row)
 		}
 	}
 	s.scheduleEmptyHolds()
@@ -134,7 +134,7 @@ func (s *State) keepVotes(votes []openVote, parent bool) {
 		if route.Has(s.shard) {
 			s.addPrepared(v.op, postings, &v.node)
 		} else {
-			s.keepID(v.op.ID(), v.digest, v.position)
+			s.writeMovedTombstone(v.op.ID(), v.digest, v.position)
 		}
 	}
 }
@@ -150,7 +150,7 @@ func (s *State) withdraw(postings []posting) {
 
 // writeMovedTombstone keeps the id of a vote or a hold in use after it has moved to the other side.
 // A zero digest matches no content.
-func (s *State) keepID(id TransferID, digest Digest, position uint64) {
+func (s *State) writeMovedTombstone(id TransferID, digest Digest, position uint64) {
 	row := s.newRow(RowTombstone, Aborted, s.audit.epoch)
 	row.Reason, row.Digest, row.Prev = ReasonMoved, digest, position+1
 	s.write(row, Operation{Transfer{ID: id}.Record()}, nil)

@@ -46,7 +46,7 @@ func splitOf(t *testing.T) (parent, child *logged) {
 	return w.shards[1], w.shards[3]
 }
 
-// A new server finds SPLIT in its log by HoldsSplit, so no other entry may split.
+// A new server finds SPLIT in its log by IsSplitEntry, so no other entry may split.
 func TestSplitIsAloneInItsEntry(t *testing.T) {
 	m := upgraded(1)
 	plan, voters := testPlan(testMap(), 1, 1)
@@ -56,9 +56,9 @@ func TestSplitIsAloneInItsEntry(t *testing.T) {
 	split := stepCommand(Step{Kind: StepSplit, Plan: plan, Voters: voters})
 	for i, commands := range [][]Command{{{Kind: CmdCancel}, split}, {split, split}, {stepCommand(Step{Kind: StepTable})}, {split}} {
 		m.do(commands...)
-		holds, done := HoldsSplit(EncodeEntry(&Entry{Commands: commands})), m.Version() == 2
+		holds, done := IsSplitEntry(EncodeEntry(&Entry{Commands: commands})), m.Version() == 2
 		if holds != done || done != (i == 3) {
-			t.Errorf("entry %d: HoldsSplit %t, split %t", i, holds, done)
+			t.Errorf("entry %d: IsSplitEntry %t, split %t", i, holds, done)
 		}
 	}
 }
@@ -111,7 +111,7 @@ func TestReplayRefusesTheOtherSidesRows(t *testing.T) {
 		var err error
 		rows := other.Rows(0, 100)
 		for err == nil && len(rows) > 0 {
-			n := 1 + slices.IndexFunc(append(slices.Clone(rows[1:]), Row{}), func(r Row) bool { return !r.Later })
+			n := 1 + slices.IndexFunc(append(slices.Clone(rows[1:]), Row{}), func(r Row) bool { return !r.Continuation })
 			if err = p.Add(rows[:n]); err == nil {
 				rows = rows[n:]
 			}

@@ -92,7 +92,7 @@ func (s *State) Apply(index, term uint64, e *Entry) []Result {
 // must equal EncodeEntry(e). Neither is retained. The results are valid until the next entry is
 // applied.
 func (s *State) ApplyEncoded(index, term uint64, e *Entry, data []byte) []Result {
-	s.begin(index, term)
+	s.beginEntry(index, term)
 	s.timeNs, s.bookNs = max(s.timeNs, e.TimeNs), max(s.bookNs, e.TimeNs)
 	items := 0
 	for i := range e.Commands {
@@ -107,18 +107,18 @@ func (s *State) ApplyEncoded(index, term uint64, e *Entry, data []byte) []Result
 	s.endErasing()
 	s.scratch.results = results
 	invariant.Check(len(results) == items, "one result per item")
-	s.end(data, results)
+	s.endEntry(data, results)
 	return results
 }
 
 // Skip advances the applied index over an entry without a payload, such as Raft's empty entry at
 // the start of a term, or a membership change.
 func (s *State) Skip(index, term uint64) {
-	s.begin(index, term)
-	s.end(nil, nil)
+	s.beginEntry(index, term)
+	s.endEntry(nil, nil)
 }
 
-func (s *State) begin(index, term uint64) {
+func (s *State) beginEntry(index, term uint64) {
 	if index != s.index+1 && s.index != 0 || index == 0 || term < s.term {
 		invariant.Fail("apply index=%d term=%d after index=%d term=%d", index, term, s.index, s.term)
 	}
@@ -128,7 +128,7 @@ func (s *State) begin(index, term uint64) {
 	s.index, s.term = index, term
 }
 
-func (s *State) end(data []byte, results []Result) {
+func (s *State) endEntry(data []byte, results []Result) {
 	s.acting = attribution{}
 	s.chain.extend(s.index, s.term, data, results)
 	s.accounts.LimitStale()
@@ -138,9 +138,9 @@ func (s *State) end(data []byte, results []Result) {
 }
 
 func (s *State) applyCommand(c *Command, results []Result) []Result {
-	if s.outOfVersion(c) {
+	if s.wrongTableVersion(c) {
 		for range c.Items() {
-			results = s.answer(results, Result{Code: ResultWrongShard})
+			results = s.appendResult(results, Result{Code: ResultWrongShard})
 		}
 		return results
 	}
@@ -150,51 +150,51 @@ func (s *State) applyCommand(c *Command, results []Result) []Result {
 	}
 	switch c.Kind {
 	case CmdGenesis:
-		results = s.answer(results, s.applyGenesis(c.Genesis))
+		results = s.appendResult(results, s.applyGenesis(c.Genesis))
 	case CmdTransfer:
 		for i, warmed := 0, 0; i < len(c.Records); {
 			warmed = s.warm(c.Records, i, warmed)
 			op, _ := First(c.Records[i:])
-			results = s.answer(results, s.submit(op, nil, c.Settled))
+			results = s.appendResult(results, s.submit(op, nil, c.Settled))
 			i += len(op)
 		}
 	case CmdPrepare:
 		for i, n, warmed := 0, 0, 0; i < len(c.Records); n++ {
 			warmed = s.warm(c.Records, i, warmed)
 			op, _ := First(c.Records[i:])
-			results = s.answer(results, s.submit(op, &c.Digests[n], c.Settled))
+			results = s.appendResult(results, s.submit(op, &c.Digests[n], c.Settled))
 			i += len(op)
 		}
 	case CmdFinish:
 		for i := range c.Finishes {
 			s.warmFinishes(c.Finishes, i)
-			results = s.answer(results, s.applyFinish(&c.Finishes[i]))
+			results = s.appendResult(results, s.applyFinish(&c.Finishes[i]))
 		}
 	case CmdFinishVotes:
 		results = s.applyFinishVotes(c.Votes, results)
 	case CmdPoison:
 		for i := range c.Poisons {
-			results = s.answer(results, s.applyPoison(&c.Poisons[i]))
+			results = s.appendResult(results, s.applyPoison(&c.Poisons[i]))
 		}
 	case CmdCancel:
 		for i := range c.Cancels {
-			results = s.answer(results, s.applyCancel(c.Cancels[i], ReasonCancelled))
+			results = s.appendResult(results, s.applyCancel(c.Cancels[i], ReasonCancelled))
 		}
 	case CmdBarrier, CmdVoid, CmdRelease, CmdAllocate:
 		for _, n := range c.Numbers {
-			results = s.answer(results, s.applyAudit(c.Kind, n))
+			results = s.appendResult(results, s.applyAudit(c.Kind, n))
 		}
 	case CmdGreet:
 		for i := range c.Greetings {
-			results = s.answer(results, s.applyGreeting(&c.Greetings[i]))
+			results = s.appendResult(results, s.applyGreeting(&c.Greetings[i]))
 		}
 	case CmdChange:
 		for _, change := range c.Changes {
-			results = s.answer(results, s.applyChange(change))
+			results = s.appendResult(results, s.applyChange(change))
 		}
 	case CmdPlacement:
 		for i := range c.Steps {
-			results = s.answer(results, s.applyStep(&c.Steps[i]))
+			results = s.appendResult(results, s.applyStep(&c.Steps[i]))
 		}
 	default:
 		panic("unreachable: command kind")
@@ -205,12 +205,12 @@ func (s *State) applyCommand(c *Command, results []Result) []Result {
 // wrongTableVersion reports whether a command was routed by another version of the placement table
 // than the logged one. The leader's check on arrival is not enough, because the table may change
 // between the proposal and this entry.
-func (s *State) outOfVersion(c *Command) bool {
+func (s *State) wrongTableVersion(c *Command) bool {
 	return max(c.Version, shard.FirstVersion) != s.Version() && c.Kind != CmdGenesis && c.Kind != CmdGreet && c.Kind != CmdPlacement
 }
 
 // appendResult appends the result of the current item, and advances to the next item.
-func (s *State) answer(results []Result, r Result) []Result {
+func (s *State) appendResult(results []Result, r Result) []Result {
 	s.item++
 	s.acting.linked = false
 	return append(results, r)
@@ -228,7 +228,7 @@ func (s *State) applyGenesis(g *Genesis) Result {
 	own.Members = append([]uint64(nil), g.Members...)
 	s.genesis, s.shard = &own, g.Shard
 	s.placement.beginEra(era{shard: g.Shard, table: g.Map})
-	sum := s.accounts.Found(r, g.OpeningBalance, g.Currency)
+	sum := s.accounts.AddFounding(r, g.OpeningBalance, g.Currency)
 	row := s.newRow(RowGenesis, Committed, 0)
 	s.write(row, Operation{Transfer{Debit: shard.World, Amount: sum, Currency: g.Currency}.Record()}, nil)
 	for slot := range s.accounts.Len() {

@@ -29,7 +29,7 @@ func (s *State) rowOf(a shard.Account, at uint64, r *Row) (before uint64, ok boo
 	switch {
 	case r.Kind == RowGenesis:
 		return 0, true
-	case !r.moves() || !r.Record.Touches(a):
+	case !r.changesSums() || !r.Record.Touches(a):
 		return 0, false
 	case r.Record.Debit() == a:
 		return r.PrevOf[0], true
@@ -39,7 +39,7 @@ func (s *State) rowOf(a shard.Account, at uint64, r *Row) (before uint64, ok boo
 
 // effectOn returns the effect of a row's operation on an account, and the operation's records from
 // that row on. r must be in the account's chain, so no earlier part names the account.
-func (s *State) share(a shard.Account, c shard.Currency, r *Row) (rest Operation, e effect) {
+func (s *State) effectOn(a shard.Account, c shard.Currency, r *Row) (rest Operation, e effect) {
 	op, first := s.operationOf(r)
 	op = op.WithoutText()
 	if r.Kind == RowIntra && r.Reason == ReasonRestored {
@@ -140,7 +140,7 @@ type Cursor struct {
 // ErrStatement.
 func (s *State) Statement(a shard.Account, c shard.Currency, from *Cursor, n int) (lines []StatementLine, next *Cursor, err error) {
 	lines, next, err = s.statement(a, c, from, n)
-	s.useSettingsOfThen(a, lines)
+	s.usePastSettings(a, lines)
 	return lines, next, err
 }
 
@@ -167,15 +167,15 @@ func (s *State) statement(a shard.Account, c shard.Currency, from *Cursor, n int
 			return nil, nil, fmt.Errorf("%w: row %d of %s does not belong to account %s", ErrCursor, row-1, s.shard, a)
 		}
 		if l.Opening = l.Row.Kind == RowGenesis || l.Row.Kind == RowOpen; l.Opening {
-			if !account.Bank && at.Sums != s.opening(&l.Row) {
-				return nil, nil, fmt.Errorf("%w: account %s was opened with %+v, but its rows imply %+v", ErrStatement, a, s.opening(&l.Row), at.Sums)
+			if !account.Bank && at.Sums != s.openingSums(&l.Row) {
+				return nil, nil, fmt.Errorf("%w: account %s was opened with %+v, but its rows imply %+v", ErrStatement, a, s.openingSums(&l.Row), at.Sums)
 			}
 			return append(lines, l), nil, nil
 		}
 		if l.Row.Kind == RowMoved { // not a line: the parent's statement shows the vote
 			at.Sums, ok = s.beforeMove(&at, &l.Row)
 		} else {
-			op, e := s.share(a, account.Currency, &l.Row)
+			op, e := s.effectOn(a, account.Currency, &l.Row)
 			l.describe(op, e)
 			lines = append(lines, l)
 			at.Sums, ok = sumsBefore(at.Sums, &l.Row, &e)
@@ -195,7 +195,7 @@ func (s *State) statement(a shard.Account, c shard.Currency, from *Cursor, n int
 }
 
 // openingSums returns the sums with which a RowOpen or the RowGenesis creates a customer's account.
-func (s *State) opening(r *Row) Sums {
+func (s *State) openingSums(r *Row) Sums {
 	if r.Kind == RowOpen {
 		return Sums{}
 	}

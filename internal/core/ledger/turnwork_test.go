@@ -145,7 +145,7 @@ func BenchmarkPauses(b *testing.B) {
 			m.transfer(holdOn(shard.Account(1+id/500), id+1))
 		}
 		measure("upgrade-holds-ms", m.scheduleEmptyHolds)
-		measure("grow-holds-ms", func() { m.holds.due = doubled(m.holds.due[:n:n]) })
+		measure("grow-holds-ms", func() { m.holds.due = growIfFull(m.holds.due[:n:n]) })
 		measure("split-holds-ms", func() { m.logSplit(split) })
 	}
 	for unit, took := range fastest {

@@ -203,7 +203,7 @@ func (w *world) split(id shard.ID) {
 	parent.addLearners(voters...)
 	var ids []TransferID
 	for _, r := range parent.Rows(0, int(parent.RowCount())) {
-		if _, known := parent.Lookup(r.Record.ID()); known && !r.Later {
+		if _, known := parent.Lookup(r.Record.ID()); known && !r.Continuation {
 			ids = append(ids, r.Record.ID())
 		}
 	}

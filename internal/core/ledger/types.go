@@ -108,8 +108,8 @@ type ShardFact struct {
 	Epoch uint32
 	// SignedTerm is the term in which Shard certified the fact. Entry is the newest entry that the
 	// certifying replica had applied. Both serve to detect lost data (witness.go).
-	Signed uint64
-	Entry  EntryID
+	SignedTerm uint64
+	Entry      EntryID
 	// TimeNs is the time of the vote for YES, and the commit time for COMMITTED. It is 0 if there is
 	// none, and always in the log of a shard below LevelFacts.
 	TimeNs int64
@@ -245,7 +245,7 @@ type Entry struct {
 	TimeNs   int64  // a time that a majority of the cluster's clocks had reached, in Unix nanoseconds
 	Commands []Command
 
-	memory memory // backs the commands' slices after Decode
+	arena arena // backs the commands' slices after Decode
 }
 
 // ResultCode classifies the result of one item of a command.
@@ -351,17 +351,17 @@ type Row struct {
 	TimeNs   int64  // the shard's book time when the row was written
 	// CommitNs is the commit time of a transfer between shards, in the rows that commit it. It is 0
 	// if one of the votes was not timed. In a RowMoved it is the time of the vote.
-	CommitNs int64
-	Kind     RowKind
-	State    TransferState // state entered
-	Reason   Reason
-	Epoch    uint32
-	Timed    bool   // a YES vote that certifies its time; see LevelFacts
-	Later    bool   // the row belongs to the same operation as the previous row
-	Record   Record // in a tombstone, only the ID is set
-	Digest   Digest // set in a prepare, commit or abort of a single record, and in a tombstone for one content
-	Wildcard bool   // a tombstone of CANCEL, which applies to any content
-	Prev     uint64 // position plus 1 of the id's previous row; 0 in its first row
+	CommitNs     int64
+	Kind         RowKind
+	State        TransferState // state entered
+	Reason       Reason
+	Epoch        uint32
+	Timed        bool   // a YES vote that certifies its time; see LevelFacts
+	Continuation bool   // the row belongs to the same operation as the previous row
+	Record       Record // in a tombstone, only the ID is set
+	Digest       Digest // set in a prepare, commit or abort of a single record, and in a tombstone for one content
+	Wildcard     bool   // a tombstone of CANCEL, which applies to any content
+	Prev         uint64 // position plus 1 of the id's previous row; 0 in its first row
 	// RefundKey marks the link of a committed refund of which this shard keeps a leg
 	// (refundindex.go).
 	RefundKey bool

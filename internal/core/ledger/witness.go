@@ -97,7 +97,7 @@ func (s *State) applyGreeting(g *Greeting) Result {
 // outdated reports whether a fact was certified in a term before its shard's newest greeting. That
 // shard may since have lost the entry on which the fact rests.
 func (s *State) outdated(f *ShardFact) bool {
-	return f.Signed < s.GreetedIn(f.Shard)
+	return f.SignedTerm < s.GreetedIn(f.Shard)
 }
 
 // noteFacts updates the witnesses with the facts that finish a transfer.

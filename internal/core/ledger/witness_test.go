@@ -10,7 +10,7 @@ func TestWitness(t *testing.T) {
 		return m.do(Command{Kind: CmdGreet, Greetings: []Greeting{{Shard: 2, Term: term}}}).Code
 	}
 	fact := func(f Fact, signed, index uint64) ShardFact {
-		return ShardFact{Shard: 2, Fact: f, Signed: signed, Entry: EntryID{Index: index, Term: signed}}
+		return ShardFact{Shard: 2, Fact: f, SignedTerm: signed, Entry: EntryID{Index: index, Term: signed}}
 	}
 	want := func(asked, index, term uint64) {
 		t.Helper()

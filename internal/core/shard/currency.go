@@ -24,7 +24,7 @@ func ParseCurrency(text string) (Currency, error) {
 		return 0, fmt.Errorf("%w: %.100q has %d letters, but must have 1 to 4", ErrCurrency, text, len(text))
 	}
 	for i, b := range []byte(text) {
-		if !fits(i, b) {
+		if !isCodeByte(i, b) {
 			return 0, fmt.Errorf("%w: %q must consist of capital letters, for example EUR", ErrCurrency, text)
 		}
 		c |= Currency(b) << (8 * i)
@@ -35,7 +35,7 @@ func ParseCurrency(text string) (Currency, error) {
 // Valid reports whether c is what ParseCurrency can return.
 func (c Currency) Valid() bool {
 	for i := 0; c != 0; i, c = i+1, c>>8 {
-		if !fits(i, byte(c)) {
+		if !isCodeByte(i, byte(c)) {
 			return false
 		}
 	}
@@ -43,7 +43,7 @@ func (c Currency) Valid() bool {
 }
 
 // isCodeByte reports whether b is allowed at position i of a currency code.
-func fits(i int, b byte) bool { return 'A' <= b && b <= 'Z' || '0' <= b && b <= '9' && i > 0 }
+func isCodeByte(i int, b byte) bool { return 'A' <= b && b <= 'Z' || '0' <= b && b <= '9' && i > 0 }
 
 // String returns the code.
 func (c Currency) String() string {

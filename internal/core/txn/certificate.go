@@ -138,8 +138,8 @@ const macVotes = 32
 
 // mac returns the HMAC-SHA-256 of the block's header and of its slots, as AppendSlots encodes them.
 func (b *Block) mac(k *Key) [32]byte {
-	var room [macVotes * VoteSize]byte
-	buf := append(room[:0], blockContext...)
+	var scratch [macVotes * VoteSize]byte
+	buf := append(scratch[:0], blockContext...)
 	buf = append(buf, b.Bank[:]...)
 	buf = binary.LittleEndian.AppendUint32(buf, uint32(b.Shard))
 	buf = binary.LittleEndian.AppendUint32(buf, uint32(b.KeyID))
@@ -148,19 +148,19 @@ func (b *Block) mac(k *Key) [32]byte {
 	h := hmac.New(sha256.New, k.Secret[:])
 	h.Write(buf)
 	for votes := range slices.Chunk(b.Votes, macVotes) {
-		buf = room[:0]
+		buf = scratch[:0]
 		for i := range votes {
 			buf = AppendVote(buf, &votes[i])
 		}
 		h.Write(buf)
 	}
 	for rest := detailed(b.Votes); len(rest) > 0; {
-		for buf = room[:0]; len(rest) > 0 && len(buf) < len(room); {
+		for buf = scratch[:0]; len(rest) > 0 && len(buf) < len(scratch); {
 			buf, rest = appendDetails(buf, rest)
 		}
 		h.Write(buf)
 	}
-	h.Write(b.appendVersion(room[:0]))
+	h.Write(b.appendVersion(scratch[:0]))
 	var out [32]byte
 	h.Sum(out[:0])
 	return out

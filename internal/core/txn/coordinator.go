@@ -78,9 +78,9 @@ type Answer struct {
 type phase uint8
 
 const (
-	phaseRun    phase = iota // collecting votes
-	phaseSettle              // poisoning the participants whose votes are missing
-	phaseOver
+	phaseVote   phase = iota // collecting votes
+	phasePoison              // poisoning the participants whose votes are missing
+	phaseDone
 )
 
 // MaxActions is the most actions that one call returns for a transfer between two shards: ActDone
@@ -115,7 +115,7 @@ type Coordinator struct {
 	level  uint32
 	phase  phase
 	// poisonReason is the reason that the tombstones of this coordinator's inquiries record.
-	reason ledger.Reason
+	poisonReason ledger.Reason
 	// recovery is set if another coordinator may have sent the transfer. This one's count of copies
 	// then cannot prove that the transfer was not applied.
 	recovery bool
@@ -123,18 +123,18 @@ type Coordinator struct {
 	// participant may then have inherited the transfer in a split, even if it was never asked.
 	inherited bool
 	// wasSingle is set if the transfer had one participant under an earlier table.
-	wasSingle bool
-	decision  Decision
-	cause     ledger.Reason
+	wasSingle   bool
+	decision    Decision
+	abortReason ledger.Reason
 	// unrefused is the number of calls of Sent minus those of Refused. Each of the copies that it
 	// counts may be in a log, or may still get there.
 	unrefused int
 	// lastEarlierVoteNs is the time of the latest YES that was cast before this coordinator asked
 	// for it. If all votes were, it is the time at which the transfer was decided.
-	lastNs int64
+	lastEarlierVoteNs int64
 	// commitNs combines the times of the YES votes received so far (ledger.JoinTimes). Once all
 	// have arrived, it is the commit time.
-	votesNs   int64
+	commitNs  int64
 	explained Explanation
 }
 
@@ -176,14 +176,14 @@ func NewCoordinator(op ledger.Operation, routing *ledger.Routing) *Coordinator {
 // with poison to every participant, which forces all missing votes, and then finishes the transfer.
 func NewRecovery(op ledger.Operation, routing *ledger.Routing, reason ledger.Reason) *Coordinator {
 	c := NewCoordinator(op, routing)
-	c.recovery, c.reason = true, reason
+	c.recovery, c.poisonReason = true, reason
 	return c
 }
 
 // Init is NewCoordinator for a zero Coordinator that the caller has allocated, for example as part
 // of an array. The operation is not copied and must not change.
 func (c *Coordinator) Init(op ledger.Operation, routing *ledger.Routing) {
-	c.op, c.reason, c.votesNs = op, ledger.ReasonTimedOut, ledger.BeforeAllVotes
+	c.op, c.poisonReason, c.commitNs = op, ledger.ReasonTimedOut, ledger.BeforeAllVotes
 	c.route(routing)
 }
 
@@ -207,7 +207,7 @@ func (c *Coordinator) Digest() ledger.Digest { return c.digest }
 
 // ContentDigest returns the digest that an inquiry about the transfer must carry. Unlike Digest, it
 // also computes one for a single-shard transfer.
-func (c *Coordinator) Content() ledger.Digest {
+func (c *Coordinator) ContentDigest() ledger.Digest {
 	if c.Cross() {
 		return c.digest
 	}
@@ -221,13 +221,13 @@ func (c *Coordinator) Participants() []shard.ID { return c.roster.shards() }
 func (c *Coordinator) Cross() bool { return c.roster.count > 1 }
 
 // Decision returns the decision so far and, for DecidedAborted, the reason.
-func (c *Coordinator) Decision() (Decision, ledger.Reason) { return c.decision, c.cause }
+func (c *Coordinator) Decision() (Decision, ledger.Reason) { return c.decision, c.abortReason }
 
 // Explanation returns the details of the decision.
 func (c *Coordinator) Explanation() *Explanation { return &c.explained }
 
 // MissingVote returns the first participant whose vote is not known, and whether there is one.
-func (c *Coordinator) Silent() (shard.ID, bool) {
+func (c *Coordinator) MissingVote() (shard.ID, bool) {
 	for i, m := range c.roster.members() {
 		if m.fact == ledger.FactNone {
 			return c.Participants()[i], true
@@ -243,7 +243,7 @@ func (c *Coordinator) AskedAll() bool { return c.roster.asked() == int(c.roster.
 func (c *Coordinator) MayBeApplied() bool { return c.unrefused > 0 || c.recovery }
 
 // Poisoning reports whether the coordinator has begun to send poison and is still undecided.
-func (c *Coordinator) Settling() bool { return c.phase == phaseSettle }
+func (c *Coordinator) Poisoning() bool { return c.phase == phasePoison }
 
 // Sent records that a copy of the transfer (a TRANSFER or PREPARE) was handed to a connection.
 func (c *Coordinator) Sent() { c.unrefused++ }
@@ -260,7 +260,7 @@ func (c *Coordinator) Refused() {
 // payer shards. A recovery coordinator poisons all participants instead.
 func (c *Coordinator) Start(actions []Action) []Action {
 	if c.recovery {
-		c.phase = phaseSettle
+		c.phase = phasePoison
 		return c.inquire(actions)
 	}
 	return c.ask(actions)
@@ -269,7 +269,7 @@ func (c *Coordinator) Start(actions []Action) []Action {
 // ask requests the votes that may be requested now and have not been yet. A payer shard is asked
 // only after all earlier payer shards have answered.
 func (c *Coordinator) ask(actions []Action) []Action {
-	if c.phase != phaseRun {
+	if c.phase != phaseVote {
 		return actions
 	}
 	kind := ActTransfer
@@ -300,18 +300,18 @@ func (c *Coordinator) PoisonsAtDeadline() bool {
 // grace period, gives up.
 func (c *Coordinator) Expire(actions []Action) []Action {
 	switch c.phase {
-	case phaseRun:
-		if c.refusedForGood() {
+	case phaseVote:
+		if c.anyAborted() {
 			return c.decide(actions, DecidedAborted)
 		}
 		if !c.PoisonsAtDeadline() {
 			return c.GiveUp(actions)
 		}
-		c.phase = phaseSettle
+		c.phase = phasePoison
 		return c.inquire(actions)
-	case phaseSettle:
+	case phasePoison:
 		return c.GiveUp(actions)
-	case phaseOver:
+	case phaseDone:
 		return actions
 	}
 	panic("unreachable: phase")
@@ -321,10 +321,10 @@ func (c *Coordinator) Expire(actions []Action) []Action {
 // voted will write a tombstone with the given reason. Poison does nothing if c is already poisoning
 // or has decided.
 func (c *Coordinator) Poison(actions []Action, reason ledger.Reason) []Action {
-	if c.phase != phaseRun {
+	if c.phase != phaseVote {
 		return actions
 	}
-	c.recovery, c.reason = true, reason
+	c.recovery, c.poisonReason = true, reason
 	return c.Start(actions)
 }
 
@@ -332,9 +332,9 @@ func (c *Coordinator) Poison(actions []Action, reason ledger.Reason) []Action {
 // ABORTED, DecidedUnavailable if no copy can have been applied, and DecidedUnknown otherwise.
 func (c *Coordinator) GiveUp(actions []Action) []Action {
 	switch {
-	case c.phase == phaseOver:
+	case c.phase == phaseDone:
 		return actions
-	case c.refusedForGood():
+	case c.anyAborted():
 		return c.decide(actions, DecidedAborted)
 	case c.MayBeApplied():
 		return c.decide(actions, DecidedUnknown)
@@ -350,7 +350,7 @@ func (c *Coordinator) inquire(actions []Action) []Action {
 	for i, s := range c.Participants() {
 		if members[i].fact == ledger.FactNone {
 			members[i].asked = true
-			actions = append(actions, Action{Kind: ActInquire, Shard: s, Reason: c.reason})
+			actions = append(actions, Action{Kind: ActInquire, Shard: s, Reason: c.poisonReason})
 		}
 	}
 	return actions
@@ -360,12 +360,12 @@ func (c *Coordinator) inquire(actions []Action) []Action {
 // Answers may be late, repeated or out of order.
 func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Action {
 	i := slices.Index(c.Participants(), from)
-	if i < 0 || c.phase == phaseOver {
+	if i < 0 || c.phase == phaseDone {
 		return actions // ignore bystanders, and all answers after the decision
 	}
 	if a.Reason == ledger.ReasonOtherText {
 		c.explained.Text = TextOther
-	} else if c.phase == phaseSettle {
+	} else if c.phase == phasePoison {
 		c.explained.Text = max(c.explained.Text, TextUnchecked)
 	}
 	if !c.Cross() {
@@ -375,12 +375,12 @@ func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Act
 	if fact == ledger.FactNone {
 		return actions
 	}
-	m, refused := &c.roster.members()[i], c.refusedForGood()
+	m, refused := &c.roster.members()[i], c.anyAborted()
 	if fact == ledger.FactYes && m.fact == ledger.FactNone && a.TimeNs != 0 && !c.recovery {
-		m.before, c.lastNs = true, max(c.lastNs, a.TimeNs)
+		m.votedEarlier, c.lastEarlierVoteNs = true, max(c.lastEarlierVoteNs, a.TimeNs)
 	}
 	if fact == ledger.FactYes {
-		c.votesNs = ledger.JoinTimes(c.votesNs, a.Vote.TimeNs)
+		c.commitNs = ledger.JoinTimes(c.commitNs, a.Vote.TimeNs)
 	}
 	if m.fact != ledger.FactAborted { // a late YES must not replace ABORTED
 		m.fact, c.roster.blocks()[i] = fact, a.Block
@@ -397,28 +397,28 @@ func (c *Coordinator) OnAnswer(actions []Action, from shard.ID, a *Answer) []Act
 	case fact == ledger.FactAborted && (!refused || a.Account != 0):
 		c.explain(a)
 		if a.Vote != nil {
-			c.cause = a.Vote.Reason
+			c.abortReason = a.Vote.Reason
 		}
 		if a.Code == ledger.ResultConflict {
-			c.cause = ledger.ReasonIDConflict
+			c.abortReason = ledger.ReasonIDConflict
 		}
 		// If a retry finds an earlier refusal for insufficient funds or an exceeded refund, only
 		// the shard that refused knows the account and the available amount. In that case, keep
 		// asking payer shards until that shard has answered.
-		if a.TimeNs == 0 || a.Account != 0 || c.cause != ledger.ReasonInsufficientFunds && c.cause != ledger.ReasonRefundExceeded {
+		if a.TimeNs == 0 || a.Account != 0 || c.abortReason != ledger.ReasonInsufficientFunds && c.abortReason != ledger.ReasonRefundExceeded {
 			return c.decide(actions, DecidedAborted)
 		}
 	}
-	if c.refusedForGood() && !slices.ContainsFunc(c.roster.members(), member.owesVote) {
+	if c.anyAborted() && !slices.ContainsFunc(c.roster.members(), member.owesVote) {
 		return c.decide(actions, DecidedAborted)
 	}
-	if _, silent := c.Silent(); silent {
+	if _, silent := c.MissingVote(); silent {
 		return c.ask(actions)
 	}
-	c.explained.CommitNs = c.votesNs
-	if !slices.ContainsFunc(c.roster.members(), func(m member) bool { return !m.before }) {
+	c.explained.CommitNs = c.commitNs
+	if !slices.ContainsFunc(c.roster.members(), func(m member) bool { return !m.votedEarlier }) {
 		// Every vote predates this coordinator, so the transfer was decided by the last of them.
-		return c.committed(actions, &Answer{TimeNs: c.lastNs})
+		return c.committed(actions, &Answer{TimeNs: c.lastEarlierVoteNs})
 	}
 	return c.decide(actions, DecidedCommitted)
 }
@@ -445,7 +445,7 @@ func (c *Coordinator) factOf(from shard.ID, a *Answer) ledger.Fact {
 func (c *Coordinator) onSingle(actions []Action, a *Answer) []Action {
 	switch {
 	case a.Code == ledger.ResultConflict:
-		c.cause = ledger.ReasonIDConflict
+		c.abortReason = ledger.ReasonIDConflict
 		return c.decide(actions, DecidedAborted)
 	case a.Code != ledger.ResultState:
 		return actions
@@ -461,15 +461,15 @@ func (c *Coordinator) onSingle(actions []Action, a *Answer) []Action {
 
 // explain records the reason and the details of a refusal.
 func (c *Coordinator) explain(a *Answer) {
-	c.cause, c.explained = a.Reason, Explanation{Account: a.Account, Available: a.Available}
-	c.tellTime(a)
+	c.abortReason, c.explained = a.Reason, Explanation{Account: a.Account, Available: a.Available}
+	c.recordDecisionTime(a)
 }
 
 // recordDecisionTime reports to the caller that the transfer had been decided before, and when. It
 // does not if this coordinator may have caused that decision itself, with a copy that it has since
 // repeated, rerouted or followed with poison.
-func (c *Coordinator) tellTime(a *Answer) {
-	if c.recovery || c.phase == phaseRun && !c.inherited && c.unrefused <= c.roster.asked() {
+func (c *Coordinator) recordDecisionTime(a *Answer) {
+	if c.recovery || c.phase == phaseVote && !c.inherited && c.unrefused <= c.roster.asked() {
 		c.explained.TimeNs = a.TimeNs
 	}
 }
@@ -477,19 +477,19 @@ func (c *Coordinator) tellTime(a *Answer) {
 // committed decides that the transfer is committed, with the row and the time from a.
 func (c *Coordinator) committed(actions []Action, a *Answer) []Action {
 	c.explained.Row = a.Row
-	c.tellTime(a)
+	c.recordDecisionTime(a)
 	return c.decide(actions, DecidedCommitted)
 }
 
 // anyAborted reports whether a participant has reported ABORTED.
-func (c *Coordinator) refusedForGood() bool {
+func (c *Coordinator) anyAborted() bool {
 	return slices.ContainsFunc(c.roster.members(), func(m member) bool { return m.fact == ledger.FactAborted })
 }
 
 // decide makes the decision final. It returns ActDone first, so that the caller does not wait for
 // the FINISHes, and then an ActFinish for each participant that may still be prepared.
 func (c *Coordinator) decide(actions []Action, d Decision) []Action {
-	c.decision, c.phase = d, phaseOver
+	c.decision, c.phase = d, phaseDone
 	actions = append(actions, Action{Kind: ActDone})
 	if !c.Cross() || (d != DecidedCommitted && d != DecidedAborted) {
 		return actions

@@ -19,7 +19,7 @@ type Inquiry struct {
 // countsVote reports whether a fact from a shard counts for this transfer. It must be about the
 // same content, and come from a participant. A bystander may have a tombstone for the id, which
 // must not undo a vote.
-func (q *Inquiry) concernedBy(from shard.ID, v *Vote) bool {
+func (q *Inquiry) countsVote(from shard.ID, v *Vote) bool {
 	same := v.Digest == q.Digest
 	return same && slices.Contains(q.Participants, from)
 }
@@ -103,15 +103,15 @@ type Participant struct {
 	due dueQueue
 	// recheck holds the transfers that the next Tick must look at even if they are not due: their
 	// FINISH was dropped or had no effect, or their vote predates the placement table.
-	again []ledger.TransferID
+	recheck []ledger.TransferID
 	// settling holds the transfers that settlements wait for, in order of arrival. askSettling
 	// removes those that have finished or are no longer waited for.
 	settling []ledger.TransferID
 	// askSettling scans settling only if settlingChanged is set, or if settlingScannedAt, the tick
 	// of its last scan, has passed. The list can be very long while another shard is down, so
 	// scanning it in every turn of the event loop would be too expensive.
-	asksNow bool
-	askedAt uint64
+	settlingChanged   bool
+	settlingScannedAt uint64
 
 	// nextSeq is the Seq of the next Ask. Its upper 32 bits are the term.
 	nextSeq     uint64
@@ -119,13 +119,13 @@ type Participant struct {
 	sent        map[uint64]*sentInquiry // recent inquiries, by Seq
 
 	// The following fields collect the Effects that the next Take returns.
-	asks     []Ask
-	growing  map[askKind]int // for each kind, the index in asks to which items are added
-	finishes []ledger.Finish
-	votes    []ledger.FinishVotes
-	kept     []ledger.ShardFact // memory for the facts of proposals: see keepFacts
-	settled  []*Settlement
-	suspects []ledger.TransferID
+	asks       []Ask
+	openAsks   map[askKind]int // for each kind, the index in asks to which items are added
+	finishes   []ledger.Finish
+	votes      []ledger.FinishVotes
+	factBuffer []ledger.ShardFact // memory for the facts of proposals: see keepFacts
+	settled    []*Settlement
+	suspects   []ledger.TransferID
 	// Ignored counts the votes that were discarded, for example because they were forged or
 	// outdated, came from a bystander, or were about different content.
 	Ignored uint64
@@ -200,7 +200,7 @@ func (p *Participant) Voted(op ledger.Operation, digest *ledger.Digest, position
 	}
 	p.due.push(due{id: id, number: t.number, tick: p.now + p.timing.InquireTicks})
 	if p.predatesTable(t) {
-		p.again = append(p.again, id)
+		p.recheck = append(p.recheck, id)
 	}
 }
 
@@ -245,18 +245,18 @@ func (p *Participant) Age(id ledger.TransferID) (ticks uint64, ok bool) {
 
 // OnBlocks processes the certificates in a FINISH or in the reply to an inquiry. The votes of a
 // block that is not accepted are counted in Ignored.
-func (p *Participant) Facts(blocks []Block) {
+func (p *Participant) OnBlocks(blocks []Block) {
 	for i := range blocks {
 		b := &blocks[i]
-		if !p.concerns(b) {
+		if !p.isRelevant(b) {
 			continue
 		}
-		if !p.believes(b) {
+		if !p.accepts(b) {
 			p.Ignored += uint64(len(b.Votes))
 			continue
 		}
 		for j := range b.Votes {
-			p.fact(b, &b.Votes[j])
+			p.onVote(b, &b.Votes[j])
 		}
 	}
 }
@@ -269,7 +269,7 @@ func (p *Participant) Facts(blocks []Block) {
 //     that greeting could not include the block's entry, so the signer's new leader has not checked
 //     that it still has it.
 //   - The MAC is valid.
-func (p *Participant) believes(b *Block) bool {
+func (p *Participant) accepts(b *Block) bool {
 	if b.Version() > max(p.placement.Version, shard.FirstVersion) {
 		return false
 	}
@@ -280,7 +280,7 @@ func (p *Participant) believes(b *Block) bool {
 // isRelevant reports whether a block could have any effect here, so that duplicates are skipped
 // without computing their MAC. A block that this shard signed itself matters only if it names an id
 // that the ledger does not know: see strayFact.
-func (p *Participant) concerns(b *Block) bool {
+func (p *Participant) isRelevant(b *Block) bool {
 	return slices.ContainsFunc(b.Votes, func(v Vote) bool {
 		if t := p.pending.get(v.ID); t != nil {
 			return !t.proposed && b.Shard != p.self
@@ -294,7 +294,7 @@ func (p *Participant) concerns(b *Block) bool {
 // cannot store the vote's time. It is not needed either: this shard's own vote has no time, so the
 // transfer has no commit time.
 func (p *Participant) factOf(b *Block, v *Vote) ledger.ShardFact {
-	f := ledger.ShardFact{Shard: b.Shard, Fact: v.Fact, Epoch: v.Epoch, Signed: b.Stamp.Term, Entry: b.Stamp.Entry}
+	f := ledger.ShardFact{Shard: b.Shard, Fact: v.Fact, Epoch: v.Epoch, SignedTerm: b.Stamp.Term, Entry: b.Stamp.Entry}
 	if v.TimeNs > 0 && p.state.Marks().Level >= ledger.LevelFacts {
 		f.TimeNs = v.TimeNs
 	}
@@ -302,7 +302,7 @@ func (p *Participant) factOf(b *Block, v *Vote) ledger.ShardFact {
 }
 
 // onVote records one fact of an accepted block, and proposes a FINISH if the outcome is now known.
-func (p *Participant) fact(b *Block, v *Vote) {
+func (p *Participant) onVote(b *Block, v *Vote) {
 	t, from := p.pending.get(v.ID), b.Shard
 	switch {
 	case t == nil:
@@ -311,7 +311,7 @@ func (p *Participant) fact(b *Block, v *Vote) {
 	case from == p.self:
 		return
 	}
-	if !t.inquiry.concernedBy(from, v) {
+	if !t.inquiry.countsVote(from, v) {
 		p.Ignored++
 		return
 	}
@@ -380,7 +380,7 @@ func (p *Participant) decide(t *pending) {
 func (p *Participant) propose(t *pending, commit bool) {
 	t.proposed = true
 	if commit {
-		p.commitVote(t)
+		p.proposeCommit(t)
 		return
 	}
 	p.finishes = append(p.finishes, ledger.Finish{
@@ -392,9 +392,9 @@ func (p *Participant) propose(t *pending, commit bool) {
 // proposeCommit adds the commit of a transfer to the effects. It extends the last run of commits if
 // the vote is in the next history row and the facts are the same, so that a batch takes little
 // space in the log.
-func (p *Participant) commitVote(t *pending) {
+func (p *Participant) proposeCommit(t *pending) {
 	elsewhere := p.textElsewhere(t)
-	if last := len(p.votes) - 1; last >= 0 && p.votes[last].TextElsewhere == elsewhere && slices.EqualFunc(p.votes[last].Facts, t.facts, sayTheSame) {
+	if last := len(p.votes) - 1; last >= 0 && p.votes[last].TextElsewhere == elsewhere && slices.EqualFunc(p.votes[last].Facts, t.facts, sameEffect) {
 		v := &p.votes[last]
 		if t.position == v.First+uint64(v.Count) && v.Count < ledger.MaxVotes {
 			for i := range v.Facts {
@@ -411,7 +411,7 @@ func (p *Participant) commitVote(t *pending) {
 
 // sameEffect reports whether two facts are equal except for Entry. A run of commits keeps only the
 // newest Entry, which implies the older ones.
-func sayTheSame(a, b ledger.ShardFact) bool {
+func sameEffect(a, b ledger.ShardFact) bool {
 	a.Entry = b.Entry
 	return a == b
 }
@@ -419,27 +419,27 @@ func sayTheSame(a, b ledger.ShardFact) bool {
 // FinishHadNoEffect handles a FINISH that was applied but left the transfer prepared. That happens
 // if another shard's new leader greeted this shard after the facts were signed. The participant
 // discards the facts and requests them again.
-func (p *Participant) Insufficient(id ledger.TransferID) {
+func (p *Participant) FinishHadNoEffect(id ledger.TransferID) {
 	if t := p.pending.get(id); t != nil {
-		t.proposed, t.facts, t.askedAt, p.asksNow = false, t.facts[:0], 0, true
-		p.again = append(p.again, id)
+		t.proposed, t.facts, t.askedAt, p.settlingChanged = false, t.facts[:0], 0, true
+		p.recheck = append(p.recheck, id)
 	}
 }
 
 // CommitsDropped calls ProposalDropped for each transfer in a run of commits.
-func (p *Participant) WithdrawnVotes(v *ledger.FinishVotes) {
+func (p *Participant) CommitsDropped(v *ledger.FinishVotes) {
 	for i := range uint64(v.Count) {
 		if id, ok := p.state.VoteAt(v.First + i); ok {
-			p.Withdrawn(id)
+			p.ProposalDropped(id)
 		}
 	}
 }
 
 // ProposalDropped handles a FINISH that Raft did not accept. The next Tick proposes it again.
-func (p *Participant) Withdrawn(id ledger.TransferID) {
+func (p *Participant) ProposalDropped(id ledger.TransferID) {
 	if t := p.pending.get(id); t != nil {
 		t.proposed = false
-		p.again = append(p.again, id)
+		p.recheck = append(p.recheck, id)
 	}
 }
 
@@ -451,11 +451,11 @@ func (p *Participant) Tick() {
 	p.forgetSent()
 	p.loadNext(p.takeover.perTick)
 	budget := maxAskPerTick
-	again := p.again
-	p.again = nil
+	again := p.recheck
+	p.recheck = nil
 	for i, id := range again {
 		if budget == 0 {
-			p.again = append(p.again, again[i:]...)
+			p.recheck = append(p.recheck, again[i:]...)
 			return
 		}
 		t := p.pending.get(id)
@@ -464,7 +464,7 @@ func (p *Participant) Tick() {
 		}
 		p.decide(t)
 		if !t.proposed && t.askedAt == 0 && (p.now-t.since >= p.timing.InquireTicks || p.predatesTable(t)) {
-			p.askInTime(t)
+			p.inquireOrPoison(t)
 			budget--
 		}
 	}
@@ -476,7 +476,7 @@ func (p *Participant) Tick() {
 		}
 		p.decide(t)
 		if !t.proposed {
-			p.askInTime(t)
+			p.inquireOrPoison(t)
 			budget--
 		}
 		p.due.push(due{id: id, number: t.number, tick: p.now + p.timing.InquireTicks})
@@ -485,7 +485,7 @@ func (p *Participant) Tick() {
 
 // inquireOrPoison asks the other participants about a transfer, with poison if its age is at least
 // t2.
-func (p *Participant) askInTime(t *pending) {
+func (p *Participant) inquireOrPoison(t *pending) {
 	poison := p.now-t.since >= p.timing.PoisonTicks
 	p.ask(t, poison)
 }
@@ -496,8 +496,8 @@ const (
 	// maxSent limits the memory of remembered inquiries. If they name more transfers than this in
 	// total, they are kept only for shortSentTicks (5 s). Each strong read asks about all transfers
 	// that are prepared on its account, which can add up to a million per second.
-	maxSent   = 1 << 20
-	soonTicks = 100
+	maxSent        = 1 << 20
+	shortSentTicks = 100
 )
 
 // forgetSent drops the records of expired inquiries.
@@ -507,7 +507,7 @@ func (p *Participant) forgetSent() {
 		named += len(a.ids)
 	}
 	if named > maxSent {
-		keep = soonTicks
+		keep = shortSentTicks
 	}
 	for seq, a := range p.sent { // order does not show: entries are only deleted
 		if p.now-a.tick > keep {
@@ -533,11 +533,11 @@ func (p *Participant) ask(t *pending, poison bool) {
 // askShard adds a transfer to the open Ask of a kind, and starts a new Ask if there is none or it
 // is full.
 func (p *Participant) askShard(t *pending, kind askKind) {
-	i, ok := p.growing[kind]
+	i, ok := p.openAsks[kind]
 	if !ok || len(p.asks[i].Items) == maxAsk {
 		p.asks = append(p.asks, Ask{Shard: kind.shard, Poison: kind.poison})
 		i = len(p.asks) - 1
-		p.growing[kind] = i
+		p.openAsks[kind] = i
 	}
 	p.asks[i].Items = append(p.asks[i].Items, t.inquiry)
 }
@@ -569,11 +569,11 @@ func (p *Participant) Take() Effects {
 	}
 	e := Effects{Asks: p.asks, Finishes: p.finishes, Votes: p.votes, Settled: p.settled, Suspects: p.suspects}
 	p.asks, p.finishes, p.votes, p.settled, p.suspects = nil, nil, nil, nil, nil
-	clear(p.growing)
+	clear(p.openAsks)
 	return e
 }
 
 // HasEffects reports whether Take has work to do before the next tick.
 func (p *Participant) HasEffects() bool {
-	return len(p.asks)+len(p.finishes)+len(p.votes)+len(p.settled)+len(p.suspects) > 0 || p.asksNow && len(p.settling) > 0
+	return len(p.asks)+len(p.finishes)+len(p.votes)+len(p.settled)+len(p.suspects) > 0 || p.settlingChanged && len(p.settling) > 0
 }

@@ -127,7 +127,7 @@ func TestManyInquiriesAreForgottenSoon(t *testing.T) {
 // TestWithdrawnFinishIsProposedAgain checks that a FINISH that raft did not take comes with the next tick.
 func TestWithdrawnFinishIsProposedAgain(t *testing.T) {
 	p := leaderOf(3)
-	p.Facts([]Block{votesOf(2, ledger.FactAborted, 0, 1), votesOf(2, ledger.FactYes, 0, 2, 3)})
+	p.OnBlocks([]Block{votesOf(2, ledger.FactAborted, 0, 1), votesOf(2, ledger.FactYes, 0, 2, 3)})
 	wantFinishes := func() {
 		t.Helper()
 		e := p.Take()
@@ -140,8 +140,8 @@ func TestWithdrawnFinishIsProposedAgain(t *testing.T) {
 	if p.HasEffects() {
 		t.Fatal("what is on its way is proposed again")
 	}
-	p.Withdrawn(preparedLedger(3).Prepared()[0])
-	p.WithdrawnVotes(&ledger.FinishVotes{First: 2, Count: 2})
+	p.ProposalDropped(preparedLedger(3).Prepared()[0])
+	p.CommitsDropped(&ledger.FinishVotes{First: 2, Count: 2})
 	p.Tick()
 	wantFinishes()
 }
@@ -159,7 +159,7 @@ func votesOf(from shard.ID, fact ledger.Fact, epoch uint32, rows ...uint64) Bloc
 // TestCommitsOfVotesTogether checks which commits are proposed together: votes that follow each other, with the same facts.
 func TestCommitsOfVotesTogether(t *testing.T) {
 	p := leaderOf(3 * ledger.MaxVotes)
-	p.Facts([]Block{votesOf(2, ledger.FactYes, 0, 1, 2, 3, 5, 4), votesOf(2, ledger.FactYes, 7, 6, 7), votesOf(2, ledger.FactCommitted, 7, 8)})
+	p.OnBlocks([]Block{votesOf(2, ledger.FactYes, 0, 1, 2, 3, 5, 4), votesOf(2, ledger.FactYes, 7, 6, 7), votesOf(2, ledger.FactCommitted, 7, 8)})
 	yes := func(epoch uint32) []ledger.ShardFact {
 		return []ledger.ShardFact{{Shard: 2, Fact: ledger.FactYes, Epoch: epoch}}
 	}
@@ -174,7 +174,7 @@ func TestCommitsOfVotesTogether(t *testing.T) {
 	for n := range uint64(2*ledger.MaxVotes + 1) {
 		rows = append(rows, n+9)
 	}
-	p.Facts([]Block{votesOf(2, ledger.FactYes, 0, rows...)})
+	p.OnBlocks([]Block{votesOf(2, ledger.FactYes, 0, rows...)})
 	e := p.Take()
 	if len(e.Votes) != 3 || e.Votes[0].Count != ledger.MaxVotes || e.Votes[1].First != 9+ledger.MaxVotes || e.Votes[2].Count != 1 {
 		t.Errorf("of %d votes it makes %+v", len(rows), e.Votes)

@@ -15,8 +15,8 @@ type pending struct {
 	since    uint64 // tick at which this leader began to track it
 	askedAt  uint64 // tick of the last inquiry; 0 if there was none, or a new one is needed
 	// facts has the latest fact of each other participant that has been heard from.
-	facts []ledger.ShardFact
-	first [1]ledger.ShardFact // backs facts in the usual case of one other participant
+	facts       []ledger.ShardFact
+	inlineFacts [1]ledger.ShardFact // backs facts in the usual case of one other participant
 	// nones has, for each participant, the Seq of the newest inquiry that it answered with None. It
 	// is parallel to inquiry.Participants, and nil until there is such an answer.
 	nones []uint64
@@ -24,7 +24,7 @@ type pending struct {
 	reason      ledger.Reason
 	proposed    bool          // a FINISH has been proposed and is not applied yet
 	settlements []*Settlement // the settlements that wait for this transfer
-	settles     bool          // its id is in Participant.settling
+	inSettling  bool          // its id is in Participant.settling
 
 	textConfirmed bool // the text shard has certified the same text and actor (text.go)
 	bare          bool // this copy has no actor, and its digest shows that no copy has text
@@ -80,7 +80,7 @@ func (s *pendingSet) add(id ledger.TransferID) *pending {
 	s.free = s.free[:last]
 	t := s.at(n)
 	t.number = n
-	t.facts = t.first[:0]
+	t.facts = t.inlineFacts[:0]
 	return t
 }
 
@@ -103,12 +103,12 @@ const factsChunk = 1024
 // keepFacts returns a copy of facts for a proposal, which stays valid when the transfer's slot is
 // modified or reused.
 func (p *Participant) keepFacts(facts []ledger.ShardFact) []ledger.ShardFact {
-	if cap(p.kept)-len(p.kept) < len(facts) {
-		p.kept = make([]ledger.ShardFact, 0, max(factsChunk, len(facts)))
+	if cap(p.factBuffer)-len(p.factBuffer) < len(facts) {
+		p.factBuffer = make([]ledger.ShardFact, 0, max(factsChunk, len(facts)))
 	}
-	from := len(p.kept)
-	p.kept = append(p.kept, facts...)
-	return p.kept[from:len(p.kept):len(p.kept)]
+	from := len(p.factBuffer)
+	p.factBuffer = append(p.factBuffer, facts...)
+	return p.factBuffer[from:len(p.factBuffer):len(p.factBuffer)]
 }
 
 // due schedules the next inquiry about a transfer.

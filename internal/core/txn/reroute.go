@@ -43,7 +43,7 @@ func (c *Coordinator) OrderBy(m shard.Map) {
 // accounts that it keeps. It also keeps its count of copies: a WRONG_SHARD reply applies to one
 // copy only, and a shard may have voted on an earlier one.
 func (c *Coordinator) Reroute(actions []Action, routing *ledger.Routing, m shard.Map) []Action {
-	if c.phase == phaseOver {
+	if c.phase == phaseDone {
 		return actions
 	}
 	old := c.roster
@@ -54,10 +54,10 @@ func (c *Coordinator) Reroute(actions []Action, routing *ledger.Routing, m shard
 	for i, s := range c.Participants() {
 		if j := slices.Index(old.shards(), s); j >= 0 && old.members()[j].fact != ledger.FactNone {
 			was, now := old.members()[j], &c.roster.members()[i]
-			now.fact, now.before, now.asked, c.roster.blocks()[i] = was.fact, was.before, true, old.blocks()[j]
+			now.fact, now.votedEarlier, now.asked, c.roster.blocks()[i] = was.fact, was.votedEarlier, true, old.blocks()[j]
 		}
 	}
-	if c.phase == phaseSettle {
+	if c.phase == phasePoison {
 		return c.inquire(actions)
 	}
 	return c.ask(actions)

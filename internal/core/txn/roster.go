@@ -12,7 +12,7 @@ type member struct {
 	pays  bool // it is a payer shard
 	asked bool // it has been sent the transfer, or an inquiry with poison
 	// votedEarlier is set if it had voted YES before this coordinator's request arrived.
-	before bool
+	votedEarlier bool
 	// turn is its position in the order in which payer shards are asked.
 	turn uint8
 }

@@ -19,15 +19,15 @@ type Settlement struct {
 	// Seq numbers a participant's settlements in the order in which they began.
 	Seq uint64
 
-	asks uint64 // Seq of the first Ask that was sent after the settlement began
-	left int    // number of transfers that it still waits for
+	firstAskSeq uint64 // Seq of the first Ask that was sent after the settlement began
+	remaining   int    // number of transfers that it still waits for
 }
 
 // Settle begins a settlement. Ids that are not prepared count as finished. When the settlement has
 // ended, Take returns it in Effects.Settled.
 func (p *Participant) Settle(ids []ledger.TransferID) *Settlement {
 	p.settlements++
-	s := &Settlement{Transfers: ids, Seq: p.settlements, asks: p.nextSeq}
+	s := &Settlement{Transfers: ids, Seq: p.settlements, firstAskSeq: p.nextSeq}
 	for _, id := range ids {
 		if len(p.takeover.unread) > 0 {
 			p.load(id)
@@ -36,14 +36,14 @@ func (p *Participant) Settle(ids []ledger.TransferID) *Settlement {
 		if t == nil {
 			continue
 		}
-		s.left++
-		if !t.settles {
-			p.settling, t.settles = append(p.settling, id), true
+		s.remaining++
+		if !t.inSettling {
+			p.settling, t.inSettling = append(p.settling, id), true
 		}
 		t.settlements = append(t.settlements, s)
-		t.askedAt, p.asksNow = 0, true
+		t.askedAt, p.settlingChanged = 0, true
 	}
-	if s.left == 0 {
+	if s.remaining == 0 {
 		p.settled = append(p.settled, s)
 	}
 	return s
@@ -52,7 +52,7 @@ func (p *Participant) Settle(ids []ledger.TransferID) *Settlement {
 // release records that a settlement has one transfer less to wait for, and ends it after the last
 // one.
 func (p *Participant) release(s *Settlement) {
-	if s.left--; s.left == 0 {
+	if s.remaining--; s.remaining == 0 {
 		p.settled = append(p.settled, s)
 	}
 }
@@ -109,7 +109,7 @@ func (p *Participant) wasUndecided(t *pending, s *Settlement) bool {
 	for i, seq := range t.nones {
 		switch from := t.inquiry.Participants[i]; {
 		case from == p.self:
-		case t.tells(s, seq):
+		case t.noneCounts(s, seq):
 			none = true
 		case !t.votedYes(from):
 			return false
@@ -126,8 +126,8 @@ func (t *pending) votedYes(s shard.ID) bool {
 
 // noneCounts reports whether a None in reply to inquiry seq counts for a settlement. If the inquiry
 // was sent before the settlement began, the shard may have voted in between.
-func (t *pending) tells(s *Settlement, seq uint64) bool {
-	return seq >= s.asks
+func (t *pending) noneCounts(s *Settlement, seq uint64) bool {
+	return seq >= s.firstAskSeq
 }
 
 // Inquired returns the ids in inquiry seq, in the order of its items, and the shard that was asked.
@@ -160,17 +160,17 @@ func (p *Participant) Reask(seq uint64) {
 // for a new settlement, and then every SettleTicks. Unless settlingChanged is set, it runs at most
 // once per tick.
 func (p *Participant) askSettling() {
-	if !p.asksNow && p.askedAt == p.now {
+	if !p.settlingChanged && p.settlingScannedAt == p.now {
 		return
 	}
-	p.asksNow, p.askedAt = false, p.now
+	p.settlingChanged, p.settlingScannedAt = false, p.now
 	kept := p.settling[:0]
 	for _, id := range p.settling {
 		t := p.pending.get(id)
 		if t == nil {
 			continue
 		}
-		if t.settles = len(t.settlements) > 0; !t.settles {
+		if t.inSettling = len(t.settlements) > 0; !t.inSettling {
 			continue
 		}
 		kept = append(kept, id)

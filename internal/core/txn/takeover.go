@@ -18,7 +18,7 @@ type takeover struct {
 func (p *Participant) beginTakeover() []ledger.TransferID {
 	p.pending = newPendingSet()
 	p.sent = map[uint64]*sentInquiry{}
-	p.growing = map[askKind]int{}
+	p.openAsks = map[askKind]int{}
 	p.takeover.unread = p.state.Prepared()
 	return p.takeover.unread
 }

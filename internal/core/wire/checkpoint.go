@@ -82,4 +82,4 @@ func (p *CheckpointPart) End() uint64 {
 }
 
 // PartChecksum returns the value of CheckpointPart.Sum for data.
-func SumPart(data []byte) uint32 { return crc32.Checksum(data, castagnoli) }
+func PartChecksum(data []byte) uint32 { return crc32.Checksum(data, castagnoli) }

@@ -85,7 +85,7 @@ func appendText(b []byte, s string) []byte {
 
 // minEncodedSize returns the size of the shortest encoding of a type. It lets the decoder reject an
 // impossible list length before it allocates the list.
-func least(t reflect.Type) int {
+func minEncodedSize(t reflect.Type) int {
 	if t == reflect.TypeFor[txn.Block]() {
 		return blockBytes
 	}
@@ -93,7 +93,7 @@ func least(t reflect.Type) int {
 	case reflect.Struct:
 		n := 0
 		for i := range legacyFields(t) {
-			n += least(t.Field(i).Type)
+			n += minEncodedSize(t.Field(i).Type)
 		}
 		return n
 	case reflect.Slice, reflect.String:
@@ -140,7 +140,7 @@ func (r *reader) value(v reflect.Value) {
 			*records = list[ledger.Record](r, r.count(ledger.RecordSize, MaxBatch))
 		} else if ids, ok := v.Addr().Interface().(*[]ledger.TransferID); ok {
 			*ids = list[ledger.TransferID](r, r.count(len(ledger.TransferID{}), MaxBatch))
-		} else if n := r.count(1, MaxBatch); n > 0 && r.Has(n, least(of.Elem())) {
+		} else if n := r.count(1, MaxBatch); n > 0 && r.Has(n, minEncodedSize(of.Elem())) {
 			v.Set(reflect.MakeSlice(of, n, n))
 			for i := range n {
 				r.value(v.Index(i))

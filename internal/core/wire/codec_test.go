@@ -378,8 +378,8 @@ func TestRaftDataFollowsItsMessage(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v", got, err)
 	}
-	part := Append(nil, sent.Part(1, 3))
-	if got, err = ReadFrame(bufio.NewReader(bytes.NewReader(part))); err != nil || !reflect.DeepEqual(got, want.Part(1, 3)) {
+	part := Append(nil, sent.Slice(1, 3))
+	if got, err = ReadFrame(bufio.NewReader(bytes.NewReader(part))); err != nil || !reflect.DeepEqual(got, want.Slice(1, 3)) {
 		t.Errorf("part: got %+v, %v", got, err)
 	}
 }

@@ -21,7 +21,7 @@ const MaxBatch = 8190
 
 // MaxQueryItems is the most ids, accounts or inquiries in one query from a client. It is lower than
 // MaxBatch because each of them may need a disk read.
-const MaxAsked = 1024
+const MaxQueryItems = 1024
 
 // MaxCancels is the most ids in one CancelRequest. It is low because a shard limits the rate at
 // which it writes tombstones for unknown ids.
@@ -123,7 +123,7 @@ func (m *Raft) Size(i int) int {
 }
 
 // Slice returns a Raft message that carries only the messages in [i, j).
-func (m *Raft) Part(i, j int) *Raft {
+func (m *Raft) Slice(i, j int) *Raft {
 	p := &Raft{Shard: m.Shard, From: m.From, To: m.To, TimeNs: m.TimeNs, Messages: m.Messages[i:j]}
 	if m.Data != nil {
 		p.Data = m.Data[i:j]
@@ -174,7 +174,7 @@ type Verdict uint8
 // Verdicts.
 const (
 	VerdictOK         Verdict = 1
-	VerdictStranger   Verdict = 2 // the group exists, and the prober's incarnation is not in it
+	VerdictNotMember  Verdict = 2 // the group exists, and the prober's incarnation is not in it
 	VerdictRolledBack Verdict = 3 // the prober's term or last index is below what it once acknowledged
 	VerdictForeign    Verdict = 4 // the prober belongs to another shard or configuration
 	VerdictReplaced   Verdict = 5 // the prober's incarnation was permanently removed from the group

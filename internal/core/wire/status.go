@@ -55,7 +55,7 @@ func (r *Result) StoredState() ledger.TransferState {
 }
 
 // MaxLookedUp is the most ids in one lookup. One further item is taken by lookupMark.
-const MaxLookedUp = MaxAsked - 1
+const MaxLookedUp = MaxQueryItems - 1
 
 // lookupMark is the first id of a lookup. It is not the zero id, because a released client sends
 // that for a transfer without an id, and needs a result for every id.

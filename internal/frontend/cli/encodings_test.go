@@ -27,7 +27,7 @@ func TestSavedOnWindows(t *testing.T) {
 		t.Fatal(err)
 	}
 	key, _ := os.ReadFile(keyFile)
-	token, _, err := daemon.CreateToken(daemon.NewToken{KeyFile: keyFile, Name: "shop", Rights: []string{"read"}, Age: day})
+	token, _, err := daemon.CreateToken(daemon.TokenOptions{KeyFile: keyFile, Name: "shop", Rights: []string{"read"}, Age: day})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -74,7 +74,7 @@ func (sc scout) look(s shard.Server) (runs bool, other string) {
 	switch {
 	case errors.As(err, &op) && op.Op == "dial":
 		return false, ""
-	case errors.Is(err, keys.ErrStranger):
+	case errors.Is(err, keys.ErrUnknownServer):
 		return false, "a server that does not have this bank's key"
 	case errors.Is(err, transport.ErrRefused):
 		return false, fmt.Sprintf("a server of another bank, or one with another key (%v)", err)

@@ -28,7 +28,7 @@ func TestScout(t *testing.T) {
 		{hello: wire.HelloReply{Bank: own, Server: 11}, want: "d:1, the address of server 10, is in use by server 11"},
 		{hello: wire.HelloReply{Bank: txn.BankID{2}, Server: 10}, want: "another bank"},
 		{err: &transport.RefusedError{Reason: "this bank requires a token"}, want: "another bank"},
-		{err: keys.ErrStranger, want: "does not have this bank's key"},
+		{err: keys.ErrUnknownServer, want: "does not have this bank's key"},
 		{err: io.EOF, want: "another program"},
 	} {
 		sc := scout{greet: func(string) (wire.HelloReply, error) { return c.hello, c.err }, bankID: func() txn.BankID { return own }}

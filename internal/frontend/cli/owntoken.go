@@ -19,7 +19,7 @@ const expiryNotice = 14 * day
 // expiryWarning returns the warning for a token that expires soon, or "". An expired or malformed
 // token needs none, because using it fails with an explanation.
 func expiryWarning(token string, now time.Time) string {
-	t, err := keys.Unproven(token)
+	t, err := keys.ParseUnverified(token)
 	if err != nil || !now.Before(t.Until) || t.Until.Sub(now) > expiryNotice {
 		return ""
 	}

@@ -330,7 +330,7 @@ func (a *App) restoreLeft(ctx context.Context, paths []string, o restoreArgs) er
 		return err
 	}
 	a.noteDefaultAddresses(o)
-	left, err := restore.OpenLeft(paths, a.Topology)
+	left, err := restore.OpenSurvivors(paths, a.Topology)
 	if err != nil {
 		return exit.Usagef("%v", err).Hint("nothing was created")
 	}
@@ -369,7 +369,7 @@ func (a *App) confirmBank(ctx context.Context, id, given, to string) error {
 const maxListed = 20
 
 // leftText says what becomes of transfers between clusters, which may be many, and then what counts.
-func (a *App) leftText(left *restore.Left) {
+func (a *App) leftText(left *restore.Survivors) {
 	say := func(format string, args ...any) { _, _ = fmt.Fprintf(a.Err, format+"\n", args...) }
 	for i, t := range left.OneSided {
 		if i == maxListed {
@@ -420,7 +420,7 @@ func (a *App) leftText(left *restore.Left) {
 			say("  The data of %s ends %s before that of the newest cluster. Anything it accepted after that is lost, except cross-cluster transfers", c.Shard, human.Duration(short))
 		}
 	}
-	if slices.ContainsFunc(left.Clusters, func(c restore.LeftCluster) bool { return len(c.Without) > 0 || c.From != 0 }) {
+	if slices.ContainsFunc(left.Clusters, func(c restore.SurvivingCluster) bool { return len(c.Without) > 0 || c.From != 0 }) {
 		say("Anything that was stored only on the servers not included is lost.")
 	} else if len(left.Hosts) > 0 {
 		say("No server's directory is missing, so nothing is lost. Do not start the old bank again once the new one runs.")

@@ -114,7 +114,7 @@ func (b *bankAccess) firstToken() (file string, until time.Time, err error) {
 
 // createFirstToken writes a token with all rights to a new file that only its owner can read.
 func createFirstToken(keyFile, file string) error {
-	text, _, err := daemon.CreateToken(daemon.NewToken{KeyFile: keyFile, Name: "admin", Rights: []string{"accounts", "operate"}, Age: firstTokenAge})
+	text, _, err := daemon.CreateToken(daemon.TokenOptions{KeyFile: keyFile, Name: "admin", Rights: []string{"accounts", "operate"}, Age: firstTokenAge})
 	if err != nil {
 		return err
 	}

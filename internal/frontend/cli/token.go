@@ -116,7 +116,7 @@ func newTokenCmd(a *App) *cobra.Command {
 			"- accounts: transfer, and also open and change accounts, create money, backdate, overdraw, force and close the books\n"+
 			"- operate: read, and also audit, back up, replace servers and reopen the books",
 		func(ctx context.Context, args []string) error {
-			o := daemon.NewToken{KeyFile: keyFile(), List: tokenList, Name: args[0], Rights: rights, Owner: owner, Age: time.Duration(days) * day}
+			o := daemon.TokenOptions{KeyFile: keyFile(), List: tokenList, Name: args[0], Rights: rights, Owner: owner, Age: time.Duration(days) * day}
 			if saver != (tokenSaver{}) {
 				return saver.run(ctx, a, o)
 			}
@@ -182,7 +182,7 @@ func newTokenCmd(a *App) *cobra.Command {
 }
 
 // createToken signs a token, and warns if the default list cannot record it.
-func (a *App) createToken(o daemon.NewToken) (string, keys.Token, error) {
+func (a *App) createToken(o daemon.TokenOptions) (string, keys.Token, error) {
 	text, t, err := daemon.CreateToken(o)
 	if errors.Is(err, daemon.ErrUnlisted) && o.List == "" {
 		a.tellf("warning: %v. The token works, but to revoke it you need the token or its id, %s. To keep the list elsewhere, use --token-list FILE", err, t.ID)

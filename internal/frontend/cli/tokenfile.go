@@ -46,7 +46,7 @@ func (s *tokenSaver) check(lifetime time.Duration) error {
 		return exit.Usagef("--save-to: %s is not a regular file", s.file)
 	}
 	text, _ := readTokenFile(s.file) // an unreadable file fails the check below
-	if _, err := keys.Unproven(text); err != nil && info.Size() > 0 {
+	if _, err := keys.ParseUnverified(text); err != nil && info.Size() > 0 {
 		return exit.Usagef("--save-to: %s does not contain a token, so it was not replaced", s.file)
 	}
 	return nil
@@ -54,7 +54,7 @@ func (s *tokenSaver) check(lifetime time.Duration) error {
 
 // run saves a token, and with --renew-every further ones until ctx ends. Readers of the file always
 // see a complete token.
-func (s *tokenSaver) run(ctx context.Context, a *App, o daemon.NewToken) error {
+func (s *tokenSaver) run(ctx context.Context, a *App, o daemon.TokenOptions) error {
 	if err := s.check(o.Age); err != nil {
 		return err
 	}

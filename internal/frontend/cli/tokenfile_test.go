@@ -33,7 +33,7 @@ func TestRenewedTokenOutlivesTheFirst(t *testing.T) {
 		defer cancel()
 		saver := tokenSaver{file: key + ".token", every: day}
 		a := NewApp(strings.NewReader(""), io.Discard, io.Discard)
-		if err := saver.run(ctx, a, daemon.NewToken{KeyFile: key, Name: "backup", Rights: []string{"operate"}, Age: 2 * day}); err != nil {
+		if err := saver.run(ctx, a, daemon.TokenOptions{KeyFile: key, Name: "backup", Rights: []string{"operate"}, Age: 2 * day}); err != nil {
 			t.Fatal(err)
 		}
 		text, _ := readTokenFile(saver.file)

@@ -24,7 +24,7 @@ func TestTokensWithAKeyInAReadOnlyDirectory(t *testing.T) {
 		return runFake(newFakeBank(""), "", nil, append([]string{"token", "--key-file=" + key, "-q"}, args...)...)
 	}
 	code, out, errs := token("create", "shop", "--rights=read")
-	made, err := keys.Unproven(strings.TrimSpace(out))
+	made, err := keys.ParseUnverified(strings.TrimSpace(out))
 	if code != exit.OK || err != nil || !strings.Contains(errs, "--token-list") || !strings.Contains(errs, made.ID) {
 		t.Errorf("without a list: exit %d, %v\n%s", code, err, errs)
 	}

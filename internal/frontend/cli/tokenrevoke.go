@@ -91,7 +91,7 @@ func newRevoker(a *App, keyFile, list string) (r *revoker, err error) {
 // operator who has the key needs no token, so a missing or invalid one is no error.
 func (r *revoker) forOperator(ctx context.Context) context.Context {
 	text, _ := r.app.readToken()
-	if t, err := keys.Unproven(text); err == nil && t.Owner == "" {
+	if t, err := keys.ParseUnverified(text); err == nil && t.Owner == "" {
 		ctx, _ = client.ActingFor(ctx, t.Name)
 	}
 	return ctx
@@ -102,7 +102,7 @@ func (r *revoker) forOperator(ctx context.Context) context.Context {
 func (r *revoker) find(arg string) ([]keys.Token, error) {
 	if keys.LooksLikeToken(arg) {
 		arg = strings.TrimPrefix(arg, "Bearer ")
-		t, err := keys.Unproven(arg)
+		t, err := keys.ParseUnverified(arg)
 		switch {
 		case err != nil:
 			return nil, exit.Usagef("the token to revoke is incomplete or has other text around it: nothing was revoked")

@@ -40,7 +40,7 @@ func (r *revoker) checkName(name string) error {
 	if keys.LooksLikeToken(name) || tokenID.MatchString(name) {
 		return exit.Usagef("--all needs a name, not an id or a token: nothing was revoked")
 	}
-	own, err := keys.Unproven(r.own)
+	own, err := keys.ParseUnverified(r.own)
 	if err == nil && own.Name == name && !r.hasKey {
 		return exit.Usagef("this command's own token is named %s: nothing was revoked", name).
 			Hint("give --key-file FILE, or --token-file FILE with a token of another name")

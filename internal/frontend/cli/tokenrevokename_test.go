@@ -29,7 +29,7 @@ func TestTokensCreatedAfterRevokingAName(t *testing.T) {
 		}
 		begins := func(text, want string) {
 			t.Helper()
-			made, err := keys.Unproven(keys.Clean(text))
+			made, err := keys.ParseUnverified(keys.Clean(text))
 			if err != nil || made.From.UTC().Format(time.TimeOnly) != want {
 				t.Errorf("got %+v, %v; want a token from %s", made, err, want)
 			}

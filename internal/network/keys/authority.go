@@ -23,7 +23,7 @@ import (
 )
 
 // ErrUnknownServer means that a server's TLS key does not match the expected pin.
-var ErrStranger = errors.New("the server does not have the bank's key")
+var ErrUnknownServer = errors.New("the server does not have the bank's key")
 
 // An Authority holds the private keys that are derived from a bank's key file. It signs tokens and
 // provides the servers' TLS configuration. It is immutable and safe for concurrent use.
@@ -157,7 +157,7 @@ func (a *Authority) PeerTLS() *tls.Config {
 //
 // Errors: ErrMalformed, ErrTooLarge.
 func ClientTLS(token string) (*tls.Config, error) {
-	c, err := read(token)
+	c, err := parseClaims(token)
 	if err != nil {
 		return nil, err
 	}
@@ -175,7 +175,7 @@ func clientTLS(pins ...pin) *tls.Config {
 		InsecureSkipVerify: true, // the pin replaces the checks of host name and certificate chain
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if len(s.PeerCertificates) == 0 || !slices.Contains(pins, pinOf(s.PeerCertificates[0])) {
-				return ErrStranger
+				return ErrUnknownServer
 			}
 			return nil
 		},

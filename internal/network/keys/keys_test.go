@@ -198,7 +198,7 @@ func TestKeysChange(t *testing.T) {
 				t.Errorf("a server at step %d calls one at step %d: %v", i, j, err)
 			}
 			known := i < 2 && j < 3 || i >= 2 && j > 0
-			if err := shake(t, config, server.ServerTLS()); known != (err == nil) || !known && !errors.Is(err, ErrStranger) {
+			if err := shake(t, config, server.ServerTLS()); known != (err == nil) || !known && !errors.Is(err, ErrUnknownServer) {
 				t.Errorf("a token of step %d meets a server at step %d: %v", i, j, err)
 			}
 			if _, err := server.Check(token, now); known != (err == nil) {
@@ -209,7 +209,7 @@ func TestKeysChange(t *testing.T) {
 }
 
 func TestClientRefusesTokenWithoutPin(t *testing.T) {
-	c, err := read(signed(t, bank, shop))
+	c, err := parseClaims(signed(t, bank, shop))
 	if err != nil {
 		t.Fatal(err)
 	}

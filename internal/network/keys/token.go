@@ -120,12 +120,12 @@ func sign(key ed25519.PrivateKey, head string, payload []byte) string {
 //
 // Errors: ErrTooLarge, ErrMalformed, ErrForeign, ErrOldKey, ErrForged, ErrEarly, ErrExpired.
 func (v *Verifier) Check(token string, now time.Time) (*Token, error) {
-	c, err := read(token)
+	c, err := parseClaims(token)
 	if err != nil {
-		return nil, again(err, c)
+		return nil, withAdvice(err, c)
 	}
 	if err := v.verify(token, c); err != nil {
-		return nil, again(err, c)
+		return nil, withAdvice(err, c)
 	}
 	rights, err := ParseRights(c.Rights...)
 	t := c.token(rights)
@@ -134,12 +134,12 @@ func (v *Verifier) Check(token string, now time.Time) (*Token, error) {
 	}
 	switch {
 	case err != nil:
-		return nil, again(fmt.Errorf("%w: %w", ErrMalformed, err), c)
+		return nil, withAdvice(fmt.Errorf("%w: %w", ErrMalformed, err), c)
 	case now.Add(Skew).Before(t.From):
 		return nil, fmt.Errorf("%w: it is valid from %s, but the time on this machine is %s. Check the clocks of this machine and of the one that created the token",
 			ErrEarly, t.From.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 	case !now.Before(t.Until):
-		return nil, again(fmt.Errorf("%w at %s", ErrExpired, t.Until.UTC().Format(time.RFC3339)), c)
+		return nil, withAdvice(fmt.Errorf("%w at %s", ErrExpired, t.Until.UTC().Format(time.RFC3339)), c)
 	}
 	return t, nil
 }
@@ -174,14 +174,14 @@ func (t *Token) Revoked() error {
 // inspect its own token. Use Check to authenticate a token.
 //
 // Errors: ErrTooLarge, ErrMalformed.
-func Unproven(token string) (*Token, error) {
-	c, err := read(token)
+func ParseUnverified(token string) (*Token, error) {
+	c, err := parseClaims(token)
 	if err != nil {
-		return nil, again(err, c)
+		return nil, withAdvice(err, c)
 	}
 	rights, err := ParseRights(c.Rights...)
 	if err != nil {
-		return nil, again(fmt.Errorf("%w: %w", ErrMalformed, err), c)
+		return nil, withAdvice(fmt.Errorf("%w: %w", ErrMalformed, err), c)
 	}
 	return c.token(rights), nil
 }
@@ -192,8 +192,8 @@ func (c *claims) token(rights Rights) *Token {
 
 // SameBank reports whether two tokens claim to belong to the same bank. It verifies neither.
 func SameBank(a, b string) bool {
-	x, _ := read(a)
-	y, _ := read(b)
+	x, _ := parseClaims(a)
+	y, _ := parseClaims(b)
 	return x != nil && y != nil && x.Bank == y.Bank
 }
 
@@ -213,7 +213,7 @@ func Clean(text string) string {
 // parseClaims decodes a token's claims without verifying its signature.
 //
 // Errors: ErrTooLarge, ErrMalformed.
-func read(token string) (*claims, error) {
+func parseClaims(token string) (*claims, error) {
 	if len(token) > MaxTokenBytes {
 		return nil, fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLarge, len(token), MaxTokenBytes)
 	}
@@ -235,7 +235,7 @@ func read(token string) (*claims, error) {
 }
 
 // withAdvice appends to err the command that creates a replacement token. c may be nil.
-func again(err error, c *claims) error {
+func withAdvice(err error, c *claims) error {
 	name, rights := "NAME", "RIGHTS"
 	if c != nil && nameForm.MatchString(c.Name) {
 		name = c.Name

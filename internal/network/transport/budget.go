@@ -44,53 +44,53 @@ func (c *Conn) charged() int {
 
 // A meteredReader reads from an accepted connection, and charges the bytes of a partly received
 // request to the budget. Only the connection's reading goroutine uses it.
-type meter struct {
+type meteredReader struct {
 	nc      net.Conn
 	r       io.Reader // reads from nc
 	s       *Server
 	c       *Conn // nil during the handshake and for peers, whose reads are not charged
 	partial int   // bytes read since the last complete message
 	counted int   // bytes charged: partial, plus the unfilled part of a large request's buffer
-	working bool  // the reader holds a slot of Server.largeReads
+	hasSlot bool  // the reader holds a slot of Server.largeReads
 }
 
 // acquireSlot waits for one of the few slots for connections that are processing a large request.
 // Goroutines have no priorities, so hundreds of such connections at once would starve the server's
 // event loop of CPU time.
-func (m *meter) work() {
-	m.s.working <- struct{}{}
-	m.working = true
+func (m *meteredReader) acquireSlot() {
+	m.s.largeReads <- struct{}{}
+	m.hasSlot = true
 }
 
 // releaseSlot releases the slot, if the reader holds one. It must be called before anything that
 // may block, so that a slow client cannot keep a slot.
-func (m *meter) rest() {
-	if m.working {
-		m.working = false
-		<-m.s.working
+func (m *meteredReader) releaseSlot() {
+	if m.hasSlot {
+		m.hasSlot = false
+		<-m.s.largeReads
 	}
 }
 
 // Read implements io.Reader.
-func (m *meter) Read(p []byte) (int, error) {
-	m.rest()
+func (m *meteredReader) Read(p []byte) (int, error) {
+	m.releaseSlot()
 	if m.c != nil && len(p) > readBufferBytes {
-		m.count(m.partial + len(p)) // the buffer for a large request is allocated before its bytes arrive
+		m.chargeUpTo(m.partial + len(p)) // the buffer for a large request is allocated before its bytes arrive
 	}
 	n, err := m.r.Read(p)
 	if m.c != nil && n > 0 {
-		m.c.use.read()
+		m.c.activity.noteRead()
 		m.partial += n
 		if m.partial > keptBufferBytes {
-			m.work()
+			m.acquireSlot()
 		}
-		m.count(m.partial)
+		m.chargeUpTo(m.partial)
 	}
 	return n, err
 }
 
 // chargeUpTo raises the charge for the current message to n bytes, and enforces the budget.
-func (m *meter) count(n int) {
+func (m *meteredReader) chargeUpTo(n int) {
 	if n <= m.counted {
 		return // the buffer was charged in advance
 	}
@@ -98,12 +98,12 @@ func (m *meter) count(n int) {
 	m.c.charge(n - m.counted)
 	m.c.mu.Unlock()
 	m.counted = n
-	m.s.relieve()
+	m.s.enforceBudget()
 }
 
 // messageDone refunds the charge for a message that is complete. From here on, the Handler accounts
 // for its memory.
-func (m *meter) whole() {
+func (m *meteredReader) messageDone() {
 	m.c.refund(m.counted)
 	m.partial, m.counted = 0, 0
 }
@@ -126,7 +126,7 @@ func (s *Server) heaviest(weight func(*Conn) int) (conns []*Conn) {
 
 // enforceBudget closes client connections until the rest fit the budget. Each time, it picks the
 // largest connection of the token that uses the most.
-func (s *Server) relieve() {
+func (s *Server) enforceBudget() {
 	if s.budget.Load() <= int64(s.o.ClientsBytes) {
 		return
 	}

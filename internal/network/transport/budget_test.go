@@ -95,7 +95,7 @@ func TestLimitsCloseConnectionsOfTheHeaviestToken(t *testing.T) {
 		c.mu.Unlock()
 	}
 	s.mu.Unlock()
-	s.relieve()
+	s.enforceBudget()
 	if a := s.in.next(t); !a.closed || a.conn != greedy[2] {
 		t.Errorf("the memory limit caused %+v, want the end of connection %d", a, greedy[2])
 	}
@@ -155,7 +155,7 @@ func TestHalfRequestsShareTheBudget(t *testing.T) {
 func TestSilentConnectionsMakeRoom(t *testing.T) {
 	s := start(t, 1, nil)
 	var silent []net.Conn
-	for range strangers {
+	for range maxHandshakes {
 		nc, err := net.Dial("tcp", s.Addr())
 		if err != nil {
 			t.Fatal(err)

@@ -61,46 +61,46 @@ const (
 // batch and tries a non-blocking write. Whatever the socket does not accept is left to the writer
 // goroutine (writeLoop), which may block.
 type Conn struct {
-	nc      net.Conn
-	r       *bufio.Reader
-	bound   int                  // limit on unsent bytes
-	kept    int                  // largest write buffer that is kept for reuse
-	secured *secured             // encrypts each batch; nil without TLS
-	direct  *socket              // for non-blocking writes; if nil, the writer goroutine writes everything
-	budget  *atomic.Int64        // sum of bytes over all connections that share the budget
-	delay   func() time.Duration // injected delay before each write; may be nil
-	wake    chan struct{}        // capacity 1; wakes the writer goroutine
-	quit    chan struct{}        // closed when closing is set
-	use     use                  // of an accepted client; decides which connection is evicted
-	token   string               // name of an accepted client's token; "" in an open bank
-	log     *clientLog           // of an accepted client; nil if the server has no request log
-	legacy  bool                 // the accepted client cannot follow a split
-	written chan struct{}        // closed when the writer goroutine has exited
-	watcher sync.WaitGroup       // the goroutine that watches a dialled connection for outages
+	nc         net.Conn
+	r          *bufio.Reader
+	maxUnsent  int                  // limit on unsent bytes
+	maxKept    int                  // largest write buffer that is kept for reuse
+	tls        *tlsConn             // encrypts each batch; nil without TLS
+	direct     *socket              // for non-blocking writes; if nil, the writer goroutine writes everything
+	budget     *atomic.Int64        // sum of bytes over all connections that share the budget
+	delay      func() time.Duration // injected delay before each write; may be nil
+	wake       chan struct{}        // capacity 1; wakes the writer goroutine
+	quit       chan struct{}        // closed when closing is set
+	activity   activity             // of an accepted client; decides which connection is evicted
+	token      string               // name of an accepted client's token; "" in an open bank
+	log        *clientLog           // of an accepted client; nil if the server has no request log
+	legacy     bool                 // the accepted client cannot follow a split
+	writerDone chan struct{}        // closed when the writer goroutine has exited
+	watcher    sync.WaitGroup       // the goroutine that watches a dialled connection for outages
 
 	mu sync.Mutex
 	// guarded by mu
-	queued  []byte // frames that wait for the next batch, in order
-	spare   []byte // an empty buffer that becomes the next queued; may be nil
-	writing bool   // a goroutine is writing the batch and has released mu
-	out     []byte // the current batch; reusable once it is fully written, or encrypted
-	size    int    // length of the current batch before encryption
-	rest    []byte // unwritten tail of the batch, encrypted under TLS; readable without mu while writing
-	bytes   int    // charged to budget: queued, the current batch and a partly received request
-	closing bool   // no more frames are accepted; the writer exits once everything is written
-	failure error  // the first error passed to fail, or nil
+	queued    []byte // frames that wait for the next batch, in order
+	spare     []byte // an empty buffer that becomes the next queued; may be nil
+	writing   bool   // a goroutine is writing the batch and has released mu
+	out       []byte // the current batch; reusable once it is fully written, or encrypted
+	size      int    // length of the current batch before encryption
+	unwritten []byte // unwritten tail of the batch, encrypted under TLS; readable without mu while writing
+	bytes     int    // charged to budget: queued, the current batch and a partly received request
+	closing   bool   // no more frames are accepted; the writer exits once everything is written
+	failure   error  // the first error passed to fail, or nil
 }
 
 // newConn wraps a connection whose handshake is complete. r may already have buffered bytes. The
 // caller sets any optional fields and then starts the writer goroutine.
 func newConn(nc net.Conn, r *bufio.Reader, bound int) *Conn {
-	s, _ := nc.(*secured)
+	s, _ := nc.(*tlsConn)
 	if s != nil {
-		nc = s.low.Conn
+		nc = s.socket.Conn
 	}
 	return &Conn{
-		nc: nc, r: r, bound: bound, kept: keptBufferBytes, secured: s, direct: newDirect(nc), budget: new(atomic.Int64),
-		wake: make(chan struct{}, 1), quit: make(chan struct{}), written: make(chan struct{}),
+		nc: nc, r: r, maxUnsent: bound, maxKept: keptBufferBytes, tls: s, direct: newDirect(nc), budget: new(atomic.Int64),
+		wake: make(chan struct{}, 1), quit: make(chan struct{}), writerDone: make(chan struct{}),
 	}
 }
 
@@ -140,7 +140,7 @@ func Dial(ctx context.Context, addr string, h wire.Hello) (*Conn, wire.HelloRepl
 		return nil, wire.HelloReply{}, err
 	}
 	c := newConn(nc, r, clientQueueBytes)
-	c.kept = keptDialledBufferBytes
+	c.maxKept = keptDialledBufferBytes
 	go c.writeAndWatch()
 	return c, *reply, nil
 }
@@ -156,7 +156,7 @@ func dial(ctx context.Context, addr string, h *wire.Hello, config *tls.Config) (
 	stop := context.AfterFunc(ctx, func() { raw.SetDeadline(time.Unix(1, 0)) })
 	nc = raw
 	if config != nil {
-		nc, err = secure(ctx, raw, tls.Client, config)
+		nc, err = handshakeTLS(ctx, raw, tls.Client, config)
 	}
 	if err == nil {
 		r = bufio.NewReaderSize(newReader(nc), readBufferBytes)
@@ -211,14 +211,14 @@ func (c *Conn) queue(ms ...wire.Message) error {
 		}
 		return ErrClosed
 	}
-	before, waiting := len(c.queued), len(c.queued)+len(c.rest)
+	before, waiting := len(c.queued), len(c.queued)+len(c.unwritten)
 	for _, m := range ms {
 		start := len(c.queued)
 		c.queued = wire.Append(c.queued, m)
 		var err error
 		if size := len(c.queued) - start; size > wire.MaxFrameBytes {
 			err = fmt.Errorf("%s message of %d bytes: %w", wire.TypeOf(m), size, wire.ErrTooLarge)
-		} else if waiting > 0 && len(c.queued)+len(c.rest) > c.bound {
+		} else if waiting > 0 && len(c.queued)+len(c.unwritten) > c.maxUnsent {
 			// An empty queue accepts any one call, so a message that is larger than the limit can
 			// still be sent.
 			err = ErrQueueFull
@@ -259,41 +259,41 @@ func (c *Conn) writeSome(write func(b []byte) (int, error)) (more bool, err erro
 	if c.writing {
 		return false, nil // the goroutine that is writing checks the queue again afterwards
 	}
-	isNew := len(c.rest) == 0
+	isNew := len(c.unwritten) == 0
 	if isNew {
 		c.out, c.queued, c.spare = c.queued, c.spare[:0], nil
-		c.rest, c.size = c.out, len(c.out)
+		c.unwritten, c.size = c.out, len(c.out)
 	}
-	if len(c.rest) > 0 {
+	if len(c.unwritten) > 0 {
 		c.writing = true
 		c.mu.Unlock()
-		rest, n := c.rest, 0
-		if isNew && c.secured != nil {
-			rest, err = c.secured.seal(rest, c.kept)
+		rest, n := c.unwritten, 0
+		if isNew && c.tls != nil {
+			rest, err = c.tls.encrypt(rest, c.maxKept)
 		}
 		if err == nil {
 			n, err = write(rest)
 		}
 		c.mu.Lock()
-		c.writing, c.rest = false, rest[n:]
+		c.writing, c.unwritten = false, rest[n:]
 	}
-	if len(c.rest) == 0 {
+	if len(c.unwritten) == 0 {
 		c.refundLocked(c.size)
 		c.size = 0
 	}
-	if c.out != nil && (len(c.rest) == 0 || c.secured != nil) { // unwritten no longer points into out
-		if cap(c.out) <= c.kept {
+	if c.out != nil && (len(c.unwritten) == 0 || c.tls != nil) { // unwritten no longer points into out
+		if cap(c.out) <= c.maxKept {
 			c.spare = c.out[:0]
 		}
 		c.out = nil
 	}
-	return len(c.rest)+len(c.queued) > 0 || c.closing, err
+	return len(c.unwritten)+len(c.queued) > 0 || c.closing, err
 }
 
 // writeLoop is the writer goroutine. It writes everything that is queued in one batch, and closes
 // the socket when the connection fails, or is closing and has nothing left to write.
-func (c *Conn) write() {
-	defer close(c.written)
+func (c *Conn) writeLoop() {
+	defer close(c.writerDone)
 	defer c.watcher.Wait()
 	defer func() { c.refund(c.charged()) }() // closing is set, so no more frames are queued
 	defer c.nc.Close()
@@ -304,7 +304,7 @@ func (c *Conn) write() {
 			return
 		}
 		c.mu.Lock()
-		ends := c.closing && !c.writing && len(c.rest)+len(c.queued) == 0
+		ends := c.closing && !c.writing && len(c.unwritten)+len(c.queued) == 0
 		c.mu.Unlock()
 		if ends {
 			return
@@ -337,7 +337,7 @@ func (c *Conn) delayNow() time.Duration {
 // wait for the writer goroutine.
 func (c *Conn) fail(err error) {
 	c.mu.Lock()
-	c.close()
+	c.markClosing()
 	if c.failure == nil {
 		c.failure = err
 	}
@@ -364,7 +364,7 @@ func (c *Conn) Receive() (wire.Message, error) {
 // Close spends up to 1 s on writing the queued frames, closes the connection, and waits for the
 // writer goroutine to exit. It may be called more than once, and always returns nil.
 func (c *Conn) Close() error {
-	c.end(flushTimeout)
+	c.closeWithin(flushTimeout)
 	return nil
 }
 
@@ -375,7 +375,7 @@ func (c *Conn) sever(part []byte) {
 	if !c.closing {
 		c.queued = append(c.queued, part...)
 		c.charge(len(part))
-		c.close()
+		c.markClosing()
 	}
 	c.mu.Unlock()
 	c.flush()
@@ -383,17 +383,17 @@ func (c *Conn) sever(part []byte) {
 
 // closeWithin is Close with a different time limit for writing. With 0, queued frames are
 // discarded.
-func (c *Conn) end(bound time.Duration) {
+func (c *Conn) closeWithin(bound time.Duration) {
 	c.nc.SetWriteDeadline(time.Now().Add(bound))
 	c.mu.Lock()
-	c.close()
+	c.markClosing()
 	c.mu.Unlock()
 	c.flush()
-	<-c.written
+	<-c.writerDone
 }
 
 // markClosing makes the connection reject further frames. The caller holds mu.
-func (c *Conn) close() {
+func (c *Conn) markClosing() {
 	if !c.closing {
 		c.closing = true
 		close(c.quit)

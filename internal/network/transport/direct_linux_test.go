@@ -73,7 +73,7 @@ func TestWriterWritesTheRest(t *testing.T) {
 			if c.charged() == 0 {
 				t.Fatal("the socket took 10 MB that nobody read")
 			}
-			go c.write()
+			go c.writeLoop()
 		}
 	}
 	r := bufio.NewReader(far)
@@ -111,7 +111,7 @@ func TestRestIsNotOverwritten(t *testing.T) {
 		for left = 0; left == 0; { // the writer, if it runs, waits for the socket as long
 			send()
 			c.mu.Lock()
-			left = len(c.queued) + len(c.rest)
+			left = len(c.queued) + len(c.unwritten)
 			if c.writing {
 				left++
 			}
@@ -121,7 +121,7 @@ func TestRestIsNotOverwritten(t *testing.T) {
 			send()
 		}
 		if round == 0 {
-			go c.write()
+			go c.writeLoop()
 		}
 		for came < sent {
 			came++

@@ -121,7 +121,7 @@ func (s *Server) accept(nc net.Conn, r *bufio.Reader) (*wire.Hello, *keys.Token,
 	}
 	refuse, token := s.refusal(h), (*keys.Token)(nil)
 	if h.Role == wire.RoleClient {
-		if token, err = s.admit(h); err != nil {
+		if token, err = s.authenticate(h); err != nil {
 			refuse = err.Error()
 			if h.Token != "" {
 				s.o.Requests.RefusedToken(nc.RemoteAddr().String())

@@ -72,14 +72,14 @@ func split(m wire.Message) []wire.Message {
 	from, size := 0, 0
 	for i := range r.Messages {
 		if size += r.Size(i); size > splitBytes && i > from {
-			out = append(out, r.Part(from, i))
+			out = append(out, r.Slice(from, i))
 			from, size = i, r.Size(i)
 		}
 	}
 	if from == 0 {
 		return []wire.Message{m}
 	}
-	return append(out, r.Part(from, len(r.Messages)))
+	return append(out, r.Slice(from, len(r.Messages)))
 }
 
 // sendAll queues messages in order. It returns the connection to flush, or nil.
@@ -124,7 +124,7 @@ func (l *link) run(ctx context.Context) {
 	for attempt := 0; ; attempt++ {
 		addrs, started := *l.addrs.Load(), time.Now()
 		addr := addrs[attempt%len(addrs)]
-		lasted, err := l.once(ctx, addr)
+		lasted, err := l.runOnce(ctx, addr)
 		cause, worked := causeOf(err), lasted >= backoffMax
 		l.noteDown(addr, cause, started, worked && ctx.Err() == nil)
 		l.conn.Store(nil)
@@ -153,7 +153,7 @@ func (l *link) run(ctx context.Context) {
 
 // runOnce dials addr and blocks until the connection breaks. It returns how long the connection
 // lasted and why it ended.
-func (l *link) once(ctx context.Context, addr string) (lasted time.Duration, err error) {
+func (l *link) runOnce(ctx context.Context, addr string) (lasted time.Duration, err error) {
 	nc, r, err := l.connect(ctx, addr)
 	if err != nil {
 		l.failure.Store(&err)
@@ -162,7 +162,7 @@ func (l *link) once(ctx context.Context, addr string) (lasted time.Duration, err
 	l.failure.Store(nil)
 	connected := time.Now()
 	c := newConn(nc, r, l.s.o.QueueBytes)
-	c.delay, c.kept = l.s.delay, keptDialledBufferBytes
+	c.delay, c.maxKept = l.s.delay, keptDialledBufferBytes
 	defer afterFunc(ctx, func() { c.Close() })()
 	go c.writeAndWatch()
 	l.conn.Store(c)
@@ -173,7 +173,7 @@ func (l *link) once(ctx context.Context, addr string) (lasted time.Duration, err
 		err = fmt.Errorf("server %s sent a %s message on a link it accepted", l.to, wire.TypeOf(m))
 	}
 	if ctx.Err() == nil {
-		c.end(0)
+		c.closeWithin(0)
 	} else {
 		// Flush here too. ctx.Err is set before the AfterFunc above starts, so returning now could
 		// cancel that function before it has closed c.

@@ -76,7 +76,7 @@ func (c *Conn) writeAndWatch() {
 	if tcp, ok := c.nc.(*net.TCPConn); ok {
 		c.watcher.Go(func() { c.watch(tcp) })
 	}
-	c.write()
+	c.writeLoop()
 }
 
 // watch fails the connection when its packets go unacknowledged, and returns when it closes. It

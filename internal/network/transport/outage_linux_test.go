@@ -27,7 +27,7 @@ func watchedPair(t *testing.T) (*Conn, *net.TCPConn) {
 	}
 	c := newConn(nc, bufio.NewReader(nc), clientQueueBytes)
 	go c.writeAndWatch()
-	t.Cleanup(func() { c.end(0) })
+	t.Cleanup(func() { c.closeWithin(0) })
 	for { // a slow machine may have made a second attempt to connect
 		remote, err := l.Accept()
 		if err != nil {

@@ -82,7 +82,7 @@ func (l *clientLog) forbidden(m wire.Message) {
 
 // request records a request. It must be called before the request is passed to the Handler.
 func (l *clientLog) request(m wire.Message) {
-	if l == nil || l.delegated && l.leavesOut(m) {
+	if l == nil || l.delegated && l.skipPayment(m) {
 		return
 	}
 	r := openRequest{Entry: l.caller}
@@ -104,7 +104,7 @@ func (l *clientLog) request(m wire.Message) {
 
 // skipPayment reports whether m is a payment, which is not logged for a delegated client. On the
 // first payment it logs an entry that points to the client's own log.
-func (l *clientLog) leavesOut(m wire.Message) bool {
+func (l *clientLog) skipPayment(m wire.Message) bool {
 	if t := wire.TypeOf(m); t != wire.TypeTransfer && t != wire.TypePrepare {
 		return false
 	}

@@ -264,7 +264,7 @@ func Refusal(name string, held keys.Rights, m wire.Message) string {
 }
 
 // authenticate verifies a client's token. In an open bank it returns nil, nil.
-func (s *Server) admit(h *wire.Hello) (*keys.Token, error) {
+func (s *Server) authenticate(h *wire.Hello) (*keys.Token, error) {
 	switch {
 	case s.o.Authority == nil:
 		return nil, nil

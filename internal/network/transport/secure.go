@@ -16,33 +16,33 @@ import (
 
 // errKeyUpdate fails a write that crypto/tls starts on its own, such as the response to a key
 // update request. Such a write would bypass the Conn's queue. raftbank never requests a key update.
-var errUnasked = errors.New("the remote side requested a TLS key update, which is not supported")
+var errKeyUpdate = errors.New("the remote side requested a TLS key update, which is not supported")
 
 // A tlsConn is a TLS connection whose encryption can be separated from writing. During the
 // handshake it behaves like a tls.Conn. Afterwards a Conn calls encrypt and writes the resulting
 // records to the socket itself, so that non-blocking writes work as they do without TLS.
-type secured struct {
+type tlsConn struct {
 	*tls.Conn
-	low *sealed
+	socket *tlsSocket
 }
 
 // A tlsSocket is the net.Conn underneath a tlsConn. From the first call of encrypt, it collects TLS
 // records in a buffer instead of sending them.
-type sealed struct {
+type tlsSocket struct {
 	net.Conn
 	r io.Reader // reads from the socket
 
 	mu sync.Mutex
 	// guarded by mu
-	keeps   bool   // Write appends to out instead of sending; never reset
-	sealing bool   // encrypt is running; once buffering is set, Write fails at any other time
-	out     []byte // the records from the latest call of encrypt
+	buffering  bool   // Write appends to out instead of sending; never reset
+	encrypting bool   // encrypt is running; once buffering is set, Write fails at any other time
+	out        []byte // the records from the latest call of encrypt
 }
 
 // handshakeTLS performs the TLS handshake and returns a *tlsConn. side is tls.Client or tls.Server.
-func secure(ctx context.Context, nc net.Conn, side func(net.Conn, *tls.Config) *tls.Conn, config *tls.Config) (net.Conn, error) {
-	low := &sealed{Conn: nc, r: newReader(nc)}
-	s := &secured{side(low, config), low}
+func handshakeTLS(ctx context.Context, nc net.Conn, side func(net.Conn, *tls.Config) *tls.Conn, config *tls.Config) (net.Conn, error) {
+	low := &tlsSocket{Conn: nc, r: newReader(nc)}
+	s := &tlsConn{side(low, config), low}
 	if err := s.HandshakeContext(ctx); err != nil {
 		return nil, fmt.Errorf("TLS: %w", err)
 	}
@@ -51,20 +51,20 @@ func secure(ctx context.Context, nc net.Conn, side func(net.Conn, *tls.Config) *
 
 // Close closes the socket without sending TLS's close_notify alert. Frames carry their length, so
 // the receiver detects a truncated one anyway.
-func (s *secured) Close() error { return s.low.Close() }
+func (s *tlsConn) Close() error { return s.socket.Close() }
 
 // Read implements net.Conn.
-func (s *sealed) Read(b []byte) (int, error) { return s.r.Read(b) }
+func (s *tlsSocket) Read(b []byte) (int, error) { return s.r.Read(b) }
 
 // Write implements net.Conn.
-func (s *sealed) Write(b []byte) (int, error) {
+func (s *tlsSocket) Write(b []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
-	case !s.keeps:
+	case !s.buffering:
 		return s.Conn.Write(b)
-	case !s.sealing:
-		return 0, errUnasked
+	case !s.encrypting:
+		return 0, errKeyUpdate
 	}
 	s.out = append(s.out, b...)
 	return len(b), nil
@@ -72,36 +72,36 @@ func (s *sealed) Write(b []byte) (int, error) {
 
 // encrypt returns the TLS records for frames. The result is valid until the next call, which reuses
 // the buffer if it is no larger than kept bytes.
-func (s *secured) seal(frames []byte, kept int) ([]byte, error) {
-	s.low.begin(kept)
+func (s *tlsConn) encrypt(frames []byte, kept int) ([]byte, error) {
+	s.socket.begin(kept)
 	_, err := s.Write(frames)
-	return s.low.end(), err
+	return s.socket.end(), err
 }
 
-func (s *sealed) begin(kept int) {
+func (s *tlsSocket) begin(kept int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if cap(s.out) > kept {
 		s.out = nil
 	}
-	s.keeps, s.sealing, s.out = true, true, s.out[:0]
+	s.buffering, s.encrypting, s.out = true, true, s.out[:0]
 }
 
-func (s *sealed) end() []byte {
+func (s *tlsSocket) end() []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.sealing = false
+	s.encrypting = false
 	return s.out
 }
 
 // acceptTLS performs the TLS handshake on an accepted connection, unless the bank is open. A client
 // that does not use TLS has no token, and is sent a refusal in plaintext so that it can read the
 // reason.
-func (s *Server) protect(ctx context.Context, nc net.Conn) (net.Conn, error) {
+func (s *Server) acceptTLS(ctx context.Context, nc net.Conn) (net.Conn, error) {
 	if s.o.Authority == nil {
 		return nc, nil
 	}
-	line, err := secure(ctx, nc, tls.Server, s.o.Authority.ServerTLS())
+	line, err := handshakeTLS(ctx, nc, tls.Server, s.o.Authority.ServerTLS())
 	var plain tls.RecordHeaderError
 	if errors.As(err, &plain) && plain.Conn != nil {
 		_, _ = nc.Write(wire.Append(nil, &wire.HelloReply{Refuse: noToken, Legacy: true})) // best effort

@@ -183,8 +183,8 @@ func TestClientKnowsTheServer(t *testing.T) {
 	stranger := start(t, 1, func(o *Options) {
 		o.Authority = keys.New(&txn.KeyRing{Bank: testKeys.Bank, Keys: []txn.Key{{ID: 7, Secret: [32]byte{9}}}})
 	})
-	if _, _, err := Dial(t.Context(), stranger.Addr(), wire.Hello{Token: token(t, own, keys.Read, time.Hour)}); !errors.Is(err, keys.ErrStranger) {
-		t.Errorf("got %v, want %v", err, keys.ErrStranger)
+	if _, _, err := Dial(t.Context(), stranger.Addr(), wire.Hello{Token: token(t, own, keys.Read, time.Hour)}); !errors.Is(err, keys.ErrUnknownServer) {
+		t.Errorf("got %v, want %v", err, keys.ErrUnknownServer)
 	}
 	s := start(t, 1, func(o *Options) { o.Authority = own })
 	text := token(t, own, keys.Read, time.Hour)

@@ -70,7 +70,7 @@ const (
 	defaultQueueBytes = 32 << 20
 	defaultTotalBytes = 64 << 20
 	// maxHandshakes bounds the accepted connections whose handshake is not complete.
-	strangers = 128
+	maxHandshakes = 128
 	// acceptPause is the wait after Accept fails, for example because no file descriptors are left.
 	acceptPause = 50 * time.Millisecond
 )
@@ -95,7 +95,7 @@ type Server struct {
 	faults       atomic.Pointer[Faults]
 	revoked      atomic.Pointer[revokedList]
 	budget       atomic.Int64  // bytes charged by all client connections; see enforceBudget
-	working      chan struct{} // semaphore for clients that are processing a large request
+	largeReads   chan struct{} // semaphore for clients that are processing a large request
 	dropped      atomic.Uint64 // see Dropped
 	displaced    atomic.Uint64 // see Displaced
 	legacyHellos atomic.Uint64 // see LegacyHellos
@@ -104,9 +104,9 @@ type Server struct {
 
 	mu sync.Mutex
 	// guarded by mu
-	lastConn  uint64           // the number of the newest client connection
-	clients   map[uint64]*Conn // by number; at most MaxClients
-	strangers []net.Conn       // connections in their handshake, oldest first; at most maxHandshakes
+	lastConn   uint64           // the number of the newest client connection
+	clients    map[uint64]*Conn // by number; at most MaxClients
+	handshakes []net.Conn       // connections in their handshake, oldest first; at most maxHandshakes
 }
 
 // An Envelope is a message with its destination: the peer Server or, if that is 0, the client
@@ -148,8 +148,8 @@ func Listen(o Options) (*Server, error) {
 	}
 	s := &Server{
 		o: o, listener: l,
-		clients: map[uint64]*Conn{},
-		working: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
+		clients:    map[uint64]*Conn{},
+		largeReads: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 	}
 	s.founding.Store(o.Topology.Founding())
 	s.faults.Store(&Faults{})
@@ -207,7 +207,7 @@ func (s *Server) Send(es ...Envelope) {
 	for _, c := range touched {
 		c.flush()
 	}
-	s.relieve()
+	s.enforceBudget()
 }
 
 // Dropped returns how many client connections were closed because they exceeded their send queue or
@@ -247,7 +247,7 @@ func (s *Server) sendClient(e *Envelope) *Conn {
 	err := c.queue(e.Message)
 	r, ok := e.Message.(*wire.Reply)
 	if ok {
-		c.use.answer(r.Request)
+		c.activity.noteReply(r.Request)
 		c.log.reply(r)
 	}
 	if ok && errors.Is(err, wire.ErrTooLarge) && len(r.Body) > 0 {
@@ -283,7 +283,7 @@ func (s *Server) acceptAll(ctx context.Context) {
 			}
 			continue
 		}
-		s.admitStranger(nc)
+		s.beginHandshake(nc)
 		s.wg.Go(func() { s.serve(ctx, nc) })
 	}
 }
@@ -292,20 +292,20 @@ func (s *Server) acceptAll(ctx context.Context) {
 func (s *Server) serve(ctx context.Context, nc net.Conn) {
 	defer nc.Close()
 	unwatch := afterFunc(ctx, func() { nc.Close() })
-	in := &meter{s: s}
+	in := &meteredReader{s: s}
 	r := bufio.NewReaderSize(in, readBufferBytes)
 	nc.SetDeadline(time.Now().Add(handshakeTimeout))
 	var h *wire.Hello
 	var token *keys.Token
-	line, err := s.protect(ctx, nc)
+	line, err := s.acceptTLS(ctx, nc)
 	if err == nil {
 		in.nc, in.r = line, newReader(line)
 		h, token, err = s.accept(line, r)
 	}
 	nc.SetDeadline(time.Time{})
 	unwatch()
-	if !s.releaseStranger(nc) && err != nil {
-		err = errSilent
+	if !s.endHandshake(nc) && err != nil {
+		err = errHandshakeEvicted
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -313,7 +313,7 @@ func (s *Server) serve(ctx context.Context, nc net.Conn) {
 		// Probably a health check that only tests whether the port is open.
 	case wentAway(err): // a command may exit while some of its connections are still being set up
 		s.o.Logger.Debug("connection closed during the handshake", "remote", nc.RemoteAddr().String(), "err", err)
-	case errors.Is(err, errSilent): // Debug, or unauthenticated clients could flood the log
+	case errors.Is(err, errHandshakeEvicted): // Debug, or unauthenticated clients could flood the log
 		s.o.Logger.Debug("connection refused", "remote", nc.RemoteAddr().String(), "err", err)
 	case err != nil:
 		s.o.Logger.Warn("connection refused", "remote", nc.RemoteAddr().String(), "err", err)
@@ -373,16 +373,16 @@ func (s *Server) readPeer(r *bufio.Reader, from shard.ServerID, addr string) err
 
 // serveClient reads a client's requests until the connection ends, or the token expires or is
 // revoked.
-func (s *Server) serveClient(ctx context.Context, in *meter, r *bufio.Reader, h *wire.Hello, token *keys.Token) {
+func (s *Server) serveClient(ctx context.Context, in *meteredReader, r *bufio.Reader, h *wire.Hello, token *keys.Token) {
 	c := newConn(in.nc, r, s.o.QueueBytes)
 	c.budget, c.legacy, in.c = &s.budget, h.Legacy, c
 	c.log = newClientLog(s.o.Requests, c.Remote(), h, token)
 	if token != nil {
 		c.token = token.Name
 	}
-	c.use.read()
-	go c.write()
-	id := s.enter(c)
+	c.activity.noteRead()
+	go c.writeLoop()
+	id := s.addClient(c)
 	if c.legacy && s.hasSplit() { // the split may have happened since the handshake
 		c.fail(errLegacyClient)
 	}
@@ -392,7 +392,7 @@ func (s *Server) serveClient(ctx context.Context, in *meter, r *bufio.Reader, h 
 	}
 
 	err := s.readClient(in, id, token)
-	in.rest()
+	in.releaseSlot()
 	s.mu.Lock()
 	_, had := s.clients[id] // false if the connection was evicted
 	delete(s.clients, id)
@@ -400,7 +400,7 @@ func (s *Server) serveClient(ctx context.Context, in *meter, r *bufio.Reader, h 
 	s.handler.ClientClosed(id)
 	c.log.close()
 	unwatch()
-	c.end(0)
+	c.closeWithin(0)
 	c.refund(c.charged()) // for a partly received request
 	if had && ctx.Err() == nil && !errors.Is(err, io.EOF) {
 		s.o.Logger.Info("client connection closed", "remote", c.Remote(), "err", err)
@@ -409,7 +409,7 @@ func (s *Server) serveClient(ctx context.Context, in *meter, r *bufio.Reader, h 
 
 // readClient checks each request against the token's rights, and passes it to the Handler.
 // Revocation is checked on every request, so it also affects open connections.
-func (s *Server) readClient(in *meter, id uint64, token *keys.Token) error {
+func (s *Server) readClient(in *meteredReader, id uint64, token *keys.Token) error {
 	via := ""
 	if token != nil {
 		via = token.Name
@@ -422,9 +422,9 @@ func (s *Server) readClient(in *meter, id uint64, token *keys.Token) error {
 		if prepare, ok := m.(*wire.PrepareRequest); ok {
 			prepare.CheckDigests() // hashes outside the event loop; the replica reports a mismatch
 		}
-		in.rest()
-		in.whole()
-		in.c.use.request()
+		in.releaseSlot()
+		in.messageDone()
+		in.c.activity.noteRequest()
 		if wire.HeaderOf(m) == nil {
 			return fmt.Errorf("a client may not send a %s message", wire.TypeOf(m))
 		}

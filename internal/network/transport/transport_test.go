@@ -403,7 +403,7 @@ func TestClientQueueIsBounded(t *testing.T) {
 	near, far := net.Pipe() // nobody reads
 	defer far.Close()
 	c := newConn(near, bufio.NewReader(near), 1000)
-	go c.write()
+	go c.writeLoop()
 	m := &wire.AdminRequest{Body: make([]byte, 600)}
 	var err error
 	for range 10 {
@@ -417,7 +417,7 @@ func TestClientQueueIsBounded(t *testing.T) {
 	if err := c.Send(&wire.AdminRequest{Body: make([]byte, wire.MaxFrameBytes)}); !errors.Is(err, wire.ErrTooLarge) {
 		t.Errorf("got %v, want %v", err, wire.ErrTooLarge)
 	}
-	c.end(0)
+	c.closeWithin(0)
 }
 
 // TestSilentClientsMakeRoom: all places are taken by clients that said hello and nothing more. Newcomers get in. Who has asked
@@ -554,7 +554,7 @@ func TestSever(t *testing.T) {
 	}
 	frame := wire.Append(nil, probe(2))
 	c.sever(frame[:len(frame)/2])
-	go c.write()
+	go c.writeLoop()
 	r := bufio.NewReader(there)
 	if m, err := wire.ReadFrame(r); err != nil || !reflect.DeepEqual(m, probe(1)) {
 		t.Fatalf("got %+v, %v", m, err)

@@ -40,7 +40,7 @@ func newHostClock(fs vfs.FS, path string) *hostClock {
 // read returns the wall clock and the monotonic clock. Go's monotonic clock is cheap to read but
 // stops while the machine is suspended, so read asks the kernel for the time since boot whenever
 // the two clocks have advanced by different amounts.
-func (c *hostClock) read() eventloop.Reading {
+func (c *hostClock) read() eventloop.ClockReading {
 	now := time.Now()
 	passed := now.Sub(c.last)
 	c.monotonicNs += int64(passed)
@@ -50,7 +50,7 @@ func (c *hostClock) read() eventloop.Reading {
 		}
 	}
 	c.last = now
-	return eventloop.Reading{WallNs: now.UnixNano(), MonotonicNs: c.monotonicNs}
+	return eventloop.ClockReading{WallNs: now.UnixNano(), MonotonicNs: c.monotonicNs}
 }
 
 // load returns the offset that an earlier process saved since the machine's boot, or nil.

@@ -152,7 +152,7 @@ func (n *node) run(ctx context.Context, fs vfs.FS, firstTicks time.Duration) (er
 	l, ticker := newLoop(n), time.NewTicker(firstTicks)
 	defer ticker.Stop()
 	if firstTicks != tickInterval {
-		l.hurried = ticker
+		l.fastTicker = ticker
 	}
 	return l.run(ctx, ticker.C)
 }
@@ -161,15 +161,15 @@ func (n *node) run(ctx context.Context, fs vfs.FS, firstTicks time.Duration) (er
 func (n *node) serverOptions(ctx context.Context) eventloop.Options {
 	m := n.o.Storage
 	return eventloop.Options{
-		Dir: n.dir, Force: n.o.ForceBootstrap, NoFounding: n.o.NoFounding, Replace: n.o.Replace, Random: drawNumber(),
+		Dir: n.dir, Force: n.o.ForceBootstrap, NoFounding: n.o.NoFounding, Replace: n.o.Replace, Random: randomUint64(),
 		Clock: eventloop.ClockOptions{OffsetNs: n.clock.load()},
 		Store: store.Options{
 			Pebble: store.PebbleOptions{CacheBytes: m.IndexBytes}, Window: m.IndexWindow, FilterBytes: m.FilterBytes, CacheBytes: m.HistoryBytes,
 			HistoryBytes: m.HistoryFileSize,
 		},
-		Log:    raftlog.Options{SegmentBytes: m.SegmentSize, MemoryBytes: m.LogBytes},
-		Keeper: store.KeeperOptions{EveryBytes: m.CheckpointSize, MaxLogBytes: m.MaxLogSize},
-		Scrub:  n.scrubOptions(),
+		Log:          raftlog.Options{SegmentBytes: m.SegmentSize, MemoryBytes: m.LogBytes},
+		Checkpointer: store.CheckpointerOptions{EveryBytes: m.CheckpointSize, MaxLogBytes: m.MaxLogSize},
+		Scrub:        n.scrubOptions(),
 		Replica: replica.Options{
 			Server: n.o.Server, Topology: n.o.Topology, Keys: n.keys, Version: n.o.Version,
 			Debug:            n.o.Logger.Enabled(ctx, slog.LevelDebug),
@@ -197,7 +197,7 @@ func (n *node) open(fs vfs.FS) error {
 		return err
 	}
 	if n.dir, err = datadir.Open(fs, n.o.DataDir, datadir.Identity{
-		Bank: n.keys.Bank, Shard: n.cluster.Shard, Server: n.o.Server, Incarnation: drawIncarnation(),
+		Bank: n.keys.Bank, Shard: n.cluster.Shard, Server: n.o.Server, Incarnation: randomIncarnation(),
 	}); err != nil {
 		return err
 	}
@@ -239,7 +239,7 @@ func (n *node) readKeys(fs vfs.FS, listen string) (err error) {
 // listen opens the port and starts the transport. Requests are refused until the loop calls
 // front.open.
 func (n *node) listen(addr string) (err error) {
-	places, warning, err := clientPlaces(fileLimit())
+	places, warning, err := clientLimit(fileLimit())
 	if err != nil {
 		return err
 	}
@@ -289,7 +289,7 @@ func isLoopback(host string) bool {
 	return host == "localhost" || (ip != nil && ip.IsLoopback())
 }
 
-func drawNumber() uint64 {
+func randomUint64() uint64 {
 	var b [8]byte
 	rand.Read(b[:])
 	return binary.LittleEndian.Uint64(b[:])
@@ -297,7 +297,7 @@ func drawNumber() uint64 {
 
 // randomIncarnation returns an incarnation for a new data directory. It is never 0, which means
 // none.
-func drawIncarnation() uint32 {
+func randomIncarnation() uint32 {
 	for {
 		var b [4]byte
 		rand.Read(b[:])

@@ -18,7 +18,7 @@ func TestClientPlacesFitTheLimitOfOpenFiles(t *testing.T) {
 		{544, 32, "32 clients", ""},
 		{256, 0, "", "the open file limit is 256, but a server needs at least 544: raise the limit, for example with ulimit -n 4096"},
 	} {
-		places, warning, err := clientPlaces(c.limit)
+		places, warning, err := clientLimit(c.limit)
 		text := ""
 		if err != nil {
 			text = err.Error()

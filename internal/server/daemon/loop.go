@@ -38,8 +38,8 @@ type loop struct {
 	busy    chan struct{} // always closed; makes the select in wait non-blocking
 	disk    vfs.DiskUsage // from the latest check
 	// envelopes is a buffer that send reuses.
-	envelopes []transport.Envelope
-	hurried   *time.Ticker // the ticker, while it runs faster than tickInterval; otherwise nil
+	envelopes  []transport.Envelope
+	fastTicker *time.Ticker // the ticker, while it runs faster than tickInterval; otherwise nil
 }
 
 func newLoop(n *node) *loop {
@@ -137,7 +137,7 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 	in := l.node.front.inbox
 	took := l.turns.end(time.Now())
 	if r := l.server.Replica(); r != nil {
-		r.Group.Busy(took.Nanoseconds())
+		r.Group.AddBusyTime(took.Nanoseconds())
 	}
 	select {
 	case <-*done:
@@ -156,9 +156,9 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 		}
 		if r := l.server.Replica(); r != nil {
 			r.OfferTable(l.node.net.PeerTable())
-			if l.hurried != nil && r.Group.IsLeader() {
-				l.hurried.Reset(tickInterval)
-				l.hurried = nil
+			if l.fastTicker != nil && r.Group.IsLeader() {
+				l.fastTicker.Reset(tickInterval)
+				l.fastTicker = nil
 			}
 		}
 		l.stalls.tick(l.node.o.Logger)
@@ -166,7 +166,7 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 		l.node.followAddresses()
 		l.watch.tick()
 		l.node.search.tick(l.server.Replica())
-		l.node.o.Monitor.tick(l.figures)
+		l.node.o.Monitor.tick(l.snapshot)
 	case err := <-l.saved:
 		l.turns.begin(time.Now())
 		l.saving = false
@@ -182,7 +182,7 @@ func (l *loop) wait(done *<-chan struct{}, ticks <-chan time.Time, busy bool) er
 		l.server.Worked(r.job)
 	case seen := <-l.watch.results():
 		l.turns.begin(time.Now())
-		if err := l.watch.judge(seen.lost); err != nil {
+		if err := l.watch.finish(seen.lost); err != nil {
 			return err
 		}
 		l.node.diskBytes = cmp.Or(seen.used, l.node.diskBytes)

@@ -16,18 +16,18 @@ import (
 
 // snapshotTimeout is how long a Monitor waits for the loop, which normally answers at its next
 // tick.
-const lookTimeout = 2 * time.Second
+const snapshotTimeout = 2 * time.Second
 
 // A Monitor exposes a running server's state to other goroutines, and to Prometheus as a Collector.
 // The loop takes a snapshot only on request, so metrics that are not scraped cost almost nothing.
 type Monitor struct {
-	asked  chan chan *figures
-	writes prometheus.Histogram
+	requests chan chan *snapshot
+	writes   prometheus.Histogram
 }
 
 // A snapshot is a copy of the server's state for metrics and readiness checks.
-type figures struct {
-	*replica.Figures // nil while the server has no replica
+type snapshot struct {
+	*replica.Metrics // nil while the server has no replica
 	server           shard.ServerID
 	disk             vfs.DiskUsage // zero if unknown
 	written          uint64        // bytes written to the log
@@ -45,7 +45,7 @@ type figures struct {
 
 // NewMonitor returns a monitor for Options.Monitor of one server.
 func NewMonitor() *Monitor {
-	return &Monitor{asked: make(chan chan *figures), writes: prometheus.NewHistogram(prometheus.HistogramOpts{
+	return &Monitor{requests: make(chan chan *snapshot), writes: prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name:    "raftbank_server_log_write_seconds",
 		Help:    "Time taken to write to the log and sync it to disk.",
 		Buckets: prometheus.ExponentialBuckets(0.0001, 2, 16),
@@ -53,10 +53,10 @@ func NewMonitor() *Monitor {
 }
 
 // requestSnapshot asks the loop for a snapshot. It returns nil after snapshotTimeout.
-func (m *Monitor) look() *figures {
-	answer, timeout := make(chan *figures, 1), time.After(lookTimeout)
+func (m *Monitor) requestSnapshot() *snapshot {
+	answer, timeout := make(chan *snapshot, 1), time.After(snapshotTimeout)
 	select {
-	case m.asked <- answer:
+	case m.requests <- answer:
 	case <-timeout:
 		return nil
 	}
@@ -70,10 +70,10 @@ func (m *Monitor) look() *figures {
 
 // tick answers the pending requests for a snapshot. It runs on the loop's goroutine, and m may be
 // nil.
-func (m *Monitor) tick(take func() *figures) {
+func (m *Monitor) tick(take func() *snapshot) {
 	for m != nil {
 		select {
-		case answer := <-m.asked:
+		case answer := <-m.requests:
 			answer <- take()
 		default:
 			return
@@ -91,7 +91,7 @@ func (m *Monitor) wrote(since time.Time) {
 // Ready returns nil if the server is participating in its cluster, has no alarm of its own and
 // could be restarted safely. Otherwise the error gives the reason.
 func (m *Monitor) Ready() error {
-	f := m.look()
+	f := m.requestSnapshot()
 	if err := f.serving(); err != nil {
 		return err
 	}
@@ -104,15 +104,15 @@ func (m *Monitor) Ready() error {
 	return nil
 }
 
-func (f *figures) serving() error {
+func (f *snapshot) serving() error {
 	switch {
 	case f == nil:
-		return fmt.Errorf("the server has not responded for %v: it is still reading its log, or its disk is stalled", lookTimeout)
+		return fmt.Errorf("the server has not responded for %v: it is still reading its log, or its disk is stalled", snapshotTimeout)
 	case f.stalled != "":
 		return fmt.Errorf("server %s has paused: %s", f.server, f.stalled)
-	case f.Figures == nil && f.learner:
+	case f.Metrics == nil && f.learner:
 		return errors.New("the server belongs to a new cluster and is waiting for the split to start: run raftbank grow")
-	case f.Figures == nil:
+	case f.Metrics == nil:
 		return errors.New("the server is waiting for other servers: see its log")
 	case f.NotServing != "":
 		return fmt.Errorf("server %s: %s", f.server, f.NotServing)
@@ -121,11 +121,11 @@ func (f *figures) serving() error {
 }
 
 // snapshot copies the server's current state.
-func (l *loop) figures() *figures {
+func (l *loop) snapshot() *snapshot {
 	n := l.node
-	f := &figures{server: n.me.ID, disk: l.disk, dataBytes: n.diskBytes, oldClients: n.net.LegacyClients(), unreached: n.net.Unreached()}
+	f := &snapshot{server: n.me.ID, disk: l.disk, dataBytes: n.diskBytes, oldClients: n.net.LegacyClients(), unreached: n.net.Unreached()}
 	if r := l.server.Replica(); r != nil {
-		f.Figures, f.written, f.checkpoint = r.Figures(), l.server.Log().Written().Bytes, l.server.Store().Last().Index
+		f.Metrics, f.written, f.checkpoint = r.Metrics(), l.server.Log().Written().Bytes, l.server.Store().Last().Index
 		f.ownAlarm = r.Group.OwnAlarm()
 		f.unindexed = n.search.behind(r)
 		n.addNetworkCounters(f.Counters)
@@ -135,7 +135,7 @@ func (l *loop) figures() *figures {
 	if repairs := l.server.Repairs(); repairs.Stalled {
 		f.stalled = repairs.Text
 	}
-	f.learner = n.isLearner(f.Figures)
+	f.learner = n.isLearner(f.Metrics)
 	f.storage = l.server.Storage()
 	return f
 }
@@ -147,7 +147,7 @@ func (m *Monitor) Describe(chan<- *prometheus.Desc) {}
 // Collect implements prometheus.Collector.
 func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 	m.writes.Collect(to)
-	f, s := m.look(), sheet{to}
+	f, s := m.requestSnapshot(), metricSink{to}
 	s.gauge("serving", "1 if the server is participating in its cluster. If 0, /readyz gives the reason.", flag(f.serving() == nil))
 	if f == nil {
 		return
@@ -160,13 +160,13 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 		s.gauge("disk_size_bytes", "Total size of the disk that stores the server's data.", float64(f.disk.TotalBytes))
 		s.gauge("disk_free_bytes", "Free space on the disk that stores the server's data. New transfers are rejected below 5% or 2 GiB, whichever is smaller.", float64(f.disk.AvailBytes))
 	}
-	if f.Figures == nil {
+	if f.Metrics == nil {
 		return
 	}
 	s.gauge("leads", "1 if the server is the leader of its cluster.", flag(f.RoleText() == "leader"))
 	if !f.learner { // its cluster does not exist yet, which must not look like an outage
 		s.gauge("has_leader", "1 if the server knows the current leader of its cluster.", flag(f.Leader != 0))
-		s.transfers(f.Ends)
+		s.transfers(f.Outcomes)
 	}
 	s.placement(&f.Placement)
 	s.gauge("data_bytes", "Size of the server's data directory.", float64(f.dataBytes))
@@ -207,7 +207,7 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 	}
 }
 
-func (s sheet) transfers(ends []replica.Ends) {
+func (s metricSink) transfers(ends []replica.OutcomeCount) {
 	for _, e := range ends {
 		kind := "intra"
 		if e.Cross {
@@ -219,18 +219,18 @@ func (s sheet) transfers(ends []replica.Ends) {
 }
 
 // A metricSink sends metrics to a Prometheus collection.
-type sheet struct{ to chan<- prometheus.Metric }
+type metricSink struct{ to chan<- prometheus.Metric }
 
 // gauge emits a gauge. labels alternates names and values.
-func (s sheet) gauge(name, help string, value float64, labels ...string) {
-	s.show(prometheus.GaugeValue, name, help, value, labels)
+func (s metricSink) gauge(name, help string, value float64, labels ...string) {
+	s.emit(prometheus.GaugeValue, name, help, value, labels)
 }
 
-func (s sheet) counter(name, help string, value float64, labels ...string) {
-	s.show(prometheus.CounterValue, name, help, value, labels)
+func (s metricSink) counter(name, help string, value float64, labels ...string) {
+	s.emit(prometheus.CounterValue, name, help, value, labels)
 }
 
-func (s sheet) show(kind prometheus.ValueType, name, help string, value float64, labels []string) {
+func (s metricSink) emit(kind prometheus.ValueType, name, help string, value float64, labels []string) {
 	var names, values []string
 	for i := 0; i < len(labels); i += 2 {
 		names, values = append(names, labels[i]), append(values, labels[i+1])

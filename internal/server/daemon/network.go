@@ -31,7 +31,7 @@ func (n *node) followAddresses() {
 }
 
 // unreached emits a metric for each peer whose link is down.
-func (s sheet) unreached(peers []transport.Unreached) {
+func (s metricSink) unreached(peers []transport.Unreached) {
 	for _, u := range peers {
 		s.gauge("peer_unreachable_seconds", "How long this server has been unable to connect to another, which may be down. Absent while it is connected.",
 			u.For.Seconds(), "peer", u.Peer.String(), "addr", u.Addr)

@@ -16,7 +16,7 @@ import (
 // addresses.
 func (n *node) follow(p *replica.Placement) {
 	n.net.SetPlacement(p.Table, p.Planned)
-	if f := n.server.Replica().Figures().Placement; !f.Learner {
+	if f := n.server.Replica().Metrics().Placement; !f.Learner {
 		n.logSplit(f.Split, p.Table.Splits)
 	}
 	if _, err := n.o.Topology.Map().Extend(p.Table.Splits); err != nil && !n.contradicted {
@@ -55,7 +55,7 @@ func (n *node) logSplit(now *serverapi.SplitStatus, done []shard.Split) {
 // isLearner reports whether the server belongs to a new cluster and has not applied its split yet.
 // f is nil until the parent has added the server as a learner, because it has no replica before
 // that.
-func (n *node) isLearner(f *replica.Figures) bool {
+func (n *node) isLearner(f *replica.Metrics) bool {
 	if f != nil {
 		return f.Placement.Learner
 	}
@@ -64,7 +64,7 @@ func (n *node) isLearner(f *replica.Figures) bool {
 }
 
 // placement emits the metrics of the placement table and of a split in progress.
-func (s sheet) placement(f *replica.PlacementFigures) {
+func (s metricSink) placement(f *replica.PlacementMetrics) {
 	s.gauge("placement_version", "Version of the server's placement table. Each split raises it by 1.", float64(f.Version))
 	s.gauge("accounts", "Customer accounts in the cluster.", float64(f.Accounts))
 	for _, stage := range []string{serverapi.SplitPlanned, serverapi.SplitCopying, serverapi.SplitHandover, serverapi.SplitCancelled} {

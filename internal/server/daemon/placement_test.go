@@ -191,7 +191,7 @@ func TestSplitOfAProtectedBank(t *testing.T) {
 
 	c.restart(2)
 	rotate(1, 2, 3)
-	wantAtChild(operator, keys.ErrStranger.Error())
+	wantAtChild(operator, keys.ErrUnknownServer.Error())
 	c.token = token(keys.Transfer)
 	c.payFromChild()
 }

@@ -33,7 +33,7 @@ func (n *node) verifyKeyFile() (damage, err error) {
 
 // storage emits the metrics of damage, repairs and the scrub. They need no replica, so they are
 // also available when the server has stopped serving because of damage.
-func (s sheet) storage(v *serverapi.StorageStatus) {
+func (s metricSink) storage(v *serverapi.StorageStatus) {
 	s.gauge("history_repairing_blocks", "Damaged blocks of the history that the server is trying to fetch from another replica.", float64(v.RepairingBlocks))
 	s.gauge("history_lost_blocks", "Damaged blocks of the history of which no replica has an intact copy.", float64(v.LostBlocks))
 	s.counter("history_repaired_blocks_total", "Blocks of the history that were repaired since the server started.", float64(v.RepairedBlocks))

@@ -25,7 +25,7 @@ import (
 )
 
 // TokenOptions describes the token that CreateToken creates.
-type NewToken struct {
+type TokenOptions struct {
 	KeyFile string
 	List    string // path of the token list; the default is next to the key file
 	Name    string
@@ -43,7 +43,7 @@ var ErrUnlisted = errors.New("cannot write the list of tokens")
 //
 // Errors: ErrUnlisted, with which the token is still returned and valid; datadir's ErrKeyFile,
 // ErrNoKey and ErrKeyLost; and those of keys.Authority.Sign.
-func CreateToken(o NewToken) (text string, t keys.Token, err error) {
+func CreateToken(o TokenOptions) (text string, t keys.Token, err error) {
 	ring, err := datadir.KeyFile(vfs.Default, o.KeyFile, "")
 	if err != nil {
 		return "", t, err
@@ -251,7 +251,7 @@ func compareKeys(ctx context.Context, ring *txn.KeyRing, servers []shard.Server,
 			if err == nil {
 				c.Close()
 			}
-			if errors.Is(err, transport.ErrRefused) || errors.Is(err, keys.ErrStranger) || err == nil && !slices.EqualFunc(hello.Keys, ring.Keys, func(a txn.PublicKey, b txn.Key) bool { return a.ID == b.ID }) {
+			if errors.Is(err, transport.ErrRefused) || errors.Is(err, keys.ErrUnknownServer) || err == nil && !slices.EqualFunc(hello.Keys, ring.Keys, func(a txn.PublicKey, b txn.Key) bool { return a.ID == b.ID }) {
 				err = ErrOtherKeys
 			}
 			errs[i] = err

@@ -5,7 +5,7 @@ import (
 )
 
 // ClockReading is a simultaneous reading of the host's two clocks.
-type Reading struct {
+type ClockReading struct {
 	WallNs int64 // Unix nanoseconds; may be set to anything at any time
 	// MonotonicNs counts from an arbitrary start and is never set. If it stops while the machine is
 	// suspended, the resume looks like a jump of the wall clock, and the server's time lags until
@@ -38,7 +38,7 @@ const (
 type steadyClock struct {
 	lastsNs  int64
 	started  bool
-	last     Reading
+	last     ClockReading
 	offsetNs int64 // trusted wall clock minus monotonic clock
 	// jumpNs is the smallest deviation of the wall clock from the trusted offset during the current
 	// jump, which has lasted for lastedNs. It is 0 while the clocks agree.
@@ -57,7 +57,7 @@ func newSteadyClock(o ClockOptions) steadyClock {
 }
 
 // read takes a reading and returns the server's time in Unix nanoseconds.
-func (c *steadyClock) read(r Reading) int64 {
+func (c *steadyClock) read(r ClockReading) int64 {
 	if !c.started {
 		c.started, c.offsetNs = true, r.WallNs-r.MonotonicNs
 	}

@@ -18,7 +18,7 @@ const waitingEveryTicks = 40
 // stages of a start are start, probe, form and join (which repeat until the bootstrapper has
 // decided), writeFreshTerm and serve.
 func (s *Server) start() (Step, error) {
-	if s.members == nil {
+	if s.founders == nil {
 		return s.probe()
 	}
 	if err := s.open(); err != nil {
@@ -31,13 +31,13 @@ func (s *Server) start() (Step, error) {
 // probe creates the bootstrapper, which begins to probe the other servers.
 func (s *Server) probe() (Step, error) {
 	id := s.o.Dir.Identity()
-	o := raftgroup.FormerOptions{
+	o := raftgroup.BootstrapOptions{
 		Self:    wire.Probe{Shard: id.Shard, Server: id.Server, Incarnation: id.Incarnation, State: wire.ReplicaEmpty},
-		Members: s.members, Force: s.o.Force, NoFounding: s.o.NoFounding, State: s.state, Parent: s.parent,
+		Members: s.founders, Force: s.o.Force, NoFounding: s.o.NoFounding, State: s.state, Parent: s.parent,
 		Added: s.cluster.Added,
 	}
 	switch {
-	case s.members != nil:
+	case s.founders != nil:
 		o.Self.State, o.Log = wire.ReplicaInitialised, s.log
 		o.DoubtTerm = s.log.Doubt().Term
 		s.logDoubt()
@@ -54,7 +54,7 @@ func (s *Server) probe() (Step, error) {
 			o.Others = append(o.Others, c)
 		}
 	}
-	s.former = raftgroup.NewFormer(o)
+	s.bootstrapper = raftgroup.NewBootstrapper(o)
 	if s.restore.Pending() {
 		return s.compareRestore()
 	}
@@ -63,32 +63,32 @@ func (s *Server) probe() (Step, error) {
 
 // form sends the bootstrapper's messages, and the replies to clients that have asked too early.
 func (s *Server) form() (Step, error) {
-	s.out = replica.Output{Sends: append(s.former.Sends(), s.answers...)}
-	s.answers = nil
-	return s.tell((*Server).join)
+	s.out = replica.Output{Sends: append(s.bootstrapper.Sends(), s.notReadyReplies...)}
+	s.notReadyReplies = nil
+	return s.flush((*Server).join)
 }
 
 // join waits until the bootstrapper has decided. If the server may take part and its directory is
 // empty, join records the founders and creates the log and the state.
 func (s *Server) join() (Step, error) {
-	if err := s.former.Refused(); err != nil {
+	if err := s.bootstrapper.Refused(); err != nil {
 		return Step{}, err
 	}
 	if s.ticks.stopping > 0 {
 		return Step{Do: Stop}, nil
 	}
-	members, ok := s.former.Done()
+	members, ok := s.bootstrapper.Done()
 	if !ok {
 		s.next = (*Server).form
 		return Step{Do: Wait}, nil
 	}
-	if alarm := s.former.Alarm(); alarm != "" {
+	if alarm := s.bootstrapper.Alarm(); alarm != "" {
 		if err := s.o.Dir.SetAlarm(alarm); err != nil {
 			return Step{}, err
 		}
 	}
-	if s.members != nil {
-		return s.begin()
+	if s.founders != nil {
+		return s.writeFreshTerm()
 	}
 	if s.parent != nil {
 		if err := s.o.Dir.SetParent(s.parent.Shard); err != nil {
@@ -100,18 +100,18 @@ func (s *Server) join() (Step, error) {
 	if err := s.o.Dir.SetMembers(members); err != nil {
 		return Step{}, err
 	}
-	s.members = members
-	s.tellFormed()
+	s.founders = members
+	s.logFormed()
 	if err := s.open(); err != nil {
 		return Step{}, err
 	}
-	s.next = (*Server).begin
+	s.next = (*Server).writeFreshTerm
 	return Step{Do: Opened}, nil
 }
 
 // writeFreshTerm writes a term that has not been used before, if the bootstrapper requires one.
-func (s *Server) begin() (Step, error) {
-	hs := s.former.Begin(s.log, s.o.Random)
+func (s *Server) writeFreshTerm() (Step, error) {
+	hs := s.bootstrapper.StartHardState(s.log, s.o.Random)
 	if hs == nil {
 		return s.serve()
 	}
@@ -136,7 +136,7 @@ func (s *Server) serve() (Step, error) {
 	}
 	s.intake = s.store.NewIntake(s.o.Intake)
 	o := s.o.Replica
-	o.Shard, o.Incarnation, o.Members = s.cluster.Shard, s.o.Dir.Identity().Incarnation, s.members
+	o.Shard, o.Incarnation, o.Members = s.cluster.Shard, s.o.Dir.Identity().Incarnation, s.founders
 	o.Log, o.State, o.Alarm, o.Source, o.Intake = s.log, s.state, alarm, s.repairs, s.intake
 	o.Damage = s.repairs
 	o.Random = s.o.Random
@@ -151,10 +151,10 @@ func (s *Server) serve() (Step, error) {
 		return Step{}, err
 	}
 	if s.replica != nil {
-		r.Succeed(s.replica)
+		r.InheritFrom(s.replica)
 	}
-	s.replica, s.state, s.former = r, nil, nil
-	s.keeper = store.NewKeeper(s.store, s.log, s.o.Keeper)
+	s.replica, s.state, s.bootstrapper = r, nil, nil
+	s.checkpointer = store.NewCheckpointer(s.store, s.log, s.o.Checkpointer)
 	if c := s.store.Last(); c.Index > 0 {
 		s.event(raftgroup.LevelInfo, "checkpoint restored", "index", c.Index, "term", raftgroup.Elections(c.Term), "rows", c.Rows)
 		r.Group.Checkpointed(c.Index, c.Term)
@@ -173,7 +173,7 @@ func (s *Server) logDoubt() {
 }
 
 // logFormed logs that the server has founded or joined its cluster.
-func (s *Server) tellFormed() {
+func (s *Server) logFormed() {
 	if s.o.Replace || s.cluster.IsAdded(s.o.Replica.Server) {
 		s.event(raftgroup.LevelInfo, "joined the cluster as a new incarnation", "incarnation", s.o.Dir.Identity().Incarnation,
 			raftgroup.EventKey, raftgroup.EventJoined)
@@ -184,11 +184,11 @@ func (s *Server) tellFormed() {
 		return
 	}
 	var names []string
-	for _, id := range s.members {
+	for _, id := range s.founders {
 		names = append(names, raftgroup.ServerOf(id).String())
 	}
 	s.event(raftgroup.LevelInfo, "cluster formed", "members", strings.Join(names, ", "), raftgroup.EventKey, raftgroup.EventJoined)
-	if missing := len(s.cluster.Servers) - len(s.members); missing > 0 {
+	if missing := len(s.cluster.Servers) - len(s.founders); missing > 0 {
 		s.event(raftgroup.LevelWarn, "cluster formed by force: if a server that is not a member has a log of this shard, "+
 			"two conflicting logs now exist, and only one of them can be used", "missing", missing)
 	}
@@ -206,11 +206,11 @@ func (s *Server) waiting() wire.Notice {
 	if s.restore.Pending() {
 		return say("%s", s.restore.Waiting())
 	}
-	if text := s.former.WaitingForSplit(); text != "" {
+	if text := s.bootstrapper.WaitingForSplit(); text != "" {
 		return say("%s", text)
 	}
-	if s.o.Replace && s.members == nil {
-		if lost := s.former.Lost(); lost != nil {
+	if s.o.Replace && s.founders == nil {
+		if lost := s.bootstrapper.Lost(); lost != nil {
 			return say("cannot join its cluster: %v", lost)
 		}
 		if s.cluster.IsAdded(me) {
@@ -218,14 +218,14 @@ func (s *Server) waiting() wire.Notice {
 		}
 		return say("has an empty data directory, but %s already has a log: restore its directory, or run raftbank replace %s", cluster, me)
 	}
-	if peers := s.former.WaitingFor(); len(peers) > 0 {
+	if peers := s.bootstrapper.WaitingFor(); len(peers) > 0 {
 		return wire.Notice{Code: wire.NoticeWaiting, Server: me, Peers: namesOf(peers), Cluster: cluster.String()}
 	}
-	if servers := s.former.NotFounding(); len(servers) > 0 {
+	if servers := s.bootstrapper.NotFounding(); len(servers) > 0 {
 		return say("found no data on any server of %s, and server %s may not found a new bank: put the data directories back, "+
 			"or run raftbank restore. For a bank that is new, see RAFTBANK_ALLOW_FOUNDING and added_server in the manual", cluster, servers[0])
 	}
-	if clusters := s.former.WaitingForClusters(); len(clusters) > 0 {
+	if clusters := s.bootstrapper.WaitingForClusters(); len(clusters) > 0 {
 		return say("is waiting for %s: %s is new, and starts once they confirm that they have no record of it", strings.Join(namesOf(clusters), ", "), cluster)
 	}
 	return say("is joining the other servers of %s", cluster)
@@ -252,8 +252,8 @@ func namesOf[T fmt.Stringer](ids []T) []string {
 // StatusNotReady.
 func (s *Server) stepForming(in *Input) {
 	if in.Peer != 0 {
-		if s.former != nil {
-			s.former.Step(in.Peer, in.Message)
+		if s.bootstrapper != nil {
+			s.bootstrapper.Step(in.Peer, in.Message)
 		}
 		return
 	}
@@ -261,7 +261,7 @@ func (s *Server) stepForming(in *Input) {
 		return
 	}
 	if h := wire.HeaderOf(in.Message); h != nil {
-		s.answers = append(s.answers, raftgroup.Send{Conn: in.Conn, Message: &wire.Reply{
+		s.notReadyReplies = append(s.notReadyReplies, raftgroup.Send{Conn: in.Conn, Message: &wire.Reply{
 			Request: h.Request, Status: wire.StatusNotReady, Text: s.waiting().Encode(),
 		}})
 	}

@@ -177,7 +177,7 @@ func TestBackupFromTwoDamagedFollowers(t *testing.T) {
 func TestReplaceFromALeaderWithADamagedPackedFile(t *testing.T) {
 	s := newAgedSite(t, 3, 8*4096)
 	n := s.leader(1)
-	s.until("a file is packed", func() bool { return n.server.Store().Figures()["history_files_to_pack"] == 0 })
+	s.until("a file is packed", func() bool { return n.server.Store().Metrics()["history_files_to_pack"] == 0 })
 	s.flip(n.id, -20)
 	s.replace(n.id%3 + 1)
 	if got := n.server.Repairs(); got != (repair.Status{Repaired: 1}) {

@@ -29,7 +29,7 @@ func (s *Server) loadRestorePoint() error {
 	s.restore = restorepoint.New(restorepoint.Options{
 		Server:   s.o.Replica.Server,
 		Shard:    s.cluster.Shard,
-		Own:      restorepoint.Claim{Point: point, Founders: s.members, Confirmed: confirmed},
+		Own:      restorepoint.Claim{Point: point, Founders: s.founders, Confirmed: confirmed},
 		Shards:   slices.Sorted(slices.Values(s.state.Table().Shards())),
 		Topology: s.o.Replica.Topology,
 	})
@@ -38,12 +38,12 @@ func (s *Server) loadRestorePoint() error {
 
 // compareRestore is the turn of a server whose backup is not confirmed.
 func (s *Server) compareRestore() (Step, error) {
-	replies := slices.DeleteFunc(s.former.Sends(), func(send raftgroup.Send) bool {
+	replies := slices.DeleteFunc(s.bootstrapper.Sends(), func(send raftgroup.Send) bool {
 		return wire.TypeOf(send.Message) != wire.TypeProbeReply
 	})
-	s.out = replica.Output{Sends: append(replies, s.answers...)}
-	s.answers = nil
-	return s.tell((*Server).confirmRestore)
+	s.out = replica.Output{Sends: append(replies, s.notReadyReplies...)}
+	s.notReadyReplies = nil
+	return s.flush((*Server).confirmRestore)
 }
 
 // confirmRestore continues with an ordinary start once all clusters agree.

@@ -76,12 +76,12 @@ type Options struct {
 	Clock  ClockOptions
 	// These are the host's options for the components. The server fills in the fields that follow
 	// from the directory and the topology.
-	Store   store.Options
-	Log     raftlog.Options
-	Keeper  store.KeeperOptions
-	Intake  store.IntakeOptions
-	Replica replica.Options // Server, Topology and Keys are required
-	Scrub   *ScrubOptions   // nil disables the scrub
+	Store        store.Options
+	Log          raftlog.Options
+	Checkpointer store.CheckpointerOptions
+	Intake       store.IntakeOptions
+	Replica      replica.Options // Server, Topology and Keys are required
+	Scrub        *ScrubOptions   // nil disables the scrub
 }
 
 // Server is one run of a server, from its start until it stops or fails.
@@ -89,24 +89,24 @@ type Server struct {
 	o       Options
 	cluster *shard.Cluster
 	parent  *shard.Cluster // the cluster that this one is split from; nil for a founding cluster
-	next    part           // what the next call of Next runs
+	next    stage          // what the next call of Next runs
 	clock   steadyClock
 	nowNs   int64 // the server's time, according to clock
 	out     replica.Output
 	writeNs int64             // monotonic time at which the last Write began
 	events  []raftgroup.Event // the server's own events, which flush adds to the next output
 
-	members []uint64          // raft ids; nil until the directory has joined a cluster
-	former  *raftgroup.Former // nil once the server serves
-	answers []raftgroup.Send  // for clients that ask while there is no replica
-	restore restorepoint.Comparison
+	founders        []uint64                // raft ids; nil until the directory has joined a cluster
+	bootstrapper    *raftgroup.Bootstrapper // nil once the server serves
+	notReadyReplies []raftgroup.Send        // for clients that ask while there is no replica
+	restore         restorepoint.Comparison
 
-	log     *raftlog.Log
-	store   *store.Store
-	state   *ledger.State // loaded from the last checkpoint; nil once the replica owns it
-	intake  *store.Intake
-	keeper  *store.Keeper
-	replica *replica.Replica
+	log          *raftlog.Log
+	store        *store.Store
+	state        *ledger.State // loaded from the last checkpoint; nil once the replica owns it
+	intake       *store.Intake
+	checkpointer *store.Checkpointer
+	replica      *replica.Replica
 
 	scrubber *scrub.Scrubber // belongs to the newest replica; may be nil
 	repairs  *repairs
@@ -125,7 +125,7 @@ type ticks struct {
 
 // A stage is one state of the server's state machine. It either calls the following stage directly,
 // or stores it in Server.next and returns a Step for the host.
-type part func(*Server) (Step, error)
+type stage func(*Server) (Step, error)
 
 // New returns a server that has not started yet. It fails if the topology does not include the
 // server, or if datadir.Dir.CheckParent fails.
@@ -142,20 +142,20 @@ func New(o Options) (*Server, error) {
 		s.parent = o.Replica.Topology.Cluster(cluster.Parent)
 		s.o.Store.Lineage = ledger.Lineage(o.Replica.Topology.Map(), cluster.Shard)
 	}
-	s.members, _ = o.Dir.Members()
+	s.founders, _ = o.Dir.Members()
 	s.repairs = newRepairs(cluster, o.Replica.Server)
 	// Stagger the background work of a shard's replicas, so that they do not all do it at once.
 	place := slices.IndexFunc(cluster.Servers, func(p shard.Server) bool { return p.ID == o.Replica.Server })
 	s.o.Store.Place, s.o.Store.Places = place, len(cluster.Servers)
-	s.o.Keeper.Place, s.o.Keeper.Places = place, len(cluster.Servers)
+	s.o.Checkpointer.Place, s.o.Checkpointer.Places = place, len(cluster.Servers)
 	return s, nil
 }
 
 // Next runs the next stage, and returns what the host must do. After an error, the process must
 // exit. The error's text tells the operator what to do.
-func (s *Server) Next(now Reading) (Step, error) {
+func (s *Server) Next(now ClockReading) (Step, error) {
 	s.nowNs = s.clock.read(now)
-	step, err := s.runPart()
+	step, err := s.runStage()
 	if step.Do == 0 && err == nil { // the stage has stalled the server
 		return s.next(s)
 	}
@@ -164,7 +164,7 @@ func (s *Server) Next(now Reading) (Step, error) {
 
 // runStage runs the next stage. If that meets damage in the history, it stalls the server and
 // returns the zero Step.
-func (s *Server) runPart() (Step, error) {
+func (s *Server) runStage() (Step, error) {
 	defer s.stallOnPanic()
 	step, err := s.next(s)
 	if err != nil && s.stallOn(err, s.replica != nil) {
@@ -183,7 +183,7 @@ func (s *Server) Store() *store.Store { return s.store }
 func (s *Server) Intake() *store.Intake { return s.intake }
 
 // Bootstrapper returns the bootstrapper of a starting server, nil from Serve on.
-func (s *Server) Former() *raftgroup.Former { return s.former }
+func (s *Server) Bootstrapper() *raftgroup.Bootstrapper { return s.bootstrapper }
 
 // Replica returns the replica, nil before Serve and after Unloaded.
 func (s *Server) Replica() *replica.Replica { return s.replica }
@@ -207,8 +207,8 @@ func (s *Server) openFiles() (err error) {
 		return err
 	}
 	o := s.o.Log
-	o.Voters, o.Start = s.members, s.store.Last().Start
-	s.repairs.attach(s.store, s.members)
+	o.Voters, o.Start = s.founders, s.store.Last().Start
+	s.repairs.attach(s.store, s.founders)
 	s.log, err = raftlog.Open(s.o.Dir, o)
 	return err
 }
@@ -236,7 +236,7 @@ func (s *Server) event(level int, text string, attrs ...any) {
 // flush returns a Send step for s.out, and continues with next. It first makes the writes that the
 // output requires before its messages are sent, and adds the messages and events of the other
 // components. If the output has a fatal error, it drops all messages and continues with fail.
-func (s *Server) tell(next part) (Step, error) {
+func (s *Server) flush(next stage) (Step, error) {
 	o := &s.out
 	s.repairs.flush(o)
 	if o.Mark {

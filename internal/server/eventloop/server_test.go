@@ -122,7 +122,7 @@ func (b bank) leader() *host {
 // live carries out steps until the server waits.
 func (h *host) live(send func(raftgroup.Send)) {
 	for h.waiting = false; !h.waiting && !h.ended; {
-		step, err := h.server.Next(Reading{WallNs: 1})
+		step, err := h.server.Next(ClockReading{WallNs: 1})
 		if err != nil {
 			h.t.Fatal(err)
 		}
@@ -278,11 +278,11 @@ func TestFatalOutputSendsNothing(t *testing.T) {
 	s := newBank(t, 1)[1].server
 	failure := errors.New("the configuration disagrees with GENESIS")
 	s.out = replica.Output{Sends: []raftgroup.Send{{Server: 2}}, Fatal: failure}
-	step, err := s.tell((*Server).write)
+	step, err := s.flush((*Server).write)
 	if err != nil || len(step.Output.Sends) > 0 {
 		t.Errorf("got %+v, %v", step.Output, err)
 	}
-	if _, err := s.Next(Reading{WallNs: 1}); err != failure {
+	if _, err := s.Next(ClockReading{WallNs: 1}); err != failure {
 		t.Errorf("got %v, want %v", err, failure)
 	}
 }
@@ -290,7 +290,7 @@ func TestFatalOutputSendsNothing(t *testing.T) {
 func TestAlarmIsKeptBeforeItIsTold(t *testing.T) {
 	s := newBank(t, 1)[1].server
 	s.out = replica.Output{Sends: []raftgroup.Send{{Server: 2}}, Alarm: "lost data"}
-	if _, err := s.tell((*Server).write); err != nil {
+	if _, err := s.flush((*Server).write); err != nil {
 		t.Fatal(err)
 	}
 	if text, err := s.o.Dir.Alarm(); text != "lost data" || err != nil {

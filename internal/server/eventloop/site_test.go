@@ -152,11 +152,11 @@ func (s *site) start(id shard.ServerID) {
 	}
 	n.server, n.failed = New(Options{
 		Dir: dir, Random: s.random.Uint64(), Replace: n.replace, Force: n.force, NoFounding: s.noFounding,
-		Store:   store.Options{Table: n.table, Window: 64, CacheBytes: 4096, FilterBytes: 4096, HistoryBytes: s.historyBytes},
-		Log:     raftlog.Options{SegmentBytes: s.segmentBytes, MemoryBytes: s.logMemoryBytes},
-		Scrub:   s.scrub,
-		Keeper:  store.KeeperOptions{EveryBytes: 16 << 10, MaxLogBytes: s.maxLogBytes},
-		Replica: replica.Options{Server: id, Topology: n.topology, Keys: s.keys, Limits: replica.Limits{PartBytes: 8 << 10, PartsPerTick: 64 << 10}},
+		Store:        store.Options{Table: n.table, Window: 64, CacheBytes: 4096, FilterBytes: 4096, HistoryBytes: s.historyBytes},
+		Log:          raftlog.Options{SegmentBytes: s.segmentBytes, MemoryBytes: s.logMemoryBytes},
+		Scrub:        s.scrub,
+		Checkpointer: store.CheckpointerOptions{EveryBytes: 16 << 10, MaxLogBytes: s.maxLogBytes},
+		Replica:      replica.Options{Server: id, Topology: n.topology, Keys: s.keys, Limits: replica.Limits{PartBytes: 8 << 10, PartBytesPerTick: 64 << 10}},
 	})
 	if n.failed == nil {
 		s.live(n)
@@ -189,7 +189,7 @@ func (s *site) empty(id shard.ServerID) {
 // live carries out a server's steps until it waits or dies.
 func (s *site) live(n *node) {
 	for {
-		step, err := n.server.Next(Reading{WallNs: 1 + n.aheadNs})
+		step, err := n.server.Next(ClockReading{WallNs: 1 + n.aheadNs})
 		switch step.Do {
 		case Send:
 			s.send(n, step.Output)

@@ -26,13 +26,13 @@ func (n *node) lastIsSplit() bool {
 	}
 	last := n.lastIndex()
 	entries, err := n.server.Log().Entries(last, last+1, 0)
-	return err == nil && ledger.HoldsSplit(entries[0].GetData())
+	return err == nil && ledger.IsSplitEntry(entries[0].GetData())
 }
 
 // carriesSplit reports whether a message that is being sent has a SPLIT entry.
 func carriesSplit(m wire.Message) bool {
 	frame, ok := m.(*wire.Raft)
-	return ok && slices.ContainsFunc(slices.Concat(frame.Data...), ledger.HoldsSplit)
+	return ok && slices.ContainsFunc(slices.Concat(frame.Data...), ledger.IsSplitEntry)
 }
 
 // cutAtSplit loses the parent's messages to some servers from the first one with SPLIT on.
@@ -577,8 +577,8 @@ func TestNoSplitOntoAFullDisk(t *testing.T) {
 	n.group().SetDisk(1<<20, 1<<30)
 	s.pay(100)
 	leader := s.leader(1).group()
-	if st := leader.Learners(); len(st) != 1 || !strings.Contains(st[0].Note, "server 2 has only 1 of 1024 MiB free") || leader.NoRoom() != "" {
-		t.Fatalf("learners %+v, no room %q", st, leader.NoRoom())
+	if st := leader.Learners(); len(st) != 1 || !strings.Contains(st[0].Note, "server 2 has only 1 of 1024 MiB free") || leader.OutOfSpace() != "" {
+		t.Fatalf("learners %+v, no room %q", st, leader.OutOfSpace())
 	}
 	n.group().SetDisk(1<<29, 1<<30)
 	s.finish()

@@ -43,7 +43,7 @@ func (s *Server) stallOn(failure any, dirty bool) bool {
 		s.out = s.replica.Abandon(s.waiting().Encode())
 	}
 	s.replica = nil
-	s.former = nil
+	s.bootstrapper = nil
 	s.fetched = false
 	s.event(raftgroup.LevelWarn, "this server pauses until its history is repaired", "file", damage.File,
 		"first_row", damage.Rows.First, "last_row", damage.Rows.End-1)
@@ -54,15 +54,15 @@ func (s *Server) stallOn(failure any, dirty bool) bool {
 // unloaded notifies the host that the replica is gone, and then sends the replica's last replies to
 // its waiting clients.
 func (s *Server) unloaded() (Step, error) {
-	s.next = func(s *Server) (Step, error) { return s.tell((*Server).stalled) }
+	s.next = func(s *Server) (Step, error) { return s.flush((*Server).stalled) }
 	return Step{Do: Unloaded}, nil
 }
 
 // stalled is the turn of a stalled server.
 func (s *Server) stalled() (Step, error) {
-	s.out = replica.Output{Sends: s.answers}
-	s.answers = nil
-	return s.tell((*Server).resume)
+	s.out = replica.Output{Sends: s.notReadyReplies}
+	s.notReadyReplies = nil
+	return s.flush((*Server).resume)
 }
 
 // resume ends a stall once its block is repaired and nothing uses the store's files.

@@ -72,8 +72,8 @@ func (s *Server) Tick() error {
 	yield := s.repairs.tick()
 	if s.replica == nil {
 		s.restore.Tick()
-		if s.former != nil {
-			s.former.Tick()
+		if s.bootstrapper != nil {
+			s.bootstrapper.Tick()
 		}
 		if s.ticks.forming++; s.ticks.forming%waitingEveryTicks == 0 {
 			s.logWaiting()
@@ -120,10 +120,10 @@ func (s *Server) Stop() {
 func (s *Server) turn() (Step, error) {
 	s.replica.SetClock(s.nowNs, s.clock.ignoredNs())
 	if !s.replica.HasWork() && len(s.events) == 0 && s.repairs.out.Empty() && !s.restore.HasSends() {
-		return s.keep()
+		return s.advanceCheckpoint()
 	}
 	s.out = s.replica.Turn(s.nowNs)
-	return s.tell((*Server).write)
+	return s.flush((*Server).write)
 }
 
 func (s *Server) write() (Step, error) {
@@ -147,22 +147,22 @@ func (s *Server) written() (Step, error) {
 // the write.
 func (s *Server) persisted() (Step, error) {
 	s.out = s.replica.Persisted()
-	return s.tell((*Server).keep)
+	return s.flush((*Server).advanceCheckpoint)
 }
 
 // advanceCheckpoint lets the keeper work on a checkpoint and compact the log, and passes any
 // resulting job to the host.
-func (s *Server) keep() (Step, error) {
-	s.keeper.Schedule(s.replica.Group.CheckpointRules())
-	job, err := s.keeper.Step(s.replica.Group.Needless())
+func (s *Server) advanceCheckpoint() (Step, error) {
+	s.checkpointer.Schedule(s.replica.Group.CheckpointRules())
+	job, err := s.checkpointer.Step(s.replica.Group.CompactionLimits())
 	if err != nil {
 		return Step{}, fmt.Errorf("checkpoint: %w", err)
 	}
 	s.followLogDamage()
 	if job == nil {
-		return s.prepare()
+		return s.prepareSegment()
 	}
-	s.saving, s.next = job, (*Server).prepare
+	s.saving, s.next = job, (*Server).prepareSegment
 	return Step{Do: Save, Checkpoint: job}, nil
 }
 
@@ -172,7 +172,7 @@ func (s *Server) Saved(err error) error {
 	if err != nil {
 		return fmt.Errorf("checkpoint: %w", err)
 	}
-	c := s.keeper.Done(s.saving)
+	c := s.checkpointer.Done(s.saving)
 	if s.saving.Last() && s.replica != nil {
 		s.replica.Group.Checkpointed(c.Index, c.Term)
 	}
@@ -182,15 +182,15 @@ func (s *Server) Saved(err error) error {
 
 // prepareSegment passes the log's background work to the host: creating the next segment before it
 // is needed, and deleting compacted ones.
-func (s *Server) prepare() (Step, error) {
+func (s *Server) prepareSegment() (Step, error) {
 	segment, err := s.log.NextTask()
 	if err != nil {
 		return Step{}, err
 	}
 	if segment == nil {
-		return s.rest()
+		return s.finishTurn()
 	}
-	s.next = (*Server).rest
+	s.next = (*Server).finishTurn
 	return Step{Do: Prepare, Segment: segment}, nil
 }
 
@@ -206,10 +206,10 @@ func (s *Server) Worked(j *replica.Job) {
 
 // finishTurn ends an iteration of the main loop. It starts the replica's background jobs, and then
 // installs a fetched checkpoint, stops, or waits for input.
-func (s *Server) rest() (Step, error) {
+func (s *Server) finishTurn() (Step, error) {
 	if !s.fetched { // otherwise new jobs could delay the installation indefinitely
 		if job := s.replica.NextJob(); job != nil {
-			s.next = (*Server).rest
+			s.next = (*Server).finishTurn
 			return Step{Do: Work, Job: job}, nil
 		}
 	}
@@ -242,10 +242,10 @@ func (s *Server) install() (Step, error) {
 	if !ok {
 		s.event(raftgroup.LevelWarn, "the fetched checkpoint is inconsistent; fetching it again")
 		s.replica.Group.FetchAgain()
-		return s.rest()
+		return s.finishTurn()
 	}
 	s.out = s.replica.Retire()
-	return s.tell((*Server).reopen)
+	return s.flush((*Server).reopen)
 }
 
 // reopen closes the log and the state, and opens them again from the installed checkpoint.

@@ -37,7 +37,7 @@ func (m *members) evenVoters() bool { return len(m.current.Voters)%2 == 0 }
 // ready reports whether a learner has caught up and is running right now.
 func (r *replacement) ready(id uint64) bool {
 	s := ServerOf(id)
-	return r.has(s) && r.joinerOf(s) == 0 && r.caughtUp(id) && r.now-r.members.heard[id] <= onTheWayTicks
+	return r.inCluster(s) && r.joinerOf(s) == 0 && r.caughtUp(id) && r.now-r.members.heard[id] <= maxDelayTicks
 }
 
 // awaitsPair reports whether a learner is an added server that must not be promoted yet.

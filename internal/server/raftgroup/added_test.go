@@ -8,7 +8,7 @@ import (
 )
 
 func TestEmptyAddedServersDoNotShowThatTheirClusterIsNew(t *testing.T) {
-	f := former(1, 11, nil, func(o *FormerOptions) {
+	f := former(1, 11, nil, func(o *BootstrapOptions) {
 		others(o)
 		o.Others[0].Added = []shard.ServerID{5, 6}
 	})
@@ -21,18 +21,18 @@ func TestEmptyAddedServersDoNotShowThatTheirClusterIsNew(t *testing.T) {
 
 // The only voter can elect itself, so its learners do not keep it from using a term twice.
 func TestPendingServersDoNotVouchForATerm(t *testing.T) {
-	f := former(1, 11, founding[:1], func(o *FormerOptions) { o.Added = []shard.ServerID{2, 3} })
+	f := former(1, 11, founding[:1], func(o *BootstrapOptions) { o.Added = []shard.ServerID{2, 3} })
 	for _, s := range f.options.Added {
 		f.Step(s, &wire.ProbeReply{Shard: 1, Server: s, State: wire.ReplicaInitialised, About: founding[0], Verdict: wire.VerdictOK, Lead: founding[0], Term: 5})
 	}
-	if f.Begin(f.options.Log, 1) == nil {
+	if f.StartHardState(f.options.Log, 1) == nil {
 		t.Error("it begins without a fresh term")
 	}
 }
 
 func TestNewMemberIgnoresALateVerdictOnItsEmptyDirectory(t *testing.T) {
 	self := &wire.Probe{Shard: 1, Server: 4, State: wire.ReplicaInitialised, Founding: founding}
-	if err := verdictError(self, &wire.ProbeReply{Server: 5, Verdict: wire.VerdictStranger, Founding: founding}); err != nil {
+	if err := verdictError(self, &wire.ProbeReply{Server: 5, Verdict: wire.VerdictNotMember, Founding: founding}); err != nil {
 		t.Error(err)
 	}
 }

@@ -35,12 +35,12 @@ type waitingAppend struct {
 
 // delay reports whether m is held back. That applies to an append of the current term that has no
 // entries and follows the end of the log. Any append discards the delayed one to the same follower.
-func (a *appends) wait(m *raftpb.Message) bool {
+func (a *appends) delay(m *raftpb.Message) bool {
 	if m.GetType() != raftpb.MsgApp {
 		return false
 	}
 	a.waiting = slices.DeleteFunc(a.waiting, func(w waitingAppend) bool { return w.message.GetTo() == m.GetTo() })
-	if a.hurry || len(m.GetEntries()) > 0 || m.GetIndex() != a.disk.last() || m.GetTerm() != a.Term() {
+	if a.hurry || len(m.GetEntries()) > 0 || m.GetIndex() != a.disk.lastIndex() || m.GetTerm() != a.Term() {
 		return false
 	}
 	a.waiting = append(a.waiting, waitingAppend{message: m, tick: a.now})
@@ -53,7 +53,7 @@ func (a *appends) wait(m *raftpb.Message) bool {
 // While a leader is probing a follower's log, it sends an append for every heartbeat response.
 // Reads send heartbeats too, so a follower that was paused for seconds answers thousands of them at
 // once.
-func (a *appends) repeats(m *raftpb.Message) bool {
+func (a *appends) isDuplicate(m *raftpb.Message) bool {
 	if m.GetType() != raftpb.MsgApp || len(m.GetEntries()) == 0 {
 		return false
 	}

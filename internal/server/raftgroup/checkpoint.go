@@ -30,7 +30,7 @@ func newCheckpoints() checkpoints {
 // index and term, and reports it to the other members.
 func (g *Group) Checkpointed(index, term uint64) {
 	g.checkpoints.reach[g.id], g.checkpoints.term = index, term
-	g.tellCheckpoint()
+	g.broadcastCheckpoint()
 }
 
 // CompactionLimits returns two indexes up to which the log may be compacted.
@@ -46,24 +46,24 @@ func (g *Group) Checkpointed(index, term uint64) {
 // While a checkpoint is being fetched from this replica, neither index exceeds it, so that the
 // receiver can continue from the log. If the disk is nearly full, that does not apply, and both
 // count only the voters that are accepting entries.
-func (g *Group) Needless() (all, live uint64) {
+func (g *Group) CompactionLimits() (all, live uint64) {
 	all = g.checkpoints.reach[g.id]
 	if g.DiskNearlyFull() {
 		for _, id := range g.members.current.Voters {
-			if g.tellsCheckpoints(id) && !g.fetches(id) {
+			if g.reportsCheckpoints(id) && !g.needsCheckpoint(id) {
 				all = min(all, g.checkpoints.reach[id])
 			}
 		}
 		return all, all
 	}
-	if g.feeder.pins {
+	if g.feeder.hasPin {
 		all = min(all, g.feeder.pinned.Index)
 	}
 	live = all
 	for _, id := range g.members.all {
 		reach := g.checkpoints.reach[id]
 		all = min(all, reach)
-		if id == g.id || g.tellsCheckpoints(id) || g.handover.gaining(id) {
+		if id == g.id || g.reportsCheckpoints(id) || g.handover.gaining(id) {
 			live = min(live, reach)
 		}
 	}
@@ -72,13 +72,13 @@ func (g *Group) Needless() (all, live uint64) {
 
 // reportsCheckpoints reports whether a member belongs to this cluster, and has reported a
 // checkpoint within Options.SilentTicks.
-func (g *Group) tellsCheckpoints(id uint64) bool {
-	return g.has(ServerOf(id)) && g.now-g.checkpoints.heard[id] <= uint64(g.options.SilentTicks)
+func (g *Group) reportsCheckpoints(id uint64) bool {
+	return g.inCluster(ServerOf(id)) && g.now-g.checkpoints.heard[id] <= uint64(g.options.SilentTicks)
 }
 
 // broadcastCheckpoint sends this replica's checkpoint index and latest state hash to the other
 // members.
-func (g *Group) tellCheckpoint() {
+func (g *Group) broadcastCheckpoint() {
 	m := wire.Checkpoint{From: g.id, Index: g.checkpoints.reach[g.id], Term: g.checkpoints.term}
 	if points := g.disk.state.Hashes(); len(points) > 0 {
 		m.Point = points[len(points)-1]
@@ -94,7 +94,7 @@ func (g *Group) tellCheckpoint() {
 
 // stepCheckpoint processes another member's report of its checkpoint and state hash.
 func (g *Group) stepCheckpoint(m *wire.Checkpoint) {
-	g.compare(m.From, m.Point)
+	g.compareState(m.From, m.Point)
 	if m.Index == 0 {
 		return // the member has no checkpoint yet
 	}
@@ -112,7 +112,7 @@ func (g *Group) stepCheckpoint(m *wire.Checkpoint) {
 // The terms must match. A leader that has been deposed without knowing it may have a different
 // entry at that index, which the member has not acknowledged.
 func (g *Group) acknowledge(m *wire.Checkpoint) {
-	if !g.IsLeader() || m.Index > g.disk.last() || g.progress(m.From).Match >= m.Index {
+	if !g.IsLeader() || m.Index > g.disk.lastIndex() || g.progress(m.From).Match >= m.Index {
 		return
 	}
 	if term, err := g.disk.log.Term(m.Index); err != nil || term != m.Term {
@@ -125,25 +125,25 @@ func (g *Group) acknowledge(m *wire.Checkpoint) {
 // stateComparison compares this replica's state hashes with those of the other members. Replicas at
 // the same index have the same state, unless software or hardware is faulty. A replica that differs
 // from a majority stops.
-type comparison struct {
+type stateComparison struct {
 	waiting map[uint64]ledger.HashPoint // by raft id: a hash at an index that is not applied here yet
 	differs map[uint64]uint64           // by raft id: the index at which the states were seen to differ
 }
 
-func newComparison() comparison {
-	return comparison{waiting: map[uint64]ledger.HashPoint{}, differs: map[uint64]uint64{}}
+func newStateComparison() stateComparison {
+	return stateComparison{waiting: map[uint64]ledger.HashPoint{}, differs: map[uint64]uint64{}}
 }
 
 // compareState compares another member's state hash with this replica's hash at the same index. A
 // hash that is ahead of this replica is kept until a later call finds its index applied. Newer
 // hashes do not replace it, because a lagging replica would then never compare anything.
-func (g *Group) compare(from uint64, p ledger.HashPoint) {
+func (g *Group) compareState(from uint64, p ledger.HashPoint) {
 	c := &g.states
 	if _, waits := c.waiting[from]; p.Index > 0 && !waits {
 		c.waiting[from] = p
 	}
 	p = c.waiting[from]
-	if p.Index == 0 || p.Index > g.disk.known().Index {
+	if p.Index == 0 || p.Index > g.disk.lastApplied().Index {
 		return
 	}
 	delete(c.waiting, from)

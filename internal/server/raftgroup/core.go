@@ -39,7 +39,7 @@ type State interface {
 // core is the state that all components of a Group share, by embedding a pointer to it.
 type core struct {
 	options Options
-	disk    evidence
+	disk    diskState
 	id      uint64 // this replica's raft id
 	node    *raft.RawNode
 	now     uint64 // in ticks
@@ -50,7 +50,7 @@ type core struct {
 	// Counters are event counts that status shows by name. They only grow, and survive InheritFrom.
 	Counters map[string]uint64
 	// recentCommits has the commit index at each tick of the last second, newest first.
-	commits [reportTicks]uint64
+	recentCommits [reportTicks]uint64
 	// ballot is the term and vote that are durable. During a turn, raft's own may be newer.
 	ballot ballot
 	// ledTerm is the last term in which this Group was the leader, or 0. It is not persisted.
@@ -63,7 +63,7 @@ func ballotOf(hs *raftpb.HardState) ballot { return ballot{hs.GetTerm(), hs.GetV
 
 // diskState is what a replica has on disk: its log and its applied state. The state remembers the
 // terms of entries that were compacted out of the log.
-type evidence struct {
+type diskState struct {
 	log   raft.Storage
 	state State
 }
@@ -73,7 +73,7 @@ type evidence struct {
 func (c *core) Lacks(e ledger.EntryID) bool { return c.disk.lacks(e) }
 
 // lastIndex returns the index of the log's last entry.
-func (h evidence) last() uint64 {
+func (h diskState) lastIndex() uint64 {
 	last, err := h.log.LastIndex()
 	invariant.Check(err == nil, "an open log knows its end")
 	return last
@@ -81,14 +81,14 @@ func (h evidence) last() uint64 {
 
 // lacks reports whether an entry is certainly missing: the log ends before its index, or the entry
 // at that index has another term. It returns false if that term is no longer known.
-func (h evidence) lacks(e ledger.EntryID) bool {
+func (h diskState) lacks(e ledger.EntryID) bool {
 	if e.Index == 0 {
 		return false
 	}
 	if term, ok := h.state.TermAt(e.Index); ok {
 		return term != e.Term
 	}
-	if e.Index > h.last() {
+	if e.Index > h.lastIndex() {
 		return true
 	}
 	term, err := h.log.Term(e.Index)
@@ -96,7 +96,7 @@ func (h evidence) lacks(e ledger.EntryID) bool {
 }
 
 // entryAt returns the index and term of an entry, or the zero value if its term is unknown.
-func (h evidence) entryAt(index uint64) ledger.EntryID {
+func (h diskState) entryAt(index uint64) ledger.EntryID {
 	term, ok := h.state.TermAt(index)
 	if !ok {
 		var err error
@@ -108,7 +108,7 @@ func (h evidence) entryAt(index uint64) ledger.EntryID {
 }
 
 // lastApplied returns the last applied entry, which is therefore known to be committed.
-func (h evidence) known() ledger.EntryID {
+func (h diskState) lastApplied() ledger.EntryID {
 	index, term := h.state.Applied()
 	return ledger.EntryID{Index: index, Term: term}
 }
@@ -150,7 +150,7 @@ func (c *core) Term() uint64 { return c.node.BasicStatus().GetTerm() }
 // a new leader's commit index may be behind what an earlier leader has acknowledged, so it must not
 // serve reads. The raft library enforces this itself, except in a group of one. There it uses the
 // commit index from the last HardState, which is written without a sync and may be stale.
-func (c *core) OwnTermApplied() bool { return c.disk.known().Term == c.Term() }
+func (c *core) OwnTermApplied() bool { return c.disk.lastApplied().Term == c.Term() }
 
 func (c *core) commit() uint64 { return c.node.BasicStatus().GetCommit() }
 
@@ -166,14 +166,14 @@ func (c *core) progress(id uint64) (pr tracker.Progress) {
 
 // AdoptTerm moves raft to a higher term that was learned outside of Raft's own messages. A leader
 // of an earlier term steps down. A term that is not higher has no effect.
-func (c *core) Adopt(term uint64) {
+func (c *core) AdoptTerm(term uint64) {
 	// Raft has no call for this, so step a message that carries only the term. It names a local
 	// sender, because raft refuses responses from unknown members.
 	_ = c.node.Step(&raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(raft.LocalAppendThread), To: &c.id, Term: &term})
 }
 
 // inCluster reports whether the configuration lists a server in this replica's cluster.
-func (c *core) has(s shard.ServerID) bool { return hasServer(c.options.Cluster.Servers, s) }
+func (c *core) inCluster(s shard.ServerID) bool { return hasServer(c.options.Cluster.Servers, s) }
 
 func hasServer(servers []shard.Server, s shard.ServerID) bool {
 	return slices.ContainsFunc(servers, func(other shard.Server) bool { return other.ID == s })

@@ -19,7 +19,7 @@ import (
 // that does not fit (fetcher.fits).
 
 // A disk is nearly full if less than minFreeBytes and less than a twentieth of it are free.
-const scarceBytes = 2 << 30
+const minFreeBytes = 2 << 30
 
 // disks is what a replica knows about the free space on its own disk and those of its peers.
 type disks struct {
@@ -28,25 +28,25 @@ type disks struct {
 	// own is this server's warning, or "" if its disk has enough space.
 	own string
 	// warnings has the latest warning of each peer, until it expires.
-	told map[shard.ServerID]scarce
+	warnings map[shard.ServerID]diskWarning
 }
 
 // diskWarning is a peer's report that its disk is nearly full.
-type scarce struct {
+type diskWarning struct {
 	text string
 	at   uint64 // tick of arrival
 }
 
 // hasSpace reports whether that many more bytes can be written before the disk is nearly full.
-func (d *disks) hasRoom(bytes uint64) bool {
-	return d.size == 0 || d.free >= min(d.size/20, scarceBytes)+bytes
+func (d *disks) hasSpace(bytes uint64) bool {
+	return d.size == 0 || d.free >= min(d.size/20, minFreeBytes)+bytes
 }
 
 // SetDisk records the free and total bytes of the disk that has this server's data.
 func (g *Group) SetDisk(free, size uint64) {
 	g.disks.free, g.disks.size = free, size
 	text := ""
-	if need := g.fetcher.needBytes(); !g.disks.hasRoom(need) {
+	if need := g.fetcher.needBytes(); !g.disks.hasSpace(need) {
 		text = fmt.Sprintf("server %s has only %d of %d MiB free on its disk", g.options.Server, free>>20, size>>20)
 		if need > 0 {
 			text += fmt.Sprintf(", too little to fetch a checkpoint of %d MiB", need>>20)
@@ -58,7 +58,7 @@ func (g *Group) SetDisk(free, size uint64) {
 	switch {
 	case before == "" && text != "":
 		g.out.Event(LevelWarn, "the disk is nearly full", "free_mib", free>>20, "size_mib", size>>20)
-		g.tellDisk()
+		g.broadcastDiskWarning()
 	case before != "" && text == "":
 		g.out.Event(LevelWarn, "the disk has enough free space again", "free_mib", free>>20, "size_mib", size>>20)
 	}
@@ -71,47 +71,47 @@ func (g *Group) DiskNearlyFull() bool { return g.disks.own != "" }
 // It runs every checkpointEveryTicks. Warnings are never withdrawn: they expire when they are no
 // longer repeated. Like the alarm, a warning is an unsolicited reply, so it needs no message type
 // of its own.
-func (g *Group) tellDisk() {
+func (g *Group) broadcastDiskWarning() {
 	if g.disks.own != "" {
 		for _, s := range g.members.others() {
-			if g.has(s) || g.inParent(s) { // the parent does not split onto a full disk
+			if g.inCluster(s) || g.inParent(s) { // the parent does not split onto a full disk
 				g.out.Send(s, &wire.Reply{Status: wire.StatusBusy, Text: g.disks.own})
 			}
 		}
 	}
-	for id, said := range g.disks.told { // order does not show: each is looked at alone
+	for id, said := range g.disks.warnings { // order does not show: each is looked at alone
 		if g.now-said.at > 2*checkpointEveryTicks {
-			delete(g.disks.told, id)
+			delete(g.disks.warnings, id)
 		}
 	}
 }
 
 // stepDisk records a peer's warning that its disk is nearly full.
 func (g *Group) stepDisk(from shard.ServerID, m *wire.Reply) {
-	if !g.has(from) && !g.planned(from) {
+	if !g.inCluster(from) && !g.planned(from) {
 		g.Counters["bad_messages"]++
 		return
 	}
-	g.disks.told[from] = scarce{text: m.Text, at: g.now}
+	g.disks.warnings[from] = diskWarning{text: m.Text, at: g.now}
 }
 
 // OutOfSpace returns the reason to refuse new transfers if the leader needs a server with a nearly
 // full disk for its majority, and otherwise "". Voters that are down or need a checkpoint cannot
 // take that server's place in the majority.
-func (g *Group) NoRoom() string {
-	if g.disks.own == "" && len(g.disks.told) == 0 {
+func (g *Group) OutOfSpace() string {
+	if g.disks.own == "" && len(g.disks.warnings) == 0 {
 		return ""
 	}
 	why, fit := "", 0
 	for _, id := range g.members.current.Voters {
-		text := g.disks.told[ServerOf(id)].text
+		text := g.disks.warnings[ServerOf(id)].text
 		if id == g.id {
 			text = g.disks.own
 		}
 		switch {
 		case text != "":
 			why = text
-		case g.members.alive(id) && !g.fetches(id):
+		case g.members.alive(id) && !g.needsCheckpoint(id):
 			fit++
 		}
 	}
@@ -123,7 +123,7 @@ func (g *Group) NoRoom() string {
 
 // needsCheckpoint reports whether a member cannot accept entries until it has fetched a checkpoint.
 // Only the leader and the source of the checkpoint can know this.
-func (g *Group) fetches(id uint64) bool {
+func (g *Group) needsCheckpoint(id uint64) bool {
 	if at, asked := g.feeder.askedAt[id]; asked && g.now-at <= snapshotTicks {
 		return true
 	}

@@ -16,7 +16,7 @@ func TestFetchingVoterDoesNotStandInForAFullDisk(t *testing.T) {
 	b.members[leader].SetDisk(1<<20, 1<<30)
 	for tick := range 3 * snapshotTicks {
 		b.tick(1)
-		if b.members[leader].NoRoom() == "" {
+		if b.members[leader].OutOfSpace() == "" {
 			t.Fatalf("after %d ticks the leader takes transfers, although server %s %s", tick, follower, b.members[follower].Note())
 		}
 	}

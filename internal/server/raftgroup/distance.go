@@ -50,7 +50,7 @@ func (d *distance) arrive(from departure, tick uint64) {
 }
 
 // AddBusyTime records how long the event loop has worked or written since it last waited for input.
-func (g *Group) Busy(ns int64) { g.reads.distance.busyNs += ns }
+func (g *Group) AddBusyTime(ns int64) { g.reads.distance.busyNs += ns }
 
 // Distant reports whether this leader's round trip to a majority is long because of the network.
 func (g *Group) Distant() bool { return g.reads.distance.long() }
@@ -59,6 +59,6 @@ func (g *Group) Distant() bool { return g.reads.distance.long() }
 // turn of a tick, so the request shares a frame with the tick's heartbeat.
 func (g *Group) sampleDistance() {
 	if g.now >= g.reads.askedAt+sampleTicks && g.IsLeader() && g.OwnTermApplied() {
-		g.ReadPoint()
+		g.ReadIndex()
 	}
 }

@@ -12,7 +12,7 @@ func (c *cluster) measure(ticks int, tripMs, busyMs int64) {
 			if l.to == s && !answered {
 				answered = true
 				leader.SetClock(leader.clocks[s] + tripMs*1e6)
-				leader.Busy(busyMs * 1e6)
+				leader.AddBusyTime(busyMs * 1e6)
 			}
 			return false
 		}
@@ -52,7 +52,7 @@ func TestOneStallOfManyReadsIsNotDistance(t *testing.T) {
 	c := newCluster(t, 3).boot()
 	leader := c.members[c.leader()]
 	for range 2 * maxScore {
-		leader.ReadPoint()
+		leader.ReadIndex()
 	}
 	c.measure(1, 400, 0)
 	if leader.Distant() {
@@ -71,7 +71,7 @@ func TestDistantReplacementMayLackOnlyRecentEntries(t *testing.T) {
 		leader := c.members[c.leader()]
 		far := c.leader()%3 + 1
 		c.cut[far] = true
-		for range 2 * mayLack {
+		for range 2 * maxLearnerLag {
 			c.commit()
 		}
 		c.measure(tc.ageTicks, tc.tripMs, 0)

@@ -49,7 +49,7 @@ type doubt struct {
 // newest returns the last entry and the voters of the most up-to-date log, among the reported logs
 // and this server's own.
 func (d *doubt) newest() (last ledger.EntryID, voters []uint64) {
-	last = d.disk.entryAt(d.disk.last())
+	last = d.disk.entryAt(d.disk.lastIndex())
 	for _, id := range slices.Sorted(maps.Keys(d.reports)) {
 		if r := d.reports[id]; compareLogs(r.last, last) > 0 {
 			last, voters = r.last, r.voters
@@ -97,7 +97,7 @@ func (d *doubt) admit(m *raftpb.Message) bool {
 		return true
 	}
 	if m.GetType() == raftpb.MsgPreVote {
-		d.take(m.GetFrom(), logReportOf(m, d.now))
+		d.noteReport(m.GetFrom(), logReportOf(m, d.now))
 	}
 	switch {
 	case m.GetTerm() < d.Term():
@@ -119,7 +119,7 @@ func (d *doubt) admit(m *raftpb.Message) bool {
 
 // noteReport keeps a report if its sender has left the doubted term. Otherwise the sender could
 // still acknowledge, and so commit, an entry that its report does not show.
-func (d *doubt) take(from uint64, r logReport) {
+func (d *doubt) noteReport(from uint64, r logReport) {
 	if r.term > d.term {
 		d.reports[from] = r
 	}
@@ -134,7 +134,7 @@ func (g *Group) tickDoubt() {
 	// order does not show: entries are only deleted
 	maps.DeleteFunc(d.reports, func(_ uint64, r logReport) bool { return g.now-r.at > doubtTicks })
 	// Before its SPLIT, a new server has acknowledged nothing that counted for a commit.
-	if g.following() || d.covers(g.disk.entryAt(g.disk.last())) {
+	if g.awaitingSplit() || d.covers(g.disk.entryAt(g.disk.lastIndex())) {
 		d.end()
 		return
 	}
@@ -144,7 +144,7 @@ func (g *Group) tickDoubt() {
 		d.leaderless = 0
 	}
 	if d.ticks == doubtTicks && g.Term() <= d.term {
-		g.Adopt(freshTerm(d.term, g.options.Random)) // deposes a leader that has not handed over
+		g.AdoptTerm(freshTerm(d.term, g.options.Random)) // deposes a leader that has not handed over
 	}
 	if d.leaderless%probeEveryTicks == 1 {
 		g.askForReports()
@@ -157,7 +157,7 @@ func (g *Group) tickDoubt() {
 func (g *Group) askForReports() {
 	_, voters := g.doubt.newest()
 	for _, id := range voters {
-		if id != g.id && g.has(ServerOf(id)) {
+		if id != g.id && g.inCluster(ServerOf(id)) {
 			g.sendMessage(id, &raftpb.Message{Type: msgAskReport.Enum(), Term: new(g.Term()), LogTerm: new(g.doubt.term)})
 		}
 	}
@@ -167,7 +167,7 @@ func (g *Group) askForReports() {
 func (d *doubt) end() {
 	_, voters := d.newest()
 	switch {
-	case d.following() || d.disk.entryAt(d.disk.last()).Term > d.term:
+	case d.awaitingSplit() || d.disk.entryAt(d.disk.lastIndex()).Term > d.term:
 		d.out.Event(LevelInfo, "the discarded block is no longer needed: this server follows a leader's log")
 	case len(d.missing(voters)) > 0:
 		d.out.Event(LevelWarn, "continuing without the abandoned servers: payments in the discarded block may be lost")

@@ -171,14 +171,14 @@ func TestReportFromTheDoubtedTermDoesNotCount(t *testing.T) {
 func TestDoubtWaitsForTheVotersOfTheNewestLog(t *testing.T) {
 	c, damaged, _ := loseLastCopy(t, 3, 1)
 	d := c.members[damaged].doubt
-	newest := d.disk.entryAt(d.disk.last())
+	newest := d.disk.entryAt(d.disk.lastIndex())
 	newest.Index += 2
 	added := RaftID(4, 1)
 	for _, id := range c.founders() {
-		d.take(id, logReport{term: d.term + 1, last: newest, voters: append(c.founders(), added)})
+		d.noteReport(id, logReport{term: d.term + 1, last: newest, voters: append(c.founders(), added)})
 	}
 	before := d.covers(newest)
-	d.take(added, logReport{term: d.term + 1})
+	d.noteReport(added, logReport{term: d.term + 1})
 	if before || !d.covers(newest) {
 		t.Fatalf("covered: %v without the added server, %v with it", before, d.covers(newest))
 	}

@@ -73,7 +73,7 @@ func verdictError(self *wire.Probe, r *wire.ProbeReply) error {
 	switch r.Verdict {
 	case wire.VerdictReplaced:
 		return replacedError(self.Server)
-	case wire.VerdictStranger:
+	case wire.VerdictNotMember:
 		if self.State == wire.ReplicaJoining {
 			return nil
 		}

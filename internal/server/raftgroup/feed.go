@@ -42,7 +42,7 @@ const (
 type feeder struct {
 	*core
 	pinned  wire.Manifest // valid only if hasPin is set
-	pins    bool
+	hasPin  bool
 	usedAt  uint64             // tick of the last request from any member
 	streams map[uint64]*stream // by raft id
 	budget  int                // bytes that may still be sent in this tick
@@ -86,21 +86,21 @@ func (f *feeder) pin() (wire.Manifest, bool) {
 	if f.options.Source == nil {
 		return wire.Manifest{}, false
 	}
-	if f.pins && f.now-f.usedAt > snapshotTicks {
+	if f.hasPin && f.now-f.usedAt > snapshotTicks {
 		f.unpin()
 	}
-	if !f.pins {
+	if !f.hasPin {
 		var err error
-		f.pinned, f.pins, err = f.options.Source.Pin()
+		f.pinned, f.hasPin, err = f.options.Source.Pin()
 		f.out.Fail(err)
 		f.usedAt = f.now
 	}
-	return f.pinned, f.pins
+	return f.pinned, f.hasPin
 }
 
 func (f *feeder) unpin() {
 	f.out.Fail(f.options.Source.Unpin())
-	f.pins = false
+	f.hasPin = false
 	clear(f.streams)
 }
 
@@ -108,7 +108,7 @@ func (f *feeder) unpin() {
 // removed, for lack of space or because of damage. A receiver could not continue from it. The
 // receivers switch to the newest checkpoint, and keep the rows that they have.
 func (f *feeder) dropOvertakenPin() {
-	if first, err := f.disk.log.FirstIndex(); f.pins && err == nil && f.pinned.Index+1 < first {
+	if first, err := f.disk.log.FirstIndex(); f.hasPin && err == nil && f.pinned.Index+1 < first {
 		f.out.Event(LevelWarn, "cancelled the copy of a checkpoint, because the log behind it is damaged or the disk has no room for it", "index", f.pinned.Index)
 		f.unpin()
 	}
@@ -118,7 +118,7 @@ func (f *feeder) dropOvertakenPin() {
 // requester's last applied entry, it reports that instead (see checkLeaderLacks).
 func (g *Group) stepAsk(m *wire.CheckpointAsk) {
 	if g.disk.lacks(m.Known) {
-		reply := g.answer(m.From)
+		reply := g.probeReply(m.From)
 		reply.Lacks = m.Known
 		g.send(m.From, reply)
 		return
@@ -127,7 +127,7 @@ func (g *Group) stepAsk(m *wire.CheckpointAsk) {
 	if _, ok := f.pin(); ok {
 		f.askedAt[m.From], f.usedAt = f.now, f.now
 		f.ask(m)
-		g.handover.fetches(m.From)
+		g.handover.noteFetch(m.From)
 		f.serve()
 	}
 }
@@ -178,7 +178,7 @@ func (f *feeder) sendNext(id uint64, s *stream) {
 		}
 		p := f.emptyPart()
 		p.Kind, p.Position = s.kind, s.next
-		p.Data, p.Sum = data, wire.SumPart(data)
+		p.Data, p.Sum = data, wire.PartChecksum(data)
 		s.sent(p)
 		f.budget -= len(data)
 		f.Counters["snapshot_parts_sent"]++
@@ -192,9 +192,9 @@ func (f *feeder) sendNext(id uint64, s *stream) {
 // to raft, which would otherwise wait in StateSnapshot indefinitely.
 func (f *feeder) tick() {
 	f.dropOvertakenPin()
-	f.budget = f.options.PartsPerTick
+	f.budget = f.options.PartBytesPerTick
 	f.serve()
-	if f.pins && f.now-f.usedAt > pinTicks {
+	if f.hasPin && f.now-f.usedAt > pinTicks {
 		f.unpin()
 	}
 	if !f.IsLeader() || f.now%askTicks != 0 {

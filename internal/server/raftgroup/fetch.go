@@ -82,7 +82,7 @@ func manifestOf(msg *raftpb.Message) (m wire.Manifest, ok bool) {
 // stepOffer processes raft's snapshot message, and starts a fetch if it can. It returns false if
 // this replica already has the checkpoint's last entry. The message should then be stepped, because
 // raft answers it without restoring anything.
-func (f *fetcher) offered(msg *raftpb.Message) bool {
+func (f *fetcher) stepOffer(msg *raftpb.Message) bool {
 	m, _ := manifestOf(msg)
 	if m.Index <= f.commit() {
 		return false
@@ -91,13 +91,13 @@ func (f *fetcher) offered(msg *raftpb.Message) bool {
 		return false
 	}
 	if f.options.Intake != nil && (f.cancelledBytes == 0 || f.fits()) && !f.IsLeader() && !f.installing && !(f.active && f.now-f.heardAt <= sourceTicks) {
-		f.aim(msg.GetFrom(), m)
+		f.start(msg.GetFrom(), m)
 	}
 	return true
 }
 
 // start begins to fetch a checkpoint from a source, in place of any fetch in progress.
-func (f *fetcher) aim(from uint64, m wire.Manifest) {
+func (f *fetcher) start(from uint64, m wire.Manifest) {
 	ok, err := f.options.Intake.Aim(m)
 	if err != nil || !ok {
 		f.out.Fail(err)
@@ -119,13 +119,13 @@ func (f *fetcher) ask() {
 	if kind, position := f.options.Intake.Wants(); kind != wire.PartNone {
 		f.askedAt = f.now
 		f.send(f.from, &wire.CheckpointAsk{
-			Shard: f.shardOf(ServerOf(f.from)), From: f.id, Index: f.target.Index, Kind: kind, Position: position, Known: f.disk.known(),
+			Shard: f.shardOf(ServerOf(f.from)), From: f.id, Index: f.target.Index, Kind: kind, Position: position, Known: f.disk.lastApplied(),
 		})
 	}
 }
 
 // stepPart processes a part from the source.
-func (f *fetcher) take(m *wire.CheckpointPart) {
+func (f *fetcher) stepPart(m *wire.CheckpointPart) {
 	if !f.active || f.installing || m.From != f.from {
 		return
 	}
@@ -133,7 +133,7 @@ func (f *fetcher) take(m *wire.CheckpointPart) {
 	// leave heardAt as it is, so that another replica's offer is accepted soon.
 	if m.Manifest != f.target {
 		if m.Kind == wire.PartNone && m.Manifest.Index > f.target.Index {
-			f.aim(m.From, m.Manifest)
+			f.start(m.From, m.Manifest)
 		}
 		return
 	}
@@ -167,7 +167,7 @@ func (f *fetcher) tick() {
 		return
 	}
 	if !f.behind() {
-		f.overtaken()
+		f.dropOvertaken()
 		return
 	}
 	if !f.fits() {
@@ -192,12 +192,12 @@ func (f *fetcher) tick() {
 
 // isVoter reports whether this server is a voter. Its cluster may need it, so a voter fetches a
 // checkpoint even if the disk is nearly full.
-func (f *fetcher) votes() bool { return slices.Contains(f.members.current.Voters, f.id) }
+func (f *fetcher) isVoter() bool { return slices.Contains(f.members.current.Voters, f.id) }
 
 // needBytes returns how much disk space the fetch still needs. It is always 0 for a voter.
 func (f *fetcher) needBytes() uint64 {
 	switch {
-	case f.votes() || !f.behind():
+	case f.isVoter() || !f.behind():
 		return 0
 	case f.active:
 		have, of := f.options.Intake.Done()
@@ -208,7 +208,7 @@ func (f *fetcher) needBytes() uint64 {
 
 // fits reports whether there is enough disk space to continue the fetch. Filling the disk could
 // stop other servers that share it.
-func (f *fetcher) fits() bool { return f.votes() || f.disks.hasRoom(f.needBytes()) }
+func (f *fetcher) fits() bool { return f.isVoter() || f.disks.hasSpace(f.needBytes()) }
 
 // cancel removes a copy that does not fit. The fetch starts again once there is space for all of
 // it.
@@ -222,7 +222,7 @@ func (f *fetcher) cancel() {
 func (f *fetcher) behind() bool { return !f.IsLeader() && f.commit() < f.target.Index }
 
 // dropOvertaken ends the fetch and removes its data, because the replica has caught up from a log.
-func (f *fetcher) overtaken() {
+func (f *fetcher) dropOvertaken() {
 	invariant.Sometimes("replica: caught up from a log while it fetched a checkpoint")
 	f.active, f.installing = false, false
 	f.out.Fail(f.options.Intake.Drop())
@@ -235,11 +235,11 @@ func (f *fetcher) overtaken() {
 func (g *Group) StillBehind() bool {
 	behind := g.fetcher.behind()
 	if !behind {
-		g.fetcher.overtaken()
+		g.fetcher.dropOvertaken()
 	}
 	return behind
 }
 
 // FetchAgain restarts the fetch. The caller calls it if the checkpoint of Output.Install turns out
 // to be inconsistent.
-func (g *Group) FetchAgain() { g.fetcher.aim(g.fetcher.from, g.fetcher.target) }
+func (g *Group) FetchAgain() { g.fetcher.start(g.fetcher.from, g.fetcher.target) }

@@ -61,7 +61,7 @@ type fitReport struct {
 // selfFit reports whether this server knows of no reason why it should not lead.
 func (g *Group) selfFit() bool {
 	f := &g.fitness
-	current := g.disk.known().Index+maxFitLag >= g.commit()
+	current := g.disk.lastApplied().Index+maxFitLag >= g.commit()
 	return current && !g.InDoubt() && !f.damaged && !f.syncs.slow && g.now >= f.restUntil && g.OwnAlarm() == ""
 }
 

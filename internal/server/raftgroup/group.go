@@ -54,7 +54,7 @@ type Options struct {
 	PartBytes int
 	// PartBytesPerTick limits the rate of those parts, over all receivers. Default: 3,200 KiB,
 	// which is about 64 MiB/s.
-	PartsPerTick int
+	PartBytesPerTick int
 	// SilentTicks is how long a member that has stopped reporting its checkpoint still holds back
 	// the compaction of the log (see CompactionLimits). Default: 600 (30 s).
 	SilentTicks int
@@ -87,8 +87,8 @@ type Group struct {
 	doubt       *doubt
 	peers       peerMemory
 	checkpoints checkpoints
-	states      comparison
-	reads       readPoints
+	states      stateComparison
+	reads       pendingReads
 	appends     appends
 	// ready is the Ready of the turn in progress. It is set from Turn until Persisted.
 	ready *raft.Ready
@@ -112,15 +112,15 @@ type Group struct {
 // the log or starting raft.
 func New(o Options, out *Output) (*Group, error) {
 	o.PartBytes = cmp.Or(o.PartBytes, 256<<10)
-	o.PartsPerTick = cmp.Or(o.PartsPerTick, 3200<<10)
+	o.PartBytesPerTick = cmp.Or(o.PartBytesPerTick, 3200<<10)
 	o.SilentTicks = cmp.Or(o.SilentTicks, 600)
 	c := &core{
-		disk: evidence{o.Log, o.State}, options: o, id: RaftID(o.Server, o.Incarnation), out: out, alarm: o.Alarm,
+		disk: diskState{o.Log, o.State}, options: o, id: RaftID(o.Server, o.Incarnation), out: out, alarm: o.Alarm,
 		Counters: map[string]uint64{},
 	}
 	g := &Group{core: c, members: newMembers(c), feeder: newFeeder(c), fetcher: &fetcher{core: c},
-		peers: newPeerMemory(), checkpoints: newCheckpoints(), states: newComparison(), reads: readPoints{core: c}, clocks: map[shard.ServerID]int64{},
-		appends: appends{core: c, sent: map[uint64]sentAppend{}}, disks: disks{told: map[shard.ServerID]scarce{}}}
+		peers: newPeerMemory(), checkpoints: newCheckpoints(), states: newStateComparison(), reads: pendingReads{core: c}, clocks: map[shard.ServerID]int64{},
+		appends: appends{core: c, sent: map[uint64]sentAppend{}}, disks: disks{warnings: map[shard.ServerID]diskWarning{}}}
 	g.fetcher.members, g.fetcher.disks = g.members, &g.disks
 	g.fitness.reports = map[shard.ServerID]fitReport{}
 	g.doubt = &doubt{core: c, abandoned: &abandoned{}, term: o.DoubtTerm, reports: map[uint64]logReport{}}
@@ -133,7 +133,7 @@ func New(o Options, out *Output) (*Group, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the log's initial state: %w", err)
 	}
-	g.startCommit, g.durable = hs.GetCommit(), g.disk.last()
+	g.startCommit, g.durable = hs.GetCommit(), g.disk.lastIndex()
 	g.ballot = ballotOf(hs)
 	if err := g.startNode(); err != nil {
 		return nil, err
@@ -148,7 +148,7 @@ func (g *Group) startNode() error {
 		ElectionTick:              ElectionTicks,
 		HeartbeatTick:             HeartbeatTicks,
 		Storage:                   raftStorage{g.disk.log, g},
-		Applied:                   g.disk.known().Index,
+		Applied:                   g.disk.lastApplied().Index,
 		MaxSizePerMsg:             1 << 20,
 		MaxCommittedSizePerReady:  8 << 20,
 		MaxInflightMsgs:           256,
@@ -171,7 +171,7 @@ func (g *Group) Tick() {
 	g.now++
 	if g.alarm != "" {
 		if g.now%alarmEveryTicks == 0 {
-			g.tellAlarm()
+			g.broadcastAlarm()
 		}
 		return
 	}
@@ -180,13 +180,13 @@ func (g *Group) Tick() {
 	g.node.Tick()
 	g.reads.retry()
 	if g.now%checkpointEveryTicks == 0 {
-		g.tellCheckpoint()
-		g.tellDisk()
+		g.broadcastCheckpoint()
+		g.broadcastDiskWarning()
 	}
 	g.feeder.tick()
 	g.fetcher.tick()
-	copy(g.commits[1:], g.commits[:])
-	g.commits[0] = g.commit()
+	copy(g.recentCommits[1:], g.recentCommits[:])
+	g.recentCommits[0] = g.commit()
 	g.replacement.completePair()
 	g.handover.tick()
 	g.tickLearner()
@@ -204,16 +204,16 @@ func (g *Group) Step(from shard.ServerID, m wire.Message) bool {
 	case *wire.ProbeReply:
 		g.stepProbeReply(from, m)
 	case *wire.Checkpoint:
-		if g.speaks(from, m.Shard, m.From) {
+		if g.acceptsSender(from, m.Shard, m.From) {
 			g.stepCheckpoint(m)
 		}
 	case *wire.CheckpointAsk:
-		if g.speaks(from, m.Shard, m.From) {
+		if g.acceptsSender(from, m.Shard, m.From) {
 			g.stepAsk(m)
 		}
 	case *wire.CheckpointPart:
 		if m.Shard == g.shardOf(from) && ServerOf(m.From) == from {
-			g.fetcher.take(m)
+			g.fetcher.stepPart(m)
 		}
 	case *wire.Reply:
 		// Request number 0 marks an unsolicited reply, which carries a disk warning or an alarm.
@@ -238,17 +238,17 @@ func (g *Group) Step(from shard.ServerID, m wire.Message) bool {
 //
 // As a side effect, it sends its verdict to a sender that was rolled back or removed, and a probe
 // to an unknown one.
-func (g *Group) speaks(from shard.ServerID, s shard.ID, id uint64) bool {
-	if g.inParent(from) && !g.following() {
+func (g *Group) acceptsSender(from shard.ServerID, s shard.ID, id uint64) bool {
+	if g.inParent(from) && !g.awaitingSplit() {
 		return false
 	}
 	ours := s == g.shardOf(from) && ServerOf(id) == from
-	if ours && g.members.takes(id) {
+	if ours && g.members.accepts(id) {
 		return !g.refuses(id)
 	}
 	g.Counters["wrong_incarnation"]++
-	if ours && g.has(from) {
-		g.meet(id)
+	if ours && g.inCluster(from) {
+		g.probeUnknown(id)
 	}
 	return false
 }
@@ -270,14 +270,16 @@ func (g *Group) Turn(apply func(Entry)) {
 	}
 	rd := g.node.Ready()
 	g.ready = &rd
-	g.tellRole(rd.SoftState)
-	g.sendRaft(rd.Messages, func(m *raftpb.Message) bool { return early(m.GetType()) && !g.appends.repeats(m) && !g.appends.wait(m) })
+	g.noteRoleChange(rd.SoftState)
+	g.sendRaft(rd.Messages, func(m *raftpb.Message) bool {
+		return sendableBeforeWrite(m.GetType()) && !g.appends.isDuplicate(m) && !g.appends.delay(m)
+	})
 	if len(rd.Entries) > 0 {
 		// These entries may overwrite a conflicting suffix, which then no longer counts.
 		g.durable = min(g.durable, rd.Entries[0].GetIndex()-1)
 	}
 	g.apply(apply)
-	g.reads.answered(rd.ReadStates)
+	g.reads.confirm(rd.ReadStates)
 	if !raft.IsEmptyHardState(rd.HardState) {
 		g.out.HardState = rd.HardState
 	}
@@ -296,7 +298,7 @@ func (g *Group) Persisted(apply func(Entry)) {
 		g.durable = rd.Entries[n-1].GetIndex()
 	}
 	g.apply(apply)
-	g.sendRaft(rd.Messages, func(m *raftpb.Message) bool { return !early(m.GetType()) })
+	g.sendRaft(rd.Messages, func(m *raftpb.Message) bool { return !sendableBeforeWrite(m.GetType()) })
 	if !raft.IsEmptyHardState(rd.HardState) && ballotOf(rd.HardState) != g.ballot {
 		g.ballot = ballotOf(rd.HardState)
 		g.out.Mark = true
@@ -304,7 +306,7 @@ func (g *Group) Persisted(apply func(Entry)) {
 	g.ready = nil
 	g.node.Advance(*rd)
 	if g.learner.restart {
-		g.changeSides()
+		g.restartAfterSplit()
 	}
 }
 
@@ -324,9 +326,9 @@ func (g *Group) apply(do func(Entry)) {
 		case e.GetType() == raftpb.EntryConfChange:
 			g.applyMembers(e)
 		case len(e.GetData()) == 0:
-			g.replacement.applied(index, term)
+			g.replacement.noteEmptyEntry(index, term)
 			g.disk.state.Skip(index, term)
-		case g.following():
+		case g.awaitingSplit():
 			g.learner.apply(Entry{Index: index, Term: term, Data: e.GetData()}, do)
 		default:
 			do(Entry{Index: index, Term: term, Data: e.GetData()})
@@ -367,7 +369,7 @@ func (g *Group) transferLeadership(except uint64) {
 
 // InheritFrom copies the clock, the counters and the knowledge about peers from old, the Group that
 // this one replaces after a fetched checkpoint was installed.
-func (g *Group) Succeed(old *Group) {
+func (g *Group) InheritFrom(old *Group) {
 	g.now, g.Counters, g.reads.next = old.now, old.Counters, old.reads.next
 	g.peers, g.checkpoints, g.disks = old.peers, old.checkpoints, old.disks
 	g.fitness = old.fitness

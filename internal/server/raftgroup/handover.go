@@ -106,18 +106,18 @@ func (c *core) planned(s shard.ServerID) bool {
 // stepLearnerProbe answers a server of another cluster that wants to follow this one as a learner.
 // Only the leader's verdict counts. It is:
 //
-//   - VerdictStranger if the server's cluster has already been split off, and this incarnation is
+//   - VerdictNotMember if the server's cluster has already been split off, and this incarnation is
 //     not, or no longer, a learner here;
 //   - VerdictForeign if no plan includes the server, or if its directory has another log;
 //   - VerdictOK otherwise.
 func (g *Group) stepLearnerProbe(m *wire.Probe) {
 	id := RaftID(m.Server, m.Incarnation)
-	reply := g.answer(id)
+	reply := g.probeReply(id)
 	splitOff := slices.ContainsFunc(g.disk.state.Table().Splits(), func(s shard.Split) bool { return hasServer(s.Servers, m.Server) })
 	sameLog := m.State != wire.ReplicaInitialised || slices.Equal(m.Founding, g.options.Founders)
 	switch {
 	case splitOff && !g.members.current.Has(id):
-		reply.Verdict = wire.VerdictStranger
+		reply.Verdict = wire.VerdictNotMember
 	case !g.planned(m.Server) || !sameLog:
 		reply.Verdict = wire.VerdictForeign
 	default:
@@ -141,14 +141,14 @@ func (h *handover) note(id, applied uint64) {
 		return
 	}
 	if now, _ := h.disk.state.Handover(); now.Plan.Number != h.plan {
-		h.plan, h.planAt = now.Plan.Number, h.disk.known().Index
+		h.plan, h.planAt = now.Plan.Number, h.disk.lastApplied().Index
 	}
 	r := report{id: id, at: h.now, applied: applied}
 	switch {
 	case applied < h.planAt:
-	case applied+mayLack >= h.commits[1]:
+	case applied+maxLearnerLag >= h.recentCommits[1]:
 		r.caughtUp = true
-	case applied+mayLack >= h.commits[reportTicks-1]:
+	case applied+maxLearnerLag >= h.recentCommits[reportTicks-1]:
 		r.steady = old.steady + 1
 		r.caughtUp = r.steady >= steadyReports
 	}
@@ -159,7 +159,7 @@ func (h *handover) note(id, applied uint64) {
 }
 
 // noteFetch records that a member has requested a part of this server's checkpoint.
-func (h *handover) fetches(id uint64) {
+func (h *handover) noteFetch(id uint64) {
 	if h.planned(ServerOf(id)) {
 		h.gains[id] = gain{behind: math.MaxUint64, at: h.now}
 	}
@@ -201,7 +201,7 @@ func (g *Group) AdvanceHandover() (step ledger.Step, ok bool) {
 		g.appends.hurry = voters != nil
 		return ledger.Step{Kind: ledger.StepSplit, Plan: h.Plan, Voters: voters}, voters != nil
 	}
-	learners := slices.DeleteFunc(slices.Clone(g.members.current.Learners), func(id uint64) bool { return g.has(ServerOf(id)) })
+	learners := slices.DeleteFunc(slices.Clone(g.members.current.Learners), func(id uint64) bool { return g.inCluster(ServerOf(id)) })
 	// If a learner has already been removed, an earlier leader knew that the child had started.
 	childStarted := g.handover.started == h.Plan.Split.Child || len(learners) < len(h.Voters)
 	switch {
@@ -267,7 +267,7 @@ func (g *Group) Learners() []LearnerStatus {
 
 func (g *Group) learnerStatus(s shard.ServerID) LearnerStatus {
 	r := g.handover.recent(s)
-	st := LearnerStatus{Server: s, Phase: Learner, Behind: g.commit() - min(g.commit(), r.applied), Note: g.disks.told[s].text}
+	st := LearnerStatus{Server: s, Phase: Learner, Behind: g.commit() - min(g.commit(), r.applied), Note: g.disks.warnings[s].text}
 	if _, differs := g.states.differs[r.id]; differs {
 		st.Note = g.differsText(r.id)
 	}
@@ -285,7 +285,7 @@ func (g *Group) learnerStatus(s shard.ServerID) LearnerStatus {
 }
 
 // forgetLearner drops all state about a learner that a handover has removed.
-func (g *Group) forget(id uint64) {
+func (g *Group) forgetLearner(id uint64) {
 	delete(g.states.differs, id)
 	delete(g.states.waiting, id)
 	delete(g.checkpoints.reach, id)

@@ -61,7 +61,7 @@ func beforeSplit(s State, own shard.ID, parent *shard.Cluster) bool {
 }
 
 // awaitingSplit reports whether this server belongs to a child and has not applied its SPLIT.
-func (c *core) following() bool {
+func (c *core) awaitingSplit() bool {
 	return beforeSplit(c.disk.state, c.options.Cluster.Shard, c.options.Parent)
 }
 
@@ -82,7 +82,7 @@ func (c *core) shardOf(s shard.ServerID) shard.ID {
 // entries after it is committed, and the replay applies it before any message is processed.
 func newLearner(c *core) *learner {
 	l := &learner{core: c}
-	if last := c.disk.last(); c.following() && last > c.disk.known().Index {
+	if last := c.disk.lastIndex(); c.awaitingSplit() && last > c.disk.lastApplied().Index {
 		if entries, err := c.disk.log.Entries(last, last+1, 0); err == nil && holdsSplit(entries[0]) {
 			l.fences = append(l.fences, ledger.EntryID{Index: last, Term: entries[0].GetTerm()})
 		}
@@ -91,7 +91,7 @@ func newLearner(c *core) *learner {
 }
 
 func holdsSplit(e *raftpb.Entry) bool {
-	return e.GetType() == raftpb.EntryNormal && ledger.HoldsSplit(e.GetData())
+	return e.GetType() == raftpb.EntryNormal && ledger.IsSplitEntry(e.GetData())
 }
 
 // admit reports whether a raft message may be stepped on a server of a child. It may truncate an
@@ -105,7 +105,7 @@ func (l *learner) admit(from shard.ServerID, m *raftpb.Message) bool {
 		l.childUntil = l.now + childTicks
 	}
 	switch {
-	case !l.following():
+	case !l.awaitingSplit():
 		return true
 	case l.inParent(from) && l.now < l.childUntil:
 		return false
@@ -123,7 +123,7 @@ func (l *learner) admit(from shard.ServerID, m *raftpb.Message) bool {
 // fence removes the entries that follow an unapplied SPLIT from an append, and records any SPLIT
 // that the append contains as a new fence.
 func (l *learner) fence(m *raftpb.Message) {
-	applied := l.disk.known().Index
+	applied := l.disk.lastApplied().Index
 	l.fences = slices.DeleteFunc(l.fences, func(f ledger.EntryID) bool { return f.Index <= applied })
 	for _, f := range l.fences {
 		if m.GetIndex() > f.Index && m.GetTerm() == f.Term && l.disk.entryAt(f.Index) == f {
@@ -157,7 +157,7 @@ func (l *learner) apply(e Entry, do func(Entry)) {
 
 // restartAfterSplit restarts raft with the membership that a SPLIT has set, and schedules the
 // child's first election. The log stays as it is.
-func (g *Group) changeSides() {
+func (g *Group) restartAfterSplit() {
 	l := g.learner
 	l.restart = false
 	// The mark keeps SPLIT's commit index out of the last block, which a restart may discard. A
@@ -166,11 +166,11 @@ func (g *Group) changeSides() {
 	now, _ := g.disk.state.Members()
 	g.members.set(now)
 	g.out.Fail(g.startNode())
-	if g.following() {
+	if g.awaitingSplit() {
 		return // that was an ancestor's SPLIT
 	}
-	l.splitAt, l.fences = g.disk.known().Index, nil
-	g.states = newComparison() // from here on, the parent's hashes differ
+	l.splitAt, l.fences = g.disk.lastApplied().Index, nil
+	g.states = newStateComparison() // from here on, the parent's hashes differ
 	g.out.Event(LevelInfo, "split from the parent cluster", "parent", g.options.Parent.Shard.String(), "index", l.splitAt, EventKey, EventSplit)
 	if rank := slices.Index(now.Voters, g.id); rank >= 0 {
 		// The first voter campaigns at once. The others follow at intervals in case it is down, but
@@ -178,9 +178,9 @@ func (g *Group) changeSides() {
 		// continues after SPLIT, this is a replay, and the child may already have a leader.
 		wait := min(ElectionTicks-1, 3+2*rank)
 		switch {
-		case len(now.Voters) == 1 || rank == 0 && g.disk.last() == l.splitAt:
+		case len(now.Voters) == 1 || rank == 0 && g.disk.lastIndex() == l.splitAt:
 			wait = 0
-		case g.disk.last() > l.splitAt:
+		case g.disk.lastIndex() > l.splitAt:
 			wait = ElectionTicks - 1
 		}
 		l.campaigns, l.campaignAt = true, g.now+uint64(wait)
@@ -197,7 +197,7 @@ func (l *learner) campaign() {
 	}
 	l.campaigns = false
 	if l.now >= l.childUntil {
-		l.Adopt(freshTerm(l.Term(), l.options.Random))
+		l.AdoptTerm(freshTerm(l.Term(), l.options.Random))
 		_ = l.node.Campaign() // if raft declines, its timeout starts the election
 	}
 }
@@ -206,7 +206,7 @@ func (l *learner) campaign() {
 // that a new leader knows the progress at once.
 func (g *Group) tickLearner() {
 	g.learner.campaign()
-	if g.now%probeEveryTicks != 0 || !g.following() || g.Replaying() {
+	if g.now%probeEveryTicks != 0 || !g.awaitingSplit() || g.Replaying() {
 		return
 	}
 	probe := g.probe()
@@ -232,13 +232,13 @@ func (l *learner) plannedForOther() shard.ID {
 
 // stepParentReply processes the parent's answer to a probe.
 func (g *Group) stepParentReply(m *wire.ProbeReply) {
-	if !g.following() || m.State != wire.ReplicaInitialised {
+	if !g.awaitingSplit() || m.State != wire.ReplicaInitialised {
 		return
 	}
 	l, sender := g.learner, RaftID(m.Server, m.Incarnation)
 	if slices.Equal(m.Founding, g.options.Founders) {
-		g.members.met[sender] = true
-		g.toldLacking(m)
+		g.members.verified[sender] = true
+		g.checkLeaderLacks(m)
 	}
 	if m.Lead != sender {
 		return
@@ -256,7 +256,7 @@ func (g *Group) stepParentReply(m *wire.ProbeReply) {
 // applied SPLIT. The answer names a leader only once the child has committed an entry of its own:
 // then a majority has applied SPLIT durably, and no longer needs the parent.
 func (g *Group) answerParent(m *wire.Raft) {
-	reply := g.answer(m.From)
+	reply := g.probeReply(m.From)
 	if !g.OwnTermApplied() {
 		reply.Lead = raft.None
 	}
@@ -274,5 +274,5 @@ func (g *Group) answerParent(m *wire.Raft) {
 func (g *Group) CheckpointRules() (paused bool, due uint64) {
 	h, _ := g.disk.state.Handover()
 	splitAt := g.learner.splitAt
-	return h.Stage == ledger.HandoverSplit || splitAt != 0 && splitAt == g.disk.known().Index, splitAt
+	return h.Stage == ledger.HandoverSplit || splitAt != 0 && splitAt == g.disk.lastApplied().Index, splitAt
 }

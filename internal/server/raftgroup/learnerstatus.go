@@ -11,11 +11,11 @@ import (
 // Joining returns the progress of a new server of a split; ok is false once it has applied SPLIT,
 // and on the servers of a founding cluster.
 func (g *Group) Joining() (st LearnerStatus, ok bool) {
-	if !g.following() {
+	if !g.awaitingSplit() {
 		return LearnerStatus{}, false
 	}
 	l := g.learner
-	st = LearnerStatus{Server: g.options.Server, Phase: Learner, Behind: l.newest - min(l.newest, g.disk.known().Index), Note: g.disks.own}
+	st = LearnerStatus{Server: g.options.Server, Phase: Learner, Behind: l.newest - min(l.newest, g.disk.lastApplied().Index), Note: g.disks.own}
 	lead := g.node.BasicStatus().Lead
 	switch {
 	case g.fetcher.active:
@@ -23,7 +23,7 @@ func (g *Group) Joining() (st LearnerStatus, ok bool) {
 		st.Bytes, st.TotalBytes = g.options.Intake.Done()
 	case lead == raft.None || !g.members.alive(lead) || l.verdict == wire.VerdictForeign:
 		st.Phase = Waiting
-	case st.Behind <= mayLack:
+	case st.Behind <= maxLearnerLag:
 		st.Phase = CaughtUp
 	}
 	return st, true
@@ -48,7 +48,7 @@ func (g *Group) joiningText() string {
 		return fmt.Sprintf("has caught up with %s and is waiting for the split", parent)
 	case g.learner.verdict == wire.VerdictForeign:
 		return g.learner.unplannedText()
-	case g.learner.verdict == wire.VerdictStranger:
+	case g.learner.verdict == wire.VerdictNotMember:
 		return fmt.Sprintf("has no contact with a leader of %s. If %s has one, start this server with an empty data directory and run: "+
 			"raftbank replace %s", own, own, g.options.Server)
 	}

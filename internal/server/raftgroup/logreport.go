@@ -43,7 +43,7 @@ func candidateLog(m *raftpb.Message) ledger.EntryID {
 
 // lastVoters returns the voters at the end of the log.
 func (c *core) lastVoters() []uint64 {
-	return votersAt(c.disk.log, c.disk.state, c.options.Founders, c.disk.last())
+	return votersAt(c.disk.log, c.disk.state, c.options.Founders, c.disk.lastIndex())
 }
 
 // addLogReport adds ledTerm and the voters to a pre-vote request, in fields that Raft ignores in
@@ -80,9 +80,9 @@ func (g *Group) stepAskReport(m *raftpb.Message) {
 		g.transferLeadership(m.GetFrom())
 	case g.lead() != raft.None: // the server in doubt will catch up from the leader, or depose it
 	case g.Term() <= doubted:
-		g.Adopt(max(m.GetTerm(), doubted+1))
+		g.AdoptTerm(max(m.GetTerm(), doubted+1))
 	default:
-		last := g.disk.entryAt(g.disk.last())
+		last := g.disk.entryAt(g.disk.lastIndex())
 		g.sendMessage(m.GetFrom(), &raftpb.Message{
 			Type: raftpb.MsgPreVote.Enum(), Term: new(g.ballot.term + 1), Index: &last.Index, LogTerm: &last.Term,
 		})

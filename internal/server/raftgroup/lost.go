@@ -69,7 +69,7 @@ func (m *members) lost() []uint64 {
 		switch since, emptied := m.emptied[ServerOf(id)]; {
 		case id == m.id:
 		// A member that is still sending has its data: another process is using its server's number.
-		case emptied && m.heard[id] <= since+onTheWayTicks:
+		case emptied && m.heard[id] <= since+maxDelayTicks:
 			lost = append(lost, id)
 			newest = max(newest, since)
 		default:
@@ -79,12 +79,12 @@ func (m *members) lost() []uint64 {
 	if n := len(voters); n-len(lost) > n/2 {
 		return nil
 	}
-	mayKnowMore := func(id uint64) bool { return m.backed[id] <= newest+onTheWayTicks }
+	mayKnowMore := func(id uint64) bool { return m.backed[id] <= newest+maxDelayTicks }
 	if slices.ContainsFunc(others, mayKnowMore) {
 		return nil
 	}
 	// Followers do not hear from each other, but a leader that is still sending has a majority.
-	if leader := m.node.BasicStatus().Lead; leader != m.id && m.heard[leader] > newest+onTheWayTicks {
+	if leader := m.node.BasicStatus().Lead; leader != m.id && m.heard[leader] > newest+maxDelayTicks {
 		return nil
 	}
 	return lost

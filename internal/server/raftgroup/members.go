@@ -17,7 +17,7 @@ const (
 	aliveTicks = 40
 	// maxDelayTicks is how long a message is assumed to be in transit at most: 250 ms. One that
 	// arrives later than that after an event is taken to have been sent after the event.
-	onTheWayTicks = 5
+	maxDelayTicks = 5
 )
 
 // members is the membership as of the last applied entry, and what this replica has heard from the
@@ -31,12 +31,12 @@ type members struct {
 	// verified has the raft ids that have named the same founders in a probe reply. Their messages
 	// are accepted even if they are not in current, because this replica may not have applied the
 	// change that added them.
-	met map[uint64]bool
+	verified map[uint64]bool
 	// unknownAt is the tick at which probeUnknown last sent a message.
-	metAt uint64
-	// probed has the servers that probeUnknown has probed. A VerdictStranger from one of them is
+	unknownAt uint64
+	// probed has the servers that probeUnknown has probed. A VerdictNotMember from one of them is
 	// ignored: it shows only that the two belong to separately founded clusters.
-	questioned map[shard.ServerID]bool
+	probed map[shard.ServerID]bool
 	// emptied has the servers that have come back with an empty directory, and the tick of their
 	// first probe. An entry is deleted when the server has data again or its membership changes.
 	emptied map[shard.ServerID]uint64
@@ -49,7 +49,7 @@ type members struct {
 
 func newMembers(c *core) *members {
 	m := &members{
-		core: c, heard: map[uint64]uint64{}, met: map[uint64]bool{}, questioned: map[shard.ServerID]bool{},
+		core: c, heard: map[uint64]uint64{}, verified: map[uint64]bool{}, probed: map[shard.ServerID]bool{},
 		emptied: map[shard.ServerID]uint64{}, backed: map[uint64]uint64{},
 	}
 	now, ok := c.disk.state.Members()
@@ -68,10 +68,12 @@ func (m *members) confState() *raftpb.ConfState {
 
 // accepts reports whether the replica processes messages from id: a current member, or a replica
 // that has named the same founders and has not been removed.
-func (m *members) takes(id uint64) bool { return m.current.Has(id) || m.met[id] && !m.gone(id) }
+func (m *members) accepts(id uint64) bool {
+	return m.current.Has(id) || m.verified[id] && !m.removed(id)
+}
 
 // removed reports whether a raft id has been removed from the cluster. It can never join again.
-func (m *members) gone(id uint64) bool {
+func (m *members) removed(id uint64) bool {
 	return slices.Contains(m.current.Removed, id)
 }
 
@@ -109,7 +111,7 @@ func (g *Group) HearsMajority(ticks uint64) bool {
 // servers of both.
 func (m *members) others() []shard.ServerID {
 	var servers []shard.ServerID
-	if m.following() {
+	if m.awaitingSplit() {
 		for _, s := range slices.Concat(m.options.Parent.Servers, m.options.Cluster.Servers) {
 			if s.ID != m.options.Server {
 				servers = append(servers, s.ID)
@@ -126,9 +128,9 @@ func (m *members) others() []shard.ServerID {
 }
 
 // broadcast sends a message to the other members, except for those on the other side of a split.
-func (m *members) tell(msg wire.Message) {
+func (m *members) broadcast(msg wire.Message) {
 	for _, s := range m.others() {
-		if m.has(s) {
+		if m.inCluster(s) {
 			m.out.Send(s, msg)
 		}
 	}
@@ -149,13 +151,13 @@ func (g *Group) applyMembers(e *raftpb.Entry) {
 	switch {
 	case cc.GetType() != raftpb.ConfChangeRemoveNode:
 	case slices.Equal(cc.GetContext(), forSplit):
-		g.forget(id)
+		g.forgetLearner(id)
 	case !slices.Contains(now.Removed, id):
 		now.Removed = append(now.Removed, id)
 	}
 	m.set(now)
 	delete(m.emptied, ServerOf(id))
-	g.replacement.changed()
+	g.replacement.noteChangeApplied()
 	g.disk.state.ChangeMembers(e.GetIndex(), e.GetTerm(), now)
 	g.out.Event(LevelInfo, "membership changed", "index", e.GetIndex(), "change", cc.GetType().String(), "server", uint64(ServerOf(id)),
 		"voters", len(now.Voters), "learners", len(now.Learners))

@@ -36,7 +36,7 @@ func TestRemovedMemberStops(t *testing.T) {
 		if !errors.Is(b.fatal[gone], ErrReplaced) {
 			t.Errorf("cut off %v: the removed server ended with %v", cut, b.fatal[gone])
 		}
-		f := NewFormer(FormerOptions{Self: *b.asProbe(gone), Peers: []shard.ServerID{leader}, Members: b.founders(), Log: b.logs[gone], State: ledger.New(1)})
+		f := NewBootstrapper(BootstrapOptions{Self: *b.asProbe(gone), Peers: []shard.ServerID{leader}, Members: b.founders(), Log: b.logs[gone], State: ledger.New(1)})
 		for _, s := range f.Sends() {
 			for _, m := range b.answer(leader, gone, s.Message) {
 				f.Step(leader, m)
@@ -163,9 +163,9 @@ func TestAttemptsAreForgotten(t *testing.T) {
 	r := b.members[b.leader()]
 	for n := range uint64(100) {
 		r.now = n * joinerTicks
-		r.replacement.asks(attempt{server: 2, number: n})
+		r.replacement.noteRequest(attempt{server: 2, number: n})
 	}
-	if n := len(r.replacement.questions); n > 2 {
+	if n := len(r.replacement.attempts); n > 2 {
 		t.Errorf("%d attempts are kept", n)
 	}
 }

@@ -17,12 +17,12 @@ type peerMemory struct {
 	seen map[uint64]acknowledged // by raft id
 	// refused has the peers whose directories were found to be rolled back, by raft id. Their
 	// messages are dropped until they send a probe that passes the check.
-	out map[uint64]*refusedPeer
+	refused map[uint64]*refusedPeer
 }
 
 type refusedPeer struct {
 	verdict *wire.ProbeReply
-	toldAt  uint64 // tick at which the verdict was last sent
+	sentAt  uint64 // tick at which the verdict was last sent
 }
 
 // acknowledged is a lower bound on what a peer's disk must contain.
@@ -32,7 +32,7 @@ type acknowledged struct {
 }
 
 func newPeerMemory() peerMemory {
-	return peerMemory{seen: map[uint64]acknowledged{}, out: map[uint64]*refusedPeer{}}
+	return peerMemory{seen: map[uint64]acknowledged{}, refused: map[uint64]*refusedPeer{}}
 }
 
 // note raises the lower bound for a peer.
@@ -73,9 +73,9 @@ func (p *peerMemory) remember(m *raftpb.Message, commit uint64) {
 // verdict, at most once per tick. If the verdict was based on an outdated probe, the peer answers
 // with a new one (see stepProbeReply).
 func (g *Group) refuses(id uint64) bool {
-	p := g.peers.out[id]
-	if p != nil && p.toldAt != g.now {
-		p.toldAt = g.now
+	p := g.peers.refused[id]
+	if p != nil && p.sentAt != g.now {
+		p.sentAt = g.now
 		g.send(id, p.verdict)
 	}
 	return p != nil
@@ -85,7 +85,7 @@ func (g *Group) refuses(id uint64) bool {
 func (g *Group) probe() *wire.Probe {
 	p := &wire.Probe{
 		Shard: g.options.Cluster.Shard, Server: g.options.Server, Incarnation: g.options.Incarnation, State: wire.ReplicaInitialised,
-		Term: g.Term(), LastIndex: g.disk.last(), Known: g.disk.known(), Founding: g.options.Founders,
+		Term: g.Term(), LastIndex: g.disk.lastIndex(), Known: g.disk.lastApplied(), Founding: g.options.Founders,
 	}
 	if g.InDoubt() {
 		p.LastIndex = unknownIndex
@@ -95,11 +95,11 @@ func (g *Group) probe() *wire.Probe {
 
 // probeReply returns a reply to the replica with the raft id about. It describes this replica, and
 // what the other one has acknowledged to it. The verdict is OK until the caller changes it.
-func (g *Group) answer(about uint64) *wire.ProbeReply {
+func (g *Group) probeReply(about uint64) *wire.ProbeReply {
 	known := g.peers.seen[about]
 	return &wire.ProbeReply{
 		Shard: g.options.Cluster.Shard, Server: g.options.Server, Incarnation: g.options.Incarnation, State: wire.ReplicaInitialised,
-		Term: g.Term(), Lead: g.lead(), LastIndex: g.disk.last(), Members: g.members.all, Founding: g.options.Founders,
+		Term: g.Term(), Lead: g.lead(), LastIndex: g.disk.lastIndex(), Members: g.members.all, Founding: g.options.Founders,
 		About: about, Verdict: wire.VerdictOK, RememberedTerm: known.term, RememberedIndex: known.index,
 	}
 }
@@ -107,49 +107,49 @@ func (g *Group) answer(about uint64) *wire.ProbeReply {
 // probeUnknown reacts to a message from a raft id that is not accepted. A removed member gets
 // VerdictReplaced. Any other sender gets a probe, because it may have joined through a membership
 // change that this replica has not applied yet. At most one such message is sent per tick.
-func (g *Group) meet(id uint64) {
+func (g *Group) probeUnknown(id uint64) {
 	m := g.members
-	if m.metAt == g.now {
+	if m.unknownAt == g.now {
 		return
 	}
-	m.metAt = g.now
-	if m.gone(id) {
-		reply := g.answer(id)
+	m.unknownAt = g.now
+	if m.removed(id) {
+		reply := g.probeReply(id)
 		reply.Verdict = wire.VerdictReplaced
 		g.send(id, reply)
 		return
 	}
-	m.questioned[ServerOf(id)] = true
+	m.probed[ServerOf(id)] = true
 	g.send(id, g.probe())
 }
 
 // stepProbe answers a probe with this replica's state and its verdict on the sender.
 func (g *Group) stepProbe(from shard.ServerID, m *wire.Probe) {
-	if m.Server == from && m.Shard == g.options.Cluster.Shard && !g.has(from) {
+	if m.Server == from && m.Shard == g.options.Cluster.Shard && !g.inCluster(from) {
 		g.stepLearnerProbe(m)
 		return
 	}
 	asker := RaftID(m.Server, m.Incarnation)
-	reply := g.answer(asker)
+	reply := g.probeReply(asker)
 	// A server in doubt may lack entries up to its doubted term, which is no evidence of loss.
 	if m.Known.Term > g.doubt.term && g.disk.lacks(m.Known) {
 		reply.Lacks = m.Known
 	}
 	if m.Server == from {
-		delete(g.peers.out, asker) // only the server itself can have its verdict reviewed
-		if m.Shard == g.options.Cluster.Shard && !g.following() {
+		delete(g.peers.refused, asker) // only the server itself can have its verdict reviewed
+		if m.Shard == g.options.Cluster.Shard && !g.awaitingSplit() {
 			g.members.noteEmptied(m)
 			reply.Lost = g.members.lost()
 		}
 	}
 	reply.Verdict = g.verdictOn(from, asker, m)
 	if reply.Verdict == wire.VerdictRolledBack {
-		g.peers.out[asker] = &refusedPeer{verdict: reply, toldAt: g.now}
+		g.peers.refused[asker] = &refusedPeer{verdict: reply, sentAt: g.now}
 		g.out.Event(LevelError, "peer's directory was rolled back: its messages are refused", "server", uint64(from),
 			"term", Elections(m.Term), "remembered_term", Elections(reply.RememberedTerm), "last_index", m.LastIndex, "remembered_index", reply.RememberedIndex)
 	}
-	if reply.Verdict == wire.VerdictOK && m.Term > reply.Term && reply.Lead == raft.None && g.alarm == "" && !g.following() {
-		g.Adopt(m.Term) // saves the next election a round
+	if reply.Verdict == wire.VerdictOK && m.Term > reply.Term && reply.Lead == raft.None && g.alarm == "" && !g.awaitingSplit() {
+		g.AdoptTerm(m.Term) // saves the next election a round
 	}
 	g.out.Send(from, reply)
 }
@@ -160,15 +160,15 @@ func (g *Group) verdictOn(from shard.ServerID, asker uint64, m *wire.Probe) wire
 	switch {
 	case m.Shard != g.options.Cluster.Shard || m.Server != from:
 		return wire.VerdictForeign
-	case g.members.gone(asker):
+	case g.members.removed(asker):
 		invariant.Sometimes("replica: refused a member that was removed")
 		return wire.VerdictReplaced
 	case m.State == wire.ReplicaJoining:
-		g.replacement.joins(from, asker)
+		g.replacement.noteJoiner(from, asker)
 	case m.State == wire.ReplicaInitialised && !slices.Equal(m.Founding, g.options.Founders),
-		m.State == wire.ReplicaEmpty && !g.members.takes(asker):
-		if !g.following() { // before the split, the parent decides who takes part
-			return wire.VerdictStranger
+		m.State == wire.ReplicaEmpty && !g.members.accepts(asker):
+		if !g.awaitingSplit() { // before the split, the parent decides who takes part
+			return wire.VerdictNotMember
 		}
 	case g.peers.rolledBack(asker, m):
 		return wire.VerdictRolledBack
@@ -191,10 +191,10 @@ func (g *Group) stepProbeReply(from shard.ServerID, m *wire.ProbeReply) {
 		return
 	}
 	if m.State == wire.ReplicaInitialised && slices.Equal(m.Founding, g.options.Founders) {
-		g.members.met[RaftID(m.Server, m.Incarnation)] = true
+		g.members.verified[RaftID(m.Server, m.Incarnation)] = true
 	}
-	g.toldLacking(m)
-	if m.Verdict == wire.VerdictStranger && g.members.questioned[from] {
+	g.checkLeaderLacks(m)
+	if m.Verdict == wire.VerdictNotMember && g.members.probed[from] {
 		return // the sender belongs to a separately founded cluster, and must not stop this one
 	}
 	self := g.probe()

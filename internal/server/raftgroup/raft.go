@@ -19,7 +19,7 @@ var errHandsOver = errors.New("leadership is being handed over")
 // it promises nothing about the sender's disk. A leader thus replicates entries while it writes
 // them itself (Raft thesis, section 10.2.1). All other messages wait, most importantly votes and
 // acknowledgements.
-func early(t raftpb.MessageType) bool {
+func sendableBeforeWrite(t raftpb.MessageType) bool {
 	return t == raftpb.MsgApp || t == raftpb.MsgHeartbeat
 }
 
@@ -54,22 +54,22 @@ func (g *Group) sendMessage(to uint64, m *raftpb.Message) {
 // another incarnation of this server, or that come from a sender that is not accepted.
 func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 	switch {
-	case g.inParent(from) && !g.following():
+	case g.inParent(from) && !g.awaitingSplit():
 		g.answerParent(m)
 		return
 	// The log may already continue after SPLIT with entries of the child. The replica must reach
 	// SPLIT again before it accepts entries from either cluster.
-	case g.following() && g.Replaying():
+	case g.awaitingSplit() && g.Replaying():
 		return
 	case m.To != g.id:
 		g.Counters["wrong_incarnation"]++
 		return
 	}
-	if !g.speaks(from, m.Shard, m.From) || g.alarm != "" {
+	if !g.acceptsSender(from, m.Shard, m.From) || g.alarm != "" {
 		return
 	}
 	g.members.heard[m.From] = g.now
-	if g.has(from) {
+	if g.inCluster(from) {
 		g.clocks[from] = m.TimeNs
 	}
 	for _, data := range m.Messages {
@@ -88,10 +88,10 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 		if g.contradicts(msg) {
 			return
 		}
-		if msg.GetType() == raftpb.MsgSnap && g.fetcher.offered(msg) {
+		if msg.GetType() == raftpb.MsgSnap && g.fetcher.stepOffer(msg) {
 			continue
 		}
-		if msg.GetType() == raftpb.MsgHeartbeat && msg.GetCommit() > g.disk.last() {
+		if msg.GetType() == raftpb.MsgHeartbeat && msg.GetCommit() > g.disk.lastIndex() {
 			// A leader never sends a commit index beyond what this replica has acknowledged. So the
 			// directory was rolled back, and this heartbeat has arrived before any verdict on a
 			// probe. Raft would panic.
@@ -124,7 +124,7 @@ func peerMaySend(m *raftpb.Message) bool {
 
 // noteRoleChange logs a change of role or leader, and records a won election. soft is nil if
 // neither has changed.
-func (g *Group) tellRole(soft *raft.SoftState) {
+func (g *Group) noteRoleChange(soft *raft.SoftState) {
 	if soft == nil {
 		return
 	}

@@ -13,22 +13,22 @@ const readRetryTicks = 10
 // A ReadIndex makes a read linearizable (Raft thesis, section 6.4). Once the replica has applied
 // this index, its state includes every write that was acknowledged before the ReadIndex was
 // requested.
-type ReadPoint struct {
+type ReadIndex struct {
 	contexts []uint64 // the number of each attempt; an answer to any of them is valid
 	issued   uint64   // tick of the last attempt
 	began    departure
 	// confirmed is set, together with index, once a majority has confirmed the leadership.
-	known bool
-	index uint64
+	confirmed bool
+	index     uint64
 }
 
 // pendingReads are the read index requests that Raft has not confirmed yet.
 //
 // Every attempt has a new context, made of a counter and the term. If a context were reused, a late
 // answer could give a read an index from before the read began.
-type readPoints struct {
+type pendingReads struct {
 	*core
-	waiting  []*ReadPoint
+	waiting  []*ReadIndex
 	next     uint64 // the number of the last attempt
 	askedAt  uint64 // tick of the last attempt
 	distance distance
@@ -36,17 +36,19 @@ type readPoints struct {
 
 // ReadIndex requests a read index. The replica must be the leader, and OwnTermApplied must hold. If
 // the replica loses its leadership first, the request is never confirmed.
-func (g *Group) ReadPoint() *ReadPoint {
-	p := &ReadPoint{}
+func (g *Group) ReadIndex() *ReadIndex {
+	p := &ReadIndex{}
 	g.reads.waiting = append(g.reads.waiting, p)
-	g.reads.ask(p)
+	g.reads.request(p)
 	return p
 }
 
 // ReadIndexApplied reports whether p is confirmed and applied, so that its reads may be served.
-func (g *Group) Passed(p *ReadPoint) bool { return p.known && p.index <= g.disk.known().Index }
+func (g *Group) ReadIndexApplied(p *ReadIndex) bool {
+	return p.confirmed && p.index <= g.disk.lastApplied().Index
+}
 
-func (q *readPoints) ask(p *ReadPoint) {
+func (q *pendingReads) request(p *ReadIndex) {
 	q.next++
 	p.issued, p.contexts = q.now, append(p.contexts, q.next)
 	p.began = q.distance.depart()
@@ -57,19 +59,19 @@ func (q *readPoints) ask(p *ReadPoint) {
 
 // retry repeats the requests that have timed out. If the replica is no longer the leader, it drops
 // all requests.
-func (q *readPoints) retry() {
+func (q *pendingReads) retry() {
 	if !q.IsLeader() {
 		q.waiting = nil
 	}
 	for _, p := range q.waiting {
 		if q.now-p.issued >= readRetryTicks {
-			q.ask(p)
+			q.request(p)
 		}
 	}
 }
 
 // confirm matches raft's answers to the pending requests, and ignores those of an earlier term.
-func (q *readPoints) answered(states []raft.ReadState) {
+func (q *pendingReads) confirm(states []raft.ReadState) {
 	for _, s := range states {
 		if len(s.RequestCtx) != 16 || binary.LittleEndian.Uint64(s.RequestCtx[8:]) != q.Term() {
 			continue
@@ -77,7 +79,7 @@ func (q *readPoints) answered(states []raft.ReadState) {
 		n := binary.LittleEndian.Uint64(s.RequestCtx)
 		for i := len(q.waiting) - 1; i >= 0; i-- {
 			if p := q.waiting[i]; slices.Contains(p.contexts, n) {
-				p.known, p.index = true, s.Index
+				p.confirmed, p.index = true, s.Index
 				if len(p.contexts) == 1 { // after a retry, the duration of the round trip is ambiguous
 					q.distance.arrive(p.began, p.issued)
 				}

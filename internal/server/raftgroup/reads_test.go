@@ -16,18 +16,18 @@ func TestEarlierConfirmationDoesNotServeALaterRead(t *testing.T) {
 		}
 		return l.to == id
 	}
-	earlier := leader.ReadPoint()
+	earlier := leader.ReadIndex()
 	c.settle()
 
 	c.drop = func(l letter) bool { return l.from == id }
-	later := leader.ReadPoint()
+	later := leader.ReadIndex()
 	c.bus = delayed
 	c.settle()
 
-	if !leader.Passed(earlier) {
+	if !leader.ReadIndexApplied(earlier) {
 		t.Error("the confirmed read is not served")
 	}
-	if leader.Passed(later) {
+	if leader.ReadIndexApplied(later) {
 		t.Error("a read is served by confirmations that were sent before it began")
 	}
 }

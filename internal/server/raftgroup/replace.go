@@ -32,7 +32,7 @@ const (
 	// applied sooner: 2 s.
 	changeTicks = 40
 	// maxLearnerLag is how many committed entries a learner may lack and still count as caught up.
-	mayLack = 16
+	maxLearnerLag = 16
 	// A distant learner may also lack the entries that were committed in the last inFlightTicks:
 	// 0.5 s.
 	inFlightTicks = 10
@@ -48,7 +48,7 @@ type replacement struct {
 	// joiners are the servers that are waiting to replace their earlier incarnation.
 	joiners map[shard.ServerID]joiner
 	// attempts are the replacements that operators have requested recently.
-	questions map[attempt]*question
+	attempts map[attempt]*attemptState
 	// changeAt is the tick at which this replica last proposed a membership change. It is reset to
 	// 0 when a change is applied.
 	changeAt uint64
@@ -71,7 +71,7 @@ type attempt struct {
 }
 
 // attemptState is what the leader remembers between the requests of an attempt.
-type question struct {
+type attemptState struct {
 	since, heard uint64 // ticks of its first and last request
 	// after is the last index of the log when this replica, as the leader of term, proposed an
 	// empty entry for the attempt. Later entries were first sent after the attempt began.
@@ -79,11 +79,11 @@ type question struct {
 }
 
 func newReplacement(m *members, f *feeder, d *distance) *replacement {
-	return &replacement{core: m.core, members: m, feeder: f, distance: d, joiners: map[shard.ServerID]joiner{}, questions: map[attempt]*question{}}
+	return &replacement{core: m.core, members: m, feeder: f, distance: d, joiners: map[shard.ServerID]joiner{}, attempts: map[attempt]*attemptState{}}
 }
 
 // noteJoiner records a probe from a server that is waiting to replace its earlier incarnation.
-func (r *replacement) joins(s shard.ServerID, id uint64) {
+func (r *replacement) noteJoiner(s shard.ServerID, id uint64) {
 	j, ok := r.joiners[s]
 	if !ok || j.id != id || r.now-j.heard > joinerTicks {
 		j = joiner{id: id, since: r.now}
@@ -104,23 +104,23 @@ func (r *replacement) joinerOf(s shard.ServerID) uint64 {
 
 // noteRequest records a request of an attempt, and returns the attempt's state. It also drops the
 // attempts that have expired.
-func (r *replacement) asks(a attempt) *question {
+func (r *replacement) noteRequest(a attempt) *attemptState {
 	// order does not show: entries are only deleted
-	maps.DeleteFunc(r.questions, func(_ attempt, old *question) bool { return r.now-old.heard > joinerTicks })
-	q := r.questions[a]
+	maps.DeleteFunc(r.attempts, func(_ attempt, old *attemptState) bool { return r.now-old.heard > joinerTicks })
+	q := r.attempts[a]
 	if q == nil {
-		q = &question{since: r.now}
-		r.questions[a] = q
+		q = &attemptState{since: r.now}
+		r.attempts[a] = q
 	}
 	q.heard = r.now
 	return q
 }
 
 // noteChangeApplied resets the state that refers to the previous membership.
-func (r *replacement) changed() { r.changeAt, r.confirmTerm, r.confirmed = 0, 0, 0 }
+func (r *replacement) noteChangeApplied() { r.changeAt, r.confirmTerm, r.confirmed = 0, 0, 0 }
 
 // noteEmptyEntry is called for each applied empty entry, to find the one that confirm has proposed.
-func (r *replacement) applied(index, term uint64) {
+func (r *replacement) noteEmptyEntry(index, term uint64) {
 	if r.confirmed == 0 && r.confirmTerm == term && term == r.Term() && index > r.confirmAfter {
 		r.confirmed = index
 	}
@@ -150,10 +150,10 @@ type Replacement struct {
 // member is still running.
 func (g *Group) Replace(s shard.ServerID, number uint64, force bool) (Replacement, error) {
 	reply := Replacement{Leader: g.Leader()}
-	if !g.has(s) {
+	if !g.inCluster(s) {
 		return reply, fmt.Errorf("%s has no server %d", g.options.Cluster.Shard, s)
 	}
-	if v := g.learner.verdict; g.following() && g.learner.childUntil == 0 && (v == wire.VerdictOK || v == wire.VerdictForeign) {
+	if v := g.learner.verdict; g.awaitingSplit() && g.learner.childUntil == 0 && (v == wire.VerdictOK || v == wire.VerdictForeign) {
 		return reply, fmt.Errorf("%s has not been split from %s yet, so there is nothing to replace: "+
 			"start server %s with an empty data directory, and it catches up by itself", g.options.Cluster.Shard, g.options.Parent.Shard, s)
 	}
@@ -168,7 +168,7 @@ func (g *Group) Replace(s shard.ServerID, number uint64, force bool) (Replacemen
 	}
 	var err error
 	reply.Phase, reply.Percent, err = g.replacement.step(attempt{s, number}, force)
-	if full := g.disks.told[s].text; err == nil && reply.Phase == Streaming && full != "" {
+	if full := g.disks.warnings[s].text; err == nil && reply.Phase == Streaming && full != "" {
 		err = fmt.Errorf("%s, and then run again: raftbank replace %s", full, s)
 	}
 	if id, _ := g.members.of(s); g.replacement.ready(id) && g.replacement.awaitsPair(id) {
@@ -208,11 +208,11 @@ func (r *replacement) stageOf(s shard.ServerID) stage {
 
 // step takes the next step of replacing a server, and returns the progress.
 func (r *replacement) step(a attempt, force bool) (phase string, percent int, err error) {
-	s, q := a.server, r.asks(a)
+	s, q := a.server, r.noteRequest(a)
 	member, _ := r.members.of(s)
 	switch r.stageOf(s) {
 	case untouched:
-		if r.takesPart(member, q) && r.members.alive(member) {
+		if r.ackedNewEntry(member, q) && r.members.alive(member) {
 			return Waiting, 0, fmt.Errorf("server %s is running and is a member of its cluster: there is nothing to replace", s)
 		}
 		return Waiting, 0, nil
@@ -226,7 +226,7 @@ func (r *replacement) step(a attempt, force bool) (phase string, percent int, er
 	case voting:
 		// The member may be the result of an earlier replacement, and may have died since. Report
 		// success only if it is known to be running.
-		takesPart := r.takesPart(member, q)
+		takesPart := r.ackedNewEntry(member, q)
 		switch {
 		case !r.members.alive(member):
 			return Waiting, 0, nil
@@ -240,9 +240,9 @@ func (r *replacement) step(a attempt, force bool) (phase string, percent int, er
 
 // remove proposes to remove a member that a new incarnation is waiting to replace. It does nothing
 // until it is known whether the member is still running.
-func (r *replacement) remove(member uint64, q *question, force bool) error {
+func (r *replacement) remove(member uint64, q *attemptState, force bool) error {
 	s := ServerOf(member)
-	alive, sure := r.lives(member, q)
+	alive, sure := r.stillAlive(member, q)
 	if !sure {
 		return nil
 	}
@@ -266,7 +266,7 @@ func (r *replacement) add(s shard.ServerID) error {
 	if id == 0 {
 		return nil
 	}
-	if r.members.gone(id) {
+	if r.members.removed(id) {
 		return replacedError(s)
 	}
 	r.change(raftpb.ConfChangeAddLearnerNode, id)
@@ -277,11 +277,11 @@ func (r *replacement) add(s shard.ServerID) error {
 // just before, so sure is false until it either sends again or has been silent for aliveTicks. A
 // message that was delayed for long can be mistaken for a sign of life, which only makes the
 // operator wait.
-func (r *replacement) lives(id uint64, q *question) (alive, sure bool) {
+func (r *replacement) stillAlive(id uint64, q *attemptState) (alive, sure bool) {
 	switch {
 	case !r.members.alive(id): // even if a late message has arrived, it has been silent since
 		return false, true
-	case id == r.id || r.members.heard[id] > q.since+onTheWayTicks:
+	case id == r.id || r.members.heard[id] > q.since+maxDelayTicks:
 		return true, true
 	}
 	return false, false
@@ -290,7 +290,7 @@ func (r *replacement) lives(id uint64, q *question) (alive, sure bool) {
 // ackedNewEntry reports whether a member has acknowledged an entry that did not exist when the
 // attempt began. That proves that it was running after that time, however long its messages were
 // delayed. The first call in a term proposes an empty entry for this purpose.
-func (r *replacement) takesPart(id uint64, q *question) bool {
+func (r *replacement) ackedNewEntry(id uint64, q *attemptState) bool {
 	if id == r.id {
 		return true
 	}
@@ -298,7 +298,7 @@ func (r *replacement) takesPart(id uint64, q *question) bool {
 		if r.node.Propose(nil) != nil {
 			return false // the next request tries again
 		}
-		q.term, q.after = r.Term(), r.disk.last()
+		q.term, q.after = r.Term(), r.disk.lastIndex()
 	}
 	return r.progress(id).Match > q.after
 }
@@ -388,9 +388,9 @@ func (r *replacement) caughtUp(id uint64) bool {
 	pr, commit := r.progress(id), r.commit()
 	target := commit
 	if r.distance.long() {
-		target = r.commits[inFlightTicks]
+		target = r.recentCommits[inFlightTicks]
 	}
-	return pr.State == tracker.StateReplicate && pr.Match+mayLack >= target && r.members.alive(id)
+	return pr.State == tracker.StateReplicate && pr.Match+maxLearnerLag >= target && r.members.alive(id)
 }
 
 // confirm reports whether a majority of the voters is running, and all running voters know that the
@@ -405,7 +405,7 @@ func (r *replacement) confirm() bool {
 		if r.node.Propose(nil) != nil {
 			return false // the next request tries again
 		}
-		r.confirmTerm, r.confirmAfter, r.confirmed = r.Term(), r.disk.last(), 0
+		r.confirmTerm, r.confirmAfter, r.confirmed = r.Term(), r.disk.lastIndex(), 0
 	}
 	if r.confirmed == 0 {
 		return false

@@ -52,7 +52,7 @@ func (i *fakeIntake) Wants() (wire.PartKind, uint64) {
 }
 
 func (i *fakeIntake) Take(p *wire.CheckpointPart) (bool, error) {
-	if p.Position != uint64(len(i.head)) || wire.SumPart(p.Data) != p.Sum {
+	if p.Position != uint64(len(i.head)) || wire.PartChecksum(p.Data) != p.Sum {
 		return false, nil
 	}
 	i.head = append(i.head, p.Data...)
@@ -112,8 +112,8 @@ func TestFetchesByParts(t *testing.T) {
 	b.members[leader].Checkpointed(source.manifest.Index+100, source.manifest.Term)
 	for range 200 {
 		b.tick(1)
-		if r := b.members[leader]; r.feeder.pins {
-			if all, live := r.Needless(); all > source.manifest.Index || live > source.manifest.Index {
+		if r := b.members[leader]; r.feeder.hasPin {
+			if all, live := r.CompactionLimits(); all > source.manifest.Index || live > source.manifest.Index {
 				t.Fatalf("the log may be cut up to %d, %d; the checkpoint that is fetched ends at %d", all, live, source.manifest.Index)
 			}
 		}
@@ -166,7 +166,7 @@ func TestSilentMemberDoesNotCount(t *testing.T) {
 	}
 	b.tick(1)
 	least := 11
-	if all, live := b.members[leader].Needless(); all != uint64(least) || live != uint64(least) {
+	if all, live := b.members[leader].CompactionLimits(); all != uint64(least) || live != uint64(least) {
 		t.Fatalf("%d, %d; want %d", all, live, least)
 	}
 	b.kill(silent)
@@ -176,11 +176,11 @@ func TestSilentMemberDoesNotCount(t *testing.T) {
 		}
 	}
 	b.tick(45)
-	if _, live := b.members[leader].Needless(); live != uint64(10+silent) {
+	if _, live := b.members[leader].CompactionLimits(); live != uint64(10+silent) {
 		t.Errorf("%d after 45 ticks; want %d", live, 10+silent)
 	}
 	b.tick(10)
-	if all, live := b.members[leader].Needless(); all != uint64(10+silent) || live != 100 {
+	if all, live := b.members[leader].CompactionLimits(); all != uint64(10+silent) || live != 100 {
 		t.Errorf("%d, %d after 55 ticks; want %d, 100", all, live, 10+silent)
 	}
 }

@@ -25,7 +25,7 @@ type Status struct {
 // Status returns this replica's view of its group.
 func (g *Group) Status() Status {
 	st := g.node.BasicStatus()
-	s := Status{Role: st.RaftState, Leader: g.Leader(), Term: Elections(st.GetTerm()), Commit: st.GetCommit(), Learner: g.following()}
+	s := Status{Role: st.RaftState, Leader: g.Leader(), Term: Elections(st.GetTerm()), Commit: st.GetCommit(), Learner: g.awaitingSplit()}
 	if g.alarm != "" {
 		s.Role, s.Leader = raft.StateFollower, 0 // the replica no longer takes part in Raft
 	}
@@ -61,7 +61,7 @@ type Peer struct {
 func (g *Group) Peers() []Peer {
 	var peers []Peer
 	for _, id := range g.members.all {
-		if id == g.id || !g.has(ServerOf(id)) {
+		if id == g.id || !g.inCluster(ServerOf(id)) {
 			continue
 		}
 		p := Peer{Server: ServerOf(id)}
@@ -92,7 +92,7 @@ func (g *Group) Members() ledger.Members { return g.members.current }
 func (g *Group) ReplaysTo() uint64 { return g.startCommit }
 
 // Replaying reports whether the replica is still applying what was committed before it started.
-func (g *Group) Replaying() bool { return g.disk.known().Index < g.startCommit }
+func (g *Group) Replaying() bool { return g.disk.lastApplied().Index < g.startCommit }
 
 // NotServing returns the reason why this replica cannot take part in its group, or "".
 func (g *Group) NotServing() string {
@@ -103,8 +103,8 @@ func (g *Group) NotServing() string {
 	case lost != nil:
 		return lostError(g.options.Cluster.Shard, lost).Error()
 	case g.Replaying():
-		return fmt.Sprintf("is replaying its log: %d of %d entries", g.disk.known().Index, g.startCommit)
-	case g.following():
+		return fmt.Sprintf("is replaying its log: %d of %d entries", g.disk.lastApplied().Index, g.startCommit)
+	case g.awaitingSplit():
 		return g.joiningText()
 	case g.fetcher.active:
 		have, of := g.options.Intake.Done()

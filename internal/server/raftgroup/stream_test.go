@@ -90,7 +90,7 @@ func TestOldSourceGetsOneRequestAtATime(t *testing.T) {
 		data, _, _ := source.Part(ask.Kind, ask.Position, 1)
 		c.bus = append(c.bus, letter{from: leader, to: follower, m: &wire.CheckpointPart{
 			Shard: 1, From: c.members[leader].id, Manifest: source.manifest,
-			Kind: ask.Kind, Position: ask.Position, Data: data, Sum: wire.SumPart(data),
+			Kind: ask.Kind, Position: ask.Position, Data: data, Sum: wire.PartChecksum(data),
 		}})
 		return true
 	}

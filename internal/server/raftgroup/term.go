@@ -29,6 +29,6 @@ func freshTerm(term, random uint64) uint64 {
 
 // mergeTerms returns the maximum of two terms, taken separately for each part, so that the election
 // count that users see never decreases.
-func highest(a, b uint64) uint64 {
+func mergeTerms(a, b uint64) uint64 {
 	return max(a>>electionBits, b>>electionBits)<<electionBits | max(Elections(a), Elections(b))
 }

@@ -12,7 +12,7 @@ func TestFreshTerms(t *testing.T) {
 	stale := uint64(2)<<electionBits | 9
 	seen := map[uint64]bool{}
 	for random := range uint64(100) {
-		got := freshTerm(highest(old, stale), random*977)
+		got := freshTerm(mergeTerms(old, stale), random*977)
 		if got>>electionBits <= old>>electionBits || Elections(got) != 9 || seen[got] {
 			t.Fatalf("after %x and %x: %x", old, stale, got)
 		}

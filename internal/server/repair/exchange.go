@@ -144,15 +144,15 @@ func (x *Exchange) Step(from shard.ServerID, envelope wire.Message) {
 	}
 	switch m.kind {
 	case kindRequest:
-		x.answer(from, m.wanted)
+		x.stepRequest(from, m.wanted)
 	case kindAnswer:
-		x.take(from, &m)
+		x.stepAnswer(from, &m)
 	}
 }
 
 // stepRequest answers a peer's request with a copy of the rows, or with no rows if this server has
 // none of them intact.
-func (x *Exchange) answer(to shard.ServerID, wanted store.RowRange) {
+func (x *Exchange) stepRequest(to shard.ServerID, wanted store.RowRange) {
 	c, err := x.history.Copy(wanted)
 	if err != nil {
 		x.out.Fail(err)
@@ -168,7 +168,7 @@ func (x *Exchange) answer(to shard.ServerID, wanted store.RowRange) {
 
 // stepAnswer processes a peer's answer. The answer may be of any age, because History.Repair adds
 // the erasures that the copy lacks.
-func (x *Exchange) take(from shard.ServerID, m *message) {
+func (x *Exchange) stepAnswer(from shard.ServerID, m *message) {
 	f := x.overlapping(m.wanted)
 	if f == nil {
 		return

@@ -125,7 +125,7 @@ func TestServerUnderRepairDoesNotDenyRowsThatItHasNotReached(t *testing.T) {
 	x, _ := newExchange()
 	x.noteRepaired(0, 1, "backup")
 	for want := range 2 {
-		x.answer(2, block(1))
+		x.stepRequest(2, block(1))
 		if got := len(x.out.Sends); got != want {
 			t.Errorf("sent %d answers, want %d", got, want)
 		}
@@ -174,7 +174,7 @@ func FuzzDecode(f *testing.F) {
 	body := answerWith([]byte{1}).encode().(*wire.Reply).Body
 	f.Add(body[:len(body)-4])
 	f.Fuzz(func(t *testing.T, b []byte) {
-		b = binary.LittleEndian.AppendUint32(slices.Clone(b), wire.SumPart(b))
+		b = binary.LittleEndian.AppendUint32(slices.Clone(b), wire.PartChecksum(b))
 		if m, ok := decode(b); ok && !reflect.DeepEqual(m.encode().(*wire.Reply).Body, b) {
 			t.Errorf("%x is encoded differently", b)
 		}

@@ -48,13 +48,13 @@ func (m *message) encode() wire.Message {
 		b = le.AppendUint64(b, n)
 	}
 	b = append(b, m.copy.Rows...)
-	return &wire.Reply{Request: envelope, Status: wire.StatusOK, Body: le.AppendUint32(b, wire.SumPart(b))}
+	return &wire.Reply{Request: envelope, Status: wire.StatusOK, Body: le.AppendUint32(b, wire.PartChecksum(b))}
 }
 
 // decode reads the body that encode wrote. ok is false for anything else.
 func decode(body []byte) (m message, ok bool) {
 	end := len(body) - 4
-	if end < 0 || wire.SumPart(body[:end]) != binary.LittleEndian.Uint32(body[end:]) {
+	if end < 0 || wire.PartChecksum(body[:end]) != binary.LittleEndian.Uint32(body[end:]) {
 		return m, false
 	}
 	r := codec.NewReader(body[:end])

@@ -12,8 +12,8 @@ func (r *Replica) admitActors(c call, h *wire.Header) bool {
 	if h.Actors == nil || r.state.Marks().Level >= ledger.LevelControls {
 		return true
 	}
-	r.followLeadership()
-	if r.lead.part != nil && (!r.Group.OwnTermApplied() || r.state.Genesis() == nil) {
+	r.syncLeadership()
+	if r.lead.participant != nil && (!r.Group.OwnTermApplied() || r.state.Genesis() == nil) {
 		r.busy(c, "the new leader is still applying its log")
 		return false
 	}

@@ -26,7 +26,7 @@ func (r *Replica) view() *view.View {
 	v.Statements = &r.jobs.statements
 	v.ScanBudget = r.options.Limits.ScanBudget
 	v.Sums = &r.jobs.sums
-	if r.lead.part != nil {
+	if r.lead.participant != nil {
 		v.AgeMs = r.ageMs
 	}
 	return v
@@ -34,13 +34,13 @@ func (r *Replica) view() *view.View {
 
 // ageMs returns how long this leader has known about a prepared transfer.
 func (r *Replica) ageMs(id ledger.TransferID) int64 {
-	ticks, _ := r.lead.part.Age(id)
+	ticks, _ := r.lead.participant.Age(id)
 	return int64(ticks) * tickMs
 }
 
 // answerWith replies with v as the encoded body, or rejects the request as invalid if err is not
 // nil.
-func (r *Replica) tell(c call, v any, err error) {
+func (r *Replica) answerWith(c call, v any, err error) {
 	if err != nil {
 		r.answers.status(c, wire.StatusBadRequest, err.Error())
 		return
@@ -53,10 +53,10 @@ func (r *Replica) tell(c call, v any, err error) {
 // steps of a split.
 func (r *Replica) admin(c call, m *wire.AdminRequest) {
 	if len(m.Body) > maxAdminBody { // decoding a large body could block the shard for as long as a thousand transfers take
-		r.tell(c, nil, fmt.Errorf("the request has %d bytes; the limit is %d", len(m.Body), maxAdminBody))
+		r.answerWith(c, nil, fmt.Errorf("the request has %d bytes; the limit is %d", len(m.Body), maxAdminBody))
 		return
 	}
-	if !r.roomToWithhold(c) || m.Kind != wire.AdminStatus && r.stillLearner(c) {
+	if !r.canWithhold(c) || m.Kind != wire.AdminStatus && r.stillLearner(c) {
 		return
 	}
 	var v any
@@ -84,7 +84,7 @@ func (r *Replica) admin(c call, m *wire.AdminRequest) {
 }
 
 func (r *Replica) answerAdmin(c call, m *wire.AdminRequest, v any, err error) {
-	r.tell(c, v, err)
+	r.answerWith(c, v, err)
 	if err == nil && m.Placement < r.smap.Version() { // so that an idle client finds a new cluster
 		r.answers.ok(c).Table = r.table
 	}

@@ -53,7 +53,7 @@ func TestGreedyReaderStarvesNobody(t *testing.T) {
 			t.Fatalf("tick %d: the shop waited for %d ticks", tick, r.Group.Now()-now)
 		}
 	}
-	throttled := r.Figures().Throttled
+	throttled := r.Metrics().Throttled
 	var want, logged []string
 	for _, class := range []queryClass{eventQuery, rowQuery, expensiveQuery} {
 		if waiting := len(r.queries.classes[class].order); waiting == 0 || waiting == 50 {

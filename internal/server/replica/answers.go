@@ -38,9 +38,9 @@ type answer struct {
 // voteGroup holds facts about transfers with the same participants. They are signed together, as
 // one certificate block.
 type voteGroup struct {
-	parts []shard.ID
-	votes []txn.Vote
-	entry ledger.EntryID // the newest entry that one of the votes names
+	participants []shard.ID
+	votes        []txn.Vote
+	entry        ledger.EntryID // the newest entry that one of the votes names
 }
 
 // groupsSearched bounds the linear search for a vote's group, so that a request with thousands of
@@ -88,12 +88,12 @@ func (a *answers) result(c call, item uint32, res *ledger.Result) {
 // replyWithCommitTime returns the reply to which items of a TRANSFER with the given commit time are
 // added. A reply carries only one commit time, so a different time starts a new reply. That happens
 // only with retries and deferrals.
-func (a *answers) date(c call, commitNs int64) *wire.Reply {
+func (a *answers) replyWithCommitTime(c call, commitNs int64) *wire.Reply {
 	ans := a.get(c)
 	if r := ans.reply; r != nil && r.CommitNs() == commitNs {
 		return r
 	} else if r != nil && (r.CommitNs() != 0 || len(r.Committed) > 0 || slices.ContainsFunc(r.Results, takesCommitTime)) {
-		r.Committed = joined(r.Committed)
+		r.Committed = mergeRuns(r.Committed)
 		ans.earlier, ans.reply = append(ans.earlier, r), nil
 	}
 	r := a.ok(c)
@@ -107,7 +107,7 @@ func takesCommitTime(r wire.Result) bool { return r.State == ledger.Committed &&
 
 // committed reports an item as committed.
 func (a *answers) committed(c call, item uint32, commitNs int64) {
-	r := a.date(c, commitNs)
+	r := a.replyWithCommitTime(c, commitNs)
 	r.Committed = withItem(r.Committed, item)
 }
 
@@ -127,7 +127,7 @@ func withItem(runs []wire.Run, item uint32) []wire.Run {
 
 // mergeRuns sorts runs and merges those that touch or overlap. Deferred items can be answered out
 // of order.
-func joined(runs []wire.Run) []wire.Run {
+func mergeRuns(runs []wire.Run) []wire.Run {
 	slices.SortFunc(runs, func(a, b wire.Run) int { return cmp.Compare(a.First, b.First) })
 	out := runs[:0]
 	for _, run := range runs {
@@ -150,7 +150,7 @@ func (a *answers) audit(c call, res *ledger.Result) {
 func (a *answers) vote(c call, parts []shard.ID, v txn.Vote, entry ledger.EntryID) {
 	ans := a.get(c)
 	for i := len(ans.groups) - 1; i >= max(0, len(ans.groups)-groupsSearched); i-- {
-		if g := &ans.groups[i]; slices.Equal(g.parts, parts) {
+		if g := &ans.groups[i]; slices.Equal(g.participants, parts) {
 			g.votes = append(g.votes, v)
 			if entry.Index > g.entry.Index {
 				g.entry = entry
@@ -158,7 +158,7 @@ func (a *answers) vote(c call, parts []shard.ID, v txn.Vote, entry ledger.EntryI
 			return
 		}
 	}
-	ans.groups = append(ans.groups, voteGroup{parts: slices.Clone(parts), votes: []txn.Vote{v}, entry: entry})
+	ans.groups = append(ans.groups, voteGroup{participants: slices.Clone(parts), votes: []txn.Vote{v}, entry: entry})
 }
 
 // flushAnswers signs the collected facts, and sends or withholds the replies. If an audit has
@@ -166,7 +166,7 @@ func (a *answers) vote(c call, parts []shard.ID, v txn.Vote, entry ledger.EntryI
 func (r *Replica) flushAnswers() {
 	a := &r.answers
 	if r.state.Withholding() == 0 {
-		r.release()
+		r.releaseWithheld()
 	}
 	for _, c := range a.order {
 		ans := a.open[c]
@@ -175,7 +175,7 @@ func (r *Replica) flushAnswers() {
 			continue
 		}
 		if ans.reply != nil {
-			ans.reply.Committed, ans.reply.Voted = joined(ans.reply.Committed), joined(ans.reply.Voted)
+			ans.reply.Committed, ans.reply.Voted = mergeRuns(ans.reply.Committed), mergeRuns(ans.reply.Voted)
 			for _, g := range ans.groups {
 				stamp := txn.Stamp{Term: r.Group.Term(), Entry: g.entry}
 				ans.reply.Blocks = append(ans.reply.Blocks, r.options.Keys.SignAt(r.options.Shard, r.smap.Version(), stamp, g.votes))
@@ -231,7 +231,7 @@ const withheldSize = 272
 
 // revealsState reports whether a reply could depend on a log entry. A bare status, such as BUSY or
 // the acknowledgement of a FINISH, does not.
-func tells(m *wire.Reply) bool {
+func revealsState(m *wire.Reply) bool {
 	return len(m.Committed)+len(m.Voted)+len(m.Results)+len(m.Blocks)+len(m.Balances)+len(m.Body) > 0
 }
 
@@ -240,7 +240,7 @@ func tells(m *wire.Reply) bool {
 // applies to all items without a result, so it must not overtake the results.
 func (r *Replica) withhold(c call, m *wire.Reply) bool {
 	h, number := &r.withheld, r.state.Withholding()
-	if number == 0 || !tells(m) && !h.calls[c] {
+	if number == 0 || !revealsState(m) && !h.calls[c] {
 		return false
 	}
 	if h.calls == nil {
@@ -249,15 +249,15 @@ func (r *Replica) withhold(c call, m *wire.Reply) bool {
 	w := withheldReply{call: c, reply: m, bytes: withheldSize + len(wire.Append(nil, m))}
 	h.calls[c], h.replies, h.bytes = true, append(h.replies, w), h.bytes+w.bytes
 	r.Group.Counters["audit_withheld"]++
-	if h.bytes > r.options.Limits.WithheldBytes && r.lead.part != nil && h.voided != number {
+	if h.bytes > r.options.Limits.WithheldBytes && r.lead.participant != nil && h.voided != number {
 		h.voided = number
-		r.giveUpAudit(number)
+		r.voidAudit(number)
 	}
 	return true
 }
 
 // releaseWithheld sends all withheld replies in their original order.
-func (r *Replica) release() {
+func (r *Replica) releaseWithheld() {
 	for _, w := range r.withheld.replies {
 		r.reply(w.call, w.reply)
 	}

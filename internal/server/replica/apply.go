@@ -32,10 +32,10 @@ func (r *Replica) apply(e raftgroup.Entry) {
 	if len(r.state.BankAccounts()) > named {
 		r.checkNames()
 	}
-	r.audits.see(r.Group.Now(), r.state.Withholding() != 0)
-	p := r.queue.take(e.Term, entry.Seq)
+	r.audits.observe(r.Group.Now(), r.state.Withholding() != 0)
+	p := r.queue.popApplied(e.Term, entry.Seq)
 	if len(entry.Commands) == 1 && entry.Commands[0].Kind == ledger.CmdPlacement { // queue.add puts it in an entry of its own
-		r.followPlacement(e.Index)
+		r.syncPlacement(e.Index)
 		if p != nil && p.then != nil {
 			p.then(&results[0])
 		}
@@ -52,36 +52,36 @@ func (r *Replica) apply(e raftgroup.Entry) {
 	for i := range entry.Commands {
 		c := &entry.Commands[i]
 		items = append(items, c.Items())
-		r.follow(e.Index, c, rest[:items[i]])
+		r.observeResults(e.Index, c, rest[:items[i]])
 		if !replayed {
-			r.countEnds(c.Kind, rest[:items[i]])
+			r.countOutcomes(c.Kind, rest[:items[i]])
 		}
 		rest = rest[items[i]:]
 		if c.Kind == ledger.CmdChange {
-			r.tellRevoked()
+			r.publishRevoked()
 		}
 	}
 	r.scratch.items = items
-	r.followFinished(e.Index)
+	r.observeFinished(e.Index)
 	// Answer only after the participant has seen the results of the whole entry. A deferral settles
 	// whatever is prepared in the ledger, and the participant must know all of those transfers.
 	for i := 0; i < len(entry.Commands) && waiters != nil; i++ {
 		c := &entry.Commands[i]
-		r.deliver(c, results[:items[i]], waitersFor(&waiters, items[i]))
+		r.deliver(c, results[:items[i]], popWaiters(&waiters, items[i]))
 		results = results[items[i]:]
 	}
 }
 
 // observeFinished reports to the leader's participant which prepared transfers the entry at index
 // has finished, and for which ones a FINISH had no effect. It also emits debug events.
-func (r *Replica) followFinished(index uint64) {
+func (r *Replica) observeFinished(index uint64) {
 	done, insufficient := r.state.Finished()
-	if r.lead.part != nil {
+	if r.lead.participant != nil {
 		for _, c := range done {
-			r.lead.part.Finished(c.ID)
+			r.lead.participant.Finished(c.ID)
 		}
 		for _, id := range insufficient {
-			r.lead.part.Insufficient(id)
+			r.lead.participant.FinishHadNoEffect(id)
 		}
 	}
 	if r.options.Debug {
@@ -95,7 +95,7 @@ func (r *Replica) followFinished(index uint64) {
 
 // observeResults reports the transfers that a command has prepared to the leader's participant. It
 // also updates counters and emits events for votes and audit steps.
-func (r *Replica) follow(index uint64, c *ledger.Command, results []ledger.Result) {
+func (r *Replica) observeResults(index uint64, c *ledger.Command, results []ledger.Result) {
 	records := c.Records
 	for i := range results {
 		res := &results[i]
@@ -103,19 +103,19 @@ func (r *Replica) follow(index uint64, c *ledger.Command, results []ledger.Resul
 		case c.Kind == ledger.CmdPrepare:
 			op, others := ledger.First(records)
 			records = others
-			if r.lead.part != nil && res.Code == ledger.ResultState && res.State == ledger.Prepared {
-				r.lead.part.Voted(op, &c.Digests[i], res.Row, res.ActorLink)
+			if r.lead.participant != nil && res.Code == ledger.ResultState && res.State == ledger.Prepared {
+				r.lead.participant.Voted(op, &c.Digests[i], res.Row, res.ActorLink)
 			}
 			if r.options.Debug {
 				r.out.Event(raftgroup.LevelDebug, "vote", "txn", op.ID().String(), "index", index,
 					"deferred", res.Code == ledger.ResultDefer, "state", res.State.String(), "reason", res.Reason.String())
 			}
-		case c.Kind == ledger.CmdTransfer && res.State == ledger.Prepared && r.lead.part != nil:
+		case c.Kind == ledger.CmdTransfer && res.State == ledger.Prepared && r.lead.participant != nil:
 			// A request to transfer everything available has turned into a cross-shard transfer:
 			// the ledger has determined its amount and voted yes.
 			op := r.state.OperationOf(&r.state.Rows(res.Row, 1)[0])
 			digest := op.Digest()
-			r.lead.part.Voted(op, &digest, res.Row, res.ActorLink)
+			r.lead.participant.Voted(op, &digest, res.Row, res.ActorLink)
 		case res.Code == ledger.ResultUnknownHere:
 			r.Group.Counters["unknown_here"]++
 		case c.Kind == ledger.CmdBarrier && res.Code == ledger.ResultWithholding && res.Index == index:
@@ -139,7 +139,7 @@ func (r *Replica) deliver(c *ledger.Command, results []ledger.Result, waiters []
 			if len(rest) > 0 {
 				op, rest = ledger.First(rest)
 			}
-			if w.some {
+			if w.hasCaller {
 				r.answer(c, at+i, op, &results[at+i], w.at(i))
 			}
 		}
@@ -176,7 +176,7 @@ func (r *Replica) answer(c *ledger.Command, i int, op ledger.Operation, res *led
 	case ledger.CmdPoison:
 		r.answers.result(w.call, w.item, res)
 		res.TextHash = r.storedTextHash(c.Poisons[i].ID, res)
-		r.certify(w.call, c.Poisons[i].ID, c.Poisons[i].Digest, res, w.parts)
+		r.certify(w.call, c.Poisons[i].ID, c.Poisons[i].Digest, res, w.participants)
 	case ledger.CmdCancel, ledger.CmdChange:
 		r.answers.result(w.call, w.item, res)
 	case ledger.CmdBarrier, ledger.CmdVoid, ledger.CmdRelease, ledger.CmdAllocate:
@@ -198,7 +198,7 @@ func (r *Replica) answerTransfer(op ledger.Operation, digest *ledger.Digest, res
 	switch {
 	case res.Code == ledger.ResultState && res.State == ledger.Committed && digest == nil && res.TimeNs == 0: // newly committed
 		if op.AwaitsAmount() || op.PlacesHold() || op.AdjustsHold() { // the caller needs the amount or the row
-			r.answers.date(w.call, res.DateNs)
+			r.answers.replyWithCommitTime(w.call, res.DateNs)
 			r.answers.result(w.call, w.item, res)
 		} else {
 			r.answers.committed(w.call, w.item, res.DateNs)
@@ -211,7 +211,7 @@ func (r *Replica) answerTransfer(op ledger.Operation, digest *ledger.Digest, res
 		r.answers.result(w.call, w.item, res)
 	}
 	if digest != nil {
-		r.certify(w.call, op.ID(), *digest, res, r.lead.part.Participants(op, digest))
+		r.certify(w.call, op.ID(), *digest, res, r.lead.participant.Participants(op, digest))
 	}
 }
 
@@ -243,7 +243,7 @@ func (r *Replica) certify(c call, id ledger.TransferID, d ledger.Digest, res *le
 	} else if v.Fact == ledger.FactCommitted && r.committedAlone(id) {
 		v.TimeNs = res.DateNs
 	}
-	if entry, ok := r.evidence(id, res, parts); ok {
+	if entry, ok := r.entryToCertify(id, res, parts); ok {
 		r.answers.vote(c, parts, v, entry)
 	}
 }

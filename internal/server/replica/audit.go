@@ -12,7 +12,7 @@ import (
 
 // auditTimeoutTicks is how long a leader lets its shard withhold replies before it proposes VOID:
 // 500 ms.
-const auditPatienceTicks = 10
+const auditTimeoutTicks = 10
 
 // maxCollects bounds the audits whose transfers a leader settles at a time.
 const maxCollects = 16
@@ -22,7 +22,7 @@ const maxCollects = 16
 const auditScan wire.QueryKind = 0
 
 // auditTimer measures how long this leader has seen its shard withhold replies for one audit.
-type patience struct {
+type auditTimer struct {
 	number uint32 // the audit
 	since  uint64 // tick at which the timer started
 }
@@ -30,13 +30,13 @@ type patience struct {
 // audit serves one step of an audit (docs/internals/protocol.md, section 9). The replies reveal
 // nothing about entries after the BARRIER, so they are never withheld.
 func (r *Replica) audit(c call, m *wire.AuditRequest) {
-	if !r.leading(c) || !r.room(c, 0) {
+	if !r.leading(c) || !r.hasCapacity(c, 0) {
 		return
 	}
 	kind := ledger.CommandKind(0)
 	switch m.Step {
 	case wire.AuditAllocate:
-		if !r.audits.turn(c.conn, r.Group.Now()) {
+		if !r.audits.mayAllocate(c.conn, r.Group.Now()) {
 			r.answers.audit(c, &ledger.Result{Code: ledger.ResultDefer})
 			return
 		}
@@ -54,7 +54,7 @@ func (r *Replica) audit(c call, m *wire.AuditRequest) {
 	case wire.AuditVoid:
 		kind = ledger.CmdVoid
 	case wire.AuditConfirm, wire.AuditCollect:
-		if r.roomToRead(c) {
+		if r.canQueueRead(c) {
 			r.reads.add(c, func() { r.readAuditStep(c, m) })
 		}
 		return
@@ -63,18 +63,18 @@ func (r *Replica) audit(c call, m *wire.AuditRequest) {
 		return
 	}
 	if kind != ledger.CmdAllocate {
-		if why := r.badNumber(m); why != "" {
+		if why := r.badAuditNumber(m); why != "" {
 			r.answers.status(c, wire.StatusBadRequest, why)
 			return
 		}
 	}
-	r.queue.add(ledger.Command{Kind: kind, Numbers: []uint32{m.Number}}, []waiter{one(c, 0)}, 64)
+	r.queue.add(ledger.Command{Kind: kind, Numbers: []uint32{m.Number}}, []waiter{oneWaiter(c, 0)}, 64)
 }
 
 // badAuditNumber returns "" if the request has the first shard's certificate for its audit number,
 // and otherwise the reason to reject it. Without this check, a client could end another client's
 // audit, or raise the epochs to their maximum and so prevent all further audits.
-func (r *Replica) badNumber(m *wire.AuditRequest) string {
+func (r *Replica) badAuditNumber(m *wire.AuditRequest) string {
 	for i := range m.Blocks {
 		b := &m.Blocks[i]
 		if b.Shard == r.smap.First() && len(b.Votes) == 1 && b.Votes[0].Fact == ledger.FactNumber &&
@@ -85,7 +85,7 @@ func (r *Replica) badNumber(m *wire.AuditRequest) string {
 	return fmt.Sprintf("the request has no certificate from %s for audit number %d", r.smap.First(), m.Number)
 }
 
-// readAuditStep serves CONFIRM or COLLECT once its read point has been applied.
+// readAuditStep serves CONFIRM or COLLECT once its read index has been applied.
 func (r *Replica) readAuditStep(c call, m *wire.AuditRequest) {
 	cut, known := r.state.Cut(m.Number)
 	res := ledger.Result{Code: ledger.ResultVoid, Epoch: m.Number, Index: cut.Index}
@@ -94,7 +94,7 @@ func (r *Replica) readAuditStep(c call, m *wire.AuditRequest) {
 		res.Code = ledger.ResultDefer // a BARRIER would be refused
 	case m.Number > r.state.Epoch():
 		res.Code = ledger.ResultNoEffect // no BARRIER yet
-	case !known || !r.usable(&cut):
+	case !known || !r.cutUsable(&cut):
 	case m.Step == wire.AuditCollect:
 		r.collect(c, m.Number)
 		return
@@ -108,7 +108,7 @@ func (r *Replica) readAuditStep(c call, m *wire.AuditRequest) {
 
 // cutUsable reports whether a cut is recent enough to collect, and was made under the applied
 // placement table.
-func (r *Replica) usable(cut *ledger.Cut) bool {
+func (r *Replica) cutUsable(cut *ledger.Cut) bool {
 	row, split := r.state.SplitRow(r.smap.Version())
 	return r.state.RowCount()-cut.Rows <= r.options.Limits.CutRows && (!split || cut.Rows > row)
 }
@@ -129,7 +129,7 @@ func (r *Replica) collect(c call, number uint32) {
 		r.busy(c, "too many audits are being settled")
 	default:
 		invariant.Sometimes("replica: settled what an audit's cut found prepared")
-		r.settle(ids, &settler{kind: settleAudit, call: c, done: func(*txn.Settlement) { r.answerSnapshot(c, number) }})
+		r.settle(ids, &settleWait{kind: settleAudit, call: c, done: func(*txn.Settlement) { r.answerSnapshot(c, number) }})
 	}
 }
 
@@ -138,7 +138,7 @@ func (r *Replica) collect(c call, number uint32) {
 // payments made during the computation cannot void the audit.
 func (r *Replica) answerSnapshot(c call, number uint32) {
 	cut, known := r.state.Cut(number)
-	if !known || !r.usable(&cut) { // settling may have taken long
+	if !known || !r.cutUsable(&cut) { // settling may have taken long
 		r.answers.audit(c, &ledger.Result{Code: ledger.ResultVoid, Epoch: number})
 		return
 	}
@@ -157,26 +157,26 @@ func (r *Replica) answerSnapshot(c call, number uint32) {
 // checkAuditTimeout proposes VOID if the shard has withheld replies for too long. The replies stay
 // withheld until that entry is applied. If the leader released them on its own and was then
 // deposed, its successor could still confirm the audit.
-func (r *Replica) losePatience() {
-	number, p := r.state.Withholding(), &r.lead.patience
+func (r *Replica) checkAuditTimeout() {
+	number, p := r.state.Withholding(), &r.lead.auditTimer
 	switch {
-	case r.lead.part == nil || number == 0:
+	case r.lead.participant == nil || number == 0:
 	case p.number != number:
-		*p = patience{number: number, since: r.Group.Now()}
-	case r.Group.Now()-p.since >= auditPatienceTicks:
+		*p = auditTimer{number: number, since: r.Group.Now()}
+	case r.Group.Now()-p.since >= auditTimeoutTicks:
 		p.since = r.Group.Now() // try again later in case this proposal is dropped
-		r.giveUpAudit(number)
+		r.voidAudit(number)
 	}
 }
 
-func (r *Replica) giveUpAudit(number uint32) {
+func (r *Replica) voidAudit(number uint32) {
 	invariant.Sometimes("replica: lost patience with an audit")
-	r.queue.add(ledger.Command{Kind: ledger.CmdVoid, Numbers: []uint32{number}}, nobody(1), 64)
+	r.queue.add(ledger.Command{Kind: ledger.CmdVoid, Numbers: []uint32{number}}, noWaiter(1), 64)
 }
 
 // canWithhold replies BUSY and returns false if the withheld replies exceed Limits.WithheldBytes.
 // It must be called before any item of the request is queued.
-func (r *Replica) roomToWithhold(c call) bool {
+func (r *Replica) canWithhold(c call) bool {
 	if r.withheld.bytes <= r.options.Limits.WithheldBytes {
 		return true
 	}

@@ -34,7 +34,7 @@ func (b *bank) wantAudit(r *wire.Reply, want ledger.ResultCode) {
 func (b *bank) allocate() (uint32, txn.Block) {
 	b.t.Helper()
 	r := b.auditStep(1, wire.AuditAllocate, 0)
-	for range restTimes * (auditPatienceTicks + 3) {
+	for range auditPauseFactor * (auditTimeoutTicks + 3) {
 		if len(r.Results) != 1 || r.Results[0].Code != ledger.ResultDefer {
 			break
 		}
@@ -267,7 +267,7 @@ func TestRefusalWaitsBehindWithheldResults(t *testing.T) {
 	if b.replicas[old].Group.IsLeader() {
 		t.Fatal("the old leader still leads")
 	}
-	b.tick(auditPatienceTicks + 3)
+	b.tick(auditTimeoutTicks + 3)
 	if r := b.replies[n]; len(r) != 2 || resultText(r[0]) != "committed " || r[1].Status != wire.StatusNotLeader {
 		t.Errorf("replies %+v, want the committed one, then NOT_LEADER for the other", r)
 	}
@@ -277,7 +277,7 @@ func TestAuditIsVoidAfterPatience(t *testing.T) {
 	b := newBank(t).boot()
 	number := b.barrier(1, 2)
 	n := b.send(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(1, 1, 2, 3)}})
-	b.tick(auditPatienceTicks - 1)
+	b.tick(auditTimeoutTicks - 1)
 	b.wantSilence("a transfer", n)
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultWithholding)
 	b.tick(3)
@@ -313,7 +313,7 @@ func TestCutOffLeaderKeepsWithholding(t *testing.T) {
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultWithholding)
 	again := b.send(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{rec}})
 	b.wantSilence("a transfer at the next leader", again)
-	b.tick(auditPatienceTicks + 3)
+	b.tick(auditTimeoutTicks + 3)
 	wantResult(t, b.one(again), "committed")
 	b.wantAudit(b.auditStep(1, wire.AuditConfirm, number), ledger.ResultVoid)
 	b.wantSilence("a transfer at the leader that was cut off", n)
@@ -336,7 +336,7 @@ func TestAuditSurvivesALeaderChange(t *testing.T) {
 	for b.leader(1) == 0 {
 		b.tick(1)
 		for _, s := range []shard.ID{2, 3} { // their own patience is not what is tested
-			b.replicas[b.leader(s)].lead.patience = patience{}
+			b.replicas[b.leader(s)].lead.auditTimer = auditTimer{}
 		}
 	}
 	b.tick(1)
@@ -374,7 +374,7 @@ func TestRestartedReplicasWithhold(t *testing.T) {
 		b.wantSilence("a stale read", stale[s-1])
 	}
 	b.waitLeaders(1)
-	b.tick(auditPatienceTicks + 3)
+	b.tick(auditTimeoutTicks + 3)
 	for _, n := range stale {
 		b.one(n)
 	}
@@ -388,7 +388,7 @@ func TestFinishAdvancesTheEpoch(t *testing.T) {
 	rec := record(1, 3, 1003, 4)
 	n := b.send(b.leader(1), prepareOf(rec))
 	v2 := b.prepare(2, rec)
-	b.tick(auditPatienceTicks + 2)
+	b.tick(auditTimeoutTicks + 2)
 	v1 := b.one(n)
 	if v1.Blocks[0].Votes[0].Epoch != number || v2.Blocks[0].Votes[0].Epoch != 0 {
 		t.Fatalf("votes %+v and %+v, want epochs %d and 0", v1.Blocks[0].Votes, v2.Blocks[0].Votes, number)
@@ -477,7 +477,7 @@ func TestWithheldRepliesHaveABound(t *testing.T) {
 	if h := &b.replicas[follower].withheld; h.bytes != 0 || len(h.replies) != 0 || len(h.calls) != 0 {
 		t.Errorf("after its client went: %+v", h)
 	}
-	b.tick(auditPatienceTicks + 3)
+	b.tick(auditTimeoutTicks + 3)
 	b.wantSilence("a client that has gone", first)
 }
 

@@ -67,7 +67,7 @@ func TestAuditsLeaveTimeForOthers(t *testing.T) {
 		b.tick(1)
 	}
 	for _, s := range all {
-		if withheld[s] > ticks/10+auditPatienceTicks {
+		if withheld[s] > ticks/10+auditTimeoutTicks {
 			t.Errorf("%s withheld in %d of %d ticks", s, withheld[s], ticks)
 		}
 	}
@@ -81,7 +81,7 @@ func TestAuditsLeaveTimeForOthers(t *testing.T) {
 func TestNobodyEndsAnothersAudit(t *testing.T) {
 	b := newBank(t).boot()
 	old, oldCert := b.allocate()
-	b.tick(auditPatienceTicks) // given up: the next one is given out
+	b.tick(auditTimeoutTicks) // given up: the next one is given out
 	number := b.barrier(all...)
 	for _, step := range []wire.AuditStep{wire.AuditVoid, wire.AuditRelease} {
 		if r := b.auditStep(2, step, number, oldCert); r.Status != wire.StatusBadRequest {

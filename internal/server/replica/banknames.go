@@ -17,7 +17,7 @@ import (
 func (r *Replica) proposeChanges(changes []ledger.Change, waiters []waiter, actors ledger.Actors) {
 	if r.lacksNames() && slices.ContainsFunc(changes, raisesToNames) {
 		names := ledger.NameBankAccounts(r.options.Topology.BankAccounts)
-		changes, waiters = slices.Concat(changes, names), append(waiters, nobody(len(names))...)
+		changes, waiters = slices.Concat(changes, names), append(waiters, noWaiter(len(names))...)
 	}
 	bytes := 0
 	for _, change := range changes {

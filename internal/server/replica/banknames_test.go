@@ -105,7 +105,7 @@ func TestUpgradeRecordsBankNames(t *testing.T) {
 	b.restartWith("@escrow", "@tax")
 	var payment uint64
 	b.drop = func(l letter) bool { // a leader's first message is on its way, so it has not applied its log
-		if r := b.replicas[l.from]; payment == 0 && r != nil && r.lead.part != nil {
+		if r := b.replicas[l.from]; payment == 0 && r != nil && r.lead.participant != nil {
 			payment = b.call(l.from, &wire.TransferRequest{Records: []ledger.Record{record(1, 1, shard.Exchange+1, 1)}})
 		}
 		return false

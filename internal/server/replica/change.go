@@ -33,7 +33,7 @@ func (r *Replica) change(c call, m *wire.ChangeRequest) {
 		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%d changes in one request: must be 1 to %d", len(m.Changes), maxChanges))
 		return
 	}
-	if !r.leading(c) || !r.open(c) || !r.atLevel(c, level) || !r.room(c, 0) || opens && !r.roomOnDisk(c) {
+	if !r.leading(c) || !r.initialized(c) || !r.atLevel(c, level) || !r.hasCapacity(c, 0) || opens && !r.hasDiskSpace(c) {
 		return
 	}
 	if needsTime && r.Group.Time() == 0 {
@@ -48,11 +48,11 @@ func (r *Replica) change(c call, m *wire.ChangeRequest) {
 			r.state.PrereadChange(change)
 		}
 	}
-	r.takeChanges(c, m)
+	r.admitChanges(c, m)
 }
 
 // admitChanges proposes the changes that fit into Limits.StateBytes, and refuses the others.
-func (r *Replica) takeChanges(c call, m *wire.ChangeRequest) {
+func (r *Replica) admitChanges(c call, m *wire.ChangeRequest) {
 	var (
 		changes []ledger.Change
 		waiters []waiter
@@ -61,9 +61,9 @@ func (r *Replica) takeChanges(c call, m *wire.ChangeRequest) {
 	)
 	for i, change := range m.Changes {
 		if grows.admitChange(r, change) {
-			changes, waiters = append(changes, change), append(waiters, one(c, uint32(i)))
+			changes, waiters = append(changes, change), append(waiters, oneWaiter(c, uint32(i)))
 		} else {
-			refused = append(refused, one(c, uint32(i)))
+			refused = append(refused, oneWaiter(c, uint32(i)))
 		}
 	}
 	if len(changes) == 0 {
@@ -71,7 +71,7 @@ func (r *Replica) takeChanges(c call, m *wire.ChangeRequest) {
 		return
 	}
 	r.proposeChanges(changes, waiters, actorsFor(waiters, m.Actors))
-	r.queue.expect(grows, refused)
+	r.queue.reserveGrowth(grows, refused)
 }
 
 // atLevel reports whether the shard has reached a format level. If not, it rejects the request.
@@ -89,7 +89,7 @@ func (r *Replica) atLevel(c call, level uint32) bool {
 
 // publishRevoked puts the current list of revocations into the output, so that the server rejects
 // those tokens.
-func (r *Replica) tellRevoked() {
+func (r *Replica) publishRevoked() {
 	r.out.Revoked = nil
 	for _, v := range r.state.Revoked() {
 		r.out.Revoked = append(r.out.Revoked, v.Text())

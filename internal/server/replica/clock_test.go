@@ -21,7 +21,7 @@ func TestLeaderReportsTimeAhead(t *testing.T) {
 	}
 	b.settle()
 	leader.SetClock(int64(leader.Group.Now()), -hourNs)
-	s, f := leader.status(), leader.Figures()
+	s, f := leader.status(), leader.Metrics()
 	if s.TimeAheadNs < hourNs-1e9 || s.ClockJumpNs != -hourNs || f.TimeAheadNs != s.TimeAheadNs || f.ClockJumpNs != s.ClockJumpNs {
 		t.Errorf("status %+v, metrics %+v; want the time an hour ahead, and the jump", s, f)
 	}

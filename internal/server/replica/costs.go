@@ -20,7 +20,7 @@ const (
 	writtenRowWork = 8
 	// historyReaders is how many token holders can keep up with all new events, or all new rows, at
 	// any load.
-	followers = 4
+	historyReaders = 4
 	// poisonWork is available to poison in each tick. Poison writes permanent rows, so it has its
 	// own allowance. After an outage, clients poison everything that they had in flight, so enough
 	// for 32,768 transfers can be saved up.
@@ -37,12 +37,12 @@ const (
 // grants returns the work that each class gets in the next tick.
 func (l *load) grants() [queryClasses]grant {
 	spare := max(quietWork-l.entries.times(entryWork)-l.rows.times(writtenRowWork), busyWork)
-	names := min(spare+paymentNameWork*l.taken, quietWork)
+	names := min(spare+paymentNameWork*l.accepted, quietWork)
 	// A reader that follows the history is granted the work of reading the new rows, however fast
 	// they are written, plus some spare time to catch up.
 	following := func(newWork int) grant {
 		catchUp := min(spare, quietWork/2)
-		return grant{total: followers*newWork + 2*catchUp, share: newWork + catchUp}
+		return grant{total: historyReaders*newWork + 2*catchUp, share: newWork + catchUp}
 	}
 	// A page of events is charged for view.RowsPerEvent rows each, even if its payments have fewer.
 	newEvents := max(l.rows.times(eventRowWork), l.payments.times(view.RowsPerEvent*eventRowWork))

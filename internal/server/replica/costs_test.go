@@ -28,7 +28,7 @@ func (w workload) rates(r *Replica, m wire.Message, tokens int) []float64 {
 	rates := make([]float64, tokens)
 	for tick := range warmUp + seconds*ticksPerSecond {
 		entries := tick * w.perSecond / ticksPerSecond / w.batch
-		l.taken = (entries - int(l.applied)) * w.batch
+		l.accepted = (entries - int(l.applied)) * w.batch
 		a.renew(l.grants()[class])
 		l.tick(uint64(entries), uint64(entries*w.batch*w.rowsEach))
 		for i := range rates {

@@ -66,8 +66,8 @@ func (r *Replica) deferItem(d *deferral, res *ledger.Result) {
 		d.funds = r.state.FundsFor(op, d.account)
 		prepared = r.state.PreparedOn(d.account)
 	}
-	r.settle(prepared, &settler{
-		kind: settleDeferral, call: w.call, patience: deferTicks,
+	r.settle(prepared, &settleWait{
+		kind: settleDeferral, call: w.call, timeoutTicks: deferTicks,
 		done: func(s *txn.Settlement) { r.proposeAgain(d, s) }, giveUp: func() { r.dropDeferral(d) },
 	})
 }
@@ -109,7 +109,7 @@ func (r *Replica) proposeAgain(d *deferral, s *txn.Settlement) {
 // settledForRefund returns the Command.Settled for a deferred refund. It allows a refusal only for
 // a reason that applied at the instant of the deferral, as surelyShort does for funds.
 func (r *Replica) settledForRefund(d *deferral, s *txn.Settlement) shard.Account {
-	for o := range r.finished(s) {
+	for o := range r.settledOutcomes(s) {
 		d.tally.Finish(o.Operation(), o.State)
 	}
 	if reason := d.tally.Refusal(); reason != ledger.ReasonNone {
@@ -124,7 +124,7 @@ func (r *Replica) settledForRefund(d *deferral, s *txn.Settlement) shard.Account
 // settlement found undecided was also undecided at that earlier instant, so it is rightly left
 // pending.
 func (r *Replica) surelyShort(d *deferral, s *txn.Settlement) bool {
-	for o := range r.finished(s) {
+	for o := range r.settledOutcomes(s) {
 		d.funds.Finish(o.Operation(), o.State)
 	}
 	return d.funds.Short()

@@ -80,16 +80,16 @@ func TestEndsAreCounted(t *testing.T) {
 	b.prepare(1, record(3, 3, 1003, 4))
 	b.prepare(2, record(3, 3, 1003, 4))
 	b.tick(200)
-	want := []Ends{{Outcome: "committed", Count: 1}, {Outcome: "aborted", Reason: "insufficient_funds", Count: 1}, {Cross: true, Outcome: "committed", Count: 1}}
+	want := []OutcomeCount{{Outcome: "committed", Count: 1}, {Outcome: "aborted", Reason: "insufficient_funds", Count: 1}, {Cross: true, Outcome: "committed", Count: 1}}
 	for s := shard.ServerID(1); s <= 3; s++ {
-		if got := b.replicas[s].Figures().Ends; !slices.Equal(got, want) {
+		if got := b.replicas[s].Metrics().Outcomes; !slices.Equal(got, want) {
 			t.Errorf("server %s: %+v", s, got)
 		}
 	}
 	b.kill(1)
 	b.start(1)
 	b.tick(20)
-	if f := b.replicas[1].Figures(); f.Applied == 0 || slices.ContainsFunc(f.Ends, func(e Ends) bool { return e.Count > 0 }) {
-		t.Errorf("after a replay up to %d: %+v", f.Applied, f.Ends)
+	if f := b.replicas[1].Metrics(); f.Applied == 0 || slices.ContainsFunc(f.Outcomes, func(e OutcomeCount) bool { return e.Count > 0 }) {
+		t.Errorf("after a replay up to %d: %+v", f.Applied, f.Outcomes)
 	}
 }

@@ -9,7 +9,7 @@ import (
 // Estimated work for the parts of a query, in microseconds of the event loop. Where a comment says
 // "in a microsecond", the constant is a rate instead, and is used as a divisor.
 const (
-	askWork      = 2   // any request
+	baseWork     = 2   // any request
 	jsonWork     = 12  // a request that is answered in JSON
 	lookupWork   = 2   // looking up one id or account, which may read from disk
 	poisonedWork = 8   // an id that may need a certificate, and a row on every replica
@@ -56,11 +56,11 @@ func (r *Replica) workOf(m wire.Message) int {
 	switch m := m.(type) {
 	case *wire.InquireRequest:
 		if m.Poison {
-			return askWork + poisonedWork*len(m.Items)
+			return baseWork + poisonedWork*len(m.Items)
 		}
 	case *wire.StatusRequest:
 		if m.IsLookup() {
-			return askWork + len(m.IDs)/unknownIDsWork
+			return baseWork + len(m.IDs)/unknownIDsWork
 		}
 	case *wire.QueryRequest:
 		return rowFor(m.Kind).cost(r, m).work
@@ -68,7 +68,7 @@ func (r *Replica) workOf(m wire.Message) int {
 		if m.Step == wire.AuditCollect { // counts have their own rate limit (recount.go)
 			return jsonWork
 		}
-		return askWork
+		return baseWork
 	case *wire.AdminRequest:
 		switch m.Kind {
 		case wire.AdminDatastore:
@@ -82,5 +82,5 @@ func (r *Replica) workOf(m wire.Message) int {
 		}
 		return jsonWork + 4*lookupWork
 	}
-	return askWork + lookupWork*wire.Items(m)
+	return baseWork + lookupWork*wire.Items(m)
 }

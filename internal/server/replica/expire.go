@@ -15,11 +15,11 @@ const (
 // expireHolds proposes the expiry of holds that are due. A hold with a prepared capture is left for
 // a later round. An expiry that is still in flight may be proposed again, which is harmless.
 func (r *Replica) expireHolds() {
-	if r.lead.part == nil || r.Group.Now()%expireEveryTicks != 0 {
+	if r.lead.participant == nil || r.Group.Now()%expireEveryTicks != 0 {
 		return
 	}
 	if due := r.state.DueHolds(r.Group.Time(), maxExpiring); len(due) > 0 {
 		invariant.Sometimes("replica: ended holds whose time had passed")
-		r.queue.add(ledger.Command{Kind: ledger.CmdTransfer, Records: due}, nobody(len(due)), ledger.RecordSize*len(due))
+		r.queue.add(ledger.Command{Kind: ledger.CmdTransfer, Records: due}, noWaiter(len(due)), ledger.RecordSize*len(due))
 	}
 }

@@ -19,5 +19,5 @@ func (r *Replica) answerFounding(c call, m *wire.QueryRequest) {
 	answer := &serverapi.Finality{}
 	var err error
 	_ = tryRead(r.options.Damage, func() { answer, err = r.view().Finality(query.Finality.Args(m)) })
-	r.tell(c, answer, err)
+	r.answerWith(c, answer, err)
 }

@@ -41,7 +41,7 @@ func (r *Replica) greet() {
 }
 
 func (r *Replica) greetShard(id shard.ID) {
-	r.tellShard(id, &wire.Greet{Shard: r.options.Shard, Term: r.lead.term, Known: r.state.Witness(id).Newest, Table: r.table})
+	r.sendToShard(id, &wire.Greet{Shard: r.options.Shard, Term: r.lead.term, Known: r.state.Witness(id).Newest, Table: r.table})
 }
 
 // greeted reports whether another shard has answered this leader's greeting.
@@ -73,8 +73,8 @@ func (r *Replica) mayPoison(parts ...shard.ID) bool {
 // Any other server certifies only its shard's vote, and names the entry of that vote, which is safe
 // because the leader that wrote it had those answers. It does not certify a tombstone or a
 // conflict, since those rows may have been written without them.
-func (r *Replica) evidence(id ledger.TransferID, res *ledger.Result, parts []shard.ID) (ledger.EntryID, bool) {
-	if r.lead.part != nil && r.greetedAll(parts) {
+func (r *Replica) entryToCertify(id ledger.TransferID, res *ledger.Result, parts []shard.ID) (ledger.EntryID, bool) {
+	if r.lead.participant != nil && r.greetedAll(parts) {
 		return r.newestEntry(), true
 	}
 	o, _ := r.state.Lookup(id)
@@ -97,33 +97,33 @@ func (r *Replica) newestEntry() ledger.EntryID {
 // stepGreet processes a greeting from another shard's leader, or from a server whose cluster has no
 // log yet.
 func (r *Replica) stepGreet(from shard.ServerID, m *wire.Greet) {
-	r.followLeadership()
+	r.syncLeadership()
 	newer := m.Table.Version() > r.smap.Version() // if so, the directory may not list the sender yet
 	if sender, ok := r.directory.ShardOf(from); !newer && (!ok || sender != m.Shard || m.Shard == r.options.Shard) {
 		r.Group.Counters["bad_messages"]++
 		return
 	}
-	if r.lead.part == nil {
+	if r.lead.participant == nil {
 		r.out.Send(from, &wire.GreetReply{
 			Shard: r.options.Shard, Term: m.Term, State: wire.GreetNotLeader, Leader: r.Group.Leader()})
 		return
 	}
 	if newer {
-		r.judgeBelowLevel(m.Shard, m.Known)
-		r.adopt(call{}, &m.Table, func() { r.stepGreet(from, m) })
+		r.checkWitnessBelowLevel(m.Shard, m.Known)
+		r.adoptTable(call{}, &m.Table, func() { r.stepGreet(from, m) })
 		return
 	}
-	r.reads.addUnversioned(call{}, func() { r.takeGreeting(from, m) })
+	r.reads.addUnversioned(call{}, func() { r.logGreeting(from, m) })
 }
 
-// logGreeting runs at a read point. It checks that this shard still has the entry that the sender's
+// logGreeting runs at a read index. It checks that this shard still has the entry that the sender's
 // shard has witnessed, and proposes the greeting. answerGreet replies once that is applied.
-func (r *Replica) takeGreeting(from shard.ServerID, m *wire.Greet) {
-	if r.lead.part == nil || r.lostTo(m.Shard, m.Known) {
+func (r *Replica) logGreeting(from shard.ServerID, m *wire.Greet) {
+	if r.lead.participant == nil || r.alarmIfLost(m.Shard, m.Known) {
 		return // the sender will retry
 	}
 	g := ledger.Greeting{Shard: m.Shard, Term: m.Term}
-	r.queue.add(ledger.Command{Kind: ledger.CmdGreet, Greetings: []ledger.Greeting{g}}, []waiter{one(call{server: uint32(from), request: m.Term}, 0)}, 64)
+	r.queue.add(ledger.Command{Kind: ledger.CmdGreet, Greetings: []ledger.Greeting{g}}, []waiter{oneWaiter(call{server: uint32(from), request: m.Term}, 0)}, 64)
 }
 
 // answerGreet replies to a greeting with this shard's witness for the shard of. The reply reveals
@@ -138,32 +138,32 @@ func (r *Replica) answerGreet(to shard.ServerID, of shard.ID, term uint64) {
 // successor's entries for lost ones.
 func (r *Replica) stepGreetReply(from shard.ServerID, m *wire.GreetReply) {
 	sender, ok := r.directory.ShardOf(from)
-	if !ok || sender != m.Shard || r.lead.part == nil || m.Term != r.lead.term || r.greeted(m.Shard) {
+	if !ok || sender != m.Shard || r.lead.participant == nil || m.Term != r.lead.term || r.greeted(m.Shard) {
 		return
 	}
 	switch {
 	case m.State == wire.GreetNotLeader && m.Leader != 0 && m.Leader != from:
-		r.guess[m.Shard] = m.Leader
+		r.leaderHints[m.Shard] = m.Leader
 		r.greetShard(m.Shard)
 	case m.State != wire.GreetAnswered:
 	case m.Table.Version() > r.smap.Version():
 		// The sender's child may be the only shard that knows of a lost entry, so it must be greeted too.
-		r.judgeBelowLevel(m.Shard, m.Witness.Newest)
-		r.adopt(call{}, &m.Table, func() { r.stepGreetReply(from, m) })
+		r.checkWitnessBelowLevel(m.Shard, m.Witness.Newest)
+		r.adoptTable(call{}, &m.Table, func() { r.stepGreetReply(from, m) })
 	case m.Witness.GreetedIn > r.lead.term:
 		// The other shard was greeted in a later term, so this shard's disks have been rolled back
 		// since. It ignores certificates of earlier terms, so move to a term above that one.
-		r.Group.Adopt(m.Witness.GreetedIn)
+		r.Group.AdoptTerm(m.Witness.GreetedIn)
 	default:
-		r.reads.addUnversioned(call{}, func() { r.judgeWitness(m.Shard, m.Witness.Newest) })
+		r.reads.addUnversioned(call{}, func() { r.checkWitness(m.Shard, m.Witness.Newest) })
 	}
 }
 
-// checkWitness runs at a read point, where the applied state includes every committed entry. If it
+// checkWitness runs at a read index, where the applied state includes every committed entry. If it
 // includes the entry e that another shard has witnessed, that shard's greeting is complete.
 // Otherwise the alarm is raised.
-func (r *Replica) judgeWitness(other shard.ID, e ledger.EntryID) {
-	if r.lead.part != nil && !r.greeted(other) && !r.lostTo(other, e) {
+func (r *Replica) checkWitness(other shard.ID, e ledger.EntryID) {
+	if r.lead.participant != nil && !r.greeted(other) && !r.alarmIfLost(other, e) {
 		delete(r.lead.ungreeted, other)
 	}
 }
@@ -171,25 +171,25 @@ func (r *Replica) judgeWitness(other shard.ID, e ledger.EntryID) {
 // checkWitnessBelowLevel checks for lost data when a greeting or an answer carries a table that
 // this shard's format level is too low to log, so that the usual check would never be reached. A
 // split requires that level on all shards, so this shard has probably been rolled back.
-func (r *Replica) judgeBelowLevel(other shard.ID, e ledger.EntryID) {
+func (r *Replica) checkWitnessBelowLevel(other shard.ID, e ledger.EntryID) {
 	if r.state.Marks().Level >= ledger.LevelFacts {
 		return
 	}
 	r.reads.addUnversioned(call{}, func() {
-		if r.lead.part != nil {
-			r.lostTo(other, e)
+		if r.lead.participant != nil {
+			r.alarmIfLost(other, e)
 		}
 	})
 }
 
 // alarmIfLost raises the alarm and returns true if the applied state lacks the entry e, which
-// another shard has witnessed. It must be called at a read point.
-func (r *Replica) lostTo(other shard.ID, e ledger.EntryID) bool {
+// another shard has witnessed. It must be called at a read index.
+func (r *Replica) alarmIfLost(other shard.ID, e ledger.EntryID) bool {
 	if applied, _ := r.state.Applied(); e.Index <= applied && !r.Group.Lacks(e) {
 		return false
 	}
 	invariant.Sometimes("replica: another shard knows an entry that this one has lost")
-	r.Group.Raise(fmt.Sprintf("%s has finished transfers based on entry %d of term %d of %s, but that entry is missing from the log",
+	r.Group.RaiseAlarm(fmt.Sprintf("%s has finished transfers based on entry %d of term %d of %s, but that entry is missing from the log",
 		other, e.Index, raftgroup.Elections(e.Term), r.options.Shard))
 	return true
 }

@@ -16,12 +16,12 @@ import (
 // The first shard opens one plan at a time, and the parent accepts or cancels it. A client carries
 // the certificates between them (docs/internals/protocol.md, section 17; models/plan.pml).
 
-// grow serves wire.AdminGrow. Every step first checks the state at a read point, so repeating a
+// grow serves wire.AdminGrow. Every step first checks the state at a read index, so repeating a
 // step that has been applied writes nothing.
 func (r *Replica) grow(c call, m *wire.AdminRequest) {
 	q, err := view.Decode[serverapi.GrowRequest](m.Body)
 	if err != nil {
-		r.tell(c, nil, err)
+		r.answerWith(c, nil, err)
 		return
 	}
 	p, ok := planOf(&q.Plan)
@@ -29,15 +29,15 @@ func (r *Replica) grow(c call, m *wire.AdminRequest) {
 		r.refusePlan(c, "invalid plan: the number of a cluster or a server is out of range")
 		return
 	}
-	if !r.serving(c) || !r.leading(c) || !r.roomToRead(c) {
+	if !r.serving(c) || !r.leading(c) || !r.canQueueRead(c) {
 		return
 	}
 	r.reads.addUnversioned(c, func() {
 		switch {
-		case !r.open(c):
+		case !r.initialized(c):
 		case q.Step == serverapi.GrowStatus:
 			r.answerPlan(c, p)
-		case !r.atLevel(c, ledger.LevelFacts) || !r.room(c, 0):
+		case !r.atLevel(c, ledger.LevelFacts) || !r.hasCapacity(c, 0):
 		case q.Step == serverapi.GrowOpen:
 			r.openPlan(c, p)
 		case q.Step == serverapi.GrowAccept:
@@ -70,7 +70,7 @@ func (r *Replica) openPlan(c call, p ledger.Plan) {
 		r.refusePlan(c, "cannot add %s: the split of %s is under way; finish or cancel it first", p.Split, open.Split)
 	default:
 		if err := r.checkSplit(p.Split); err != nil {
-			r.tell(c, nil, err)
+			r.answerWith(c, nil, err)
 			return
 		}
 		r.logPlan(c, ledger.StepOpen, p)
@@ -160,7 +160,7 @@ func (r *Replica) isShard(c call, id shard.ID) bool {
 }
 
 // logPlan proposes a step and answers with the state after it. The ledger refuses a step only if
-// another one got into the log since the read point; a retry then finds out why.
+// another one got into the log since the read index; a retry then finds out why.
 func (r *Replica) logPlan(c call, kind ledger.StepKind, p ledger.Plan) {
 	r.proposeStep(c, ledger.Step{Kind: kind, Plan: p}, func(res *ledger.Result) {
 		switch res.Code {
@@ -209,7 +209,7 @@ func (r *Replica) answerPlan(c call, p ledger.Plan) {
 	if reply.Phase == serverapi.GrowCancelled {
 		reply.Plan.Certificate = r.options.Keys.SignPlan(txn.PlanCancelled, p)
 	}
-	r.tell(c, reply, nil)
+	r.answerWith(c, reply, nil)
 }
 
 // planOf converts a request's plan. ok is false if a number does not fit its type.

@@ -246,7 +246,7 @@ func TestSplitWaitsForGreetings(t *testing.T) {
 	b.start(deposed)
 	b.beginSplit(1)
 	b.tick(100)
-	split := b.replicas[b.leader(1)].placementFigures().Split
+	split := b.replicas[b.leader(1)].placementMetrics().Split
 	if b.versionOf(1) != 1 || split.Learners[0].Note != "caught up, but the new leader of C1 is waiting for an answer from C3" {
 		t.Fatalf("version %d, status %+v", b.versionOf(1), split)
 	}

@@ -10,7 +10,7 @@ import (
 // raftgroup.Group.AdvanceHandover), and proposes the entry that the step needs.
 func (r *Replica) advanceHandover() {
 	last := r.lead.handoverStep
-	if r.lead.part == nil || r.leadershipChanged() || slices.Contains(r.queue.open, last) || slices.Contains(r.queue.proposed, last) {
+	if r.lead.participant == nil || r.leadershipChanged() || slices.Contains(r.queue.open, last) || slices.Contains(r.queue.proposed, last) {
 		return
 	}
 	step, ok := r.Group.AdvanceHandover()

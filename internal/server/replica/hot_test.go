@@ -61,7 +61,7 @@ func TestWithheldSurvivesACheckpoint(t *testing.T) {
 	old := b.replicas[follower]
 	b.take(follower, old.Retire())
 	b.start(follower)
-	b.replicas[follower].Succeed(old)
+	b.replicas[follower].InheritFrom(old)
 	b.tick(200)
 	b.one(n)
 }

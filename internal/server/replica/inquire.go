@@ -19,7 +19,7 @@ func (r *Replica) answerKnown(c call, m *wire.InquireRequest, i int) bool {
 	if !known {
 		return false
 	}
-	res := recorded(&o, q.Digest)
+	res := recordedResult(&o, q.Digest)
 	r.answers.result(c, uint32(i), res)
 	if o.Record.Linked() { // otherwise it has no text
 		res.TextHash = r.storedTextHash(q.ID, res)
@@ -63,7 +63,7 @@ func (r *Replica) inquire(c call, m *wire.InquireRequest) {
 		r.answers.status(c, wire.StatusBadRequest, text)
 		return
 	}
-	r.followLeadership()
+	r.syncLeadership()
 	var open []int // items whose ids this replica does not know
 	for i := range m.Items {
 		if !r.answerKnown(c, m, i) {
@@ -82,7 +82,7 @@ func (r *Replica) inquire(c call, m *wire.InquireRequest) {
 	case !r.leading(c): // a follower's None could be stale
 	case m.Poison:
 		r.poison(c, m, open)
-	case r.roomToRead(c):
+	case r.canQueueRead(c):
 		r.reads.add(c, none)
 	}
 }
@@ -97,15 +97,15 @@ func (r *Replica) poison(c call, m *wire.InquireRequest, open []int) {
 	cmd := ledger.Command{Kind: ledger.CmdPoison}
 	var ws []waiter
 	for _, i := range open {
-		q, w := &m.Items[i], one(c, uint32(i))
+		q, w := &m.Items[i], oneWaiter(c, uint32(i))
 		if !r.mayPoison(q.Participants...) {
 			r.answers.result(c, w.item, &ledger.Result{Code: ledger.ResultDefer})
 			continue
 		}
-		w.parts = q.Participants
+		w.participants = q.Participants
 		cmd.Poisons, ws = append(cmd.Poisons, ledger.Poison{ID: q.ID, Digest: q.Digest, Reason: reason}), append(ws, w)
 	}
-	if len(ws) > 0 && r.room(c, 0) {
+	if len(ws) > 0 && r.hasCapacity(c, 0) {
 		r.Group.Counters["poisons"] += uint64(len(ws))
 		cmd.Actors = actorsFor(ws, m.Actors)
 		r.queue.add(cmd, ws, 64*len(ws))
@@ -113,10 +113,10 @@ func (r *Replica) poison(c call, m *wire.InquireRequest, open []int) {
 }
 
 // lookUpOutcomes serves a StatusRequest with a linearizable read.
-func (r *Replica) outcomes(c call, m *wire.StatusRequest) {
-	if r.leading(c) && r.roomToRead(c) {
+func (r *Replica) lookUpOutcomes(c call, m *wire.StatusRequest) {
+	if r.leading(c) && r.canQueueRead(c) {
 		r.reads.add(c, func() {
-			if !r.open(c) { // the format level is not known before GENESIS
+			if !r.initialized(c) { // the format level is not known before GENESIS
 				return
 			}
 			r.answers.ok(c).SetLevel(r.state.Marks().Level)
@@ -161,11 +161,11 @@ func (r *Replica) cancel(c call, m *wire.CancelRequest) {
 		r.answers.status(c, wire.StatusBadRequest, "a transfer id is zero")
 		return
 	}
-	if !r.leading(c) || !r.room(c, 0) || !r.mayCancel(c, m.IDs) {
+	if !r.leading(c) || !r.hasCapacity(c, 0) || !r.mayCancel(c, m.IDs) {
 		return
 	}
 	if n := len(m.IDs); n > 0 {
-		ws := []waiter{{call: c, count: uint32(n), some: true}}
+		ws := []waiter{{call: c, count: uint32(n), hasCaller: true}}
 		r.queue.add(ledger.Command{Kind: ledger.CmdCancel, Cancels: slices.Clone(m.IDs), Actors: actorsFor(ws, m.Actors)}, ws, 16*n)
 	}
 }

@@ -14,15 +14,15 @@ import (
 // leadership is the volatile state of a leader. It is reset whenever the replica gains or loses
 // leadership.
 type leadership struct {
-	term uint64
-	part *txn.Participant // nil if and only if the replica is not acting as leader
+	term        uint64
+	participant *txn.Participant // nil if and only if the replica is not acting as leader
 	// genesisProposed is set once this leader has proposed GENESIS.
-	founded bool
+	genesisProposed bool
 	// ungreeted has the other shards that have not answered this leader's greeting yet. A shard is
 	// removed once its answer has shown that no entry is lost (see greet.go).
 	ungreeted map[shard.ID]bool
 	// auditTimer measures how long the shard has been withholding replies for the current audit.
-	patience patience
+	auditTimer auditTimer
 	// finalWaits are the requests that wait for a moment to become final.
 	finalWaits []finalWait
 	refunds    refundPace
@@ -35,15 +35,15 @@ type leadership struct {
 // elected again in a later term.
 func (r *Replica) leadershipChanged() bool {
 	leads := r.Group.IsLeader()
-	return leads != (r.lead.part != nil) || leads && r.Group.Term() != r.lead.term
+	return leads != (r.lead.participant != nil) || leads && r.Group.Term() != r.lead.term
 }
 
 // syncLeadership brings r.lead in line with the replica's Raft role and term.
-func (r *Replica) followLeadership() {
+func (r *Replica) syncLeadership() {
 	if !r.leadershipChanged() {
 		return
 	}
-	if r.lead.part != nil {
+	if r.lead.participant != nil {
 		r.stepDown()
 	}
 	if r.Group.IsLeader() {
@@ -55,7 +55,7 @@ func (r *Replica) followLeadership() {
 func (r *Replica) becomeLeader() {
 	r.lead = leadership{
 		term: r.Group.Term(),
-		part: txn.NewParticipant(txn.ParticipantOptions{
+		participant: txn.NewParticipant(txn.ParticipantOptions{
 			Shard: r.options.Shard, Term: r.Group.Term(), Keys: r.options.Keys, State: r.state, Timing: r.options.Timing,
 			Greeted: func(id shard.ID) bool { return r.mayPoison(id) }, Placement: r.participantPlacement(),
 			LoadPerTick: r.options.Limits.LoadPerTick,
@@ -73,21 +73,21 @@ func (r *Replica) becomeLeader() {
 // proposeGenesis initializes a new shard by proposing GENESIS and the founding changes. The leader
 // must first apply an entry of its own term, because until then the log may hold a GENESIS that it
 // has not seen.
-func (r *Replica) found() {
-	if r.lead.part == nil || r.lead.founded || r.state.Genesis() != nil || !r.Group.OwnTermApplied() {
+func (r *Replica) proposeGenesis() {
+	if r.lead.participant == nil || r.lead.genesisProposed || r.state.Genesis() != nil || !r.Group.OwnTermApplied() {
 		return
 	}
-	r.lead.founded = true
-	r.queue.add(ledger.Command{Kind: ledger.CmdGenesis, Genesis: r.genesis()}, nobody(1), 256)
+	r.lead.genesisProposed = true
+	r.queue.add(ledger.Command{Kind: ledger.CmdGenesis, Genesis: r.genesis()}, noWaiter(1), 256)
 	changes := r.foundingChanges()
-	r.proposeChanges(changes, nobody(len(changes)), nil)
+	r.proposeChanges(changes, noWaiter(len(changes)), nil)
 }
 
 // stepDown discards the leader's state and fails the requests that wait for it. Requests that were
 // proposed get LOST, because the next leader may still commit them. All others get NOT_LEADER,
 // because they are certainly not in the log.
 func (r *Replica) stepDown() {
-	if r.lead.part != nil {
+	if r.lead.participant != nil {
 		r.out.Event(raftgroup.LevelInfo, "lost leadership", "term", raftgroup.Elections(r.lead.term), raftgroup.EventKey, raftgroup.EventDeposed)
 	}
 	for _, w := range r.lead.finalWaits {
@@ -98,7 +98,7 @@ func (r *Replica) stepDown() {
 		invariant.Sometimes("replica: lost leadership with a caller's proposal in the log")
 		r.answers.status(c, wire.StatusLost, "")
 	}
-	r.notLeading()
+	r.rejectNotLeader()
 	for _, c := range r.settling.drop() {
 		r.answers.status(c, wire.StatusNotLeader, "")
 	}
@@ -106,7 +106,7 @@ func (r *Replica) stepDown() {
 
 // rejectNotLeader replies NOT_LEADER to all pending reads, and to the writes that have not been
 // proposed yet.
-func (r *Replica) notLeading() {
+func (r *Replica) rejectNotLeader() {
 	for _, c := range append(r.queue.drop(false), r.reads.drop()...) {
 		r.answers.status(c, wire.StatusNotLeader, "")
 	}

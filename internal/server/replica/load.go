@@ -6,7 +6,7 @@ const loadTicks = 16
 // load measures how busy a replica is, for the allowances that depend on it.
 type load struct {
 	applied, rowCount uint64 // at the last tick
-	taken             int    // payments that the leader has accepted since then
+	accepted          int    // payments that the leader has accepted since then
 
 	entries, rows, payments average
 }
@@ -15,9 +15,9 @@ type load struct {
 func (l *load) tick(applied, rowCount uint64) {
 	l.entries.add(int(applied - l.applied))
 	l.rows.add(int(rowCount - l.rowCount))
-	l.payments.add(l.taken)
+	l.payments.add(l.accepted)
 	l.applied, l.rowCount = applied, rowCount
-	l.taken = 0
+	l.accepted = 0
 }
 
 // average is an exponential moving average of a count per tick.

@@ -65,7 +65,7 @@ func (g *growth) admitOperation(r *Replica, op ledger.Operation) bool {
 
 // reserveGrowth charges g to the newest open proposal, until that is applied or dropped. The
 // refused items are answered together with the proposal's own.
-func (q *queue) expect(g growth, refused []waiter) {
+func (q *queue) reserveGrowth(g growth, refused []waiter) {
 	p := q.open[len(q.open)-1]
 	p.refused = append(p.refused, refused...)
 	p.growth.add(g)

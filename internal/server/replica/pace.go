@@ -28,13 +28,13 @@ func (r *Replica) readyToPropose() bool {
 	case open[0].awaitsWrite && len(r.settling.waits)+len(r.lead.finalWaits) == 0:
 		return false
 	}
-	return r.roomInFlight()
+	return r.canPipeline()
 }
 
 // canPipeline reports whether a small entry may be proposed, given the entries in flight. On a fast
 // network it waits until they are applied. By then most clients have sent their next requests,
 // which can share the entry.
-func (r *Replica) roomInFlight() bool {
+func (r *Replica) canPipeline() bool {
 	n := len(r.queue.proposed)
 	switch {
 	case n == 0:

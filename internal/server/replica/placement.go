@@ -57,7 +57,7 @@ func (o *Options) preferredLeader(splits []shard.Split) shard.ServerID {
 
 // publishPlacement puts into the output the table that the server should offer to others, and the
 // servers of a planned split, which it must be able to reach.
-func (r *Replica) tellPlacement() {
+func (r *Replica) publishPlacement() {
 	h, _ := r.state.Handover()
 	r.out.Placement = &Placement{Table: r.table, Planned: h.Plan.Split.Servers}
 }
@@ -69,13 +69,13 @@ func (r *Replica) participantPlacement() txn.Placement {
 }
 
 // syncPlacement updates the replica after an entry with a ledger.CmdPlacement has been applied.
-func (r *Replica) followPlacement(index uint64) {
+func (r *Replica) syncPlacement(index uint64) {
 	if r.state.Version() != r.smap.Version() {
 		r.changeTable()
 		newest := r.smap.Splits()[len(r.smap.Splits())-1]
 		r.out.Event(raftgroup.LevelInfo, "placement table changed", "version", uint32(r.smap.Version()), "split", newest.String(), "index", index)
 	}
-	r.tellPlacement()
+	r.publishPlacement()
 }
 
 // changeTable switches to the table that the state has just applied.
@@ -83,13 +83,13 @@ func (r *Replica) changeTable() {
 	r.flushAnswers() // pending certificates are about the old table, and must be signed with its version
 	old := r.smap
 	r.loadPlacement()
-	if r.lead.part == nil {
+	if r.lead.participant == nil {
 		return
 	}
 	for _, c := range r.dropWaits() {
 		r.wrongShard(c)
 	}
-	r.lead.part.Reroute(r.participantPlacement())
+	r.lead.participant.Reroute(r.participantPlacement())
 	for _, s := range r.smap.Splits()[len(old.Splits()):] {
 		r.lead.ungreeted[s.Child] = true // it may know of an entry that this shard has lost
 		r.greetShard(s.Child)
@@ -136,9 +136,9 @@ func (r *Replica) atVersion(c call, m wire.Message) bool {
 
 // serveTable serves a TableRequest: it logs the offered table if that is newer, and then replies
 // with this shard's table.
-func (r *Replica) takeTable(c call, m *wire.TableRequest) {
+func (r *Replica) serveTable(c call, m *wire.TableRequest) {
 	if r.leading(c) {
-		r.adopt(c, &m.Table, func() { r.answers.ok(c).Table = r.table })
+		r.adoptTable(c, &m.Table, func() { r.answers.ok(c).Table = r.table })
 	}
 }
 
@@ -146,14 +146,14 @@ func (r *Replica) takeTable(c call, m *wire.TableRequest) {
 // tick. If a cluster has lost all its data and its configuration does not list its child, this is
 // how it detects the loss.
 func (r *Replica) OfferTable(t *txn.Table) {
-	if r.lead.part != nil && !r.leadershipChanged() && r.Group.Now()%greetEveryTicks == 0 {
-		r.adopt(call{}, t, func() {})
+	if r.lead.participant != nil && !r.leadershipChanged() && r.Group.Now()%greetEveryTicks == 0 {
+		r.adoptTable(call{}, t, func() {})
 	}
 }
 
 // adoptTable logs a table if it is newer than the applied one, and then calls then. On failure it
 // replies to c with the reason instead, unless c is the zero call. Only a leader may call it.
-func (r *Replica) adopt(c call, t *txn.Table, then func()) {
+func (r *Replica) adoptTable(c call, t *txn.Table, then func()) {
 	if t.Version() <= r.smap.Version() {
 		then()
 		return
@@ -166,12 +166,12 @@ func (r *Replica) adopt(c call, t *txn.Table, then func()) {
 	case err != nil:
 		r.answers.status(c, wire.StatusBadRequest, "invalid placement table: "+err.Error())
 	case r.missingSplit(t) != nil:
-		if r.roomToRead(c) {
-			r.reads.addUnversioned(c, func() { r.judgeTable(c, t, then) })
+		if r.canQueueRead(c) {
+			r.reads.addUnversioned(c, func() { r.checkMissingSplit(c, t, then) })
 		}
 	case r.state.Marks().Level < ledger.LevelFacts: // servers of an older release could not read the entry
 		r.answers.status(c, wire.StatusNotReady, fmt.Sprintf("%s cannot log a placement table below format level %d", r.options.Shard, ledger.LevelFacts))
-	case r.room(c, 0):
+	case r.hasCapacity(c, 0):
 		r.proposeStep(c, ledger.Step{Kind: ledger.StepTable, Splits: t.Splits}, func(res *ledger.Result) {
 			if res.Code != ledger.ResultChanged {
 				r.answers.status(c, wire.StatusBadRequest, "invalid placement table: it contradicts the log of "+r.options.Shard.String())
@@ -192,16 +192,16 @@ func (r *Replica) missingSplit(t *txn.Table) *shard.Split {
 	return nil
 }
 
-// checkMissingSplit continues adoptTable at a read point. A signed table proves that its splits
+// checkMissingSplit continues adoptTable at a read index. A signed table proves that its splits
 // were committed. A parent that still lacks its SPLIT has therefore lost data, and would serve
 // accounts that belong to the child, so it raises the alarm.
-func (r *Replica) judgeTable(c call, t *txn.Table, then func()) {
+func (r *Replica) checkMissingSplit(c call, t *txn.Table, then func()) {
 	s := r.missingSplit(t)
 	if s == nil {
-		r.adopt(c, t, then)
+		r.adoptTable(c, t, then)
 		return
 	}
-	r.Group.Raise(fmt.Sprintf("%s was split from %s, but that split is missing from the log of %s", s.Child, s.Parent, s.Parent))
+	r.Group.RaiseAlarm(fmt.Sprintf("%s was split from %s, but that split is missing from the log of %s", s.Child, s.Parent, s.Parent))
 	r.answers.status(c, wire.StatusNotReady, r.Group.Alarm())
 }
 
@@ -209,6 +209,6 @@ func (r *Replica) judgeTable(c call, t *txn.Table, then func()) {
 // with the result, unless then is nil. If leadership is lost first, c gets LOST or NOT_LEADER
 // instead.
 func (r *Replica) proposeStep(c call, step ledger.Step, then func(*ledger.Result)) {
-	r.queue.add(ledger.Command{Kind: ledger.CmdPlacement, Steps: []ledger.Step{step}}, []waiter{{call: c, count: 1, some: c != call{}}}, 256)
+	r.queue.add(ledger.Command{Kind: ledger.CmdPlacement, Steps: []ledger.Step{step}}, []waiter{{call: c, count: 1, hasCaller: c != call{}}}, 256)
 	r.queue.open[len(r.queue.open)-1].then = then
 }

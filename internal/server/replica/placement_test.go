@@ -48,7 +48,7 @@ func patientBank(t *testing.T) *bank {
 
 func (b *bank) wantWrongShard(what string, r *wire.Reply, version shard.Version) {
 	b.t.Helper()
-	if r.Status != wire.StatusWrongShard || r.Table.Version() != version || b.keys.VerifyTable(&r.Table) != nil || tells(r) {
+	if r.Status != wire.StatusWrongShard || r.Table.Version() != version || b.keys.VerifyTable(&r.Table) != nil || revealsState(r) {
 		b.t.Errorf("%s: got %+v, want WRONG_SHARD with the signed table of version %d", what, r, version)
 	}
 }
@@ -314,7 +314,7 @@ func TestNewTableEndsAnAudit(t *testing.T) {
 	}
 	held := b.send(b.leader(2), &wire.TransferRequest{Records: []ledger.Record{record(1, 1001, 1002, 1)}})
 	b.wantSilence("a transfer during the audit", held)
-	b.until("C2 has the table", auditPatienceTicks-1, func() bool { return b.versionOf(2) == 2 })
+	b.until("C2 has the table", auditTimeoutTicks-1, func() bool { return b.versionOf(2) == 2 })
 	wantResult(t, b.one(held), "committed")
 	b.wantWrongShard("the old auditor", b.auditStep(1, wire.AuditConfirm, number), 2)
 	b.endSplit(1)

@@ -191,7 +191,7 @@ func (c *rotation) yield(holder quota.Holder) {
 // queued.
 func (r *Replica) enqueue(conn uint64, m wire.Message) {
 	q, c := &r.queries, call{conn: conn, request: wire.HeaderOf(m).Request}
-	bound := wire.MaxAsked
+	bound := wire.MaxQueryItems
 	if wire.TypeOf(m) == wire.TypeCancel {
 		bound = wire.MaxCancels
 	}

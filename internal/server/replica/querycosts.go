@@ -38,7 +38,7 @@ func eventsCost(r *Replica, a query.EventsArgs) cost {
 }
 
 func rowsCost(_ *Replica, a query.RowsArgs) cost {
-	return cost{askWork + int(min(a.Limit, view.MaxRawRows))/rawRowsWork, rowQuery}
+	return cost{baseWork + int(min(a.Limit, view.MaxRawRows))/rawRowsWork, rowQuery}
 }
 
 // accountsCost gives lookups by name or number their own class, because payments wait for them.

@@ -89,16 +89,16 @@ func rowFor(kind wire.QueryKind) queryRow {
 func HandleQuery(v *view.View, m *wire.QueryRequest) (any, error) { return rowFor(m.Kind).handle(v, m) }
 
 // query serves a QueryRequest. A stale query is answered immediately from the applied state. A
-// strong one first waits for a read point, and then for whatever its row of queryTable requires.
+// strong one first waits for a read index, and then for whatever its row of queryTable requires.
 func (r *Replica) query(c call, m *wire.QueryRequest) {
 	q := &pendingQuery{r: r, call: c, request: m, row: rowFor(m.Kind)}
 	switch {
-	case !r.open(c):
+	case !r.initialized(c):
 	case isFoundingQuery(m):
 		r.answerFounding(c, m)
 	case !m.Strong:
 		q.answer()
-	case r.leading(c) && r.roomToRead(c):
+	case r.leading(c) && r.canQueueRead(c):
 		r.reads.add(c, func() { q.row.wait(q) })
 	}
 }
@@ -118,7 +118,7 @@ func (q *pendingQuery) answer() {
 	now.Unsettled = q.unsettled
 	result, err := q.row.handle(now, q.request)
 	if err != nil {
-		q.r.tell(q.call, nil, err)
+		q.r.answerWith(q.call, nil, err)
 		return
 	}
 	switch result := result.(type) {
@@ -131,6 +131,6 @@ func (q *pendingQuery) answer() {
 		}
 		q.r.scanOnce(q.call, q.request, result, q.unsettled)
 	default:
-		q.r.tell(q.call, result, nil)
+		q.r.answerWith(q.call, result, nil)
 	}
 }

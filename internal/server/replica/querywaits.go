@@ -7,7 +7,7 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// This file defines what each strong query waits for after its read point. An answer must include
+// This file defines what each strong query waits for after its read index. An answer must include
 // every acknowledged transfer, and such a transfer may still be prepared on this shard
 // (docs/internals/protocol.md, section 7). Only the first page of a list waits.
 
@@ -93,7 +93,7 @@ func (q *pendingQuery) afterAccounts(accounts ...shard.Account) {
 
 // afterTransfers answers once some prepared transfers are settled.
 func (q *pendingQuery) afterTransfers(prepared []ledger.TransferID) {
-	if q.r.roomToSettle(q.call) {
+	if q.r.canSettle(q.call) {
 		q.r.settleForRead(q.call, prepared, func(*txn.Settlement) { q.answer() })
 	}
 }

@@ -18,10 +18,10 @@ type waiter struct {
 	item  uint32 // position of the first item in the request
 	count uint32
 	// hasCaller is false for items that the replica has proposed for itself, which get no reply.
-	some bool
+	hasCaller bool
 	// participants are those that a poisoning inquiry has named for the item. They are needed to
 	// certify its result.
-	parts []shard.ID
+	participants []shard.ID
 	// deferrals counts how often the item has been deferred.
 	deferrals uint8
 }
@@ -65,13 +65,15 @@ type queue struct {
 
 // maxMergedItems bounds the items of a command that add builds by merging smaller ones. Merging
 // large commands is not worth the copy.
-const maxJoined = 256
+const maxMergedItems = 256
 
 // noWaiter returns the placeholder waiter for n items that no request waits for.
-func nobody(n int) []waiter { return []waiter{{count: uint32(n)}} }
+func noWaiter(n int) []waiter { return []waiter{{count: uint32(n)}} }
 
 // oneWaiter returns the waiter for a single item of a request.
-func one(c call, item uint32) waiter { return waiter{call: c, item: item, count: 1, some: true} }
+func oneWaiter(c call, item uint32) waiter {
+	return waiter{call: c, item: item, count: 1, hasCaller: true}
+}
 
 // add appends a command to the last open proposal, or starts a new proposal if that would exceed
 // entryBytes. waiters must cover exactly the command's items, and bytes is an estimate of its size.
@@ -103,7 +105,7 @@ func (q *queue) add(c ledger.Command, waiters []waiter, bytes int) {
 		q.prepares += len(c.Digests)
 	}
 	if n := len(p.commands); n > 0 && p.commands[n-1].Kind == c.Kind && p.commands[n-1].Settled == c.Settled &&
-		p.commands[n-1].Version == c.Version && c.Kind != ledger.CmdGenesis && p.commands[n-1].Items()+waited <= maxJoined {
+		p.commands[n-1].Version == c.Version && c.Kind != ledger.CmdGenesis && p.commands[n-1].Items()+waited <= maxMergedItems {
 		p.commands[n-1].Add(&c)
 		return
 	}
@@ -112,7 +114,7 @@ func (q *queue) add(c ledger.Command, waiters []waiter, bytes int) {
 
 // popApplied removes and returns the proposal of an applied entry. It returns nil if the entry was
 // not proposed during the current leadership.
-func (q *queue) take(term, seq uint64) *proposal {
+func (q *queue) popApplied(term, seq uint64) *proposal {
 	if len(q.proposed) == 0 || q.proposed[0].term != term || q.proposed[0].seq != seq {
 		return nil
 	}
@@ -159,7 +161,7 @@ func (q *queue) drop(proposed bool) (calls []call) {
 // calls returns the requests that wait for p, possibly with duplicates.
 func (p *proposal) calls() (calls []call) {
 	for i := range p.waiters {
-		if p.waiters[i].some {
+		if p.waiters[i].hasCaller {
 			calls = append(calls, p.waiters[i].call)
 		}
 	}
@@ -168,7 +170,7 @@ func (p *proposal) calls() (calls []call) {
 
 // popWaiters removes and returns the waiters for the first n items of ws. A waiter never spans two
 // commands, so none has to be split.
-func waitersFor(ws *[]waiter, n int) []waiter {
+func popWaiters(ws *[]waiter, n int) []waiter {
 	k := 0
 	for rest := n; rest > 0; k++ {
 		rest -= int((*ws)[k].count)
@@ -180,8 +182,8 @@ func waitersFor(ws *[]waiter, n int) []waiter {
 
 // propose hands the open proposals to Raft, if readyToPropose allows it.
 func (r *Replica) propose() {
-	if r.lead.part == nil {
-		r.notLeading()
+	if r.lead.participant == nil {
+		r.rejectNotLeader()
 		return
 	}
 	if !r.readyToPropose() {
@@ -201,7 +203,7 @@ func (r *Replica) propose() {
 		})
 		r.scratch.encoded = data
 		if err := r.Group.Propose(data); err != nil {
-			r.notTaken(p, err)
+			r.rejectProposal(p, err)
 			continue
 		}
 		r.Group.Counters["proposals"]++
@@ -217,7 +219,7 @@ func (r *Replica) propose() {
 // A request with a deferred item gets LOST instead of a definite refusal. A status applies to all
 // unanswered items of a request, and a deferred item is proposed separately from the others, which
 // may still commit.
-func (r *Replica) notTaken(p *proposal, err error) {
+func (r *Replica) rejectProposal(p *proposal, err error) {
 	r.queue.prepares -= p.prepares
 	r.queue.growth.remove(p.growth)
 	status := wire.StatusBusy
@@ -227,20 +229,20 @@ func (r *Replica) notTaken(p *proposal, err error) {
 	ws := p.waiters
 	for i := range p.commands {
 		c := &p.commands[i]
-		for _, w := range waitersFor(&ws, c.Items()) {
+		for _, w := range popWaiters(&ws, c.Items()) {
 			said := status
 			if w.deferrals > 0 {
 				said = wire.StatusLost
 			}
-			if w.some {
+			if w.hasCaller {
 				r.answers.status(w.call, said, "")
 			}
 		}
 		for j := range c.Finishes {
-			r.lead.part.Withdrawn(c.Finishes[j].ID)
+			r.lead.participant.ProposalDropped(c.Finishes[j].ID)
 		}
 		for j := range c.Votes {
-			r.lead.part.WithdrawnVotes(&c.Votes[j])
+			r.lead.participant.CommitsDropped(&c.Votes[j])
 		}
 	}
 }

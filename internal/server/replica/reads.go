@@ -11,7 +11,7 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// read is a linearizable read that waits for its read point (Raft's read index) to be applied.
+// read is a linearizable read that waits for its read index (Raft's read index) to be applied.
 type read struct {
 	call  call // zero for the replica's own reads
 	serve func()
@@ -19,29 +19,29 @@ type read struct {
 	unversioned bool
 }
 
-// readBatch is a group of reads that share one read point.
+// readBatch is a group of reads that share one read index.
 type readBatch struct {
 	reads []read
-	point *raftgroup.ReadPoint
+	index *raftgroup.ReadIndex
 }
 
 // reads holds a leader's pending linearizable reads.
 type reads struct {
-	fresh   []read      // no read point has been requested for these yet
-	batches []readBatch // waiting for their read points to be confirmed and applied
-	waiting int         // number of reads in unissued and batches
+	unissued []read      // no read index has been requested for these yet
+	batches  []readBatch // waiting for their read indexes to be confirmed and applied
+	waiting  int         // number of reads in unissued and batches
 }
 
-// add queues a read. serve is called once the read's point has been applied.
+// add queues a read. serve is called once the read's index has been applied.
 func (q *reads) add(c call, serve func()) {
-	q.fresh = append(q.fresh, read{call: c, serve: serve})
+	q.unissued = append(q.unissued, read{call: c, serve: serve})
 	q.waiting++
 }
 
 // addUnversioned is like add, for a read that does not depend on the placement table.
 func (q *reads) addUnversioned(c call, serve func()) {
 	q.add(c, serve)
-	q.fresh[len(q.fresh)-1].unversioned = true
+	q.unissued[len(q.unissued)-1].unversioned = true
 }
 
 // dropVersioned discards the reads that depend on the placement table, and returns their requests.
@@ -55,14 +55,14 @@ func (q *reads) dropVersioned() (calls []call) {
 	for i := range q.batches {
 		q.batches[i].reads = slices.DeleteFunc(q.batches[i].reads, versioned)
 	}
-	q.fresh = slices.DeleteFunc(q.fresh, versioned)
+	q.unissued = slices.DeleteFunc(q.unissued, versioned)
 	q.waiting -= len(calls)
 	return calls
 }
 
 // drop discards all reads, and returns their requests.
 func (q *reads) drop() (calls []call) {
-	for _, b := range append(q.batches, readBatch{reads: q.fresh}) {
+	for _, b := range append(q.batches, readBatch{reads: q.unissued}) {
 		for _, op := range b.reads {
 			if op.call != (call{}) {
 				calls = append(calls, op.call)
@@ -74,7 +74,7 @@ func (q *reads) drop() (calls []call) {
 }
 
 // canQueueRead replies BUSY and returns false if too many reads are waiting.
-func (r *Replica) roomToRead(c call) bool {
+func (r *Replica) canQueueRead(c call) bool {
 	if r.reads.waiting+r.settling.count[settleRead] < maxReads {
 		r.Group.Counters["reads"]++
 		return true
@@ -83,25 +83,25 @@ func (r *Replica) roomToRead(c call) bool {
 	return false
 }
 
-// issueReads requests one read point for all unissued reads. A new leader first has to apply an
+// issueReads requests one read index for all unissued reads. A new leader first has to apply an
 // entry of its own term, because until then its commit index may miss acknowledged entries.
 func (r *Replica) issueReads() {
 	q := &r.reads
 	switch {
-	case r.lead.part == nil:
-		r.notLeading()
-	case len(q.fresh) > 0 && r.Group.OwnTermApplied():
-		q.batches = append(q.batches, readBatch{reads: q.fresh, point: r.Group.ReadPoint()})
-		q.fresh = nil
+	case r.lead.participant == nil:
+		r.rejectNotLeader()
+	case len(q.unissued) > 0 && r.Group.OwnTermApplied():
+		q.batches = append(q.batches, readBatch{reads: q.unissued, index: r.Group.ReadIndex()})
+		q.unissued = nil
 	}
 }
 
-// serveReads answers every batch whose read point is applied.
+// serveReads answers every batch whose read index is applied.
 func (r *Replica) serveReads() {
 	batches := r.reads.batches
 	r.reads.batches = nil
 	for _, b := range batches {
-		if !r.Group.Passed(b.point) {
+		if !r.Group.ReadIndexApplied(b.index) {
 			r.reads.batches = append(r.reads.batches, b)
 			continue
 		}
@@ -123,7 +123,7 @@ type accountView struct {
 
 // balances serves a BalanceRequest, as a stale read or as a strong read.
 func (r *Replica) balances(c call, m *wire.BalanceRequest) {
-	if !r.open(c) {
+	if !r.initialized(c) {
 		return
 	}
 	if slices.ContainsFunc(m.Accounts, shard.Account.OfBank) { // a transfer's effect on a company account depends on its other accounts
@@ -134,21 +134,21 @@ func (r *Replica) balances(c call, m *wire.BalanceRequest) {
 		r.answerView(c, r.viewOf(m.Accounts))
 		return
 	}
-	if r.leading(c) && r.roomToRead(c) {
+	if r.leading(c) && r.canQueueRead(c) {
 		r.reads.add(c, func() { r.readAccounts(c, m.Accounts) })
 	}
 }
 
-// readAccounts serves a strong read whose read point has been applied (docs/internals/protocol.md,
+// readAccounts serves a strong read whose read index has been applied (docs/internals/protocol.md,
 // section 7). It copies the accounts, settles the transfers that are prepared on them, and applies
 // the outcomes to the copy.
 //
-// The reply cannot use the current balances. A transfer X that was prepared after the read point
+// The reply cannot use the current balances. A transfer X that was prepared after the read index
 // may be acknowledged while it is still prepared here. If its caller's next transfer Y is then
 // posted, the current balances show Y without X.
 //
 // A transfer that the settlement found undecided stays pending in the reply, even if it has been
-// posted since. A read with a later read point may already have returned a result without it, and
+// posted since. A read with a later read index may already have returned a result without it, and
 // the two reads must agree on the order. Both learn that it is undecided from the same reply.
 func (r *Replica) readAccounts(c call, accounts []shard.Account) {
 	view := r.viewOf(accounts)
@@ -160,10 +160,10 @@ func (r *Replica) readAccounts(c call, accounts []shard.Account) {
 		}
 	}
 	r.settlePrepared(c, accounts, func(s *txn.Settlement) {
-		for o := range r.finished(s) {
+		for o := range r.settledOutcomes(s) {
 			view.finish(&o)
 		}
-		r.leaveOut(&view, s.Undecided)
+		r.markExcluded(&view, s.Undecided)
 		for i, a := range accounts { // a request may name an account more than once
 			view.balances[i] = view.balances[view.first[a]]
 		}
@@ -173,7 +173,7 @@ func (r *Replica) readAccounts(c call, accounts []shard.Account) {
 
 // markExcluded only marks a rare case for the simulator: a transfer that was found undecided has
 // been posted since. It does not change the view, in which such a transfer stays pending.
-func (r *Replica) leaveOut(v *accountView, undecided []ledger.TransferID) {
+func (r *Replica) markExcluded(v *accountView, undecided []ledger.TransferID) {
 	for _, id := range undecided {
 		if o, _ := r.state.Lookup(id); o.State == ledger.Committed {
 			invariant.Sometimes("replica: a strong read left out what was undecided and is posted by now")

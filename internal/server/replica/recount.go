@@ -19,22 +19,22 @@ const (
 	// repeated requests leave time for payments. maxCountPauseTicks caps that pause, because the
 	// conservation check needs two counts in a row, and released clients wait only a second for
 	// each.
-	restAccounts = 1 << 15
-	maxRestTicks = 5
+	accountsPerPauseTick = 1 << 15
+	maxCountPauseTicks   = 5
 	// maxCountWaiters is the quota of requests that wait for a count. One token holder can use half.
 	maxCountWaiters = 128
 )
 
 // recounts adds up all accounts for the requests that need it, one slice in each turn. A request
-// never joins a running count, which may be older than its read point. All requests that have
+// never joins a running count, which may be older than its read index. All requests that have
 // arrived meanwhile share the next one, so no caller waits for more than two.
 type recounts struct {
-	count   *ledger.Count // nil if none is running
-	walk    *ledger.Walk  // the running count's progress through the accounts
-	served  []countWaiter // requests that the running count will answer
-	waiting []countWaiter // requests for the next count
-	quota   *quota.Quota
-	restsTo uint64 // no count begins before this tick
+	count      *ledger.Count // nil if none is running
+	walk       *ledger.Walk  // the running count's progress through the accounts
+	served     []countWaiter // requests that the running count will answer
+	waiting    []countWaiter // requests for the next count
+	quota      *quota.Quota
+	pauseUntil uint64 // no count begins before this tick
 }
 
 // countWaiter is a request that waits for a count.
@@ -46,7 +46,7 @@ type countWaiter struct {
 
 // ready reports whether step would do anything.
 func (q *recounts) ready(now uint64) bool {
-	return q.count != nil || len(q.waiting) > 0 && now >= q.restsTo
+	return q.count != nil || len(q.waiting) > 0 && now >= q.pauseUntil
 }
 
 // step counts up to slice accounts, and answers the requests if that completes the count.
@@ -68,8 +68,8 @@ func (q *recounts) step(state *ledger.State, now uint64, slice int) {
 		q.quota.Release(w.holder, 1)
 		w.done(q.count)
 	}
-	rest := min(state.Customers()/restAccounts, maxRestTicks)
-	*q = recounts{waiting: q.waiting, quota: q.quota, restsTo: now + uint64(rest)}
+	rest := min(state.Customers()/accountsPerPauseTick, maxCountPauseTicks)
+	*q = recounts{waiting: q.waiting, quota: q.quota, pauseUntil: now + uint64(rest)}
 }
 
 // calls returns the requests that wait.
@@ -123,6 +123,6 @@ func (r *Replica) answerAfterCount(c call, kind wire.QueryKind, answer view.Afte
 			r.scan(c, kind, s)
 			return
 		}
-		r.tell(c, v, nil)
+		r.answerWith(c, v, nil)
 	})
 }

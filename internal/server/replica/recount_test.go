@@ -24,7 +24,7 @@ func runAuditScans(r *Replica) {
 }
 
 // waitingAudit returns a bank whose first leader has admitted a COLLECT. The count does not
-// begin until the test clears restsTo.
+// begin until the test clears pauseUntil.
 func waitingAudit(t *testing.T) (b *bank, r *Replica, request uint64) {
 	b = newBank(t)
 	b.limits.CutRows = 10
@@ -32,7 +32,7 @@ func waitingAudit(t *testing.T) (b *bank, r *Replica, request uint64) {
 	number := b.barrier(1)
 	b.auditStep(1, wire.AuditRelease, number)
 	r = b.replicas[b.leader(1)]
-	r.recounts.restsTo = 1 << 30
+	r.recounts.pauseUntil = 1 << 30
 	return b, r, b.send(b.leader(1), &wire.AuditRequest{Step: wire.AuditCollect, Number: number})
 }
 
@@ -53,7 +53,7 @@ func TestAccountsAreCountedInSlices(t *testing.T) {
 	b.call(b.leader(1), &wire.QueryRequest{Kind: query.Decimals.Number, Limit: 1})
 	b.tick(1)
 	r.options.Limits.CountSlice = 100
-	r.recounts.restsTo = 0
+	r.recounts.pauseUntil = 0
 	a := newAsker(b, b.leader(1))
 	for turn := range 11 { // for 1,000 customers and @world
 		if n := len(r.recounts.calls()); n != 4 || !r.HasWork() {
@@ -71,14 +71,14 @@ func TestAuditOutlastsPayments(t *testing.T) {
 	b, r, n := waitingAudit(t)
 	b.ask(b.leader(1), &wire.TransferRequest{Records: many(1<<20, 50, shard.World, 1, 1)})
 	b.replies[0] = nil
-	b.tick(lifeTicks)
+	b.tick(keepaliveTicks)
 	if len(b.replies[0]) == 0 {
 		t.Error("the auditor gets no sign of life, so it would repeat its request")
 	}
 	check := b.send(b.leader(1), &wire.AdminRequest{Kind: wire.AdminCheck})
 	applied, _ := r.state.Applied()
 	r.options.Limits.CountSlice = 100
-	r.recounts.restsTo = 0
+	r.recounts.pauseUntil = 0
 	newAsker(b, b.leader(1)).turn()
 	deposit := ledger.Command{Kind: ledger.CmdTransfer, Records: many(1<<21, 50, shard.World, 2, 1)}
 	r.state.Apply(applied+1, r.Group.Term(), &ledger.Entry{Commands: []ledger.Command{deposit}})
@@ -103,7 +103,7 @@ func TestAuditEndsWithItsState(t *testing.T) {
 	t.Run("split", func(t *testing.T) {
 		b, r, n := waitingAudit(t)
 		b.split(1)
-		r.recounts.restsTo = 0
+		r.recounts.pauseUntil = 0
 		b.settle()
 		b.wantWrongShard("the audit", b.one(n), 2)
 	})
@@ -129,14 +129,14 @@ func TestCountsAreRationed(t *testing.T) {
 		t.Fatalf("%d requests wait, refused %v", n, a.refused)
 	}
 	g := r.genesis()
-	g.Map, _ = shard.NewMap([]shard.Assignment{{Shard: 1, Range: shard.Range{First: 1, Last: 2 * restAccounts}}})
+	g.Map, _ = shard.NewMap([]shard.Assignment{{Shard: 1, Range: shard.Range{First: 1, Last: 2 * accountsPerPauseTick}}})
 	large := ledger.New(1)
 	large.Apply(1, 1, &ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdGenesis, Genesis: g}}})
-	now := r.recounts.restsTo
+	now := r.recounts.pauseUntil
 	r.recounts.step(large, now, countSlice)
 	r.recount(call{conn: 2, request: 2}, func(*ledger.Count) {})
 	if r.recounts.ready(now+1) || !r.recounts.ready(now+2) {
-		t.Errorf("the next count waits %d ticks, want 2", r.recounts.restsTo-now)
+		t.Errorf("the next count waits %d ticks, want 2", r.recounts.pauseUntil-now)
 	}
 }
 
@@ -146,7 +146,7 @@ func TestCorruptedBalanceIsCounted(t *testing.T) {
 	slot := reflect.ValueOf(r.state).Elem().FieldByName("accounts").FieldByName("chunks").Index(0).FieldByName("slots").Index(700)
 	(*ledger.Account)(slot.FieldByName("Account").Addr().UnsafePointer()).CreditsPosted.Lo++
 	r.options.Limits.CountSlice = 64
-	r.recounts.restsTo = 0
+	r.recounts.pauseUntil = 0
 	check := decodeBody[serverapi.ServerCheck](t, b.ask(b.leader(1), &wire.AdminRequest{Kind: wire.AdminCheck}))
 	audit := decodeBody[serverapi.ShardAudit](t, b.one(n))
 	for _, total := range []serverapi.Total{check.Totals[0], audit.Totals[0]} {

@@ -25,24 +25,24 @@ func (r *Replica) finish(c call, m *wire.FinishRequest) {
 		r.busy(c, "too much data is waiting to be committed")
 		return
 	}
-	r.lead.part.Facts(m.Blocks)
+	r.lead.participant.OnBlocks(m.Blocks)
 	r.answers.ok(c)
 }
 
 // stepInquiryReply processes another shard's reply to an inquiry of this leader.
 func (r *Replica) stepInquiryReply(from shard.ServerID, m *wire.Reply) {
 	sender, ok := r.directory.ShardOf(from)
-	if !ok || r.lead.part == nil {
+	if !ok || r.lead.participant == nil {
 		return
 	}
 	if m.Leader != 0 {
-		r.guess[sender] = m.Leader
+		r.leaderHints[sender] = m.Leader
 	}
 	if m.Table.Version() > r.smap.Version() { // the participant asks again once the table is applied
-		r.adopt(call{}, &m.Table, func() {})
+		r.adoptTable(call{}, &m.Table, func() {})
 		return
 	}
-	ids, asked, ok := r.lead.part.Inquired(m.Request)
+	ids, asked, ok := r.lead.participant.Inquired(m.Request)
 	if !ok || asked != sender {
 		return
 	}
@@ -53,21 +53,21 @@ func (r *Replica) stepInquiryReply(from shard.ServerID, m *wire.Reply) {
 		}
 	case wire.StatusOK:
 		if len(m.Table.Splits) > 0 { // this acknowledges the table sent above
-			r.lead.part.Reask(m.Request)
+			r.lead.participant.Reask(m.Request)
 			return
 		}
 		for i := range m.Results {
 			res := &m.Results[i]
 			if res.Code == ledger.ResultState && res.State == ledger.None && int(res.Item) < len(ids) {
-				r.lead.part.NotVoted(asked, m.Request, ids[res.Item])
+				r.lead.participant.NotVoted(asked, m.Request, ids[res.Item])
 			}
 		}
-		r.lead.part.Facts(m.Blocks)
+		r.lead.participant.OnBlocks(m.Blocks)
 	case wire.StatusNotLeader:
 		// Retry immediately if the reply names another leader. Otherwise the participant's own
 		// retry is broadcast, and reaches the leader that way.
 		if m.Leader != 0 && m.Leader != from {
-			r.lead.part.Reask(m.Request)
+			r.lead.participant.Reask(m.Request)
 		}
 	default:
 	}
@@ -75,13 +75,13 @@ func (r *Replica) stepInquiryReply(from shard.ServerID, m *wire.Reply) {
 
 // drainParticipant turns the participant's effects into proposals, messages and answers.
 func (r *Replica) drainParticipant() {
-	if r.lead.part == nil {
+	if r.lead.participant == nil {
 		return
 	}
-	e := r.lead.part.Take()
+	e := r.lead.participant.Take()
 	for _, a := range e.Asks {
 		r.Group.Counters["inquiries"] += uint64(len(a.Items))
-		r.tellShard(a.Shard, &wire.InquireRequest{
+		r.sendToShard(a.Shard, &wire.InquireRequest{
 			Header: wire.Header{Request: a.Seq, Shard: a.Shard, Placement: r.smap.Version()},
 			Poison: a.Poison, Reason: ledger.ReasonTimedOut, Items: a.Items,
 		})
@@ -98,34 +98,34 @@ func (r *Replica) drainParticipant() {
 	// The size of 96 bytes per item reflects the cost of applying a FINISH, not its encoding.
 	for part := range slices.Chunk(e.Finishes, 4096) {
 		r.Group.Counters["finishes"] += uint64(len(part))
-		r.queue.add(ledger.Command{Kind: ledger.CmdFinish, Finishes: part}, nobody(len(part)), 96*len(part))
+		r.queue.add(ledger.Command{Kind: ledger.CmdFinish, Finishes: part}, noWaiter(len(part)), 96*len(part))
 	}
 	for runs := e.Votes; len(runs) > 0; {
 		var finish ledger.Command
 		finish, runs = ledger.NextFinish(runs, r.state.Marks().Level)
 		n := finish.Items()
 		r.Group.Counters["finishes"] += uint64(n)
-		r.queue.add(finish, nobody(n), 96*n)
+		r.queue.add(finish, noWaiter(n), 96*n)
 	}
 	for _, id := range e.Suspects {
-		r.reads.addUnversioned(call{}, func() { r.judgeSuspect(id) })
+		r.reads.addUnversioned(call{}, func() { r.checkSuspect(id) })
 	}
 }
 
-// checkSuspect runs at a read point, for a transfer on which this shard has certified a yes vote.
+// checkSuspect runs at a read index, for a transfer on which this shard has certified a yes vote.
 // If the state does not know the transfer, a committed entry has been lost, and it raises the
 // alarm.
-func (r *Replica) judgeSuspect(id ledger.TransferID) {
+func (r *Replica) checkSuspect(id ledger.TransferID) {
 	if _, known := r.state.Lookup(id); !known {
-		r.Group.Raise(fmt.Sprintf("%s certified a vote for transfer %s, which is not in its log", r.options.Shard, id))
+		r.Group.RaiseAlarm(fmt.Sprintf("%s certified a vote for transfer %s, which is not in its log", r.options.Shard, id))
 	}
 }
 
 // sendToShard sends a message to the last known leader of a shard, or to all of its servers if no
 // leader is known.
-func (r *Replica) tellShard(id shard.ID, m wire.Message) {
-	if leader := r.guess[id]; leader != 0 {
-		delete(r.guess, id) // use a hint only once, in case that server no longer answers
+func (r *Replica) sendToShard(id shard.ID, m wire.Message) {
+	if leader := r.leaderHints[id]; leader != 0 {
+		delete(r.leaderHints, id) // use a hint only once, in case that server no longer answers
 		r.out.Send(leader, m)
 		return
 	}

@@ -118,7 +118,7 @@ func TestDeferralsOfOneRequestAreBounded(t *testing.T) {
 	b.prepare(1, record(1, 3, 1003, 10))
 	lead := b.replicas[b.leader(1)]
 	n := uint64(99)
-	w := waiter{call: call{conn: 1, request: n}, some: true, deferrals: maxDeferrals}
+	w := waiter{call: call{conn: 1, request: n}, hasCaller: true, deferrals: maxDeferrals}
 	lead.deferItem(&deferral{op: ledger.Operation{record(2, 3, 4, 1)}, waiter: w}, &ledger.Result{Account: 3})
 	b.settle()
 	if r := b.one(n); len(r.Results) != 1 || r.Results[0].Code != ledger.ResultDefer {

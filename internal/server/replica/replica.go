@@ -18,16 +18,16 @@ import (
 // Limits bound the memory and work that a replica spends on its callers. A request that would
 // exceed a bound is rejected with BUSY. Zero fields take their defaults.
 type Limits struct {
-	Prepared      int // prepared transfers per shard, default 1,000,000
-	InflightBytes int // bytes proposed but not yet applied, default 16 MiB
-	Deferred      int // deferred transfers, default 100,000
-	WithheldBytes int // replies withheld for an audit, default 32 MiB; more voids the audit
-	ScanBudget    int // as in view.View
-	CountSlice    int // accounts that a count adds up per turn, default 262,144
-	LoadPerTick   int // as in txn.ParticipantOptions
-	PartBytes     int // as in raftgroup.Options, like the next two
-	PartsPerTick  int
-	SilentTicks   int
+	Prepared         int // prepared transfers per shard, default 1,000,000
+	InflightBytes    int // bytes proposed but not yet applied, default 16 MiB
+	Deferred         int // deferred transfers, default 100,000
+	WithheldBytes    int // replies withheld for an audit, default 32 MiB; more voids the audit
+	ScanBudget       int // as in view.View
+	CountSlice       int // accounts that a count adds up per turn, default 262,144
+	LoadPerTick      int // as in txn.ParticipantOptions
+	PartBytes        int // as in raftgroup.Options, like the next two
+	PartBytesPerTick int
+	SilentTicks      int
 	// StateBytes limits the ledger.Footprint. The leader proposes no new accounts or holds that
 	// would exceed it. 0 means no limit.
 	StateBytes uint64
@@ -40,10 +40,10 @@ type Limits struct {
 const (
 	// The leader rejects new writes with BUSY if at least lagBytes are proposed but not applied,
 	// and the oldest proposal has been in flight for lagNs.
-	lateBytes = 256 << 10
-	lateNs    = 200_000_000
+	lagBytes = 256 << 10
+	lagNs    = 200_000_000
 	// maxReads bounds the linearizable reads and inquiries that wait at a time, whether for their
-	// read point or for a settlement.
+	// read index or for a settlement.
 	maxReads = 100_000
 	// entryBytes is the size above which further commands go into a new proposal.
 	entryBytes = 1 << 20
@@ -128,22 +128,22 @@ type Replica struct {
 	jumpNs  int64   // a jump of the wall clock that timeNs has not followed yet
 	scratch scratch
 
-	lead     leadership
-	queue    queue
-	queries  queries
-	jobs     jobs
-	recounts recounts
-	reads    reads
-	answers  answers
-	withheld withheld
-	audits   auditPace
-	cancels  cancelPace
-	shownAt  uint64 // applied index when sendKeepalives last ran
-	settling settling
-	ends     [2]tally // index 0 counts single-shard transfers, index 1 cross-shard ones
+	lead           leadership
+	queue          queue
+	queries        queries
+	jobs           jobs
+	recounts       recounts
+	reads          reads
+	answers        answers
+	withheld       withheld
+	audits         auditPace
+	cancels        cancelPace
+	keepaliveIndex uint64 // applied index when sendKeepalives last ran
+	settling       settling
+	outcomeCounts  [2]tally // index 0 counts single-shard transfers, index 1 cross-shard ones
 	// leaderHints has the last known leader of each other shard. sendToShard consumes a hint, and a
 	// reply from that shard renews it.
-	guess map[shard.ID]shard.ServerID
+	leaderHints map[shard.ID]shard.ServerID
 }
 
 // scratch holds buffers that are reused for every entry. Entries are large, and touching newly
@@ -160,13 +160,13 @@ type scratch struct {
 func New(o Options) (*Replica, error) {
 	o.Timing = cmp.Or(o.Timing, txn.DefaultTiming)
 	o.Limits.setDefaults()
-	r := &Replica{options: o, state: o.State, out: &Output{}, guess: map[shard.ID]shard.ServerID{}}
+	r := &Replica{options: o, state: o.State, out: &Output{}, leaderHints: map[shard.ID]shard.ServerID{}}
 	if r.state == nil {
 		r.state = ledger.New(o.Shard)
 		r.state.SetLineage(ledger.Lineage(o.Topology.Map(), o.Shard))
 	}
 	r.loadPlacement()
-	r.tellPlacement()
+	r.publishPlacement()
 	r.queries.init(r.state)
 	r.jobs.scans = quota.New(maxQueuedScans)
 	r.jobs.pages = quota.New(maxQueuedPages)
@@ -177,13 +177,13 @@ func New(o Options) (*Replica, error) {
 		r.checkGenesis(g)
 		r.checkNames()
 	}
-	r.tellRevoked()
+	r.publishRevoked()
 	var err error
 	r.Group, err = raftgroup.New(raftgroup.Options{
 		Server: o.Server, Cluster: o.Topology.Cluster(o.Shard), Incarnation: o.Incarnation, Founders: o.Members,
 		Log: o.Log, State: r.state, Alarm: o.Alarm, Source: o.Source, Intake: o.Intake,
 		Parent: o.Topology.Cluster(o.Topology.Cluster(o.Shard).Parent), Random: o.Random, DoubtTerm: o.DoubtTerm,
-		PartBytes: o.Limits.PartBytes, PartsPerTick: o.Limits.PartsPerTick, SilentTicks: o.Limits.SilentTicks,
+		PartBytes: o.Limits.PartBytes, PartBytesPerTick: o.Limits.PartBytesPerTick, SilentTicks: o.Limits.SilentTicks,
 	}, r.out)
 	if err != nil {
 		return nil, err
@@ -196,21 +196,21 @@ func (r *Replica) Tick() {
 	r.Group.Tick()
 	r.renewAllowances()
 	if r.Group.Alarm() != "" {
-		r.followLeadership()
+		r.syncLeadership()
 		return
 	}
-	if r.lead.part != nil {
-		r.lead.part.Tick()
+	if r.lead.participant != nil {
+		r.lead.participant.Tick()
 	}
-	r.audits.see(r.Group.Now(), r.state.Withholding() != 0)
+	r.audits.observe(r.Group.Now(), r.state.Withholding() != 0)
 	r.queue.releaseFinishes()
-	r.losePatience()
+	r.checkAuditTimeout()
 	r.expireHolds()
 	r.advanceHandover()
 	r.Group.YieldTo(r.preferredLeader)
 	r.advanceBookTime()
-	if r.Group.Now()%lifeTicks == 0 {
-		r.showLife()
+	if r.Group.Now()%keepaliveTicks == 0 {
+		r.sendKeepalives()
 	}
 	if r.Group.Now()%greetEveryTicks == 0 {
 		r.greet()
@@ -227,8 +227,8 @@ func (r *Replica) State() *ledger.State { return r.state }
 // HasWork reports whether a turn would do anything.
 func (r *Replica) HasWork() bool {
 	return r.Group.HasWork() || r.leadershipChanged() || r.readyToPropose() || r.queries.ready() ||
-		len(r.answers.order) > 0 || (len(r.reads.fresh) > 0 && (r.lead.part == nil || r.Group.OwnTermApplied())) ||
-		(r.lead.part != nil && r.lead.part.HasEffects()) || r.recounts.ready(r.Group.Now())
+		len(r.answers.order) > 0 || (len(r.reads.unissued) > 0 && (r.lead.participant == nil || r.Group.OwnTermApplied())) ||
+		(r.lead.participant != nil && r.lead.participant.HasEffects()) || r.recounts.ready(r.Group.Now())
 }
 
 // Turn begins a turn: it answers queued queries, and proposes the writes that have been stepped
@@ -237,7 +237,7 @@ func (r *Replica) HasWork() bool {
 func (r *Replica) Turn(nowNs int64) Output {
 	r.timeNs = max(r.timeNs, nowNs)
 	r.Group.SetClock(nowNs)
-	r.followLeadership()
+	r.syncLeadership()
 	r.drainParticipant()
 	r.answerQueries()
 	r.propose()
@@ -245,22 +245,22 @@ func (r *Replica) Turn(nowNs int64) Output {
 	r.Group.Turn(r.apply)
 	r.serveFinalWaits()
 	r.serveReads()
-	return r.gather()
+	return r.takeOutput()
 }
 
 // Persisted ends a turn. The caller calls it once the output of Turn is written to the log.
 func (r *Replica) Persisted() Output {
 	r.Group.Persisted(r.apply)
-	r.followLeadership()
-	r.found()
+	r.syncLeadership()
+	r.proposeGenesis()
 	r.serveFinalWaits()
 	r.serveReads()
 	r.recounts.step(r.state, r.Group.Now(), r.options.Limits.CountSlice)
-	return r.gather()
+	return r.takeOutput()
 }
 
 // takeOutput adds this turn's replies to the accumulated output, and returns and resets it.
-func (r *Replica) gather() Output {
+func (r *Replica) takeOutput() Output {
 	r.checkNameCount()
 	r.flushAnswers()
 	return r.out.Take()
@@ -287,14 +287,14 @@ func (r *Replica) Retire() Output {
 	for _, c := range r.recounts.calls() {
 		r.busy(c, "the server is installing a checkpoint")
 	}
-	return r.gather()
+	return r.takeOutput()
 }
 
 // InheritFrom takes over the volatile state of the retired replica that r replaces in the same
 // process: what it knew about other servers, its queued queries and its withheld replies.
-func (r *Replica) Succeed(old *Replica) {
-	r.Group.Succeed(old.Group)
+func (r *Replica) InheritFrom(old *Replica) {
+	r.Group.InheritFrom(old.Group)
 	old.queries.load = r.queries.load // the checkpoint's rows must not count as new load
-	r.timeNs, r.guess, r.queries, r.audits, r.ends = old.timeNs, maps.Clone(old.guess), old.queries, old.audits, old.ends
+	r.timeNs, r.leaderHints, r.queries, r.audits, r.outcomeCounts = old.timeNs, maps.Clone(old.leaderHints), old.queries, old.audits, old.outcomeCounts
 	r.withheld = old.withheld // they are sent once the new state shows that the audit has ended
 }

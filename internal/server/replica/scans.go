@@ -13,7 +13,7 @@ import (
 
 // scanTimeoutTicks is how long a scan stays queued: 10 s, the default deadline of a report. Clients
 // do not report that they have given up, and one that is still waiting retries after BUSY.
-const scanPatienceTicks = 200
+const scanTimeoutTicks = 200
 
 // scanKey identifies a query. A retry on the same connection has the same key.
 type scanKey struct {
@@ -42,7 +42,7 @@ func (r *Replica) scan(c call, kind wire.QueryKind, s *view.Scan) *Job {
 
 // scanOnce is like scan, but lets one job answer a query and its retries. A retry cannot be
 // distinguished from a new query with the same content, so no copy may get an answer that is older
-// than its own read point. A queued job therefore switches to the newer scan, and a running job is
+// than its own read index. A queued job therefore switches to the newer scan, and a running job is
 // shared only if no entry has been applied since its scan was created.
 func (r *Replica) scanOnce(c call, m *wire.QueryRequest, s *view.Scan, unsettled bool) {
 	key := scanKeyOf(c, *m, unsettled)
@@ -67,7 +67,7 @@ func (r *Replica) scanOnce(c call, m *wire.QueryRequest, s *view.Scan, unsettled
 }
 
 // admitScan takes a call's share of the quota, or replies BUSY. It drops a call whose connection
-// has ended while the call waited for its read point.
+// has ended while the call waited for its read index.
 func (r *Replica) admitScan(c call, l lane) bool {
 	if !r.queries.connected(c.conn) {
 		return false
@@ -105,7 +105,7 @@ func (r *Replica) setScan(j *Job, s *view.Scan) {
 				continue
 			}
 			if i == 0 || err != nil {
-				r.tell(c, v, err)
+				r.answerWith(c, v, err)
 				continue
 			}
 			r.answers.ok(c).Body = r.answers.ok(calls[0]).Body // encoded only once
@@ -150,7 +150,7 @@ func (q *jobs) close(conn uint64) {
 
 // expireScans rejects the scans that have been queued for scanTimeoutTicks.
 func (r *Replica) expireScans() {
-	expired := func(j *Job) bool { return r.Group.Now()-j.queuedAt >= scanPatienceTicks }
+	expired := func(j *Job) bool { return r.Group.Now()-j.queuedAt >= scanTimeoutTicks }
 	for _, c := range r.jobs.dropScans(expired) {
 		r.busy(c, "the query has waited too long behind other scans of the history")
 	}
@@ -159,7 +159,7 @@ func (r *Replica) expireScans() {
 // overdue returns the calls that have waited long enough for a keepalive.
 func (q *jobs) overdue(now uint64) (calls []call) {
 	for _, j := range slices.Concat(q.running, q.queued) {
-		if now-j.queuedAt >= lifeTicks {
+		if now-j.queuedAt >= keepaliveTicks {
 			calls = append(calls, j.calls...)
 		}
 	}

@@ -52,16 +52,16 @@ func (s scanner) keepalivesIn(ticks int) int {
 func TestKeepalivesDuringAScan(t *testing.T) {
 	s := newScanner(t)
 	s.statement(1)
-	s.tick(lifeTicks)
-	if n := s.keepalivesIn(10 * lifeTicks); n != 10 {
+	s.tick(keepaliveTicks)
+	if n := s.keepalivesIn(10 * keepaliveTicks); n != 10 {
 		t.Errorf("%d keepalives for a queued scan, want 10", n)
 	}
 	job := s.r.NextJob()
-	if n := s.keepalivesIn(10 * lifeTicks); n != 10 {
+	if n := s.keepalivesIn(10 * keepaliveTicks); n != 10 {
 		t.Errorf("%d keepalives for a running scan, want 10", n)
 	}
 	s.finish(job)
-	if n := s.keepalivesIn(10 * lifeTicks); n != 0 {
+	if n := s.keepalivesIn(10 * keepaliveTicks); n != 0 {
 		t.Errorf("%d keepalives after the answer", n)
 	}
 }
@@ -70,8 +70,8 @@ func TestPartitionedLeaderSendsNoKeepalives(t *testing.T) {
 	s := newScanner(t)
 	s.statement(1)
 	s.cut[s.r.options.Server] = true
-	s.tick(lifeTicks)
-	if n := s.keepalivesIn(2 * lifeTicks); n != 0 || !s.r.Group.IsLeader() {
+	s.tick(keepaliveTicks)
+	if n := s.keepalivesIn(2 * keepaliveTicks); n != 0 || !s.r.Group.IsLeader() {
 		t.Errorf("%d keepalives; the server still leads: %t", n, s.r.Group.IsLeader())
 	}
 }
@@ -104,10 +104,10 @@ func TestScansOfAClosedConnectionAreDropped(t *testing.T) {
 	s.statement(2)
 	s.cut[s.r.options.Server] = true
 	s.call(s.r.options.Server, &wire.QueryRequest{Kind: query.PastAccounts.Number, Strong: true, Accounts: []shard.Account{3}, Text: "0"})
-	s.settle() // it waits for its read point
+	s.settle() // it waits for its read index
 	s.r.CloseConn(1)
 	clear(s.cut)
-	if n := s.keepalivesIn(4 * lifeTicks); n != 0 || s.r.reads.waiting != 0 {
+	if n := s.keepalivesIn(4 * keepaliveTicks); n != 0 || s.r.reads.waiting != 0 {
 		t.Errorf("%d keepalives, and %d reads still wait", n, s.r.reads.waiting)
 	}
 	if n := s.finish(running); n != 1 || len(s.replies[first]) != 0 {
@@ -120,7 +120,7 @@ func TestQueuedScansExpire(t *testing.T) {
 	first := s.statement(1)
 	running := s.r.NextJob()
 	second := s.statement(2)
-	s.tick(scanPatienceTicks)
+	s.tick(scanTimeoutTicks)
 	if n := s.finish(running); n != 1 || s.one(first).Status != wire.StatusOK || s.one(second).Status != wire.StatusBusy {
 		t.Errorf("%d scans ran, with the replies %+v and %+v", n, s.one(first), s.one(second))
 	}

@@ -7,7 +7,7 @@ const (
 	// totals are marked as behind.
 	maxSettledForTotals = 1024
 	// totalsTimeoutTicks is how long the query waits for them.
-	totalsPatienceTicks = 10
+	totalsTimeoutTicks = 10
 )
 
 // settleForTotals calls answer once the transfers that are prepared now are finished or undecided,
@@ -20,8 +20,8 @@ func (r *Replica) settleForTotals(c call, answer, giveUp func()) {
 	case n > maxSettledForTotals || r.settling.transfers[settleRead] >= maxSettles:
 		giveUp()
 	default:
-		r.settle(r.state.Prepared(), &settler{
-			kind: settleRead, call: c, patience: totalsPatienceTicks, giveUp: giveUp, done: func(*txn.Settlement) { answer() },
+		r.settle(r.state.Prepared(), &settleWait{
+			kind: settleRead, call: c, timeoutTicks: totalsTimeoutTicks, giveUp: giveUp, done: func(*txn.Settlement) { answer() },
 		})
 	}
 }

@@ -39,7 +39,7 @@ func askIndex[T any](b *bank, kind wire.QueryKind, query any) (answer T) {
 	r.options.Search = oldestVoteIndex{}
 	n := b.call(b.leader(1), &wire.QueryRequest{Kind: kind, Strong: true, Text: string(view.Encode(query))})
 	b.settle()
-	b.tick(totalsPatienceTicks + giveUpEveryTicks)
+	b.tick(totalsTimeoutTicks + giveUpEveryTicks)
 	for j := r.NextJob(); j != nil; j = r.NextJob() {
 		j.Run()
 		r.JobDone(j)

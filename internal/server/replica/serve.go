@@ -29,7 +29,7 @@ func (r *Replica) StepPeer(from shard.ServerID, m wire.Message) {
 	case *wire.TableRequest:
 		c := call{server: uint32(from), request: m.Request}
 		if r.admit(c, m) {
-			r.takeTable(c, m)
+			r.serveTable(c, m)
 		}
 	case *wire.Reply:
 		r.stepInquiryReply(from, m)
@@ -65,11 +65,11 @@ func (r *Replica) serve(conn uint64, m wire.Message) {
 	switch m := m.(type) {
 	case *wire.TransferRequest:
 		if !m.Restricted || r.mayDebit(c, m.Records) {
-			r.take(c, ledger.Command{Kind: ledger.CmdTransfer, Records: m.Records, Actors: m.Actors}, m.Again)
+			r.acceptTransfers(c, ledger.Command{Kind: ledger.CmdTransfer, Records: m.Records, Actors: m.Actors}, m.Again)
 		}
 	case *wire.PrepareRequest:
 		if r.digestsMatch(c, m) && (!m.Restricted || r.mayDebit(c, m.Records)) {
-			r.take(c, ledger.Command{Kind: ledger.CmdPrepare, Records: m.Records, Digests: m.Digests, Actors: m.Actors}, m.Again)
+			r.acceptTransfers(c, ledger.Command{Kind: ledger.CmdPrepare, Records: m.Records, Digests: m.Digests, Actors: m.Actors}, m.Again)
 		}
 	case *wire.FinishRequest:
 		r.finish(c, m)
@@ -78,7 +78,7 @@ func (r *Replica) serve(conn uint64, m wire.Message) {
 	case *wire.InquireRequest:
 		r.inquire(c, m)
 	case *wire.StatusRequest:
-		r.outcomes(c, m)
+		r.lookUpOutcomes(c, m)
 	case *wire.CancelRequest:
 		r.cancel(c, m)
 	case *wire.BalanceRequest:
@@ -88,7 +88,7 @@ func (r *Replica) serve(conn uint64, m wire.Message) {
 	case *wire.QueryRequest:
 		r.query(c, m)
 	case *wire.TableRequest:
-		r.takeTable(c, m)
+		r.serveTable(c, m)
 	default:
 		panic("unreachable: StepClient knows every request")
 	}
@@ -100,7 +100,7 @@ func (r *Replica) admit(c call, m wire.Message) bool {
 		r.answers.status(c, wire.StatusWrongShard, fmt.Sprintf("server %s serves %s, not %s", r.options.Server, r.options.Shard, id))
 		return false
 	}
-	return r.serving(c) && r.atVersion(c, m) && r.roomToWithhold(c)
+	return r.serving(c) && r.atVersion(c, m) && r.canWithhold(c)
 }
 
 // serving reports whether the applied state may be used. It replies NOT_READY during an alarm,
@@ -131,11 +131,11 @@ func (r *Replica) stillLearner(c call) bool {
 // NOT_LEADER. The leader of a new shard replies BUSY until it has proposed GENESIS, because no
 // command may precede that in the log.
 func (r *Replica) leading(c call) bool {
-	r.followLeadership()
+	r.syncLeadership()
 	switch {
-	case r.lead.part == nil:
+	case r.lead.participant == nil:
 		r.answers.status(c, wire.StatusNotLeader, "")
-	case !r.lead.founded && r.state.Genesis() == nil:
+	case !r.lead.genesisProposed && r.state.Genesis() == nil:
 		r.busy(c, r.options.Shard.String()+" is still initializing")
 	default:
 		return true
@@ -145,12 +145,12 @@ func (r *Replica) leading(c call) bool {
 
 // hasCapacity reports whether the log can accept a write that prepares up to the given number of
 // transfers. If not, it replies BUSY. It must be called before any item of the request is queued.
-func (r *Replica) room(c call, prepares int) bool {
+func (r *Replica) hasCapacity(c call, prepares int) bool {
 	l := &r.options.Limits
 	switch {
 	case r.queue.bytes > l.InflightBytes:
 		r.busy(c, "too much data is waiting to be committed")
-	case r.late():
+	case r.logLagging():
 		r.busy(c, "log entries are taking too long to commit")
 	case prepares > 0 && r.state.PreparedCount()+r.queue.prepares+prepares > l.Prepared:
 		r.busy(c, "too many prepared transfers")
@@ -162,8 +162,8 @@ func (r *Replica) room(c call, prepares int) bool {
 
 // hasDiskSpace replies BUSY and returns false while the disk of a server that the majority depends
 // on is nearly full. Reads and commands that finish transfers skip this check.
-func (r *Replica) roomOnDisk(c call) bool {
-	full := r.Group.NoRoom()
+func (r *Replica) hasDiskSpace(c call) bool {
+	full := r.Group.OutOfSpace()
 	if full != "" {
 		r.busy(c, full)
 	}
@@ -172,12 +172,12 @@ func (r *Replica) roomOnDisk(c call) bool {
 
 // logLagging reports whether the log has a backlog that is both large and old. A brief stall of the
 // disk does not count.
-func (r *Replica) late() bool {
-	if r.queue.bytes < lateBytes {
+func (r *Replica) logLagging() bool {
+	if r.queue.bytes < lagBytes {
 		return false
 	}
 	oldest := r.queue.oldest()
-	return oldest != nil && r.timeNs-oldest.sinceNs >= lateNs
+	return oldest != nil && r.timeNs-oldest.sinceNs >= lagNs
 }
 
 func (r *Replica) busy(c call, why string) {
@@ -188,7 +188,7 @@ func (r *Replica) busy(c call, why string) {
 // initialized reports whether GENESIS has been applied, and replies NOT_READY if not. The placement
 // table already assigns the founding accounts to this shard, so they must not be reported as
 // missing.
-func (r *Replica) open(c call) bool {
+func (r *Replica) initialized(c call) bool {
 	if r.state.Genesis() == nil {
 		r.answers.status(c, wire.StatusNotReady, r.options.Shard.String()+" is not initialized yet")
 		return false

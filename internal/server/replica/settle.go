@@ -45,28 +45,28 @@ const (
 )
 
 // settleWait is a request that waits for a settlement.
-type settler struct {
+type settleWait struct {
 	kind  settleKind
 	call  call
 	since uint64 // tick at which the wait began
 	done  func(*txn.Settlement)
 	// giveUp is called instead of done once the wait has lasted timeoutTicks. If it is nil, the
 	// wait has no timeout.
-	giveUp   func()
-	patience uint64
+	giveUp       func()
+	timeoutTicks uint64
 }
 
 // settling tracks the requests that wait for settlements. It is empty on a follower.
 type settling struct {
-	waits     map[*txn.Settlement]*settler
+	waits     map[*txn.Settlement]*settleWait
 	count     [settleKinds]int // number of waits of each kind
 	transfers [settleKinds]int // sum over those waits of the transfers in each
 }
 
-func (s *settling) init() { s.waits = map[*txn.Settlement]*settler{} }
+func (s *settling) init() { s.waits = map[*txn.Settlement]*settleWait{} }
 
 // take removes and returns the wait for a settlement, or nil if it has been dropped.
-func (s *settling) take(of *txn.Settlement) *settler {
+func (s *settling) take(of *txn.Settlement) *settleWait {
 	w := s.waits[of]
 	if w != nil {
 		delete(s.waits, of)
@@ -100,14 +100,14 @@ func (s *settling) drop() []call {
 // settle starts to settle the given prepared transfers. w.done is called once each of them is
 // finished or was found to be undecided. Only a leader can settle, so a follower replies
 // NOT_LEADER.
-func (r *Replica) settle(prepared []ledger.TransferID, w *settler) {
-	if r.lead.part == nil {
+func (r *Replica) settle(prepared []ledger.TransferID, w *settleWait) {
+	if r.lead.participant == nil {
 		r.answers.status(w.call, wire.StatusNotLeader, "")
 		return
 	}
 	s := &r.settling
 	w.since = r.Group.Now()
-	s.waits[r.lead.part.Settle(prepared)] = w
+	s.waits[r.lead.participant.Settle(prepared)] = w
 	s.count[w.kind]++
 	s.transfers[w.kind] += len(prepared)
 }
@@ -115,7 +115,7 @@ func (r *Replica) settle(prepared []ledger.TransferID, w *settler) {
 // settlePrepared settles, for a read, the transfers that are now prepared on any of the accounts,
 // and then calls answer.
 func (r *Replica) settlePrepared(c call, accounts []shard.Account, answer func(*txn.Settlement)) {
-	if !r.roomToSettle(c) {
+	if !r.canSettle(c) {
 		return
 	}
 	accounts = slices.Clone(accounts)
@@ -130,7 +130,7 @@ func (r *Replica) settlePrepared(c call, accounts []shard.Account, answer func(*
 }
 
 // canSettle replies BUSY and returns false if reads are waiting for too many transfers.
-func (r *Replica) roomToSettle(c call) bool {
+func (r *Replica) canSettle(c call) bool {
 	if r.settling.transfers[settleRead] >= maxSettles {
 		r.busy(c, "too many transfers are being settled for reads")
 		return false
@@ -146,7 +146,7 @@ func (r *Replica) settleForRead(c call, prepared []ledger.TransferID, answer fun
 		return
 	}
 	invariant.Sometimes("replica: settled what was pending before a strong read")
-	r.settle(prepared, &settler{kind: settleRead, call: c, done: answer, patience: settleReadTicks, giveUp: func() {
+	r.settle(prepared, &settleWait{kind: settleRead, call: c, done: answer, timeoutTicks: settleReadTicks, giveUp: func() {
 		r.busy(c, "another shard has not reported the outcome of pending transfers on the account")
 	}})
 }
@@ -160,26 +160,26 @@ func (r *Replica) expireWaits() {
 	gone := map[*txn.Settlement]bool{}
 	for _, s := range r.settling.oldestFirst() {
 		w := r.settling.waits[s]
-		if w.giveUp == nil || r.Group.Now()-w.since < w.patience {
+		if w.giveUp == nil || r.Group.Now()-w.since < w.timeoutTicks {
 			continue
 		}
 		w.giveUp()
 		gone[s] = true
 		r.settling.take(s)
 	}
-	r.lead.part.Forget(gone)
+	r.lead.participant.Forget(gone)
 }
 
 // settledOutcomes yields the outcome of each transfer in a completed settlement. It skips those
 // that were found to be undecided, even if they have finished since.
-func (r *Replica) finished(s *txn.Settlement) iter.Seq[ledger.Outcome] {
+func (r *Replica) settledOutcomes(s *txn.Settlement) iter.Seq[ledger.Outcome] {
 	undecided := make(map[ledger.TransferID]bool, len(s.Undecided))
 	for _, id := range s.Undecided {
 		undecided[id] = true
 	}
 	return func(yield func(ledger.Outcome) bool) {
 		for _, id := range s.Transfers {
-			if !undecided[id] && !yield(r.endOf(id)) {
+			if !undecided[id] && !yield(r.finishedOutcome(id)) {
 				return
 			}
 		}
@@ -187,7 +187,7 @@ func (r *Replica) finished(s *txn.Settlement) iter.Seq[ledger.Outcome] {
 }
 
 // finishedOutcome returns the outcome of a transfer that must have finished on this shard.
-func (r *Replica) endOf(id ledger.TransferID) ledger.Outcome {
+func (r *Replica) finishedOutcome(id ledger.TransferID) ledger.Outcome {
 	o, ok := r.state.Lookup(id)
 	invariant.Check(ok && o.State != ledger.Prepared, "what was settled and not undecided is finished")
 	return o

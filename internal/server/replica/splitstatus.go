@@ -8,7 +8,7 @@ import (
 )
 
 // PlacementMetrics has what an operator needs to plan a split and to monitor it.
-type PlacementFigures struct {
+type PlacementMetrics struct {
 	Version  shard.Version
 	Accounts uint64 // number of customer accounts
 	// Learner says that this server belongs to a new cluster and has not applied its split.
@@ -16,8 +16,8 @@ type PlacementFigures struct {
 	Split   *serverapi.SplitStatus // nil: none is under way
 }
 
-func (r *Replica) placementFigures() PlacementFigures {
-	f := PlacementFigures{Version: r.smap.Version(), Accounts: uint64(r.state.Customers())}
+func (r *Replica) placementMetrics() PlacementMetrics {
+	f := PlacementMetrics{Version: r.smap.Version(), Accounts: uint64(r.state.Customers())}
 	if _, ok := r.options.Topology.Placeholder(r.state.Shard()); ok && f.Accounts > 0 {
 		f.Accounts--
 	}
@@ -81,9 +81,9 @@ func percentCopied(l raftgroup.LearnerStatus, commit uint64) int {
 
 // describePlacement adds the placement metrics and the number of committed transfers to a status.
 func (r *Replica) describePlacement(s *serverapi.ServerStatus) {
-	f := r.placementFigures()
+	f := r.placementMetrics()
 	s.Placement, s.Accounts, s.Split = uint32(f.Version), f.Accounts, f.Split
-	for kind := range r.ends {
-		s.Transfers += r.ends[kind][ledger.ReasonNone]
+	for kind := range r.outcomeCounts {
+		s.Transfers += r.outcomeCounts[kind][ledger.ReasonNone]
 	}
 }

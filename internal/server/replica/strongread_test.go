@@ -67,7 +67,7 @@ func TestStrongReadShowsItsReadPoint(t *testing.T) {
 
 		r := b.one(n)
 		if r.Applied != point {
-			t.Errorf("decided %v: read at index %d, want the read point %d", decided, r.Applied, point)
+			t.Errorf("decided %v: read at index %d, want the read index %d", decided, r.Applied, point)
 		}
 		if decided {
 			wantRead(t, r, 10, 1, 0, 0)

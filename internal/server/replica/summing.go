@@ -10,17 +10,17 @@ import (
 // After summing a block, a busy server pauses for sumPauseFactor times as long as the job took, but
 // for at most a second.
 const (
-	sumRestFactor   = 4
-	maxSumRestTicks = 20
+	sumPauseFactor   = 4
+	maxSumPauseTicks = 20
 )
 
 // summing paces the jobs of a view.CacheWarmer. An idle server starts one per tick. A busy server
 // pauses between jobs, but still sums rows twice as fast as they are written.
 type summing struct {
-	summer    view.Summer
-	active    bool   // a job is queued or running
-	startRows uint64 // length of the history when the last job was queued
-	restTicks int    // remaining length of the pause
+	warmer     view.CacheWarmer
+	active     bool   // a job is queued or running
+	startRows  uint64 // length of the history when the last job was queued
+	pauseTicks int    // remaining length of the pause
 }
 
 // tick queues a job if one is due.
@@ -29,18 +29,18 @@ func (s *summing) tick(r *Replica) {
 		return
 	}
 	if s.active {
-		s.restTicks = min(s.restTicks+sumRestFactor, maxSumRestTicks)
+		s.pauseTicks = min(s.pauseTicks+sumPauseFactor, maxSumPauseTicks)
 		return
 	}
-	s.restTicks = max(0, s.restTicks-1)
+	s.pauseTicks = max(0, s.pauseTicks-1)
 	v := view.View{State: r.state, Sums: &r.jobs.sums, ScanBudget: r.options.Limits.ScanBudget}
 	written := r.state.RowCount() - s.startRows
-	resting := s.restTicks > 0 && written > 0 && written < v.BlockRows()/2
+	resting := s.pauseTicks > 0 && written > 0 && written < v.BlockRows()/2
 	// A running trial balance is probably reading the same block.
 	if resting || slices.ContainsFunc(r.jobs.running, isTrialBalance) {
 		return
 	}
-	if job := s.summer.Next(&v, r.options.Zones); job != nil {
+	if job := s.warmer.Next(&v, r.options.Zones); job != nil {
 		s.start(r, job)
 	}
 }
@@ -48,10 +48,10 @@ func (s *summing) tick(r *Replica) {
 func (s *summing) start(r *Replica, job *view.SumJob) {
 	s.active = true
 	s.startRows = r.state.RowCount()
-	s.restTicks = sumRestFactor
+	s.pauseTicks = sumPauseFactor
 	r.jobs.add(&Job{lane: lane{sums: true}, run: job.Run, done: func() {
 		s.active = false
-		s.summer.Done(r.view(), job)
+		s.warmer.Done(r.view(), job)
 	}})
 }
 

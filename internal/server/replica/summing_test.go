@@ -38,7 +38,7 @@ func TestBackgroundSumsRestOnlyBesidePayments(t *testing.T) {
 	id := byte(100)
 	for i, step := range []struct{ payments, ticks, jobs int }{
 		{0, 2, 2},
-		{1, sumRestFactor - 1, 0},
+		{1, sumPauseFactor - 1, 0},
 		{0, 1, 1},
 		{4, 1, 1}, // half a block ends the rest
 	} {

@@ -141,7 +141,7 @@ func (b *testBank) write(r ledger.Row, op ledger.Operation) (first uint64) {
 	first, b.nowNs = b.history.Len(), b.nowNs+int64(time.Millisecond)
 	r.TimeNs, r.Digest = b.nowNs, op.Digest()
 	for i := range op {
-		r.Record, r.Later = op[i], i > 0
+		r.Record, r.Continuation = op[i], i > 0
 		b.history.Append(&r)
 	}
 	return first

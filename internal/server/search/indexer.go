@@ -141,7 +141,7 @@ func (x *indexer) postWords(s *segment, row uint64) {
 // noteErasure records the payment whose text the record of an erasure names.
 func (s *segment) noteErasure(a *ledger.Archive, erasure ledger.Record) {
 	var r ledger.Row
-	for a.Read(ledger.TransferOf(&erasure).UserData, &r); r.Later; {
+	for a.Read(ledger.TransferOf(&erasure).UserData, &r); r.Continuation; {
 		a.Read(r.Position-1, &r)
 	}
 	if !isListed(r.Kind, r.State) && !isDecline(r.Kind, r.State, ledger.Operation{r.Record}) {

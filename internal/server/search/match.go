@@ -57,7 +57,7 @@ func (m *matcher) listsAll() bool {
 func (m *matcher) match(a *ledger.Archive, position uint64) (found view.Match, ok bool) {
 	q, r := m.query, &found.Row
 	a.Read(position, r)
-	if r.Later || !m.matchKind(r) {
+	if r.Continuation || !m.matchKind(r) {
 		return found, false
 	}
 	if r.Kind != ledger.RowPrepare && !q.Includes(r.DateNs()) {

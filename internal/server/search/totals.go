@@ -31,7 +31,7 @@ func (x *Index) Totals(a *ledger.Archive, q *serverapi.TotalsQuery) *serverapi.P
 		if sums[p] == nil {
 			sums[p] = &periodSum{}
 		}
-		sums[p].take(key.company, t, q.Types)
+		sums[p].addTally(key.company, t, q.Types)
 	}
 	series := uint32(0)
 	if len(accounts) > 0 {
@@ -74,7 +74,7 @@ type periodSum struct {
 }
 
 // addTally adds a tally. company comes from the tally's key, and types from the query.
-func (p *periodSum) take(company uint32, t *tally, types []byte) {
+func (p *periodSum) addTally(company uint32, t *tally, types []byte) {
 	if company == 0 {
 		p.add(t)
 	}

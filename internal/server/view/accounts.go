@@ -127,7 +127,7 @@ func (v *View) named(m query.AccountsArgs) []ledger.Named {
 		}
 	}
 	for _, number := range slices.Compact(slices.Sorted(slices.Values(m.Accounts))) {
-		for _, a := range v.State.Parts(number) {
+		for _, a := range v.State.Shares(number) {
 			list = append(list, ledger.Named{Name: v.State.NameOf(number), Number: number, Account: a, Cap: v.State.CapOf(number)})
 		}
 	}
@@ -255,7 +255,7 @@ func endedHoldInfo(history holdSource, h *ledger.Hold, end *ledger.Row) serverap
 }
 
 // hasAccount reports whether a customer's account is on this shard now.
-func (v *View) has(a shard.Account) bool {
+func (v *View) hasAccount(a shard.Account) bool {
 	_, ok := v.State.Account(a)
 	return ok
 }

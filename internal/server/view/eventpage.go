@@ -16,7 +16,7 @@ const (
 	usualRowBytes = 48
 )
 
-// eventPage makes one page of events in three steps. newEventPage fixes its rows at the read point.
+// eventPage makes one page of events in three steps. newEventPage fixes its rows at the read index.
 // build encodes the events of transfers and holds, on any goroutine. finish, in the event loop, adds
 // those that need the state, and replaces those whose text has been erased in the meantime.
 type eventPage struct {

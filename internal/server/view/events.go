@@ -67,7 +67,7 @@ type eventSource interface {
 
 // eventType returns the type of a row's event, or "" if it has none.
 func eventType(row *ledger.Row) string {
-	if row.Later || row.State != ledger.Committed {
+	if row.Continuation || row.State != ledger.Committed {
 		return ""
 	}
 	return eventTypes[row.Kind]
@@ -149,7 +149,7 @@ func (v *View) accountEvent(row *ledger.Row) (e serverapi.Event, indexed bool) {
 	e = typedEvent(v.State, row)
 	e.Account = &serverapi.ChangedAccount{Account: api.Account(a), Currency: e.Currency}
 	switch {
-	case v.has(a):
+	case v.hasAccount(a):
 		e.Account.Name = v.State.NameOf(a)
 		e.Account.Change, indexed = v.accountChange(a, version)
 		return e, indexed

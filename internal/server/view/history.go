@@ -42,17 +42,17 @@ func (v *View) Datastore(q *serverapi.DatastoreQuery) (*serverapi.ServerDatastor
 		rows := v.State.RowsOf(id)
 		for i := len(rows) - 1; i >= 0; i-- {
 			if row := &rows[i]; row.Position >= lo && row.Position < hi {
-				v.take(d, row, account)
+				v.addRow(d, row, account)
 			}
 		}
 	case account != 0:
-		v.search(d, account, lo, hi, limit)
+		v.findAccountRows(d, account, lo, hi, limit)
 	case hi > lo:
 		// Without a filter, the older rows can be counted without reading them.
 		from := hi - min(hi-lo, uint64(limit))
 		rows := v.State.Rows(from, int(hi-from))
 		for i := len(rows) - 1; i >= 0; i-- {
-			v.take(d, &rows[i], 0)
+			v.addRow(d, &rows[i], 0)
 		}
 		d.Total, d.FirstIndex = hi-lo, v.State.Rows(lo, 1)[0].Index
 		if from > lo {
@@ -65,7 +65,7 @@ func (v *View) Datastore(q *serverapi.DatastoreQuery) (*serverapi.ServerDatastor
 
 // findAccountRows adds to d the rows in [lo, hi) that touch an account, newest first. It stops
 // after limit matches or MaxScanned rows, and then sets d.Next.
-func (v *View) search(d *serverapi.ServerDatastore, account shard.Account, lo, hi uint64, limit int) {
+func (v *View) findAccountRows(d *serverapi.ServerDatastore, account shard.Account, lo, hi uint64, limit int) {
 	stop := hi - min(hi-lo, MaxScanned)
 	const page = 1024
 	for end := hi; end > stop; {
@@ -76,7 +76,7 @@ func (v *View) search(d *serverapi.ServerDatastore, account shard.Account, lo, h
 				d.Next = rows[i].Position + 1
 				return
 			}
-			v.take(d, &rows[i], account)
+			v.addRow(d, &rows[i], account)
 		}
 		end = from
 	}
@@ -86,7 +86,7 @@ func (v *View) search(d *serverapi.ServerDatastore, account shard.Account, lo, h
 }
 
 // addRow adds a row to d if it touches the account, or if account is 0.
-func (v *View) take(d *serverapi.ServerDatastore, row *ledger.Row, account shard.Account) {
+func (v *View) addRow(d *serverapi.ServerDatastore, row *ledger.Row, account shard.Account) {
 	if account == 0 || row.Record.Touches(account) {
 		d.Total++
 		d.FirstIndex = row.Index
@@ -153,7 +153,7 @@ func (v *View) Statement(m query.StatementArgs) (*serverapi.History, error) {
 // statementHead returns a statement without its lines.
 func (v *View) statementHead(m query.StatementArgs) (*serverapi.History, error) {
 	s := v.State.Shard()
-	now, ok := v.State.Part(m.Account, m.Currency)
+	now, ok := v.State.Share(m.Account, m.Currency)
 	switch {
 	case v.emptyOnChild(m):
 		now.Currency = m.Currency
@@ -174,7 +174,7 @@ func (v *View) statementHead(m query.StatementArgs) (*serverapi.History, error) 
 // shard yet. Its entries from before the split stayed on the parent.
 func (v *View) emptyOnChild(m query.StatementArgs) bool {
 	_, child := v.State.Origin()
-	_, has := v.State.Part(m.Account, m.Currency)
+	_, has := v.State.Share(m.Account, m.Currency)
 	return child && !has && m.Account.OfBank()
 }
 
@@ -184,7 +184,7 @@ func (v *View) markVotes(lines []ledger.StatementLine, out []serverapi.HistoryLi
 	finished := map[string]int{}
 	for i := range lines {
 		switch row, l := &lines[i].Row, &out[i]; {
-		case !row.Later && !row.Record.Linked() && l.Actor.IsZero(): // no text or actor that could differ between shards
+		case !row.Continuation && !row.Record.Linked() && l.Actor.IsZero(): // no text or actor that could differ between shards
 		case row.Kind != ledger.RowPrepare:
 			finished[l.ID] = l.TextAt
 		default:
@@ -214,7 +214,7 @@ func linePayment(rows rowSource, l *ledger.StatementLine) serverapi.Payment {
 	p := paymentAt(rows, &l.Row, l.Parts)
 	p.RefundOf = api.ID(l.RefundOf)
 	switch {
-	case l.Debit && p.Forced && !l.Row.Later: // its link is not among the parts
+	case l.Debit && p.Forced && !l.Row.Continuation: // its link is not among the parts
 		p.Hold = holdOf(rows, rows.OperationOf(&l.Row))
 	case l.Debit || l.Row.Kind == ledger.RowAdjust:
 		p.Hold = holdOf(rows, l.Parts)

@@ -16,7 +16,7 @@ func (v *View) holdByID(m query.HoldsArgs) *serverapi.Holds {
 	h, ok := v.State.Hold(m.ID)
 	if ok {
 		out.Holds = append(out.Holds, holdInfo(v.State, &h, "held"))
-	} else if h, ok = v.State.EndedHold(m.ID); ok && v.has(h.Payer) { // both sides of a split have its rows
+	} else if h, ok = v.State.EndedHold(m.ID); ok && v.hasAccount(h.Payer) { // both sides of a split have its rows
 		out.Holds = append(out.Holds, endedHoldInfo(v.State, &h, v.State.HoldEnd(m.ID)))
 	} else {
 		if m.Limit > 0 {

@@ -13,7 +13,7 @@ func journalPage(a *ledger.Archive, q *serverapi.ReportQuery, firstOwn uint64, b
 	from := min(max(q.Row, firstOwn, a.RowsUntil(q.From.EarliestNs())), q.End)
 	next := a.Payments(ledger.RowRange{From: from, To: min(from+uint64(budget), q.End)}, func(b *ledger.Booked) bool {
 		day := q.DayOf(b)
-		if day < q.From || q.After(b, day) || !reports(a, b) {
+		if day < q.From || q.After(b, day) || !inOwnJournal(a, b) {
 			return true
 		}
 		if len(page.Lines) == max(q.Limit, 1) {
@@ -30,7 +30,7 @@ func journalPage(a *ledger.Archive, q *serverapi.ReportQuery, firstOwn uint64, b
 
 // inOwnJournal reports whether a payment that this shard wrote belongs in its journal, and not in
 // that of another participant.
-func reports(a *ledger.Archive, b *ledger.Booked) bool {
+func inOwnJournal(a *ledger.Archive, b *ledger.Booked) bool {
 	if b.Founding {
 		return !b.Parts[0].Amount().IsZero()
 	}

@@ -71,7 +71,7 @@ func (v *View) PastAccounts(m query.PastAccountsArgs) (*Scan, error) {
 			}
 			return out, err
 		}
-		for _, then := range v.State.AccountsThen(accounts, rows) {
+		for _, then := range v.State.PastAccounts(accounts, rows) {
 			a := accountOf(&then.Named)
 			if !then.SettingsKnown && !then.Bank {
 				a.CreditLine, a.State = "", ""

@@ -65,7 +65,7 @@ func snapshotSums[T any](v *View, name string) *sumSnapshot[T] {
 	if v.Sums == nil {
 		return s
 	}
-	v.Sums.follow(v.State)
+	v.Sums.resetIfSplit(v.State)
 	if series, ok := v.Sums.series.Get(name); ok {
 		series.usedNs = v.State.TimeNs()
 		s.entries = series.entries.Copy()
@@ -115,7 +115,7 @@ func (s *sumSnapshot[T]) savedAfter(scan *Scan) *Scan {
 }
 
 // resetIfSplit empties the cache if the placement table has changed.
-func (c *SumCache) follow(s *ledger.State) {
+func (c *SumCache) resetIfSplit(s *ledger.State) {
 	if c.version != s.Version() {
 		*c = SumCache{limitBytes: c.limitBytes, version: s.Version()}
 	}

@@ -27,7 +27,7 @@ func readTrialBlock(a *ledger.Archive, names *ledger.Names, q *serverapi.ReportQ
 		if len(r.days.cells) >= maxBlockCells {
 			return false
 		}
-		r.take(a, b)
+		r.addPayment(a, b)
 		return true
 	})
 	r.flush()
@@ -49,7 +49,7 @@ type sideAdder struct {
 	loaded byte
 }
 
-func (r *sideAdder) take(a *ledger.Archive, b *ledger.Booked) {
+func (r *sideAdder) addPayment(a *ledger.Archive, b *ledger.Booked) {
 	cell := r.days.payment(b)
 	r.sides = a.Sides(r.sides, b)
 	for _, side := range r.sides[len(r.cells):] {

@@ -39,7 +39,7 @@ func TestMergedTransfersHaveTheSameSums(t *testing.T) {
 		op := ledger.Operation{transfer.Record()}
 		op.SetTerms(terms)
 		for i := range parts {
-			row.Record, row.Later = op[0], i > 0
+			row.Record, row.Continuation = op[0], i > 0
 			b.rows.Append(&row)
 		}
 	}
@@ -47,7 +47,7 @@ func TestMergedTransfersHaveTheSameSums(t *testing.T) {
 	for _, rows := range []ledger.RowRange{{To: a.Len()}, {From: 100, To: 1500}, {From: 1500, To: 1503}} {
 		single := sideAdder{days: newDayAdder(&q.Span), names: b.State.Names()}
 		a.Payments(rows, func(p *ledger.Booked) bool {
-			single.take(a, p)
+			single.addPayment(a, p)
 			return true
 		})
 		single.flush()

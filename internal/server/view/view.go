@@ -250,7 +250,7 @@ func entryOf(row *ledger.Row) serverapi.Entry {
 	e := serverapi.Entry{
 		Row: row.Position, Index: row.Index, Position: row.Item, Term: raftgroup.Elections(row.Term), Kind: row.Kind.String(),
 		ID: t.ID.String(), From: t.Debit.String(), To: t.Credit.String(), Amount: t.Amount.String(),
-		TimeNs: row.TimeNs, CommitNs: row.CommitNs, Epoch: row.Epoch, Later: row.Later, Outcome: "aborted", Reason: reasonText(row.Reason),
+		TimeNs: row.TimeNs, CommitNs: row.CommitNs, Epoch: row.Epoch, Later: row.Continuation, Outcome: "aborted", Reason: reasonText(row.Reason),
 	}
 	switch {
 	case row.Kind == ledger.RowMoved || row.Kind == ledger.RowTombstone && row.Reason == ledger.ReasonMoved:

@@ -70,7 +70,7 @@ func (d *Dir) load(want Identity) error {
 	}
 	id, body, err := d.read(identityName, identityMagic)
 	if isNotExist(err) {
-		return d.found(want)
+		return d.initialize(want)
 	}
 	if err != nil {
 		return err
@@ -79,7 +79,7 @@ func (d *Dir) load(want Identity) error {
 		return Damaged(d.File(identityName), "has invalid content")
 	}
 	if id.Bank != want.Bank && body[0] == 0 && !d.hasMembers() {
-		return d.found(want) // safe to take over: its server never took part in the other bank
+		return d.initialize(want) // safe to take over: its server never took part in the other bank
 	}
 	if err := d.compare(id, want); err != nil {
 		return err
@@ -91,7 +91,7 @@ func (d *Dir) load(want Identity) error {
 
 // initialize gives the directory the identity want. It refuses a directory that has belonged to a
 // group, because that one has lost its identity file.
-func (d *Dir) found(want Identity) error {
+func (d *Dir) initialize(want Identity) error {
 	if want.Incarnation == 0 {
 		return fmt.Errorf("data directory %s: the incarnation of a new directory must not be 0", d.path)
 	}

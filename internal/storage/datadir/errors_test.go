@@ -13,10 +13,10 @@ func TestDamageAdvice(t *testing.T) {
 	if !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), what+": keep the directory") {
 		t.Errorf("error: %v", err)
 	}
-	if got := What(err); got != what {
+	if got := DamageText(err); got != what {
 		t.Errorf("What = %q, want %q", got, what)
 	}
-	if got := What(ErrLocked); got != ErrLocked.Error() {
+	if got := DamageText(ErrLocked); got != ErrLocked.Error() {
 		t.Errorf("What of another error = %q", got)
 	}
 }

@@ -84,7 +84,7 @@ func (d *Dir) Belongs(name string, id Identity) error {
 
 // ReadIdentity returns the identity of the data directory at path, without locking it. It fails if
 // path is not a data directory or its identity cannot be read.
-func Whose(fsys vfs.FS, path string) (Identity, error) {
+func ReadIdentity(fsys vfs.FS, path string) (Identity, error) {
 	name := fsys.PathJoin(path, identityName)
 	raw, err := readSmall(fsys, name)
 	if err != nil {

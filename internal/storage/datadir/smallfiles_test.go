@@ -30,7 +30,7 @@ func TestAnyByteOfAnySmallFileIsRepaired(t *testing.T) {
 			content := bytes.Clone(intact)
 			content[i] ^= 2
 			overwrite(t, d.fs, d.File(name), content)
-			if lost := d.Watch().Look(nil); lost != "" {
+			if lost := d.Watch().Check(nil); lost != "" {
 				t.Fatalf("the server stops because of %s", lost)
 			}
 			wantDamagedFiles(t, d, name)

@@ -39,7 +39,7 @@ func (d *Dir) Watch() *Watch {
 // Check returns the first name that no longer exists or that refers to a different file than at the
 // last Check, or "" if there is none. files should be recent results of Log.Files and Store.Files.
 // A file that the server itself has released since then may be reported too.
-func (w *Watch) Look(files []Watched) (lost string) {
+func (w *Watch) Check(files []Watched) (lost string) {
 	last := w.seen
 	w.seen = map[Watched]uint64{}
 	for _, f := range append([]Watched{{Name: w.dir.path, Open: true}}, files...) {

@@ -87,13 +87,13 @@ func describe(path, copied string, err error) error {
 	if errors.Is(err, context.Canceled) {
 		return err
 	}
-	return datadir.Explain(err, "%s: %s", path, strings.ReplaceAll(datadir.What(err), copied, path))
+	return datadir.Explain(err, "%s: %s", path, strings.ReplaceAll(datadir.DamageText(err), copied, path))
 }
 
 // lock checks whose directories the paths are, and keeps their servers from running.
 func (b *Bank) lock(paths []string, t *shard.Topology) (ids []datadir.Identity, err error) {
 	for _, path := range paths {
-		id, err := datadir.Whose(vfs.Default, path)
+		id, err := datadir.ReadIdentity(vfs.Default, path)
 		if err != nil {
 			return nil, err
 		}

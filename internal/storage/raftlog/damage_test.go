@@ -22,7 +22,7 @@ var damageRecords = flag.Int("damage-records", 40, "records in the logs that are
 // damageLog is a closed log of small records, as bytes, with what it holds.
 type damageLog struct {
 	dir    *datadir.Dir
-	images []segmentImage
+	images []segmentSource
 	raws   [][]byte
 	full   *scanner
 	before *scanner // without the last block
@@ -53,7 +53,7 @@ func newDamageLog(t *testing.T, records int) *damageLog {
 	for i, g := range gens {
 		name := datadir.Segments.Name(g)
 		out.raws = append(out.raws, readAll(t, mem, d.File(name)))
-		out.images = append(out.images, segmentImage{name: name, number: g, open: func() (*segmentView, error) {
+		out.images = append(out.images, segmentSource{name: name, number: g, open: func() (*segmentView, error) {
 			return viewOf(d, name, out.raws[i], g)
 		}})
 	}
@@ -178,7 +178,7 @@ func TestEveryTornTail(t *testing.T) {
 // TestMissingAndSwappedPieces removes, zeroes and exchanges whole blocks and segments.
 func TestMissingAndSwappedPieces(t *testing.T) {
 	d := newDamageLog(t, *damageRecords)
-	refuse := func(what string, images []segmentImage) {
+	refuse := func(what string, images []segmentSource) {
 		t.Helper()
 		good := d.images
 		d.images = images

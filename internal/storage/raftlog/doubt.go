@@ -50,7 +50,7 @@ func (l *Log) EndDoubt() error {
 func recordDoubt(d *datadir.Dir, s *scanner, segment uint64) (Doubt, error) {
 	doubt := Doubt{Term: max(s.hs.term, s.start.Term), Segment: segment, Offset: uint64(s.end)}
 	// In term 0 the server cannot have acknowledged anything.
-	if !s.discards || doubt.Term == 0 {
+	if !s.tornBlock || doubt.Term == 0 {
 		return readDoubt(d)
 	}
 	invariant.Sometimes("storage: discarded an unreadable last block")

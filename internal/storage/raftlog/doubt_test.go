@@ -29,7 +29,7 @@ func newCrashedLog(t *testing.T, blocks uint64) *crashedLog {
 	for i := uint64(1); i <= blocks; i++ {
 		if i > 1 {
 			c.start = Start{Index: i - 1, Term: 3, Segment: c.log.SegmentFor(i - 1)}
-			must(t, c.log.Cut(i-1))
+			must(t, c.log.Compact(i-1))
 		}
 		must(t, c.log.Append(hard(3, 1, i-1), []*raftpb.Entry{ent(i, 3, strings.Repeat("x", int(i*317%1200)))}, true))
 		c.last = int(c.log.segment.off - blockSpace(len(c.log.buf)-blockHeaderSize))

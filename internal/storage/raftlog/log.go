@@ -80,18 +80,18 @@ type Log struct {
 	// hsPending is true while hs has not been written. A HardState that comes without entries and
 	// needs no sync (only its commit index changed) is deferred to the next block. This avoids
 	// writing a block that is followed by another with no sync in between.
-	pending bool
+	hsPending bool
 	// hsWritten is the HardState as of the last block written.
-	said hardState
+	hsWritten hardState
 	// compacted is the index and term of the entry before FirstIndex. Its Segment is not used.
-	gone Start
+	compacted Start
 	// span holds the newest entries in memory, up to LastIndex. Its base is at least
 	// compacted.Index. The entries after compacted.Index and up to base are only on disk.
 	span
 	// segments describes the segments on disk, in ascending order. The last is the current one.
-	segments []segmentContent
+	segments []segmentInfo
 	// cached holds the entries of the segment that was last read back from disk, or is nil.
-	old    *scanner
+	cached *scanner
 	health health
 
 	written  Written
@@ -118,33 +118,33 @@ func Open(d *datadir.Dir, o Options) (*Log, error) {
 		o.MemoryBytes = defaultMemory
 	}
 	size = (size + blockAlign - 1) / blockAlign * blockAlign
-	gens, err := segmentsToOpen(d, size)
+	numbers, err := segmentsToOpen(d, size)
 	if err != nil {
 		return nil, err
 	}
-	s, skip, err := scan(d, gens, o.Start)
+	s, skip, err := scan(d, numbers, o.Start)
 	if err != nil {
 		return nil, err
 	}
-	doubt, err := recordDoubt(d, s, gens[skip+s.endImage])
+	doubt, err := recordDoubt(d, s, numbers[skip+s.endSegmentPos])
 	if err != nil {
 		return nil, err
 	}
 	for _, r := range s.repairs {
-		if err := r.write(d, gens[skip+r.image]); err != nil {
+		if err := r.write(d, numbers[skip+r.segmentPos]); err != nil {
 			return nil, err
 		}
 	}
-	seg, err := openSegment(d, gens[skip+s.endImage], s.capacity)
+	seg, err := openSegment(d, numbers[skip+s.endSegmentPos], s.capacity)
 	if err != nil {
 		return nil, err
 	}
 	seg.off, seg.syncedEnd = s.end, s.end
 	l := &Log{
 		dir: d, segmentBytes: size, memoryBytes: o.MemoryBytes, voters: slices.Clone(o.Voters),
-		segment: seg, spare: s.spare == size, next: s.next, lastKind: s.lastKind, hs: s.hs, said: s.hs, doubt: doubt,
+		segment: seg, spare: s.spare == size, next: s.next, lastKind: s.lastKind, hs: s.hs, hsWritten: s.hs, doubt: doubt,
 	}
-	if err := l.takeScan(s, gens[:skip]); err != nil {
+	if err := l.adoptScan(s, numbers[:skip]); err != nil {
 		return nil, errors.Join(err, seg.file.Close())
 	}
 	l.appended = uint64(l.bytes)
@@ -157,48 +157,48 @@ func segmentsToOpen(d *datadir.Dir, size int64) ([]uint64, error) {
 	if _, ok := d.Members(); !ok {
 		return nil, fmt.Errorf("data directory %s: a raft log needs founding members: SetMembers comes first", d.Path())
 	}
-	gens, err := datadir.Segments.In(d.FS(), d.Path())
+	numbers, err := datadir.Segments.In(d.FS(), d.Path())
 	if err != nil {
 		return nil, err
 	}
-	if len(gens) == 0 {
+	if len(numbers) == 0 {
 		if d.HadLog() {
 			return nil, datadir.Damaged(d.File(datadir.Segments.Name(1)), "is missing, as are all other segments of the raft log")
 		}
 		if err := createSegment(d, 1, size); err != nil {
 			return nil, err
 		}
-		gens = []uint64{1}
+		numbers = []uint64{1}
 	}
-	return gens, d.SetHadLog()
+	return numbers, d.SetHadLog()
 }
 
 // scan reads the log from the checkpoint's segment on. skip is the number of earlier segments,
 // which it does not read.
-func scan(d *datadir.Dir, gens []uint64, start Start) (s *scanner, skip int, err error) {
+func scan(d *datadir.Dir, numbers []uint64, start Start) (s *scanner, skip int, err error) {
 	relied := max(1, start.Segment)
 	start.Segment = 1
 	if start.Index > 0 {
 		// A reset may have released the checkpoint's segment, so begin with the oldest one that
 		// exists. scanLog still checks that there is no gap after the checkpoint.
-		start.Segment = max(relied, gens[0])
+		start.Segment = max(relied, numbers[0])
 	}
-	for skip < len(gens) && gens[skip] < start.Segment {
+	for skip < len(numbers) && numbers[skip] < start.Segment {
 		skip++
 	}
-	var images []segmentImage
-	for _, g := range gens[skip:] {
-		images = append(images, imageOf(d, g))
+	var sources []segmentSource
+	for _, g := range numbers[skip:] {
+		sources = append(sources, sourceOf(d, g))
 	}
-	if len(images) > 0 {
-		s, err = scanLog(images, d.Identity().Seed(), start)
+	if len(sources) > 0 {
+		s, err = scanLog(sources, d.Identity().Seed(), start)
 	}
 	if err == nil && (s == nil || start.Segment > relied && !s.reset) {
 		// Only a reset block justifies the absence of that segment. Otherwise a directory that has
 		// lost everything but its empty spare segment would pass for a valid log.
 		err = datadir.Damaged(datadir.Segments.Name(relied), "is missing, but the checkpoint depends on it")
 	}
-	if err == nil && start.Segment > 1 && s.endImage == 0 && s.end == segmentHeaderSize {
+	if err == nil && start.Segment > 1 && s.endSegmentPos == 0 && s.end == segmentHeaderSize {
 		// The scan found no block at all. The missing first block had the only copy of the term and
 		// vote in the scanned segments.
 		err = datadir.Damaged(s.endName, "has no valid first block, but the checkpoint depends on it")
@@ -209,18 +209,18 @@ func scan(d *datadir.Dir, gens []uint64, start Start) (s *scanner, skip int, err
 // adoptScan initializes the log's entries and its first index from a scan. earlier are the numbers
 // of the segments before the checkpoint's, which the scan skipped. They are kept for followers that
 // lag behind.
-func (l *Log) takeScan(s *scanner, earlier []uint64) error {
+func (l *Log) adoptScan(s *scanner, earlier []uint64) error {
 	l.segments = s.segments
 	// Keep only those that are contiguous with the scanned ones. Segments before a gap are left
 	// over from an interrupted compaction.
 	for i := len(earlier) - 1; i >= 0 && earlier[i]+1 == l.segments[0].number; i-- {
-		l.segments = slices.Insert(l.segments, 0, segmentContent{number: earlier[i]})
+		l.segments = slices.Insert(l.segments, 0, segmentInfo{number: earlier[i]})
 	}
 	for k := range l.segments {
 		// Find the oldest entry on disk. Raft needs the term of the entry before FirstIndex, so
 		// unless the log is complete from entry 1, the oldest entry counts as compacted and only
 		// supplies that term.
-		c, err := l.content(k)
+		c, err := l.segmentInfoAt(k)
 		if datadir.IsDamage(err) {
 			return l.skipDamagedSegments(s)
 		}
@@ -228,7 +228,7 @@ func (l *Log) takeScan(s *scanner, earlier []uint64) error {
 			return err
 		}
 		if c.first > 1 || c.reset {
-			l.gone.Index, l.gone.Term = c.first, c.term
+			l.compacted.Index, l.compacted.Term = c.first, c.term
 		}
 		if c.first > 0 {
 			break
@@ -236,7 +236,7 @@ func (l *Log) takeScan(s *scanner, earlier []uint64) error {
 	}
 	// The log ends before the checkpoint or contradicts it, because the checkpoint was fetched from
 	// another replica.
-	if !s.joined || s.last() < s.start.Index || s.conflicts() {
+	if !s.anchored || s.last() < s.start.Index || s.conflicts() {
 		return l.Reset(s.start.Index, s.start.Term)
 	}
 	l.span = s.span
@@ -247,22 +247,22 @@ func (l *Log) takeScan(s *scanner, earlier []uint64) error {
 	case s.base == s.start.Index:
 		l.baseTerm = s.start.Term
 	default:
-		l.forget(1) // the base's term is unknown, so the first entry becomes the base
+		l.dropFirst(1) // the base's term is unknown, so the first entry becomes the base
 	}
 	if s.reset || s.base == s.start.Index {
-		l.gone.Index, l.gone.Term = l.base, l.baseTerm
+		l.compacted.Index, l.compacted.Term = l.base, l.baseTerm
 	}
-	l.hs.atLeast(s.start)
+	l.hs.advanceTo(s.start)
 	if s.reset {
 		// Release any segments before the reset block that a crash has left.
-		return l.Cut(l.gone.Index)
+		return l.Compact(l.compacted.Index)
 	}
 	return nil
 }
 
 // advanceTo raises the commit index and the term to those of a checkpoint, if they are lower.
 // Raising the term clears the vote.
-func (h *hardState) atLeast(start Start) {
+func (h *hardState) advanceTo(start Start) {
 	h.commit = max(h.commit, start.Index)
 	if h.term < start.Term {
 		*h = hardState{term: start.Term, commit: h.commit}
@@ -285,11 +285,11 @@ func (l *Log) Append(hs *raftpb.HardState, entries []*raftpb.Entry, sync bool) e
 	if hs != nil {
 		state = hardStateOf(hs)
 	}
-	if err := checkStep(l.hs, l.last(), state, entries); err != nil {
+	if err := checkAppend(l.hs, l.last(), state, entries); err != nil {
 		panic(fmt.Sprintf("raftlog: append to %s: %v", l.segment.name, err))
 	}
-	l.hs, l.pending = state, l.pending || state != l.hs
-	if len(entries) == 0 && (!sync || !l.pending) {
+	l.hs, l.hsPending = state, l.hsPending || state != l.hs
+	if len(entries) == 0 && (!sync || !l.hsPending) {
 		if sync && l.segment.syncedEnd < l.segment.off {
 			return l.sync()
 		}
@@ -303,8 +303,8 @@ func (l *Log) Append(hs *raftpb.HardState, entries []*raftpb.Entry, sync bool) e
 		return err
 	}
 	if len(entries) > 0 {
-		if l.old != nil && l.old.holds(entries[0].GetIndex()) {
-			l.old = nil // some of the cached entries have just been replaced
+		if l.cached != nil && l.cached.holds(entries[0].GetIndex()) {
+			l.cached = nil // some of the cached entries have just been replaced
 		}
 		l.put(entries)
 		l.segments[len(l.segments)-1].note(entries[0])
@@ -319,7 +319,7 @@ func (l *Log) Mark() error {
 	if err := l.usable(); err != nil {
 		return err
 	}
-	if !l.pending && l.lastKind != blockData {
+	if !l.hsPending && l.lastKind != blockData {
 		return nil
 	}
 	return l.write(blockMark, nil, true)
@@ -389,7 +389,7 @@ func (l *Log) write(kind blockKind, entries []*raftpb.Entry, sync bool) error {
 	// compacted. So the payload is encoded again after a rollover.
 	for rolled := false; ; rolled = true {
 		var hs *hardState
-		if l.pending || l.segment.off == segmentHeaderSize {
+		if l.hsPending || l.segment.off == segmentHeaderSize {
 			hs = &l.hs
 		}
 		var head [blockHeaderSize]byte
@@ -406,7 +406,7 @@ func (l *Log) write(kind blockKind, entries []*raftpb.Entry, sync bool) error {
 			return err
 		}
 	}
-	l.pending, l.said = false, l.hs
+	l.hsPending, l.hsWritten = false, l.hs
 	return l.putBlock(l.buf, kind, sync)
 }
 
@@ -452,7 +452,7 @@ func (l *Log) rollover(space int64) error {
 	// is then its first block, and must carry a HardState. It cannot be l.hs, whose commit index
 	// may refer to entries that have not been written yet.
 	if l.segment.off == segmentHeaderSize {
-		hs = &l.said
+		hs = &l.hsWritten
 	}
 	if err := l.putBlock(appendPayload(make([]byte, blockHeaderSize), hs, nil), blockSeal, true); err != nil {
 		return errors.Join(err, next.file.Close())
@@ -461,6 +461,6 @@ func (l *Log) rollover(space int64) error {
 		return errors.Join(l.fail("close the full segment", err), next.file.Close())
 	}
 	l.segment = next
-	l.segments = append(l.segments, segmentContent{number: next.number, known: true})
+	l.segments = append(l.segments, segmentInfo{number: next.number, known: true})
 	return nil
 }

@@ -108,7 +108,7 @@ func TestMarkOnlyOnce(t *testing.T) {
 		t.Fatal("a commit index was written by itself")
 	}
 	must(t, l.Mark())
-	if l.next != 4 || l.pending {
+	if l.next != 4 || l.hsPending {
 		t.Fatal("the mark did not carry the commit index")
 	}
 }

@@ -36,7 +36,7 @@ type health struct {
 
 // note records damage in a segment. If step 3 would not remove that segment, the move starts over.
 func (h *health) note(segment uint64, damage error) {
-	h.damage = datadir.What(damage)
+	h.damage = datadir.DamageText(damage)
 	if segment >= h.moved.Segment {
 		h.moved = Start{}
 	}
@@ -70,7 +70,7 @@ func (l *Log) MovePastDamage(checkpoint Start) (due uint64, err error) {
 	if h.moved == (Start{}) {
 		return 0, l.moveToNewSegment()
 	}
-	due = max(h.moved.Index, l.gone.Index)
+	due = max(h.moved.Index, l.compacted.Index)
 	if checkpoint.Segment < h.moved.Segment || checkpoint.Index < due {
 		return due, nil
 	}
@@ -78,7 +78,7 @@ func (l *Log) MovePastDamage(checkpoint Start) (due uint64, err error) {
 		return 0, l.fail("remove a damaged segment", err)
 	}
 	*h = health{floor: h.moved}
-	l.followFloor()
+	l.compactToFloor()
 	return 0, nil
 }
 
@@ -94,7 +94,7 @@ func (l *Log) moveToNewSegment() error {
 		return err
 	}
 	if l.preparing != nil {
-		if err := l.prepared(); err != nil {
+		if err := l.awaitPreparation(); err != nil {
 			return err
 		}
 	}
@@ -122,20 +122,20 @@ func (l *Log) removeBefore(number uint64) error {
 		}
 		l.segments = slices.Delete(l.segments, 0, 1)
 	}
-	l.old = nil
+	l.cached = nil
 	return l.dir.Sync()
 }
 
 // compactToFloor advances FirstIndex past the entries whose segments a move has removed, but only
 // as far as they have also been evicted from memory. While they are in memory, a follower that is
 // slightly behind can catch up without fetching a checkpoint.
-func (l *Log) followFloor() {
+func (l *Log) compactToFloor() {
 	oldest := l.health.floor
 	if l.base < oldest.Index {
 		oldest = Start{Index: l.base, Term: l.baseTerm}
 	}
-	if oldest.Index > l.gone.Index {
-		l.gone = oldest
+	if oldest.Index > l.compacted.Index {
+		l.compacted = oldest
 	}
 }
 
@@ -148,5 +148,5 @@ func (l *Log) skipDamagedSegments(s *scanner) error {
 		return err
 	}
 	s.segments = l.segments
-	return l.takeScan(s, nil)
+	return l.adoptScan(s, nil)
 }

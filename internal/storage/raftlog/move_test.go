@@ -55,7 +55,7 @@ func TestCheckRaisesNoFalseAlarmWhileSegmentsFillAndAreReused(t *testing.T) {
 		}
 		runCheck(t, c)
 		l.EndCheck(c)
-		must(t, l.Cut(l.hs.commit))
+		must(t, l.Compact(l.hs.commit))
 	}
 	if l.Damage() != "" {
 		t.Error(l.Damage())

@@ -8,7 +8,7 @@ import (
 )
 
 // segmentInfo records the index at which a segment's entries begin.
-type segmentContent struct {
+type segmentInfo struct {
 	number uint64
 	// first and term identify the lowest entry written to the segment, and are 0 if it has no
 	// entries. Writing that entry superseded all entries from its index on in earlier segments. So
@@ -23,7 +23,7 @@ type segmentContent struct {
 }
 
 // note updates c for a new block whose first entry is e.
-func (c *segmentContent) note(e *raftpb.Entry) {
+func (c *segmentInfo) note(e *raftpb.Entry) {
 	if c.first == 0 || e.GetIndex() <= c.first {
 		c.first, c.term = e.GetIndex(), e.GetTerm()
 		c.reset = false
@@ -31,14 +31,14 @@ func (c *segmentContent) note(e *raftpb.Entry) {
 }
 
 // noteReset records the marker of a reset, which discards the segment's earlier entries.
-func (c *segmentContent) noteReset(marker *raftpb.Entry) {
+func (c *segmentInfo) noteReset(marker *raftpb.Entry) {
 	c.first, c.term = marker.GetIndex(), marker.GetTerm()
 	c.reset = true
 }
 
 // segmentInfoAt returns l.segments[k], after reading the segment if its first entry is not known
 // yet.
-func (l *Log) content(k int) (*segmentContent, error) {
+func (l *Log) segmentInfoAt(k int) (*segmentInfo, error) {
 	c := &l.segments[k]
 	if !c.known {
 		s, err := l.readOld(k)
@@ -54,7 +54,7 @@ func (l *Log) content(k int) (*segmentContent, error) {
 // raft.ErrCompacted if all segments begin after it.
 func (l *Log) segmentOf(i uint64) (int, error) {
 	for k := len(l.segments) - 1; k >= 0; k-- {
-		c, err := l.content(k)
+		c, err := l.segmentInfoAt(k)
 		if err != nil {
 			return 0, err
 		}
@@ -74,12 +74,12 @@ func (l *Log) readOld(k int) (_ *scanner, err error) {
 			l.health.note(number, err)
 		}
 	}()
-	if l.old != nil && l.old.segments[0].number == number {
-		return l.old, nil
+	if l.cached != nil && l.cached.segments[0].number == number {
+		return l.cached, nil
 	}
 	// Any non-zero Index makes the scanner accept a segment that begins in the middle of the log.
 	s := newScanner(l.dir.Identity().Seed(), Start{Index: 1, Segment: number})
-	if err := s.image(0, imageOf(l.dir, number)); err != nil {
+	if err := s.scanSegment(0, sourceOf(l.dir, number)); err != nil {
 		return nil, err
 	}
 	// The scan of the current segment must end at the write offset. Any other segment must end with
@@ -91,7 +91,7 @@ func (l *Log) readOld(k int) (_ *scanner, err error) {
 	if s.end != end {
 		return nil, datadir.Damaged(l.dir.File(name), "no longer has a valid block at offset %d", s.end)
 	}
-	l.old = s
+	l.cached = s
 	return s, nil
 }
 
@@ -102,19 +102,19 @@ func (l *Log) readOld(k int) (_ *scanner, err error) {
 // Raft sends the follower a checkpoint instead. Any other failure causes a panic with a
 // *datadir.ReadError: Raft cannot handle the error, and would wait forever.
 func (l *Log) oldRange(lo, hi uint64) ([]*raftpb.Entry, error) {
-	if lo <= l.gone.Index {
+	if lo <= l.compacted.Index {
 		return nil, raft.ErrCompacted
 	}
 	k, err := l.segmentOf(lo)
 	var old *scanner
 	if err == nil {
-		if l.old != nil && !l.old.holds(lo) {
-			l.old = nil // the segment may have grown since
+		if l.cached != nil && !l.cached.holds(lo) {
+			l.cached = nil // the segment may have grown since
 		}
 		old, err = l.readOld(k)
 	}
 	if datadir.IsDamage(err) {
-		l.gone = Start{Index: l.base, Term: l.baseTerm}
+		l.compacted = Start{Index: l.base, Term: l.baseTerm}
 		return nil, raft.ErrCompacted
 	}
 	if err == nil && !old.holds(lo) {

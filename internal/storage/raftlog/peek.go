@@ -11,7 +11,7 @@ import (
 // or changing anything. It returns nil if it cannot read such an entry. It leaves the reporting of
 // errors to Open.
 func Peek(fsys vfs.FS, path string) []byte {
-	id, err := datadir.Whose(fsys, path)
+	id, err := datadir.ReadIdentity(fsys, path)
 	if err != nil {
 		return nil
 	}

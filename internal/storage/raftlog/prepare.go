@@ -21,11 +21,11 @@ const (
 // Preparation is the Task that creates a Log's next segment. The log collects its result in a later
 // call of Prepare, or waits for it if it needs the segment sooner.
 type Preparation struct {
-	size  int64
-	from  string       // file to recycle, or "" to create a new one
-	run   func() error // does the work once; later calls wait and return the same result
-	ended atomic.Bool  // run has finished
-	off   atomic.Bool  // the log is closing, so run does nothing if it has not begun
+	size     int64
+	from     string       // file to recycle, or "" to create a new one
+	run      func() error // does the work once; later calls wait and return the same result
+	ended    atomic.Bool  // run has finished
+	canceled atomic.Bool  // the log is closing, so run does nothing if it has not begun
 }
 
 // Run creates the segment and makes it durable under its final name. Any goroutine may call it. A
@@ -37,20 +37,20 @@ func (p *Preparation) Run() { _ = p.run() } // the log collects the error later
 // failed, Prepare returns its error, which is fatal as with Append.
 func (l *Log) Prepare() (*Preparation, error) {
 	if l.preparing != nil && l.preparing.ended.Load() {
-		if err := l.prepared(); err != nil {
+		if err := l.awaitPreparation(); err != nil {
 			return nil, err
 		}
 	}
 	if l.spare || l.preparing != nil || l.failed != nil || l.segment.off < l.segment.capacity/prepareAt {
 		return nil, nil
 	}
-	l.preparing = l.preparation(l.segmentBytes)
+	l.preparing = l.newPreparation(l.segmentBytes)
 	return l.preparing, nil
 }
 
 // newPreparation returns a task that creates the next segment with the given size. It takes a file
 // from the pool if one fits.
-func (l *Log) preparation(size int64) *Preparation {
+func (l *Log) newPreparation(size int64) *Preparation {
 	p := &Preparation{size: size}
 	if n := len(l.unused.pool); n > 0 && size == l.segmentBytes {
 		p.from, l.unused.pool = l.unused.pool[n-1], l.unused.pool[:n-1]
@@ -59,7 +59,7 @@ func (l *Log) preparation(size int64) *Preparation {
 	p.run = sync.OnceValue(func() error {
 		defer p.ended.Store(true)
 		switch {
-		case p.off.Load():
+		case p.canceled.Load():
 			return nil
 		case p.from != "":
 			return reuseSegment(dir, p.from, number, size)
@@ -71,7 +71,7 @@ func (l *Log) preparation(size int64) *Preparation {
 
 // awaitPreparation waits for l.preparing to finish and records its result. If the task has not
 // begun, it runs on the calling goroutine.
-func (l *Log) prepared() error {
+func (l *Log) awaitPreparation() error {
 	p := l.preparing
 	l.preparing = nil
 	if err := p.run(); err != nil {
@@ -91,13 +91,13 @@ func (l *Log) prepared() error {
 // progress, and creates the segment itself if no suitable one is ready.
 func (l *Log) nextSegment(size int64) (*segment, error) {
 	if l.preparing != nil {
-		if err := l.prepared(); err != nil {
+		if err := l.awaitPreparation(); err != nil {
 			return nil, err
 		}
 	}
 	if !l.spare || size != l.segmentBytes {
-		l.preparing = l.preparation(size)
-		if err := l.prepared(); err != nil {
+		l.preparing = l.newPreparation(size)
+		if err := l.awaitPreparation(); err != nil {
 			return nil, err
 		}
 	}
@@ -109,7 +109,7 @@ func (l *Log) nextSegment(size int64) (*segment, error) {
 // deletes the files in the pool.
 func (l *Log) abandonPreparation() {
 	if p := l.preparing; p != nil {
-		p.off.Store(true)
+		p.canceled.Store(true)
 		_ = p.run()
 		if p.from != "" {
 			l.unused.pool = append(l.unused.pool, p.from)

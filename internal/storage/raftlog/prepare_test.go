@@ -134,7 +134,7 @@ func TestSegmentsAreUsedAgain(t *testing.T) {
 			if p := prepare(t, l); p != nil {
 				p.Run()
 			}
-			must(t, l.Cut(l.last()-min(l.last(), 10)))
+			must(t, l.Compact(l.last()-min(l.last(), 10)))
 		}
 	}
 	grow()
@@ -200,7 +200,7 @@ func TestCrashAtEveryStepOfReuse(t *testing.T) {
 				g := l.SegmentFor(at)
 				must(t, l.Append(hard(1, 1, written), nil, true))
 				saved = Start{Index: at, Term: 1, Segment: g}
-				must(t, l.Cut(at))
+				must(t, l.Compact(at))
 			}
 		}
 		if images < 200 || l.segment.number < 6 {
@@ -234,7 +234,7 @@ func TestClosedLogLeavesSegmentsAlone(t *testing.T) {
 	mem := vfs.NewMem()
 	l := mustLog(t, mustDir(t, mem), 4096)
 	fill(t, l, 40)
-	must(t, l.Cut(35))
+	must(t, l.Compact(35))
 	for l.segment.off < 4096/prepareAt {
 		fill(t, l, 1)
 	}

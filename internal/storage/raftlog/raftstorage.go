@@ -27,7 +27,7 @@ func (l *Log) InitialState() (*raftpb.HardState, *raftpb.ConfState, error) {
 // the end of a segment. The caller may append to the slice, but must not modify its elements or the
 // entries.
 func (l *Log) Entries(lo, hi, maxSize uint64) ([]*raftpb.Entry, error) {
-	if lo <= l.gone.Index {
+	if lo <= l.compacted.Index {
 		return nil, raft.ErrCompacted
 	}
 	if hi > l.last()+1 || lo > hi {
@@ -56,9 +56,9 @@ func (l *Log) Entries(lo, hi, maxSize uint64) ([]*raftpb.Entry, error) {
 // to LastIndex.
 func (l *Log) Term(i uint64) (uint64, error) {
 	switch {
-	case i == l.gone.Index:
-		return l.gone.Term, nil
-	case i < l.gone.Index:
+	case i == l.compacted.Index:
+		return l.compacted.Term, nil
+	case i < l.compacted.Index:
 		return 0, raft.ErrCompacted
 	case i > l.last():
 		return 0, raft.ErrUnavailable
@@ -75,7 +75,7 @@ func (l *Log) Term(i uint64) (uint64, error) {
 }
 
 // FirstIndex returns the index of the first entry that the log still has. It implements raft.Storage.
-func (l *Log) FirstIndex() (uint64, error) { return l.gone.Index + 1, nil }
+func (l *Log) FirstIndex() (uint64, error) { return l.compacted.Index + 1, nil }
 
 // LastIndex returns the index of the last entry, 0 if there is none. It implements raft.Storage.
 func (l *Log) LastIndex() (uint64, error) { return l.last(), nil }

@@ -13,7 +13,7 @@ import (
 )
 
 // segmentSource names a segment for the scanner, and opens it on demand.
-type segmentImage struct {
+type segmentSource struct {
 	name   string
 	number uint64
 	open   func() (*segmentView, error)
@@ -23,10 +23,10 @@ type segmentImage struct {
 // the blocks that are not proven to be synced, and zeroes the tail. The segment is synced even if
 // there is nothing to write.
 type repair struct {
-	image  int // position of the segment among those scanned
-	offset int64
-	data   []byte
-	zeros  int64 // number of zero bytes to write after data
+	segmentPos int // position of the segment among those scanned
+	offset     int64
+	data       []byte
+	zeros      int64 // number of zero bytes to write after data
 }
 
 // scanner replays blocks in order. It accumulates the HardState and the entries, and records where
@@ -37,25 +37,25 @@ type scanner struct {
 	lastKind blockKind
 	hs       hardState
 	span
-	segments []segmentContent // one for each segment whose blocks were read
+	segments []segmentInfo // one for each segment whose blocks were read
 	repairs  []repair
 	// start is the checkpoint after which the log must be complete.
 	start Start
 	// anchored is true once span.base is known. Without a checkpoint the log must begin with entry
 	// 1, so it is true from the outset. Otherwise the first entry or reset block sets it.
-	joined bool
+	anchored bool
 	// reset is true if a reset block was read.
 	reset bool
 
 	// ended is set at the first offset that does not hold the next block, which is the end of the
 	// log. The fields below it are valid only then.
-	ended    bool
-	discards bool   // the remains of an unreadable block follow the end
-	endImage int    // position of the end's segment among those scanned
-	endName  string // file name of that segment
-	end      int64  // offset of the end in that segment
-	capacity int64  // size of that segment
-	spare    int64  // size of the empty segment after it, or 0 if there is none
+	ended         bool
+	tornBlock     bool   // the remains of an unreadable block follow the end
+	endSegmentPos int    // position of the end's segment among those scanned
+	endName       string // file name of that segment
+	end           int64  // offset of the end in that segment
+	capacity      int64  // size of that segment
+	spare         int64  // size of the empty segment after it, or 0 if there is none
 }
 
 // scanLog reads the given segments, which must be consecutive and begin with start.Segment. If
@@ -63,40 +63,40 @@ type scanner struct {
 // repairs that are needed.
 //
 // Errors: datadir.ErrDamaged, datadir.ErrNewerFormat, and I/O errors.
-func scanLog(images []segmentImage, seed uint32, start Start) (*scanner, error) {
+func scanLog(sources []segmentSource, seed uint32, start Start) (*scanner, error) {
 	s := newScanner(seed, start)
-	for i, img := range images {
-		if want := start.Segment + uint64(i); img.number != want {
-			return nil, datadir.Damaged(datadir.Segments.Name(want), "is missing, although %s exists", img.name)
+	for i, src := range sources {
+		if want := start.Segment + uint64(i); src.number != want {
+			return nil, datadir.Damaged(datadir.Segments.Name(want), "is missing, although %s exists", src.name)
 		}
-		if err := s.image(i, img); err != nil {
+		if err := s.scanSegment(i, src); err != nil {
 			return nil, err
 		}
 	}
 	if !s.ended {
-		last := images[len(images)-1]
+		last := sources[len(sources)-1]
 		return nil, datadir.Damaged(datadir.Segments.Name(last.number+1), "is missing, although %s shows that the log continues there", last.name)
 	}
-	if s.joined && s.base > start.Index {
-		return nil, datadir.Damaged(images[0].name, "begins with entry %d, but the checkpoint ends with entry %d", s.base+1, start.Index)
+	if s.anchored && s.base > start.Index {
+		return nil, datadir.Damaged(sources[0].name, "begins with entry %d, but the checkpoint ends with entry %d", s.base+1, start.Index)
 	}
 	return s, nil
 }
 
 func newScanner(seed uint32, start Start) *scanner {
-	return &scanner{seed: seed, next: 1, start: start, joined: start.Index == 0}
+	return &scanner{seed: seed, next: 1, start: start, anchored: start.Index == 0}
 }
 
 // scanSegment opens and reads one segment, which is the i-th of the scan.
-func (s *scanner) image(i int, img segmentImage) error {
-	v, err := img.open()
+func (s *scanner) scanSegment(i int, src segmentSource) error {
+	v, err := src.open()
 	if err != nil {
 		return err
 	}
 	if s.ended {
-		err = s.afterEnd(i, img, v)
+		err = s.checkSpare(i, src, v)
 	} else {
-		err = s.segment(i, img, v)
+		err = s.readBlocks(i, src, v)
 	}
 	return errors.Join(err, v.Close())
 }
@@ -104,7 +104,7 @@ func (s *scanner) image(i int, img segmentImage) error {
 // last returns the index of the last entry. Until the scanner is anchored it returns a huge index,
 // so that checkAppend accepts a first entry at any index.
 func (s *scanner) last() uint64 {
-	if !s.joined {
+	if !s.anchored {
 		return math.MaxUint64 - 1
 	}
 	return s.span.last()
@@ -118,23 +118,23 @@ func (s *scanner) conflicts() bool {
 }
 
 // readBlocks replays the blocks of one segment, up to its seal or to the end of the log.
-func (s *scanner) segment(image int, img segmentImage, v *segmentView) error {
+func (s *scanner) readBlocks(segmentPos int, src segmentSource, v *segmentView) error {
 	// proven is the offset up to which the blocks read so far show that the segment was synced.
 	off, proven := int64(segmentHeaderSize), int64(segmentHeaderSize)
-	s.segments = append(s.segments, segmentContent{number: img.number, known: true})
+	s.segments = append(s.segments, segmentInfo{number: src.number, known: true})
 	for off < v.size {
-		m, payload, ok, err := v.block(off, s.seed, img.number)
+		m, payload, ok, err := v.block(off, s.seed, src.number)
 		if err != nil {
 			return err
 		}
-		if ok && image == 0 && off == segmentHeaderSize && s.start.Index > 0 {
+		if ok && segmentPos == 0 && off == segmentHeaderSize && s.start.Index > 0 {
 			s.next = m.number // earlier segments may be gone
 		}
 		if !ok || m.number != s.next {
 			break
 		}
 		space := blockSpace(len(payload))
-		if err := s.apply(img.name, off, m, payload); err != nil {
+		if err := s.apply(src.name, off, m, payload); err != nil {
 			return err
 		}
 		if off == segmentHeaderSize {
@@ -144,14 +144,14 @@ func (s *scanner) segment(image int, img segmentImage, v *segmentView) error {
 		}
 		off, proven = off+space, m.syncedEnd
 		if m.kind == blockSeal {
-			return s.addRepair(image, v, proven, off, 0)
+			return s.addRepair(segmentPos, v, proven, off, 0)
 		}
 	}
-	s.ended, s.endImage, s.endName, s.end, s.capacity = true, image, img.name, off, v.size
-	if err := s.judgeTail(img, v); err != nil {
+	s.ended, s.endSegmentPos, s.endName, s.end, s.capacity = true, segmentPos, src.name, off, v.size
+	if err := s.checkTail(src, v); err != nil {
 		return err
 	}
-	return s.addRepair(image, v, proven, off, v.size-off)
+	return s.addRepair(segmentPos, v, proven, off, v.size-off)
 }
 
 // apply validates one block, and applies its HardState and entries to the scanner's state.
@@ -174,7 +174,7 @@ func (s *scanner) apply(name string, off int64, m blockMeta, payload []byte) err
 		entries = nil
 	}
 	if err == nil {
-		err = checkStep(s.hs, s.last(), state, entries)
+		err = checkAppend(s.hs, s.last(), state, entries)
 	}
 	if err != nil {
 		return datadir.DamagedAt("raft log is damaged: %s: block %d at offset %d: %v", name, m.number, off, err)
@@ -185,8 +185,8 @@ func (s *scanner) apply(name string, off int64, m blockMeta, payload []byte) err
 		return nil
 	}
 	s.segments[len(s.segments)-1].note(entries[0])
-	if !s.joined {
-		s.joined, s.span = true, span{base: entries[0].GetIndex() - 1}
+	if !s.anchored {
+		s.anchored, s.span = true, span{base: entries[0].GetIndex() - 1}
 	}
 	s.put(entries)
 	return nil
@@ -198,7 +198,7 @@ func (s *scanner) resetTo(entries []*raftpb.Entry) error {
 		return fmt.Errorf("%w: a reset block must contain exactly one valid entry, and this one has %d", errPayload, len(entries))
 	}
 	s.span = span{base: entries[0].GetIndex(), baseTerm: entries[0].GetTerm()}
-	s.joined, s.reset = true, true
+	s.anchored, s.reset = true, true
 	s.segments[len(s.segments)-1].noteReset(entries[0])
 	return nil
 }
@@ -206,9 +206,9 @@ func (s *scanner) resetTo(entries []*raftpb.Entry) error {
 // checkTail searches the rest of the segment for intact blocks after the apparent end of the log.
 // The log is damaged if such a block records that the end offset was synced, or has the number that
 // was expected there. Any other block is left over from a write whose sync never completed.
-func (s *scanner) judgeTail(img segmentImage, v *segmentView) (err error) {
+func (s *scanner) checkTail(src segmentSource, v *segmentView) (err error) {
 	for off := s.end; off < v.size; off += blockAlign {
-		m, _, ok, err := v.block(off, s.seed, img.number)
+		m, _, ok, err := v.block(off, s.seed, src.number)
 		if err != nil {
 			return err
 		}
@@ -216,27 +216,27 @@ func (s *scanner) judgeTail(img segmentImage, v *segmentView) (err error) {
 			continue
 		}
 		if m.number == s.next || m.syncedEnd > s.end {
-			return s.damage(img.name, m.number, off)
+			return s.damage(src.name, m.number, off)
 		}
 	}
-	s.discards, err = v.hasRemains(s.end, img.number, s.next)
+	s.tornBlock, err = v.hasRemains(s.end, src.number, s.next)
 	return err
 }
 
 // checkSpare checks a segment after the one in which the log ends. There may be one such segment,
 // prepared in advance, and it must not contain any block.
-func (s *scanner) afterEnd(image int, img segmentImage, v *segmentView) error {
+func (s *scanner) checkSpare(segmentPos int, src segmentSource, v *segmentView) error {
 	for off := int64(segmentHeaderSize); off < v.size; off += blockAlign {
-		m, _, ok, err := v.block(off, s.seed, img.number)
+		m, _, ok, err := v.block(off, s.seed, src.number)
 		if err != nil {
 			return err
 		}
 		if ok {
-			return s.damage(img.name, m.number, off)
+			return s.damage(src.name, m.number, off)
 		}
 	}
-	if image > s.endImage+1 {
-		return datadir.Damaged(img.name, "comes after the end of the log, which is in %s", s.endName)
+	if segmentPos > s.endSegmentPos+1 {
+		return datadir.Damaged(src.name, "comes after the end of the log, which is in %s", s.endName)
 	}
 	s.spare = v.size
 	return nil
@@ -257,20 +257,20 @@ func (s *scanner) damage(name string, number uint64, off int64) error {
 //
 // A sync alone would not suffice. After a failed fsync, the kernel may keep pages that are readable
 // and marked clean, but never reached the disk.
-func (s *scanner) addRepair(image int, v *segmentView, proven, end, zeros int64) error {
+func (s *scanner) addRepair(segmentPos int, v *segmentView, proven, end, zeros int64) error {
 	data, err := v.bytes(proven, end-proven)
 	if err != nil {
 		return err
 	}
 	invariant.Sometimes("storage: repaired the tail of a log")
-	s.repairs = append(s.repairs, repair{image: image, offset: proven, data: bytes.Clone(data), zeros: zeros})
+	s.repairs = append(s.repairs, repair{segmentPos: segmentPos, offset: proven, data: bytes.Clone(data), zeros: zeros})
 	return nil
 }
 
 // checkAppend returns an error unless state and entries may be appended to a log whose HardState is
 // prev and whose last index is last. Raft never decreases the term or the commit index, never
 // replaces a committed entry, and leaves no gaps.
-func checkStep(prev hardState, last uint64, state hardState, entries []*raftpb.Entry) error {
+func checkAppend(prev hardState, last uint64, state hardState, entries []*raftpb.Entry) error {
 	if len(entries) > 0 {
 		first := entries[0].GetIndex()
 		if first == 0 || first > last+1 {

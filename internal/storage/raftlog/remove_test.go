@@ -26,7 +26,7 @@ func cutMany(t *testing.T, mem vfs.FS, removing func(Start) error) (*Log, Task) 
 		}
 		return removing(start)
 	}))
-	must(t, l.Cut(start.Index))
+	must(t, l.Compact(start.Index))
 	if p := prepare(t, l); p != nil {
 		p.Run()
 	}
@@ -83,7 +83,7 @@ func TestCloseWaitsForRemoval(t *testing.T) {
 	})
 	go task.Run()
 	fill(t, l, 100)
-	must(t, l.Cut(195))
+	must(t, l.Compact(195))
 	close(appended)
 	must(t, l.Close())
 	wantNoUnusedFiles(t, mem)

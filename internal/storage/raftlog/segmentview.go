@@ -26,8 +26,8 @@ type segmentView struct {
 }
 
 // sourceOf returns the segmentSource for the directory's segment with the given number.
-func imageOf(d *datadir.Dir, number uint64) segmentImage {
-	return segmentImage{name: d.File(datadir.Segments.Name(number)), number: number, open: func() (*segmentView, error) {
+func sourceOf(d *datadir.Dir, number uint64) segmentSource {
+	return segmentSource{name: d.File(datadir.Segments.Name(number)), number: number, open: func() (*segmentView, error) {
 		return viewSegment(d, number)
 	}}
 }

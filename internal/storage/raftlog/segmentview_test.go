@@ -48,8 +48,8 @@ func TestOldEntriesOfCurrentSegment(t *testing.T) {
 		if got[0].GetIndex() != i || len(got[0].GetData()) != len(data) {
 			t.Fatalf("got entry %d for %d", got[0].GetIndex(), i)
 		}
-		if len(parts) == 0 || parts[len(parts)-1] != l.old {
-			parts = append(parts, l.old)
+		if len(parts) == 0 || parts[len(parts)-1] != l.cached {
+			parts = append(parts, l.cached)
 		}
 		i += uint64(len(got))
 		must(t, l.Append(nil, []*raftpb.Entry{ent(l.last()+1, 1, "goes on")}, true))

@@ -33,7 +33,7 @@ func (s *span) put(entries []*raftpb.Entry) {
 }
 
 // dropFirst removes the first n entries.
-func (s *span) forget(n int) {
+func (s *span) dropFirst(n int) {
 	if n == 0 {
 		return
 	}

@@ -19,7 +19,7 @@ func eachCluster(t *testing.T, dir string, r Restored, f func(*ledger.State)) {
 	t.Helper()
 	for _, c := range r.Topology.Clusters {
 		path := filepath.Join(dir, c.Servers[0].ID.String())
-		id, err := datadir.Whose(vfs.Default, path)
+		id, err := datadir.ReadIdentity(vfs.Default, path)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -69,7 +69,7 @@ func TestUncommittedRowsOfAMinorityAreNotShared(t *testing.T) {
 		b.voters = nil
 		paths := []string{b.whole(1), b.whole(3)}
 		b.voters = c.voters
-		l, err := OpenLeft(append(paths, b.dir(2, len(b.logs[2]), len(b.logs[2])-2)), b.grown)
+		l, err := OpenSurvivors(append(paths, b.dir(2, len(b.logs[2]), len(b.logs[2])-2)), b.grown)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -97,7 +97,7 @@ func TestUncommittedRowsAreNotSharedDespiteAServerInDoubt(t *testing.T) {
 	if err := os.WriteFile(name, raw, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	l, err := OpenLeft(append(paths, damaged), b.grown)
+	l, err := OpenSurvivors(append(paths, damaged), b.grown)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -33,12 +33,12 @@ func TestBankNamesOfSurvivors(t *testing.T) {
 	for restores := uint64(1); restores <= 2; restores++ {
 		for _, other := range [][]string{{"@escrow", "@tax"}, {"@tax"}} {
 			b.founding.BankAccounts = other
-			if _, err := OpenLeft(paths, b.founding); !errors.Is(err, shard.ErrOtherBankAccounts) || !strings.HasSuffix(err.Error(), `["@tax", "@escrow"]`) {
+			if _, err := OpenSurvivors(paths, b.founding); !errors.Is(err, shard.ErrOtherBankAccounts) || !strings.HasSuffix(err.Error(), `["@tax", "@escrow"]`) {
 				t.Fatalf("with %q: %v", other, err)
 			}
 		}
 		b.founding.BankAccounts = names
-		l, err := OpenLeft(paths, b.founding)
+		l, err := OpenSurvivors(paths, b.founding)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -50,7 +50,7 @@ func TestBankNamesOfSurvivors(t *testing.T) {
 		}
 		paths = []string{filepath.Join(to, "1"), filepath.Join(to, "2")}
 		for _, path := range paths {
-			id, err := datadir.Whose(vfs.Default, path)
+			id, err := datadir.ReadIdentity(vfs.Default, path)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -61,7 +61,7 @@ func TestOperatorKeepsOrDropsABookTimeThatIsFarAhead(t *testing.T) {
 		if _, err := Restore(t.Context(), Options{From: store, Point: p, To: to, BookTime: choice}); err != nil {
 			t.Fatal(err)
 		}
-		l, err := OpenLeft([]string{filepath.Join(to, "1"), filepath.Join(to, "2"), filepath.Join(to, "3")}, b.grown)
+		l, err := OpenSurvivors([]string{filepath.Join(to, "1"), filepath.Join(to, "2"), filepath.Join(to, "3")}, b.grown)
 		if err != nil {
 			t.Fatal(err)
 		}

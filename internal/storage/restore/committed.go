@@ -26,7 +26,7 @@ func (b *books) operations(s *backup.Shard, each func(rows []ledger.Row) error) 
 	err := b.rows(s.Shard, 0, s.Rows, func(raw []byte) error {
 		n := uint64(len(raw) / ledger.RowSize)
 		if b.progress != nil {
-			b.progress(b.done.Add(n), b.of)
+			b.progress(b.done.Add(n), b.total)
 		}
 		for ; len(raw) > 0; raw = raw[ledger.RowSize:] {
 			var row ledger.Row
@@ -34,7 +34,7 @@ func (b *books) operations(s *backup.Shard, each func(rows []ledger.Row) error) 
 				return fmt.Errorf("row %d: %w", position, err)
 			}
 			row.Position = position
-			if !row.Later && len(rows) > 0 {
+			if !row.Continuation && len(rows) > 0 {
 				if err := each(rows); err != nil {
 					return err
 				}

@@ -27,7 +27,7 @@ func (b *grownBank) transfer(s shard.ID, op ledger.Operation) {
 
 // forge writes a backup without totals of the bank's logs. edit, unless nil, may change any row.
 func (b *grownBank) forge(edit func(*ledger.Row)) (backup.Store, *backup.Point) {
-	l, err := OpenLeft([]string{b.whole(1), b.whole(2), b.whole(3)}, b.grown)
+	l, err := OpenSurvivors([]string{b.whole(1), b.whole(2), b.whole(3)}, b.grown)
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestWarningsStopNothing(t *testing.T) {
 		t.Fatalf("%v, %+v", err, got)
 	}
 	verifying, verified := openCounting(t, store, p)
-	if err := verifying.work(); err != nil {
+	if err := verifying.verify(); err != nil {
 		t.Fatal(err)
 	}
 	for _, rowsPerPartition := range []uint64{1, 10, partitionRows} {
@@ -172,7 +172,7 @@ func wantSound(t *testing.T, dir string, r Restored) {
 	for _, c := range r.Topology.Clusters {
 		paths = append(paths, filepath.Join(dir, c.Servers[0].ID.String()))
 	}
-	l, err := OpenLeft(paths, r.Topology)
+	l, err := OpenSurvivors(paths, r.Topology)
 	if err != nil {
 		t.Fatal(err)
 	}

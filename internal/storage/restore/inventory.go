@@ -22,12 +22,12 @@ type inventory struct {
 	given    map[shard.ServerID]bool // servers with a usable directory
 	inDoubt  []shard.ServerID        // those of them that have discarded the last block of their log
 	unusable map[shard.ID]bool       // clusters with a directory that was left out because it lacks a split
-	known    []knowledge
+	known    []committedEntry
 	leftOut  []error
 }
 
 // A committedEntry is an entry of a cluster's log that some directory knows to be committed.
-type knowledge struct {
+type committedEntry struct {
 	path  string
 	shard shard.ID
 	entry ledger.EntryID
@@ -47,7 +47,7 @@ func (in *inventory) members() (all []*member) {
 func (in *inventory) read(paths []string, t *shard.Topology) error {
 	ids := map[string]datadir.Identity{}
 	for _, path := range paths {
-		id, err := datadir.Whose(vfs.Default, path)
+		id, err := datadir.ReadIdentity(vfs.Default, path)
 		if err != nil {
 			return err
 		}
@@ -113,7 +113,7 @@ func (in *inventory) openReplicas(paths []string, ids map[string]datadir.Identit
 		return nil, err
 	}
 	for _, m := range replicas {
-		if err := m.failure; err != nil && !errors.Is(err, datadir.ErrDamaged) && !errors.Is(err, errNeverIn) && !errors.Is(err, errLearner) {
+		if err := m.failure; err != nil && !errors.Is(err, datadir.ErrDamaged) && !errors.Is(err, errNeverJoined) && !errors.Is(err, errLearner) {
 			return nil, err
 		}
 	}
@@ -121,7 +121,7 @@ func (in *inventory) openReplicas(paths []string, ids map[string]datadir.Identit
 }
 
 func (in *inventory) leaveOut(path string, why error) {
-	in.leftOut = append(in.leftOut, fmt.Errorf("%s: %s", path, datadir.What(why)))
+	in.leftOut = append(in.leftOut, fmt.Errorf("%s: %s", path, datadir.DamageText(why)))
 }
 
 // leaveOutForkedParent leaves out a parent that was rolled back to before its child's SPLIT and has
@@ -134,9 +134,9 @@ func (in *inventory) leaveOutForkedParent(child *member, table shard.Map) {
 		return
 	}
 	own, shared := historyIn(parent, origin.Parent, table), historyIn(child, origin.Parent, table)
-	ofParent := func(k knowledge) bool { return k.shard == origin.Parent && !k.split }
-	if own.has(origin.Entry) || shared.outdoes(own) && shared.has(parent.committed()) ||
-		slices.ContainsFunc(in.known, func(k knowledge) bool { return ofParent(k) && !own.has(k.entry) }) {
+	ofParent := func(k committedEntry) bool { return k.shard == origin.Parent && !k.split }
+	if own.has(origin.Entry) || shared.supersedes(own) && shared.has(parent.committed()) ||
+		slices.ContainsFunc(in.known, func(k committedEntry) bool { return ofParent(k) && !own.has(k.entry) }) {
 		return
 	}
 	in.leftOut = append(in.leftOut, fmt.Errorf("%s: %s was restored from a copy that lacks the split of %s, and has run since. What it accepted after that is lost",
@@ -153,12 +153,12 @@ func (in *inventory) keep(m *member, id datadir.Identity) {
 	if m.log.Doubt().Term != 0 {
 		in.inDoubt = append(in.inDoubt, id.Server)
 	}
-	in.known = append(in.known, knowledge{m.path, id.Shard, m.committed(), false})
+	in.known = append(in.known, committedEntry{m.path, id.Shard, m.committed(), false})
 	if origin, ok := m.state.Origin(); ok {
-		in.known = append(in.known, knowledge{m.path, origin.Parent, origin.Entry, true})
+		in.known = append(in.known, committedEntry{m.path, origin.Parent, origin.Entry, true})
 	}
 	other := in.best[id.Shard]
-	if other != nil && !m.further(other) {
+	if other != nil && !m.moreUpToDate(other) {
 		m, other = other, m
 	}
 	in.best[id.Shard] = m
@@ -189,10 +189,10 @@ func (in *inventory) topology(configured *shard.Topology) (*shard.Topology, erro
 // history returns the most up-to-date history of a cluster that any directory has.
 func (in *inventory) history(t *shard.Topology, c *shard.Cluster) (best history, err error) {
 	if in.best[c.Shard] == nil && !in.unusable[c.Shard] && !in.handingOver(c) {
-		return best, fmt.Errorf("no usable data directory for %s: at least one of its servers (%s) must have survived. If none has, restore from a backup%s", c.Shard, serversOf(c), why(in.leftOut))
+		return best, fmt.Errorf("no usable data directory for %s: at least one of its servers (%s) must have survived. If none has, restore from a backup%s", c.Shard, serversOf(c), formatErrors(in.leftOut))
 	}
 	for _, m := range in.members() {
-		if h := historyIn(m, c.Shard, t.Map()); h.member != nil && (best.member == nil || h.outdoes(best)) {
+		if h := historyIn(m, c.Shard, t.Map()); h.member != nil && (best.member == nil || h.supersedes(best)) {
 			best = h
 		}
 	}
@@ -251,7 +251,7 @@ func (h history) own() bool { return h.State.Shard() == h.Shard }
 
 // supersedes reports whether h is more up to date than other, by Raft's election rule. If both end
 // at the same entry, the cluster's own history wins.
-func (h history) outdoes(other history) bool {
+func (h history) supersedes(other history) bool {
 	order := cmp.Or(cmp.Compare(h.end.Term, other.end.Term), cmp.Compare(h.end.Index, other.end.Index))
 	return order > 0 || order == 0 && h.own()
 }

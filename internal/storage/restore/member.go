@@ -36,7 +36,7 @@ type member struct {
 }
 
 // moreUpToDate reports whether m's log is more up to date than other's, by Raft's election rule.
-func (m *member) further(other *member) bool {
+func (m *member) moreUpToDate(other *member) bool {
 	i, t := m.state.Applied()
 	j, u := other.state.Applied()
 	return cmp.Or(cmp.Compare(t, u), cmp.Compare(i, j)) > 0
@@ -89,14 +89,14 @@ func (m *member) members() ledger.Members {
 func (m *member) rows(from uint64, n int) (raw []byte, err error) {
 	m.reading.Lock()
 	defer m.reading.Unlock()
-	defer func() { err = thrown(recover(), err) }()
+	defer func() { err = readError(recover(), err) }()
 	return m.state.RawRows(from, n), nil
 }
 
 // readError takes the result of recover. It returns the error of a failed read, which stores and
 // logs raise as a panic, or err if there was no panic. Any other panic is a bug, and is raised
 // again.
-func thrown(recovered any, err error) error {
+func readError(recovered any, err error) error {
 	if e, ok := recovered.(*datadir.ReadError); ok {
 		return e
 	} else if recovered != nil {
@@ -106,17 +106,17 @@ func thrown(recovered any, err error) error {
 }
 
 var (
-	errNeverIn = errors.New("the directory has no data to restore")
-	errLearner = errors.New("the server was still copying the data for a split")
+	errNeverJoined = errors.New("the directory has no data to restore")
+	errLearner     = errors.New("the server was still copying the data for a split")
 )
 
 // load opens the store and the log, and applies the log.
 func (m *member) load(table shard.Map) (err error) {
 	id := m.dir.Identity().Shard
-	defer func() { err = thrown(recover(), err) }()
+	defer func() { err = readError(recover(), err) }()
 	founders, ok := m.dir.Members()
 	if !ok {
-		return errNeverIn
+		return errNeverJoined
 	}
 	if m.store, err = store.Open(m.dir, store.Options{Lineage: ledger.Lineage(table, id)}); err != nil {
 		return err

@@ -40,7 +40,7 @@ func Migrate(ctx context.Context, o MigrateOptions) (r Restored, err error) {
 			return r, InputError{fmt.Errorf("the new bank cannot be inside the old data directory %s", from)}
 		}
 	}
-	err = into(o.To, func(to string) (err error) {
+	err = writeStaged(o.To, func(to string) (err error) {
 		scratch := filepath.Join(to, "old")
 		old, err := legacy.Open(ctx, o.From, o.Topology, scratch)
 		if err != nil {
@@ -64,7 +64,7 @@ func Migrate(ctx context.Context, o MigrateOptions) (r Restored, err error) {
 		for _, c := range o.Topology.Clusters {
 			b.point.Shards = append(b.point.Shards, backup.Shard{Shard: int(c.Shard), Rows: old.RowCount(c.Shard)})
 		}
-		err = b.work()
+		err = b.verify()
 		if b.endings != nil && !old.Complete(b.endings) { // checked before err, because it also explains a wrong total
 			return InputError{errors.New("a transfer between clusters is committed on only one of them: the directories were " +
 				"copied at different times. Stop all servers, then copy the directories again")}

@@ -93,7 +93,7 @@ func (m *member) sharedRows(source *member, table shard.Map) (rows uint64) {
 		return source.committedRows
 	}
 	// Clusters that come from a split share the rows up to it, if both have that row intact.
-	defer func() { _ = thrown(recover(), nil) }()
+	defer func() { _ = readError(recover(), nil) }()
 	here, there := historyIn(m, other, table), historyIn(source, own, table)
 	if here.end != there.end {
 		return 0

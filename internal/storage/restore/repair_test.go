@@ -41,7 +41,7 @@ func (b *grownBank) must(err error) {
 
 // damage opens a directory, writes a checkpoint and then damages blocks of its history.
 func (b *grownBank) damage(path string, blocks ...int64) *member {
-	id, err := datadir.Whose(vfs.Default, path)
+	id, err := datadir.ReadIdentity(vfs.Default, path)
 	b.must(err)
 	m, err := openMember(path, id, b.grown.Map())
 	b.must(err)
@@ -69,7 +69,7 @@ func TestDirectoriesRepairEachOther(t *testing.T) {
 	paths := []string{b.whole(1), b.upTo(1, "learning"), b.whole(2), b.whole(3)}
 	b.must(b.damage(paths[0], 0, 2).close())
 	b.must(b.damage(paths[1], 1).close())
-	l, err := OpenLeft(paths, b.grown)
+	l, err := OpenSurvivors(paths, b.grown)
 	b.must(err)
 	defer l.Close()
 	if c := l.Clusters[0]; c.Path != paths[0] || c.Repaired != 2 || len(l.LeftOut) > 0 {
@@ -92,7 +92,7 @@ func TestOnlyTheSameHistoryRepairsADirectory(t *testing.T) {
 		{"rows that are not committed", b.dir(1, 3, 2), false},
 		{"a replica that has forked", b.rolledBack(), false},
 	} {
-		id, err := datadir.Whose(vfs.Default, c.source)
+		id, err := datadir.ReadIdentity(vfs.Default, c.source)
 		b.must(err)
 		source, err := openMember(c.source, id, b.grown.Map())
 		b.must(err)

@@ -77,7 +77,7 @@ type Restored struct {
 // Errors: To is not empty; the configuration has different clusters; I/O errors; those of Verify
 // and ctx.
 func Restore(ctx context.Context, o Options) (r Restored, err error) {
-	err = into(o.To, func(to string) error {
+	err = writeStaged(o.To, func(to string) error {
 		b, err := open(ctx, o.From, o.Point, o.Progress)
 		if err != nil {
 			return err
@@ -100,7 +100,7 @@ func Restore(ctx context.Context, o Options) (r Restored, err error) {
 			}
 		}
 		b.overdue.at = b.now()
-		if err := b.work(); err != nil {
+		if err := b.verify(); err != nil {
 			return err
 		}
 		if err := b.settleBookTime(o.BookTime, b.now()); err != nil {
@@ -126,7 +126,7 @@ func Unfinished(dir string) string {
 
 // writeStaged calls write with a staging directory inside path, and moves its contents to path only
 // if write succeeds. path must be empty or not exist.
-func into(path string, write func(to string) error) (err error) {
+func writeStaged(path string, write func(to string) error) (err error) {
 	to := filepath.Join(path, restoring)
 	entries, err := datadir.Contents(path)
 	isNew := errors.Is(err, os.ErrNotExist)
@@ -200,7 +200,7 @@ func sameClusters(a, b *shard.Topology) bool {
 // setMarks computes the new bank's marks: its format level, the earliest expiry of holds, and its
 // first account number. That number is derived from the time (see numbersSince). A series has only
 // 10^12 numbers, so a clock that is far off is an error.
-func (b *books) mark(now time.Time) error {
+func (b *books) setMarks(now time.Time) error {
 	behind := time.Unix(0, b.newest).After(now) // this machine's clock is slow, or the old bank's was fast
 	if behind {
 		now = time.Unix(0, b.newest)
@@ -215,13 +215,13 @@ func (b *books) mark(now time.Time) error {
 	if behind || from == b.last {
 		from += uint64(b.gap().Milliseconds())
 	}
-	b.marks = ledger.Marks{Level: ledger.Level, HoldsUntil: now.Add(holdsLast).Unix(), NumbersFrom: from}
+	b.marks = ledger.Marks{Level: ledger.Level, HoldsUntil: now.Add(holdGracePeriod).Unix(), NumbersFrom: from}
 	return nil
 }
 
 // write creates the new bank's key file, configuration and data directories.
 func (b *books) write(to string, r *Restored) error {
-	if err := b.mark(b.now()); err != nil {
+	if err := b.setMarks(b.now()); err != nil {
 		return err
 	}
 	var err error
@@ -239,11 +239,11 @@ func (b *books) write(to string, r *Restored) error {
 		b.topology = &placed
 	}
 	b.done.Store(0)
-	b.of = 0
+	b.total = 0
 	for _, s := range b.point.Shards {
 		for _, server := range b.topology.Cluster(shard.ID(s.Shard)).Servers {
 			if b.single.includes(server.ID) {
-				b.of += s.Rows
+				b.total += s.Rows
 			}
 		}
 	}
@@ -275,11 +275,11 @@ func (b *books) write(to string, r *Restored) error {
 			members[j] = uint64(server.ID)<<32 | uint64(ids[j].Incarnation)
 		}
 		genesis := b.genesis(s, bank, members)
-		if err := each(len(ids), func(j int) error {
+		if err := inParallel(len(ids), func(j int) error {
 			if !b.single.includes(ids[j].Server) {
 				return nil
 			}
-			return b.server(filepath.Join(to, ids[j].Server.String()), ids[j], genesis, s)
+			return b.writeServer(filepath.Join(to, ids[j].Server.String()), ids[j], genesis, s)
 		}); err != nil {
 			return err
 		}
@@ -354,11 +354,11 @@ const clockGap = 30 * 24 * time.Hour
 
 // holdGracePeriod is how long holds stay open at least after a restore, so that callers can resend
 // their captures.
-const holdsLast = 24 * time.Hour
+const holdGracePeriod = 24 * time.Hour
 
 // writeServer writes one server's data directory: the history, the id index, a checkpoint, and an
 // empty log that starts after the checkpoint.
-func (b *books) server(path string, id datadir.Identity, g ledger.Genesis, s *backup.Shard) (err error) {
+func (b *books) writeServer(path string, id datadir.Identity, g ledger.Genesis, s *backup.Shard) (err error) {
 	d, err := datadir.Open(vfs.Default, path, id)
 	if err != nil {
 		return err
@@ -385,7 +385,7 @@ func (b *books) server(path string, id datadir.Identity, g ledger.Genesis, s *ba
 	if err := b.replay(r, s, nil); err != nil {
 		return err
 	}
-	if err := b.end(r, s); err != nil {
+	if err := b.finishPrepared(r, s); err != nil {
 		return err
 	}
 	state.SetMarks(b.marks)

@@ -21,7 +21,7 @@ import (
 func TestWrongClock(t *testing.T) {
 	b := &books{point: &backup.Point{}}
 	for _, now := range []time.Time{time.Unix(0, 0), time.Date(2025, 6, 1, 0, 0, 0, 0, time.UTC), time.Date(2099, 1, 1, 0, 0, 0, 0, time.UTC)} {
-		if b.mark(now) == nil {
+		if b.setMarks(now) == nil {
 			t.Errorf("at %s accounts are numbered from %d", now, b.marks.NumbersFrom)
 		}
 	}
@@ -30,10 +30,10 @@ func TestWrongClock(t *testing.T) {
 	b.point.Time = newest.AddDate(40, 0, 0) // by the clock of whoever took the backup
 	begun := map[uint64]bool{}
 	for range 3 { // three banks from one backup, on a machine whose clock is behind
-		if err := b.mark(time.Unix(0, 0)); err != nil || b.marks.NumbersFrom < uint64(newest.Sub(numbersSince).Milliseconds()) {
+		if err := b.setMarks(time.Unix(0, 0)); err != nil || b.marks.NumbersFrom < uint64(newest.Sub(numbersSince).Milliseconds()) {
 			t.Errorf("%v, from %d", err, b.marks.NumbersFrom)
 		}
-		if b.marks.HoldsUntil != newest.Add(holdsLast).Unix() {
+		if b.marks.HoldsUntil != newest.Add(holdGracePeriod).Unix() {
 			t.Errorf("holds stay open until %d", b.marks.HoldsUntil)
 		}
 		begun[b.marks.NumbersFrom] = true
@@ -41,7 +41,7 @@ func TestWrongClock(t *testing.T) {
 	if len(begun) != 3 {
 		t.Errorf("they number their accounts from %v", begun)
 	}
-	if err := b.mark(newest.Add(time.Hour)); err != nil || shard.InSeries(7, b.marks.NumbersFrom+1).Series() != 7 || b.marks.HoldsUntil != newest.Add(time.Hour+holdsLast).Unix() {
+	if err := b.setMarks(newest.Add(time.Hour)); err != nil || shard.InSeries(7, b.marks.NumbersFrom+1).Series() != 7 || b.marks.HoldsUntil != newest.Add(time.Hour+holdGracePeriod).Unix() {
 		t.Errorf("%v, %+v", err, b.marks)
 	}
 }
@@ -89,7 +89,7 @@ func TestLeftAndPutBack(t *testing.T) {
 		}
 		paths = append(paths, path)
 	}
-	if _, err := OpenLeft(paths, shard.DefaultTopology()); err == nil || !strings.Contains(err.Error(), "records entry 3 of C1 as committed") {
+	if _, err := OpenSurvivors(paths, shard.DefaultTopology()); err == nil || !strings.Contains(err.Error(), "records entry 3 of C1 as committed") {
 		t.Errorf("a majority that was put back: %v", err)
 	}
 }
@@ -105,7 +105,7 @@ func TestParentNotReadable(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.Chmod(parent, 0o700) })
-	if err := into(path, func(to string) error { return os.WriteFile(filepath.Join(to, "bank.key"), nil, 0o600) }); err != nil {
+	if err := writeStaged(path, func(to string) error { return os.WriteFile(filepath.Join(to, "bank.key"), nil, 0o600) }); err != nil {
 		t.Error(err)
 	}
 }

@@ -39,7 +39,7 @@ func restoreSingle(t *testing.T, o Options) *member {
 		t.Fatalf("the volume has %v, want only bank.toml and one server", entries)
 	}
 	path := filepath.Join(o.To, o.Single.Server.String())
-	id, err := datadir.Whose(vfs.Default, path)
+	id, err := datadir.ReadIdentity(vfs.Default, path)
 	if err != nil || id.Bank != o.Single.Bank {
 		t.Fatalf("the directory belongs to %+v: %v", id, err)
 	}
@@ -68,7 +68,7 @@ func TestServersRestoredSeparatelyAreIdentical(t *testing.T) {
 		if name, confirmed, err := a.dir.Restored(); name != o.Point.Name() || confirmed || err != nil {
 			t.Errorf("%s would not compare its backup: %q, %v, %v", c.Shard, name, confirmed, err)
 		}
-		if got := a.state.Marks().HoldsUntil; got != o.Single.Time.Add(holdsLast).Unix() {
+		if got := a.state.Marks().HoldsUntil; got != o.Single.Time.Add(holdGracePeriod).Unix() {
 			t.Errorf("%s keeps holds until %d, which is not a day after the given time", c.Shard, got)
 		}
 	}
@@ -88,7 +88,7 @@ func TestServersRestoredWithDifferentTimesShareNoMember(t *testing.T) {
 func TestAccountNumbersDependOnTheKeyIfTheTimeIsBehind(t *testing.T) {
 	numbersFrom := func(bank byte) uint64 {
 		b := &books{newest: numbersSince.AddDate(1, 0, 0).UnixNano(), single: &Single{Bank: [16]byte{bank}}}
-		if err := b.mark(numbersSince); err != nil {
+		if err := b.setMarks(numbersSince); err != nil {
 			t.Fatal(err)
 		}
 		return b.marks.NumbersFrom

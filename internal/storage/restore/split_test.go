@@ -40,7 +40,7 @@ func (b *grownBank) log(s shard.ID, v shard.Version, c ledger.Command) ledger.Sh
 	index := uint64(len(b.logs[s]) + 1)
 	data := ledger.EncodeEntry(&ledger.Entry{TimeNs: time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC).UnixNano(), Commands: []ledger.Command{c}})
 	b.logs[s] = append(b.logs[s], &raftpb.Entry{Index: &index, Term: new(uint64(1)), Data: data})
-	return ledger.ShardFact{Shard: s, Fact: ledger.FactYes, Signed: 1, Entry: ledger.EntryID{Index: index, Term: 1}}
+	return ledger.ShardFact{Shard: s, Fact: ledger.FactYes, SignedTerm: 1, Entry: ledger.EntryID{Index: index, Term: 1}}
 }
 
 func (b *grownBank) step(s shard.ID, step ledger.Step) {
@@ -153,7 +153,7 @@ func wantPaid(t *testing.T, dir string, r Restored, clusters int, ids ...byte) {
 	got := map[shard.Account]int64{}
 	for _, c := range r.Topology.Clusters {
 		path := filepath.Join(dir, c.Servers[0].ID.String())
-		id, err := datadir.Whose(vfs.Default, path)
+		id, err := datadir.ReadIdentity(vfs.Default, path)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -207,7 +207,7 @@ func TestSurvivorsOfASplit(t *testing.T) {
 		{"the third cluster lost the table", b.grown, []string{b.whole(1), b.upTo(2, "old table"), b.whole(3)}, 3, []byte{1, 2, 3, 4, 5, 6, 7}, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			l, err := OpenLeft(c.paths, c.configured)
+			l, err := OpenSurvivors(c.paths, c.configured)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -221,17 +221,17 @@ func TestSurvivorsOfASplit(t *testing.T) {
 			wantSound(t, to, r)
 		})
 	}
-	if _, err := OpenLeft([]string{b.whole(1), b.whole(2)}, b.founding); err == nil || !strings.Contains(err.Error(), "no usable data directory for C3") {
+	if _, err := OpenSurvivors([]string{b.whole(1), b.whole(2)}, b.founding); err == nil || !strings.Contains(err.Error(), "no usable data directory for C3") {
 		t.Errorf("a forgotten cluster that has served: %v", err)
 	}
-	if _, err := OpenLeft([]string{b.rolledBack(), b.whole(1), b.whole(2), b.whole(3)}, b.grown); err == nil || !strings.Contains(err.Error(), "only one of the two") {
+	if _, err := OpenSurvivors([]string{b.rolledBack(), b.whole(1), b.whole(2), b.whole(3)}, b.grown); err == nil || !strings.Contains(err.Error(), "only one of the two") {
 		t.Errorf("a directory of the parent that was rolled back, and one that was not: %v", err)
 	}
 }
 
 // backUp writes a backup of the bank's whole logs.
 func (b *grownBank) backUp() (dir string, p *backup.Point) {
-	l, err := OpenLeft([]string{b.whole(1), b.whole(2), b.whole(3)}, b.grown)
+	l, err := OpenSurvivors([]string{b.whole(1), b.whole(2), b.whole(3)}, b.grown)
 	if err != nil {
 		b.t.Fatal(err)
 	}

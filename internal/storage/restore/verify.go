@@ -25,7 +25,7 @@ type Progress func(done, of uint64)
 type source func(shard int, from, to uint64, each func(raw []byte) error) error
 
 // withContext returns a source that stops with an error when ctx ends.
-func until(ctx context.Context, rows source) source {
+func withContext(ctx context.Context, rows source) source {
 	return func(shard int, from, to uint64, each func(raw []byte) error) error {
 		return rows(shard, from, to, func(raw []byte) error {
 			if err := ctx.Err(); err != nil {
@@ -72,7 +72,7 @@ type books struct {
 
 	progress Progress
 	done     atomic.Uint64 // rows processed, for progress
-	of       uint64        // rows to process, for progress
+	total    uint64        // rows to process, for progress
 }
 
 // Verify recomputes every balance of a backup from its rows, and compares the totals with those
@@ -85,7 +85,7 @@ func Verify(ctx context.Context, store backup.Store, p *backup.Point, progress P
 	if err != nil {
 		return err
 	}
-	return b.work()
+	return b.verify()
 }
 
 // Inspect is Verify, and looks for warnings in the same pass over the rows.
@@ -112,7 +112,7 @@ func open(ctx context.Context, store backup.Store, p *backup.Point, progress Pro
 	if err != nil {
 		return nil, err
 	}
-	b := &books{point: p, topology: t, ofBackup: true, progress: progress, rows: until(ctx, func(shard int, from, to uint64, each func(raw []byte) error) error {
+	b := &books{point: p, topology: t, ofBackup: true, progress: progress, rows: withContext(ctx, func(shard int, from, to uint64, each func(raw []byte) error) error {
 		return rows.Read(ctx, p, backup.Range{Shard: shard, From: from, To: to}, each)
 	})}
 	for _, s := range p.Shards {
@@ -123,14 +123,14 @@ func open(ctx context.Context, store backup.Store, p *backup.Point, progress Pro
 
 // verify replays the histories of all clusters, decides the outcome of each transfer that is still
 // prepared, and checks the result.
-func (b *books) work() error {
+func (b *books) verify() error {
 	p := b.point
 	for _, s := range p.Shards {
-		b.of += s.Rows
+		b.total += s.Rows
 	}
 	replays, votes := make([]*ledger.Replay, len(p.Shards)), map[shard.ID][]ledger.Vote{}
 	committedBy, seed := make([]*sides, len(p.Shards)), maphash.MakeSeed()
-	if err := each(len(p.Shards), func(i int) (err error) {
+	if err := inParallel(len(p.Shards), func(i int) (err error) {
 		replays[i] = ledger.NewReplay(nil, b.genesis(&p.Shards[i], [16]byte{}, nil))
 		committedBy[i] = newSides(seed)
 		return b.replay(replays[i], &p.Shards[i], b.recorder(&p.Shards[i], committedBy[i]))
@@ -166,7 +166,7 @@ func (b *books) work() error {
 	}
 	sums := map[shard.Currency]*big.Int{}
 	for i := range p.Shards {
-		if err := b.end(replays[i], &p.Shards[i]); err != nil {
+		if err := b.finishPrepared(replays[i], &p.Shards[i]); err != nil {
 			return err
 		}
 		b.overdue.add(replays[i].State())
@@ -186,7 +186,7 @@ func (b *books) work() error {
 }
 
 // inParallel calls f for 0 to n-1 concurrently, and returns the error with the lowest index.
-func each(n int, f func(i int) error) error {
+func inParallel(n int, f func(i int) error) error {
 	errs := make([]error, n)
 	var wg sync.WaitGroup
 	for i := range n {
@@ -208,7 +208,7 @@ func (b *books) genesis(s *backup.Shard, bank [16]byte, members []uint64) ledger
 // replay applies a cluster's rows to r. If commits is not nil, it receives each operation that r
 // accepts.
 func (b *books) replay(r *ledger.Replay, s *backup.Shard, commits *commitFilter) error {
-	r.Lose(b.lost[shard.ID(s.Shard)])
+	r.SetLost(b.lost[shard.ID(s.Shard)])
 	return b.operations(s, func(rows []ledger.Row) error {
 		err := r.Add(rows)
 		if err == nil && commits != nil {
@@ -247,7 +247,7 @@ func (b *books) checkSides(replays []*ledger.Replay, all []*sides) error {
 
 // finishPrepared applies a cluster's endings, and compares its totals with those that the audit
 // recorded.
-func (b *books) end(r *ledger.Replay, s *backup.Shard) error {
+func (b *books) finishPrepared(r *ledger.Replay, s *backup.Shard) error {
 	r.ResumeAfter(b.bookNs)
 	r.CompleteChart(b.chart)
 	if err := r.End(b.point.Cut, b.endings[shard.ID(s.Shard)]); err != nil {
@@ -303,7 +303,7 @@ func (b *books) committed(votes map[shard.ID][]ledger.Vote) (map[shard.ID]map[le
 		}
 	}
 	found := make([]map[ledger.TransferID]ledger.Commit, len(b.point.Shards))
-	err := each(len(found), func(i int) error {
+	err := inParallel(len(found), func(i int) error {
 		s := &b.point.Shards[i]
 		found[i] = map[ledger.TransferID]ledger.Commit{}
 		for to := s.Rows; to > 0 && len(wanted[shard.ID(s.Shard)]) > 0; to -= min(to, scanRows) {
@@ -344,14 +344,14 @@ func (b *books) scan(s *backup.Shard, from, to uint64, wanted map[ledger.Transfe
 			if err := row.Decode(raw[:ledger.RowSize]); err != nil {
 				return err
 			}
-			if !row.Later {
+			if !row.Continuation {
 				take()
 				if row.Kind != ledger.RowCommit || !wanted[row.Record.ID()] {
 					continue
 				}
 				first = row
 			}
-			if row.Later && len(op) == 0 {
+			if row.Continuation && len(op) == 0 {
 				continue
 			}
 			op = append(slices.Clip(op), row.Record)

@@ -14,10 +14,10 @@ func TestIntoANewVolume(t *testing.T) {
 		t.Fatal(err)
 	}
 	write := func(to string) error { return os.WriteFile(filepath.Join(to, "bank.key"), nil, 0o600) }
-	if err := into(volume, write); err != nil {
+	if err := writeStaged(volume, write); err != nil {
 		t.Fatal(err)
 	}
-	if err := into(volume, write); !errors.Is(err, fs.ErrExist) {
+	if err := writeStaged(volume, write); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("a second restore into the volume: %v", err)
 	}
 }

@@ -46,13 +46,13 @@ func (b *books) inspect(ctx context.Context, rowsPerPartition uint64) (Warnings,
 	defer facts.close()
 	spilling, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	b.rows = until(spilling, b.rows)
+	b.rows = withContext(spilling, b.rows)
 	b.onCommit = func(c *commit) {
 		if err := facts.add(c); err != nil {
 			fail(err)
 		}
 	}
-	err := b.work()
+	err := b.verify()
 	if err := cmp.Or(ctx.Err(), context.Cause(spilling), err); err != nil {
 		return Warnings{}, err
 	}

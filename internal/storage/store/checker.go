@@ -25,7 +25,7 @@ type Checked struct {
 // Checker returns a checker of the rows that are in files now.
 func (s *Store) Checker() *Checker { return s.history.checker() }
 
-func (h *History) checker() *Checker { return &Checker{from: h.reader(), blocks: h.firstWaiting()} }
+func (h *History) checker() *Checker { return &Checker{from: h.reader(), blocks: h.firstUnwritten()} }
 
 // Rows returns the position at which the checker's work ends.
 func (c *Checker) Rows() uint64 { return c.blocks * blockRows }

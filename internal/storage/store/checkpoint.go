@@ -56,7 +56,7 @@ func (s *Store) Begin(segment uint64) error {
 func (s *Store) Step(n int) *Job {
 	if s.options.Table == nil {
 		if f, offset := s.history.last(); f != nil {
-			s.back.step(s.history.written, f, offset)
+			s.writeBack.step(s.history.written, f, offset)
 		}
 	}
 	c := s.running
@@ -90,7 +90,7 @@ func (s *Store) pagesJob() *Job {
 func (s *Store) lastJob() *Job {
 	c := s.running
 	j := s.pagesJob()
-	j.files, j.names = s.history.takeUnsynced()
+	j.files, j.newFiles = s.history.takeUnsynced()
 	j.level = ledger.SavedLevel(c.frozen.Head())
 	j.indexed = min(c.to.Rows, s.index.state.indexed)
 	j.rest = []pendingKeys{
@@ -127,11 +127,11 @@ type Job struct {
 	bytes uint64 // of the checkpoint's pages, up to and including these
 
 	// Only the last job of a checkpoint has these.
-	rest    []pendingKeys  // all keys except those of pages
-	files   []*historyFile // history files to sync
-	names   bool           // whether the history's directory must be synced too
-	level   uint32         // the format level of the checkpoint
-	indexed uint64         // as indexState.indexed
+	rest     []pendingKeys  // all keys except those of pages
+	files    []*historyFile // history files to sync
+	newFiles bool           // whether the history's directory must be synced too
+	level    uint32         // the format level of the checkpoint
+	indexed  uint64         // as indexState.indexed
 }
 
 // Last reports whether the checkpoint is durable once this job has run.
@@ -182,7 +182,7 @@ func (j *Job) syncFiles() error {
 			return fmt.Errorf("sync the history in %s: %w (this server must stop)", j.store.path, err)
 		}
 	}
-	if j.names {
+	if j.newFiles {
 		if err := datadir.SyncDir(j.store.dir.FS(), j.store.path); err != nil {
 			return err
 		}

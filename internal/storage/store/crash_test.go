@@ -19,7 +19,7 @@ import (
 type replicaRun struct {
 	*storeRun
 	log       *raftlog.Log
-	keeper    *Keeper
+	keeper    *Checkpointer
 	preparing *raftlog.Preparation
 	writing   *ledger.Entry // is given to the log, and may be in it
 	turns     int
@@ -55,7 +55,7 @@ func (r *replicaRun) start(fs *dyingFS) {
 	r.state, err = r.store.State(1)
 	must(r.t, err)
 	r.replay(at)
-	r.keeper = NewKeeper(r.store, r.log, KeeperOptions{EveryBytes: 3000, MaxLogBytes: 3 * 4096})
+	r.keeper = NewCheckpointer(r.store, r.log, CheckpointerOptions{EveryBytes: 3000, MaxLogBytes: 3 * 4096})
 	r.job, r.preparing = nil, nil
 }
 
@@ -126,7 +126,7 @@ func (r *replicaRun) keep(applied uint64) {
 	r.t.Helper()
 	needless := applied - min(applied, 3)
 	if r.turns%60 > 40 {
-		needless = r.keeper.cutTo
+		needless = r.keeper.compactedTo
 	}
 	job, err := r.keeper.Step(needless, applied-min(applied, 5))
 	must(r.t, err)

@@ -40,7 +40,7 @@ var (
 )
 
 // Error names the file and the rows.
-func (e *HistoryDamage) Error() string { return datadir.What(e.Unwrap()) }
+func (e *HistoryDamage) Error() string { return datadir.DamageText(e.Unwrap()) }
 
 // Unwrap returns a datadir.ErrDamaged.
 func (e *HistoryDamage) Unwrap() error {
@@ -72,7 +72,7 @@ func (s *Store) Damage() []RowRange { return s.history.damage.list() }
 
 // Suspect adds rows to Damage without reading them, as far as they are in files.
 func (s *Store) Suspect(rows RowRange) {
-	s.history.damage.add(blockRange(rows.blocks(s.history.firstWaiting())))
+	s.history.damage.add(blockRange(rows.blocks(s.history.firstUnwritten())))
 }
 
 func (h *History) damagedBlock(n uint64, cause error) error {
@@ -167,7 +167,7 @@ func (d *damageSet) countRepairs(blocks, headers int) {
 	d.repairedHeaders += uint64(headers)
 }
 
-func (d *damageSet) addFigures(figures map[string]uint64) {
+func (d *damageSet) addMetrics(figures map[string]uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var rows uint64

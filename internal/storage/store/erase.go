@@ -36,7 +36,7 @@ func (h *History) EraseText(positions []uint64) {
 		}
 		if changed && n < h.rows/blockRows { // the tail block has no checksum yet
 			binary.LittleEndian.PutUint32(block[trailerOffset+8:], h.sum(block))
-			if n < h.firstWaiting() {
+			if n < h.firstUnwritten() {
 				blocks = append(binary.LittleEndian.AppendUint64(blocks, n), block...)
 			}
 		}
@@ -82,12 +82,12 @@ func (h *History) erasePlain(blocks []byte) error {
 	if err := h.dir.Write(h.erasing(), erasingMagic, blocks); err != nil {
 		return err
 	}
-	return h.writeAgain(blocks)
+	return h.writeInPlace(blocks)
 }
 
 // writeInPlace overwrites blocks of plain files and makes them durable. blocks is in the format of
 // ERASING.
-func (h *History) writeAgain(blocks []byte) error {
+func (h *History) writeInPlace(blocks []byte) error {
 	h.rewriting.Lock()
 	defer h.rewriting.Unlock()
 	for ; len(blocks) >= erasingSize; blocks = blocks[erasingSize:] {
@@ -109,7 +109,7 @@ func (h *History) writeAgain(blocks []byte) error {
 // skips blocks beyond the checkpoint, because replaying the log writes and erases them again. It
 // also skips the blocks of files that have been packed since, which only happens after the erasure
 // is complete.
-func (h *History) endErasing() error {
+func (h *History) recoverErasure() error {
 	blocks, err := h.dir.Read(h.erasing(), erasingMagic)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -117,7 +117,7 @@ func (h *History) endErasing() error {
 	if errors.Is(err, datadir.ErrDamaged) { // the file may have patchesMagic instead
 		if patches, other := h.dir.Read(h.erasing(), patchesMagic); !errors.Is(other, datadir.ErrDamaged) {
 			if err = other; err == nil {
-				err = h.endPatching(patches)
+				err = h.recoverPatches(patches)
 			}
 		}
 	}
@@ -127,7 +127,7 @@ func (h *History) endErasing() error {
 	for ; len(blocks) >= erasingSize; blocks = blocks[erasingSize:] {
 		if n := binary.LittleEndian.Uint64(blocks); n < h.rows/blockRows && !h.isPacked(n/h.fileBlocks) {
 			invariant.Sometimes("storage: ended an erasure that was interrupted")
-			if err := h.writeAgain(blocks[:erasingSize]); err != nil {
+			if err := h.writeInPlace(blocks[:erasingSize]); err != nil {
 				return err
 			}
 		}

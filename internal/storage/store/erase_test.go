@@ -23,11 +23,11 @@ func TestErasureTorn(t *testing.T) {
 			text = row
 		}
 	}
-	if !text.Later {
+	if !text.Continuation {
 		t.Fatal("no text is in a file")
 	}
 	first := r.state.Rows(text.Position, 1)[0]
-	for p := text.Position; first.Later; p-- {
+	for p := text.Position; first.Continuation; p-- {
 		first = r.state.Rows(p, 1)[0]
 	}
 	e := &ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdChange, Changes: []ledger.Change{ledger.EraseText(first.Record.ID())}}}}

@@ -135,10 +135,10 @@ func openHistory(d *datadir.Dir, path string, end historyEnd, o Options) (*Histo
 	if err := h.removePacking(); err != nil {
 		return nil, errors.Join(err, h.Close())
 	}
-	if err := h.endErasing(); err != nil {
+	if err := h.recoverErasure(); err != nil {
 		return nil, errors.Join(err, h.Close())
 	}
-	return h, h.forgetLater()
+	return h, h.removeFilesPastEnd()
 }
 
 var historyFiles = datadir.Series{Prefix: "history-", Suffix: ".seg"}
@@ -157,7 +157,7 @@ func (h *History) isPacked(n uint64) bool {
 
 // removeFilesPastEnd removes the files that are entirely beyond the end of the history. They are
 // created again when new rows reach them.
-func (h *History) forgetLater() error {
+func (h *History) removeFilesPastEnd() error {
 	files, err := historyFiles.In(h.fs, h.path)
 	if err != nil {
 		return err
@@ -238,13 +238,13 @@ func (h *History) sum(block []byte) uint32 {
 }
 
 // firstUnwritten returns the number of the first block that has not been written to a file.
-func (h *History) firstWaiting() uint64 {
+func (h *History) firstUnwritten() uint64 {
 	return h.rows/blockRows - uint64(len(h.full())/historyBlock)
 }
 
 // writeOut writes all buffered full blocks to their files, without syncing them.
 func (h *History) writeOut() error {
-	full, first := h.full(), h.firstWaiting()
+	full, first := h.full(), h.firstUnwritten()
 	done := 0
 	for done < len(full) {
 		block := first + uint64(done/historyBlock)
@@ -288,20 +288,20 @@ func (h *History) end() historyEnd {
 // no file or the last one is full.
 func (h *History) last() (f vfs.File, length int64) {
 	n := len(h.files)
-	if n == 0 || h.firstWaiting() == uint64(n)*h.fileBlocks {
+	if n == 0 || h.firstUnwritten() == uint64(n)*h.fileBlocks {
 		return nil, 0
 	}
-	blocks := h.firstWaiting() - uint64(n-1)*h.fileBlocks
+	blocks := h.firstUnwritten() - uint64(n-1)*h.fileBlocks
 	return h.files[n-1], int64(1+blocks) * historyBlock
 }
 
 // takeUnsynced returns the files that must be synced to make all writes so far durable. newFiles is
 // true if the directory must be synced too. The caller must perform the syncs, and may do so on any
 // goroutine.
-func (h *History) takeUnsynced() (files []*historyFile, names bool) {
-	files, names = slices.Clone(h.files[max(0, h.synced-1):]), len(h.files) > h.synced
+func (h *History) takeUnsynced() (files []*historyFile, newFiles bool) {
+	files, newFiles = slices.Clone(h.files[max(0, h.synced-1):]), len(h.files) > h.synced
 	h.synced = len(h.files)
-	return files, names
+	return files, newFiles
 }
 
 // Read copies the row at a position below Len into r.
@@ -336,7 +336,7 @@ func (h *History) block(n uint64) []byte {
 	if n == h.rows/blockRows {
 		return h.tail()
 	}
-	if first := h.firstWaiting(); n >= first {
+	if first := h.firstUnwritten(); n >= first {
 		return h.buf[(n-first)*historyBlock:][:historyBlock]
 	}
 	c := &h.cache[n%uint64(len(h.cache))]

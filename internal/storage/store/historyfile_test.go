@@ -31,10 +31,10 @@ func TestFailedWriteBackFailsLaterSyncs(t *testing.T) {
 	for name, sync := range map[string]func(*Store) error{
 		"checkpoint": func(s *Store) error {
 			j := &Job{store: s, rest: []pendingKeys{}} // the last of a checkpoint
-			j.files, j.names = s.history.takeUnsynced()
+			j.files, j.newFiles = s.history.takeUnsynced()
 			return j.Run()
 		},
-		"erasure": func(s *Store) error { return s.history.writeAgain(make([]byte, erasingSize)) },
+		"erasure": func(s *Store) error { return s.history.writeInPlace(make([]byte, erasingSize)) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			disk := lossyFS{vfs.NewMem(), make(chan int64), make(chan error)}

@@ -178,7 +178,7 @@ func TestBucketsSurviveCompaction(t *testing.T) {
 		r.reopen(r.index.state)
 		r.check(3)
 	}
-	r.options.Aside = true // several goroutines load the filter
+	r.options.Background = true // several goroutines load the filter
 	x := openIndex(table, r.history, r.index.state, r.options)
 	if at, ok := x.Get(r.ids[5]); !ok || at != 5 || slices.ContainsFunc(x.filter.tiers[0], func(p partition) bool { return !p.loaded }) {
 		t.Errorf("after a start, an id is at %d, %v, or the first tier is not loaded", at, ok)

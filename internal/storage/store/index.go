@@ -38,17 +38,17 @@ type Index struct {
 	table   Table
 	history *History
 	hash    ledger.IDHash
-	cur     *generation
-	old     *generation
+	cur     *windowGeneration
+	old     *windowGeneration
 	limit   int // number of entries at which cur is full
 	// writing is the run that writes old to the table. It is nil once awaitRun has collected its
 	// result.
 	writing *idRun
 	// background is true if runs are written on a goroutine of their own.
-	aside  bool
-	state  indexState
-	bucket bucketHash
-	filter idFilter
+	background bool
+	state      indexState
+	bucket     bucketHash
+	filter     idFilter
 
 	puts       uint64 // since the index was opened
 	lookups    uint64 // reads of the table
@@ -61,8 +61,8 @@ type Index struct {
 
 // indexOptions say how to open an index.
 type indexOptions struct {
-	Window int  // ids in a generation; 0: defaultWindow
-	Aside  bool // write runs on a goroutine of their own
+	Window     int  // ids in a generation; 0: defaultWindow
+	Background bool // write runs on a goroutine of their own
 	// Place and Places stagger the replicas of a shard, whose generations would otherwise all fill
 	// up at the same row. See Options.Place.
 	Place, Places int
@@ -75,8 +75,8 @@ func openIndex(table Table, h *History, state indexState, o indexOptions) *Index
 	o.Window = cmp.Or(o.Window, defaultWindow)
 	state.layout = cmp.Or(state.layout, o.Layout.orDefault())
 	x := &Index{
-		table: table, history: h, hash: ledger.NewIDHash(), state: state, aside: o.Aside,
-		cur: newGeneration(o.Window), old: newGeneration(o.Window), limit: o.Window,
+		table: table, history: h, hash: ledger.NewIDHash(), state: state, background: o.Background,
+		cur: newWindowGeneration(o.Window), old: newWindowGeneration(o.Window), limit: o.Window,
 		bucket: newBucketHash(h.dir.Identity()),
 		filter: idFilter{layout: state.layout, maxBlocks: int(cmp.Or(o.FilterBytes, defaultFilterBytes) / int64(blockBytes))},
 	}
@@ -96,7 +96,7 @@ func openIndex(table Table, h *History, state indexState, o indexOptions) *Index
 		}
 	}
 	workers := 1
-	if o.Aside {
+	if o.Background {
 		workers = min(runtime.GOMAXPROCS(0), maxPreloadWorkers)
 	}
 	panicIfFailed(x.filter.preload(table, &x.state, workers))
@@ -130,7 +130,7 @@ func (x *Index) Warm(records []ledger.Record) {
 // Get implements ledger.Index.
 func (x *Index) Get(id ledger.TransferID) (uint64, bool) {
 	hash := x.hash.Of(&id)
-	for _, g := range []*generation{x.cur, x.old} {
+	for _, g := range []*windowGeneration{x.cur, x.old} {
 		if high(&id) > g.highest {
 			continue
 		}
@@ -223,22 +223,22 @@ func (x *Index) rotate() {
 	if x.writing != nil && !x.writing.ended() {
 		x.waits++
 	}
-	x.take()
+	x.awaitRun()
 	x.old.empty()
 	x.cur, x.old, x.limit = x.old, x.cur, cap(x.cur.entries)
 	x.writing = &idRun{ids: x.old.entries, hash: x.bucket, buffers: &x.buffers, state: x.state, done: make(chan struct{})}
 	x.writing.state.ordered = x.state.ordered.clone()
-	if x.aside {
+	if x.background {
 		go x.writing.write(x.table)
 		return
 	}
 	x.writing.write(x.table)
-	x.take()
+	x.awaitRun()
 }
 
 // awaitRun waits for the run that is being written, if any, and updates the state and the filter to
 // include it.
-func (x *Index) take() {
+func (x *Index) awaitRun() {
 	panicIfFailed(x.wait())
 	if w := x.writing; w != nil {
 		x.state, x.writing = w.state, nil

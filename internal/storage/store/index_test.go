@@ -83,7 +83,7 @@ func TestIndexKeepsEveryID(t *testing.T) {
 			}
 			h, err := openHistory(mustDir(t, vfs.NewMem()), "/h", historyEnd{}, Options{CacheBytes: 1 << 20})
 			must(t, err)
-			x := openIndex(table, h, indexState{}, indexOptions{Layout: smallBuckets, Window: 64, Aside: onDisk, Place: 1, Places: 3})
+			x := openIndex(table, h, indexState{}, indexOptions{Layout: smallBuckets, Window: 64, Background: onDisk, Place: 1, Places: 3})
 			seen := map[ledger.TransferID]uint64{}
 			var order []ledger.TransferID
 			for n := range unlessRace(2000, 300) {
@@ -105,7 +105,7 @@ func TestIndexKeepsEveryID(t *testing.T) {
 					}
 				}
 			}
-			x.take()
+			x.awaitRun()
 			must(t, x.close())
 			if x.state.indexed < uint64(len(order))-128 {
 				t.Errorf("%s: of %d rows only those before %d are in the table", name, len(order), x.state.indexed)

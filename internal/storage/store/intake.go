@@ -330,7 +330,7 @@ func (in *Intake) Take(p *wire.CheckpointPart) (ok bool, err error) {
 	if kind == wire.PartNone || p.Kind != kind || p.Position != position || p.Manifest != in.target || len(p.Data) == 0 {
 		return false, nil
 	}
-	if wire.SumPart(p.Data) != p.Sum {
+	if wire.PartChecksum(p.Data) != p.Sum {
 		invariant.Sometimes("storage: refused a damaged part of a checkpoint")
 		return false, nil
 	}
@@ -457,7 +457,7 @@ func (in *Intake) sync() error {
 		return err
 	}
 	j := &Job{store: in.next}
-	j.files, j.names = h.takeUnsynced()
+	j.files, j.newFiles = h.takeUnsynced()
 	return j.syncFiles()
 }
 

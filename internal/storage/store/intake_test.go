@@ -123,7 +123,7 @@ func (r *fetchRun) step() bool {
 	if err != nil || !ok {
 		r.t.Fatalf("part %d at %d: %v %v", kind, position, ok, err)
 	}
-	p := &wire.CheckpointPart{Manifest: m, Kind: kind, Position: position, Data: append([]byte(nil), data...), Sum: wire.SumPart(data)}
+	p := &wire.CheckpointPart{Manifest: m, Kind: kind, Position: position, Data: append([]byte(nil), data...), Sum: wire.PartChecksum(data)}
 	bad := r.rng.IntN(4) == 0
 	if bad {
 		p.Data[r.rng.IntN(len(p.Data))] ^= 1 << r.rng.IntN(8)

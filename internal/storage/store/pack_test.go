@@ -229,7 +229,7 @@ func TestCrashAtEveryStepOfPacking(t *testing.T) {
 
 func TestSnapshotsReadWhileFilesAreReplaced(t *testing.T) {
 	r := newPackRun(t, vfs.NewMem())
-	r.packer.aside = true
+	r.packer.background = true
 	want, stop := readRows(r.h), make(chan struct{})
 	var readers sync.WaitGroup
 	for range 2 {
@@ -337,11 +337,11 @@ func TestPackingFollowsLevelAndCheckpoints(t *testing.T) {
 			r.store.Tick()
 			r.turns++
 			r.keep(uint64(len(r.entries)))
-			if lost := watch.Look(r.store.Files()[1:]); lost != "" {
+			if lost := watch.Check(r.store.Files()[1:]); lost != "" {
 				t.Fatalf("%s is lost", lost)
 			}
 		}
-		f := r.store.Figures()
+		f := r.store.Metrics()
 		return f["history_files_packed"], f["history_files_to_pack"]
 	}
 	fill := func(files uint64) {

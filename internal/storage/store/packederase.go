@@ -97,7 +97,7 @@ func (h *History) applyPatches(patches []patch) error {
 
 // recoverPatches applies the patches of ERASING again. It skips those of a file whose packed form
 // was lost in the crash, because replaying the log repeats that erasure.
-func (h *History) endPatching(body []byte) error {
+func (h *History) recoverPatches(body []byte) error {
 	var patches []patch
 	r := codec.NewReader(body)
 	for r.Err() == nil && r.Len() > 0 {

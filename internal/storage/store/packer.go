@@ -32,9 +32,9 @@ const (
 // the last durable checkpoint, because a start writes later blocks again. It belongs to the
 // goroutine that owns the Store.
 type packer struct {
-	history *History
-	off     bool
-	aside   bool // steps run on a goroutine of their own
+	history    *History
+	off        bool
+	background bool // steps run on a goroutine of their own
 
 	level   uint32   // of the last durable checkpoint
 	covered uint64   // files that may be packed, or are
@@ -52,7 +52,7 @@ type packer struct {
 
 func newPacker(h *History, o Options) packer {
 	off := o.WithoutPacking || runtime.GOOS == "windows" // which cannot replace an open file
-	return packer{history: h, off: off, aside: o.Table == nil, rows: h.rows, paced: h.rows}
+	return packer{history: h, off: off, background: o.Table == nil, rows: h.rows, paced: h.rows}
 }
 
 // cover records that the first rows are durable and will survive a restart, and that the shard has
@@ -121,7 +121,7 @@ func (p *packer) tick() {
 		return
 	}
 	job := p.job()
-	if !p.aside {
+	if !p.background {
 		p.stepped(job.step(blocks))
 		return
 	}

@@ -23,7 +23,7 @@ func TestPackingOutrunsTheHistory(t *testing.T) {
 	}
 	write(fileBlocks + 1)
 	p := newPacker(h, Options{})
-	p.off, p.aside = false, false
+	p.off, p.background = false, false
 	p.cover(h.rows, packLevel)
 	for _, written := range []uint64{1, busyBlocks + 100} {
 		write(written)

@@ -22,7 +22,7 @@ func (d *pebbleDamage) tolerate(err error) bool {
 	if !d.tolerated.Load() || !errors.Is(err, datadir.ErrDamaged) {
 		return false
 	}
-	d.found.CompareAndSwap(nil, new(datadir.What(err)))
+	d.found.CompareAndSwap(nil, new(datadir.DamageText(err)))
 	return true
 }
 

@@ -161,7 +161,7 @@ func (p *pebbleFiles) Verify(s scrub.Span, _ uint64) (scrub.Result, error) {
 		err = p.verifyManifest() // Pebble may just have moved a marker
 	}
 	if datadir.IsDamage(err) || err != nil && repaired {
-		result.Damage = datadir.What(err)
+		result.Damage = datadir.DamageText(err)
 		return result, nil
 	}
 	return result, err

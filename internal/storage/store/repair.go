@@ -68,7 +68,7 @@ func (h *History) copyOut(want RowRange) (Copy, error) {
 
 // loadUncached reads block n from its file, or from memory if it is not written yet.
 func (h *History) loadUncached(n uint64, block []byte) error {
-	if n < h.firstWaiting() {
+	if n < h.firstUnwritten() {
 		return h.load(n, block)
 	}
 	copy(block, h.block(n))

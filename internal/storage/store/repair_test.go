@@ -435,7 +435,7 @@ func TestStartContinuesAfterARepair(t *testing.T) {
 	own.store, err = Open(own.dir, own.store.options)
 	must(t, err)
 	own.state, err = own.store.State(1)
-	if !isHistoryDamage(err) || !strings.Contains(err.Error(), "history-") || own.store.Figures()["history_blocks_damaged"] == 0 {
+	if !isHistoryDamage(err) || !strings.Contains(err.Error(), "history-") || own.store.Metrics()["history_blocks_damaged"] == 0 {
 		t.Fatalf("the start gives %v", err)
 	}
 	peer.breakBlocks(0, 1)

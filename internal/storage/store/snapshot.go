@@ -32,7 +32,7 @@ type snapshot struct{ *History }
 
 // Raw implements ledger.History. It reads whole blocks in bulk, bypassing the cache.
 func (s snapshot) Raw(b []byte, position uint64, n int) []byte {
-	first, written := position/blockRows, s.firstWaiting()
+	first, written := position/blockRows, s.firstUnwritten()
 	if position%blockRows != 0 || n < blockRows || first >= written {
 		return s.History.Raw(b, position, n)
 	}

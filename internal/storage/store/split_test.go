@@ -85,7 +85,7 @@ func (r *splitReplica) fetch(from *splitReplica) bool {
 		kind, position := in.Wants()
 		data, _, err := from.store.Part(kind, position, 1000)
 		must(r.t, err)
-		ok, err := in.Take(&wire.CheckpointPart{Manifest: m, Kind: kind, Position: position, Data: data, Sum: wire.SumPart(data)})
+		ok, err := in.Take(&wire.CheckpointPart{Manifest: m, Kind: kind, Position: position, Data: data, Sum: wire.PartChecksum(data)})
 		must(r.t, err)
 		if !ok {
 			return false

@@ -96,7 +96,7 @@ type Store struct {
 	settings   settingsIndex
 	refunds    refundIndex
 	state      *ledger.State
-	back       writeBack
+	writeBack  writeBack
 	packer     packer
 	last       Checkpoint // the last durable checkpoint
 	head       []byte     // of the checkpoint that Open read; State releases it
@@ -186,7 +186,7 @@ func (s *Store) loadIndex(o Options) (err error) {
 	}
 	defer catchReadError(&err)
 	s.index = openIndex(s.table, s.history, s.ids, indexOptions{
-		Window: o.Window, Aside: o.Table == nil, Place: o.Place, Places: o.Places, FilterBytes: o.FilterBytes, Layout: o.Buckets,
+		Window: o.Window, Background: o.Table == nil, Place: o.Place, Places: o.Places, FilterBytes: o.FilterBytes, Layout: o.Buckets,
 	})
 	return nil
 }
@@ -332,12 +332,12 @@ func (s *Store) Tick() {
 
 // Health returns the error that has stopped background work, or nil.
 func (s *Store) Health() error {
-	return errors.Join(s.table.Health(), s.back.err, s.settings.err, s.packer.err)
+	return errors.Join(s.table.Health(), s.writeBack.err, s.settings.err, s.packer.err)
 }
 
 // Metrics returns the store's counters and gauges by name. Counters start at 0 when the store is
 // opened.
-func (s *Store) Figures() map[string]uint64 {
+func (s *Store) Metrics() map[string]uint64 {
 	queued, level := uint64(len(s.packer.queue)), s.packer.level
 	if s.state != nil {
 		level = s.state.Marks().Level
@@ -346,7 +346,7 @@ func (s *Store) Figures() map[string]uint64 {
 		"history_files_packed": s.packer.covered - queued, "history_files_to_pack": queued + s.packer.uncovered(level),
 		"history_bytes": s.history.written, "checkpoint_index": s.last.Index,
 	}
-	s.history.damage.addFigures(figures)
+	s.history.damage.addMetrics(figures)
 	if x := s.index; x != nil {
 		figures["index_puts"] = x.puts
 		figures["index_lookups"] = x.lookups
@@ -362,7 +362,7 @@ func (s *Store) Close() error {
 	if s.index != nil {
 		err = errors.Join(err, s.index.close())
 	}
-	err = errors.Join(err, s.back.wait(), s.packer.close())
+	err = errors.Join(err, s.writeBack.wait(), s.packer.close())
 	if s.history != nil {
 		err = errors.Join(err, s.history.Close())
 	}

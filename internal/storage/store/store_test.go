@@ -200,7 +200,7 @@ func (r *storeRun) checkIDs() {
 		if id := want[i].Record.ID(); want[i].RefundKey && !reflect.DeepEqual(r.truth.RefundsOf(id), r.state.RefundsOf(id)) {
 			r.t.Fatalf("row %d: payment %s has %d refunds, want %d", i, id, r.state.RefundCount(id), r.truth.RefundCount(id))
 		}
-		if want[i].Kind != ledger.RowGenesis && !want[i].Later && (!bOK || aOK != bOK || !reflect.DeepEqual(a, b)) {
+		if want[i].Kind != ledger.RowGenesis && !want[i].Continuation && (!bOK || aOK != bOK || !reflect.DeepEqual(a, b)) {
 			r.t.Fatalf("row %d, id %s: %+v %v, want %+v %v", i, want[i].Record.ID(), b, bOK, a, aOK)
 		}
 	}

@@ -53,7 +53,7 @@ func newDamagedState(t *testing.T, cut bool) *damagedState {
 		previous := r.store.Last().Index
 		checkpointNow(t, r.store, log, i)
 		if cut {
-			must(t, log.Cut(previous))
+			must(t, log.Compact(previous))
 		}
 	}
 	must(t, log.Close())
@@ -357,7 +357,7 @@ func TestDamageWhileARunIsWritten(t *testing.T) {
 		must(t, err)
 		func() {
 			defer catchReadError(&err)
-			openIndex(table, again, indexState{}, indexOptions{Window: 16, Aside: true})
+			openIndex(table, again, indexState{}, indexOptions{Window: 16, Background: true})
 		}()
 		if !errors.Is(err, datadir.ErrDamaged) {
 			t.Errorf("block %d: %v", block, err)

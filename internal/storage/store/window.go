@@ -15,7 +15,7 @@ type windowEntry struct {
 // windowGeneration is one half of the index's in-memory window: a list of ids in insertion order,
 // with a hash table over it. All its memory is allocated up front. Once it is full, it is read-only
 // until it is emptied.
-type generation struct {
+type windowGeneration struct {
 	entries []windowEntry
 	// slots is an open-addressing hash table. The low bits of a slot are the entry's number plus 1,
 	// and the high bits come from the id's hash. 0 is an empty slot.
@@ -26,8 +26,8 @@ type generation struct {
 	highest uint64
 }
 
-func newGeneration(window int) *generation {
-	return &generation{
+func newWindowGeneration(window int) *windowGeneration {
+	return &windowGeneration{
 		entries: make([]windowEntry, 0, window), slots: make([]uint32, 1<<bits.Len(uint(2*window-1))),
 		numbers: 1<<bits.Len(uint(window)) - 1,
 	}
@@ -35,7 +35,7 @@ func newGeneration(window int) *generation {
 
 // probe returns the slot that holds the id, and the number of its entry plus 1. If the id is
 // absent, it returns the free slot for it and 0.
-func (g *generation) probe(id *ledger.TransferID, hash uint64) (slot uint64, number uint32) {
+func (g *windowGeneration) probe(id *ledger.TransferID, hash uint64) (slot uint64, number uint32) {
 	mask := uint64(len(g.slots) - 1)
 	tag := uint32(hash>>32) &^ g.numbers
 	for slot = hash & mask; ; slot = (slot + 1) & mask {
@@ -51,7 +51,7 @@ func (g *generation) probe(id *ledger.TransferID, hash uint64) (slot uint64, num
 
 // warm prefetches the slots at which the probes for the hashes begin. The result only keeps the
 // compiler from removing the loads.
-func (g *generation) warm(hashes []uint64) (sum uint32) {
+func (g *windowGeneration) warm(hashes []uint64) (sum uint32) {
 	slots, mask := g.slots, uint64(len(g.slots)-1)
 	for _, hash := range hashes {
 		sum += slots[hash&mask]
@@ -60,14 +60,14 @@ func (g *generation) warm(hashes []uint64) (sum uint32) {
 }
 
 // add puts an entry into the slot that a probe has returned for its id.
-func (g *generation) add(slot, hash uint64, e windowEntry) {
+func (g *windowGeneration) add(slot, hash uint64, e windowEntry) {
 	g.entries = append(g.entries, e)
 	g.highest = max(g.highest, high(&e.id))
 	g.slots[slot] = uint32(hash>>32)&^g.numbers | uint32(len(g.entries))
 }
 
 // empty removes all entries, and keeps the allocated memory.
-func (g *generation) empty() {
+func (g *windowGeneration) empty() {
 	clear(g.slots)
 	g.entries = g.entries[:0]
 	g.highest = 0

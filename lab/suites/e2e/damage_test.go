@@ -309,7 +309,7 @@ func TestRestoreTakesEachBlockFromAnIntactDirectory(t *testing.T) {
 	b.flip(200, 3, 1)
 	b.flip(400, 1) // which server 3 never had
 
-	identity, err := datadir.Whose(vfs.Default, b.DataDir(1))
+	identity, err := datadir.ReadIdentity(vfs.Default, b.DataDir(1))
 	b.must(err)
 	to := filepath.Join(t.TempDir(), "restored")
 	restore := fmt.Sprintf("restore --bank %x --to %s ", [16]byte(identity.Bank), to)

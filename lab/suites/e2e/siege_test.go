@@ -44,8 +44,8 @@ var attacks = []attack{
 		shoot(ctx, nc, h, random, 2000, admin(wire.AdminDatastore))
 	}},
 	{"1000 of other kinds every 100 ms", 1, volleys(250, admin(wire.AdminStatus), admin(wire.AdminCheck), admin(wire.AdminInDoubt), reads(1))},
-	{"lists of 1024 accounts and ids", 1, volleys(10, reads(wire.MaxAsked), func(h wire.Header, random *rand.Rand) wire.Message {
-		return &wire.StatusRequest{Header: h, IDs: randomIDs(random, wire.MaxAsked)}
+	{"lists of 1024 accounts and ids", 1, volleys(10, reads(wire.MaxQueryItems), func(h wire.Header, random *rand.Rand) wire.Message {
+		return &wire.StatusRequest{Header: h, IDs: randomIDs(random, wire.MaxQueryItems)}
 	})},
 	{"1100 idle connections", 1100, func(ctx context.Context, _ net.Conn, _ wire.Header, _ *rand.Rand) { <-ctx.Done() }},
 	{"connections that come and go", 1, func(ctx context.Context, nc net.Conn, _ wire.Header, _ *rand.Rand) {
@@ -68,7 +68,7 @@ var attacks = []attack{
 	})},
 	{"poison for random ids", 1, volleys(4, func(h wire.Header, random *rand.Rand) wire.Message {
 		m := &wire.InquireRequest{Header: h, Poison: true}
-		for _, id := range randomIDs(random, wire.MaxAsked) {
+		for _, id := range randomIDs(random, wire.MaxQueryItems) {
 			m.Items = append(m.Items, wire.Inquiry{ID: id, Participants: []shard.ID{h.Shard}})
 		}
 		return m

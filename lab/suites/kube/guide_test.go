@@ -212,7 +212,7 @@ func (s *site) rotateKey() {
 	await(s.t, "the old token still works", read)
 	s.follow("Rotating the key")
 	await(s.t, "the old token no longer matches the bank's key", func() error {
-		if err := read(); !errors.Is(err, keys.ErrStranger) {
+		if err := read(); !errors.Is(err, keys.ErrUnknownServer) {
 			return fmt.Errorf("the request returned %v", err)
 		}
 		return nil

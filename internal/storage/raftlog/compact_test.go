@@ -74,7 +74,7 @@ func (r *cutRun) step() {
 		g := r.log.SegmentFor(r.hs.commit)
 		r.saved = Start{Index: r.hs.commit, Term: r.entries[r.hs.commit-1].GetTerm(), Segment: g}
 	default:
-		must(r.t, r.log.Cut(r.saved.Index-min(r.saved.Index, r.rng.Uint64N(20))))
+		must(r.t, r.log.Compact(r.saved.Index-min(r.saved.Index, r.rng.Uint64N(20))))
 	}
 }
 

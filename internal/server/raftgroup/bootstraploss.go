@@ -33,7 +33,7 @@ func votersAt(log raft.Storage, s State, founding []uint64, index uint64) []uint
 		}
 		for _, e := range entries {
 			if e.GetType() == raftpb.EntryConfChange {
-				voters = changed(voters, e)
+				voters = votersAfter(voters, e)
 			}
 		}
 		from = entries[len(entries)-1].GetIndex()
@@ -43,7 +43,7 @@ func votersAt(log raft.Storage, s State, founding []uint64, index uint64) []uint
 
 // votersAfter returns the voters after a membership change, or nil if the entry is invalid. It
 // modifies its argument.
-func changed(voters []uint64, e *raftpb.Entry) []uint64 {
+func votersAfter(voters []uint64, e *raftpb.Entry) []uint64 {
 	var cc raftpb.ConfChange
 	if proto.Unmarshal(e.GetData(), &cc) != nil {
 		return nil
@@ -57,7 +57,7 @@ func changed(voters []uint64, e *raftpb.Entry) []uint64 {
 
 // checkLostEntry raises the alarm if a majority of the voters lacks the newest entry that this
 // directory records as committed. A committed entry was on a majority, so a disk must have lost it.
-func (f *Former) decideKnown() {
+func (f *Bootstrapper) checkLostEntry() {
 	known := f.options.Self.Known
 	var lacking []string
 	for _, p := range f.options.Peers {
@@ -74,7 +74,7 @@ func (f *Former) decideKnown() {
 
 // lacks reports whether peer p is one of voters, and has replied that it lacks e. A peer that does
 // not answer is never evidence of loss.
-func (f *Former) lacks(p shard.ServerID, e ledger.EntryID) bool {
+func (f *Bootstrapper) lacks(p shard.ServerID, e ledger.EntryID) bool {
 	r := f.replies[p]
 	if r == nil || e.Index == 0 {
 		return false
@@ -88,7 +88,7 @@ func (f *Former) lacks(p shard.ServerID, e ledger.EntryID) bool {
 // It returns nil if no fresh term is needed. That is the case if this replica is not a voter, or if
 // a majority of the cluster, not counting this server, follows one leader, which shows that no term
 // can be used twice.
-func (f *Former) Begin(log raft.Storage, random uint64) *raftpb.HardState {
+func (f *Bootstrapper) StartHardState(log raft.Storage, random uint64) *raftpb.HardState {
 	following := map[[2]uint64]int{}
 	for _, r := range f.replies { // order does not show: numbers are counted
 		pending := slices.Contains(f.options.Added, r.Server) && !slices.Contains(f.voters, RaftID(r.Server, r.Incarnation))
@@ -108,15 +108,15 @@ func (f *Former) Begin(log raft.Storage, random uint64) *raftpb.HardState {
 	}
 	hs, _, err := log.InitialState()
 	invariant.Check(err == nil, "an open log has an initial state")
-	return &raftpb.HardState{Term: new(freshTerm(highest(f.term, hs.GetTerm()), random)), Vote: new(uint64(0)), Commit: new(hs.GetCommit())}
+	return &raftpb.HardState{Term: new(freshTerm(mergeTerms(f.term, hs.GetTerm()), random)), Vote: new(uint64(0)), Commit: new(hs.GetCommit())}
 }
 
 // greet asks the other clusters whether they have a record of this one.
-func (f *Former) greet() {
+func (f *Bootstrapper) greet() {
 	for i := range f.options.Others {
 		c := &f.options.Others[i]
 		a := f.others[c.Shard]
-		if a.stranger {
+		if a.noRecord {
 			continue
 		}
 		for _, s := range c.Servers {
@@ -129,7 +129,7 @@ func (f *Former) greet() {
 }
 
 // stepGreetReply processes another cluster's answer to a greeting.
-func (f *Former) greeted(from shard.ServerID, m *wire.GreetReply) {
+func (f *Bootstrapper) stepGreetReply(from shard.ServerID, m *wire.GreetReply) {
 	a := f.others[m.Shard]
 	c := slices.IndexFunc(f.options.Others, func(c shard.Cluster) bool {
 		return c.Shard == m.Shard && slices.ContainsFunc(c.Servers, func(s shard.Server) bool { return s.ID == from })
@@ -149,10 +149,10 @@ func (f *Former) greeted(from shard.ServerID, m *wire.GreetReply) {
 		a.leader = from
 		// A table with a split counts as a record too. A child has no witness of its parent at
 		// first, but a bank splits only after all its founding clusters have started.
-		a.stranger = m.Witness.GreetedIn == 0 && m.Witness.Newest.Index == 0 && len(m.Table.Splits) == 0
-		if !a.stranger && a.knows == nil {
-			a.knows = &m.Witness
-			f.askAgain()
+		a.noRecord = m.Witness.GreetedIn == 0 && m.Witness.Newest.Index == 0 && len(m.Table.Splits) == 0
+		if !a.noRecord && a.witness == nil {
+			a.witness = &m.Witness
+			f.forgetEmptyPeers()
 		}
 	}
 	f.decide()
@@ -160,7 +160,7 @@ func (f *Former) greeted(from shard.ServerID, m *wire.GreetReply) {
 
 // forgetEmptyPeers discards the replies of empty peers, so that they must answer again. They may
 // have founded the cluster since, which would explain another cluster's record of it.
-func (f *Former) askAgain() {
+func (f *Bootstrapper) forgetEmptyPeers() {
 	// order does not show: entries are only deleted
 	maps.DeleteFunc(f.replies, func(_ shard.ServerID, r *wire.ProbeReply) bool { return r.State != wire.ReplicaInitialised })
 }
@@ -168,7 +168,7 @@ func (f *Former) askAgain() {
 // WaitingForClusters lists the other clusters that keep this one from being founded, because they
 // may have a record of it. A cluster is cleared once its leader confirms that it has no record, or
 // once a majority of its servers is empty too.
-func (f *Former) WaitingForClusters() []shard.ID {
+func (f *Bootstrapper) WaitingForClusters() []shard.ID {
 	if !f.founding() || f.members != nil {
 		return nil
 	}
@@ -176,7 +176,7 @@ func (f *Former) WaitingForClusters() []shard.ID {
 	for i := range f.options.Others {
 		c := &f.options.Others[i]
 		a := f.others[c.Shard]
-		if !a.stranger && (a.knows != nil || len(a.empty) <= len(c.Servers)/2) {
+		if !a.noRecord && (a.witness != nil || len(a.empty) <= len(c.Servers)/2) {
 			w = append(w, c.Shard)
 		}
 	}
@@ -186,10 +186,10 @@ func (f *Former) WaitingForClusters() []shard.ID {
 // refuseIfRecorded reports whether another cluster has a record of this one, which forbids founding
 // it. ready means that no more peers are awaited, because all are empty or founding is forced. Once
 // that has held for lossTicks, the replica is refused with ErrGone.
-func (f *Former) decideLost(ready bool) bool {
+func (f *Bootstrapper) refuseIfRecorded(ready bool) bool {
 	for i := range f.options.Others {
 		other := f.options.Others[i].Shard
-		w := f.others[other].knows
+		w := f.others[other].witness
 		if w == nil {
 			continue
 		}

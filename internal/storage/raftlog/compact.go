@@ -21,8 +21,8 @@ func (l *Log) Trim(applied uint64) {
 		left -= int64(len(l.entries[n].GetData()))
 		n++
 	}
-	l.forget(n)
-	l.followFloor()
+	l.dropFirst(n)
+	l.compactToFloor()
 }
 
 // SegmentFor returns the Start.Segment to record in a checkpoint at index: the first segment that
@@ -46,7 +46,7 @@ func (l *Log) BytesFrom(index uint64) int64 {
 // Compact releases the segments before the one that holds entry index, and advances FirstIndex
 // accordingly. A durable checkpoint must cover the entries up to index. A follower that still needs
 // a released entry has to fetch a checkpoint instead.
-func (l *Log) Cut(index uint64) error {
+func (l *Log) Compact(index uint64) error {
 	if err := l.usable(); err != nil {
 		return err
 	}
@@ -54,20 +54,20 @@ func (l *Log) Cut(index uint64) error {
 	if err != nil || k == 0 {
 		return nil // nothing to release; entry 0 is in no segment
 	}
-	if c := &l.segments[k]; c.first > l.gone.Index {
-		l.gone.Index, l.gone.Term = c.first, c.term
+	if c := &l.segments[k]; c.first > l.compacted.Index {
+		l.compacted.Index, l.compacted.Term = c.first, c.term
 	}
-	if l.gone.Index > l.base {
-		l.forget(int(l.gone.Index - l.base))
+	if l.compacted.Index > l.base {
+		l.dropFirst(int(l.compacted.Index - l.base))
 	}
 	for _, gone := range l.segments[:k] {
-		if err := l.giveUp(gone.number); err != nil {
+		if err := l.releaseSegment(gone.number); err != nil {
 			return l.fail("release a segment", err)
 		}
 	}
 	invariant.Sometimes("storage: cut the log")
 	l.segments = slices.Clone(l.segments[k:])
-	l.old = nil
+	l.cached = nil
 	// The directory is not synced, because a segment that reappears after a crash is harmless. That
 	// changes once its file is recycled, so reuseSegment syncs first.
 	return nil
@@ -75,7 +75,7 @@ func (l *Log) Cut(index uint64) error {
 
 // releaseSegment renames a segment's file so that Open ignores it. The file goes into the pool for
 // recycling, or is queued for deletion if the pool is full or the file has an unusual size.
-func (l *Log) giveUp(number uint64) error {
+func (l *Log) releaseSegment(number uint64) error {
 	name := l.dir.File(datadir.Segments.Name(number))
 	info, err := l.dir.FS().Stat(name)
 	if err != nil {
@@ -99,16 +99,16 @@ func (l *Log) Reset(index, term uint64) error {
 	if l.last() > index {
 		panic(fmt.Sprintf("raftlog: %s: reset to %d, but the log goes to %d", l.dir.Path(), index, l.last()))
 	}
-	l.hs.atLeast(Start{Index: index, Term: term})
-	l.pending = true
+	l.hs.advanceTo(Start{Index: index, Term: term})
+	l.hsPending = true
 	marker := &raftpb.Entry{Index: &index, Term: &term}
 	if err := l.write(blockReset, []*raftpb.Entry{marker}, true); err != nil {
 		return err
 	}
-	l.gone.Index, l.gone.Term = index, term
+	l.compacted.Index, l.compacted.Term = index, term
 	l.span = span{base: index, baseTerm: term}
 	l.segments[len(l.segments)-1].noteReset(marker)
-	if err := l.Cut(index); err != nil {
+	if err := l.Compact(index); err != nil {
 		return err
 	}
 	// Make the removal of the old segments durable. If they reappeared, an Open that begins its

@@ -15,14 +15,14 @@ import (
 )
 
 // forming is a set of Formers that exchange messages; nil entries are down.
-type forming map[shard.ServerID]*Former
+type forming map[shard.ServerID]*Bootstrapper
 
-func former(s shard.ServerID, incarnation uint32, members []uint64, change func(*FormerOptions)) *Former {
+func former(s shard.ServerID, incarnation uint32, members []uint64, change func(*BootstrapOptions)) *Bootstrapper {
 	state := wire.ReplicaEmpty
 	if members != nil {
 		state = wire.ReplicaInitialised
 	}
-	o := FormerOptions{Self: wire.Probe{Shard: 1, Server: s, Incarnation: incarnation, State: state}, Members: members}
+	o := BootstrapOptions{Self: wire.Probe{Shard: 1, Server: s, Incarnation: incarnation, State: state}, Members: members}
 	for _, p := range []shard.ServerID{1, 2, 3} {
 		if p != s {
 			o.Peers = append(o.Peers, p)
@@ -34,7 +34,7 @@ func former(s shard.ServerID, incarnation uint32, members []uint64, change func(
 	if change != nil {
 		change(&o)
 	}
-	return NewFormer(o)
+	return NewBootstrapper(o)
 }
 
 func (fs forming) tick(n int) {
@@ -116,7 +116,7 @@ func TestEmptiedDirectoryIsRefused(t *testing.T) {
 }
 
 func TestForceFormsWithThoseWhoAnswer(t *testing.T) {
-	force := func(o *FormerOptions) { o.Force = true }
+	force := func(o *BootstrapOptions) { o.Force = true }
 	fs := forming{1: former(1, 11, nil, force), 2: former(2, 12, nil, nil)}
 	fs.tick(forceTicks - 1)
 	if _, ok := fs[1].Done(); ok {
@@ -131,7 +131,7 @@ func TestForceFormsWithThoseWhoAnswer(t *testing.T) {
 }
 
 func TestForceDoesNotOverrideAnExistingGroup(t *testing.T) {
-	force := func(o *FormerOptions) { o.Force = true }
+	force := func(o *BootstrapOptions) { o.Force = true }
 	fs := forming{1: former(1, 11, founding, nil), 2: former(2, 99, nil, force)}
 	fs.tick(forceTicks + 10)
 	if err := fs[2].Refused(); !errors.Is(err, ErrEmptied) {
@@ -155,7 +155,7 @@ func TestInitialisedWaitsForVerdictsThenStarts(t *testing.T) {
 func TestWrongShardIsToldSo(t *testing.T) {
 	fs := forming{
 		1: former(1, 11, founding, nil),
-		2: former(2, 12, nil, func(o *FormerOptions) { o.Self.Shard = 2 }),
+		2: former(2, 12, nil, func(o *BootstrapOptions) { o.Self.Shard = 2 }),
 	}
 	fs.tick(5)
 	if err := fs[2].Refused(); !errors.Is(err, ErrForeign) {
@@ -217,7 +217,7 @@ func (b *cluster) wantRolledBackRefused(back, witness shard.ServerID) {
 	if reply == nil || reply.Verdict != wire.VerdictRolledBack || reply.RememberedIndex <= 5 {
 		t.Fatalf("got %+v, want the verdict that the directory was rolled back", reply)
 	}
-	f := NewFormer(FormerOptions{Self: *probe, Members: b.founders(), Peers: []shard.ServerID{witness}, Log: newMemoryLog(), State: ledger.New(1)})
+	f := NewBootstrapper(BootstrapOptions{Self: *probe, Members: b.founders(), Peers: []shard.ServerID{witness}, Log: newMemoryLog(), State: ledger.New(1)})
 	f.Step(witness, reply)
 	if err := f.Refused(); !errors.Is(err, ErrRolledBack) {
 		t.Errorf("got %v", err)
@@ -253,11 +253,11 @@ func TestProbeSpeaksForItselfAlone(t *testing.T) {
 	old := &wire.Probe{Shard: 1, Server: follower, Incarnation: 100 + uint32(follower), State: wire.ReplicaEmpty}
 	r.Step(follower, old)
 	banned := RaftID(follower, 100+uint32(follower))
-	if r.peers.out[banned] == nil {
+	if r.peers.refused[banned] == nil {
 		t.Fatal("an emptied directory is not refused")
 	}
 	r.Step(third, old) // in another's name
-	if r.peers.out[banned] == nil {
+	if r.peers.refused[banned] == nil {
 		t.Error("a probe in another server's name lifts the verdict on it")
 	}
 }

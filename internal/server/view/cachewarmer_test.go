@@ -9,10 +9,10 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// summedBank is a feeBank with a Summer.
+// summedBank is a feeBank with a CacheWarmer.
 type summedBank struct {
 	*feeBank
-	summer   Summer
+	warmer   CacheWarmer
 	calendar ledger.Calendar
 }
 
@@ -23,7 +23,7 @@ func newSummedBank(t *testing.T) *summedBank {
 }
 
 func (b *summedBank) next() *SumJob {
-	return b.summer.Next(&b.View, func(string, *ledger.RecordedOffsets, int64) ledger.Calendar { return b.calendar })
+	return b.warmer.Next(&b.View, func(string, *ledger.RecordedOffsets, int64) ledger.Calendar { return b.calendar })
 }
 
 // sumAll runs jobs until there is none, and returns how many of them have read rows.
@@ -31,7 +31,7 @@ func (b *summedBank) sumAll() (blocks int) {
 	for j := b.next(); j != nil; j = b.next() {
 		b.rows.read = 0
 		j.Run(b.State.Archive())
-		b.summer.Done(&b.View, j)
+		b.warmer.Done(&b.View, j)
 		blocks += min(b.rows.read, 1)
 	}
 	return blocks
@@ -53,7 +53,7 @@ func TestSummerFollowsTheCalendar(t *testing.T) {
 		fees    int
 	}{{0, 500}, {-3600, 600}} {
 		b.calendar = ledger.Calendar{{Seconds: c.seconds}}
-		b.summer.zone.name = "the previous zone"
+		b.warmer.zone.name = "the previous zone"
 		b.wantSummed("in a new zone", b.blocks())
 		q := b.firstDays(5)
 		q.From, q.Calendar = 0, b.calendar
@@ -71,7 +71,7 @@ func TestSummerReadsNoBlockTwice(t *testing.T) {
 	b.Sums.limitBytes = b.Sums.bytes / 2
 	b.pay(20, 100)
 	b.wantSummed("with a full cache", b.blocks()-before)
-	b.summer.zone.offsets++
+	b.warmer.zone.offsets++
 	b.calendar = ledger.Calendar{{}, {SinceNs: b.nowNs, Seconds: 3600}}
 	b.wantSummed("after a close that changes no day", 0)
 	if b.Sums.overfull() {
@@ -87,7 +87,7 @@ func TestSummerPassesADamagedBlock(t *testing.T) {
 		defer func() { _ = recover() }()
 		j.Run(a)
 	}()
-	b.summer.Done(&b.View, j)
+	b.warmer.Done(&b.View, j)
 	b.wantSummed("after the damage", b.blocks()-1)
 	if r := b.trial(b.firstDays(20)); r.fees != 2000 {
 		t.Errorf("after the repair: %+v", r)
@@ -115,7 +115,7 @@ func TestSummerReadsNoRowsNewerThanItsNames(t *testing.T) {
 	b.customers[0] = b.customers[len(b.customers)-1]
 	b.pay(1, feeBankBlock)
 	j.Run(b.State.Archive())
-	b.summer.Done(&b.View, j)
+	b.warmer.Done(&b.View, j)
 	for _, e := range j.cached.added {
 		for _, line := range e.sums.(*trialBlock).lines {
 			if line.Group == shard.GroupNumbered {

@@ -21,7 +21,7 @@ func fileLimit() uint64 {
 // addProcessCounters adds the kernel's measurements of this process: CPU time in microseconds,
 // resident memory, open files including sockets, and bytes written to disk. It omits any that the
 // kernel does not provide.
-func processFigures(m map[string]uint64) {
+func addProcessCounters(m map[string]uint64) {
 	var u syscall.Rusage
 	if syscall.Getrusage(syscall.RUSAGE_SELF, &u) == nil {
 		m["cpu_us"] = uint64(u.Utime.Nano()+u.Stime.Nano()) / 1000

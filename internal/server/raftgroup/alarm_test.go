@@ -11,9 +11,9 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// known gives a Former a log whose last entry is known as committed.
-func known(last uint64, term uint64) func(*FormerOptions) {
-	return func(o *FormerOptions) {
+// known gives a Bootstrapper a log whose last entry is known as committed.
+func known(last uint64, term uint64) func(*BootstrapOptions) {
+	return func(o *BootstrapOptions) {
 		l := newMemoryLog()
 		var entries []*raftpb.Entry
 		for i := range last {
@@ -52,7 +52,7 @@ func TestStartAsksForWhatIsKnown(t *testing.T) {
 			if got := fs[1].Alarm(); (got != "") != c.want {
 				t.Errorf("alarm %q, want one: %v", got, c.want)
 			}
-			if hs := fs[1].Begin(fs[1].options.Log, 5); hs.GetTerm() <= 3 || Elections(hs.GetTerm()) != 3 || hs.GetCommit() != 9 {
+			if hs := fs[1].StartHardState(fs[1].options.Log, 5); hs.GetTerm() <= 3 || Elections(hs.GetTerm()) != 3 || hs.GetCommit() != 9 {
 				t.Errorf("begins with %v", hs)
 			}
 		})
@@ -73,7 +73,7 @@ func TestReplacedServerLacksNothing(t *testing.T) {
 }
 
 // others makes an empty former ask cluster 2, which servers 4 to 6 hold.
-func others(o *FormerOptions) {
+func others(o *BootstrapOptions) {
 	o.Others = []shard.Cluster{{Shard: 2, Servers: []shard.Server{{ID: 4}, {ID: 5}, {ID: 6}}}}
 }
 
@@ -121,7 +121,7 @@ func TestEmptyClusterAsksTheOthers(t *testing.T) {
 // TestForceDoesNotOverrideAClusterThatRemembers: --force-bootstrap is for others that are silent.
 func TestForceDoesNotOverrideAClusterThatRemembers(t *testing.T) {
 	for name, knows := range map[string]bool{"silent": false, "remembers": true} {
-		force := func(o *FormerOptions) { others(o); o.Force = true }
+		force := func(o *BootstrapOptions) { others(o); o.Force = true }
 		fs := forming{1: former(1, 11, nil, force)}
 		for range forceTicks + lossTicks + 5 {
 			if knows {
@@ -150,7 +150,7 @@ func TestCutLogStillTells(t *testing.T) {
 	if err := l.Compact(15); err != nil {
 		t.Fatal(err)
 	}
-	h := evidence{l, s}
+	h := diskState{l, s}
 	for _, c := range []struct {
 		entry ledger.EntryID
 		lacks bool

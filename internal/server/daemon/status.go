@@ -18,10 +18,10 @@ func (n *node) describe(s *serverapi.ServerStatus) {
 	s.DiskBytes, s.OldClients = n.diskBytes, n.net.LegacyClients()
 	m, w := s.Counters, n.server.Log().Written()
 	n.addNetworkCounters(m)
-	maps.Copy(m, n.server.Store().Figures())
+	maps.Copy(m, n.server.Store().Metrics())
 	m["log_bytes"], m["log_syncs"] = w.Bytes, w.Syncs
 	m["goroutines"], m["search_rows"] = uint64(runtime.NumGoroutine()), n.search.index.Indexed()
-	processFigures(m)
+	addProcessCounters(m)
 }
 
 func (n *node) addNetworkCounters(m map[string]uint64) {

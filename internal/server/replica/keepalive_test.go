@@ -24,8 +24,8 @@ func TestALeaderThatWorksShowsLife(t *testing.T) {
 	if n := len(b.replies[0]); n != 0 {
 		t.Fatalf("%d signs of life of a leader whose log stands still", n)
 	}
-	b.replicas[s].shownAt-- // as if an entry had been applied since the last look
-	b.tick(lifeTicks)
+	b.replicas[s].keepaliveIndex-- // as if an entry had been applied since the last look
+	b.tick(keepaliveTicks)
 	if rs := b.replies[0]; len(rs) != 1 || rs[0].Leader != s || rs[0].Status != wire.StatusOK {
 		t.Fatalf("want one sign of life of leader %s, got %+v", s, rs)
 	}
@@ -41,9 +41,9 @@ func TestWhoWaitsForASettlementIsToldSo(t *testing.T) {
 	b.drop = func(l letter) bool { _, ok := l.m.(*wire.InquireRequest); return ok }
 	n := b.call(b.leader(1), &wire.TransferRequest{Records: []ledger.Record{record(2, 3, 4, 1)}})
 	b.settle()
-	b.tick(3 * lifeTicks)
+	b.tick(3 * keepaliveTicks)
 	if got := len(b.replies[0]); got < 2 {
-		t.Errorf("%d signs of life in %d ticks", got, 3*lifeTicks)
+		t.Errorf("%d signs of life in %d ticks", got, 3*keepaliveTicks)
 	}
 	if got := b.replies[n]; len(got) != 0 {
 		t.Errorf("answered too early: %+v", got)

@@ -7,7 +7,7 @@ import (
 )
 
 // awaitJob appends, applies and lets the keeper step until a job is there.
-func (r *replicaRun) awaitJob(k *Keeper, needless uint64) *Job {
+func (r *replicaRun) awaitJob(k *Checkpointer, needless uint64) *Job {
 	r.t.Helper()
 	for range 200 {
 		r.write()
@@ -116,14 +116,14 @@ func TestKeepersTakeTurns(t *testing.T) {
 	var at []uint64
 	for place := range 3 {
 		r := newKeeperRun(t)
-		k := NewKeeper(r.store, r.log, KeeperOptions{EveryBytes: 6000, Place: place, Places: 3})
+		k := NewCheckpointer(r.store, r.log, CheckpointerOptions{EveryBytes: 6000, Place: place, Places: 3})
 		at = append(at, r.awaitJob(k, 0).Checkpoint().Index)
 	}
 	if at[0] >= at[1] || at[1] >= at[2] {
 		t.Errorf("checkpoints at %v, want one after the other", at)
 	}
-	if k := NewKeeper(newKeeperRun(t).store, newKeeperRun(t).log, KeeperOptions{}); k.every != defaultCheckpointBytes || k.most != defaultMaxLogBytes {
-		t.Errorf("without options: every %d bytes, at most %d", k.every, k.most)
+	if k := NewCheckpointer(newKeeperRun(t).store, newKeeperRun(t).log, CheckpointerOptions{}); k.every != defaultCheckpointBytes || k.maxLogBytes != defaultMaxLogBytes {
+		t.Errorf("without options: every %d bytes, at most %d", k.every, k.maxLogBytes)
 	}
 }
 
@@ -132,7 +132,7 @@ func TestKeeperOfARestlessServer(t *testing.T) {
 	const every = 6000
 	r := newKeeperRun(t)
 	for r.log.Appended() < 3*every {
-		k := NewKeeper(r.store, r.log, KeeperOptions{EveryBytes: every, Place: 2, Places: 3})
+		k := NewCheckpointer(r.store, r.log, CheckpointerOptions{EveryBytes: every, Place: 2, Places: 3})
 		for was := r.log.Appended(); r.log.Appended() < was+every/4; {
 			r.write()
 			if j, err := k.Step(0, 0); j != nil || err != nil {
@@ -152,11 +152,11 @@ func TestKeeperWaitsForTheReplay(t *testing.T) {
 		r.write()
 	}
 	applied, _ := r.store.state.Applied()
-	k := NewKeeper(r.store, r.log, KeeperOptions{EveryBytes: every})
-	if k.known == 0 {
+	k := NewCheckpointer(r.store, r.log, CheckpointerOptions{EveryBytes: every})
+	if k.startCommit == 0 {
 		t.Fatal("nothing counts as committed")
 	}
-	k.known = applied + 3 // as if the last three were still to be applied
+	k.startCommit = applied + 3 // as if the last three were still to be applied
 	for n := 0; !r.store.Busy(); n++ {
 		if _, err := k.Step(0, 0); err != nil || r.store.Busy() != (n == 3) || n > 3 {
 			t.Fatalf("after %d more entries: a checkpoint is under way: %t, %v", n, r.store.Busy(), err)

@@ -20,7 +20,7 @@ const (
 )
 
 // CheckpointerOptions control when checkpoints are made and how much log is retained.
-type KeeperOptions struct {
+type CheckpointerOptions struct {
 	// EveryBytes is the amount of log between the beginnings of two checkpoints. Default 64 MiB.
 	//
 	// If a checkpoint wrote more than 64 MiB, the next one waits until the log has grown by as much
@@ -37,23 +37,23 @@ type KeeperOptions struct {
 
 // Checkpointer makes checkpoints of a Store and compacts the Raft log, in small steps between the
 // turns of the event loop. It must be used only by the goroutine that owns both.
-type Keeper struct {
+type Checkpointer struct {
 	store *Store
 	log   *raftlog.Log
 	// every and maxLogBytes are EveryBytes and MaxLogBytes of the options.
-	every int64
-	most  int64
+	every       int64
+	maxLogBytes int64
 	// began and next are the values of Log.Appended at which the last checkpoint began and at which
 	// the next one is due.
 	began uint64
 	next  uint64
 	// startCommit is the commit index at startup. No checkpoint begins until the log has been
 	// replayed up to it.
-	known uint64
+	startCommit uint64
 	// rows is the length of the history at the last step.
 	rows uint64
 	// compactedTo is the highest index that was passed to Log.Compact.
-	cutTo uint64
+	compactedTo uint64
 	// paused and due are set by Schedule.
 	paused bool
 	due    uint64
@@ -61,19 +61,19 @@ type Keeper struct {
 
 // NewCheckpointer returns a Checkpointer for s and for l, which must have been opened at the
 // checkpoint of s.
-func NewKeeper(s *Store, l *raftlog.Log, o KeeperOptions) *Keeper {
+func NewCheckpointer(s *Store, l *raftlog.Log, o CheckpointerOptions) *Checkpointer {
 	if o.EveryBytes == 0 {
 		o.EveryBytes = defaultCheckpointBytes
 	}
 	if o.MaxLogBytes == 0 {
 		o.MaxLogBytes = defaultMaxLogBytes
 	}
-	k := &Keeper{store: s, log: l, every: o.EveryBytes, most: o.MaxLogBytes, rows: s.history.Len()}
+	k := &Checkpointer{store: s, log: l, every: o.EveryBytes, maxLogBytes: o.MaxLogBytes, rows: s.history.Len()}
 	// Log.Appended includes the log that was loaded at startup. That counts toward the first
 	// checkpoint, because the next restart would replay it again.
 	k.next = uint64(o.EveryBytes) + uint64(o.EveryBytes)*uint64(o.Place)/uint64(max(1, o.Places))
 	if hs, _, err := l.InitialState(); err == nil {
-		k.known = hs.GetCommit()
+		k.startCommit = hs.GetCommit()
 	}
 	return k
 }
@@ -81,24 +81,24 @@ func NewKeeper(s *Store, l *raftlog.Log, o KeeperOptions) *Keeper {
 // Schedule overrides when checkpoints begin. None begins while paused is true. Otherwise one begins
 // immediately if the last checkpoint ends before the index due. A checkpoint that has already begun
 // is always completed.
-func (k *Keeper) Schedule(paused bool, due uint64) { k.paused, k.due = paused, due }
+func (k *Checkpointer) Schedule(paused bool, due uint64) { k.paused, k.due = paused, due }
 
 // Step should be called after every turn, and on every tick while the loop is idle. If it returns a
 // Job, the caller runs it on any goroutine and then calls Done.
 //
 // all is the highest index that the checkpoints of all members cover, so no member needs the log up
 // to it. live is the same index without the unresponsive members.
-func (k *Keeper) Step(needless, live uint64) (*Job, error) {
+func (k *Checkpointer) Step(all, live uint64) (*Job, error) {
 	applied, _ := k.store.state.Applied()
 	k.log.Trim(applied)
 	if err := k.store.Health(); err != nil {
 		return nil, err
 	}
-	if live > needless && k.log.BytesFrom(needless) > k.most {
+	if live > all && k.log.BytesFrom(all) > k.maxLogBytes {
 		invariant.Sometimes("storage: cut the log without regard to a silent member")
-		needless = live
+		all = live
 	}
-	if err := k.cut(min(needless, k.store.last.Index)); err != nil {
+	if err := k.compact(min(all, k.store.last.Index)); err != nil {
 		return nil, err
 	}
 	due := k.log.Appended() >= k.next || k.store.last.Index < k.due || k.store.packingWaits()
@@ -108,7 +108,7 @@ func (k *Keeper) Step(needless, live uint64) (*Job, error) {
 		return nil, err
 	}
 	due = due || pastDamage != 0 && applied >= pastDamage
-	if !k.store.Busy() && due && !k.paused && applied >= k.known {
+	if !k.store.Busy() && due && !k.paused && applied >= k.startCommit {
 		k.began = k.log.Appended()
 		k.next = k.began + uint64(k.every)
 		// Begin has just copied all state that is not in pages. To keep the step short, pages are
@@ -123,17 +123,17 @@ func (k *Keeper) Step(needless, live uint64) (*Job, error) {
 
 // compact compacts the log up to index, unless it has done so already or the scrub is reading the
 // log.
-func (k *Keeper) cut(index uint64) error {
-	if index <= k.cutTo || k.log.Checking() {
+func (k *Checkpointer) compact(index uint64) error {
+	if index <= k.compactedTo || k.log.Checking() {
 		return nil
 	}
 	invariant.Check(index <= k.store.last.Index, "the log is cut behind a durable checkpoint alone")
-	k.cutTo = index
-	return k.log.Cut(index)
+	k.compactedTo = index
+	return k.log.Compact(index)
 }
 
 // Done records that a Job's Run has returned nil, and returns the last durable checkpoint.
-func (k *Keeper) Done(j *Job) Checkpoint {
+func (k *Checkpointer) Done(j *Job) Checkpoint {
 	if j.bytes > defaultCheckpointBytes {
 		k.next = max(k.next, k.began+min(j.bytes, 4*uint64(k.every)))
 	}

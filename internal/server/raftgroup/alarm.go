@@ -42,7 +42,7 @@ func (g *Group) contradicts(m *raftpb.Message) bool {
 	default:
 		return false
 	}
-	applied := g.disk.known().Index
+	applied := g.disk.lastApplied().Index
 	if st.Lead != m.GetFrom() && applied < st.GetCommit() {
 		return true
 	}
@@ -64,15 +64,15 @@ func (g *Group) contradicts(m *raftpb.Message) bool {
 // raiseLacking raises the alarm because a leader lacks an entry that this replica has applied.
 func (g *Group) raiseLacking(leader uint64, e ledger.EntryID) {
 	invariant.Sometimes("replica: a leader lacks what a follower knows as committed")
-	g.Raise(fmt.Sprintf("server %s has committed entry %d of term %d, but its leader, server %s, does not have it",
+	g.RaiseAlarm(fmt.Sprintf("server %s has committed entry %d of term %d, but its leader, server %s, does not have it",
 		g.options.Server, e.Index, Elections(e.Term), ServerOf(leader)))
 }
 
 // checkLeaderLacks raises the alarm if a reply comes from a current leader, and says that the
 // leader lacks an entry that this replica has applied.
-func (g *Group) toldLacking(m *wire.ProbeReply) {
+func (g *Group) checkLeaderLacks(m *wire.ProbeReply) {
 	sender := RaftID(m.Server, m.Incarnation)
-	if m.Lacks.Index > 0 && m.Lead == sender && m.Term >= g.Term() && m.Lacks.Index <= g.disk.known().Index && !g.disk.lacks(m.Lacks) {
+	if m.Lacks.Index > 0 && m.Lead == sender && m.Term >= g.Term() && m.Lacks.Index <= g.disk.lastApplied().Index && !g.disk.lacks(m.Lacks) {
 		g.raiseLacking(sender, m.Lacks)
 	}
 }
@@ -83,30 +83,30 @@ func (g *Group) toldLacking(m *wire.ProbeReply) {
 //
 // The evidence may never appear again, so the alarm must outlive the process that saw it. It is
 // stored on disk and sent to the other replicas, which repeat it to those that start later.
-func (g *Group) Raise(found string) { g.raise(lostText(g.options.Cluster.Shard, found)) }
+func (g *Group) RaiseAlarm(found string) { g.setAlarm(lostText(g.options.Cluster.Shard, found)) }
 
-func (g *Group) raise(text string) {
+func (g *Group) setAlarm(text string) {
 	if g.alarm != "" {
 		return
 	}
 	g.alarm, g.out.Alarm = text, text
 	g.out.Event(LevelError, wire.DecodeNotice(text).String())
-	g.tellAlarm()
+	g.broadcastAlarm()
 }
 
 // broadcastAlarm sends the alarm to the other replicas of the shard. It is an unsolicited reply
 // with the request number 0, which no request uses, so it needs no message type of its own.
-func (g *Group) tellAlarm() {
-	g.members.tell(&wire.Reply{Status: wire.StatusNotReady, Text: g.alarm})
+func (g *Group) broadcastAlarm() {
+	g.members.broadcast(&wire.Reply{Status: wire.StatusNotReady, Text: g.alarm})
 }
 
 // stepAlarm adopts the alarm of another replica of this shard.
 func (g *Group) stepAlarm(from shard.ServerID, m *wire.Reply) {
-	if !g.has(from) || m.Status != wire.StatusNotReady || wire.DecodeNotice(m.Text).Code != wire.NoticeLostData {
+	if !g.inCluster(from) || m.Status != wire.StatusNotReady || wire.DecodeNotice(m.Text).Code != wire.NoticeLostData {
 		g.Counters["bad_messages"]++
 		return
 	}
-	g.raise(m.Text)
+	g.setAlarm(m.Text)
 }
 
 // lostText returns the text of the alarm: the evidence, followed by instructions for the operator.

@@ -23,13 +23,13 @@ type ZoneData func(zone string, recorded *ledger.RecordedOffsets, untilNs int64)
 // transfers.
 //
 // A CacheWarmer belongs to the event loop and to one State. The zero value is ready to use.
-type Summer struct {
+type CacheWarmer struct {
 	version shard.Version
 	zone    zoneKey
 	done    summedRows
 	// disabled is set once a block has more groups than a report can show. The bank's reports then
 	// need patterns, and cannot use these sums.
-	useless bool
+	disabled bool
 }
 
 // zoneKey changes whenever a chart's calendar may have changed.
@@ -69,12 +69,12 @@ func (v *View) BlockRows() uint64 { return uint64(v.budget()) }
 
 // Next returns the next job, or nil if there is nothing to do. Done must have been called for the
 // previous job.
-func (s *Summer) Next(v *View, zones ZoneData) *SumJob {
+func (s *CacheWarmer) Next(v *View, zones ZoneData) *SumJob {
 	if s.version != v.State.Version() {
-		*s = Summer{version: v.State.Version()}
+		*s = CacheWarmer{version: v.State.Version()}
 	}
 	rows := v.State.RowCount()
-	if s.useless || rows < v.BlockRows() {
+	if s.disabled || rows < v.BlockRows() {
 		return nil
 	}
 	v.Sums.touch(trialSeries(nil), v.State.TimeNs())
@@ -93,14 +93,14 @@ func (s *Summer) Next(v *View, zones ZoneData) *SumJob {
 
 // Done stores the result of a job. It must be called even if a damaged block has interrupted the
 // job.
-func (s *Summer) Done(v *View, j *SumJob) {
+func (s *CacheWarmer) Done(v *View, j *SumJob) {
 	*s = j.next
 	j.cached.save(v)
 }
 
 // SumJob adds up at most one block.
 type SumJob struct {
-	next      Summer // the warmer's state after the job
+	next      CacheWarmer // the warmer's state after the job
 	zones     ZoneData
 	offsets   ledger.RecordedOffsets
 	nowNs     int64
@@ -135,8 +135,8 @@ func (j *SumJob) Run(a *ledger.Archive) {
 func (j *SumJob) read(a *ledger.Archive, q *serverapi.ReportQuery, rows ledger.RowRange) *daySums {
 	block := readTrialBlock(a, j.names, q, rows)
 	block.background = true
-	j.next.useless = block.groups() > serverapi.MaxGroups
-	if block.end == rows.To && !j.next.useless {
+	j.next.disabled = block.groups() > serverapi.MaxGroups
+	if block.end == rows.To && !j.next.disabled {
 		j.cached.add(rows.From, block, block.sliceBytes())
 	}
 	return block.daySums

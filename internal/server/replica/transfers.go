@@ -11,13 +11,13 @@ import (
 // acceptTransfers serves a batch of single-shard transfers or of PREPAREs. It answers immediately
 // the items that need no log entry or cannot have one yet, and queues the others as one command.
 // again is set if the client may have sent the request before.
-func (r *Replica) take(c call, cmd ledger.Command, again bool) {
-	if !r.leading(c) || !r.acceptable(c, &cmd) || !r.room(c, len(cmd.Digests)) {
+func (r *Replica) acceptTransfers(c call, cmd ledger.Command, again bool) {
+	if !r.leading(c) || !r.acceptable(c, &cmd) || !r.hasCapacity(c, len(cmd.Digests)) {
 		return
 	}
 	items := cmd.Items()
 	r.Group.Counters[cmd.Kind.String()+"s"] += uint64(items)
-	r.queries.load.taken += items
+	r.queries.load.accepted += items
 	records, digests := cmd.Records[:0], cmd.Digests[:0] // filtered in place: the items to propose
 	var ws []waiter
 	var grows growth
@@ -29,7 +29,7 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 		if cmd.Digests != nil {
 			digest = &cmd.Digests[item]
 		}
-		w := one(c, item)
+		w := oneWaiter(c, item)
 		if r.answeredAtOnce(op, digest, w, again) {
 			continue
 		}
@@ -50,11 +50,11 @@ func (r *Replica) take(c call, cmd ledger.Command, again bool) {
 			ws = append(ws, w)
 		}
 	}
-	if len(records) > 0 && r.roomOnDisk(c) {
+	if len(records) > 0 && r.hasDiskSpace(c) {
 		cmd.Records, cmd.Digests = slices.Clip(records), slices.Clip(digests)
 		cmd.Actors = actorsFor(ws, cmd.Actors)
 		r.queue.add(cmd, ws, len(records)*ledger.RecordSize+len(digests)*len(ledger.Digest{}))
-		r.queue.expect(grows, nil)
+		r.queue.reserveGrowth(grows, nil)
 	}
 }
 
@@ -66,7 +66,7 @@ func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w w
 		var res *ledger.Result
 		lookUp := func() {
 			if o, known := r.state.Lookup(op.ID()); known {
-				res = recorded(&o, op.Digest())
+				res = recordedResult(&o, op.Digest())
 				r.options.Keys.CompareText(r.state, op, res, true)
 			}
 		}
@@ -147,7 +147,7 @@ func (r *Replica) mayVoteOn(op ledger.Operation) bool {
 
 // recordedResult returns the result for a request with the given digest, whose id the shard has
 // recorded as o. Votes and outcomes never change, so this needs no log entry.
-func recorded(o *ledger.Outcome, digest ledger.Digest) *ledger.Result {
+func recordedResult(o *ledger.Outcome, digest ledger.Digest) *ledger.Result {
 	if !o.Matches(digest) {
 		return &ledger.Result{Code: ledger.ResultConflict, Reason: ledger.ReasonIDConflict, Index: o.Index}
 	}

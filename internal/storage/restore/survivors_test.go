@@ -39,7 +39,7 @@ func (b *threeClusters) apply(s shard.ID, c ledger.Command) ledger.Result {
 // fact is what a cluster certifies with its newest entry.
 func (b *threeClusters) fact(s shard.ID, f ledger.Fact) ledger.ShardFact {
 	index, term := b.states[s].Applied()
-	return ledger.ShardFact{Shard: s, Fact: f, Signed: term, Entry: ledger.EntryID{Index: index, Term: term}}
+	return ledger.ShardFact{Shard: s, Fact: f, SignedTerm: term, Entry: ledger.EntryID{Index: index, Term: term}}
 }
 
 func (b *threeClusters) vote(s shard.ID) ledger.ShardFact {
@@ -79,7 +79,7 @@ func TestCompareThreeClusters(t *testing.T) {
 				b.states[s] = before.states[s]
 			}
 
-			l := &Left{books: &books{topology: shard.DefaultTopology(), lost: map[shard.ID][]ledger.Lost{}}}
+			l := &Survivors{books: &books{topology: shard.DefaultTopology(), lost: map[shard.ID][]ledger.Lost{}}}
 			for s := range shard.ID(3) {
 				l.histories = append(l.histories, historyIn(&member{state: b.states[s+1]}, s+1, l.books.topology.Map()))
 			}

@@ -8,7 +8,7 @@ import (
 )
 
 // Metrics is a snapshot of a replica's state for monitoring. It shares no memory with the replica.
-type Figures struct {
+type Metrics struct {
 	raftgroup.Status
 	NotServing string // why the replica is not serving, or ""
 	Applied    uint64
@@ -19,11 +19,11 @@ type Figures struct {
 	Prepared   int
 	OldestMs   int64 // see OldestPreparedMs
 	DueHolds   int   // holds that are due to expire but have not ended, up to maxExpiring
-	Ends       []Ends
+	Outcomes   []OutcomeCount
 	Counters   map[string]uint64
 	Throttled  map[string]uint64 // requests that were delayed or refused, by quota
 	Marks      ledger.Marks
-	Placement  PlacementFigures
+	Placement  PlacementMetrics
 	// These are as in serverapi.ServerStatus.
 	StateBytes, StateLimitBytes uint64
 	TimeAheadNs, ClockJumpNs    int64
@@ -31,7 +31,7 @@ type Figures struct {
 
 // OutcomeCount is the number of transfers and holds with one outcome that this replica has applied
 // since the process started.
-type Ends struct {
+type OutcomeCount struct {
 	Cross   bool // cross-shard
 	Outcome string
 	Reason  string // empty unless aborted
@@ -42,25 +42,25 @@ type Ends struct {
 type tally [256]uint64
 
 // Metrics returns the replica's current metrics.
-func (r *Replica) Figures() *Figures {
-	f := &Figures{
+func (r *Replica) Metrics() *Metrics {
+	f := &Metrics{
 		Status: r.Group.Status(), NotServing: r.Group.NotServing(), Alarms: r.Group.Alarms(), Peers: r.Group.Peers(), Prepared: r.state.PreparedCount(),
 		DueHolds: len(r.state.DueHolds(r.Group.Time(), maxExpiring)), Counters: r.counters(), Marks: r.state.Marks(),
-		TimeAheadNs: r.timeAheadNs(), ClockJumpNs: r.jumpNs, Placement: r.placementFigures(),
+		TimeAheadNs: r.timeAheadNs(), ClockJumpNs: r.jumpNs, Placement: r.placementMetrics(),
 	}
 	f.StateBytes, f.StateLimitBytes = r.state.Footprint().Total(), r.options.Limits.StateBytes
 	f.Throttled = maps.Clone(r.queries.throttles.counts)
 	f.Applied, _ = r.state.Applied()
 	f.Queued, f.Bytes = r.queue.size()
 	f.OldestMs = r.OldestPreparedMs()
-	for kind := range r.ends {
-		for reason, n := range r.ends[kind] {
-			switch e := (Ends{Cross: kind == 1, Outcome: ledger.Aborted.String(), Reason: ledger.Reason(reason).String(), Count: n}); {
+	for kind := range r.outcomeCounts {
+		for reason, n := range r.outcomeCounts[kind] {
+			switch e := (OutcomeCount{Cross: kind == 1, Outcome: ledger.Aborted.String(), Reason: ledger.Reason(reason).String(), Count: n}); {
 			case ledger.Reason(reason) == ledger.ReasonNone:
 				e.Outcome, e.Reason = ledger.Committed.String(), ""
-				f.Ends = append(f.Ends, e)
+				f.Outcomes = append(f.Outcomes, e)
 			case n > 0:
-				f.Ends = append(f.Ends, e)
+				f.Outcomes = append(f.Outcomes, e)
 			}
 		}
 	}
@@ -71,8 +71,8 @@ func (r *Replica) Figures() *Figures {
 // process.
 func (r *Replica) counters() map[string]uint64 {
 	all := maps.Clone(r.Group.Counters)
-	if r.lead.part != nil {
-		all["certificates_ignored"] = r.lead.part.Ignored
+	if r.lead.participant != nil {
+		all["certificates_ignored"] = r.lead.participant.Ignored
 	}
 	return all
 }
@@ -91,11 +91,11 @@ func (q *queue) size() (items, bytes int) {
 }
 
 // countOutcomes counts the transfers that a command has committed or aborted.
-func (r *Replica) countEnds(kind ledger.CommandKind, results []ledger.Result) {
-	t := &r.ends[1]
+func (r *Replica) countOutcomes(kind ledger.CommandKind, results []ledger.Result) {
+	t := &r.outcomeCounts[1]
 	switch kind {
 	case ledger.CmdTransfer:
-		t = &r.ends[0]
+		t = &r.outcomeCounts[0]
 	case ledger.CmdPrepare, ledger.CmdFinish, ledger.CmdFinishVotes, ledger.CmdPoison, ledger.CmdCancel:
 	default:
 		return

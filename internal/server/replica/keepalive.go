@@ -10,7 +10,7 @@ import (
 // keepaliveTicks is the interval between keepalives, and how long a proposal or a scan must have
 // waited to get one: 100 ms. A client that hears nothing for half a second looks for another
 // leader.
-const lifeTicks = 2
+const keepaliveTicks = 2
 
 // sendKeepalives sends an empty reply, which answers no request, to the clients whose requests are
 // queued, in the log, settling, withheld or being scanned. Without it, they would resend their
@@ -19,11 +19,11 @@ const lifeTicks = 2
 // A leader that has proposals in flight but has applied nothing since the last call sends no
 // keepalives. It may have lost its majority or have a stalled disk, so its clients should try
 // another server.
-func (r *Replica) showLife() {
+func (r *Replica) sendKeepalives() {
 	applied, _ := r.state.Applied()
-	moved := applied > r.shownAt
-	r.shownAt = applied
-	if r.lead.part == nil {
+	moved := applied > r.keepaliveIndex
+	r.keepaliveIndex = applied
+	if r.lead.participant == nil {
 		return
 	}
 	var calls []call
@@ -31,13 +31,13 @@ func (r *Replica) showLife() {
 		if !moved {
 			return
 		}
-		if r.Group.Now()-oldest.since >= lifeTicks {
+		if r.Group.Now()-oldest.since >= keepaliveTicks {
 			calls = r.queue.calls()
 		}
 	}
 	calls = append(append(calls, r.settling.calls()...), slices.Collect(maps.Keys(r.withheld.calls))...) // map order is harmless: conns is sorted below
 	// Scans and counts need no majority, and must not keep clients at a leader that has lost it.
-	if r.Group.HearsMajority(lifeTicks) {
+	if r.Group.HearsMajority(keepaliveTicks) {
 		calls = slices.Concat(calls, r.recounts.calls(), r.jobs.overdue(r.Group.Now()))
 	}
 	conns := r.queries.conns()

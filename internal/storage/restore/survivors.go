@@ -19,8 +19,8 @@ import (
 // Survivors are the remaining data directories of a bank in which a cluster has permanently lost
 // its majority. For each cluster, the directory with the most up-to-date log is used, including the
 // entries that it does not know to be committed.
-type Left struct {
-	Clusters []LeftCluster
+type Survivors struct {
+	Clusters []SurvivingCluster
 	// OneSided lists the cross-shard transfers that one cluster has committed and another has lost.
 	// The restore applies them again on the cluster that lost them.
 	OneSided []OneSided
@@ -38,7 +38,7 @@ type Left struct {
 }
 
 // A SurvivingCluster describes the directory that is used for a cluster.
-type LeftCluster struct {
+type SurvivingCluster struct {
 	Shard   shard.ID
 	Server  shard.ServerID
 	Path    string
@@ -81,11 +81,11 @@ func recordedDecimals(t *shard.Topology, found map[shard.ID]*member) (all map[st
 //
 // Errors: a cluster has no usable directory; a directory belongs to another bank, is in use or is
 // damaged; the configuration is not the bank's.
-func OpenLeft(paths []string, t *shard.Topology) (l *Left, err error) {
-	l = &Left{books: &books{lost: map[shard.ID][]ledger.Lost{}, point: &backup.Point{}}}
+func OpenSurvivors(paths []string, t *shard.Topology) (l *Survivors, err error) {
+	l = &Survivors{books: &books{lost: map[shard.ID][]ledger.Lost{}, point: &backup.Point{}}}
 	in := &inventory{best: map[shard.ID]*member{}, given: map[shard.ServerID]bool{}, unusable: map[shard.ID]bool{}}
 	defer func() {
-		if err = thrown(recover(), err); err != nil {
+		if err = readError(recover(), err); err != nil {
 			for _, m := range in.members() {
 				_ = m.close() // they were only read
 			}
@@ -117,8 +117,8 @@ func OpenLeft(paths []string, t *shard.Topology) (l *Left, err error) {
 }
 
 // add records the history that was chosen for a cluster.
-func (l *Left) add(c *shard.Cluster, h history, in *inventory) error {
-	at := LeftCluster{Shard: c.Shard, Server: h.member.dir.Identity().Server, Path: h.member.path, Index: h.end.Index, Repaired: h.member.repaired}
+func (l *Survivors) add(c *shard.Cluster, h history, in *inventory) error {
+	at := SurvivingCluster{Shard: c.Shard, Server: h.member.dir.Identity().Server, Path: h.member.path, Index: h.end.Index, Repaired: h.member.repaired}
 	g, t := h.State.Genesis(), l.books.topology
 	if recorded := h.State.BankAccounts(); len(recorded) > 0 {
 		if err := shard.CompareBankAccounts(t.BankAccounts, recorded); err != nil {
@@ -148,7 +148,7 @@ func (l *Left) add(c *shard.Cluster, h history, in *inventory) error {
 }
 
 // formatErrors returns the errors as indented lines.
-func why(leftOut []error) (text string) {
+func formatErrors(leftOut []error) (text string) {
 	for _, err := range leftOut {
 		text += "\n  " + err.Error()
 	}
@@ -166,8 +166,8 @@ func serversOf(c *shard.Cluster) (text string) {
 }
 
 // rows is the source that reads the chosen histories.
-func (l *Left) rows(id int, from, to uint64, each func(raw []byte) error) error {
-	i := slices.IndexFunc(l.Clusters, func(c LeftCluster) bool { return int(c.Shard) == id })
+func (l *Survivors) rows(id int, from, to uint64, each func(raw []byte) error) error {
+	i := slices.IndexFunc(l.Clusters, func(c SurvivingCluster) bool { return int(c.Shard) == id })
 	for from < to {
 		raw, err := l.histories[i].member.rows(from, int(min(to-from, 8192)))
 		if err != nil {
@@ -182,7 +182,7 @@ func (l *Left) rows(id int, from, to uint64, each func(raw []byte) error) error 
 }
 
 // compare finds the operations that one cluster has committed and another has lost.
-func (l *Left) compare() {
+func (l *Survivors) compare() {
 	type side struct {
 		shard  shard.ID
 		digest ledger.Digest
@@ -211,7 +211,7 @@ func (l *Left) compare() {
 // entriesLost reports whether a cluster lacks an entry on which another one relied to finish an
 // operation (ledger.Witness). If so, every pair of clusters must be compared, because a cluster
 // that committed on the certificate of a second one has no record of a third one's vote.
-func (l *Left) entriesLost() bool {
+func (l *Survivors) entriesLost() bool {
 	for _, by := range l.histories {
 		for _, of := range l.histories {
 			if !of.own() || of.Shard != by.Shard && !of.has(by.State.Witness(of.Shard).Newest) {
@@ -223,7 +223,7 @@ func (l *Left) entriesLost() bool {
 }
 
 // Name returns an account's name if any cluster knows it, and otherwise its number.
-func (l *Left) Name(a shard.Account) string {
+func (l *Survivors) Name(a shard.Account) string {
 	for _, m := range l.members {
 		if name := m.state.NameOf(a); name != "" {
 			return name
@@ -236,21 +236,21 @@ func (l *Left) Name(a shard.Account) string {
 }
 
 // Bank returns the id of the bank.
-func (l *Left) Bank() string { return l.books.point.Bank }
+func (l *Survivors) Bank() string { return l.books.point.Bank }
 
 // IsDataDir reports whether path is a server's data directory.
 func IsDataDir(path string) bool {
-	_, err := datadir.Whose(vfs.Default, path)
+	_, err := datadir.ReadIdentity(vfs.Default, path)
 	return err == nil
 }
 
 // Restore writes the data directories of a new bank. It behaves like the function Restore, and has
 // the same errors.
-func (l *Left) Restore(ctx context.Context, to string, progress Progress) (r Restored, err error) {
-	err = into(to, func(to string) error {
-		l.books.progress, l.books.rows, l.books.chosen = progress, until(ctx, l.rows), l.Choices
+func (l *Survivors) Restore(ctx context.Context, to string, progress Progress) (r Restored, err error) {
+	err = writeStaged(to, func(to string) error {
+		l.books.progress, l.books.rows, l.books.chosen = progress, withContext(ctx, l.rows), l.Choices
 		l.books.overdue.at = l.books.now()
-		if err := l.books.work(); err != nil {
+		if err := l.books.verify(); err != nil {
 			return err
 		}
 		return l.books.write(to, &r)
@@ -259,7 +259,7 @@ func (l *Left) Restore(ctx context.Context, to string, progress Progress) (r Res
 }
 
 // Close closes the directories.
-func (l *Left) Close() (err error) {
+func (l *Survivors) Close() (err error) {
 	for _, m := range l.members {
 		err = errors.Join(err, m.close())
 	}

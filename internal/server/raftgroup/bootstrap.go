@@ -12,7 +12,7 @@ import (
 )
 
 // BootstrapOptions configure a Bootstrapper.
-type FormerOptions struct {
+type BootstrapOptions struct {
 	// Self describes this replica in its probes. The caller sets Shard, Server, Incarnation and
 	// State, and NewBootstrapper fills in the rest from the log.
 	Self    wire.Probe
@@ -53,8 +53,8 @@ const (
 // The caller feeds it with Tick and Step, and delivers its Sends, until Done or Refused reports the
 // result. bootstraploss.go has the checks for lost data, and bootstrapchild.go the rules for the
 // new servers of a split.
-type Former struct {
-	options FormerOptions
+type Bootstrapper struct {
+	options BootstrapOptions
 	replies map[shard.ServerID]*wire.ProbeReply // the latest of each peer
 	ticks   uint64
 	sends   []Send
@@ -69,39 +69,39 @@ type Former struct {
 	// committed. It is nil if they are unknown.
 	voters []uint64
 	// others has the answers of the other clusters. It is nil unless the directory is founding.
-	others map[shard.ID]*acquaintance
+	others map[shard.ID]*otherCluster
 	// lostAt is the tick since which all the cluster's directories are known to be empty although
 	// the cluster has existed before, or 0. ErrGone follows lossTicks later, so that the peers can
 	// reach the same conclusion first.
 	lostAt uint64
 	// parentVerdict is the verdict of the parent's leader on an empty directory, or 0 if none has
 	// arrived.
-	parentSays wire.Verdict
+	parentVerdict wire.Verdict
 }
 
 // otherCluster is what another cluster has answered to the greetings of an empty server.
-type acquaintance struct {
+type otherCluster struct {
 	empty map[shard.ServerID]bool // its servers that have reported an empty directory
 	// noRecord is set if its leader has confirmed that it has no record of this cluster.
-	stranger bool
+	noRecord bool
 	// witness is its record of this cluster, or nil if it has not reported one.
-	knows  *ledger.Witness
-	leader shard.ServerID // receives the next greeting; if 0, all its servers do
+	witness *ledger.Witness
+	leader  shard.ServerID // receives the next greeting; if 0, all its servers do
 }
 
 // NewBootstrapper returns a Bootstrapper whose first probes are ready in Sends.
-func NewFormer(o FormerOptions) *Former {
+func NewBootstrapper(o BootstrapOptions) *Bootstrapper {
 	if slices.Contains(o.Added, o.Self.Server) {
 		o.NoFounding = true
 	}
-	f := &Former{options: o, replies: map[shard.ServerID]*wire.ProbeReply{}}
+	f := &Bootstrapper{options: o, replies: map[shard.ServerID]*wire.ProbeReply{}}
 	if !f.empty() {
-		f.describe()
+		f.describeLog()
 	}
 	if f.founding() {
-		f.others = map[shard.ID]*acquaintance{}
+		f.others = map[shard.ID]*otherCluster{}
 		for i := range o.Others {
-			f.others[o.Others[i].Shard] = &acquaintance{empty: map[shard.ServerID]bool{}}
+			f.others[o.Others[i].Shard] = &otherCluster{empty: map[shard.ServerID]bool{}}
 		}
 	}
 	f.probe()
@@ -110,7 +110,7 @@ func NewFormer(o FormerOptions) *Former {
 }
 
 // describeLog completes options.Self and voters from the contents of the directory.
-func (f *Former) describe() {
+func (f *Bootstrapper) describeLog() {
 	o := &f.options
 	hs, _, err := o.Log.InitialState()
 	invariant.Check(err == nil, "an open log has an initial state")
@@ -119,32 +119,34 @@ func (f *Former) describe() {
 	if o.DoubtTerm != 0 {
 		o.Self.LastIndex = unknownIndex
 	}
-	o.Self.Known = f.evidence().entryAt(hs.GetCommit())
-	if !f.following() {
+	o.Self.Known = f.disk().entryAt(hs.GetCommit())
+	if !f.awaitingSplit() {
 		f.voters = votersAt(o.Log, o.State, o.Members, o.Self.Known.Index)
 	}
 }
 
 // Self returns the probe with which this replica describes itself.
-func (f *Former) Self() wire.Probe { return f.options.Self }
+func (f *Bootstrapper) Self() wire.Probe { return f.options.Self }
 
-func (f *Former) self() uint64 { return RaftID(f.options.Self.Server, f.options.Self.Incarnation) }
+func (f *Bootstrapper) self() uint64 {
+	return RaftID(f.options.Self.Server, f.options.Self.Incarnation)
+}
 
-func (f *Former) evidence() evidence { return evidence{f.options.Log, f.options.State} }
+func (f *Bootstrapper) disk() diskState { return diskState{f.options.Log, f.options.State} }
 
-func (f *Former) empty() bool { return f.options.Self.State != wire.ReplicaInitialised }
+func (f *Bootstrapper) empty() bool { return f.options.Self.State != wire.ReplicaInitialised }
 
 // joining reports whether the directory is empty and is meant to replace an earlier incarnation.
-func (f *Former) joining() bool { return f.options.Self.State == wire.ReplicaJoining }
+func (f *Bootstrapper) joining() bool { return f.options.Self.State == wire.ReplicaJoining }
 
 // founding reports whether this directory is a candidate for founding its cluster: it is empty, it
 // is not a replacement, and the cluster does not come from a split.
-func (f *Former) founding() bool {
+func (f *Bootstrapper) founding() bool {
 	return f.options.Self.State == wire.ReplicaEmpty && f.options.Parent == nil
 }
 
 // Tick advances the timers by one tick of 50 ms.
-func (f *Former) Tick() {
+func (f *Bootstrapper) Tick() {
 	f.ticks++
 	if f.ticks%probeEveryTicks == 0 {
 		f.probe()
@@ -153,7 +155,7 @@ func (f *Former) Tick() {
 }
 
 // probe sends one round of probes and greetings.
-func (f *Former) probe() {
+func (f *Bootstrapper) probe() {
 	for _, p := range f.options.Peers {
 		// An initialised peer's verdict is final, unless this server is waiting to be added as a
 		// member. An empty peer is probed again, because it may have been initialised since.
@@ -173,16 +175,16 @@ func (f *Former) probe() {
 
 // Step processes a message from another server. It handles probes, greetings and their replies, and
 // ignores everything else.
-func (f *Former) Step(from shard.ServerID, m wire.Message) {
+func (f *Bootstrapper) Step(from shard.ServerID, m wire.Message) {
 	switch m := m.(type) {
 	case *wire.Probe:
-		f.answer(from, m)
+		f.stepProbe(from, m)
 	case *wire.ProbeReply:
 		switch {
 		case m.Server != from || m.About != f.self(): // misdirected, or for an earlier incarnation
 		case slices.Contains(f.options.Peers, from):
 			f.replies[from] = m
-			f.term = highest(f.term, m.Term)
+			f.term = mergeTerms(f.term, m.Term)
 			f.decide()
 		default:
 			f.stepParentReply(from, m)
@@ -194,13 +196,13 @@ func (f *Former) Step(from shard.ServerID, m wire.Message) {
 		}
 		f.sends = append(f.sends, Send{Server: from, Message: &wire.GreetReply{Shard: f.options.Self.Shard, Term: m.Term, State: state}})
 	case *wire.GreetReply:
-		f.greeted(from, m)
+		f.stepGreetReply(from, m)
 	}
 }
 
 // stepProbe answers a peer's probe with this replica's state and its verdict on the peer. The
 // verdict is more lenient than Group.verdictOn, because the log has not been replayed yet.
-func (f *Former) answer(from shard.ServerID, m *wire.Probe) {
+func (f *Bootstrapper) stepProbe(from shard.ServerID, m *wire.Probe) {
 	s := &f.options.Self
 	reply := &wire.ProbeReply{
 		Shard: s.Shard, Server: s.Server, Incarnation: s.Incarnation, State: s.State,
@@ -216,19 +218,19 @@ func (f *Former) answer(from shard.ServerID, m *wire.Probe) {
 	switch {
 	case m.Shard != s.Shard || m.Server != from:
 		reply.Verdict = wire.VerdictForeign
-	case reply.State != wire.ReplicaInitialised || m.State == wire.ReplicaJoining || f.following():
+	case reply.State != wire.ReplicaInitialised || m.State == wire.ReplicaJoining || f.awaitingSplit():
 	// There is no basis for a verdict: this replica does not know the voters, or the peer is a
 	// replacement.
 	case m.State == wire.ReplicaInitialised && slices.Equal(m.Founding, reply.Founding):
 		// The peer has the same founders. Whether it is still a member is known only after the
 		// replay.
 	case !slices.Contains(f.firstVoters(), RaftID(m.Server, m.Incarnation)):
-		reply.Verdict = wire.VerdictStranger
+		reply.Verdict = wire.VerdictNotMember
 	}
 	if m.Shard == s.Shard {
-		f.term = highest(f.term, m.Term)
+		f.term = mergeTerms(f.term, m.Term)
 		// A server in doubt may lack entries up to its doubted term, which is no evidence of loss.
-		if !f.empty() && m.Known.Term > f.options.DoubtTerm && f.evidence().lacks(m.Known) {
+		if !f.empty() && m.Known.Term > f.options.DoubtTerm && f.disk().lacks(m.Known) {
 			reply.Lacks = m.Known
 		}
 	}
@@ -238,7 +240,7 @@ func (f *Former) answer(from shard.ServerID, m *wire.Probe) {
 // decide sets members or refused as soon as the replies allow it. An initialised directory does not
 // need a majority: it waits at most verdictTicks for objections, and the Group handles those that
 // arrive later.
-func (f *Former) decide() {
+func (f *Bootstrapper) decide() {
 	if f.members != nil || f.refused != nil {
 		return
 	}
@@ -263,7 +265,7 @@ func (f *Former) decide() {
 	case f.emptyChild():
 		f.decideEmptyChild()
 	case !f.empty():
-		f.decideKnown()
+		f.checkLostEntry()
 		if f.alarm != "" || len(f.replies) == len(f.options.Peers) || f.ticks >= verdictTicks {
 			f.members = f.options.Members
 		}
@@ -272,7 +274,7 @@ func (f *Former) decide() {
 
 // decideEmpty founds the cluster once all its directories are known to be empty, and no other
 // cluster can have a record of it. Force ends the wait for both, but never overrides a record.
-func (f *Former) decideEmpty() {
+func (f *Bootstrapper) decideEmpty() {
 	if f.options.NoFounding {
 		return
 	}
@@ -283,7 +285,7 @@ func (f *Former) decideEmpty() {
 		}
 	}
 	all, forced := len(heard) == len(f.options.Peers)+1, f.options.Force && f.ticks >= forceTicks
-	if f.decideLost(all || forced) || !all && !forced {
+	if f.refuseIfRecorded(all || forced) || !all && !forced {
 		return
 	}
 	if len(f.WaitingForClusters()) == 0 || forced {
@@ -293,7 +295,7 @@ func (f *Former) decideEmpty() {
 }
 
 // Sends returns the messages that were produced since the last call.
-func (f *Former) Sends() []Send {
+func (f *Bootstrapper) Sends() []Send {
 	s := f.sends
 	f.sends = nil
 	return s
@@ -301,14 +303,14 @@ func (f *Former) Sends() []Send {
 
 // Done returns the founders of the cluster once this replica may take part. If the directory is
 // empty, the caller must store them in it before it writes to the log.
-func (f *Former) Done() (members []uint64, ok bool) { return f.members, f.members != nil }
+func (f *Bootstrapper) Done() (members []uint64, ok bool) { return f.members, f.members != nil }
 
 // Refused returns the reason why this replica must not take part, or nil. The error wraps
 // ErrEmptied, ErrRolledBack, ErrReplaced, ErrForeign, ErrLost or ErrGone.
-func (f *Former) Refused() error { return f.refused }
+func (f *Bootstrapper) Refused() error { return f.refused }
 
 // WaitingFor lists the peers that have not answered.
-func (f *Former) WaitingFor() []shard.ServerID {
+func (f *Bootstrapper) WaitingFor() []shard.ServerID {
 	var w []shard.ServerID
 	for _, p := range f.options.Peers {
 		if f.replies[p] == nil {
@@ -319,7 +321,7 @@ func (f *Former) WaitingFor() []shard.ServerID {
 }
 
 // NotFounding lists the servers, including this one, that keep an empty cluster from being founded.
-func (f *Former) NotFounding() (servers []shard.ServerID) {
+func (f *Bootstrapper) NotFounding() (servers []shard.ServerID) {
 	if !f.founding() {
 		return nil
 	}
@@ -336,11 +338,11 @@ func (f *Former) NotFounding() (servers []shard.ServerID) {
 
 // Alarm returns the lost data alarm if a majority lacks an entry that this directory records as
 // committed, and otherwise "". The caller must store it, and pass it on as Options.Alarm.
-func (f *Former) Alarm() string { return f.alarm }
+func (f *Bootstrapper) Alarm() string { return f.alarm }
 
 // Lost returns an error if a peer reports that a majority of the cluster has lost its data, so that
 // this replica cannot be added. The condition is not final: it ends when directories are restored.
-func (f *Former) Lost() error {
+func (f *Bootstrapper) Lost() error {
 	for _, p := range f.options.Peers {
 		if r := f.replies[p]; r != nil && len(r.Lost) > 0 {
 			return lostError(f.options.Self.Shard, r.Lost)
