@@ -480,7 +480,7 @@ type Run struct {
 // a Status other than StatusOK, which applies to all items that are still unanswered.
 //
 // A reply to request 0 is a keepalive. A slow leader sends it to show that it is still working on
-// the connection's requests.
+// the connection's requests. Other reserved numbers are in reserved.go.
 //
 // The reply to a TransferRequest lists the committed transfers as runs, and has a Result only for
 // each of the others. A transfer that had committed before the request may appear in either form.

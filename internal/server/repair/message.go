@@ -2,17 +2,12 @@ package repair
 
 import (
 	"encoding/binary"
-	"math"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/storage/store"
 	"raftbank/internal/support/codec"
 )
-
-// envelope is the request number of a wire.Reply whose body is a message of this package. Earlier
-// releases close a link at an unknown message type, but ignore a reply to an unknown request.
-const envelope = math.MaxUint64
 
 // Kinds of messages. The numbers are wire format.
 const (
@@ -32,7 +27,7 @@ type message struct {
 // IsMessage reports whether a peer's message is for Exchange.Step.
 func IsMessage(m wire.Message) bool {
 	reply, ok := m.(*wire.Reply)
-	return ok && reply.Request == envelope
+	return ok && reply.Request == wire.RequestRepair
 }
 
 // encode writes, little endian: kind 1, shard 4, number of founders 4, founders 8 each, first and
@@ -48,7 +43,7 @@ func (m *message) encode() wire.Message {
 		b = le.AppendUint64(b, n)
 	}
 	b = append(b, m.copy.Rows...)
-	return &wire.Reply{Request: envelope, Status: wire.StatusOK, Body: le.AppendUint32(b, wire.PartChecksum(b))}
+	return &wire.Reply{Request: wire.RequestRepair, Status: wire.StatusOK, Body: le.AppendUint32(b, wire.PartChecksum(b))}
 }
 
 // decode reads the body that encode wrote. ok is false for anything else.

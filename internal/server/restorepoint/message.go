@@ -2,15 +2,10 @@ package restorepoint
 
 import (
 	"encoding/binary"
-	"math"
 
 	"raftbank/internal/core/wire"
 	"raftbank/internal/support/codec"
 )
-
-// envelope is the request number of a wire.Reply whose body is a message of this package. As in
-// package repair, that needs no new frame version.
-const envelope = math.MaxUint64 - 16
 
 // Claim is what a server says about its own data.
 type Claim struct {
@@ -31,7 +26,7 @@ type message struct {
 // IsMessage reports whether a peer's message is for Comparison.Step.
 func IsMessage(m wire.Message) bool {
 	reply, ok := m.(*wire.Reply)
-	return ok && reply.Request == envelope
+	return ok && reply.Request == wire.RequestRestorePoint
 }
 
 // encode writes, little endian: request 1, confirmed 1, the old bank 16, number of clusters 4, their
@@ -43,7 +38,7 @@ func (m message) encode() *wire.Reply {
 	b = appendNumbers(b, m.Point.Rows)
 	b = appendNumbers(b, m.Founders)
 	b = append(b, m.Point.Name...)
-	return &wire.Reply{Request: envelope, Status: wire.StatusOK, Body: b}
+	return &wire.Reply{Request: wire.RequestRestorePoint, Status: wire.StatusOK, Body: b}
 }
 
 // decode reads the body that encode wrote. ok is false for anything else.
