@@ -340,7 +340,7 @@ func (k *checker) chainHolds(t *shardTruth, e *raftpb.Entry, data []byte, result
 func (k *checker) row(t *shardTruth, r *ledger.Row) {
 	switch r.Kind {
 	case ledger.RowGenesis:
-		for a := range t.model { // order does not show: all get the same
+		for a := range t.model { // order does not matter: all get the same
 			t.model[a].in.SetUint64(k.w.plan.opening)
 			t.model[a].points = []point{{index: r.Index, in: ledger.Units(k.w.plan.opening)}}
 		}
@@ -470,7 +470,7 @@ func (k *checker) noOverdraft(t *shardTruth) {
 		k.w.fail(CheckFloor, "%d accounts of %s are below their floor", n, t.id)
 	}
 	left := new(big.Int)
-	for a := range t.model { // order does not show, but in the text of a failure
+	for a := range t.model { // order does not matter, but in the text of a failure
 		m := t.model[a]
 		left.Sub(m.in, m.out)
 		if left.Sub(left, m.reserved).Sign() < 0 {

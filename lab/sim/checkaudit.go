@@ -126,7 +126,7 @@ func (k *checker) totalsAreRight(a *auditFact) bool {
 			}
 		}
 	}
-	for currency, sum := range zero { // order does not show, but in the text of a failure
+	for currency, sum := range zero { // order does not matter, but in the text of a failure
 		if sum.Sign() != 0 {
 			k.w.fail(CheckSnapshot, "%s, audit %d: customers and bank together hold %s %q, not zero", a.by, a.number, sum, currency)
 			return false

@@ -25,7 +25,7 @@ func (k *checker) backupsAreRight() {
 		k.cards.sameWallets(t, p.State(), "a backup")
 		k.sameChart(t, p.State(), "a backup")
 		k.refundIndexIsRight(t, p.State(), "a backup")
-		for key := range t.ref.accounts { // order does not show, but in the text of a failure
+		for key := range t.ref.accounts { // order does not matter, but in the text of a failure
 			for _, want := range t.state.Shares(key.account) {
 				if got, _ := p.State().Share(key.account, want.Currency); got != want {
 					k.w.fail(CheckBackup, "account %d of %s is %+v, and its rows lead to %+v", key.account, t.id, want, got)

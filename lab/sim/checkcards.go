@@ -89,7 +89,7 @@ func (s *refShard) wallet(a *refAccount) walletState {
 	if a.pending != 1 {
 		return w
 	}
-	for _, vote := range s.votes { // order does not show: only one is on the account
+	for _, vote := range s.votes { // order does not matter: only one is on the account
 		if h, freed := s.lowers(vote.op, a); h != nil {
 			w.frees = amountOf(freed)
 		}
@@ -198,7 +198,7 @@ func (k *cardChecker) sameWallets(t *shardTruth, state *ledger.State, whose stri
 			k.w.fail(CheckCaps, "%s has the cap %q for account %d, the model says %q", whose, got, number, a.limit)
 		}
 	}
-	for id, want := range t.ref.holds { // order does not show, but in the text of a failure
+	for id, want := range t.ref.holds { // order does not matter, but in the text of a failure
 		got, _ := state.Hold(id)
 		if got.Amount != amountOf(want.amount) || got.Rest != amountOf(want.rest) || got.Reserved != amountOf(want.reserved) || got.End != want.end {
 			k.w.fail(CheckHolds, "%s has hold %s as %+v, the model says %s of %s, %s reserved, until %d", whose, id, got, want.rest, want.amount, want.reserved, want.end)
@@ -296,7 +296,7 @@ func (k *cardChecker) watchRestore(p *ledger.Replay, endings []ledger.Ending) fu
 		}
 	}
 	return func() {
-		for id, rest := range most { // order does not show, but in the text of a failure
+		for id, rest := range most { // order does not matter, but in the text of a failure
 			if h, _ := p.State().Hold(id); h.Rest.Big().Cmp(rest) > 0 {
 				k.w.fail(CheckBackup, "a restore books a clearing, but leaves %s of its hold %s instead of at most %s", h.Rest, id, rest)
 			}

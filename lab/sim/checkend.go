@@ -131,7 +131,7 @@ func (k *checker) outcomeStands(c *content) {
 
 // accountsAreModelled: all accounts of a shard are what the reference says. A violation is that of check.
 func (k *checker) accountsAreModelled(t *shardTruth, check Check) bool {
-	for key, want := range t.ref.accounts { // order does not show, but in the text of a failure
+	for key, want := range t.ref.accounts { // order does not matter, but in the text of a failure
 		got, _ := t.state.Share(key.account, want.currency)
 		if got.CreditsPosted != amountOf(want.in) || got.DebitsPosted != amountOf(want.out) || got.Held != amountOf(want.held) ||
 			got.CreditsPending != amountOf(want.incoming) || got.DebitsPending != amountOf(want.reserved) ||

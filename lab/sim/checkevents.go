@@ -21,7 +21,7 @@ func (k *checker) eventsComeOnce() {
 	want, open := map[string]int{}, map[string]bool{}
 	counted := map[ledger.Digest]bool{} // an id may have been used for several contents
 	for _, t := range k.shards {
-		for id, o := range t.ref.ids { // order does not show
+		for id, o := range t.ref.ids { // order does not matter
 			kind := serverapi.EventCommitted
 			if o.hasRecord && o.op.PlacesHold() {
 				kind = serverapi.EventHoldPlaced
@@ -40,7 +40,7 @@ func (k *checker) eventsComeOnce() {
 				}
 			}
 		}
-		for name := range t.ref.names { // order does not show
+		for name := range t.ref.names { // order does not matter
 			want[serverapi.EventAccountOpened+" "+name]++
 		}
 	}

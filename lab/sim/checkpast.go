@@ -48,7 +48,7 @@ func (k *checker) pastIsRight() {
 // finalBefore returns the earliest time that is not final on all shards.
 func finalBefore(states map[shard.ID]*ledger.State) int64 {
 	before := int64(math.MaxInt64)
-	for _, s := range states { // order does not show
+	for _, s := range states { // order does not matter
 		before = min(before, s.FinalBeforeNs())
 	}
 	return before
@@ -162,13 +162,13 @@ func (k *checker) pastBalancesAreRight(books *refBooks, f *pastBalanceFact) {
 		if k.w.ancestor(id, f.version) != f.shard {
 			continue
 		}
-		for key, a := range books.accountsAt(id, f.atNs) { // order does not show
+		for key, a := range books.accountsAt(id, f.atNs) { // order does not matter
 			if id == k.keeperOf(key.account, f.shard) {
 				accounts[key] = a
 			}
 		}
 	}
-	for key, a := range accounts { // order does not show: it is sorted below
+	for key, a := range accounts { // order does not matter: it is sorted below
 		if !slices.Contains(f.asked, key.account) || !a.exists {
 			continue
 		}

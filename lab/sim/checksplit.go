@@ -172,7 +172,7 @@ func (k *checker) inherit(parent *shardTruth, id shard.ID) *shardTruth {
 			t.ref.apply(entry.TimeNs, &entry.Commands[i])
 		}
 	}
-	for a, m := range parent.model { // order does not show
+	for a, m := range parent.model { // order does not matter
 		if k.w.home(a) == id {
 			t.model[a] = m
 			delete(parent.model, a)
@@ -225,7 +225,7 @@ func (k *checker) countSplit(parent, child *shardTruth) {
 	w.count("split", "splits", 1)
 	w.count("split", "votes that moved to the child", len(child.ref.votes))
 	w.count("split", "holds that moved to the child", len(child.ref.holds))
-	for row := range child.ref.votes { // order does not show
+	for row := range child.ref.votes { // order does not matter
 		if parent.ref.votes[row] != nil {
 			w.count("split", "votes that both sides kept", 1)
 		}

@@ -69,7 +69,7 @@ func (k *checker) oneRivalIsPaid(race contention) {
 		return
 	}
 	k.w.count("bank", "races for the same money on several shards", 1)
-	for a, before := range race.reservations { // order does not show: a disjunction
+	for a, before := range race.reservations { // order does not matter: a disjunction
 		if slices.ContainsFunc(k.refusals.reserved[a][before:], func(c *content) bool { return !slices.Contains(race.rivals, c) }) {
 			return // a late copy of an earlier transfer came between
 		}

@@ -114,7 +114,7 @@ func (k *checker) holdKeepsItsTime(t *shardTruth, r *ledger.Row) {
 	case record.Kind == ledger.KindHold:
 		what, end = "the hold was refused", int64(record.UserData)
 	case record.Kind == ledger.KindCapture:
-		for _, h := range t.ref.holds { // order does not show: rows are unique
+		for _, h := range t.ref.holds { // order does not matter: rows are unique
 			if h.row+1 == record.UserData && h.number == record.Debit {
 				what, end = "the capture was refused", h.end
 			}

@@ -334,9 +334,9 @@ func (d *disk) RemoveAll(dir string) error {
 			d.change([]string{name}, []*inode{nil})
 		}
 	}
-	// order does not show: what is within goes, the rest stays
+	// order does not matter: what is within goes, the rest stays
 	maps.DeleteFunc(d.dirs, func(name string, _ bool) bool { return within(name) })
-	maps.DeleteFunc(d.tables, func(name string, _ *store.MemoryTable) bool { return within(name) }) // order does not show: likewise
+	maps.DeleteFunc(d.tables, func(name string, _ *store.MemoryTable) bool { return within(name) }) // order does not matter: likewise
 	return nil
 }
 

@@ -33,11 +33,11 @@ type diskCopy struct {
 // copy returns the files as they are, as if all had been synced. A table is copied as its last flush left it.
 func (d *disk) copy() diskCopy {
 	files := map[string][]byte{}
-	for name, n := range d.names { // order does not show: a map again
+	for name, n := range d.names { // order does not matter: a map again
 		files[name] = bytes.Clone(n.data)
 	}
 	tables := map[string]*store.MemoryTable{}
-	for name, t := range d.tables { // order does not show: a map again
+	for name, t := range d.tables { // order does not matter: a map again
 		tables[name] = t.Flushed()
 	}
 	return diskCopy{files, maps.Clone(d.dirs), tables}
@@ -47,7 +47,7 @@ func (d *disk) copy() diskCopy {
 func (d *disk) restore(c diskCopy) {
 	d.wipe()
 	d.tables, d.dirs = c.tables, maps.Clone(c.dirs)
-	for name, data := range c.files { // order does not show: a map again
+	for name, data := range c.files { // order does not matter: a map again
 		n := &inode{data: data, durable: int64(len(data))}
 		d.names[name], d.platter[name] = n, n
 	}

@@ -51,7 +51,7 @@ func (k *checker) holdsAreModelled(t *shardTruth) {
 
 // sameHolds: a state that came from a checkpoint or a backup has the holds of the reference.
 func (k *checker) sameHolds(t *shardTruth, state *ledger.State, whose string) {
-	for id := range t.ref.holds { // order does not show, but in the text of a failure
+	for id := range t.ref.holds { // order does not matter, but in the text of a failure
 		want, _ := t.state.Hold(id)
 		if !slices.Contains(state.HoldsFor(want.Payee, math.MaxUint64, math.MaxInt), want) {
 			got, _ := state.Hold(id)

@@ -70,7 +70,7 @@ func (k *checker) metadataIsRight(t *shardTruth, s *server) {
 			want++
 		}
 	}
-	for _, kept := range t.ref.copies { // order does not show
+	for _, kept := range t.ref.copies { // order does not matter
 		if kept {
 			want++
 		}

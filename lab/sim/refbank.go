@@ -113,7 +113,7 @@ func (s *refShard) shares(op ledger.Operation) (shares []*refShare, mine, others
 			share.held, share.end = amount, side.UserData
 		case side.Kind == ledger.KindCapture:
 			share.captured = amount
-			for _, h := range s.holds { // order does not show: rows are unique
+			for _, h := range s.holds { // order does not matter: rows are unique
 				if h.row == side.UserData-1 && h.payer == a {
 					share.hold = h
 				}
@@ -435,7 +435,7 @@ func (s *refShard) change(c ledger.Change) verdict {
 }
 
 func (s *refShard) holdsOn(a *refAccount) bool {
-	for _, h := range s.holds { // order does not show
+	for _, h := range s.holds { // order does not matter
 		if h.payer == a {
 			return true
 		}

@@ -128,7 +128,7 @@ func (s *refShard) adjust(op ledger.Operation, settled shard.Account) verdict {
 		return verdict{code: ledger.ResultNoEffect}
 	}
 	var h *refHold
-	for _, other := range s.holds { // order does not show: rows are unique
+	for _, other := range s.holds { // order does not matter: rows are unique
 		if other.row+1 == t.UserData && other.number == t.Debit && other.payee == t.Credit && other.payer.currency == t.Currency {
 			h = other
 		}

@@ -24,7 +24,7 @@ func flow(op ledger.Operation, selects func(ledger.Transfer) bool) *big.Int {
 
 // ownerOf returns the owner of a named account of this shard, and otherwise the account's number.
 func (s *refShard) ownerOf(a shard.Account) string {
-	for name, number := range s.names { // order does not show: numbers are unique
+	for name, number := range s.names { // order does not matter: numbers are unique
 		if number == a {
 			return strings.Split(name, ":")[0]
 		}

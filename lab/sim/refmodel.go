@@ -364,7 +364,7 @@ func (s *refShard) finishPrepared(o *refOutcome, f *ledger.Finish) verdict {
 		}
 	}
 	all := true
-	for p := range parts { // order does not show: a conjunction
+	for p := range parts { // order does not matter: a conjunction
 		all = all && yes[p]
 	}
 	if f.Commit && !all && !committed || !f.Commit && !aborted {

@@ -262,7 +262,7 @@ func (b *refBooks) auditAt(atNs int64) string {
 	for _, s := range b.shards {
 		byShard[s] = map[shard.Currency]*pastaudit.Total{}
 		totals := byShard[b.shardAt(s, atNs)]
-		for key, a := range b.accountsAt(s, atNs) { // order does not show: they are added up
+		for key, a := range b.accountsAt(s, atNs) { // order does not matter: they are added up
 			totals[a.currency] = cmp.Or(totals[a.currency], &pastaudit.Total{Currency: a.currency.String()})
 			t := totals[a.currency]
 			if key.account.OfBank() {
@@ -283,7 +283,7 @@ func (b *refBooks) auditAt(atNs int64) string {
 		}
 		r.Shards = append(r.Shards, part)
 	}
-	for _, u := range b.untimed { // order does not show: auditText sorts
+	for _, u := range b.untimed { // order does not matter: auditText sorts
 		t := pastaudit.InTransit{ID: u.id}
 		for _, s := range b.shards {
 			if date, ok := u.dates[s]; ok && date <= atNs {

@@ -175,7 +175,7 @@ func (s *refShard) logSplit(split shard.Split, voters []uint64) {
 		return
 	}
 	onBank := map[*refOutcome]bool{} // the votes with something pending on the bank's own accounts
-	for _, o := range s.votes {      // order does not show: sums
+	for _, o := range s.votes {      // order does not matter: sums
 		onBank[o] = s.reserveVote(o, -1)
 	}
 	child := slices.Contains(s.lineage, split.Child)
@@ -187,7 +187,7 @@ func (s *refShard) logSplit(split shard.Split, voters []uint64) {
 	}
 	s.smap = next
 	s.keepAccounts(child)
-	for row, o := range s.votes { // order does not show: sums
+	for row, o := range s.votes { // order does not matter: sums
 		if now := s.reserveVote(o, +1); now || !child && onBank[o] {
 			s.rows += uint64(len(o.op.WithoutText()))
 		}
@@ -219,7 +219,7 @@ func (s *refShard) keepAccounts(child bool) {
 		home, _ := s.smap.Shard(a)
 		return a.OfBank() && child || !a.OfBank() && home != s.id
 	}
-	for key, a := range s.accounts { // order does not show
+	for key, a := range s.accounts { // order does not matter
 		if moved(key.account) {
 			delete(s.accounts, key)
 			if a.metadata != "" {
@@ -227,8 +227,8 @@ func (s *refShard) keepAccounts(child bool) {
 			}
 		}
 	}
-	maps.DeleteFunc(s.names, func(_ string, a shard.Account) bool { return moved(a) }) // order does not show
-	for id, h := range s.holds {                                                       // order does not show
+	maps.DeleteFunc(s.names, func(_ string, a shard.Account) bool { return moved(a) }) // order does not matter
+	for id, h := range s.holds {                                                       // order does not matter
 		if moved(h.number) {
 			delete(s.holds, id)
 			s.keepID(id, ledger.Digest{})

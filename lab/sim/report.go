@@ -30,8 +30,8 @@ type Counts map[string]map[string]int
 
 // Add adds counts.
 func (c Counts) Add(more Counts) {
-	for what, items := range more { // order does not show in sums
-		for item, n := range items { // order does not show in sums
+	for what, items := range more { // order does not matter in sums
+		for item, n := range items { // order does not matter in sums
 			c.add(what, item, n)
 		}
 	}

@@ -67,10 +67,10 @@ func (lines trialLines) of(key serverapi.TrialKey) *trialLine {
 
 func (lines trialLines) balanced() bool {
 	totals := trialLines{}
-	for key, l := range lines { // order does not show in sums
+	for key, l := range lines { // order does not matter in sums
 		totals.of(serverapi.TrialKey{Currency: key.Currency}).add(&l.opening, &l.debits, &l.credits)
 	}
-	for _, l := range totals { // order does not show: a conjunction
+	for _, l := range totals { // order does not matter: a conjunction
 		if l.opening.Sign() != 0 || l.debits.Cmp(&l.credits) != 0 {
 			return false
 		}
@@ -80,7 +80,7 @@ func (lines trialLines) balanced() bool {
 
 func (lines trialLines) String() string {
 	var text []string
-	for key, l := range lines { // order does not show: it is sorted below
+	for key, l := range lines { // order does not matter: it is sorted below
 		text = append(text, fmt.Sprintf("%+v: opening %s, debits %s, credits %s", key, &l.opening, &l.debits, &l.credits))
 	}
 	slices.Sort(text)
@@ -102,7 +102,7 @@ type bookedSide struct {
 func (k *checker) bookedSides() (sides []bookedSide) {
 	names := map[shard.Account]string{}
 	for _, t := range k.shards {
-		for name, a := range t.ref.names { // order does not show
+		for name, a := range t.ref.names { // order does not matter
 			names[a] = name
 		}
 	}

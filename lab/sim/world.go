@@ -307,7 +307,7 @@ func (w *world) fetchUs() int64 {
 	}
 	var most int64
 	part := uint64(w.plan.fetches.limits.PartBytes)
-	for id, n := range missing { // order does not show: the largest of them
+	for id, n := range missing { // order does not matter: the largest of them
 		most = max(most, int64((n+part-1)/part)*each[id])
 	}
 	return most

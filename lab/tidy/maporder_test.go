@@ -8,7 +8,7 @@ import (
 )
 
 // orderMark is what a comment says, with the reason, on a walk over a map that is harmless, or on the line above it.
-const orderMark = "order does not show"
+const orderMark = "order does not matter"
 
 // mapOrder type-checks the packages whose walks over maps must not show, and finds those that do not say why: a range over a map, or
 // an iterator of package maps that is not sorted at once.

@@ -42,7 +42,7 @@ func (t *Table) Keep(founding shard.Range, keep func(shard.Account) bool, old At
 		return slot - t.founding, slot != NoSlot
 	})
 	t.metadata = map[int]uint64{}
-	for i, position := range from.metadata { // order does not show: a map is filled
+	for i, position := range from.metadata { // order does not matter: a map is filled
 		if slots[i] != NoSlot {
 			t.metadata[int(slots[i])] = position
 		}

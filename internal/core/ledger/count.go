@@ -98,7 +98,7 @@ func (c *Count) Overdrawn(currency shard.Currency) *big.Int {
 // Tally returns the count as a new tally.
 func (c *Count) Tally() *Tally {
 	t := NewTally()
-	for currency, n := range c.currencies { // order does not show: maps are filled
+	for currency, n := range c.currencies { // order does not matter: maps are filled
 		t.sums[currency] = &[3]sums{n.customers, n.bank}
 		t.accounts[currency] = int64(n.accounts)
 	}

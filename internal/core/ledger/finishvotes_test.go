@@ -109,7 +109,7 @@ func TestVotesInOrder(t *testing.T) {
 			}
 			continue
 		}
-		for at, id := range in { // order does not show: any of them
+		for at, id := range in { // order does not matter: any of them
 			p.remove(p.at(id), -1, &x)
 			delete(in, at)
 			break
@@ -125,7 +125,7 @@ func TestVotesInOrder(t *testing.T) {
 	if len(listed) != len(in) || !slices.IsSorted(listed) || len(p.ids(x.At(0).Prepared)) != len(in) {
 		t.Fatalf("%d votes listed, %d of the account, want %d", len(listed), len(p.ids(x.At(0).Prepared)), len(in))
 	}
-	for at := range in { // order does not show: each is looked for
+	for at := range in { // order does not matter: each is looked for
 		if i := p.search(at); p.votes[i].position != at || p.votes[i].at == 0 {
 			t.Fatalf("the vote of row %d is not found", at)
 		}

@@ -289,13 +289,13 @@ func Endings(votes map[shard.ID][]Vote, committed func(shard.ID, TransferID) (Co
 		id    TransferID
 	}
 	voted := map[at]Commit{}
-	for id, list := range votes { // order does not show: a map is filled
+	for id, list := range votes { // order does not matter: a map is filled
 		for _, v := range list {
 			voted[at{id, v.ID}] = Commit{v.Digest, v.Epoch, v.TimeNs}
 		}
 	}
 	endings := map[shard.ID][]Ending{}
-	for id, list := range votes { // order does not show: as above
+	for id, list := range votes { // order does not matter: as above
 		for _, v := range list {
 			e := Ending{ID: v.ID, Commit: true, Epoch: v.Epoch, CommitNs: v.TimeNs}
 			finished := false

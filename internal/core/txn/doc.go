@@ -35,7 +35,7 @@
 // # Where to find things
 //
 //   - Deciding whether a cross-shard transfer is committed: Verdict in verdict.go. The ledger
-//     checks the facts again: decides in internal/core/ledger/finish.go.
+//     checks the facts again: factsSuffice in internal/core/ledger/finish.go.
 //   - Signing a certificate: Sign in certificate.go.
 //   - Verifying a certificate: Verify in certificate.go.
 //   - Finishing a transfer after its client has crashed: inquireOrPoison in participant.go, then

@@ -503,13 +503,13 @@ const (
 // forgetSent drops the records of expired inquiries.
 func (p *Participant) forgetSent() {
 	named, keep := 0, uint64(sentTicks)
-	for _, a := range p.sent { // order does not show: it is a sum
+	for _, a := range p.sent { // order does not matter: it is a sum
 		named += len(a.ids)
 	}
 	if named > maxSent {
 		keep = shortSentTicks
 	}
-	for seq, a := range p.sent { // order does not show: entries are only deleted
+	for seq, a := range p.sent { // order does not matter: entries are only deleted
 		if p.now-a.tick > keep {
 			delete(p.sent, seq)
 		}

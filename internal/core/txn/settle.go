@@ -64,7 +64,7 @@ func (p *Participant) Forget(gone map[*Settlement]bool) {
 	isGone := func(s *Settlement) bool { return gone[s] }
 	p.settled = slices.DeleteFunc(p.settled, isGone)
 	seen := map[ledger.TransferID]bool{}
-	for s := range gone { // order does not show
+	for s := range gone { // order does not matter
 		for _, id := range s.Transfers {
 			if t := p.pending.get(id); t != nil && !seen[id] {
 				seen[id], t.settlements = true, slices.DeleteFunc(t.settlements, isGone)

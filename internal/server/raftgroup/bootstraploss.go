@@ -90,13 +90,13 @@ func (f *Bootstrapper) lacks(p shard.ServerID, e ledger.EntryID) bool {
 // can be used twice.
 func (f *Bootstrapper) StartHardState(log raft.Storage, random uint64) *raftpb.HardState {
 	following := map[[2]uint64]int{}
-	for _, r := range f.replies { // order does not show: numbers are counted
+	for _, r := range f.replies { // order does not matter: numbers are counted
 		pending := slices.Contains(f.options.Added, r.Server) && !slices.Contains(f.voters, RaftID(r.Server, r.Incarnation))
 		if r.Lead != 0 && !pending {
 			following[[2]uint64{r.Lead, r.Term}]++
 		}
 	}
-	for _, n := range following { // order does not show: at most one is a majority
+	for _, n := range following { // order does not matter: at most one is a majority
 		if n > (len(f.options.Peers)+1)/2 {
 			return nil
 		}
@@ -161,7 +161,7 @@ func (f *Bootstrapper) stepGreetReply(from shard.ServerID, m *wire.GreetReply) {
 // forgetEmptyPeers discards the replies of empty peers, so that they must answer again. They may
 // have founded the cluster since, which would explain another cluster's record of it.
 func (f *Bootstrapper) forgetEmptyPeers() {
-	// order does not show: entries are only deleted
+	// order does not matter: entries are only deleted
 	maps.DeleteFunc(f.replies, func(_ shard.ServerID, r *wire.ProbeReply) bool { return r.State != wire.ReplicaInitialised })
 }
 

@@ -16,7 +16,7 @@ func (g *Group) SetClock(ns int64) {
 func (g *Group) Time() int64 {
 	n := len(g.options.Cluster.Servers) - len(g.Pending())
 	times := make([]int64, 0, n)
-	for s, ns := range g.clocks { // order does not show: they are sorted
+	for s, ns := range g.clocks { // order does not matter: they are sorted
 		if !g.members.pending(s) {
 			times = append(times, ns)
 		}

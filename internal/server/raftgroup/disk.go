@@ -79,7 +79,7 @@ func (g *Group) broadcastDiskWarning() {
 			}
 		}
 	}
-	for id, said := range g.disks.warnings { // order does not show: each is looked at alone
+	for id, said := range g.disks.warnings { // order does not matter: each is looked at alone
 		if g.now-said.at > 2*checkpointEveryTicks {
 			delete(g.disks.warnings, id)
 		}

@@ -64,7 +64,7 @@ func (d *doubt) newest() (last ledger.EntryID, voters []uint64) {
 // missing returns the voters whose reports are still needed, because they may have a committed
 // entry that no reported log has.
 func (d *doubt) missing(voters []uint64) (ids []uint64) {
-	for _, r := range d.reports { // order does not show: any one suffices
+	for _, r := range d.reports { // order does not matter: any one suffices
 		if r.ledTerm >= d.term {
 			return nil // a leader has every entry that was committed up to its term
 		}
@@ -131,7 +131,7 @@ func (g *Group) tickDoubt() {
 	if d.term == 0 || g.Replaying() {
 		return
 	}
-	// order does not show: entries are only deleted
+	// order does not matter: entries are only deleted
 	maps.DeleteFunc(d.reports, func(_ uint64, r logReport) bool { return g.now-r.at > doubtTicks })
 	// Before its SPLIT, a new server has acknowledged nothing that counted for a commit.
 	if g.awaitingSplit() || d.covers(g.disk.entryAt(g.disk.lastIndex())) {

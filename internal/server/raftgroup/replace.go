@@ -105,7 +105,7 @@ func (r *replacement) joinerOf(s shard.ServerID) uint64 {
 // noteRequest records a request of an attempt, and returns the attempt's state. It also drops the
 // attempts that have expired.
 func (r *replacement) noteRequest(a attempt) *attemptState {
-	// order does not show: entries are only deleted
+	// order does not matter: entries are only deleted
 	maps.DeleteFunc(r.attempts, func(_ attempt, old *attemptState) bool { return r.now-old.heard > joinerTicks })
 	q := r.attempts[a]
 	if q == nil {

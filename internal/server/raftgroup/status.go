@@ -123,7 +123,7 @@ func (g *Group) Note() string {
 		return text
 	}
 	if len(g.states.differs) > 0 {
-		return g.differsText(slices.Min(slices.Collect(maps.Keys(g.states.differs)))) // order does not show
+		return g.differsText(slices.Min(slices.Collect(maps.Keys(g.states.differs)))) // order does not matter
 	}
 	return cmp.Or(g.disks.own, g.handover.overdue())
 }

@@ -47,7 +47,7 @@ func (f *fetch) noteLacking(from shard.ServerID, applied uint64, peers int) {
 
 // catchingUp reports whether a peer has no copy only because it has not reached the rows yet.
 func (f *fetch) catchingUp() bool {
-	for _, applied := range f.lacking { // order does not show: any one decides
+	for _, applied := range f.lacking { // order does not matter: any one decides
 		if applied < f.rows.End {
 			return f.idleRounds < stuckRounds
 		}

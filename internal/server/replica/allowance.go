@@ -24,7 +24,7 @@ type allowance struct {
 // renew adds the grant of a new tick.
 func (a *allowance) renew(g grant) {
 	a.left = min(a.left+g.total, max(g.total, g.saved))
-	for holder := range a.used { // map order does not affect the result
+	for holder := range a.used { // order does not matter
 		a.used[holder] -= a.share
 		if a.used[holder] <= 0 {
 			delete(a.used, holder)

@@ -35,7 +35,7 @@ func (r *Replica) sendKeepalives() {
 			calls = r.queue.calls()
 		}
 	}
-	calls = append(append(calls, r.settling.calls()...), slices.Collect(maps.Keys(r.withheld.calls))...) // map order is harmless: conns is sorted below
+	calls = append(append(calls, r.settling.calls()...), slices.Collect(maps.Keys(r.withheld.calls))...) // order does not matter: conns is sorted below
 	// Scans and counts need no majority, and must not keep clients at a leader that has lost it.
 	if r.Group.HearsMajority(keepaliveTicks) {
 		calls = slices.Concat(calls, r.recounts.calls(), r.jobs.overdue(r.Group.Now()))

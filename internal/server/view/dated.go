@@ -106,7 +106,7 @@ func (r *datedReader) nextRun(a *ledger.Archive) (*datedRun, error) {
 		return nil, nil
 	}
 	limit := ledger.ChainLimit{SinceNs: min(q.From.EarliestNs(), q.To.EarliestNs(), q.KnownNs), Budget: r.budget}
-	for start := range r.cached { // map order is harmless: it finds a maximum
+	for start := range r.cached { // order does not matter: it finds a maximum
 		if start < r.at.Row {
 			limit.StopRow = max(limit.StopRow, start)
 		}

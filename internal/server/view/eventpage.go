@@ -56,7 +56,7 @@ func newEventPage(s *ledger.State, m query.EventsArgs, first uint64, rows int) *
 	if m.Encoding == serverapi.CompactEvents {
 		p.encoding = serverapi.CompactEvents
 	}
-	for _, kind := range eventTypes { // map order does not affect the result
+	for _, kind := range eventTypes { // order does not matter
 		if slices.Contains(m.Types, kind) {
 			p.types[kind] = true
 		}

@@ -68,7 +68,7 @@ func (f relatedFinder) lookUp(a *ledger.Archive, q *ledger.Subjects, first uint6
 	if f.index == nil || len(q.Accounts) > 0 { // the index of accounts lacks refused transfers
 		return nil, first
 	}
-	targets := slices.Collect(maps.Keys(q.Targets)) // map order is harmless: the rows are sorted
+	targets := slices.Collect(maps.Keys(q.Targets)) // order does not matter: the rows are sorted
 	rows, next := f.index.Linked(targets, first, a.Len())
 	for i, row := range rows {
 		if i == relatedRows {

@@ -20,7 +20,7 @@ const (
 // A Doubt records that Open discarded an unreadable last block. The block was either a torn write,
 // which is harmless, or a complete one that was damaged later. In the second case the server may
 // have acknowledged entries that it no longer has, so it must restrict its part in elections until
-// it has caught up (see "server in doubt" in docs/internals/protocol.md). The zero value means no
+// it has caught up (see "A discarded last block" in docs/internals/protocol.md). The zero value means no
 // doubt.
 type Doubt struct {
 	// Term is the latest term in which the server can have acknowledged the block's entries.

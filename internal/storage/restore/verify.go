@@ -177,7 +177,7 @@ func (b *books) verify() error {
 			sums[t.Currency].Add(sums[t.Currency], t.Customers.Add(t.Customers, t.Bank))
 		}
 	}
-	for currency, sum := range sums { // order does not show: any one error will do
+	for currency, sum := range sums { // order does not matter: any one error will do
 		if sum.Sign() != 0 {
 			return fmt.Errorf("the balances of all accounts in %q add up to %s instead of 0", currency, sum)
 		}
@@ -270,7 +270,7 @@ func (b *books) finishPrepared(r *ledger.Replay, s *backup.Shard) error {
 			return fmt.Errorf("%s: the rows add up to %s %s for customers and %s for the bank, but the audit recorded %s and %s", shard.ID(s.Shard), t.Customers, t.Currency, t.Bank, want.Customers, want.Bank)
 		}
 	}
-	for currency, want := range proven { // order does not show: any one error will do
+	for currency, want := range proven { // order does not matter: any one error will do
 		if want.Customers != "0" || want.Bank != "0" {
 			return fmt.Errorf("%s: there are no rows in %q, but the audit recorded %s and %s", shard.ID(s.Shard), currency, want.Customers, want.Bank)
 		}
@@ -287,13 +287,13 @@ const scanRows = 1 << 22
 func (b *books) committed(votes map[shard.ID][]ledger.Vote) (map[shard.ID]map[ledger.TransferID]ledger.Commit, error) {
 	wanted := map[shard.ID]map[ledger.TransferID]bool{}
 	prepared := map[shard.ID]map[ledger.TransferID]bool{}
-	for id, list := range votes { // order does not show: maps are filled
+	for id, list := range votes { // order does not matter: maps are filled
 		prepared[id], wanted[id] = map[ledger.TransferID]bool{}, map[ledger.TransferID]bool{}
 		for _, v := range list {
 			prepared[id][v.ID] = true
 		}
 	}
-	for _, list := range votes { // order does not show: likewise
+	for _, list := range votes { // order does not matter: likewise
 		for _, v := range list {
 			for _, other := range v.Shards {
 				if !prepared[other][v.ID] {

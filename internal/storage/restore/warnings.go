@@ -142,14 +142,14 @@ func (s *suspects) examine(f *fact) {
 
 // warnings returns what was found, in no order.
 func (s *suspects) warnings() (list []Warning) {
-	for _, ids := range s.uses { // order does not show: the caller sorts
-		for id, at := range ids { // order does not show: likewise
+	for _, ids := range s.uses { // order does not matter: the caller sorts
+		for id, at := range ids { // order does not matter: likewise
 			if len(at) > 1 {
 				list = append(list, Warning{ReusedID, id.String(), fmt.Sprintf("id %s is used by %d transfers: %s", id, len(at), listPlaces(at))})
 			}
 		}
 	}
-	for l, sums := range s.legs { // order does not show: likewise
+	for l, sums := range s.legs { // order does not matter: likewise
 		if sums.refunded.Cmp(sums.paid) > 0 {
 			list = append(list, Warning{ExcessRefund, l.payment.String(), fmt.Sprintf(
 				"the refunds of payment %s exceed it: part %d paid %s minor units, and %s were refunded", l.payment, l.part+1, sums.paid, sums.refunded)})

@@ -176,7 +176,7 @@ func fetchCrash(t *testing.T, seed uint64, at int, pebble bool, did map[string]i
 	})
 	fs.left = 0 // never
 	if died {
-		for _, table := range r.tables { // order does not show but in what is drawn
+		for _, table := range r.tables { // order does not matter but in what is drawn
 			if table.Pending() > 0 {
 				did["before a flush"]++
 			}

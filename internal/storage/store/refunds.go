@@ -61,7 +61,7 @@ func (x *refundIndex) save() pendingKeys {
 	saving := x.unsaved
 	x.saving, x.unsaved = saving, map[ledger.TransferID][]uint64{}
 	return func(b *Batch) {
-		for payment, positions := range saving { // order does not show: the job sorts the keys
+		for payment, positions := range saving { // order does not matter: the job sorts the keys
 			for _, position := range positions {
 				b.Set(refundKey(ledger.RefundKey{Payment: payment, Position: position}), nil)
 			}

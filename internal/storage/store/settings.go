@@ -86,7 +86,7 @@ func (x *settingsIndex) save(rows uint64) pendingKeys {
 		rows = x.next
 	}
 	return func(b *Batch) {
-		for k, position := range saving { // order does not show: the job sorts the keys
+		for k, position := range saving { // order does not matter: the job sorts the keys
 			b.Set(settingsKey(k), binary.LittleEndian.AppendUint64(nil, position))
 		}
 		b.Set(settingsScannedKey, binary.LittleEndian.AppendUint64(nil, rows))

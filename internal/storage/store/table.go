@@ -145,7 +145,7 @@ func (t *MemoryTable) Commit() error {
 // Scan implements Table.
 func (t *MemoryTable) Scan(from, to []byte, each func(key, value []byte) error) error {
 	var keys []string
-	for key := range t.live { // order does not show: sorted below
+	for key := range t.live { // order does not matter: sorted below
 		if key >= string(from) && key < string(to) {
 			keys = append(keys, key)
 		}

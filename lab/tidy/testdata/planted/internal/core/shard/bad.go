@@ -63,10 +63,10 @@ func order(m map[int]string, h holder) (out []int) {
 	for _, k := range slices.Sorted(maps.Keys(m)) {
 		out = append(out, k)
 	}
-	for k := range m { // order does not show: deleted only
+	for k := range m { // order does not matter: deleted only
 		delete(m, k)
 	}
-	// order does not show: a sum has none, and this comment
+	// order does not matter: a sum has none, and this comment
 	// has two lines
 	for k := range h.m {
 		out[0] += k
