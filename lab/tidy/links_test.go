@@ -16,6 +16,9 @@ var (
 	testName = regexp.MustCompile(`\b((?:Test|Fuzz|Example)[A-Z][A-Za-z0-9]+)(\.\.\.)?`)
 	place    = regexp.MustCompile("`([a-z/]+\\.go)`: `(\\w+)`")
 
+	// indexPlace matches "NAME in FILE" in a package comment.
+	indexPlace = regexp.MustCompile(`(\w+)\s+in\s+([\w/]+\.go)`)
+
 	heading       = regexp.MustCompile(`^#{1,6} +(.*)`)
 	sectionNumber = regexp.MustCompile(`^\d+-`)
 	notInSlug     = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
@@ -117,10 +120,43 @@ func (t *tree) citations(f *file, documents map[string]string) {
 	}
 }
 
-// declares reports whether a file has a function or method of a name.
+// index checks the list under "Where to find things" in a package comment. Each item must have
+// the form "Topic: NAME in FILE", and each such file must declare the name.
+func (t *tree) index(f *file) {
+	_, section, found := strings.Cut(f.Doc.Text(), "# Where to find things")
+	if !found {
+		return
+	}
+	for _, item := range strings.Split(section, "\n  - ")[1:] {
+		item, _, _ = strings.Cut(item, "\n\n")
+		places := indexPlace.FindAllStringSubmatch(item, -1)
+		if len(places) == 0 {
+			t.say(f.Name.Pos(), "link", "the item %q names no place", item)
+		}
+		for _, m := range places {
+			name, target := m[1], m[2]
+			if !slices.ContainsFunc(t.files, func(g *file) bool {
+				return (g.path == target || g.path == path.Join(f.dir, target)) && g.declares(name)
+			}) {
+				t.say(f.Name.Pos(), "link", "%s does not declare %s", target, name)
+			}
+		}
+	}
+}
+
+// declares reports whether a file has a function, method or type of a name.
 func (f *file) declares(name string) bool {
-	return slices.ContainsFunc(f.Decls, func(d ast.Decl) bool {
-		fn, ok := d.(*ast.FuncDecl)
-		return ok && fn.Name.Name == name
-	})
+	for n := range ast.Preorder(f.File) {
+		switch n := n.(type) {
+		case *ast.FuncDecl:
+			if n.Name.Name == name {
+				return true
+			}
+		case *ast.TypeSpec:
+			if n.Name.Name == name {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -114,6 +114,7 @@ func check(t *testing.T, root, commandLine string, allowed []allowance) *tree {
 		all.words(f)
 		all.hiddenStatements(f)
 		all.citations(f, documents)
+		all.index(f)
 	}
 	all.mapOrder(t)
 	all.layer(t, allowed)

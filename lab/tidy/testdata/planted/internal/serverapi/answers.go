@@ -1,4 +1,4 @@
-package api
+package serverapi
 
 // Code is not a plain string.
 type Code string

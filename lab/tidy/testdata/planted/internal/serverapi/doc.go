@@ -1,5 +1,5 @@
-// Package api has fields.
-package api
+// Package serverapi has fields.
+package serverapi
 
 // T is a type.
 type T struct {

@@ -1,7 +1,7 @@
 // Package inspect has copies of answer types.
 package inspect
 
-import answers "raftbank/internal/api"
+import answers "raftbank/internal/serverapi"
 
 type code = answers.Code
 
