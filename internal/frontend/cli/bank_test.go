@@ -367,7 +367,8 @@ func TestLineTakenOut(t *testing.T) {
 		if i == 2 {
 			line += " --batch pay.csv"
 		}
-		if code, out := runLine(t, c, line); i > 0 && (code != exit.Usage || !strings.Contains(out, "lines have been removed")) {
+		want := []string{1: "has changed since it was run", 2: "lines have been removed"}[i]
+		if code, out := runLine(t, c, line); i > 0 && (code != exit.Usage || !strings.Contains(out, want)) {
 			t.Errorf("%s: exit %d\n%s", line, code, out)
 		}
 	}

@@ -27,15 +27,15 @@ func TestFileNamesItsBatch(t *testing.T) {
 	}
 	const june = "1,9,3\n2,9,3\n"
 	run(june, exit.OK, "batch payroll.csv\n", 6, path)
-	errs := run(june, exit.Usage, "payroll.csv was run before, on 2026-05-03 at 16:03 UTC: 2 committed; nothing was sent. To pay it again, run: ", 6, path)
+	errs := run(june, exit.Usage, "payroll.csv was run before, on 2026-05-03 at 16:03 UTC: 2 committed; nothing was sent.\nTo pay it again, run: ", 6, path)
 	_, again, _ := strings.Cut(errs, "again, run: raftbank file-transfer ")
-	run(june, exit.OK, "", 12, strings.Fields(again)...)
-	run(june, exit.OK, "0 new, 2 already done", 12, strings.Fields(again)...)
+	errs = run(june, exit.OK, "new batch payroll.csv@", 12, strings.Fields(again)...)
+	run(june, exit.OK, "0 new, 2 already done", 12, path, "--batch", strings.Fields(errs)[2])
 
 	// One line more: the same month's, or the next month's payroll with somebody new.
-	run(june+"3,9,1\n", exit.Usage, "2 committed, 1 left; nothing was sent now. To send the remaining lines, run: ", 12, path)
+	run(june+"3,9,1\n", exit.Usage, "2 committed, 1 left; nothing was sent now.\nTo send the remaining lines, run: ", 12, path)
 	run(june+"3,9,1\n", exit.OK, "1 new, 2 already done", 13, path, "--batch", "payroll.csv")
-	run("1,9,4\n2,9,3\n", exit.Usage, path+":1: was 1 -> 9: 3, committed on ", 13, path)
+	run("1,9,4\n2,9,3\n", exit.Usage, path+":1: was 1 -> 9: 3, committed on ", 13, path, "--batch", "payroll.csv")
 
 	link := filepath.Join(dir, "latest.csv")
 	if err := os.Symlink(path, link); err == nil { // not every system lets everybody

@@ -32,7 +32,11 @@ func (a *App) report(err error) int {
 	if hint := e.Err.Hint; strings.HasPrefix(hint, "raftbank ") {
 		line += ". Try: " + hint
 	} else if hint != "" && !strings.Contains(line, hint) {
-		line += ". " + strings.ToUpper(hint[:1]) + hint[1:]
+		separator := ". "
+		if e.HintBelow {
+			separator = ".\n"
+		}
+		line += separator + strings.ToUpper(hint[:1]) + hint[1:]
 	}
 	if !a.InShell {
 		line = "raftbank: " + line

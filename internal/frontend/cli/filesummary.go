@@ -29,12 +29,19 @@ func (r *fileRun) finish(ctx context.Context, run *payrun.Run, elapsed time.Dura
 		v.Kinds[i].TPS = perSecond(k.Committed+sum(k.Aborted), elapsed)
 	}
 	v.TPS = perSecond(v.Committed+sum(v.Aborted), elapsed)
+	v.NotSent = v.Total - r.result.Answered
+	v.Paid = r.result.Paid
+	if r.app.Format.IsJSON() {
+		for _, line := range r.app.totalLines("paid", v.Paid, "transfer") {
+			r.app.notef("%s", line)
+		}
+	}
 	end := r.ending()
 	if stopped != nil {
-		end = exit.Errorf(client.CodeInternal, "stopped after %d of %d lines: %v", r.result.Answered, v.Total, stopped).Hint("to resume, run: %s", r.again())
+		end = exit.Errorf(client.CodeInternal, "stopped after %d of %d lines: %v", r.result.Answered, v.Total, stopped).Hint("to resume, run: %s", r.resumeCommand())
 	}
-	if err := run.WriteRejected(ctx, v.Total-r.result.Answered+v.Unavailable+v.Unknown); err != nil {
-		end = exit.Errorf(client.CodeInternal, "cannot write %s: %v", r.args.Rejected, err).Hint("to write it again, run: %s --rejected FILE", r.again())
+	if err := run.WriteRejected(ctx, v.NotSent+v.Unavailable+v.Unknown); err != nil {
+		end = exit.Errorf(client.CodeInternal, "cannot write %s: %v", r.args.Rejected, err).Hint("to write it again, run: %s --rejected FILE", r.resumeCommand())
 	}
 	return r.app.answer(v, &v.Error, end, func(w io.Writer) {
 		if r.app.Format == output.Table {
@@ -45,23 +52,45 @@ func (r *fileRun) finish(ctx context.Context, run *payrun.Run, elapsed time.Dura
 	})
 }
 
+// summaryLines accounts for every line of the file, and says how much this run paid.
+func (r *fileRun) summaryLines() []string {
+	v := &r.v
+	byOthers := v.AlreadyCommitted + v.AlreadyAborted
+	committedBefore, refusedBefore := human.Count(v.AlreadyCommitted), human.Count(v.AlreadyAborted)
+	if byOthers == v.Total && v.Total > 0 && r.result.Meanwhile == 0 {
+		return []string{fmt.Sprintf("nothing new: %s committed and %s refused by earlier runs of batch %s", committedBefore, refusedBefore, v.Batch)}
+	}
+	counts := human.Count(v.Committed) + " committed"
+	for _, c := range []struct {
+		n    int
+		what string
+	}{
+		{sum(v.Aborted), "refused"},
+		{v.Unavailable, "not applied"},
+		{v.Unknown, "unknown"},
+		{byOthers, "sent by other runs"},
+		{v.NotSent, "not sent"},
+	} {
+		if c.n > 0 {
+			counts += fmt.Sprintf(", %s %s", human.Count(c.n), c.what)
+		}
+	}
+	seconds := float64(v.ElapsedMs) / 1000
+	lines := []string{fmt.Sprintf("%s, batch %s: %s, %.2f s, %s/s", human.Plural(v.Total, "line"), v.Batch, counts, seconds, human.Count(int(v.TPS)))}
+	if byOthers > 0 {
+		lines = append(lines, fmt.Sprintf("other runs: %s committed, %s refused", committedBefore, refusedBefore))
+	}
+	lines = append(lines, r.app.totalLines("paid", v.Paid, "transfer")...)
+	if r.result.Meanwhile > 0 {
+		lines = append(lines, "Another run sent this batch at the same time. No line was paid twice, but both runs may count the same line as their own.")
+	}
+	return lines
+}
+
 // text prints the summary in the table format, with the first refused lines.
 func (r *fileRun) text(w io.Writer) {
-	v := &r.v
-	fresh := v.Total - v.AlreadyCommitted - v.AlreadyAborted
-	if fresh == 0 && v.Total > 0 {
-		_, _ = fmt.Fprintf(w, "  nothing new: %s committed and %s refused by earlier runs of batch %s\n", human.Count(v.AlreadyCommitted), human.Count(v.AlreadyAborted), v.Batch)
-	} else {
-		line := fmt.Sprintf("  %s, batch %s: %s committed", human.Plural(fresh, "line"), v.Batch, human.Count(v.Committed))
-		for _, n := range []struct {
-			n    int
-			what string
-		}{{sum(v.Aborted), "refused"}, {v.Unavailable, "not applied"}, {v.Unknown, "unknown"}} {
-			if n.n > 0 {
-				line += fmt.Sprintf(", %s %s", human.Count(n.n), n.what)
-			}
-		}
-		_, _ = fmt.Fprintf(w, "%s, %.2f s, %s/s\n", line, float64(v.ElapsedMs)/1000, human.Count(int(v.TPS)))
+	for _, line := range r.summaryLines() {
+		_, _ = fmt.Fprintln(w, "  "+line)
 	}
 	var rows [][]string
 	for _, p := range r.result.FirstRefused {
@@ -78,8 +107,8 @@ func (r *fileRun) text(w io.Writer) {
 		_, _ = fmt.Fprintf(w, "  All %s were written to %s. Fix them, then run:\n  %s\n", human.Count(r.result.Refused), r.args.Rejected, r.RejectedCommand())
 	default:
 		command := r.app.command("file-transfer %s%s", safetext.ShellWord(r.args.File), r.args.flags())
-		if r.args.Batch != "" || r.args.GlobalIDs {
-			command = r.again()
+		if r.args.Batch != "" || r.args.Again || r.args.GlobalIDs {
+			command = r.resumeCommand()
 		}
 		what := "to write them to a file for a retry"
 		if more := r.result.Refused - len(rows); more > 0 {
@@ -106,7 +135,9 @@ func (r *fileRun) rows(w io.Writer, refused int) {
 	if len(v.Aborted) > 0 {
 		a.notef("aborted: %s", reasonsText(v.Aborted))
 	}
-	a.notef("%s in %d ms, %.1f per second (closed loop)", human.Plural(r.result.Sent, "line"), v.ElapsedMs, v.TPS)
+	for _, line := range r.summaryLines() {
+		a.notef("%s", line)
+	}
 	if refused == 0 {
 		return
 	}
@@ -117,7 +148,7 @@ func (r *fileRun) rows(w io.Writer, refused int) {
 		a.tellf("and %s", human.Plural(more, "more refused line"))
 	}
 	if r.args.Rejected == "" {
-		a.tellf("Running this batch again does not retry refused transfers. To write them to a file that you can fix and run:\n  %s --rejected FILE", r.again())
+		a.tellf("Running this batch again does not retry refused transfers. To write them to a file that you can fix and run:\n  %s --rejected FILE", r.resumeCommand())
 		return
 	}
 	a.tellf("All refused transfers were written to %s. Fix them, then run:\n  %s", r.args.Rejected, r.RejectedCommand())
@@ -130,14 +161,14 @@ func (r *fileRun) ending() error {
 	switch refused := sum(v.Aborted) + v.AlreadyAborted; {
 	case answered < r.v.Total:
 		e = exit.Errorf(exit.CodeInterrupted, "interrupted after %d of %d lines; resuming applies nothing twice", answered, r.v.Total).
-			Hint("to resume, run: %s", r.again())
+			Hint("to resume, run: %s", r.resumeCommand())
 	case v.Unknown > 0:
-		e = exit.Errorf(client.CodeUnknown, "%s unknown", human.Plural(v.Unknown, "outcome")).Hint("to finish the batch without paying anything twice, run: %s", r.again())
+		e = exit.Errorf(client.CodeUnknown, "%s unknown", human.Plural(v.Unknown, "outcome")).Hint("to finish the batch without paying anything twice, run: %s", r.resumeCommand())
 	case r.result.Denied != nil:
 		return exit.Wrap(&client.Error{Code: r.result.Denied.Code, Message: r.result.Denied.Message, Hint: r.result.Denied.Hint})
 	case v.Unavailable > 0:
 		e = exit.Errorf(client.CodeUnavailable, "%s not applied by this run: no server answered", human.Plural(v.Unavailable, "transfer")).
-			Hint("to retry, run: %s", r.again())
+			Hint("to retry, run: %s", r.resumeCommand())
 	case r.args.FailOnAbort && refused > 0:
 		return exit.Errorf(client.CodeRefused, "%s aborted", human.Plural(refused, "transfer"))
 	default:
@@ -147,12 +178,18 @@ func (r *fileRun) ending() error {
 	return e
 }
 
-// printTotals ends a dry run. In formats for programs, the totals go to stderr.
-func (a *App) printTotals(w io.Writer, totals []report.CurrencyTotal, thing string, notes ...string) {
+// totalLines describes the sum in each currency, after a label.
+func (a *App) totalLines(label string, totals []report.CurrencyTotal, thing string) []string {
 	var lines []string
 	for _, t := range totals {
-		lines = append(lines, fmt.Sprintf("total: %s in %s", a.money(t.Amount, client.Currency(t.Currency)), human.Plural(t.Lines, thing)))
+		lines = append(lines, fmt.Sprintf("%s: %s in %s", label, a.money(t.Amount, client.Currency(t.Currency)), human.Plural(t.Lines, thing)))
 	}
+	return lines
+}
+
+// printTotals ends a dry run. In formats for programs, the totals go to stderr.
+func (a *App) printTotals(w io.Writer, totals []report.CurrencyTotal, thing string, notes ...string) {
+	lines := a.totalLines("total", totals, thing)
 	for _, line := range append(append(lines, notes...), "dry run: nothing was sent") {
 		if a.Format == output.Table {
 			_, _ = fmt.Fprintln(w, "  "+line)

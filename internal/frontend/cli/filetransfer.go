@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -28,6 +27,7 @@ type fileTransferArgs struct {
 	GlobalIDs   bool   // the id column holds bank-wide ids
 	EarlierIDs  bool   // lines count as sent under the ids that an earlier version read
 	Batch       string // "": the file's own name, for a file that was not run before
+	Again       bool   // send the whole file as a new batch with a unique name
 	Unchanged   bool   // send the file though a cluster cannot be asked what earlier runs did
 	Concurrency int    // transfers in flight
 	Unordered   bool   // do not preserve the order of lines that share an account
@@ -49,7 +49,8 @@ func newFileTransferCmd(a *App) *cobra.Command {
 			"lines that involve the account it pays from, and continues even if one of those outcomes is unknown. "+
 			"Independent lines run in parallel.\n\n"+
 			"Running a file again under the same batch name pays nothing twice. Without --batch, a file whose name the bank has seen before is "+
-			"refused, and the command prints how to send the remaining lines or pay the whole file again. With "+
+			"refused, and the command prints how to send the remaining lines or pay the whole file again. "+
+			"--again pays the whole file as a new batch, and prints that batch's name first. To continue such a run, pass the name to --batch. With "+
 			"--batch, you can run the file repeatedly: finished lines are skipped and lines added at the end are "+
 			"sent. If a line that was already sent has changed, nothing is sent. With an id column, lines are recognised by their ids, so they "+
 			"can also be sorted, inserted and removed.\n\n"+
@@ -66,11 +67,14 @@ func newFileTransferCmd(a *App) *cobra.Command {
 			return a.runFileTransfer(ctx, f)
 		})
 	cmd.Example = "  raftbank file-transfer payroll.xlsx --strict --dry-run\n  raftbank file-transfer transactions.txt --batch payday-7 -o json\n" +
+		"  raftbank file-transfer transactions.txt --again\n" +
 		"  raftbank file-transfer export.csv --columns from=B,to=A,amount=Net\n  raftbank file-transfer salaries.csv --from shop:eur"
 	flags := cmd.Flags()
 	f.addReadingFlags(flags)
 	flags.StringVar(&f.From, "from", "", "the `ACCOUNT` that pays every line, for a file without a payer column")
 	flags.StringVar(&f.Batch, "batch", "", "batch `NAME`; the same name resumes the file, and a new name pays it again (default: the file's name, valid for one run)")
+	flags.BoolVar(&f.Again, "again", false, "pay the whole file as a new batch with a unique name, even if it was run before")
+	cmd.Flag("again").Annotations = map[string][]string{noVariable: nil}
 	flags.BoolVar(&f.Unchanged, "unchanged", false, "send the file even if a cluster cannot be checked for earlier runs; use only if the file is new or unchanged since its last run")
 	flags.IntVar(&f.Concurrency, "concurrency", 256, "keep at most `N` transfers in flight, from 1 to 65536")
 	flags.BoolVar(&f.Unordered, "unordered", false, "do not preserve the order of lines that share an account")
@@ -168,7 +172,7 @@ func (r *fileRun) options() payrun.Options {
 	a, f := r.app, r.args
 	o := payrun.Options{
 		Topology: a.Topology, Now: a.now, Caller: tokenHolder(a, r.bank), Name: f.File, Batch: r.v.Batch,
-		BatchGiven: f.Batch != "", PayerGiven: f.From != "", DecimalMarkGiven: f.DecimalMark != "",
+		BatchGiven: f.Batch != "", Again: f.Again, PayerGiven: f.From != "", DecimalMarkGiven: f.DecimalMark != "",
 		DryRun: f.DryRun, GlobalIDs: f.GlobalIDs, EarlierIDs: f.EarlierIDs, Unchanged: f.Unchanged, Unordered: f.Unordered,
 		Concurrency: f.Concurrency, Rejected: f.Rejected,
 	}
@@ -187,10 +191,11 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 	if f.Concurrency < 1 || f.Concurrency > 1<<16 {
 		return exit.Usagef("--concurrency must be between 1 and 65536, not %d", f.Concurrency)
 	}
-	if f.Batch == "" {
-		if f.Batch, err = a.ownName(f.File); err != nil {
-			return err
-		}
+	if f.Batch, err = r.batchName(); err != nil {
+		return err
+	}
+	if f.Again && !f.DryRun {
+		a.tellf("new batch %s", f.Batch) // also with --quiet: only this name can continue the run
 	}
 	err = a.readTable(&f.tableArgs, func(in io.Reader, o payfile.Options) (err error) {
 		o.PlainOnly, o.EarlierIDs = f.SkipBad, f.EarlierIDs
@@ -228,7 +233,7 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 			a.notef("skipped %s with balance queries: these are answered only in the shell of raftbank demo", human.Plural(n, "line"))
 		}
 	}
-	if a.Format != output.Table {
+	if a.Format != output.Table && !f.Again {
 		a.notef("batch %s", r.v.Batch)
 	}
 	return a.confirmGuess(ctx, &f.tableArgs, &file.Summary)
@@ -248,7 +253,9 @@ func (a *App) locate(name string) string {
 
 // nothingSent prints a summary that says why nothing was sent, and lists the invalid lines.
 func (r *fileRun) nothingSent(err error) error {
-	r.app.tellBadLines(r.v.BadLines)
+	if !exit.From(err).Brief {
+		r.app.tellBadLines(r.v.BadLines)
+	}
 	return r.app.answer(&r.v, &r.v.Error, err, nil)
 }
 
@@ -260,50 +267,4 @@ func (r *fileRun) printLine(p *payfile.Payment, t report.Transfer) {
 		LineID string `json:"line_id,omitempty"`
 		report.Transfer
 	}{p.Line, p.ID, t})
-}
-
-// again returns the command that runs the same file under the same batch.
-func (r *fileRun) again() string { return r.Command(r.v.Batch) }
-
-// Command returns the command that runs the same file under a batch's name.
-func (r *fileRun) Command(batch string) string {
-	return r.app.command("file-transfer %s", r.words(batch))
-}
-
-// words returns the file's name and the flags with which it is run again under a batch's name.
-func (r *fileRun) words(batch string) string {
-	line := fmt.Sprintf("%s --batch %s", safetext.ShellWord(r.args.File), safetext.ShellWord(batch)) + r.args.flags()
-	if r.args.GlobalIDs {
-		line += " --global-ids"
-	}
-	if r.args.EarlierIDs {
-		line += " --earlier-ids"
-	}
-	if r.args.Unordered {
-		line += " --unordered"
-	}
-	if r.args.SkipBad {
-		line += " --on-error=skip"
-	}
-	return line
-}
-
-// ownName returns the default batch name of a file: its base name, after following symbolic links.
-// Two files with the same name therefore share a batch, which stops the second before it pays. With
-// the full path, a file that was moved would be paid twice. A pipe has no name, which is a usage
-// error.
-func (a *App) ownName(file string) (string, error) {
-	path := a.locate(file)
-	if info, err := os.Stat(path); file == "-" || err == nil && !info.Mode().IsRegular() && !info.IsDir() {
-		what := file
-		if file == "-" {
-			what = "standard input"
-		}
-		return "", exit.Usagef("%s has no file name, so a repeated run could not be detected; nothing was sent", what).
-			Hint("give the batch a name: raftbank file-transfer %s --batch NAME", safetext.ShellWord(file))
-	}
-	if target, err := filepath.EvalSymlinks(path); err == nil {
-		path = target
-	}
-	return filepath.Base(path), nil
 }

@@ -31,7 +31,8 @@ const performanceWait = 3 * time.Second
 func newPerformanceCmd(a *App) *cobra.Command {
 	var addr string
 	cmd := a.newCommand("performance [reset]", "Show throughput and latency measured by client servers",
-		"The measurements cover the time since each client server was started or last reset. This command "+
+		"The measurements cover the time since each client server was started or last reset. Throughput is the number of "+
+			"answered transfers, refused ones included, divided by the time in which at least one was in flight. This command "+
 			"generates no load; use \"raftbank bench\" for that.\n\n"+
 			"By default it queries the client servers at 127.0.0.1:9000 and 127.0.0.1:8999. A protected bank requires "+
 			"a token with the read right.\n\n"+
@@ -209,16 +210,18 @@ func (a *App) performanceTables(w io.Writer, clients []report.Performance) {
 			_, _ = fmt.Fprintf(w, "  %s\n", p.Client)
 		}
 		a.grid(w, "kind #committed #refused #no_answer >mean >p50 >p95 >p99 >max", "mean max", shown)
-		answered := p.Total.Committed + sum(p.Total.Aborted)
-		_, _ = fmt.Fprintf(w, "  throughput: %.1f transfers per second, %s answered in %s (closed loop)\n",
-			p.Total.TPS, human.Count(answered), human.Duration(time.Duration(p.BusyMs)*time.Millisecond))
 		if len(p.Total.Aborted) > 0 {
 			_, _ = fmt.Fprintf(w, "  refused: %s\n", reasonsText(p.Total.Aborted))
 		}
+		answered := p.Total.Committed + sum(p.Total.Aborted)
+		_, _ = fmt.Fprintf(w, "  throughput: %.1f transfers per second (%s answered in %s)\n",
+			p.Total.TPS, human.Count(answered), human.Duration(time.Duration(p.BusyMs)*time.Millisecond))
 	}
 	if a.Format != output.Table {
 		a.grid(w, "client loop #tps "+kindColumns, "", rows)
+		return
 	}
+	_, _ = fmt.Fprintln(w, "  Only time with a transfer in flight counts. For the top rate, run: raftbank bench --spawn")
 }
 
 // peopleRow prints the figures of one kind for people, in milliseconds. What has no answer seldom happens, and is a column only then.

@@ -41,8 +41,9 @@ func TestPerformanceAsksAClientServer(t *testing.T) {
   kind   committed  refused  no answer    mean     p50     p95     p99      max
   intra        668       32             1.4 ms  1.2 ms  3.0 ms  5.1 ms   9.0 ms
   cross        281       19          2  2.3 ms  2.0 ms  4.4 ms  7.9 ms  12.0 ms
-  throughput: 3200.0 transfers per second, 1,000 answered in 310 ms (closed loop)
   refused: 50 insufficient funds, 1 timed out
+  throughput: 3200.0 transfers per second (1,000 answered in 310 ms)
+  Only time with a transfer in flight counts. For the top rate, run: raftbank bench --spawn
 `
 	if code != exit.OK || out != table {
 		t.Errorf("exit %d\n%s%swant\n%s", code, out, errs, table)

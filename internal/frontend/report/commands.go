@@ -87,7 +87,10 @@ type FileTransfer struct {
 	Aborted     map[string]int `json:"aborted"`   // likewise
 	Unavailable int            `json:"unavailable"`
 	Unknown     int            `json:"unknown"`
-	// What earlier runs of the batch did is not done again.
+	NotSent     int            `json:"not_sent,omitempty"` // because the run was interrupted
+	// Paid has the sums of the lines that this run committed.
+	Paid []CurrencyTotal `json:"paid,omitempty"`
+	// Lines that an earlier or concurrent run of the batch decided are not applied again.
 	AlreadyCommitted int `json:"already_committed,omitempty"`
 	AlreadyAborted   int `json:"already_aborted,omitempty"`
 

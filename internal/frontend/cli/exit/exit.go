@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"raftbank/client"
 )
@@ -37,6 +38,10 @@ type Error struct {
 	Err  *client.Error
 	// Printed means that the command's output already reports the failure.
 	Printed bool
+	// Brief means that people need only the message and the hint, without the lines at fault.
+	Brief bool
+	// HintBelow means that the hint starts on a line of its own.
+	HintBelow bool
 }
 
 // Error returns the message.
@@ -44,6 +49,17 @@ func (e *Error) Error() string { return e.Err.Message }
 
 // Unwrap returns the client.Error.
 func (e *Error) Unwrap() error { return e.Err }
+
+// Steps sets the hint to a choice of next steps. Each is printed on a line of its own, so that a
+// command at its end can be copied.
+func (e *Error) Steps(first string, others ...string) *Error {
+	e.Err.Hint = first
+	for _, step := range others {
+		e.Err.Hint += "\n" + strings.ToUpper(step[:1]) + step[1:]
+	}
+	e.HintBelow = true
+	return e
+}
 
 // Errorf returns a failure with an error code, such as client.CodeRefused, and a message.
 func Errorf(code, format string, args ...any) *Error {

@@ -90,6 +90,9 @@ func (r *Run) directionHint() string {
 func (r *Run) refuseChanged() error {
 	n := r.plan.changed.Count
 	r.summary.BadLines = ProblemLines(r.o.Name, r.plan.changed.First)
+	if r.isCasual() && (r.plan.swapped < n || r.file.Columns == nil) {
+		return r.refuseEdited()
+	}
 	if r.plan.swapped == n {
 		return exit.Usagef("%s differs from what batch %s sent: %s went in the opposite direction; nothing was sent", r.o.Name, r.batch.Name, human.Plural(n, "line")).
 			Hint("%s", r.directionHint())
@@ -184,7 +187,11 @@ func (r *Run) lookUpGaps(ctx context.Context, numbers iter.Seq[int]) error {
 // lookUpFailed returns the error for a batch whose earlier runs could not be looked up.
 func (r *Run) lookUpFailed(e *exit.Error) error {
 	r.summary.AlreadyCommitted, r.summary.AlreadyAborted = 0, 0 // they were not all counted
-	e.Err.Message = fmt.Sprintf("nothing was sent, because part of batch %s may already have been paid and this cannot be checked: %s", r.batch.Name, e.Err.Message)
+	why := fmt.Sprintf("part of batch %s may already have been paid and this cannot be checked", r.batch.Name)
+	if r.o.Again {
+		why = "a new batch starts only if every cluster answers"
+	}
+	e.Err.Message = fmt.Sprintf("nothing was sent, because %s: %s", why, e.Err.Message)
 	if e.Code != exit.Unavailable || r.file.HasIDs { // without the bank's answer the ids are not known
 		return e
 	}
@@ -195,44 +202,11 @@ func (r *Run) lookUpFailed(e *exit.Error) error {
 	return e.Hint("%s", next)
 }
 
-// CheckRerun refuses a file that was run before, unless the user named the batch. Resuming cannot
-// be distinguished from paying again: next month's payroll may be this month's with one more line,
-// and only that line would be paid. Options.Rejected is allowed for a file whose lines are all
-// finished, because that pays nothing. Call it after Check.
-func (r *Run) CheckRerun() error {
-	open, removed, last := r.plan.open, r.plan.removed, r.plan.last
-	if last.IsZero() {
-		last = r.marked
-	}
-	if removed > 0 && open+r.summary.AlreadyAborted > 0 { // a line in the place of a refused one would count as refused
-		return exit.Usagef("batch %s sent %s beyond the end of %s: lines have been removed, so others would be paid again; nothing was sent",
-			r.batch.Name, human.Plural(removed, "line"), r.o.Name).
-			Hint("restore the original lines, including refused ones, and add new lines at the end. To pay the whole file as new payments, run: %s", r.newBatchCommand())
-	}
-	if r.o.BatchGiven || r.numbering == byGlobalID || r.o.Unchanged || last.IsZero() || r.o.Rejected != "" && open == 0 {
-		return nil
-	}
-	when := client.Result{Already: last}
-	text := fmt.Sprintf("%s was run before, on %s: %s committed", r.batch.Name, when.When(), human.Count(r.summary.AlreadyCommitted))
-	if r.summary.AlreadyAborted > 0 {
-		text += fmt.Sprintf(", %s refused", human.Count(r.summary.AlreadyAborted))
-	}
-	if open == 0 {
-		return exit.Usagef("%s; nothing was sent", text).Hint("to pay it again, run: %s", r.newBatchCommand())
-	}
-	return exit.Usagef("%s, %s left; nothing was sent now", text, human.Count(open)).
-		Hint("to send the remaining lines, run: %s. To pay the whole file again, run: %s", r.resumeCommand(), r.newBatchCommand())
-}
-
-// newBatchCommand returns the command that pays the file under a new batch name.
-func (r *Run) newBatchCommand() string {
-	return r.host.Command(r.batch.Name + "@" + r.o.Now().UTC().Format("2006-01-02T15:04:05"))
-}
-
 // applyKnown records what the bank knows under a line's id. If that is a different transfer, it
 // returns a description of the difference.
 func (r *Run) applyKnown(p *line, known *client.Known) string {
 	if other := known.Other; other != nil {
+		p.changed = other.Outcome != ""
 		was, how, terms := "another transfer", "not finished", ""
 		if t := other.Transfer; t.From != 0 {
 			was = human.Transfer(t.From.String(), t.To.String(), t.Amount.String())

@@ -33,6 +33,7 @@ type line struct {
 	refusal    *precheck.Refusal // set if the line is refused without contacting a server
 	finishedAt time.Time         // when an earlier run got its outcome; zero if none did
 	refused    *report.Transfer
+	changed    bool // an earlier run finished another transfer under this line's id
 
 	invalidTerms error // why the bank would not accept them for a new transfer
 }
@@ -44,18 +45,20 @@ func (p *line) request() precheck.Request {
 
 // plan is a file after every line has been checked against the bank.
 type plan struct {
-	lines     spool.Spool // of lines
-	bad       payfile.Problems
-	changed   payfile.Problems // lines whose id belongs to a different transfer
-	doubtful  payfile.Problems // lines that may have been sent under their earlier ids
-	unmatched int              // transfers of the batch whose ids no line has
-	removed   int              // the unmatched transfers that were not refused
-	done      int              // lines that have an outcome from an earlier run
-	open      int              // lines that the bank has yet to decide
-	last      time.Time        // of the newest outcome of an earlier run
-	swapped   int              // changed lines that were sent in the opposite direction
-	otherDay  int              // lines that were paid under an earlier reading of their dates
-	lookUpErr error            // why the earlier runs could not be looked up; nil if they were
+	lines      spool.Spool // of lines
+	bad        payfile.Problems
+	changed    payfile.Problems // lines whose id belongs to a different transfer
+	doubtful   payfile.Problems // lines that may have been sent under their earlier ids
+	unmatched  int              // transfers of the batch whose ids no line has
+	removed    int              // the unmatched transfers that were not refused
+	done       int              // lines that have an outcome from an earlier run
+	open       int              // lines that the bank has yet to decide
+	unfinished int              // open lines that are not changed: no run has finished them in any form
+	numbered   bool             // every line is between founding accounts, given by their numbers
+	last       time.Time        // of the newest outcome of an earlier run
+	swapped    int              // changed lines that were sent in the opposite direction
+	otherDay   int              // lines that were paid under an earlier reading of their dates
+	lookUpErr  error            // why the earlier runs could not be looked up; nil if they were
 
 	// Of the lines that have no outcome.
 	badTerms  payfile.Problems
@@ -101,7 +104,7 @@ func windows(lines iter.Seq2[line, error], size int) iter.Seq2[[]line, error] {
 // lookUpErr says that an earlier look-up failed, it only checks the lines.
 func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) error {
 	r.plan.lines.Close()
-	r.plan, r.numbering = plan{totals: Totals{}, breakdown: NewBreakdown(&r.file.Summary), lookUpErr: lookUpErr}, number
+	r.plan, r.numbering = plan{numbered: true, totals: Totals{}, breakdown: NewBreakdown(&r.file.Summary), lookUpErr: lookUpErr}, number
 	r.summary.AlreadyCommitted, r.summary.AlreadyAborted = 0, 0
 	defer r.host.Progress("")
 	var record spool.Record
@@ -149,6 +152,9 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 // count adds a line that has been looked up to the plan. A recorded outcome comes before any check
 // of the line's terms or of the token.
 func (r *Run) count(ctx context.Context, p *line) {
+	if !p.Founding() {
+		r.plan.numbered = false
+	}
 	if !p.finishedAt.IsZero() {
 		if p.refused == nil && p.transfer.EffectiveDate != p.EffectiveDate {
 			r.plan.otherDay++
@@ -165,6 +171,9 @@ func (r *Run) count(ctx context.Context, p *line) {
 		return
 	}
 	r.plan.open++
+	if !p.changed {
+		r.plan.unfinished++
+	}
 	r.plan.breakdown.Add(p.Labels, r.currency(p), p.transfer.Amount.Big())
 	r.plan.dating.Add(p.Line, p.EffectiveDate)
 	if err := r.rights.MaySend(ctx, p.transfer.From, p.terms()); err != nil {

@@ -48,6 +48,8 @@ type Host interface {
 	Observe(client.Result)
 	// Command returns the command that runs the same file under a batch name.
 	Command(batch string) string
+	// AgainCommand returns the command that runs the same file with --again.
+	AgainCommand() string
 	// RejectedCommand returns the command that runs the file of refused lines.
 	RejectedCommand() string
 }
@@ -61,6 +63,7 @@ type Options struct {
 	Batch    string      // as BatchName returns it
 
 	BatchGiven       bool // the user chose Batch, and so may run the file again
+	Again            bool // Batch is from UniqueName, so it has no earlier runs
 	PayerGiven       bool // the payer came from a flag, not from the file
 	DecimalMarkGiven bool // the decimal mark came from a flag
 
@@ -94,20 +97,22 @@ type Run struct {
 	calendar  *Calendar
 	rights    bank.Files // as Options.Caller, to ask what the token permits
 
-	solvent  map[client.Account]bool // payers that can pay all their lines of the window
-	capped   map[client.Account]bool // as in bank.Sequence, for the window
-	began    time.Time
-	sent     int
-	denied   *client.Error // the last line that the token did not permit
-	rejected *os.File      // nil without Options.Rejected
-	refused  refusedLines
+	solvent   map[client.Account]bool // payers that can pay all their lines of the window
+	capped    map[client.Account]bool // as in bank.Sequence, for the window
+	began     time.Time
+	sent      int
+	meanwhile int           // of the sent lines, those that a concurrent run of the batch had decided
+	paid      Totals        // by this run
+	denied    *client.Error // the last line that the token did not permit
+	rejected  *os.File      // nil without Options.Rejected
+	refused   refusedLines
 }
 
 // New prepares a run. The run records in summary what earlier runs did, and which lines are
 // invalid, refused or unknown. The caller counts the other outcomes through Host.Observe.
 func New(file *payfile.Payments, c bank.Client, host Host, summary *report.FileTransfer, o Options) *Run {
 	return &Run{o: o, host: host, bank: newAccess(c, nil), file: file, summary: summary, batch: bank.NewFileBatch(o.Batch),
-		calendar: NewCalendar(c), rights: bank.New(c, nil).Files(o.Caller)}
+		calendar: NewCalendar(c), paid: Totals{}, rights: bank.New(c, nil).Files(o.Caller)}
 }
 
 // Close removes the run's temporary files.
@@ -130,9 +135,12 @@ func (r *Run) Begin(ctx context.Context) error {
 
 // Result is what a run has done, beyond what it records in the summary.
 type Result struct {
-	Sent     int // lines that this run has an answer for
 	Answered int // lines that this run or an earlier one has an answer for
 	Refused  int // lines that this run or an earlier one refused
+	// Meanwhile counts the lines that another run of the batch decided during this one.
+	Meanwhile int
+	// Paid has the sums of the lines that this run committed.
+	Paid []report.CurrencyTotal
 	// FirstRefused has the first few of the refused lines.
 	FirstRefused []RefusedLine
 	// Denied is the error of a line that the token did not permit, or nil.
@@ -141,7 +149,14 @@ type Result struct {
 
 // Result returns what the run has done so far.
 func (r *Run) Result() Result {
-	return Result{Sent: r.sent, Answered: r.sent + r.plan.done, Refused: r.refused.count, FirstRefused: r.refused.first, Denied: r.denied}
+	return Result{
+		Answered:     r.sent + r.plan.done,
+		Refused:      r.refused.count,
+		Meanwhile:    r.meanwhile,
+		Paid:         r.paid.List(),
+		FirstRefused: r.refused.first,
+		Denied:       r.denied,
+	}
 }
 
 // resumeCommand returns the command that runs the same file under the same batch name.

@@ -17,12 +17,12 @@ import (
 func (r *Run) Send(ctx context.Context, began time.Time) error {
 	defer r.host.Progress("")
 	r.began = began
-	refusedBefore := 0
+	unreported := r.summary.AlreadyAborted
 	for window, err := range windows(spooled(&r.plan.lines), max(WindowLines, r.o.Concurrency)) {
 		if err != nil {
 			return err
 		}
-		if ctx.Err() != nil && refusedBefore == r.summary.AlreadyAborted {
+		if ctx.Err() != nil && unreported == 0 {
 			break // otherwise the summary still needs the lines that earlier runs refused
 		}
 		var open []*line
@@ -42,7 +42,7 @@ func (r *Run) Send(ctx context.Context, began time.Time) error {
 			default:
 				r.reportEarlier(p)
 				if p.refused != nil {
-					refusedBefore++
+					unreported--
 				}
 			}
 		}
@@ -104,11 +104,7 @@ func (r *Run) record(p *line, result client.Result) {
 	case result.Outcome != client.Committed || r.o.OnLine != nil:
 		t = r.host.Describe(result, p.named)
 	}
-	if result.Outcome == client.Committed && !result.Already.IsZero() { // by a concurrent run of the batch
-		r.summary.AlreadyCommitted++
-	} else {
-		r.host.Observe(result)
-	}
+	r.tally(p, result)
 	if t.Error != nil && t.Error.Code == client.CodeUnauthorised {
 		r.denied = t.Error
 	}
@@ -126,6 +122,26 @@ func (r *Run) record(p *line, result client.Result) {
 	}
 	if r.sent++; r.sent%100 == 0 {
 		r.showProgress()
+	}
+}
+
+// tally counts a line's outcome for this run, or for a concurrent run of the batch that came first.
+func (r *Run) tally(p *line, result client.Result) {
+	committed := result.Outcome == client.Committed
+	// After a conflict, the id's earlier outcome is that of a different transfer.
+	byOther := !result.Already.IsZero() && result.Reason != client.ReasonIDConflict
+	switch {
+	case byOther && committed:
+		r.meanwhile++
+		r.summary.AlreadyCommitted++
+	case byOther && result.Outcome == client.Aborted:
+		r.meanwhile++
+		r.summary.AlreadyAborted++
+	case committed:
+		r.paid.Add(r.currency(p), p.transfer.Amount.Big())
+		r.host.Observe(result)
+	default:
+		r.host.Observe(result)
 	}
 }
 

@@ -28,7 +28,7 @@ const Grow = "Grow"
 func commands() []*command {
 	return []*command{
 		{name: "Transfer", aliases: "send pay", args: "X Y AMT", help: "move AMT from account X to Y; short: (X,Y,AMT)", oneShot: "transfer"},
-		{name: "FileTransfer", aliases: "file-transfer load", args: "FILE [--from X]", help: "run the transfers in a file", oneShot: "file-transfer"},
+		{name: "FileTransfer", aliases: "file-transfer load", args: "FILE [--again]", help: "run the transfers in a file; --again sends a file that was run before", oneShot: "file-transfer"},
 		{name: "PrintBalance", aliases: "balance", args: "ID", help: "show an account on every replica of its cluster", oneShot: "balance"},
 		{name: "PrintDatastore", aliases: "datastore log", args: "[N]", help: "show what each server, or server N, has committed", oneShot: "datastore"},
 		{name: "History", aliases: "statement", args: "ID [N]", help: "show the newest N lines of an account's statement", oneShot: "history"},

@@ -1,0 +1,184 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"os"
+	"reflect"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+
+	"raftbank/client"
+	"raftbank/internal/client/clienthook"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/report"
+)
+
+// Every run with --again pays the whole file, even if the clock shows the same time.
+func TestAgainPaysEveryTime(t *testing.T) {
+	b := newFakeBank("")
+	file := newFile(t, "t.txt", "1,9,1\n2,9,1\n")
+	for run := uint64(1); run <= 3; run++ {
+		code, _, errs := runFake(b, "", nil, "file-transfer", file, "--again", "--quiet")
+		if code != exit.OK || b.credited[9] != 2*run || !regexp.MustCompile(`^new batch t\.txt@\S+\n$`).MatchString(errs) {
+			t.Fatalf("run %d: exit %d, account 9 got %d\n%s", run, code, b.credited[9], errs)
+		}
+	}
+}
+
+func TestAgainIsRefusedOrIgnored(t *testing.T) {
+	b := newFakeBank("")
+	file := newFile(t, "t.csv", "id,from,to,amount\na,1,9,1\n")
+	runFake(b, "", nil, "file-transfer", file)
+	for _, c := range []struct {
+		flags string
+		env   map[string]string
+		code  int
+		want  string
+	}{
+		{"--again --batch may", nil, exit.Usage, "--batch names one"},
+		{"--again", map[string]string{"RAFTBANK_BATCH": "may"}, exit.Usage, "--batch names one"},
+		{"--again --global-ids", nil, exit.Usage, "pays each id only once"},
+		{"", map[string]string{"RAFTBANK_AGAIN": "true"}, exit.Usage, "was run before"},
+		{"--again --dry-run", nil, exit.OK, "total: 1 in 1 transfer"},
+	} {
+		code, _, errs := runFake(b, "", c.env, append([]string{"file-transfer", file}, strings.Fields(c.flags)...)...)
+		if code != c.code || !strings.Contains(errs, c.want) || b.credited[9] != 1 {
+			t.Errorf("%s %v: exit %d, account 9 got %d; want %d, 1 and %q\n%s", c.flags, c.env, code, b.credited[9], c.code, c.want, errs)
+		}
+	}
+}
+
+func TestMessageForARepeatedFile(t *testing.T) {
+	const (
+		first    = "1,9,1\n2,9,99\n3,3,1\n4,9,1\n"
+		changed  = "FILE has changed since it was run; nothing was sent.\n"
+		payAgain = "To pay the whole file again, run: raftbank file-transfer FILE --again\n"
+		resume   = "raftbank file-transfer FILE --batch t.txt\n"
+		before   = "t.txt was run before, on 2026-05-03 at 16:03 UTC: 2 committed, 2 refused"
+	)
+	for name, c := range map[string]struct{ text, want string }{
+		"same":      {first, before + "; nothing was sent.\nTo pay it again, run: raftbank file-transfer FILE --again\n"},
+		"edited":    {"1,9,2\n2,9,99\n3,3,1\n4,9,1\n", changed + payAgain},
+		"swapped":   {"9,1,1\n2,9,99\n3,3,1\n4,9,1\n", changed + payAgain},
+		"shortened": {"1,9,1\n2,9,99\n", changed + payAgain},
+		"unfinished": {first + "5,9,1\n",
+			before + ", 1 left; nothing was sent now.\nTo send the remaining lines, run: " + resume + payAgain},
+		"edited and unfinished": {"1,9,2\n2,9,99\n3,3,1\n4,9,1\n5,9,1\n",
+			changed + "If that run did not finish, undo the changes and continue it: " + resume + payAgain},
+	} {
+		b := newFakeBank("")
+		file := newFile(t, "t.txt", first)
+		runFake(b, "", nil, "file-transfer", file)
+		if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		code, out, errs := runFake(b, "", nil, "file-transfer", file, "-o", "table")
+		got := strings.ReplaceAll(out+errs, file, "FILE")
+		if code != exit.Usage || got != "raftbank: "+c.want || b.credited[9] != 2 {
+			t.Errorf("%s: exit %d, account 9 got %d\n%swant\n%s", name, code, b.credited[9], got, c.want)
+		}
+	}
+}
+
+// The command that a payroll's refusal prints is safe to repeat, which --again is not.
+func TestNamedAccountsAreOfferedANamedBatch(t *testing.T) {
+	c := newBank(t)
+	runLine(t, c, "account open ann:eur --currency EUR")
+	file := newFile(t, "pay.csv", "@world,ann:eur,1.50\n")
+	runLine(t, c, "file-transfer "+file)
+	_, text := runLine(t, c, "file-transfer "+file)
+	_, command, _ := strings.Cut(text, "To pay it again, run: raftbank ")
+	for _, want := range []string{"paid: 1.50 EUR in 1 transfer", "nothing new"} {
+		if _, text := runLine(t, c, strings.TrimSpace(command)); !strings.Contains(text, want) {
+			t.Errorf("%s: want %q\n%s", command, want, text)
+		}
+	}
+}
+
+func TestInterruptedAgainCanBeContinued(t *testing.T) {
+	b := newFakeBank("")
+	file := newFile(t, "t.txt", strings.Repeat("1,9,1\n", 8))
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	b.gate = func(client.Transfer) { interrupt() }
+	var out strings.Builder
+	a := NewApp(strings.NewReader(""), &out, &out)
+	a.Getenv = func(string) string { return "" }
+	a.connect = func(clienthook.Hook, client.Options) (backend, error) { return b, nil }
+	code := a.main(ctx, []string{"file-transfer", file, "--again", "--concurrency", "1", "-o", "table"})
+	_, command, _ := strings.Cut(out.String(), "To resume, run: raftbank ")
+	if code != exit.Interrupted || !strings.Contains(out.String(), ": 1 committed, 7 not sent, ") {
+		t.Fatalf("exit %d\n%s", code, &out)
+	}
+	_, text := runLine(t, b, strings.TrimSpace(command))
+	if b.credited[9] != 8 || !strings.Contains(text, "8 lines, ") || !strings.Contains(text, ": 7 committed, 1 sent by other runs, ") {
+		t.Errorf("%s: account 9 got %d\n%s", command, b.credited[9], text)
+	}
+}
+
+// Another run sends the first half of the file after this one has found all its lines unsent.
+func TestSummaryCountsAConcurrentRun(t *testing.T) {
+	const half = "1,9,1\n2,9,99\n"
+	run := func(format string) (out, errs string) {
+		b := newFakeBank("")
+		other := newFile(t, "t.txt", half)
+		var once sync.Once
+		overtaken := overtakenBank{b, func() { once.Do(func() { runFake(b, "", nil, "file-transfer", other) }) }}
+		_, out, errs = runFake(overtaken, "", nil, "file-transfer", newFile(t, "t.txt", half+"3,9,4\n4,9,99\n"), "-o", format)
+		return out, errs
+	}
+	out, _ := run("table")
+	for _, want := range []string{
+		"4 lines, batch t.txt: 1 committed, 1 refused, 2 sent by other runs, ",
+		"other runs: 1 committed, 1 refused\n  paid: 4 in 1 transfer\n  Another run sent this batch at the same time.",
+	} {
+		if !strings.Contains(out, want) {
+			t.Errorf("want %q in\n%s", want, out)
+		}
+	}
+	out, _ = run("json")
+	var v report.FileTransfer
+	if err := json.Unmarshal([]byte(out), &v); err != nil {
+		t.Fatal(err)
+	}
+	if v.Committed != 1 || sum(v.Aborted) != 1 || v.AlreadyCommitted != 1 || v.AlreadyAborted != 1 {
+		t.Errorf("want one line of each kind: %s", out)
+	}
+}
+
+// overtakenBank calls before ahead of each transfer.
+type overtakenBank struct {
+	*fakeBank
+	before func()
+}
+
+func (b overtakenBank) Transfer(ctx context.Context, t client.Transfer) (client.Result, error) {
+	b.before()
+	return b.fakeBank.Transfer(ctx, t)
+}
+
+func TestRunPrintsWhatItPaid(t *testing.T) {
+	c := newBank(t)
+	runLine(t, c, "account open ann:eur --currency EUR")
+	runLine(t, c, "account open ann:jpy --currency JPY")
+	file := newFile(t, "pay.csv", "@world,ann:eur,1000.50\n@world,ann:jpy,300\nann:eur,@world,5000\n@world,ann:eur,2\n")
+	want := regexp.MustCompile(`paid: 1,002.50 EUR in 2 transfers\n *paid: 300 JPY in 1 transfer\n`)
+	for _, format := range []string{"table", "plain", "csv", "jsonl", "json"} {
+		_, out, errs := runFake(staysOpen{c}, "", nil, "file-transfer", file, "--batch", format, "-o", format)
+		if want.MatchString(out) != (format == "table") || want.MatchString(errs) == (format == "table") {
+			t.Errorf("%s: stdout\n%sstderr\n%s", format, out, errs)
+		}
+		runLine(t, c, "transfer ann:eur @world 1002.50")
+		if format != "json" {
+			continue
+		}
+		var v report.FileTransfer
+		paid := []report.CurrencyTotal{{Currency: "EUR", Lines: 2, Amount: "100250"}, {Currency: "JPY", Lines: 1, Amount: "300"}}
+		if err := json.Unmarshal([]byte(out), &v); err != nil || !reflect.DeepEqual(v.Paid, paid) {
+			t.Errorf("%v\n%s", err, out)
+		}
+	}
+}

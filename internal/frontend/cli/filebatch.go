@@ -1,0 +1,87 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/payrun"
+	"raftbank/internal/text/safetext"
+)
+
+// batchName returns the name of the batch that the flags select.
+func (r *fileRun) batchName() (string, error) {
+	f := r.args
+	switch {
+	case f.Again && f.Batch != "":
+		return "", exit.Usagef("--again starts a new batch, but --batch names one; nothing was sent").
+			Hint("use --again to pay the whole file again, or --batch to continue a batch")
+	case f.Again && f.GlobalIDs:
+		return "", exit.Usagef("--again cannot be used with --global-ids, which pays each id only once; nothing was sent").
+			Hint("give the lines new ids")
+	case f.Batch != "":
+		return f.Batch, nil
+	}
+	name, err := r.app.ownName(f.File)
+	if err != nil || !f.Again {
+		return name, err
+	}
+	return payrun.UniqueName(name, r.app.now()), nil
+}
+
+// resumeCommand returns the command that runs the same file under the same batch.
+func (r *fileRun) resumeCommand() string { return r.Command(r.v.Batch) }
+
+// Command returns the command that runs the same file under a batch's name.
+func (r *fileRun) Command(batch string) string {
+	return r.app.command("file-transfer %s", r.words(batch))
+}
+
+// AgainCommand returns the command that pays the same file as a new batch.
+func (r *fileRun) AgainCommand() string {
+	return r.app.command("file-transfer %s --again%s", safetext.ShellWord(r.args.File), r.flags())
+}
+
+// words returns the file's name and the flags with which it is run again under a batch's name.
+func (r *fileRun) words(batch string) string {
+	return fmt.Sprintf("%s --batch %s%s", safetext.ShellWord(r.args.File), safetext.ShellWord(batch), r.flags())
+}
+
+// flags returns the flags that another run of the file must repeat.
+func (r *fileRun) flags() string {
+	line := r.args.flags()
+	if r.args.GlobalIDs {
+		line += " --global-ids"
+	}
+	if r.args.EarlierIDs {
+		line += " --earlier-ids"
+	}
+	if r.args.Unordered {
+		line += " --unordered"
+	}
+	if r.args.SkipBad {
+		line += " --on-error=skip"
+	}
+	return line
+}
+
+// ownName returns the default batch name of a file: its base name, after following symbolic links.
+// Two files with the same name therefore share a batch, which stops the second before it pays. With
+// the full path, a file that was moved would be paid twice. A pipe has no name, which is a usage
+// error.
+func (a *App) ownName(file string) (string, error) {
+	path := a.locate(file)
+	if info, err := os.Stat(path); file == "-" || err == nil && !info.Mode().IsRegular() && !info.IsDir() {
+		what := file
+		if file == "-" {
+			what = "standard input"
+		}
+		return "", exit.Usagef("%s has no file name, so a repeated run could not be detected; nothing was sent", what).
+			Hint("give the batch a name: raftbank file-transfer %s --batch NAME", safetext.ShellWord(file))
+	}
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
+	return filepath.Base(path), nil
+}

@@ -1,0 +1,76 @@
+package payrun
+
+import (
+	"fmt"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/text/human"
+)
+
+// CheckRerun refuses a file that was run before, unless the user named the batch. Resuming cannot
+// be distinguished from paying again: next month's payroll may be this month's with one more line,
+// and only that line would be paid. Options.Rejected is allowed for a file whose lines are all
+// finished, because that pays nothing. Call it after Check.
+func (r *Run) CheckRerun() error {
+	open, removed, last := r.plan.open, r.plan.removed, r.plan.last
+	if last.IsZero() {
+		last = r.marked
+	}
+	if removed > 0 && open+r.summary.AlreadyAborted > 0 { // a line in the place of a refused one would count as refused
+		return r.refuseRemoved()
+	}
+	if r.o.BatchGiven || r.numbering == byGlobalID || r.o.Unchanged || last.IsZero() || r.o.Rejected != "" && open == 0 {
+		return nil
+	}
+	when := client.Result{Already: last}
+	committed := r.summary.AlreadyCommitted
+	text := fmt.Sprintf("%s was run before, on %s: %s committed", r.batch.Name, when.When(), human.Count(committed))
+	// Invalid lines are refused without a request, so the bank has no record of them.
+	if refused := r.summary.Total - committed - open; refused > 0 {
+		text += fmt.Sprintf(", %s refused", human.Count(refused))
+	}
+	if open == 0 {
+		return exit.Usagef("%s; nothing was sent", text).Steps("to pay it again, run: " + r.newBatchCommand())
+	}
+	return exit.Usagef("%s, %s left; nothing was sent now", text, human.Count(open)).Steps(
+		"to send the remaining lines, run: "+r.resumeCommand(),
+		"to pay the whole file again, run: "+r.newBatchCommand())
+}
+
+// refuseRemoved returns the error for a file that has fewer lines than its batch has sent.
+func (r *Run) refuseRemoved() error {
+	if r.isCasual() {
+		return r.refuseEdited()
+	}
+	return exit.Usagef("batch %s sent %s beyond the end of %s: lines have been removed, so others would be paid again; nothing was sent",
+		r.batch.Name, human.Plural(r.plan.removed, "line"), r.o.Name).
+		Hint("restore the original lines, including refused ones, and add new lines at the end. To pay the whole file as new payments, run: %s", r.newBatchCommand())
+}
+
+// isCasual reports whether the file has only numbered accounts and no batch name. Its user is
+// trying out the bank, and usually edits the file in order to send all of it again.
+func (r *Run) isCasual() bool {
+	return r.plan.numbered && !r.o.BatchGiven && !r.o.GlobalIDs
+}
+
+// refuseEdited returns the short error for a casual file that was edited after its run.
+func (r *Run) refuseEdited() error {
+	e := exit.Usagef("%s has changed since it was run; nothing was sent", r.o.Name)
+	e.Brief = true
+	again := "to pay the whole file again, run: " + r.newBatchCommand()
+	if r.plan.unfinished == 0 {
+		return e.Steps(again)
+	}
+	// The bank cannot tell lines that were added later from those that a run did not reach.
+	return e.Steps("if that run did not finish, undo the changes and continue it: "+r.resumeCommand(), again)
+}
+
+// newBatchCommand returns the command that pays the file as a new batch. For named accounts it
+// spells out the batch's name, so that repeating the command by mistake pays nothing twice.
+func (r *Run) newBatchCommand() string {
+	if !r.plan.numbered || r.o.GlobalIDs {
+		return r.host.Command(datedName(r.batch.Name, r.o.Now()))
+	}
+	return r.host.AgainCommand()
+}
