@@ -7,8 +7,8 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// MetadataFilter implements view.SearchIndex. Accounts have no postings, so it does not use the
-// database, and works while that is rebuilt.
+// MetadataFilter implements view.SearchIndex. The metadata of accounts is not indexed, so the
+// filter does not use the database, and works during a rebuild.
 func (*Index) MetadataFilter(q *serverapi.AccountSearch) func(metadata map[string]string) bool {
 	text := newPattern(q.Text)
 	return func(metadata map[string]string) bool {

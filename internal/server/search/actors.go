@@ -2,21 +2,21 @@ package search
 
 import "raftbank/internal/core/ledger"
 
-// actorTerm returns the term of one of an actor's names. It is not among the lists of words, so an
-// erasure keeps it.
+// actorTerm returns the term of an actor's name (Via or By). The term is outside the lists of
+// words, so an erasure does not remove its postings.
 func actorTerm(name string) term {
 	hash := wordTerm(hashWord(name))
 	return newTerm(actorLists+hash.list()%actorListCount, hash.tag())
 }
 
-// actorMark is a segment's last posting of an actor. As in paymentList, a posting stands for
-// markRows rows, so a batch needs few.
+// actorMark is a segment's last posting of an actor. As in paymentList, a posting covers markRows
+// rows, so a batch of payments by one actor needs few postings.
 type actorMark struct {
 	actor ledger.Actor
-	end   uint64 // of the rows that it stands for
+	end   uint64 // the row after those that the posting covers
 }
 
-// postActor records that the operation at a row has an actor, if it has one.
+// postActor indexes the operation at a row under its actor, if it has one.
 func (s *segment) postActor(a ledger.Actor, row uint64) {
 	if a.Via == "" || a == s.lastActor.actor && row < s.lastActor.end {
 		return

@@ -16,8 +16,9 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// formatVersion changes with the keys, the values or the words. An index of another version, or
-// of another unicodeVersion, is rebuilt, so there are no migrations.
+// formatVersion must change whenever the encoding of keys or values changes, or the way that text
+// is split into words. An index with another formatVersion or unicodeVersion is rebuilt, so there
+// are no migrations.
 const formatVersion = 7
 
 // maxOpenFiles is how many files the database keeps open at most.
@@ -41,8 +42,8 @@ func fingerprint(row []byte) uint32 { return crc32.ChecksumIEEE(row[ledger.Recor
 type database struct {
 	pebble *pebble.DB
 	header []byte // prefix of the stored progress record
-	// fail reports a failure, which cancels the instance. Every wait that Pebble could block
-	// forever also ends on that cancellation.
+	// fail reports a failure by cancelling the instance's context. Pebble may block forever after a
+	// failure, so every wait for Pebble also ends on that cancellation.
 	fail  context.CancelCauseFunc
 	users sync.WaitGroup // goroutines that may access pebble
 }
@@ -52,7 +53,8 @@ func openDatabase(o *Options, fail context.CancelCauseFunc) (*database, error) {
 	options := &pebble.Options{
 		FS: guardedFS{o.FS, fail}, Logger: failureLogger{fail}, DisableWAL: true,
 		CacheSize: o.MemoryBytes / 4, MemTableSize: uint64(max(o.MemoryBytes/32, 64<<10)), MaxOpenFiles: maxOpenFiles,
-		// Each segment covers its whole span, so compacting less often rewrites much less.
+		// The keys of each segment overlap those of all others in its span, so compacting less
+		// often rewrites much less data.
 		L0CompactionThreshold: 20, L0StopWritesThreshold: 1000, LBaseMaxBytes: 256 << 20,
 		FormatMajorVersion: pebble.FormatValueSeparation,
 		EventListener: &pebble.EventListener{
@@ -76,7 +78,7 @@ func openDatabase(o *Options, fail context.CancelCauseFunc) (*database, error) {
 	return &database{pebble: db, header: header, fail: fail}, nil
 }
 
-// progress returns how far the stored segments reach.
+// progress returns how many rows the stored segments cover.
 func (d *database) progress() (p progress, err error) {
 	it, err := d.pebble.NewIter(nil)
 	if err != nil {

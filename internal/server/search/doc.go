@@ -8,33 +8,41 @@
 //
 //   - The index only proposes rows. Every candidate is checked against its row (match.go), so a
 //     hash collision or erased text never produces a result.
-//   - A payment is indexed at its first row, and only on the cluster whose text counts. Between
-//     clusters that row is the vote, so the caller looks up the outcome.
+//   - A payment is indexed at its first row, and only on its text shard: the shard of its first
+//     part's debit side, which has the authoritative copy of its text. The first row of a
+//     cross-shard payment is the vote, so the caller looks up the outcome.
 //   - A declined hold is indexed and matched by its payer alone, so its payee cannot find it.
-//   - A row is indexed under the placement table of its time, so a learner's index stays valid when
-//     it becomes a child's. After a split, a payment is listed by the side that has the first part's
-//     debit side now, and counts in the bank's totals on the shard that wrote its commit.
-//   - A segment and the record of how far the index reaches are written in one batch. After a
+//   - A row is indexed under the placement table that applied when it was written. A server that
+//     copies a shard as a learner before a split can therefore keep its index in the child shard.
+//     After a split, the payment's current text shard lists it, and the shard that wrote its commit
+//     counts it in the bank's totals.
+//   - A segment and the number of rows that the index covers are written in one batch. After a
 //     crash the index therefore covers some prefix of the history exactly.
-//   - An answer that may lack rows says so (Behind).
-//   - Every copy of a refund, capture or adjustment is indexed under its payment or hold, whatever its
-//     outcome (links.go). Erasures rely on that.
+//   - An answer that may lack rows has Behind set.
+//   - Every copy of a refund, capture or adjustment is indexed under its payment or hold, whatever
+//     its outcome (links.go). An erasure uses these links to find the related text.
 //
 // # Layout
 //
-// A posting says that a row has a term: a word, a metadata pair, an account or an actor. A list has
-// all terms with the same hash prefix, or all accounts of a series. New postings are appended to
-// their list in a segment in memory, already in their stored form (run.go). A full segment is
-// written with about one key per list, so a posting costs 1 to 5 bytes and no key of its own. A
-// word that is frequent gets its own key, so that it does not slow down the rare words of its list.
-// A search for an owner's payments intersects the words with the owner's accounts.
+// A posting records that a row has a term: a word, a metadata pair, an account or an actor. Terms
+// are grouped into lists. A list has all terms with the same hash prefix, or all accounts of a
+// series (a range of account numbers; see shard.Account.Series). A 16-bit tag in each posting
+// distinguishes the terms of a list.
 //
-// A text is indexed under its words as it has them. A search that ignores how letters are grouped
-// into words therefore looks up the groupings that could match (pattern.go, spelling.go).
+// New postings are appended to their list in a segment in memory, already in their stored form.
+// Consecutive postings of one list form a run (run.go), which becomes one value in the database. A
+// full segment is written with about one key per list, so a posting costs 1 to 5 bytes and no key
+// of its own. A frequent word gets its own key, so that it does not slow down the rare words of its
+// list. A search for an owner's payments intersects the words with the owner's accounts.
 //
-// Every key begins with a span, which is a range of 2^22 rows. A finished span is merged once, and
-// rewritten only when text in it is erased. Numbers in keys are big-endian, and the last one is the
-// offset in the span at which the segment or the run begins:
+// A text is indexed under the words that it contains. A search ignores how letters are grouped into
+// words ("OBrien" finds "O'Brien"), so it looks up every grouping that could match (pattern.go,
+// spelling.go).
+//
+// Every key begins with the number of a span, which is a range of 2^22 rows. A finished span is
+// compacted once, and rewritten only when text in it is erased. In the table below, each field of a
+// key is followed by its size in bytes. Numbers are big-endian, and the offset is the first row of
+// the segment or run, counted from the start of the span:
 //
 //	span 4, "c", offset 4                  pairs of a commit row and its vote row (late.go)
 //	span 4, "e", offset 4                  the first rows of payments whose text was erased

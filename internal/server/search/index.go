@@ -18,15 +18,17 @@ import (
 const DefaultMemoryBytes = 48 << 20
 
 const (
-	// backlogTime is how long a call of Update may run in order to index more than the rows that
-	// are due. A server calls it once per tick of 50 ms, so a rebuild uses at most half of one
-	// processor.
+	// backlogTime is how long a call of Update may run in order to index more than its minimum
+	// number of rows. A server calls Update once per tick of 50 ms, so a rebuild uses at most half
+	// of one processor.
 	backlogTime = 25 * time.Millisecond
-	// maxDueRows bounds a call of Update, for which the scrub, a fetched checkpoint and a shutdown wait.
+	// maxDueRows caps the minimum number of rows that one call of Update indexes. The scrub, the
+	// installation of a fetched checkpoint and a shutdown all wait for that call.
 	maxDueRows = 1 << 18
 	// catchUpTime is how long a query works and waits for the index to reach the end of the history.
 	catchUpTime = 500 * time.Millisecond
-	// Pauses before a rebuild. They double while failures follow each other closely.
+	// The pause before a rebuild starts at firstPause, and doubles while failures follow each other
+	// closely.
 	firstPause, longestPause = 100 * time.Millisecond, 5 * time.Minute
 	// closeTime is how long Close waits for a database whose disk has failed.
 	closeTime = 5 * time.Second
@@ -36,7 +38,7 @@ const (
 type Options struct {
 	FS  vfs.FS
 	Dir string // belongs to the index, which may delete it
-	// Identity names the data directory. An index that was built with another one is rebuilt.
+	// Identity identifies the data directory. An index built with a different Identity is rebuilt.
 	Identity []byte
 	// MemoryBytes is about the most memory that the index uses. Default: DefaultMemoryBytes.
 	MemoryBytes int64
@@ -52,7 +54,7 @@ type Index struct {
 	stopped  chan struct{} // closed once the database has been closed
 	wake     chan struct{} // signals to the writer that there is a sealed segment
 	indexed  atomic.Uint64
-	offered  atomic.Uint64 // rows of the history at the last Update
+	offered  atomic.Uint64 // length of the history at the last Update
 	diskFull atomic.Bool
 
 	mu sync.Mutex // guards the following
@@ -65,8 +67,8 @@ type Index struct {
 	indexer  indexer
 }
 
-// Open returns an index at once, and opens its database in the background. It cannot fail: an
-// index that is not available answers every query as behind, and logs the reason.
+// Open returns an index at once, and opens its database in the background. It cannot fail: while
+// the database is unavailable, every answer has Behind set, and the reason is logged.
 func Open(o Options) *Index {
 	o.MemoryBytes = cmp.Or(o.MemoryBytes, DefaultMemoryBytes)
 	ctx, stop := context.WithCancel(context.Background())
@@ -88,7 +90,7 @@ func (x *Index) Close() {
 // Indexed returns how many rows of the history the index covers.
 func (x *Index) Indexed() uint64 { return x.indexed.Load() }
 
-// SetDiskFull stops or resumes writing. The space that is left belongs to the log.
+// SetDiskFull stops or resumes writing, so that the remaining disk space is left to the Raft log.
 func (x *Index) SetDiskFull(full bool) { x.diskFull.Store(full) }
 
 // Update indexes new rows. It always indexes 25% more rows than the history has gained since the
@@ -123,9 +125,10 @@ func (x *Index) catchUp(a *ledger.Archive) {
 	}
 }
 
-// step indexes one chunk, and reports whether rows remain. If it cannot continue before the index
-// has changed, it returns a channel that is closed then. complete says that the archive has every
-// committed row; after a restart it may otherwise be shorter than the index.
+// step indexes one chunk of rows, and reports whether rows remain. If it has to wait for the
+// database to open or for a segment to be written, it returns a channel that is closed when the
+// index changes. complete says that the archive has every committed row. Otherwise the archive may
+// be shorter than the index, because a restarted server is still replaying its log.
 func (x *Index) step(a *ledger.Archive, complete bool) (more bool, blocked <-chan struct{}) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -149,7 +152,8 @@ func (x *Index) step(a *ledger.Archive, complete bool) (more bool, blocked <-cha
 // segmentBytes is the size of a full segment. Two segments and the cache share the memory.
 func (x *Index) segmentBytes() int { return int(x.options.MemoryBytes / 3) }
 
-// verify reports whether the database is known to match the history, and fails it if it does not.
+// verify reports whether the database is known to match the history. If it finds a mismatch, it
+// marks the database as failed, which causes a rebuild.
 func (x *Index) verify(a *ledger.Archive, complete bool) bool {
 	switch end := x.open.end; {
 	case x.verified:
@@ -162,7 +166,8 @@ func (x *Index) verify(a *ledger.Archive, complete bool) bool {
 	return x.verified
 }
 
-// seal hands the open segment to the writer, unless the writer is still busy with the previous one.
+// seal hands the open segment to the writer. It returns false if the writer is still busy with the
+// previous segment.
 func (x *Index) seal() bool {
 	if x.sealed != nil {
 		return false
@@ -211,7 +216,8 @@ func (x *Index) run(ctx context.Context) {
 func (x *Index) serve(indexCtx context.Context) {
 	ctx, fail := context.WithCancelCause(indexCtx)
 	defer fail(nil)
-	// This does not wait for the goroutines below, because Pebble may block them after a failure.
+	// After a failure, detach the database from the index without waiting for the goroutines that
+	// use it, because Pebble may block them forever.
 	detached := make(chan struct{})
 	context.AfterFunc(ctx, func() {
 		defer close(detached)

@@ -27,8 +27,9 @@ func (x *indexer) addChunk(s *segment, a *ledger.Archive) {
 	x.raw = a.Raw(x.raw[:0], start, int(min(chunkRows, a.Len()-start)))
 	n, spanEnd := len(x.raw)/ledger.RowSize, s.first-s.first%spanRows+spanRows
 	done := 0
-	// Erasures and actors need older rows, which panics if they are damaged. Earlier operations must
-	// not be counted again after the repair.
+	// Erasures and actors require reading older rows, and such a read panics if the rows are
+	// damaged. Record the progress even then, so that the operations already added are not counted
+	// again after the repair.
 	defer func() {
 		if done > 0 {
 			s.flush()
@@ -39,7 +40,7 @@ func (x *indexer) addChunk(s *segment, a *ledger.Archive) {
 		var head ledger.RowHead
 		x.op = ledger.SkimOperation(x.op[:0], x.raw[done*ledger.RowSize:], &head)
 		if done+len(x.op) == n && start+uint64(n) < a.Len() {
-			break // it may continue in the next chunk
+			break // the operation may continue in the next chunk
 		}
 		x.addOperation(s, a, start+uint64(done), &head)
 		done += len(x.op)
@@ -67,7 +68,8 @@ func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *
 	if !listed && !committed {
 		return
 	}
-	// All parts of an operation without a vote are on this shard, unless a restore has written it.
+	// An operation that needed no vote has all its parts on this shard, unless a restore has
+	// written it. keeps says that this shard was the operation's text shard, and so indexes it.
 	local := head.Kind == ledger.RowHold || head.Kind == ledger.RowIntra && head.Reason != ledger.ReasonRestored
 	keeps := local || a.WroteAsTextShard(row, x.op)
 	if committed {
@@ -90,7 +92,8 @@ func keeperIf(keeps bool, id shard.ID) shard.ID {
 	return 0
 }
 
-// isListed reports whether a row that begins an operation is one that a search can return.
+// isListed reports whether a search can return an operation whose first row has this kind and
+// state.
 func isListed(kind ledger.RowKind, state ledger.TransferState) bool {
 	return kind == ledger.RowIntra && state == ledger.Committed || kind == ledger.RowPrepare && state == ledger.Prepared || kind == ledger.RowHold
 }
@@ -138,7 +141,7 @@ func (x *indexer) postWords(s *segment, row uint64) {
 	}
 }
 
-// noteErasure records the payment whose text the record of an erasure names.
+// noteErasure records which operation an erasure applies to, so that a sweep removes its words.
 func (s *segment) noteErasure(a *ledger.Archive, erasure ledger.Record) {
 	var r ledger.Row
 	for a.Read(ledger.TransferOf(&erasure).UserData, &r); r.Continuation; {

@@ -8,8 +8,8 @@ import (
 )
 
 // jsonScanner reads JSON objects of strings without allocating. Every replica parses every note,
-// and a general decoder would be a third of the index's cost. So it reads the punctuation and plain
-// ASCII strings itself, and leaves all other values to the library.
+// and a general decoder would be a third of the index's cost. So the scanner reads punctuation and
+// plain ASCII strings itself, and leaves all other values to package jsontext.
 type jsonScanner struct {
 	input    []byte
 	offset   int    // of the next byte to read

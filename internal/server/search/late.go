@@ -6,9 +6,10 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// A payment between clusters is indexed at its vote, but dated by its commit. A search for payments
-// since some time must therefore also look at the earlier votes that were finished after that time.
-// To know how far back those are, the index records the oldest vote that each block of rows commits.
+// A cross-shard payment is indexed at its vote, but dated by its commit. A search for payments
+// since some time must therefore also look at earlier votes that committed after that time. To
+// bound how far back it must look, the index records, for each block of rows, the oldest vote among
+// the payments that commit in the block.
 
 // lateBlockRows is the size of such a block.
 const lateBlockRows = 1024
@@ -16,7 +17,8 @@ const lateBlockRows = 1024
 // lateCommit is a commit row with the row of its vote.
 type lateCommit struct{ commit, vote uint64 }
 
-// noteCommit records a commit, unless its block has one with an older vote.
+// noteCommit records a commit, unless a commit with an older vote is already recorded for its
+// block.
 func (s *segment) noteCommit(c lateCommit) {
 	if n := len(s.late); n == 0 || s.late[n-1].commit/lateBlockRows != c.commit/lateBlockRows || c.vote < s.late[n-1].vote {
 		s.late = append(s.late, c)
@@ -30,7 +32,8 @@ func encodeLate(late []lateCommit) (b []byte) {
 	return b
 }
 
-// oldestVote returns a row at or before the first row of every payment that committed from a row on.
+// oldestVote returns a lower bound for the first rows of all payments that committed at row from or
+// later.
 func (s *snapshot) oldestVote(from uint64) uint64 {
 	oldest, block := from, from-from%lateBlockRows
 	consider := func(c lateCommit) {

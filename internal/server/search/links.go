@@ -7,12 +7,13 @@ import (
 	"raftbank/internal/support/mix"
 )
 
-// Refunds, captures and adjustments are indexed under their payment or hold, so that an erasure
-// finds them. Unlike for a search, every copy counts, also of a refused operation. A sweep leaves
-// these postings, because a repeated erasure must reach the refunds of a capture that it has erased.
+// Refunds, captures and adjustments are indexed under their target, the payment or hold that they
+// refer to, so that an erasure of the target finds them. Unlike the postings for searches, these
+// are made on every shard that has the operation, even if it was refused. A sweep (sweep.go) keeps
+// them: a repeated erasure must still find a capture that is already erased, to reach its refunds.
 
-// targetTerm returns the term of a payment or hold. It has 24 bits of a hash, so a span with a
-// million links proposes a wrong row to one lookup in 16.
+// targetTerm returns the term of a payment or hold. The term keeps 24 bits of a hash, so in a span
+// with a million links, one lookup in 16 gets a false candidate.
 func targetTerm(o ledger.Target) term {
 	place := mix.Fold(uint64(o.Hold.Payer)^mix.K3, o.Hold.Row^mix.K4)
 	hash := mix.Fold(hashWord(o.ID[:])^place^mix.K0, mix.K1)

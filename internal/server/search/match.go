@@ -12,9 +12,9 @@ import (
 // matcher decides from the rows alone whether a payment matches a query.
 type matcher struct {
 	query           *serverapi.SearchQuery
-	named           []uint64 // first rows of the ids that the free text stands for
+	named           []uint64 // first rows of the operations whose id the search text may be
 	text, reference *pattern // nil if the query has none
-	hashes          []uint64 // that every match is indexed under, except the named ones
+	hashes          []uint64 // every match, except those in named, is indexed under all of these
 	accounts        []uint64 // query.Accounts, sorted
 	notes           noteReader
 }
@@ -97,7 +97,8 @@ func (m *matcher) match(a *ledger.Archive, position uint64) (found view.Match, o
 	return found, !found.ByID || m.text.matches(append(texts, string(n.id))...)
 }
 
-// matchKind reports whether a first row is of what the query lists: payments, holds or declines.
+// matchKind reports whether the operation that begins at r is of the kind that the query lists: a
+// payment, a hold or a declined hold.
 func (m *matcher) matchKind(r *ledger.Row) bool {
 	if m.query.Declined {
 		return isDecline(r.Kind, r.State, ledger.Operation{r.Record})
@@ -105,8 +106,9 @@ func (m *matcher) matchKind(r *ledger.Row) bool {
 	return isListed(r.Kind, r.State) && m.query.Holds == (r.Kind == ledger.RowHold)
 }
 
-// matchParts reports whether one part passes all filters on accounts. It must be the same part, or
-// an owner could learn of the parts that it may not see.
+// matchParts reports whether a single part of the operation passes all filters on accounts. If
+// different parts could pass different filters, an owner could learn about parts that it may not
+// see.
 func (m *matcher) matchParts(op ledger.Operation) bool {
 	q, parts := m.query, op.Parts()
 	if q.Declined {
@@ -126,8 +128,8 @@ func (m *matcher) matchParts(op ledger.Operation) bool {
 	return false
 }
 
-// captures reports whether a part is a capture of the query's hold, given that it has the same
-// payer.
+// captures reports whether a part is a capture of the query's hold. The caller has checked that the
+// part and the hold have the same payer.
 func (m *matcher) captures(op ledger.Operation, part int) bool {
 	if link, ok := op.HoldLink(); ok {
 		return part == 0 && link.Hold.String() == m.query.HoldID

@@ -16,8 +16,8 @@ type noteReader struct {
 	note note
 }
 
-// read parses a text. As in client.ParseNote, a text that is not a note is a reference. The result
-// refers to the text, and is valid until the next call.
+// read parses a text. As in client.ParseNote, a text that is not a JSON note is treated as a plain
+// reference. The result shares memory with text, and is valid until the next call.
 func (r *noteReader) read(text []byte) *note {
 	r.note = note{metadata: r.note.metadata[:0]}
 	r.json.reset(text)
@@ -47,7 +47,7 @@ func (r *noteReader) pair(key []byte) bool {
 	return ok
 }
 
-// hasPair reports whether the metadata has a key with a value.
+// hasPair reports whether the metadata maps key to value.
 func (n *note) hasPair(key, value string) bool {
 	return slices.ContainsFunc(n.metadata, func(p pair) bool {
 		return string(p.key) == key && string(p.value) == value

@@ -6,19 +6,20 @@ import (
 	"unicode/utf8"
 )
 
-// People write one thing with and without separators: O'Brien and OBrien, or an IBAN in groups of
-// four. A word on one side of a search therefore also matches adjacent words on the other side that
-// spell it. These are the lengths, in characters, that such a word may have.
+// People write the same thing with and without separators: O'Brien and OBrien, or an IBAN in groups
+// of four. One word of a search therefore also matches adjacent words of a text that spell it, and
+// vice versa. These constants limit the length, in characters, of the unseparated word.
 const (
 	// maxSpelled bounds the work of a search. An IBAN has up to 34 characters.
 	maxSpelled = 40
-	// minSpelledNumber applies if a separator is between two digits, since 47.11 is not 4711.
+	// minSpelledNumber is the minimum length if a separator is between two digits, since 47.11 must
+	// not match 4711.
 	minSpelledNumber = 6
 )
 
-// pattern is the words of a search. Those that were typed without a space between them, such as the
-// four of mia.berg@example.com, must be adjacent and in that order in one text. Otherwise their
-// order does not matter.
+// pattern holds the words of a search. Words that were typed without a space between them, such as
+// the four of mia.berg@example.com, must be adjacent and in that order in one text. Other words may
+// occur in any order.
 type pattern struct {
 	letters string // the words of the class letter, without any separator
 	// ends[i] has each j, in ascending order, for which letters[i:j] may be one word of a text.
@@ -35,7 +36,7 @@ func newPattern(text string) *pattern {
 	}
 	p, previous := &pattern{}, space
 	var letters []byte
-	var bounds []int // of the words in letters
+	var bounds []int // the offsets in letters at which the typed words begin
 	for w := range words(text) {
 		if w.class == letter {
 			bounds, letters = append(bounds, len(letters)), append(letters, w.text...)
@@ -54,7 +55,8 @@ func newPattern(text string) *pattern {
 	return p
 }
 
-// addSplits allows the typed word letters[start:end], and the parts into which a text may divide it.
+// addSplits records in p.ends that a text may have the typed word letters[start:end] either whole
+// or divided into several words.
 func (p *pattern) addSplits(start, end int) {
 	cuts, length := []int{start}, utf8.RuneCountInString(p.letters[start:end])
 	for at := start + 1; at < end; at++ {
@@ -68,7 +70,8 @@ func (p *pattern) addSplits(start, end int) {
 	}
 }
 
-// addJoins allows a text to have the typed word at bounds[0] and some that follow it as one word.
+// addJoins records in p.ends that a text may join the typed word at bounds[0] and the words that
+// follow it into one word.
 func (p *pattern) addJoins(bounds []int) {
 	start := bounds[0]
 	for last := 2; last < min(len(bounds), maxSpelled+1); last++ {
@@ -79,8 +82,8 @@ func (p *pattern) addJoins(bounds []int) {
 	}
 }
 
-// mayDiffer reports whether one side may have a separator before letters[at], where the other side
-// has a single word of some length.
+// mayDiffer reports whether the search and a text may disagree on a separator before letters[at].
+// length is that of the unseparated word, in characters.
 func (p *pattern) mayDiffer(at, length int) bool {
 	isDigit := func(c byte) bool { return '0' <= c && c <= '9' }
 	return length <= maxSpelled && (length >= minSpelledNumber || !isDigit(p.letters[at-1]) || !isDigit(p.letters[at]))
@@ -89,11 +92,11 @@ func (p *pattern) mayDiffer(at, length int) bool {
 // wordless reports whether the search text has only separators. No text matches it.
 func (p *pattern) wordless() bool { return p.letters == "" && len(p.others) == 0 }
 
-// matches reports whether some texts together have all words of the pattern.
+// matches reports whether the texts, taken together, have all words of the pattern.
 func (p *pattern) matches(texts ...string) bool {
 	var all []word
 	for _, text := range texts {
-		all = append(slices.AppendSeq(all, words(text)), word{}) // which ends a run of adjacent words
+		all = append(slices.AppendSeq(all, words(text)), word{}) // the empty word separates the texts
 	}
 	for _, wanted := range p.others {
 		if !slices.ContainsFunc(all, func(w word) bool {

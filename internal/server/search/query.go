@@ -11,9 +11,11 @@ import (
 )
 
 const (
-	// searchTime is how long one query searches. The client then continues it with another.
+	// searchTime is how long one query searches. The client continues the search with another
+	// query.
 	searchTime = 100 * time.Millisecond
-	// maxTerms limits the hashes that are looked up. Further ones are only checked against the rows.
+	// maxTerms limits the hashes that are looked up in the index. The remaining conditions are only
+	// checked against the rows.
 	maxTerms = 32
 )
 
@@ -31,9 +33,10 @@ func (x *Index) Search(a *ledger.Archive, q *serverapi.SearchQuery, named []uint
 	if q.Before != 0 {
 		from = min(from, q.Before)
 	}
-	// Rows that the index lacks matter for words and accounts, and for votes before the period.
+	// A lagging index can miss matches in two cases: the query has a filter that needs the index,
+	// or its period has a start, for which oldestVote needs all recent commits.
 	out.Behind = s.rows < from && !m.listsAll() || s.rows < a.Len() && q.EarliestNs() != 0
-	if q.ToNs != 0 { // the last of Days is no such bound: any later row can be dated back
+	if q.ToNs != 0 { // q.Days gives no such bound, because any later row can be backdated
 		from = min(from, rowsDatedBefore(a, q.ToNs))
 	}
 	if q.EarliestNs() != 0 {
@@ -56,8 +59,8 @@ func (x *Index) Search(a *ledger.Archive, q *serverapi.SearchQuery, named []uint
 	return out
 }
 
-// lookup builds the sets of one search. Building them reads nothing from the database, and they do
-// not refer to the segments afterwards.
+// lookup builds the rowSets of one search. Building them reads nothing from the database, and the
+// finished sets do not refer to the segments.
 type lookup struct {
 	snapshot *snapshot
 	recent   []*segment
@@ -69,8 +72,8 @@ func (l lookup) candidates(m *matcher) rowSet {
 	q := m.query
 	all := &intersection{deadline: l.deadline}
 	require := func(t term) { all.sets = append(all.sets, l.termSet(t)) }
-	// The owner's set is first, so that a search that runs out of time stops at a row of that set.
-	// Its cursor would otherwise reveal where other payments have a word.
+	// The owner's set is first, so that a search that runs out of time stops at one of the owner's
+	// rows. The search's cursor would otherwise reveal which payments of other owners have a word.
 	if q.Series != 0 {
 		var tags []uint16
 		for _, a := range q.Accounts {
@@ -114,10 +117,13 @@ func (l lookup) candidates(m *matcher) rowSet {
 	return union{named, all}
 }
 
-// rowsDatedBefore returns a number of rows that includes the first row of every payment that is
-// dated before a time. A payment is not dated before its first row, unless a restore has written a
-// lost side again. Those rows all have the same time, and their dates are after the rows that
-// survived.
+// rowsDatedBefore returns a row count n such that every payment dated before timeNs begins in the
+// first n rows.
+//
+// A payment is normally not dated before its first row. The exception is a payment whose side on
+// this shard was lost and then written again by a restore. The rows that a restore writes all have
+// the same time, and are dated after the rows that survived. It is therefore enough to include the
+// first row at or after timeNs, and all rows with the same time as that row.
 func rowsDatedBefore(a *ledger.Archive, timeNs int64) uint64 {
 	next := firstRowSince(a, timeNs)
 	if next == a.Len() {

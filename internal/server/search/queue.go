@@ -3,8 +3,9 @@ package search
 import "runtime"
 
 // A segment has thousands of lists and tally logs, and consecutive additions go to unrelated ones.
-// Each would wait for two cache misses: one for the slice, and one for its end. So additions are
-// queued, and a short loop first reads those places, which lets the processor fetch many at once.
+// Each addition would wait for two CPU cache misses: one for the slice header, and one for the end
+// of its data. So additions are queued, and a short loop first reads those addresses, which lets
+// the processor fetch many at once.
 
 // queueLength is small enough for everything that was fetched to stay in the processor's cache.
 const queueLength = 128

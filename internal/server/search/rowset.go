@@ -7,7 +7,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// rowSet is a set of rows that is read newest first. A position is a row plus 1, and 0 is none.
+// rowSet is a set of rows that is read newest first. A row's position is its number plus 1, so that
+// 0 can mean "no row".
 type rowSet interface {
 	// seek returns the highest position in (floor, from], or 0. from never increases between calls.
 	// An implementation that runs out of time may return a position that is not in the set, as long
@@ -25,7 +26,7 @@ func (p positions) seek(from, floor uint64) uint64 {
 	return 0
 }
 
-// upTo returns the positions that are not after from. It is fastest if only a few are.
+// upTo returns the positions that are at most from. It is fastest if it has to drop only a few.
 func (p positions) upTo(from uint64) positions {
 	for range 8 {
 		if len(p) == 0 || p[len(p)-1] <= from {
@@ -68,9 +69,9 @@ func (u union) seek(from, floor uint64) (found uint64) {
 	return found
 }
 
-// intersection has the rows that are in all of its sets. Each set skips to where the previous one
-// stopped, so a common word is read only near the rows of a rare one. After the deadline it stops
-// at a row of its first set.
+// intersection has the rows that are in all of its sets. Each set skips to where the previous set
+// stopped, so the postings of a common word are read only near the rows of a rare word. After the
+// deadline, seek returns a row of the first set, which the other sets may lack.
 type intersection struct {
 	sets     []rowSet
 	deadline time.Time
@@ -96,8 +97,8 @@ func (n *intersection) seek(from, floor uint64) uint64 {
 // termSet returns the rows that have a term.
 func (l lookup) termSet(t term) rowSet { return l.listSet(t.list(), []uint16{t.tag()}) }
 
-// listSet returns the rows that have one of some tags in a list, or any tag if tags is nil. A list
-// of words takes exactly one tag.
+// listSet returns the rows that have a posting in the list with any of the given tags. nil matches
+// every tag. For a list of words, the caller must pass exactly one tag.
 func (l lookup) listSet(list listID, tags []uint16) rowSet {
 	slices.Sort(tags)
 	var u union
@@ -123,7 +124,7 @@ func hasTag(tags []uint16, tag uint16) bool {
 
 // recentSet reads one list of a segment in memory, a run at a time.
 type recentSet struct {
-	runs   []run // that have not been read, oldest first
+	runs   []run // not yet read, oldest first
 	span   uint64
 	tagged bool
 	tags   []uint16
@@ -163,7 +164,8 @@ func (s *storedSet) seek(from, floor uint64) uint64 {
 	}
 }
 
-// load reads the newest run that begins before a row, within the span of the row before it.
+// load reads the newest run that begins at or before row before-1. It looks only in that row's
+// span.
 func (s *storedSet) load(before uint64) bool {
 	if s.iterator == nil {
 		s.iterator = s.snapshot.newIterator()

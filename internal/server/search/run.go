@@ -6,22 +6,26 @@ import (
 )
 
 const (
-	// runBytes is the size from which a list continues in a new run, so that a search can read a
+	// runBytes is the target size of a run. A list continues in a new run once it is reached, so
+	// that a search can read a common word near one row without decoding the whole segment.
 	// common word near one row without decoding the whole segment.
 	runBytes = 4 << 10
-	// runRows divides the row at which such a run begins. Its key remains after an erasure, and
-	// must not identify a payment.
+	// runRows aligns the runs that continue a list: each begins at a multiple of runRows. A run's
+	// first row is part of its key, which remains after an erasure. Without the alignment, the key
+	// would reveal which payment had the erased word.
 	runRows = 1024
 	// frequentPostings is how often a word must occur in a run to get its own key.
 	frequentPostings = 128
 )
 
-// run is the postings of one list in a range of rows, in the same form in memory and on disk. Each
-// is a varint with the distance from the previous posting's row, or from first, and then 2 bytes of
-// a tag if the run is tagged.
+// run holds the postings of one list in a range of rows, in the same form in memory and on disk. A
+// posting is a varint with the distance from the previous posting's row (for the first posting,
+// from run.first). In a tagged run, a 2-byte tag follows.
 type run struct {
-	data        []byte
-	first, last uint32 // offsets in the span: where the range begins, and of the last posting added
+	data []byte
+	// first is the row at which the run begins, and last is the row of the last posting added. Both
+	// are offsets from the start of the span.
+	first, last uint32
 }
 
 func newRun(first uint32) run { return run{first: first, last: first} }
@@ -31,7 +35,7 @@ func storedRun(key, value []byte) run {
 	return run{data: value, first: uint32(firstRowOf(key) % spanRows)}
 }
 
-// add appends a posting. Its offset must not be below that of the previous one.
+// add appends a posting. Postings must be added in ascending order of their offsets.
 func (r *run) add(offset uint32, tag uint16, tagged bool) {
 	data := binary.AppendUvarint(r.data, uint64(offset-r.last))
 	if tagged {
@@ -62,8 +66,8 @@ func (r run) postings(tagged bool) iter.Seq2[uint32, uint16] {
 	}
 }
 
-// appendPositions appends the positions of the postings that have one of some sorted tags, or of
-// all if tags is nil.
+// appendPositions appends to p the position (see rowSet) of each posting whose tag is in tags,
+// which must be sorted. If tags is nil, it appends the positions of all postings.
 func (r run) appendPositions(p positions, span uint64, tagged bool, tags []uint16) positions {
 	for offset, tag := range r.postings(tagged) {
 		if hasTag(tags, tag) {
@@ -73,9 +77,9 @@ func (r run) appendPositions(p positions, span uint64, tagged bool, tags []uint1
 	return p
 }
 
-// splitFrequent divides a run of words into an untagged run for each frequent one, and the rest. It
-// counts by a part of the tag, so a rare word is occasionally moved too. Readers look in both
-// places.
+// splitFrequent moves each frequent word of r into an untagged run of its own, and returns the
+// remaining postings as rest. It counts words by the low bits of their tags, so it occasionally
+// moves a rare word too. That is harmless, because readers look in both places.
 func (r run) splitFrequent() (rest run, frequent map[uint16]*run) {
 	if len(r.data) < 3*frequentPostings {
 		return r, nil
@@ -90,7 +94,8 @@ func (r run) splitFrequent() (rest run, frequent map[uint16]*run) {
 		return r, nil
 	}
 	rest, frequent = newRun(r.first), map[uint16]*run{}
-	var word *run // of wordTag, which is usually also the next one
+	// word caches frequent[wordTag], because consecutive postings usually have the same tag.
+	var word *run
 	var wordTag uint16
 	for offset, tag := range r.postings(true) {
 		count := counts[int(tag)%len(counts)]

@@ -6,14 +6,14 @@ import (
 	"raftbank/internal/storage/scrub"
 )
 
-// Tables returns the index's files for the scrub. If that finds damage, the index is rebuilt.
+// Tables returns the index's files for the scrub. If the scrub finds damage, the index is rebuilt.
 func (x *Index) Tables() scrub.Source { return tables{x} }
 
 type tables struct{ index *Index }
 
 // acquire returns the database and counts the caller as a user, or returns nil while the database
-// is being replaced. It waits for the first attempt to open it. Otherwise a scrub pass that begins
-// when the server starts would skip the index.
+// is being replaced. It waits until the first attempt to open the database has ended. Otherwise a
+// scrub pass that begins when the server starts would skip the index.
 func (t tables) acquire() *database {
 	x := t.index
 	<-x.opened
@@ -49,7 +49,7 @@ func (t tables) Verify(s scrub.Span, budget uint64) (scrub.Result, error) {
 	result, err := t.of(db).Verify(s, budget)
 	if result.Damage != "" {
 		db.fail(errors.New(result.Damage))
-		result.Next = s.To // the other files are deleted too
+		result.Next = s.To // the rebuild deletes the remaining files too
 	}
 	return result, err
 }

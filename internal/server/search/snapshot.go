@@ -14,14 +14,15 @@ type snapshot struct {
 	db        *database
 	storedEnd uint64       // rows before it are read from db, later ones from memory
 	late      []lateCommit // of the segments in memory
-	rows      uint64       // how many it covers
+	rows      uint64       // number of history rows that the snapshot covers
 	iterators []*pebble.Iterator
 	err       error // the first failure to read db, after which results are incomplete
 }
 
-// snapshot brings the index up to date and returns its state, which the caller must release. The
-// segments in memory can change afterwards, so it passes them to take, oldest first, which copies
-// the slices that the query needs. take runs under the lock and must not read the database.
+// snapshot brings the index up to date and returns a snapshot, which the caller must release. The
+// segments in memory can change afterwards, so the callback take receives them, oldest first, and
+// must copy the slices that the query needs. take runs under the lock and must not read the
+// database.
 func (x *Index) snapshot(a *ledger.Archive, take func(s *snapshot, recent []*segment)) *snapshot {
 	x.catchUp(a)
 	return x.currentSnapshot(take)
@@ -48,7 +49,7 @@ func (x *Index) currentSnapshot(take func(s *snapshot, recent []*segment)) *snap
 	return s
 }
 
-// release ends the use of the database, and has it rebuilt if it could not be read.
+// release ends the use of the database. If a read has failed, it causes a rebuild.
 func (s *snapshot) release() {
 	if s.db == nil {
 		return
@@ -62,7 +63,7 @@ func (s *snapshot) release() {
 	s.db.users.Done()
 }
 
-// stored returns the values of a name in the spans from that of a row on.
+// stored returns the values stored under a name, in the span of row from and in all later spans.
 func (s *snapshot) stored(n name, from uint64) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		it := s.newIterator()

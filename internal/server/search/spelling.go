@@ -5,19 +5,20 @@ import (
 	"time"
 )
 
-// maxSteps limits the words that are looked up for a pattern. The letters after those are only
-// checked against the rows. The longest word that a text may divide needs 820.
+// maxSteps limits the words that are looked up for a pattern. The remaining letters are only
+// checked against the rows. A word of maxSpelled characters has 820 substrings, so it fits.
 const maxSteps = 1024
 
 // spellings is the set of rows whose words can spell the letters of a pattern. The index does not
 // know the order of a row's words, so the matcher checks that.
 type spellings struct {
-	steps    []step   // ordered by start, and the longest first
-	best     []uint64 // by position in the letters; memory that bound reuses
+	steps    []step   // ordered by start; among equal starts, the longest first
+	best     []uint64 // scratch space of bound, indexed by offset in the letters
 	deadline time.Time
 }
 
-// step is a word that leads from one position in the letters to a later one.
+// step is the word letters[start:end] of a pattern, with the rows that have that word. A row is in
+// the set if its steps form a path from the first letter to the last.
 type step struct {
 	start, end int
 	rows       rowSet
@@ -58,10 +59,12 @@ func (s *spellings) seek(from, floor uint64) uint64 {
 	return 0
 }
 
-// bound returns a position in [floor, from] after which no row up to from is in the set. It returns
-// from if that row is in the set. A sequence of steps cannot match after the last row of its rarest
-// word. A word is looked up only if it could improve on a known sequence, which avoids most
-// lookups.
+// bound returns a position p in [floor, from] such that the set has no position in (p, from]. If
+// from is in the set, it returns from.
+//
+// A row that matches a sequence of steps has all their words, so it is no newer than the newest row
+// of any of them. bound returns the highest such limit over all sequences. It looks up a word only
+// if that could raise the best limit so far, which avoids most lookups.
 func (s *spellings) bound(from, floor uint64) uint64 {
 	clear(s.best)
 	s.best[0] = from

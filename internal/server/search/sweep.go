@@ -11,12 +11,13 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// Erased text is never found, because hits are checked against their rows. A sweep also removes
-// its hashes from the disk. The words are gone by then, so it searches the span for the row.
+// Erased text is never found, because hits are checked against their rows. A sweep also removes the
+// hashes of its words from the disk. The history no longer has those words, so the sweep cannot
+// look them up. It reads all word lists of the span, and drops the postings of the erased rows.
 const (
-	// erasureDelay is how long an erasure stays in the open segment before that is written.
+	// erasureDelay is how long an erasure waits in the open segment before the segment is written.
 	erasureDelay = time.Minute
-	// sweepInterval lets one rewrite of a span serve many erasures.
+	// sweepInterval is the time between sweeps. It lets one rewrite of a span serve many erasures.
 	sweepInterval = 4 * time.Minute
 	// sweepBatchBytes limits the memory of a sweep.
 	sweepBatchBytes = 1 << 20
@@ -38,7 +39,8 @@ func (x *Index) sweepRegularly(ctx context.Context, db *database) error {
 	}
 }
 
-// sweep removes the words of all stored erasures. It can be repeated after a crash.
+// sweep removes the word postings of all rows that the database lists as erased. It can be repeated
+// after a crash.
 func (d *database) sweep(ctx context.Context) error {
 	stored, err := d.progress()
 	if err != nil {
@@ -69,7 +71,7 @@ func (d *database) sweep(ctx context.Context) error {
 	return d.commit(ctx, done)
 }
 
-// sweepSpan removes the words of the rows at some sorted offsets.
+// sweepSpan removes the word postings of the rows at the given offsets, which must be sorted.
 func (d *database) sweepSpan(ctx context.Context, span uint64, offsets []uint64) error {
 	from, to := name([]byte{frequentKind}).prefix(span), listName(seriesLists).prefix(span)
 	batch := d.pebble.NewBatch()
@@ -100,10 +102,10 @@ func (d *database) sweepSpan(ctx context.Context, span uint64, offsets []uint64)
 	if err != nil {
 		return err
 	}
-	return d.pebble.Compact(ctx, from, to, false) // the old values are in the files until then
+	return d.pebble.Compact(ctx, from, to, false) // only a compaction removes the old values from the files
 }
 
-// scan calls each for the keys in [from, to), until it returns an error.
+// scan passes every key in [from, to) and its value to the callback, until that returns an error.
 func (d *database) scan(from, to []byte, each func(key, value []byte) error) error {
 	it, err := d.pebble.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
 	if err != nil {

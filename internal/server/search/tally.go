@@ -8,10 +8,10 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// quarterNs is the resolution of totals. Every time zone's midnight is a multiple of it.
+// quarterNs is the resolution of totals. Midnight falls on a quarter hour in every time zone.
 const quarterNs = int64(15 * time.Minute)
 
-// The sums of a tally.
+// The indexes of tally.sums.
 const (
 	sumPaid = iota
 	sumRefunded
@@ -39,30 +39,31 @@ func (t *tally) addPaid(amount ledger.Amount) {
 	t.payments, t.sums[sumPaid] = t.payments+1, t.sums[sumPaid].WideAdd(amount)
 }
 
-// tallyKey says what a tally is about. Account 0 is the whole bank.
+// tallyKey identifies a tally. Account 0 means the whole bank.
 type tallyKey struct {
 	account shard.Account
-	// company, if not 0, is a company account, as its distance from @world. The tally then has only
-	// sumTopUps and sumPayouts, for what customers received from that account and paid to it.
+	// company, if not 0, is the number of a company account minus shard.World. The tally then has
+	// only sumTopUps and sumPayouts, for what customers received from that account and paid to it.
 	company uint32
 	tallyScope
 }
 
 // tallyScope is the part of a key that consecutive tallies usually share.
 type tallyScope struct {
-	quarter  uint32 // since 1970
+	quarter  uint32 // quarter hours since 1970
 	currency shard.Currency
-	// keeper is set in the bank's tallies: the shard that wrote their rows. A child has those of its
-	// parent too, because it built its index as a learner.
+	// keeper is the shard that wrote the tallied rows. It is set only in the bank's tallies. A
+	// shard created by a split has also indexed its parent's rows, and must not count them again.
 	keeper shard.ID
 }
 
 // tallies are the totals of a segment.
 type tallies struct {
-	series []tallyLog   // with the bank's under 0
+	series []tallyLog   // indexed by account series; the bank's tallies are at index 0
 	bytes  int          // of all logs
 	queued []keyedTally // not yet in the logs
-	// bank adds up consecutive payments in bankScope until flushBank. It is unused if that is zero.
+	// bank accumulates consecutive payments in bankScope until flushBank. It is unused while
+	// bankScope is zero.
 	bank      tally
 	bankScope tallyScope
 }
@@ -100,12 +101,13 @@ func (t *tallies) flushBank() {
 	}
 }
 
-// addPayment adds a committed payment to the totals of its opened accounts on this shard and, if
-// it has a keeper, to those of the bank.
+// addPayment adds a committed payment to the totals of its named customer accounts on this shard.
+// If keeper is not 0, it also adds the payment to the bank's totals.
 func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeper shard.ID, a *ledger.Archive) {
 	quarter := uint32(max(dateNs, 0) / quarterNs)
 	if r := &op[0]; len(op) == 1 && !r.Debit().OfBank() && !r.Credit().OfBank() {
-		// The code below gives the same, but would add a fifth to the cost of a plain transfer.
+		// Fast path. The general code below gives the same result, but would make a plain transfer
+		// a fifth more expensive to index.
 		if keeper != 0 {
 			t.ofBank(tallyScope{quarter, r.Currency(), keeper}).addPaid(r.Amount())
 		}
@@ -147,8 +149,9 @@ func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeper shard.ID,
 	}
 }
 
-// addCompanyPart adds a part if it is between a customer and a company account that is not built in.
-// Types can change, so each such account has its own tallies.
+// addCompanyPart tallies a part of a payment if it is between a customer and a company account that
+// is not built in. Queries group such accounts by type, but an account's type can change, so each
+// account has its own tallies.
 func (t *tallies) addCompanyPart(p *ledger.Record, scope tallyScope, a *ledger.Archive) {
 	customer, company := p.Debit(), p.Credit()
 	sum := sumPayouts
@@ -181,8 +184,8 @@ func touches(parts ledger.Operation, a shard.Account) bool {
 }
 
 // setShare fills an empty tally with a payment's effect on a customer's account, and reports
-// whether there is any. Money that the account passes on within the payment counts as volume for
-// its next recipient only.
+// whether the payment has an effect to tally. Money that the account passes on within the payment
+// counts as volume only for the account that receives it next.
 func (t *tally) setShare(parts ledger.Operation, a shard.Account, refund bool) (counts bool) {
 	var received, sent ledger.Amount
 	for i := range parts {

@@ -7,11 +7,12 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// mergeBytes is the size from which a tallyLog is merged whenever it has doubled.
+// mergeBytes is the size at which a tallyLog is first merged. After that, it is merged whenever it
+// has doubled.
 const mergeBytes = 2 << 10
 
-// The bits of the varint that begins a tally. They say which of its fields are stored. Fields that
-// are zero, or the same as in the previous tally, are not.
+// The bits of the varint that begins an encoded tally. They say which fields follow. A count or sum
+// of zero is omitted, and so is a scope that equals the previous tally's.
 const (
 	hasScope    = 1 << 0
 	hasPayments = 1 << 1
@@ -21,9 +22,9 @@ const (
 	hasCompany  = hasHighBits << 1
 )
 
-// tallyLog is the tallies of one series in a segment, in the same form in memory and on disk. Most
-// accounts occur once in a segment, so a tally is appended without looking for an earlier one with
-// its key, and readers add them up.
+// tallyLog holds the tallies of one account series in a segment, in the same form in memory and on
+// disk. Most accounts occur once in a segment, so add does not look for an earlier tally with the
+// same key. Readers add up such duplicates.
 type tallyLog struct {
 	data        []byte
 	scope       tallyScope // of the last tally
@@ -80,7 +81,7 @@ func (l *tallyLog) add(key tallyKey, t *tally) {
 	l.data, l.scope = b, key.tallyScope
 }
 
-// decodeTallies calls each for the tallies in the data of a series' tallyLog.
+// decodeTallies decodes the data of a series' tallyLog, and passes every tally to the callback.
 func decodeTallies(series uint32, data []byte, each func(tallyKey, *tally)) {
 	var key tallyKey
 	var t tally

@@ -7,7 +7,8 @@ import (
 	"raftbank/internal/support/mix"
 )
 
-// A term is a list and a tag of 16 bits, which distinguishes the terms of one list.
+// A term is something that a row can be found by. It consists of a list id and a 16-bit tag, which
+// distinguishes the terms of that list.
 type (
 	listID uint16
 	term   uint32
@@ -16,14 +17,15 @@ type (
 // spanRows is the number of rows in a span.
 const spanRows = 1 << 22
 
-// The lists. Those below seriesLists have words and metadata pairs.
+// The list ids. Most constants are the first id of a range. The lists below seriesLists have words
+// and metadata pairs.
 const (
 	seriesLists   listID = 1 << 12                        // opened accounts, by series
-	foundingLists        = seriesLists + shard.Series + 1 // founding accounts
-	linkLists            = foundingLists + numberLists    // payments and holds that others name (links.go)
+	foundingLists        = seriesLists + shard.Series + 1 // numbered accounts that were created with the bank
+	linkLists            = foundingLists + numberLists    // targets of refunds, captures and adjustments (links.go)
 	actorLists           = linkLists + linkListCount      // the names of actors (actors.go)
-	bankLists            = actorLists + actorListCount    // the bank's own accounts
-	paymentList          = bankLists + numberLists        // marks: every payment is less than markRows after one
+	bankLists            = actorLists + actorListCount    // company accounts
+	paymentList          = bankLists + numberLists        // every payment, with one posting for up to markRows rows
 	holdList             = paymentList + 1                // every hold
 	declineList          = holdList + 1                   // every declined hold
 	listCount            = declineList + 1
@@ -43,7 +45,7 @@ func (t term) tag() uint16  { return uint16(t) }
 // tagged reports whether the list stores tags. The others have only the tag 0.
 func (l listID) tagged() bool { return l < bankLists }
 
-// accountTerm returns the term of an account. Accounts 65,536 numbers apart may share one.
+// accountTerm returns the term of an account. Accounts 65,536 numbers apart may share a term.
 func accountTerm(a shard.Account) term {
 	switch series := a.Series(); {
 	case series != 0:
@@ -54,8 +56,8 @@ func accountTerm(a shard.Account) term {
 	return newTerm(foundingLists+listID(a%numberLists), uint16(a/numberLists))
 }
 
-// wordTerm returns the term of a word or pair. It has 28 bits of the hash, so a span with 3 million
-// different words proposes a wrong row to one lookup in a hundred.
+// wordTerm returns the term of a word or metadata pair. The term keeps 28 bits of the hash, so in a
+// span with 3 million different words, one lookup in a hundred gets a false candidate.
 func wordTerm(hash uint64) term {
 	return term(mix.Fold(hash^mix.K0, mix.K1) % (uint64(seriesLists) << 16))
 }

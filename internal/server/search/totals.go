@@ -47,7 +47,8 @@ func (x *Index) Totals(a *ledger.Archive, q *serverapi.TotalsQuery) *serverapi.P
 	for _, data := range recent {
 		decodeTallies(series, data, add)
 	}
-	// A payment is never dated after the row that commits it, so earlier rows do not count.
+	// A payment is never dated after the row that commits it, so rows written before the first
+	// period can be skipped.
 	for value := range s.stored(totalsName(series), firstRowSince(a, q.Bounds[0])) {
 		decodeTallies(series, value, add)
 	}

@@ -18,8 +18,8 @@ type word struct {
 	attached bool
 }
 
-// unicodeVersion names the tables that decide what words returns. They come with the compiler and
-// with golang.org/x/text, so they can change although this package does not.
+// unicodeVersion names the Unicode tables on which the function words depends. They come with the
+// compiler and with golang.org/x/text, so they can change although this package does not.
 const unicodeVersion = "Unicode " + unicode.Version + "/" + norm.Version + "/" + cases.UnicodeVersion
 
 // words splits a text into words. Changing its result requires a new formatVersion.
@@ -54,7 +54,7 @@ const (
 	mark runeClass = iota
 	space
 	punctuation
-	letter // or digit; words have this class or a later one
+	letter // a letter or a digit; this class and those below form words
 	// unspacedLetter belongs to a script that does not separate words, such as Chinese. A run of
 	// them is a phrase, and any part of it matches.
 	unspacedLetter
@@ -123,7 +123,7 @@ func fold(text string) string {
 			return base
 		case !unicode.IsMark(r):
 			base = r
-		case base < '\u0900': // from Devanagari on, marks are part of the spelling
+		case base < '\u0900': // drop accents; in Devanagari and later scripts, marks are part of the spelling
 			return -1
 		}
 		return r
@@ -160,7 +160,8 @@ func grams(text string, n int) iter.Seq[string] {
 }
 
 // appendIndexed appends the hashes under which a text is indexed. Every replica does this for every
-// payment, so it reads ASCII in one pass, which is several times as fast as appendWordHashes.
+// payment, so ASCII text takes a single-pass path that is several times as fast as
+// appendWordHashes.
 func appendIndexed(hashes []uint64, text []byte) []uint64 {
 	before := len(hashes)
 	for i := 0; i < len(text); i++ {
@@ -204,7 +205,7 @@ func appendWordHashes(hashes []uint64, text string) []uint64 {
 	return hashes
 }
 
-// appendRequired appends the hashes that every text with the word is indexed under.
+// appendRequired appends the hashes under which every text that contains w is indexed.
 func (w word) appendRequired(hashes []uint64) []uint64 {
 	if w.class != unspacedLetter || utf8.RuneCountInString(w.text) == 1 {
 		return append(hashes, hashWord(w.text))

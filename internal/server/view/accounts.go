@@ -86,8 +86,9 @@ func (v *View) Closing(m query.ClosingArgs) (*serverapi.Accounts, error) {
 	return out, nil
 }
 
-// Accounts returns the accounts with some names and numbers, leaving out those that do not exist.
-// Without either, it returns a page of the accounts that match the filters, sorted by name.
+// Accounts returns the accounts with the requested names and numbers, leaving out those that do not
+// exist. If the request has neither names nor numbers, it returns a page of the accounts that match
+// the filters, sorted by name.
 func (v *View) Accounts(m query.AccountsArgs) (any, error) {
 	if m.Options.Identity {
 		return v.identities(m), nil
@@ -145,8 +146,9 @@ func accountFilter(m query.AccountList) func(*ledger.Account) bool {
 	}
 }
 
-// metadataOf reads the JSON object that clients store as metadata. The ledger accepts any text,
-// and one account with something else must not make a whole list unreadable.
+// metadataOf parses the JSON object that clients store as metadata. The ledger accepts any text, so
+// other text is returned under the key "text". An error would make a whole list of accounts
+// unreadable because of one account.
 func metadataOf(text string) *api.Metadata {
 	if text == "" {
 		return nil
@@ -239,7 +241,7 @@ func (v *View) holdPage(m query.AccountPage, list func(a shard.Account, before u
 	return out
 }
 
-// endedHoldInfo converts a hold that has ended. The row end determines its status.
+// endedHoldInfo converts a hold that has ended. end is the row that ended it.
 func endedHoldInfo(history holdSource, h *ledger.Hold, end *ledger.Row) serverapi.Hold {
 	out := holdInfo(history, h, "ended")
 	out.EndActor = actorOf(history, end)

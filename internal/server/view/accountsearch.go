@@ -9,12 +9,13 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// Metadata is in the history, so a search by it is a Scan. One request examines at most
-// ledger.MaxAccountsScanned accounts, and the client continues after the last one.
+// The metadata of accounts is stored in the history, so searching it requires a Scan. One request
+// examines at most ledger.MaxAccountsScanned accounts, and the client continues after the last one.
 const (
 	// maxMetadataBytes ends a scan early if the accounts have much metadata.
 	maxMetadataBytes = 1 << 20
-	// maxRechecked limits the accounts that are read in the event loop because they have changed.
+	// maxRechecked limits the accounts that are checked again in the event loop, because their
+	// metadata changed during the scan.
 	maxRechecked = 16
 )
 
@@ -48,7 +49,7 @@ func (v *View) SearchAccounts(m query.AccountSearchArgs) (*Scan, error) {
 	}}, nil
 }
 
-// read checks the places in order, until it has one more match than a page holds.
+// read checks the accounts' metadata in order, until it has one more match than a page holds.
 func (s *accountSearch) read(a *ledger.Archive) {
 	for i, found, bytes := 0, 0, 0; i < len(s.places) && found <= Lines(s.request.Limit) && bytes < maxMetadataBytes; i++ {
 		text := a.MetadataAt(&s.places[i])
@@ -64,8 +65,9 @@ func (s *accountSearch) matchesText(text string) bool {
 	return metadata != nil && s.matches(*metadata)
 }
 
-// answer returns the matches as they are now. A change of the metadata erases the text that the
-// scan was to read, so such an account is checked again: it may match both before and after.
+// answer returns the matching accounts in their current state. Changing an account's metadata
+// erases the old text, possibly before the scan has read it. Such an account is checked again, or
+// one that matches both before and after the change could be missed.
 func (s *accountSearch) answer(v *View) (any, error) {
 	out, keep, rechecked := &serverapi.Accounts{Accounts: []serverapi.Account{}}, accountFilter(s.request), 0
 	for i := range s.places {

@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// Chart returns the shard's copy of the chart.
+// Chart returns the shard's copy of the chart of accounts.
 func (v *View) Chart() *serverapi.ChartCopy {
 	s := v.State
 	c := &serverapi.ChartCopy{
@@ -24,8 +24,8 @@ func (v *View) Chart() *serverapi.ChartCopy {
 	return c
 }
 
-// describeChartRow describes an entry of the chart for the datastore. If the entry has a name, that
-// is in the next row.
+// describeChartRow fills in e, for Datastore, from an entry of the chart of accounts. If the entry
+// has a name, the name is in the next row and is not included.
 func describeChartRow(e *serverapi.Entry, c ledger.ChartEntry) {
 	e.ID, e.From, e.Amount = "", "", ""
 	if c.Account == 0 {
@@ -76,7 +76,7 @@ func (v *View) report(text query.JSON[serverapi.ReportQuery]) (*serverapi.Report
 	return &q, nil
 }
 
-// finalReport is report for a query whose time must be final.
+// finalReport is like report, but also requires that the query's KnownNs is final.
 func (v *View) finalReport(text query.JSON[serverapi.ReportQuery]) (*serverapi.ReportQuery, error) {
 	q, err := v.report(text)
 	if err == nil && !v.State.Final(q.KnownNs) {

@@ -27,8 +27,8 @@ type CacheWarmer struct {
 	version shard.Version
 	zone    zoneKey
 	done    summedRows
-	// disabled is set once a block has more groups than a report can show. The bank's reports then
-	// need patterns, and cannot use these sums.
+	// disabled is set once a block has more groups of customer accounts than a report can show.
+	// Reports must then combine accounts with patterns, so they cannot use these sums.
 	disabled bool
 }
 
@@ -38,8 +38,8 @@ type zoneKey struct {
 	offsets int
 }
 
-// summedRows describes the blocks that have been summed, which are those before the row end. The
-// other fields are as in daySums, but calendar is nil until there is a payment.
+// summedRows describes the blocks that have been summed, which cover the rows [0, end). The other
+// fields are as in daySums, but calendar is nil until there is a payment.
 type summedRows struct {
 	end             uint64
 	firstNs, lastNs int64
@@ -112,7 +112,8 @@ type SumJob struct {
 
 // Run does the reading, outside the event loop.
 func (j *SumJob) Run(a *ledger.Archive) {
-	// A commit time can come from another shard, whose clock is ahead.
+	// Extend the calendar by a day, because a commit time can come from a shard whose clock is
+	// ahead.
 	calendar := j.zones(j.next.zone.name, &j.offsets, j.nowNs+ledger.DayNs)
 	q := &serverapi.ReportQuery{Span: ledger.Span{KnownNs: math.MaxInt64, Calendar: calendar}}
 	done := &j.next.done
@@ -121,7 +122,7 @@ func (j *SumJob) Run(a *ledger.Archive) {
 	}
 	for done.end+j.blockRows <= j.rows {
 		rows := ledger.RowRange{From: done.end, To: done.end + j.blockRows}
-		done.end = rows.To // before the read, which may panic
+		done.end = rows.To // advance first, because reading a damaged block panics
 		block := j.cached.at(rows.From)
 		if block == nil || !block.serves(&q.Span) {
 			done.include(j.read(a, q, rows), calendar)

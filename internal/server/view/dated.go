@@ -12,8 +12,9 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// Dated returns a scan for a page of an account's statement by effective date. The first page starts
-// from the account's present balance, and the pages go back to where no row can count in the period.
+// Dated returns a scan for a page of an account's statement by effective date. The first page
+// starts from the account's current balance. The pages then follow the account's chain backwards,
+// until the rows are too old to affect the period.
 func (v *View) Dated(m query.DatedArgs) (*Scan, error) {
 	q, err := v.finalReport(m.Query)
 	if err != nil {
@@ -46,18 +47,19 @@ func (v *View) Dated(m query.DatedArgs) (*Scan, error) {
 	}}, nil
 }
 
-// datedReader makes a page from any number of cached runs, and at most one that it reads itself.
+// datedReader builds one page from datedRuns. It uses any number of cached runs, but reads at most
+// one run from the history.
 type datedReader struct {
 	at     ledger.Cursor
 	query  *serverapi.ReportQuery
 	head   *serverapi.History
 	budget int
-	cached map[uint64]*datedRun // by start
-	read   *datedRun            // nil if it has read none
+	cached map[uint64]*datedRun // keyed by datedRun.start
+	read   *datedRun            // the run read from the history, or nil
 }
 
-// worthCaching reports whether a new run was read. A run that covers a whole statement of only one
-// page does not count.
+// worthCaching reports whether a new run was read and should be cached. A run that covers a whole
+// statement of only one page is not cached, because no further page will need it.
 func (r *datedReader) worthCaching() bool {
 	if r.read == nil {
 		return false
@@ -96,7 +98,8 @@ func (r *datedReader) page(a *ledger.Archive) (*serverapi.DatedPage, error) {
 	return page, nil
 }
 
-// nextRun returns the run that starts at r.at.Row, or nil if it is left to the next request.
+// nextRun returns the run that starts at r.at.Row. It returns nil if that run is not cached and
+// this request has already read one.
 func (r *datedReader) nextRun(a *ledger.Archive) (*datedRun, error) {
 	q := r.query
 	if run := r.cached[r.at.Row]; run != nil && run.covers(q) {
@@ -119,7 +122,8 @@ func (r *datedReader) nextRun(a *ledger.Archive) (*datedRun, error) {
 	return run, nil
 }
 
-// highest merges lists that are in descending order and not empty, until it has n keys.
+// highest merges the lists and returns the n highest keys. Each list must be in descending order
+// and not empty.
 func highest(lists [][]serverapi.LineKey, n int) (keys []serverapi.LineKey) {
 	byFirst := func(a, b []serverapi.LineKey) int { return a[0].Compare(b[0]) }
 	slices.SortFunc(lists, byFirst)
@@ -135,8 +139,8 @@ func highest(lists [][]serverapi.LineKey, n int) (keys []serverapi.LineKey) {
 	return keys
 }
 
-// datedLine reads the line of an account with a key. Its text is never cached, because it can be
-// erased.
+// datedLine reads the statement line that a key identifies. Only keys are cached, never lines,
+// because a line's text can be erased.
 func datedLine(a *ledger.Archive, at ledger.Cursor, key serverapi.LineKey) (line serverapi.HistoryLine, err error) {
 	at.Row = key.Row + 1
 	_, err = a.AccountPayments(&at, ledger.ChainLimit{Budget: 1}, func(p *ledger.AccountPayment) {

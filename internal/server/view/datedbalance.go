@@ -11,7 +11,7 @@ import (
 // datedStretch has the sums of consecutive rows in an account's chain.
 type datedStretch struct {
 	*daySums
-	next uint64 // as ledger.Cursor.Row, after the stretch
+	next uint64 // where the chain continues after the stretch, encoded like ledger.Cursor.Row
 }
 
 // datedBalance returns a scan for a DatedPage without lines, which is all that a balance by
@@ -27,7 +27,7 @@ func (v *View) datedBalance(at ledger.Cursor, span *ledger.Span, head *serverapi
 	return b.cached.savedAfter(scanOnly(func(a *ledger.Archive) (*serverapi.DatedPage, error) { return b.page(a, head) }))
 }
 
-// balanceScan follows an account's chain back to sinceNs, before which no row counts in the span.
+// balanceScan follows an account's chain back to sinceNs. Older rows cannot affect the span.
 type balanceScan struct {
 	at            ledger.Cursor
 	span          *ledger.Span
@@ -56,8 +56,8 @@ func (b *balanceScan) page(a *ledger.Archive, head *serverapi.History) (*servera
 	}, nil
 }
 
-// next returns the stretch that begins at the cursor, and moves past it. A new stretch ends where a
-// cached one begins.
+// next returns the stretch that begins at the cursor, and moves the cursor past it. If it has to
+// read the stretch, it stops where the next cached stretch begins.
 func (b *balanceScan) next(a *ledger.Archive) (*datedStretch, error) {
 	first := b.at.Row
 	if s := b.cached.at(first); s != nil && s.firstNs >= b.sinceNs && s.serves(b.span) {
@@ -78,7 +78,8 @@ func (b *balanceScan) next(a *ledger.Archive) (*datedStretch, error) {
 	}
 	b.spent += spent
 	s := &datedStretch{days.finish(), b.at.Row}
-	if s.next > 0 && spent >= least { // the last stretch may end at sinceNs, which other spans do not share
+	// Do not cache the last stretch: it may end at sinceNs, which differs between queries.
+	if s.next > 0 && spent >= least {
 		b.cached.add(first, s, s.sliceBytes())
 	}
 	return s, nil

@@ -12,12 +12,13 @@ import (
 // datedRun is what consecutive rows of an account's chain contribute to a statement by effective
 // date. It is never changed once it is built, so the event loop and the scans can share it.
 type datedRun struct {
-	// start is its newest row, and next the one after its oldest, both as in ledger.Cursor.Row.
+	// start is the run's newest row, and next is where the chain continues after the run's oldest
+	// row. Both are encoded like ledger.Cursor.Row.
 	start, next            uint64
 	later, debits, credits *big.Int // as in serverapi.DatedPage
 
-	// keys are those of its lines, in descending order. To save memory, those from ceiling upwards
-	// are left out if it is set, and the lowest ones if truncated is set.
+	// keys are the sort keys of the run's lines, in descending order. Some may be dropped to save
+	// memory: if ceiling is set, the keys at or above it, and if truncated is set, the lowest keys.
 	keys      []serverapi.LineKey
 	ceiling   *serverapi.LineKey
 	truncated bool
@@ -25,7 +26,7 @@ type datedRun struct {
 
 func descending(a, b serverapi.LineKey) int { return b.Compare(a) }
 
-// readRun reads an account's chain from at.Row on. Errors: ledger.ErrCursor.
+// readRun reads an account's chain backwards, starting at at.Row. Errors: ledger.ErrCursor.
 func readRun(a *ledger.Archive, at ledger.Cursor, q *serverapi.ReportQuery, limit ledger.ChainLimit) (*datedRun, error) {
 	r := &datedRun{start: at.Row}
 	var debits, credits, laterDebits, laterCredits ledger.Sum
@@ -48,7 +49,7 @@ func readRun(a *ledger.Archive, at ledger.Cursor, q *serverapi.ReportQuery, limi
 	return r, err
 }
 
-// copyKeys returns a copy without spare capacity, which does not keep the original in memory.
+// copyKeys returns a copy without spare capacity, so that the original array can be freed.
 func copyKeys(keys []serverapi.LineKey) []serverapi.LineKey {
 	return append(make([]serverapi.LineKey, 0, len(keys)), keys...)
 }
@@ -61,7 +62,7 @@ func (r *datedRun) below(bound *serverapi.LineKey) []serverapi.LineKey {
 	return r.keys[sort.Search(len(r.keys), func(i int) bool { return r.keys[i].Compare(*bound) < 0 }):]
 }
 
-// covers reports whether none of the keys that were left out can belong to a page.
+// covers reports whether the run still has every key that the page requested by q could need.
 func (r *datedRun) covers(q *serverapi.ReportQuery) bool {
 	if r.ceiling != nil && (q.Below == nil || q.Below.Compare(*r.ceiling) > 0) {
 		return false
@@ -72,7 +73,8 @@ func (r *datedRun) covers(q *serverapi.ReportQuery) bool {
 // hasLines reports whether any of the rows is a line of the statement.
 func (r *datedRun) hasLines() bool { return len(r.keys) > 0 || r.ceiling != nil || r.truncated }
 
-// halved returns a copy with at most half of the keys: the highest ones below a bound.
+// halved returns a copy of the run with at most half of its keys. It keeps the highest keys that
+// are below bound.
 func (r *datedRun) halved(bound *serverapi.LineKey) *datedRun {
 	half := *r
 	keys := r.below(bound)

@@ -8,14 +8,16 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// daySums has the payments of some rows, added up by line and day. It serves reports of any period.
+// daySums has the payments of a range of rows, added up by day and by line of the trial balance.
+// Because days are kept apart, reports of any period can use it.
 type daySums struct {
-	lines []serverapi.TrialKey // with the keys of groups instead of their names
+	lines []serverapi.TrialKey // Group is a shard.Grouping key, not a display name
 	cells []dayCell
 	// firstNs and lastNs are the earliest and the latest commit time. Without payments, firstNs is the
 	// greater one.
 	firstNs, lastNs int64
-	// calendar gave the undated payments their days, and knownNs decided which cells are late.
+	// calendar was used to assign a day to payments without an effective date. knownNs is the
+	// "known at" time of the report that computed the sums; later commits are in separate cells.
 	calendar ledger.Calendar
 	knownNs  int64
 }
@@ -41,10 +43,10 @@ func (c *dayCell) addTo(sums *[2]ledger.Sum) {
 	}
 }
 
-// serves reports whether the sums give a span the same result as their rows.
+// serves reports whether using the sums for a span gives the same result as reading their rows.
 func (d *daySums) serves(span *ledger.Span) bool {
 	switch {
-	case span.KnownNs < d.firstNs: // no payment is known yet, so their days do not matter
+	case span.KnownNs < d.firstNs: // the span excludes all these payments, so their days do not matter
 		return true
 	case span.KnownNs < d.lastNs && span.KnownNs != d.knownNs:
 		return false
@@ -52,7 +54,7 @@ func (d *daySums) serves(span *ledger.Span) bool {
 	return slices.Equal(d.calendar, span.Calendar.Between(d.firstNs, d.lastNs))
 }
 
-// after is Span.After for a cell. The sums must serve the span.
+// after is Span.After for a cell. It requires that d.serves(span) is true.
 func (d *daySums) after(c *dayCell, span *ledger.Span) bool {
 	return c.day > span.To || span.KnownNs < d.firstNs || c.late && span.KnownNs < d.lastNs
 }
@@ -67,10 +69,11 @@ func (d *daySums) groups() (n int) {
 	return n
 }
 
-// cost returns how many rows take as long to read as the sums take to add up.
+// cost returns the time that adding up the sums takes, in units of reading one row.
 func (d *daySums) cost() int { return 1 + len(d.lines)/4 + len(d.cells)/16 }
 
-// sliceBytes returns the memory of the slices. Group keys are parts of names or patterns.
+// sliceBytes estimates the memory of the slices. It includes the groups' keys, which are substrings
+// of account names or patterns.
 func (d *daySums) sliceBytes() int {
 	bytes := 32*(cap(d.lines)+cap(d.cells)) + 16*cap(d.calendar)
 	for i := range d.lines {
@@ -85,11 +88,13 @@ type dayAdder struct {
 	sums  daySums
 	lines map[serverapi.TrialKey]int32
 	cells map[cellKey]int32
-	// recent has the cell that was last used for a side of a line, or of one that shares its place.
+	// recent caches the index of the last cell used for the debits and for the credits of each
+	// line. Lines whose indexes are equal modulo fewLines share a slot.
 	recent [2 * fewLines]int32
 }
 
-// fewLines is up to how many lines are found faster without a map. Most blocks have no more.
+// fewLines is how many lines are searched linearly before the map is used. Most blocks have no more
+// lines than that.
 const fewLines = 8
 
 func newDayAdder(span *ledger.Span) *dayAdder {
@@ -101,7 +106,8 @@ func newDayAdder(span *ledger.Span) *dayAdder {
 	}
 }
 
-// payment notes a payment's commit time, and returns the key of its cells without line and side.
+// payment records a payment's commit time, and returns the key of its cells. The caller fills in
+// the fields line and debit.
 func (d *dayAdder) payment(b *ledger.Booked) cellKey {
 	d.sums.firstNs = min(d.sums.firstNs, b.CommitNs)
 	d.sums.lastNs = max(d.sums.lastNs, b.CommitNs)

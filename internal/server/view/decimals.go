@@ -7,8 +7,8 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// Decimals returns the decimal places of the currencies, as an AfterCount if those in use are
-// wanted.
+// Decimals returns the decimal places of the currencies. If the query also asks which currencies
+// are in use, it returns an AfterCount, because that requires counting all accounts.
 func (v *View) Decimals(m query.DecimalsArgs) (any, error) {
 	if m.InUse == 0 {
 		return v.decimals(), nil

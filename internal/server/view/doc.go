@@ -5,9 +5,13 @@
 // StatementCache. Handlers run in the server's event loop, between transfers, so the work for every
 // answer is bounded. A query that has to read more returns a Scan, which runs outside the loop.
 //
-// After a split, parent and child share the rows from before it. Queries about a customer's account
-// are answered by the shard that has the account now. Events, company accounts and the bank's
-// totals are answered by the shard that wrote the row, under the placement table of that time.
+// After a shard is split, the parent and the new child shard both have the rows from before the
+// split. Queries about a customer's account are answered by the shard that has the account now.
+// Queries about events, company accounts and the bank's totals are answered by the shard that wrote
+// the row, under the placement table of that time.
+//
+// Several queries require a time to be final, which means that no further payment can be dated at
+// or before it on this shard. An account's chain is the linked list of its rows, newest first.
 //
 // Start with View in view.go.
 //

@@ -7,7 +7,7 @@ import (
 )
 
 // erasureEvent returns the event of a row that erases text. Every shard with a copy of the text has
-// such a row, and own is false on those that leave the event to another.
+// such a row. own is false if another shard reports the event.
 func (v *View) erasureEvent(row *ledger.Row) (e serverapi.Event, own bool) {
 	erasure, table, here := ledger.TransferOf(&row.Record), v.State.TableAt(row.Position), v.State.Shard()
 	e = typedEvent(v.State, row)
@@ -26,7 +26,7 @@ func (v *View) erasureEvent(row *ledger.Row) (e serverapi.Event, own bool) {
 	if now, _ := v.State.Lookup(erasure.ID); state == ledger.Prepared && !now.Moved() {
 		state = now.State
 	}
-	if state != ledger.Committed { // it may be on this shard only
+	if state != ledger.Committed { // other shards may not have the operation, so report it here
 		e.Erased.Refused = state == ledger.Aborted
 		return e, true
 	}

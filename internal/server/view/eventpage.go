@@ -10,18 +10,19 @@ import (
 )
 
 const (
-	// maxLoopEvents is how many events of a page the event loop makes at most.
+	// maxLoopEvents is the maximum number of a page's events that are built in the event loop.
 	maxLoopEvents = serverapi.PageEvents
-	// usualRowBytes is about what a row adds to a compact page.
+	// usualRowBytes estimates the bytes per row of a page in the compact encoding.
 	usualRowBytes = 48
 )
 
-// eventPage makes one page of events in three steps. newEventPage fixes its rows at the read index.
-// build encodes the events of transfers and holds, on any goroutine. finish, in the event loop, adds
-// those that need the state, and replaces those whose text has been erased in the meantime.
+// eventPage builds one page of events in three steps. newEventPage chooses the range of rows when
+// the query is served. build encodes the events of transfers and holds, on any goroutine. finish,
+// in the event loop, adds the events that need the ledger's state, and rebuilds those whose text
+// has been erased since newEventPage.
 type eventPage struct {
 	head     serverapi.Events // without entries
-	first    uint64           // row
+	first    uint64           // the page's first row
 	limit    int              // see eventLimit
 	types    map[string]bool
 	encoding serverapi.EventEncoding
@@ -29,14 +30,14 @@ type eventPage struct {
 
 	drafts  []eventDraft
 	entries []byte  // the encoded drafts
-	body    encoded // the answer, unless a draft is empty or has erased text
+	body    encoded // the finished answer; nil if a draft needs the state, and stale after an erasure
 }
 
 // eventDraft is an event between build and finish.
 type eventDraft struct {
 	row  uint64
-	size int // in eventPage.entries; 0: it needs the state
-	// The operations whose text it may show.
+	size int // bytes in eventPage.entries; 0 if finish must build the event
+	// subject and adjustment are the operations whose text the event may show.
 	subject, adjustment ledger.TransferID
 }
 
@@ -52,7 +53,8 @@ func newEventPage(s *ledger.State, m query.EventsArgs, first uint64, rows int) *
 		types:    map[string]bool{serverapi.EventCommitted: len(m.Types) == 0},
 		erasures: s.WatchErasures(),
 	}
-	// A queued page keeps none of the request's strings, which can be long.
+	// Use the constants instead of the request's strings, so that a queued page does not keep a
+	// large request in memory.
 	if m.Encoding == serverapi.CompactEvents {
 		p.encoding = serverapi.CompactEvents
 	}
@@ -134,7 +136,7 @@ func (p *eventPage) finish(v *View) (any, error) {
 		}
 		made++
 		e, own, indexed := v.eventAt(d.row)
-		if !indexed { // the reader continues here once the index is complete
+		if !indexed { // account versions are still being indexed; the client retries from this row
 			p.head.Next, p.head.More = d.row, false
 			break
 		}
@@ -146,7 +148,8 @@ func (p *eventPage) finish(v *View) (any, error) {
 	return encoded(p.encoding.Page(p.head, count, entries)), nil
 }
 
-// eventAt returns the event of a row that has one, of any type.
+// eventAt returns the event of a row, which must have one. own is false if another shard reports
+// the event. indexed is false if the event needs an account version that is not indexed yet.
 func (v *View) eventAt(position uint64) (e serverapi.Event, own, indexed bool) {
 	var row ledger.Row
 	v.State.Read(position, &row)

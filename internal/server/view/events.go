@@ -12,17 +12,17 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// RowsPerEvent is how many rows a page covers for each event in its limit. A payment with a fee and
-// a reference has that many.
+// RowsPerEvent is how many rows a page covers for each event that the query's limit allows. A
+// payment with a fee and a reference has that many rows.
 const RowsPerEvent = 4
 
 // eventLimit returns the number of events at which a page ends, once it has covered MaxRows rows.
-// Clients up to version 0.3.0 send no limit, and get just those rows.
+// Clients up to version 0.3.0 send no limit, so their pages cover MaxRows rows.
 func eventLimit(m query.EventsArgs) int { return int(min(m.Limit, serverapi.BulkEvents)) }
 
 // EventRows returns the rows that a query for events covers: n rows, starting at first. ok is false
-// if the cursor is invalid or beyond the history. A child skips the rows that it inherited, because
-// its parent reports those.
+// if the cursor is invalid or beyond the history. A shard created by a split skips the rows from
+// before the split, because its parent reports those.
 func EventRows(s *ledger.State, m query.EventsArgs) (first uint64, n int, ok bool) {
 	count := s.RowCount()
 	if m.Cursor == "" {
@@ -37,8 +37,8 @@ func EventRows(s *ledger.State, m query.EventsArgs) (first uint64, n int, ok boo
 	return first, int(min(count-first, uint64(rows))), true
 }
 
-// inlineRows is the most rows of a page that is built in the event loop. They take less time than
-// a snapshot, so a reader that has caught up causes no job.
+// inlineRows is the size, in rows, up to which a page is built in the event loop. Reading so few
+// rows is faster than taking a snapshot for a Scan, so a reader that has caught up causes no Scan.
 const inlineRows = 64
 
 // Events returns the events of the requested types in some rows, oldest first: an encoded
@@ -100,9 +100,9 @@ var eventTypes = map[ledger.RowKind]string{
 }
 
 // transferEvent returns the event of a row that commits a transfer. Every participant has such a
-// row, and only the first one in table order reports it: own is false on the others. A split puts
-// the child directly after its parent, so participants that commit under different tables agree on
-// that.
+// row, but only the one that comes first in the placement table reports it: own is false on the
+// others. A split puts the child directly after its parent, so participants agree on the reporter
+// even if they commit under different versions of the table.
 func transferEvent(history eventSource, row *ledger.Row) (e serverapi.Event, own bool) {
 	op, table := history.OperationOf(row), history.TableAt(row.Position)
 	route, _ := ledger.Route(table, op)
@@ -122,7 +122,8 @@ func reporter(table shard.Map, route *ledger.Routing) shard.ID {
 	return slices.MinFunc(route.Shards(), func(a, b shard.ID) int { return table.Position(a) - table.Position(b) })
 }
 
-// typedEvent returns the event of a row that does not commit a transfer, without its subject.
+// typedEvent returns the common fields of an event other than a committed transfer. The caller adds
+// the hold, account or erasure.
 func typedEvent(history rowSource, row *ledger.Row) serverapi.Event {
 	e := serverapi.NewEvent(entryOf(row))
 	e.Type = eventTypes[row.Kind]
@@ -153,7 +154,7 @@ func (v *View) accountEvent(row *ledger.Row) (e serverapi.Event, indexed bool) {
 		e.Account.Name = v.State.NameOf(a)
 		e.Account.Change, indexed = v.accountChange(a, version)
 		return e, indexed
-	case row.Kind == ledger.RowOpen: // the account has moved since, but this row has all that the event needs
+	case row.Kind == ledger.RowOpen: // a split has moved the account, but this row has all that the event needs
 		opening := ledger.AccountChange{Settings: ledger.Settings{CreditLine: row.Record.Amount(), Cap: row.Record.Cap()}, TimeNs: row.TimeNs}
 		opening.Actor = v.State.ActorOf(row)
 		e.Account.Name, e.Account.Change = v.State.TextOf(row), changeOf(&opening, 0)

@@ -9,8 +9,8 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// groupPage returns the first names in a group that follow q.AfterName. namesFrom yields the names
-// from one on, in ascending order.
+// groupPage returns the next page of account names in a group, after q.AfterName. namesFrom must
+// yield all names that are at or after first, in ascending order.
 func groupPage(namesFrom func(first string) iter.Seq[string], q *serverapi.ReportQuery) *serverapi.GroupPage {
 	prefix := "" // of every name in the group
 	if slices.Contains(q.Patterns, q.Group) {

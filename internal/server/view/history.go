@@ -170,16 +170,17 @@ func (v *View) statementHead(m query.StatementArgs) (*serverapi.History, error) 
 	}, nil
 }
 
-// emptyOnChild reports whether a query is for a company account that has no entries on this child
-// shard yet. Its entries from before the split stayed on the parent.
+// emptyOnChild reports whether this shard was created by a split, and the query is for a company
+// account that has no entries here yet. The account's earlier entries stayed on the parent shard.
 func (v *View) emptyOnChild(m query.StatementArgs) bool {
 	_, child := v.State.Origin()
 	_, has := v.State.Share(m.Account, m.Currency)
 	return child && !has && m.Account.OfBank()
 }
 
-// markVotes gives the lines of votes the TextAt of their commits. Most commits are on the same page,
-// which saves looking them up.
+// markVotes sets TextAt in the lines of votes. Only the row that commits a transfer records which
+// shard has its authoritative text. Most commits are on the same page as their votes, which saves
+// looking them up.
 func (v *View) markVotes(lines []ledger.StatementLine, out []serverapi.HistoryLine) {
 	finished := map[string]int{}
 	for i := range lines {
@@ -205,8 +206,8 @@ func availableOf(a *ledger.Account) string {
 	return a.Spendable().String()
 }
 
-// linePayment returns the payment or hold of a statement line. Its parts begin with the first one
-// that names the account.
+// linePayment returns the payment or hold of a statement line. The parts before the first one that
+// names the statement's account are left out.
 func linePayment(rows rowSource, l *ledger.StatementLine) serverapi.Payment {
 	if l.Opening {
 		return serverapi.Payment{}
@@ -214,7 +215,7 @@ func linePayment(rows rowSource, l *ledger.StatementLine) serverapi.Payment {
 	p := paymentAt(rows, &l.Row, l.Parts)
 	p.RefundOf = api.ID(l.RefundOf)
 	switch {
-	case l.Debit && p.Forced && !l.Row.Continuation: // its link is not among the parts
+	case l.Debit && p.Forced && !l.Row.Continuation: // l.Parts lacks the record that links to the hold
 		p.Hold = holdOf(rows, rows.OperationOf(&l.Row))
 	case l.Debit || l.Row.Kind == ledger.RowAdjust:
 		p.Hold = holdOf(rows, l.Parts)

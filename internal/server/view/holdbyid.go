@@ -7,7 +7,7 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// Adjustments returns how many adjustments the answer to a query for one hold has at most.
+// Adjustments returns the maximum number of adjustments in the answer to a query for one hold.
 func Adjustments(m query.HoldsArgs) int { return int(min(m.Limit, serverapi.MaxAdjustments)) }
 
 // holdByID returns what the shard knows about the id of a hold.
@@ -16,7 +16,7 @@ func (v *View) holdByID(m query.HoldsArgs) *serverapi.Holds {
 	h, ok := v.State.Hold(m.ID)
 	if ok {
 		out.Holds = append(out.Holds, holdInfo(v.State, &h, "held"))
-	} else if h, ok = v.State.EndedHold(m.ID); ok && v.hasAccount(h.Payer) { // both sides of a split have its rows
+	} else if h, ok = v.State.EndedHold(m.ID); ok && v.hasAccount(h.Payer) { // after a split, both shards have the hold's rows
 		out.Holds = append(out.Holds, endedHoldInfo(v.State, &h, v.State.HoldEnd(m.ID)))
 	} else {
 		if m.Limit > 0 {
@@ -32,8 +32,8 @@ func (v *View) holdByID(m query.HoldsArgs) *serverapi.Holds {
 	return out
 }
 
-// unplacedHold returns the declined or cancelled hold with an id, or nil. A tombstone has neither
-// accounts nor an amount.
+// unplacedHold returns the declined or cancelled hold with an id, or nil. If the shard has only a
+// tombstone for the id, the result has neither accounts nor an amount.
 func (v *View) unplacedHold(id ledger.TransferID) *serverapi.Hold {
 	o, _ := v.State.Lookup(id)
 	if o.State != ledger.Aborted || o.Reason == ledger.ReasonMoved || o.HasRecord && !o.Operation().PlacesHold() {

@@ -6,8 +6,9 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// journalPage returns the next payments of a period. As with events, one participant reports each
-// payment whole, and a child skips the rows before firstOwn, which it has inherited.
+// journalPage returns the next payments of a period. As with events, one participant reports all
+// parts of a payment. The rows before firstOwn are skipped: they date from before the split that
+// created this shard, so the parent reports them.
 func journalPage(a *ledger.Archive, q *serverapi.ReportQuery, firstOwn uint64, budget int) *serverapi.JournalPage {
 	page := &serverapi.JournalPage{}
 	from := min(max(q.Row, firstOwn, a.RowsUntil(q.From.EarliestNs())), q.End)

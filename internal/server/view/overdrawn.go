@@ -23,8 +23,8 @@ func customerSums(_ *View, count *ledger.Count) any {
 	return sums
 }
 
-// Overdrawn returns a scan that rewinds a page of accounts to the end of a span, and adds up those
-// that were overdrawn then.
+// Overdrawn returns a scan that computes the balances of a page of accounts at the end of a span,
+// and adds up the negative ones.
 func (v *View) Overdrawn(m query.ReportArgs) (*Scan, error) {
 	q, err := v.finalReport(m.Query)
 	if err != nil {
@@ -81,7 +81,7 @@ func (s *overdrawnScan) debt(a *ledger.Archive, p *ledger.Payer, limit ledger.Ch
 	credits.Add(p.Credits)
 	at := ledger.Cursor{Account: p.Number, Currency: p.Currency, Row: p.LastRow}
 	spent, err := a.AccountPayments(&at, limit, func(x *ledger.AccountPayment) {
-		if s.query.After(&x.Booked, s.query.DayOf(&x.Booked)) { // cancel it
+		if s.query.After(&x.Booked, s.query.DayOf(&x.Booked)) { // undo a payment that is after the span
 			debits.Add(x.Credits)
 			credits.Add(x.Debits)
 		}

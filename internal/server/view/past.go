@@ -13,15 +13,18 @@ import (
 )
 
 // defaultScanBudget bounds the rows that one request about a past time reads, outside the event
-// loop. It takes about 50 ms if the rows are cached. A client continues with the cursor.
+// loop. Reading that many takes about 50 ms if they are cached. The client then continues with the
+// cursor in the answer.
 const defaultScanBudget = 1 << 17
 
 func (v *View) budget() int { return cmp.Or(v.ScanBudget, defaultScanBudget) }
 
-// provisionalMark begins the cursor of accounts whose time was not final at the first request.
+// provisionalMark is a prefix of a PastAccounts cursor. It records that the requested time was not
+// final at the first request, so the result is provisional even if the time is final by now.
 const provisionalMark = "~"
 
-// Finality reports whether a time is final.
+// Finality reports whether a time is final: no further payment can be dated at or before it on this
+// shard.
 func (v *View) Finality(m query.AtTime) (*serverapi.Finality, error) {
 	atNs, err := m.At.Ns()
 	if err != nil {
@@ -84,7 +87,8 @@ func (v *View) PastAccounts(m query.PastAccountsArgs) (*Scan, error) {
 }
 
 // PastTotals returns a page of the shard's totals at a final time, as an AfterCount or a *Scan. The
-// first page has the counted totals, and every page subtracts a range of the rows before that count.
+// first page starts from the current totals of all accounts. Every page subtracts the payments
+// dated after that time in one range of rows, and the client adds up the pages.
 func (v *View) PastTotals(m query.PastTotalsArgs) (any, error) {
 	atNs, err := m.At.Ns()
 	if err != nil {

@@ -32,8 +32,8 @@ func paymentOf(op ledger.Operation) serverapi.Payment {
 	}
 }
 
-// paymentAt is paymentOf with the text, actor and commit time of one of the operation's rows. The
-// hold takes a read elsewhere in the history, so callers that report it use holdOf.
+// paymentAt is like paymentOf, but adds the text, actor and commit time from one of the operation's
+// rows. It leaves Hold unset, because finding the hold costs another read; see holdOf.
 func paymentAt(rows rowSource, row *ledger.Row, op ledger.Operation) serverapi.Payment {
 	p := paymentOf(op)
 	if row.Kind == ledger.RowIntra && len(op.WithoutText()) < len(op) { // saves reading the rows again
@@ -49,8 +49,8 @@ func paymentAt(rows rowSource, row *ledger.Row, op ledger.Operation) serverapi.P
 	return p
 }
 
-// holdOf returns the id of the hold that a capture or an adjustment names. It is zero for any other
-// operation, or if it names the hold by a row of another shard.
+// holdOf returns the id of the hold that a capture or an adjustment refers to. It returns zero for
+// any other operation, or if the operation identifies the hold by a row number on another shard.
 func holdOf(rows rowSource, op ledger.Operation) api.ID {
 	if link, ok := op.HoldLink(); ok {
 		return api.ID(link.Hold)
@@ -60,7 +60,7 @@ func holdOf(rows rowSource, op ledger.Operation) api.ID {
 		return api.ID{}
 	}
 	for _, row := range rows.Rows(t.UserData-1, 1) {
-		if row.Kind == ledger.RowHold && row.Record.Debit() == t.Debit { // each shard has rows of its own
+		if row.Kind == ledger.RowHold && row.Record.Debit() == t.Debit { // the row number may be another shard's
 			return api.ID(row.Record.ID())
 		}
 	}

@@ -7,8 +7,9 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// Refunds returns the refunds of a payment that this shard knows, and what is left of the legs that
-// it keeps.
+// Refunds returns the refunds of a payment that this shard knows. The payment's parts are called
+// legs, and each has one keeper, the shard that tracks its refunds. For the legs that this shard
+// keeps, the answer also has the amount that can still be refunded.
 func (v *View) Refunds(m query.ByID) (*serverapi.Refunds, error) {
 	here := v.State.Shard()
 	o, _ := v.State.Lookup(m.ID)
@@ -68,7 +69,7 @@ func (v *View) Refunds(m query.ByID) (*serverapi.Refunds, error) {
 	return out, nil
 }
 
-// legNumbers returns the legs that a refund mirrors, numbered from 1.
+// legNumbers returns which parts of the original payment a refund pays back, numbered from 1.
 func legNumbers(op ledger.Operation) []int {
 	legs := op.RefundedLegs()
 	for i := range legs {

@@ -12,7 +12,8 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// relatedRows is how many rows Related reads at once. A page ends when it has as many operations.
+// relatedRows is how many rows Related reads at once, and also the number of operations at which a
+// page ends.
 const relatedRows = 1024
 
 // Related returns a scan for a page of the operations that an erasure covers.
@@ -30,7 +31,7 @@ func (v *View) Related(m query.RelatedArgs) (*Scan, error) {
 // help, so its answers are complete whatever the state of the index.
 type relatedFinder struct {
 	index  SearchIndex // may be nil
-	budget uint64      // of rows to read for a page
+	budget uint64      // rows to read for one page
 }
 
 func (f relatedFinder) page(a *ledger.Archive, text query.JSON[serverapi.RelatedQuery]) (*serverapi.RelatedPage, error) {
@@ -63,9 +64,10 @@ func (f relatedFinder) page(a *ledger.Archive, text query.JSON[serverapi.Related
 	return page, nil
 }
 
-// lookUp reads the rows that the index proposes. next is first if the index cannot help.
+// lookUp reads the rows that the index proposes. If the index cannot help, it returns next ==
+// first.
 func (f relatedFinder) lookUp(a *ledger.Archive, q *ledger.Subjects, first uint64) (found []ledger.Related, next uint64) {
-	if f.index == nil || len(q.Accounts) > 0 { // the index of accounts lacks refused transfers
+	if f.index == nil || len(q.Accounts) > 0 { // refused transfers are not indexed by account
 		return nil, first
 	}
 	targets := slices.Collect(maps.Keys(q.Targets)) // order does not matter: the rows are sorted
@@ -86,7 +88,7 @@ func (f relatedFinder) scan(a *ledger.Archive, q *ledger.Subjects, first uint64)
 		from := next
 		rows = a.Raw(rows[:0], from, int(min(relatedRows, a.Len()-from)))
 		found, next = q.Find(found, rows, from)
-		next = max(next, from+1) // the loop must end whatever the rows are
+		next = max(next, from+1) // always advance, even if the rows are malformed
 	}
 	return found, next
 }

@@ -17,20 +17,21 @@ import (
 // SearchIndex is the server's search index. It is called outside the event loop, with an archive
 // that has every committed row.
 type SearchIndex interface {
-	// Search returns the matches of a query, newest first. named has the first rows of its IDs, and
-	// oldestPrepared is State.OldestVoteRow at the time of the request.
+	// Search returns the matches of a query, newest first. named has the first rows of the
+	// operations in q.IDs, and oldestPrepared is State.OldestVoteRow at the time of the request.
 	Search(a *ledger.Archive, q *serverapi.SearchQuery, named []uint64, oldestPrepared uint64) Matches
 	// Totals returns the totals of a query.
 	Totals(a *ledger.Archive, q *serverapi.TotalsQuery) *serverapi.PaymentTotals
-	// Linked returns, in ascending order, the first row of every operation in [from, end) that has one
-	// of some targets, and possibly of others. end is at most to, and is from if the index cannot tell.
+	// Linked returns, in ascending order, the first row of every operation in [from, end) that
+	// refers to one of the targets. It may return other rows too. end is at most to, and equals
+	// from if the index does not cover those rows.
 	Linked(targets []ledger.Target, from, to uint64) (rows []uint64, end uint64)
 	// MetadataFilter returns a function that reports whether an account's metadata matches a query.
 	// That function reads nothing, so the event loop may call it too.
 	MetadataFilter(q *serverapi.AccountSearch) func(metadata map[string]string) bool
 }
 
-// Matches is what a SearchIndex has found. Next and Behind are those of serverapi.SearchPage.
+// Matches is what a SearchIndex has found. Next and Behind are as in serverapi.SearchPage.
 type Matches struct {
 	Found  []Match
 	Next   uint64
@@ -63,7 +64,7 @@ func (v *View) Search(m query.SearchArgs) (*Scan, error) {
 	if err != nil {
 		return nil, err
 	}
-	q.Limit = Lines(m.Limit) // which the request was charged for
+	q.Limit = Lines(m.Limit) // the request's cost was computed from m.Limit, not q.Limit
 	if max(utf8.RuneCountInString(q.Text), utf8.RuneCountInString(q.Reference)) > serverapi.MaxSearchText ||
 		len(q.Metadata) > serverapi.MaxSearchPairs || len(q.Accounts) > serverapi.MaxSearchAccounts || len(q.IDs) > 2 || q.Series > shard.Series {
 		return nil, errors.New("the search has too much text, or too many metadata pairs, accounts or ids")
@@ -96,7 +97,8 @@ func (v *View) searchPage(q *serverapi.SearchQuery, matches *Matches) *serverapi
 	return page
 }
 
-// searchHit adds what only the state knows to a match, and reports whether it still matches.
+// searchHit completes a match from the ledger's state, such as with the outcome of a vote, and
+// reports whether it still matches.
 func (v *View) searchHit(q *serverapi.SearchQuery, m *Match) (serverapi.SearchHit, bool) {
 	op, row, terms := m.Operation, &m.Row, m.Operation.Terms()
 	hit := serverapi.SearchHit{Payment: paymentOf(op), Row: row.Position, TimeNs: row.TimeNs, ByID: m.ByID}
@@ -111,7 +113,8 @@ func (v *View) searchHit(q *serverapi.SearchQuery, m *Match) (serverapi.SearchHi
 		case o.State == ledger.Committed && q.Includes(o.DateNs) && q.Days.Includes(terms.Day, o.DateNs):
 			hit.CommitNs = o.DateNs
 		case o.State == ledger.Prepared && (q.ToNs == 0 || row.TimeNs < q.ToNs):
-			// Another shard's vote may date it later, so the client checks the start of the period.
+			// Another shard's vote may give the payment a later commit time, so the client has to
+			// check it against the start of the period.
 			hit.CommitNs = 0
 		default:
 			return hit, false

@@ -13,14 +13,16 @@ import (
 )
 
 const (
-	// maxCachedRuns cover 16 million rows that are far apart, or 134 million that are close.
+	// maxCachedRuns is enough for 16 million rows of an account if they are far apart in the
+	// history, or for 134 million if they are close together.
 	maxCachedRuns = 1024
-	// defaultCachedKeys take 48 MiB. They leave every run at least the keys of a full page.
+	// defaultCachedKeys is the default of MaxKeys. That many keys take 48 MiB, and shrink never has
+	// to leave a run with less than a full page of keys.
 	defaultCachedKeys = maxCachedRuns * 2 * serverapi.MaxReportLines
 )
 
-// StatementCache keeps the sums and the order of the statements by effective date that were read
-// last. A backdated line can be anywhere in an account's chain, so without it every page would read
+// StatementCache keeps the sums and the line order of recently read statements by effective date. A
+// backdated line can be anywhere in an account's chain, so without the cache every page would read
 // the whole period. It is derived data: a page reads again whatever is missing.
 //
 // It belongs to the event loop of one State. The zero value is an empty cache.
@@ -30,10 +32,11 @@ type StatementCache struct {
 	runs    []cachedRun // least recently used first
 }
 
-// statementID is a digest of everything but the rows that a run depends on.
+// statementID is a digest of everything that a run depends on, apart from its rows.
 type statementID [sha256.Size]byte
 
-// statementOf includes the table's version, because a split changes which sides count.
+// statementOf returns the id of a statement. It includes the version of the placement table,
+// because a split changes which debits and credits belong to this shard.
 func statementOf(at *ledger.Cursor, span *ledger.Span, version shard.Version) statementID {
 	return sha256.Sum256(fmt.Appendf(nil, "%d %d %d %d", at.Account, at.Currency, *span, version))
 }
@@ -41,10 +44,11 @@ func statementOf(at *ledger.Cursor, span *ledger.Span, version shard.Version) st
 type cachedRun struct {
 	*datedRun
 	statement statementID
-	position  *serverapi.LineKey // the Below of the statement's latest request
+	position  *serverapi.LineKey // how far the client has paged: Below in its latest request
 }
 
-// use returns the runs of a statement by their starts, and notes how far its reader has come.
+// use returns the cached runs of a statement, keyed by start. It marks them as recently used, and
+// records how far the client has paged.
 func (c *StatementCache) use(id statementID, position *serverapi.LineKey) map[uint64]*datedRun {
 	found := map[uint64]*datedRun{}
 	var used []cachedRun
@@ -63,12 +67,13 @@ func (c *StatementCache) index(id statementID, start uint64) int {
 	return slices.IndexFunc(c.runs, func(r cachedRun) bool { return r.start == start && r.statement == id })
 }
 
-// add stores a run in place of one with the same start.
+// add stores a run, replacing any run of the statement with the same start.
 func (c *StatementCache) add(r cachedRun) {
 	if i := c.index(r.statement, r.start); i >= 0 {
 		c.runs = slices.Delete(c.runs, i, i+1)
 	}
-	// Each page of a busy account finds new payments, whose runs would otherwise fill the cache.
+	// Join adjacent runs that have no lines. On a busy account, each request finds new payments
+	// after the period, and their runs would otherwise fill the cache.
 	if i := c.index(r.statement, r.next); i >= 0 && !r.hasLines() && !c.runs[i].hasLines() {
 		joined := *c.runs[i].datedRun
 		joined.start = r.start
@@ -83,8 +88,9 @@ func (c *StatementCache) add(r cachedRun) {
 	c.shrink()
 }
 
-// shrink enforces MaxKeys. It drops the keys that readers have passed, and then those that they
-// will need last. Evicting a whole run instead would make the very next page read it again.
+// shrink enforces MaxKeys. It first drops the keys of pages that clients have already read, and
+// then the keys that they will need last. Evicting a whole run instead would make the very next
+// page read it again.
 func (c *StatementCache) shrink() {
 	excess := -cmp.Or(c.MaxKeys, defaultCachedKeys)
 	for _, r := range c.runs {

@@ -6,11 +6,14 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// rewindSums is the ledger.StretchCache of one scan. It has a series for each account.
+// rewindSums is the ledger.StretchCache of one scan for past balances. Such a scan rewinds
+// accounts: it starts from their current balances and undoes their rows, newest first. A stretch is
+// the sum of consecutive rows of one account, and lets a later scan skip those rows. Element i
+// holds the cached stretches of the scan's account i.
 type rewindSums []*sumSnapshot[ledger.Stretch]
 
 func snapshotRewind(v *View, accounts ledger.Rewind) rewindSums {
-	// A cursor comes from the client, and may have any number of accounts.
+	// The accounts may come from a client's cursor, so their number has to be limited here.
 	sums := make(rewindSums, min(len(accounts), MaxLines))
 	for i := range sums {
 		sums[i] = snapshotSums[ledger.Stretch](v, fmt.Sprintf("past %d %d", accounts[i].Account, accounts[i].Currency))

@@ -15,7 +15,8 @@ const (
 	maxSumSeries    = 1024
 	// sumEntryBytes is the memory of an entry without its slices.
 	sumEntryBytes = 256
-	// sumIdleNs is how long after its last use a series loses its claim to a share: one hour.
+	// sumIdleNs is one hour. A series that has not been used for this long is idle, and is evicted
+	// first.
 	sumIdleNs = 3600e9
 )
 
@@ -23,15 +24,18 @@ const (
 // again. The amounts and dates of rows never change, and an erasure blanks only text. The sums are
 // derived data: they are neither stored nor replicated, and no result depends on what is cached.
 //
-// A series has the sums of one grouping or one account, by row. Queries read a series from end to
-// end, so evicting the least recently used entry would make one that does not fit miss every time.
-// Instead, a full cache shortens an idle series, or else the largest, and always at the same end.
+// The cache is divided into series. A series has the sums for one account, or for one grouping of
+// accounts in a trial balance, keyed by the row at which they begin. Queries read a series from end
+// to end. With LRU eviction, a series that does not fit would therefore miss on every entry.
+// Instead, a full cache shortens an idle series, or else the largest one, always from its oldest
+// rows.
 //
 // A SumCache belongs to the event loop and to one State. The zero value is ready to use.
 type SumCache struct {
 	limitBytes int // 0: the default
 	bytes      int
-	// version is the table under which the sums were made. A split changes which sides count.
+	// version is that of the placement table when the sums were computed. A split invalidates the
+	// sums, because it changes which debits and credits belong to this shard.
 	version shard.Version
 	series  btree.Map[string, *sumSeries]
 }
@@ -43,7 +47,7 @@ type sumSeries struct {
 	usedNs  int64
 }
 
-// sumEntry has sums that are never modified.
+// sumEntry holds the sums that begin at a row. They are never modified, so scans can share them.
 type sumEntry struct {
 	row   uint64
 	sums  any
@@ -91,7 +95,7 @@ func (s *sumSnapshot[T]) below(row uint64) (found uint64) {
 	return found
 }
 
-// add notes sums for save. sliceBytes is the memory to which they refer.
+// add records new sums, which save will put in the cache. sliceBytes is the size of their slices.
 func (s *sumSnapshot[T]) add(row uint64, sums *T, sliceBytes int) {
 	s.added = append(s.added, sumEntry{row, sums, sumEntryBytes + sliceBytes})
 }
@@ -106,7 +110,7 @@ func (s *sumSnapshot[T]) save(v *View) {
 	}
 }
 
-// savedAfter makes a scan call save before it answers.
+// savedAfter wraps a scan so that it calls save before it answers.
 func (s *sumSnapshot[T]) savedAfter(scan *Scan) *Scan {
 	return &Scan{Run: scan.Run, Answer: func(v *View) (any, error) {
 		s.save(v)
@@ -148,7 +152,8 @@ func (c *SumCache) put(name string, e sumEntry, nowNs int64) {
 
 func (c *SumCache) overfull() bool { return c.bytes > cmp.Or(c.limitBytes, defaultSumBytes) }
 
-// victim returns an idle series, or else the series whose size comes first according to before.
+// victim chooses a series to evict from: an idle series if there is one, or else the series whose
+// size sorts first under the comparison function.
 func (c *SumCache) victim(nowNs int64, before func(a, b int) bool) (found *sumSeries) {
 	c.series.Scan(func(_ string, s *sumSeries) bool {
 		idle := nowNs-s.usedNs > sumIdleNs

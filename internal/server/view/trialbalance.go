@@ -10,7 +10,8 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// fullTrialLines ends a page early, which bounds the size of a reply that covers many blocks.
+// fullTrialLines is the number of lines at which a page ends early. It bounds the size of a reply
+// that covers many blocks.
 const fullTrialLines = 4096
 
 // TrialBalance returns a scan for a page of a trial balance.
@@ -40,9 +41,9 @@ type trialScan struct {
 	cached *sumSnapshot[trialBlock]
 }
 
-// trialPage adds up blocks until the budget is used up, which takes many cached blocks or one that
-// has to be read. It depends only on rows and names, which never change, so a period's result is the
-// same whenever and wherever it is computed.
+// trialPage adds up blocks until the budget is spent. The budget covers many cached blocks, or one
+// block that has to be read. The result depends only on rows and account names, which never change,
+// so it is the same whenever and wherever it is computed.
 func (t *trialScan) trialPage(a *ledger.Archive) *serverapi.TrialPage {
 	q := t.query
 	sums := trialSums{places: map[serverapi.TrialKey]*trialLine{}}
@@ -72,7 +73,8 @@ func (t *trialScan) trialPage(a *ledger.Archive) *serverapi.TrialPage {
 	return page
 }
 
-// read adds up the rows from row to at most the end of its block. It caches only a whole block.
+// read adds up the rows from the given one to the end of its block, or to the query's end if that
+// comes first. It caches only a whole block.
 func (t *trialScan) read(a *ledger.Archive, row uint64) *trialBlock {
 	size := uint64(t.budget)
 	rows := ledger.RowRange{From: row, To: min(row-row%size+size, t.query.End)}
@@ -83,9 +85,9 @@ func (t *trialScan) read(a *ledger.Archive, row uint64) *trialBlock {
 	return block
 }
 
-// trialSums adds up the sides of payments by line of the trial balance.
+// trialSums adds up debits and credits by line of the trial balance.
 type trialSums struct {
-	places map[serverapi.TrialKey]*trialLine // with the keys of groups instead of their names
+	places map[serverapi.TrialKey]*trialLine // Group is a shard.Grouping key, not a display name
 	lines  []*trialLine
 	groups int
 }

@@ -9,7 +9,7 @@ import (
 const (
 	// maxBlockCells bounds the memory of a block's sums to about 2 MiB.
 	maxBlockCells = 1 << 15
-	// sideBatch is how many sides have their names looked up together.
+	// sideBatch is how many debits and credits have their account names looked up together.
 	sideBatch = 256
 )
 
@@ -17,7 +17,7 @@ const (
 type trialBlock struct {
 	*daySums
 	end        uint64 // the row after the range
-	background bool   // a SumJob has made it
+	background bool   // computed by a SumJob, not by a query
 }
 
 // readTrialBlock adds up a range of rows. It ends early at maxBlockCells.
@@ -34,8 +34,8 @@ func readTrialBlock(a *ledger.Archive, names *ledger.Names, q *serverapi.ReportQ
 	return &trialBlock{daySums: r.days.finish(), end: end}
 }
 
-// sideAdder puts the sides of payments on their lines. It works in batches, because the names of a
-// large bank are not in the processor's cache.
+// sideAdder adds the sides of payments (their debits and credits) to the lines of a trial balance.
+// It looks up account names in batches, because in a large bank each lookup misses the CPU cache.
 type sideAdder struct {
 	days     *dayAdder
 	names    *ledger.Names
@@ -45,7 +45,7 @@ type sideAdder struct {
 	cells    []cellKey
 	accounts []shard.Account
 	found    []string
-	// loaded keeps the compiler from removing the loads of warm.
+	// loaded keeps the compiler from optimizing away the memory reads in warm.
 	loaded byte
 }
 
@@ -55,7 +55,9 @@ func (r *sideAdder) addPayment(a *ledger.Archive, b *ledger.Booked) {
 	for _, side := range r.sides[len(r.cells):] {
 		r.cells = append(r.cells, cell)
 		r.accounts = append(r.accounts, side.Account)
-		if b.Untimed { // the other shards' sides cancel this once they count the transfer
+		// A cross-shard transfer without a commit time can be dated differently on each shard. Book
+		// the opposite amount as money in transit, which the other shards' entries cancel.
+		if b.Untimed {
 			cell.line = r.days.line(serverapi.TrialKey{Currency: side.Currency})
 			r.days.add(cell, !side.Debit, side.Amount)
 		}

@@ -46,11 +46,12 @@ type View struct {
 	Statements *StatementCache
 	// Topology is the server's configuration.
 	Topology *shard.Topology
-	// Pending are the added servers that do not vote yet.
+	// Pending lists the servers that were added to the cluster and do not vote yet.
 	Pending []int
 	// Strong says that the query is answered linearizably.
 	Strong bool
-	// Unsettled says that the leader could not learn the outcomes of the prepared transfers in time.
+	// Unsettled says that the leader asked the other shards for the outcomes of its prepared
+	// transfers, but did not get the answers in time.
 	Unsettled bool
 }
 
@@ -180,8 +181,8 @@ func (v *View) InDoubt() *serverapi.ServerInDoubt {
 	return d
 }
 
-// Check returns the serverapi.ServerCheck that the conservation check compares, as of the count's
-// entry.
+// Check returns this server's serverapi.ServerCheck, the input to the check that money is
+// conserved. The totals are as of the log entry count.At.
 func (v *View) Check(count *ledger.Count) any {
 	c := &serverapi.ServerCheck{
 		Server: int(v.Server), Shard: int(v.State.Shard()), Up: true, Leader: v.AgeMs != nil,
@@ -235,7 +236,8 @@ func reasonText(r ledger.Reason) string {
 	return r.String()
 }
 
-// entry is like entryOf, but adds the actor and, for an inherited row, the shard that wrote it.
+// entry is like entryOf, but adds the actor. For a row from before the split that created this
+// shard, it also adds the shard that wrote the row.
 func (v *View) entry(row *ledger.Row) serverapi.Entry {
 	e := entryOf(row)
 	e.Actor = actorOf(v.State, row)
