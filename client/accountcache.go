@@ -34,7 +34,7 @@ func (k *accountCache) slotOf(id ID) *holdRef {
 	return &k.holds[binary.BigEndian.Uint64(id[8:])*0x9e3779b97f4a7c15>>48]
 }
 
-// hold returns the cached hold with an id and a payer. A zero payer matches none.
+// hold returns the cached hold that has the given id and payer. A zero payer never matches.
 func (k *accountCache) hold(id ID, from Account) (at holdRef, ok bool) {
 	k.holdsMu.Lock()
 	if k.holds != nil {

@@ -46,7 +46,8 @@ func (c *Client) hasSettings(ctx context.Context, a Account, v *Settings) (bool,
 		v.hasMaxBalance(now) && maps.Equal(now.Metadata.Map(), v.Metadata.Map()), nil
 }
 
-// eraseAttempts is how often EraseMetadata tries while others are changing the account.
+// eraseAttempts is how many times EraseMetadata tries if concurrent changes of the account
+// interfere.
 const eraseAttempts = 8
 
 // EraseMetadata permanently erases an account's metadata, also that of a closed account. erased is
@@ -145,8 +146,9 @@ func (c *Client) changeRows(ctx context.Context, a Account, q ChangesQuery) ([]s
 	}
 }
 
-// needsLevel explains why a server refused a well-formed request for a feature: it runs an earlier
-// release, or the upgrade is not finished. It returns other errors unchanged.
+// needsLevel rewrites a server's refusal of a well-formed request, to say that the feature needs a
+// higher format level: the server runs an earlier release, or the upgrade is not finished. It
+// returns other errors unchanged.
 func needsLevel(err error, feature string) error {
 	var e *Error
 	if !errors.As(err, &e) || e.Code != CodeRefused {

@@ -41,9 +41,9 @@ type AccountQuery struct {
 	Overdrawn bool
 }
 
-// Accounts lists accounts in the order of their names. next is the After of the next page, or "" on
-// the last page. It remembers the filters, which apply to the next page unless that call sets them
-// itself.
+// Accounts lists accounts in the order of their names. Pass next as q.After to get the following
+// page; next is "" on the last page. The cursor includes the filters, so they apply to the
+// following page unless that call sets its own.
 //
 // Owner and Prefix are looked up in an index. The other filters are checked account by account, and
 // one call examines at most 131,072 accounts per cluster. With those filters, a page that is not the
@@ -135,8 +135,9 @@ func (c *Client) clustersWith(q *AccountQuery) (clusters []shard.ID) {
 	return clusters
 }
 
-// mergedPage sends a request to some clusters and merges their pages. The result ends at the first
-// name at which one of them stopped, since that cluster may have further accounts after it.
+// mergedPage sends a request to the given clusters and merges their pages. The result ends at the
+// lowest name at which a cluster's page was cut off, because that cluster may have further accounts
+// that sort before the rest of the other pages.
 func (c *Client) mergedPage(ctx context.Context, clusters []shard.ID, q *AccountQuery, request query.AccountsArgs) (merged serverapi.Accounts, err error) {
 	pages, errs := conn.Gather(ctx, clusters, func(ctx context.Context, s shard.ID) (*serverapi.Accounts, error) {
 		return c.askFiltered(ctx, s, q, request)

@@ -8,11 +8,12 @@ import (
 	"maps"
 )
 
-// patchAttempts is how often a change without a version is tried while others are changing the account.
+// patchAttempts is how many times Apply tries a patch without a Version if concurrent changes
+// interfere.
 const patchAttempts = 16
 
-// AccountPatch changes some of an account's settings and metadata, and keeps the rest. It is the
-// meaning of a JSON merge patch (RFC 7396).
+// AccountPatch changes some of an account's settings and metadata and keeps the rest, like a JSON
+// merge patch (RFC 7396).
 type AccountPatch struct {
 	// Version, if set, is the version that the account must have. Without it, the patch is applied to
 	// the account as it is then, so concurrent patches of different keys are all kept.
@@ -36,8 +37,8 @@ type AccountChanger interface {
 
 // Apply changes an account. Values that it replaces or removes are permanently erased.
 //
-// Errors: as those of Client.ChangeAccount. Without a Version, ErrOtherSettings means that other changes
-// kept coming first.
+// Errors: as those of Client.ChangeAccount. Without a Version, ErrOtherSettings means that every
+// attempt lost to a concurrent change.
 func (p AccountPatch) Apply(ctx context.Context, c AccountChanger, a Account) (err error) {
 	if a.OfBank() {
 		return &Error{Code: CodeUsage, Phase: "change", Message: "a company account has no settings"}
@@ -73,8 +74,10 @@ func (p *AccountPatch) applyOnce(ctx context.Context, c AccountChanger, a Accoun
 	}
 	v := Settings{Version: *cmp.Or(p.Version, &now.Version), CreditLine: *cmp.Or(p.CreditLine, &line), State: *cmp.Or(p.State, &now.State)}
 	v.MaxBalance, v.RemoveMaxBalance = p.MaxBalance, p.RemoveMaxBalance
-	// An older version may be a retry, which ChangeAccount recognizes. A newer one could come to exist
-	// before the change arrives, and would be overwritten with what was read here.
+	// A request for an older version may be a retry, which ChangeAccount recognizes. A request for
+	// a version that does not exist yet must be refused here: the account could reach that version
+	// before the change arrives, and would then be overwritten with the outdated settings read
+	// above.
 	if v.Version > now.Version {
 		return refused(ReasonOtherSettings, fmt.Sprintf(" is not at version %d. Read it again and retry", v.Version))
 	}

@@ -184,8 +184,9 @@ type Settings struct {
 	// balance has recovered.
 	CreditLine Amount
 	State      AccountState
-	// Metadata replaces all of the account's metadata, and permanently erases the previous one. If it
-	// is nil, the metadata is kept. After a split, the clusters that have a copy must answer too.
+	// Metadata replaces all of the account's metadata, and permanently erases the previous
+	// metadata. If it is nil, the metadata is kept. A split leaves copies of the metadata on other
+	// clusters, and those clusters must be available too.
 	Metadata *Metadata
 	// MaxBalance replaces the maximum balance, and RemoveMaxBalance removes it. With neither, it is
 	// kept. A maximum below the balance only stops further credits.
@@ -262,7 +263,8 @@ func (c *Client) askAccounts(ctx context.Context, s shard.ID, q query.AccountsAr
 	return &page, nil
 }
 
-// identityOnly asks for what the client caches. The other fields of the answer may be empty.
+// identityOnly requests only the number, name and currency of an account, which the client caches.
+// The other fields of the answer may be empty.
 var identityOnly = wire.AccountOptions{Identity: true}
 
 // Describe returns the current name, currency, state, balances and metadata of accounts, sorted by
@@ -350,7 +352,7 @@ func (c *Client) Names(ctx context.Context, accounts ...Account) map[Account]str
 	return names
 }
 
-// requireNames is Names with the error of a cluster that did not answer.
+// requireNames is like Names, but also returns an error if a cluster did not answer.
 func (c *Client) requireNames(ctx context.Context, accounts []Account) (map[Account]string, error) {
 	names := map[Account]string{}
 	var unknown []Account

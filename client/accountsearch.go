@@ -32,8 +32,8 @@ func (q *AccountQuery) searchField() string {
 	return base64.RawURLEncoding.EncodeToString(b)
 }
 
-// resumeSearch sets the filters of a searchField that the query does not have. It reports whether
-// the field is valid.
+// resumeSearch decodes a cursor field that searchField wrote, and copies its filters into q unless
+// q sets its own. It reports whether the field is valid.
 func (q *AccountQuery) resumeSearch(field string) bool {
 	var kept serverapi.AccountSearch
 	b, err := base64.RawURLEncoding.DecodeString(field)
@@ -47,8 +47,9 @@ func (q *AccountQuery) resumeSearch(field string) bool {
 	return true
 }
 
-// askFiltered is askAccounts for a page or one name, with the query's filters on metadata. Those
-// travel in a query of another kind, which older servers refuse instead of ignoring the filters.
+// askFiltered is like askAccounts, for a page or for one name, but also applies q's filters on
+// metadata. It sends them as a separate kind of query, so that older servers refuse the request
+// instead of ignoring the filters.
 func (c *Client) askFiltered(ctx context.Context, s shard.ID, q *AccountQuery, r query.AccountsArgs) (*serverapi.Accounts, error) {
 	search := q.search()
 	if search == nil {

@@ -15,8 +15,9 @@ type Actor = api.Actor
 // customer, and actors cannot be erased.
 const OwnerActor = "owner"
 
-// ActingFor returns a context whose changes are recorded as made by a caller of this program, via the
-// client's own token. It grants no right. The name is permanent, so it must not identify a customer.
+// ActingFor returns a context for requests that this program makes on behalf of the named caller.
+// The bank records that name with each change, next to the name of the client's own token. The name
+// grants no rights. It cannot be erased, so it must not identify a customer.
 //
 // Errors: *Error, usage unless the name has 1 to 120 bytes of UTF-8 without control characters.
 func ActingFor(ctx context.Context, name string) (context.Context, error) {

@@ -26,8 +26,9 @@ type Adjustment struct {
 	Note  Note
 }
 
-// AdjustHold increases or decreases a hold, at most once per id. Result.Applied is the amount by which
-// the hold has changed. A decrease waits for the captures whose money it would otherwise take.
+// AdjustHold increases or decreases a hold, at most once per id. Result.Applied is the amount by
+// which the hold has changed. A decrease waits for captures in progress if it would otherwise
+// release money that they need.
 //
 // Errors: as those of Transfer; ErrHoldAmbiguous; ErrNoHold if the hold has ended, or was declined or
 // cancelled; ErrUnavailable with CauseHoldNotPlaced if it has not arrived: retry with the same id.
@@ -88,7 +89,7 @@ func Adjustable(h HoldInfo, err error) error {
 	return err
 }
 
-// AdjustedHold is a hold with the adjustments that it had at the same instant.
+// AdjustedHold is a hold and its adjustments, read at the same instant.
 type AdjustedHold struct {
 	Hold        HoldInfo
 	Adjustments []AdjustmentInfo // the newest 100 accepted adjustments, oldest first

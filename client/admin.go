@@ -11,11 +11,12 @@ import (
 
 func (c *Client) operator() admin.Operator { return admin.Operator{View: c.view, Decimals: c.decimals} }
 
-// Grow adds a cluster while payments continue: the new servers copy the parent's data, and then take
-// over half of its accounts. It returns when they serve them and every cluster knows that. The new
-// servers may be started before or during the call. progress, which may be nil, is called whenever
-// the state has changed. The accounts move only after the parent's leader has connected to every new
-// server at its address.
+// Grow adds a cluster while payments continue, by splitting an existing cluster, the parent. The
+// new servers copy the parent's data, and then take over half of its accounts. Grow returns when
+// they serve those accounts and every cluster knows of the split. The new servers may be started
+// before or during the call. progress, which may be nil, is called whenever the state has changed.
+// The accounts move only after the parent's leader has connected to every new server at its
+// address.
 //
 // Grow first makes the checks of CheckGrow. Once the split is planned, Grow waits for unavailable
 // servers until ctx ends, and the bank may finish the split even after that. Calling Grow again is
@@ -59,11 +60,13 @@ func (c *Client) Replace(ctx context.Context, q ReplaceRequest) (ReplaceReply, e
 	return c.operator().Replace(ctx, q)
 }
 
-// Abandon gives up absent servers for which their cluster waits (see ServerStatus.AwaitedServers), and
-// so accepts that the last payments before the outage may be lost. It returns once the cluster has a
-// leader and has removed them. Replace brings them back, with empty data directories.
+// Abandon makes clusters stop waiting for the given absent servers (see
+// ServerStatus.AwaitedServers), at the risk of losing the last payments before the outage. It
+// returns once each cluster has a leader and has removed those servers. Replace brings them back,
+// with empty data directories.
 //
-// Errors: ErrClosed; ErrRefused unless each of their clusters waits for exactly these; ErrUnavailable.
+// Errors: ErrClosed; ErrRefused unless the given servers are exactly those that their clusters are
+// waiting for; ErrUnavailable.
 func (c *Client) Abandon(ctx context.Context, servers ...int) error {
 	return c.operator().Abandon(ctx, servers)
 }

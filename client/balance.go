@@ -125,7 +125,8 @@ func (c *Client) balanceAt(ctx context.Context, s int, a Account) (AccountBalanc
 	return b, err
 }
 
-// balance reads an account from q.Server or, if that is 0, strongly from the leader of q.Shard.
+// balance reads an account from q.Server. If that is 0, it makes a linearizable read from the
+// leader of q.Shard.
 func (c *Client) balance(ctx context.Context, q session.Call, a Account) (AccountBalance, error) {
 	q.Build = func(h wire.Header) wire.Message {
 		return &wire.BalanceRequest{Header: h, Strong: q.Server == 0, Accounts: []shard.Account{shard.Account(a)}}
@@ -160,9 +161,9 @@ func roleText(role uint8) string {
 	return "unknown"
 }
 
-// Replicas reads an account strongly, and also from every replica of its cluster. Replicas that are
-// down are listed with Up false. If the strong read is unavailable, Strong is false and the balance
-// is that of the most advanced replica.
+// Replicas makes a strong (linearizable) read of an account, and also reads it from every replica
+// of its cluster. Replicas that are down are listed with Up false. If the strong read is
+// unavailable, Strong is false and the balance comes from the most advanced replica.
 //
 // Errors: ErrClosed, ErrNoAccount; ErrUnavailable if no replica answers.
 func (c *Client) Replicas(ctx context.Context, a Account) (Balance, error) {

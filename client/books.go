@@ -19,8 +19,9 @@ import (
 // Books gives access to the company's books: its own accounts, the period lock and the reports.
 // Dates are days in the bank's time zone, in the form 2026-12-31. It is safe for concurrent use.
 //
-// The methods that change something need every cluster, and the right accounts unless they say otherwise.
-// They can be repeated, and a repetition completes a change that was interrupted.
+// The methods that change something need every cluster to be available. Unless they say otherwise,
+// the token needs the right "accounts". They are safe to repeat, and a repetition completes a
+// change that was interrupted.
 type Books struct{ c *Client }
 
 // Books returns the company's books.
@@ -146,8 +147,9 @@ func (c *Chart) Named(name string) (a CompanyAccount, ok bool) {
 	return a, false
 }
 
-// SetTimeZone sets the zone, such as Europe/Berlin, in which a payment without an effective date gets its
-// day. It applies to earlier payments too. It is UTC until then, and can be set once, before the first Close.
+// SetTimeZone sets the bank's time zone, such as Europe/Berlin. The zone decides on which day a
+// payment without an effective date counts, and applies to earlier payments too. The default is
+// UTC. The zone can be set once, before the first Close.
 //
 // Errors: ErrClosed; *Error: usage, ErrOtherSettings, unavailable.
 func (b Books) SetTimeZone(ctx context.Context, name string) (Chart, error) {
@@ -160,10 +162,10 @@ func (b Books) SetTimeZone(ctx context.Context, name string) (Chart, error) {
 	return b.update(ctx, ledger.ChartEntry{Kind: ledger.ChartZone, Text: name})
 }
 
-// Close locks the books through a day that has ended: payments with an effective date up to it are
-// refused with ErrPeriodLocked. When it returns, the reports of those days are final, whatever the
-// reader's zone data and the later types of the accounts. It waits up to
-// DefaultAuditWait for the transfers that were under way. Closing a day that is closed changes nothing.
+// Close locks the books through a day that has ended: payments with an effective date up to that
+// day are refused with ErrPeriodLocked. Once Close returns, the reports of those days no longer
+// change, even if the reader has other time zone data or an account gets another type. Close waits
+// up to DefaultAuditWait for transfers in progress. Closing a day that is closed changes nothing.
 //
 // Errors: ErrClosed; *Error: usage, unavailable.
 func (b Books) Close(ctx context.Context, through string) (Chart, error) {
@@ -263,7 +265,7 @@ func setZone(u *chart.Update, copies []chart.Copy) error {
 		return err
 	}
 	nowNs := max(time.Now().UnixNano(), chart.NewestNs(copies))
-	// Before the day of the founding, no payment needs an offset.
+	// No payment is older than the bank, so the calendar starts just before the bank was founded.
 	u.Calendar = z.Calendar(foundedNs(copies, nowNs)-2*ledger.DayNs, last.OverNs())
 	u.EndNs = z.EndOf(u.Entry.Day)
 	if u.EndNs > nowNs+int64(auditAhead) {
@@ -320,7 +322,8 @@ func updateError(err error, e ledger.ChartEntry, c *ledger.Chart) error {
 	return &Error{Code: CodeInternal, Phase: "change", Message: err.Error()}
 }
 
-// finalWait bounds how long a call waits for times to become final.
+// finalWait bounds how long a call waits for a time to become final, which it is once no further
+// payment can be dated at or before it.
 type finalWait struct{ since time.Time }
 
 // pause waits before the next round, or returns an error if the call has waited long enough.

@@ -38,8 +38,9 @@ type ReportHead struct {
 	Closed   bool      `json:"closed" doc:"True if the books are closed through the last day, and the report has all of its payments."`
 }
 
-// moment is a report's period, pinned to a commit time that is final on every cluster. Cursors
-// carry it as JSON, so that all pages of a report cover the same payments.
+// moment is a report's period, together with the commit time up to which the report includes
+// payments. That time is final on every cluster: no further payment can be dated at or before it.
+// Cursors carry the moment as JSON, so that all pages of a report cover the same payments.
 type moment struct {
 	Bank string
 	Head ReportHead
@@ -90,13 +91,15 @@ func (b Books) finalizePeriod(ctx context.Context, p Period) (m moment, err erro
 	if err := m.complete(copies, todayNs); err != nil {
 		return m, err
 	}
-	// A close that ended after the time was chosen says nothing about the payments up to that time.
+	// The period counts as closed only if it was already closed when KnownNs was chosen. A close
+	// that completed later may cover payments that committed after KnownNs.
 	m.Head.Closed = whole && m.Span.To <= min(chart.Longest(first).Chart.Closed, chart.Longest(copies).Chart.Closed)
 	m.chart = copies[0].ForReport(&m.Span, b.c.topology.BankAccounts)
 	return m, nil
 }
 
-// lastLockChangeNs returns a time since which no payment has been committed in the closed period.
+// lastLockChangeNs returns the time at which the latest close was confirmed, or 0. No payment has
+// been committed in the closed period since then.
 func lastLockChangeNs(c chart.Copy) (ns int64) {
 	locking := false
 	for i, e := range c.Chart.Entries {
@@ -107,7 +110,8 @@ func lastLockChangeNs(c chart.Copy) (ns int64) {
 	return ns
 }
 
-// complete adds what follows from the clusters' answers once the time is final.
+// complete fills in the bank, the history lengths, the calendar and the report's head. copies must
+// have been read after m.Span.KnownNs became final.
 func (m *moment) complete(copies []chart.Copy, todayNs int64) error {
 	m.Bank, m.Rows = copies[0].Bank, map[shard.ID]uint64{}
 	z, err := zoneThrough(chart.Longest(copies).Chart, m.Span.To)
@@ -136,7 +140,8 @@ func foundedNs(copies []chart.Copy, latestNs int64) int64 {
 	return latestNs
 }
 
-// resume checks that a moment from a cursor is of this bank, and that a request names no other period.
+// resume checks that a moment from a cursor belongs to this bank, and that p does not name a
+// different period.
 func (b Books) resume(ctx context.Context, m *moment, p Period, cursor string) error {
 	if p.From != "" && p.From != m.Head.From || p.To != "" && p.To != m.Head.To || !p.KnownAt.IsZero() && !p.KnownAt.Equal(m.Head.KnownAt) {
 		return badBooks("the cursor belongs to another period: pass it with the period of its first page, or with none")
@@ -153,8 +158,8 @@ func askReport[T any](ctx context.Context, c *Client, s shard.ID, kind query.Kin
 	return conn.Query(ctx, c.view, s, 0, kind.With(query.ReportArgs{Query: query.Encode(*q)}))
 }
 
-// sealCursor returns a value as one word that begins with a prefix. Its checksum detects a mistyped
-// or truncated cursor. Like other cursors, it grants no access.
+// sealCursor encodes a value as a URL-safe cursor that begins with prefix. A checksum detects a
+// mistyped or truncated cursor. Like other cursors, it grants no access.
 func sealCursor(prefix string, value any) string {
 	b, err := json.Marshal(value)
 	if err != nil {

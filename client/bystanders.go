@@ -7,11 +7,12 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// lateFor is how long lookups stop waiting for a bystander that has not answered in time.
+// lateFor is how long a cluster stays marked as late.
 const lateFor = 2 * time.Second
 
-// bystanders remembers the clusters that were too late for the lookup of a transfer in which they
-// take no part, so that an outage does not slow down every lookup. It is safe for concurrent use.
+// bystanders remembers the clusters that recently answered too late when GetTransfer asked about a
+// transfer in which they took no part. Later lookups do not wait for a marked cluster unless it is
+// a participant, so an outage does not slow down every lookup. It is safe for concurrent use.
 type bystanders struct {
 	lateAt sync.Map // time.Time by shard.ID
 }

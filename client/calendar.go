@@ -52,8 +52,9 @@ func checkZoneName(name string) error {
 // zoneOf loads the time zone of a chart.
 func zoneOf(c *ledger.Chart) (zone.Zone, error) { return zoneThrough(c, 0) }
 
-// zoneThrough is zoneOf for a caller that does not distinguish the days after last, unless that is 0.
-// It needs no zone data for a closed day.
+// zoneThrough is like zoneOf, for a caller that needs only the days up to last; 0 means all days.
+// The chart records the offsets of closed days, so those days need no time zone data on this
+// machine.
 func zoneThrough(c *ledger.Chart, last ledger.Day) (zone.Zone, error) {
 	z, ok := zone.Load(chart.ZoneOf(c), &c.Offsets)
 	if !ok && (last == 0 || c.NeedsZoneData(last)) {

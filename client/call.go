@@ -29,8 +29,9 @@ func newCall() *call {
 	return k
 }
 
-// originOf returns the origin that decides whether the engine runs the id check. A generated id
-// cannot be in use elsewhere, so it needs none.
+// originOf returns the origin of an id, which tells the engine whether to run the id check: asking
+// the clusters that take no part in a payment whether they have another payment under its id. A
+// generated id cannot be in use elsewhere, so it needs no check.
 func (s *shared) originOf(drawn bool) session.Origin {
 	if drawn || s.o.SkipIDCheck {
 		return session.Generated

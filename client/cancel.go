@@ -53,9 +53,9 @@ func (c *Client) cancel(ctx context.Context, id ID, why ledger.Reason) (Result, 
 	begin := func(e *session.Engine, id ledger.TransferID) session.OpID { return e.Refuse(id, why) }
 	for try := 1; ; try++ {
 		res, err := c.resolveWith(ctx, begin, id)
-		// An aborted payment was found, but only its own clusters have confirmed that. If the id
-		// was used for two payments, another cluster may have the second one, or may still receive
-		// it.
+		// An aborted payment was found, but only its participants have confirmed the abort. If the
+		// id was used for two payments, another cluster may have the second payment, or may still
+		// receive it.
 		if err == nil && res.Outcome == Aborted && res.Transfer.From != 0 {
 			all, why := follow(c, func(c *Client) (bool, error) { return c.cancelOnAllClusters(ctx, id) })
 			if why == nil && !all && try < cancelTries && conn.Pause(ctx, cancelPause) {

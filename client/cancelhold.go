@@ -16,19 +16,20 @@ import (
 // if it is active. If the hold has not arrived, it will be refused with ReasonCancelled. The status of
 // the result is ended, HoldDeclined or HoldCancelled. Repeating the call changes nothing.
 //
-// Errors: ErrClosed, ErrNoAccount; ErrUnavailable: call again; ErrIDConflict if the id is that of a
-// transfer or of another payer's hold, unless that is on another cluster that does not answer;
-// ErrUnauthorised without the right transfer; *Error, usage.
+// Errors: ErrClosed, ErrNoAccount; ErrUnavailable: call again; ErrIDConflict if the id belongs to a
+// transfer or to another payer's hold (this check skips other clusters that do not answer);
+// ErrUnauthorised without the right "transfer"; *Error, usage.
 func (c *Client) CancelHold(ctx context.Context, id ID, from Account) (HoldInfo, error) {
 	if err := c.checkHoldOf(id, from); err != nil {
 		return HoldInfo{}, err
 	}
-	// The servers see only the two steps, which the rights refund and support allow for other purposes.
+	// The client must check this right itself. The servers see only a cancellation and a release,
+	// which the rights "refund" and "support" allow for other purposes.
 	if claims := c.view.Options.Claims; claims != nil && !claims().Rights.Allow(keys.Transfer) {
 		return HoldInfo{}, conn.Unauthorised(fmt.Sprintf("%stoken %s has the rights %s, but cancelling a hold requires transfer",
 			conn.NotAuthorised, claims().Name, claims().Rights), "cancel")
 	}
-	// Once the id is used up, no hold can be placed between the lookup and the release.
+	// Cancel the id first, so that no hold can be placed between the lookup and the release below.
 	results, err := follow(c, func(c *Client) ([]wire.Result, error) {
 		home, _ := c.routes.Shard(shard.Account(from))
 		return c.view.AskResults(ctx, home, 1, func(h wire.Header) wire.Message {

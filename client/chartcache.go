@@ -21,7 +21,9 @@ import (
 // number to another name, and an idle client notices the restore only when it connects again.
 const chartMaxAge = 5 * time.Second
 
-// chartCache has the longest copy of the chart that the client has read lately.
+// chartCache caches the chart, which lists the company accounts, the time zone and the closed
+// periods. Every cluster has a copy, and copies only grow, so the cache keeps the longest one that
+// the client has read.
 type chartCache struct {
 	mu sync.Mutex
 	// guarded by mu
@@ -31,7 +33,7 @@ type chartCache struct {
 	levels map[shard.ID]uint32 // the format levels that clusters are known to have
 }
 
-// note caches the longest of some copies, which were requested at the given time.
+// note caches the longest of the copies. at is the time when they were requested.
 func (k *chartCache) note(copies []chart.Copy, at time.Time, bank txn.BankID) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -55,15 +57,16 @@ func (k *chartCache) fresh(bank txn.BankID) (c chart.Copy, ok bool) {
 	return k.copy, k.copy.Chart != nil && k.bank == bank && time.Since(k.readAt) < chartMaxAge
 }
 
-// unready returns those of some clusters that may lack a format level.
+// unready returns the given shards, without those that are known to have reached a format level.
 func (k *chartCache) unready(shards []shard.ID, level uint32) []shard.ID {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(shards), func(s shard.ID) bool { return k.levels[s] >= level })
 }
 
-// askChart reads one cluster's copy strongly. Unless finalNs is 0, the cluster first waits briefly for
-// that time to be final. A server of an earlier release has an empty chart at level 0.
+// askChart makes a linearizable read of one cluster's copy. Unless finalNs is 0, the cluster first
+// waits briefly for that time to become final. A server of an earlier release yields an empty chart
+// at level 0.
 func (b Books) askChart(ctx context.Context, s shard.ID, finalNs int64) (chart.Copy, error) {
 	var q query.AtTime
 	if finalNs != 0 {
@@ -91,8 +94,9 @@ func (b Books) copies(ctx context.Context, shards []shard.ID, finalNs int64) ([]
 	return copies, nil
 }
 
-// current reads the chart strongly. One cluster's answer is enough, because a change is reported as
-// done only when all have it. After the first answer, the others get at most wait to answer.
+// current makes a linearizable read of the chart. One cluster's answer is enough, because a change
+// is reported as done only when all clusters have it. The argument wait limits how long the other
+// clusters may take after the first answer.
 func (b Books) current(ctx context.Context, wait time.Duration) (chart.Copy, error) {
 	return follow(b.c, func(c *Client) (chart.Copy, error) {
 		began := time.Now()
@@ -107,7 +111,8 @@ func (b Books) current(ctx context.Context, wait time.Duration) (chart.Copy, err
 	})
 }
 
-// cached returns a chart for which enough is true, or else the current one.
+// cached returns the cached chart if it is fresh and the function enough accepts it. Otherwise it
+// reads the current chart.
 func (b Books) cached(ctx context.Context, enough func(*ledger.Chart) bool) (chart.Copy, error) {
 	if c, ok := b.c.chart.fresh(b.c.view.Bank()); ok && enough(c.Chart) {
 		return c, nil

@@ -17,14 +17,15 @@ import (
 // use. The package comment explains ids, outcomes and errors.
 type Client struct {
 	*shared
-	// A Client value sees one version of the placement table, and its requests carry that version.
-	// Code that depends on the version runs inside follow.
+	// A Client value sees one version of the placement table, which assigns accounts to clusters,
+	// and its requests carry that version. Code that depends on the table runs inside
+	// withCurrentTable.
 	view     *conn.View
 	topology *shard.Topology // view.Topology
 	routes   shard.Map       // view.Routes
 }
 
-// shared is what all views of a client have in common.
+// shared is the state that a client keeps across versions of the placement table.
 type shared struct {
 	o                Options
 	accounts         accountCache
@@ -80,7 +81,7 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// at returns the client with a view of the placement table.
+// at returns a Client that uses the given view of the placement table.
 func (s *shared) at(v *conn.View) *Client {
 	return &Client{shared: s, view: v, topology: v.Topology, routes: v.Routes}
 }
@@ -88,13 +89,14 @@ func (s *shared) at(v *conn.View) *Client {
 // latest returns the client with the newest table that it knows.
 func (c *Client) latest() *Client { return c.at(c.view.Latest()) }
 
-// follow is conn.Follow for a function that needs the whole client. f must be safe to repeat, and
-// so must not send a transfer.
+// withCurrentTable calls f with a Client that has the newest known placement table. If a split
+// makes that table outdated during the call, it calls f again with the new table (see conn.Follow).
+// f must therefore be safe to repeat, and must not send a transfer.
 func follow[T any](c *Client, f func(*Client) (T, error)) (T, error) {
 	return conn.Follow(c.view, func(v *conn.View) (T, error) { return f(c.at(v)) })
 }
 
-// following is follow for a function without a value.
+// runWithCurrentTable is withCurrentTable for a function that returns only an error.
 func (c *Client) following(f func(*Client) error) error {
 	_, err := follow(c, func(c *Client) (struct{}, error) { return struct{}{}, f(c) })
 	return err

@@ -20,12 +20,13 @@ import (
 // closingPage is how many accounts one request asks a cluster for.
 const closingPage = 256
 
-// Closing lists every account's balance at the cut of an audit, while payments continue. epoch is
-// the audit's Epoch. Closing calls each with one page of accounts at a time, and with the company
-// accounts last. The clusters keep a cut for the 15 audits that follow it.
+// Closing lists every account's balance at the cut of an audit, which is the point where the audit
+// took its snapshot. Payments continue during the call. epoch is the audit's Epoch. The callback
+// gets one page of accounts at a time, with the company accounts last. The clusters keep a cut for
+// the 15 audits that follow it.
 //
-// Errors: ErrClosed, ErrUnavailable; ErrRefused if the cut is not known; any error that each
-// returns.
+// Errors: ErrClosed, ErrUnavailable; ErrRefused if the cut is not known; any error from the
+// callback.
 func (c *Client) Closing(ctx context.Context, epoch uint32, each func([]AccountInfo) error) error {
 	own, version := companySums{}, c.latest().routes.Version()
 	for at := (closingCursor{position: fmt.Sprint(epoch)}); !at.atBank(); {
@@ -41,7 +42,7 @@ func (c *Client) Closing(ctx context.Context, epoch uint32, each func([]AccountI
 	if c.latest().routes.Version() == version {
 		return each(own.accounts(ctx, c))
 	}
-	accounts, err := c.bankClosing(ctx, epoch) // a walk that crosses a split can meet a share twice
+	accounts, err := c.bankClosing(ctx, epoch) // after a split during the listing, own may have counted a cluster's balance twice
 	if err != nil {
 		return err
 	}
@@ -142,7 +143,8 @@ func (c *Client) bankAccount(ctx context.Context, a Account) ([]AccountInfo, err
 	})
 }
 
-// sumShares reads every cluster's shares of the company accounts, and adds them up.
+// sumShares adds up the company accounts over all clusters. Each cluster keeps its own balance of
+// such an account, called its share, which the function read fetches.
 func (c *Client) sumShares(ctx context.Context, read func(context.Context, shard.Cluster) ([]AccountInfo, error)) ([]AccountInfo, error) {
 	shares, errs := conn.Gather(ctx, c.topology.Clusters, read)
 	if err := cmp.Or(errs...); err != nil {

@@ -11,19 +11,21 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// closingCursor is a place in the closing of an audit, which lists the clusters in table order. That
-// is also the order of their series, so the cursor names clusters by series and stays valid when they
-// split. Its text is DONE.POSITION, followed by ~LAST_RANK for each mark.
+// closingCursor is a position in the list of all balances at an audit. The list visits the clusters
+// in the order of the placement table. Each cluster owns a range of series (blocks of account
+// numbers), and the ranges ascend in that order. The cursor names clusters by series, so it stays
+// valid when they split. Its text is DONE.POSITION, followed by ~LAST_RANK for each mark.
 type closingCursor struct {
-	done uint32 // the clusters with the series up to this one are listed
+	done uint32 // the clusters whose series are all at most done have been listed
 	// position is the next cluster's own cursor. After the last cluster it is AUDIT.N, and counts the
 	// bank's own accounts that have been returned.
 	position string
 	marks    []closingMark // the newest last; each covers fewer series than the one before
 }
 
-// closingMark says that a cluster whose last series was last had listed its accounts below a rank
-// (ledger.ClosingRank). If it has split since, it and all its descendants continue at that rank.
+// closingMark records how far a cluster's listing has got: the cluster whose range ended at the
+// series last has listed its accounts below rank (see ledger.ClosingRank). If the cluster has split
+// since, it and all its descendants continue at that rank.
 type closingMark struct {
 	last uint32
 	rank uint64 // 0 from a server of 0.2.0, which does not report it

@@ -7,8 +7,8 @@ import (
 )
 
 // committedAt returns a transfer's commit time, which is the time of its last vote. Entries of the
-// kind "commit" only record that afterwards. They have the commit time itself, which matters if a
-// participant has not answered.
+// kind "commit" are written later, so their own time is ignored. Their CommitNs, if set, is the
+// commit time, and is correct even if the participant that voted last has not answered.
 func committedAt(r *TransferRecord) time.Time {
 	if r.Outcome != Committed {
 		return time.Time{}

@@ -14,8 +14,9 @@ import (
 // CompanySettings are the settings of a company account. A zero field leaves its setting as it is.
 type CompanySettings struct {
 	Type AccountType // required to open an account
-	// Refundable, if false, keeps the right refund from paying from the account, also after a change
-	// of its type. True undoes that, and is a usage error for the accounts in WhyNotRefundable.
+	// Refundable, if false, prevents tokens with the right "refund" from paying refunds out of the
+	// account, even if its type changes later. True lifts that restriction, and is a usage error
+	// for the accounts that WhyNotRefundable lists.
 	Refundable *bool
 }
 
@@ -27,8 +28,8 @@ func (b Books) OpenAccount(ctx context.Context, name string, t AccountType) (Com
 	return b.OpenAccountWith(ctx, name, CompanySettings{Type: t})
 }
 
-// OpenAccountWith is OpenAccount with all settings. It can set an existing account to not refundable,
-// but the reverse is ErrOtherSettings: use ChangeAccount.
+// OpenAccountWith is OpenAccount with all settings. It can make an existing account not refundable.
+// An attempt to make it refundable again returns ErrOtherSettings: use ChangeAccount for that.
 func (b Books) OpenAccountWith(ctx context.Context, name string, s CompanySettings) (CompanyAccount, error) {
 	if _, builtIn := b.c.topology.BankAccount(name); !builtIn && (!shard.IsBankName(name) || len(name) > shard.MaxName) {
 		return CompanyAccount{}, badBooks("invalid company account name %.100q: must be @ and a letter, followed by at most %d lower-case letters, digits "+

@@ -9,10 +9,11 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// newIDAdvice ends the advice on an id conflict that may be a mistaken retry, which a new id would pay twice.
+// newIDAdvice ends the message for an id conflict that may be a retry with a mistake in it. Sending
+// such a retry under a new id would pay twice.
 const newIDAdvice = "; use a new id only for a different payment, or if the first one was refused"
 
-// idHolder describes the transfer that has the id of a refused one.
+// idHolder describes the other transfer in an id conflict: the one that already has the id.
 type idHolder struct {
 	sameTerms    bool
 	forceDiffers bool
@@ -22,8 +23,8 @@ type idHolder struct {
 	outcome    Outcome // empty if it is not finished
 }
 
-// holderOf finds the transfer that has an operation's id in the clusters' answers. It is nil if
-// none has its content.
+// holderOf searches the clusters' answers for the other transfer that has op's id. It returns nil
+// if no cluster has that transfer's records.
 func (c *Client) holderOf(op ledger.Operation, answers [][]wire.Result, item int) *idHolder {
 	other := c.interpretStates(op, answers, item).Other
 	if other == nil || other.Transfer.From == 0 {
@@ -43,8 +44,8 @@ func (c *Client) holderOf(op ledger.Operation, answers [][]wire.Result, item int
 	return h
 }
 
-// termsDifference describes the terms of a stored payment that differ from those of a request. It
-// returns "" if they agree.
+// termsDifference describes how a stored payment differs from a request in its terms: the effective
+// date, overdraw and force. It returns "" if they agree.
 func termsDifference(stored, asked *Transfer) string {
 	var words []string
 	switch {

@@ -118,8 +118,8 @@ func (p *presented) dial(ctx context.Context, addr string, dial conn.DialFunc) (
 	return tracked, hello, nil
 }
 
-// record notes the result of a handshake. One server's refusal is not the bank's: that server may
-// have another key than the rest.
+// record notes the result of a handshake. The token counts as refused only if no server accepts it,
+// because a single server may have a different key from the rest.
 func (p *presented) record(addr string, server shard.ServerID, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -86,11 +86,12 @@ func parseInstant(text string) (time.Time, error) {
 	return time.Unix(seconds, nanoseconds), cmp.Or(badSeconds, badNanoseconds)
 }
 
-// cursorAt returns the cursor NAME,OWNER,PREFIX of a list of accounts, followed by ,CURRENCY,STATE if
-// one of those is set, and by ,SEARCH for filters on metadata. Earlier releases refuse that field.
-// Owner and prefix are prefixes of the name, so their lengths are enough. A comma
-// sorts before every character of a name: an earlier release, which takes the whole cursor for a name,
-// continues at the right account.
+// cursorAt returns the cursor NAME,OWNER,PREFIX of a list of accounts. It appends ,CURRENCY,STATE
+// if either is set, and ,SEARCH for filters on metadata; earlier releases refuse the SEARCH field.
+// The owner and the prefix are both prefixes of the name, so the cursor stores only their lengths.
+//
+// A release that knows no such fields takes the whole cursor for a name. It still continues at the
+// right account, because a comma sorts before every character of a name.
 func (q *AccountQuery) cursorAt(name string) string {
 	switch {
 	case name == "":

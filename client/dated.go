@@ -13,9 +13,10 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// This file reads one account by effective date. Its rows are in the order of their commits, so each
-// page covers all that are newer than the start of the period. The leaders cache their order and sums
-// (view.StatementCache), so a cursor only needs the last line and the balance.
+// This file reads one account by effective date. The history is ordered by commit, not by effective
+// date, so for each page a server must consider all of the account's rows since the start of the
+// period. The leaders cache the order and the sums of those rows (view.StatementCache), so a cursor
+// needs only the last line and the balance.
 
 // datedAccount is what all clusters' pages say about an account in a span.
 type datedAccount struct {
@@ -186,7 +187,7 @@ func (b Books) statementStart(ctx context.Context, a Account, o *HistoryOptions)
 	return at, err
 }
 
-// describeDated sets all of a statement but its lines and its cursor.
+// describeDated fills in every field of a statement except its lines and its cursor.
 func (b Books) describeDated(ctx context.Context, out *History, a Account, currency Currency, d *datedAccount) {
 	h := d.head
 	if a.OfBank() {

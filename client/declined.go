@@ -8,22 +8,23 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// privateReasons describe the funds or the state of an account. They all become ReasonDeclined: if
-// only a lack of funds did, the neutral reason would still reveal it.
+// privateReasons reveal the funds or the state of an account. VisibleReason replaces all of them
+// with ReasonDeclined. If it replaced only insufficient funds, ReasonDeclined would reveal just as
+// much.
 var privateReasons = []Reason{
 	ReasonInsufficientFunds, ReasonNoDebits, ReasonNoCredits, ReasonAccountClosed, ReasonOverflow, ReasonMaxBalance,
 }
 
 // VisibleReason returns the reason for which a transfer was aborted, as the caller may know it. If
-// another customer pays one of the parts, an owner gets ReasonDeclined in place of what the reason
-// says about an account that is not its own. parts are all parts of the transfer, and cause is the
-// account that it was refused for, or 0 if that is not known.
+// another customer pays one of the parts, and the reason would reveal the funds or state of an
+// account that the owner does not own, the owner gets ReasonDeclined instead. parts are all parts
+// of the transfer, and cause is the account that caused the refusal, or 0 if that is not known.
 func (g Gateway) VisibleReason(ctx context.Context, reason Reason, cause Account, parts []Part) Reason {
 	if g.Owner == "" || !slices.Contains(privateReasons, reason) {
 		return reason
 	}
 	foreign := func(a Account) bool {
-		own, _ := g.Owns(ctx, a) // in doubt, the reason stays hidden
+		own, _ := g.Owns(ctx, a) // if the lookup fails, the reason stays hidden
 		return !own
 	}
 	if (cause == 0 || foreign(cause)) && slices.ContainsFunc(parts, func(p Part) bool { return !p.From.OfBank() && foreign(p.From) }) {
@@ -32,8 +33,8 @@ func (g Gateway) VisibleReason(ctx context.Context, reason Reason, cause Account
 	return reason
 }
 
-// findCause returns the account for which an aborted transfer of several parts has its reason. It is
-// 0 if VisibleReason does not need it, or if no cluster reports it in time.
+// findCause returns the account that caused the refusal of a transfer with several parts. It
+// returns 0 if VisibleReason does not need the account, or if no cluster reports it in time.
 func (c *Client) findCause(ctx context.Context, id ID, r *TransferRecord) Account {
 	if r.Outcome != Aborted || len(r.Parts) < 2 || !slices.Contains(privateReasons, r.Reason) {
 		return 0

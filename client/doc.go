@@ -29,6 +29,20 @@
 // unavailable and violation mean an *Error with [CodeUsage], [CodeRefused], [CodeUnavailable] or
 // [CodeViolation]. Any request can also fail with [ErrUnauthorised].
 //
+// # Terms
+//
+//   - A cluster is a group of servers that replicates one shard, a subset of the accounts. A split
+//     moves half of a cluster's accounts to a new cluster; the two are called parent and child.
+//   - An owner is the text before the first colon of an account's name.
+//   - A company account, such as @fees, belongs to the company that runs the bank.
+//   - A founding account was created together with the bank, and has a number but no name.
+//   - A strong read is a linearizable read, answered by a cluster's leader.
+//   - A time is final once no further payment can be dated at or before it.
+//   - A token grants rights: read, refund, support, transfer, accounts and operate. "The right
+//     accounts" means the right of that name.
+//
+// docs/reference/glossary.md defines the other terms.
+//
 // # Other packages
 //
 // Values such as [ID] and [Amount], the type [Error], and many results are aliases of types in

@@ -6,7 +6,8 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// withoutHidden removes from a list the accounts that an empty bank hides.
+// withoutHidden removes the placeholder accounts from a list. A bank that was created with --empty
+// has one on each founding cluster, and does not show them.
 func withoutHidden(t *shard.Topology, infos []AccountInfo) []AccountInfo {
 	return slices.DeleteFunc(infos, func(a AccountInfo) bool {
 		return t.Hides(shard.Account(a.Number()), shard.CurrencyOf(a.Currency), a.Balance)

@@ -50,9 +50,10 @@ type Erased struct {
 // text of the sender's id. Amounts, accounts and the ID are kept. The text remains in the clusters'
 // logs until they are truncated, and in earlier backups.
 //
-// It reads the whole history for accounts, and for ids whatever the search index lacks, so only ctx
-// bounds its time. If the error is nil, everything that existed when the call began is erased.
-// Otherwise some of it may be: repeat the call.
+// To find the operations of accounts, Erase reads the whole history. For ids, it reads only the
+// part that the search index does not cover. Only ctx limits how long that takes. If the error is
+// nil, everything that existed when the call began is erased. Otherwise the erasure may be partial:
+// repeat the call.
 //
 // Errors: ErrClosed, ErrNoAccount; ErrUnavailable, which names a cluster that may still have text;
 // *Error, usage, for a company account. Nothing is erased if an account is found to be missing or
@@ -85,7 +86,8 @@ func (c *Client) EraseText(ctx context.Context, ids ...ID) (unknown []ID, err er
 	return done.Unknown, nil
 }
 
-// run carries out an erasure. What the caller has named goes first, since the search may take long.
+// run carries out an erasure. It first erases the ids that the caller named, because the search for
+// related operations may take long.
 func (e *eraser) run(ctx context.Context, q *Erasure, done *Erased) (err error) {
 	if done.Unknown, err = e.eraseIDs(ctx, q.IDs); err != nil {
 		return err
@@ -169,8 +171,8 @@ func (e *eraser) eraseStatement(ctx context.Context, a Account) error {
 	return nil
 }
 
-// eraseSome erases operations on all clusters of one table. One that splits afterwards passes the
-// erasure on.
+// eraseSome erases the text of operations on all clusters of the current placement table. A cluster
+// that splits afterwards passes the erasure on to its child.
 func (c *Client) eraseSome(ctx context.Context, ids []ID) (known []bool, err error) {
 	changes := make([]ledger.Change, len(ids))
 	for i, id := range ids {
@@ -180,8 +182,8 @@ func (c *Client) eraseSome(ctx context.Context, ids []ID) (known []bool, err err
 }
 
 // eraseInheritedMetadata erases the copies of an account's earlier metadata that splits have left
-// on other clusters. The account's own cluster must have replaced or erased the metadata of all
-// versions up to and including through.
+// on other clusters. It covers the versions up to and including the argument through. The account's
+// own cluster must already have replaced or erased the metadata of those versions.
 func (c *Client) eraseInheritedMetadata(ctx context.Context, a Account, through uint32) error {
 	return c.following(func(c *Client) error {
 		home, _ := c.routes.Shard(shard.Account(a))
@@ -191,8 +193,9 @@ func (c *Client) eraseInheritedMetadata(ctx context.Context, a Account, through 
 	})
 }
 
-// eraseOn sends erasures to some clusters, and reports for each whether a cluster knew its subject.
-// what names the erased text in an error.
+// eraseOn sends erasures to the given clusters. known[i] reports whether any cluster had the
+// operation or account that changes[i] names. The argument what describes the erased text for error
+// messages.
 func (c *Client) eraseOn(ctx context.Context, clusters []shard.ID, changes []ledger.Change, what string) (known []bool, err error) {
 	known = make([]bool, len(changes))
 	results, errs := conn.Gather(ctx, clusters, func(ctx context.Context, s shard.ID) ([]wire.Result, error) {

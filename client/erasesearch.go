@@ -40,7 +40,8 @@ type eraser struct {
 	found map[ID]bool // true once its erasure has been sent
 	// leads are the payments and holds whose refunds and captures have not been searched for yet.
 	leads []ledger.Target
-	// seen has all that have ever been leads. Forced captures can name each other as their holds.
+	// seen has every target that has ever been a lead. It prevents a loop, because forced captures
+	// can name each other as their holds.
 	seen map[ledger.Target]bool
 	// captured has the holds that a forced capture names.
 	captured map[ID]bool
@@ -58,8 +59,8 @@ func (e *eraser) addLead(target ledger.Target) {
 	}
 }
 
-// lookUp finds the holds among some ids, and adds their payers and rows as leads. Ordinary captures
-// name their hold in that way.
+// lookUp finds the holds among the ids, and adds each hold's payer and history row as a lead,
+// because an ordinary capture refers to its hold by payer and row, not by id.
 func (e *eraser) lookUp(ctx context.Context, ids []ID) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -85,8 +86,9 @@ func (e *eraser) lookUp(ctx context.Context, ids []ID) error {
 	return context.Cause(ctx)
 }
 
-// searchAccounts erases the operations that name some accounts. Every cluster is searched, because a
-// hold is only on its payer's, and a refused transfer may not have reached the payee's.
+// searchAccounts erases the operations that name the accounts. It searches every cluster, because a
+// hold is stored only on its payer's cluster, and a refused transfer may not have reached the
+// payee's cluster.
 func (e *eraser) searchAccounts(ctx context.Context, accounts []Account) error {
 	for some := range slices.Chunk(accounts, accountsPerPass) {
 		q := historySearch{Subjects: ledger.Subjects{Accounts: map[shard.Account]bool{}}}
@@ -136,7 +138,7 @@ func (e *eraser) onAllClusters(ctx context.Context, q historySearch) error {
 	return cmp.Or(errs...)
 }
 
-// search erases what a search finds among the rows that a cluster has when it begins.
+// search runs q over the rows that a cluster has when the call begins, and erases what it finds.
 func (e *eraser) search(ctx context.Context, cluster shard.ID, q historySearch) error {
 	read, end := e.c.relatedPage, uint64(unknownEnd)
 	for {

@@ -23,8 +23,9 @@ func erasureIncomplete(r *serverapi.ErasedText) bool {
 	return r != nil && (r.Unless != 0 || r.Kind == serverapi.ErasedOfAccount)
 }
 
-// completeErasure asks another cluster for an account's name, or whether it reports the erasure itself,
-// and returns that cluster's name. It clears r.Unless if that cluster does not report it.
+// completeErasure completes an erasure event with a request to another cluster, and returns that
+// cluster's name. For an account, it fetches the name. If r.Unless is set, it checks whether that
+// cluster reports the same erasure, and clears r.Unless if it does not.
 func (c *Client) completeErasure(ctx context.Context, r *serverapi.ErasedText, silent []string) (cluster string, err error) {
 	asked := shard.ID(r.Unless)
 	if r.Unless == 0 {
@@ -38,7 +39,8 @@ func (c *Client) completeErasure(ctx context.Context, r *serverapi.ErasedText, s
 		r.Name = info.Name
 		return asked.String(), err
 	}
-	// If that cluster has not confirmed its copy of the text, it may have none, and so no event.
+	// A cluster that has not confirmed its copy of the text may have no copy, and would then report
+	// no erasure.
 	t, err := c.askTransfer(ctx, asked, 0, r.Key)
 	if t.State != string(Committed) || t.TextAt != 0 {
 		r.Unless = 0

@@ -14,7 +14,8 @@ type eventNames struct {
 	missing []Account
 }
 
-// awaitsSilent notes the names that an event needs, unless only a silent cluster has one of them.
+// awaitsSilent reports whether an event needs an account name that is not cached and whose cluster
+// has not answered. It notes the other missing names for fetch.
 func (n *eventNames) awaitsSilent(e *Event, silent []string) bool {
 	for _, p := range e.Parts {
 		for _, a := range [...]Account{p.From, p.To} {

@@ -18,9 +18,10 @@ type position struct {
 // String returns the text that Client.position reads.
 func (p *position) String() string { return p.bank + "." + strings.Join(p.rows, ".") }
 
-// reached reports whether a child's events may be delivered: the reader has had those that its parent
-// wrote before the split, so that the events of an account that moved stay in order. parent is an
-// index into p.rows, or -1, and first is the child's first own row.
+// reached reports whether the events of a cluster that a split created may be delivered. They may
+// once the reader has received all events that the parent wrote before the split, which keeps the
+// events of a moved account in order. parent is an index into p.rows, or -1 for a cluster without a
+// parent, and first is the first row that the child wrote itself.
 func (p *position) reached(parent int, first uint64) bool {
 	if parent < 0 {
 		return true
@@ -29,9 +30,10 @@ func (p *position) reached(parent int, first uint64) bool {
 	return err == nil && row >= first
 }
 
-// inherit converts the position of an ancestor to one of a bank with some clusters. shared has the rows
-// that both banks have; a cluster that either of them added later has none. clamped reports whether
-// the position was beyond those on any cluster. ok is false if a row is not a number.
+// inherit converts p, a position in a bank from which this bank was restored, to a position in this
+// bank. shared has, for each cluster, the number of rows that both banks have in common; it lacks
+// the clusters that either bank added later. clamped reports whether p was beyond the common rows
+// on any cluster. ok is false if a row is not a number.
 func (p *position) inherit(bank string, shared []uint64, clusters int) (own position, clamped, ok bool) {
 	own.bank = bank
 	for i, text := range p.rows {

@@ -20,7 +20,8 @@ import (
 const Now = "now"
 
 // ErrOtherBank means that an event position is not in this bank's feed. A restored bank accepts the
-// positions of the old bank up to the backup. For a later one, Events.Resume says where to continue.
+// positions of the old bank up to the backup. For a position after the backup, Events.Resume says
+// where to continue.
 var ErrOtherBank = errors.New("this event position belongs to another bank")
 
 // Events is a page of the event feed.
@@ -113,7 +114,7 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 	}
 	clusters := c.topology.Clusters
 	if len(p.rows) > len(clusters) {
-		c.view.Refresh(ctx) // if the bank has grown, follow drops the error and starts over
+		c.view.Refresh(ctx) // if this finds a newer table, withCurrentTable drops the error and starts over
 		return out, badPosition(after)
 	}
 	wait := conn.StragglerWait
@@ -222,8 +223,9 @@ func eventOf(cluster shard.ID, row *serverapi.Event) (Event, error) {
 const eventsAtOnce = 16
 
 // completeEvents fills in what only another cluster knows: the hold of a capture, the text of a
-// flagged transfer, and the change of an account that has moved. If that cluster does not answer, it
-// is added to silent and the page ends before the event, so that none is delivered incomplete.
+// transfer whose TextAt names another cluster, and the change of an account that a split has moved.
+// If that cluster does not answer, it is added to silent and the page is cut before the event, so
+// that no event is delivered incomplete.
 func (c *Client) completeEvents(ctx context.Context, page *serverapi.Events, silent []string) ([]string, error) {
 	var lacking []int
 	for i := range page.Entries {

@@ -49,8 +49,9 @@ type EventQuery struct {
 	// Bulk reads up to about 8,000 events instead of PageSize, and at most about 2 MiB from each cluster.
 	// Set it to keep up with a busy bank. Servers up to version 0.4.0 return their usual pages.
 	Bulk bool
-	// Named is for a reader that looks up the accounts' names. A cluster's events then stop before one
-	// that needs a name from a silent cluster.
+	// Named is for a reader that looks up the names of the accounts in each event. If an event
+	// needs a name from a cluster that does not answer, that event and the later events of its own
+	// cluster are left for another call.
 	Named bool
 }
 

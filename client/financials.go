@@ -67,8 +67,10 @@ func (s *ReportSection) add(name, kind, amount string) {
 	}
 }
 
-// IncomeStatement returns the income statement of a period. Groups do not change it, but with those of
-// an earlier report it uses that report's cached sums. Errors: as those of TrialBalance.
+// IncomeStatement returns the income statement of a period. q.Groups does not affect the result,
+// but passing the Groups of an earlier report lets the servers reuse that report's cached sums.
+//
+// Errors: as those of TrialBalance.
 func (b Books) IncomeStatement(ctx context.Context, q ReportQuery) (IncomeStatement, error) {
 	if len(q.Groups) == 0 {
 		q.Groups = []string{"*"} // it shows no groups, so their number must not make it fail

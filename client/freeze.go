@@ -22,9 +22,9 @@ func (v Settings) OnlyFreezes(now AccountInfo) bool {
 	return v.CreditLine.String() == now.CreditLine && v == Settings{Version: v.Version, CreditLine: v.CreditLine, State: v.State}
 }
 
-// settingsChange returns the change by which the client's token may give an account some settings.
-// With the right support instead of accounts, that is a ledger.Freeze.
-// Errors: ErrUnauthorised if a freeze is not enough; those of Client.Balance.
+// settingsChange returns the ledger change that applies the settings, in a form that the client's
+// token may send. For a token with the right "support" but not "accounts", that is a ledger.Freeze.
+// Errors: ErrUnauthorised if the settings need more than a freeze; those of Client.Balance.
 func settingsChange(ctx context.Context, c *Client, asked *Settings, v *ledger.Settings) (ledger.Change, error) {
 	claims := c.view.Options.Claims
 	if claims == nil || claims().Rights.Allow(keys.Accounts) || !claims().Rights.Allow(keys.Support) {

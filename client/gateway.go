@@ -20,8 +20,9 @@ type GatewayBank interface {
 // what a caller may see and do, and how its retries are answered. It has no state, so a program can
 // make one per request.
 //
-// Callers name transfers and holds by the text that they sent as the id (see TextID), or by the key,
-// which is the ID that the text stands for and that other owners see in their statements.
+// A caller names a transfer or a hold either by the text that it sent as the id (see TextID), or by
+// its key. The key is the ID derived from that text, and is what other owners see in their
+// statements.
 type Gateway struct {
 	Bank GatewayBank
 	// Owner restricts the caller to this owner's accounts and to the transfers and holds that involve
@@ -102,7 +103,8 @@ func (g Gateway) SelectHold(ctx context.Context, text string, q HoldQuery) (h Ho
 	return h, q.ID, err
 }
 
-// asKey reads a text as a key, and reports whether that differs from the id that the text stands for.
+// asKey parses text as a key. It reports whether text is a valid key that differs from id, the ID
+// that TextID derived from the same text.
 func asKey(text string, id ID) (ID, bool) {
 	key, err := ParseID(text)
 	return key, err == nil && key != id
@@ -188,8 +190,9 @@ func (g Gateway) Cancel(ctx context.Context, text string) (Result, error) {
 	return r, err
 }
 
-// idToCancel decides whether an owner's text that has the form of a key means that key, or is the
-// owner's own id. Cancelling the wrong one would report success and leave the transfer alive.
+// idToCancel returns the ID to cancel. An owner's text that looks like a key is ambiguous: it may
+// be that key, or the owner's own id, which is hashed to another key. Cancelling the wrong ID would
+// report success while the transfer could still commit.
 func (g Gateway) idToCancel(ctx context.Context, text string) (ID, error) {
 	id, err := TextID("transfer", g.Owner, text)
 	key, ambiguous := asKey(text, id)

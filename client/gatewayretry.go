@@ -42,10 +42,10 @@ func (g Gateway) ConfirmRefusals(ctx context.Context, results []Result) error {
 	return err
 }
 
-// RestoreNotes replaces the note of each retried transfer with the stored one, and sets TextDiffers if
-// the transfer is committed and they differ. The bank keeps the note of the first request, which may
-// differ or may have been erased. If a lookup fails, the note is left empty, because the outcome must
-// still be reported.
+// RestoreNotes replaces the note of each retried transfer with the stored note, and sets
+// TextDiffers if the transfer is committed and the two notes differ. The bank keeps the note of the
+// first request, which may differ or may have been erased. If a lookup fails, the note is left
+// empty, because the outcome must still be reported.
 func (g Gateway) RestoreNotes(ctx context.Context, results ...*Result) {
 	var retried []*Result
 	for _, r := range results {
@@ -54,7 +54,7 @@ func (g Gateway) RestoreNotes(ctx context.Context, results ...*Result) {
 			*n = *r.StoredNote
 		case r.TextDiffers:
 			*n = Note{}
-		case !r.Already.IsZero() && !n.sameText(&Note{}): // clusters do not compare for a refusal, or in 0.2.0
+		case !r.Already.IsZero() && !n.sameText(&Note{}): // clusters do not compare the notes of refused transfers, and 0.2.0 compares none
 			retried = append(retried, r)
 		}
 	}

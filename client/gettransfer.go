@@ -47,7 +47,9 @@ func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error)
 		} else if !final {
 			failed = cmp.Or(failed, err)
 		}
-		// A cluster that has not answered by then is a bystander, but may have another payment under the id.
+		// Once the outcome is final, the clusters that have not answered are not participants. They
+		// may still have another payment under the id, so wait briefly for them, unless all of them
+		// were recently late.
 		answered[i] = true
 		for i := range clusters {
 			if !answered[i] && !c.bystanders.isLate(clusters[i].Shard) {
@@ -64,11 +66,14 @@ func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error)
 	if slices.Contains(errs, ErrClosed) {
 		return out, ErrClosed
 	}
-	if i := slices.Index(errs, conn.ErrNotAwaited); i >= 0 && failed == nil { // it matters if a late answer had another content
+	// Treat a cluster that was not awaited as silent. The outcome can depend on it if a late answer
+	// revealed a different transfer under the id.
+	if i := slices.Index(errs, conn.ErrNotAwaited); i >= 0 && failed == nil {
 		failed = conn.SilentCluster(&clusters[i], "read")
 	}
 	if len(out.Parts) == 1 && out.Parts[0].Amount.IsZero() {
-		// Only a refused transfer of everything available has no amount. It never reached the payee's shard.
+		// A stored amount of zero means a refused request with Transfer.All. Such a request never
+		// reaches the payee's shard, so derive its kind from the accounts.
 		request := Transfer{ID: id, From: out.Parts[0].From, To: out.Parts[0].To, Amount: Units(1)}
 		out.Amount, out.Kind = "all", c.kindOf(ledger.Operation{c.recordOf(&request, ledger.KindTransfer)})
 	}
@@ -88,12 +93,12 @@ func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error)
 	return out, nil
 }
 
-// completeRecord adds the text and the commit time to a record that has been judged, and keeps only the
-// shards that take part.
+// completeRecord adds the text and the commit time to a record, and removes the shards that are not
+// participants. deriveOutcome must have set the record's outcome.
 func (c *Client) completeRecord(r *TransferRecord) {
 	c.chooseText(r)
-	// Drop the bystanders. Whether one answered in time is a matter of chance, so listing it as
-	// silent would be misleading.
+	// Drop the shards that are not participants. Whether such a shard answered in time is a matter
+	// of chance, so listing it as silent would be misleading.
 	var parts []int
 	for i := range r.Shards {
 		if t := &r.Shards[i]; r.Outcome != Committed || r.isAt(t) {
@@ -106,10 +111,12 @@ func (c *Client) completeRecord(r *TransferRecord) {
 	r.CommittedAt = committedAt(r)
 }
 
-// isAt reports whether a shard has the record's transfer, and not another with its id.
+// isAt reports whether the shard's answer t describes the record's transfer, and not another
+// transfer with the same id.
 func (r *TransferRecord) isAt(t *ShardTransfer) bool { return slices.Equal(t.Parts, r.Parts) }
 
-// otherPayments returns what else has committed under the id of a record that still has all shards.
+// otherPayments returns the other payments that have committed under r's id. It needs the answers
+// of all shards, so it must be called before completeRecord.
 func (c *Client) otherPayments(r *TransferRecord) (others []TransferRecord) {
 	for rest := *r; ; {
 		judged := rest
@@ -132,8 +139,9 @@ func (c *Client) otherPayments(r *TransferRecord) (others []TransferRecord) {
 	}
 }
 
-// askTransfer returns what a shard has recorded under an id. If server is 0, the leader answers
-// strongly. If the request fails, the state is "unknown". Errors: ErrClosed, *Error.
+// askTransfer returns what a shard has recorded under an id. If server is 0, it makes a
+// linearizable read from the leader. If the request fails, the state is "unknown". Errors:
+// ErrClosed, *Error.
 func (c *Client) askTransfer(ctx context.Context, s shard.ID, server shard.ServerID, id ID) (ShardTransfer, error) {
 	t, err := conn.Query(ctx, c.view, s, server, query.Transfer.With(query.ByID{ID: ledger.TransferID(id)}))
 	if err != nil {
@@ -147,7 +155,8 @@ func unanswered(s shard.ID) ShardTransfer {
 	return ShardTransfer{Shard: int(s), Cluster: s.String(), State: "unknown", Entries: []Entry{}}
 }
 
-// content is a transfer that a shard knows under an id. An id that was used twice may have several.
+// content identifies what a transfer does, apart from its id and note. If an id was used for
+// different transfers, the shards may have different contents under it.
 type content struct {
 	parts  string // the parts and terms, as text
 	digest string // the hash of the whole content; empty for a single-shard transfer, which has one copy
@@ -157,7 +166,7 @@ func contentOf(t *ShardTransfer) (content, bool) {
 	return content{fmt.Sprint(t.Parts, t.EffectiveDate, t.Overdraw, t.Forced), t.Digest}, len(t.Parts) > 0
 }
 
-// judgeTransfer fills in the transfer and its outcome from the shards' answers so far. final
+// deriveOutcome fills in the transfer and its outcome from the shards' answers so far. final
 // reports whether the missing answers can no longer change them.
 func judgeTransfer(out *TransferRecord) (final bool) {
 	contents := map[content]*ShardTransfer{}
@@ -220,7 +229,7 @@ func inheritedIntra(shards []ShardTransfer, r content) bool {
 	})
 }
 
-// judgeContent returns the outcome of one content from its participants' answers. known reports
+// outcomeOfContent returns the outcome of one content from its participants' answers. known reports
 // whether all the answers that it needs have arrived.
 func judgeContent(shards []ShardTransfer, r content, parts []int) (outcome Outcome, reason Reason, known bool) {
 	var facts []ledger.Fact
@@ -236,7 +245,9 @@ func judgeContent(shards []ShardTransfer, r content, parts []int) (outcome Outco
 		switch {
 		case t.State == "none":
 			fact = ledger.FactNone
-		case t.State == serverapi.StateMoved: // that is another content, and its new shard may not have answered yet
+		// This shard used the id for a different transfer, which a split has moved to another
+		// shard. That shard may not have answered yet.
+		case t.State == serverapi.StateMoved:
 			fact, reason = ledger.FactAborted, ReasonIDConflict
 			known = known && !slices.ContainsFunc(shards, func(t ShardTransfer) bool { return !t.Up })
 		case has && own != r:

@@ -40,12 +40,14 @@ type History struct {
 	Next       string        `json:"next,omitempty"` // the cursor of the next page; empty on the last page
 	Error      *Error        `json:"error,omitempty"`
 
-	// With a period: the opening balance plus the amounts of all posted and opening lines is the
-	// closing balance. OpeningBalance is on the last page, and ClosingBalance on every page from the
-	// first one with lines. Servers of 0.2.0 send neither.
+	// OpeningBalance and ClosingBalance are set if the request has a period. The opening balance
+	// plus the amounts of all posted and opening lines equals the closing balance. OpeningBalance
+	// is set on the last page. ClosingBalance is set on every page, except for empty pages before
+	// the first line. Servers of 0.2.0 send neither.
 	OpeningBalance string `json:"opening_balance,omitempty"`
 	ClosingBalance string `json:"closing_balance,omitempty"`
-	// Provisional says that the end of the period was not final, so it may still get more lines.
+	// Provisional says that payments can still be dated within the period, so it may get more
+	// lines.
 	Provisional bool `json:"provisional,omitempty"`
 }
 
@@ -71,10 +73,12 @@ type HistoryOptions struct {
 	// Effective, if it is not zero, selects and sorts the lines by effective date instead. The statement then
 	// has only the lines that moved money, and they have no Available.
 	Effective Period
-	// Currency chooses the statement of a company account, and is needed if it has been used in
-	// several. That statement covers the whole bank, and has only the lines that moved money. With a
-	// Cluster, it has all lines of that cluster's share instead.
-	Cluster  int
+	// Cluster applies only to a company account, for which every cluster keeps a separate balance.
+	// If Cluster is 0, the statement covers the whole bank and has only the lines that moved money.
+	// Otherwise it has all lines of that cluster's balance.
+	Cluster int
+	// Currency chooses among the statements of a company account, which has one per currency. It is
+	// required if the account has been used in several currencies.
 	Currency Currency
 	// Posted limits the statement to its posted and opening lines, whose amounts add up to the balance.
 	// As with a period, a page can then be short and still have a Next.
@@ -91,8 +95,8 @@ type HistoryOptions struct {
 // refused transfer changed nothing, so it has no line.
 //
 // Pass Next as o.Cursor to get the following page. All pages together are the statement as it was
-// when the first page was read, whatever happens meanwhile. Next remembers From, To, Cluster,
-// Currency and Posted. They apply to the next page unless that call sets them itself.
+// when the first page was read, even if the account changes between calls. Next includes From, To,
+// Cluster, Currency and Posted, so they apply to the following page unless that call sets its own.
 //
 // A strong read includes every transfer that was reported as committed before the call. Among the
 // transfers that run during the call, a cross-shard one may still appear as reserved while a later
@@ -167,8 +171,10 @@ func (c *Client) historyOfPeriod(ctx context.Context, cluster *shard.Cluster, a 
 	if !errors.Is(err, ErrRefused) {
 		return out, err
 	}
-	// A server of 0.2.0 does not know the query. If the lines have commit times of their own, the
-	// server is newer and had another reason, and their order would be wrong.
+	// The server may run 0.2.0, which does not know the query, so fall back to filtering the whole
+	// statement. That assumes lines without separate commit times. If a line has one, the server is
+	// newer and refused the query for some other reason: return that refusal, because the fallback
+	// would list the lines in the wrong order.
 	old, oldErr := c.historyBetween(ctx, cluster, a, o)
 	if slices.ContainsFunc(old.Lines, func(l HistoryLine) bool { return l.CommitNs != 0 && l.CommitNs != l.TimeNs }) {
 		return out, err
@@ -176,7 +182,8 @@ func (c *Client) historyOfPeriod(ctx context.Context, cluster *shard.Cluster, a 
 	return old, oldErr
 }
 
-// historyPage reads o.Limit lines: those of o.period, if it is set. Its cursors are the servers' own.
+// historyPage reads up to o.Limit lines, restricted to o.period if that is set. It takes and
+// returns the servers' cursors, without the filters that cursorAt adds.
 func (c *Client) historyPage(ctx context.Context, cluster *shard.Cluster, a Account, o HistoryOptions) (out History, err error) {
 	out = History{Account: a.String(), Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Lines: []HistoryLine{}}
 	page := func(server shard.ServerID, limit int, cursor string) (History, error) {

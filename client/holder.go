@@ -116,8 +116,8 @@ func (c *Client) askForKeys() {
 	v.mu.Unlock()
 }
 
-// update stores the keys and revocations from a server's greeting. That server may lag behind the
-// others, so revocations are only added.
+// update stores the keys and revocations from a server's reply to the handshake. That server may
+// lag behind the others, so revocations are only added, never removed.
 func (v *verifier) update(hello *wire.HelloReply) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -18,7 +18,8 @@ import (
 // has to be estimated, because it was not stored or was erased.
 const durationSlack = 5 * time.Minute
 
-// expiry completes a hold that is given by its duration, and checks the expiry.
+// expiry validates the hold's expiry. If the hold has a duration, it first sets a missing End from
+// it, and records the duration in the note so that a retry can be recognized.
 func (h *Hold) expiry() error {
 	if h.For < 0 {
 		return &Error{Code: CodeUsage, Phase: "route", Message: fmt.Sprintf("the duration of a hold must be positive, got %s", h.For)}
@@ -29,7 +30,7 @@ func (h *Hold) expiry() error {
 	if h.For > 0 && !h.ID.IsZero() {
 		note := h.Note
 		note.HoldSeconds = int64(h.For / time.Second)
-		if note.Check() == nil { // a note that is already at its size limit goes without
+		if note.Check() == nil { // leave the duration out if the note would become too large
 			h.Note = note
 		}
 	}
@@ -70,7 +71,7 @@ func (c *Client) placeAgain(ctx context.Context, t *Transfer, lasts time.Duratio
 	return res.Err()
 }
 
-// sameDuration reports whether the request that a cluster has recorded asked for a duration.
+// sameDuration reports whether the recorded request, first, asked for the duration lasts.
 func sameDuration(first *ShardTransfer, lasts time.Duration) bool {
 	if seconds := ParseNote(first.Text).HoldSeconds; seconds != 0 {
 		return seconds == int64(lasts/time.Second)

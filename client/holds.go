@@ -96,8 +96,9 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 	return err
 }
 
-// checkPayee refuses a hold whose payee could never capture it, because it does not exist or has
-// another currency. The payee's cluster takes no part in a hold. It fills in a missing currency.
+// checkPayee refuses a hold whose payee could never capture it, because the payee does not exist or
+// has another currency. The client must check this, since the payee's cluster takes no part in a
+// hold. checkPayee also fills in a missing currency.
 func checkPayee(ctx context.Context, c *Client, t *Transfer) error {
 	if !t.To.Opened() {
 		return nil

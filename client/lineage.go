@@ -9,10 +9,11 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// A child has its parent's rows up to the split, under the same numbers. This file has what paged
-// reads need to continue across a split, and to merge the rows of related clusters.
+// A split creates a child cluster from a parent. The child has the parent's history up to the
+// split, under the same row numbers. This file has what paged reads need to continue across a
+// split, and to merge the rows of related clusters.
 
-// followPage is follow for a function that returns a page and the cursor of the next one.
+// pageWithCurrentTable is withCurrentTable for a function that returns a page and the next cursor.
 func followPage[T, C any](c *Client, f func(*Client) (T, C, error)) (page T, next C, err error) {
 	err = c.following(func(c *Client) (err error) {
 		page, next, err = f(c)
@@ -36,7 +37,8 @@ func (c *Client) parentIndex(i int) int {
 	return -1
 }
 
-// founderOf returns the founding cluster from which a cluster descends, or which it is.
+// founderOf returns the cluster's oldest ancestor, which is the cluster itself if no split created
+// it.
 func (c *Client) founderOf(id shard.ID) shard.ID {
 	for {
 		split, _, ok := c.routes.Origin(id)

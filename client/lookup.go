@@ -88,7 +88,8 @@ func (c *Client) askAll(ctx context.Context, ids int, request func(wire.Header) 
 func (c *Client) interpretStates(own ledger.Operation, answers [][]wire.Result, item int) Known {
 	asked := Amount(ledger.TransferOf(&own[0]).Amount)
 	for i := range answers {
-		// Once the amount of a transfer of everything available is fixed, shards know it by that form.
+		// For a request with Transfer.All, the shards store the records with the amount that the
+		// payer's shard chose. Compare with those records from here on.
 		if content := answers[i][item].Content; own.AwaitsAmount() && content != nil && len(content.Records) > 0 && contentMatches(content, own) {
 			own = content.Records
 		}
@@ -133,8 +134,8 @@ func (c *Client) takesPart(op ledger.Operation, s shard.ID) bool {
 	return route.Has(s)
 }
 
-// factIn returns what a participant's answer says about an operation. It returns the argument taken
-// if the participant has used the id for something else.
+// factIn returns what a participant's answer says about an operation. If the participant has used
+// the id for a different operation, it returns the fact that the caller passed as taken.
 func factIn(a *wire.Result, op ledger.Operation, taken ledger.Fact) ledger.Fact {
 	switch {
 	case keepsOnlyID(a), a.Content != nil && !contentMatches(a.Content, op):
@@ -147,8 +148,8 @@ func factIn(a *wire.Result, op ledger.Operation, taken ledger.Fact) ledger.Fact 
 	return ledger.FactYes // also if it has committed, because the commit time needs every participant's answer
 }
 
-// outcomeIn returns the outcome that an operation's participants have recorded for it. It has none
-// if its id was used for something else.
+// outcomeIn returns the outcome that an operation's participants have recorded for it. Outcome is
+// empty if the operation is undecided, or if its id was used for a different operation.
 func (c *Client) outcomeIn(op ledger.Operation, answers [][]wire.Result, item int) Result {
 	res := Result{Transfer: transferOf(op), Kind: c.kindOf(op)}
 	facts, last, amount := make([]ledger.Fact, 0, ledger.MaxShards), int64(0), res.Transfer.Amount
@@ -188,7 +189,8 @@ func (c *Client) recogniseRetry(ctx context.Context, op ledger.Operation, res *R
 	})
 }
 
-// withStates calls use once, with the result of askStates and the view that it belongs to.
+// withStates runs askStates, repeating it if the placement table changes, and passes the final
+// result to the callback, with the Client whose table it matches.
 func (c *Client) withStates(ctx context.Context, ids []ledger.TransferID, use func(*Client, [][]wire.Result, error)) {
 	_ = c.following(func(c *Client) error {
 		answers, err := c.askStates(ctx, ids)
@@ -256,8 +258,8 @@ func (c *Client) correctConflict(op ledger.Operation, answers [][]wire.Result, i
 	res.holder = c.holderOf(op, answers, item)
 }
 
-// displaced reports whether an operation can never commit, also because one of its clusters has used
-// its id for something else. Another of its clusters may still have it prepared.
+// displaced reports whether an operation can never commit, because a participant has aborted it or
+// has used its id for a different operation. Another participant may still have it prepared.
 func (c *Client) displaced(op ledger.Operation, answers [][]wire.Result, item int) bool {
 	var facts []ledger.Fact
 	for i := range answers {

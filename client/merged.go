@@ -23,8 +23,9 @@ var ErrCurrencyNeeded error = &Error{Code: CodeUsage, Reason: reasonCurrencyNeed
 
 // This file merges the clusters' statements of a company account by commit time.
 
-// shares returns the currency of a statement, and the balance of each cluster that has a share of the
-// account in it. If no currency is given, the account must not have been used in several.
+// shares returns the currency of a company account's statement, and each cluster's own balance of
+// the account in that currency. If no currency is given, the account must not have been used in
+// several.
 func (b Books) shares(ctx context.Context, a Account, given Currency) (Currency, map[shard.ID]string, error) {
 	shards := b.c.routes.Shards()
 	pages, errs := conn.Gather(ctx, shards, func(ctx context.Context, s shard.ID) (serverapi.Accounts, error) {
@@ -180,7 +181,8 @@ func (b Books) mergedStart(ctx context.Context, a Account, o *HistoryOptions) (a
 	return at, err
 }
 
-// refill reads on until every reader has a line, and drops those that have ended.
+// refill reads further pages until every reader has a line, and drops the readers that have reached
+// the end.
 func (b Books) refill(ctx context.Context, at *mergedCursor, readers []*shareReader, limit int) ([]*shareReader, error) {
 	for {
 		var empty []*shareReader

@@ -11,8 +11,8 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// Transfers that are not plain are sent in chunks. Each chunk has its own deadline, so a large
-// batch may take longer than one.
+// Transfers that are not plain (see Transfer.plain) are sent in chunks. Each chunk has its own
+// deadline, so a large batch may take longer than Options.Deadline.
 const (
 	chunkTransfers = 1024
 	chunksAtOnce   = 2

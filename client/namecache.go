@@ -31,7 +31,7 @@ type nameCache struct {
 	entries      int
 	evictedBytes uint64
 	byNumber     map[Account]uint64 // positions
-	byName       map[uint64]uint64  // positions, by the hash of the name; the newer of two wins
+	byName       map[uint64]uint64  // positions, by the hash of the name; on a collision the newer entry wins
 	seed         maphash.Seed
 }
 

@@ -55,7 +55,7 @@ func overdrawnError(s shard.ID, err error) error {
 	return err
 }
 
-// separateOverdrawn moves the negative closing balances out of a draft's groups, to lines of their own.
+// separateOverdrawn moves the negative closing balances from a draft's groups to separate lines.
 func (b Books) separateOverdrawn(ctx context.Context, d *trialDraft) error {
 	q := serverapi.ReportQuery{Span: d.Span, Patterns: d.query.Groups}
 	q.From = q.To

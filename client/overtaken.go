@@ -9,13 +9,15 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// A change of settings has no id. Once another change has followed it, its retry looks like another
-// caller's late request for the same settings. Reporting success could make that caller believe
-// that an open account is frozen. So both are refused, and the refusal says whether the history has
-// such a change.
+// A change of settings has no id. Once a second change has followed it, a retry of the first change
+// cannot be told from another caller's late request for the same settings. Reporting success could
+// make that caller believe, for example, that an account is frozen although it has been reopened.
+// So both requests are refused, and the refusal has CauseOvertaken if the account's history
+// contains a matching change.
 
-// CauseOvertaken is the cause of a refused change of an account, of the books or of a hold's expiry,
-// if an earlier copy of it may have been applied before another change. Read the current state.
+// CauseOvertaken is the cause of a refused change of an account, of the books or of a hold's
+// expiry. It means that an earlier copy of the request may have been applied, and then replaced by
+// another change. Read the current state before you continue.
 const CauseOvertaken = api.CauseOvertaken
 
 // overtakenIf gives a refusal CauseOvertaken if an earlier copy may have been applied.
@@ -29,8 +31,9 @@ func overtakenIf(mayBeApplied bool, e *Error) *Error {
 	return &marked
 }
 
-// mayHaveApplied reports whether the settings, which were refused for their version, may have made
-// the next version. It is true if the history cannot be read.
+// mayHaveApplied is for settings that were refused because v.Version is outdated. It reports
+// whether an earlier copy of the request may have created version v.Version+1. It returns true if
+// the history cannot be read.
 func (v *Settings) mayHaveApplied(ctx context.Context, c *Client, a Account) bool {
 	now, err := c.Balance(ctx, a)
 	if err != nil {
@@ -90,7 +93,9 @@ func (p *AccountPatch) mayHaveMade(c AccountChange) bool {
 	return !changed("max_balance")
 }
 
-// mayHaveApplied reports whether the extension's expiry is between a hold's first and its current one.
+// mayHaveApplied reports whether an earlier copy of the extension may have been applied: its expiry
+// is after the hold's original expiry, and not after the current expiry. It also returns true if
+// the original expiry cannot be read.
 func (q *Extension) mayHaveApplied(ctx context.Context, c *Client, h *HoldInfo) bool {
 	if q.End.Unix() > h.End {
 		return false

@@ -60,10 +60,10 @@ func (c *Client) accountAt(ctx context.Context, a Account, at time.Time) ([]Acco
 	return []AccountInfo{{Account: a.String(), Name: account.Name, Currency: account.Currency, Balance: line.Balance, Available: line.Available, Provisional: true}}, nil
 }
 
-// BalanceThen returns the statement's newest line at a time, with the account's balance then.
-// Available, CreditLine and State are those of that time, even if the settings were changed after
-// the line. If the account did not exist yet, the line's amounts are zero. AccountAt also says
-// whether the result is final.
+// BalanceThen returns the newest line that the statement had at a time, with the account's balance
+// at that time. Available, CreditLine and State are those of that time, even if the settings were
+// changed after the line. If the account did not exist yet, the line's amounts are zero. To learn
+// whether the result can still change, use AccountAt.
 //
 // Errors: as those of History.
 func (c *Client) BalanceThen(ctx context.Context, a Account, at time.Time) (HistoryLine, error) {
@@ -156,7 +156,8 @@ func (c *Client) rewindOn(ctx context.Context, s shard.ID, q query.PastAccountsA
 
 // bankAccountsAt returns some of the company accounts at a time, added up over all clusters.
 func (c *Client) bankAccountsAt(ctx context.Context, accounts []Account, at time.Time) ([]AccountInfo, error) {
-	// Every cluster is asked, because one without a share can still get one.
+	// Ask every cluster whether the time is final, because a cluster without a balance of these
+	// accounts could still get a payment that is dated at or before it.
 	finalities, errs := conn.Gather(ctx, c.topology.Clusters, func(ctx context.Context, cluster shard.Cluster) (serverapi.Finality, error) {
 		return conn.Query(ctx, c.view, cluster.Shard, 0, query.Finality.With(query.AtTime{At: query.At(unixNs(at))}))
 	})
@@ -180,7 +181,8 @@ func (c *Client) bankAccountsAt(ctx context.Context, accounts []Account, at time
 	return infos, nil
 }
 
-// customersAt is rewind for a list, which must have the settings of that time.
+// customersAt is like rewind, but sorts the accounts for a list, and fails if a server does not
+// know their past settings yet.
 func (c *Client) customersAt(ctx context.Context, accounts []Account, at time.Time) ([]AccountInfo, error) {
 	infos, err := c.rewind(ctx, accounts, at)
 	if err != nil {

@@ -33,8 +33,8 @@ type PastTotal struct {
 	Accounts  int64  `json:"accounts"` // of customers
 	Customers string `json:"customers"`
 	Bank      string `json:"bank"` // the company accounts
-	// InTransit had left one account and not arrived in the other; it is negative for the reverse.
-	// It is absent from the totals of one cluster.
+	// InTransit is money that had left one account and not yet arrived in the other. It is negative
+	// if the money had arrived before it left. The totals of a single cluster do not have it.
 	InTransit string `json:"in_transit,omitempty"`
 }
 
@@ -76,10 +76,11 @@ const (
 	auditAhead = 5 * time.Second
 )
 
-// AuditAt adds up the whole bank as it was at a past time, counting the payments that were committed
-// at or before it. It first waits until the time is final on all clusters, so the result is the same
-// whenever it is computed, also on a bank that was restored from a later backup. Payments are not
-// delayed. The duration grows with the number of payments since that time.
+// AuditAt adds up the whole bank as it was at a past time, counting the payments that were
+// committed at or before it. It first waits until the time is final on all clusters, which means
+// that no further payment can be dated at or before it. The result is therefore the same whenever
+// it is computed, even on a bank that was restored from a later backup. Payments are not delayed.
+// The duration grows with the number of payments since that time.
 //
 // Errors: ErrClosed; *Error: usage for a time in the future or before the bank existed, and until
 // `raftbank upgrade finish` has been run; unavailable, with the cluster in Shard, if waiting did

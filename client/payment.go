@@ -7,7 +7,8 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// This file has the released shapes of a stored payment (serverapi.Payment), each with its one converter.
+// This file has the public types that describe a stored payment, each with the function that
+// converts to it.
 
 // TransferRecord is everything that the bank has recorded under one id. Client.GetTransfer returns
 // it.
@@ -15,7 +16,7 @@ type TransferRecord struct {
 	ID       string          `json:"id"`
 	From     string          `json:"from,omitempty"`
 	To       string          `json:"to,omitempty"`
-	Amount   string          `json:"amount,omitempty"`    // "all" if a transfer of everything available was refused
+	Amount   string          `json:"amount,omitempty"`    // "all" for a refused request with Transfer.All
 	Parts    []Part          `json:"parts,omitempty"`     // all parts; From, To and Amount are those of the first
 	Text     string          `json:"text,omitempty"`      // the transfer's note; decode it with ParseNote
 	Hold     string          `json:"hold,omitempty"`      // for a capture, the id of the hold
@@ -158,8 +159,9 @@ func refundInfoOf(p *serverapi.Payment, amounts []Amount) RefundInfo {
 // Event is something that happened in the bank. Unless EventQuery.Types asks for more, it is a
 // transfer that committed.
 type Event struct {
-	// EventID identifies the event. It is the same for every reader, and after a restore. A transfer
-	// that a restored bank finishes or gets again has a new event, so recognize transfers by ID.
+	// EventID identifies the event. It is the same for every reader, and after a restore. If a
+	// restored bank finishes a transfer or receives it again, the transfer gets a new event, so use
+	// ID to recognize transfers.
 	EventID string
 	Type    EventType
 	After   string    // the position from which to continue after this event

@@ -171,7 +171,8 @@ func (q *TotalsQuery) bounds(now time.Time) ([]int64, error) {
 	case n > maxDays:
 		return nil, badQuery("the period has %d days, but the limit for the interval %s is %d", n, interval, maxDays)
 	}
-	// Going through all quarter hours needs no special cases for days that lack a midnight or have 25 hours.
+	// Stepping through every quarter hour avoids special cases for days that lack a midnight or
+	// have 25 hours.
 	var bounds []int64
 	previous := ""
 	for t := days[0].Add(-24 * time.Hour).In(q.Location); ; t = t.Add(15 * time.Minute) {

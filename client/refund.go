@@ -18,10 +18,12 @@ import (
 type Refund struct {
 	ID      ID // the refund's own id; if zero, the client generates one
 	Payment ID
-	// Amount is what the payment's source gets back: the owner whose accounts paid more than they
-	// received. Every part, such as a fee, is refunded in proportion. With several sources, it is what
-	// the first part's payer gets back if that is the largest, and otherwise ErrAmountAmbiguous.
-	// If parts between company accounts go back, several sources are always ErrAmountAmbiguous.
+	// Amount is what the payment's source gets back. A source is an owner whose accounts paid more
+	// than they received. Every part, such as a fee, is refunded in proportion.
+	//
+	// If the payment has several sources, Amount is what the first part's payer gets back, provided
+	// that it is the largest source and the refund includes no parts between company accounts.
+	// Otherwise the refund fails with ErrAmountAmbiguous.
 	Amount Amount
 	// Total is what all sources get back together. It is divided among them in proportion.
 	Total Amount
@@ -46,10 +48,11 @@ type Refund struct {
 	// otherwise leave out. It is not needed with Amounts, or if the payment has no other parts.
 	// Refunding such a part requires the right accounts.
 	CompanyParts bool
-	// Restricted is for programs that execute the request of a caller without the right accounts. The
-	// refund then fails with ErrNeedsAccounts if it includes a part between two company accounts, or
-	// pays from one that is not refundable or that passed money on to such an account in this payment.
-	// A refund that the bank has already accepted still gets its outcome.
+	// Restricted is for programs that execute the request of a caller without the right "accounts".
+	// The refund then fails with ErrNeedsAccounts if it includes a part between two company
+	// accounts. It also fails if it pays from a company account that is not refundable, or that
+	// passed money on to a non-refundable account in this payment. A refund that the bank has
+	// already accepted still gets its outcome.
 	Restricted bool
 
 	// tentative leaves the id unused after ErrNoPayment, so that a Gateway can try another payment.
@@ -122,7 +125,7 @@ func (q *Refund) check() error {
 	return q.Note.Check()
 }
 
-// Messages that a refusal has whether the client or the bank finds it.
+// These messages are the same whether the client or the bank refuses the refund.
 const (
 	noPaymentText     = "there is no committed payment with this id"
 	notRefundableText = "holds and refunds cannot be refunded"

@@ -38,7 +38,8 @@ func (r *refundCall) run(ctx context.Context, res *Result) (err error) {
 	if err := r.read(ctx, r.q.query()); err != nil {
 		return err
 	}
-	// Allow is the caller's code, and may be slow or make refunds itself, so it runs before the turn.
+	// Allow is the caller's code, and may be slow or make refunds itself, so it runs before this
+	// call waits for its turn in the queue.
 	if err := r.allowed(ctx); err != nil {
 		return err
 	}
@@ -69,7 +70,8 @@ func (r *refundCall) run(ctx context.Context, res *Result) (err error) {
 	return nil
 }
 
-// paymentDay returns the day on which the payment counts, if the refund may be dated before it, or 0.
+// paymentDay returns the day on which the payment counts. It returns 0 if the refund has no
+// effective date, and so cannot be dated before the payment, or if the day is not known.
 func (r *refundCall) paymentDay(ctx context.Context) (ledger.Day, error) {
 	switch p := r.payment; {
 	case r.terms.Day == 0:
@@ -94,7 +96,8 @@ func (r *refundCall) lacksAccounts() bool {
 	return claims != nil && !claims().Rights.Allow(keys.Accounts)
 }
 
-// allowed checks all that must not use up the refund's id: its payers and its terms.
+// allowed checks the refund's payers and terms. These checks run before anything is sent, because
+// their failure must leave the refund's id unused.
 func (r *refundCall) allowed(ctx context.Context) error {
 	for _, from := range r.plan.Payers() {
 		err := r.c.Books().mayRefundFrom(ctx, Account(from))
@@ -225,7 +228,7 @@ func (r *refundCall) send(ctx context.Context, step refund.Step, res *Result) er
 	left := r.payment.Left()
 	if scope := r.plan.Scope(); len(scope) == 1 && res.Account != 0 {
 		left[scope[0]] = ledger.Amount(res.Available)
-	} else if now, err := r.c.findPayment(ctx, r.samePayment()); err == nil { // a keeper reports only one part
+	} else if now, err := r.c.findPayment(ctx, r.samePayment()); err == nil { // the refusing cluster reports what is left of only one part
 		left = now.Left()
 	}
 	e := r.plan.Excess(left)

@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// refundQueues orders a client's refunds of each payment. Shares depend on earlier refunds, so two
-// refunds that are planned at the same moment could both claim the last unit of a part.
+// refundQueues makes a client's refunds of the same payment run one at a time. How a refund is
+// divided over the parts depends on earlier refunds, so two refunds that are planned concurrently
+// could both claim the last unit of a part.
 type refundQueues struct {
 	mu        sync.Mutex
 	byPayment map[ID]*refundQueue // guarded by mu

@@ -19,14 +19,16 @@ import (
 // RefundQuery describes the payment whose refunds are wanted. Only Payment is required.
 type RefundQuery struct {
 	Payment ID
-	// From is the payer, or the payee if a company account paid. It is required only if
-	// the id is ambiguous, but with it no unrelated cluster is queried.
+	// From is the payer, or the payee if a company account paid. It is required only if the id is
+	// ambiguous. Setting it also limits the query to the payment's own clusters, so an outage
+	// elsewhere does not affect it.
 	From Account
 	// Owner, if set, limits the query to the parts that pay from or to this owner's accounts. Other
 	// parts and payments affect neither the result nor the error.
 	Owner string
-	// Refund is the id of the refund that the caller is about to send. If that refund was sent before,
-	// it selects the same payment again, even if the payment's id has since become ambiguous.
+	// Refund is the id of the refund that the caller is about to send. If that refund is a retry,
+	// the query selects the payment that the first attempt named, even if the payment's id has
+	// since become ambiguous.
 	Refund ID
 }
 
@@ -37,14 +39,15 @@ type Refunds struct {
 	// what is left. Refundable is zero for the parts that need Refund.CompanyParts.
 	Refunded, Refundable []Amount
 	Refunds              []RefundInfo // oldest first
-	// Whole and Left each express the parts that the caller can refund as a single amount. Whole is
-	// the request that refunds an untouched payment in full, and Left the largest that still fits.
-	// They are values for Refund.Total if ByTotal is set, because the payment has several sources,
-	// and otherwise for Refund.Amount.
+	// Whole and Left are amounts for a refund of the parts that the caller can refund. Whole would
+	// refund them in full if nothing had been refunded yet. Left is the largest amount that can
+	// still be refunded. Use them as Refund.Total if ByTotal is set, which means that several
+	// owners paid, and otherwise as Refund.Amount.
 	Whole, Left Amount
 	Currency    Currency // of Whole and Left; empty if the caller can refund nothing
 	ByTotal     bool
-	// WithCompanyParts is Refundable for a refund with CompanyParts. It is nil if that is the same.
+	// WithCompanyParts is what is left of each part for a refund that sets Refund.CompanyParts. It
+	// is nil if it would equal the field Refundable.
 	WithCompanyParts []Amount
 }
 
@@ -93,8 +96,8 @@ func (c *Client) refunds(ctx context.Context, q RefundQuery) (Refunds, error) {
 	return out, nil
 }
 
-// visibleRefunds returns the refunds of a payment's visible parts, with only those parts and with the
-// texts that count. Errors: ErrClosed, *Error.
+// visibleRefunds returns the refunds of a payment's visible parts, reduced to those parts. Each
+// refund has its authoritative text (see storedtext.go). Errors: ErrClosed, *Error.
 func (c *Client) visibleRefunds(ctx context.Context, p *payment) ([]*serverapi.Refund, error) {
 	var refunds []*serverapi.Refund
 	var payments []*serverapi.Payment
@@ -123,7 +126,7 @@ func (c *Client) visibleRefunds(ctx context.Context, p *payment) ([]*serverapi.R
 type payment struct {
 	refund.Payment
 	parts   []Part
-	keepers []shard.ID // by part: the cluster that counts its refunds; 0 if it is not refundable
+	keepers []shard.ID // by part: the cluster that tracks the part's refunds; 0 if it is not refundable
 	visible []int      // indexes of parts
 	refunds []serverapi.Refund
 
@@ -131,7 +134,9 @@ type payment struct {
 	commitNs      int64 // 0 from servers up to 0.3.0
 }
 
-// selector returns a value of RefundQuery.From for the payment: a customer, if it has one.
+// identifyingAccount returns an account that selects this payment when it is passed as
+// RefundQuery.From. That is a customer's account if a visible part has one, and otherwise a company
+// account.
 func (p *payment) selector() Account {
 	first := slices.IndexFunc(p.visible, func(i int) bool { return !p.Optional(i) })
 	return p.parts[p.visible[max(first, 0)]].Customer()
@@ -199,7 +204,9 @@ func samePayment(p, other *serverapi.Refunds) bool {
 func (c *Client) refundPages(ctx context.Context, q RefundQuery) (pages []serverapi.Refunds, unanswered error) {
 	var errs []error
 	known := shard.Account(q.From)
-	if q.Owner != "" { // all its accounts are on one cluster, which takes part in every payment that it may see
+	// All accounts of an owner are on one cluster, so that cluster takes part in every payment that
+	// the owner may see.
+	if q.Owner != "" {
 		known = shard.InSeries(shard.SeriesOf(q.Owner), 1)
 	}
 	switch home, customer := c.routes.Shard(known); {
@@ -267,8 +274,9 @@ func (c *Client) paymentIn(ctx context.Context, q RefundQuery, page *serverapi.R
 	return p, nil
 }
 
-// addUpRefunds takes the sums and refunds of each visible part from its keeper, which it asks unless
-// pages has the answer.
+// addUpRefunds fills in the refunded amount and the refunds of each visible part. They come from
+// the part's keeper, the cluster that tracks its refunds. A keeper is asked only if pages lacks its
+// answer.
 func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []serverapi.Refunds) error {
 	for _, i := range p.visible {
 		if p.keepers[i] == 0 {
@@ -305,8 +313,9 @@ func (c *Client) addUpRefunds(ctx context.Context, p *payment, pages []serverapi
 	return nil
 }
 
-// addRefund merges what one keeper knows about a refund. The text that counts is that of the keeper of
-// its first part, and a keeper that has committed it knows more than one that has not.
+// addRefund merges what one keeper knows about a refund into p.refunds. The text comes from the
+// keeper of the refund's first part, whose copy is authoritative. Once any keeper has reported the
+// refund as committed, its state and time stay as they are.
 func (p *payment) addRefund(r serverapi.Refund, keeper shard.ID) {
 	at := slices.IndexFunc(p.refunds, func(x serverapi.Refund) bool { return x.ID == r.ID && slices.Equal(x.Legs, r.Legs) })
 	if at < 0 {
@@ -322,8 +331,9 @@ func (p *payment) addRefund(r serverapi.Refund, keeper shard.ID) {
 	}
 }
 
-// choosePayment chooses among several payments with one id. It succeeds only for a refund whose id is
-// already used on that payment's clusters, so its choice never starts a new refund.
+// choosePayment handles several payments with the same id. If q.Refund was already sent as a refund
+// of that id, the call is a retry, and choosePayment returns the payment that the first attempt
+// named. Otherwise it returns ErrPaymentAmbiguous, so a new refund is never based on a guess.
 func (c *Client) choosePayment(ctx context.Context, q RefundQuery, payments []*payment) (*payment, error) {
 	if !q.Refund.IsZero() && q.From == 0 {
 		sent, err := c.GetTransfer(ctx, q.Refund)

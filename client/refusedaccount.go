@@ -22,9 +22,10 @@ type refusedOperation struct {
 	res *Result
 }
 
-// lacksAccount reports whether a cluster may know more about a refusal. Only the cluster that
-// refused a transfer stores the account; the other one stores the reason, and may answer a retry
-// first. For insufficient funds, the coordinator has already waited for the payer's cluster.
+// lacksAccount reports whether a refusal lacks the account that caused it, and a cluster may know
+// that account. Only the participant that refused a transfer stores the account. The other
+// participants store just the reason, and may be the first to answer a retry. Insufficient funds is
+// not listed, because the coordinator already waits for the payer's cluster in that case.
 func (r *Result) lacksAccount() bool {
 	if r.Outcome != Aborted || r.Kind != Cross || r.Account != 0 {
 		return false
@@ -73,7 +74,8 @@ func (c *Client) askRefusedAccounts(ctx context.Context, refused []refusedOperat
 	for n, x := range refused {
 		ids[n] = x.op.ID()
 	}
-	// The goroutines must not see refused: that would move the Result of every transfer to the heap.
+	// The goroutines must not capture the variable refused: that would move the Result of every
+	// transfer to the heap.
 	participants := slices.DeleteFunc(c.routes.Shards(), func(s shard.ID) bool {
 		return !slices.ContainsFunc(refused, func(x refusedOperation) bool { return c.takesPart(x.op, s) })
 	})

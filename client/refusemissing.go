@@ -45,9 +45,9 @@ func useUpID(ctx context.Context, c Refuser, id ID, cause error) error {
 	return cause
 }
 
-// recordRefusal uses up the id of a request that the client has refused for what it read from the
-// bank. If that fails, the refusal is not final, and the failure replaces it in the result. Other
-// results stay as they are. It returns the result's error.
+// recordRefusal makes a refusal final that the client itself has decided, from data that it read
+// from the bank. It does that by using up the request's id. If this fails, the failure replaces the
+// refusal in res. Other results stay as they are. It returns the result's error.
 func recordRefusal(ctx context.Context, c Refuser, res *Result) error {
 	cause := res.Err()
 	if res.Transfer.ID.IsZero() || !errcode.Of(res.Reason).Final() {

@@ -8,8 +8,9 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// searchDays returns the filter on days that a query has, or keeps from its cursor. It is nil if there
-// is none, and has no times yet. Error: usage.
+// searchDays returns the query's filter on effective dates, or nil if it has none. Bounds that q
+// does not set come from kept, the filter in its cursor. withTimes adds the times later. Error:
+// usage.
 func searchDays(q *SearchQuery, kept *serverapi.SearchDays) (*serverapi.SearchDays, error) {
 	from, err := parseDay("first effective date", q.EffectiveFrom)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 const (
 	// indexWait is how long a cluster has to answer a search before it is reported as silent.
 	indexWait = 2 * time.Second
-	// searchPageTime is after how long a search returns a page that is not full.
+	// searchPageTime is how long a search tries to fill a page before it returns a short one.
 	searchPageTime = 5 * time.Second
 	// outcomeWait is how long the hits that are still prepared wait for their other clusters.
 	outcomeWait = time.Second
@@ -115,7 +115,8 @@ func (c *Client) mergeHits(ctx context.Context, q SearchQuery, holds bool) (out 
 	return out, cmp.Or(errs...)
 }
 
-// add records how a cluster answered. It returns the error unless that only means silence.
+// add records whether a cluster was silent or behind. It returns err, or nil if err is
+// ErrUnavailable.
 func (v *Coverage) add(cluster shard.ID, behind bool, err error) error {
 	switch {
 	case errors.Is(err, ErrUnavailable):
@@ -233,5 +234,5 @@ func (c *Client) restrictHit(ctx context.Context, h *serverapi.SearchHit, q *ser
 		return name == owner, err
 	})
 	involved := slices.ContainsFunc(h.Parts, func(p Part) bool { return q.Account == 0 || p.From == Account(q.Account) || p.To == Account(q.Account) })
-	return involved && (sender || !h.ByID), err // the text of an id is the sender's alone
+	return involved && (sender || !h.ByID), err // only the sender may find a payment by the text of its id
 }

@@ -35,8 +35,8 @@ type searchCursor struct {
 	LastRefund *refundPlace `json:"l,omitempty"`
 }
 
-// inherit continues the children of later splits where their parents stopped. Each now lists the
-// payments of its own accounts.
+// inherit updates the cursor for the splits since it was written: each child continues where its
+// parent stopped. Parent and child then each list the payments of their own accounts.
 func (c *searchCursor) inherit(splits []shard.Split) {
 	for _, s := range splits[c.Splits:] {
 		if row, more := c.Before[s.Parent]; more {

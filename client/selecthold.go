@@ -26,8 +26,9 @@ type HoldQuery struct {
 	// From is the payer. If it is set, only the payer's cluster is queried, and the id cannot be
 	// ambiguous.
 	From Account
-	// Capture is the id of the capture that the caller is about to send. If that capture was sent
-	// before, it selects the same hold again, even if the id has since become ambiguous.
+	// Capture is the id of the capture that the caller is about to send. If that capture is a
+	// retry, the query selects the hold that the first attempt named, even if the hold's id has
+	// since become ambiguous.
 	Capture ID
 	// Amount is the amount of that capture, if known. It distinguishes a retry from a new capture
 	// that reuses the id.
@@ -39,8 +40,8 @@ type HoldQuery struct {
 	// Visible, if set, limits the query to the holds for which it returns true. Other holds affect
 	// neither the result nor the error.
 	Visible func(HoldInfo) (bool, error)
-	// Unplaced also finds a hold that was declined or cancelled, if none with the id was placed. One that
-	// was refused before it reached its cluster has neither accounts nor text.
+	// Unplaced also finds a hold that was declined or cancelled, if no hold with the id was placed.
+	// A hold that was refused before it reached its cluster has neither accounts nor text.
 	Unplaced bool
 }
 
@@ -142,8 +143,9 @@ func (c *Client) holdsWithID(ctx context.Context, q *HoldQuery) (holds []HoldInf
 	return holds, unanswered
 }
 
-// disambiguate chooses among several holds with one id. It succeeds only for a capture whose id is
-// already used on the hold's cluster, so its choice never starts a new payment.
+// disambiguate handles several holds with the same id. If q.Capture is already recorded on the
+// cluster of one of them, the call is a retry, and disambiguate returns that hold. Otherwise it
+// returns ErrHoldAmbiguous, so a new capture is never based on a guess.
 func (c *Client) disambiguate(ctx context.Context, q *HoldQuery, holds []HoldInfo) (HoldInfo, error) {
 	if !q.Capture.IsZero() {
 		if h, ok, err := c.capturedFrom(ctx, q, holds); ok || err != nil {

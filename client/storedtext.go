@@ -16,9 +16,10 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// Two senders of one id can leave different texts on the clusters of a transfer. The text on the
-// cluster of the first part's debit side counts, and this file fetches it where a cluster says that
-// its own copy may differ (docs/internals/protocol.md, "One text per transfer"). The actor goes with it.
+// Two requests with the same id can leave different texts (notes) on the clusters of a transfer.
+// The authoritative text is on the cluster of the first part's debit side. This file fetches that
+// text, and the actor stored with it, whenever another cluster reports that its own copy may differ
+// (docs/internals/protocol.md, "One text per transfer").
 
 const (
 	// textsAtOnce is how many texts one call fetches concurrently.
@@ -27,7 +28,7 @@ const (
 	uncheckedTextTimeout = time.Second
 )
 
-// textCluster returns the cluster whose text counts for a transfer with these parts.
+// textCluster returns the cluster that has the authoritative text of a transfer with these parts.
 func (c *Client) textCluster(parts []Part) shard.ID {
 	op := make(ledger.Operation, len(parts))
 	for i, p := range parts {
@@ -37,10 +38,10 @@ func (c *Client) textCluster(parts []Part) shard.ID {
 	return route.TextShard()
 }
 
-// storedNote returns the note that counts for a transfer. Errors: ErrClosed, *Error.
+// storedNote returns a transfer's authoritative note. Errors: ErrClosed, *Error.
 func (c *Client) storedNote(ctx context.Context, r *Result) (Note, error) {
 	t := &r.Transfer
-	if !r.RefundOf.IsZero() && t.From.OfBank() && t.To.OfBank() { // its parts do not say where this one happens
+	if !r.RefundOf.IsZero() && t.From.OfBank() && t.To.OfBank() { // a refund's company accounts do not identify the cluster, so ask all
 		record, err := c.GetTransfer(ctx, t.ID)
 		if err == nil && record.Error != nil {
 			err = record.Error
@@ -117,8 +118,9 @@ func eachConcurrently[T any](items []T, do func(T)) {
 	wg.Wait()
 }
 
-// completeTexts gives the payments with a TextAt the text that counts. After an error, those that
-// still have a TextAt have no text. Errors: ErrClosed, *Error.
+// completeTexts fetches the authoritative text and actor of each payment whose TextAt names a
+// cluster. After an error, the payments whose TextAt is still set have no text. Errors: ErrClosed,
+// *Error.
 func (c *Client) completeTexts(ctx context.Context, payments []*serverapi.Payment) error {
 	var lacking []*serverapi.Payment
 	for _, p := range payments {
@@ -179,8 +181,9 @@ func textUnavailable(id string, at shard.ID, err error) error {
 	return &explained
 }
 
-// chooseText gives a record the text that counts. If its cluster has not answered, the copy of a
-// cluster that has confirmed it is as good. Without either, the record gets an error.
+// chooseText sets a record's text and actor from the cluster that has the authoritative copy. If
+// that cluster has not answered, it uses a cluster that has committed the transfer without marking
+// its copy as doubtful (TextAt). If only doubtful copies are available, it sets r.Error.
 func (c *Client) chooseText(r *TransferRecord) {
 	if r.Kind != Cross {
 		return

@@ -13,8 +13,9 @@ import (
 	"raftbank/internal/network/keys"
 )
 
-// A leader refuses a whole request if one of its payments has terms that it cannot accept, and one
-// request has the payments of many callers. So the client checks each payment before it sends it.
+// A payment's terms are its effective date and its overdraw and force flags. A leader refuses a
+// whole request if one of its payments has terms that it cannot accept, and one request carries the
+// payments of many callers. So the client checks each payment before it sends it.
 
 func (t *Transfer) hasTerms() bool { return t.EffectiveDate != "" || t.Overdraw || t.Force }
 
@@ -132,7 +133,7 @@ func (b Books) admitOperation(ctx context.Context, op ledger.Operation) error {
 }
 
 // warm loads the chart and the clusters' format levels if they are not cached. It reports whether
-// they are now, so that admit can check dates and overdraw without a request.
+// the cache now lets admit check dates and overdraw without a request.
 func (b Books) warm(ctx context.Context) bool {
 	isWarm := func() bool {
 		_, fresh := b.c.chart.fresh(b.c.view.Bank())

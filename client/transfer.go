@@ -50,8 +50,8 @@ func (c *Client) submit(ctx context.Context, t *Transfer, kind ledger.Kind, res 
 	if err != nil {
 		return failUnsent(res, t, err)
 	}
-	// Holds have a check of their own, and the first round of a transfer of everything available has
-	// checked the id for the second.
+	// Two operations skip the id check: a hold, which blockDuplicate has checked, and the second
+	// round of a request with Transfer.All, whose first round has checked the id.
 	k.Op, k.drawn, k.checked = op, drawn, kind == ledger.KindHold || t.All && !op.AwaitsAmount()
 	return c.execute(ctx, k, t, res)
 }
@@ -120,7 +120,7 @@ func (c *Client) resolveWith(ctx context.Context, do func(*session.Engine, ledge
 		return res, fmt.Errorf("transfer %s: %w", id, ErrNotFound)
 	}
 	c.completeRefusal(ctx, r.Operation, &res)
-	if res.Outcome == Committed && r.Cross && !res.Transfer.Note.empty() { // it may be a copy that does not count
+	if res.Outcome == Committed && r.Cross && !res.Transfer.Note.empty() { // the note may be a copy that differs from the authoritative one
 		res.Transfer.Note, _ = c.storedNote(ctx, &res) // the outcome is reported in any case
 	}
 	if res.Outcome == Committed && len(r.Operation) > 0 && r.Operation.PlacesHold() {
@@ -170,8 +170,8 @@ func (c *Client) fillResult(res *Result, r *session.Result) {
 	if len(r.Operation) > 1 {
 		res.text = r.Text
 	}
-	// A company account is on the shard of its part's other account. If it has no shard, the other
-	// account is the one that does not exist.
+	// A company account is routed to the shard of the other account in its part. If routing failed
+	// for a company account, the account that does not exist is therefore the other one.
 	if res.Reason == ReasonNoAccount && res.Account.OfBank() {
 		for i := range r.Operation.Parts() {
 			if a := r.Operation[i].Accounts(); slices.Contains(a[:], shard.Account(res.Account)) {
@@ -255,8 +255,9 @@ func (r *Result) Err() error {
 	return e
 }
 
-// refusalUnconfirmed makes the outcome of a refused request unknown, because what has its id may be a
-// copy of it. It may also be another payment, whose outcome Resolve would report.
+// refusalUnconfirmed changes the outcome of a refused request to Unknown, because the transfer that
+// has its id may be an earlier copy of the same request. The hint does not suggest Resolve: the id
+// may also belong to another payment, and Resolve would report that payment's outcome.
 func (r *Result) refusalUnconfirmed(detail string) {
 	r.Outcome, r.Reason, r.Detail, r.Hint = Unknown, "", detail, "to find out, repeat the request with the same id"
 }

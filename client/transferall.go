@@ -9,9 +9,10 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// transferAll carries out a transfer of everything available. The payer's cluster fixes the amount
-// and, if the payee is on the same cluster, moves it. Otherwise it votes on it, and a second round
-// completes the transfer like any other retry (docs/internals/protocol.md, section 8).
+// transferAll carries out a request with Transfer.All. In the first round, the payer's cluster
+// determines the amount. If the payee is on the same cluster, it also moves the money. Otherwise it
+// votes on the transfer, and a second round with that amount completes it like any other retry
+// (docs/internals/protocol.md, section 8).
 func (c *Client) transferAll(ctx context.Context, t *Transfer, res *Result) error {
 	start, drawn := time.Now(), t.ID.IsZero()
 	if drawn {
@@ -23,7 +24,8 @@ func (c *Client) transferAll(ctx context.Context, t *Transfer, res *Result) erro
 	err := c.submit(ctx, t, ledger.KindTransfer, res)
 	if err == nil { // the amount is fixed, which does not yet mean that it has moved
 		t.Amount = res.Available
-		// The newest table is no older than that of the first round, and splits only separate accounts.
+		// The newest table is at least as new as the first round's, and splits never bring accounts
+		// together. So a transfer that crossed shards in the first round still does.
 		if c.latest().kindOf(ledger.Operation{c.recordOf(t, ledger.KindTransfer)}) == Cross {
 			*res = Result{}
 			_ = c.submit(ctx, t, ledger.KindTransfer, res) // res has the error
@@ -31,7 +33,7 @@ func (c *Client) transferAll(ctx context.Context, t *Transfer, res *Result) erro
 		switch res.Outcome {
 		case Committed:
 			res.Transfer.Amount, res.Available = t.Amount, Amount{}
-		case Unavailable: // only of the second round: the payer's vote remains, and may still commit
+		case Unavailable: // the second round failed, but the payer's vote remains, so the transfer may still commit
 			res.Outcome, res.Hint, res.err = Unknown, "", nil
 			fallthrough
 		default:
@@ -46,8 +48,8 @@ func (c *Client) transferAll(ctx context.Context, t *Transfer, res *Result) erro
 	return err
 }
 
-// checkAll validates a transfer of everything available. It also makes sure that both clusters
-// answer and have the format level. Otherwise all of the payer's money could stay reserved until
+// checkAll validates a request with Transfer.All. It also checks that both clusters answer and have
+// the required format level. Without that check, all of the payer's money could stay reserved until
 // the payee's cluster is back.
 func (c *Client) checkAll(ctx context.Context, t *Transfer) error {
 	invalid := func(message string) error { return &Error{Code: CodeUsage, Phase: "route", Message: message} }

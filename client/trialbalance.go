@@ -24,9 +24,10 @@ type ReportQuery struct {
 	// are grouped by what follows their owner: ana:wallet is in *:wallet. Accounts without a name are
 	// always in the group "numbered".
 	Groups []string
-	// YearStart is the month and day on which financial years begin, such as 04-01. The revenue and
-	// expenses before the year of the period's first day then count as retained earnings, and From
-	// defaults to the start of the year of its last day.
+	// YearStart is the month and day on which financial years begin, such as 04-01. If it is set,
+	// revenue and expenses from before the financial year in which the period begins count as
+	// retained earnings. From then defaults to the start of the financial year in which the period
+	// ends.
 	YearStart string
 	// Subtotals adds a line such as @expense:* after the company accounts of one type whose names
 	// begin with the same segments.
@@ -238,7 +239,8 @@ func trialLineOf(s *serverapi.TrialSum, c *ledger.Chart) (l TrialLine, ok bool) 
 	case own != nil:
 		l.Name, l.Kind, l.Type = own.Name, LineCompany, AccountType(own.Type.String())
 	case s.Group == "":
-		// Each of these transfers is on both sides, so only the difference means anything.
+		// Each transfer in transit adds to both the debits and the credits, so only their
+		// difference is meaningful.
 		l.Name, l.Kind = "in transit", LineInTransit
 		s.Debits, s.Credits = bySign(s.Debits.Sub(s.Debits, s.Credits))
 	}

@@ -16,10 +16,11 @@ type Transfer struct {
 	// retry must repeat them.
 	UserData uint64
 	Code     uint16
-	// All moves everything that From has, without its holds and its credit line. Leave Amount zero: in
-	// a committed Result it is what moved, also for a retry, so clear it before you send a Result's
-	// Transfer again. If there is nothing to move, the transfer is refused with ErrInsufficientFunds.
-	// From must be a customer's account, and And must be empty.
+	// All moves From's whole balance, except for money on hold, and does not use its credit line.
+	// Leave Amount zero. A committed Result has the amount that moved in Transfer.Amount, even for
+	// a retry, so clear that field before you send a Result's Transfer again. If there is nothing
+	// to move, the transfer is refused with ErrInsufficientFunds. From must be a customer's
+	// account, and And must be empty.
 	All  bool
 	And  []Part // up to 15 further parts; all take effect, or none does
 	Note Note
@@ -80,8 +81,8 @@ type Result struct {
 	Reason    Reason  // with Aborted: why
 	Account   Account // with Aborted: the account that caused the refusal, if it is known
 	Available Amount  // with insufficient funds: what was available; with ReasonRefundExceeded: what is left
-	// Already is set if the transfer had been committed or aborted before this call, as it has for
-	// a retry. It is the time of that decision, by the bank's clock, and Reason, Account and
+	// Already is set if the transfer had been committed or aborted before this call, which happens
+	// on a retry. It is the time of that decision, by the bank's clock, and Reason, Account and
 	// Available describe that moment. It is zero if this call decided the transfer.
 	Already time.Time
 	// CommittedAt is the commit time, by the bank's clocks and in UTC. Retries, GetTransfer, events and
@@ -101,10 +102,10 @@ type Result struct {
 	// Applied is what PlaceHold has set aside, or by how much AdjustHold has changed the hold. It can be
 	// less than Transfer.Amount, which is what was requested. A retry gets the same amount.
 	Applied Amount
-	// TextDiffers says that the transfer is committed with another reference, date or metadata than
-	// this call sent, because an earlier or concurrent call with the id came first, or because they were
-	// erased. StoredNote is then the note that counts, or nil if its cluster did not answer. Servers of
-	// 0.2.0 do not compare the texts.
+	// TextDiffers says that the transfer is committed, but its stored reference, date or metadata
+	// differ from what this call sent. Either another call with the same id came first, or the text
+	// was erased. StoredNote is then the stored note, or nil if its cluster did not answer. Servers
+	// of 0.2.0 do not compare the texts.
 	TextDiffers bool
 	StoredNote  *Note
 	// RefundOf is the id of the payment, if the transfer is a refund.
@@ -112,8 +113,10 @@ type Result struct {
 	// NotRefunded is what is left of that payment's parts between two company accounts. It is set for a
 	// committed refund that has left them out because it has neither CompanyParts nor Amounts.
 	NotRefunded []Part
-	// CompanyAmounts is this refund's share of those parts, or nil if none is due. To refund it, send it
-	// as Refund.Amounts under a new id. Repeating Amount with CompanyParts would pay the customer again.
+	// CompanyAmounts is the part of NotRefunded that corresponds to this refund, with one amount
+	// for each part of the payment, or nil if nothing is due. To refund it, send it as
+	// Refund.Amounts under a new id. Repeating Amount with CompanyParts would pay the customer
+	// again.
 	CompanyAmounts []Amount
 	// DatedBeforePayment is the day on which that payment counts, as YYYY-MM-DD, if Refund has committed
 	// with an earlier effective date. Reports for the days in between have the refund without the payment.

@@ -68,7 +68,8 @@ func (r *Result) ReasonIn(account func(Account) string, amount func(Amount) stri
 	return fmt.Sprintf("refused on %s, when only %s was available", when, amount(r.Available))
 }
 
-// refusedUnsent reports whether the bank answered from what Refuse recorded, which names no account.
+// refusedUnsent reports whether the refusal is one that Client.Refuse recorded earlier for a
+// missing account. Such a record does not say which account was missing.
 func (r *Result) refusedUnsent() bool {
 	return r.Reason == ReasonNoAccount && r.Account == 0 && (r.Kind != "" || r.Transfer.From == r.Transfer.To)
 }
