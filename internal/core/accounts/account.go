@@ -14,8 +14,9 @@ type Account struct {
 	Version    uint32 // incremented by each change of the account's settings
 	State      State
 	Bank       bool // a company account: it has no floor, and is not in the customers' totals
-	// Lowered says that the credit line was lowered below what is drawn, or that the account was
-	// overdrawn on purpose. Nothing may be debited until the balance has recovered.
+	// Lowered is set while the balance is below the floor (minus CreditLine) for a legitimate
+	// reason: the credit line was lowered below what is drawn, or the account was overdrawn on
+	// purpose. The account has nothing to spend until the balance has recovered.
 	Lowered bool
 	// Capped says that the account has a maximum balance, which Table.Cap returns.
 	Capped bool

@@ -14,9 +14,9 @@ const PlainPageBytes = PageSlots * slotSize
 // skipBytes is what Checkpoint.Step charges for passing a page that it need not save.
 const skipBytes = 8
 
-// pageMarks says which checkpoints have to save a page. A page is dirty if the next one has to, and
-// frozen if the running one has to. It can be both. The two bits swap their meanings at each Freeze,
-// which therefore visits no page.
+// pageMarks says which checkpoints have to save a page. A page is dirty if the next checkpoint has
+// to save it, and frozen if the running checkpoint has to. It can be both. Each Freeze swaps the
+// meanings of the two bits, so it turns all dirty pages into frozen ones without visiting them.
 type pageMarks uint8
 
 func (t *Table) dirtyMark() pageMarks  { return 1 << (t.freezes & 1) }
@@ -81,8 +81,8 @@ func (t *Table) Freeze(attached Attachment) *Checkpoint {
 	return t.checkpoint
 }
 
-// copySlot keeps an account of a frozen page as it is, unless it has been added or copied since
-// Freeze.
+// copySlot saves a copy of an account in a frozen page before the account changes. It does nothing
+// if the account was added after Freeze, or has been copied already.
 func (c *Checkpoint) copySlot(slot int) {
 	copies := c.copies[slot/PageSlots]
 	i, copied := copies.find(slot)

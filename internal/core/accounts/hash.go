@@ -11,7 +11,8 @@ import (
 // hashAhead is how many accounts Hash loads at a time.
 const hashAhead = 128
 
-// maxStale is how many accounts LimitStale leaves for Hash, which needs a few milliseconds for them.
+// maxStale is the most accounts whose hashes LimitStale leaves out of date. Hash needs a few
+// milliseconds to update that many.
 const maxStale = 1 << 16
 
 // Hash returns the sum modulo 2^64 of the hashes of all accounts. Only the accounts that were edited
@@ -29,7 +30,7 @@ func (t *Table) LimitStale() {
 	}
 }
 
-// rehash updates the hashes of all stale accounts but the first keep.
+// rehash updates the hashes of the accounts in t.stale[keep:].
 func (t *Table) rehash(keep int) {
 	for slots := range slices.Chunk(t.stale[keep:], hashAhead) {
 		// Most of these accounts have left the cache. Short loops load them first, with their misses overlapping.

@@ -14,8 +14,8 @@ type identityList struct {
 	names *strings.Builder // of last
 }
 
-// identityChunk keeps its names in one string. With a pointer for each account, following them would
-// be most of the garbage collector's work.
+// identityChunk keeps all its names in one string. With a separate string for each account, the
+// garbage collector would spend most of its time following their pointers.
 type identityChunk struct {
 	entries []identityEntry
 	names   string

@@ -25,9 +25,10 @@ type index struct {
 	nameBytes  int              // the sum of the lengths of the names
 }
 
-// seriesRuns has the accounts of a series. It has one run, or several if the bank was restored: a
-// restore skips numbers, and opens lost accounts in any order. The newest run is stored inline, which
-// saves a cache miss in every lookup.
+// seriesRuns has the accounts of one series, a range of account numbers that are assigned in order
+// (see package shard). It has one run, or several if the bank was restored: a restore skips
+// numbers, and opens lost accounts in any order. The newest run is stored inline, which saves a
+// cache miss in every lookup.
 type seriesRuns struct {
 	newest numberRun
 	older  []numberRun

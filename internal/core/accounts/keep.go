@@ -2,10 +2,10 @@ package accounts
 
 import "raftbank/internal/core/shard"
 
-// Keep removes accounts from the table, as a split requires. It keeps the founding accounts in
-// founding, and the other accounts for which keep returns true, in their order. It returns the new
-// slot for each old slot, or NoSlot. The lists in Slot.Prepared are emptied, and every page is
-// dirty afterwards.
+// Keep removes accounts from the table, as a split requires. A founding account stays if its number
+// is in the given range, and any other account if the callback returns true. The accounts keep
+// their order. The result has the new slot for each old slot, or NoSlot. The lists in Slot.Prepared
+// are emptied, and every page is dirty afterwards.
 //
 // A running checkpoint continues on the old accounts, and reads their attached data from old. The
 // caller must not change that data any more.

@@ -60,7 +60,7 @@ func (t *nameTree) set(ids *identityList, position int) {
 	leaf = slices.Concat(leaf[:i], nameLeaf{int32(position)}, after)
 	if len(leaf) > maxLeafNames {
 		half := len(leaf) / 2
-		lowest := strings.Clone(ids.at(int(leaf[half])).Name) // or it would keep an old buffer alive
+		lowest := strings.Clone(ids.at(int(leaf[half])).Name) // without the copy, the key would keep an old buffer of names alive
 		t.leaves.Set(lowest, slices.Clone(leaf[half:]))
 		leaf = slices.Clone(leaf[:half])
 	}

@@ -36,9 +36,10 @@ type chunk struct {
 	stale  []uint8 // 1 if the slot was edited after its hash was computed
 }
 
-// Table holds the accounts of one shard. The founding accounts have the first slots, in the order
-// of their numbers. Opened accounts and the shard's shares of company accounts follow in the order
-// in which they are added. The zero Table is empty. It is not safe for concurrent use.
+// Table holds the accounts of one shard. The founding accounts, which were created with the bank,
+// have the first slots, in the order of their numbers. Opened accounts and the shard's shares (its
+// own balances) of company accounts follow in the order in which they are added. The zero Table is
+// empty. It is not safe for concurrent use.
 type Table struct {
 	first    shard.Account // number of the first founding account
 	founding int           // how many founding accounts there are

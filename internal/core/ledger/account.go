@@ -30,9 +30,10 @@ const (
 // MaxAmount is 2^127-1, the upper limit of each of an account's sums.
 var MaxAmount = accounts.MaxAmount
 
-// MaxMoved is 2^96-1, the most that one record moves. It keeps the net of an operation within 128
-// bits. It also keeps unaffordable payments from filling the payee's pending credits, which are
-// prepared without knowing the payer's vote.
+// MaxMoved is 2^96-1, the most that one record moves. It keeps the net amount of an operation
+// within 128 bits. A payee's shard prepares a credit without knowing whether the payer can afford
+// it, so the limit also keeps one absurd payment from raising the payee's pending credits to
+// MaxAmount.
 var MaxMoved = Amount{Lo: ^uint64(0), Hi: 1<<32 - 1}
 
 // ErrNotInteger is an error of ParseAmount.

@@ -48,14 +48,14 @@ func (s *State) settingsVersion(slot int, version uint32, row *Row) (v Settings,
 	return settingsOf(&row.Record), true
 }
 
-// ChangedAccount returns the account and the version that the first row of an opening or of a change
-// of settings creates.
+// ChangedAccount returns the account that a RowOpen or RowSet is about, and the version of its
+// settings that the row creates. r must be the first row of the change.
 func (r *Row) ChangedAccount() (shard.Account, uint32) {
 	return r.Record.Credit(), uint32(r.Record.data())
 }
 
-// HoldAt returns a hold as the row that placed, resized, extended or ended it left it. Reserved is
-// zero.
+// HoldAt returns the state of a hold just after row r, which must have placed, resized, extended or
+// ended the hold. Reserved is zero in the result.
 func (s *State) HoldAt(r *Row) Hold {
 	placed, t := s.firstRow(r), TransferOf(&r.Record)
 	h := Hold{

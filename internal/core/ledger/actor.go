@@ -24,11 +24,11 @@ type Actor struct {
 // MaxCallerBytes bounds Actor.By.
 const MaxCallerBytes = 120
 
-// Caller returns By, or Via if that acted for itself.
+// Caller returns By, or Via if By is empty.
 func (a Actor) Caller() string { return cmp.Or(a.By, a.Via) }
 
-// CheckCaller returns an error if a name cannot be an Actor's By. Logs are decoded by this rule, so
-// it does not depend on the version of Unicode.
+// CheckCaller returns an error if a name cannot be an Actor's By. The rule also applies when a log
+// is decoded, so it must not depend on the version of Unicode.
 func CheckCaller(name string) error {
 	if name == "" || len(name) > MaxCallerBytes || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
 		return fmt.Errorf("invalid actor %.130q: must be 1 to %d bytes of UTF-8 without control characters", name, MaxCallerBytes)
@@ -93,15 +93,17 @@ func (runs *Actors) Set(item int, a Actor) {
 	}
 }
 
-// Join appends the runs of count further items, the first of which gets the number first.
+// Join appends the actors of another list, which has count items. Its item 0 becomes item number
+// first.
 func (runs *Actors) Join(first, count int, more Actors) {
 	for item := range count {
 		runs.Set(first+item, more.At(item))
 	}
 }
 
-// Through returns the actors of items that arrived with these claims on a token's connection. Each
-// has that token's name as its Via, whatever was claimed. Without a token there are no actors.
+// Through turns the actors that a client claimed into the actors to record, given the name of the
+// token on the client's connection. Via is always set to that name, whatever the client claimed. If
+// the connection has no token, there are no actors.
 func (runs Actors) Through(token string) Actors {
 	if token == "" {
 		return nil

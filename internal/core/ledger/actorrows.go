@@ -11,9 +11,10 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// An actor's names are written to the history as a RowActor, and the rows of its changes link to
-// that row in two bytes. The names are written again only when the last copy is out of reach, so
-// attribution takes almost no space, even for single payments of callers that take turns.
+// An actor's names are written to the history in a RowActor, and each row that the actor causes
+// links to that row with two bytes. The names are written again only when the last copy is too far
+// back for a link. Recording actors thus takes almost no space, even if callers alternate with
+// every payment.
 
 // ActorLink leads from a row to its RowActor: it is 1 plus that row's position modulo linkPeriod.
 // Unlike a distance it is the same in consecutive rows, so it compresses well. 0 means no actor.
@@ -25,7 +26,7 @@ const (
 	linkReach = linkPeriod - 1024
 	// maxRecentActors bounds the RowActor rows that the state remembers.
 	maxRecentActors = 1024
-	// maxReadActors bounds a reader's cache of older ones.
+	// maxReadActors bounds actorTable.read, the cache of older RowActor rows.
 	maxReadActors = 256
 )
 
@@ -83,7 +84,7 @@ func (t *actorTable) appendTo(b []byte) []byte {
 	return b
 }
 
-// decode reads what appendTo wrote, for a history with some rows.
+// decode reads what appendTo wrote. rows is the length of the history.
 func (t *actorTable) decode(r *codec.Reader, rows uint64) {
 	next := uint64(0)
 	for i := range r.Count(8 + 2) {
@@ -108,8 +109,9 @@ type attribution struct {
 // use gives the remaining rows of the current item a link.
 func (a *attribution) use(link ActorLink) { a.link, a.linked = link, true }
 
-// itemLink returns the link for the rows of the current item. The first call may write a RowActor,
-// so an item that writes nothing, such as a retry, leaves no name either.
+// itemLink returns the link for the rows of the current item. The RowActor, if one is needed, is
+// not written until the first call, so an item that writes no rows, such as a retry, adds no
+// RowActor.
 func (s *State) itemLink() ActorLink {
 	if a := &s.acting; !a.linked {
 		a.use(s.linkFor(a.actors.At(int(s.item - a.firstItem))))
@@ -117,7 +119,8 @@ func (s *State) itemLink() ActorLink {
 	return s.acting.link
 }
 
-// linkFor returns the link to an actor's row, which it writes if none is in reach.
+// linkFor returns the link to an actor's RowActor. It writes a new one unless there is one within
+// linkReach.
 func (s *State) linkFor(a Actor) ActorLink {
 	if a.Via == "" {
 		return 0

@@ -49,8 +49,9 @@ func (s *State) submitAdjustment(op Operation, settled shard.Account) Result {
 	return result
 }
 
-// decideAdjustment is decide for an adjustment, and also returns its hold. ReasonHoldExceeded is
-// never recorded: it means that the amount of a decrease depends on how prepared captures end.
+// decideAdjustment is like decide, for an adjustment, and also returns the hold. ReasonHoldExceeded
+// always defers the adjustment and is never recorded: it means that the amount of a decrease
+// depends on the outcomes of prepared captures.
 func (s *State) decideAdjustment(r *Record, now int64) (*hold, refusal) {
 	h := s.holds.get(s.holds.placedBy(r.data() - 1))
 	no := refusal{account: r.Debit()}

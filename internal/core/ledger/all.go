@@ -9,16 +9,17 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// A transfer of everything available has FlagAll, and two forms (docs/internals/protocol.md,
-// section 8):
+// A transfer with FlagAll moves all funds that its payer has available. It has two forms
+// (docs/internals/protocol.md, section 8):
 //
 //   - The request has the amount 0, and goes to the payer's shard alone.
-//   - That shard fixes the amount, and posts or prepares the fixed form. This is an ordinary
-//     transfer everywhere; its flag only lets the shard recognise the request when it is retried.
+//   - That shard fills in the amount, and posts or prepares the result, the fixed form. All shards
+//     treat it as an ordinary transfer. It keeps FlagAll only so that the payer's shard can
+//     recognise a retry of the request.
 
-// SettledOnce is the value of Command.Settled for a request that has waited for the transfers
-// prepared on its payer, and must not wait for newer ones. It justifies no refusal, because it
-// names an account that never lacks funds.
+// SettledOnce is the value of Command.Settled for a request that has already waited for the
+// transfers prepared on its payer, and must not wait for newer ones. Its value is @world, which
+// never lacks funds, so it cannot turn a deferral for lack of funds into a refusal.
 const SettledOnce = shard.World
 
 func (r *Record) all() bool { return Flags(r[62])&FlagAll != 0 }
@@ -34,8 +35,8 @@ func (o Operation) WithAmount(amount Amount) Operation {
 	return o
 }
 
-// Request returns the operation as a client first sent it. That differs only for a transfer of
-// everything available whose amount has been fixed.
+// Request returns the operation as a client first sent it. The result differs from o only if o is
+// the fixed form of a transfer with FlagAll.
 func (o Operation) Request() Operation {
 	if !o[0].all() {
 		return o
@@ -43,7 +44,8 @@ func (o Operation) Request() Operation {
 	return o.WithAmount(Amount{})
 }
 
-// Eventual returns an operation that has the participants that o will have once its amount is fixed.
+// Eventual returns o with a placeholder amount if o still awaits its amount. Routing the result
+// gives the participants that the fixed form will have.
 func (o Operation) Eventual() Operation {
 	if !o.AwaitsAmount() {
 		return o
@@ -51,9 +53,8 @@ func (o Operation) Eventual() Operation {
 	return o.WithAmount(Units(1))
 }
 
-// available returns the value of Result.Available. For a refusal, that is the funds. For an
-// accepted transfer of everything available, or hold of up to an amount, it is the amount that the
-// shard fixed.
+// available returns the value of Result.Available. For a refusal, that is what the account could
+// spend. For an accepted operation with FlagAll or FlagUpTo, it is the amount that the shard chose.
 func (r *Row) available() Amount {
 	if (r.Record.all() || r.Record.upTo()) && r.State != Aborted {
 		return r.Record.amount()
@@ -73,8 +74,8 @@ func ownFunds(a *Account) Amount {
 	return funds
 }
 
-// submitAll applies a request with an unused id on its payer's shard. A refusal records the request
-// itself, so only an accepted transfer ever has an amount.
+// submitAll applies a request with FlagAll and an unused id on its payer's shard. A refusal records
+// the request with the amount 0, so only an accepted transfer ever has an amount.
 func (s *State) submitAll(request Operation, settled shard.Account) Result {
 	payer, amount := request[0].Debit(), Amount{}
 	if home, _ := s.placement.table.Shard(payer); home != s.shard || s.marks.Level < LevelFacts {
@@ -96,8 +97,9 @@ func (s *State) submitAll(request Operation, settled shard.Account) Result {
 	if (no.reason == ReasonNone || no.reason == ReasonMaxBalance) && amount.IsZero() {
 		no = refusal{reason: ReasonInsufficientFunds, account: payer}
 	}
-	// A prepared credit may already have been reported as committed, so it must be included.
-	// That comes before waiting for the payee's cap, which also sets settled.
+	// A credit that is prepared on the payer may already have been reported as committed, so the
+	// amount must include it. The request therefore waits for the payer's prepared transfers first.
+	// Waiting for the payee's cap comes second, because afterwards settled is no longer 0.
 	funded := no.reason == ReasonNone || no.reason == ReasonMaxBalance
 	mustWait := funded && settled == 0 || no.lacksFunds() && settled != payer
 	switch {

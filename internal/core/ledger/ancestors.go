@@ -9,17 +9,17 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// A restored bank continues the histories of another bank, which may have gone on after the backup.
-// From some row on, the same position therefore means different things in the two banks. Every
-// shard records where that is for all shards (docs/internals/protocol.md, "Positions after a
-// restore"). The record is in the history, so it reaches new servers, children and later backups
-// like any other row.
+// A restored bank continues the histories of the bank that was backed up, and that bank may have
+// written more rows after the backup. From some row on, the same position therefore names different
+// rows in the two banks. Every shard records that row for all shards (docs/internals/protocol.md,
+// "Positions after a restore"). The record is in the history, so it reaches new servers, children
+// and later backups like any other row.
 
 // Ancestor is a bank from which this one was restored, directly or through other banks.
 type Ancestor struct {
 	Bank [16]byte
-	// Rows has, for each shard of that time in the order of their ids, the number of rows at the
-	// start of its history that both banks have.
+	// Rows has one element for each shard that existed at the restore, in the order of their ids:
+	// the number of rows at the start of its history that both banks share.
 	Rows []uint64
 }
 
@@ -88,9 +88,9 @@ func (s *State) decodeAncestry(r *codec.Reader) {
 	}
 }
 
-// A statement's cursor has a row and the account's sums there. In another bank that row may be
-// another payment of the same account, and every balance on the page would be wrong. A restored bank
-// therefore puts a tag before its cursors.
+// A statement's cursor has a row's position and the account's sums at that row. In another bank,
+// that position may hold another payment of the same account, and every balance on the page would
+// be wrong. A restored bank therefore prefixes its cursors with a tag that identifies the bank.
 
 // tagEnd follows the tag. No cursor contains it.
 const tagEnd = "~"
@@ -105,8 +105,8 @@ func (s *State) TagCursor(text string) string {
 	return cursorTag(s.genesis.Bank) + tagEnd + text
 }
 
-// UntagCursor is the inverse of TagCursor. It also accepts an ancestor's Cursor to a row that both
-// banks have. Errors: ErrCursor.
+// UntagCursor is the inverse of TagCursor. It also accepts a Cursor that an ancestor issued, if
+// both banks share the row that it points to. Errors: ErrCursor.
 func (s *State) UntagCursor(text string) (string, error) {
 	tag, cursor, tagged := strings.Cut(text, tagEnd)
 	switch {

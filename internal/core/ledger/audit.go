@@ -63,7 +63,7 @@ func (a *audit) find(number uint32) *Cut {
 	return &a.cuts[i]
 }
 
-// hash returns the audit state's term of the state hash. It is 0 until the first audit.
+// hash returns what the audit state adds to the state hash. It is 0 until the first audit.
 func (a *audit) hash() uint64 {
 	if a.allocated == 0 && len(a.cuts) == 0 {
 		return 0
@@ -192,7 +192,8 @@ func (s *State) Cut(number uint32) (Cut, bool) {
 }
 
 // collectable returns the cut with a number, or nil if it is unknown or precedes the latest split.
-// The subtotals of the present shards would not add up at such a cut.
+// At a cut from before a split, the subtotals of the current shards would not add up to the bank's
+// total.
 func (s *State) collectable(number uint32) *Cut {
 	if c := s.audit.find(number); c != nil && c.Rows >= s.placement.eras[len(s.placement.eras)-1].first {
 		return c

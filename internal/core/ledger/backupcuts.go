@@ -9,8 +9,9 @@ import (
 
 // This file decides which cuts a shard keeps (docs/internals/protocol.md, "Which cuts are kept").
 //
-// A backup begins as an ordinary audit, and marks its cut once that audit is over. It does not need
-// the cut afterwards, so forgetting a marked cut cannot make a backup fail.
+// A backup begins as an ordinary audit. Once that audit is over, the backup no longer needs the
+// cut, and marks it (Cut.Backup). A shard can therefore forget a marked cut without making a backup
+// fail.
 
 const (
 	// keptCuts is how many audits a shard remembers. Below LevelNames, backups count among them.
@@ -32,7 +33,7 @@ func maxCuts(level uint32) int {
 	return keptCuts + backupCuts + runningCuts
 }
 
-// MarkBackupCut returns the change that marks the cut of an audit's number as a backup's.
+// MarkBackupCut returns the change that sets Cut.Backup in the cut of the given audit.
 func MarkBackupCut(number uint32) Change {
 	return binary.LittleEndian.AppendUint32([]byte{byte(ChangeBackupCut)}, number)
 }

@@ -13,7 +13,7 @@ import (
 // give one account's money to another (docs/internals/protocol.md, "Names of the company
 // accounts"). The built-in names are constants of the format and have no rows.
 
-// firstNamed is the number of the first account of bank_accounts.
+// firstNamed is the number of the first account in the configuration's list bank_accounts.
 const firstNamed = shard.Exchange + 1
 
 // bankNames are the recorded names. A name is never changed or removed.
@@ -22,8 +22,8 @@ type bankNames struct {
 	rows  []uint64 // positions of the RowName rows, ascending; a checkpoint has only these
 }
 
-// NameBankAccounts returns the changes that record the list bank_accounts. They belong in one
-// command, so that a shard has all of the names or none.
+// NameBankAccounts returns the changes that record the names in the configuration's list
+// bank_accounts. They must be sent in one command, so that a shard has all of the names or none.
 func NameBankAccounts(names []string) []Change {
 	changes := make([]Change, len(names))
 	for i, name := range names {

@@ -22,8 +22,8 @@ type Booked struct {
 	// Untimed marks a transfer between shards that has no commit time. Each participant dates it by
 	// its own row, so at a period's boundary some may count it and others not.
 	Untimed bool
-	// local says that all sides are known to be in this shard's present sums, which saves routing
-	// them.
+	// local is set if every debit and credit of the payment is known to be in this shard's current
+	// sums, so that Sides need not route the payment.
 	local bool
 }
 
@@ -33,15 +33,16 @@ const bookedChunk = 1024
 // maxOperationRows is the most rows of one operation.
 const maxOperationRows = MaxParts + 1 + maxTextRecords
 
-// Payments calls visit for the committed payments whose first rows are in a range, until it returns
-// false. rows.To must not exceed Len. It returns the position at which to continue: that of the
-// payment that visit has declined, or rows.To.
+// Payments calls visit for each committed payment whose first row is in a range, until visit
+// returns false. rows.To must not exceed Len. The result is the position at which to continue: the
+// first row of the payment for which visit returned false, or rows.To.
 func (a *Archive) Payments(rows RowRange, visit func(*Booked) bool) (next uint64) {
 	return a.payments(rows, false, visit)
 }
 
-// MergedPayments is Payments for a caller that does not distinguish the numbered accounts. It may
-// visit consecutive transfers between them as one, which has the first one's accounts and their
+// MergedPayments is like Payments, for a caller that needs only the total over all founding
+// accounts, the unnamed accounts that were created with the bank. It may merge consecutive
+// transfers between such accounts into one, which has the accounts of the first transfer and the
 // total amount.
 func (a *Archive) MergedPayments(rows RowRange, visit func(*Booked) bool) (next uint64) {
 	return a.payments(rows, true, visit)
@@ -78,14 +79,16 @@ func (a *Archive) payments(rows RowRange, merge bool, visit func(*Booked) bool) 
 	return rows.To
 }
 
-// underPresentTable reports whether no split follows a row.
+// afterLastSplit reports whether the row at a position was written under the current placement
+// table.
 func (a *Archive) underPresentTable(position uint64) bool {
 	eras := a.rows.placement.eras
 	return position >= eras[len(eras)-1].first
 }
 
-// isNumberedTransfer reports whether the payment with which some encoded rows begin has one row, is
-// between numbered accounts, and has an amount that cannot make a sum overflow.
+// isFoundingTransfer reports whether the first payment in rows can be merged: it takes a single
+// row, is between two founding accounts, and its amount fits in 64 bits, so that a sum cannot
+// overflow.
 func isNumberedTransfer(rows []byte) bool {
 	r := (*Record)(rows)
 	alone := len(rows) == RowSize || rows[RowSize+99]&rowContinuation == 0
@@ -94,8 +97,9 @@ func isNumberedTransfer(rows []byte) bool {
 
 func isNumbered(a shard.Account) bool { return a.Series() == 0 && !a.OfBank() }
 
-// mergeTransfers adds to the record of the first encoded row the amounts of up to limit rows after
-// it, as long as they differ only in ids, amounts and numbered accounts. It returns their number.
+// mergeTransfers merges the transfers that follow the first row of rows into first, which is that
+// row's record, by adding their amounts. It stops at a row that differs in more than its id, amount
+// and founding accounts. It returns the number of rows that it merged, which is at most limit.
 func mergeTransfers(first *Record, rows []byte, limit uint64) (merged uint64) {
 	le := binary.LittleEndian
 	terms := le.Uint64(rows[56:]) // currency, effective date, flags and kind
@@ -123,9 +127,9 @@ type Side struct {
 	Amount   Amount
 }
 
-// Sides appends the sides of a payment that are in this shard's present sums, so that all shards
-// together have each side once. A customer's side has moved with the account in a split. A company
-// account's side has stayed on the shard that wrote the row.
+// Sides appends the debits and credits of a payment that are in this shard's current sums, so that
+// each is reported by exactly one shard. After a split, a customer's side is reported by the shard
+// that has the account now, and a company account's side by the shard that wrote the row.
 func (a *Archive) Sides(sides []Side, b *Booked) []Side {
 	if b.Founding {
 		return a.foundingSides(sides, b)
@@ -183,8 +187,8 @@ type AccountPayment struct {
 
 // ChainLimit says how far AccountPayments reads.
 type ChainLimit struct {
-	SinceNs int64  // the chain ends at the first row that is older
-	StopRow uint64 // it stops when Cursor.Row is no higher
+	SinceNs int64  // the chain counts as ended at the first row written before this time
+	StopRow uint64 // reading stops once Cursor.Row is at or below StopRow
 	Budget  int    // as in Archive.Rewind
 }
 

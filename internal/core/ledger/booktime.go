@@ -13,7 +13,8 @@ func (s *State) TimeNs() int64 { return s.timeNs }
 // BookNs returns the book time. It never decreases, and no later row is dated before it.
 func (s *State) BookNs() int64 { return s.bookNs }
 
-// FinalBeforeNs returns the earliest moment that is not final on this shard. It never decreases.
+// FinalBeforeNs returns the earliest time at which this shard can still date a commit. All earlier
+// times are final. The result never decreases.
 func (s *State) FinalBeforeNs() int64 {
 	for n := range s.prepared.all {
 		return n.timeNs // votes are in the order of their times, and none is after the book time
@@ -21,7 +22,8 @@ func (s *State) FinalBeforeNs() int64 {
 	return s.bookNs
 }
 
-// Final reports whether the history has every commit dated atNs or earlier that it will ever have.
+// Final reports whether atNs is final: no commit dated atNs or earlier can be added to the history
+// any more.
 func (s *State) Final(atNs int64) bool { return atNs < s.FinalBeforeNs() }
 
 // DateNs returns the time of the row's payment in the books: its commit time if the row has one,
@@ -51,7 +53,8 @@ func (n *node) certifiedNs() int64 {
 	return 0
 }
 
-// BeforeAllVotes is the time from which JoinTimes starts: it leaves every certified time as it is.
+// BeforeAllVotes is the initial value for combining times with JoinTimes. It is earlier than every
+// certified time, and so does not affect the result.
 const BeforeAllVotes int64 = 1
 
 // JoinTimes combines certified times into a commit time: the later one, or 0 if either is 0. A
@@ -76,15 +79,17 @@ func (s *State) certifiedByOthers(facts []ShardFact, route *Routing) int64 {
 	return timeNs
 }
 
-// setCommitTime gives the row of a commit its commit time, if it has one, and raises the book time
-// to it. Otherwise a later row could spend the money at a time before it arrived.
+// setCommitTime stores the commit time, if there is one, in the row of a commit, and raises the
+// book time to at least that time. Otherwise a later row that spends the money could be dated
+// before the money arrived.
 func (s *State) setCommitTime(row *Row, commitNs int64) {
 	s.bookNs = max(s.bookNs, commitNs)
 	row.TimeNs, row.CommitNs = s.bookNs, commitNs
 }
 
-// ResumeAfter makes a restored shard date its new rows after a time, which must be the latest book
-// time of all shards of the old bank. What was final there then stays final. Call it before End.
+// ResumeAfter makes a restored shard date its new rows after bookNs, which must be the latest book
+// time of all shards of the old bank. A time that was final in the old bank then stays final. Call
+// it before End.
 func (p *Replay) ResumeAfter(bookNs int64) { p.state.bookNs = max(p.state.bookNs, bookNs+1) }
 
 // CertifiedNs returns the time that a certificate of the outcome states, or 0 if it states none.

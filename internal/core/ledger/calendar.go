@@ -2,15 +2,15 @@ package ledger
 
 import "math"
 
-// ZoneOffset is a time zone's distance from UTC, from a time on.
+// ZoneOffset is a time zone's offset from UTC, which applies from SinceNs on.
 type ZoneOffset struct {
 	SinceNs int64 `json:"since_ns"`
 	Seconds int32 `json:"seconds"` // east of UTC
 }
 
-// Calendar gives times their days in the bank's time zone. A report's client computes it once and
-// sends it to every shard, because servers can have different zone data. Its offsets are in the order
-// of their times, and the first one also applies before its time. Without any, it is UTC.
+// Calendar maps times to days in the bank's time zone. The client that runs a report computes it
+// once and sends it to every shard, because servers can have different zone data. The offsets are
+// sorted by time, and the first one also applies to all earlier times. An empty Calendar is UTC.
 type Calendar []ZoneOffset
 
 // DayOf returns the day of a time. Times outside the range of Day get the first or the last one.
@@ -24,7 +24,8 @@ func (c Calendar) DayOf(timeNs int64) Day {
 	return Day(min(max(timeNs/DayNs, 1), math.MaxUint16))
 }
 
-// OffsetAt returns the offset of a time, and when the next one begins, or else math.MaxInt64.
+// OffsetAt returns the offset that applies at a time, and when the next offset begins. untilNs is
+// math.MaxInt64 if there is no later offset.
 func (c Calendar) OffsetAt(timeNs int64) (seconds int32, untilNs int64) {
 	for i, offset := range c {
 		if i > 0 && offset.SinceNs > timeNs {
@@ -35,8 +36,8 @@ func (c Calendar) OffsetAt(timeNs int64) (seconds int32, untilNs int64) {
 	return seconds, math.MaxInt64
 }
 
-// Between returns the offsets that apply from one time to another, both included. Calendars for
-// which it is equal give all those times the same days.
+// Between returns the offsets that apply from firstNs to lastNs, both included. If the results of
+// two calendars are equal, both map every time in that range to the same day.
 func (c Calendar) Between(firstNs, lastNs int64) Calendar {
 	part := Calendar{{}}
 	for i, offset := range c {
@@ -66,6 +67,6 @@ func (p *Span) DayOf(b *Booked) Day {
 	return p.Calendar.DayOf(b.CommitNs)
 }
 
-// After reports whether a payment that counts on a day is in neither the span nor its opening
-// balances.
+// After reports whether a payment is too late for the span: its day is after To, or it was
+// committed after KnownNs. day is the result of DayOf.
 func (p *Span) After(b *Booked, day Day) bool { return day > p.To || b.CommitNs > p.KnownNs }

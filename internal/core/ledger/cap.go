@@ -6,8 +6,8 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// An account's cap, or maximum balance (LevelCorrections), is one of its settings. Every RowOpen and
-// RowSet has the cap of its version where other records have their id.
+// An account's cap, or maximum balance (LevelCorrections), is one of its settings. The record of a
+// RowOpen or RowSet stores the cap in the 16 bytes in which other records store their id.
 
 // Cap is an account's maximum balance. The zero Cap means that there is none.
 type Cap = accounts.Cap
@@ -21,7 +21,7 @@ func DecodeCap(b []byte) Cap { return accounts.ReadCap(codec.NewReader(b)) }
 // Cap returns the cap in the first record of a RowOpen or a RowSet.
 func (r *Record) Cap() Cap { return DecodeCap(r[:CapSize]) }
 
-// capID returns the id for the record of such a row.
+// capID encodes a cap as the id field of the record of a RowOpen or RowSet.
 func capID(c Cap) TransferID { return TransferID(c.AppendTo(make([]byte, 0, CapSize))) }
 
 // CapOf returns the cap of a customer's account.
@@ -45,8 +45,8 @@ func (c Change) WithoutCap() Change {
 	return c[1+CapSize:]
 }
 
-// applyWithCap applies a ChangeCap. It must wrap nothing but openings and settings, because other
-// changes need other rights.
+// applyWithCap applies a ChangeCap. Only an opening or a change of settings may be wrapped. Other
+// changes need other rights, and wrapping one would bypass the check of those rights.
 func (s *State) applyWithCap(r *codec.Reader) Result {
 	limit := accounts.ReadCap(r)
 	switch kind := ChangeKind(r.Byte()); {
@@ -84,8 +84,9 @@ func (s *State) decideCaps(postings []posting) refusal {
 	return refusal{}
 }
 
-// capMustWait reports whether a refusal for a cap must be deferred: a prepared credit may have been
-// aborted, or a prepared debit committed (docs/internals/protocol.md, section 8).
+// capMustWait reports whether a refusal for exceeding a cap must be deferred. The account's
+// prepared transfers may already be decided, and an aborted credit or a committed debit could let
+// the operation fit (docs/internals/protocol.md, section 8).
 func (s *State) capMustWait(no *refusal, settled shard.Account) bool {
 	return no.reason == ReasonMaxBalance && settled != no.account && s.busy(no.account)
 }

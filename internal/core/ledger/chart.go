@@ -85,7 +85,8 @@ func readChartEntry(r *codec.Reader) ChartEntry {
 	return e
 }
 
-// Change returns the change that makes the entry the one with an index, from 0, in a shard's chart.
+// Change returns the change that adds the entry to a shard's chart. index is its position in its
+// list, from 0.
 func (e ChartEntry) Change(index int) Change {
 	return e.AppendTo(binary.LittleEndian.AppendUint32([]byte{byte(ChangeChart)}, uint32(index)))
 }
@@ -111,14 +112,15 @@ type CompanyAccount struct {
 	NoRefund bool
 }
 
-// CanBeRefundable reports whether the account is refundable unless it has NoRefund. An asset stands
-// for money outside the bank, so a refund from it would create money. An account without a type may
-// be one.
+// CanBeRefundable reports whether the account's number and type allow refunds from it. It ignores
+// NoRefund. An asset represents money outside the bank, so a refund from it would create money. An
+// account without a type is excluded too, because it may be an asset.
 func (a *CompanyAccount) CanBeRefundable() bool {
 	return a.Number != shard.World && a.Number != shard.Exchange && a.Type != TypeAsset && a.Type != TypeUnclassified
 }
 
-// Chart is the result of some entries. Apart from its actors, only Add changes it.
+// Chart is the state that results from a sequence of ChartEntry values. Apart from Actors, only Add
+// changes it.
 type Chart struct {
 	Entries        []ChartEntry // the MainList
 	Offsets        RecordedOffsets
@@ -128,18 +130,19 @@ type Chart struct {
 	Accounts []CompanyAccount
 	Usable   int
 	Zone     string // "": UTC
-	// ZoneFixed is set by a zone and by the first lock, because another zone would move payments
-	// between days.
+	// ZoneFixed is set by a ChartZone entry or by the first ChartLock. The zone cannot change
+	// afterwards, because that would move payments between days.
 	ZoneFixed bool
-	// Locked is the last day for which dated payments are refused. Closed is the last one whose
-	// amounts are known to be final, and is never later.
+	// Locked is the last day for which dated payments are refused. Closed is the last day whose
+	// amounts are known to be final. Closed is never later than Locked.
 	Locked, Closed Day
-	// Actors has the actors of each list's entries. Those on the first shard count: on the others,
-	// Via is the client that copied the entry.
+	// Actors has the actors of each list's entries. Only the first shard's are authoritative: on
+	// the other shards, Via is the client that copied the entry.
 	Actors ChartActors
 }
 
-// NewChart returns the chart without entries of a bank that was founded with a list bank_accounts.
+// NewChart returns a chart that has no entries yet. configured is the list bank_accounts with which
+// the bank was founded.
 func NewChart(configured []string) *Chart {
 	c := &Chart{}
 	for i, name := range (&shard.Topology{BankAccounts: configured}).BankNames() {
@@ -180,7 +183,7 @@ func (c *Chart) Named(name string) *CompanyAccount {
 // NextNumber returns the number of the next account to be opened.
 func (c *Chart) NextNumber() shard.Account { return shard.World + shard.Account(len(c.Accounts)) }
 
-// Refundable reports whether the right refund may take money from a company account.
+// Refundable reports whether a token with the right "refund" may debit a company account.
 func (c *Chart) Refundable(a shard.Account) bool {
 	own := c.Account(a)
 	return own != nil && own.CanBeRefundable() && !own.NoRefund

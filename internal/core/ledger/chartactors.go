@@ -5,8 +5,8 @@ import "raftbank/internal/support/codec"
 // ChartActors has the actors of a chart's entries, by list and index.
 type ChartActors [chartLists]Actors
 
-// maxChartActors bounds the runs of one list in an answer, which must fit a frame. The history has
-// the older ones.
+// maxChartActors bounds the runs of one list in a reply, which must fit in a frame. Older runs are
+// left out, and can be found in the history.
 const maxChartActors = 4096
 
 // Encode returns the newest runs of each list.

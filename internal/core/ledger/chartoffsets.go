@@ -5,11 +5,12 @@ import (
 	"math"
 )
 
-// A close records the time zone's offsets from UTC, so that a closed day has the same payments
-// whatever zone data a reader has. They are the chart's OffsetList.
+// Closing a period records the time zone's offsets from UTC in the chart's OffsetList. A closed day
+// therefore has the same payments for every reader, whatever zone data the reader has.
 
-// OffsetEntry returns the entry which says that the zone is some seconds east of UTC from the end of
-// the previous such entry, or from the beginning, until a time.
+// OffsetEntry returns the entry that records an offset, in seconds east of UTC. The offset applies
+// until untilNs, starting where the previous such entry ends. The first entry covers all earlier
+// times.
 func OffsetEntry(seconds int32, untilNs int64) ChartEntry {
 	return ChartEntry{Kind: ChartOffset, Text: fmt.Sprintf(offsetText, seconds, untilNs)}
 }
@@ -17,14 +18,15 @@ func OffsetEntry(seconds int32, untilNs int64) ChartEntry {
 // offsetText is part of the log format.
 const offsetText = "%d until %d"
 
-// offset is the inverse of OffsetEntry. ok is false for any other entry, and for a day or more.
+// offset is the inverse of OffsetEntry. ok is false for any other entry, and for an offset of 24
+// hours or more.
 func (e ChartEntry) offset() (seconds int32, untilNs int64, ok bool) {
 	_, err := fmt.Sscanf(e.Text, offsetText, &seconds, &untilNs)
 	ns := int64(seconds) * 1e9
 	return seconds, untilNs, err == nil && e == OffsetEntry(seconds, untilNs) && -DayNs < ns && ns < DayNs
 }
 
-// OverNs returns a time from which no offset puts a payment on the day or before it.
+// OverNs returns a time at which the day has ended in every time zone.
 func (d Day) OverNs() int64 { return (int64(d) + 2) * DayNs }
 
 // RecordedOffsets is the result of a chart's ChartOffset entries.
@@ -57,7 +59,8 @@ func (r *RecordedOffsets) add(e ChartEntry) {
 	r.UntilNs = untilNs
 }
 
-// At returns the offset of a time before UntilNs, and when that offset or the record ends.
+// At returns the offset that applies at a time before UntilNs, and when it ends, which is UntilNs
+// at the latest.
 func (r *RecordedOffsets) At(timeNs int64) (seconds int32, untilNs int64) {
 	seconds, untilNs = r.calendar.OffsetAt(timeNs)
 	return seconds, min(untilNs, r.UntilNs)

@@ -41,8 +41,8 @@ func (s *State) hasBankAccount(a shard.Account) bool {
 	return int(a-shard.World) < s.genesis.BankAccounts || s.chart.chart != nil && s.chart.chart.Account(a) != nil
 }
 
-// locked reports whether an operation is dated in a locked period. It must be called only for a
-// vote on an unknown id, because a vote from before the lock must still be finished.
+// locked reports whether an operation is dated in a locked period. Call it only for an id that the
+// shard has not seen, because a transfer that was prepared before the lock must still be finished.
 func (s *State) locked(op Operation) bool {
 	day := op.Terms().Day
 	return day != 0 && s.chart.chart != nil && day <= s.chart.chart.Locked
@@ -126,8 +126,9 @@ func (s *State) decodeChart(r *codec.Reader) {
 	}
 }
 
-// CompleteChart makes End add the entries of a chart that the shard lacks. A shard that has lost rows
-// may lack accounts that its lost transfers name, and locks that the other shards have confirmed.
+// CompleteChart makes End add the entries of longest that the shard's own chart lacks. A shard that
+// has lost rows may lack accounts that its lost transfers name, and locks that the other shards
+// have confirmed.
 func (p *Replay) CompleteChart(longest *Chart) { p.chart = longest }
 
 func (p *Replay) completeChart() error {

@@ -81,8 +81,8 @@ func (s *State) Freeze() *Frozen {
 	return f
 }
 
-// RestoreReads yields the first row of each operation that Restore would read from the history,
-// given a checkpoint of the state as it is.
+// RestoreReads yields the rows that Restore would read from the history if a checkpoint were taken
+// now. For an operation with several rows, it yields only the first.
 func (s *State) RestoreReads(yield func(position uint64) bool) {
 	for _, position := range slices.Concat(s.bankNames.rows, s.ancestry.rows, s.chart.rows, s.chart.actorRows) {
 		if !yield(position) {

@@ -5,14 +5,16 @@ import (
 	"sort"
 )
 
-// A closing lists accounts in the order of their slots. A split renumbers the slots but keeps their
-// order, so a rank names a place in that order without a slot: it is the number of a founding
-// account, and firstOpenedRank plus the row of the opening for any other.
+// A closing, the list of all balances at an audit's cut, is in the order of the accounts' slots. A
+// split renumbers the slots but keeps their order. A rank is a position in that order that survives
+// a split. The rank of a founding account is its number. The rank of any other account is
+// firstOpenedRank plus the position of the row that opened it.
 
 // firstOpenedRank is above the numbers of all founding accounts.
 const firstOpenedRank = 1 << 40
 
-// ClosingRank returns the rank of the first customer's account from a slot on.
+// ClosingRank returns the rank of the first customer account at or after a slot, or math.MaxUint64
+// if there is none.
 func (s *State) ClosingRank(slot int) uint64 {
 	for ; slot < s.accounts.Len(); slot++ {
 		switch id := s.accounts.Identity(slot); {

@@ -8,12 +8,14 @@ import (
 )
 
 // A company part is a part between two company accounts. Those accounts exist on every shard, so
-// they do not say which shard keeps the part. A refund that may include one is a company refund: all
-// its parts have KindCompanyRefund and name the payment's anchor, on whose shard the company parts
-// happen (docs/internals/protocol.md, "Refunds of company parts").
+// they do not determine the part's keeper, the shard that counts its refunds (refundtally.go). The
+// keeper is instead the shard of the payment's anchor, one of its customer accounts (see anchor).
 //
-// The kind is on the parts, and not on the link, because clients up to 0.3.0 ignore the link's kind.
-// They would ask the wrong shards, and could report a committed refund as aborted.
+// A refund that may include a company part is a company refund. All its parts have
+// KindCompanyRefund and name the anchor (docs/internals/protocol.md, "Refunds of company parts").
+//
+// The kind is on the parts, and not on the link record, because clients up to 0.3.0 ignore the
+// link's kind. They would ask the wrong shards, and could report a committed refund as aborted.
 
 // IsCompanyPart reports whether a part is between two company accounts.
 func (r *Record) IsCompanyPart() bool { return r.Debit().OfBank() && r.Credit().OfBank() }
@@ -26,8 +28,9 @@ func (o Operation) firstCustomerPart() int {
 	return slices.IndexFunc(o.Parts(), func(r Record) bool { return !r.IsCompanyPart() })
 }
 
-// anchor returns the customer whose shard keeps a payment's first customer part, or 0 if it has none.
-// That shard also keeps the company parts, so it knows whether the rest of an exchange has gone back.
+// anchor returns the customer account whose shard is the keeper of the payment's first customer
+// part, or 0 if the payment names no customer. That shard is also the keeper of the company parts,
+// so it knows whether the customer parts of an exchange have been refunded.
 func (o Operation) anchor() shard.Account {
 	switch i := o.firstCustomerPart(); {
 	case i < 0:
@@ -39,7 +42,8 @@ func (o Operation) anchor() shard.Account {
 	}
 }
 
-// anchorShard returns the shard of an anchor, or 0 if it has none. No split changes the first shard.
+// anchorShard returns the shard of an anchor, or 0 if no shard has that account. For the anchor 0
+// it returns the first shard, which is the same after every split.
 func anchorShard(m *shard.Map, anchor shard.Account) shard.ID {
 	if anchor == 0 {
 		return m.First()
@@ -56,9 +60,10 @@ func (o Operation) Keeper(m shard.Map, part int) shard.ID {
 	return partShards(&m, o, o[part].Accounts())[1]
 }
 
-// AsCompanyRefund returns a copy of a refund of a payment as a company refund. NewRefund does this if
-// an amount is that of a company part. A caller that asked for such parts does it even if their
-// shares are zero, so that a retry can recognise its request.
+// AsCompanyRefund returns a copy of o, a refund of payment, in the form of a company refund.
+// NewRefund calls it if the refund includes a company part. If a request asks for company parts,
+// the caller uses this form even when their amounts come to zero, so that a retry can recognise the
+// request.
 func (o Operation) AsCompanyRefund(payment Operation) Operation {
 	o = slices.Clone(o)
 	for i := range o.Parts() {
@@ -80,9 +85,9 @@ func (o Operation) UserData() uint64 {
 	return o[0].data()
 }
 
-// PassedOn reports whether, in a payment, a company account paid one that is not Refundable,
-// directly or through any other accounts. That money may have left the bank, so a refund from the
-// first account would pay it out twice.
+// PassedOn reports whether a payment moves money from the company account from to a company account
+// that is not Refundable, directly or through other accounts. That money may have left the bank, so
+// a refund that debits from would pay it out twice.
 func (c *Chart) PassedOn(payment Operation, from shard.Account) bool {
 	if !from.OfBank() {
 		return false

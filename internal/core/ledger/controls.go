@@ -5,9 +5,10 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// decide compares freezes and caps with an account's net amount. The rules in this file look at
-// single parts, where the net hides who pays whom (models/controls.pml). They are not part of decide,
-// because a replay passes older rows through that function, and lower levels accepted such parts.
+// decide checks freezes and caps against an account's net amount, which hides who pays whom. The
+// rules in this file look at the single parts instead (models/controls.pml). They are not part of
+// decide, because Replay also passes old rows through decide, and lower format levels accepted
+// parts that these rules refuse.
 
 // decideControls returns the refusal of an operation that decide has accepted, if there is one.
 func (s *State) decideControls(op Operation, postings []posting) refusal {
@@ -29,8 +30,9 @@ func (s *State) decideControls(op Operation, postings []posting) refusal {
 	return refusal{}
 }
 
-// divertsHold reports whether a posting captures a hold to another payee than the hold names. A
-// frozen account allowed only that one before it was frozen.
+// divertsHold reports whether a posting captures a hold for a payee other than the one that the
+// hold names. A frozen account may pay only the named payee, which it agreed to before it was
+// frozen.
 func (s *State) divertsHold(op Operation, p *posting) bool {
 	if p.captured.IsZero() {
 		return false
@@ -44,8 +46,9 @@ func (s *State) divertsHold(op Operation, p *posting) bool {
 	return false
 }
 
-// passesThrough reports whether an account pays anything but a capture or fees. Fees go to company
-// accounts, out of what other owners pay the account in the same operation.
+// passesThrough reports whether an account pays anything other than a capture or fees in an
+// operation. A fee is a part that pays a company account, and is covered by what other owners pay
+// the account in the same operation.
 func (s *State) passesThrough(op Operation, a shard.Account) bool {
 	var fees, received Amount
 	for i := range op.Parts() {
@@ -78,8 +81,8 @@ func (s *State) decideRefundCaps(refund Operation, postings []posting) refusal {
 	return refusal{}
 }
 
-// cappedEffect returns as much of an operation's effect on an account as must fit under its cap.
-// Of a refund, that leaves out what other owners pay back.
+// cappedEffect returns the part of an operation's effect on an account that must fit under the
+// account's cap. For a refund, it excludes the money that other owners pay back to the account.
 func (s *State) cappedEffect(op Operation, a shard.Account) (e effect) {
 	if !op.ignoresCaps() {
 		return op.net(a)

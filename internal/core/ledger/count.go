@@ -19,7 +19,7 @@ type Count struct {
 	Negative int       // see State.Negative
 
 	currencies map[shard.Currency]*currencyCount
-	last       *currencyCount // of the previous account, which usually saves a lookup
+	last       *currencyCount // the sum that add used last, which usually saves a map lookup
 }
 
 // currencyCount is the sum of the accounts in one currency.

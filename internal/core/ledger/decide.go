@@ -67,7 +67,8 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 		if s.marks.Level < LevelFacts {
 			return Result{Code: ResultNoEffect, Reason: ReasonBadFlags}
 		}
-		// A keeper's reasons come first: more funds would not help a refund that does not fit.
+		// A refusal by a keeper (refundtally.go) takes precedence: more funds would not help a
+		// refund that does not fit its payment.
 		if unfit, wait := s.decideRefund(op, payment, &route); wait && settled != SettledFor(unfit.reason) {
 			invariant.Sometimes("ledger: deferred a refund")
 			return Result{Code: ResultDefer, Reason: unfit.reason, Account: unfit.account, Available: unfit.available}

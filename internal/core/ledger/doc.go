@@ -88,7 +88,7 @@
 //   - Ending a hold that is captured in full: endIfEmptied in holdend.go.
 //   - Deciding which shards take part in an operation, and which of them pay: Route in route.go.
 //   - Checking that the facts of a FINISH suffice: factsSuffice in finish.go.
-//   - Deciding which copy of a transfer's text counts: TextShard in onetext.go; textElsewhere in
+//   - Choosing the authoritative copy of a transfer's text: TextShard in onetext.go; textElsewhere in
 //     internal/core/txn/text.go.
 //   - Computing a shard's subtotal for an audit: Snapshot in audit.go.
 //   - Computing a balance at a past time: Rewind in rewind.go.

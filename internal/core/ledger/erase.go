@@ -62,7 +62,7 @@ func erasedBy(r *Record) (positions []uint64) {
 	return positions
 }
 
-// EraseRow blanks an encoded row of text, and reports whether it was not blank already.
+// EraseRow blanks an encoded row of text, and reports whether that changed the row.
 func EraseRow(row []byte) bool {
 	for i := range textBytes {
 		if row[i] != 0 {

@@ -6,10 +6,11 @@ type erasures struct {
 	watch *ErasureWatch // of the next erasure; nil until it is asked for
 }
 
-// ErasureWatch reports the erasures that a State applies after some moment. An Archive may still
-// have all or part of their text. A watch belongs to the State's goroutine.
+// ErasureWatch reports the erasures that a State has applied since WatchErasures was called. An
+// Archive may still have all or part of the erased text. A watch belongs to the State's goroutine.
 //
-// It is a node of a list of which the State keeps only the end, so it need not be closed.
+// A watch is a node of a linked list. The State points only to the last node, so an abandoned watch
+// is garbage collected and need not be closed.
 type ErasureWatch struct {
 	id   TransferID
 	next *ErasureWatch // nil at the end, which has no id yet

@@ -41,8 +41,8 @@ func (s *State) finishPrepared(at ref, f *Finish) Result {
 	return s.finishVote(at, -1, f, &decision{})
 }
 
-// decision caches what the facts of a FINISH decided for one operation. It also applies to the next
-// one with the same peer and vote epoch, which then need not be routed.
+// decision caches what the facts of a FINISH decided for one operation. The result also holds for
+// the next operation if that has the same peer and vote epoch, which saves routing it.
 type decision struct {
 	peer shard.ID
 	// own is this shard's vote epoch, and epoch is the resulting commit epoch.
@@ -56,8 +56,8 @@ func (d *decision) appliesTo(peer shard.ID, own uint32) bool {
 	return peer != 0 && d.peer == peer && d.own == own
 }
 
-// peerOf returns the only other participant of a prepared operation, or 0 if that is not known. A
-// split since the vote, also of another shard, may have changed the participants.
+// peerOf returns the only other participant of a prepared operation, or 0 if that is not known. It
+// is not known if any shard has split since the vote, because the participants may have changed.
 func (s *State) peerOf(n *node) shard.ID {
 	if eras := s.placement.eras; n.position < eras[len(eras)-1].first {
 		return 0
@@ -79,8 +79,8 @@ func (s *State) Finished() (done []Concluded, insufficient []TransferID) {
 }
 
 // finishVote gives a prepared transfer its outcome, if the facts suffice. vote is as in
-// preparedSet.remove. last is the decision of f for the previous transfer, or zero. It is updated
-// for this one.
+// preparedSet.remove. last is what f decided for the previous transfer, or zero; finishVote updates
+// it for this transfer.
 func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 	n, v := &s.prepared.nodes[at], s.preparedAt(at, vote)
 	if peer := s.peerOf(n); !last.appliesTo(peer, n.epoch) {
@@ -99,8 +99,9 @@ func (s *State) finishVote(at ref, vote int, f *Finish, last *decision) Result {
 		return Result{Code: ResultNoEffect, State: Prepared, Epoch: n.epoch}
 	}
 	if f.Commit && epoch > s.audit.epoch {
-		// Another shard has disclosed a vote from after its cut, so that audit is void. This shard
-		// still makes the cut, so that no row before a cut has that cut's epoch.
+		// Another shard has disclosed a vote that it cast after its cut for this audit, so the
+		// audit is void. This shard still makes the cut, to keep the invariant that every row
+		// before a cut has an epoch below the cut's number.
 		invariant.Sometimes("ledger: a FINISH advanced the audit epoch")
 		s.makeCut(epoch, StageVoid)
 	}

@@ -6,8 +6,8 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// NextFinish makes one command of the first runs, with at most MaxVotes votes, for a shard at a
-// format level. The command shares the memory of runs.
+// NextFinish returns a command with as many of the leading runs as fit in MaxVotes votes, and the
+// remaining runs. level is the shard's format level. The command shares the memory of runs.
 func NextFinish(runs []FinishVotes, level uint32) (c Command, rest []FinishVotes) {
 	n, votes := 1, runs[0].Count
 	for ; n < len(runs) && votes+runs[n].Count <= MaxVotes; n++ {

@@ -6,11 +6,12 @@ import (
 	"raftbank/internal/core/accounts"
 )
 
-// This file applies a forced capture to its hold (models/force.pml). The vote never looks at the
-// hold.
+// This file applies a forced capture to its hold (models/force.pml). That happens only after the
+// commit: the vote on a forced capture does not depend on the hold.
 
-// lowerLinkedHold runs after an operation has committed. Like endIfEmptied, it writes rows of its
-// own, which a replay carries out one by one. It reads no old row.
+// lowerLinkedHold reduces the hold that a forced capture names, after the capture has committed. It
+// ignores other operations. Like endIfEmptied, it writes rows of its own, which Replay applies
+// separately. It reads no old row.
 func (s *State) lowerLinkedHold(op Operation) {
 	link, ok := op.HoldLink()
 	payer := op[0].Debit()

@@ -11,7 +11,7 @@ import (
 // (LevelCorrections). It therefore needs a lesser right than Settings.
 type Freeze struct {
 	Account shard.Account
-	Version uint32       // as in Settings, so that a late copy does not undo an unfreezing
+	Version uint32       // as in Settings, so that a delayed duplicate cannot freeze the account again
 	State   AccountState // the new state; see Freezes
 }
 

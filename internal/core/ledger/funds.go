@@ -14,15 +14,17 @@ type Funds struct {
 	limit   Cap
 	all     bool   // the operation transfers everything available
 	rest    Amount // what is left of the captured hold, minus what is reserved
-	// lowered says that a forced capture has committed, and may have freed held money.
+	// lowered is set once a forced capture on the account has committed, which may have freed held
+	// money.
 	lowered bool
 }
 
 // FundsFor returns the current funds of an account for an operation.
 func (s *State) FundsFor(op Operation, a shard.Account) Funds {
 	if op.AwaitsAmount() && a != op[0].Debit() {
-		// The payee's cap caused the deferral. The transfers that are prepared on the payer can
-		// only raise the amount.
+		// The operation was deferred because of the payee's cap. The payer's current funds are a
+		// lower bound for the amount, because the transfers prepared on the payer can only add to
+		// them.
 		payer, _ := s.Account(op[0].Debit())
 		op = op.WithAmount(ownFunds(&payer))
 	}
@@ -58,7 +60,7 @@ func (f *Funds) Finish(op Operation, end TransferState) {
 // an operation that ends a hold.
 func (f *Funds) Short() bool {
 	if f.lowered {
-		return false // the operation is decided again, with the hold as it is by then
+		return false // the operation is decided again, against the lowered hold
 	}
 	if f.capped.exceeds(f.limit, &f.account.Sums) {
 		return true

@@ -54,8 +54,9 @@ func (s *State) extendHold(r *Record, now int64) Result {
 	return Result{Code: ResultChanged}
 }
 
-// endIfEmptied ends the hold whose rest a committed operation has captured. It runs after the commit
-// and not as part of it, so a replay finds the end as a row of its own, like a release.
+// endIfEmptied ends a hold if a committed operation has captured all that was left of it. It runs
+// after the commit and not as part of it, so the end has a row of its own, which Replay treats like
+// a release.
 func (s *State) endIfEmptied(postings []posting) {
 	for i := range postings {
 		if postings[i].captured.IsZero() {
@@ -82,8 +83,9 @@ func (s *State) dueAt(h *hold) int64 {
 	return h.End
 }
 
-// scheduleEmptyHolds makes the holds due that were emptied below LevelFacts or by a restore. The
-// leader releases them in portions, since one entry that ended them all would have no bound.
+// scheduleEmptyHolds makes all open holds with nothing left due at once. Such holds remain from
+// captures below LevelFacts, or from a restore. The leader releases them in batches, because a
+// single entry that ended them all would take unbounded time.
 func (s *State) scheduleEmptyHolds() {
 	for i := range s.holds.due {
 		d := &s.holds.due[i]

@@ -27,7 +27,7 @@ type holdSlot struct {
 
 func newHoldIndex() holdIndex { return holdIndex{slots: make([]holdSlot, minIDSlots)} }
 
-// find returns the hold that has the hash and satisfies is, or 0.
+// find returns the hold that has the hash and for which the callback returns true, or 0.
 func (x *holdIndex) find(hash uint32, is func(holdRef) bool) holdRef {
 	at := x.slots.find(hash, is)
 	if at == 0 && x.old != nil {

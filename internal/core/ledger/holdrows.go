@@ -5,11 +5,12 @@ import (
 	"fmt"
 )
 
-// A hold's amount at any of its rows is in the newest RowResize up to there, or else in the row that
-// placed it. The hold and its later rows point at that RowResize, and each RowResize at the one
-// before, so no reader has to search.
+// A hold's amount at any point of the history is in the newest RowResize before that point, or in
+// the row that placed the hold if it was never adjusted. The hold and its later rows point to that
+// RowResize, and each RowResize points to the previous one, so no reader has to search.
 
-// writeResize records a hold as the adjustment that was just written has left it.
+// writeResize writes the state of a hold after an adjustment. It must directly follow the
+// adjustment's rows.
 func (s *State) writeResize(h *hold, kind Kind) {
 	row := s.newRow(RowResize, Committed, s.audit.epoch)
 	row.Prev, row.Resized = h.Row+1, h.Resized
@@ -63,8 +64,9 @@ func (p *Replay) adjust(op Operation) error {
 	return nil
 }
 
-// encodeHoldFields completes Encode. The rows of holds are in no payee's chain and have no digest,
-// which leaves 12 bytes: enough for an amount up to MaxMoved. A RowResize is in no chain at all.
+// encodeHoldFields completes Encode for the rows of holds. These rows need neither the link to the
+// payee's previous row nor a digest, which frees 12 bytes: enough for an amount up to MaxMoved. A
+// RowResize does not need the link to the payer's previous row either.
 func (r *Row) encodeHoldFields(b []byte) {
 	le := binary.LittleEndian
 	switch r.Kind {

@@ -25,9 +25,9 @@ type Survivor struct {
 	Rows  uint64
 }
 
-// voted reports whether the surviving rows have a YES vote or a commit for an operation. A refusal
-// of an operation that another shard has committed cannot have reached a majority, and does not
-// count.
+// voted reports whether the surviving rows have a YES vote or a commit for an operation that
+// another shard has committed. If they have a refusal, its entry cannot have reached a majority, so
+// it counts as no vote.
 func (v Survivor) voted(op Operation) bool {
 	o, known := v.State.Lookup(op.ID())
 	switch {
@@ -41,8 +41,9 @@ func (v Survivor) voted(op Operation) bool {
 	return v.State.operationAt(o.VotePos).Same(op) // it was prepared when the rows ended
 }
 
-// LostBy returns the operations that the state by has committed, in which the survivor's shard
-// takes part, and which the survivor has lost. table is the bank's newest placement table.
+// LostBy returns the operations that a survivor has lost, as far as another shard's state shows:
+// those that the other shard has committed and in which the survivor's shard takes part, but for
+// which the survivor has no vote. table is the bank's newest placement table.
 func LostBy(of Survivor, by *State, table shard.Map) (lost []Lost) {
 	for from := uint64(0); from < by.RowCount(); from += 1024 {
 		for _, row := range by.Rows(from, 1024) {

@@ -7,8 +7,7 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// Marks are the values of the whole bank of which each shard keeps a copy. At LevelFirst they are
-// all zero.
+// Marks are bank-wide values that every shard stores. At LevelFirst they are all zero.
 type Marks struct {
 	// Level is the format level, which limits what the shard's log and checkpoints may contain.
 	// `raftbank upgrade finish` raises it, so no server receives data that it cannot read. Clusters

@@ -8,9 +8,10 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// An account's metadata is text that follows the row of a change of its settings (LevelFacts). It
-// shares their version, so a delayed copy of an earlier change cannot bring back erased text. A
-// change of the metadata erases the previous text: the history has at most one copy per account.
+// An account's metadata is stored as text after a RowSet (LevelFacts). It has the same version
+// number as the other settings, so a delayed duplicate of an earlier change cannot bring back
+// erased text. Changing the metadata erases the previous text, so the history has at most one text
+// per account.
 
 // setsMetadata is added to the state in the Code of a RowSet that replaces the metadata.
 const setsMetadata = 1 << 8
@@ -40,21 +41,25 @@ func (s *State) eraseMetadataAt(a shard.Account, position uint64) {
 	}
 }
 
-// EraseMetadata returns the change that erases the copy of an account's metadata that a shard kept
-// when a split moved the account away. It is sent to the other shards after the account's own shard
-// has replaced that text. It erases only text that a version up to through has set: later text may
-// still be current, and a backup has only one copy of it.
+// EraseMetadata returns the change that erases a leftover copy of an account's metadata. A shard
+// keeps such a copy in its history when a split moves the account away. The change is sent to the
+// other shards after the account's own shard has replaced the text.
+//
+// through is the highest version whose text may be erased. The text of a later version may still be
+// current, and a backup has only one copy of it.
 func EraseMetadata(a shard.Account, through uint32) Change {
 	return binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint64([]byte{byte(ChangeEraseMetadata)}, uint64(a)), through)
 }
 
-// eraseInheritedMetadata applies EraseMetadata. Only the newest text of the account is left to erase.
+// eraseInheritedMetadata applies EraseMetadata. It erases only the account's newest text, because
+// each change of the metadata has erased the text before it.
 func (s *State) eraseInheritedMetadata(r *codec.Reader) Result {
 	a, through := shard.Account(r.Uint64()), r.Uint32()
 	if r.End() != nil {
 		return Result{Code: ResultNoEffect, Reason: ReasonNoAccount}
 	}
-	// After a crash the index may be ahead of the history, but only for this shard's own accounts.
+	// Skip this shard's own accounts. Only for those can the settings index be ahead of the history
+	// after a crash.
 	if home, _ := s.placement.table.Shard(a); home == s.shard || s.Version() == shard.FirstVersion {
 		return Result{Code: ResultChanged, Account: a}
 	}

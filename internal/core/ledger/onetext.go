@@ -3,18 +3,21 @@ package ledger
 import "raftbank/internal/core/shard"
 
 // Text is not part of an operation's digest, so two senders of one id can leave different texts on
-// its participants. One of them counts: that on the operation's text shard. Another participant
-// flags its commit if it could not confirm that its copy is the same, and readers then ask the text
-// shard (docs/internals/protocol.md, "One text per transfer"). The same holds for the actor.
+// its participants. The copy on one participant, the text shard, is authoritative. Any other
+// participant sets Row.TextElsewhere in its commit if it could not confirm that its copy is the
+// same, and readers then ask the text shard (docs/internals/protocol.md, "One text per transfer").
+// The same rule applies to the actor.
 //
-// Apply must never decide anything by stored text. After a restart, it replays entries over rows
+// No decision of Apply may depend on stored text. After a restart, Apply replays entries over rows
 // whose text a later entry has already erased.
 
-// ReasonOtherText is not a refusal and is never stored. A leader adds it to a YES or a commit that it
-// reports again, if the text that counts may differ from the request's. Clients of 0.2.0 ignore it.
+// ReasonOtherText is not a refusal and is never stored. A leader adds it to the YES or the commit
+// with which it answers a retry, if the authoritative text may differ from the retry's text.
+// Clients of 0.2.0 ignore it.
 const ReasonOtherText Reason = 255
 
-// TextShard returns the shard whose text counts: that of the first part's debit side.
+// TextShard returns the shard whose copy of the text is authoritative: the shard on which the first
+// part is debited.
 func (r *Routing) TextShard() shard.ID { return r.Side(0, true) }
 
 // IsTextShard reports whether this shard is the TextShard of an operation that it has accepted.
@@ -22,7 +25,8 @@ func (s *State) IsTextShard(op Operation) bool {
 	return partShards(&s.placement.table, op.Parts(), op[0].Accounts())[0] == s.shard
 }
 
-// WroteAsTextShard is IsTextShard for the shard that wrote a row, under the table of that time.
+// WroteAsTextShard reports whether the shard that wrote a row was the operation's text shard, under
+// the placement table of that time.
 func (a *Archive) WroteAsTextShard(position uint64, op Operation) bool {
 	era := &a.rows.placement.eras[a.rows.placement.eraAt(position)]
 	return partShards(&era.table, op.Parts(), op[0].Accounts())[0] == era.shard
@@ -53,8 +57,9 @@ func (s *State) StoredText(id TransferID) (op Operation, at shard.ID) {
 	return s.operationAt(s.firstRow(&r).Position), s.TextAt(&r)
 }
 
-// unconfirmed reports whether a commit that a restore adds must be flagged. A restore has no
-// certificates, so it confirms nothing. commitNs shows that the bank had reached LevelFacts.
+// unconfirmed reports whether a commit that a restore adds needs Row.TextElsewhere. A restore has
+// no certificates, so it cannot confirm that two copies of a text are the same. A commitNs other
+// than 0 shows that the bank had reached LevelFacts, which the flag requires.
 func (p *Replay) unconfirmed(op Operation, commitNs int64) bool {
 	route, _ := p.state.Route(op)
 	mayDiffer := op[0].Linked() || len(p.state.actors.recent) > 0

@@ -9,14 +9,15 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// Tally is a term of a shard's totals at a past time. The totals are the current sums, from
-// Count.Tally, minus the rows that are dated later. Archive.Subtract takes those out one range at a
-// time, so that a caller can add up the tallies of many bounded requests.
+// Tally is one summand of a shard's totals at a past time. Those totals are the current sums
+// (Count.Tally) minus the rows that are dated later. Archive.Subtract subtracts those rows one
+// range at a time, so a caller can split the work into bounded requests and add up their tallies.
 type Tally struct {
 	sums     totals
 	accounts map[shard.Currency]int64
-	// Untimed lists the subtracted transfers between shards that have no commit time. Each
-	// participant dates such a transfer by its own row, so another one may still count it.
+	// Untimed lists the subtracted cross-shard transfers that have no commit time. Each participant
+	// dates such a transfer by its own row, so another participant may still include it in its
+	// totals.
 	Untimed []Untimed
 }
 
@@ -26,7 +27,7 @@ type Untimed struct {
 	Shards []shard.ID
 }
 
-// PastTotal is a Tally's term for one currency.
+// PastTotal is the part of a Tally that is in one currency.
 type PastTotal struct {
 	Currency        shard.Currency
 	Accounts        int64 // of customers
@@ -59,9 +60,12 @@ func (s *State) OldestVoteRow() uint64 {
 // RowRange is the rows from position From up to, but not including, To.
 type RowRange struct{ From, To uint64 }
 
-// Subtract takes the rows of a range that are dated after atNs out of a tally. It stops between two
-// operations once it has read budget rows, and returns the position at which to continue, which is
-// rows.To at the end. rows.To must not exceed Len. Inherited rows must be included.
+// Subtract reads a range of rows, and subtracts from t those that are dated after atNs. Once it has
+// read budget rows, it stops before the next operation. It returns the position at which to
+// continue, which is rows.To at the end. rows.To must not exceed Len.
+//
+// The caller's ranges must also cover the rows that the shard inherited from its parent in a split,
+// because those rows changed accounts that this shard has now.
 func (a *Archive) Subtract(t *Tally, atNs int64, rows RowRange, budget int) (next uint64) {
 	var r Row
 	var route Routing
@@ -93,8 +97,9 @@ func (a *Archive) Subtract(t *Tally, atNs int64, rows RowRange, budget int) (nex
 	return rows.To
 }
 
-// counts reports whether a side of a row's part is in this shard's present sums. A customer's side
-// has moved with the account. A company account's side has stayed on the shard that wrote the row.
+// inCurrentSums reports whether the debit (side 0) or credit (side 1) of a part is included in this
+// shard's current sums. The answer can change with a split. A customer's account takes its sums
+// with it to its new shard, whereas a company account's sums stay on the shard that wrote the row.
 func (a *Archive) counts(route *Routing, part, side int, account shard.Account, position uint64) bool {
 	if !account.OfBank() {
 		return a.Has(account)
@@ -116,6 +121,7 @@ func (a *Archive) subtractFirst(t *Tally, r *Row, route *Routing) (posted bool) 
 		}
 	case r.Kind == RowOpen && a.Has(r.Record.Credit()):
 		t.accounts[currency]--
+		// Add the currency to the tally, so that Totals lists it even if no money has moved.
 		t.sums.of(currency)
 	case r.State == Committed && (r.Kind == RowIntra || r.Kind == RowCommit):
 		op := a.OperationOf(r)

@@ -2,7 +2,8 @@ package ledger
 
 import "raftbank/internal/core/shard"
 
-// Payer is a customer's account that has made a payment. No other can ever have been overdrawn.
+// Payer is a customer account that has made a payment. Only such an account can ever have been
+// overdrawn.
 type Payer struct {
 	Slot            uint64
 	Number          shard.Account
@@ -12,7 +13,8 @@ type Payer struct {
 	LastRow         uint64 // as Cursor.Row
 }
 
-// Payers returns the payers among n slots from one on, and the slot that follows, or 0 at the end.
+// Payers returns the payers in up to n consecutive slots, starting at from. next is the slot at
+// which to continue, or 0 at the end.
 func (s *State) Payers(from, n uint64) (payers []Payer, next uint64) {
 	for slot := from; slot < uint64(s.accounts.Len()); slot++ {
 		if slot-from == n {

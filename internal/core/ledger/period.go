@@ -38,9 +38,10 @@ func (k lineKey) before(other lineKey) bool {
 // PeriodCursor says where the statement of a period continues. Like a Cursor, it stays valid
 // forever, on every replica.
 type PeriodCursor struct {
-	// chain has the next row to read, and the sums without the lines that have been passed.
+	// chain has the next row to read, and the account's sums before all lines that have been
+	// passed. A line is passed once it has been returned or skipped.
 	chain Cursor
-	// waiting has the rows above chain.Row that have not been passed: positions plus 1, descending.
+	// waiting has the rows that have been read but not passed: positions plus 1, descending.
 	waiting []uint64
 	// passed is the oldest line that has been returned, or skipped because it is after the period.
 	passed lineKey
@@ -51,12 +52,12 @@ type PeriodCursor struct {
 	Provisional bool
 }
 
-// maxWaiting bounds PeriodCursor.waiting. If more rows wait, the next page reads the chain again
-// from the first one that does not fit.
+// maxWaiting bounds PeriodCursor.waiting. If more rows are waiting, the cursor omits the older
+// ones, and the next page reads the chain again from the newest omitted row.
 const maxWaiting = 128
 
-// maxBudgetFactor is the multiple of its budget after which a page gives up reading the chain
-// again.
+// maxBudgetFactor limits how far a page may exceed its budget while too many rows are waiting (see
+// readOn). Beyond this multiple of the budget, the page fails.
 const maxBudgetFactor = 256
 
 // periodPrefix distinguishes a PeriodCursor from a Cursor, whose text begins with "A".
@@ -220,8 +221,9 @@ func (a *Archive) Period(from *PeriodCursor, q Period) (page PeriodPage, err err
 	return page, nil
 }
 
-// readOn reads the next row of the chain, or ends the page if the budget is used up. While more rows
-// wait than a cursor can name, the next page would read the same rows again, so this one continues.
+// readOn reads the next row of the chain, or ends the page if the budget is used up. A page without
+// lines continues past its budget while more than maxWaiting rows are waiting. Otherwise the next
+// page would read the same rows again and make no progress.
 func (p *periodReader) readOn(page *PeriodPage, budget int) error {
 	switch {
 	case p.last != 0 && p.spent >= budget+len(p.at.waiting)*seekCost && (len(p.waiting) <= maxWaiting || len(page.Lines) > 0):

@@ -9,7 +9,8 @@ import (
 )
 
 // Plan is the intention to split a shard. The first shard opens one plan at a time, so two splits
-// never compete for a version of the table. A cancelled plan uses up its number, not the version.
+// never compete for a version of the table. The number of a cancelled plan is never reused, but its
+// version goes to the next plan.
 type Plan struct {
 	Number  uint32        // from 1 on, given out by the first shard
 	Version shard.Version // of the table that the split will make
@@ -62,8 +63,8 @@ type Handover struct {
 type plans struct {
 	opened uint32 // first shard: the highest number given out
 	open   Plan   // first shard; none if its Number is 0
-	// cancelled is the highest number that this shard has cancelled. Lower ones were closed before
-	// that plan was opened, so they are refused too.
+	// cancelled is the highest plan number that this shard has cancelled. Plans with lower numbers
+	// were closed before that plan was opened, so the shard refuses them too.
 	cancelled uint32
 	handover  Handover // none if its Stage is 0
 	founders  []uint64 // child: the voters of the SPLIT that made it

@@ -48,7 +48,8 @@ func (s *State) post(op Operation, postings []posting, epoch uint32) Result {
 	return row.result()
 }
 
-// checkFloor ends the edit of an account by a vote. Only an overdraw may take it below its floor.
+// checkFloor must follow each change that a vote makes to an account. It asserts that only an
+// overdraw takes the balance below the floor, the lowest balance that the credit line allows.
 func (s *State) checkFloor(p *posting) {
 	if p.overdraw {
 		a := s.accounts.Edit(p.slot)

@@ -136,8 +136,8 @@ func NewRefund(id TransferID, payment Operation, amounts []Amount) (Operation, R
 	return op, ReasonNone
 }
 
-// checkRefund is the part of Check that applies to an operation with a link. more says that text
-// follows the link.
+// checkRefund is the part of Check that applies to an operation with a refund link. more says that
+// text follows the link.
 func checkRefund(parts Operation, link *Record, more bool) Reason {
 	legs := uint16(link.data())
 	want := refundLink(&parts[0], link.ID(), legs)
@@ -165,7 +165,8 @@ func checkRefund(parts Operation, link *Record, more bool) Reason {
 }
 
 // mirrors returns why a well-formed refund can never apply to a payment, or ReasonNone. It compares
-// every part, whichever shard keeps it, and leaves the amounts of ordinary payments to RefundTally.
+// every part with its leg, including legs of which another shard is the keeper. It checks amounts
+// only for an exchange; RefundTally checks the others.
 func (o Operation) mirrors(payment Operation) Reason {
 	if reason := payment.Refundable(); reason != ReasonNone {
 		return reason

@@ -9,8 +9,9 @@ import (
 // up their rows, so writing a key twice is harmless and older payments need no migration. Prepared
 // refunds are found through the prepared set.
 
-// RefundKey says that the rows of a committed refund of a payment begin at a position. A shard has a
-// key for each refund of which it keeps a leg.
+// RefundKey records the position at which the rows of a committed refund begin, under the id of the
+// refunded payment. A shard has a key for a refund if it is the keeper of one of the refunded legs
+// (refundtally.go).
 type RefundKey struct {
 	Payment  TransferID
 	Position uint64
@@ -19,8 +20,8 @@ type RefundKey struct {
 // RefundIndex finds the committed refunds of a payment. It is called like History. Apply depends on
 // it, so it must have the key of every row with Row.RefundKey, and a failure to read it is fatal.
 type RefundIndex interface {
-	// Get returns the positions of a payment's keys, in any order. It may repeat some, and may
-	// include some of rows that the history does not have yet.
+	// Get returns the positions in a payment's keys, in any order. The result may contain
+	// duplicates, and positions beyond the end of the history.
 	Get(payment TransferID) []uint64
 	// Put adds a key.
 	Put(RefundKey)
@@ -60,8 +61,8 @@ func refundKey(link *Record, position uint64) RefundKey {
 	return RefundKey{Payment: link.ID(), Position: position - uint64(bits.OnesCount64(link.data()))}
 }
 
-// keepsLeg reports whether this shard keeps a leg of a refund. Route makes exactly the keepers
-// payer shards.
+// keepsLeg reports whether this shard is the keeper of a leg that a refund names. For a refund, the
+// payer shards of Route are exactly the keepers.
 func (s *State) keepsLeg(refund Operation) bool {
 	route, _ := s.Route(refund)
 	return route.Pays(s.shard)
@@ -137,8 +138,8 @@ func (s *State) refundPositions(payment TransferID) []uint64 {
 	return positions
 }
 
-// PreparedAbout returns what must be finished before a payment's refunds are known here: the payment
-// itself if it is prepared, and otherwise its prepared refunds.
+// PreparedAbout returns the prepared operations that must be finished before this shard knows all
+// refunds of a payment: the payment itself if it is prepared, and otherwise its prepared refunds.
 func (s *State) PreparedAbout(payment TransferID) []TransferID {
 	if s.prepared.at(payment) != 0 {
 		return []TransferID{payment}

@@ -2,13 +2,15 @@ package ledger
 
 import "raftbank/internal/core/shard"
 
-// Each leg of a payment has one keeper: the shard of its credit side, which is the debit side of
-// its refunds, or for a company part that of the payment's anchor. Only the keeper knows all refunds
-// of the leg, so it alone decides whether one more fits
-// (docs/internals/protocol.md, "Refunds"). Other participants treat a refund as an ordinary transfer.
+// Each leg (part) of a payment has one keeper: the shard on which the leg was credited, and on
+// which its refunds are therefore debited. For a leg between two company accounts, the keeper is
+// the shard of the payment's anchor (companyrefund.go). Only the keeper knows all refunds of the
+// leg, so it alone decides whether one more fits (docs/internals/protocol.md, "Refunds"). Other
+// participants treat a refund as an ordinary transfer.
 
-// MaxPartialRefunds is how many refunds of one payment a keeper accepts freely. Any further refund
-// must take all that is left of the legs that it names there. This bounds the rows that apply reads.
+// MaxPartialRefunds is how many refunds of one payment a keeper accepts with any amount. A further
+// refund must take all that is left of each leg that it names on that keeper. This bounds the rows
+// that Apply reads.
 const MaxPartialRefunds = 100
 
 // RefundTally is what a shard knew, at some instant, about the payment that a refund names. A leader
@@ -18,14 +20,16 @@ type RefundTally struct {
 	kept    uint16 // bit i is set if this shard keeps the leg of the refund's part i
 	payment Operation
 	state   TransferState // of the payment
-	// taken, by leg, and count include committed and prepared refunds.
+	// taken is the amount refunded of each leg, and count is the number of refunds. Both include
+	// committed and prepared refunds.
 	taken [MaxParts]Amount
 	count int
 	// customersRefunded means that a refund with a customer part has committed.
 	customersRefunded bool
 }
 
-// TallyFor returns the current tally for a well-formed refund, which must not change afterwards.
+// TallyFor returns the current tally for a well-formed refund. The tally keeps refund, so the
+// caller must not change it.
 func (s *State) TallyFor(refund Operation) *RefundTally {
 	t := &RefundTally{refund: refund}
 	route, _ := s.Route(refund)
@@ -76,7 +80,7 @@ func (t *RefundTally) decide() refusal {
 		return refusal{reason: reason}
 	}
 	if t.payment.IsExchange() && t.payment.HasCustomer() && !t.refund.HasCustomer() && !t.customersRefunded {
-		return refusal{reason: ReasonPartialExchange} // its company parts go back with the rest, or later
+		return refusal{reason: ReasonPartialExchange} // the company parts must not be refunded before the customer parts
 	}
 	final := true
 	for i, leg := range t.refund.RefundedLegs() {

@@ -1,9 +1,9 @@
 package ledger
 
 // A request that names a missing account or hold cannot be turned into records, so no shard can
-// refuse it. The client uses up its id as for a cancel, with a wildcard tombstone on every shard.
-// The tombstone keeps the reason, so that a retry gets the first answer even after the account has
-// been opened or the hold placed.
+// refuse it. The client instead blocks the id as a cancellation does, with a wildcard tombstone on
+// every shard. The tombstone records the reason, so that a retry gets the same answer even after
+// the account has been opened or the hold placed.
 
 // Missing reports whether the reason is that an account, a hold or a payment does not exist.
 func (r Reason) Missing() bool {

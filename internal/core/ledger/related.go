@@ -12,7 +12,7 @@ import (
 // HoldPlace identifies a hold as its captures name it, on every shard.
 type HoldPlace struct {
 	Payer shard.Account
-	Row   uint64 // that placed it, on the payer's shard
+	Row   uint64 // the row that placed the hold, on the payer's shard
 }
 
 // Target is a payment or a hold as another operation names it. One of the fields is set.
@@ -51,8 +51,8 @@ func (k RowKind) BeginsOperation() bool {
 
 // Subjects selects operations, whatever their outcome.
 type Subjects struct {
-	Accounts map[shard.Account]bool // those that name any of them
-	Targets  map[Target]bool        // their refunds, captures and adjustments
+	Accounts map[shard.Account]bool // selects the operations that name any of these accounts
+	Targets  map[Target]bool        // selects the refunds, captures and adjustments of these
 }
 
 // Related is an operation that Subjects selects.
@@ -61,16 +61,17 @@ type Related struct {
 	Row    uint64
 	TimeNs int64
 	Payer  shard.Account // of a hold, and otherwise 0
-	Hold   TransferID    // that a forced capture names
+	Hold   TransferID    // the hold that a forced capture names
 	// HasText says that this shard has a copy of its text that is not erased.
 	HasText bool
-	// Leads says that it may have refunds or captures that the same Subjects does not select, so
-	// the search must continue with it as a Target.
+	// Leads is set if the operation may have refunds or captures that the same Subjects does not
+	// select. The search must then continue with this operation as a Target.
 	Leads bool
 }
 
-// Find appends the selected operations that begin in some encoded rows, the first of which is at a
-// position. next is where to continue: at the end of the rows, or at an operation that they cut off.
+// Find appends the selected operations that begin in rows, which are encoded and start at position.
+// next is where to continue: the end of rows, or the start of a last operation that is incomplete
+// in them.
 func (q *Subjects) Find(found []Related, rows []byte, position uint64) (_ []Related, next uint64) {
 	var op Operation
 	var head RowHead

@@ -22,7 +22,7 @@ type Replay struct {
 	// linked has the prepared operations with several records, because a discardHistory cannot
 	// return them.
 	linked map[TransferID]Operation
-	lost   []Lost // operations that End applies again
+	lost   []Lost // operations that End applies again (lost.go)
 	isLost map[TransferID]bool
 	chart  *Chart // see CompleteChart
 }

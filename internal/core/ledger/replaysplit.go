@@ -26,7 +26,8 @@ func (p *Replay) split(r *Row) error {
 	return nil
 }
 
-// confirm compares rows with those that a split or an adjustment has written ahead.
+// confirm checks rows against replayedRows.ahead: the rows that replaying a split or an adjustment
+// has already produced.
 func (h *replayedRows) confirm(rows []Row) error {
 	if len(rows) > len(h.ahead) || !slices.Equal(rows, h.ahead[:len(rows)]) {
 		return fmt.Errorf("row %d does not match the result of replaying the rows before it", rows[0].Position)

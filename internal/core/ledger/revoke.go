@@ -18,14 +18,15 @@ type Revocation struct {
 	Until int64  // when the last token that it covers expires, in Unix seconds
 
 	Name    string
-	request uint64 // the last one that revoked the name
+	request uint64 // the request number of the last RevokeName for Name
 }
 
 const (
 	// MaxRevoked bounds the revocations whose tokens have not expired.
 	MaxRevoked = 1000
 	// CutoffAheadSeconds is how far a new cutoff is ahead of the shard's clock. Servers accept a
-	// token 60 s before it begins. The rest allows for rounding, and for the age of the clock.
+	// token 60 s before it begins, so the cutoff must cover such tokens too. The other 2 s allow
+	// for rounding, and for the time since the shard's clock last advanced.
 	CutoffAheadSeconds = 62
 	// MaxTokenAgeSeconds is the longest lifetime of a token.
 	MaxTokenAgeSeconds = 400 * 24 * 60 * 60
@@ -48,8 +49,9 @@ func RevokeName(name string, request uint64) Change {
 // Cutoff returns the earliest start, in Unix seconds, of a token that a name's revocation spares.
 func (v Revocation) Cutoff() int64 { return v.Until - MaxTokenAgeSeconds }
 
-// Text returns the revocation as servers report it: an id, or a padded name and its cutoff. The
-// latter is longer than any id, so earlier releases take it for an id that no token has.
+// Text returns the revocation as servers report it: either a token id, or a padded name followed by
+// its cutoff. The second form is longer than any id, so earlier releases read it as an id that
+// matches no token.
 func (v Revocation) Text() string {
 	if v.Name == "" {
 		return v.Token

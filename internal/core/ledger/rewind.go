@@ -18,14 +18,15 @@ import (
 // undoes the rows that are dated later, so the cost depends on what has happened since, not on the
 // age of the bank.
 
-// seekCost is what reading a row costs if it is not near the previous one, relative to one that is.
-// Budgets count in this unit, so that they bound the reads from disk as well as the processor time.
+// seekCost is the cost of reading a row that is at least nearRows away from the previous one. A
+// nearer row costs 1. Budgets are in these units, so that they bound the reads from disk as well as
+// the processor time.
 const (
 	seekCost = 8
 	nearRows = 32
 )
 
-// readCost returns the cost of reading the row at a position after the one at last.
+// readCost returns the cost of reading the row at position, if the previous read was at last.
 func readCost(last, position uint64) int {
 	if last-position < nearRows {
 		return 1
@@ -93,8 +94,8 @@ func (a *Archive) undo(c *Cursor, l *link) error {
 	return nil
 }
 
-// Rewind is a set of accounts on their way back to a past time. Each has the position of its next
-// row, and its sums without the rows that were undone so far.
+// Rewind is the progress of computing some accounts as they were at a past time. For each account,
+// it has the next row to undo, and the sums without the rows undone so far.
 type Rewind []Cursor
 
 // Rewind returns accounts as they are now. Those that the shard does not have are left out, and a
@@ -173,8 +174,9 @@ type PastAccount struct {
 	SettingsKnown bool
 }
 
-// PastAccounts returns the accounts of a finished Rewind, with their names, and with their settings
-// as of the first rows of the history. Accounts that did not exist then are left out.
+// PastAccounts returns the accounts of a finished Rewind, with their names and their settings at
+// that time. rows is the length that the history had then, as Archive.Rewind returns it. Accounts
+// that did not exist yet are left out.
 func (s *State) PastAccounts(w Rewind, rows uint64) (list []PastAccount) {
 	for i := range w {
 		c := &w[i]

@@ -43,8 +43,8 @@ func Route(m shard.Map, op Operation) (r Routing, reason Reason) {
 		accounts := op[i].Accounts()
 		homes := partShards(&m, op, accounts)
 		for side, a := range accounts {
-			// A hold only names its payee, and its end need not even do that. A transfer
-			// reaches its payee only once it has an amount.
+			// The payee of a hold takes no part, and the record that ends a hold may omit the
+			// payee. The payee of a transfer with FlagAll takes part only once the amount is fixed.
 			onlyNamed := side == 1 && (kinds[op[i].kind()].alone || op.AwaitsAmount())
 			switch {
 			case homes[side] != 0 && !onlyNamed:
@@ -93,9 +93,9 @@ func (r *Routing) routeSingle(m *shard.Map, record *Record) bool {
 }
 
 // partShards returns the shards of a part's debit and credit account, or 0 for an account that no
-// shard has. The company accounts exist on every shard: their side happens where the part's other
-// side does. If both are company accounts, the part happens with the operation's first customer, or
-// in a refund with the payment's anchor.
+// shard has. Company accounts exist on every shard, so a company account's side is assigned to the
+// shard of the part's other side. A part between two company accounts is assigned to the shard of
+// the operation's first customer or, in a company refund, of the payment's anchor.
 func partShards(m *shard.Map, op Operation, accounts [2]shard.Account) [2]shard.ID {
 	debit, _ := m.Shard(accounts[0])
 	credit, _ := m.Shard(accounts[1])

@@ -90,8 +90,9 @@ func (s *State) SettingsAt(a shard.Account, timeNs int64) (v PastSettings, ok bo
 	return s.settingsAfter(a, func(r *Row) bool { return r.TimeNs <= timeNs })
 }
 
-// settingsAfter returns the result of the newest change that counts, by a binary search over the
-// account's versions. If a change counts, all earlier ones must.
+// settingsAfter returns the settings after the newest change whose row satisfies counts. It does a
+// binary search over the account's versions, so counts must be true for all changes before one for
+// which it is true.
 func (s *State) settingsAfter(a shard.Account, counts func(*Row) bool) (v PastSettings, ok bool) {
 	slot := s.accounts.Find(a, 0)
 	if slot == accounts.NoSlot || a.OfBank() {

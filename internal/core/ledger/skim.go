@@ -19,8 +19,8 @@ type RowHead struct {
 	ActorLink ActorLink
 }
 
-// SkimOperation appends the records of the operation with which some encoded rows begin, one for
-// each of its rows. Unlike Row.Decode it checks nothing, so the rows must come from a History.
+// SkimOperation appends the records of the first operation in rows to op, one for each of its rows,
+// and fills in head. Unlike Row.Decode it checks nothing, so the rows must come from a History.
 func SkimOperation(op Operation, rows []byte, head *RowHead) Operation {
 	le, first := binary.LittleEndian, (*[RowSize]byte)(rows)
 	*head = RowHead{

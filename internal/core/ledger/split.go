@@ -126,7 +126,8 @@ func (s *State) keepVotes(votes []openVote, parent bool) {
 			changed = v.bank // it includes the accounts that stay
 		}
 		if len(changed) > 0 {
-			// With the vote's date, a past balance has the amount pending on exactly one side.
+			// The row gets the date of the vote, so that a past balance shows the amount as pending
+			// on exactly one of parent and child.
 			row := s.newRow(RowMoved, Prepared, v.epoch)
 			row.CommitNs = v.timeNs
 			s.write(row, v.op, changed)
@@ -156,8 +157,8 @@ func (s *State) writeMovedTombstone(id TransferID, digest Digest, position uint6
 	s.write(row, Operation{Transfer{ID: id}.Record()}, nil)
 }
 
-// Moved reports whether the outcome only keeps the id of a transfer or hold that a split has moved
-// to another shard. It says nothing about how that one ends.
+// Moved reports whether the outcome is only a tombstone that reserves the id of a transfer or hold
+// that a split has moved to another shard. Such a tombstone says nothing about the real outcome.
 func (o *Outcome) Moved() bool {
 	return o.Reason == ReasonMoved && !o.HasRecord && o.VotePos != o.FinalPos
 }

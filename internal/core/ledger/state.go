@@ -68,7 +68,8 @@ type scratch struct {
 }
 
 // New returns the state of a shard before its first entry, with history and index in memory. On a
-// new server, id is the child's: the state is that of an ancestor until it applies its SPLIT.
+// server that joins for a split, id is the child shard. The state then follows an ancestor's log
+// until it applies the SPLIT that creates the child.
 func New(id shard.ID) *State {
 	return NewOn(id, &memoryHistory{}, &memoryIndex{NewIDTable()})
 }

@@ -5,10 +5,12 @@ import (
 	"math"
 )
 
-// This file lets the past balance of a busy account skip the rows that an earlier one has undone.
+// This file caches the net effect of consecutive rows of one account, called a stretch. A query for
+// a past balance of a busy account can then skip the rows that an earlier query has already undone.
 
-// StretchCosts returns the least cost of rows whose sums are worth keeping, and the most that one
-// stretch covers, for scans with a budget.
+// StretchCosts returns the bounds on the read cost (see readCost) of one stretch, for scans with
+// the given budget. A stretch that costs less than least is not worth caching. A stretch ends once
+// its cost reaches most.
 func StretchCosts(budget int) (least, most int) { return max(budget/64, 2), max(budget/8, 2) }
 
 // Stretch is the effect of undoing consecutive rows in an account's chain.

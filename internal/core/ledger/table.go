@@ -46,8 +46,9 @@ func (s *State) SetLineage(lineage []shard.ID) {
 // own returns the shard of the server that has this state.
 func (p *placement) own() shard.ID { return p.lineage[len(p.lineage)-1] }
 
-// admits reports whether the server may have the state of a shard with a table: its own shard, or
-// another one as long as its own does not exist.
+// admits reports whether this server may hold a state of shard id that has the given table. It may
+// hold its own shard's state, or another shard's as long as the table does not contain its own
+// shard yet.
 func (p *placement) admits(id shard.ID, table shard.Map) bool {
 	return id == p.own() || table.Position(id) >= 0 && table.Position(p.own()) < 0
 }
@@ -140,7 +141,7 @@ func (a *Archive) RouteAt(position uint64, op Operation) (Routing, Reason) {
 // Inherited is State.Inherited.
 func (a *Archive) Inherited(position uint64) bool { return a.rows.Inherited(position) }
 
-// beginEra makes a table the present one, from a row on.
+// beginEra makes e's table the current one, from row e.first on.
 func (p *placement) beginEra(e era) { p.table, p.eras = e.table, append(p.eras, e) }
 
 // applyTable logs the splits of other shards that the table lacks.

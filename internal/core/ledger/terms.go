@@ -22,8 +22,8 @@ func (d Day) Plausible(nowNs int64) bool {
 	return int64(d)*DayNs <= nowNs+maxAheadNs && int64(d) >= nowNs/DayNs-MaxDaysBack-1
 }
 
-// EarliestNs returns a time before which no row can count on this day or a later one, in any time
-// zone.
+// EarliestNs returns a lower bound for the times of all rows whose payments belong to this day or a
+// later one, in any time zone.
 func (d Day) EarliestNs() int64 { return (int64(d) - 2) * DayNs }
 
 // Terms are the choices that apply to a whole payment. Every part has them, so the digest covers

@@ -170,7 +170,8 @@ type Command struct {
 	// shard.FirstVersion. It is ignored for CmdGenesis, CmdGreet and CmdPlacement.
 	Version shard.Version
 	// Settled, in CmdTransfer and CmdPrepare, is an account whose prepared transfers the leader has
-	// settled, or 0. An operation that lacks funds on this account is refused instead of deferred
+	// settled, or 0. To settle them is to ask the other participants, and to finish those that are
+	// decided. An operation that lacks funds on this account is refused instead of deferred
 	// (section 8). See also SettledOnce and SettledFor.
 	Settled   shard.Account
 	Records   []Record      // CmdTransfer, CmdPrepare: operations, one after the other
@@ -365,8 +366,8 @@ type Row struct {
 	// RefundKey marks the link of a committed refund of which this shard keeps a leg
 	// (refundindex.go).
 	RefundKey bool
-	// TextElsewhere marks a commit whose text or actor may differ from the one that counts
-	// (onetext.go).
+	// TextElsewhere marks a commit whose text or actor may differ from the authoritative copy on
+	// the text shard (onetext.go).
 	TextElsewhere bool
 	// ActorLink identifies the actor that requested the row. See State.ActorOf.
 	ActorLink ActorLink

@@ -7,10 +7,12 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// A hold with FlagUpTo sets aside as much of its amount as is available. Its RowHold has the granted
-// amount in the record, so every reader sees an ordinary hold, and the requested one in Available.
+// A hold with FlagUpTo sets aside as much of its amount as is available. The record in its RowHold
+// has the granted amount, so every reader sees an ordinary hold. The requested amount is in
+// Row.Available.
 
-// codeGranted is the code of such a record. It keeps it apart from a request for the granted amount.
+// codeGranted is the code of a granted hold's record. It distinguishes that record from a request
+// that asks for exactly the granted amount.
 const codeGranted = 1
 
 func (r *Record) upTo() bool { return Flags(r[62])&FlagUpTo != 0 }
@@ -71,8 +73,9 @@ func (r *Row) Requested() Amount {
 	return r.Available
 }
 
-// grants reports whether the record was granted to the request with a digest. requested is that of
-// its row. The request may come with or without text, because clients cannot compare the two forms.
+// grants reports whether r is the hold that was granted for the request with a digest. requested is
+// Row.Requested of r's row. The request matches with or without text, which changes FlagLinked,
+// because a client cannot itself compare its request with the granted record.
 func (r *Record) grants(requested Amount, digest *Digest) bool {
 	if requested.IsZero() {
 		return false

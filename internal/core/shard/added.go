@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// AddedServer is a server that a founding cluster has gained.
+// AddedServer is a server that was added later to a founding cluster, that is, to a cluster with
+// which the bank was created.
 type AddedServer struct {
 	Shard ID
 	Server
@@ -27,8 +28,8 @@ func (t *Topology) AddedServers() (added []AddedServer) {
 	return added
 }
 
-// WithAdded returns a copy of t with more servers.
-// Errors: a shard is not that of a founding cluster; those of Validate.
+// WithAdded returns a copy of t with more servers. It fails if a server's shard is not a founding
+// cluster, or if Validate rejects the result.
 func (t *Topology) WithAdded(added []AddedServer) (*Topology, error) {
 	next := *t
 	next.Clusters = slices.Clone(t.Clusters)

@@ -52,11 +52,13 @@ func (c Currency) String() string {
 	return string(bytes.TrimRight(b[:], "\x00"))
 }
 
-// AllDecimals returns t.Decimals and the entry that the founding currency may imply.
+// AllDecimals returns t.Decimals, and an entry with 0 digits for the founding currency if that is
+// needed to preserve its meaning.
 //
-// The founding currency can be any code, and has no decimal places if it is unknown. raftbank 0.2.0
-// did not know the ISO 4217 codes below, so a bank that was founded with one of them counts in whole
-// units. It must continue to, or every amount that a user types would be multiplied by 100.
+// The founding currency, that of the accounts created with the bank, can be any code. An unknown
+// code has no decimal places. raftbank 0.2.0 did not know the ISO 4217 codes below, so a bank that
+// was founded with one of them counts in whole units. It must keep doing so, or every amount that a
+// user types would be multiplied by 100.
 func (t *Topology) AllDecimals() []Decimals {
 	switch t.Currency.String() {
 	case "MRU", "SLE", "UYW", "VED", "VES", "XAD", "XCG", "ZWG":

@@ -2,10 +2,10 @@ package shard
 
 import "slices"
 
-// An empty bank has no founding accounts that users see. Released programs reject a founding
-// cluster without accounts, so each has one placeholder account, whose number is unlikely to be
-// typed by mistake. The ledger treats it like any other account. Only reports leave it out, and
-// only while it has no money.
+// An empty bank is one that was created without accounts or money. Released programs reject a
+// configuration in which an initial cluster has no accounts, so each such cluster gets one
+// placeholder account, whose number is unlikely to be typed by mistake. The ledger treats it like
+// any other account. Only reports leave it out, and only while it has no money.
 
 // placeholderBase is the number before that of the first cluster's placeholder.
 const placeholderBase = seriesSize - 10_000
@@ -30,7 +30,7 @@ func (t *Topology) Empty() bool {
 }
 
 // Placeholder returns the placeholder of a cluster. ok is false unless the bank is empty and the
-// cluster is a founding one: a split does not move a single account.
+// cluster is a founding one. A split always leaves the placeholder with the parent.
 func (t *Topology) Placeholder(id ID) (a Account, ok bool) {
 	if c := t.Cluster(id); c != nil && c.Range.Len() == 1 && t.Empty() {
 		return c.Range.First, true

@@ -6,9 +6,10 @@ import (
 	"strings"
 )
 
-// Grouping puts customers' accounts into the groups of a report. It is a list of patterns, in which *
-// stands for any characters, and an account belongs to the first one that matches its name. Without
-// patterns, accounts are grouped by what follows their owner: ana:wallet is in *:wallet.
+// Grouping puts customers' accounts into the groups of a report. It is a list of patterns, in which
+// * matches any characters. An account belongs to the group of the first pattern that matches its
+// name. Without patterns, accounts are grouped by the part of the name after the owner: ana:wallet
+// is in *:wallet.
 type Grouping []string
 
 // Groups that no pattern describes.
@@ -54,7 +55,7 @@ func (g Grouping) Key(name string) string {
 	return GroupOther
 }
 
-// Has reports whether a report with this grouping can have a group with a name.
+// Has reports whether a report with this grouping can contain the named group.
 func (g Grouping) Has(group string) bool {
 	suffix, starred := strings.CutPrefix(group, "*:")
 	return group == GroupOther || group == GroupNumbered || slices.Contains(g, group) || len(g) == 0 && starred && CheckName("x:"+suffix) == nil

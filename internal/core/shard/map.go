@@ -30,7 +30,8 @@ func (r Range) String() string {
 	return fmt.Sprintf("%d-%d", r.First, r.Last)
 }
 
-// Assignment assigns a range of founding accounts to a shard.
+// Assignment assigns a range of founding accounts to a shard. Those are the accounts that are
+// created together with the bank, and have numbers but no names.
 type Assignment struct {
 	Shard ID
 	Range Range

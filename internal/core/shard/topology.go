@@ -18,8 +18,8 @@ type Cluster struct {
 	Range   Range    // the founding accounts that it holds now; may be empty after a split
 	Servers []Server // sorted by ID; 1, 3 or 5 of them
 	Parent  ID       `json:",omitempty"` // the shard that it was split from; 0 for a founding cluster
-	// Added lists the Servers that were added after the founding, sorted. They never act as
-	// founders of the cluster.
+	// Added lists the Servers that were added after the bank was created, sorted. They only join an
+	// existing Raft group, and never take part in forming it.
 	Added []ServerID `json:",omitempty"`
 }
 

@@ -70,8 +70,9 @@ type Stamp struct {
 // batch needs one MAC instead of thousands. All transfers in a block have the same participants, so
 // forwarding it reveals nothing to a shard about transfers in which it takes no part.
 //
-// Facts never change, so a block does not expire with time. A receiver does ignore blocks from
-// terms before that of the signer's latest greeting: see Participant.accepts.
+// Facts never change, so a block does not expire with time. However, each new leader announces its
+// term to the other shards in a greeting (ledger.Greeting), and they then ignore its shard's blocks
+// from earlier terms: see Participant.accepts.
 type Block struct {
 	Bank  BankID
 	Shard shard.ID

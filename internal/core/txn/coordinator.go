@@ -130,7 +130,7 @@ type Coordinator struct {
 	// counts may be in a log, or may still get there.
 	unrefused int
 	// lastEarlierVoteNs is the time of the latest YES that was cast before this coordinator asked
-	// for it. If all votes were, it is the time at which the transfer was decided.
+	// for it. If all votes were cast that early, it is the time at which the transfer was decided.
 	lastEarlierVoteNs int64
 	// commitNs combines the times of the YES votes received so far (ledger.JoinTimes). Once all
 	// have arrived, it is the commit time.
@@ -465,9 +465,9 @@ func (c *Coordinator) explain(a *Answer) {
 	c.recordDecisionTime(a)
 }
 
-// recordDecisionTime reports to the caller that the transfer had been decided before, and when. It
-// does not if this coordinator may have caused that decision itself, with a copy that it has since
-// repeated, rerouted or followed with poison.
+// recordDecisionTime sets Explanation.TimeNs, which says that the transfer had been decided before
+// this coordinator sent it. It leaves the time unset if this coordinator may have caused the
+// decision itself, with a copy that it has since repeated, rerouted or followed with poison.
 func (c *Coordinator) recordDecisionTime(a *Answer) {
 	if c.recovery || c.phase == phaseVote && !c.inherited && c.unrefused <= c.roster.asked() {
 		c.explained.TimeNs = a.TimeNs

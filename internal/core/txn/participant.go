@@ -152,9 +152,11 @@ type ParticipantOptions struct {
 	Keys   *KeyRing
 	State  Ledger
 	Timing Timing
-	// Greeted reports whether another shard has answered this leader's greeting. Until it has, its
-	// certificates cause no tombstone here (docs/internals/protocol.md, section 10). If Greeted is
-	// nil, all shards count as having answered.
+	// Greeted reports whether another shard has answered this leader's greeting, the message with
+	// which a new leader announces its term and checks that its own shard has lost no entries.
+	// Until a shard has answered, its certificates cause no tombstone here
+	// (docs/internals/protocol.md, section 10). If Greeted is nil, all shards count as having
+	// answered.
 	Greeted   func(shard.ID) bool
 	Placement Placement
 	// LoadPerTick is how many prepared transfers a new leader reads in one tick, or 0 for the
@@ -348,9 +350,9 @@ func (p *Participant) strayFact(b *Block, v *Vote) {
 		}
 	case v.Fact == ledger.FactAborted && (p.greeted == nil || p.greeted(b.Shard)):
 		// This shard has not voted, so it can safely write a tombstone, which answers late copies
-		// of PREPARE. The fact's Entry is cleared, so that this shard does not record it as a
-		// witness: the tombstone depends on no entry of the signer, and the certificate may have
-		// been meant for other shards.
+		// of PREPARE. The fact's Entry is cleared, so that the ledger does not record it as an
+		// entry that the signer must never lose (ledger.Witness). The tombstone depends on no entry
+		// of the signer, and the certificate may have been meant for other shards.
 		fact := p.factOf(b, v)
 		fact.Entry = ledger.EntryID{}
 		p.finishes = append(p.finishes, ledger.Finish{

@@ -27,7 +27,7 @@ type pending struct {
 	inSettling  bool          // its id is in Participant.settling
 
 	textConfirmed bool // the text shard has certified the same text and actor (text.go)
-	bare          bool // this copy has no actor, and its digest shows that no copy has text
+	bare          bool // this copy has no actor, and is a single record, so no copy has text
 	textShard     shard.ID
 	textHash      uint64 // hash of this shard's text and actor; not set on the text shard
 }

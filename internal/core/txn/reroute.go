@@ -90,6 +90,6 @@ func (p *Participant) Reroute(to Placement) {
 	}
 }
 
-// predatesTable reports whether a vote was cast under an older table. Its client may have finished
-// it at the participants that it knew, so recovery asks at once instead of after t1.
+// predatesTable reports whether a vote was cast under an older table. The client may have sent its
+// FINISH only to the participants under that table, so recovery asks at once instead of after t1.
 func (p *Participant) predatesTable(t *pending) bool { return t.position < p.placement.Since }

@@ -32,8 +32,9 @@ func (r *KeyRing) TextHash(op ledger.Operation) uint64 {
 }
 
 // CompareText completes a shard's result for a request. It sets res.TextHash for the certificate.
-// If the request is a retry, and the stored text differs or may not be the one that counts, it also
-// sets ledger.ReasonOtherText. repeated says that the shard knew the id before the request.
+// For a retry, it also sets ledger.ReasonOtherText if the stored text differs from the request's,
+// or may differ from the authoritative copy on the text shard. repeated says that the shard knew
+// the id before the request.
 func (r *KeyRing) CompareText(s *ledger.State, request ledger.Operation, res *ledger.Result, repeated bool) {
 	accepted := res.Code == ledger.ResultState && (res.State == ledger.Prepared || res.State == ledger.Committed)
 	if !accepted || request.ChangesHold() || len(request) == 1 { // a single record has no text

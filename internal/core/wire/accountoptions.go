@@ -5,9 +5,9 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// AccountOptions are the options of a query.Accounts. They travel in QueryRequest.Account, which that
-// query does not otherwise use. Servers of 0.2.0 ignore them, as they do the filter in Currency, so a
-// client must also filter the answer itself.
+// AccountOptions are the options of a query.Accounts. They are encoded in QueryRequest.Account,
+// which that query does not otherwise use. Servers of 0.2.0 ignore these options and the filter in
+// QueryRequest.Currency, so a client must also filter the answer itself.
 type AccountOptions struct {
 	Metadata bool // include the accounts' metadata
 	// Identity asks for serverapi.Identities instead of serverapi.Accounts. A server of an earlier release

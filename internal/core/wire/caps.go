@@ -2,10 +2,11 @@ package wire
 
 import "raftbank/internal/core/ledger"
 
-// The caps of a reply's Balances are in its Body, in the same order and up to the last account that
-// has one. Clients that do not know caps ignore the Body, so this needs no new frame version.
+// A reply's Body has the caps (maximum balances) of its Balances, in the same order, and ends after
+// the last account that has a cap. Older clients ignore the Body, so this needs no new frame
+// version.
 
-// AppendCap adds the cap of Balances[i] to a body that has none from i on.
+// AppendCap adds the cap of Balances[i] to a body. Caps must be added in ascending order of i.
 func AppendCap(body []byte, i int, c ledger.Cap) []byte {
 	body = append(body, make([]byte, i*ledger.CapSize-len(body))...)
 	return c.AppendTo(body)

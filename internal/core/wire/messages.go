@@ -152,8 +152,8 @@ type Probe struct {
 	LastIndex   uint64 // last index of the sender's log
 	// Known is the newest entry that the sender has recorded on disk as committed, or zero.
 	Known ledger.EntryID
-	// Founding are the Raft ids that founded the sender's group, if it is initialised. They
-	// identify the group.
+	// Founding are the Raft ids of the initial voters of the sender's group, if the sender is
+	// initialised. They identify the group.
 	Founding []uint64
 }
 
@@ -190,7 +190,7 @@ type ProbeReply struct {
 	LastIndex   uint64
 	Lead        uint64   // Raft id of the current leader, or 0 if unknown
 	Members     []uint64 // Raft ids of the applied membership, if initialised
-	Founding    []uint64 // Raft ids of the group's founders
+	Founding    []uint64 // Raft ids of the group's initial voters
 	About       uint64   // the prober's Raft id, since a late reply may reach another incarnation
 	Verdict     Verdict
 	// RememberedTerm and RememberedIndex are what the prober once acknowledged. They explain
@@ -225,7 +225,8 @@ const (
 	// GreetNotLeader means that the greeting must go to the leader, which Leader names if it is
 	// known.
 	GreetNotLeader GreetState = 2
-	// GreetEmpty means that the replying server's directory is empty, so it has no witnesses.
+	// GreetEmpty means that the replying server's directory is empty, so it has recorded nothing
+	// about other shards.
 	GreetEmpty GreetState = 3
 )
 
@@ -268,8 +269,8 @@ type TransferRequest struct {
 	// when its entry is applied.
 	Again   bool
 	Records []ledger.Record
-	// Restricted is not sent. The receiving server sets it if the sender's token may pay from
-	// company accounts only by refunds, and only from those that the chart allows.
+	// Restricted is not sent. The receiving server sets it if the sender's token may debit a
+	// company account only in a refund, and only if the chart marks the account as refundable.
 	Restricted bool
 }
 
@@ -326,10 +327,10 @@ type CancelRequest struct {
 	IDs []ledger.TransferID
 }
 
-// BalanceRequest reads accounts. A strong read goes to the leader (docs/internals/protocol.md,
-// section 7). Any other read returns what the receiving replica has applied. Unlike query.Accounts,
-// a strong read first settles the transfers that are prepared on the accounts, which requires their
-// other participants.
+// BalanceRequest reads accounts. A strong (linearizable) read goes to the leader
+// (docs/internals/protocol.md, section 7). Any other read returns what the receiving replica has
+// applied. Unlike query.Accounts, a strong read first asks the other participants about the
+// transfers that are prepared on the accounts, so it needs those shards to be reachable.
 type BalanceRequest struct {
 	Header
 	Strong   bool
@@ -434,7 +435,7 @@ type Result struct {
 	Index     uint64
 	Row       uint64 // for a hold that was placed: its position in the history
 	// TimeNs is when State was entered, by the clock of the leader at that time. It is 0 if this
-	// request caused that.
+	// request caused the id to enter State.
 	TimeNs int64
 	// Content is what the shard has under the id, or nil. Only a StatusRequest gets it.
 	Content *Content

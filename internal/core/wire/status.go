@@ -21,15 +21,15 @@ func (m *Reply) Level() uint32 {
 	return binary.LittleEndian.Uint32(m.Body)
 }
 
-// SetDistant adds to the reply to a StatusRequest that the leader's round trip to its followers is
-// long. Call it after SetLevel. Older clients ignore it.
+// SetDistant records in the reply to a StatusRequest that the leader has a long round trip to its
+// followers. Call it after SetLevel. Older clients ignore it.
 func (m *Reply) SetDistant() { m.Body = append(m.Body, 1) }
 
 // Distant reports whether SetDistant was called.
 func (m *Reply) Distant() bool { return len(m.Body) > 4 && m.Body[4]&1 != 0 }
 
-// SetCommitNs adds to the reply to a TransferRequest the commit time of the transfers that it reports
-// as committed without a time of their own.
+// SetCommitNs adds a commit time to the reply to a TransferRequest. It applies to every committed
+// transfer in the reply that has no time of its own.
 func (m *Reply) SetCommitNs(ns int64) { m.Applied = uint64(ns) }
 
 // CommitNs returns what SetCommitNs has added. It is 0 from servers of 0.2.0.
@@ -73,7 +73,7 @@ func NewLookup(h Header, ids []ledger.TransferID) *StatusRequest {
 func (m *StatusRequest) IsLookup() bool { return len(m.IDs) > 1 && string(m.IDs[0][:]) == lookupMark }
 
 // Payment returns the payment in the result of a StatusRequest, whatever its state. It returns nil
-// for an unknown id, a tombstone, and a hold, which has the record of its end once it has ended.
+// for an unknown id, a tombstone, and a hold, whether the hold is open or has ended.
 func (r *Result) Payment() ledger.Operation {
 	if r.Content == nil || len(r.Content.Records) == 0 {
 		return nil

@@ -3,8 +3,8 @@ package wire
 import "raftbank/internal/core/ledger"
 
 // A frame of version 9 is a request of version 8 followed by Header.Actors. Only a request with
-// actors has that version, and a client sends one only to a server that has announced it. The
-// greeting itself stays at version 8, which is the highest that servers of 0.2.0 accept.
+// actors has that version, and a client sends one only to a server that has announced support for
+// it. The Hello itself stays at version 8, which is the highest that servers of 0.2.0 accept.
 
 // ActorsVersion is the frame version of a request with actors.
 const ActorsVersion = 9
@@ -38,8 +38,8 @@ func Attributed(m Message) bool {
 	return false
 }
 
-// Attribute replaces a received request's claims with its actors. token is the name of the token on
-// the connection, or "" in an open bank.
+// Attribute replaces the actors that a received request claims with the actors to record (see
+// ledger.Actors.Through). token is the name of the token on the connection, or "" in an open bank.
 func Attribute(m Message, token string) {
 	h := HeaderOf(m)
 	if Attributed(m) {

@@ -64,8 +64,9 @@ func Wrap(inner backup.Store, keys Keys) (backup.Store, error) {
 	return s, nil
 }
 
-// CheckReadBack refuses a store of Wrap whose identities cannot read what it writes. A store that
-// lacks identities or recipients passes, because its first read or write says so.
+// CheckReadBack returns an error if a store from Wrap cannot decrypt what it encrypts, because no
+// identity matches a recipient. A store that lacks identities or recipients passes: its first read
+// or write reports that problem.
 func CheckReadBack(store backup.Store) error {
 	s, ok := store.(*encrypted)
 	if !ok || len(s.identities) == 0 || len(s.recipients) == 0 {

@@ -21,8 +21,8 @@ func (e *AccessError) Error() string { return e.Err.Error() }
 // Unwrap returns the cause.
 func (e *AccessError) Unwrap() error { return e.Err }
 
-// MustReplace adds the remedy to a store's refusal to write a file that may exist. It returns other
-// errors, and nil, unchanged.
+// MustReplace adds advice to an error if it is a store's refusal to write the named file, which may
+// already exist. It returns other errors, and nil, unchanged.
 func MustReplace(err error, name string) error {
 	if access, ok := errors.AsType[*AccessError](err); !ok || access.Temporary {
 		return err
@@ -45,8 +45,8 @@ func IsData(name string) bool {
 	return err == nil
 }
 
-// CheckEncryption returns an AccessError unless the stored names are those of only encrypted, or
-// of only plain backups, as wanted. Encrypted copies of plain files do not count.
+// CheckEncryption returns an AccessError unless the named backup files are all encrypted, or all
+// plain, as wantEncrypted says. It ignores an encrypted copy of a plain file.
 func CheckEncryption(s Store, names []string, wantEncrypted bool) error {
 	plain, encrypted := map[string]bool{}, false
 	for _, name := range names {

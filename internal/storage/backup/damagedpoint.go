@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// DamagedPoint says that the file of a point is damaged. If several are, it is the latest by name.
+// DamagedPoint is the error for a backup whose JSON file (see Point) is damaged. If several are
+// damaged, it describes the latest by name.
 type DamagedPoint struct {
-	Time   time.Time // in its name
+	Time   time.Time // the time in the file's name
 	path   string
 	cause  error
 	others int // earlier points that are damaged too

@@ -24,7 +24,7 @@ func (r *Rows) Files() []File {
 	})
 }
 
-// Read passes all rows of the file to each, as Rows.Read does.
+// Read passes all rows of the file to a callback, as Rows.Read does.
 func (f File) Read(ctx context.Context, store Store, bank string, each func(raw []byte) error) error {
 	content, err := store.Open(ctx, f.Name)
 	if err != nil {
@@ -38,8 +38,8 @@ func (f File) Read(ctx context.Context, store Store, bank string, each func(raw 
 // FileName returns the name of the point's file.
 func (p *Point) FileName() string { return p.Name() + pointSuffix }
 
-// FileStart returns the first row of the file that has a row of a point's cluster, or that row if
-// no file has it.
+// FileStart returns the first row of the file that contains the given row of a cluster. If no file
+// contains it, FileStart returns row.
 func (r *Rows) FileStart(p *Point, shard int, row uint64) uint64 {
 	if s := p.Shard(shard); row < s.Inherited {
 		return r.FileStart(p, s.Parent, row)

@@ -28,9 +28,10 @@ func (r *Rows) Gaps(cluster *Shard, end uint64) (gaps []Range) {
 	return gaps
 }
 
-// ListAgain returns the files of this listing and of a new one. A listing is not atomic, so it can
-// miss both a file that a prune writes meanwhile and those that it replaces. A prune merges a row
-// only once, so rows that two listings lack are really missing.
+// ListAgain lists the store again, and returns the union of both listings. A listing is not atomic:
+// if a prune merges files at the same time, it can miss both the merged file and the files that
+// this replaces. A prune merges a row only once, so rows that are in neither listing are really
+// missing.
 func (r *Rows) ListAgain(ctx context.Context) (*Rows, error) {
 	names, err := r.store.List(ctx)
 	for _, f := range r.files {

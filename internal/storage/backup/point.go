@@ -31,7 +31,8 @@ type Point struct {
 	Shards   []Shard   `json:"shards"`
 	// Configuration is the text of the bank's configuration file.
 	Configuration string `json:"configuration"`
-	// Decimals are the decimal places that the bank had recorded, by currency; nil: it kept no table yet.
+	// Decimals are the decimal places that the bank had recorded, by currency. It is nil if the
+	// bank had not recorded a table of decimal places yet.
 	Decimals map[string]int `json:"decimals,omitzero"`
 }
 
@@ -133,8 +134,9 @@ func PointsAt(ctx context.Context, s Store, times []time.Time) ([]Point, error) 
 // pointReaders is how many points are read at once, because each takes a round trip to a remote store.
 const pointReaders = 16
 
-// readPoints reads the named points. Its error is that of the first one that cannot be read,
-// unless a prune has removed that point since the listing. It continues after a damaged one.
+// readPoints reads the named points. It skips a point that a prune has removed since the listing,
+// and continues after a damaged point. Otherwise it returns the error of the first point that
+// cannot be read.
 func readPoints(ctx context.Context, store Store, names []string) ([]Point, error) {
 	points, errs := make([]Point, len(names)), make([]error, len(names))
 	missing := map[string]error{}

@@ -31,9 +31,9 @@ func RecipientsOf(s Store) []string {
 	return nil
 }
 
-// Recipients has each set of public keys for which files of a store may be encrypted, so a restore
-// needs one secret key of every set. The last set is that of the latest backup. An empty set stands
-// for unknown keys, and so does an empty list.
+// Recipients lists each set of public keys for which files of a store may be encrypted, so a
+// restore needs a secret key from every set. The latest backup used the last set. An empty set, or
+// an empty list, means that the keys are unknown.
 type Recipients [][]string
 
 // Has reports whether a set is listed.
@@ -41,7 +41,7 @@ func (r Recipients) Has(keys []string) bool {
 	return slices.ContainsFunc(r, func(set []string) bool { return slices.Equal(set, keys) })
 }
 
-// Without returns the other sets.
+// Without returns all sets except the one that equals keys.
 func (r Recipients) Without(keys []string) Recipients {
 	if len(r) == 0 {
 		r = Recipients{{}}
@@ -52,7 +52,7 @@ func (r Recipients) Without(keys []string) Recipients {
 // Known returns the sets whose keys are known.
 func (r Recipients) Known() Recipients { return r.Without(nil) }
 
-// shownKeyLength is that of a classic age key. Post-quantum ones have about 2,000 characters.
+// shownKeyLength is the length of a classic age key. Post-quantum keys have about 2,000 characters.
 const shownKeyLength = 62
 
 // String says which keys a restore needs.

@@ -110,11 +110,11 @@ type Range struct {
 	From, To uint64
 }
 
-// Read calls each with successive batches of the wanted rows, including those that the cluster has
-// inherited. each may modify the bytes, but must not retain them.
+// Read passes the wanted rows to a callback in successive batches, including rows that the cluster
+// has inherited in a split. The callback may modify the bytes, but must not retain them.
 //
-// Errors: a row is missing; a file is damaged, belongs to another bank or has a newer format; those
-// of each.
+// Errors: a row is missing; a file is damaged, belongs to another bank or has a newer format; any
+// error of the callback.
 func (r *Rows) Read(ctx context.Context, p *Point, want Range, each func(raw []byte) error) error {
 	if s := p.Shard(want.Shard); want.From < s.Inherited {
 		if err := r.Read(ctx, p, Range{s.Parent, want.From, min(want.To, s.Inherited)}, each); err != nil {

@@ -19,7 +19,7 @@ const (
 	alarmName    = "ALARM"
 )
 
-// maxMembers is the maximum number of founding members.
+// maxMembers is the maximum number of founding members, the initial voters of the Raft group.
 const maxMembers = 64
 
 // Dir is a server's data directory, locked while open.

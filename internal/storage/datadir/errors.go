@@ -53,8 +53,9 @@ func DamageText(err error) string {
 	return err.Error()
 }
 
-// IsDamage reports whether the failed read of a file that was once valid shows it to be wrong,
-// missing or unreadable. Other errors, such as a lack of file descriptors, say nothing about it.
+// IsDamage reports whether an error from reading a once valid file shows that the file is corrupt,
+// missing or unreadable. Other errors, such as a lack of file descriptors, say nothing about the
+// file.
 func IsDamage(err error) bool {
 	kinds := []error{ErrDamaged, ErrForeignDir, ErrNewerFormat, fs.ErrNotExist, io.ErrUnexpectedEOF, syscall.EIO}
 	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })

@@ -8,15 +8,16 @@ import (
 
 const parentName = "PARENT"
 
-// SetParent durably records the cluster whose log this directory continues. It comes before SetMembers.
+// SetParent durably records the parent of a cluster that came from a split: the cluster whose log
+// this directory continues. Call it before SetMembers.
 func (d *Dir) SetParent(parent shard.ID) error {
 	return d.Write(parentName, parentMagic, binary.LittleEndian.AppendUint32(nil, uint32(parent)))
 }
 
-// CheckParent refuses a directory that holds the log of another parent than the given one, which is
-// 0 for a founding cluster. Such a directory is left over from a cancelled split whose cluster and
-// server numbers were used again.
-// Errors: ErrForeignDir, ErrDamaged, ErrNewerFormat.
+// CheckParent returns an error if the directory's recorded parent differs from want, which is 0 for
+// a cluster that did not come from a split. Such a directory is left over from a cancelled split
+// whose cluster and server numbers were used again. Errors: ErrForeignDir, ErrDamaged,
+// ErrNewerFormat.
 func (d *Dir) CheckParent(want shard.ID) error {
 	if d.members == nil {
 		return nil

@@ -8,13 +8,14 @@ const (
 	restoredMagic   Magic = "RBANKRST"
 )
 
-// SetUnconfirmed durably records that the directory was restored separately from a backup, which its
-// server must compare with the other servers' before it takes part.
+// SetUnconfirmed durably records that this directory was restored on its own, from the named
+// backup. Before its server takes part, it must confirm that the other servers were restored from
+// the same backup.
 func (d *Dir) SetUnconfirmed(backup string) error {
 	return d.Write(unconfirmedName, restoredMagic, []byte(backup))
 }
 
-// ConfirmRestore durably records that the comparison has succeeded.
+// ConfirmRestore durably records that the other servers were restored from the same backup.
 func (d *Dir) ConfirmRestore() error {
 	if err := d.fs.Rename(d.File(unconfirmedName), d.File(restoredName)); err != nil {
 		return fmt.Errorf("record that the restore is confirmed: %w", err)

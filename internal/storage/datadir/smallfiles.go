@@ -31,8 +31,8 @@ func (s *smallFiles) remember(name string, magic Magic, body []byte) {
 	s.copies[name] = smallFile{magic: magic, body: bytes.Clone(body), required: s.copies[name].required}
 }
 
-// Require makes it count as damage if the named small file, which has been read, goes missing.
-// Other small files may be removed.
+// Require makes DamagedFiles report the named small file if it goes missing. The file must have
+// been read. Other small files may be removed without being reported.
 func (d *Dir) Require(name string) {
 	d.small.mu.Lock()
 	defer d.small.mu.Unlock()
@@ -49,9 +49,9 @@ func (d *Dir) Forget(name string) {
 	delete(d.small.copies, name)
 }
 
-// DamagedFiles returns the names of the small files that a start would refuse. It reads them through
-// fsys, which may bypass a cache. Any goroutine may call it.
-// Errors: those of the disk that are not damage.
+// DamagedFiles returns the names of the small files that would prevent the server from starting. It
+// reads them through fsys, which may bypass a cache. Any goroutine may call it. It returns only I/O
+// errors that do not indicate damage.
 func (d *Dir) DamagedFiles(fsys vfs.FS) (names []string, err error) {
 	d.small.mu.Lock()
 	defer d.small.mu.Unlock()

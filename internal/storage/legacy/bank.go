@@ -90,7 +90,7 @@ func describe(path, copied string, err error) error {
 	return datadir.Explain(err, "%s: %s", path, strings.ReplaceAll(datadir.DamageText(err), copied, path))
 }
 
-// lock checks whose directories the paths are, and keeps their servers from running.
+// lock reads the identity of each directory, and locks it so that its server cannot run.
 func (b *Bank) lock(paths []string, t *shard.Topology) (ids []datadir.Identity, err error) {
 	for _, path := range paths {
 		id, err := datadir.ReadIdentity(vfs.Default, path)

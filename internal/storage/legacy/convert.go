@@ -18,8 +18,8 @@ var Marker = ledger.TransferID([]byte("\x00\x00\x00\x00\x00\x00from 0.1.0"))
 // RowCount returns the length of a cluster's converted history.
 func (b *Bank) RowCount(id shard.ID) uint64 { return b.best[id].state.rows }
 
-// Rows calls each with the converted rows in [from, to) of a cluster's history, many at a time. The
-// bytes are reused between calls. It is safe for concurrent use.
+// Rows passes the converted rows in [from, to) of a cluster's history to a callback, many at a
+// time. The bytes are reused between calls. It is safe for concurrent use.
 func (b *Bank) Rows(ctx context.Context, id shard.ID, from, to uint64, each func(raw []byte) error) error {
 	buf := make([]byte, 0, 4096*ledger.RowSize)
 	r := b.best[id]
@@ -105,8 +105,9 @@ func toggle(checksum *ledger.Digest, id ledger.TransferID) {
 }
 
 // Complete reports whether every transfer between clusters is committed on both of them or on
-// neither, given how the prepared ones end. It is not if the directories were copied while the bank
-// was running, or at different times. The total does not prove that: two lost halves may cancel out.
+// neither, given the outcomes of the prepared transfers. That can fail if the directories were
+// copied while the bank was running, or at different times. A correct total is no proof, because
+// the missing halves of two transfers may cancel out.
 func (b *Bank) Complete(endings map[shard.ID][]ledger.Ending) bool {
 	checksum := b.commits
 	for _, list := range endings {

@@ -147,7 +147,7 @@ func (r *replica) replay(ctx context.Context) error {
 	})
 }
 
-// entries calls each for every ledger entry after the checkpoint.
+// entries passes every ledger entry after the checkpoint to a callback.
 func (r *replica) entries(ctx context.Context, each func(e *raftpb.Entry, timeNs int64, items []item) error) (err error) {
 	defer catchReadError(&err)
 	for next := r.store.Last().Index + 1; next <= r.last.Index && ctx.Err() == nil; {
@@ -172,7 +172,8 @@ func (r *replica) entries(ctx context.Context, each func(e *raftpb.Entry, timeNs
 	return ctx.Err()
 }
 
-// rows calls each for the rows in [from, to), as 0.1 wrote them. The row is reused between calls.
+// rows passes the rows in [from, to) to a callback, as 0.1 wrote them. The row is reused between
+// calls.
 func (r *replica) rows(ctx context.Context, from, to uint64, each func(*ledger.Row) error) error {
 	var row ledger.Row
 	for from < to && ctx.Err() == nil {

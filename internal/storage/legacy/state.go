@@ -7,7 +7,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// state is as much of a shard's state in 0.1 as decides what its log entries do.
+// state is the part of a shard's state in 0.1 that determines the effect of its log entries.
 type state struct {
 	shard    shard.ID
 	genesis  *genesis // nil until the cluster is created

@@ -31,7 +31,8 @@ type checkpoint struct {
 	size  uint64
 	root  tlog.Hash
 	point string // the backup's name
-	// terms has lines, each ending in a newline. Most checkpoints have the same ones.
+	// terms has the signed settings (terms.go), as lines that each end in a newline. Most
+	// checkpoints have the same text, so it is interned.
 	terms unique.Handle[string]
 }
 
@@ -45,8 +46,8 @@ func (c *checkpoint) lines() []string {
 	return strings.Split(strings.TrimSuffix(c.terms.Value(), "\n"), "\n")
 }
 
-// checkpointText matches the text of a checkpoint. It requires the terms that every bank has, so that
-// a signer cannot leave one open by omitting it.
+// checkpointText matches the text of a checkpoint. It requires the settings that every bank has, so
+// that a signer cannot omit one in order to change it later.
 var checkpointText = regexp.MustCompile(`^raftbank/([0-9a-f]{32})/C([1-9][0-9]{0,8})\n([1-9][0-9]{0,17})\n(.{44})\nbackup ([0-9TZ.-]+)\n(` +
 	termOpening + ` .+\n` + termCurrency + ` .+\n` + termAccounts + ` .+\n` + termClusters + ` .+\n(?:(?:` + termSplit + `|` + termDecimals + `) .+\n)*)$`)
 

@@ -12,9 +12,9 @@ import (
 // history is one cluster's rows, compared with the checkpoints that must be prefixes of them.
 type history struct {
 	*backup.Shard
-	expected []*checkpoint // by size
+	expected []*checkpoint // the checkpoints that must match, sorted by size
 	matched  map[*checkpoint]bool
-	failed   []*checkpoint // those of expected that are no prefix
+	failed   []*checkpoint // the expected checkpoints that do not match the rows
 	proven   uint64        // as Cluster.ProvenRows
 
 	restores   []Restore
@@ -39,8 +39,8 @@ func (h *history) read(ctx context.Context, rows *backup.Rows, p *backup.Point, 
 	})
 }
 
-// judge finds the checkpoints that have failed and the rows that are proven, ignoring the checkpoints
-// that do not count.
+// evaluate sets h.failed and h.proven from the results of read. It first drops the checkpoints for
+// which the callback returns false.
 func (h *history) judge(counts func(*checkpoint) bool) {
 	h.expected = slices.DeleteFunc(h.expected, func(c *checkpoint) bool { return !counts(c) })
 	h.failed = slices.DeleteFunc(slices.Clone(h.expected), func(c *checkpoint) bool { return h.matched[c] })
@@ -49,7 +49,8 @@ func (h *history) judge(counts func(*checkpoint) bool) {
 	}
 }
 
-// confirm extends the proven rows, unless a checkpoint within them has failed.
+// confirm records that the first rows of the history are proven, unless a checkpoint of that size
+// or smaller has failed.
 func (h *history) confirm(rows uint64) {
 	if len(h.failed) == 0 || rows < h.failed[0].size {
 		h.proven = max(h.proven, rows)

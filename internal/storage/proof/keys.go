@@ -11,14 +11,15 @@ import (
 	"golang.org/x/mod/sumdb/note"
 )
 
-// PublicSuffix is added to the name of a signing key's file for that of its public key.
+// PublicSuffix turns the name of a signing key's file into the name of its public key's file.
 const PublicSuffix = ".pub"
 
 // keyName is the name in every signature. The key's hash tells keys apart.
 const keyName = "raftbank"
 
-// CreateKey writes a new signing key to path and its public key next to it, and returns the latter.
-// Errors: fs.ErrExist, because no key is ever replaced; those of the disk. Then nothing is written.
+// CreateKey writes a new signing key to path and its public key next to it, and returns the public
+// key. It never replaces a key, and leaves no new file after an error. Errors: fs.ErrExist, and I/O
+// errors.
 func CreateKey(path string) (public string, err error) {
 	secret, public, err := note.GenerateKey(rand.Reader, keyName)
 	if err != nil {

@@ -25,8 +25,8 @@ type Report struct {
 type Cluster struct {
 	Shard int    `json:"shard"`
 	Rows  uint64 `json:"rows"`
-	// ProvenRows is the length of the prefix that a checkpoint confirms and no shorter one contradicts.
-	// It is 0 if a setting that gives rows their meaning has changed.
+	// ProvenRows is the length of the longest prefix that a checkpoint confirms and that no shorter
+	// checkpoint contradicts. It is 0 if a setting that gives rows their meaning has changed.
 	ProvenRows uint64 `json:"proven_rows"`
 }
 

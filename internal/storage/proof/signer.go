@@ -72,8 +72,9 @@ func (s *Signer) Sign(ctx context.Context, p *backup.Point, trees []*Tree) (file
 	return files, nil
 }
 
-// Save encodes a cluster's tree for the next backup: its size in 8 bytes, little endian, the edge, and
-// a signature. Without that, write access to the backups would suffice to get any root signed.
+// Save encodes a cluster's tree for the next backup: its size in 8 bytes, little endian, Tree.edge,
+// and a signature. Without the signature, anyone who can write to the backups could forge a tree
+// and have the next backup sign its root.
 func (s *Signer) Save(bank string, shard int, t *Tree) []byte {
 	b := binary.LittleEndian.AppendUint64(nil, t.size)
 	for _, hash := range t.edge {
@@ -82,15 +83,16 @@ func (s *Signer) Save(bank string, shard int, t *Tree) []byte {
 	return append(b, s.seal(bank, shard, b)...)
 }
 
-// seal signs a saved tree. The first byte keeps the message from being the text of any note.
+// seal signs a saved tree. The message begins with a zero byte, so its signature can never pass for
+// that of a checkpoint.
 func (s *Signer) seal(bank string, shard int, tree []byte) []byte {
 	signature, _ := s.key.Sign(slices.Concat([]byte("\x00"+origin(bank, shard)+"\n"), tree)) // Ed25519 cannot fail
 	return signature
 }
 
-// Resume returns the tree from which a cluster of a point continues: its own saved one, or else that of
-// an ancestor from before the split. It is empty if this key has saved none that fits. saved returns
-// what Save has returned for a cluster, or nil.
+// Resume returns the tree from which a cluster of a point continues: the cluster's own saved tree,
+// or else an ancestor's tree from before the split. The result is empty if this key has signed no
+// suitable tree. The callback returns what Save has returned for a cluster, or nil.
 func (s *Signer) Resume(p *backup.Point, shard int, saved func(shard int) []byte) *Tree {
 	limit := p.Shard(shard).Rows
 	for c := p.Shard(shard); c != nil; c = p.Shard(c.Parent) {

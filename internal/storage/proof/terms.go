@@ -56,8 +56,9 @@ func (t terms) placement() []string {
 	return lines
 }
 
-// lines returns the lines for a checkpoint. A currency that has accounts gets one even if its decimal
-// places are only implied: otherwise, recording other ones later would pass as an addition.
+// lines returns the lines for a checkpoint. A currency that has accounts gets a line even if it
+// only has default decimal places. Otherwise the operator could later record different decimal
+// places, and they would look like those of a new currency.
 func (t terms) lines() []string {
 	codes := append(slices.Collect(maps.Keys(t.point.Decimals)), t.topology.Currency.String())
 	for _, s := range t.point.Shards {
@@ -75,8 +76,9 @@ func (t terms) lines() []string {
 	return lines
 }
 
-// decimals returns a line for each place where the backup gives a currency's decimal places, in the
-// order of precedence, or else the line for its default, if it has one.
+// decimals returns the lines that state a currency's decimal places: one from the bank's recorded
+// table and one from the configuration, if they list it. If neither does, it returns a line with
+// the currency's default, if there is one.
 func (t terms) decimals(code string) (lines []string) {
 	add := func(digits int) {
 		lines = append(lines, fmt.Sprintf("%s %s %d", termDecimals, cmp.Or(code, unnamed), digits))

@@ -46,11 +46,12 @@ func (all *Checkpoints) Verify(ctx context.Context, store backup.Store, p *backu
 	return v.conclude()
 }
 
-// prefixesOf returns the checkpoints that must be prefixes of a cluster's history, by size: its own,
-// and those of its ancestors from before it was split off. The signed placement decides that, not the
-// number of inherited rows that the backup claims.
+// prefixesOf returns the checkpoints that must be prefixes of a cluster's history, sorted by size:
+// the cluster's own, and those of its ancestors from before it was split off. The splits that a
+// checkpoint lists show whether it is that old. The number of inherited rows in the backup is not
+// signed, and so is not used.
 func (v *verifier) prefixesOf(id int, all []checkpoint) (list []*checkpoint) {
-	leftAt := map[int]string{} // the start of the line for the split in which the lineage leaves an ancestor
+	leftAt := map[int]string{} // by ancestor, the start of the line for the split that separated this cluster from it
 	heir := shard.ID(id)
 	for i, s := range slices.Backward(v.topology.Splits()) {
 		if s.Child == heir {
@@ -101,8 +102,8 @@ func (v *verifier) known(c *checkpoint) bool {
 	return c.bank == v.point.Bank || slices.ContainsFunc(v.report.Restores, func(r Restore) bool { return r.Bank == c.bank })
 }
 
-// forked reports whether a checkpoint has rows that a recorded restore has left behind, and how many of
-// its cluster's rows the restore has kept.
+// forked reports whether a checkpoint covers rows that a recorded restore has discarded. shared is
+// how many rows of the checkpoint's cluster the restore has kept.
 func (v *verifier) forked(c *checkpoint) (shared uint64, forked bool) {
 	at := slices.IndexFunc(v.report.Restores, func(r Restore) bool { return r.Bank == c.bank })
 	if at < 0 || c.bank == v.point.Bank {
@@ -169,7 +170,7 @@ func (v *verifier) forkReported(c *checkpoint) bool {
 	return slices.ContainsFunc(v.report.Problems, func(p Problem) bool { return p.Kind == KindForked && p.Bank == c.bank })
 }
 
-// judge reports each checkpoint that is not a prefix of the history.
+// reportMismatches reports each checkpoint that is not a prefix of the history.
 func (v *verifier) judge(all []checkpoint) {
 	for i := range all {
 		switch c := &all[i]; {
@@ -191,8 +192,8 @@ func (v *verifier) judge(all []checkpoint) {
 	}
 }
 
-// shareProofs lets a parent and its child prove their common rows for each other. Both read them from
-// the same files.
+// shareProofs counts the rows that a parent and its child have in common as proven for both, if
+// they are proven for either. That is valid because both read those rows from the same files.
 func (v *verifier) shareProofs() {
 	for range v.histories { // often enough for the longest lineage
 		for _, child := range v.histories {

@@ -20,7 +20,8 @@ const (
 	lockSuffix = ".lock"
 	// renewEvery is how often a prune changes the content of its lock.
 	renewEvery = 5 * time.Second
-	// lockLasts is how long a prune goes on without a renewal. It outlasts a store's retries.
+	// lockLasts is how long a prune continues if it cannot renew its lock. It is longer than a
+	// store's retries take.
 	lockLasts = 90 * time.Second
 	// staleAfter is how long another prune watches an unchanged lock before it removes it.
 	staleAfter = 2 * time.Minute
@@ -35,16 +36,16 @@ var ErrBusy = errors.New("another prune is running")
 
 var errLockLost = errors.New("the prune stopped because it could not renew its lock")
 
-// lock is a file with a unique name. A prune writes its own, and goes on only if a listing then
-// shows no other. That needs neither conditional writes nor clocks that agree.
+// lock is a file with a unique name. A prune writes its own lock, and proceeds only if a listing
+// then shows no other lock. That needs neither conditional writes nor synchronized clocks.
 type lock struct {
 	store backup.Store
 	name  string
 }
 
-// Exclusively calls work while no other prune runs on a store. It calls waiting with the name of
-// each lock that it watches to find out whether that prune is alive.
-// Errors: ErrBusy; that of work; those of the store; the end of ctx.
+// Exclusively calls work while no other prune runs on a store. If it finds another prune's lock, it
+// calls waiting with the lock's name, and watches the lock to find out whether that prune is alive.
+// Errors: ErrBusy; any error of work, of the store or of ctx.
 func Exclusively(ctx context.Context, store backup.Store, waiting func(name string), work func(context.Context) error) error {
 	l := lock{backup.Unencrypted(store), lockPrefix + rand.Text() + lockSuffix}
 	defer l.release(ctx)
@@ -98,7 +99,8 @@ func (l lock) others(ctx context.Context) (others []lock, err error) {
 	return others, err
 }
 
-// outlast watches another prune's lock until it is gone or stale. Errors: ErrBusy if it is renewed.
+// awaitRelease watches another prune's lock until it is gone or stale. It returns ErrBusy if the
+// lock is renewed.
 func (l lock) outlast(ctx context.Context) error {
 	first, err := l.read(ctx)
 	for began := time.Now(); err == nil; {
@@ -122,7 +124,8 @@ func (l lock) outlast(ctx context.Context) error {
 	return err
 }
 
-// keep renews the lock until ctx ends. It calls stop before another prune can take it for stale.
+// keep renews the lock until ctx ends. If renewals fail, it calls stop before another prune can
+// consider the lock stale.
 func (l lock) keep(ctx context.Context, stop context.CancelCauseFunc) {
 	expiry := time.AfterFunc(lockLasts, func() { stop(errLockLost) })
 	defer expiry.Stop()

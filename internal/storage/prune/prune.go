@@ -19,7 +19,7 @@ type Options struct {
 	Now  time.Time
 	// DryRun makes all checks and returns the result, but changes nothing.
 	DryRun bool
-	// Progress, if not nil, returns the function that is told how far a stage has come.
+	// Progress, if not nil, returns the callback that receives the progress of a stage.
 	Progress func(stage string) restore.Progress
 }
 
@@ -51,10 +51,10 @@ type Result struct {
 // ErrUnsound says that a store was left unchanged because it is damaged or incomplete.
 var ErrUnsound = errors.New("nothing was pruned")
 
-// Run prunes a store, whose backups are points as backup.Points has returned them. After an error the
-// result counts what was completed, and running it again continues. Unless it is a dry run, read the
-// points and call it within Exclusively.
-// Errors: ErrUnsound; those of the store; the end of ctx.
+// Run prunes a store. points must be the result of backup.Points for that store. Unless it is a dry
+// run, call both backup.Points and Run within Exclusively. After an error, the result counts what
+// was completed, and another run continues the work. Errors: ErrUnsound; any error of the store or
+// of ctx.
 func Run(ctx context.Context, store backup.Store, points []backup.Point, o Options) (Result, error) {
 	newest := &points[len(points)-1]
 	result := Result{Newest: newest.Name(), Kept: len(points), Removed: []string{}}
@@ -165,7 +165,8 @@ func removePoint(ctx context.Context, store backup.Store, p *backup.Point, names
 	return remove(ctx, store, p.FileName())
 }
 
-// remove stops at the end of ctx, which a directory ignores.
+// remove removes a file unless ctx has ended. It checks ctx itself, because a backup.Dir ignores
+// it.
 func remove(ctx context.Context, store backup.Store, name string) error {
 	if err := ctx.Err(); err != nil {
 		return err

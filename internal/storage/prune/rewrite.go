@@ -35,16 +35,18 @@ func (w *rewriter) prepare(ctx context.Context) error {
 	return errors.Join(err, w.store.Remove(ctx, spareName))
 }
 
-// mustWrite reports whether a group lacks a file with all its rows and without erased text.
+// mustWrite reports whether a group needs a new file: no single file has all its rows, or that file
+// still has text that the bank has erased.
 func (w *rewriter) mustWrite(g group) bool {
 	return g.files[0] != backup.FileOf(g.Range) || w.stale(g.files[0]) > 0
 }
 
-// replace leaves one file of a group, without erased text.
+// replace turns a group into a single file without erased text, and removes the group's other
+// files.
 func (w *rewriter) replace(ctx context.Context, g group) (err error) {
 	target := backup.FileOf(g.Range)
 	switch {
-	case !w.mustWrite(g): // the survey has read it
+	case !w.mustWrite(g): // the survey has already verified the target
 	case slices.Contains(g.files, target):
 		err = w.overwrite(ctx, target)
 	default:
@@ -58,13 +60,14 @@ func (w *rewriter) replace(ctx context.Context, g group) (err error) {
 	return err
 }
 
-// merge writes a new file. Readers prefer it to its sources, so it must not stay if it is bad.
+// merge writes the rows of several files to a new file. Readers prefer the new file to its sources,
+// so merge removes it again if it cannot be read back.
 func (w *rewriter) merge(ctx context.Context, target backup.File, sources []backup.File) error {
 	unconfirmed, err := w.write(ctx, target)
 	if !unconfirmed {
 		return err
 	}
-	for _, f := range sources { // another prune may rely on the target, and have removed them
+	for _, f := range sources { // keep the target if a source is gone: another prune may have removed it
 		if f.Read(ctx, w.store, w.newest.Bank, func([]byte) error { return nil }) != nil {
 			return err
 		}
@@ -90,8 +93,8 @@ func overwriteError(err error, name string) error {
 	return fmt.Errorf("%w. If verification now fails, %s is an intact copy of %s: rename it", err, spareName, name)
 }
 
-// write stores rows without their erased text, and reads them back. unconfirmed says that the error
-// came after the file was stored.
+// write stores rows without their erased text, and reads them back. unconfirmed is true if the
+// error occurred after the file was stored.
 func (w *rewriter) write(ctx context.Context, f backup.File) (unconfirmed bool, err error) {
 	held := &heldStore{Store: w.store}
 	out, written, position := backup.NewWriter(held, w.newest.Bank, f.Shard, f.From), sha256.New(), f.From

@@ -7,14 +7,15 @@ import (
 	"raftbank/internal/storage/backup"
 )
 
-// Rule says which backups to keep: the newest, and each that any field selects. The zero Rule keeps
-// all of them.
+// Rule says which backups to keep: the newest one, and every backup that at least one field
+// selects. The zero Rule keeps all of them.
 type Rule struct {
 	// Within keeps the backups taken at most this long before the newest one.
 	Within time.Duration
 	// Last keeps this many of the newest backups.
 	Last uint
-	// These keep the last backup of each of the newest periods, in UTC, that have one.
+	// Hourly keeps the last backup of each of the newest n hours that have a backup. The other
+	// fields do the same for their periods. Periods are in UTC.
 	Hourly, Daily, Weekly, Monthly, Yearly uint
 }
 

@@ -62,8 +62,8 @@ func (s *survey) read(ctx context.Context, store backup.Store, f backup.File) er
 	err := f.Read(ctx, store, s.newest.Bank, func(raw []byte) error {
 		for row := range slices.Chunk(raw, ledger.RowSize) {
 			for _, erased := range ledger.ErasedBy(row) {
-				// An erasure after the newest backup does not count yet: that backup would lose
-				// an account's metadata without having its replacement.
+				// Ignore an erasure that follows the newest backup. If it erases an account's old
+				// metadata, that backup would lose the old text without having the new one.
 				if erased < position && position < end {
 					s.markErased(f.Shard, erased)
 				}
@@ -91,8 +91,8 @@ func (s *survey) author(shard int, position uint64) int {
 	return cluster.Shard
 }
 
-// markErased notes an erasure. Both sides of a split share one copy of the earlier rows, so an
-// erasure by either side counts.
+// markErased records that a row's text was erased. A parent and its child share one stored copy of
+// the rows before their split, so an erasure by either cluster blanks that copy.
 func (s *survey) markErased(shard int, position uint64) {
 	author := s.author(shard, position)
 	erased := s.erased[author]
@@ -115,14 +115,14 @@ func (s *survey) stale(f backup.File) (rows uint64) {
 	return rows
 }
 
-// group is files that become one.
+// group is a run of files that will be merged into one.
 type group struct {
 	backup.Range
 	files []backup.File
 }
 
-// groups divides files, in the order of backup.Rows.Files, into those that become one. Grouping the
-// resulting files again merges none of them.
+// groups divides files, in the order of backup.Rows.Files, into the groups to merge. The result is
+// stable: grouping the merged files again merges nothing.
 func groups(files []backup.File) (all []group) {
 	var covering []group
 	for _, f := range files {
@@ -142,8 +142,9 @@ func groups(files []backup.File) (all []group) {
 	return all
 }
 
-// worthMerging reports whether a file should be merged with the next one. A large file waits until
-// half as many rows follow it, so a row is rewritten only a few times however often prunes run.
+// worthMerging reports whether a file should be merged with the next file. A large file is merged
+// only with one that has at least half as many rows, so a row is rewritten only a few times however
+// often prunes run.
 func worthMerging(a, b backup.Range) bool {
 	if a.Shard != b.Shard || a.To < b.From {
 		return false

@@ -17,11 +17,14 @@ const (
 	doubtSize                = 3 * 8
 )
 
-// A Doubt records that Open discarded an unreadable last block. The block was either a torn write,
-// which is harmless, or a complete one that was damaged later. In the second case the server may
-// have acknowledged entries that it no longer has, so it must restrict its part in elections until
-// it has caught up (see "A discarded last block" in docs/internals/protocol.md). The zero value means no
-// doubt.
+// A Doubt records that Open discarded an unreadable last block. Open cannot tell whether the block
+// was a torn write, which is harmless, or was written completely and damaged later. If it was
+// complete, the server may have acknowledged entries that it no longer has, and its vote could
+// elect a leader that lacks them. It must therefore restrict its part in elections until it has
+// caught up (see "A discarded last block" in docs/internals/protocol.md).
+//
+// The zero value means no doubt. A Doubt is unrelated to the in-doubt transactions of two-phase
+// commit.
 type Doubt struct {
 	// Term is the latest term in which the server can have acknowledged the block's entries.
 	Term uint64

@@ -14,8 +14,9 @@ import (
 
 // This file checks the values in a backup's JSON file that replaying the rows does not verify.
 
-// BookTimeChoice says what a restore does with a book time that is far ahead of its backup. With
-// the zero value, it refuses.
+// BookTimeChoice says what a restore does if the backup's book time, after which the new bank would
+// date all its rows, is far ahead of the time of the backup. With the zero value, the restore
+// fails.
 type BookTimeChoice string
 
 // The choices.
@@ -61,8 +62,8 @@ func (b *books) doubtfulClaims(now time.Time) (list []Warning) {
 	return append(list, b.decimalsWarnings()...)
 }
 
-// takenAt returns the later of the backup's time and that of its newest row. The former is only a
-// claim too, so it does not count beyond now.
+// takenAt returns the later of the backup's time and the time of its newest row. The backup's time
+// is not verified either, so it is capped at now.
 func (b *books) takenAt(now time.Time) time.Time {
 	claimed := slices.MinFunc([]time.Time{b.point.Time, now}, time.Time.Compare)
 	return slices.MaxFunc([]time.Time{claimed, time.Unix(0, b.newest)}, time.Time.Compare)
@@ -79,8 +80,8 @@ func (b *books) bookTimeProblem(now time.Time) string {
 		book.UTC().Format(time.RFC3339), taken.UTC().Format(time.RFC3339))
 }
 
-// settleBookTime applies the operator's choice to a book time that is too far ahead.
-// Error: InputError, if there is no choice.
+// applyBookTimeChoice applies the operator's choice to a book time that is too far ahead. It
+// returns an InputError if a choice is needed and none was made.
 func (b *books) settleBookTime(choice BookTimeChoice, now time.Time) error {
 	switch problem := b.bookTimeProblem(now); {
 	case problem == "" || choice == KeepBookTime:

@@ -16,7 +16,7 @@ type commit struct {
 	// its history.
 	route ledger.Routing
 	shard shard.ID
-	row   uint64 // position of the first row, or the history's length if an ending commits it
+	row   uint64 // position of the first row; the history's length if only a ledger.Ending commits it
 }
 
 // operations reads a cluster's history, and passes on the rows of one operation at a time.
@@ -79,7 +79,8 @@ func (f *commitFilter) rows(rows []ledger.Row) {
 	f.pass(op, r.Position)
 }
 
-// ended passes on the operations that the cluster's endings commit.
+// ended passes on operations that were still prepared at the end of the history, and that the
+// restore commits (ledger.Endings). rows is the length of the history.
 func (f *commitFilter) ended(ops []ledger.Operation, rows uint64) {
 	for _, op := range ops {
 		f.pass(append(f.next.op[:0], op...), rows)
@@ -94,8 +95,8 @@ func (f *commitFilter) pass(op ledger.Operation, row uint64) {
 	}
 }
 
-// commits calls each for every commit of a cluster, including those of its endings. It must run
-// after checkSides has set ended.
+// commits passes every commit of a cluster to a callback, including the prepared operations that
+// the restore commits. It must run after checkSides has set b.ended.
 func (b *books) commits(s *backup.Shard, each func(*commit)) error {
 	f := b.filter(s, each)
 	if err := b.operations(s, func(rows []ledger.Row) error { f.rows(rows); return nil }); err != nil {

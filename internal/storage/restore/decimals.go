@@ -10,9 +10,14 @@ import (
 	"raftbank/internal/text/iso4217"
 )
 
-// settleDecimals decides which decimal places the new bank records: those that the old bank had
-// recorded, or else those of the operator, the configuration and ISO 4217, in that order. In the
-// second case it returns them. A bank without a table would leave them to each client's configuration.
+// chooseDecimals sets b.decimals, the table of decimal places that the new bank records. If the old
+// bank had recorded a table, the new bank keeps it, with any currencies that the operator adds.
+//
+// Otherwise chooseDecimals builds a table and returns it in added. It takes each currency from the
+// operator's choices, the configuration or ISO 4217, in that order of precedence. The new bank
+// always gets a table, because without one each client would convert amounts by its own
+// configuration.
+//
 // Errors: InputError; the recorded table is damaged.
 func (b *books) settleDecimals() (added map[string]int, err error) {
 	if _, err := shard.ParseDigits(b.chosen.Decimals); err != nil {

@@ -20,7 +20,7 @@ type inventory struct {
 	bank     [16]byte
 	best     map[shard.ID]*member    // the one with the most up-to-date log
 	given    map[shard.ServerID]bool // servers with a usable directory
-	inDoubt  []shard.ServerID        // those of them that have discarded the last block of their log
+	inDoubt  []shard.ServerID        // the given servers that have discarded the last block of their log
 	unusable map[shard.ID]bool       // clusters with a directory that was left out because it lacks a split
 	known    []committedEntry
 	leftOut  []error
@@ -124,9 +124,10 @@ func (in *inventory) leaveOut(path string, why error) {
 	in.leftOut = append(in.leftOut, fmt.Errorf("%s: %s", path, datadir.DamageText(why)))
 }
 
-// leaveOutForkedParent leaves out a parent that was rolled back to before its child's SPLIT and has
-// continued from there. Its history then comes from the child. If another directory of the parent
-// contradicts it too, the operator chooses between those two.
+// leaveOutForkedParent drops a parent's directory if it was rolled back to before its child's SPLIT
+// and has continued from there. The parent's history then comes from the child's directory. If the
+// directory also contradicts another directory of the parent, it is kept, so that the operator has
+// to choose between the two.
 func (in *inventory) leaveOutForkedParent(child *member, table shard.Map) {
 	origin, _ := child.state.Origin()
 	parent := in.best[origin.Parent]

@@ -53,10 +53,13 @@ func (m *member) committed() (e ledger.EntryID) {
 	return e
 }
 
-// certainRows returns how many of the member's rows are certain to be the same in the old bank. The
-// most up-to-date log of a majority has every committed entry. With fewer servers, a later leader
-// may have replaced the end of the log, and readers may have seen that leader's rows instead.
-// Servers in doubt count only if all servers are given.
+// certainRows returns how many of the member's rows are certain to be the same in the old bank. If
+// the directories of a majority are given, that is all rows, because their most up-to-date log has
+// every committed entry. With fewer, it is only the rows known to be committed: a later leader may
+// have replaced the end of the log, and readers may have seen that leader's rows instead.
+//
+// A server that has discarded the last block of its log (raftlog.Doubt) does not count toward the
+// majority, unless the directories of all voters are given.
 func (m *member) certainRows(in *inventory) uint64 {
 	voters := m.members().Voters
 	given, intact := 0, 0

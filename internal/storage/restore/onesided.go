@@ -12,8 +12,9 @@ import (
 	"raftbank/internal/storage/backup"
 )
 
-// sideBuckets is how many sums a cluster has for each other one. Naming a one-sided transfer needs
-// memory for the transfers of one bucket.
+// sideBuckets is how many sums of hashes a cluster keeps for each other cluster. To identify a
+// one-sided transfer, one that is committed on only some of its clusters, only the transfers of one
+// bucket have to fit in memory.
 const sideBuckets = 1024
 
 // sides holds, for each other cluster, sums of the hashes of the transfers that one cluster has

@@ -83,7 +83,7 @@ func (m *member) repairFrom(source *member, table shard.Map) error {
 	return nil
 }
 
-// sharedRows returns how many rows of another member are certain to be this one's too.
+// sharedRows returns how many leading rows are certain to be the same in m and in source.
 func (m *member) sharedRows(source *member, table shard.Map) (rows uint64) {
 	own, other := m.dir.Identity().Shard, source.dir.Identity().Shard
 	if own == other {
@@ -92,7 +92,8 @@ func (m *member) sharedRows(source *member, table shard.Map) (rows uint64) {
 		}
 		return source.committedRows
 	}
-	// Clusters that come from a split share the rows up to it, if both have that row intact.
+	// Clusters that are related by a split share the rows up to its RowSplit, provided that both
+	// can read that row.
 	defer func() { _ = readError(recover(), nil) }()
 	here, there := historyIn(m, other, table), historyIn(source, own, table)
 	if here.end != there.end {

@@ -170,8 +170,8 @@ func writeStaged(path string, write func(to string) error) (err error) {
 // intact.
 type MismatchError struct{ error }
 
-// sameBooks returns an error unless the configuration is has the same clusters, opening balance,
-// currencies and company accounts as the backup's configuration, was.
+// sameBooks returns an error unless the new configuration (is) has the same clusters, opening
+// balance, currencies and company accounts as the backup's configuration (was).
 func sameBooks(was, is *shard.Topology) error {
 	const remedy = "a restored bank must keep its clusters, accounts and currencies; only the addresses and the number of servers may change"
 	switch {
@@ -210,8 +210,8 @@ func (b *books) setMarks(now time.Time) error {
 		return fmt.Errorf("this machine's clock shows %s, but new account numbers are derived from the time: correct the clock and run the command again", now.UTC().Format(time.DateTime))
 	}
 	from := max(b.last, uint64(since.Milliseconds()))
-	// In these cases from does not depend on the clock, so every bank that is restored from this
-	// backup would get the same value. A random gap keeps them apart.
+	// In these cases the first number does not depend on the clock, so every bank that is restored
+	// from this backup would get the same one. A random gap keeps their numbers apart.
 	if behind || from == b.last {
 		from += uint64(b.gap().Milliseconds())
 	}

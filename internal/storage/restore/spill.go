@@ -51,7 +51,7 @@ type place struct {
 // leg is a part of a payment.
 type leg struct {
 	part int
-	// parties is a hash of payer, payee and currency, which tell apart payments that share an id.
+	// parties is a hash of payer, payee and currency. It distinguishes payments that share an id.
 	parties uint64
 }
 
@@ -112,8 +112,8 @@ func (s *spill) write(f *fact) error {
 	return nil
 }
 
-// read passes on the facts of a partition. A fact is valid until each returns.
-// Errors: ErrTemporaryFiles; the end of ctx.
+// read passes the facts of a partition to a callback. A fact is valid only during that call.
+// Errors: ErrTemporaryFiles, or that of ctx.
 func (s *spill) read(ctx context.Context, partition int, each func(*fact)) error {
 	var f fact
 	for fields, err := range s.partitions[partition].All() {

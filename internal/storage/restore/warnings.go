@@ -27,7 +27,7 @@ const (
 // earlier releases allowed it or a restore led to it.
 type Warning struct {
 	Kind    WarningKind `json:"kind"`
-	ID      string      `json:"id"` // the reused id, that of the payment, or the currency
+	ID      string      `json:"id"` // the reused id, the refunded payment's id, or the currency
 	Message string      `json:"message"`
 }
 

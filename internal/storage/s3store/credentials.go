@@ -19,7 +19,8 @@ import (
 type profile struct {
 	name             string
 	region, caBundle string
-	// credentialsIn is a file that is meant to give the profile credentials, or that is unreadable.
+	// credentialsIn names a file that has credential settings for the profile, or that cannot be
+	// read and so might have them.
 	credentialsIn string
 }
 

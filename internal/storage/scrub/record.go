@@ -19,14 +19,14 @@ const (
 type record struct {
 	Pass       int64             `json:"pass"`      // the newest that has begun
 	LastPass   int64             `json:"last_pass"` // the newest that is complete
-	SinceNs    int64             `json:"since_ns"`  // as in Status
+	SinceNs    int64             `json:"since_ns"`  // see Status.SinceNs
 	Unread     [sourceCount]Span `json:"unread"`
 	ReadBytes  uint64            `json:"read_bytes"`
 	TotalBytes uint64            `json:"total_bytes"`
 
 	Damaged         []uint64 `json:"damaged"` // history blocks that were not repaired yet
 	IndexDamage     string   `json:"index_damage"`
-	IndexDamagePass int64    `json:"index_damage_pass"` // the pass that last found it
+	IndexDamagePass int64    `json:"index_damage_pass"` // the last pass that found the id index damaged
 }
 
 // file stores a record as the body of a datadir header.

@@ -52,10 +52,11 @@ func Open(d *datadir.Dir, name string, o Options) *Scrubber {
 	return s
 }
 
-// Hurry makes the scrub run at full speed for a while, and returns the number of the pass to wait
-// for. With 0 that is a new pass. Call it again with the result until Status.LastPass reaches it.
+// Hurry makes the scrub run at full speed for hurryTicks, and returns the number of the pass to
+// wait for. If pass is 0, it requests a new pass. Keep calling it with the result until
+// Status.LastPass reaches that number.
 func (s *Scrubber) Hurry(pass, nowNs int64) int64 {
-	if pass <= 0 || pass > max(s.record.Pass, s.wanted) { // or the file that had it was lost
+	if pass <= 0 || pass > max(s.record.Pass, s.wanted) { // an unknown pass means that the scrub's file was lost
 		s.want(nowNs)
 		pass = s.wanted
 		s.failure = nil
@@ -67,7 +68,8 @@ func (s *Scrubber) Hurry(pass, nowNs int64) int64 {
 	return pass
 }
 
-// want asks for a new pass. Its number is the time, so that numbers grow even if the file is lost.
+// want requests a new pass. The current time serves as its number, so that the numbers increase
+// even if the scrub's file is lost.
 func (s *Scrubber) want(nowNs int64) { s.wanted = max(nowNs, s.wanted+1, s.record.Pass+1) }
 
 // Tick returns the step that is due, or nil. The caller runs it and then calls Done. damaged are

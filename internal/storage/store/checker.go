@@ -69,9 +69,10 @@ func (c *Checker) Check(position uint64, blocks int) (Checked, error) {
 	return result, nil
 }
 
-// uncache drops a file from the kernel's cache, up to the end of some of its blocks. The kernel
-// drops only whole groups of pages, so a range that began with those blocks could stay. A packed
-// file is dropped once per pass, because its blocks can be anywhere in it.
+// uncache evicts the blocks in [first, end) from the page cache. It evicts their file from its
+// start, because the kernel drops only whole groups of pages and could keep a group that begins
+// before the blocks. A packed file is evicted as a whole, once per pass, because its blocks can be
+// anywhere in it.
 func (c *Checker) uncache(first, end uint64) {
 	const largestPageGroup = 2 << 20
 	h := c.from

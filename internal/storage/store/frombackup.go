@@ -8,8 +8,8 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// This file has what a repair from a backup needs beyond a repair from a peer. A backup may be of
-// another history, and may lack any number of erasures.
+// This file has what a repair from a backup needs beyond a repair from a peer. Unlike a peer, a
+// backup may come from a different history, and may be old enough to lack any number of erasures.
 
 // Bounds of one call of Store.Erasures.
 const (
@@ -17,9 +17,10 @@ const (
 	scanErased = 16 << 10
 )
 
-// Erasures returns the positions of the text that some rows erase, and the position at which it has
-// stopped: at a damaged block, at the end of the history, or after a bounded amount of work. It needs
-// no State. Errors: those of the disk that are not damage.
+// Erasures scans a range of rows for erasures, and returns the positions of the text rows that they
+// erase. next is where the scan stopped: at a damaged block, at the end of the range or the
+// history, or after a bounded amount of work. It may be called before State. It returns only I/O
+// errors that do not indicate damage.
 func (s *Store) Erasures(rows RowRange) (erased []uint64, next uint64, err error) {
 	h := s.history
 	end := min(rows.End, h.rows)
@@ -41,13 +42,15 @@ func (s *Store) Erasures(rows RowRange) (erased []uint64, next uint64, err error
 	return erased, next, nil
 }
 
-// CheckOrigin refuses a backup's copy unless it is from this history. previous and next are the
-// backup's rows on either side, or empty.
+// CheckOrigin returns an error unless a copy of rows from a backup belongs to this history.
+// previous and next are the backup's rows just before and after the copy, or empty.
 //
-// The bank's id does not prove that, because data directories may have been emptied or rolled back.
-// But a row names its log entry, no term is used twice, and two logs with the same entry are equal up
-// to it. So the proof must come from what follows the copy.
-// Errors: ErrNotRepaired; those of the disk.
+// A matching bank id is no proof, because data directories may have been emptied or rolled back.
+// The proof is Raft's log matching property: a row names its log entry, no term is used twice, and
+// two logs with the same entry are equal up to that entry. A match proves nothing about later rows,
+// so CheckOrigin must match something at or after the end of the copy.
+//
+// Errors: ErrNotRepaired, and I/O errors.
 func (s *Store) CheckOrigin(c Copy, previous, next []byte) error {
 	h := s.history
 	var last ledger.Row
@@ -74,9 +77,9 @@ func (s *Store) CheckOrigin(c Copy, previous, next []byte) error {
 		}
 		return nil
 	case own != nil && following.Decode(own) == nil && following.Term == last.Term:
-		return nil // the backup ends with the copy
+		return nil // the backup ends with the copy, and the next own row has the same term
 	case c.end() == s.last.Rows && s.last.Term == last.Term:
-		return nil // the checkpoint does
+		return nil // the checkpoint ends with the copy, in the same term
 	}
 	return fmt.Errorf("%w: the backup cannot be matched with this history, because one of them lacks row %d", ErrNotRepaired, c.end())
 }

@@ -12,14 +12,17 @@ func (h *History) checkLinked(file uint64) error {
 	return nil
 }
 
-// historyGone advises against keeping another file, because an old copy may have erased text.
+// historyGone returns the error for a history file that was removed or replaced. It advises moving
+// aside any other file under that name, because an old copy may contain text that has since been
+// erased.
 func historyGone(name string) error {
 	return datadir.Explain(datadir.ErrGone, "history file %s was removed, moved or replaced while the server was running: "+
 		"put it back if you have it, or else move aside any file in its place. Then restart the server, "+
 		"which fetches the missing rows from the other servers of its cluster. If none has them, take them from a backup: raftbank repair DIR", name)
 }
 
-// GoneError is datadir.Dir.GoneError, but knows that a start repairs a file of the history.
+// GoneError is like datadir.Dir.GoneError, but gives different advice for a history file, which a
+// restart can fetch from a peer.
 func (s *Store) GoneError(name string) error {
 	for n := range uint64(len(s.history.files)) {
 		if name == s.history.fileName(n) {

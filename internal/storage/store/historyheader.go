@@ -50,8 +50,8 @@ func (h *History) readHeader(f vfs.File, n uint64) (fileHeader, error) {
 		magic, bodySize = packedMagic, 24
 	}
 	body, err := h.dir.CheckHeader(name, block, magic)
-	// An unknown version is damage too: a newer format comes with a format level, and the start has
-	// accepted that of the checkpoint.
+	// An unknown version is damage too. A newer format would need a higher format level, and the
+	// checkpoint's level has already been accepted.
 	if errors.Is(err, datadir.ErrDamaged) || errors.Is(err, datadir.ErrNewerFormat) {
 		return fileHeader{}, nil
 	}

@@ -67,8 +67,9 @@ func (h *History) findCapacity(blocks uint64) error {
 	return nil
 }
 
-// findIntactBlock reports whether a file has one of the blocks from first up to end, and in which
-// form. It fails if the disk reads nothing, because the file may be intact then.
+// findIntactBlock reports whether a file has an intact block with a number in [first, end), and
+// whether that block is packed. If every read fails with EIO it returns an error, because the disk
+// and not the file may be at fault.
 func (h *History) findIntactBlock(f vfs.File, first, end uint64) (found, packed bool, err error) {
 	block := make([]byte, historyBlock)
 	unreadable := first < end && isUnreadable(f, 0) && isUnreadable(f, historyBlock)

@@ -21,8 +21,9 @@ const (
 	// shrinkPerRun is how many partitions may be unloaded after a run because they are too large.
 	shrinkPerRun = 64
 
-	// A partition is given freshBits per id when it is loaded, and is loaded again when fewer than
-	// crowdedBits remain. Below usefulBits, a Bloom filter is not worth its memory.
+	// A partition gets freshBits bits per id when it is loaded. As it gains ids, it is rebuilt once
+	// it has fewer than crowdedBits per id. With fewer than usefulBits per id, a Bloom filter is
+	// not worth its memory.
 	freshBits   = 42
 	crowdedBits = 20
 	usefulBits  = 3

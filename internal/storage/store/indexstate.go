@@ -15,8 +15,9 @@ var indexStateKey = []byte("checkpoint-index")
 // indexStateVersion is the first byte of an encoded indexState.
 const indexStateVersion = 1
 
-// maxAdoptedWidth is the part of all possible ids, as a sum of differences between high halves, that
-// the ranges of 0.2.0 may span without the index being rebuilt: 1/256.
+// maxAdoptedWidth limits how wide the id ranges of an index from 0.2.0 may be without the index
+// being rebuilt. Widths are differences of high(id), added over all ranges. The limit is 1/256 of
+// all possible ids.
 const maxAdoptedWidth = 1 << 56
 
 // indexState describes which ids the table is known to have. The table may have more, from before a
@@ -33,8 +34,9 @@ type indexState struct {
 	groups groupState
 }
 
-// groupState is the index as 0.2.0 sees it. That version knows only groups, and keeping its view
-// true is what makes a rollback safe: it reads the ids from indexed on out of the history again.
+// groupState describes the index to release 0.2.0, which knows groups but not buckets. Keeping it
+// correct makes a rollback safe: that release then reads the ids of all rows from position
+// groupState.indexed on out of the history again.
 type groupState struct {
 	// indexed is the position of the first row whose id may not be in a group.
 	indexed uint64
@@ -125,8 +127,8 @@ func (s *Store) readIndexState(v *checkpointValue) (indexState, error) {
 	r := codec.NewReader(b[4:n])
 	state, err := decodeIndexState(r, v.groups)
 	if binary.LittleEndian.Uint32(b) != v.sum {
-		// 0.2.0 wrote the checkpoint after a rollback. The buckets are as they were left, and the
-		// groups hold what that version says.
+		// The checksums differ, so 0.2.0 wrote this checkpoint after a rollback. It has not touched
+		// the buckets, and its groupState says which ids the groups have.
 		state.indexed = min(state.indexed, v.groups.indexed)
 	}
 	if err != nil || state.indexed > v.at.Rows {

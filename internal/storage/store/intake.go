@@ -396,9 +396,10 @@ func (in *Intake) takeRows(raw []byte) (bool, error) {
 	return true, nil
 }
 
-// handsOver reports whether a row begins the part of a parent's history that this server's shard
-// does not share. Such rows are refused, because they would be wrong once the target becomes a
-// checkpoint of the child.
+// handsOver reports whether a row is the parent's RowHandover for the split that created this
+// server's shard or one of its ancestors. From that row on, the parent's history differs from the
+// child's. Such rows are refused, because they would be wrong once the target becomes a checkpoint
+// of the child.
 func (in *Intake) handsOver(r *ledger.Row) bool {
 	if r.Kind != ledger.RowHandover {
 		return false

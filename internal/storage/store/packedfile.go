@@ -24,7 +24,8 @@ const (
 	runBlocks = 64
 )
 
-// extent says where a packed block is in its file: the offset, above 16 bits of length.
+// extent says where a packed block is in its file. The low 16 bits are the length, and the bits
+// above them are the offset.
 type extent uint64
 
 func newExtent(offset int64, length int) extent { return extent(offset)<<16 | extent(length) }

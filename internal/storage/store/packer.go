@@ -10,17 +10,19 @@ import (
 )
 
 const (
-	// packLevel is the format level from which files are packed. It must be that of a durable
-	// checkpoint, which older releases refuse before they look at the history.
+	// packLevel is the format level from which files are packed. A durable checkpoint must have
+	// reached it, so that older releases refuse the checkpoint before they meet a packed file.
 	packLevel = ledger.LevelNames
 
-	// A step packs twice the blocks that were added since the last one, so that it keeps pace with any
-	// load, and busyBlocks more: 40 MB/s, for about 3 ms of processor time per tick.
+	// A step packs twice as many blocks as were added since the last step, so that it keeps pace
+	// with any load, plus busyBlocks. That is 40 MB/s, and takes about 3 ms of processor time per
+	// tick.
 	busyBlocks = 512
 	// idleBlocks is the size of a step after idleTicks without a new row.
 	idleBlocks = 4096
 	idleTicks  = 20
-	// After longIdleTicks without a new row, packing is worth a checkpoint of any size: one minute.
+	// After longIdleTicks (one minute) without a new row, the store makes a checkpoint so that
+	// packing can proceed, however large that checkpoint is.
 	longIdleTicks = 1200
 	// smallCheckpointBytes is the size of a checkpoint that is too cheap to put off.
 	smallCheckpointBytes = 1 << 20
@@ -28,17 +30,17 @@ const (
 	fullDiskTicks = 1200
 )
 
-// packer decides which history file is packed when. It packs only files that are wholly before
-// the last durable checkpoint, because a start writes later blocks again. It belongs to the
-// goroutine that owns the Store.
+// packer decides when each history file is packed, that is, compressed. It packs only files that
+// are wholly before the last durable checkpoint, because replaying the log after a restart writes
+// later blocks again. It belongs to the goroutine that owns the Store.
 type packer struct {
 	history    *History
 	off        bool
 	background bool // steps run on a goroutine of their own
 
 	level   uint32   // of the last durable checkpoint
-	covered uint64   // files that may be packed, or are
-	queue   []uint64 // those of them that are not packed
+	covered uint64   // number of leading files that are packed or may be
+	queue   []uint64 // the covered files that are not packed yet
 
 	done  chan error // the result of the step under way; nil: there is none
 	rows  uint64     // at the last tick
@@ -79,10 +81,11 @@ func (p *packer) uncovered(level uint32) uint64 {
 	return p.history.fullFiles(p.history.rows) - p.covered
 }
 
-// packingWaits reports whether files wait for a checkpoint that the growth of the log may not
-// bring soon: the first one after an upgrade, or one of an idle shard.
+// packingWaits reports whether a checkpoint should begin early, so that full files can be packed.
+// That is the case after an upgrade to packLevel, and on an idle shard, whose log may not grow
+// enough to trigger a checkpoint.
 //
-// A short pause in the load is a reason only if the checkpoint is smaller than the waiting files.
+// After only a short pause in the load, the checkpoint must also be smaller than the waiting files.
 // Otherwise a large bank whose load comes in bursts would rewrite all its accounts for each file.
 func (s *Store) packingWaits() bool {
 	p := &s.packer
@@ -183,7 +186,8 @@ func (p *packer) stepped(err error) {
 	p.err = errors.Join(err, closeErr)
 }
 
-// rowBytes estimates the size of a packed row: from the files packed so far, or as a third.
+// rowBytes estimates the size of a packed row from the files packed so far. Without any, it assumes
+// a third of the plain size.
 func (p *packer) rowBytes() uint64 {
 	if p.packedRows == 0 {
 		return ledger.RowSize / 3

@@ -9,10 +9,12 @@ import (
 	"raftbank/internal/storage/datadir"
 )
 
-// pebbleDamage keeps a server running whose table is damaged, because it might not start again.
-// Only a read that needs the damaged block fails. Compactions stop, or Pebble would retry them forever.
+// pebbleDamage keeps a server running although its table is damaged, because the server might not
+// be able to start again. Only a read that needs the damaged block fails. Compactions are stopped,
+// or Pebble would retry them forever.
 type pebbleDamage struct {
-	// tolerated is set once the table serves. Before that, writers may wait for compactions.
+	// tolerated is set by Store.TolerateIndexDamage. Until then damage is fatal, because a writer
+	// may be waiting for a compaction.
 	tolerated atomic.Bool
 	found     atomic.Pointer[string] // describes the first damage that Pebble has met
 }

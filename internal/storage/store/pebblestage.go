@@ -14,8 +14,9 @@ import (
 
 // stagedFiles are the sorted tables that Table.Stage has written since the last Commit.
 //
-// They are many small ones, because Pebble compacts whole files and begins to when there are many.
-// With one file for each checkpoint, a large bank would keep eight checkpoints on disk.
+// A checkpoint is written as many small files, because Pebble compacts whole files, and only once
+// it has many. With one file for each checkpoint, a large bank would keep eight checkpoints on
+// disk.
 type stagedFiles struct {
 	names  []string
 	writer *sstable.Writer // of the last one; nil: that is complete and synced

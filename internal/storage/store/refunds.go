@@ -22,7 +22,8 @@ const refundKeySize = 1 + 16 + 8
 type refundIndex struct {
 	table Table
 	path  string
-	// unsaved is not in the table yet, and saving is on its way there.
+	// unsaved has the keys that were added since the last checkpoint began. saving has those that
+	// the running checkpoint is writing to the table.
 	unsaved, saving map[ledger.TransferID][]uint64
 }
 

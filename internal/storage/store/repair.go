@@ -23,7 +23,8 @@ var ErrNotRepaired = errors.New("cannot repair the history")
 type Copy struct {
 	First uint64 // the position of the first row
 	Rows  []byte // as ledger.Row.Encode writes them
-	// Applied says that the source has carried out every erasure among that many rows of its history.
+	// Applied is a number of rows. The source has carried out every erasure that the first Applied
+	// rows of its history record.
 	Applied uint64
 }
 
@@ -38,9 +39,9 @@ func (c Copy) from(position uint64) []byte { return c.Rows[(position-c.First)*le
 // Rows returns the length of the history.
 func (s *Store) Rows() uint64 { return s.history.rows }
 
-// Copy returns the first run of intact blocks that have rows of a range. It has no rows if there is
-// none. It needs no State, and may follow an apply that failed.
-// Errors: those of the disk that are not damage.
+// Copy returns the first run of intact blocks that overlap a range of rows. The result is empty if
+// there is no such block. It may be called before State, and after an apply that failed. It returns
+// only I/O errors that do not indicate damage.
 func (s *Store) Copy(want RowRange) (Copy, error) { return s.history.copyOut(want) }
 
 func (h *History) copyOut(want RowRange) (Copy, error) {
@@ -75,10 +76,12 @@ func (h *History) loadUncached(n uint64, block []byte) error {
 	return nil
 }
 
-// Repair durably replaces those blocks of Damage that a copy has, and returns their number. The copy
-// must come from a replica of the same shard. Text that this store has erased and the source has not
-// is erased first. It needs no State, and may follow an apply that failed.
-// Errors: ErrNotRepaired; those of the disk, after which the process must end.
+// Repair durably replaces the damaged blocks (see Damage) that the copy contains, and returns their
+// number. The copy must come from a replica of the same shard. If it still has text that this store
+// has erased, Repair erases that text first. It may be called before State, and after an apply that
+// failed.
+//
+// Errors: ErrNotRepaired, and I/O errors, after which the process must exit.
 func (s *Store) Repair(c Copy) (blocks int, err error) {
 	h := s.history
 	if c.First%blockRows != 0 || len(c.Rows)%trailerOffset != 0 || c.end() < c.First {
@@ -97,8 +100,9 @@ func (s *Store) Repair(c Copy) (blocks int, err error) {
 	return h.replaceDamaged(c)
 }
 
-// checkFit refuses a copy unless its rows are valid, and in the order of the log together with the
-// intact rows on either side. Once written, they would have a valid checksum.
+// checkFit returns an error unless the rows of a copy are valid, and fit in log order between the
+// intact rows on either side. This is the last chance to reject them: once written, they have a
+// valid checksum.
 func (h *History) checkFit(c Copy) error {
 	var row ledger.Row
 	var index uint64

@@ -2,8 +2,8 @@ package store
 
 import "raftbank/internal/storage/scrub"
 
-// scrubName is the scrub's file. It is in the generation, because what it says is not true of the
-// files that a fetched checkpoint brings.
+// scrubName is the scrub's file. It is in the generation's directory, because its record of what
+// has been verified does not apply to the files of a newly fetched checkpoint.
 const scrubName = "SCRUB"
 
 // Scrubber returns a scrubber that continues where the last one of this store has stopped.

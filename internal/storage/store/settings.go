@@ -29,7 +29,8 @@ type settingsIndex struct {
 	table Table
 	path  string
 	state *ledger.State
-	// unsaved is not in the table yet, and saving is on its way there.
+	// unsaved has the entries that were added since the last checkpoint began. saving has those
+	// that the running checkpoint is writing to the table.
 	unsaved, saving map[ledger.SettingsKey]uint64
 	// The rows from next up to end have yet to be scanned.
 	next, end uint64

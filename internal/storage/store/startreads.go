@@ -16,9 +16,10 @@ func (m *blockMarks) add(n uint64) { m[n%markedBlocks/64] |= 1 << (n % 64) }
 
 func (m *blockMarks) has(n uint64) bool { return m[n%markedBlocks/64]&(1<<(n%64)) != 0 }
 
-// startReads tracks which blocks the next start may read: those whose ids the checkpoint's index
-// lacks, those that the checkpoint points to, and those that the replay of the log reads again. For
-// the last kind it counts every read of the event loop since the checkpoint, including queries.
+// startReads tracks which history blocks the next restart may read: blocks with ids that the
+// checkpoint's index lacks, blocks that the checkpoint points to, and blocks that replaying the log
+// reads again. It approximates the last group by all blocks that the event loop has read since the
+// checkpoint, including for queries.
 type startReads struct {
 	indexed uint64     // indexState.indexed of the last durable checkpoint
 	recent  blockMarks // since the latest checkpoint began
