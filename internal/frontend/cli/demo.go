@@ -79,6 +79,7 @@ func (a *App) runDemo(ctx context.Context, args demoArgs) error {
 	announceDemo(d, args, port, certificate)
 	if args.Acts {
 		err = d.Tour(ctx)
+		a.Recorder.Reset() // Performance shows the user's own transfers, without the tour's failover
 	} else {
 		err = d.Start(ctx)
 	}
