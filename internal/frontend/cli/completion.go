@@ -27,8 +27,20 @@ func namesFile(f *pflag.Flag) bool {
 	})
 }
 
-// prepareCompletion lets a shell offer files only where a file is meant, and values where there are a few.
+// asksForCompletion reports whether a command line may be a shell's request for completions.
+func asksForCompletion(args []string) bool {
+	return slices.Contains(args, cobra.ShellCompRequestCmd) || slices.Contains(args, cobra.ShellCompNoDescRequestCmd)
+}
+
+// prepareCompletion lets a shell offer files only where a file is meant, and values where there are
+// a few, for cmd and its subcommands.
+//
+// Call it only for a request for completions. It visits every flag, and cobra keeps the flags in a
+// global map, so that the App and its client are never freed.
 func prepareCompletion(cmd *cobra.Command) {
+	for _, c := range cmd.Commands() {
+		prepareCompletion(c)
+	}
 	nothing := cobra.FixedCompletions(nil, cobra.ShellCompDirectiveNoFileComp)
 	if cmd.Name() != "file-transfer" && cmd.ValidArgs == nil && cmd.ValidArgsFunction == nil {
 		cmd.ValidArgsFunction = nothing

@@ -54,6 +54,9 @@ func (a *App) main(ctx context.Context, args []string) int {
 		return true
 	}
 	root := newRootCmd(a)
+	if asksForCompletion(args) {
+		prepareCompletion(root)
+	}
 	keepPayersNamedLikeCommands(root, args)
 	root.SetArgs(markNegatives(args))
 	root.SetIn(a.In)
@@ -152,7 +155,6 @@ func (a *App) prepareAll(cmd *cobra.Command) {
 	for _, c := range cmd.Commands() {
 		a.prepareAll(c)
 	}
-	prepareCompletion(cmd)
 	if check := cmd.Args; check != nil {
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
 			if err := check(cmd, unmarkAll(args)); err != nil {
