@@ -30,7 +30,8 @@ type AccountInfo struct {
 	PendingOut string    `json:"pending_out"`
 	CreditLine string    `json:"credit_line"`
 	Metadata   *Metadata `json:"metadata,omitempty"` // set by Describe and Accounts; nil if there is none
-	// Provisional is set for an account at a past time that is not final on its cluster yet.
+	// Provisional is set for an account at a past time, if its cluster can still date payments at
+	// or before that time. The amounts may then change.
 	Provisional bool `json:"provisional,omitempty"`
 	// MaxBalance is the maximum balance, or "" if the account has none.
 	MaxBalance string `json:"max_balance,omitempty"`

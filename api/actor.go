@@ -2,8 +2,9 @@ package api
 
 import "raftbank/internal/core/ledger"
 
-// Actor says who made a change. It is zero for the bank's own acts, in an open bank, for changes from
-// before format level 5, and in all that a token with an owner reads.
+// Actor says who made a change. It is zero for changes that the bank makes itself, in a bank
+// without tokens, and for changes from before format level 5. A token with an owner always sees a
+// zero Actor.
 type Actor struct {
 	By  string `json:"by" example:"alice" doc:"The caller, as claimed by via: the name of a token, \"sso:\" and a user, or \"owner\" for any token with an owner."`
 	Via string `json:"via" example:"web" doc:"The token with which the change reached the servers, which they have verified. It equals by unless it acted for another caller."`

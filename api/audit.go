@@ -1,8 +1,8 @@
 package api
 
-// Audit is the total of the whole bank at one consistent cut through all clusters' logs. Total,
-// Expected, Posted and InFlight are in the currency of the founding accounts. Totals covers every
-// currency.
+// Audit is the total of the whole bank at one consistent cut, which is a snapshot position in every
+// cluster's log. Total, Expected, Posted and InFlight are in the currency of the founding accounts,
+// those that were created with the bank. Totals covers every currency.
 type Audit struct {
 	OK         *bool        `json:"ok"` // the books balance; nil if no cut could be taken
 	Epoch      uint32       `json:"epoch"`
@@ -32,10 +32,11 @@ type ShardAudit struct {
 	// InheritedRows is how many of those rows the cluster shares with its parent, if a split
 	// created it.
 	InheritedRows uint64 `json:"inherited_rows,omitempty"`
-	// BookNs is the cluster's book time, at the cut or later. Servers of 0.2.0 do not report it.
+	// BookNs is the cluster's book time, which it gives to new rows, at the cut or later. Servers
+	// of 0.2.0 do not report it.
 	BookNs int64 `json:"book_time_ns,omitempty"`
 
-	// AccountsByCurrency splits Accounts by currency; "" is the bank's unnamed one. Servers of
+	// AccountsByCurrency splits Accounts by currency; "" is the bank's unnamed currency. Servers of
 	// release 0.2.0 do not report it.
 	AccountsByCurrency map[string]uint64 `json:"accounts_by_currency,omitempty"`
 
@@ -135,8 +136,8 @@ type ServerCheck struct {
 	Expected string `json:"expected"`
 }
 
-// HashAt is a replica's state hash and chain at a log index. Replicas at the same index must agree
-// on both.
+// HashAt has two hashes of a replica at a log index: State covers its accounts, and Chain all
+// entries that it has applied, with their results. Replicas at the same index must agree on both.
 type HashAt struct {
 	Index uint64 `json:"index"`
 	State string `json:"state"`

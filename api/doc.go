@@ -2,7 +2,8 @@
 // currencies, the lines of a statement, and the reports for operators.
 //
 // Programs need not import it. Package client has an alias for every type here, so client.Amount
-// and api.Amount are the same type. The fields and methods are documented here.
+// and api.Amount are the same type. The fields and methods are documented here. The package comment
+// of client explains terms such as founding account, split and owner.
 //
 // Servers, the client and its internal packages all use these declarations. The package is
 // therefore pure: it does no I/O and reads no clock.

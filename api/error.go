@@ -15,8 +15,8 @@ type Error struct {
 
 	// Cause says more precisely than Code why a request got no answer. It may be empty.
 	Cause Cause `json:"-"`
-	// Detail is the explanation without the outcome and the next step, for callers that write their
-	// own message. It is empty if Message contains nothing else.
+	// Detail is Message without the outcome and the suggested next step, for callers that write
+	// their own message. It is empty if Message has only the explanation.
 	Detail string `json:"-"`
 
 	// The remaining fields describe a transfer that the bank refused.
@@ -46,7 +46,7 @@ func (e *Error) OtherConfiguration() bool {
 	return e.Cause == CauseOtherConfiguration || e.Cause == CauseOtherBank
 }
 
-// Naming returns the message with a name in place of the number of Error.Account.
+// Naming returns the message with the given name in place of the number of Error.Account.
 func (e *Error) Naming(name string) string {
 	return strings.Replace(e.Message, "account "+e.Account.String(), name, 1)
 }

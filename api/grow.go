@@ -38,7 +38,8 @@ const (
 type Growth struct {
 	Split
 	Stage GrowStage `json:"stage"`
-	// Placement is the version of the placement table that the split makes; 0 before it is planned.
+	// Placement is the version of the placement table after the split; 0 before the split is
+	// planned.
 	Placement int `json:"placement_version,omitempty"`
 	// Percent is how much of the parent's data the slowest new server has, in GrowCopying.
 	Percent int `json:"percent,omitempty"`
@@ -88,7 +89,7 @@ func (s Status) Growth() *Growth {
 	return g
 }
 
-// addLearners adds what the parent's leader says about the new servers.
+// addLearners adds the progress of the new servers, as the parent's leader reports it.
 func (g *Growth) addLearners(s *SplitStatus) {
 	if len(s.Learners) == 0 {
 		return

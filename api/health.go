@@ -19,7 +19,7 @@ func (s *Status) Health() (problems []string, anyServerMayStop bool) {
 			newest = max(newest, c.Servers[j].Commit)
 		}
 		for j := range c.Servers {
-			anyServerMayStop = anyServerMayStop && !c.Servers[j].DiskNearlyFull // it may not start again
+			anyServerMayStop = anyServerMayStop && !c.Servers[j].DiskNearlyFull // such a server may not start again
 			switch v := &c.Servers[j]; {
 			case !v.Up || v.Note != "":
 				problems = append(problems, cmp.Or(v.Note, fmt.Sprintf("server %d of %s does not answer", v.Server, c.Cluster)))

@@ -9,8 +9,8 @@ import (
 const (
 	LineOpening      = "opening"       // the account's first line
 	LinePosted       = "posted"        // the money moved
-	LineReserved     = "reserved"      // a cross-shard transfer reserves the amount until its outcome is known
-	LineAnnounced    = "announced"     // a cross-shard transfer may bring the amount
+	LineReserved     = "reserved"      // a cross-shard transfer reserves the payer's amount until its outcome is known
+	LineAnnounced    = "announced"     // a cross-shard transfer will credit the amount if it commits
 	LineReleased     = "released"      // a cross-shard transfer was aborted: what it reserved or announced is undone
 	LineHeld         = "held"          // a hold sets the amount aside
 	LineHoldAdjusted = "hold_adjusted" // a hold sets more aside, or less if the amount is positive
@@ -47,8 +47,10 @@ type HistoryLine struct {
 	// account's cluster wrote the line. Servers of 0.2.0 do not send it.
 	CommitNs int64  `json:"commit_ns,omitempty"`
 	Hold     string `json:"hold,omitempty"` // for a capture or an adjustment, the id of the hold; only in the payer's statement
-	// TextAt is the cluster whose text counts, if Text may differ from it. The client fetches that
-	// text, so callers see TextAt only in a stale read, with an empty Text, if the cluster did not answer.
+	// TextAt is set if this cluster's copy of the note may differ from the authoritative copy, and
+	// names the cluster that has that copy. The client fetches the note from there and clears
+	// TextAt. Callers see TextAt, with an empty Text, only in a stale read during which that
+	// cluster did not answer.
 	TextAt int `json:"text_at,omitempty"`
 	// EffectiveDate is the day in whose books the transfer counts, if its sender gave one. In a statement
 	// by effective date, every line has it.
@@ -138,9 +140,11 @@ type ShardTransfer struct {
 	// RefundLegs has, for each of a refund's Parts, the number of the payment's part that it returns,
 	// from 1.
 	RefundLegs []int `json:"refund_legs,omitempty"`
-	// TextShard is the shard whose text counts, for a refund with company parts: Parts do not show it.
+	// TextShard is the shard with the authoritative copy of the note. It is set for a refund with
+	// parts between company accounts, for which that shard cannot be derived from Parts.
 	TextShard int `json:"text_shard,omitempty"`
-	// TextAt is the shard whose text counts, if Text may differ from it.
+	// TextAt is set if Text may differ from the authoritative copy, and names the shard that has
+	// that copy.
 	TextAt int `json:"text_at,omitempty"`
 	// EffectiveDate and Overdraw are those of the transfer, if its sender set them.
 	EffectiveDate string `json:"effective_date,omitempty"`
@@ -168,8 +172,8 @@ type HoldInfo struct {
 	// EndedBy says how it ended: "captured" (in full), "released" or "expired". It is empty while the
 	// hold is active, and in answers of servers that are older than this field.
 	EndedBy string `json:"ended_by,omitempty"`
-	// Requested is the amount that was asked for by a hold of up to an amount, or by one that was
-	// declined. Amount is what was set aside, with all adjustments.
+	// Requested is the amount that was asked for. It is set for a hold with client.Hold.UpTo, and
+	// for a declined hold. Amount is what was set aside, with all adjustments.
 	Requested string `json:"requested,omitempty"`
 	// Initial is the amount with which the hold was placed. Only a hold that was adjusted has it.
 	Initial string `json:"initial,omitempty"`

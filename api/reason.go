@@ -39,7 +39,8 @@ const (
 	// the funds or the state of another party's account.
 	ReasonDeclined Reason = "declined"
 
-	// The ambiguous requests are never recorded by the bank, so they do not use up an id.
+	// These reasons are for ambiguous requests. The bank never records them, so they do not use up
+	// an id.
 	ReasonHoldAmbiguous    Reason = "hold_ambiguous"
 	ReasonPaymentAmbiguous Reason = "payment_ambiguous"
 	ReasonAmountAmbiguous  Reason = "amount_ambiguous"

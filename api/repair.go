@@ -18,6 +18,7 @@ type Repair struct {
 	Point string `json:"point"` // the backup's name
 	// Blocks counts the blocks that servers took from the backup, and not from each other.
 	Blocks int `json:"blocks"`
-	// StorageCheck is the check that followed. Its Error also says why the backup did not help.
+	// StorageCheck is the check that followed the repair. If damage remains, its Error says why the
+	// backup did not help.
 	StorageCheck
 }

@@ -112,7 +112,7 @@ type ReplaceReply struct {
 	// reply of another server has no Phase.
 	Leader int    `json:"leader"`
 	Phase  string `json:"phase,omitempty"` // one of the Replace constants
-	// Percent is how much of the checkpoint, or of the log, the new incarnation has received.
+	// Percent is how much of the checkpoint, or of the log, the new process has received.
 	Percent int `json:"percent"`
 	// Obstacle says, for people, why the leader cannot reach the server: its address differs from this
 	// client's, or the server is running and does not answer there.
@@ -122,8 +122,8 @@ type ReplaceReply struct {
 // Phases of a replacement, in their order.
 const (
 	ReplaceWaiting   = "waiting"   // the leader waits for the server's new process
-	ReplaceRemoved   = "removed"   // the old incarnation is no longer a member
-	ReplaceLearner   = "learner"   // the new incarnation receives the log, and does not vote
+	ReplaceRemoved   = "removed"   // the server with the lost data directory is no longer a member
+	ReplaceLearner   = "learner"   // the new process receives the log, and does not vote
 	ReplaceStreaming = "streaming" // it fetches a checkpoint
 	ReplacePromoted  = "promoted"  // it is a voter, and the replacement is complete
 )
@@ -135,8 +135,9 @@ type BackupOptions struct {
 	// number to copy.
 	Progress func(done, of uint64)
 	// SkipListing relies on the store's record of its last backup instead of listing its files, so
-	// that the cost does not grow with their number. The backup then does not notice and replace
-	// files that have been deleted: leave it off for the first of a series, and now and then.
+	// that the cost does not grow with their number. The backup then does not notice or replace
+	// files that have been deleted. Leave it off for the first backup of a series, and occasionally
+	// afterwards.
 	SkipListing bool
 	// SigningKeyFile and CheckpointDir are both set or both empty. With them, the backup writes a
 	// signed checkpoint of each cluster's history to that directory, for an auditor. The command
@@ -162,7 +163,8 @@ type Backup struct {
 	Checkpoints []string `json:"checkpoint_files,omitempty"`
 	// Recopied counts the rows of New that an earlier backup had stored, but whose files were gone.
 	Recopied uint64 `json:"recopied_rows,omitempty"`
-	// Recipients has each set of public keys for which files of an encrypted location were written.
-	// A restore needs one secret key of every set. An empty set stands for unknown keys.
+	// Recipients is set for an encrypted location. It lists each set of public keys for which files
+	// there were encrypted. A restore needs one secret key from every set. An empty set stands for
+	// unknown keys.
 	Recipients [][]string `json:"recipients,omitempty"`
 }

@@ -8,13 +8,15 @@ type Status struct {
 	Error  *Error        `json:"error,omitempty"`
 	// Placement is the version of the placement table: 1, plus 1 for each split.
 	Placement int `json:"placement_version"`
-	// Split is the split that is under way, or nil. Its new cluster is in Shards from the handover on.
+	// Split is the split that is in progress, or nil. Its new cluster appears in Shards once the
+	// split reaches the handover stage.
 	Split *SplitStatus `json:"split,omitempty"`
 	// BrokenLinks are the links between running servers that have been down for 3 s or more.
 	BrokenLinks []BrokenLink `json:"broken_links,omitempty" doc:"Links between running servers that have been down for 3 seconds or more."`
 	// LongInDoubt are the oldest transfers, at most 5, that have been in doubt for 10 s or more.
 	LongInDoubt []InDoubtTransfer `json:"long_in_doubt,omitempty" doc:"The oldest transfers, at most 5, that have been in doubt for 10 seconds or more."`
-	// Label is that of the client's configuration or else of a server's, such as "staging".
+	// Label is the bank's label, such as "staging". It comes from the client's configuration, or
+	// else from a server's.
 	Label string `json:"label,omitempty" doc:"The bank's label, such as staging, from the configuration of this client server or else of a server."`
 }
 
@@ -50,10 +52,12 @@ type ServerStatus struct {
 	BackupNs int64  `json:"backup_ns,omitempty"` // the time of the bank's last backup, by the clock of the client that took it
 	Level    uint32 `json:"level,omitempty"`     // the shard's format level
 	MaxLevel uint32 `json:"max_level,omitempty"` // the highest format level that the server supports; 0 for version 0.1
-	// TimeAheadNs is how far the cluster's time is ahead of its servers' clocks, which happens after
-	// a wrong clock was followed. Only leaders report it, and only above 5 s.
+	// TimeAheadNs is how far the cluster's time is ahead of its servers' clocks, which happens
+	// after the cluster has taken its time from a clock that was wrong. Only leaders report it, and
+	// only above 5 s.
 	TimeAheadNs int64 `json:"time_ahead_ns,omitempty"`
-	// ClockJumpNs is how far the server's wall clock has jumped without being followed yet.
+	// ClockJumpNs is the size of a jump of the server's wall clock that the server has not yet
+	// accepted.
 	ClockJumpNs int64 `json:"clock_jump_ns,omitempty"`
 	// DecimalsRecorded says that the shard's log has a table of decimal places.
 	DecimalsRecorded bool `json:"decimals_recorded,omitempty"`
@@ -89,13 +93,14 @@ type ServerStatus struct {
 	// UptimeMs is the time since the server opened its port. Older servers report neither it nor the
 	// next two fields.
 	UptimeMs int64 `json:"uptime_ms,omitempty" doc:"The time since the server opened its port, in milliseconds."`
-	// Unreached has every server to which this one has no connection, including those that are down.
+	// Unreached lists every server to which this server has no connection, including those that are
+	// down.
 	Unreached []BrokenLink `json:"unreached,omitempty" doc:"The servers to which this one has no connection, including those that are down."`
 	// OldestPreparedMs is for how long a leader has known its oldest prepared transfer.
 	OldestPreparedMs int64 `json:"oldest_prepared_ms,omitempty" doc:"How long a leader has known its oldest unfinished transfer, in milliseconds."`
 	// Storage is nil for a server of an earlier release, which neither scrubs nor repairs.
 	Storage *StorageStatus `json:"storage,omitempty" doc:"Damage to the server's data, and the progress of its scrub. Servers of earlier releases omit it."`
-	// Label is that of the server's configuration.
+	// Label is the label in the server's configuration.
 	Label string `json:"label,omitempty" doc:"The label in the server's configuration."`
 
 	// Cause says why the server is not Up: CauseNotServing if it runs but is not ready yet.

@@ -2,7 +2,8 @@ package api
 
 import "fmt"
 
-// StorageStatus is what a server knows about damage to its stored data, and how far its scrub is.
+// StorageStatus is what a server knows about damage to its stored data, and the progress of its
+// scrub, the slow background read that looks for damage.
 type StorageStatus struct {
 	RepairingBlocks int        `json:"repairing_blocks" doc:"Damaged blocks of the history that the server is trying to fetch from another replica."`
 	LostBlocks      int        `json:"lost_blocks" doc:"Damaged blocks of the history of which no replica has an intact copy."`
@@ -43,9 +44,10 @@ func (s RowRange) String() string {
 	return fmt.Sprintf("rows %d to %d", s.First, s.Last)
 }
 
-// AwaitingRepair returns the servers with damage that another replica may repair. That replica could
-// have the only intact copy, so none should be stopped. Servers of earlier releases repair nothing,
-// and have to be stopped for their upgrade.
+// AwaitingRepair returns the servers with damage that another replica may repair. That replica
+// could have the only intact copy, so no server of the cluster should be stopped. The list is empty
+// if no other replica could supply a repair: servers of earlier releases cannot, and have to be
+// stopped for their upgrade.
 func (c ShardStatus) AwaitingRepair() (servers []int) {
 	able := 0
 	for i := range c.Servers {

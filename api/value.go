@@ -125,7 +125,8 @@ func (a Amount) Add(b Amount) (sum Amount, ok bool) {
 // Big returns a as a big integer, for sums.
 func (a Amount) Big() *big.Int { return ledger.Amount(a).Big() }
 
-// Opened reports whether an account was opened by name. Others are founding or company accounts.
+// Opened reports whether an account was opened by name. The others are company accounts, and
+// founding accounts, which were created with the bank.
 func (a Account) Opened() bool { return shard.Account(a).Series() != 0 }
 
 // OfBank reports whether an account is a company account, such as @world.

@@ -17,7 +17,8 @@ type AccountChange struct {
 // account.
 type AccountChanges struct {
 	Changes []AccountChange `json:"changes"`
-	// Indexing is set instead while the server is still indexing the changes in its history.
+	// Indexing is set, and Changes is empty, while the server is still indexing the changes in its
+	// history.
 	Indexing bool `json:"indexing,omitempty"`
 }
 
@@ -27,7 +28,7 @@ type ChangedAccount struct {
 	Name     string        `json:"name,omitempty"`
 	Currency api.Currency  `json:"currency,omitempty"`
 	Change   AccountChange `json:"change"`
-	// Moved says that a split gave the account to another shard, which has Name and all of Change
-	// but its version.
+	// Moved says that a split gave the account to another shard. Name and Change are then empty
+	// except for Change.Version, and the client fetches them from that shard.
 	Moved bool `json:"moved,omitempty"`
 }

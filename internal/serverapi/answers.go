@@ -78,8 +78,8 @@ type ShardAudit struct {
 type Accounts struct {
 	Accounts []Account `json:"accounts"`
 	Next     string    `json:"next,omitempty"` // the cursor of the next page, in a list by name the last name; empty on the last page
-	// NextRank is set in a closing that has a Next. It is the same position as a
-	// ledger.ClosingRank, which a split does not change.
+	// NextRank is set together with Next in the list of balances at an audit (query.Closing). It is
+	// the same position expressed as a ledger.ClosingRank, which stays valid after a split.
 	NextRank uint64 `json:"next_rank,omitempty"`
 }
 
@@ -102,7 +102,8 @@ type Holds struct {
 	// TimeNs is the time of the cluster's newest entry. Servers of 0.2.0 do not send it.
 	TimeNs int64 `json:"time_ns,omitempty"`
 
-	// These answer only a query with an id and a limit. Released clients send no limit with an id.
+	// The following fields are set only for a query with both an id and a limit. Released clients
+	// send no limit with an id.
 	Unplaced        *Hold                `json:"unplaced,omitempty"`    // a hold that was declined or cancelled
 	Adjustments     []api.AdjustmentInfo `json:"adjustments,omitempty"` // newest first, up to the limit
 	MoreAdjustments bool                 `json:"more_adjustments,omitempty"`

@@ -14,7 +14,9 @@ const (
 	MaxReportLines = 1024 // of a JournalPage, a DatedPage or a GroupPage
 )
 
-// ChartCopy is a shard's copy of the chart, and how far its books are final.
+// ChartCopy is a shard's copy of the chart (the company accounts, time zone and closed periods). It
+// also says up to which time the shard's books are final, meaning that no further payment can be
+// dated earlier.
 type ChartCopy struct {
 	Bank    string `json:"bank"` // the bank's id, in hex
 	Level   uint32 `json:"level"`
@@ -34,8 +36,8 @@ type ChartCopy struct {
 // ReportQuery asks a shard for a page of a report. Span.KnownNs must be final there.
 type ReportQuery struct {
 	ledger.Span
-	// Row is where the page begins: 0, or the Next of the one before. A trial balance and a journal end
-	// before the row End.
+	// Row is where the page begins: 0, or the previous page's Next. A trial balance and a journal
+	// stop before the row End.
 	Row uint64 `json:"row,omitempty"`
 	End uint64 `json:"end,omitempty"`
 	// Patterns group the customers of a trial balance. A GroupPage has the names in Group that follow AfterName.
@@ -47,11 +49,12 @@ type ReportQuery struct {
 	Limit int      `json:"limit,omitempty"` // of lines or names; at most MaxReportLines
 }
 
-// TrialPage is one summand of a trial balance, which is the sum of all pages of all shards.
+// TrialPage has the sums of a range of one shard's rows. A trial balance is the sum of all pages of
+// all shards.
 type TrialPage struct {
 	Sums []TrialSum `json:"sums"`
 	Next uint64     `json:"next,omitempty"`
-	// TooManyGroups is set instead if the page alone has more than MaxGroups.
+	// TooManyGroups is set, and Sums is empty, if this page alone has more than MaxGroups groups.
 	TooManyGroups bool `json:"too_many_groups,omitempty"`
 }
 
@@ -63,7 +66,7 @@ type TrialKey struct {
 	Currency shard.Currency `json:"currency,omitempty"`
 }
 
-// TrialSum adds up the sides of payments.
+// TrialSum has the sums of the debits and credits of one line of a trial balance.
 type TrialSum struct {
 	TrialKey
 	Opening *big.Int `json:"opening"` // debits minus credits before the period
@@ -80,7 +83,7 @@ type JournalPage struct {
 }
 
 // JournalLine is a committed payment whose EffectiveDate is always set. The opening balances of the
-// numbered accounts are a line without an ID.
+// accounts that were created with the bank form one line without an ID.
 type JournalLine struct {
 	Payment
 	Row    uint64 `json:"row"`
@@ -105,7 +108,8 @@ func (k LineKey) Compare(other LineKey) int {
 type DatedPage struct {
 	// Head is the account as it is now. Only the first page has it, and only if the shard has the account.
 	Head *History `json:"head,omitempty"`
-	// Later is the credits minus the debits of the payments after the span. Debits and Credits are those in it.
+	// Later is the credits minus the debits of the payments after the span. Debits and Credits are
+	// the sums within the span.
 	Later   *big.Int    `json:"later"`
 	Debits  *big.Int    `json:"debits"`
 	Credits *big.Int    `json:"credits"`

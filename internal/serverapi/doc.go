@@ -1,9 +1,10 @@
 // Package serverapi defines the JSON in which servers answer queries. Package view builds these values
 // from the applied state.
 //
-// The client decodes the same types. One that it returns unchanged is declared in the public package
-// raftbank/api, and has an alias in shared.go. History, ShardAudit and ServerCheck have more fields in
-// the client, where TestAnswersHaveTheServersFields fails if they lack one of the server's.
+// The client decodes the same types. A type that the client returns unchanged is declared in the
+// public package raftbank/api, and has an alias in shared.go. The client has its own versions of
+// History, ShardAudit and ServerCheck, with more fields. TestAnswersHaveTheServersFields fails if
+// those lack a field of the server's type.
 //
 // In JSON, ids, accounts, amounts and balances are strings; indexes, server numbers and latencies are
 // numbers; a leader is a server number or null.

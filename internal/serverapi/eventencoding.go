@@ -16,11 +16,13 @@ import (
 // all that clients and servers up to 0.4.0 know.
 type EventEncoding string
 
-// CompactEvents takes a fraction of the time of JSON. A page has compactTag, the JSON of Events without
-// entries, their number, and the entries. Each is jsonTag and its JSON, or compactTag and the fields
-// in appendPayment. Numbers are uvarints, and strings and JSON follow their length.
+// CompactEvents is a binary encoding that takes a fraction of the time of JSON. A page consists of
+// compactTag, the JSON of Events without entries, the number of entries, and the entries. An entry
+// is either jsonTag and its JSON, or compactTag and the fields in appendPayment. Numbers are
+// uvarints. Strings and JSON are prefixed with their length.
 //
-// Released clients read these fields, so a payment that uses a later one must travel as JSON.
+// Released clients read exactly the fields in appendPayment, so a payment that uses a field added
+// later must be sent as JSON.
 const CompactEvents EventEncoding = "compact"
 
 const (
@@ -39,7 +41,7 @@ func (c EventEncoding) Append(entries []byte, e *Event) []byte {
 	return appendPayment(append(entries, compactTag), e)
 }
 
-// Page returns a page with count entries from Append in place of its own.
+// Page encodes a page. It ignores page.Entries, and uses the count entries that Append has encoded.
 func (c EventEncoding) Page(page Events, count int, entries []byte) []byte {
 	page.Entries = []Event{}
 	head := mustJSON(page)

@@ -40,8 +40,9 @@ type Events struct {
 	More  bool `json:"more,omitempty"` // the history has rows from Next on, and they can be read now
 	// Erasures is absent from servers that ignore the type EventTextErased.
 	Erasures bool `json:"erasures,omitempty"`
-	// First is the first row that a child wrote itself, and 0 on a founding shard. Its parent reports the
-	// earlier ones, so a request for one of those starts here.
+	// First is the first row that a shard wrote itself after the split that created it, or 0 if no
+	// split did. Its parent reports the earlier rows, so a request for an earlier row starts at
+	// First.
 	First uint64 `json:"first,omitempty"`
 	// Ancestors are the banks from which this one was restored. Only a request without a row gets them.
 	Ancestors []Ancestor `json:"ancestors,omitempty"`
@@ -50,13 +51,13 @@ type Events struct {
 // Ancestor is a bank from which another one was restored.
 type Ancestor struct {
 	Bank string   `json:"bank"` // its id, in hex
-	Rows []uint64 `json:"rows"` // that both banks have, for each cluster of that time in the order of their ids
+	Rows []uint64 `json:"rows"` // how many rows both banks have in common, for each cluster of that time in the order of their ids
 }
 
 // Event is a row that committed a transfer, changed a hold or an account, or erased text.
 //
-// Released clients and servers have a payment's id, its hold and a single part in the event's own
-// fields. Use SetPayment and StoredPayment, which move them.
+// Released clients and servers expect a payment's id, its hold and a single part in Event's own
+// fields, not in the embedded Payment. SetPayment and StoredPayment convert between the two forms.
 type Event struct {
 	Payment
 	Type   string `json:"type,omitempty"` // absent: EventCommitted

@@ -31,7 +31,7 @@ type GrowRequest struct {
 // Plan is a split that the first cluster has numbered.
 type Plan struct {
 	Number  uint32       `json:"number"`
-	Version uint32       `json:"version"` // of the placement table that the split makes
+	Version uint32       `json:"version"` // of the placement table after the split
 	Parent  int          `json:"parent"`
 	Child   int          `json:"child"`
 	Servers []PlanServer `json:"servers"` // of the child, sorted by id
@@ -50,9 +50,9 @@ type GrowReply struct {
 	Version uint32 `json:"version,omitempty"` // of the cluster's placement table
 	// Open is the open plan, with its certificate. Only the first cluster has one.
 	Open *Plan `json:"open,omitempty"`
-	// Plan and Phase describe the request's plan, or without one the plan that the cluster is working
-	// on. They are absent unless the cluster is its parent and has seen it. Plan has a certificate
-	// if Phase is GrowCancelled.
+	// Plan and Phase describe the plan in the request. If the request has none, they describe the
+	// plan that the cluster is working on. They are absent unless the cluster is the plan's parent
+	// and has seen it. Plan has a certificate if Phase is GrowCancelled.
 	Plan  *Plan  `json:"plan,omitempty"`
 	Phase string `json:"phase,omitempty"`
 }

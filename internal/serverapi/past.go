@@ -10,7 +10,8 @@ type PastAccounts struct {
 	Next string `json:"next,omitempty"`
 }
 
-// Finality says whether a time is final on a shard, and what a past audit must otherwise wait for.
+// Finality says whether a time is final on a shard: no further payment can be dated at or before it
+// there. If it is not, the other fields show what an audit of that time must wait for.
 type Finality struct {
 	Final     bool   `json:"final"`
 	Level     uint32 `json:"level"`
@@ -19,7 +20,7 @@ type Finality struct {
 	SplitNs   int64  `json:"split_ns,omitempty"` // the time of the split that made the shard, if one did
 	Rows      uint64 `json:"rows"`
 	// OldestVote is the id of the oldest prepared transfer, and OldestVoteRow the position of its
-	// vote. Without one, they are empty and equal to Rows.
+	// vote. If no transfer is prepared, OldestVote is empty and OldestVoteRow equals Rows.
 	OldestVote    string `json:"oldest_vote,omitempty"`
 	OldestVoteRow uint64 `json:"oldest_vote_row"`
 }
@@ -48,6 +49,6 @@ type PastTotal struct {
 type Period struct {
 	History
 	OpeningBalance string `json:"opening_balance,omitempty"` // on the last page
-	ClosingBalance string `json:"closing_balance,omitempty"` // from the first page with lines on
+	ClosingBalance string `json:"closing_balance,omitempty"` // on every page, except for empty pages before the first line
 	Provisional    bool   `json:"provisional,omitempty"`
 }

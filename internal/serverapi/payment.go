@@ -3,8 +3,8 @@ package serverapi
 import "raftbank/api"
 
 // Payment is a stored transfer, capture or refund, as one shard knows it. Searches, events, the
-// journal and lists of refunds embed it. Statements and lookups have released shapes, which its
-// methods produce.
+// journal and lists of refunds embed it. Statements and lookups keep the JSON forms of earlier
+// releases, which the methods HistoryLine and ShardTransfer produce.
 //
 // Servers read it from the ledger in internal/server/view/payment.go, and the client converts it in
 // client/payment.go. Package lab/suites/fields names each output that lacks a field.
@@ -19,7 +19,8 @@ type Payment struct {
 
 	Text  string    `json:"text,omitempty"` // client.ParseNote reads it
 	Actor api.Actor `json:"actor,omitzero"`
-	// TextAt is the shard whose text and actor count, if those above may differ from them.
+	// TextAt is set if Text and Actor may differ from the authoritative copy, and names the shard
+	// that has that copy.
 	TextAt int `json:"text_at,omitempty"`
 
 	EffectiveDate string `json:"effective_date,omitempty"` // if its sender gave one

@@ -19,12 +19,13 @@ type Refunds struct {
 	CommitNs      int64  `json:"commit_ns,omitempty"`
 	// Legs are all parts of the payment, in order. It is empty if the shard does not have them.
 	Legs []RefundLeg `json:"legs"`
-	// Refunds are those of which this shard keeps a leg: first the committed ones, oldest first,
-	// then the prepared ones.
+	// Refunds are the refunds that include a leg whose keeper is this shard: first the committed
+	// refunds, oldest first, then the prepared ones.
 	Refunds []Refund `json:"refunds"`
 }
 
-// RefundLeg is one part of a payment, with its refunded amounts if the answering shard keeps it.
+// RefundLeg is one part of a payment. Its keeper is the shard that tracks its refunds, and only the
+// keeper's answer has the refunded amounts.
 type RefundLeg struct {
 	Part
 	Keeper   int        `json:"keeper"`            // the shard that knows its refunds; 0 if it is not refundable

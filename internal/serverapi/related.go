@@ -24,7 +24,7 @@ type RelatedPage struct {
 	Accounts int `json:"accounts,omitempty"`
 }
 
-// Related is ledger.Related.
+// Related is the JSON form of ledger.Related: an operation that the search has found.
 type Related struct {
 	ID      string `json:"id"`
 	Row     uint64 `json:"row"`

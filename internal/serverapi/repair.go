@@ -4,7 +4,8 @@ package serverapi
 type RepairRequest struct {
 	// Before limits RepairReply.Needed to rows before that position.
 	Before uint64 `json:"before"`
-	// Scan asks for the erasures among some rows. The server may read only the first of them.
+	// Scan asks for the erasures among a range of rows. The server may stop early; see
+	// RepairReply.Scanned.
 	Scan *RowRange `json:"scan,omitempty"`
 	// Write replaces damaged blocks.
 	Write *BackupRows `json:"write,omitempty"`
@@ -14,7 +15,8 @@ type RepairRequest struct {
 type BackupRows struct {
 	First uint64 `json:"first"` // the position of the first row
 	Rows  []byte `json:"rows"`
-	// Applied says that Rows lack the text that is erased by any of that many rows of the history.
+	// Applied says that the erasures in the first Applied rows of the history have already been
+	// applied to Rows.
 	Applied uint64 `json:"applied"`
 	// Previous and Next are the backup's rows on either side, if it has them.
 	Previous []byte `json:"previous,omitempty"`

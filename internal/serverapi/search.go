@@ -18,13 +18,15 @@ const (
 // SearchQuery selects payments of one shard. All filters must match; zero values are no filter.
 type SearchQuery struct {
 	Text string `json:"text,omitempty"` // words of the reference, the metadata values or the sender's id
-	// IDs are what Text stands for if it is read as an id. Their payments match in place of Text.
+	// IDs are the keys that Text stands for if it is read as an id. A payment with one of these
+	// keys matches even if its words do not.
 	IDs       []string          `json:"ids,omitempty"`
 	Reference string            `json:"reference,omitempty"` // words of the reference
 	Metadata  map[string]string `json:"metadata,omitempty"`
 	Account   uint64            `json:"account,omitempty"`
 	Actor     string            `json:"actor,omitempty"` // either of an actor's names
-	// Series and Accounts select an owner. Without Accounts, every account of the series counts.
+	// Series and Accounts select an owner. A series is the block of account numbers that contains
+	// all of the owner's accounts. Without Accounts, every account of the series matches.
 	Series   uint32      `json:"series,omitempty"`
 	Accounts []uint64    `json:"accounts,omitempty"`
 	FromNs   int64       `json:"from_ns,omitempty"`
@@ -54,7 +56,8 @@ func (q *SearchQuery) EarliestNs() int64 {
 	return max(q.FromNs, q.Days.From.EarliestNs())
 }
 
-// SearchDays selects payments by the day on which they count. A zero bound is none.
+// SearchDays selects payments by the day on which they count in the books. A bound of zero means no
+// bound.
 type SearchDays struct {
 	From ledger.Day `json:"from,omitempty"`
 	To   ledger.Day `json:"to,omitempty"` // included

@@ -51,7 +51,8 @@ func abandonError(code, format string, args ...any) error {
 	return &api.Error{Code: code, Phase: wire.AdminAbandon, Message: fmt.Sprintf(format, args...)}
 }
 
-// planAbandon checks that the clusters of the servers wait for exactly these.
+// planAbandon groups the servers by cluster, and checks that they are exactly the servers for which
+// each of those clusters is waiting.
 func planAbandon(status api.Status, servers []int) (plan []abandonment, err error) {
 	if len(servers) == 0 {
 		return nil, abandonError(api.CodeUsage, "name the servers to abandon")
@@ -67,7 +68,9 @@ func planAbandon(status api.Status, servers []int) (plan []abandonment, err erro
 				a.absent = append(a.absent, shard.ServerID(s.Server))
 			case len(s.AwaitedServers) > 0:
 				a.running = append(a.running, shard.ServerID(s.Server))
-			case s.Up: // ask it first: it must know before a waiting server can elect it
+			// Ask the servers that are not waiting first. Such a server must know of the
+			// abandonment before a waiting server can vote for it.
+			case s.Up:
 				a.running = slices.Insert(a.running, 0, shard.ServerID(s.Server))
 			}
 		}

@@ -138,14 +138,16 @@ func checkNewServers(bank *shard.Topology, s shard.Split) error {
 	if _, err := bank.Grow(s); err != nil {
 		return err
 	}
-	// The parent's leader might reach such a server, but the other machines would not.
+	// Refuse a loopback address unless the bank already uses them. The parent's leader might reach
+	// such a server, but the other machines would not.
 	if i := slices.IndexFunc(s.Servers, onlyLocal); i >= 0 && !slices.ContainsFunc(bank.Servers(), onlyLocal) {
 		return fmt.Errorf("the bank's machines cannot reach %s: name every machine as the others reach it", s.Servers[i].Addr)
 	}
 	return nil
 }
 
-// onlyLocal reports whether a server's address means the machine that dials it.
+// onlyLocal reports whether a server's address is a loopback or unspecified address, which other
+// machines cannot use.
 func onlyLocal(s shard.Server) bool {
 	host, _, _ := net.SplitHostPort(s.Addr) // it was validated
 	ip := net.ParseIP(host)

@@ -12,8 +12,9 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// obstacle asks a leader whether it reaches the server that is being replaced. It returns "" if it
-// does, or if the server just does not seem to have been started.
+// obstacle asks a leader whether it can reach the server that is being replaced, and describes the
+// problem if it cannot. It returns "" if the leader reaches the server, or if the server does not
+// seem to have been started yet.
 func (op Operator) obstacle(ctx context.Context, leader, server shard.ServerID) string {
 	status, _ := conn.AskServer[api.ServerStatus](ctx, op.View, leader, wire.AdminStatus, nil) // the next step reports a failure
 	i := slices.IndexFunc(status.Unreached, func(l api.BrokenLink) bool { return l.Peer == int(server) })

@@ -69,7 +69,7 @@ func (op Operator) raiseLevel(ctx context.Context, o api.UpgradeOptions) (api.Up
 		}
 		delete(u.Decimals, "") // the unnamed currency
 	}
-	if u.Level >= ledger.LevelNames { // the handshakes have shown that these are the leaders' names
+	if u.Level >= ledger.LevelNames { // the handshakes have shown that the leaders have the same company account names
 		u.BankAccounts = op.Topology.BankNames()
 	}
 	u.Behind, u.Next = nil, ""
@@ -90,9 +90,9 @@ func otherConfiguration(status *api.Status) *api.Error {
 	return nil
 }
 
-// raiseClusters raises the format level of the first cluster, and then of all others. Leaders
-// record the names of the company accounts with the level, so the first cluster decides between
-// runs whose names differ.
+// raiseClusters raises the format level of the first cluster, and then of all others. A leader
+// records the configured names of the company accounts together with the level. If two concurrent
+// upgrades have different names, the first cluster therefore decides which names apply.
 func (op Operator) raiseClusters(ctx context.Context, level uint32) (lack []string, err error) {
 	first := op.Topology.Clusters[0].Shard
 	if _, err := op.Change(ctx, session.Call{Shard: first}, ledger.RaiseLevel(level)); err != nil {

@@ -27,8 +27,9 @@ func (au Auditor) Audit(ctx context.Context) (api.Audit, error) {
 	return out, err
 }
 
-// ForBackup is Audit for a backup. It marks the cuts that it has taken, including those of failed
-// attempts, so that they do not push out an operator's audits.
+// ForBackup is Audit for a backup. Clusters keep only a limited number of cuts (audit snapshots),
+// so it marks its own cuts as backup cuts, including those of failed attempts. Frequent backups
+// then do not evict the cuts of an operator's audits.
 func (au Auditor) ForBackup(ctx context.Context) (api.Audit, error) {
 	out, numbers, err := au.audit(ctx)
 	for _, number := range numbers {
@@ -50,7 +51,7 @@ func (au Auditor) audit(ctx context.Context) (out api.Audit, numbers []uint32, e
 	}
 	if r.Audit != nil {
 		numbers = append([]uint32{r.Audit.Number}, r.Audit.Abandoned...)
-		au.DropIfBehind() // inside follow, the cut must be of the view's shards
+		au.DropIfBehind() // conn.Follow starts over if the audit used a newer table than this view
 		out = Auditor{&conn.View{Topology: au.Latest().Topology.At(r.Audit.Version)}}.judgeAudit(r.Audit)
 	} else {
 		out = api.Audit{Error: au.noCutError(ctx, r)}

@@ -167,9 +167,9 @@ func (s *shardPass) inspect() {
 	}
 }
 
-// compareHashes compares the replicas' hashes at every index that two of them have reported.
-// HashesOK becomes false if any differ, and true only if every replica but the first that is up
-// shares an index with an earlier one.
+// compareHashes compares the replicas' hashes at every log index that at least two of them have
+// reported. HashesOK becomes false if any differ. It becomes true only if several replicas are up,
+// and each one after the first could be compared with an earlier one. Otherwise it stays nil.
 func (s *shardPass) compareHashes() {
 	type point struct {
 		server int
@@ -215,7 +215,7 @@ func (p *pass) judge(before *pass) api.Check {
 	out := api.Check{Shards: []api.ShardCheck{}, Total: "0", Expected: "0"}
 	all := sums{}
 	violation := ""
-	exact := before != nil && len(before.shards) == len(p.shards) && !p.minority // a split may have happened between them
+	exact := before != nil && len(before.shards) == len(p.shards) && !p.minority // a split between the passes changes the number of shards
 	for i := range p.shards {
 		s := &p.shards[i]
 		out.Shards = append(out.Shards, s.check)

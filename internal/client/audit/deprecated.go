@@ -14,7 +14,7 @@ func (au Auditor) foundingTotal(totals []api.Total) api.Total {
 	own := sums{currency: {}}
 	for _, t := range totals {
 		if t.Currency == currency {
-			_ = own.add([]api.Total{t}) // the audit and the check report a total that is not a number
+			_ = own.add([]api.Total{t}) // the audit and the check report an invalid total themselves
 		}
 	}
 	all, _ := own.totals()

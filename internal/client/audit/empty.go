@@ -7,8 +7,9 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// The reports of an empty bank do not count its placeholders, and leave out a total in the unnamed
-// currency that has neither accounts nor money. They are judged before that.
+// A bank that was created with --empty has one hidden account, the placeholder, on each founding
+// cluster. Reports do not count the placeholders, and leave out a total in the unnamed currency
+// that has neither accounts nor money. The totals are verified before anything is hidden.
 
 // hideInAudit removes the placeholders from an audit.
 func hideInAudit(t *shard.Topology, a *api.Audit) {

@@ -22,9 +22,10 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// idScan reads every cluster's events, which report each committed payment once, and looks their ids
-// up on all clusters. It keeps one page per cluster and the ids that it has found, whatever the size
-// of the history. The servers ration the events, and that paces the lookups.
+// idScan reads every cluster's events, which report each committed payment once, and looks their
+// ids up on all clusters. It keeps in memory only one page per cluster and the reused ids that it
+// has found, whatever the size of the history. The servers limit the rate of event reads, which
+// also limits the rate of the lookups.
 type idScan struct {
 	view  *conn.View
 	limit int // of the ids to list
@@ -56,7 +57,8 @@ func (s *idScan) run(ctx context.Context) (api.IDCheck, error) {
 	return api.IDCheck{Payments: s.payments, Reused: reused, More: s.more}, nil
 }
 
-// scan checks the payments that one cluster reports, up to the end that its history has at the start.
+// scan checks the payments that one cluster reports. It stops at the row where the cluster's
+// history ended when the scan began.
 func (s *idScan) scan(ctx context.Context, c shard.Cluster) (none struct{}, err error) {
 	events := func(cursor string) (serverapi.Events, error) {
 		return conn.Query(ctx, s.view, c.Shard, 0, query.Events.With(query.EventsArgs{Cursor: cursor, Limit: serverapi.PageEvents, Encoding: serverapi.CompactEvents}))
@@ -90,9 +92,10 @@ func (s *idScan) scan(ctx context.Context, c shard.Cluster) (none struct{}, err 
 	return none, nil
 }
 
-// lookUp returns those of some ids that have several committed payments. The participants of a payment
-// and the shards that have inherited it all store the same records, so it counts once. So does a
-// transfer of everything available, which commits only in its fixed form.
+// lookUp returns the ids under which several different payments have committed. A payment counts
+// once even if several shards have it, because its participants and the shards that inherited it in
+// a split all store the same records. That also holds for a transfer of the whole balance
+// (Transfer.All), which commits only with its final amount.
 func (s *idScan) lookUp(ctx context.Context, ids []ledger.TransferID) (reused []api.ReusedID, err error) {
 	clusters := s.view.Topology.Clusters
 	answers, errs := conn.Gather(ctx, clusters, func(ctx context.Context, c shard.Cluster) (*session.Result, error) {
@@ -123,7 +126,8 @@ func (s *idScan) lookUp(ctx context.Context, ids []ledger.TransferID) (reused []
 	return reused, nil
 }
 
-// add takes the result for some payments, and reports whether the scan is to continue.
+// add records how many payments were checked and which ids were reused. It reports whether the scan
+// should continue.
 func (s *idScan) add(payments int, reused []api.ReusedID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -52,7 +52,7 @@ func (c Copier) Backup(ctx context.Context, store backup.Store, o api.BackupOpti
 	}
 	// Each split since the cut has added one cluster that the audit does not have.
 	saved := *topology.At(topology.Version() - shard.Version(len(topology.Clusters)-len(a.Shards)))
-	saved.Label = "" // 0.4.0 refuses the key, and a restored copy must not pass for the original
+	saved.Label = "" // 0.4.0 rejects the label setting, and a restored copy must not pass for the original
 	p.Configuration = config.Format(&saved)
 	slices.SortFunc(a.Shards, func(x, y api.ShardAudit) int { return x.Shard - y.Shard })
 	if p.Shards, err = shardsOf(a.Shards, &topology); err != nil {
@@ -102,7 +102,7 @@ func shardsOf(audits []api.ShardAudit, topology *shard.Topology) (shards []backu
 			return nil, &api.Error{Code: api.CodeUsage, Phase: phaseBackup, Shard: s.Shard, Message: fmt.Sprintf("server %d of %s runs a version that does not support backups", s.Server, s.Cluster),
 				Hint: "upgrade every server first: raftbank upgrade"}
 		}
-		if len(s.Totals) == 0 { // a split has given it no account; readers require a total
+		if len(s.Totals) == 0 { // a split left the cluster without accounts, but readers of the backup require a total
 			s.Totals = []api.Total{{Currency: topology.Currency.String(), Customers: "0", Bank: "0"}}
 		}
 		shards = append(shards, backup.Shard{

@@ -29,7 +29,7 @@ const (
 	saveGrace = 5 * time.Second
 )
 
-// plan returns the copies that a point needs, one for each cluster.
+// plan returns one rowCopy for each cluster of the backup p.
 func (c Copier) plan(e *earlier, p *backup.Point, shards []api.ShardAudit) []rowCopy {
 	copies := make([]rowCopy, len(p.Shards))
 	for i := range copies {
@@ -89,7 +89,7 @@ type rowCopy struct {
 	earlier  *earlier
 	point    *backup.Point
 	shard    *backup.Shard
-	servers  []shard.ServerID // in the order in which they are asked; the leader starts last, to spare it the load
+	servers  []shard.ServerID // in the order in which they are asked; initially the leader is last, to spare it the load
 	leader   shard.ServerID   // the server that answered the audit; it has every row of an earlier backup
 	firstNew uint64           // the first row that no earlier backup has copied
 	gaps     []backup.Range   // rows before firstNew whose files are missing
@@ -99,8 +99,8 @@ type rowCopy struct {
 	head     backup.HeadShard // the store's earlier head until run has succeeded
 	// pageRows is the most rows that the next request asks for.
 	pageRows uint64
-	// copied, if not nil, is called with all rows from firstNew on, in order, and the number of the
-	// first.
+	// copied, if not nil, is called in order with each page of rows from firstNew on. Its argument
+	// first is the number of the page's first row.
 	copied func(first uint64, raw []byte)
 }
 
@@ -131,7 +131,8 @@ func (r *rowCopy) run(ctx context.Context) error {
 	return r.advanceHead(ctx, last)
 }
 
-// store copies the rows from next up to end, and returns the last one. copied may be nil.
+// store copies the rows in [next, end) to the backup store, and returns the last row. The callback
+// copied may be nil.
 func (r *rowCopy) store(ctx context.Context, next, end uint64, copied func(first uint64, raw []byte)) (last []byte, err error) {
 	w := backup.NewWriter(r.earlier.store, r.point.Bank, r.shard.Shard, next)
 	err = pageSource(r.fetchRows).read(ctx, next, end, func(raw []byte) error {
@@ -164,7 +165,8 @@ func closeWithGrace(ctx context.Context, w *backup.Writer) error {
 	return w.Close(saving)
 }
 
-// advanceHead moves the head to the point. last is the point's last row, or nil if it was not copied now.
+// advanceHead updates r.head, the store's record of where the latest backup ends, to this backup's
+// last row. last is that row, or nil if this run has not copied it.
 func (r *rowCopy) advanceHead(ctx context.Context, last []byte) (err error) {
 	if r.head.Rows == r.shard.Rows {
 		return nil
@@ -226,7 +228,7 @@ func (r *rowCopy) fetchRows(ctx context.Context, first, n uint64) ([]byte, error
 		Hint:    "run the command again; it resumes where it stopped"}
 }
 
-// findLost asks the leader whether all servers have lost any of n rows.
+// findLost asks the leader whether any of the n rows from first on is damaged on every server.
 func (r *rowCopy) findLost(ctx context.Context, first, n uint64) (api.RowRange, bool) {
 	call := session.Call{Shard: shard.ID(r.shard.Shard), Server: r.leader, Ticks: conn.SurveyTicks, Build: func(h wire.Header) wire.Message {
 		return &wire.AdminRequest{Header: h, Kind: wire.AdminStatus}

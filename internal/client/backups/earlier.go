@@ -20,8 +20,10 @@ type earlier struct {
 	rows  *backup.Rows // nil if the store was not listed
 }
 
-// readEarlier checks that a store can take a backup of a bank. Unless it may trust the head, it
-// lists the store, so that the backup copies rows again whose files have been removed.
+// readEarlier checks that a store can take a backup of the bank, and reads what it has already. The
+// store's head is a small file that names the bank and says where the latest backup ends. Unless
+// trustHead is set, readEarlier also lists the store's files, so that the backup can copy rows
+// again if their files have been removed.
 func readEarlier(ctx context.Context, store backup.Store, bank string, trustHead bool) (e earlier, err error) {
 	e.store = store
 	if e.head, err = backup.ReadHead(ctx, store); err != nil {
@@ -42,7 +44,7 @@ func readEarlier(ctx context.Context, store backup.Store, bank string, trustHead
 	points, err := backup.Points(ctx, store)
 	switch {
 	case errors.Is(err, backup.ErrNone) && e.rows.Empty():
-		e.head = backup.Head{Bank: bank} // the only file that names the bank without a secret key
+		e.head = backup.Head{Bank: bank} // the head is the only file that names the bank without a secret key
 		if keys := backup.RecipientsOf(store); keys != nil {
 			e.head.Recipients = backup.Recipients{keys}
 		}
@@ -88,7 +90,8 @@ func (e *earlier) gaps(s *backup.Shard) []backup.Range {
 	return e.rows.Gaps(s, min(e.firstNewRow(s), s.Rows))
 }
 
-// confirmGaps lists the store again if rows seem to be missing, because a prune may be running.
+// confirmGaps lists the store again if rows seem to be missing. A concurrent prune may have been
+// merging files during the first listing.
 func (e *earlier) confirmGaps(ctx context.Context, p *backup.Point) (err error) {
 	if slices.ContainsFunc(p.Shards, func(s backup.Shard) bool { return len(e.gaps(&s)) > 0 }) {
 		e.rows, err = e.rows.ListAgain(ctx)

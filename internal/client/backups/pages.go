@@ -8,8 +8,9 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// A server sends one page at a time on a connection, and a busy or distant one takes tens of
-// milliseconds for any reply. So the size of the pages decides whether a backup keeps up.
+// A server sends one page at a time on a connection, and a busy or distant server takes tens of
+// milliseconds for any reply. The page size therefore decides whether a backup keeps up with new
+// payments.
 const (
 	minPageRows = 4096  // 512 KiB; servers of 0.3.0 return no more
 	maxPageRows = 16384 // 2 MiB
@@ -17,8 +18,8 @@ const (
 	pageTimeout = conn.SurveyTicks * conn.Tick
 )
 
-// nextPageRows returns how many rows to ask for after a full page that took some time. On a slow
-// network, pages stay small enough to arrive within pageTimeout.
+// nextPageRows returns how many rows to request next, given the size and duration of the last full
+// page. On a slow network, pages stay small enough to arrive within pageTimeout.
 func nextPageRows(rows uint64, took time.Duration) uint64 {
 	switch {
 	case took < pageTimeout/4:
@@ -32,8 +33,8 @@ func nextPageRows(rows uint64, took time.Duration) uint64 {
 // pageSource returns between 1 and n rows, beginning with row first.
 type pageSource func(ctx context.Context, first, n uint64) ([]byte, error)
 
-// read passes the rows from first up to end to each, in order. It fetches the next page while each
-// runs, and has stopped fetching when it returns.
+// read fetches the rows in [first, end) and passes them to the callback, page by page and in order.
+// It fetches the next page while the callback runs. No fetch is in progress when read returns.
 func (fetch pageSource) read(ctx context.Context, first, end uint64, each func(raw []byte) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

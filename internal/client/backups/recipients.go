@@ -6,8 +6,9 @@ import (
 	"raftbank/internal/storage/backup"
 )
 
-// announceRecipients records a backup's recipients before it writes a file for them, because later
-// backups use the rows of an interrupted one.
+// announceRecipients adds a backup's recipients (the public keys for which it is encrypted) to the
+// store's head, before any file is written for them. Doing it afterwards would be too late if the
+// backup is interrupted, because later backups reuse its files.
 func announceRecipients(ctx context.Context, store backup.Store) error {
 	keys := backup.RecipientsOf(store)
 	if keys == nil {
@@ -18,8 +19,8 @@ func announceRecipients(ctx context.Context, store backup.Store) error {
 	})
 }
 
-// replaceHead writes the head after a backup, and returns its recipients. It reads those again,
-// because a prune may have changed them during the backup.
+// replaceHead writes the head after a backup, and returns the head's recipients. It first reads the
+// stored recipients again, because a prune may have changed them during the backup.
 func replaceHead(ctx context.Context, store backup.Store, head backup.Head) (backup.Recipients, error) {
 	if keys := backup.RecipientsOf(store); keys != nil {
 		stored, err := backup.ReadHead(ctx, store)

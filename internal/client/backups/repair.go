@@ -87,8 +87,9 @@ func openSource(ctx context.Context, view *conn.View, store backup.Store, at tim
 	return &repairer.Source{Rows: rows, Point: p}, repairError(err)
 }
 
-// check has all servers check their storage, and repairs what they find. It does so meanwhile,
-// because a paused server begins its check only after the repair.
+// check has all servers check their storage, and repairs the damage that they report. It repairs
+// while the check is still running, because a server that has paused itself due to damage begins
+// its check only after that damage is repaired.
 func (r *repairRun) check(ctx context.Context, progress func(api.StorageCheck)) (api.StorageCheck, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -162,7 +163,9 @@ func (r *repairRun) blocks() (n int) {
 	return n
 }
 
-// addUp makes a check's results include the repairs during and between the earlier checks.
+// accumulateRepairs makes each server's RepairedBlocks a total over the whole run, since a single
+// check counts only the repairs made while it ran. repaired carries the totals from one check to
+// the next.
 func (r *repairRun) addUp(servers []api.ServerStorageCheck, repaired map[int]uint64) {
 	for i := range servers {
 		s := &servers[i]

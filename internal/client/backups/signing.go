@@ -39,9 +39,9 @@ func newSigning(o api.BackupOptions) (*signing, error) {
 	return &signing{signer: signer, dir: o.CheckpointDir}, nil
 }
 
-// resumeTrees resumes the trees from the head, and makes the copies add their rows. Rows that are
-// stored but not yet in a tree are read from the servers: the store may be encrypted, or have been
-// changed.
+// resumeTrees restores the Merkle trees from the store's head, and sets each rowCopy up to append
+// the rows that it copies. Rows that are already stored but not yet in a tree are read from the
+// servers, because the store may be encrypted or may have been tampered with.
 func (s *signing) resumeTrees(ctx context.Context, copies []rowCopy, progress func(done, of uint64)) error {
 	if s.signer == nil {
 		return nil
@@ -72,7 +72,7 @@ func (s *signing) resumeTrees(ctx context.Context, copies []rowCopy, progress fu
 	return nil
 }
 
-// save puts the trees in a head. An unsigned backup leaves the earlier ones there.
+// save puts the trees in a head. An unsigned backup leaves the head's earlier trees unchanged.
 func (s *signing) save(head *backup.Head) {
 	for i, tree := range s.trees {
 		head.Shards[i].Tree = s.signer.Save(head.Bank, head.Shards[i].Shard, tree)

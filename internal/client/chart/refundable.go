@@ -2,8 +2,8 @@ package chart
 
 import "raftbank/internal/core/ledger"
 
-// checkRefundable returns why the account cannot be as Update.Refundable asks. It runs before the
-// update changes anything, so a refused update leaves nothing half done.
+// checkRefundable returns an error if the account cannot get the setting in Update.Refundable. It
+// runs before the update changes anything, so a refused update leaves nothing half done.
 func (u *Update) checkRefundable(copies []Copy, chart *ledger.Chart) error {
 	if u.Refundable == nil || u.added || u.settingAdded {
 		return nil

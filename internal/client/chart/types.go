@@ -2,10 +2,12 @@ package chart
 
 import "raftbank/internal/core/ledger"
 
-// ForReport returns the company's accounts with the types that a report uses: those at the close
-// that covered its last day, or those at its KnownNs if the day was open then. An account that had
-// no type yet takes its first. c must be the first shard's copy, whose times are the same for every
-// reader, and configured is as for Read.
+// ForReport returns the company's accounts with the types that a report uses. If the report's last
+// day was closed by span.KnownNs, those are the types at that close. Otherwise they are the types
+// at span.KnownNs. An account that had no type yet gets the first type that it was given later.
+//
+// c must be the first shard's copy, so that every reader uses the same entry times. configured is
+// as for Read.
 func (c *Copy) ForReport(span *ledger.Span, configured []string) *ledger.Chart {
 	fixed := c.entriesOfReport(span, configured)
 	typed := ledger.NewChart(configured)

@@ -60,8 +60,8 @@ type Update struct {
 	Refundable *bool
 	// EndNs is, for a lock, the first moment after its day in the zone of the longest copy.
 	EndNs int64
-	// Calendar has that zone's offsets until the day of OffsetsThrough is over. Without it, the update
-	// records none, like a client of level 3.
+	// Calendar has that zone's offsets up to the end of the day that OffsetsThrough returns. If it
+	// is nil, the update records no offsets, like a client at format level 3.
 	Calendar ledger.Calendar
 
 	added, settingAdded bool // see Accepted
@@ -95,7 +95,8 @@ type Step struct {
 type Send struct {
 	Shard   shard.ID
 	Changes []ledger.Change
-	// Caller, if set, made the entries, which this client only copies from another shard.
+	// Caller, if set, is the actor that originally made the entries, which this client only copies
+	// from another shard.
 	Caller string
 }
 
@@ -163,7 +164,8 @@ func missing(copies []Copy, list ledger.ChartList) (behind []Send, err error) {
 		entries, actor := sameActor(longest.Chart, list, len(own))
 		send := Send{Shard: c.Shard, Changes: changesFrom(entries, len(own)), Caller: actor.Caller()}
 		if i == 0 {
-			// The sender has bypassed the first shard, whose actors count. Its own name must not be lost.
+			// The first shard lacks entries, so their sender bypassed it. The first shard's actors
+			// are authoritative, so record the sender's verified token name there.
 			send.Caller = actor.Via
 		}
 		behind = append(behind, send)
@@ -171,7 +173,8 @@ func missing(copies []Copy, list ledger.ChartList) (behind []Send, err error) {
 	return behind, nil
 }
 
-// sameActor returns the actor of an entry, and the list up to the next entry of another actor.
+// sameActor returns the actor of the entry at index, and the list cut off before the next entry
+// that has a different actor.
 func sameActor(c *ledger.Chart, list ledger.ChartList, index int) ([]ledger.ChartEntry, ledger.Actor) {
 	entries, actors := c.List(list), c.Actors[list]
 	end := index
@@ -188,7 +191,8 @@ func changesFrom(entries []ledger.ChartEntry, index int) (changes []ledger.Chang
 	return changes
 }
 
-// entryFor returns the entry to add to a chart, unless the chart is as wanted already.
+// entryFor returns the entry to add to a chart. needed is false if the chart already has the wanted
+// state.
 func (u *Update) entryFor(chart *ledger.Chart) (e ledger.ChartEntry, needed bool, err error) {
 	e = u.Entry
 	switch there := chart.Named(e.Text); e.Kind {
@@ -227,7 +231,7 @@ func ZoneOf(chart *ledger.Chart) string {
 	return chart.Zone
 }
 
-// add adds the update's entry to copies that are all the same.
+// add returns the step that adds the update's entry. All copies must have the same entries.
 func (u *Update) add(copies []Copy, e ledger.ChartEntry) (Step, error) {
 	if wait := AwaitFinal(copies, u.EndNs-1); e.Kind == ledger.ChartLock && !wait.Done() {
 		return wait, nil
@@ -237,10 +241,13 @@ func (u *Update) add(copies []Copy, e ledger.ChartEntry) (Step, error) {
 	return step, err
 }
 
-// confirm confirms the entries of copies that are all the same.
+// confirm returns the next step towards adding a ChartConfirm entry. All copies must have the same
+// entries.
 func confirm(copies []Copy) (Step, error) {
 	if chart := copies[0].Chart; chart.Closed < chart.Locked {
-		// A vote that was given before a shard's lock is no later than that shard's last entry.
+		// Wait for the transfers that were prepared before the lock. Their votes are no later than
+		// their shard's last chart entry, so they have finished once the latest of those times is
+		// final.
 		var lastNs int64
 		for _, c := range copies {
 			lastNs = max(lastNs, c.TimeNs(len(chart.Entries)-1))
@@ -264,7 +271,8 @@ func propose(copies []Copy, e ledger.ChartEntry) (Step, error) {
 	return Step{}, fmt.Errorf("invalid entry %+v", e)
 }
 
-// AwaitFinal returns the step that waits for a time to be final on all shards. It is zero if that is so.
+// AwaitFinal returns the step that waits for a time to become final on all shards. The step is zero
+// if the time is already final.
 func AwaitFinal(copies []Copy, atNs int64) Step {
 	for _, c := range copies {
 		if c.FinalBeforeNs <= atNs {
@@ -274,8 +282,9 @@ func AwaitFinal(copies []Copy, atNs int64) Step {
 	return Step{}
 }
 
-// NewestNs returns the latest book time of the copies. No payment that had been acknowledged before
-// they were read has a later commit time.
+// NewestNs returns the latest book time of the copies; a shard's book time is the time that it
+// gives new rows. No payment that was acknowledged before the copies were read has a later commit
+// time.
 func NewestNs(copies []Copy) (ns int64) {
 	for _, c := range copies {
 		ns = max(ns, c.BookNs)

@@ -101,8 +101,8 @@ func isLoopback(addr string) bool {
 	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }
 
-// Bank returns the id of the bank whose server the connection has reached last. It changes when the
-// bank is restored.
+// Bank returns the bank id of the server that the connection reached most recently. The id changes
+// when the bank is restored.
 func (c *Conn) Bank() txn.BankID {
 	bank, _ := c.book.learnedFor(0)
 	return bank

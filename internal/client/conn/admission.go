@@ -20,8 +20,8 @@ type admission struct {
 	answered uint64  // the tick of the last outcome that came from the bank
 }
 
-// part is the share of a call that one operation of the engine carries out: the whole call, or a
-// range of its batch that begins at the position first.
+// part is the portion of a call that one operation of the engine carries out: either the whole
+// call, or a range of its batch. first is the position at which that range begins.
 type part struct {
 	*Call
 	first uint32
@@ -104,7 +104,7 @@ func (a *admission) ended(k *Call, n int, answered bool) {
 }
 
 // tick gives up the calls that have waited for a whole deadline in which the bank answered nothing.
-// During an outage, each would otherwise wait for the deadlines of all calls before it.
+// During an outage, each call would otherwise wait for the deadlines of all calls before it.
 func (a *admission) tick() {
 	a.now++
 	for len(a.waiting) > 0 && a.now-max(a.answered, a.waiting[0].waitTick) >= a.deadlineTicks {
@@ -112,8 +112,8 @@ func (a *admission) tick() {
 	}
 }
 
-// giveUp fails the unsent part of a call. It begins and immediately abandons it, because only the
-// engine knows the right result for each kind of operation.
+// giveUp fails the unsent part of a call. It passes that part to the engine and abandons it at
+// once, because only the engine knows the right result for each kind of operation.
 func (a *admission) giveUp(k *Call) {
 	if k.unsent > 0 {
 		a.begin(k, k.unsent)

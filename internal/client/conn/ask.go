@@ -93,9 +93,9 @@ func (v *View) AskResults(ctx context.Context, s shard.ID, ids int, request func
 	return r.Reply.Results, nil
 }
 
-// QueryAll sends a query to the leaders of all clusters at once. request gets a cluster's index in
-// the topology, and the answers and errors are in that order. Once enough returns true for an
-// answer, the other clusters get at most wait to answer.
+// QueryAll sends a query to the leaders of all clusters at once. The function request gets a
+// cluster's index in the topology, and the answers and errors are in that order. Once the function
+// enough has accepted an answer, the other clusters have only the duration wait left to answer.
 func QueryAll[T any](ctx context.Context, v *View, wait time.Duration, request func(i int) query.Request[T], enough func(*T) bool) ([]T, []error) {
 	clusters := v.Topology.Clusters
 	values, errs := GatherUntil(ctx, clusters, func(ctx context.Context, cluster shard.Cluster) (T, error) {

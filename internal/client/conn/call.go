@@ -26,7 +26,7 @@ type Call struct {
 	caller    string         // see WithCaller
 	result    session.Result // written by the loop before done
 	done      chan struct{}  // capacity 1
-	abandoned bool           // the caller's ctx ended, so the loop may read the call even after done; caller only
+	abandoned bool           // the caller's ctx ended, so the loop may read the call even after done; only the caller uses this field
 
 	// Owned by the loop's admission.
 	number   session.OpID   // the engine's id of the call's newest operation

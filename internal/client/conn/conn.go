@@ -31,7 +31,7 @@ type Options struct {
 // Conn is what all views of a connection have in common. It is safe for concurrent use.
 type Conn struct {
 	Options       Options
-	founding      *shard.Topology // the configuration that servers must agree with
+	founding      *shard.Topology // the configuration before any split; servers must agree with it
 	newest        atomic.Pointer[View]
 	book          addressBook
 	configDiffers atomic.Bool           // the server that answered last has another configuration

@@ -103,9 +103,9 @@ func MemoryFull(s shard.ID, phase string) *api.Error {
 	return &api.Error{Code: api.CodeUnavailable, Cause: api.CauseMemoryFull, Shard: int(s), Phase: phase, Retryable: true, Message: route.MemoryFull(s)}
 }
 
-// StartHint says how to start a server if none of the result's cluster answered, and otherwise
-// returns "". If another cluster has shown that the configuration is wrong, it says that instead,
-// because the bank may not have this cluster.
+// StartHint returns advice on starting a server if no server of the result's cluster answered, and
+// otherwise "". If another cluster has shown that the client's configuration is wrong, the hint
+// points to the configuration instead, because the bank may not have the silent cluster at all.
 func (c *Conn) StartHint(r *session.Result) string {
 	if cluster := c.Latest().Topology.Cluster(r.Shard); cluster != nil && r.Cause == route.CauseNoServer {
 		if c.configDiffers.Load() {

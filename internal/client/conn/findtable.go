@@ -13,8 +13,9 @@ import (
 // seekEvery limits how often a client looks for a newer table while a cluster is down.
 const seekEvery = 100 * time.Millisecond
 
-// seeker is the loop's state for finding a split whose parent is down. The parent normally reports
-// the split itself. Without it, the new cluster's accounts would seem to be unavailable.
+// seeker is the loop's state for discovering a split while the cluster that was split, the parent,
+// is down. The parent normally reports the split itself. Without the seeker, the client would keep
+// routing the moved accounts to the parent, and they would seem to be unavailable.
 type seeker struct {
 	configured *shard.Topology // may list new clusters that no server has confirmed yet
 	down       map[shard.ServerID]bool
@@ -58,8 +59,8 @@ func (l *loop) seekTable(id shard.ServerID) {
 	l.c.links.Go(func() { l.c.fetchTable(server, cluster.Shard) })
 }
 
-// candidates returns the servers outside a lost cluster. A request waits for only a few attempts, so
-// those that are known to be down are left out, unless all are.
+// candidates returns the servers outside the cluster that is down. It leaves out servers that are
+// known to be down, unless all are, because a waiting request has time for only a few attempts.
 func (s *seeker) candidates(known *shard.Topology, lost shard.ID) []shard.Server {
 	var all []shard.Server
 	for _, c := range known.Clusters {

@@ -16,13 +16,14 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// Servers that have lost all their data can found an empty bank with the same key. It gives the old
-// account numbers to other customers, and knows none of the old ids. A client that carried on would
-// pay the wrong accounts, and report old payments as not applied.
+// Servers that have lost all their data can create ("found") a new, empty bank with the same key.
+// That bank gives the old account numbers to other customers, and knows none of the old ids. A
+// client that carried on would pay the wrong accounts, and report old payments as not applied.
 //
-// So each link first asks for the time of its cluster's first row, and holds back reads and writes
-// until it has compared that with what the client has seen before. Restores and splits keep the
-// first row. A server has to restart to get another, which ends its links.
+// So each link first asks for its cluster's founding time, which is the time of the first history
+// row. It holds back reads and writes until it has compared that time with the one that the client
+// has seen before. Restores and splits keep the first row. One check per link is enough, because a
+// server cannot get a different first row without a restart, which ends its links.
 
 const (
 	// foundingRequest is the number of a link's own query. The engine's numbers never get this high.
@@ -48,8 +49,10 @@ func (f *foundingCheck) query() wire.Message {
 	return foundingQuery(wire.Header{Request: foundingRequest, Shard: f.shard, Placement: f.version})
 }
 
-// needsFounding reports whether a request must wait for the comparison. Operators must be able to
-// inspect a server without data, and an audit must be able to end the pause that delays the answer.
+// needsFounding reports whether a request must wait for the comparison. Admin requests do not wait,
+// because operators must be able to inspect a server without data. Neither do the audit steps other
+// than COLLECT: an audit pauses a cluster's replies, including the reply to the founding query, and
+// must be able to end that pause.
 func needsFounding(m wire.Message) bool {
 	switch m := m.(type) {
 	case *wire.AdminRequest:
@@ -72,7 +75,7 @@ func (f *foundingCheck) filter(ms []wire.Message) (send []wire.Message) {
 		}
 		f.held = wire.Append(f.held, m) // a copy, because the caller may reuse the message's memory
 	}
-	if len(send) < len(ms) { // so the query is retried whenever the requests are
+	if len(send) < len(ms) { // repeat the query whenever the engine retries the held requests
 		send = append(send, f.query())
 	}
 	return send

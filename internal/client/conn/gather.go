@@ -22,10 +22,11 @@ func Gather[K, T any](ctx context.Context, targets []K, ask func(context.Context
 	return GatherUntil(ctx, targets, ask, func(int, *T, error) (time.Duration, bool) { return 0, false })
 }
 
-// GatherUntil is Gather for a caller that may not need every answer. It passes each answer to
-// arrived, one at a time, with the index of its target. Once arrived returns enough, the other
-// calls get at most wait to finish, and then their context is cancelled. A call that fails after
-// that has the error ErrNotAwaited, and is not passed to arrived.
+// GatherUntil is Gather for a caller that may not need every answer. It passes each answer to the
+// callback arrived, one at a time, with the index of its target. Once the callback returns true,
+// the remaining calls have the duration that it returned to finish, and then their context is
+// cancelled. A call that fails after the cancellation gets the error ErrNotAwaited, and is not
+// passed to the callback.
 func GatherUntil[K, T any](ctx context.Context, targets []K, ask func(context.Context, K) (T, error),
 	arrived func(i int, value *T, err error) (wait time.Duration, enough bool)) ([]T, []error) {
 	ctx, stop := context.WithCancelCause(ctx)

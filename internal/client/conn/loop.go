@@ -61,7 +61,7 @@ type link struct {
 type loop struct {
 	c      *Conn
 	driver *session.Driver[*link, part]
-	// Transfers wait apart from other calls, so that a backlog of them does not delay reads.
+	// Transfers have their own admission queue, so that a backlog of them does not delay reads.
 	transfers, others admission
 
 	closing       bool
@@ -202,10 +202,10 @@ func (l *loop) step(e *event) {
 	}
 }
 
-// clusterTokenRefusal returns why the cluster of a server rejects the client's token, or "" if it
-// is not known to. That requires a failed connection to every server of the cluster, and a
-// rejection by at least one. A single rejection is not enough, because that server may have the
-// wrong key.
+// clusterTokenRefusal returns why the cluster of a server rejects the client's token, or "" if no
+// such rejection is known. It requires that a connection to every server of the cluster has failed,
+// and that at least one server has rejected the token. A single rejection alone is not enough,
+// because that server may have the wrong key.
 func (l *loop) clusterTokenRefusal(id shard.ServerID) (why string) {
 	_, cluster, _ := l.driver.Topology().Server(id)
 	for _, s := range cluster.Servers {

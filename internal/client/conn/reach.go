@@ -19,9 +19,10 @@ import (
 // addresses that other servers have for it, so a client with an outdated configuration follows a
 // server that has moved.
 //
-// A learned address is only a hint. With a token, the server there proves the bank's key before it
-// sees the token, as at any address. An open bank has no such proof, so only loopback addresses are
-// learned from it. In both cases the answer must come from the wanted server of the same bank.
+// A learned address is only a hint. If the client has a token, the server there must prove that it
+// has the bank's key before it sees the token, as at any address. A bank without tokens offers no
+// such proof, so the client learns only loopback addresses from it. In both cases the answer must
+// come from the wanted server of the same bank.
 
 // headStart is how long the configured address is dialled alone. It also bounds how long a failed
 // attempt waits for a lookup.
@@ -44,7 +45,7 @@ func (a *attempt) close() {
 // AddrOf returns the address at which a server answered last, or else the configured one.
 func (c *Conn) AddrOf(s shard.Server) string { return c.book.reachedAt(s) }
 
-// Hello connects to a server only for its greeting.
+// Hello connects to a server only to get its handshake reply.
 func (c *Conn) Hello(ctx context.Context, s shard.Server) (*wire.HelloReply, error) {
 	a := c.reach(ctx, s)
 	a.close()
@@ -54,8 +55,8 @@ func (c *Conn) Hello(ctx context.Context, s shard.Server) (*wire.HelloReply, err
 	return &a.hello, nil
 }
 
-// reach connects to a server. If it answers at no address, the result is that of the configured
-// one, which may be a connection to another server.
+// reach connects to a server. If the server answers at no address, reach returns the attempt at the
+// configured address, which may be a connection to a different server.
 func (c *Conn) reach(ctx context.Context, s shard.Server) attempt {
 	if c.Options.Hook.ConfiguredOnly {
 		return c.dial(ctx, s.Addr)
@@ -149,7 +150,7 @@ func (c *Conn) dialLearned(ctx context.Context, id shard.ServerID, tried *[]stri
 	return best, found
 }
 
-// learnFrom records the addresses in the greeting of a server that was reached.
+// learnFrom records the addresses in the handshake reply of a server that was reached.
 func (c *Conn) learnFrom(a *attempt) {
 	c.book.setReached(a.hello.Server, a.addr)
 	if c.founding.Difference(a.hello.Server, &a.hello.Topology) == "" {
@@ -197,7 +198,8 @@ func (c *Conn) askForAddresses(ctx context.Context, s shard.Server) bool {
 	if len(a.hello.Table.Splits) == 0 {
 		return true
 	}
-	// For the clusters that splits have added, a greeting has only the addresses that were logged.
+	// For clusters that splits have added, the handshake reply has only the addresses at the time
+	// of the split, so ask for the current ones.
 	defer context.AfterFunc(ctx, a.close)()
 	header := wire.Header{Request: 1, Shard: a.hello.Shard, Placement: a.hello.Placement}
 	if a.link.Send(&wire.AdminRequest{Header: header, Kind: wire.AdminAddresses}) != nil {

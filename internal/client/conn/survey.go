@@ -115,15 +115,17 @@ func Silent[T any](all []Answers[T], phase string) *api.Error {
 	return down
 }
 
-// Replicas says which servers may answer a read. The zero value means the leader, strongly.
+// Replicas says which servers may answer a read. The zero value means a linearizable read from the
+// leader.
 type Replicas struct {
 	Stale  bool // any replica
 	Server int  // only this server, if not 0
 }
 
-// ReadFrom calls read with each chosen server, in random order, until one is available, and returns
-// that server. It passes 0 for the leader. For a stale read, it also asks all replicas for their
-// status and records in the answer's Freshness how far behind it is.
+// ReadFrom calls the function read with each chosen server, in random order, until one is
+// available, and returns that server. Server 0 stands for the leader. For a stale read, ReadFrom
+// also asks all replicas for their status, and records in the answer's Freshness how far the
+// answering server lags.
 func (v *View) ReadFrom(ctx context.Context, cluster *shard.Cluster, choice Replicas, read func(shard.ServerID) (*api.Freshness, error)) (from shard.ServerID, err error) {
 	servers := []shard.ServerID{shard.ServerID(choice.Server)}
 	if choice.Stale && choice.Server == 0 {

@@ -10,8 +10,9 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// View is a connection with one version of the placement table, which its requests carry. Code that
-// depends on the version runs inside Follow.
+// View is a connection with one version of the placement table, which assigns accounts to clusters
+// and changes with every split. Requests carry the view's version. Code that depends on the version
+// runs inside Follow.
 type View struct {
 	*Conn
 	Topology *shard.Topology
@@ -29,9 +30,10 @@ func (c *Conn) setLatest(t *shard.Topology) {
 	c.newest.Store(&View{Conn: c, Topology: t, Routes: t.Map()})
 }
 
-// Follow runs f on a view with the newest placement table. If a request of that view meets a newer
-// table, the result is dropped and f runs again, so a result is always that of one version. Nested
-// calls keep the version of the outermost one, which alone starts over.
+// Follow runs f on a view with the newest placement table. If a request of that view reveals a
+// newer table, the result is dropped and f runs again, so a result is always based on a single
+// version. A nested call uses the version of the outermost call, and only the outermost call starts
+// over.
 //
 // f must be safe to repeat, and so must not send a transfer.
 func Follow[T any](v *View, f func(*View) (T, error)) (T, error) {

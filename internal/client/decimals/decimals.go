@@ -26,7 +26,7 @@ type Cache struct {
 	// own is the [decimals] table of the caller's configuration. It is empty if the configuration
 	// came from a server. It never changes.
 	own      map[string]int
-	founding api.Currency // that of the founding accounts; it never changes either
+	founding api.Currency // the currency of the accounts that were created with the bank; it never changes
 
 	mu sync.Mutex
 	// guarded by mu
@@ -46,7 +46,7 @@ type currencyAt struct {
 type bankTables struct {
 	recorded   map[api.Currency]int
 	configured map[api.Currency]int        // by the servers that answered
-	disputed   map[api.Currency]*api.Error // clusters have recorded different values, or else servers are configured with them
+	disputed   map[api.Currency]*api.Error // clusters have recorded different values, or none has recorded one and the servers' configurations differ
 	// unconfirmed says that the bank's upgrade is not finished, so that it has no table yet.
 	unconfirmed bool
 	// silent is why the first cluster's leader did not answer; nil if it did.
@@ -167,8 +167,9 @@ func (tab Table) Decimals() map[api.Currency]int {
 	return table
 }
 
-// askDecimals asks every cluster twice at once: its leader, and whichever server answers. It returns
-// as soon as the answers settle one currency, or the whole table if code is nil.
+// askDecimals sends every cluster two concurrent queries: a linearizable read, and a stale read
+// that any server may answer. It returns as soon as the answers determine the given currency, or
+// the whole table if code is nil.
 func (tab Table) askDecimals(ctx context.Context, code *api.Currency) *bankTables {
 	t, _ := conn.Follow(tab.View, func(v *conn.View) (*bankTables, error) { return Table{v, tab.Cache}.collectDecimals(ctx, code), nil })
 	tab.Cache.note(t)
@@ -196,7 +197,8 @@ func (tab Table) collectDecimals(ctx context.Context, code *api.Currency) *bankT
 		if code != nil {
 			_, recorded = t.recorded[*code]
 		}
-		// Each cluster records the founding currency by itself, so their values must be compared.
+		// Each cluster records the founding currency independently, from its own configuration, so
+		// wait for all clusters and compare their values.
 		if settled = t.unconfirmed || recorded && shard.CurrencyOf(*code) != tab.Topology.Currency; settled {
 			return 0, true
 		}
@@ -214,7 +216,7 @@ func askCluster(ctx context.Context, v *conn.View, s shard.ID, strong bool) deci
 	return a
 }
 
-// add takes in one answer. first says that it is from the first cluster.
+// add merges one answer into t. first says that it is from the first cluster.
 func (t *bankTables) add(a *decimalsAnswer, first bool) {
 	// Only a server of 0.2.0 rejects the query, and none of those runs once the upgrade is finished.
 	t.unconfirmed = t.unconfirmed || errors.Is(a.err, conn.ErrRefused) || a.err == nil && a.strong && !a.Confirmed

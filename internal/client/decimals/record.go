@@ -18,9 +18,10 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// This file writes decimal places to the bank's logs: a currency's before its first account is
-// opened, and an existing bank's whole table at the end of its upgrade. The first cluster is always
-// written first, so that it decides between clients that disagree.
+// This file writes decimal places to the bank's logs. A currency's entry is written before its
+// first account is opened, and an existing bank's whole table at the end of its upgrade. Every
+// write goes to the first cluster first, so that this cluster decides between clients that
+// disagree.
 
 // Prepare checks the currencies of accounts that are to be opened, and returns the entries
 // that their clusters must have first. There are none while the bank keeps no table.
@@ -145,9 +146,9 @@ func (tab Table) ToConfirm(ctx context.Context, chosen map[string]int) (map[stri
 	return table, nil
 }
 
-// agreedDigits returns the decimal places that all configurations give a currency, or else says how
-// they differ. A client without a table has no opinion, and neither has a table that omits a custom
-// currency.
+// agreedDigits returns the decimal places that all configurations give a currency, or else
+// describes how they differ. It ignores the client's configuration if that has no [decimals] table,
+// and any table that omits a custom currency.
 func (tab Table) agreedDigits(code api.Currency, servers map[int]*serverapi.Decimals) (digits int, problem string) {
 	founding := shard.CurrencyOf(code) == tab.Topology.Currency
 	byDigits := map[int][]int{}
@@ -173,7 +174,7 @@ func (tab Table) agreedDigits(code api.Currency, servers map[int]*serverapi.Deci
 	return 0, fmt.Sprintf("%s has %s", code, strings.Join(opinions, ", but "))
 }
 
-// Confirm gives every cluster a table, the first cluster first.
+// Confirm records the table on every cluster, beginning with the first.
 func (tab Table) Confirm(ctx context.Context, table map[string]int) error {
 	entries, err := shard.ParseDigits(table)
 	if err != nil {
@@ -224,9 +225,9 @@ func ForBackup(ctx context.Context, view *conn.View) (recorded map[string]int, t
 	return a.Recorded, t, err
 }
 
-// Check returns a usage error unless a new account may have the currency: a standard one, one in
-// the configuration, or that of the founding accounts. An account's currency is permanent, so a
-// mistake such as EURO, or a missing code, must be caught here.
+// Check returns a usage error unless a new account may have the currency. Allowed are the standard
+// currencies, those in the configuration, and the currency of the founding accounts. An account's
+// currency is permanent, so a mistake such as EURO, or a missing code, must be caught here.
 func (tab Table) Check(code api.Currency) error {
 	if _, err := api.ParseCurrency(string(code)); err != nil {
 		return err

@@ -1,5 +1,7 @@
-// Package growth adds a cluster to a bank, or cancels a plan to do so (docs/internals/protocol.md,
-// section 17).
+// Package growth adds a cluster to a bank, or cancels a plan to add one
+// (docs/internals/protocol.md, section 17). The new cluster, the child, takes over half of the
+// accounts of an existing cluster, the parent. A plan is such a split after the first shard has
+// numbered and certified it.
 //
 // A Growth is a state machine without I/O, so the Go client and the simulator run the same code. Its
 // caller sends the request of Next to a shard's leader, passes the reply to Take, and repeats until

@@ -31,7 +31,8 @@ func (e *LevelError) Error() string {
 	return fmt.Sprintf("%s is at format level %d, but a split needs level %d on every cluster", e.Shard, e.Level, ledger.LevelFacts)
 }
 
-// checkLevel judges the reply to a probe.
+// checkLevel returns a *LevelError if the reply to a probe shows a format level too low for a
+// split.
 func checkLevel(s shard.ID, reply *wire.Reply) error {
 	if level := reply.Level(); level < ledger.LevelFacts {
 		return &LevelError{Shard: s, Level: level}

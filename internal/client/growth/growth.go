@@ -38,7 +38,7 @@ const (
 type Progress struct {
 	Split   shard.Split // empty if there is no plan to cancel
 	Stage   Stage
-	Version shard.Version // of the table that the split makes; 0 until that is known
+	Version shard.Version // of the placement table after the split; 0 until that is known
 	// AlreadyDone says that the handover was over before this Growth began.
 	AlreadyDone bool
 }
@@ -69,9 +69,9 @@ type Growth struct {
 	waiting    bool
 
 	table  txn.Table      // the newest that was fetched
-	smap   shard.Map      // the same
+	smap   shard.Map      // the same table, decoded
 	source shard.ID       // of the next fetch
-	plan   serverapi.Plan // that is open, or has made the split
+	plan   serverapi.Plan // the open plan, or the plan of the split that has happened
 	shards []shard.ID     // that checkAll or announce has yet to ask
 }
 
@@ -88,7 +88,8 @@ func NewCancel(m shard.Map) *Growth {
 // Progress returns how far the split is.
 func (g *Growth) Progress() Progress { return g.progress }
 
-// Waiting reports whether the parent is at work. The caller should then pause before the next request.
+// Waiting reports whether the Growth is waiting for the parent to make progress. The caller should
+// then pause before the next request.
 func (g *Growth) Waiting() bool { return g.waiting }
 
 // Next returns the request to send, or false if the Growth has finished or failed.
@@ -174,7 +175,8 @@ func (g *Growth) after(reply *wire.Reply) (step, error) {
 	return g.afterParent(&state)
 }
 
-// nextShard moves a step that asks every shard to the next one. After the last comes then.
+// nextShard advances a step that asks every shard in turn. After the last shard it returns the step
+// given as the argument.
 func (g *Growth) nextShard(then step) step {
 	if g.shards = g.shards[1:]; len(g.shards) > 0 {
 		return g.step
@@ -182,7 +184,8 @@ func (g *Growth) nextShard(then step) step {
 	return then
 }
 
-// afterFirst acts on the first shard's state, once both have the same table.
+// afterFirst handles the first shard's state. If that shard and the Growth have different versions
+// of the table, it first updates the older one.
 func (g *Growth) afterFirst(state *serverapi.GrowReply) (step, error) {
 	want := g.progress.Split
 	switch theirs := shard.Version(state.Version); {

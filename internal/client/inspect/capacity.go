@@ -21,7 +21,7 @@ func (in Inspector) Capacity(ctx context.Context) (api.Capacity, error) {
 	if before.Error == nil && !conn.Pause(ctx, loadWindow-time.Since(began)) {
 		return api.Capacity{}, &api.Error{Code: api.CodeUnavailable, Phase: "grow", Retryable: true, Message: "interrupted while measuring the load"}
 	}
-	elapsed := time.Since(began) // between the two requests, since a silent server delays only the result
+	elapsed := time.Since(began) // measured before the second request, because a silent server delays only its result
 	return conn.Follow(in.View, func(v *conn.View) (api.Capacity, error) {
 		now, err := Inspector{v}.Status(ctx)
 		out := api.Capacity{Placement: int(v.Routes.Version()), Clusters: []api.ClusterCapacity{}, Growth: now.Growth(), Error: now.Error}

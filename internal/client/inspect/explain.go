@@ -32,8 +32,8 @@ func (in Inspector) Explain(ctx context.Context, id api.ID) (api.Explain, error)
 }
 
 // timeline merges the rows of all servers. Rows of one cluster keep the order of its log, whatever
-// their times say: the clocks are the leaders' own. A row that a cluster inherited in a split
-// is listed once, under the cluster that wrote it.
+// their times, because each time comes from the clock of the leader that wrote it. A row that a
+// cluster inherited in a split is listed once, under the cluster that wrote it.
 func timeline(servers []api.ServerExplain) []api.ExplainEvent {
 	events := []api.ExplainEvent{}
 	for _, s := range servers {

@@ -50,7 +50,7 @@ func hasRunForGrace(peer *api.ServerStatus, l api.BrokenLink) bool {
 	case peer.Cause == api.CauseNotServing, peer.Cause == api.CauseUnreachable, peer.Up && l.PeerHost != "":
 		return l.PeerConnectedMs >= LinkGraceMs
 	}
-	return peer.Up // an older release, which has not just started, or it would have connected
+	return peer.Up // a release that reports no uptime; had it just started, it would have connected
 }
 
 // longInDoubt returns the oldest transfers that have been in doubt for longInDoubtMs. It asks only

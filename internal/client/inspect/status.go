@@ -66,8 +66,9 @@ func (in Inspector) Status(ctx context.Context) (api.Status, error) {
 	return out, nil
 }
 
-// splitUnderWay returns the split that is under way. A parent knows more of it than the first cluster, which
-// only opens the plan and may learn late that it has been carried out.
+// splitUnderWay returns the split that is under way. It prefers the parent's report to the first
+// cluster's, because the first cluster only opens the plan, and may learn late that it has been
+// carried out.
 func splitUnderWay(s *api.Status) (planned *api.SplitStatus) {
 	for _, c := range s.Shards {
 		switch v := newestSplit(&c); {

@@ -52,7 +52,7 @@ func (q *Finishes) Take() []*Finish {
 	return taken
 }
 
-// Retry buffers a message again that was refused or lost, unless it has been sent often enough.
+// Retry buffers a refused or lost message again, unless it has been sent maxFinishTries times.
 func (q *Finishes) Retry(now uint64, f *Finish) {
 	if f.tries < maxFinishTries {
 		q.push(now, f)

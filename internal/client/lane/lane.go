@@ -98,13 +98,15 @@ func (l *Lane[E]) Take(now uint64) (entries []E, perRequest int) {
 	return entries, perRequest
 }
 
-// Backlogged reports whether the queue exceeds the window, not counting a batch of the given size:
-// a large batch that waits only for itself is not overload. Take skips late transfers by this rule.
-// The caller must shed by the same rule, or a skipped transfer would be neither sent nor given up.
+// Backlogged reports whether the queue exceeds the window, not counting a batch of the given size.
+// A large batch that fills the queue by itself is not overload. Take uses this rule to skip late
+// transfers. The caller must use the same rule to give transfers up, or a skipped transfer would be
+// neither sent nor given up.
 func (l *Lane[E]) Backlogged(batchSize int) bool { return len(l.queue)-batchSize > l.window.size }
 
-// Shed offers the pending entries to giveUp, oldest first, and stops at the first one that is still
-// pending afterwards. It detects overload if an entry has waited for nearly its whole deadline.
+// Shed passes the pending entries to giveUp, oldest first, and stops at the first entry that giveUp
+// leaves pending. It also marks the client as overloaded if an entry has waited for nearly its
+// whole deadline.
 func (l *Lane[E]) Shed(now uint64, giveUp func(E)) {
 	for _, e := range l.queue {
 		if !e.Pending() {

@@ -2,10 +2,12 @@ package lane
 
 const (
 	periodTicks = 25 // between two measurements of the backlog
-	// growthPeriods is for how many periods in a row the backlog must grow to count as overload.
+	// growthPeriods is the number of consecutive periods in which the backlog must grow to count as
+	// overload.
 	growthPeriods = 3
-	// maxOverloadTicks is the time after which overload has to be detected again. Callers that retry
-	// at once would otherwise keep it going, although they would be served if they waited.
+	// maxOverloadTicks is how long overload may last before it has to be detected again. Without
+	// this limit, callers that retry at once would keep the client overloaded indefinitely,
+	// although they would be served if they waited.
 	maxOverloadTicks = 3000
 )
 

@@ -10,9 +10,10 @@ const (
 
 // window limits the transfers in flight to one cluster.
 //
-// It shrinks on BUSY, and when replies are slow while the backlog grows or take a large part of the
-// deadline. Otherwise it grows whenever it is full. Under overload, a window that is full or is cut
-// becomes congested. It is then kept so small that replies take little longer than the fastest ones.
+// It shrinks on BUSY. It also shrinks on slow replies, if the backlog is growing, the client is
+// overloaded, or the replies take a large part of the deadline. Otherwise it grows whenever it is
+// full. Under overload, a window that is full or has just shrunk becomes congested. It is then kept
+// so small that replies take little longer than the fastest ones.
 type window struct {
 	load     *Load
 	size     int

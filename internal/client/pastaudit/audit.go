@@ -72,8 +72,10 @@ type Audit struct {
 	shards []*progress
 	asked  []*progress // by the current round
 	wait   *Wait
-	// later counts, for each untimed transfer, the participants that posted it after the time. A
-	// transfer is removed once all have. The key is its entry in serverapi.PastTotals.Untimed.
+	// An untimed transfer is one from before commit times existed, which each shard dates by its
+	// own clock. For each of them, later counts the participants that posted it after the audit's
+	// time. A transfer is removed once all have. The key is its entry in
+	// serverapi.PastTotals.Untimed.
 	later      map[string]int
 	candidates []ledger.Untimed
 	inTransit  []InTransit
@@ -85,7 +87,7 @@ type progress struct {
 	done      bool // with the current stage
 	foundedNs int64
 	splitNs   int64  // when a split made the shard; 0: it is a founding one
-	rows      uint64 // when the time was final on all shards
+	rows      uint64 // the length of its history once the time was final on all shards
 	cursor    string
 	cursorNs  int64
 	sums      sums

@@ -25,7 +25,8 @@ type Result struct {
 type Total struct {
 	Currency string
 	Accounts int64 // of customers
-	// InTransit had left an account and not arrived in another. It is negative for the reverse.
+	// InTransit is money that had left one account and not yet arrived in the other. It is negative
+	// if the money had arrived before it left.
 	Customers, Bank, InTransit big.Int
 }
 
@@ -49,7 +50,8 @@ type InTransit struct {
 	amounts           sums
 }
 
-// measure sets the amounts in transit: those of the parts of which exactly one side was posted.
+// measure sets the amounts in transit. A part is in transit if only its debit or only its credit
+// was posted.
 func (t *InTransit) measure(m shard.Map) {
 	op := make(ledger.Operation, len(t.Parts))
 	for i, p := range t.Parts {
@@ -92,8 +94,9 @@ func (a *Audit) Result() Result {
 	return r
 }
 
-// shardThen returns the shard that had a shard's accounts at the audit's time. A time that was final
-// before a split is before the time of that split, so its result stays the same.
+// shardThen returns the shard that, at the audit's time, had the accounts that the given shard has
+// now. A split is dated after every time that was already final, so later splits do not change the
+// result.
 func (a *Audit) shardThen(id shard.ID) shard.ID {
 	for _, s := range slices.Backward(a.shards) { // a parent has a lower id than its child
 		if split, _, ok := a.smap.Origin(id); ok && s.id == id && a.atNs < s.splitNs {

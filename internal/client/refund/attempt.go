@@ -19,8 +19,9 @@ import (
 // the caller asks for the step again.
 type Step struct {
 	Send ledger.Operation
-	// Pin, if not 0, is the only version of the table under which Send may be submitted, because a
-	// split can separate it from another copy. See session.Engine.Pin.
+	// Pin, if not 0, is the only version of the placement table under which Send may be submitted.
+	// After a split, this copy might have no shard in common with another copy, and both could
+	// commit. See session.Engine.Pin.
 	Pin shard.Version
 
 	Tombstone, Look []shard.ID
@@ -43,10 +44,11 @@ const (
 // Attempt takes one copy of a request to its outcome. A copy is one call with the request's id,
 // such as a retry or a concurrent duplicate.
 //
-// Shares depend on earlier refunds, so two copies can differ. A shard accepts only one content under
-// an id, but two copies that have no shard in common could both commit. A copy therefore first uses
-// up the id on the shards where that could happen. Either the tombstone blocks the other copy, or
-// the other copy is already there, and is sent in place of this one.
+// How a refund is divided over the parts depends on earlier refunds, so two copies can have
+// different amounts. A shard accepts only one operation under an id, but two copies that have no
+// shard in common could both commit. A copy therefore first writes a tombstone for the id on the
+// shards that such another copy would need. Either the tombstone blocks the other copy, or the
+// other copy is already there, and is sent in place of this one.
 type Attempt struct {
 	plan    *Plan
 	stage   stage
@@ -63,8 +65,8 @@ type Attempt struct {
 // NewAttempt starts an attempt.
 func NewAttempt(plan *Plan) *Attempt { return &Attempt{plan: plan} }
 
-// Next returns the next step under a placement table, and changes nothing. If there is none, the
-// outcome is Err, or else that of the operation that was sent last.
+// Next returns the next step under a placement table, and changes nothing. If there is no further
+// step, the outcome is Err. If Err is nil, it is the outcome of the operation that was sent last.
 func (a *Attempt) Next(m shard.Map) (step Step, ok bool) {
 	switch a.stage {
 	case done:
@@ -89,8 +91,9 @@ func (a *Attempt) Err() error { return a.err }
 func (a *Attempt) Sent(m shard.Map, outcome txn.Decision) {
 	switch {
 	case outcome == txn.DecidedAborted && !a.plan.request.Sole:
-		// A copy with other amounts may have committed. The refusal need not be a conflict then: it
-		// can come from a shard that the copy does not reach.
+		// A copy with other amounts may have committed, so look for one after any refusal, not only
+		// after an id conflict. The refusal may come from a shard that the other copy does not
+		// reach.
 		a.stage, a.refused = recheck, append(a.refused, a.amounts)
 	case outcome != txn.DecidedCommitted && a.pin != 0 && a.pin != m.Version():
 		a.stage = look
@@ -188,8 +191,8 @@ func (a *Attempt) findCopy(answers []wire.Result) (stored []ledger.Amount, state
 	return stored, state, conflict
 }
 
-// leftOut returns the shards of the decisive parts that have no shard in common with this copy. Any
-// copy that has none in common with this one includes such a part.
+// leftOut returns the shards that need a tombstone: the shards of each decisive part that shares no
+// shard with this copy. Another copy that shares no shard with this copy must include such a part.
 func (a *Attempt) leftOut(m shard.Map) []shard.ID {
 	plan := a.plan
 	own := plan.shards(m, slices.DeleteFunc(slices.Clone(plan.scope), func(i int) bool { return a.amounts[i].IsZero() })...)
@@ -198,8 +201,8 @@ func (a *Attempt) leftOut(m shard.Map) []shard.ID {
 	})...)
 }
 
-// decisive returns parts of which every copy of the request includes at least one. It returns none
-// if all copies include the same part, or if there are no other copies.
+// decisive returns a set of parts such that every copy of the request includes at least one of
+// them. It returns nil if one part is common to all copies, or if there are no other copies.
 func (plan *Plan) decisive() []int {
 	if plan.request.Sole || plan.byPart != nil || plan.measure == nil {
 		return nil
@@ -211,7 +214,8 @@ func (plan *Plan) decisive() []int {
 	return parts
 }
 
-// keepers returns the shards that count the refunds of some parts, in ascending order.
+// keepers returns the keepers of the given parts, in ascending order. A part's keeper is the shard
+// that tracks its refunds and decides whether another one fits.
 func (plan *Plan) keepers(m shard.Map, parts []int) (shards []shard.ID) {
 	payment := plan.payment.operation()
 	for _, i := range parts {

@@ -58,8 +58,9 @@ func (s *sources) payEqually() bool {
 	})
 }
 
-// CompanyAmounts returns the Request.Amounts that refund a committed request's share of the parts
-// that it has omitted, or nil if none is due. counted says that the payment's sums include the request.
+// CompanyAmounts is for a committed request that has omitted optional parts. It returns the
+// Request.Amounts that would refund the same proportion of those parts, or nil if nothing is due.
+// counted says that the payment's refunded sums already include the request.
 func (plan *Plan) CompanyAmounts(counted bool) []ledger.Amount {
 	visible := plan.payment.visible()
 	amounts := make([]ledger.Amount, len(visible))
@@ -72,7 +73,9 @@ func (plan *Plan) CompanyAmounts(counted bool) []ledger.Amount {
 	return amounts
 }
 
-// omittedShare rounds cumulatively, and never takes a part beyond the refunded share of its payment.
+// omittedShare returns the request's share of one omitted part. It rounds the cumulative amount,
+// not each refund, and never refunds a larger fraction of the part than has been refunded of the
+// payment.
 func (plan *Plan) omittedShare(part *Part, counted bool) ledger.Amount {
 	p, m := plan.payment, plan.measure
 	if plan.request.All || p.operation().IsExchange() {

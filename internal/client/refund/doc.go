@@ -2,6 +2,10 @@
 // one copy of the request commits. docs/reference/payments.md states the rules for users, and
 // docs/internals/protocol.md, "Refunds", explains the tombstones.
 //
+// A copy is one call with the request's id, such as a retry. A share is the amount that a refund
+// pays back of one part of the payment. A source is an owner whose accounts paid more than they
+// received. A company part is a part between two company accounts.
+//
 // The package does no I/O, so the Go client and the simulator run the same code. Its caller:
 //
 //  1. Reads the Payment with its committed refunds. This must happen before step 3: a copy of the

@@ -8,9 +8,10 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// flow is a refund whose shares are being rounded. The parts that count towards the request come
-// first. The other accounts follow in the order in which the money reached them, and balance then
-// corrects what that order cannot get right, such as money that moved in a circle.
+// flow is a refund whose shares are being rounded. The parts that count towards the requested
+// amount get their shares first. The parts that other accounts paid come next, in the order in
+// which the money reached those accounts. The method balance then corrects what that order cannot
+// get right, such as money that moved in a circle.
 type flow struct {
 	*graph
 	wanted   []*big.Rat
@@ -30,8 +31,9 @@ func (f *flow) nextPayer() shard.Account {
 	return f.edges[slices.Index(f.shares, nil)].from
 }
 
-// follow gives shares to the remaining parts that an account paid. If the account returns more or less
-// than was wanted, what it gets back changes in proportion, but never by more than that difference.
+// assignShares gives shares to the remaining parts that an account paid. If rounding makes the
+// account return more or less than its ideal amount (f.wanted), what it gets back changes in
+// proportion, but never by more than that difference.
 func (f *flow) follow(a shard.Account) {
 	extra := new(big.Rat)
 	var group []int
@@ -53,8 +55,9 @@ func (f *flow) follow(a shard.Account) {
 		}
 		total.Add(total, w)
 	}
-	// An account that passed everything on makes up for an empty part from its other parts, unless
-	// earlier refunds have left it the money.
+	// An account that paid out all it received must get back what it returns. If one of its parts
+	// has too little left, its other parts cover the shortfall, unless earlier refunds have already
+	// left that money in the account.
 	if surplus := ratio(f.surplus(a)); f.passesOn(a) && surplus.Cmp(shortfall) < 0 {
 		shortfall = surplus
 	}
@@ -62,9 +65,9 @@ func (f *flow) follow(a shard.Account) {
 	near.apportion(group, round(total.Sub(total, shortfall)))
 }
 
-// apportion divides a total over a group of edges, within their capacities. Each gets what is
-// wanted, rounded down. A shortfall is spread in proportion to the payment, and the last units go
-// by the largest remainder.
+// apportion divides a total over a group of edges, within their capacities. Each edge first gets
+// its ideal share (f.wanted), rounded down. A large difference from the total is spread in
+// proportion to the amounts paid, and the last units go to the largest remainders.
 func (f *flow) apportion(group []int, total *big.Int) {
 	rest, remainder := new(big.Int).Set(total), make([]*big.Rat, len(f.edges))
 	for _, i := range group {
@@ -107,13 +110,15 @@ func (f *flow) slack(i, sign int) *big.Int {
 	return sub(f.capacity[i], f.shares[i])
 }
 
-// balance removes the deficits, as far as what is left allows, and makes the shares measure amount.
+// balance removes the accounts' deficits, as far as the capacities allow. It then adjusts the
+// shares so that their measure equals amount.
 func (f *flow) balance(amount *big.Int) {
 	for _, e := range f.edges {
 		for f.passesOn(e.to) && f.shift([]shard.Account{e.to}, f.deficit(e.to), func(e edge) bool { return e.sign <= 0 }, f.passesOn) {
 		}
 	}
-	// The measure is off only for a total, if a source received a part whose share has just changed.
+	// The measure can be wrong only for a Request.Total, if a source received a part whose share
+	// has just changed.
 	var sources []shard.Account
 	for _, e := range f.edges {
 		if e.sign > 0 {
@@ -132,7 +137,8 @@ func (f *flow) balance(amount *big.Int) {
 	invariant.Check(f.measure(f.shares).Cmp(amount) == 0, "refund: the shares do not add up to the request")
 }
 
-// inflow returns the sum of some numbers over the edges into an account, less that over those out of it.
+// inflow returns the sum of numbers over the edges into an account, minus the sum over the edges
+// out of it.
 func (f *flow) inflow(a shard.Account, numbers []*big.Int) *big.Int {
 	sum := new(big.Int)
 	for i, e := range f.edges {
@@ -148,8 +154,9 @@ func (f *flow) inflow(a shard.Account, numbers []*big.Int) *big.Int {
 // surplus returns what an account that passed everything on has got back and not yet returned.
 func (f *flow) surplus(a shard.Account) *big.Int { return clamp(f.inflow(a, f.capacity), nil) }
 
-// deficit returns what an account that passed everything on would have to add of its own. It is
-// negative if the account gets back more than it returns.
+// deficit is for an account that paid out all it received. It returns how much of its own money the
+// account would have to add to the refund. It is negative if the account gets back more than it
+// returns.
 func (f *flow) deficit(a shard.Account) *big.Int {
 	net := f.inflow(a, f.shares)
 	return sub(net, clamp(net, f.surplus(a)))
@@ -163,10 +170,11 @@ type hop struct {
 	most       *big.Int
 }
 
-// shift lets some accounts get back up to need more, or less if it is negative, and reports whether
-// it changed anything. It changes the shares along a shortest path of usable edges, which continues
-// through the accounts that must stay balanced. Shortest paths bound how often a caller can repeat
-// this, as in the Edmonds-Karp algorithm.
+// shift increases what the given accounts get back by at most need, or decreases it if need is
+// negative. It reports whether it changed anything. It changes the shares along one shortest path
+// of usable edges, and the path continues through accounts that must stay balanced. As in the
+// Edmonds-Karp algorithm, using shortest paths bounds the number of times that a caller can repeat
+// this.
 func (f *flow) shift(accounts []shard.Account, need *big.Int, usable func(edge) bool, balanced func(shard.Account) bool) bool {
 	var queue []*hop
 	for _, a := range accounts {

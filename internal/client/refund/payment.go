@@ -27,15 +27,17 @@ func (p *Part) left() ledger.Amount { return ledger.Remaining(p.Amount, p.Refund
 type Payment struct {
 	ID    ledger.TransferID
 	Parts []Part
-	// Owners has the owner of each account that NeedOwners returns. Any other account is its own.
+	// Owners has the owner of each account that NeedOwners returns. Every other account counts as a
+	// separate owner.
 	Owners map[shard.Account]string
 	// Refunds has the amounts of the committed refunds, oldest first, by part. They affect only
 	// rounding, so the list need not be from the same instant as Part.Refunded.
 	Refunds [][]ledger.Amount
 }
 
-// NeedOwners returns the accounts of the caller's parts that may have the same owner as another.
-// All accounts of an owner are in one series, so most payments need no lookup.
+// NeedOwners returns the accounts of the caller's parts whose owners must be looked up, because
+// they may share an owner with another of these accounts. All accounts of an owner are in one
+// series (block of account numbers), so most payments need no lookup.
 func (p *Payment) NeedOwners() []shard.Account {
 	var all, shared []shard.Account
 	for _, part := range p.Parts {
@@ -53,8 +55,8 @@ func (p *Payment) NeedOwners() []shard.Account {
 	return shared
 }
 
-// Optional reports whether a part goes back only on request: it is a company part of a payment that
-// also has other parts.
+// Optional reports whether a part is refunded only on explicit request. That applies to a part
+// between two company accounts, in a payment that also has other kinds of parts.
 func (p *Payment) Optional(i int) bool {
 	return p.Parts[i].company() && slices.ContainsFunc(p.Parts, func(other Part) bool { return !other.company() })
 }
@@ -106,10 +108,11 @@ func (p *Payment) operation() ledger.Operation {
 	return ledger.Link(op...)
 }
 
-// Summary expresses the caller's parts of a payment as single amounts.
+// Summary has single amounts for a refund of all the parts that the caller can refund.
 type Summary struct {
-	// Whole is the request that refunds an untouched payment in full, and Left the largest that
-	// still fits. Both are zero if the caller can refund nothing.
+	// Whole is the amount that would refund those parts in full if nothing had been refunded yet.
+	// Left is the largest amount that can still be refunded. Both are zero if the caller can refund
+	// nothing.
 	Whole, Left ledger.Amount
 	Currency    shard.Currency
 	// ByTotal means that the payment has several sources, so that Whole and Left are values of

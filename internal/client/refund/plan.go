@@ -172,10 +172,12 @@ func (plan *Plan) amounts() (amounts []ledger.Amount, fits bool, err error) {
 	return plan.tooMuch(), false, nil
 }
 
-// tooMuch returns amounts that a retry recognises as the request, and that exceed what is left.
+// tooMuch returns amounts for a request that exceeds what is left. The bank refuses them, and a
+// retry recognizes them as a copy of the same request.
 func (plan *Plan) tooMuch() []ledger.Amount {
 	parts, amounts := plan.payment.Parts, make([]ledger.Amount, len(plan.payment.Parts))
-	// Any part that counts will do, but one that a customer received needs no further rights.
+	// Any part with a positive weight in the measure would do. Prefer one that a customer received,
+	// because refunding it needs no further rights.
 	i := slices.Index(plan.measure, 1)
 	for j := range slices.Backward(parts) {
 		if plan.measure[j] > 0 && !parts[j].To.OfBank() {
@@ -187,7 +189,9 @@ func (plan *Plan) tooMuch() []ledger.Amount {
 		amounts[i] = parts[i].Amount
 	}
 	if amounts[i].Cmp(parts[i].left()) <= 0 {
-		// Only a total can be too large and yet fit one part, if a source also received money.
+		// The request is too large, but fits this part. That happens only for a Request.Total, if a
+		// source also received money. Exceed that other part instead, and keep the measure the
+		// same.
 		back := slices.Index(plan.measure, -1)
 		amounts[back] = parts[back].Amount.MustAdd(ledger.Units(1))
 		amounts[i] = amounts[i].MustAdd(amounts[back])
@@ -238,9 +242,9 @@ func (plan *Plan) sameRequest(op ledger.Operation) (amounts []ledger.Amount, sam
 	case plan.measure != nil && plan.measure.amount(amounts) == plan.asked():
 		return amounts, true
 	}
-	// Earlier releases read Amount as what the first part's account gets back, and the records do
-	// not say which release sent them. A conflict would advise the caller to refund again under a
-	// new id.
+	// Earlier releases interpreted Amount as what the first part's payer gets back, and the records
+	// do not say which release sent them, so accept that interpretation too. Reporting an id
+	// conflict would advise the caller to refund again under a new id.
 	return amounts, positive(q.Amount) && plan.sources.byFirstPayer().amount(amounts) == q.Amount
 }
 

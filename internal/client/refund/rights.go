@@ -25,10 +25,10 @@ type forbiddenPart struct {
 	err   error
 }
 
-// Restrict limits the attempt to what a caller without the right accounts may refund: no company
-// part, and nothing from an account that is not refundable or has passed money on
-// (ledger.Chart.PassedOn). A refund that the bank has already accepted still gets its outcome, or its
-// caller might pay again.
+// Restrict limits the attempt to what a caller without the right "accounts" may refund. That
+// excludes parts between two company accounts, and refunds from a company account that is not
+// refundable or has passed money on to such an account (ledger.Chart.PassedOn). A refund that the
+// bank has already accepted still gets its outcome; otherwise its caller might pay again.
 func (a *Attempt) Restrict(chart *ledger.Chart) {
 	p := a.plan.payment
 	for _, i := range a.plan.scope {
@@ -72,8 +72,9 @@ func (a *Attempt) mayBegin(amounts []ledger.Amount) error {
 	return nil
 }
 
-// mayResend returns why the caller may not send a stored copy. The vote of another shard is no
-// permission, because only a keeper checks the payment. answers are those of the shards in asked.
+// mayResend returns an error if the caller may not resend a stored copy. A forbidden part may be
+// resent only if its keeper already has the copy. Another shard's vote is not enough, because only
+// the keeper checks the refund against the payment. answers are parallel to asked.
 func (a *Attempt) mayResend(m shard.Map, amounts []ledger.Amount, asked []shard.ID, answers []wire.Result) error {
 	for _, f := range a.forbidden {
 		keeper := slices.Index(asked, a.plan.payment.operation().Keeper(m, f.index))

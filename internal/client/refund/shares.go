@@ -9,12 +9,14 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// shares divides a refund over some parts of a payment in one currency, so that m measures exactly
-// amount. The amount must be positive, and at most what m measures of what is left.
+// shares divides a refund over the given parts of a payment in one currency, so that m applied to
+// the shares yields exactly amount. The amount must be positive, and at most m applied to what is
+// left.
 //
 // Each part has a cumulative target: what would be refunded of it if all refunds had been
-// proportional. Its share is the growth of that target, limited to what is left. What an earlier
-// refund kept of a part therefore stays kept, and rounding errors do not add up.
+// proportional. Its share is the growth of that target, limited to what is left. If an earlier
+// refund took less than its proportion of a part, later refunds therefore do not make up for it.
+// Rounding errors do not add up.
 func shares(p *Payment, scope []int, m measure, amount ledger.Amount) []ledger.Amount {
 	g := newGraph(p, scope, m)
 	before := g.numbers(make([]ledger.Amount, len(p.Parts)))
@@ -86,8 +88,9 @@ func (g *graph) exact(i int, measured *big.Int) *big.Rat {
 	return new(big.Rat).SetFrac(mul(g.edges[i].paid, measured), g.whole)
 }
 
-// targetsAfter returns the targets that follow earlier ones when the refunds add up to refunded. Sums
-// that are proportional but for rounding are their own targets, whichever client rounded them.
+// targetsAfter advances the earlier targets to the point where the refunds add up to refunded. If
+// those sums are proportional apart from rounding, they become the targets themselves, however a
+// client rounded them.
 func (g *graph) targetsAfter(earlier, refunded []*big.Int) []*big.Int {
 	measured := g.measure(refunded)
 	for i := range g.edges {
@@ -119,8 +122,8 @@ func (g *graph) advance(targets []*big.Int, measured *big.Int) []*big.Int {
 	return next
 }
 
-// fit returns shares that measure exactly amount, are between zero and capacity, and are close to
-// wanted.
+// fit returns shares whose measure is exactly amount. Each is between zero and its capacity, and
+// close to its ideal value in wanted.
 func (g *graph) fit(amount *big.Int, wanted []*big.Rat, capacity []*big.Int) []*big.Int {
 	f := &flow{graph: g, wanted: slices.Clone(wanted), capacity: capacity, shares: make([]*big.Int, len(capacity))}
 	counted, gross := g.where(func(e edge) bool { return e.sign > 0 }), ratio(amount)

@@ -31,7 +31,7 @@ type party struct {
 }
 
 // sources says who paid for the caller's parts of a payment. If the payment has several currencies,
-// only that of the first of these parts counts.
+// only the currency of the first of these parts is considered.
 type sources struct {
 	payment  *Payment
 	currency shard.Currency
@@ -40,7 +40,7 @@ type sources struct {
 	owners   []party // those that pay more than they receive; none if money moved in a circle
 }
 
-// findSources needs a payment of which the caller can refund a part.
+// findSources determines a payment's sources. The caller must be able to refund at least one part.
 func findSources(p *Payment) *sources {
 	scope := p.scope()
 	s := &sources{payment: p, currency: p.Parts[scope[0]].Currency, partyOf: map[shard.Account]party{}}
@@ -85,8 +85,8 @@ func (s *sources) findParties() {
 	}
 }
 
-// measure returns 1 for the parts from an account inside a group to one outside, and back for those
-// in the other direction.
+// measure gives the weight 1 to the parts that pay from an account inside a group to one outside.
+// Parts in the opposite direction get the weight passed as back.
 func (s *sources) measure(back int8, inside func(shard.Account) bool) measure {
 	m := make(measure, len(s.payment.Parts))
 	for _, i := range s.parts {
@@ -115,8 +115,9 @@ func (s *sources) byFirstPayer() measure {
 	return s.measure(0, func(a shard.Account) bool { return a == s.payment.Parts[s.parts[0]].From })
 }
 
-// byAmount measures what the one source gets back of the parts that it paid to others. Of several
-// sources it takes the first part's payer if that is larger than all others, and else returns nil.
+// byAmount measures what the single source gets back of the parts that it paid to others. With
+// several sources, it uses the first part's payer if that paid more in net than every other source,
+// and otherwise returns nil.
 func (s *sources) byAmount() measure {
 	switch len(s.owners) {
 	case 0:

@@ -9,8 +9,8 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// erasures is what a server's history is known to erase. Those rows are committed, so it stays true
-// if the server restarts.
+// erasures is the set of rows whose text a server's history is known to erase. The erasing rows are
+// committed, so the set stays valid if the server restarts.
 type erasures struct {
 	from, to uint64            // the rows that were scanned
 	erased   map[uint64]uint64 // a bit for each position of erased text
@@ -27,7 +27,8 @@ func (e *erasures) add(positions []uint64) {
 
 func (e *erasures) has(position uint64) bool { return e.erased[position/64]>>(position%64)&1 == 1 }
 
-// learn scans all of the server's rows after a damaged range that it has not scanned before.
+// learn scans the server's rows after a damaged range for erasures. It skips the rows that it has
+// scanned before.
 func (e *erasures) learn(ctx context.Context, ask Ask, damaged serverapi.RowRange) (err error) {
 	first := damaged.Last + 1
 	if first < e.from {
@@ -67,10 +68,11 @@ func (e *erasures) scan(ctx context.Context, ask Ask, damaged, rows serverapi.Ro
 	}
 }
 
-// apply blanks the erased text of a backup's rows. It returns the positions of the other blank ones.
+// apply blanks the text of the backup's rows that have been erased. It returns the positions of
+// rows that are already blank although no erasure of them is known.
 func (e *erasures) apply(b *serverapi.BackupRows) (unexplained []uint64) {
 	rows := slices.Collect(slices.Chunk(b.Rows, ledger.RowSize))
-	var own erasures // which do not count for other rows, because the server may refuse these
+	var own erasures // erasures within b; kept apart from e, because the server may refuse b
 	for i, row := range slices.Backward(rows) {
 		own.add(ledger.ErasedBy(row))
 		switch position := b.First + uint64(i); {

@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/storage/backup"
 )
 
-// windowRows is how many rows a Source keeps, because each read decodes whole files: 64 MiB.
+// windowRows is how many rows a Source caches (64 MiB), because each read decodes whole files.
 const windowRows = 512 << 10
 
 // Source reads the rows of one backup. It is not safe for concurrent use.
@@ -71,9 +71,10 @@ func (s *Source) load(ctx context.Context, want backup.Range) error {
 // errNotRedacted ends the search of Source.redacted.
 var errNotRedacted = errors.New("the backup is not redacted")
 
-// redacted reports whether backup redact has blanked some rows, for which the server knows no
-// erasure. It has not if the backup has their erasures, which a paused server may have yet to apply,
-// or if it has earlier text, because a redaction leaves none.
+// redacted reports whether the given rows are blank because the backup was redacted (backup
+// redact). The server knows no erasure of them. Two findings rule a redaction out: the backup
+// itself has their erasures, which a paused server may not have applied yet, or it has text in an
+// earlier row, which a redaction would have removed.
 func (s *Source) redacted(ctx context.Context, cluster int, blank []uint64) (bool, error) {
 	if len(blank) == 0 {
 		return false, nil

@@ -14,7 +14,7 @@ import (
 // Ask sends a request to one server.
 type Ask func(context.Context, serverapi.RepairRequest) (serverapi.RepairReply, error)
 
-// errNotNeeded says that a peer has supplied the rows meanwhile.
+// errNotNeeded says that the server no longer needs the rows, because a peer has supplied them.
 var errNotNeeded = errors.New("the rows are not needed")
 
 // refusal says why the backup cannot repair some rows. It may still repair others.
@@ -26,7 +26,7 @@ func refusef(format string, args ...any) error { return refusal{fmt.Errorf(forma
 type Target struct {
 	Source *Source
 	Ask    Ask
-	// Lineage has the server's cluster, and then those that it was split from, newest first.
+	// Lineage lists the server's cluster, then the cluster from which it was split, and so on.
 	Lineage []int
 
 	Blocks  int   // the number of blocks that the server has repaired from the backup
@@ -39,8 +39,8 @@ type Target struct {
 // Retry makes Repair try the rows again that were refused.
 func (t *Target) Retry() { t.refused = nil }
 
-// Repair repairs the damage that the server knows of. It goes backwards, because later rows confirm
-// the origin of earlier ones, and may erase their text.
+// Repair repairs the damage that the server knows of. It goes from the newest rows to the oldest,
+// because later rows prove that earlier ones belong to this history, and may erase their text.
 // Errors: those of Ask, of Source.Verify and of backup.Rows.Read.
 func (t *Target) Repair(ctx context.Context) error {
 	t.Refusal = nil
@@ -74,7 +74,8 @@ func (t *Target) noteRefusal(rows serverapi.RowRange, why error) {
 	}
 }
 
-// cluster returns under which cluster the backup has the server's rows. It may be older than a split.
+// cluster returns the cluster under which the backup stores the server's rows. That is an ancestor
+// if the backup is older than the split that created the server's cluster.
 func (t *Target) cluster() int {
 	i := slices.IndexFunc(t.Lineage, func(id int) bool { return t.Source.length(id) > 0 })
 	return t.Lineage[max(i, 0)]
@@ -103,7 +104,8 @@ func (t *Target) repair(ctx context.Context, rows serverapi.RowRange) error {
 	return nil
 }
 
-// erase blanks the text that the server has erased. The server adds the erasures that follow.
+// erase blanks the text in b that the server's history has erased so far. The server itself applies
+// any erasures after b.Applied.
 func (t *Target) erase(ctx context.Context, rows serverapi.RowRange, b *serverapi.BackupRows) error {
 	if !slices.ContainsFunc(slices.Collect(slices.Chunk(b.Rows, ledger.RowSize)), ledger.Erasable) {
 		b.Applied = math.MaxUint64

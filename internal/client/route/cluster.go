@@ -68,8 +68,8 @@ func (c *Cluster) Unreachable() bool {
 	return !slices.ContainsFunc(c.servers, func(s *Server) bool { return s.up || s.connecting || !s.dialFailed })
 }
 
-// Doubtful reports whether the cluster may be unable to serve: it has served nothing yet, or its
-// leader has been lost since it last did.
+// Doubtful reports whether the cluster may be unable to serve: it has not served a request yet, or
+// it has lost its leader since the last one.
 func (c *Cluster) Doubtful() bool { return c.doubtful }
 
 // AssumeServing makes the cluster count as serving without choosing a leader. Tests use it to skip
@@ -160,7 +160,7 @@ func (s *Server) Refused(now uint64, r *wire.Reply) {
 		c.pausedUntil = now + min(uint64(1)<<min(c.refusals, 5), maxBusyTicks)
 	case wire.StatusNotReady:
 		c.refusal = wire.DecodeNotice(r.Text).From(s.id)
-		if !c.starting { // otherwise the server may lead in a moment
+		if !c.starting { // a server of a cluster that is still starting may become the leader in a moment
 			s.suspectUntil = now + notReadyTicks
 		}
 		c.awaitElection(now, s)

@@ -16,7 +16,8 @@ func actorsOf(items []*item) (actors ledger.Actors) {
 	return actors
 }
 
-// withinActorLimit returns how many of the first items can share a request, given their callers.
+// withinActorLimit returns how many of the first items can share a request, which may have at most
+// wire.MaxActorRuns runs of items with the same caller.
 func withinActorLimit(items []*item) int {
 	runs := 1
 	for i := 1; i < len(items); i++ {

@@ -25,8 +25,8 @@ const (
 	auditVoid                       // the attempt has failed, and the shards may resume
 )
 
-// auditSteps are the messages of the phases. The first CONFIRM of a number, before any BARRIER, is
-// a linearizable query that only shows that the shard serves.
+// auditSteps maps each phase to its message. In auditReady, CONFIRM is sent before any BARRIER, and
+// serves only as a linearizable query that shows that the shard is available.
 var auditSteps = [...]wire.AuditStep{
 	auditAllocate: wire.AuditAllocate, auditReady: wire.AuditConfirm, auditBarrier: wire.AuditBarrier,
 	auditConfirm: wire.AuditConfirm, auditRelease: wire.AuditRelease, auditCollect: wire.AuditCollect,
@@ -55,9 +55,10 @@ type Audit struct {
 	Abandoned []uint32
 }
 
-// audit is one audit in progress (docs/internals/protocol.md, section 9). It succeeds once every
-// shard has answered BARRIER and has then confirmed that it is still paused. That proves that, at
-// the instant of the last BARRIER, no client had learned of anything beyond any shard's cut.
+// audit is one audit in progress (docs/internals/protocol.md, section 9). BARRIER makes a shard
+// mark a position in its log, the cut, and pause its replies. The audit succeeds once every shard
+// has answered BARRIER and has then confirmed that it is still paused. That proves that, at the
+// instant of the last BARRIER, no client had learned of anything beyond any shard's cut.
 type audit struct {
 	phase   auditPhase
 	number  uint32

@@ -9,9 +9,9 @@ import (
 )
 
 // bulk is the fast path for batches: single-shard transfers that are sent in their own request,
-// without coordinators or items. The first reply nearly always commits them all, which costs a tenth
-// of the normal path. Any other event first expands the bulk into ordinary transfers, so no rule of
-// the protocol is repeated here.
+// without coordinators or items. The first reply nearly always commits them all, and the bulk then
+// costs a tenth of the normal path. Any other event first expands the bulk into ordinary transfers,
+// so this file repeats no rule of the protocol.
 type bulk struct {
 	op      *op
 	request *request

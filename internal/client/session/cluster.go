@@ -130,8 +130,8 @@ func (e *Engine) unanswered(r *request) {
 	e.probe(c)
 }
 
-// copyToLeader queues the open items of a request again. This happens once per request, because the
-// copy has its own timer.
+// copyToLeader queues the open items of a request again, for the current leader. This happens only
+// once per request, because the new request has its own timer.
 func (e *Engine) copyToLeader(r *request) {
 	r.copied = true
 	r.release()

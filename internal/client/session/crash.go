@@ -24,10 +24,10 @@ const (
 // crashPatienceTicks is the longest wait for the replies that show that the PREPAREs have arrived.
 const crashPatienceTicks = 100
 
-// crash makes a client exit at a chosen point of its first transfer, for tests and the demo. A
-// message counts as arrived when its reply has been received, which is then dropped. Without that
-// wait, the process could exit before its buffers reach the network, which would be a different
-// crash point.
+// crash makes a client exit at a chosen point of its first transfer, for tests and the demo. To
+// know that a message has arrived, the client waits for the reply, and then drops that reply.
+// Without the wait, the process could exit before its buffers reach the network, which would be a
+// different crash point.
 type crash struct {
 	point   int
 	reached bool             // the crash point is reached, and nothing more may be sent

@@ -4,7 +4,12 @@
 // server for each request, and package lane decides how many transfers may be sent.
 //
 // The engine is pure. Calls, replies, connection events and ticks of 10 ms go in, and effects come
-// out of Flush. Driver connects it to connections and callers, for package client and the simulator.
+// out of Flush. Driver connects it to connections and callers, for package client and the
+// simulator.
+//
+// To poison a transfer is to force a decision: each participant that has not voted yet logs a
+// tombstone, which is a permanent NO. A transfer's content is its records without the note. A copy
+// is one transmission of a request.
 //
 // The caller's duties, in order:
 //

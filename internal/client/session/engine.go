@@ -19,7 +19,7 @@ const DefaultMaxInFlight = 65536
 // Options configure an Engine. A zero field takes its default. A tick is 10 ms.
 type Options struct {
 	// Topology is required, and must be valid. Its splits only supply addresses: the engine routes
-	// by the founding table until a server sends a newer one.
+	// by the bank's original placement table until a server sends a newer one.
 	Topology      *shard.Topology
 	DeadlineTicks uint64 // time until a transfer is poisoned: default 300 (3 s)
 	GraceTicks    uint64 // how long poisoning may take: default 100 (1 s)

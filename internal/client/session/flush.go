@@ -97,8 +97,8 @@ type prepareGate struct {
 }
 
 // delays reports whether a PREPARE should wait because a participant may be unable to vote, and
-// probes the doubtful participants. As long as no copy has been sent, waiting reserves no money and
-// keeps the transfer certainly unapplied.
+// probes the participants that have no known leader. Only a transfer of which no copy has been sent
+// waits. It reserves no money while it waits, and can still be reported as definitely not applied.
 func (g *prepareGate) delays(it *item) bool {
 	if it.kind != itemPrepare || it.transfer.coord.MayBeApplied() {
 		return false

@@ -61,7 +61,8 @@ func (k *idCheck) delays() bool { return k.phase != checkPassed }
 // lookups is what the id check needs of one cluster.
 type lookups struct {
 	unsent lookup
-	// skipped is set from the cluster's failure to answer a lookup until it serves anything again.
+	// skipped is set when the cluster fails to answer a lookup, and cleared when it serves any
+	// request again. The id check does not ask a skipped cluster.
 	skipped bool
 	served  bool // it has served this engine before
 	distant bool // its leader has reported a long round trip to its followers
@@ -82,8 +83,9 @@ const waveTicks = 2
 // distantLookups is how many lookups per cluster may be in flight without waves.
 const distantLookups = 16
 
-// waveWaits reports whether the next wave waits for the open lookups. With a distant cluster that
-// would only add latency: its lookups outlast waveTicks, and its leader spaces its entries itself.
+// waveWaits reports whether the next wave waits for the open lookups. If a cluster is distant,
+// waiting would only add latency: its lookups take longer than waveTicks, and its leader already
+// batches its log entries.
 func (e *Engine) waveWaits() bool {
 	w := &e.wave
 	if w.open == 0 || e.now >= w.sentTick+waveTicks {
@@ -115,7 +117,7 @@ func (e *Engine) checkID(t *transfer) {
 	}
 	for _, id := range t.coord.Participants() {
 		if c := e.cluster(id); !c.route.Reached() {
-			e.probe(c) // connect meanwhile, or the transfer would be given up after reachTicks
+			e.probe(c) // connect during the check, or the transfer would be given up after reachTicks
 		}
 	}
 	if t.check.claimed || e.claimID(t) {
@@ -245,17 +247,17 @@ func (e *Engine) lookupEnded(c *cluster, l lookup, r *Result) {
 	}
 }
 
-// isOtherPayment reports whether a shard has a prepared or committed payment other than own. Even a
-// shard that does not take part can have own: it may have inherited it in a split, or be the
-// payee's shard of a transfer of everything available.
+// isOtherPayment reports whether a shard has a prepared or committed payment that differs from the
+// transfer being checked (own). Even a shard that is not a participant can have the same transfer:
+// it may have inherited it in a split, or be the payee's shard of a request with Transfer.All.
 func isOtherPayment(found *wire.Result, own ledger.Operation) bool {
 	other := found.Payment()
 	return other != nil && found.State != ledger.Aborted && !own.Same(other) && !own.Same(other.Request())
 }
 
-// refuseReuse poisons a transfer whose id belongs to another payment. Refusing it in the client
-// would be wrong: a copy of it may have committed, or may do so after its caller has paid under a
-// new id.
+// refuseReuse poisons a transfer whose id belongs to another payment. The client must not simply
+// refuse it: a copy of the transfer may have committed, or may commit after its caller has paid
+// again under a new id.
 func (e *Engine) refuseReuse(t *transfer) {
 	invariant.Sometimes("session: found another payment under a chosen id")
 	t.check.phase = checkReused
@@ -298,8 +300,8 @@ func (e *Engine) failLookups(c *cluster) {
 // probeSkippedTicks is the least time between two probes of a cluster that is skipped.
 const probeSkippedTicks = 10
 
-// probeSkipped probes the skipped clusters to notice when they are back. It does so even without
-// traffic, or the first payment after an outage would not be checked.
+// probeSkipped probes the skipped clusters to notice when they are back. It probes even without
+// traffic; otherwise the first payment after an outage would not be checked.
 func (e *Engine) probeSkipped() {
 	if e.now%probeSkippedTicks != 0 {
 		return

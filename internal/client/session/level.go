@@ -20,9 +20,9 @@ func (c *cluster) noteLevel(probe *op, reply *wire.Reply) {
 }
 
 // awaitsLevel reports whether a transfer's first PREPARE must wait because a participant is not
-// known to have the format level that the transfer needs. Once a probe that began after the transfer
-// has found a level too low, the transfer is poisoned. If it were only refused here, a copy could
-// commit after the upgrade, when its caller has paid under a new id.
+// known to have the format level that the transfer needs. If a probe that began after the transfer
+// finds the level too low, the transfer is poisoned. A refusal in the client alone would not be
+// final: a copy could commit after the upgrade, when its caller has already paid under a new id.
 func (e *Engine) awaitsLevel(t *transfer) bool {
 	waits := false
 	for _, id := range t.coord.Participants() {

@@ -91,7 +91,8 @@ func (e *Engine) onOtherVersion(r *request, reply *wire.Reply) {
 }
 
 // maxTableWaits limits how often a call to a specific server is repeated until that server has the
-// table. A follower gets it a little later than its leader, but never while it is cut off.
+// table. A follower gets the table a little later than its leader, but a partitioned follower never
+// gets it.
 const maxTableWaits = 6
 
 func (e *Engine) awaitTable(it *item) {

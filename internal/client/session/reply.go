@@ -21,7 +21,8 @@ func (e *Engine) StepReply(from shard.ServerID, m wire.Message) {
 	}
 	e.heard(s, reply)
 	e.onReply(s, reply)
-	// The table comes last, so that the transfers of a refused request are rerouted as unsent.
+	// Adopt the table only now. onReply has marked the transfers of a refused request as not
+	// applied, so they are rerouted as unsent.
 	if len(reply.Table.Splits) > 0 {
 		_ = e.Adopt(reply.Table) // onReply has handled a conflicting table as a permanent refusal
 	}
@@ -116,8 +117,9 @@ func (e *Engine) onRuns(r *request, runs []wire.Run, state ledger.TransferState,
 	}
 }
 
-// deferTicks is the time that one more attempt at a deferred transfer can take. With less time left,
-// the attempt would be in flight at the deadline, and the id would have to be used up.
+// deferTicks is how long one more attempt at a deferred transfer can take. A shard defers a
+// transfer whose funds depend on other prepared transfers. With less time left, the attempt would
+// still be in flight at the deadline, and the client would have to poison it, which uses up its id.
 const deferTicks = wire.DeferMs/10 + 50
 
 // onVote passes a shard's answer to the transfer's coordinator.

@@ -16,9 +16,10 @@ const patienceTicks = 100
 // maxResolveRounds limits how often a resolution starts over because the transfer changed state.
 const maxResolveRounds = 3
 
-// resolution is a Resolve or Cancel (docs/internals/protocol.md, section 3). It first sends STATUS to every
-// shard. Each content that is found under the id gets a recovery coordinator. An id that no shard
-// knows is reported as not found, or is used up with a wildcard tombstone on every shard.
+// resolution is a Resolve or Cancel (docs/internals/protocol.md, section 3). It first sends STATUS
+// to every shard. Each distinct operation (content) that is found under the id gets a recovery
+// coordinator. An id that no shard knows is reported as not found, or is used up on every shard
+// with a wildcard tombstone, which blocks any content.
 type resolution struct {
 	id              ledger.TransferID
 	cancel          bool
@@ -209,9 +210,10 @@ func (e *Engine) resolveUnseen(o *op) {
 	case tombs == len(s.results):
 		e.complete(o, Result{Decision: txn.DecidedAborted, Reason: s.reason, Operation: s.placeholder()})
 	case s.cancel || tombs > 0:
-		// A tombstone binds only its own shard. Its content is unknown, so that shard may not even
-		// be a participant: any client can have a tombstone written on any shard. A resolution that
-		// finds one, or a cancel that stopped halfway, therefore completes it on every shard.
+		// A tombstone binds only its own shard. The transfer's records are unknown, so that shard
+		// may not even be a participant: any client can have a tombstone written on any shard. If a
+		// resolution finds one, for example from a cancel that stopped halfway, it therefore writes
+		// the tombstone on every shard.
 		s.wildcard, s.tombs = true, 0
 		for _, c := range e.clusters {
 			e.enqueue(&item{op: o, kind: itemCancel, cluster: c, reason: s.reason})

@@ -7,7 +7,8 @@ import (
 )
 
 // lacksRight handles an item of a request that was refused for a missing right. A server refuses a
-// request as a whole, so transfers that shared one are first sent again, each in its own.
+// request as a whole, so transfers that shared a request are first sent again, each in a request of
+// its own.
 func (e *Engine) lacksRight(r *request, it *item, reply *wire.Reply) {
 	if r.kind.carriesTransfers() && len(r.items) > 1 {
 		it.alone = true
@@ -19,7 +20,7 @@ func (e *Engine) lacksRight(r *request, it *item, reply *wire.Reply) {
 		e.complete(it.op, res)
 		return
 	}
-	// Other participants may have voted, so the transfer must still be settled.
+	// Other participants may have voted, so the transfer must still be brought to a decision.
 	res.Operation, res.Cross = it.transfer.coord.Operation(), it.transfer.coord.Cross()
 	it.transfer.forbidden = &res
 	e.refusedPermanently(it, r.server.ID(), reply)

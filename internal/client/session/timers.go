@@ -100,7 +100,7 @@ func (e *Engine) expireOp(o *op) {
 }
 
 // reachTicks is how long an operation waits for a cluster that this client has never reached. A
-// cluster that it has reached may be electing a leader, which is worth the whole deadline.
+// cluster that was reached before may just be electing a leader, so it gets the whole deadline.
 const reachTicks = 100
 
 // armReach arms the timer if a call or an audit needs a cluster that was never reached.

@@ -350,9 +350,9 @@ func (e *Engine) giveUpIfUnreached(t *transfer) {
 	}
 }
 
-// shed gives up a transfer that has waited for BusyTicks under overload, for a busy server or behind
-// a full window, if no copy of it can be in a log. This keeps the latency of accepted transfers low,
-// and callers learn early that they send too much.
+// shed gives up a transfer under overload, if no copy of it can be in a log and it has waited for
+// BusyTicks, either for a busy server or behind a full window. This keeps the latency of accepted
+// transfers low, and callers learn early that they send too much.
 func (e *Engine) shed(t *transfer) {
 	if !e.load.Overloaded(e.now) || t.coord.MayBeApplied() || e.now-t.op.startTick < e.o.BusyTicks {
 		return

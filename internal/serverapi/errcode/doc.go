@@ -3,5 +3,6 @@
 // read it, and tests compare docs/reference/errors.md and the manual's retry table with it.
 //
 // A retry can get any answer, so a code has AppliedNo only if every copy of the request is refused.
-// A final refusal that depends on the bank's state or format level must therefore be recorded.
+// If a final refusal depends on the bank's state or format level, the bank must therefore record it
+// under the id. Otherwise a later copy could succeed.
 package errcode

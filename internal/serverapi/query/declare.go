@@ -80,8 +80,8 @@ func (k Kind[A, R]) With(args A) Request[R] {
 	return Request[R]{m}
 }
 
-// Args returns the arguments of a request of this kind. It parses no text, so a server can call it
-// before it has charged for the request.
+// Args returns the arguments of a request of this kind. It parses no text, so it is cheap enough
+// for a server to call before it has charged the request to the caller's quota.
 func (k Kind[A, R]) Args(m *wire.QueryRequest) (args A) {
 	for _, f := range k.fields {
 		from := reflect.ValueOf(m).Elem().FieldByIndex(f.wire)

@@ -51,7 +51,8 @@ type Interval string
 // Between returns a period in Unix nanoseconds as an argument.
 func Between(fromNs, toNs int64) Interval { return Interval(At(fromNs) + " " + At(toNs)) }
 
-// Ns returns the start and the end, from which 1 can be subtracted, or an error if one is invalid.
+// Ns returns the start and the end, or an error if either is invalid. The end is above
+// math.MinInt64, so subtracting 1 cannot overflow.
 func (i Interval) Ns() (fromNs, toNs int64, err error) {
 	from, to, _ := strings.Cut(string(i), " ")
 	fromNs, fromErr := Time(from).Ns()

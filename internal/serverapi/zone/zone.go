@@ -8,7 +8,8 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// Zone is the bank's time zone: the offsets that its closes have recorded, and then this machine's.
+// Zone is the bank's time zone. For closed periods it uses the UTC offsets that were recorded at
+// the close, and for later times this machine's time zone data.
 type Zone struct {
 	name     string
 	recorded *ledger.RecordedOffsets
@@ -28,7 +29,8 @@ func Load(name string, recorded *ledger.RecordedOffsets) (z Zone, ok bool) {
 	return Zone{name, recorded, local}, err == nil
 }
 
-// CalendarOf returns all offsets up to a time of the zone that Load returns, even an unknown one.
+// CalendarOf returns the offsets up to untilNs of the zone that Load returns, even if this machine
+// does not know the zone.
 func CalendarOf(name string, recorded *ledger.RecordedOffsets, untilNs int64) ledger.Calendar {
 	z, _ := Load(name, recorded)
 	return z.Calendar(0, untilNs)
@@ -75,7 +77,8 @@ func (z Zone) Calendar(fromNs, toNs int64) (c ledger.Calendar) {
 // DayOf returns the day of a time.
 func (z Zone) DayOf(ns int64) ledger.Day { return ledger.Calendar{z.offsetAt(ns)}.DayOf(ns) }
 
-// EndOf returns the first moment from which no time is on a day or before it.
+// EndOf returns the end of a day: the earliest instant such that it and all later instants fall on
+// later days.
 func (z Zone) EndOf(day ledger.Day) int64 {
 	midnight := (int64(day) + 1) * ledger.DayNs
 	before := midnight - int64(z.offsetAt(midnight-ledger.DayNs).Seconds)*1e9
