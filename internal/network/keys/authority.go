@@ -38,8 +38,8 @@ type derived struct {
 	certificate tls.Certificate
 }
 
-// A Verifier checks tokens. It holds only public keys, so a client server can build one from a
-// server's HelloReply.
+// A Verifier checks tokens. It holds only public keys, so the process that serves the HTTP API can
+// build a Verifier from a server's HelloReply.
 type Verifier struct {
 	Bank txn.BankID
 	Keys []txn.PublicKey // in the key file's order: the first signs, all are accepted

@@ -37,8 +37,9 @@
 //	servers   the pin
 //	owner     optional: restricts the token to the accounts of one owner
 //
-// Servers refuse a token with an owner, because only a client server can enforce that restriction.
-// A token with an unknown claim is refused too, because the claim might be a restriction.
+// Servers refuse a token with an owner, because only a client server (the process that serves the
+// HTTP API) can enforce that restriction. A token with an unknown claim is refused too, because the
+// claim might be a restriction.
 //
 // This package must not depend on messages or requests. Package transport decides which right each
 // request needs.

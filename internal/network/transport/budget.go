@@ -108,10 +108,10 @@ func (m *meteredReader) messageDone() {
 	m.partial, m.counted = 0, 0
 }
 
-// heaviest returns the connections of the token whose connections have the highest total weight,
-// oldest first. A server at a limit closes one of these, so that a token cannot displace the
-// connections of another by spreading its load over many. In an open bank it returns all
-// connections. The caller holds mu.
+// heaviest finds the token whose connections have the highest total weight, and returns those
+// connections, oldest first. A server at a limit closes one of these, so that a token cannot
+// displace another token's connections by spreading its load over many. In an open bank it returns
+// all connections. The caller holds mu.
 func (s *Server) heaviest(weight func(*Conn) int) (conns []*Conn) {
 	totals, top := map[string]int{}, ""
 	for _, id := range slices.Sorted(maps.Keys(s.clients)) {

@@ -81,7 +81,7 @@ type Conn struct {
 	mu sync.Mutex
 	// guarded by mu
 	queued    []byte // frames that wait for the next batch, in order
-	spare     []byte // an empty buffer that becomes the next queued; may be nil
+	spare     []byte // an empty buffer for reuse as the field queued; may be nil
 	writing   bool   // a goroutine is writing the batch and has released mu
 	out       []byte // the current batch; reusable once it is fully written, or encrypted
 	size      int    // length of the current batch before encryption
@@ -219,8 +219,8 @@ func (c *Conn) queue(ms ...wire.Message) error {
 		if size := len(c.queued) - start; size > wire.MaxFrameBytes {
 			err = fmt.Errorf("%s message of %d bytes: %w", wire.TypeOf(m), size, wire.ErrTooLarge)
 		} else if waiting > 0 && len(c.queued)+len(c.unwritten) > c.maxUnsent {
-			// An empty queue accepts any one call, so a message that is larger than the limit can
-			// still be sent.
+			// An empty queue accepts messages of any total size, so a message that is larger than
+			// the limit can still be sent.
 			err = ErrQueueFull
 		}
 		if err != nil {

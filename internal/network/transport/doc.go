@@ -3,9 +3,9 @@
 //
 // # Connections
 //
-// In a protected bank every connection uses TLS (secure.go). In an open bank none does. A
-// connection starts with a handshake (handshake.go), in which the dialling side sends Hello and the
-// server answers with HelloReply:
+// In a protected bank, which requires tokens, every connection uses TLS (secure.go). In an open
+// bank none does. A connection starts with a handshake (handshake.go), in which the dialling side
+// sends Hello and the server answers with HelloReply:
 //
 //   - Two servers each prove that they hold the bank's key. The result is a link, which carries
 //     messages in one direction, from the server that dialled to the server that accepted. Replies
@@ -13,12 +13,13 @@
 //   - A client presents a token, and may then send the requests that the token's rights allow
 //     (rights.go). In an open bank, a client needs no token and may send any request.
 //
-// Links follow the placement table (peers.go). A server dials the servers in its configuration and
-// in its log, and dials a server of a new cluster at the address that this server announces. The
-// parent of a planned split ignores a planned server unless it can reach that server at the planned
-// or the configured address, so a split with wrong addresses never takes effect. After a split,
-// clients that are too old to follow it are refused (placement.go). Configured addresses can change
-// while the server runs, and a server reports the peers that it cannot reach (unreached.go).
+// The set of links changes with the placement table, which lists the clusters that splits have
+// added (peers.go). A server dials the servers in its configuration and in its log, and dials a
+// server of a new cluster at the address that the new server announces. A cluster that plans a
+// split ignores a new server unless it can reach that server at the planned or the configured
+// address, so a split with wrong addresses never takes effect. After a split, clients that are too
+// old to follow it are refused (placement.go). Configured addresses can change while the server
+// runs, and a server reports the peers that it cannot reach (unreached.go).
 //
 // # Writing
 //

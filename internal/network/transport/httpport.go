@@ -28,7 +28,7 @@ func refuseHTTP(r *bufio.Reader) error {
 }
 
 // refuseHTTPS makes a TLS handshake fail if the server agrees to speak HTTP, which a server of the
-// bank never does. The token has not been sent by then.
+// bank never does. The handshake fails before the token is sent.
 func refuseHTTPS(config *tls.Config) {
 	verify := config.VerifyConnection
 	config.NextProtos = []string{"http/1.1"}
@@ -40,9 +40,9 @@ func refuseHTTPS(config *tls.Config) {
 	}
 }
 
-// isHTTPPort reports whether a handshake failed with cause because addr is an HTTP server, and only
-// one of the two sides uses TLS. If the server hung up without answering, it connects once more to
-// probe for HTTPS.
+// isHTTPPort reports whether a handshake's error means that addr is an HTTP server. It covers the
+// cases in which only one of the two sides uses TLS. If the server hung up without answering, it
+// connects once more to probe for HTTPS.
 func isHTTPPort(ctx context.Context, addr string, cause error) bool {
 	if plain, ok := errors.AsType[tls.RecordHeaderError](cause); ok {
 		return bytes.HasPrefix(plain.RecordHeader[:], []byte(httpReply))

@@ -15,8 +15,8 @@ import (
 )
 
 // The back-off between attempts to reach a peer doubles from backoffMin to backoffMax. A connection
-// that ends sooner than that counts as a failed attempt, so a peer that closes every connection at
-// once is not dialled in a tight loop.
+// that lasts less than backoffMax counts as a failed attempt, so a peer that closes every
+// connection at once is not dialled in a tight loop.
 const (
 	backoffMin = 20 * time.Millisecond
 	backoffMax = time.Second
@@ -49,8 +49,8 @@ type link struct {
 	topology atomic.Pointer[shard.Topology]
 }
 
-// PeerTopology returns the founding clusters that another server reported in its last successful
-// handshake, or nil if there has been none.
+// PeerTopology returns the bank's original clusters, as another server reported them in its last
+// successful handshake, or nil if there has been none.
 func (s *Server) PeerTopology(id shard.ServerID) *shard.Topology {
 	if l := s.peers.link(id); l != nil {
 		return l.topology.Load()

@@ -14,8 +14,8 @@ import (
 // ErrOldServer reports a server of release 0.1.0, which no later client can talk to.
 var ErrOldServer = errors.New("the server runs raftbank 0.1, which is too old for this client")
 
-// isOldServer reports whether a handshake failed with cause because the server runs release 0.1.0.
-// It connects once more, but only if the server hung up without answering.
+// isOldServer reports whether a handshake's error means that the server runs release 0.1.0. If the
+// server hung up without answering, it connects once more and sends that release's Hello.
 func isOldServer(ctx context.Context, addr string, cause error) bool {
 	if !errors.Is(cause, io.EOF) && !errors.Is(cause, syscall.ECONNRESET) {
 		return false

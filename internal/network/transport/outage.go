@@ -12,7 +12,8 @@ import (
 // therefore drops a connection whose packets go unacknowledged, and dials again at a steady pace.
 //
 // Acknowledgements come from the remote kernel, so a process that is slow, paused or not reading
-// keeps its connections. TCP_USER_TIMEOUT would also end those, once their receive window is full.
+// keeps its connections. TCP_USER_TIMEOUT is not used because it would also end those connections,
+// once their receive window is full.
 const (
 	// unreachableAfter is how long packets may go unacknowledged before a connection is dropped.
 	unreachableAfter = 2 * time.Second
@@ -21,17 +22,18 @@ const (
 	// keepAliveInterval is how often an idle connection is probed. This detects an outage in which
 	// only the other side has data to retransmit, such as the response to a request.
 	keepAliveInterval = time.Second
-	// keepAliveProbes is after how many unanswered probes the kernel ends an idle connection.
+	// keepAliveProbes is the number of unanswered probes after which the kernel ends an idle
+	// connection.
 	keepAliveProbes = 4
 )
 
-// errUnreachable is why a connection ended whose packets were not acknowledged.
+// errUnreachable is the reason for closing a connection whose packets were not acknowledged.
 var errUnreachable = errors.New("the remote host acknowledged no packets for " + unreachableAfter.String())
 
 // connectTCP opens a TCP connection. The first attempt lasts as long as ctx, so a slow network or
-// name server has all that time, and its error is the one returned. While it is pending, short
-// attempts run beside it one at a time, since the kernel repeats a lost SYN only after a second
-// or more.
+// name server has all that time. If all attempts fail, connectTCP returns the first attempt's
+// error. While the first attempt is pending, short attempts run beside it one at a time, since the
+// kernel repeats a lost SYN only after a second or more.
 func connectTCP(ctx context.Context, addr string) (net.Conn, error) {
 	d := net.Dialer{KeepAliveConfig: net.KeepAliveConfig{
 		Enable: true, Idle: keepAliveInterval, Interval: keepAliveInterval, Count: keepAliveProbes,

@@ -21,7 +21,9 @@ func unacknowledged(tcp *net.TCPConn) (time.Duration, error) {
 		return 0, err
 	}
 	silenceMs := min(info.Last_ack_recv, info.Last_data_recv)
-	// A host that is short of buffers answers a segment without accepting it. It is reachable.
+	// A host that is short of buffers answers a segment without acknowledging its data. That host
+	// is reachable, so a segment counts as unanswered only if nothing has arrived since it was
+	// sent.
 	if info.Probes == 0 && (info.Unacked == 0 || info.Last_data_sent >= silenceMs) {
 		return 0, nil
 	}

@@ -11,9 +11,9 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// A legacy client, of release 0.2.0, routes by the founding placement table and cannot learn a
-// newer one. After a split, the server refuses such clients in the handshake and closes their open
-// connections.
+// A legacy client, of release 0.2.0, routes by the bank's original placement table and cannot learn
+// a newer one. After a split, the server refuses such clients in the handshake and closes their
+// open connections.
 //
 // Rejecting individual requests would be less safe. A legacy client treats BAD_REQUEST as a
 // definite refusal by the bank, and does not compare table versions in the reply to a status or
@@ -114,7 +114,7 @@ func (s *Server) LegacyClients() (n int) {
 func (s *Server) LegacyHellos() uint64 { return s.legacyHellos.Load() }
 
 // ownAddr returns the address that this server announces to its peers. It returns "" for a server
-// of a founding cluster, which every configuration lists.
+// of one of the bank's original clusters, because every configuration lists those.
 func (s *Server) ownAddr() string {
 	if me, cluster, ok := s.o.Topology.Server(s.o.Server); ok && cluster.Parent != 0 {
 		return me.Addr

@@ -9,11 +9,11 @@ import (
 	"raftbank/internal/network/keys"
 )
 
-// Revocations decides which tokens are revoked, in servers and client servers. The zero value is
-// empty. Add must not run concurrently with another call.
+// Revocations decides which tokens are revoked. Both servers and the processes that serve the HTTP
+// API use it. The zero value is empty. Add must not run concurrently with another call.
 type Revocations struct {
 	ids     map[string]bool
-	cutoffs map[string]int64 // by name, in Unix seconds
+	cutoffs map[string]int64 // by token name; tokens that begin before this Unix time are revoked
 }
 
 // Add merges the revocations of a wire.HelloReply into r. It never removes one, because the server

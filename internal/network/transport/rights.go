@@ -97,8 +97,8 @@ var rights = map[any]keys.Rights{
 	wire.AdminFault:     keys.Operate,
 }
 
-// operationRight returns the right that a token with the rights held needs for op. If that is more
-// than keys.Transfer, what gives the reason, for the error message.
+// operationRight returns the right that op requires of a token, given the rights that the token
+// holds. If that is more than keys.Transfer, the string gives the reason, for the error message.
 func operationRight(held keys.Rights, op ledger.Operation) (need keys.Rights, what string) {
 	terms := func(r ledger.Record) bool { return r.Terms() != ledger.Terms{} }
 	_, refund := op.RefundOf()
@@ -126,8 +126,8 @@ func releases(op ledger.Operation) bool {
 	return len(op) == 1 && ledger.TransferOf(&op[0]).Kind == ledger.KindRelease
 }
 
-// operationsRight returns the result of operationRight for the first operation that held does not
-// allow. If held allows them all, it returns a right that held includes.
+// operationsRight returns the result of operationRight for the first operation that the token's
+// rights do not allow. If they allow all operations, it returns one of the token's rights.
 func operationsRight(held keys.Rights, records []ledger.Record) (need keys.Rights, what string) {
 	need = orRefund(held, keys.Transfer)
 	if held.Allow(keys.Accounts) {
@@ -144,8 +144,9 @@ func operationsRight(held keys.Rights, records []ledger.Record) (need keys.Right
 	return need, ""
 }
 
-// orRefund substitutes keys.Refund for keys.Transfer if held includes it. The requests that finish,
-// resolve and cancel transfers move no money by themselves, and a refund needs them too.
+// orRefund replaces a need for keys.Transfer by keys.Refund if the token has that right. The
+// requests that finish, resolve and cancel transfers move no money by themselves, and a refund
+// needs them too.
 func orRefund(held, need keys.Rights) keys.Rights {
 	if need == keys.Transfer && held.Allow(keys.Refund) {
 		return keys.Refund
@@ -176,8 +177,8 @@ func changeRight(c ledger.Change) (need keys.Rights, ok bool) {
 	return need, ok
 }
 
-// rightFor returns the right that a token with the rights held needs for a request, and the
-// request's name for error messages. ok is false if no right allows the request.
+// rightFor returns the right that a request requires of a token, given the rights that the token
+// holds, and the request's name for error messages. ok is false if no right allows the request.
 func rightFor(held keys.Rights, m wire.Message) (need keys.Rights, what string, ok bool) {
 	what = wire.TypeOf(m).String()
 	switch m := m.(type) {
@@ -195,14 +196,15 @@ func rightFor(held keys.Rights, m wire.Message) (need keys.Rights, what string, 
 				return 0, what, false
 			}
 			if e, _, _ := c.ChartEntry(); e.Kind == ledger.ChartOffset && held.Allow(keys.Operate) {
-				one = keys.Operate // finishing an upgrade records the offsets of earlier closes
+				one = keys.Operate // finishing an upgrade records the time zone's offsets for closed periods
 			}
 			if one == keys.Support && held.Allow(keys.Accounts) {
 				one = keys.Accounts
 			}
-			// A request may also carry earlier chart entries that the cluster lacks. Refusal names
-			// the highest right that is needed, so a reopening, which needs the highest, keeps its
-			// name in the message.
+			// A request may carry several chart entries, including earlier ones that the cluster
+			// lacks. Name the entry that the token may not make. Refusal reports only the highest
+			// right that is needed, and a reopening needs the highest, so no later entry replaces
+			// its name.
 			if e, _, ok := c.ChartEntry(); ok && !held.Allow(one) && what != chartChanges[ledger.ChartReopen] {
 				what = cmp.Or(chartChanges[e.Kind], what)
 			}

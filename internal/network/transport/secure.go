@@ -71,7 +71,7 @@ func (s *tlsSocket) Write(b []byte) (int, error) {
 }
 
 // encrypt returns the TLS records for frames. The result is valid until the next call, which reuses
-// the buffer if it is no larger than kept bytes.
+// the buffer unless its capacity exceeds the given limit.
 func (s *tlsConn) encrypt(frames []byte, kept int) ([]byte, error) {
 	s.socket.begin(kept)
 	_, err := s.Write(frames)
@@ -113,9 +113,9 @@ func (s *Server) acceptTLS(ctx context.Context, nc net.Conn) (net.Conn, error) {
 // takesNoToken is the refusal that an open bank sends to a client with a token.
 const takesNoToken = "this bank is open and does not accept tokens: omit --token-file and unset RAFTBANK_TOKEN"
 
-// refuseTLS returns an error if a connection to an open bank starts with a TLS ClientHello, as that
-// of a client with a token does. It answers with a plaintext refusal, which Dial recognizes through
-// isOpenBank. Any other input stays unread in r.
+// refuseTLS returns an error if a connection to an open bank starts with a TLS ClientHello, which a
+// client sends if it has a token. It answers with a plaintext refusal, which Dial recognizes
+// through isOpenBank. Any other input stays unread in r.
 func refuseTLS(nc net.Conn, r *bufio.Reader) error {
 	// A TLS record starts with its type, two version bytes and a big-endian length. No valid Hello
 	// looks like this: b[3] is the highest byte of a frame's length, so any value but 0 is far over

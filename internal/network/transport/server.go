@@ -39,9 +39,10 @@ type Handler interface {
 type Options struct {
 	Server shard.ServerID
 	Shard  shard.ID
-	// Topology is this server's configuration. Its founding clusters are sent in every handshake,
-	// and a link to another cluster is refused if the two servers disagree about them. Links within
-	// a cluster are not checked, because there the first log entry decides.
+	// Topology is this server's configuration. Its founding clusters, with which the bank was
+	// created, are sent in every handshake. A link to another cluster is refused if the two servers
+	// disagree about them. Links within a cluster are not checked, because each server compares its
+	// configuration with the first entry of their common log.
 	Topology shard.Topology
 	Keys     *txn.KeyRing // this server proves the first key when it dials, and accepts any
 	// Authority is derived from Keys. If it is set, every connection uses TLS and clients must

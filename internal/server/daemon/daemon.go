@@ -112,7 +112,7 @@ type node struct {
 	me        shard.Server
 	cluster   *shard.Cluster
 	keys      *txn.KeyRing
-	authority *keys.Authority // nil: the bank is open
+	authority *keys.Authority // nil if the bank is open, and so requires no tokens
 	dir       *datadir.Dir
 	clock     *hostClock
 	listener  net.Listener // set by RunTemporary; if nil, the server opens its own port
@@ -206,9 +206,9 @@ func (n *node) open(fs vfs.FS) error {
 }
 
 // readKeys reads the bank's key file. Servers that listen only on loopback share a machine and a
-// parent directory, so the first of them may create the file, for an open bank. Servers on
-// different machines would each create a different key, so there the operator must create it
-// (Init).
+// parent directory, so the first of them may create the file, for an open bank (one that requires
+// no tokens). Servers on different machines would each create a different key, so the operator must
+// create their key file (Init).
 func (n *node) readKeys(fs vfs.FS, listen string) (err error) {
 	host, _, err := net.SplitHostPort(listen)
 	if err != nil {

@@ -7,8 +7,9 @@ import (
 	"raftbank/internal/text/iso4217"
 )
 
-// foundingDecimals returns the decimal places that a new bank records: those of the configuration,
-// and those of the founding currency.
+// foundingDecimals returns the decimal places that a new bank records for its currencies. It takes
+// them from the configuration, and from ISO 4217 for the bank's initial currency if the
+// configuration omits it.
 func foundingDecimals(t *shard.Topology) []shard.Decimals {
 	table := t.AllDecimals()
 	if slices.ContainsFunc(table, func(d shard.Decimals) bool { return d.Currency == t.Currency }) {

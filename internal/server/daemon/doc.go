@@ -7,8 +7,9 @@
 // once per turn. Twice a second the server checks that its files still exist, and exits if one has
 // been deleted or replaced.
 //
-// The configuration gives the server its identity and the founding clusters. Later clusters come
-// from the log (placement.go), so a split needs no restart.
+// The configuration gives the server its identity and the founding clusters, with which the bank
+// was created. Clusters that splits add later come from the log (placement.go), so a split needs no
+// restart.
 //
 // # Invariants
 //

@@ -211,7 +211,9 @@ func (l *loop) send(out *replica.Output) {
 	if out.Revoked != nil {
 		l.node.net.Revoke(out.Revoked)
 	}
-	if out.Placement != nil { // first, so that legacy clients get no reply from after a split
+	// Do this before sending. After a split it disconnects the clients that are too old to follow
+	// splits, which must get no reply from after it.
+	if out.Placement != nil {
 		l.node.follow(out.Placement)
 	}
 	if len(out.Pause) > 0 {

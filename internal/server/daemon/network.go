@@ -19,7 +19,7 @@ func (n *node) describeLinks(s *serverapi.ServerStatus) {
 	}
 }
 
-// followAddresses gives the transport the addresses of the configuration file when they change.
+// followAddresses passes the configured addresses to the transport whenever they have changed.
 func (n *node) followAddresses() {
 	if n.o.Addresses == nil {
 		return

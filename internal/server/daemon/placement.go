@@ -9,10 +9,10 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// follow passes the logged placement table and split plan to the transport.
+// applyPlacement passes the logged placement table and split plan to the transport.
 //
-// If the configuration contradicts the table, follow logs an error but the server keeps running.
-// The file may still list a cancelled plan, and the server uses the file's splits only for their
+// If the configuration contradicts the table, it logs an error but the server keeps running. The
+// file may still list a cancelled plan, and the server uses the file's splits only for their
 // addresses.
 func (n *node) follow(p *replica.Placement) {
 	n.net.SetPlacement(p.Table, p.Planned)
@@ -34,8 +34,8 @@ var splitMessages = map[string]string{
 	serverapi.SplitCancelled: "split cancelled: removing the new servers",
 }
 
-// logSplit logs the stage that a split has reached. now is nil if none is under way, and done are
-// the splits of the table.
+// logSplit logs the stage that a split has reached. The first argument is nil if no split is under
+// way. The second lists the splits that have taken effect.
 func (n *node) logSplit(now *serverapi.SplitStatus, done []shard.Split) {
 	log := func(text string, s *serverapi.SplitStatus) {
 		n.o.Logger.Info(text, "parent", shard.ID(s.Parent), "child", shard.ID(s.Child), EventKey, EventSplitStage)

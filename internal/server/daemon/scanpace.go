@@ -7,7 +7,7 @@ const (
 	// enough: Go polls the network when a processor is idle, and otherwise only every 10 ms.
 	scanBurst = time.Millisecond
 	scanRest  = 300 * time.Microsecond
-	// quietAfter is how long after the last new row scans run at full speed.
+	// Scans run at full speed once no row has been written for quietAfter.
 	quietAfter = time.Second
 )
 

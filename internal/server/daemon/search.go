@@ -13,8 +13,8 @@ const DefaultSearchBytes = search.DefaultMemoryBytes
 const (
 	// searchDir is the search index's directory within the data directory. Version 0.2.0 ignores it.
 	searchDir = "search"
-	// The index is updated once this many rows are new, or after indexEveryTicks if any is. A query
-	// first indexes whatever is missing, so this delay never shows in an answer.
+	// The index is updated once indexEveryRows rows are new, or after indexEveryTicks if any row is
+	// new. A query first indexes whatever is missing, so this delay never shows in an answer.
 	indexEveryRows  = 8192
 	indexEveryTicks = 20
 )

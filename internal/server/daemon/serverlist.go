@@ -42,10 +42,11 @@ func (n *node) checkServers() error {
 	return n.checkWithPeers(serverIDs(n.cluster.Servers))
 }
 
-// checkMembers compares the configured servers of a founding cluster with members, the Raft ids of
-// its founders and voters. The configuration may list more servers only if they are added servers,
-// or if the cluster was founded with --force-bootstrap. The longer list is then recorded in the
-// data directory, so that the server refuses the earlier configuration from then on.
+// checkMembers compares the configured servers of a cluster that did not come from a split with
+// members, the Raft ids of its original and current voters. The configuration may list more servers
+// only if they are marked as added, or if the cluster was founded with --force-bootstrap. The
+// longer list is then recorded in the data directory, so that the server refuses the earlier
+// configuration from then on.
 func (n *node) checkMembers(members []uint64) error {
 	var actual []shard.ServerID
 	for _, id := range members {
@@ -71,7 +72,8 @@ func (n *node) checkMembers(members []uint64) error {
 	case slices.ContainsFunc(actual, unlisted):
 		return refusal
 	case !slices.ContainsFunc(listed, unexpected):
-		// Clients could not use a leader that is the only server with the new file.
+		// Refuse the new list while most servers still have the old one. Clients could not use this
+		// server if it became the leader.
 		if err := n.checkWithPeers(actual); err != nil {
 			return err
 		}

@@ -37,11 +37,11 @@ type TokenOptions struct {
 // ErrUnlisted means that the token list cannot be written.
 var ErrUnlisted = errors.New("cannot write the list of tokens")
 
-// CreateToken signs a new token with the bank's key, and records it in the token list. If the list
-// has a cutoff for the token's name that is still in the future, the token becomes valid at that
-// time.
+// CreateToken signs a new token with the bank's key, and records it in the token list. Revoking a
+// name sets a cutoff, and tokens of that name that begin earlier are rejected. If the list has a
+// cutoff for the token's name that is still in the future, the token becomes valid at that time.
 //
-// Errors: ErrUnlisted, with which the token is still returned and valid; datadir's ErrKeyFile,
+// Errors: ErrUnlisted, in which case the token is still returned and valid; datadir's ErrKeyFile,
 // ErrNoKey and ErrKeyLost; and those of keys.Authority.Sign.
 func CreateToken(o TokenOptions) (text string, t keys.Token, err error) {
 	ring, err := datadir.KeyFile(vfs.Default, o.KeyFile, "")

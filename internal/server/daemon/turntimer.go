@@ -2,14 +2,14 @@ package daemon
 
 import "time"
 
-// turnSeconds is how long a turn is remembered. It is twice the default interval of Prometheus.
+// turnSeconds is how long a turn is remembered. It is twice Prometheus's default scrape interval.
 const turnSeconds = 120
 
 // turnTimer finds the longest recent turn of the event loop. Reading it resets nothing, so any
 // number of scrapers see the same value. Only the loop's goroutine uses it.
 type turnTimer struct {
-	origin  time.Time // of the first turn
-	began   time.Time // of the current one
+	origin  time.Time // start of the first turn
+	began   time.Time // start of the current turn
 	seconds [turnSeconds]longestTurn
 }
 

@@ -52,8 +52,8 @@ func (n *node) newWatch() *watch {
 	return &watch{files: files, check: look, gone: gone, found: make(chan checkResult, 1)}
 }
 
-// treeSize returns the size of the files in and below a directory. Files that are deleted meanwhile
-// count as empty.
+// treeSize returns the size of the files in and below a directory. Files that are deleted during
+// the walk count as empty.
 func treeSize(fs vfs.FS, dir string) (bytes uint64) {
 	names, _ := fs.List(dir)
 	for _, name := range names {

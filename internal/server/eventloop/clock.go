@@ -8,8 +8,8 @@ import (
 type ClockReading struct {
 	WallNs int64 // Unix nanoseconds; may be set to anything at any time
 	// MonotonicNs counts from an arbitrary start and is never set. If it stops while the machine is
-	// suspended, the resume looks like a jump of the wall clock, and the server's time lags until
-	// that jump has lasted.
+	// suspended, the resume looks like a jump of the wall clock, and the server's time lags for
+	// ClockOptions.LastsNs.
 	MonotonicNs int64
 }
 
@@ -27,8 +27,8 @@ const (
 	// ClockToleranceNs is the largest step of the wall clock that is followed at once. It is also
 	// how far ClockOffset may move before the host should save it again.
 	ClockToleranceNs = 250e6
-	// maxGapNs is the most that the time between two readings counts. The wall clock may have been
-	// anywhere while the process was stalled.
+	// maxGapNs caps how much the interval between two readings adds to the duration of a jump or of
+	// an agreement. The wall clock may have had any value while the process was stalled.
 	maxGapNs = 1e9
 )
 

@@ -21,7 +21,8 @@ type fileDamage struct {
 	ticks      int
 }
 
-// fileCheck is the scrub.Source of the small files and the key file, which are a single unit.
+// fileCheck is the scrub.Source of the data directory's small files and the key file. The scrub
+// checks them all in one step.
 type fileCheck struct {
 	dir *datadir.Dir
 	key func() (damage, err error)
@@ -89,7 +90,8 @@ func (s *Server) tickFileDamage() {
 		s.event(raftgroup.LevelError, "the id index is damaged: replace this server (see raftbank replace --help)", "err", index)
 	}
 	d.index = index
-	// While a split pauses checkpoints, the log stays damaged, and its learners may need it.
+	// Only a new checkpoint replaces a damaged log. While a split pauses checkpoints, the log
+	// therefore stays damaged, and the split's learners may need it.
 	paused, _ := s.replica.Group.CheckpointRules()
 	s.replica.Group.SetDamaged(index != "" || d.log != "" && paused)
 }

@@ -123,7 +123,8 @@ func (s *Server) writeFreshTerm() (Step, error) {
 // serve creates a replica from the state on disk. After a checkpoint was installed, the new replica
 // inherits from the previous one.
 func (s *Server) serve() (Step, error) {
-	// The last block may have a term or a vote: see raftgroup.Output.Mark.
+	// The log's last block may hold a term or a vote, so append a mark block (see
+	// raftgroup.Output.Mark).
 	if err := s.log.Mark(); err != nil {
 		return Step{}, err
 	}

@@ -50,9 +50,9 @@ func (r *repairs) attach(s *store.Store, founders []uint64) {
 	r.exchange.Attach(s, founders)
 }
 
-// tick advances the repairs. It reports whether a leader should hand over, so that the waiting
-// requests reach another replica. A replica of an earlier release sends no copies, but can answer
-// those requests.
+// tick advances the repairs. It reports whether a leader should hand over because a repair is
+// overdue, so that the waiting requests reach another replica. That helps if the peers run an
+// earlier release, which sends no copies of rows but can answer those requests.
 func (r *repairs) tick() (yield bool) {
 	r.exchange.Tick()
 	r.yieldTicks = max(r.yieldTicks-1, 0)
@@ -104,7 +104,8 @@ func (r *repairs) Part(kind wire.PartKind, position uint64, max int) ([]byte, bo
 	return data, ok, err
 }
 
-// Pin implements raftgroup.Source. A damaged checkpoint is not offered; the next leader's is.
+// Pin implements raftgroup.Source. It does not offer a damaged checkpoint. This server then hands
+// over, and the next leader offers its own.
 func (r *repairs) Pin() (wire.Manifest, bool, error) {
 	m, ok, err := r.Store.Pin()
 	if r.isIndexDamage(err) {

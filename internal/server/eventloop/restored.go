@@ -9,10 +9,11 @@ import (
 	"raftbank/internal/server/restorepoint"
 )
 
-// A server that was restored separately waits here until the others confirm its backup. Meanwhile,
-// its bootstrapper only answers empty servers, so that they know that the cluster exists. It
-// exchanges no verdicts with the others, because servers from different backups have different
-// founders, and would make each other exit.
+// If the servers of a bank were restored one by one, each waits here until the others confirm that
+// they were restored from the same backup. While it waits, its bootstrapper answers only empty
+// servers, so that they know that the cluster exists. It exchanges no probes with the others:
+// servers from different backups have different founders, and their verdicts would make each other
+// exit.
 
 // loadRestorePoint sets up the comparison of backups if the bank was restored. It runs whenever a
 // state is opened, because a new server learns of the restore only from a checkpoint.

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// markAfterTicks is the idle time after which a mark block is appended to the log, so that the
-	// last entries are no longer in its last block: 200 ms.
+	// markAfterTicks is the idle time after which a mark block is appended to the log: 200 ms. The
+	// last entries are then no longer in the log's last block, which a restart may discard.
 	markAfterTicks = 4
 	// handoverTicks limits how long a stopping server tries to hand over its leadership: 2 s.
 	handoverTicks = 40
@@ -87,7 +87,8 @@ func (s *Server) Tick() error {
 	s.tickScrub()
 	s.tickFileDamage()
 	if s.ticks.stopping > 0 || yield {
-		// Just after a quorum check no follower counts as active, so the first attempt can find none.
+		// Repeat the attempt at every tick. Just after Raft's quorum check no follower counts as
+		// active, so an attempt can find no successor.
 		s.replica.Group.TransferLeadership()
 	}
 	if s.ticks.idle >= markAfterTicks {
@@ -150,7 +151,7 @@ func (s *Server) persisted() (Step, error) {
 	return s.flush((*Server).advanceCheckpoint)
 }
 
-// advanceCheckpoint lets the keeper work on a checkpoint and compact the log, and passes any
+// advanceCheckpoint lets the checkpointer work on a checkpoint and compact the log, and passes any
 // resulting job to the host.
 func (s *Server) advanceCheckpoint() (Step, error) {
 	s.checkpointer.Schedule(s.replica.Group.CheckpointRules())

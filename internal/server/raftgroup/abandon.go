@@ -12,9 +12,9 @@ import (
 // abandonTicks is how long an operator's decision stays in force: 30 s.
 const abandonTicks = 600
 
-// abandoned are the absent voters that an operator has given up. Servers in doubt stop waiting for
-// them, and the next leader removes them. The removal is needed because one that returned with a
-// lost entry would raise the alarm, and stop the cluster again.
+// abandoned are the absent voters that an operator has given up. Servers in doubt (doubt.go) stop
+// waiting for them, and the next leader removes them. Without the removal, such a voter could
+// return with an entry that the cluster has lost, raise the alarm, and stop the cluster again.
 type abandoned struct {
 	ids   []uint64
 	until uint64 // tick at which ids is cleared

@@ -6,8 +6,9 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// An added server joins like a replacement whose old member is already removed (replace.go). Until
-// it votes, it is pending and counts towards no majority.
+// An added server is one that enlarges an existing cluster. It joins like a replacement whose old
+// member is already removed (replace.go). Until it votes, it is pending and counts towards no
+// majority.
 //
 // Raft adds one voter at a time, so a cluster that grows from one server passes through a size of
 // two, at which it stops if either fails. To keep that period short, added servers are promoted in

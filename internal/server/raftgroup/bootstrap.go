@@ -17,7 +17,7 @@ type BootstrapOptions struct {
 	// State, and NewBootstrapper fills in the rest from the log.
 	Self    wire.Probe
 	Peers   []shard.ServerID // the other servers of the cluster
-	Added   []shard.ServerID // the cluster's added servers
+	Added   []shard.ServerID // the servers that were added after the cluster's founding (added.go)
 	Members []uint64         // the founders that the directory records; nil if it is empty
 	Force   bool             // --force-bootstrap: after a wait, found with the peers that answer
 	// NoFounding keeps an empty directory out of the founding of a cluster. It overrides Force.
@@ -68,7 +68,8 @@ type Bootstrapper struct {
 	// voters are the voters as of Self.Known, the newest entry that the directory records as
 	// committed. It is nil if they are unknown.
 	voters []uint64
-	// others has the answers of the other clusters. It is nil unless the directory is founding.
+	// others has the answers of the other clusters. It is nil unless this replica may found its
+	// cluster (see founding).
 	others map[shard.ID]*otherCluster
 	// lostAt is the tick since which all the cluster's directories are known to be empty although
 	// the cluster has existed before, or 0. ErrGone follows lossTicks later, so that the peers can
@@ -79,7 +80,8 @@ type Bootstrapper struct {
 	parentVerdict wire.Verdict
 }
 
-// otherCluster is what another cluster has answered to the greetings of an empty server.
+// otherCluster is what another cluster has answered when this empty server asked whether it has a
+// record of this cluster (see greet).
 type otherCluster struct {
 	empty map[shard.ServerID]bool // its servers that have reported an empty directory
 	// noRecord is set if its leader has confirmed that it has no record of this cluster.

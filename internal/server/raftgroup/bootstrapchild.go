@@ -8,9 +8,10 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// An empty server of a child never founds a cluster. It probes the parent and its own cluster until
-// one of them lists it as a member: the parent does so before the split, and its own cluster when
-// the server joins as a replacement.
+// A split creates a new cluster, the child, from an existing one, the parent. An empty server of a
+// child never founds a cluster. It probes the parent and its own cluster until one of them lists it
+// as a member: the parent before the split, or its own cluster if the server joins as a
+// replacement.
 
 // emptyChild reports whether this is an empty directory of a cluster that comes from a split.
 func (f *Bootstrapper) emptyChild() bool { return f.options.Parent != nil && f.empty() }

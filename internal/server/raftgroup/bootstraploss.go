@@ -147,8 +147,9 @@ func (f *Bootstrapper) stepGreetReply(from shard.ServerID, m *wire.GreetReply) {
 		a.leader = m.Leader
 	case wire.GreetAnswered:
 		a.leader = from
-		// A table with a split counts as a record too. A child has no witness of its parent at
-		// first, but a bank splits only after all its founding clusters have started.
+		// A placement table with a split counts as a record too. A cluster created by a split has
+		// at first seen no certificate of its parent, but a bank splits only after all its original
+		// clusters have started, so this cluster must have existed.
 		a.noRecord = m.Witness.GreetedIn == 0 && m.Witness.Newest.Index == 0 && len(m.Table.Splits) == 0
 		if !a.noRecord && a.witness == nil {
 			a.witness = &m.Witness
@@ -185,7 +186,7 @@ func (f *Bootstrapper) WaitingForClusters() []shard.ID {
 
 // refuseIfRecorded reports whether another cluster has a record of this one, which forbids founding
 // it. ready means that no more peers are awaited, because all are empty or founding is forced. Once
-// that has held for lossTicks, the replica is refused with ErrGone.
+// there is a record and ready has been true for lossTicks, the replica is refused with ErrGone.
 func (f *Bootstrapper) refuseIfRecorded(ready bool) bool {
 	for i := range f.options.Others {
 		other := f.options.Others[i].Shard

@@ -39,13 +39,13 @@ func (g *Group) Checkpointed(index, term uint64) {
 // member. It is 0 until every member has reported a checkpoint.
 //
 // live ignores the members that have been silent for Options.SilentTicks, and the learners of a
-// split. If the log is compacted up to it, those may have to fetch a checkpoint. A learner that is
-// catching up after a fetch does count: if the log grows by more than its limit during every fetch,
-// the learner would otherwise never get past a checkpoint.
+// split. If the log is compacted up to it, those may have to fetch a checkpoint. live does include
+// a learner that is catching up after a fetch. Otherwise, if the log grew by more than its size
+// limit during every fetch, the learner would have to fetch one checkpoint after another.
 //
-// While a checkpoint is being fetched from this replica, neither index exceeds it, so that the
-// receiver can continue from the log. If the disk is nearly full, that does not apply, and both
-// count only the voters that are accepting entries.
+// While a checkpoint is being fetched from this replica, neither index exceeds that checkpoint's,
+// so that the receiver can continue from the log. If the disk is nearly full, no log is kept for
+// the receiver, and both indexes consider only the voters that are accepting entries.
 func (g *Group) CompactionLimits() (all, live uint64) {
 	all = g.checkpoints.reach[g.id]
 	if g.DiskNearlyFull() {

@@ -179,9 +179,10 @@ func hasServer(servers []shard.Server, s shard.ServerID) bool {
 	return slices.ContainsFunc(servers, func(other shard.Server) bool { return other.ID == s })
 }
 
-// firstVoters returns the raft ids of a cluster's first voters. For the child of a split, these are
-// the voters that its SPLIT names, because its founders are inherited with the parent's log. For
-// any other cluster, including a child that was restored from a backup, they are the founders.
+// firstVoters returns the raft ids of the voters that a cluster began with. For most clusters,
+// including a child that was restored from a backup, these are the founders, with which the log
+// began. The child of a split inherits its parent's log and founders, so its first voters are those
+// that its SPLIT names.
 func firstVoters(s State, founders []uint64) []uint64 {
 	if origin, _ := s.Origin(); len(origin.Voters) > 0 {
 		return origin.Voters

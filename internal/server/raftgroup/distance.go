@@ -15,8 +15,9 @@ const (
 // requests, which take one round trip to a majority and no write. The result affects only
 // performance, never an outcome.
 //
-// Load can only make a round trip longer, so a single short one proves that the network is fast. A
-// long one is evidence of distance only if the leader was idle for at least longTripNs of it.
+// Load can only make a round trip longer, so a single short round trip proves that the network is
+// fast. A long round trip is evidence of distance only if the leader was idle for at least
+// longTripNs of it.
 type distance struct {
 	score    int
 	scoredAt uint64 // tick at which the last scored round trip began

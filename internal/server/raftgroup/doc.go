@@ -54,7 +54,7 @@
 // Start with Group in group.go, and then read core.go, which has what all its components share.
 //
 //   - Deciding whether a starting server may join its cluster: decide in bootstrap.go.
-//   - Making sure that a read is not stale: ReadIndex in reads.go.
+//   - Making sure that a read is not stale: ReadIndex in readindex.go.
 //   - Determining the current time, for the expiry of holds: Time in clock.go.
 //   - Replacing a server: step in replace.go.
 //   - Deciding when an added server gets its vote: awaitsPair in added.go.

@@ -15,20 +15,26 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// A server that has discarded the last block of its log is "in doubt": it may have lost entries
-// that it acknowledged in the term that it had then, the doubted term. It has not lost the term or
-// a vote (see Output.Mark). While it is in doubt, it takes no part in the doubted term, does not
-// become a candidate, and votes only for a log that is known to contain every committed entry of
-// the block (see covers). The doubt ends when its own log qualifies.
+// At a start, the last block of the log may be unreadable. A write that a crash has torn cannot be
+// distinguished from later damage to a block that was synced and acknowledged. The server discards
+// the block (see raftlog.Open), and is then "in doubt": it may have lost entries that it
+// acknowledged in the term that it had then, the doubted term. It has not lost the term or a vote
+// (see Output.Mark). This is unrelated to the in-doubt transfers of two-phase commit.
 //
-// docs/internals/protocol.md, section 10, has the reasons, and models/doubt.pml checks the rules.
+// Raft's elections are safe only if a voter still has every entry that it acknowledged. Otherwise
+// it could help elect a leader that lacks a committed entry. So a server in doubt takes no part in
+// the doubted term, does not become a candidate, and votes only for a log that is known to contain
+// every committed entry of the block (see covers). The doubt ends when its own log qualifies.
+//
+// docs/internals/protocol.md, "A discarded last block", has the full argument, and models/doubt.pml
+// checks the rules.
 
 const (
 	// doubtTicks is how long a server in doubt waits for the leader to hand over, how long it waits
 	// for a report before it considers the peer absent, and how long a report stays valid: 2 s.
 	doubtTicks = 40
 	// unknownIndex is the last index that a server in doubt claims in its probes. Peers therefore
-	// judge its directory as rolled back only if its term is too old.
+	// report its directory as rolled back only if its term is too old.
 	unknownIndex = math.MaxUint64
 )
 
@@ -104,7 +110,9 @@ func (d *doubt) admit(m *raftpb.Message) bool {
 		m.Commit = nil // it may be beyond the log, and raft only answers with its own term
 		return true
 	case m.GetTerm() <= d.term:
-		return false // the leader of that term would never resend the acknowledged entries
+		// The leader of the doubted term has recorded the lost entries as stored here (Raft's match
+		// index), and would never send them again.
+		return false
 	}
 	switch m.GetType() {
 	case raftpb.MsgPreVote, raftpb.MsgVote:
@@ -133,7 +141,8 @@ func (g *Group) tickDoubt() {
 	}
 	// order does not matter: entries are only deleted
 	maps.DeleteFunc(d.reports, func(_ uint64, r logReport) bool { return g.now-r.at > doubtTicks })
-	// Before its SPLIT, a new server has acknowledged nothing that counted for a commit.
+	// A new server of a split is only a learner until it applies SPLIT, so no commit can have
+	// depended on its acknowledgements.
 	if g.awaitingSplit() || d.covers(g.disk.entryAt(g.disk.lastIndex())) {
 		d.end()
 		return
@@ -182,7 +191,7 @@ func (d *doubt) end() {
 	d.out.DoubtEnded = true
 }
 
-// InDoubt reports whether this server's log may lack entries that it has acknowledged.
+// LogInDoubt reports whether this server's log may lack entries that it has acknowledged.
 func (g *Group) InDoubt() bool { return g.doubt.term != 0 }
 
 // Awaited returns the absent servers that keep this server in doubt although a majority is present.

@@ -105,8 +105,9 @@ func (f *feeder) unpin() {
 }
 
 // dropOvertakenPin releases the pinned checkpoint if the log entries that follow it have been
-// removed, for lack of space or because of damage. A receiver could not continue from it. The
-// receivers switch to the newest checkpoint, and keep the rows that they have.
+// removed, for lack of space or because of damage. A receiver of that checkpoint could no longer
+// catch up from the log. The receivers switch to the newest checkpoint, and keep the rows that they
+// have.
 func (f *feeder) dropOvertakenPin() {
 	if first, err := f.disk.log.FirstIndex(); f.hasPin && err == nil && f.pinned.Index+1 < first {
 		f.out.Event(LevelWarn, "cancelled the copy of a checkpoint, because the log behind it is damaged or the disk has no room for it", "index", f.pinned.Index)

@@ -31,7 +31,8 @@ import (
 type Intake interface {
 	// Aim selects the checkpoint to fetch. ok is false if the manifest is invalid.
 	Aim(m wire.Manifest) (ok bool, err error)
-	// Work copies up to that many rows from this replica's own history, which need not be fetched.
+	// Work copies up to the given number of rows from this replica's own history, so that they need
+	// not be fetched.
 	Work(rows int) error
 	// Wants returns the next part to request, or PartNone if there is none at present.
 	Wants() (kind wire.PartKind, position uint64)
@@ -149,8 +150,8 @@ func (f *fetcher) stepPart(m *wire.CheckpointPart) {
 	}
 }
 
-// takeNext passes the part that the intake wants next to it, and reports whether that part had
-// arrived and was intact.
+// takeNext passes the next wanted part to the intake, and reports whether that part had arrived and
+// was intact.
 func (f *fetcher) takeNext() bool {
 	p := f.early.remove(f.options.Intake.Wants())
 	if p == nil {

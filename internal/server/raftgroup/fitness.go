@@ -22,8 +22,9 @@ import (
 const (
 	// fasterBy is the factor by which a successor's syncs must be faster.
 	fasterBy = 4
-	// confirmSyncs is the number of consecutive slow syncs at which a successor must be available.
-	// It keeps the leader in place when all disks slow down, but the followers report it later.
+	// confirmSyncs is how many consecutive slow syncs a leader waits, with a faster successor
+	// available at each, before it hands over. If all disks slow down, that gives the followers
+	// time to report it, and the leader stays in place.
 	confirmSyncs = 5
 	// retryYieldTicks is the pause between attempts, because a failed one delays payments: 30 s.
 	retryYieldTicks = 600
@@ -43,7 +44,7 @@ type fitness struct {
 	repairing bool                         // see SetRepairing
 	damaged   bool                         // see SetDamaged
 	reports   map[shard.ServerID]fitReport // of followers
-	// outpaced counts the consecutive slow syncs at which this leader had a successor.
+	// outpaced counts the consecutive slow syncs at which a faster follower was available.
 	outpaced int
 	// retryAt is the earliest tick for another attempt to hand over. Until restUntil, this server
 	// reports itself as not fit.
@@ -164,7 +165,7 @@ func (g *Group) OwnAlarm() string {
 func (g *Group) SetRepairing(repairing bool) { g.fitness.repairing = repairing }
 
 // SetDamaged records whether this server may be unable to supply followers with its checkpoint or
-// log. If so, it leads only while no other server is fit to lead.
+// log. A damaged server leads only while no other server is fit to lead.
 func (g *Group) SetDamaged(damaged bool) { g.fitness.damaged = damaged }
 
 func (g *Group) yieldIfDamaged() {

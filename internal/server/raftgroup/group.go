@@ -90,7 +90,7 @@ type Group struct {
 	states      stateComparison
 	reads       pendingReads
 	appends     appends
-	// ready is the Ready of the turn in progress. It is set from Turn until Persisted.
+	// ready is the raft.Ready of the turn in progress. It is set from Turn until Persisted.
 	ready *raft.Ready
 	// durable is the last index that is on this replica's disk, and entries are applied only up to
 	// it. It moves back while a turn overwrites the end of the log.
@@ -311,9 +311,9 @@ func (g *Group) Persisted(apply func(Entry)) {
 }
 
 // apply applies the committed entries of the current Ready, as far as they are durable on this
-// replica. It handles membership changes and empty entries itself, and passes the others to do. It
-// runs twice per turn, and skips what is already applied. It stops after a SPLIT that requires a
-// restart of raft, which then delivers the remaining entries again.
+// replica. It handles membership changes and empty entries itself, and passes the others to the
+// callback. It runs twice per turn, and skips what is already applied. It stops after a SPLIT that
+// requires a restart of raft, which then delivers the remaining entries again.
 func (g *Group) apply(do func(Entry)) {
 	applied, _ := g.disk.state.Applied()
 	for _, e := range g.ready.CommittedEntries {
@@ -351,7 +351,7 @@ func (g *Group) Propose(data []byte) error {
 // It does nothing while a handover is in progress, so it may be called on every tick.
 func (g *Group) TransferLeadership() { g.transferLeadership(raft.None) }
 
-// transferLeadership is like TransferLeadership, but never chooses the follower except.
+// transferLeadership is like TransferLeadership, but excludes one follower, given by its raft id.
 func (g *Group) transferLeadership(except uint64) {
 	if !g.IsLeader() || g.node.BasicStatus().LeadTransferee != raft.None {
 		return

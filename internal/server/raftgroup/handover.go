@@ -14,7 +14,9 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// This file is the parent's side of a split, and learner.go is the child's. The parent's leader:
+// A split divides the accounts of a cluster, the parent, between it and a new cluster, the child.
+// It takes effect at the log entry SPLIT. This file is the parent's side, and learner.go is the
+// child's. Once a plan for the split is logged, the parent's leader:
 //
 //  1. adds the servers of the logged plan as learners;
 //  2. has SPLIT logged once they have caught up;
@@ -104,7 +106,7 @@ func (c *core) planned(s shard.ServerID) bool {
 }
 
 // stepLearnerProbe answers a server of another cluster that wants to follow this one as a learner.
-// Only the leader's verdict counts. It is:
+// Only the leader's verdict is binding. It is:
 //
 //   - VerdictNotMember if the server's cluster has already been split off, and this incarnation is
 //     not, or no longer, a learner here;
@@ -130,7 +132,7 @@ func (g *Group) stepLearnerProbe(m *wire.Probe) {
 }
 
 // note records how far a server of the plan has applied the log. If two processes claim to be the
-// same server, the first one counts for as long as it keeps reporting.
+// same server, the second is ignored for as long as the first keeps reporting.
 //
 // A learner has caught up if it has seen the plan and lacks only the last two ticks of the log.
 // Under load, a distant learner never gets that close, so it also qualifies by staying within a

@@ -21,8 +21,8 @@ import (
 // SPLIT again.
 
 // childTicks is how long a learner ignores the parent after a message from the child: 1 s. The
-// child's terms are higher, so a response would depose the parent's leader. The limit lets the
-// parent supply the learner again if the child has gone silent.
+// child's terms are higher, so a response to the parent would depose its leader. The time is
+// limited so that the parent can replicate to the learner again if the child has gone silent.
 const childTicks = 2 * ElectionTicks
 
 // learner is the state of a server of a child that has not applied its SPLIT, or has just done so.
@@ -160,8 +160,9 @@ func (l *learner) apply(e Entry, do func(Entry)) {
 func (g *Group) restartAfterSplit() {
 	l := g.learner
 	l.restart = false
-	// The mark keeps SPLIT's commit index out of the last block, which a restart may discard. A
-	// server that has acknowledged entries after SPLIT must never start as a learner again.
+	// Append a mark block (see Output.Mark), so that SPLIT's commit index is not in the log's last
+	// block, which a restart may discard. A server that has acknowledged entries after SPLIT must
+	// never start as a learner again.
 	g.out.Mark = true
 	now, _ := g.disk.state.Members()
 	g.members.set(now)
@@ -220,8 +221,8 @@ func (g *Group) tickLearner() {
 }
 
 // plannedForOther returns the cluster to which the applied plan assigns this server if that differs
-// from its configured cluster, and otherwise 0. Such a server would end up with the parent's side
-// of the SPLIT.
+// from its configured cluster, and otherwise 0. Such a misconfigured server would apply SPLIT as
+// the parent does, and end up with the parent's accounts.
 func (l *learner) plannedForOther() shard.ID {
 	h, _ := l.disk.state.Handover()
 	if child := h.Plan.Split.Child; l.planned(l.options.Server) && child != l.options.Cluster.Shard {

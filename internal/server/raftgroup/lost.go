@@ -57,7 +57,8 @@ func (m *members) logLost() {
 // It uses the voters at the end of this replica's log, because a membership change may have been
 // committed without this replica's knowledge. In a cluster of five, the change need not even be in
 // its log. Every other voter that still has its data must therefore have shown, after the loss,
-// that its log is no newer. If one is newer, that replica reports the loss instead.
+// that its log is no newer than this replica's. If a voter has a newer log, that voter reports the
+// loss instead.
 func (m *members) lost() []uint64 {
 	if len(m.emptied) == 0 {
 		return nil

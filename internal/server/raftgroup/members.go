@@ -93,8 +93,9 @@ func (m *members) alive(id uint64) bool {
 	return id == m.id || ok && m.now-heard <= aliveTicks
 }
 
-// HearsMajority reports whether a majority of the voters, including this server, has sent a
-// message within some ticks. A leader that is cut off notices it here long before it steps down.
+// HearsMajority reports whether a majority of the voters, including this server, has sent a message
+// within the given number of ticks. A leader that is cut off notices it here long before it steps
+// down.
 func (g *Group) HearsMajority(ticks uint64) bool {
 	voters := g.members.current.Voters
 	heard := 0

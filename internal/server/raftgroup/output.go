@@ -58,11 +58,12 @@ type Output struct {
 	Sync      bool // the write must be durable before Persisted is called
 	Events    []Event
 	Fatal     error // if set, the process must stop; the text gives the cause and the remedy
-	// Mark requires the caller to append and sync a mark block before it sends Sends. A term or
-	// vote that other servers rely on is then never in the log's last block, which a restart may
-	// discard.
+	// Mark requires the caller to append and sync a mark block, a log block without entries, before
+	// it sends Sends. A term or vote that other servers rely on is then never in the log's last
+	// block, which a restart may discard.
 	Mark bool
-	// DoubtEnded is set when the doubt has ended. Later starts need no Options.DoubtTerm.
+	// DoubtEnded is set when the server is no longer in doubt (see doubt.go). Later starts need no
+	// Options.DoubtTerm.
 	DoubtEnded bool
 	// Pause lists the client connections whose queries were refused, possibly with duplicates. The
 	// caller should stop reading from them until the next tick.

@@ -93,8 +93,8 @@ func (g *Group) probe() *wire.Probe {
 	return p
 }
 
-// probeReply returns a reply to the replica with the raft id about. It describes this replica, and
-// what the other one has acknowledged to it. The verdict is OK until the caller changes it.
+// probeReply returns a reply for the peer with the given raft id. It describes this replica, and
+// what that peer has acknowledged to it. The verdict is OK until the caller changes it.
 func (g *Group) probeReply(about uint64) *wire.ProbeReply {
 	known := g.peers.seen[about]
 	return &wire.ProbeReply{

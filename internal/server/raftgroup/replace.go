@@ -23,6 +23,9 @@ import (
 // The operator's command drives this by polling Replace. The next step follows from the replicated
 // membership, so there is nothing to clean up if the command or the leader dies: the next request
 // continues where the last one ended.
+//
+// This file is the leader's side. The new incarnation waits in its Bootstrapper (bootstrap.go), and
+// sends probes until the cluster lists it as a member.
 
 const (
 	// joinerTicks is how long a joining server counts as present after its last probe, and an
@@ -126,7 +129,8 @@ func (r *replacement) noteEmptyEntry(index, term uint64) {
 	}
 }
 
-// The phases of a replacement, as reported to the operator.
+// The phases of a replacement, as reported to the operator. step derives them from the stage and
+// from the learner's progress.
 const (
 	Waiting   = "waiting"   // for the server's new process
 	Removed   = "removed"   // the old incarnation is no longer a member
@@ -177,12 +181,13 @@ func (g *Group) Replace(s shard.ServerID, number uint64, force bool) (Replacemen
 	return reply, err
 }
 
-// stage is the state of a server's replacement. It is derived from the membership, and from whether
-// a new incarnation is waiting to join.
+// stage selects the next step of a server's replacement. It is derived from the membership, and
+// from whether a new incarnation is waiting to join. Unlike a phase, it is not shown to the
+// operator.
 type stage uint8
 
 const (
-	untouched stage = iota // the member is one of the first voters, and no new incarnation is waiting
+	untouched stage = iota // never replaced (see firstVoters), and no new incarnation is waiting
 	claimed                // a new incarnation is waiting to replace the member
 	vacant                 // the server has no member
 	learning               // a new incarnation is a learner
@@ -304,9 +309,10 @@ func (r *replacement) ackedNewEntry(id uint64, q *attemptState) bool {
 }
 
 // oneAtATime refuses to remove the voter of server s while the replacement of another server is
-// unfinished. It checks the first voters instead of the configuration, because a cluster that was
-// founded by force may have lacked some servers from the start. A server that does not vote may
-// always join, because several can have been abandoned together.
+// unfinished. It checks the servers that the cluster began with (firstVoters) instead of the
+// configured ones, because a cluster that was founded by force may have lacked some servers from
+// the start. A server that does not vote is never refused, because Abandon can remove several
+// servers at once, and all of them must be able to rejoin.
 func (r *replacement) oneAtATime(s shard.ServerID) error {
 	if _, voter := r.members.of(s); !voter {
 		return nil
@@ -374,6 +380,7 @@ func (r *replacement) promote(id uint64) (phase string, percent int) {
 	if !r.caughtUp(id) {
 		return Learner, percent
 	}
+	// This wait applies only to added servers, which are promoted in pairs (added.go).
 	if r.awaitsPair(id) {
 		return Learner, percent
 	}

@@ -9,9 +9,9 @@ import (
 )
 
 // A leader does more work than a follower, so clusters that share machines should have their
-// leaders on different ones. Each cluster has a preferred leader, which is derived from the
-// addresses alone. Any other leader hands over to it once it has been fit to lead for a while.
-// Elections ignore the preference.
+// leaders on different machines. Each cluster has a preferred leader, which is derived from the
+// addresses alone. Any other leader hands over once the preferred leader has been fit to lead for a
+// while. Elections ignore the preference.
 
 const (
 	// steadyFitTicks is how long the preferred leader must have been fit without a break: 10 s.

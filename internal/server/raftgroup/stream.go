@@ -14,8 +14,8 @@ const maxParts = 8
 //
 // The member requests one part at a time, because it cannot know where a later part begins. The
 // source sends the following parts without a request, and treats each request as an acknowledgement
-// of the parts before it. This works with every release: a receiver accepts the next part whenever
-// it arrives, and repeats its request if it does not.
+// of the parts before it. This works with receivers of every release: they accept the next part
+// whenever it arrives, and repeat their request if it does not arrive.
 type stream struct {
 	index    uint64 // of the checkpoint
 	kind     wire.PartKind
@@ -28,7 +28,7 @@ type stream struct {
 	acked  int // parts, since the window last grew
 }
 
-// ask processes a request. One that acknowledges nothing restarts the stream at its position.
+// ask processes a request. A request that acknowledges nothing restarts the stream at its position.
 func (s *stream) ask(m *wire.CheckpointAsk) {
 	acked := slices.Index(s.inFlight, m.Position)
 	if m.Position == s.next && !s.ended {

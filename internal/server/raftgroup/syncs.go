@@ -3,7 +3,7 @@ package raftgroup
 import "slices"
 
 const (
-	// A disk is judged by its latest syncWindow syncs, once there are at least minSyncs.
+	// The median is taken over the latest syncWindow syncs, once there are at least minSyncs.
 	syncWindow = 15
 	minSyncs   = 8
 	// slowSyncNs is the median at which a disk counts as slow. It stays slow until the median is

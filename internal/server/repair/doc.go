@@ -7,8 +7,10 @@
 //
 // # Invariants
 //
-//   - Servers exchange rows only within a cluster, and only if they have the same founders.
-//   - A copy carries the number of rows whose erasures its source had applied.
+//   - Servers exchange rows only within a cluster, and only if their logs have the same founders
+//     (the raft ids with which a log began).
+//   - A copy says how many rows its source had applied, so that the receiver can apply the later
+//     erasures of text to it.
 //   - A range is requested for as long as it is damaged, even if every peer has answered that it
 //     has no copy.
 //

@@ -66,9 +66,9 @@ func (x *Exchange) Attach(h History, founders []uint64) {
 	x.founders = founders
 }
 
-// Tick requests one damaged range from all peers. The ranges take turns, because one may have to be
-// repaired before the erasures of another are known. The newest damage comes first: a caller is
-// probably waiting for it.
+// Tick requests one damaged range from all peers. The ranges take turns, because the repair of one
+// range may need erasures that are recorded in another damaged range. The newest damage comes
+// first: a caller is probably waiting for it.
 func (x *Exchange) Tick() {
 	x.now++
 	x.followDamage()
@@ -89,7 +89,7 @@ func (x *Exchange) Tick() {
 	}
 }
 
-// followDamage makes the fetches match the history's damage.
+// followDamage updates fetches, so that there is one for each range that is damaged now.
 func (x *Exchange) followDamage() {
 	if x.history == nil {
 		return

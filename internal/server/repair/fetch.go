@@ -10,15 +10,15 @@ import (
 // for other lost ones.
 const stuckRounds = 20
 
-// fetch is the search for a copy of one damaged range. A range that changes gets a new one.
+// fetch is the search for a copy of one damaged range. If the range changes, a new fetch begins.
 type fetch struct {
 	rows     store.RowRange
 	foundAt  uint64 // tick
 	dueAt    uint64 // tick of the next request
 	requests int
 	// lacking has the peers whose latest answer had none of the rows, and the number of rows that
-	// each had applied, capped at rows.End. A peer that is below that, for example after a restart,
-	// may still write the rows.
+	// each had applied, capped at rows.End. A peer that has applied fewer, for example after a
+	// restart, may still write the wanted rows.
 	lacking map[shard.ServerID]uint64
 	// answered has the peers that have sent such an answer since the last request.
 	answered map[shard.ServerID]bool

@@ -64,8 +64,9 @@ func (x *Exchange) writeBackup(b *serverapi.BackupRows) (blocks int, err error) 
 	return blocks, err
 }
 
-// needed returns the newest damaged range before a position that the peers have had time to supply.
-// It need not be lost: a silent peer may never return.
+// needed returns the next range to take from a backup: the newest damaged range before a position
+// that the peers have failed to supply in time. The range need not count as lost, because a silent
+// peer that has a copy may never return.
 func (x *Exchange) needed(before uint64) *serverapi.RowRange {
 	x.followDamage()
 	for _, f := range slices.Backward(x.fetches) {

@@ -30,8 +30,9 @@ func IsMessage(m wire.Message) bool {
 	return ok && reply.Request == wire.RequestRepair
 }
 
-// encode writes, little endian: kind 1, shard 4, number of founders 4, founders 8 each, first and
-// end of the wanted rows 8 each, Copy.First 8, Copy.Applied 8, the rows, CRC32C of all this 4.
+// encode writes these fields in little-endian order, with sizes in bytes: kind (1), shard (4),
+// number of founders (4), founders (8 each), wanted.First, wanted.End, Copy.First and Copy.Applied
+// (8 each), the rows, and a CRC32C of all this (4).
 func (m *message) encode() wire.Message {
 	le := binary.LittleEndian
 	b := le.AppendUint32([]byte{m.kind}, uint32(m.shard))

@@ -5,9 +5,9 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// admitActors drops a request's actors if the shard's format level is too low to log them. A new
-// leader that does not know its format level yet replies BUSY and returns false instead, so that no
-// change after an upgrade lacks its actor.
+// admitActors drops a request's actors (who made the change) if the shard's format level is too low
+// to log them. A new leader may not have applied an upgrade of the level yet. It replies BUSY and
+// returns false instead, so that no change after an upgrade lacks its actor.
 func (r *Replica) admitActors(c call, h *wire.Header) bool {
 	if h.Actors == nil || r.state.Marks().Level >= ledger.LevelControls {
 		return true
@@ -21,8 +21,8 @@ func (r *Replica) admitActors(c call, h *wire.Header) bool {
 	return true
 }
 
-// actorsFor selects from a request's actors those of the items that waiters cover, and renumbers
-// them for the command that has only those items.
+// actorsFor returns the actors for a command that has only some of a request's items, namely those
+// that the waiters cover. The result is indexed by the items of the command.
 func actorsFor(waiters []waiter, request ledger.Actors) (actors ledger.Actors) {
 	item := 0
 	for i := 0; i < len(waiters) && request != nil; i++ {

@@ -85,7 +85,7 @@ func (r *Replica) admin(c call, m *wire.AdminRequest) {
 
 func (r *Replica) answerAdmin(c call, m *wire.AdminRequest, v any, err error) {
 	r.answerWith(c, v, err)
-	if err == nil && m.Placement < r.smap.Version() { // so that an idle client finds a new cluster
+	if err == nil && m.Placement < r.smap.Version() { // lets an idle client learn of a new cluster
 		r.answers.ok(c).Table = r.table
 	}
 }

@@ -12,12 +12,12 @@ type grant struct {
 // allowance tracks the work that a class of queries may still do, like a token bucket that can go
 // into debt. A query may start as long as any work is left, and later ticks repay the excess.
 //
-// Each token holder may use only a share of the total. A holder that keeps many queries waiting
-// uses up its share at the start of every tick. The remainder is then still available to a holder
-// that sends each query only after the previous reply.
+// Each token holder (all tokens with one name) may use only a share of the total. A holder that
+// keeps many queries waiting uses up its share at the start of every tick. The remainder is then
+// still available to a holder that sends each query only after the previous reply.
 type allowance struct {
 	left  int                  // for all holders together; negative while in debt
-	share int                  // of the current tick's grant
+	share int                  // the most that one holder may use, from the current tick's grant
 	used  map[quota.Holder]int // work that ticks have not repaid; has no zero values
 }
 

@@ -40,7 +40,7 @@ type answer struct {
 type voteGroup struct {
 	participants []shard.ID
 	votes        []txn.Vote
-	entry        ledger.EntryID // the newest entry that one of the votes names
+	entry        ledger.EntryID // the newest log entry that any of the votes names
 }
 
 // groupsSearched bounds the linear search for a vote's group, so that a request with thousands of
@@ -217,7 +217,7 @@ type withheld struct {
 	replies []withheldReply // in the order in which they will be sent
 	calls   map[call]bool   // requests that have a reply in replies
 	bytes   int
-	voided  uint32 // the audit for which VOID was proposed because bytes exceeded its limit
+	voided  uint32 // the last audit for which VOID was proposed because of Limits.WithheldBytes
 }
 
 type withheldReply struct {

@@ -63,8 +63,9 @@ func (r *Replica) apply(e raftgroup.Entry) {
 	}
 	r.scratch.items = items
 	r.observeFinished(e.Index)
-	// Answer only after the participant has seen the results of the whole entry. A deferral settles
-	// whatever is prepared in the ledger, and the participant must know all of those transfers.
+	// Answer only after the participant has seen the results of the whole entry. Answering may
+	// defer a transfer, which asks the participant to settle the transfers that are prepared in the
+	// ledger, so it must know all of them.
 	for i := 0; i < len(entry.Commands) && waiters != nil; i++ {
 		c := &entry.Commands[i]
 		r.deliver(c, results[:items[i]], popWaiters(&waiters, items[i]))
@@ -111,8 +112,8 @@ func (r *Replica) observeResults(index uint64, c *ledger.Command, results []ledg
 					"deferred", res.Code == ledger.ResultDefer, "state", res.State.String(), "reason", res.Reason.String())
 			}
 		case c.Kind == ledger.CmdTransfer && res.State == ledger.Prepared && r.lead.participant != nil:
-			// A request to transfer everything available has turned into a cross-shard transfer:
-			// the ledger has determined its amount and voted yes.
+			// The request had no amount, and asked to transfer the payer's whole available balance
+			// to another shard. The ledger has determined the amount and voted yes.
 			op := r.state.OperationOf(&r.state.Rows(res.Row, 1)[0])
 			digest := op.Digest()
 			r.lead.participant.Voted(op, &digest, res.Row, res.ActorLink)
@@ -227,9 +228,9 @@ func (r *Replica) certify(c call, id ledger.TransferID, d ledger.Digest, res *le
 	case res.Code != ledger.ResultState || res.State == ledger.None:
 		return
 	case res.Reason == ledger.ReasonMoved:
-		return // "moved" is not an outcome, and no other shard may record it as one
+		return // a split has moved the accounts; other shards must not record that as an abort
 	case res.State != ledger.Aborted && !res.Available.IsZero() && !r.votedOn(id, d):
-		return // d is a request to transfer everything; the vote is on the transfer with its amount
+		return // d is a request without an amount; the vote covers the content with the amount
 	case res.State == ledger.Prepared:
 		v.Fact = ledger.FactYes
 	case res.State == ledger.Committed:
@@ -249,8 +250,8 @@ func (r *Replica) certify(c call, id ledger.TransferID, d ledger.Digest, res *le
 }
 
 // committedAlone reports whether the bank has split and the committed transfer id was a
-// single-shard transfer. Its accounts may now be on two shards. A retry is then sent as a PREPARE,
-// and takes the commit time from the certificates.
+// single-shard transfer. Its accounts may now be on two shards. The client then sends a retry as a
+// PREPARE, and needs the original commit time in the certificate.
 func (r *Replica) committedAlone(id ledger.TransferID) bool {
 	if r.state.Version() == shard.FirstVersion {
 		return false

@@ -18,7 +18,7 @@ const auditTimeoutTicks = 10
 const maxCollects = 16
 
 // auditScan is the query kind under which the scans for COLLECT run. No real query has this kind,
-// so they get their own lane and do not wait behind the caller's other scans.
+// so these scans get their own lane (see jobs.go) and do not wait behind the caller's other scans.
 const auditScan wire.QueryKind = 0
 
 // auditTimer measures how long this leader has seen its shard withhold replies for one audit.
@@ -106,8 +106,8 @@ func (r *Replica) readAuditStep(c call, m *wire.AuditRequest) {
 	r.answers.audit(c, &res)
 }
 
-// cutUsable reports whether a cut is recent enough to collect, and was made under the applied
-// placement table.
+// cutUsable reports whether a cut, the log position of an audit's snapshot, is recent enough to
+// collect, and was made under the applied placement table.
 func (r *Replica) cutUsable(cut *ledger.Cut) bool {
 	row, split := r.state.SplitRow(r.smap.Version())
 	return r.state.RowCount()-cut.Rows <= r.options.Limits.CutRows && (!split || cut.Rows > row)
@@ -133,9 +133,9 @@ func (r *Replica) collect(c call, number uint32) {
 	}
 }
 
-// answerSnapshot computes the subtotal. It adds up all accounts, and then, outside the event loop,
-// subtracts the rows since the cut. The age of the cut is checked only before the count, so
-// payments made during the computation cannot void the audit.
+// answerSnapshot computes the subtotal. It counts all accounts (recount.go), and then, outside the
+// event loop, subtracts the rows since the cut. The age of the cut is checked only before the
+// count, so payments made during the computation cannot void the audit.
 func (r *Replica) answerSnapshot(c call, number uint32) {
 	cut, known := r.state.Cut(number)
 	if !known || !r.cutUsable(&cut) { // settling may have taken long

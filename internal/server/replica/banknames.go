@@ -12,8 +12,9 @@ import (
 // the log (docs/internals/protocol.md, "Names of the company accounts"). Clients compare their list
 // with the server's when they connect.
 
-// proposeChanges queues changes for the log. If they raise the shard to ledger.LevelNames, this
-// server's names follow in the same command, so no shard is at that level without them.
+// proposeChanges queues changes for the log. If they raise the shard's format level to
+// ledger.LevelNames, it adds the configured names of the company accounts to the same command, so
+// that no shard is at that level without them.
 func (r *Replica) proposeChanges(changes []ledger.Change, waiters []waiter, actors ledger.Actors) {
 	if r.lacksNames() && slices.ContainsFunc(changes, raisesToNames) {
 		names := ledger.NameBankAccounts(r.options.Topology.BankAccounts)
@@ -31,7 +32,8 @@ func raisesToNames(c ledger.Change) bool {
 	return ok && level >= ledger.LevelNames
 }
 
-// lacksNames reports whether the configuration has names that the applied state has not confirmed.
+// lacksNames reports whether the configuration lists more company accounts than the applied state
+// has recorded.
 func (r *Replica) lacksNames() bool {
 	return len(r.state.BankAccounts()) < len(r.options.Topology.BankAccounts)
 }
@@ -43,9 +45,9 @@ func (r *Replica) checkNames() {
 	}
 }
 
-// checkNameCount stops the server if its list and the one in GENESIS differ in length. It waits
-// until the log has been replayed, because the log may have the names, in which case checkNames
-// gives a more helpful error.
+// checkNameCount stops the server if the number of configured company accounts differs from the
+// number in GENESIS. It waits until the log has been replayed, because the log may have the names,
+// in which case checkNames gives a more helpful error.
 func (r *Replica) checkNameCount() {
 	g := r.state.Genesis()
 	if g == nil || len(r.state.BankAccounts()) > 0 {
@@ -59,8 +61,8 @@ func (r *Replica) checkNameCount() {
 }
 
 // namesChecked replies BUSY and returns false while a new leader has unapplied entries that may
-// record names other than its own. Applying those would stop the server, but operations that it had
-// proposed with the wrong names could still commit.
+// record names which differ from its configuration. Applying such an entry would stop the server,
+// but operations that it had already proposed with the wrong names could still commit.
 func (r *Replica) namesChecked(c call) bool {
 	if r.lacksNames() && !r.Group.OwnTermApplied() {
 		r.busy(c, "the new leader is still applying its log")

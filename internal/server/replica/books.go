@@ -10,9 +10,9 @@ import (
 // This file has the rules of the company's books that depend on the clock, and that the leader
 // therefore enforces before it proposes. Clients check them too, to avoid sending such requests.
 
-// datesPlausible refuses a request with an effective date in the future or absurdly far back. The
-// entry gets a time that is no earlier than the one used here; reports rely on that
-// (Day.EarliestNs).
+// datesPlausible refuses a request with an effective date in the future or more than 30 years ago.
+// The log entry gets a time that is no earlier than the one used here, so an effective date gives a
+// lower bound for the time of its row. Reports rely on that to skip old rows (Day.EarliestNs).
 func (r *Replica) datesPlausible(c call, records []ledger.Record) bool {
 	nowNs := r.Group.Time()
 	for i := range records {

@@ -1,6 +1,8 @@
 package replica
 
-// Limits of waiting for a moment to become final.
+// A moment (a point in time) is final on a shard once no further payment can be dated at or before
+// it there. A query about the past waits for that, so that its result cannot change. These are the
+// limits of the wait.
 const (
 	finalTicks   = 20            // the longest wait: 1 s
 	finalAheadNs = 1_000_000_000 // a moment further in the future is not waited for
@@ -15,10 +17,10 @@ type finalWait struct {
 	then  func()
 }
 
-// whenFinal calls then as soon as the moment atNs is final on this shard. It also calls then if the
-// wait times out or the moment is too far in the future, so then must check State.Final. If the
-// request is rejected or leadership is lost, c gets that status and then is not called. Only a
-// leader may call whenFinal.
+// whenFinal runs the callback as soon as the moment atNs is final on this shard. It also runs it if
+// the wait times out or the moment is too far in the future, so the callback must check
+// State.Final. If the request is rejected or leadership is lost, c gets that status and the
+// callback does not run. Only a leader may call whenFinal.
 func (r *Replica) whenFinal(c call, atNs int64, then func()) {
 	switch {
 	case r.state.Final(atNs) || atNs > max(r.Group.Time(), r.timeNs, r.state.BookNs())+finalAheadNs:
@@ -31,8 +33,9 @@ func (r *Replica) whenFinal(c call, atNs int64, then func()) {
 }
 
 // advanceBookTime proposes an empty entry if a request waits for a moment that the clocks have
-// passed but the book time has not. An idle bank without such requests therefore writes nothing. It
-// runs only once per tick, so readers cannot fill the log.
+// passed but the book time has not. The book time is the time that the shard gives its new rows,
+// and it advances only with log entries. An idle bank without such requests writes nothing.
+// advanceBookTime runs only once per tick, so readers cannot fill the log.
 func (r *Replica) advanceBookTime() {
 	if len(r.lead.finalWaits) == 0 || len(r.queue.open)+len(r.queue.proposed) > 0 {
 		return

@@ -13,8 +13,9 @@ type cancelPace struct {
 	ids   *quota.Quota // nil before the first cancellation
 }
 
-// mayCancel replies BUSY if the caller has used up its share of the cancellations of unknown ids.
-// It also replies BUSY until the other shards have answered this leader's greeting.
+// mayCancel reports whether the ids may be cancelled now. It replies BUSY if the caller has used up
+// its share of the rate limit on cancelling unknown ids, or if another shard has not answered this
+// leader's greeting yet (see greet.go).
 func (r *Replica) mayCancel(c call, ids []ledger.TransferID) bool {
 	unknown, p := 0, &r.cancels
 	for _, id := range ids {

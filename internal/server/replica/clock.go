@@ -20,8 +20,8 @@ func (r *Replica) SetClock(nowNs, jumpNs int64) {
 	r.jumpNs = jumpNs
 }
 
-// timeAheadNs returns how far the book time is ahead of the time of a majority's clocks, or 0. Only
-// a leader hears enough clocks to know.
+// timeAheadNs returns how far the book time, which the shard gives its new rows, is ahead of a
+// majority's clocks, or 0. Only a leader receives enough clock readings to know.
 func (r *Replica) timeAheadNs() int64 {
 	now := r.Group.Time()
 	if ahead := r.state.BookNs() - now; r.Group.IsLeader() && now != 0 && ahead > aheadAfterNs {

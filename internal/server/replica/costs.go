@@ -18,19 +18,22 @@ const (
 	busyWork       = 5_000
 	entryWork      = 2_000
 	writtenRowWork = 8
-	// historyReaders is how many token holders can keep up with all new events, or all new rows, at
-	// any load.
+	// historyReaders is how many token holders can read all new events, or all new rows, as fast as
+	// they are written, at any load.
 	historyReaders = 4
-	// poisonWork is available to poison in each tick. Poison writes permanent rows, so it has its
-	// own allowance. After an outage, clients poison everything that they had in flight, so enough
-	// for 32,768 transfers can be saved up.
+	// poisonWork is available in each tick to inquiries that poison, which write a tombstone for an
+	// unknown transfer. Tombstones are permanent rows, so these inquiries have their own allowance.
+	// After an outage, clients poison everything that they had in flight, so enough work for 32,768
+	// transfers can be saved up.
 	poisonWork  = 2_000
 	poisonSaved = 32_768 * poisonedWork
-	// idWork is available to one holder's lookups of the id check in each tick, which is a quarter of
-	// the time, or 500,000 unknown ids a second.
+	// idWork is available in each tick to one token holder's id checks, in which a client looks up
+	// an id on the shards that take no part in the payment. It is a quarter of the tick, or 500,000
+	// unknown ids a second.
 	idWork = 12_500
-	// Payments wait for name lookups, so each payment that the leader accepts adds paymentNameWork
-	// to their next grant, up to quietWork. That covers its payer and its payee.
+	// Clients look up account names before they pay. So each payment that the leader accepts adds
+	// paymentNameWork to the next grant for name lookups, up to quietWork. That is enough to look
+	// up one payer and one payee.
 	paymentNameWork = 2 * identityWork
 )
 
@@ -44,7 +47,7 @@ func (l *load) grants() [queryClasses]grant {
 		catchUp := min(spare, quietWork/2)
 		return grant{total: historyReaders*newWork + 2*catchUp, share: newWork + catchUp}
 	}
-	// A page of events is charged for view.RowsPerEvent rows each, even if its payments have fewer.
+	// Each event is charged as view.RowsPerEvent rows, even if its payment has fewer.
 	newEvents := max(l.rows.times(eventRowWork), l.payments.times(view.RowsPerEvent*eventRowWork))
 	return [queryClasses]grant{
 		poisonQuery:    {total: poisonWork, share: poisonSaved, saved: poisonSaved},

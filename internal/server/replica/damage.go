@@ -53,8 +53,9 @@ func (r *Replica) answerOrDelay(c call, answer func()) {
 	}
 }
 
-// delay replies BUSY to a request that needs a damaged block. Clients of every release retry that
-// without delaying their payments. A partial answer is dropped: a missing id would count as unknown.
+// delay replies BUSY to a request that needs a damaged block. Clients of every release retry such a
+// request without delaying their other payments. A partial answer is dropped, because the client
+// would take a missing id for an unknown one.
 func (r *Replica) delay(c call, cause error) {
 	*r.answers.get(c) = answer{}
 	r.busy(c, r.options.Damage.Delays(cause))

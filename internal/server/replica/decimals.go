@@ -11,8 +11,8 @@ import (
 // foundingChanges returns the changes that follow GENESIS, which set the format level and the
 // decimal places.
 //
-// The first shard decides the decimal places of every currency, so it alone records the whole table.
-// The others need only the founding currency, which they have accounts in.
+// The first shard decides the decimal places of every currency, so only it records them all. The
+// other shards record only the bank's initial currency, in which they have accounts from the start.
 func (r *Replica) foundingChanges() []ledger.Change {
 	level := cmp.Or(r.options.FoundingLevel, ledger.Level)
 	changes := []ledger.Change{ledger.RaiseLevel(level)}

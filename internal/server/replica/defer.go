@@ -29,8 +29,8 @@ type deferral struct {
 	waiter  waiter
 	account shard.Account // the account that lacked funds
 	funds   ledger.Funds  // that account's funds at the instant of the deferral
-	// tally is used instead of funds for a refund that waits for its payment or for other refunds.
-	// It is nil otherwise.
+	// tally replaces funds if the transfer is a refund that waits for the outcome of the original
+	// payment or of other refunds. It is nil otherwise.
 	tally *ledger.RefundTally
 }
 
@@ -83,8 +83,7 @@ func (r *Replica) dropDeferral(d *deferral) {
 //
 // If the funds were certainly insufficient at the deferral, the command is marked as settled, which
 // lets the ledger refuse it even if transfers are prepared. Otherwise the ledger may have to defer
-// it again: other transfers may have reserved the money in the meantime, and they too may already
-// be decided.
+// it again: newer transfers may have reserved the money since, and their outcomes are needed too.
 func (r *Replica) proposeAgain(d *deferral, s *txn.Settlement) {
 	c := ledger.Command{Kind: ledger.CmdTransfer, Records: d.op, Digests: d.digest}
 	c.Actors.Set(0, d.actor)

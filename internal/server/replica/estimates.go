@@ -14,11 +14,11 @@ const (
 	lookupWork   = 2   // looking up one id or account, which may read from disk
 	poisonedWork = 8   // an id that may need a certificate, and a row on every replica
 	statusWork   = 300 // a server's status, which needs system calls
-	checkWork    = 60  // the conservation check, without its count
+	checkWork    = 60  // the check that money is conserved, without adding up the accounts
 	reportWork   = 100 // a snapshot of the names for a page of a report
 	rowsWork     = 4   // a row of the datastore, including its JSON
 	eventRowWork = 2   // a row that is searched for events, including its share of their JSON
-	compactWork  = 1   // the same for serverapi.CompactEvents
+	compactWork  = 1   // like eventRowWork, for serverapi.CompactEvents
 	identityWork = 1   // an account's number, name and currency, with their JSON
 	lineWork     = 1   // a line of a statement
 	cutRowsWork  = 10  // rows of an audit's cut that are scanned in a microsecond

@@ -9,7 +9,7 @@ import (
 const (
 	// MaxRunningPages is how many pages are built at once, in addition to MaxRunningJobs.
 	MaxRunningPages = 2
-	// maxQueuedPages is the quota of those that wait or run. One token holder can use half of it.
+	// maxQueuedPages is the quota of pages that wait or run. One token holder can use half of it.
 	maxQueuedPages = 1024
 )
 

@@ -6,15 +6,15 @@ import (
 	"raftbank/internal/serverapi/query"
 )
 
-// isFoundingQuery reports whether m is a stale Finality query for the time 0, which is how a client
-// asks for the cluster's founding time.
+// isFoundingQuery reports whether m asks for the cluster's founding time, the time of its first
+// row. Clients do that with a stale Finality query for the time 0.
 func isFoundingQuery(m *wire.QueryRequest) bool {
 	return !m.Strong && m.Kind == query.Finality.Number && query.Finality.Args(m).At == query.At(0)
 }
 
-// answerFounding answers the query with which every connection of a client begins. If the first row
-// is damaged, it reports no founding time: a block that no replica has would otherwise stop all
-// payments.
+// answerFounding answers the query for the founding time, which a client sends first on every
+// connection. If the first row is damaged, it answers without that time. Otherwise no client could
+// connect if the row were damaged on every replica, and all payments would stop.
 func (r *Replica) answerFounding(c call, m *wire.QueryRequest) {
 	answer := &serverapi.Finality{}
 	var err error

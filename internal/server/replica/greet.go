@@ -26,9 +26,9 @@ import (
 // involve that shard, because they could hide the loss. It serves everything else, and it answers
 // greetings without waiting for answers to its own, so shards cannot deadlock.
 //
-// Greetings and their answers carry the sender's placement table, which the receiver logs first.
-// That is how the other shards learn of a child, and how a parent finds out that it has lost its
-// SPLIT.
+// Greetings and their answers carry the sender's placement table, which the receiver logs first if
+// it is newer. That is how the other shards learn of a shard created by a split (a child), and how
+// the shard that was split (the parent) finds out that it has lost its SPLIT entry.
 
 // greetEveryTicks is how often an unanswered greeting is sent again: every 100 ms.
 const greetEveryTicks = 2
@@ -57,22 +57,24 @@ func (r *Replica) mayVote(parts []shard.ID) bool {
 	return r.greetedAll(parts)
 }
 
-// mayPoison reports whether this leader may write a tombstone for a transfer with the given
-// participants.
+// mayPoison reports whether this leader may write a tombstone, a permanent no vote, for a transfer
+// with the given participants. They must all have answered its greeting. Otherwise this shard may
+// have lost a yes vote that one of them has seen, and the tombstone would contradict that vote.
 func (r *Replica) mayPoison(parts ...shard.ID) bool {
 	return r.greetedAll(parts)
 }
 
-// entryToCertify returns the log entry that a certificate about a known id names. It returns false
+// entryToCertify returns the log entry to name in a certificate about a known id. It returns false
 // if this server must not sign a certificate yet.
 //
 // The other shards keep only the highest entry that they have seen. If this shard was rolled back,
 // an entry written after the rollback could replace the lost one in their witnesses, and hide the
-// loss. So only a leader whose greeting all participants have answered names its newest entry.
+// loss. So a server names its newest entry only if it is the leader and all participants have
+// answered its greeting.
 //
-// Any other server certifies only its shard's vote, and names the entry of that vote, which is safe
-// because the leader that wrote it had those answers. It does not certify a tombstone or a
-// conflict, since those rows may have been written without them.
+// Any other server certifies only its shard's vote, and names the entry of that vote. That is safe
+// because the participants had answered the greeting of the leader that wrote the vote. It does not
+// certify a tombstone or a conflict, since those rows may have been written before any answer.
 func (r *Replica) entryToCertify(id ledger.TransferID, res *ledger.Result, parts []shard.ID) (ledger.EntryID, bool) {
 	if r.lead.participant != nil && r.greetedAll(parts) {
 		return r.newestEntry(), true
@@ -126,8 +128,8 @@ func (r *Replica) logGreeting(from shard.ServerID, m *wire.Greet) {
 	r.queue.add(ledger.Command{Kind: ledger.CmdGreet, Greetings: []ledger.Greeting{g}}, []waiter{oneWaiter(call{server: uint32(from), request: m.Term}, 0)}, 64)
 }
 
-// answerGreet replies to a greeting with this shard's witness for the shard of. The reply reveals
-// nothing about any transfer, so it is not withheld during an audit.
+// answerGreet replies to a greeting with this shard's witness for the sender's shard. The reply
+// reveals nothing about any transfer, so it is not withheld during an audit.
 func (r *Replica) answerGreet(to shard.ServerID, of shard.ID, term uint64) {
 	r.out.Send(to, &wire.GreetReply{
 		Shard: r.options.Shard, Term: term, State: wire.GreetAnswered, Witness: r.state.Witness(of), Table: r.table})
@@ -168,9 +170,10 @@ func (r *Replica) checkWitness(other shard.ID, e ledger.EntryID) {
 	}
 }
 
-// checkWitnessBelowLevel checks for lost data when a greeting or an answer carries a table that
-// this shard's format level is too low to log, so that the usual check would never be reached. A
-// split requires that level on all shards, so this shard has probably been rolled back.
+// checkWitnessBelowLevel checks for lost data when a greeting or its answer carries a newer
+// placement table, but this shard's format level is too low to log a table. The usual check runs
+// only after the table is logged, so it would never be reached. A split requires the higher level
+// on all shards, so this shard has probably been rolled back.
 func (r *Replica) checkWitnessBelowLevel(other shard.ID, e ledger.EntryID) {
 	if r.state.Marks().Level >= ledger.LevelFacts {
 		return

@@ -13,8 +13,9 @@ import (
 	"raftbank/internal/serverapi"
 )
 
-// The first shard opens one plan at a time, and the parent accepts or cancels it. A client carries
-// the certificates between them (docs/internals/protocol.md, section 17; models/plan.pml).
+// A plan is a proposed split of one shard, the parent. The bank's first shard opens one plan at a
+// time, and the parent accepts or cancels it. A client carries the certificates between the two
+// shards (docs/internals/protocol.md, section 17; models/plan.pml).
 
 // grow serves wire.AdminGrow. Every step first checks the state at a read index, so repeating a
 // step that has been applied writes nothing.
@@ -159,8 +160,9 @@ func (r *Replica) isShard(c call, id shard.ID) bool {
 	return id == r.options.Shard
 }
 
-// logPlan proposes a step and answers with the state after it. The ledger refuses a step only if
-// another one got into the log since the read index; a retry then finds out why.
+// logPlan proposes a step and answers with the state after it. The ledger refuses a valid step only
+// if another step got into the log since the read index. The reply is then BUSY, and the client's
+// retry gets the precise reason.
 func (r *Replica) logPlan(c call, kind ledger.StepKind, p ledger.Plan) {
 	r.proposeStep(c, ledger.Step{Kind: kind, Plan: p}, func(res *ledger.Result) {
 		switch res.Code {

@@ -21,7 +21,7 @@ func (r *Replica) answerKnown(c call, m *wire.InquireRequest, i int) bool {
 	}
 	res := recordedResult(&o, q.Digest)
 	r.answers.result(c, uint32(i), res)
-	if o.Record.Linked() { // otherwise it has no text
+	if o.Record.Linked() { // a single record has no text
 		res.TextHash = r.storedTextHash(q.ID, res)
 	}
 	r.certify(c, q.ID, q.Digest, res, q.Participants)
@@ -131,8 +131,8 @@ func (r *Replica) lookUpOutcomes(c call, m *wire.StatusRequest) {
 	}
 }
 
-// answerStatus adds the state and content of a transfer to c's reply. For a lookup of the id check,
-// an unknown id gets no result at all.
+// answerStatus adds the state and content of a transfer to c's reply. lookup marks a client's id
+// check (see isLookup), in which an unknown id gets no result at all.
 func (r *Replica) answerStatus(c call, item uint32, id ledger.TransferID, lookup bool) {
 	o, known := r.state.Lookup(id)
 	if lookup && !known {

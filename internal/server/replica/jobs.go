@@ -12,7 +12,7 @@ import (
 // Limits of the work outside the event loop.
 const (
 	// MaxRunningJobs is how many jobs run at once, apart from pages of events: maxSharedJobs, and
-	// one for the background sums.
+	// one that fills the cache of sums (summing.go).
 	MaxRunningJobs = maxSharedJobs + 1
 	maxSharedJobs  = 2
 	// maxQueuedScans is the quota of scans that wait or run. One token holder can use half of it.
@@ -79,8 +79,8 @@ func (q *jobs) mayStart(l lane) bool {
 }
 
 // Background queues work of the server itself. run is called on another goroutine, and done in the
-// event loop afterwards. Neither is called if the replica is retired before the job starts, and
-// done is not called if it is abandoned. A damaged block may interrupt run.
+// event loop afterwards. Neither is called if Retire comes before the job starts, and done is not
+// called after Abandon. A damaged block may interrupt run.
 func (r *Replica) Background(run func(*ledger.Archive), done func()) {
 	r.jobs.add(&Job{run: run, done: done})
 }

@@ -36,7 +36,8 @@ func (r *Replica) sendKeepalives() {
 		}
 	}
 	calls = append(append(calls, r.settling.calls()...), slices.Collect(maps.Keys(r.withheld.calls))...) // order does not matter: conns is sorted below
-	// Scans and counts need no majority, and must not keep clients at a leader that has lost it.
+	// Scans and counts make progress without a majority. Their clients get keepalives only while
+	// the leader has one, so that they leave a leader that is cut off.
 	if r.Group.HearsMajority(keepaliveTicks) {
 		calls = slices.Concat(calls, r.recounts.calls(), r.jobs.overdue(r.Group.Now()))
 	}

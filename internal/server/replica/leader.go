@@ -18,12 +18,14 @@ type leadership struct {
 	participant *txn.Participant // nil if and only if the replica is not acting as leader
 	// genesisProposed is set once this leader has proposed GENESIS.
 	genesisProposed bool
-	// ungreeted has the other shards that have not answered this leader's greeting yet. A shard is
-	// removed once its answer has shown that no entry is lost (see greet.go).
+	// ungreeted has the other shards that have not answered this leader's greeting, the check for
+	// lost data with which every leader begins (see greet.go). A shard is removed once its answer
+	// has shown that this shard's log has lost no committed entry.
 	ungreeted map[shard.ID]bool
 	// auditTimer measures how long the shard has been withholding replies for the current audit.
 	auditTimer auditTimer
-	// finalWaits are the requests that wait for a moment to become final.
+	// finalWaits are the requests about a past time that wait until no further payment can be dated
+	// at or before that time (see booktime.go).
 	finalWaits []finalWait
 	refunds    refundPace
 	// handoverStep is the most recent proposal of advanceHandover, which proposes one step at a
@@ -70,9 +72,9 @@ func (r *Replica) becomeLeader() {
 	r.greet()
 }
 
-// proposeGenesis initializes a new shard by proposing GENESIS and the founding changes. The leader
-// must first apply an entry of its own term, because until then the log may hold a GENESIS that it
-// has not seen.
+// proposeGenesis initializes a new shard. It proposes GENESIS, followed by the initial format level
+// and decimal places (foundingChanges). The leader must first apply an entry of its own term,
+// because until then the log may hold a GENESIS that it has not seen.
 func (r *Replica) proposeGenesis() {
 	if r.lead.participant == nil || r.lead.genesisProposed || r.state.Genesis() != nil || !r.Group.OwnTermApplied() {
 		return
@@ -113,7 +115,7 @@ func (r *Replica) rejectNotLeader() {
 }
 
 // genesis returns the GENESIS that the server's configuration implies. A shard that was created by
-// a split has the GENESIS of its founding ancestor.
+// a split inherits the GENESIS of the original shard from which it descends.
 func (r *Replica) genesis() *ledger.Genesis {
 	return &ledger.Genesis{
 		Bank:           r.options.Keys.Bank,

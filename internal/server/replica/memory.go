@@ -2,10 +2,10 @@ package replica
 
 import "raftbank/internal/core/ledger"
 
-// All replicas keep the same accounts and holds in memory, so they would all run out of it at once.
-// The leader therefore proposes no new ones beyond Limits.StateBytes. Such a refusal is not logged,
-// so a retry can succeed later. It applies to a single item, and the request's other items are
-// served.
+// All replicas keep the same accounts and holds in memory, so they would all run out of memory at
+// once. The leader therefore proposes no new accounts or holds beyond Limits.StateBytes. Such a
+// refusal is not logged, so a retry can succeed later. It applies to a single item, and the
+// request's other items are served.
 
 // refuseForMemory answers items for which there is no memory.
 func (r *Replica) refuseForMemory(items ...waiter) {

@@ -10,8 +10,8 @@ const (
 	// fullBytes is the size at which a proposal is sent without further delay.
 	fullBytes = 64 << 10
 	// With distant followers, burstEntries may be in flight at any time, and up to maxEntries if
-	// they are spacingNs apart. Without the spacing, a busy leader would use them all at once and
-	// then wait for a whole round trip.
+	// they are spacingNs apart. Without the spacing, a busy leader would propose maxEntries at once
+	// and then wait for a whole round trip.
 	burstEntries = 4
 	maxEntries   = 32
 	spacingNs    = 4e6
@@ -45,16 +45,17 @@ func (r *Replica) canPipeline() bool {
 	return n < burstEntries || r.timeNs-r.queue.proposed[n-1].sinceNs >= spacingNs
 }
 
-// releaseFinishes stops a proposal that has only FINISH commands from waiting for another write.
+// releaseFinishes lets a proposal that has only FINISH commands be proposed, instead of waiting to
+// share an entry with another write.
 func (q *queue) releaseFinishes() {
 	if len(q.open) > 0 {
 		q.open[0].awaitsWrite = false
 	}
 }
 
-// isLookup reports whether a query is a lookup of the client's id check. Such a query does not
-// release waiting FINISH commands: it treats prepared and committed payments alike, and a write
-// usually follows it.
+// isLookup reports whether a query belongs to a client's id check, which looks for another payment
+// under an id before the client uses it. Such a query does not release waiting FINISH commands: it
+// treats prepared and committed payments alike, and a write usually follows it.
 func isLookup(m wire.Message) bool {
 	status, ok := m.(*wire.StatusRequest)
 	return ok && status.IsLookup()

@@ -16,8 +16,8 @@ import (
 // commands carry the version, and the ledger checks it again when it applies them. Scans and counts
 // check it when they finish. All other waiting requests are rejected by changeTable.
 
-// placement is derived from the applied placement table. Only the founding clusters are taken from
-// the configuration, which may lack splits or list one that has not happened.
+// placement is derived from the applied placement table. Only the bank's original clusters are
+// taken from the configuration, which may lack splits or list one that has not happened.
 type placement struct {
 	smap      shard.Map
 	directory shard.Directory
@@ -143,16 +143,17 @@ func (r *Replica) serveTable(c call, m *wire.TableRequest) {
 }
 
 // OfferTable gives the leader a table that its server has learned of. It may be called on every
-// tick. If a cluster has lost all its data and its configuration does not list its child, this is
-// how it detects the loss.
+// tick. A cluster that has lost all its data, including a split that its configuration does not
+// list, detects the loss this way (see checkMissingSplit).
 func (r *Replica) OfferTable(t *txn.Table) {
 	if r.lead.participant != nil && !r.leadershipChanged() && r.Group.Now()%greetEveryTicks == 0 {
 		r.adoptTable(call{}, t, func() {})
 	}
 }
 
-// adoptTable logs a table if it is newer than the applied one, and then calls then. On failure it
-// replies to c with the reason instead, unless c is the zero call. Only a leader may call it.
+// adoptTable logs a table if it is newer than the applied one, and runs the callback once the
+// applied table is at least as new. On failure it replies to c with the reason instead, unless c is
+// the zero call. Only a leader may call it.
 func (r *Replica) adoptTable(c call, t *txn.Table, then func()) {
 	if t.Version() <= r.smap.Version() {
 		then()
@@ -205,9 +206,9 @@ func (r *Replica) checkMissingSplit(c call, t *txn.Table, then func()) {
 	r.answers.status(c, wire.StatusNotReady, r.Group.Alarm())
 }
 
-// proposeStep proposes a step of a split in an entry of its own. Once it is applied, then is called
-// with the result, unless then is nil. If leadership is lost first, c gets LOST or NOT_LEADER
-// instead.
+// proposeStep proposes a step of a split in an entry of its own. Once the entry is applied, the
+// callback, which may be nil, gets the result. If leadership is lost first, c gets LOST or
+// NOT_LEADER instead.
 func (r *Replica) proposeStep(c call, step ledger.Step, then func(*ledger.Result)) {
 	r.queue.add(ledger.Command{Kind: ledger.CmdPlacement, Steps: []ledger.Step{step}}, []waiter{{call: c, count: 1, hasCaller: c != call{}}}, 256)
 	r.queue.open[len(r.queue.open)-1].then = then

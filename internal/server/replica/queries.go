@@ -30,7 +30,7 @@ const (
 type queries struct {
 	classes   [queryClasses]rotation
 	memory    *quota.Quota      // bytes of the waiting queries
-	tokens    map[uint64]string // token name by connection; empty in an open bank
+	tokens    map[uint64]string // token name by connection; empty if the bank requires no tokens
 	load      load
 	throttles throttles
 }
@@ -41,7 +41,8 @@ type rotation struct {
 	order []*backlog          // the backlogs that are not empty; the first is served next
 	// allowance is nil for cheap queries, which have no limit per tick.
 	allowance *allowance
-	// stalled is set when no connection in order can be served. The next tick or query clears it.
+	// stalled is set when none of the waiting connections can be served. The next tick or query
+	// clears it.
 	stalled bool
 }
 
@@ -236,7 +237,7 @@ func (r *Replica) answerQueries() {
 			left -= work
 			if c.allowance != nil {
 				c.allowance.charge(b.holder, work)
-				c.yield(b.holder) // cheap queries do not need this: their round takes only a few turns
+				c.yield(b.holder) // cheap queries skip this, because a round of them takes only a few turns
 			}
 			q.memory.Release(b.holder, wire.MemoryOf(m))
 			r.answerOrDelay(call{conn: b.conn, request: wire.HeaderOf(m).Request}, func() { r.serve(b.conn, m) })

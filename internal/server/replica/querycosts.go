@@ -28,7 +28,8 @@ func statementCost(_ *Replica, a query.StatementArgs) cost {
 
 func periodCost(r *Replica, a query.PeriodArgs) cost { return statementCost(r, a.StatementArgs) }
 
-// eventsCost includes the page's job, which takes processor time from payments too.
+// eventsCost includes the job that builds the page. The job runs outside the event loop, but still
+// takes processor time from payments.
 func eventsCost(r *Replica, a query.EventsArgs) cost {
 	_, rows, _ := view.EventRows(r.state, a)
 	if a.Encoding == serverapi.CompactEvents {
@@ -49,7 +50,7 @@ func accountsCost(r *Replica, a query.AccountsArgs) cost {
 		return readCost(rowsWork * named)
 	case named > 0 && o.Identity:
 		return cost{jsonWork + identityWork*named, nameQuery}
-	case named > 0: // as clients of earlier releases look up names
+	case named > 0: // clients of earlier releases look up names without Identity
 		return cost{jsonWork + rowsWork*named, nameQuery}
 	case a.Currency != 0 || o.ByState || o.Overdrawn:
 		return readCost(rowsWork*view.Lines(a.Limit) + min(r.state.Customers(), ledger.MaxAccountsScanned)/filterWork)
@@ -89,7 +90,7 @@ func searchCost(_ *Replica, a query.SearchArgs) cost {
 	return readCost(len(a.Query)/jsonBytesWork + lookupWork*view.Lines(a.Limit))
 }
 
-// totalsCost allows for the answer, which grows with the periods in the request.
+// totalsCost includes encoding the answer, which grows with the number of periods in the request.
 func totalsCost(r *Replica, a query.TotalsArgs) cost {
 	return readCost(len(a.Query)/periodBytesWork + min(r.state.PreparedCount(), maxSettledForTotals)/settledWork)
 }

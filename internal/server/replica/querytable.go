@@ -125,7 +125,7 @@ func (q *pendingQuery) answer() {
 	case view.AfterCount:
 		q.r.answerAfterCount(q.call, q.request.Kind, result)
 	case *view.Scan:
-		if q.request.Kind == query.Events.Number { // a shared job would send all its long replies at once
+		if q.request.Kind == query.Events.Number { // no shared job, which would send all its long replies at once
 			q.r.scan(q.call, q.request.Kind, result)
 			return
 		}

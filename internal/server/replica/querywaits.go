@@ -25,8 +25,9 @@ func awaitRefunds(q *pendingQuery, a query.ByID) {
 	q.afterTransfers(q.r.state.PreparedAbout(a.ID))
 }
 
-// awaitForcedCaptures settles the prepared forced captures of a payer's holds. They reserve nothing,
-// so a hold would show no trace of one that was acknowledged.
+// awaitForcedCaptures settles the prepared forced captures of a payer's holds. A forced capture
+// reserves nothing in its hold while it is prepared. Without this wait, the answer would show no
+// trace of a capture that was already acknowledged.
 func awaitForcedCaptures(q *pendingQuery, a query.HoldsArgs) {
 	payer := a.Account
 	if h, ok := q.r.state.Hold(a.ID); ok {
@@ -74,8 +75,9 @@ func awaitPeriod(q *pendingQuery, a query.PeriodArgs) {
 	q.afterFinal(toNs-1, a.Account)
 }
 
-// afterFinal answers once a time is final. If it does not become final soon, the answer is
-// provisional, and the accounts are settled as for any strong read.
+// afterFinal answers once a time is final (see booktime.go). If it does not become final soon, the
+// answer is provisional, and the transfers prepared on the accounts are settled as for any strong
+// read.
 func (q *pendingQuery) afterFinal(atNs int64, accounts ...shard.Account) {
 	q.r.whenFinal(q.call, atNs, func() {
 		if q.r.state.Final(atNs) || len(accounts) == 0 {
@@ -86,12 +88,12 @@ func (q *pendingQuery) afterFinal(atNs int64, accounts ...shard.Account) {
 	})
 }
 
-// afterAccounts answers once the transfers that are prepared on some accounts are settled.
+// afterAccounts answers once the transfers prepared on the given accounts are settled (settle.go).
 func (q *pendingQuery) afterAccounts(accounts ...shard.Account) {
 	q.r.settlePrepared(q.call, accounts, func(*txn.Settlement) { q.answer() })
 }
 
-// afterTransfers answers once some prepared transfers are settled.
+// afterTransfers answers once the given prepared transfers are settled.
 func (q *pendingQuery) afterTransfers(prepared []ledger.TransferID) {
 	if q.r.canSettle(q.call) {
 		q.r.settleForRead(q.call, prepared, func(*txn.Settlement) { q.answer() })

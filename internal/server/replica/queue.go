@@ -37,15 +37,15 @@ type proposal struct {
 	refused   []waiter // changes refused for lack of memory; a request's changes share one reply
 	term, seq uint64   // identify the entry when it is applied
 	since     uint64   // tick at which it was proposed
-	sinceNs   int64    // the same by the clock, because ticks do not advance during a long turn
+	sinceNs   int64    // time at which it was proposed; ticks do not advance during a long turn
 	// awaitsWrite is set while the proposal has only FINISH commands. Their callers already have
-	// their replies, so it waits to share an entry with another write, at most until the next tick
-	// or query.
+	// their replies, so the proposal waits to share an entry with another write, at most until the
+	// next tick or query.
 	awaitsWrite bool
 	// alone is set for a ledger.CmdPlacement, which needs an entry of its own. Other commands in
 	// the same entry would be answered under the wrong table.
 	alone bool
-	// then, if not nil, receives the result of the ledger.CmdPlacement.
+	// then is a callback that receives the result of the ledger.CmdPlacement. It may be nil.
 	then func(*ledger.Result)
 }
 
@@ -142,8 +142,8 @@ func (q *queue) calls() (calls []call) {
 	return calls
 }
 
-// drop discards the proposals in flight if proposed is true, and otherwise the open ones. It
-// returns the requests that were waiting for them.
+// drop discards the proposals in flight if its argument is true, and otherwise the open proposals.
+// It returns the requests that were waiting for them.
 func (q *queue) drop(proposed bool) (calls []call) {
 	ps := &q.open
 	if proposed {

@@ -11,7 +11,8 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// read is a linearizable read that waits for its read index (Raft's read index) to be applied.
+// read is a linearizable read that waits for its read index to be applied.
+// raftgroup.Group.ReadIndex obtains that index from Raft.
 type read struct {
 	call  call // zero for the replica's own reads
 	serve func()
@@ -126,7 +127,9 @@ func (r *Replica) balances(c call, m *wire.BalanceRequest) {
 	if !r.initialized(c) {
 		return
 	}
-	if slices.ContainsFunc(m.Accounts, shard.Account.OfBank) { // a transfer's effect on a company account depends on its other accounts
+	// Company accounts are rejected, because a transfer's effect on one depends on the transfer's
+	// other accounts.
+	if slices.ContainsFunc(m.Accounts, shard.Account.OfBank) {
 		r.answers.status(c, wire.StatusBadRequest, "a company account has one balance per currency: query the account instead of a single balance")
 		return
 	}
@@ -140,16 +143,18 @@ func (r *Replica) balances(c call, m *wire.BalanceRequest) {
 }
 
 // readAccounts serves a strong read whose read index has been applied (docs/internals/protocol.md,
-// section 7). It copies the accounts, settles the transfers that are prepared on them, and applies
-// the outcomes to the copy.
+// section 7). A transfer that is still prepared here may already be committed and acknowledged. So
+// readAccounts copies the accounts, asks the other shards about the transfers that are prepared on
+// them (see settle.go), and applies the outcomes to the copy.
 //
 // The reply cannot use the current balances. A transfer X that was prepared after the read index
 // may be acknowledged while it is still prepared here. If its caller's next transfer Y is then
 // posted, the current balances show Y without X.
 //
 // A transfer that the settlement found undecided stays pending in the reply, even if it has been
-// posted since. A read with a later read index may already have returned a result without it, and
-// the two reads must agree on the order. Both learn that it is undecided from the same reply.
+// posted since. One reply from another shard can tell several waiting reads that the transfer is
+// undecided. One of them, with a later read index, may already have returned balances without the
+// transfer. If this read included it, the two reads would disagree on the order of transfers.
 func (r *Replica) readAccounts(c call, accounts []shard.Account) {
 	view := r.viewOf(accounts)
 	view.first = make(map[shard.Account]int, len(accounts))
@@ -171,8 +176,8 @@ func (r *Replica) readAccounts(c call, accounts []shard.Account) {
 	})
 }
 
-// markExcluded only marks a rare case for the simulator: a transfer that was found undecided has
-// been posted since. It does not change the view, in which such a transfer stays pending.
+// noteUndecidedPosted records for the simulator that a rare case was reached: a transfer that was
+// found undecided has been posted since. Such a transfer stays pending in the view.
 func (r *Replica) markExcluded(v *accountView, undecided []ledger.TransferID) {
 	for _, id := range undecided {
 		if o, _ := r.state.Lookup(id); o.State == ledger.Committed {

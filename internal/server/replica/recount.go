@@ -12,22 +12,24 @@ import (
 )
 
 const (
-	// countSlice is the default of Limits.CountSlice, and takes a few milliseconds. A smaller slice
-	// would let audits time out on a busy server, which may make only 20 turns a second.
+	// countSlice is the default of Limits.CountSlice. Counting that many accounts takes a few
+	// milliseconds. A smaller slice would let audits time out on a busy server, which may make only
+	// 20 turns a second.
 	countSlice = 1 << 18
-	// After a count, the next one waits one tick for every accountsPerPauseTick accounts, so that
+	// After a count, the next count waits one tick for every accountsPerPauseTick accounts, so that
 	// repeated requests leave time for payments. maxCountPauseTicks caps that pause, because the
-	// conservation check needs two counts in a row, and released clients wait only a second for
-	// each.
+	// check that money is conserved needs two counts in a row, and clients of earlier releases wait
+	// only a second for each.
 	accountsPerPauseTick = 1 << 15
 	maxCountPauseTicks   = 5
 	// maxCountWaiters is the quota of requests that wait for a count. One token holder can use half.
 	maxCountWaiters = 128
 )
 
-// recounts adds up all accounts for the requests that need it, one slice in each turn. A request
-// never joins a running count, which may be older than its read index. All requests that have
-// arrived meanwhile share the next one, so no caller waits for more than two.
+// recounts runs counts. A count adds up all accounts for the requests that need their totals, one
+// slice of the accounts in each turn. A request never joins a running count, which may be older
+// than the request's read index. All requests that arrive during a count share the next count, so
+// no caller waits for more than two.
 type recounts struct {
 	count      *ledger.Count // nil if none is running
 	walk       *ledger.Walk  // the running count's progress through the accounts
@@ -49,7 +51,7 @@ func (q *recounts) ready(now uint64) bool {
 	return q.count != nil || len(q.waiting) > 0 && now >= q.pauseUntil
 }
 
-// step counts up to slice accounts, and answers the requests if that completes the count.
+// step counts the next slice of the accounts, and answers the requests if that completes the count.
 func (q *recounts) step(state *ledger.State, now uint64, slice int) {
 	if !q.ready(now) {
 		return
@@ -114,7 +116,7 @@ func (r *Replica) recount(c call, done func(*ledger.Count)) {
 func (r *Replica) answerAfterCount(c call, kind wire.QueryKind, answer view.AfterCount) {
 	version := r.state.Version()
 	r.recount(c, func(count *ledger.Count) {
-		if r.state.Version() != version { // the count and the rows may be of different accounts
+		if r.state.Version() != version { // a split has moved accounts, so the count may not match the rows
 			r.wrongShard(c)
 			return
 		}

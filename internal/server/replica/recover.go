@@ -95,7 +95,8 @@ func (r *Replica) drainParticipant() {
 			r.answerOrDelay(w.call, func() { w.done(s) })
 		}
 	}
-	// The size of 96 bytes per item reflects the cost of applying a FINISH, not its encoding.
+	// Each item is charged 96 bytes, which reflects the cost of applying a FINISH, not its encoded
+	// size.
 	for part := range slices.Chunk(e.Finishes, 4096) {
 		r.Group.Counters["finishes"] += uint64(len(part))
 		r.queue.add(ledger.Command{Kind: ledger.CmdFinish, Finishes: part}, noWaiter(len(part)), 96*len(part))

@@ -6,8 +6,9 @@ import (
 )
 
 // refundReads bounds how many earlier refunds the ledger has to read in order to apply the refunds
-// accepted in one tick. For each new refund, a keeper adds up all refunds of the payment, at up to
-// 17 rows each. Without this limit, one batch of refunds could block every replica for seconds.
+// accepted in one tick. For each new refund, the shard that tracks the payment's refunds adds them
+// all up, at up to 17 rows each. Without this limit, one batch of refunds could block every replica
+// for seconds.
 const refundReads = 4096
 
 // refundPace counts the work of the refunds that a leader has accepted in the current tick.

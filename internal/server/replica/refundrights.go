@@ -32,8 +32,9 @@ func (r *Replica) mayDebit(c call, records []ledger.Record) bool {
 }
 
 // forbiddenDebit describes an account that op debits although the right "refund" does not allow it,
-// or returns "". The checks that need the original payment are made only by a part's keeper. Only
-// the keeper is sure to have the payment, and no refund commits without the keeper's vote.
+// or returns "". The checks that need the original payment are made only by a part's keeper, the
+// shard that tracks the refunds of that part. Only the keeper is sure to have the payment, and no
+// refund commits without the keeper's vote.
 func forbiddenDebit(s *ledger.State, op ledger.Operation) string {
 	chart, kept := s.Chart(), ledger.Operation(nil)
 	route, _ := s.Route(op)
@@ -51,7 +52,9 @@ func forbiddenDebit(s *ledger.State, op ledger.Operation) string {
 	}
 	id, _ := op.RefundOf()
 	payment, _ := s.Lookup(id)
-	if !payment.HasRecord { // it may be in the log, and would then be applied before the refund
+	// Refuse a refund of an unknown payment. The payment may be in the log already, and the refund
+	// would then be applied after it without this check.
+	if !payment.HasRecord {
 		return "a company account for a payment that the cluster does not have"
 	}
 	for i := range kept {

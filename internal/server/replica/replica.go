@@ -25,7 +25,7 @@ type Limits struct {
 	ScanBudget       int // as in view.View
 	CountSlice       int // accounts that a count adds up per turn, default 262,144
 	LoadPerTick      int // as in txn.ParticipantOptions
-	PartBytes        int // as in raftgroup.Options, like the next two
+	PartBytes        int // as in raftgroup.Options, as are the next two fields
 	PartBytesPerTick int
 	SilentTicks      int
 	// StateBytes limits the ledger.Footprint. The leader proposes no new accounts or holds that
@@ -75,11 +75,11 @@ type Options struct {
 	Timing  txn.Timing // zero: txn.DefaultTiming
 	Debug   bool       // emit an event for every PREPARE, vote and FINISH
 	Version string     // the program's version, as shown in the status
-	// FoundingLevel is the format level at which a new bank is founded, or 0 for the newest. The
-	// simulator sets it to test upgrades.
+	// FoundingLevel is the initial format level of a new bank, or 0 for the newest. The simulator
+	// sets it to test upgrades.
 	FoundingLevel uint32
-	// FoundingDecimals are the decimal places that a new bank records. They must include the
-	// founding currency.
+	// FoundingDecimals are the decimal places that a new bank records. They must include the bank's
+	// initial currency, Topology.Currency.
 	FoundingDecimals []shard.Decimals
 	// Alarm, DoubtTerm, Random, Source and Intake are passed on to raftgroup.Options.
 	Alarm     string
@@ -269,7 +269,8 @@ func (r *Replica) takeOutput() Output {
 // CloseConn reports that a client connection has closed. Its queued queries and unsent replies are
 // dropped. Writes that it has submitted may still commit.
 func (r *Replica) CloseConn(conn uint64) {
-	// The client's next command may read from any replica, so stop delaying FINISH commands.
+	// The client's next command may read from any replica, and should find its transfers finished
+	// there, so stop delaying FINISH commands.
 	r.queue.releaseFinishes()
 	r.queries.close(conn)
 	r.jobs.close(conn)

@@ -12,7 +12,8 @@ import (
 // This file keeps track of the clients that wait for jobs.
 
 // scanTimeoutTicks is how long a scan stays queued: 10 s, the default deadline of a report. Clients
-// do not report that they have given up, and one that is still waiting retries after BUSY.
+// do not report that they have given up, so the scan is dropped with BUSY. A client that is still
+// waiting then retries.
 const scanTimeoutTicks = 200
 
 // scanKey identifies a query. A retry on the same connection has the same key.

@@ -3,8 +3,8 @@ package replica
 import "raftbank/internal/core/txn"
 
 const (
-	// maxSettledForTotals is how many prepared transfers a query for totals waits for. With more, the
-	// totals are marked as behind.
+	// maxSettledForTotals is how many prepared transfers a query for totals waits for. If more are
+	// prepared, it does not wait, and the answer has Behind set.
 	maxSettledForTotals = 1024
 	// totalsTimeoutTicks is how long the query waits for them.
 	totalsTimeoutTicks = 10

@@ -185,9 +185,9 @@ func (r *Replica) busy(c call, why string) {
 	r.answers.status(c, wire.StatusBusy, why)
 }
 
-// initialized reports whether GENESIS has been applied, and replies NOT_READY if not. The placement
-// table already assigns the founding accounts to this shard, so they must not be reported as
-// missing.
+// initialized reports whether GENESIS has been applied, and replies NOT_READY if not. GENESIS
+// creates the shard's initial accounts. Clients already route requests for them here, so they must
+// not be reported as missing.
 func (r *Replica) initialized(c call) bool {
 	if r.state.Genesis() == nil {
 		r.answers.status(c, wire.StatusNotReady, r.options.Shard.String()+" is not initialized yet")

@@ -15,8 +15,9 @@ import (
 )
 
 // Deferred transfers, strong reads and audit subtotals all depend on the outcomes of transfers that
-// are prepared on this shard. They wait while the leader settles those transfers: its participant
-// asks the other shards about them, and finishes the ones that are decided. See
+// are prepared on this shard. They wait while the leader settles those transfers: its
+// txn.Participant asks the other shards about them, and finishes the ones that are decided.
+// Settling never forces an outcome, so it can also find that a transfer is still undecided. See
 // docs/internals/protocol.md, sections 7 to 9.
 
 // settleReadTicks is how long a strong read waits for other shards before it gets BUSY.
@@ -30,8 +31,8 @@ const giveUpEveryTicks = 5
 // transfers.
 const maxSettles = 100_000
 
-// maxDeferredFor is the same bound for deferrals, many of which may wait for the same large set of
-// transfers.
+// maxDeferredFor is like maxSettles, for deferred transfers (defer.go). It is higher because many
+// of them may wait for the same large set of transfers.
 const maxDeferredFor = 1_000_000
 
 // settleKind is the kind of request that waits for a settlement. Each kind has its own limits.

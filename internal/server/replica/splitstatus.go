@@ -34,8 +34,8 @@ func (r *Replica) placementMetrics() PlacementMetrics {
 	return f
 }
 
-// learners returns the progress of the plan's servers. For one that has caught up, the note names
-// the shards whose greetings SPLIT still waits for (see advanceHandover).
+// learners returns the progress of the plan's servers. If a server has caught up, its note names
+// the shards that must still answer this leader's greeting before SPLIT (see advanceHandover).
 func (r *Replica) learners() []raftgroup.LearnerStatus {
 	all, waiting := r.Group.Learners(), r.waitsForGreetings()
 	for i := range all {

@@ -75,7 +75,7 @@ func (r *Replica) answeredAtOnce(op ledger.Operation, digest *ledger.Digest, w w
 		}
 		if res != nil {
 			if res.Reason != ledger.ReasonOtherText && (res.State == ledger.Prepared || digest == nil && res.State == ledger.Committed) {
-				res.TimeNs = 0 // an earlier copy of this call may have caused it, so do not report a duplicate
+				res.TimeNs = 0 // not reported as a duplicate: an earlier copy of this same request may have caused it
 			}
 			r.answerTransfer(op, digest, res, w)
 			return true

@@ -11,7 +11,7 @@ import (
 type Claim struct {
 	Point Point
 	// Founders are the raft ids that founded the server's cluster. A restore derives them from its
-	// flags, so they differ within a cluster if those did.
+	// flags, so they differ between servers of a cluster that were restored with different flags.
 	Founders []uint64
 	// Confirmed says that the server has completed its comparison, or never needed one.
 	Confirmed bool
@@ -29,8 +29,9 @@ func IsMessage(m wire.Message) bool {
 	return ok && reply.Request == wire.RequestRestorePoint
 }
 
-// encode writes, little endian: request 1, confirmed 1, the old bank 16, number of clusters 4, their
-// rows 8 each, number of founders 4, founders 8 each, the backup's name.
+// encode writes these fields in little-endian order, with sizes in bytes: request (1), Confirmed
+// (1), the id of the bank that was backed up (16), number of clusters (4), their row counts (8
+// each), number of founders (4), founders (8 each), and the backup's name.
 func (m message) encode() *wire.Reply {
 	b := appendBool(nil, m.request)
 	b = appendBool(b, m.Confirmed)

@@ -9,10 +9,11 @@ import (
 
 // Point identifies the backup from which a server's data was restored.
 type Point struct {
-	// Ancestor is the newest ancestor in the server's history: the bank that was backed up.
+	// Ancestor is the bank that was backed up, which is the last restore that the server's history
+	// records.
 	ledger.Ancestor
 	// Name is the backup's name. It is empty on a server that was not restored separately, such as
-	// one that has replaced another.
+	// a replacement that has copied its data from a peer.
 	Name string
 }
 

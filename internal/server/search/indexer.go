@@ -84,7 +84,7 @@ func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *
 	}
 }
 
-// keeperIf returns id if keeps is true, and otherwise 0.
+// shardIf returns id if keeps is true, and otherwise 0.
 func keeperIf(keeps bool, id shard.ID) shard.ID {
 	if keeps {
 		return id

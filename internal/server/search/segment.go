@@ -19,16 +19,16 @@ const (
 // the lock.
 type segment struct {
 	first     uint64           // its first row
-	end       progress         // the rows up to its end
+	end       progress         // how far the index reaches with this segment
 	lists     []run            // the newest run of each list
 	full      map[listID][]run // the earlier runs, oldest first
 	listBytes int              // of all runs
-	markedEnd uint64           // the end of the rows that the last posting in paymentList marks
+	markedEnd uint64           // the row after those that the last posting in paymentList covers
 	lastActor actorMark
 	queued    []queuedPosting // not yet in lists
 	late      []lateCommit
 	totals    tallies
-	erased    []uint64  // first rows of payments, also of earlier segments, whose text is erased
+	erased    []uint64  // first rows of payments whose text was erased; may be in earlier segments
 	erasedAt  time.Time // when the first of them was added
 }
 

@@ -52,7 +52,7 @@ type tallyKey struct {
 type tallyScope struct {
 	quarter  uint32 // quarter hours since 1970
 	currency shard.Currency
-	// keeper is the shard that wrote the tallied rows. It is set only in the bank's tallies. A
+	// writtenBy is the shard that wrote the tallied rows. It is set only in the bank's tallies. A
 	// shard created by a split has also indexed its parent's rows, and must not count them again.
 	keeper shard.ID
 }
@@ -102,7 +102,7 @@ func (t *tallies) flushBank() {
 }
 
 // addPayment adds a committed payment to the totals of its named customer accounts on this shard.
-// If keeper is not 0, it also adds the payment to the bank's totals.
+// If writtenBy is not 0, it also adds the payment to the bank's totals.
 func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeper shard.ID, a *ledger.Archive) {
 	quarter := uint32(max(dateNs, 0) / quarterNs)
 	if r := &op[0]; len(op) == 1 && !r.Debit().OfBank() && !r.Credit().OfBank() {

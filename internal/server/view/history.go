@@ -178,8 +178,9 @@ func (v *View) emptyOnChild(m query.StatementArgs) bool {
 	return child && !has && m.Account.OfBank()
 }
 
-// markVotes sets TextAt in the lines of votes. Only the row that commits a transfer records which
-// shard has its authoritative text. Most commits are on the same page as their votes, which saves
+// markVotes sets TextAt in the lines of votes. Only the row that commits a transfer records whether
+// its text must be read from another shard. Most commits are on the same page as their votes, which
+// saves looking them up.
 // looking them up.
 func (v *View) markVotes(lines []ledger.StatementLine, out []serverapi.HistoryLine) {
 	finished := map[string]int{}

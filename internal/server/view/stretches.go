@@ -6,7 +6,7 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// rewindSums is the ledger.StretchCache of one scan for past balances. Such a scan rewinds
+// stretchCache is the ledger.StretchCache of one scan for past balances. Such a scan rewinds
 // accounts: it starts from their current balances and undoes their rows, newest first. A stretch is
 // the sum of consecutive rows of one account, and lets a later scan skip those rows. Element i
 // holds the cached stretches of the scan's account i.

@@ -50,8 +50,8 @@ type View struct {
 	Pending []int
 	// Strong says that the query is answered linearizably.
 	Strong bool
-	// Unsettled says that the leader asked the other shards for the outcomes of its prepared
-	// transfers, but did not get the answers in time.
+	// Unsettled says that the leader has not learned the outcomes of its prepared transfers,
+	// because there were too many or the other shards did not answer in time.
 	Unsettled bool
 }
 
