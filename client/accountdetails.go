@@ -108,7 +108,7 @@ func accountChangeOf(r *serverapi.AccountChange) AccountChange {
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error: usage for a company account,
 // refused for an invalid After or if the cluster's leader runs version 0.2.0.
 func (c *Client) AccountChanges(ctx context.Context, a Account, q ChangesQuery) (changes []AccountChange, next string, err error) {
-	rows, err := follow(c, func(c *Client) ([]serverapi.AccountChange, error) { return c.changeRows(ctx, a, q) })
+	rows, err := withCurrentTable(c, func(c *Client) ([]serverapi.AccountChange, error) { return c.changeRows(ctx, a, q) })
 	if err != nil {
 		return nil, "", err
 	}

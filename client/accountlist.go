@@ -52,7 +52,7 @@ type AccountQuery struct {
 // Errors: ErrClosed; *Error: usage for an invalid filter, unavailable if a cluster that may have
 // matching accounts does not answer, refused for Text and Metadata if its leader is too old for them.
 func (c *Client) Accounts(ctx context.Context, q AccountQuery) (infos []AccountInfo, next string, err error) {
-	return followPage(c, func(c *Client) ([]AccountInfo, string, error) { return c.listAccounts(ctx, q) })
+	return pageWithCurrentTable(c, func(c *Client) ([]AccountInfo, string, error) { return c.listAccounts(ctx, q) })
 }
 
 func (c *Client) listAccounts(ctx context.Context, q AccountQuery) (infos []AccountInfo, next string, err error) {

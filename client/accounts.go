@@ -65,7 +65,7 @@ const opensAtOnce = 512
 // Errors: as those of OpenAccount, for the first account that failed. Its number in the result is
 // 0, or that of the existing account with different settings.
 func (c *Client) OpenAccounts(ctx context.Context, openings ...Opening) ([]Account, error) {
-	return follow(c, func(c *Client) ([]Account, error) { return c.openAccounts(ctx, openings...) })
+	return withCurrentTable(c, func(c *Client) ([]Account, error) { return c.openAccounts(ctx, openings...) })
 }
 
 func (c *Client) openAccounts(ctx context.Context, openings ...Opening) ([]Account, error) {
@@ -202,7 +202,7 @@ type Settings struct {
 // was changed concurrently (see CauseOvertaken); ErrNotEmpty if an account that is to be closed has
 // a balance, a hold or a pending transfer.
 func (c *Client) ChangeAccount(ctx context.Context, a Account, v Settings) error {
-	if err := c.following(func(c *Client) error { return c.changeAccount(ctx, a, v) }); err != nil || v.Metadata == nil {
+	if err := c.runWithCurrentTable(func(c *Client) error { return c.changeAccount(ctx, a, v) }); err != nil || v.Metadata == nil {
 		return err
 	}
 	return c.eraseInheritedMetadata(ctx, a, v.Version)
@@ -276,7 +276,7 @@ func (c *Client) Describe(ctx context.Context, accounts ...Account) ([]AccountIn
 }
 
 func (c *Client) describe(ctx context.Context, o wire.AccountOptions, accounts ...Account) ([]AccountInfo, error) {
-	return follow(c, func(c *Client) ([]AccountInfo, error) { return c.describeInView(ctx, o, accounts...) })
+	return withCurrentTable(c, func(c *Client) ([]AccountInfo, error) { return c.describeInView(ctx, o, accounts...) })
 }
 
 func (c *Client) describeInView(ctx context.Context, o wire.AccountOptions, accounts ...Account) ([]AccountInfo, error) {

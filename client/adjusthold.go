@@ -117,7 +117,7 @@ func (c *Client) HoldAdjustments(ctx context.Context, id ID, from Account) (Adju
 
 // resolveAdjustment completes the result of Resolve or Cancel for an adjustment that was accepted.
 func (c *Client) resolveAdjustment(ctx context.Context, res *Result) error {
-	t, err := follow(c, func(c *Client) (ShardTransfer, error) {
+	t, err := withCurrentTable(c, func(c *Client) (ShardTransfer, error) {
 		home, _ := c.routes.Shard(shard.Account(res.Transfer.From))
 		return c.askTransfer(ctx, home, 0, res.Transfer.ID)
 	})

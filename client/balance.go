@@ -83,7 +83,7 @@ type Balance struct {
 //
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable.
 func (c *Client) Balance(ctx context.Context, a Account) (AccountBalance, error) {
-	return follow(c, func(c *Client) (AccountBalance, error) { return c.strongBalance(ctx, a) })
+	return withCurrentTable(c, func(c *Client) (AccountBalance, error) { return c.strongBalance(ctx, a) })
 }
 
 func (c *Client) strongBalance(ctx context.Context, a Account) (AccountBalance, error) {
@@ -110,7 +110,7 @@ func (c *Client) strongBalance(ctx context.Context, a Account) (AccountBalance, 
 //
 // Errors: ErrClosed, ErrUnavailable; ErrRefused if the server does not have the account.
 func (c *Client) BalanceAt(ctx context.Context, s int, a Account) (AccountBalance, error) {
-	return follow(c, func(c *Client) (AccountBalance, error) { return c.balanceAt(ctx, s, a) })
+	return withCurrentTable(c, func(c *Client) (AccountBalance, error) { return c.balanceAt(ctx, s, a) })
 }
 
 func (c *Client) balanceAt(ctx context.Context, s int, a Account) (AccountBalance, error) {
@@ -167,7 +167,7 @@ func roleText(role uint8) string {
 //
 // Errors: ErrClosed, ErrNoAccount; ErrUnavailable if no replica answers.
 func (c *Client) Replicas(ctx context.Context, a Account) (Balance, error) {
-	return follow(c, func(c *Client) (Balance, error) { return c.replicas(ctx, a) })
+	return withCurrentTable(c, func(c *Client) (Balance, error) { return c.replicas(ctx, a) })
 }
 
 func (c *Client) replicas(ctx context.Context, a Account) (Balance, error) {

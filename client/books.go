@@ -195,7 +195,7 @@ func (b Books) update(ctx context.Context, e ledger.ChartEntry) (Chart, error) {
 // run carries out the steps of an update.
 func (b Books) run(ctx context.Context, u *chart.Update) (Chart, error) {
 	unchanged := true
-	return follow(b.c, func(c *Client) (Chart, error) {
+	return withCurrentTable(b.c, func(c *Client) (Chart, error) {
 		b, wait := c.Books(), finalWait{since: time.Now()}
 		for step := (chart.Step{}); ; {
 			copies, err := b.copies(ctx, c.routes.Shards(), step.FinalNs)

@@ -57,7 +57,7 @@ func (c *Client) cancel(ctx context.Context, id ID, why ledger.Reason) (Result, 
 		// id was used for two payments, another cluster may have the second payment, or may still
 		// receive it.
 		if err == nil && res.Outcome == Aborted && res.Transfer.From != 0 {
-			all, why := follow(c, func(c *Client) (bool, error) { return c.cancelOnAllClusters(ctx, id) })
+			all, why := withCurrentTable(c, func(c *Client) (bool, error) { return c.cancelOnAllClusters(ctx, id) })
 			if why == nil && !all && try < cancelTries && conn.Pause(ctx, cancelPause) {
 				continue
 			}

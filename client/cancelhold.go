@@ -30,7 +30,7 @@ func (c *Client) CancelHold(ctx context.Context, id ID, from Account) (HoldInfo,
 			conn.NotAuthorised, claims().Name, claims().Rights), "cancel")
 	}
 	// Cancel the id first, so that no hold can be placed between the lookup and the release below.
-	results, err := follow(c, func(c *Client) ([]wire.Result, error) {
+	results, err := withCurrentTable(c, func(c *Client) ([]wire.Result, error) {
 		home, _ := c.routes.Shard(shard.Account(from))
 		return c.view.AskResults(ctx, home, 1, func(h wire.Header) wire.Message {
 			return &wire.CancelRequest{Header: h, IDs: []ledger.TransferID{ledger.TransferID(id)}}
@@ -59,7 +59,7 @@ func (c *Client) CancelHold(ctx context.Context, id ID, from Account) (HoldInfo,
 // confirmUnplaced returns h, which says that the payer's cluster has never had the hold, unless
 // another cluster has it. The caller has then named the wrong payer, and nothing was released.
 func confirmUnplaced(ctx context.Context, c *Client, h HoldInfo, q HoldQuery) (HoldInfo, error) {
-	return follow(c, func(c *Client) (HoldInfo, error) {
+	return withCurrentTable(c, func(c *Client) (HoldInfo, error) {
 		home, _ := c.routes.Shard(shard.Account(q.From))
 		if placedElsewhere(ctx, c, q.ID, home) {
 			return HoldInfo{}, notHoldOf(q.ID, q.From)

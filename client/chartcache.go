@@ -98,7 +98,7 @@ func (b Books) copies(ctx context.Context, shards []shard.ID, finalNs int64) ([]
 // is reported as done only when all clusters have it. The argument wait limits how long the other
 // clusters may take after the first answer.
 func (b Books) current(ctx context.Context, wait time.Duration) (chart.Copy, error) {
-	return follow(b.c, func(c *Client) (chart.Copy, error) {
+	return withCurrentTable(b.c, func(c *Client) (chart.Copy, error) {
 		began := time.Now()
 		copies, errs := conn.GatherUntil(ctx, c.routes.Shards(), func(ctx context.Context, s shard.ID) (chart.Copy, error) {
 			return c.Books().askChart(ctx, s, 0)
@@ -129,7 +129,7 @@ func (b Books) find(ctx context.Context, name string) (Account, error) {
 	}
 	c, err := b.cached(ctx, usable)
 	if err == nil && !usable(c.Chart) && c.Chart.Named(name) != nil { // the first cluster has the confirmation first
-		c, err = follow(b.c, func(c *Client) (chart.Copy, error) { return c.Books().askChart(ctx, c.routes.First(), 0) })
+		c, err = withCurrentTable(b.c, func(c *Client) (chart.Copy, error) { return c.Books().askChart(ctx, c.routes.First(), 0) })
 	}
 	switch {
 	case err != nil:

@@ -92,12 +92,12 @@ func (c *Client) latest() *Client { return c.at(c.view.Latest()) }
 // withCurrentTable calls f with a Client that has the newest known placement table. If a split
 // makes that table outdated during the call, it calls f again with the new table (see conn.Follow).
 // f must therefore be safe to repeat, and must not send a transfer.
-func follow[T any](c *Client, f func(*Client) (T, error)) (T, error) {
+func withCurrentTable[T any](c *Client, f func(*Client) (T, error)) (T, error) {
 	return conn.Follow(c.view, func(v *conn.View) (T, error) { return f(c.at(v)) })
 }
 
 // runWithCurrentTable is withCurrentTable for a function that returns only an error.
-func (c *Client) following(f func(*Client) error) error {
-	_, err := follow(c, func(c *Client) (struct{}, error) { return struct{}{}, f(c) })
+func (c *Client) runWithCurrentTable(f func(*Client) error) error {
+	_, err := withCurrentTable(c, func(c *Client) (struct{}, error) { return struct{}{}, f(c) })
 	return err
 }

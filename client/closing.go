@@ -51,7 +51,7 @@ func (c *Client) Closing(ctx context.Context, epoch uint32, each func([]AccountI
 
 // closingStep reads one page from the cluster at a cursor, and returns the cursor after it.
 func (c *Client) closingStep(ctx context.Context, epoch uint32, at closingCursor, limit int) ([]AccountInfo, closingCursor, error) {
-	return followPage(c, func(c *Client) ([]AccountInfo, closingCursor, error) {
+	return pageWithCurrentTable(c, func(c *Client) ([]AccountInfo, closingCursor, error) {
 		cluster, position, ok := at.place(c.routes, epoch)
 		if !ok {
 			c.view.Refresh(ctx) // the cursor may be from a newer table
@@ -73,7 +73,7 @@ func (c *Client) closingStep(ctx context.Context, epoch uint32, at closingCursor
 
 // bankClosing returns the company accounts at an audit's cut, added up over all clusters.
 func (c *Client) bankClosing(ctx context.Context, epoch uint32) ([]AccountInfo, error) {
-	return follow(c, func(c *Client) ([]AccountInfo, error) {
+	return withCurrentTable(c, func(c *Client) ([]AccountInfo, error) {
 		return c.sumShares(ctx, func(ctx context.Context, cluster shard.Cluster) (shares []AccountInfo, err error) {
 			q := query.ClosingArgs{Limit: closingPage, Cursor: fmt.Sprint(epoch), Only: wire.BankOnly}
 			for q.Cursor != "" && err == nil {
@@ -133,7 +133,7 @@ func (c *Client) ClosingPage(ctx context.Context, epoch uint32, after string, li
 //
 // Errors: ErrClosed, ErrUnavailable.
 func (c *Client) BankAccount(ctx context.Context, a Account) ([]AccountInfo, error) {
-	return follow(c, func(c *Client) ([]AccountInfo, error) { return c.bankAccount(ctx, a) })
+	return withCurrentTable(c, func(c *Client) ([]AccountInfo, error) { return c.bankAccount(ctx, a) })
 }
 
 func (c *Client) bankAccount(ctx context.Context, a Account) ([]AccountInfo, error) {

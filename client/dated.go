@@ -93,7 +93,7 @@ func (b Books) Balance(ctx context.Context, a Account, p Period) (head ReportHea
 	if p.From != "" {
 		return head, nil, badBooks("a balance has no first day; give only the last")
 	}
-	err = b.c.following(func(c *Client) error {
+	err = b.c.runWithCurrentTable(func(c *Client) error {
 		m, err := c.Books().finalizePeriod(ctx, p)
 		if err != nil {
 			return err

@@ -81,7 +81,7 @@ func (o HistoryOptions) withDeprecated() HistoryOptions {
 //
 // Deprecated: Use GetTransfer for the outcome and Explain for what each server has applied.
 func (c *Client) GetTransferWith(ctx context.Context, id ID, o ReadOptions) (TransferRecord, error) {
-	return follow(c, func(c *Client) (TransferRecord, error) { return c.getTransferWith(ctx, id, o) })
+	return withCurrentTable(c, func(c *Client) (TransferRecord, error) { return c.getTransferWith(ctx, id, o) })
 }
 
 func (c *Client) getTransferWith(ctx context.Context, id ID, o ReadOptions) (TransferRecord, error) {
@@ -105,7 +105,7 @@ func (c *Client) getTransferWith(ctx context.Context, id ID, o ReadOptions) (Tra
 		return out, ErrClosed
 	}
 	// Shards that were not asked count as silent: a cancellation at one shard is not yet an abort.
-	final := judgeTransfer(&out)
+	final := deriveOutcome(&out)
 	out.Shards = slices.DeleteFunc(out.Shards, func(t ShardTransfer) bool { return t.Shard == 0 })
 	if final || failed == nil || out.Outcome == Committed || out.Outcome == Aborted {
 		return out, nil

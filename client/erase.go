@@ -70,7 +70,7 @@ func (c *Client) Erase(ctx context.Context, q Erasure) (done Erased, err error) 
 	if errors.Is(failed, ErrNoAccount) {
 		return done, failed
 	}
-	err = c.following(func(c *Client) error {
+	err = c.runWithCurrentTable(func(c *Client) error {
 		done = Erased{AccountMetadata: len(done.WithMetadata) > 0, WithMetadata: done.WithMetadata}
 		return newEraser(c).run(ctx, &q, &done)
 	})
@@ -185,7 +185,7 @@ func (c *Client) eraseSome(ctx context.Context, ids []ID) (known []bool, err err
 // on other clusters. It covers the versions up to and including the argument through. The account's
 // own cluster must already have replaced or erased the metadata of those versions.
 func (c *Client) eraseInheritedMetadata(ctx context.Context, a Account, through uint32) error {
-	return c.following(func(c *Client) error {
+	return c.runWithCurrentTable(func(c *Client) error {
 		home, _ := c.routes.Shard(shard.Account(a))
 		relatives := slices.DeleteFunc(c.routes.Shards(), func(s shard.ID) bool { return s == home || c.founderOf(s) != c.founderOf(home) })
 		_, err := c.eraseOn(ctx, relatives, []ledger.Change{ledger.EraseMetadata(shard.Account(a), through)}, "the account's earlier metadata")

@@ -55,7 +55,7 @@ func (c *Client) Events(ctx context.Context, after string) (Events, error) {
 // Errors: as those of Events; *Error: usage for an unknown type, refused if a type other than
 // EventCommitted is requested and a cluster's leader runs a release that lacks it.
 func (c *Client) EventsOf(ctx context.Context, q EventQuery) (Events, error) {
-	return follow(c, func(c *Client) (Events, error) { return c.eventsOf(ctx, q) })
+	return withCurrentTable(c, func(c *Client) (Events, error) { return c.eventsOf(ctx, q) })
 }
 
 // eventsOf reads events, and translates the position if it turns out to be another bank's.

@@ -93,7 +93,7 @@ func (b Books) BalanceSheet(ctx context.Context, q BalanceSheetQuery) (BalanceSh
 	if q.YearStart != "" {
 		q.From = "" // the year is that of the last day
 	}
-	return follow(b.c, func(c *Client) (BalanceSheet, error) {
+	return withCurrentTable(b.c, func(c *Client) (BalanceSheet, error) {
 		d, err := c.Books().draft(ctx, q.ReportQuery)
 		if err == nil && q.Gross {
 			err = c.Books().separateOverdrawn(ctx, d)

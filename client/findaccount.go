@@ -68,7 +68,7 @@ func (c *Client) FindAll(ctx context.Context, texts ...string) ([]Account, error
 	if !slices.Contains(out, 0) {
 		return out, nil
 	}
-	found, err := follow(c, func(c *Client) (map[string]Account, error) { return c.findNames(ctx, names) })
+	found, err := withCurrentTable(c, func(c *Client) (map[string]Account, error) { return c.findNames(ctx, names) })
 	if err != nil {
 		return nil, err
 	}

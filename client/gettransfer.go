@@ -27,7 +27,7 @@ import (
 //
 // Errors: ErrClosed.
 func (c *Client) GetTransfer(ctx context.Context, id ID) (TransferRecord, error) {
-	return follow(c, func(c *Client) (TransferRecord, error) { return c.getTransfer(ctx, id) })
+	return withCurrentTable(c, func(c *Client) (TransferRecord, error) { return c.getTransfer(ctx, id) })
 }
 
 func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error) {
@@ -43,7 +43,7 @@ func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error)
 	}, func(i int, t *ShardTransfer, err error) (time.Duration, bool) {
 		if err == nil {
 			out.Shards[i] = *t
-			final = judgeTransfer(&out)
+			final = deriveOutcome(&out)
 		} else if !final {
 			failed = cmp.Or(failed, err)
 		}
@@ -99,14 +99,14 @@ func (c *Client) completeRecord(r *TransferRecord) {
 	c.chooseText(r)
 	// Drop the shards that are not participants. Whether such a shard answered in time is a matter
 	// of chance, so listing it as silent would be misleading.
-	var parts []int
+	var participants []int
 	for i := range r.Shards {
 		if t := &r.Shards[i]; r.Outcome != Committed || r.isAt(t) {
-			parts = append(parts, t.Participants...)
+			participants = append(participants, t.Participants...)
 		}
 	}
-	if len(parts) > 0 {
-		r.Shards = slices.DeleteFunc(r.Shards, func(t ShardTransfer) bool { return !slices.Contains(parts, t.Shard) })
+	if len(participants) > 0 {
+		r.Shards = slices.DeleteFunc(r.Shards, func(t ShardTransfer) bool { return !slices.Contains(participants, t.Shard) })
 	}
 	r.CommittedAt = committedAt(r)
 }
@@ -126,7 +126,7 @@ func (c *Client) otherPayments(r *TransferRecord) (others []TransferRecord) {
 				*t = ShardTransfer{Shard: t.Shard, Cluster: t.Cluster, Up: true, State: "none"}
 			}
 		}
-		judgeTransfer(&rest)
+		deriveOutcome(&rest)
 		if rest.Outcome != Committed {
 			return others
 		}
@@ -168,7 +168,7 @@ func contentOf(t *ShardTransfer) (content, bool) {
 
 // deriveOutcome fills in the transfer and its outcome from the shards' answers so far. final
 // reports whether the missing answers can no longer change them.
-func judgeTransfer(out *TransferRecord) (final bool) {
+func deriveOutcome(out *TransferRecord) (final bool) {
 	contents := map[content]*ShardTransfer{}
 	tombs, moved, silent, reason := 0, 0, 0, Reason("")
 	var canceller Actor
@@ -202,7 +202,7 @@ func judgeTransfer(out *TransferRecord) (final bool) {
 		if contents[r] != t {
 			continue
 		}
-		outcome, why, known := judgeContent(out.Shards, r, t.Participants)
+		outcome, why, known := outcomeOfContent(out.Shards, r, t.Participants)
 		final = final && known
 		if rank := map[Outcome]int{Aborted: 1, Undecided: 2, Committed: 3}[outcome]; rank > best {
 			best = rank
@@ -231,10 +231,10 @@ func inheritedIntra(shards []ShardTransfer, r content) bool {
 
 // outcomeOfContent returns the outcome of one content from its participants' answers. known reports
 // whether all the answers that it needs have arrived.
-func judgeContent(shards []ShardTransfer, r content, parts []int) (outcome Outcome, reason Reason, known bool) {
+func outcomeOfContent(shards []ShardTransfer, r content, participants []int) (outcome Outcome, reason Reason, known bool) {
 	var facts []ledger.Fact
 	known = true
-	for _, p := range parts {
+	for _, p := range participants {
 		i := slices.IndexFunc(shards, func(t ShardTransfer) bool { return t.Shard == p && t.Up })
 		if i < 0 {
 			known = false
@@ -259,7 +259,7 @@ func judgeContent(shards []ShardTransfer, r content, parts []int) (outcome Outco
 		}
 		facts = append(facts, fact)
 	}
-	switch txn.Verdict(len(parts), facts) {
+	switch txn.Verdict(len(participants), facts) {
 	case txn.DecidedCommitted:
 		return Committed, "", known
 	case txn.DecidedAborted:

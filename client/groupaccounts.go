@@ -53,7 +53,7 @@ func (b Books) GroupAccounts(ctx context.Context, q GroupQuery) (GroupPage, erro
 	if q.Limit = cmp.Or(q.Limit, MaxGroupPage); q.Limit < 0 || q.Limit > MaxGroupPage {
 		return GroupPage{}, badBooks("group page size must be 1 to %d accounts, got %d", MaxGroupPage, q.Limit)
 	}
-	return follow(b.c, func(c *Client) (GroupPage, error) { return c.Books().groupAccounts(ctx, q) })
+	return withCurrentTable(b.c, func(c *Client) (GroupPage, error) { return c.Books().groupAccounts(ctx, q) })
 }
 
 func (b Books) groupAccounts(ctx context.Context, q GroupQuery) (page GroupPage, err error) {

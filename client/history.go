@@ -108,7 +108,7 @@ type HistoryOptions struct {
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable; ErrRefused for a cursor that does not belong to
 // this account; a usage error for invalid options.
 func (c *Client) History(ctx context.Context, a Account, o HistoryOptions) (History, error) {
-	return follow(c, func(c *Client) (History, error) { return c.history(ctx, a, o) })
+	return withCurrentTable(c, func(c *Client) (History, error) { return c.history(ctx, a, o) })
 }
 
 func (c *Client) history(ctx context.Context, a Account, o HistoryOptions) (History, error) {

@@ -49,7 +49,7 @@ func checkExpiry(end time.Time) error {
 // first expiry, and gets the first answer. Otherwise the conflict remains, with an explanation.
 func (c *Client) placeAgain(ctx context.Context, t *Transfer, lasts time.Duration, res *Result) error {
 	var home shard.ID
-	first, err := follow(c, func(c *Client) (ShardTransfer, error) {
+	first, err := withCurrentTable(c, func(c *Client) (ShardTransfer, error) {
 		home, _ = c.routes.Shard(shard.Account(t.From))
 		return c.askTransfer(ctx, home, 0, t.ID)
 	})
@@ -103,7 +103,7 @@ func (c *Client) explainNoHold(ctx context.Context, id ID, payer Account, end in
 		why = fmt.Sprintf("the hold's expiry time, %s, had already passed when the request arrived", timeText(time.Unix(end, 0)))
 	}
 	var home shard.ID
-	page, err := follow(c, func(c *Client) (serverapi.Holds, error) {
+	page, err := withCurrentTable(c, func(c *Client) (serverapi.Holds, error) {
 		home, _ = c.routes.Shard(shard.Account(payer))
 		return conn.Query(ctx, c.view, home, 0, holdRequest(id))
 	})
@@ -147,7 +147,7 @@ func (c *Client) ExtendHold(ctx context.Context, q Extension) (HoldInfo, error) 
 		return h, overtakenIf(q.mayHaveApplied(ctx, c, &h), &Error{Code: CodeUsage, Phase: "route", ID: h.ID, Message: fmt.Sprintf(
 			"the hold already lasts until %s, which is later than %s; to end it sooner, release it", timeText(time.Unix(h.End, 0)), timeText(q.End))})
 	}
-	res, err := follow(c, func(c *Client) (wire.Result, error) { return c.sendExtension(ctx, q.Hold, h.Payer(), q.End) })
+	res, err := withCurrentTable(c, func(c *Client) (wire.Result, error) { return c.sendExtension(ctx, q.Hold, h.Payer(), q.End) })
 	switch {
 	case err != nil:
 		return h, err

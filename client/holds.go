@@ -71,7 +71,7 @@ func (c *Client) placeHold(ctx context.Context, h *Hold, res *Result) error {
 	}
 	duplicate := false
 	if !t.ID.IsZero() {
-		duplicate, err = follow(c, func(c *Client) (bool, error) { return c.blockDuplicate(ctx, t.ID, t.From) })
+		duplicate, err = withCurrentTable(c, func(c *Client) (bool, error) { return c.blockDuplicate(ctx, t.ID, t.From) })
 		if err != nil {
 			return failUnsent(res, &t, err)
 		}
@@ -199,7 +199,7 @@ func (c *Client) ReleaseHoldFrom(ctx context.Context, id ID, from Account) (Hold
 	r := ledger.Transfer{ID: ledger.TransferID(id), Debit: shard.Account(from), Kind: ledger.KindRelease}.Record()
 	// A release is idempotent, so it can be sent as a plain request that is retried until it is
 	// answered.
-	if _, err := follow(c, func(c *Client) (*session.Result, error) {
+	if _, err := withCurrentTable(c, func(c *Client) (*session.Result, error) {
 		home, _ := c.routes.Shard(shard.Account(from))
 		return c.view.Ask(ctx, session.Call{Shard: home, Build: func(h wire.Header) wire.Message {
 			return &wire.TransferRequest{Header: h, Records: []ledger.Record{r}}

@@ -31,7 +31,7 @@ type IncomingQuery struct {
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable; *Error, usage, for an invalid After; ErrRefused
 // if a cluster's leader runs version 0.2.0.
 func (c *Client) IncomingHolds(ctx context.Context, q IncomingQuery) (holds []HoldInfo, next string, err error) {
-	return followPage(c, func(c *Client) ([]HoldInfo, string, error) { return c.incomingHolds(ctx, q) })
+	return pageWithCurrentTable(c, func(c *Client) ([]HoldInfo, string, error) { return c.incomingHolds(ctx, q) })
 }
 
 func (c *Client) incomingHolds(ctx context.Context, q IncomingQuery) (holds []HoldInfo, next string, err error) {

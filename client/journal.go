@@ -56,7 +56,7 @@ func (b Books) Journal(ctx context.Context, q JournalQuery) (JournalPage, error)
 	if q.Limit = cmp.Or(q.Limit, MaxJournalPage); q.Limit < 0 || q.Limit > MaxJournalPage {
 		return JournalPage{}, badBooks("journal page size must be 1 to %d payments, got %d", MaxJournalPage, q.Limit)
 	}
-	return follow(b.c, func(c *Client) (JournalPage, error) { return c.Books().journal(ctx, q) })
+	return withCurrentTable(b.c, func(c *Client) (JournalPage, error) { return c.Books().journal(ctx, q) })
 }
 
 func (b Books) journal(ctx context.Context, q JournalQuery) (JournalPage, error) {

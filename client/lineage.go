@@ -14,8 +14,8 @@ import (
 // split, and to merge the rows of related clusters.
 
 // pageWithCurrentTable is withCurrentTable for a function that returns a page and the next cursor.
-func followPage[T, C any](c *Client, f func(*Client) (T, C, error)) (page T, next C, err error) {
-	err = c.following(func(c *Client) (err error) {
+func pageWithCurrentTable[T, C any](c *Client, f func(*Client) (T, C, error)) (page T, next C, err error) {
+	err = c.runWithCurrentTable(func(c *Client) (err error) {
 		page, next, err = f(c)
 		return err
 	})
@@ -67,7 +67,7 @@ func (c *Client) listedBefore(a, b rowPlace) bool {
 
 // askHome sends a query to the leader of the cluster that has an account now. Errors: ErrClosed, *Error.
 func askHome[T any](ctx context.Context, c *Client, a Account, q query.Request[T]) (T, error) {
-	return follow(c, func(c *Client) (T, error) {
+	return withCurrentTable(c, func(c *Client) (T, error) {
 		home, _ := c.routes.Shard(shard.Account(a))
 		return conn.Query(ctx, c.view, home, 0, q)
 	})

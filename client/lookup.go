@@ -35,7 +35,7 @@ type Known struct {
 //
 // Errors: ErrClosed; ErrUnavailable if any cluster does not answer.
 func (c *Client) LookUp(ctx context.Context, ts []Transfer) ([]Known, error) {
-	return follow(c, func(c *Client) ([]Known, error) { return c.lookUp(ctx, ts) })
+	return withCurrentTable(c, func(c *Client) ([]Known, error) { return c.lookUp(ctx, ts) })
 }
 
 func (c *Client) lookUp(ctx context.Context, ts []Transfer) ([]Known, error) {
@@ -192,7 +192,7 @@ func (c *Client) recogniseRetry(ctx context.Context, op ledger.Operation, res *R
 // withStates runs askStates, repeating it if the placement table changes, and passes the final
 // result to the callback, with the Client whose table it matches.
 func (c *Client) withStates(ctx context.Context, ids []ledger.TransferID, use func(*Client, [][]wire.Result, error)) {
-	_ = c.following(func(c *Client) error {
+	_ = c.runWithCurrentTable(func(c *Client) error {
 		answers, err := c.askStates(ctx, ids)
 		if !c.view.Outdated() {
 			use(c, answers, err)

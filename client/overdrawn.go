@@ -25,7 +25,7 @@ type CustomerBalances struct {
 //
 // Errors: ErrClosed; *Error: unavailable, refused if a leader is too old for it.
 func (b Books) CustomerBalances(ctx context.Context) (map[Currency]CustomerBalances, error) {
-	return follow(b.c, func(c *Client) (map[Currency]CustomerBalances, error) {
+	return withCurrentTable(b.c, func(c *Client) (map[Currency]CustomerBalances, error) {
 		sums, errs := conn.Gather(ctx, c.routes.Shards(), func(ctx context.Context, s shard.ID) ([]serverapi.CustomerSum, error) {
 			sums, err := conn.Query(ctx, c.view, s, 0, query.CustomerSums.With(struct{}{}))
 			return sums, overdrawnError(s, err)

@@ -100,7 +100,7 @@ func (q *Extension) mayHaveApplied(ctx context.Context, c *Client, h *HoldInfo) 
 	if q.End.Unix() > h.End {
 		return false
 	}
-	placed, err := follow(c, func(c *Client) (ShardTransfer, error) {
+	placed, err := withCurrentTable(c, func(c *Client) (ShardTransfer, error) {
 		home, _ := c.routes.Shard(shard.Account(h.Payer()))
 		return c.askTransfer(ctx, home, 0, q.Hold)
 	})

@@ -29,7 +29,7 @@ func (b Books) Owed(ctx context.Context, at time.Time) (map[Currency]string, err
 	for _, a := range current.Chart.Accounts {
 		accounts = append(accounts, Account(a.Number))
 	}
-	infos, err := follow(b.c, func(c *Client) ([]AccountInfo, error) {
+	infos, err := withCurrentTable(b.c, func(c *Client) ([]AccountInfo, error) {
 		if at.IsZero() {
 			return c.Books().companyBalances(ctx, accounts)
 		}

@@ -34,7 +34,7 @@ func unixNs(t time.Time) int64 {
 //
 // Errors: ErrClosed; *Error: ErrNoAccount, unavailable.
 func (c *Client) AccountAt(ctx context.Context, a Account, at time.Time) ([]AccountInfo, error) {
-	return follow(c, func(c *Client) ([]AccountInfo, error) { return c.accountAt(ctx, a, at) })
+	return withCurrentTable(c, func(c *Client) ([]AccountInfo, error) { return c.accountAt(ctx, a, at) })
 }
 
 func (c *Client) accountAt(ctx context.Context, a Account, at time.Time) ([]AccountInfo, error) {
@@ -67,7 +67,7 @@ func (c *Client) accountAt(ctx context.Context, a Account, at time.Time) ([]Acco
 //
 // Errors: as those of History.
 func (c *Client) BalanceThen(ctx context.Context, a Account, at time.Time) (HistoryLine, error) {
-	return follow(c, func(c *Client) (HistoryLine, error) { return c.balanceThen(ctx, a, at) })
+	return withCurrentTable(c, func(c *Client) (HistoryLine, error) { return c.balanceThen(ctx, a, at) })
 }
 
 func (c *Client) balanceThen(ctx context.Context, a Account, at time.Time) (HistoryLine, error) {
@@ -259,7 +259,7 @@ func (c *Client) accountsAt(ctx context.Context, q AccountQuery) (infos []Accoun
 // Errors: ErrClosed; *Error: refused for an invalid cursor, usage for a time in the future or if a
 // server is of release 0.2.0, unavailable, also if the time is not final yet. AuditAt waits until it is.
 func (c *Client) ClosingAt(ctx context.Context, at time.Time, after string) (infos []AccountInfo, next string, err error) {
-	return followPage(c, func(c *Client) ([]AccountInfo, string, error) { return c.closingAt(ctx, at, after) })
+	return pageWithCurrentTable(c, func(c *Client) ([]AccountInfo, string, error) { return c.closingAt(ctx, at, after) })
 }
 
 func (c *Client) closingAt(ctx context.Context, at time.Time, after string) (infos []AccountInfo, next string, err error) {

@@ -86,7 +86,7 @@ const (
 // `raftbank upgrade finish` has been run; unavailable, with the cluster in Shard, if waiting did
 // not help.
 func (c *Client) AuditAt(ctx context.Context, at time.Time, o AuditAtOptions) (PastAudit, error) {
-	return follow(c, func(c *Client) (PastAudit, error) { return c.auditAt(ctx, at, o) })
+	return withCurrentTable(c, func(c *Client) (PastAudit, error) { return c.auditAt(ctx, at, o) })
 }
 
 func (c *Client) auditAt(ctx context.Context, at time.Time, o AuditAtOptions) (PastAudit, error) {

@@ -72,7 +72,7 @@ type PaymentTotals struct {
 //
 // Errors: as those of Search.
 func (c *Client) PaymentTotals(ctx context.Context, q TotalsQuery) (out PaymentTotals, err error) {
-	return follow(c, func(c *Client) (PaymentTotals, error) { return c.paymentTotals(ctx, q) })
+	return withCurrentTable(c, func(c *Client) (PaymentTotals, error) { return c.paymentTotals(ctx, q) })
 }
 
 func (c *Client) paymentTotals(ctx context.Context, q TotalsQuery) (out PaymentTotals, err error) {

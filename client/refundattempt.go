@@ -140,7 +140,7 @@ func (r *refundCall) read(ctx context.Context, query RefundQuery) (err error) {
 // samePayment returns a query that never selects another payment with the same id.
 func (r *refundCall) samePayment() RefundQuery {
 	query := r.q.query()
-	query.From = r.payment.selector()
+	query.From = r.payment.identifyingAccount()
 	return query
 }
 
@@ -165,7 +165,7 @@ func (r *refundCall) attempt(ctx context.Context, res *Result) (outcome error) {
 			a.Sent(r.c.latest().routes, map[Outcome]txn.Decision{Committed: txn.DecidedCommitted, Aborted: txn.DecidedAborted}[res.Outcome])
 			continue
 		}
-		err := r.c.following(func(c *Client) error { return r.look(ctx, c, a) })
+		err := r.c.runWithCurrentTable(func(c *Client) error { return r.look(ctx, c, a) })
 		switch {
 		case err == nil:
 		case res.Outcome == "":

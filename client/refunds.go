@@ -57,7 +57,7 @@ type Refunds struct {
 // Errors: ErrNoPayment, ErrPaymentAmbiguous; ErrNotRefundable if the id is that of a refund or a
 // hold; ErrUnavailable; a usage error from servers of version 0.2.0; ErrClosed.
 func (c *Client) Refunds(ctx context.Context, q RefundQuery) (Refunds, error) {
-	return follow(c, func(c *Client) (Refunds, error) { return c.refunds(ctx, q) })
+	return withCurrentTable(c, func(c *Client) (Refunds, error) { return c.refunds(ctx, q) })
 }
 
 func (c *Client) refunds(ctx context.Context, q RefundQuery) (Refunds, error) {
@@ -137,7 +137,7 @@ type payment struct {
 // identifyingAccount returns an account that selects this payment when it is passed as
 // RefundQuery.From. That is a customer's account if a visible part has one, and otherwise a company
 // account.
-func (p *payment) selector() Account {
+func (p *payment) identifyingAccount() Account {
 	first := slices.IndexFunc(p.visible, func(i int) bool { return !p.Optional(i) })
 	return p.parts[p.visible[max(first, 0)]].Customer()
 }
@@ -149,7 +149,7 @@ func refundsRequest(payment ID) query.Request[serverapi.Refunds] {
 // findPayment returns the one payment that matches q, with the sums of its visible parts.
 // Errors: as those of Refunds.
 func (c *Client) findPayment(ctx context.Context, q RefundQuery) (*payment, error) {
-	return follow(c, func(c *Client) (*payment, error) { return c.readPayment(ctx, q) })
+	return withCurrentTable(c, func(c *Client) (*payment, error) { return c.readPayment(ctx, q) })
 }
 
 func (c *Client) readPayment(ctx context.Context, q RefundQuery) (*payment, error) {
@@ -179,7 +179,7 @@ func (c *Client) readPayment(ctx context.Context, q RefundQuery) (*payment, erro
 		return nil, refusedRefund(ReasonNoPayment, noPaymentText)
 	case !page.RefundOf.IsZero():
 		return nil, refusedRefund(ReasonNotRefundable, "a refund cannot be refunded; send a new payment instead")
-	case page.Refusal != "" && !found[0].selector().OfBank():
+	case page.Refusal != "" && !found[0].identifyingAccount().OfBank():
 		return nil, refusedRefund(ReasonNotRefundable, notRefundableText)
 	case !slices.ContainsFunc(pages, func(p serverapi.Refunds) bool { return p.State == string(Committed) && samePayment(page, &p) }):
 		return nil, &Error{Code: CodeUnavailable, Phase: "route", Retryable: true, Message: "the payment is still in progress; retry with the same id"}
@@ -348,7 +348,7 @@ func (c *Client) choosePayment(ctx context.Context, q RefundQuery, payments []*p
 	}
 	var accounts []Account
 	for _, p := range payments {
-		accounts = append(accounts, p.selector())
+		accounts = append(accounts, p.identifyingAccount())
 	}
 	names, words := c.Names(ctx, accounts...), []string(nil)
 	for _, a := range accounts {

@@ -65,7 +65,7 @@ func (b *batch) completeRefusals(ctx context.Context) {
 func (c *Client) findRefusedAccounts(ctx context.Context, refused []refusedOperation) bool {
 	ctx, cancel := context.WithTimeout(ctx, refusalLookupTimeout)
 	defer cancel()
-	answered, _ := follow(c, func(c *Client) (bool, error) { return c.askRefusedAccounts(ctx, refused), nil })
+	answered, _ := withCurrentTable(c, func(c *Client) (bool, error) { return c.askRefusedAccounts(ctx, refused), nil })
 	return answered
 }
 

@@ -53,7 +53,7 @@ type searchResult struct {
 
 // search merges the clusters' hits into one page.
 func (c *Client) search(ctx context.Context, q SearchQuery, holds bool) (searchResult, error) {
-	return follow(c, func(c *Client) (searchResult, error) { return c.mergeHits(ctx, q, holds) })
+	return withCurrentTable(c, func(c *Client) (searchResult, error) { return c.mergeHits(ctx, q, holds) })
 }
 
 func (c *Client) mergeHits(ctx context.Context, q SearchQuery, holds bool) (out searchResult, err error) {

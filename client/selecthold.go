@@ -58,7 +58,7 @@ func (c *Client) FindHold(ctx context.Context, id ID) (HoldInfo, error) {
 // Errors: ErrClosed, ErrNoHold, ErrHoldAmbiguous; ErrUnavailable if a cluster that may have the
 // hold does not answer; the error of q.Visible.
 func (c *Client) SelectHold(ctx context.Context, q HoldQuery) (HoldInfo, error) {
-	return follow(c, func(c *Client) (HoldInfo, error) { return c.selectHold(ctx, q) })
+	return withCurrentTable(c, func(c *Client) (HoldInfo, error) { return c.selectHold(ctx, q) })
 }
 
 func (c *Client) selectHold(ctx context.Context, q HoldQuery) (HoldInfo, error) {

@@ -107,7 +107,7 @@ func TestCancelledAfterARestore(t *testing.T) {
 		{Shard: 1, Up: true, State: serverapi.StateMoved},
 		{Shard: 2, Up: true, State: string(Aborted), Reason: string(ReasonCancelled)},
 	}}
-	judgeTransfer(&r)
+	deriveOutcome(&r)
 	if r.Outcome != Aborted || r.Reason != ReasonCancelled {
 		t.Errorf("got %s, %s", r.Outcome, r.Reason)
 	}
@@ -121,7 +121,7 @@ func TestGetTransferWaitsForWhatMoved(t *testing.T) {
 		{Shard: 2, Up: true, State: string(Aborted), Parts: []Part{{From: 2, To: 11, Amount: Units(1)}}, Participants: []int{1, 2}},
 		unanswered(3),
 	}}
-	if judgeTransfer(&r) {
+	if deriveOutcome(&r) {
 		t.Errorf("the outcome %s is final without C3", r.Outcome)
 	}
 }

@@ -48,7 +48,7 @@ func (c *Client) storedNote(ctx context.Context, r *Result) (Note, error) {
 		}
 		return ParseNote(record.Text), err
 	}
-	found, err := follow(c, func(c *Client) (ShardTransfer, error) {
+	found, err := withCurrentTable(c, func(c *Client) (ShardTransfer, error) {
 		return c.askTransfer(ctx, c.textCluster(append([]Part{{From: t.From, To: t.To}}, t.And...)), 0, t.ID)
 	})
 	return ParseNote(found.Text), err

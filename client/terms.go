@@ -101,7 +101,7 @@ func (b Books) admit(ctx context.Context, terms ledger.Terms, participants func(
 
 // requireLevel checks that some clusters have a format level. subject is as in needsBooksLevel.
 func (b Books) requireLevel(ctx context.Context, level uint32, subject string, participants func(shard.Map) []shard.ID) error {
-	return b.c.following(func(c *Client) error {
+	return b.c.runWithCurrentTable(func(c *Client) error {
 		unready := c.chart.unready(participants(c.routes), level)
 		if len(unready) == 0 {
 			return nil

@@ -18,7 +18,7 @@ func (c *Client) transferAll(ctx context.Context, t *Transfer, res *Result) erro
 	if drawn {
 		t.ID = NewID()
 	}
-	if err := c.following(func(c *Client) error { return c.checkAll(ctx, t) }); err != nil {
+	if err := c.runWithCurrentTable(func(c *Client) error { return c.checkAll(ctx, t) }); err != nil {
 		return failUnsent(res, t, err)
 	}
 	err := c.submit(ctx, t, ledger.KindTransfer, res)

@@ -84,7 +84,7 @@ type TrialSums struct {
 //
 // Errors: ErrClosed; *Error: usage, unavailable; a violation if debits and credits differ.
 func (b Books) TrialBalance(ctx context.Context, q ReportQuery) (TrialBalance, error) {
-	return follow(b.c, func(c *Client) (TrialBalance, error) {
+	return withCurrentTable(b.c, func(c *Client) (TrialBalance, error) {
 		d, err := c.Books().draft(ctx, q)
 		if err != nil {
 			return TrialBalance{}, err

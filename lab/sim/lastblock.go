@@ -114,7 +114,7 @@ func (s *server) watchDoubt() {
 	if s.machine == nil || !s.waiting || s.paused {
 		return
 	}
-	s.synced.lostBlock = s.synced.lostBlock && s.machine.Group.InDoubt()
+	s.synced.lostBlock = s.synced.lostBlock && s.machine.Group.LogInDoubt()
 	awaited := s.machine.Group.Awaited()
 	if len(awaited) == 0 {
 		return

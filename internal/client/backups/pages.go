@@ -35,7 +35,7 @@ type pageSource func(ctx context.Context, first, n uint64) ([]byte, error)
 
 // read fetches the rows in [first, end) and passes them to the callback, page by page and in order.
 // It fetches the next page while the callback runs. No fetch is in progress when read returns.
-func (fetch pageSource) read(ctx context.Context, first, end uint64, each func(raw []byte) error) error {
+func (fetch pageSource) read(ctx context.Context, first, end uint64, onPage func(raw []byte) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	pages := make(chan []byte)
@@ -53,7 +53,7 @@ func (fetch pageSource) read(ctx context.Context, first, end uint64, each func(r
 		}
 	}()
 	for raw := range pages {
-		if err := each(raw); err != nil {
+		if err := onPage(raw); err != nil {
 			cancel()
 			for range pages { // until the goroutine has ended
 			}

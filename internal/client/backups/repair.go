@@ -55,7 +55,7 @@ func Repair(ctx context.Context, view *conn.View, store backup.Store, o api.Repa
 		before := v.Blocks
 		v.StorageCheck, err = r.check(ctx, o.Progress)
 		v.Blocks = r.blocks()
-		r.addUp(v.Servers, repaired)
+		r.accumulateRepairs(v.Servers, repaired)
 		if err != nil || v.OK || v.Blocks == before {
 			break
 		}
@@ -166,7 +166,7 @@ func (r *repairRun) blocks() (n int) {
 // accumulateRepairs makes each server's RepairedBlocks a total over the whole run, since a single
 // check counts only the repairs made while it ran. repaired carries the totals from one check to
 // the next.
-func (r *repairRun) addUp(servers []api.ServerStorageCheck, repaired map[int]uint64) {
+func (r *repairRun) accumulateRepairs(servers []api.ServerStorageCheck, repaired map[int]uint64) {
 	for i := range servers {
 		s := &servers[i]
 		repaired[s.Server] += s.RepairedBlocks

@@ -34,7 +34,7 @@ func (f *flow) nextPayer() shard.Account {
 // assignShares gives shares to the remaining parts that an account paid. If rounding makes the
 // account return more or less than its ideal amount (f.wanted), what it gets back changes in
 // proportion, but never by more than that difference.
-func (f *flow) follow(a shard.Account) {
+func (f *flow) assignShares(a shard.Account) {
 	extra := new(big.Rat)
 	var group []int
 	for i, e := range f.edges {

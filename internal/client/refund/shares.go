@@ -132,7 +132,7 @@ func (g *graph) fit(amount *big.Int, wanted []*big.Rat, capacity []*big.Int) []*
 	}
 	f.apportion(counted, round(gross))
 	for slices.Contains(f.shares, nil) {
-		f.follow(f.nextPayer())
+		f.assignShares(f.nextPayer())
 	}
 	f.balance(amount)
 	return f.shares

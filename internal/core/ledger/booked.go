@@ -67,8 +67,8 @@ func (a *Archive) payments(rows RowRange, merge bool, visit func(*Booked) bool) 
 			op = SkimOperation(op[:0], row, &head)
 			b = Booked{Row: next, CommitNs: head.DateNs, Parts: op.Parts(), Founding: kind == RowGenesis}
 			b.Untimed = flags&rowDated == 0 && (kind == RowCommit || head.Reason == ReasonRestored)
-			b.local = kind == RowIntra && head.Reason != ReasonRestored && a.underPresentTable(next)
-			if merge && b.local && flags&rowDated == 0 && isNumberedTransfer(row) {
+			b.local = kind == RowIntra && head.Reason != ReasonRestored && a.afterLastSplit(next)
+			if merge && b.local && flags&rowDated == 0 && isFoundingTransfer(row) {
 				next += mergeTransfers(&op[0], row, end-next-1)
 			}
 			if !visit(&b) {
@@ -81,7 +81,7 @@ func (a *Archive) payments(rows RowRange, merge bool, visit func(*Booked) bool) 
 
 // afterLastSplit reports whether the row at a position was written under the current placement
 // table.
-func (a *Archive) underPresentTable(position uint64) bool {
+func (a *Archive) afterLastSplit(position uint64) bool {
 	eras := a.rows.placement.eras
 	return position >= eras[len(eras)-1].first
 }
@@ -89,13 +89,13 @@ func (a *Archive) underPresentTable(position uint64) bool {
 // isFoundingTransfer reports whether the first payment in rows can be merged: it takes a single
 // row, is between two founding accounts, and its amount fits in 64 bits, so that a sum cannot
 // overflow.
-func isNumberedTransfer(rows []byte) bool {
+func isFoundingTransfer(rows []byte) bool {
 	r := (*Record)(rows)
 	alone := len(rows) == RowSize || rows[RowSize+99]&rowContinuation == 0
-	return alone && isNumbered(r.Debit()) && isNumbered(r.Credit()) && r.amount().Hi == 0
+	return alone && isFoundingAccount(r.Debit()) && isFoundingAccount(r.Credit()) && r.amount().Hi == 0
 }
 
-func isNumbered(a shard.Account) bool { return a.Series() == 0 && !a.OfBank() }
+func isFoundingAccount(a shard.Account) bool { return a.Series() == 0 && !a.OfBank() }
 
 // mergeTransfers merges the transfers that follow the first row of rows into first, which is that
 // row's record, by adding their amounts. It stops at a row that differs in more than its id, amount
@@ -109,7 +109,7 @@ func mergeTransfers(first *Record, rows []byte, limit uint64) (merged uint64) {
 	for ; merged < limit; merged++ {
 		rows = rows[RowSize:]
 		alike := le.Uint32(rows[96:]) == outcome && le.Uint64(rows[80:]) == timeNs && le.Uint64(rows[56:]) == terms
-		if !alike || !isNumberedTransfer(rows) {
+		if !alike || !isFoundingTransfer(rows) {
 			break
 		}
 		total = total.WideAdd((*Record)(rows).amount())
@@ -146,7 +146,7 @@ func (a *Archive) Sides(sides []Side, b *Booked) []Side {
 				route, _ = a.RouteAt(b.Row, b.Parts)
 				routed = true
 			}
-			if a.counts(&route, i, side, account, b.Row) {
+			if a.inCurrentSums(&route, i, side, account, b.Row) {
 				sides = append(sides, Side{account, r.currency(), side == 0, r.amount()})
 			}
 		}

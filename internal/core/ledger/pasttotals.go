@@ -89,7 +89,7 @@ func (a *Archive) Subtract(t *Tally, atNs int64, rows RowRange, budget int) (nex
 		}
 		sums := t.sums.of(r.Record.currency())
 		for side, account := range r.Record.Accounts() {
-			if a.counts(&route, int(next-first), side, account, r.Position) {
+			if a.inCurrentSums(&route, int(next-first), side, account, r.Position) {
 				sums[totalsIndex(account.OfBank())].add(side != 0, r.Record.amount())
 			}
 		}
@@ -100,7 +100,7 @@ func (a *Archive) Subtract(t *Tally, atNs int64, rows RowRange, budget int) (nex
 // inCurrentSums reports whether the debit (side 0) or credit (side 1) of a part is included in this
 // shard's current sums. The answer can change with a split. A customer's account takes its sums
 // with it to its new shard, whereas a company account's sums stay on the shard that wrote the row.
-func (a *Archive) counts(route *Routing, part, side int, account shard.Account, position uint64) bool {
+func (a *Archive) inCurrentSums(route *Routing, part, side int, account shard.Account, position uint64) bool {
 	if !account.OfBank() {
 		return a.Has(account)
 	}

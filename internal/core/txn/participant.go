@@ -121,8 +121,8 @@ type Participant struct {
 	// The following fields collect the Effects that the next Take returns.
 	asks       []Ask
 	openAsks   map[askKind]int // for each kind, the index in asks to which items are added
-	finishes   []ledger.Finish
-	votes      []ledger.FinishVotes
+	aborts     []ledger.Finish
+	commits    []ledger.FinishVotes
 	factBuffer []ledger.ShardFact // memory for the facts of proposals: see keepFacts
 	settled    []*Settlement
 	suspects   []ledger.TransferID
@@ -355,7 +355,7 @@ func (p *Participant) strayFact(b *Block, v *Vote) {
 		// of the signer, and the certificate may have been meant for other shards.
 		fact := p.factOf(b, v)
 		fact.Entry = ledger.EntryID{}
-		p.finishes = append(p.finishes, ledger.Finish{
+		p.aborts = append(p.aborts, ledger.Finish{
 			ID: v.ID, Digest: v.Digest, Reason: v.Reason,
 			Facts: []ledger.ShardFact{fact},
 		})
@@ -385,7 +385,7 @@ func (p *Participant) propose(t *pending, commit bool) {
 		p.proposeCommit(t)
 		return
 	}
-	p.finishes = append(p.finishes, ledger.Finish{
+	p.aborts = append(p.aborts, ledger.Finish{
 		ID: t.inquiry.ID, Digest: t.inquiry.Digest, Reason: t.reason,
 		Facts: p.keepFacts(t.facts),
 	})
@@ -396,8 +396,8 @@ func (p *Participant) propose(t *pending, commit bool) {
 // space in the log.
 func (p *Participant) proposeCommit(t *pending) {
 	elsewhere := p.textElsewhere(t)
-	if last := len(p.votes) - 1; last >= 0 && p.votes[last].TextElsewhere == elsewhere && slices.EqualFunc(p.votes[last].Facts, t.facts, sameEffect) {
-		v := &p.votes[last]
+	if last := len(p.commits) - 1; last >= 0 && p.commits[last].TextElsewhere == elsewhere && slices.EqualFunc(p.commits[last].Facts, t.facts, sameEffect) {
+		v := &p.commits[last]
 		if t.position == v.First+uint64(v.Count) && v.Count < ledger.MaxVotes {
 			for i := range v.Facts {
 				if t.facts[i].Entry.Index > v.Facts[i].Entry.Index {
@@ -408,7 +408,7 @@ func (p *Participant) proposeCommit(t *pending) {
 			return
 		}
 	}
-	p.votes = append(p.votes, ledger.FinishVotes{First: t.position, Count: 1, TextElsewhere: elsewhere, Facts: p.keepFacts(t.facts)})
+	p.commits = append(p.commits, ledger.FinishVotes{First: t.position, Count: 1, TextElsewhere: elsewhere, Facts: p.keepFacts(t.facts)})
 }
 
 // sameEffect reports whether two facts are equal except for Entry. A run of commits keeps only the
@@ -546,10 +546,10 @@ func (p *Participant) askShard(t *pending, kind askKind) {
 
 // Effects is the work that the participant's caller must do.
 type Effects struct {
-	Asks     []Ask                // inquiries to send to other shards
-	Finishes []ledger.Finish      // aborts to propose
-	Votes    []ledger.FinishVotes // commits to propose
-	Settled  []*Settlement        // settlements that have ended
+	Asks    []Ask                // inquiries to send to other shards
+	Aborts  []ledger.Finish      // aborts to propose
+	Commits []ledger.FinishVotes // commits to propose
+	Settled []*Settlement        // settlements that have ended
 	// Suspects are the transfers for which this shard has certified YES or COMMITTED, but which its
 	// applied state does not know. The caller must look them up again after a linearizable read. If
 	// one is still unknown, the shard has lost data.
@@ -569,13 +569,13 @@ func (p *Participant) Take() Effects {
 		}
 		p.sent[a.Seq] = &sentInquiry{askKind: askKind{a.Shard, a.Poison}, ids: ids, tick: p.now}
 	}
-	e := Effects{Asks: p.asks, Finishes: p.finishes, Votes: p.votes, Settled: p.settled, Suspects: p.suspects}
-	p.asks, p.finishes, p.votes, p.settled, p.suspects = nil, nil, nil, nil, nil
+	e := Effects{Asks: p.asks, Aborts: p.aborts, Commits: p.commits, Settled: p.settled, Suspects: p.suspects}
+	p.asks, p.aborts, p.commits, p.settled, p.suspects = nil, nil, nil, nil, nil
 	clear(p.openAsks)
 	return e
 }
 
 // HasEffects reports whether Take has work to do before the next tick.
 func (p *Participant) HasEffects() bool {
-	return len(p.asks)+len(p.finishes)+len(p.votes)+len(p.settled)+len(p.suspects) > 0 || p.settlingChanged && len(p.settling) > 0
+	return len(p.asks)+len(p.aborts)+len(p.commits)+len(p.settled)+len(p.suspects) > 0 || p.settlingChanged && len(p.settling) > 0
 }

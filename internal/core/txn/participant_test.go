@@ -131,8 +131,8 @@ func TestWithdrawnFinishIsProposedAgain(t *testing.T) {
 	wantFinishes := func() {
 		t.Helper()
 		e := p.Take()
-		if len(e.Finishes) != 1 || len(e.Votes) != 1 || e.Votes[0].First != 2 || e.Votes[0].Count != 2 {
-			t.Fatalf("aborts %+v, commits %+v", e.Finishes, e.Votes)
+		if len(e.Aborts) != 1 || len(e.Commits) != 1 || e.Commits[0].First != 2 || e.Commits[0].Count != 2 {
+			t.Fatalf("aborts %+v, commits %+v", e.Aborts, e.Commits)
 		}
 	}
 	wantFinishes()
@@ -167,8 +167,8 @@ func TestCommitsOfVotesTogether(t *testing.T) {
 		{First: 1, Count: 3, Facts: yes(0)}, {First: 5, Count: 1, Facts: yes(0)}, {First: 4, Count: 1, Facts: yes(0)},
 		{First: 6, Count: 2, Facts: yes(7)}, {First: 8, Count: 1, Facts: []ledger.ShardFact{{Shard: 2, Fact: ledger.FactCommitted, Epoch: 7}}},
 	}
-	if e := p.Take(); !reflect.DeepEqual(e.Votes, want) || len(e.Finishes) > 0 {
-		t.Fatalf("proposes %+v and %+v, want %+v", e.Votes, e.Finishes, want)
+	if e := p.Take(); !reflect.DeepEqual(e.Commits, want) || len(e.Aborts) > 0 {
+		t.Fatalf("proposes %+v and %+v, want %+v", e.Commits, e.Aborts, want)
 	}
 	var rows []uint64
 	for n := range uint64(2*ledger.MaxVotes + 1) {
@@ -176,8 +176,8 @@ func TestCommitsOfVotesTogether(t *testing.T) {
 	}
 	p.OnBlocks([]Block{votesOf(2, ledger.FactYes, 0, rows...)})
 	e := p.Take()
-	if len(e.Votes) != 3 || e.Votes[0].Count != ledger.MaxVotes || e.Votes[1].First != 9+ledger.MaxVotes || e.Votes[2].Count != 1 {
-		t.Errorf("of %d votes it makes %+v", len(rows), e.Votes)
+	if len(e.Commits) != 3 || e.Commits[0].Count != ledger.MaxVotes || e.Commits[1].First != 9+ledger.MaxVotes || e.Commits[2].Count != 1 {
+		t.Errorf("of %d votes it makes %+v", len(rows), e.Commits)
 	}
 }
 

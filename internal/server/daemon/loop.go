@@ -214,7 +214,7 @@ func (l *loop) send(out *replica.Output) {
 	// Do this before sending. After a split it disconnects the clients that are too old to follow
 	// splits, which must get no reply from after it.
 	if out.Placement != nil {
-		l.node.follow(out.Placement)
+		l.node.applyPlacement(out.Placement)
 	}
 	if len(out.Pause) > 0 {
 		l.node.front.inbox.pause(out.Pause)

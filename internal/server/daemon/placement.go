@@ -14,7 +14,7 @@ import (
 // If the configuration contradicts the table, it logs an error but the server keeps running. The
 // file may still list a cancelled plan, and the server uses the file's splits only for their
 // addresses.
-func (n *node) follow(p *replica.Placement) {
+func (n *node) applyPlacement(p *replica.Placement) {
 	n.net.SetPlacement(p.Table, p.Planned)
 	if f := n.server.Replica().Metrics().Placement; !f.Learner {
 		n.logSplit(f.Split, p.Table.Splits)

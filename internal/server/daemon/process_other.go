@@ -3,7 +3,7 @@
 package daemon
 
 // addProcessCounters is implemented only on Linux.
-func processFigures(map[string]uint64) {}
+func addProcessCounters(map[string]uint64) {}
 
 // fileLimit returns 0, which means that the limit on open files is unknown.
 func fileLimit() uint64 { return 0 }

@@ -192,7 +192,7 @@ func (d *doubt) end() {
 }
 
 // LogInDoubt reports whether this server's log may lack entries that it has acknowledged.
-func (g *Group) InDoubt() bool { return g.doubt.term != 0 }
+func (g *Group) LogInDoubt() bool { return g.doubt.term != 0 }
 
 // Awaited returns the absent servers that keep this server in doubt although a majority is present.
 // An operator can give them up with Abandon.

@@ -121,7 +121,7 @@ func TestFollowerInDoubtRejoinsWithoutAnOutage(t *testing.T) {
 		c.tick(1)
 		c.commit()
 	}
-	if c.members[follower].InDoubt() {
+	if c.members[follower].LogInDoubt() {
 		t.Error("the follower is still in doubt")
 	}
 	c.wantRecovered()
@@ -163,7 +163,7 @@ func TestReportFromTheDoubtedTermDoesNotCount(t *testing.T) {
 	// The absent server sent this before it had the entry.
 	g.doubt.admit(&raftpb.Message{Type: raftpb.MsgPreVote.Enum(), From: &c.founders()[absent[0]-1], Term: new(g.doubt.term + 1)})
 	c.tick(doubtTicks)
-	if !g.InDoubt() {
+	if !g.LogInDoubt() {
 		t.Fatal("a delayed report has ended the doubt")
 	}
 }

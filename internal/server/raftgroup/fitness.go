@@ -63,7 +63,7 @@ type fitReport struct {
 func (g *Group) selfFit() bool {
 	f := &g.fitness
 	current := g.disk.lastApplied().Index+maxFitLag >= g.commit()
-	return current && !g.InDoubt() && !f.damaged && !f.syncs.slow && g.now >= f.restUntil && g.OwnAlarm() == ""
+	return current && !g.LogInDoubt() && !f.damaged && !f.syncs.slow && g.now >= f.restUntil && g.OwnAlarm() == ""
 }
 
 // addFitReport adds this server's report to a heartbeat response. It uses RejectHint, which Raft

@@ -87,7 +87,7 @@ func (g *Group) probe() *wire.Probe {
 		Shard: g.options.Cluster.Shard, Server: g.options.Server, Incarnation: g.options.Incarnation, State: wire.ReplicaInitialised,
 		Term: g.Term(), LastIndex: g.disk.lastIndex(), Known: g.disk.lastApplied(), Founding: g.options.Founders,
 	}
-	if g.InDoubt() {
+	if g.LogInDoubt() {
 		p.LastIndex = unknownIndex
 	}
 	return p

@@ -109,7 +109,7 @@ func (g *Group) NotServing() string {
 	case g.fetcher.active:
 		have, of := g.options.Intake.Done()
 		return fmt.Sprintf("is far behind and is fetching a checkpoint from server %s (%d%% done)", ServerOf(g.fetcher.from), 100*have/max(1, of))
-	case g.InDoubt():
+	case g.LogInDoubt():
 		return g.doubt.text()
 	case g.Leader() == 0:
 		return "has no contact with a leader"

@@ -130,9 +130,9 @@ func (r *Replica) logGreeting(from shard.ServerID, m *wire.Greet) {
 
 // answerGreet replies to a greeting with this shard's witness for the sender's shard. The reply
 // reveals nothing about any transfer, so it is not withheld during an audit.
-func (r *Replica) answerGreet(to shard.ServerID, of shard.ID, term uint64) {
+func (r *Replica) answerGreet(to shard.ServerID, sender shard.ID, term uint64) {
 	r.out.Send(to, &wire.GreetReply{
-		Shard: r.options.Shard, Term: term, State: wire.GreetAnswered, Witness: r.state.Witness(of), Table: r.table})
+		Shard: r.options.Shard, Term: term, State: wire.GreetAnswered, Witness: r.state.Witness(sender), Table: r.table})
 }
 
 // stepGreetReply processes the answer to a greeting. The witnessed entry is checked with a

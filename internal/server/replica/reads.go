@@ -168,7 +168,7 @@ func (r *Replica) readAccounts(c call, accounts []shard.Account) {
 		for o := range r.settledOutcomes(s) {
 			view.finish(&o)
 		}
-		r.markExcluded(&view, s.Undecided)
+		r.noteUndecidedPosted(&view, s.Undecided)
 		for i, a := range accounts { // a request may name an account more than once
 			view.balances[i] = view.balances[view.first[a]]
 		}
@@ -178,7 +178,7 @@ func (r *Replica) readAccounts(c call, accounts []shard.Account) {
 
 // noteUndecidedPosted records for the simulator that a rare case was reached: a transfer that was
 // found undecided has been posted since. Such a transfer stays pending in the view.
-func (r *Replica) markExcluded(v *accountView, undecided []ledger.TransferID) {
+func (r *Replica) noteUndecidedPosted(v *accountView, undecided []ledger.TransferID) {
 	for _, id := range undecided {
 		if o, _ := r.state.Lookup(id); o.State == ledger.Committed {
 			invariant.Sometimes("replica: a strong read left out what was undecided and is posted by now")

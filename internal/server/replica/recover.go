@@ -97,11 +97,11 @@ func (r *Replica) drainParticipant() {
 	}
 	// Each item is charged 96 bytes, which reflects the cost of applying a FINISH, not its encoded
 	// size.
-	for part := range slices.Chunk(e.Finishes, 4096) {
+	for part := range slices.Chunk(e.Aborts, 4096) {
 		r.Group.Counters["finishes"] += uint64(len(part))
 		r.queue.add(ledger.Command{Kind: ledger.CmdFinish, Finishes: part}, noWaiter(len(part)), 96*len(part))
 	}
-	for runs := e.Votes; len(runs) > 0; {
+	for runs := e.Commits; len(runs) > 0; {
 		var finish ledger.Command
 		finish, runs = ledger.NextFinish(runs, r.state.Marks().Level)
 		n := finish.Items()

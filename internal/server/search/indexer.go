@@ -73,7 +73,7 @@ func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *
 	local := head.Kind == ledger.RowHold || head.Kind == ledger.RowIntra && head.Reason != ledger.ReasonRestored
 	keeps := local || a.WroteAsTextShard(row, x.op)
 	if committed {
-		s.totals.addPayment(x.op, head.DateNs, keeperIf(keeps, a.ShardAt(row)), a)
+		s.totals.addPayment(x.op, head.DateNs, shardIf(keeps, a.ShardAt(row)), a)
 	}
 	switch {
 	case keeps && listed:
@@ -85,7 +85,7 @@ func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *
 }
 
 // shardIf returns id if keeps is true, and otherwise 0.
-func keeperIf(keeps bool, id shard.ID) shard.ID {
+func shardIf(keeps bool, id shard.ID) shard.ID {
 	if keeps {
 		return id
 	}

@@ -54,7 +54,7 @@ type tallyScope struct {
 	currency shard.Currency
 	// writtenBy is the shard that wrote the tallied rows. It is set only in the bank's tallies. A
 	// shard created by a split has also indexed its parent's rows, and must not count them again.
-	keeper shard.ID
+	writtenBy shard.ID
 }
 
 // tallies are the totals of a segment.
@@ -103,13 +103,13 @@ func (t *tallies) flushBank() {
 
 // addPayment adds a committed payment to the totals of its named customer accounts on this shard.
 // If writtenBy is not 0, it also adds the payment to the bank's totals.
-func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeper shard.ID, a *ledger.Archive) {
+func (t *tallies) addPayment(op ledger.Operation, dateNs int64, writtenBy shard.ID, a *ledger.Archive) {
 	quarter := uint32(max(dateNs, 0) / quarterNs)
 	if r := &op[0]; len(op) == 1 && !r.Debit().OfBank() && !r.Credit().OfBank() {
 		// Fast path. The general code below gives the same result, but would make a plain transfer
 		// a fifth more expensive to index.
-		if keeper != 0 {
-			t.ofBank(tallyScope{quarter, r.Currency(), keeper}).addPaid(r.Amount())
+		if writtenBy != 0 {
+			t.ofBank(tallyScope{quarter, r.Currency(), writtenBy}).addPaid(r.Amount())
 		}
 		if r.Credit().Series() != 0 && a.Has(r.Credit()) {
 			var share tally
@@ -123,7 +123,7 @@ func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeper shard.ID,
 	var counted [2 * ledger.MaxParts]shard.Currency
 	bankCounted := counted[:0] // the bank counts a payment once per currency
 	for i := range parts {
-		t.addCompanyPart(&parts[i], tallyScope{quarter, parts[i].Currency(), keeper}, a)
+		t.addCompanyPart(&parts[i], tallyScope{quarter, parts[i].Currency(), writtenBy}, a)
 		for _, account := range [2]shard.Account{parts[i].Debit(), parts[i].Credit()} {
 			if account.OfBank() || touches(parts[:i], account) {
 				continue
@@ -136,7 +136,7 @@ func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeper shard.ID,
 			if account.Series() != 0 && a.Has(account) {
 				t.queue(tallyKey{account, 0, tallyScope{quarter, currency, 0}}, &share)
 			}
-			if keeper == 0 {
+			if writtenBy == 0 {
 				continue
 			}
 			if slices.Contains(bankCounted, currency) {
@@ -144,7 +144,7 @@ func (t *tallies) addPayment(op ledger.Operation, dateNs int64, keeper shard.ID,
 			} else if share.payments+share.refunds > 0 {
 				bankCounted = append(bankCounted, currency)
 			}
-			t.ofBank(tallyScope{quarter, currency, keeper}).add(&share)
+			t.ofBank(tallyScope{quarter, currency, writtenBy}).add(&share)
 		}
 	}
 }
@@ -165,11 +165,11 @@ func (t *tallies) addCompanyPart(p *ledger.Record, scope tallyScope, a *ledger.A
 	var share tally
 	share.sums[sum] = p.Amount()
 	key := tallyKey{company: uint32(company - shard.World), tallyScope: scope}
-	if scope.keeper != 0 {
+	if scope.writtenBy != 0 {
 		t.add(key, &share)
 	}
 	if customer.Series() != 0 && a.Has(customer) {
-		key.account, key.keeper = customer, 0
+		key.account, key.writtenBy = customer, 0
 		t.queue(key, &share)
 	}
 }

@@ -56,7 +56,7 @@ func (l *tallyLog) add(key tallyKey, t *tally) {
 	b := binary.AppendUvarint(l.data, has)
 	b = binary.AppendUvarint(b, uint64(key.account-shard.InSeries(key.account.Series(), 0)))
 	if has&hasScope != 0 {
-		for _, n := range [...]uint32{key.quarter, uint32(key.currency), uint32(key.keeper)} {
+		for _, n := range [...]uint32{key.quarter, uint32(key.currency), uint32(key.writtenBy)} {
 			b = binary.AppendUvarint(b, uint64(n))
 		}
 	}

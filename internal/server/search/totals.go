@@ -20,7 +20,7 @@ func (x *Index) Totals(a *ledger.Archive, q *serverapi.TotalsQuery) *serverapi.P
 	sums, accounts := map[period]*periodSum{}, slices.Sorted(slices.Values(q.Accounts))
 	add := func(key tallyKey, t *tally) {
 		_, wanted := slices.BinarySearch(accounts, uint64(key.account))
-		if !wanted && (len(accounts) > 0 || key.account != 0 || key.keeper != a.Shard()) {
+		if !wanted && (len(accounts) > 0 || key.account != 0 || key.writtenBy != a.Shard()) {
 			return
 		}
 		after, _ := slices.BinarySearch(q.Bounds, int64(key.quarter)*quarterNs+1)

@@ -62,7 +62,7 @@ func (v *View) PastAccounts(m query.PastAccountsArgs) (*Scan, error) {
 	}
 	var rows uint64
 	var done bool
-	cached := snapshotRewind(v, accounts)
+	cached := snapshotStretches(v, accounts)
 	run := func(a *ledger.Archive) { rows, done, err = a.Rewind(accounts, atNs, v.budget(), cached) }
 	return &Scan{Run: run, Answer: func(v *View) (any, error) {
 		cached.save(v)

@@ -10,11 +10,11 @@ import (
 // accounts: it starts from their current balances and undoes their rows, newest first. A stretch is
 // the sum of consecutive rows of one account, and lets a later scan skip those rows. Element i
 // holds the cached stretches of the scan's account i.
-type rewindSums []*sumSnapshot[ledger.Stretch]
+type stretchCache []*sumSnapshot[ledger.Stretch]
 
-func snapshotRewind(v *View, accounts ledger.Rewind) rewindSums {
+func snapshotStretches(v *View, accounts ledger.Rewind) stretchCache {
 	// The accounts may come from a client's cursor, so their number has to be limited here.
-	sums := make(rewindSums, min(len(accounts), MaxLines))
+	sums := make(stretchCache, min(len(accounts), MaxLines))
 	for i := range sums {
 		sums[i] = snapshotSums[ledger.Stretch](v, fmt.Sprintf("past %d %d", accounts[i].Account, accounts[i].Currency))
 	}
@@ -22,7 +22,7 @@ func snapshotRewind(v *View, accounts ledger.Rewind) rewindSums {
 }
 
 // Find implements ledger.StretchCache.
-func (r rewindSums) Find(account int, row uint64) *ledger.Stretch {
+func (r stretchCache) Find(account int, row uint64) *ledger.Stretch {
 	if account >= len(r) {
 		return nil
 	}
@@ -30,13 +30,13 @@ func (r rewindSums) Find(account int, row uint64) *ledger.Stretch {
 }
 
 // Add implements ledger.StretchCache.
-func (r rewindSums) Add(account int, row uint64, s *ledger.Stretch) {
+func (r stretchCache) Add(account int, row uint64, s *ledger.Stretch) {
 	if account < len(r) {
 		r[account].add(row, s, 0)
 	}
 }
 
-func (r rewindSums) save(v *View) {
+func (r stretchCache) save(v *View) {
 	for _, series := range r {
 		series.save(v)
 	}

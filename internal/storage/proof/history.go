@@ -41,7 +41,7 @@ func (h *history) read(ctx context.Context, rows *backup.Rows, p *backup.Point, 
 
 // evaluate sets h.failed and h.proven from the results of read. It first drops the checkpoints for
 // which the callback returns false.
-func (h *history) judge(counts func(*checkpoint) bool) {
+func (h *history) evaluate(counts func(*checkpoint) bool) {
 	h.expected = slices.DeleteFunc(h.expected, func(c *checkpoint) bool { return !counts(c) })
 	h.failed = slices.DeleteFunc(slices.Clone(h.expected), func(c *checkpoint) bool { return h.matched[c] })
 	for _, c := range h.expected {

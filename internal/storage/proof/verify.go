@@ -41,7 +41,7 @@ func (all *Checkpoints) Verify(ctx context.Context, store backup.Store, p *backu
 		return nil, err
 	}
 	v.report.Restores = v.histories[0].restores // every cluster records the same
-	v.judge(all.valid)
+	v.reportMismatches(all.valid)
 	v.checkTerms(all.valid)
 	return v.conclude()
 }
@@ -171,7 +171,7 @@ func (v *verifier) forkReported(c *checkpoint) bool {
 }
 
 // reportMismatches reports each checkpoint that is not a prefix of the history.
-func (v *verifier) judge(all []checkpoint) {
+func (v *verifier) reportMismatches(all []checkpoint) {
 	for i := range all {
 		switch c := &all[i]; {
 		case !v.known(c):
@@ -182,7 +182,7 @@ func (v *verifier) judge(all []checkpoint) {
 		}
 	}
 	for _, h := range v.histories {
-		h.judge(v.known)
+		h.evaluate(v.known)
 	}
 	v.shareProofs()
 	for _, h := range v.histories {

@@ -72,7 +72,7 @@ func (l lock) acquire(ctx context.Context, waiting func(name string)) error {
 		}
 		for _, other := range others {
 			waiting(other.name)
-			if err := other.outlast(ctx); err != nil {
+			if err := other.awaitRelease(ctx); err != nil {
 				return err
 			}
 		}
@@ -101,7 +101,7 @@ func (l lock) others(ctx context.Context) (others []lock, err error) {
 
 // awaitRelease watches another prune's lock until it is gone or stale. It returns ErrBusy if the
 // lock is renewed.
-func (l lock) outlast(ctx context.Context) error {
+func (l lock) awaitRelease(ctx context.Context) error {
 	first, err := l.read(ctx)
 	for began := time.Now(); err == nil; {
 		if err := pause(ctx, time.Second); err != nil {

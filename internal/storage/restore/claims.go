@@ -82,7 +82,7 @@ func (b *books) bookTimeProblem(now time.Time) string {
 
 // applyBookTimeChoice applies the operator's choice to a book time that is too far ahead. It
 // returns an InputError if a choice is needed and none was made.
-func (b *books) settleBookTime(choice BookTimeChoice, now time.Time) error {
+func (b *books) applyBookTimeChoice(choice BookTimeChoice, now time.Time) error {
 	switch problem := b.bookTimeProblem(now); {
 	case problem == "" || choice == KeepBookTime:
 	case choice == DropBookTime:

@@ -19,7 +19,7 @@ import (
 // configuration.
 //
 // Errors: InputError; the recorded table is damaged.
-func (b *books) settleDecimals() (added map[string]int, err error) {
+func (b *books) chooseDecimals() (added map[string]int, err error) {
 	if _, err := shard.ParseDigits(b.chosen.Decimals); err != nil {
 		return nil, InputError{fmt.Errorf("--decimals: %w", err)}
 	}

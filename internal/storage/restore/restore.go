@@ -103,7 +103,7 @@ func Restore(ctx context.Context, o Options) (r Restored, err error) {
 		if err := b.verify(); err != nil {
 			return err
 		}
-		if err := b.settleBookTime(o.BookTime, b.now()); err != nil {
+		if err := b.applyBookTimeChoice(o.BookTime, b.now()); err != nil {
 			return err
 		}
 		return b.write(to, &r)
@@ -225,7 +225,7 @@ func (b *books) write(to string, r *Restored) error {
 		return err
 	}
 	var err error
-	if r.Decimals, err = b.settleDecimals(); err != nil {
+	if r.Decimals, err = b.chooseDecimals(); err != nil {
 		return err
 	}
 	r.Overdue = b.overdue.sorted(b.decimals)
