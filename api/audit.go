@@ -32,8 +32,8 @@ type ShardAudit struct {
 	// InheritedRows is how many of those rows the cluster shares with its parent, if a split
 	// created it.
 	InheritedRows uint64 `json:"inherited_rows,omitempty"`
-	// BookNs is the cluster's book time, which it gives to new rows, at the cut or later. Servers
-	// of 0.2.0 do not report it.
+	// BookNs is the cluster's book time: the time that it gives to new rows. It is read at the cut
+	// or later. Servers of release 0.2.0 do not report it.
 	BookNs int64 `json:"book_time_ns,omitempty"`
 
 	// AccountsByCurrency splits Accounts by currency; "" is the bank's unnamed currency. Servers of

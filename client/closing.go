@@ -42,7 +42,9 @@ func (c *Client) Closing(ctx context.Context, epoch uint32, each func([]AccountI
 	if c.latest().routes.Version() == version {
 		return each(own.accounts(ctx, c))
 	}
-	accounts, err := c.bankClosing(ctx, epoch) // after a split during the listing, own may have counted a cluster's balance twice
+	// A cluster split during the listing, so the sums collected above may include a balance twice.
+	// Read the company accounts again.
+	accounts, err := c.bankClosing(ctx, epoch)
 	if err != nil {
 		return err
 	}
@@ -86,9 +88,10 @@ func (c *Client) bankClosing(ctx context.Context, epoch uint32) ([]AccountInfo, 
 	})
 }
 
-// ClosingPage is Closing for callers that keep no state between requests. It returns the next
-// accounts of the same list, at most limit, and the cursor to pass as after for the following page.
-// The first page is after "", and the last page returns "".
+// ClosingPage is Closing for callers that keep no state between requests. It returns up to limit
+// accounts of the same list, and the cursor for the next page. The parameter after is "" for the
+// first page, and otherwise the cursor that the previous call returned. On the last page, the
+// returned cursor is "".
 //
 // Errors: ErrClosed; *Error: usage for an invalid cursor or limit, refused if the audit is not
 // known, unavailable.
@@ -144,7 +147,7 @@ func (c *Client) bankAccount(ctx context.Context, a Account) ([]AccountInfo, err
 }
 
 // sumShares adds up the company accounts over all clusters. Each cluster keeps its own balance of
-// such an account, called its share, which the function read fetches.
+// such an account, called its share. sumShares calls read once for each cluster to get its shares.
 func (c *Client) sumShares(ctx context.Context, read func(context.Context, shard.Cluster) ([]AccountInfo, error)) ([]AccountInfo, error) {
 	shares, errs := conn.Gather(ctx, c.topology.Clusters, read)
 	if err := cmp.Or(errs...); err != nil {

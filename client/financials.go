@@ -44,8 +44,8 @@ const LineEarnings = "earnings"
 // LineYearEarnings is the kind of a balance sheet's line for the earnings since its YearFrom.
 const LineYearEarnings = "year_earnings"
 
-// ReportSection has the lines of one type, and their total. Amounts are in minor units. They are positive
-// on the type's usual side: for an asset with money in it, a debt, revenue that was earned, and a cost.
+// ReportSection has the lines of one account type, and their total. Amounts are in minor units. For
+// assets and expenses, a net debit is positive. For all other types, a net credit is positive.
 type ReportSection struct {
 	Lines []ReportLine `json:"lines" nullable:"false"`
 	Total string       `json:"total"`
@@ -73,7 +73,9 @@ func (s *ReportSection) add(name, kind, amount string) {
 // Errors: as those of TrialBalance.
 func (b Books) IncomeStatement(ctx context.Context, q ReportQuery) (IncomeStatement, error) {
 	if len(q.Groups) == 0 {
-		q.Groups = []string{"*"} // it shows no groups, so their number must not make it fail
+		// An income statement shows no customer groups. Put all named accounts into one group, so
+		// that the trial balance cannot exceed the limit on groups.
+		q.Groups = []string{"*"}
 	}
 	t, err := b.TrialBalance(ctx, q)
 	return t.IncomeStatement(), err
@@ -83,15 +85,19 @@ func (b Books) IncomeStatement(ctx context.Context, q ReportQuery) (IncomeStatem
 type BalanceSheetQuery struct {
 	ReportQuery
 	// Gross shows the customers' negative balances as assets, instead of deducting them from the
-	// liabilities. The servers read every account for it, and the payments since the last day.
+	// liabilities. This takes more work: the servers read every account, and the payments made
+	// since the end of the period.
 	Gross bool
 }
 
-// BalanceSheet returns the balance sheet at the end of a day. Errors: as those of TrialBalance, and
-// refused for Gross if a leader is too old for it.
+// BalanceSheet returns the balance sheet at the end of a day.
+//
+// Errors: those of TrialBalance; an *Error with CodeRefused if q.Gross is set and a cluster's
+// leader runs a release that does not support it.
 func (b Books) BalanceSheet(ctx context.Context, q BalanceSheetQuery) (BalanceSheet, error) {
 	if q.YearStart != "" {
-		q.From = "" // the year is that of the last day
+		// Without From, the report uses the financial year in which the period ends.
+		q.From = ""
 	}
 	return withCurrentTable(b.c, func(c *Client) (BalanceSheet, error) {
 		d, err := c.Books().draft(ctx, q.ReportQuery)

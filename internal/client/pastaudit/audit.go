@@ -72,10 +72,10 @@ type Audit struct {
 	shards []*progress
 	asked  []*progress // by the current round
 	wait   *Wait
-	// An untimed transfer is one from before commit times existed, which each shard dates by its
-	// own clock. For each of them, later counts the participants that posted it after the audit's
-	// time. A transfer is removed once all have. The key is its entry in
-	// serverapi.PastTotals.Untimed.
+	// later maps each untimed transfer to the number of participants that posted it after the
+	// audit's time. A transfer is removed once all its participants are counted. The key is the
+	// transfer's encoding in serverapi.PastTotals.Untimed. A transfer is untimed if it has no
+	// commit time, so that each shard dates it by its own clock.
 	later      map[string]int
 	candidates []ledger.Untimed
 	inTransit  []InTransit
@@ -86,7 +86,7 @@ type progress struct {
 	id        shard.ID
 	done      bool // with the current stage
 	foundedNs int64
-	splitNs   int64  // when a split made the shard; 0: it is a founding one
+	splitNs   int64  // time of the split that created the shard; 0 for a founding shard
 	rows      uint64 // the length of its history once the time was final on all shards
 	cursor    string
 	cursorNs  int64

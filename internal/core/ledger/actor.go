@@ -130,7 +130,8 @@ func (runs Actors) Bytes() (n int) {
 	return n
 }
 
-// AppendTo encodes the number of runs in 4 bytes, then for each its first item in 4 and its actor.
+// AppendTo encodes the number of runs in 4 bytes. Each run follows: the number of its first item in
+// 4 bytes, and then its actor.
 func (runs Actors) AppendTo(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(runs)))
 	for _, run := range runs {

@@ -32,8 +32,9 @@ type replayedRows struct {
 	History
 	want []Row // the rows that the current operation has yet to produce
 	err  error
-	// ahead has the further rows that a RowSplit or a RowAdjust has produced, until Add is called
-	// with them. collect is set while they are being produced.
+	// Replaying a RowSplit or a RowAdjust also produces the rows that follow it, before they are
+	// passed to Add. ahead keeps those rows until Add can compare them. collect is set while they
+	// are being produced.
 	ahead   []Row
 	collect bool
 }
@@ -306,7 +307,9 @@ func Endings(votes map[shard.ID][]Vote, committed func(shard.ID, TransferID) (Co
 					finished = finished || ok && c.Digest == v.Digest
 				}
 				e.Commit, e.Epoch = e.Commit && ok && c.Digest == v.Digest, max(e.Epoch, c.Epoch)
-				if ok && c.Digest == v.Digest { // a commit time also covers the missing votes
+				// If the other shard has committed, c.TimeNs is the commit time. That is the latest
+				// time of all votes, including any that were lost.
+				if ok && c.Digest == v.Digest {
 					e.CommitNs = JoinTimes(e.CommitNs, c.TimeNs)
 				}
 			}
@@ -328,9 +331,10 @@ type Ending struct {
 	CommitNs int64
 }
 
-// End completes a restore. It finishes the prepared transfers, applies the lost ones again, and
-// makes a released cut for the audit with the given number. All this counts as one entry after the
-// last row. The resulting state has no witnesses, and has the founding membership.
+// End completes a restore. It finishes the prepared transfers and applies the lost ones again. It
+// then records a cut, the position of an audit's snapshot, under the given audit number. The cut is
+// already released, so the shard withholds no replies for it. All this counts as one entry after
+// the last row. The resulting state has the founding membership, and no witnesses (see witness.go).
 //
 // It returns an error if an ending names a transfer that is not prepared, or if a prepared transfer
 // has no ending.
@@ -389,8 +393,8 @@ func (p *Replay) State() *State { return p.state }
 // SetMarks sets the marks of a restored shard.
 func (s *State) SetMarks(m Marks) { s.marks = m }
 
-// LastNumber returns the highest number within a series that may have been given to an account. It
-// is at least Marks.NumbersFrom.
+// LastNumber returns the highest n that may have been given to an account in any series, where an
+// account's number is series * 10^12 + n. The result is at least Marks.NumbersFrom.
 func (s *State) LastNumber() uint64 {
 	last := s.marks.NumbersFrom
 	for series := range uint32(shard.Series) {

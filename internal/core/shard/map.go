@@ -86,7 +86,7 @@ func NewMap(parts []Assignment) (Map, error) {
 	return foundingMap(sorted), nil
 }
 
-// foundingMap returns the map of valid assignments that are in account order.
+// foundingMap builds the map from parts, which must be valid and sorted in account order.
 func foundingMap(parts []Assignment) Map {
 	m := Map{founding: parts, rows: foundingRows(parts)}
 	m.index()

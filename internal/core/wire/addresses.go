@@ -1,5 +1,6 @@
 package wire
 
-// AdminAddresses is a kind of AdminRequest: none -> shard.Addresses, as the server has them now. A
-// server answers it even before it has joined its cluster.
+// AdminAddresses is the kind of AdminRequest that asks a server for the addresses that it currently
+// knows. The request has no body, and the reply is a shard.Addresses. A server answers it even
+// before it has joined its cluster.
 const AdminAddresses = "addresses"

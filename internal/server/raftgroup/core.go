@@ -26,8 +26,8 @@ type State interface {
 	Skip(index, term uint64)
 	// Hashes returns hashes of the state at some recent indexes, oldest first.
 	Hashes() []ledger.HashPoint
-	// Shard returns the shard to which the state belongs. On a new server of a split, that is an
-	// ancestor of its own shard until it has applied SPLIT.
+	// Shard returns the shard to which the state belongs. Until a new server of a split has applied
+	// SPLIT, its state belongs to an ancestor of the shard that the server will serve.
 	Shard() shard.ID
 	// Table returns the logged placement table.
 	Table() shard.Map
@@ -179,10 +179,10 @@ func hasServer(servers []shard.Server, s shard.ServerID) bool {
 	return slices.ContainsFunc(servers, func(other shard.Server) bool { return other.ID == s })
 }
 
-// firstVoters returns the raft ids of the voters that a cluster began with. For most clusters,
-// including a child that was restored from a backup, these are the founders, with which the log
-// began. The child of a split inherits its parent's log and founders, so its first voters are those
-// that its SPLIT names.
+// firstVoters returns the raft ids of the voters that a cluster began with. Usually these are the
+// founders, with which the log began. The child of a split inherits its parent's log and founders,
+// so its first voters are those that its SPLIT names. A child that was restored from a backup has a
+// new log, so its first voters are the founders of that log.
 func firstVoters(s State, founders []uint64) []uint64 {
 	if origin, _ := s.Origin(); len(origin.Voters) > 0 {
 		return origin.Voters

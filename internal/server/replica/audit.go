@@ -118,8 +118,8 @@ func (r *Replica) cutUsable(cut *ledger.Cut) bool {
 // whether the snapshot contains them.
 //
 // collect need not wait for an undecided transfer. All shards are past their cuts by now, so the
-// missing vote will have this epoch or a higher one, and the snapshot excludes the transfer
-// whatever its outcome.
+// epoch of the missing vote will be at least the audit's number. The snapshot therefore excludes
+// the transfer, whatever its outcome.
 func (r *Replica) collect(c call, number uint32) {
 	ids := r.state.PreparedBefore(number)
 	switch {

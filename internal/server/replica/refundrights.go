@@ -5,9 +5,10 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// mayDebit checks a request that has only the right "refund". It rejects the request and returns
-// false if an operation debits a company account for which that right is not enough. An id that the
-// shard already knows passes, because it gets its recorded outcome and moves no more money.
+// mayDebit checks a request whose token may debit company accounts only in refunds (the "refund"
+// right). It rejects the request and returns false if an operation debits a company account for
+// which that right is not enough. An id that the shard already knows passes, because it gets its
+// recorded outcome and moves no more money.
 func (r *Replica) mayDebit(c call, records []ledger.Record) bool {
 	if !r.leading(c) {
 		return false
@@ -31,10 +32,10 @@ func (r *Replica) mayDebit(c call, records []ledger.Record) bool {
 	return true
 }
 
-// forbiddenDebit describes an account that op debits although the right "refund" does not allow it,
-// or returns "". The checks that need the original payment are made only by a part's keeper, the
-// shard that tracks the refunds of that part. Only the keeper is sure to have the payment, and no
-// refund commits without the keeper's vote.
+// forbiddenDebit returns "" if the "refund" right allows all debits of op. Otherwise it describes
+// the forbidden account, for an error message. For each part of op, the checks that need the
+// original payment are made only by the keeper, the shard that tracks the refunds of that part.
+// Only the keeper is sure to have the payment, and no refund commits without its vote.
 func forbiddenDebit(s *ledger.State, op ledger.Operation) string {
 	chart, kept := s.Chart(), ledger.Operation(nil)
 	route, _ := s.Route(op)
@@ -52,8 +53,9 @@ func forbiddenDebit(s *ledger.State, op ledger.Operation) string {
 	}
 	id, _ := op.RefundOf()
 	payment, _ := s.Lookup(id)
-	// Refuse a refund of an unknown payment. The payment may be in the log already, and the refund
-	// would then be applied after it without this check.
+	// Refuse a refund of an unknown payment. The payment may be in the log but not applied yet. The
+	// refund would then be applied after it, and could succeed although the PassedOn check below
+	// never ran.
 	if !payment.HasRecord {
 		return "a company account for a payment that the cluster does not have"
 	}

@@ -53,7 +53,8 @@ func describeChartRow(e *serverapi.Entry, c ledger.ChartEntry) {
 	}
 }
 
-// maxZoneOffsets bounds a calendar, which is searched for each payment. It allows for two centuries.
+// maxZoneOffsets limits the time zone offsets in a report's calendar, because the report searches
+// them once per payment. At two clock changes a year, it is enough for two centuries.
 const maxZoneOffsets = 400
 
 // ChartCopy is the query handler for Chart.

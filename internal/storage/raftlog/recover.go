@@ -252,8 +252,8 @@ func (s *scanner) damage(name string, number uint64, off int64) error {
 }
 
 // addRepair schedules a rewrite of the bytes in [proven, end), which are not known to be synced.
-// The repair also clears the next zeros bytes, so that no part of a torn write can be taken for a
-// valid block later.
+// The repair also clears the bytes in [end, end+zeros), so that no part of a torn write can be
+// taken for a valid block later.
 //
 // A sync alone would not suffice. After a failed fsync, the kernel may keep pages that are readable
 // and marked clean, but never reached the disk.
