@@ -36,8 +36,10 @@ const (
 	LevelCorrections uint32 = 4
 	// LevelControls has everything that release 27d0dd9a cannot read or decides differently.
 	LevelControls uint32 = 5
+	// LevelSafeguards has everything that release 97e20a12 cannot read or decides differently.
+	LevelSafeguards uint32 = 6
 
-	Level = LevelControls
+	Level = LevelSafeguards
 )
 
 // NewerError reports data that requires a higher format level than this program supports.
