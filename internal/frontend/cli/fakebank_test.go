@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"reflect"
+	"strings"
 	"sync"
 	"time"
 
@@ -247,7 +248,8 @@ func (b *fakeBank) Refuse(_ context.Context, id client.ID, why client.Reason) (c
 }
 
 func (b *fakeBank) Cancel(ctx context.Context, id client.ID) (client.Result, error) {
-	if b.scenario != "empty" {
+	isShown := strings.HasPrefix(id.String(), fakeID[:20]) // other ids, such as markers, are unused
+	if b.scenario != "empty" && isShown {
 		return b.Resolve(ctx, id)
 	}
 	return client.Result{Transfer: client.Transfer{ID: id}, Outcome: client.Aborted,

@@ -111,8 +111,9 @@ func TestIDColumn(t *testing.T) {
 		{"transfer ann:eur bob:eur 1 --id 1", "", 0, "", "700"},
 		{"file-transfer FILE --batch mar --global-ids", header + one + two, 0, "1 new, 1 already done", "900"},
 		{"file-transfer FILE --batch apr --global-ids", header + one + two, 0, "0 new, 2 already done", "900"},
-		{"file-transfer FILE", header + one, 0, "", "1000"},
-		{"file-transfer FILE", header + two, 2, "was run before", "1000"},
+		{"file-transfer FILE", header + one, 2, "under a named batch", "900"},
+		{"file-transfer FILE", header + two, 0, "", "1100"},
+		{"file-transfer FILE", header + "3,ann:eur,bob:eur,3\n", 2, "was run before", "1100"},
 	})
 }
 

@@ -50,6 +50,7 @@ func newFileTransferCmd(a *App) *cobra.Command {
 			"Independent lines run in parallel.\n\n"+
 			"Running a file again under the same batch name pays nothing twice. Without --batch, a file whose name the bank has seen before is "+
 			"refused, and the command prints how to send the remaining lines or pay the whole file again. "+
+			"So is a file that was run with the same payments under a named batch. Any other repeat of the same payments within 35 days gets a warning. "+
 			"--again pays the whole file as a new batch, and prints that batch's name first. To continue such a run, pass the name to --batch. With "+
 			"--batch, you can run the file repeatedly: finished lines are skipped and lines added at the end are "+
 			"sent. If a line that was already sent has changed, nothing is sent. With an id column, lines are recognised by their ids, so they "+
@@ -152,6 +153,7 @@ func (a *App) runFileTransfer(ctx context.Context, f fileTransferArgs) error {
 	if err = cmp.Or(run.CheckRerun(), run.CheckRights()); err == nil {
 		r.v.IgnoredValues = f.showIgnored(a, run.Breakdown(), "transfer")
 		run.WarnOfDates(ctx)
+		run.WarnOfRepeat()
 	}
 	if f.DryRun {
 		return r.finishDryRun(run.Preview(), err)
@@ -174,8 +176,9 @@ func (r *fileRun) options() payrun.Options {
 		Topology: a.Topology, Now: a.now, Caller: tokenHolder(a, r.bank), Name: f.File, Batch: r.v.Batch,
 		BatchGiven: f.Batch != "", Again: f.Again, PayerGiven: f.From != "", DecimalMarkGiven: f.DecimalMark != "",
 		DryRun: f.DryRun, GlobalIDs: f.GlobalIDs, EarlierIDs: f.EarlierIDs, Unchanged: f.Unchanged, Unordered: f.Unordered,
-		Concurrency: f.Concurrency, Rejected: f.Rejected,
+		Concurrency: f.Concurrency, Rejected: f.Rejected, Demo: a.Faults != nil,
 	}
+	o.OwnName, _ = a.ownName(f.File) // a pipe has none
 	if a.Format == output.JSONL {
 		o.OnLine = r.printLine
 	}
@@ -199,6 +202,7 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 	}
 	err = a.readTable(&f.tableArgs, func(in io.Reader, o payfile.Options) (err error) {
 		o.PlainOnly, o.EarlierIDs = f.SkipBad, f.EarlierIDs
+		o.KeepOthers = f.Rejected != ""
 		r.file, err = payfile.ReadPayments(ctx, in, o)
 		return err
 	})

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -71,6 +72,7 @@ func (a *App) readTable(t *tableArgs, read func(io.Reader, payfile.Options) erro
 	o.IsCurrency = func(code string) bool { return code == a.Topology.Currency.String() || a.isCurrency(code) }
 	o.CanConfirm = a.canAsk(t)
 	o.Strict = t.Strict
+	o.Today = a.now().Format(time.DateOnly)
 	switch t.DecimalMark {
 	case "":
 	case ".", ",":
@@ -158,7 +160,7 @@ func (a *App) explainTable(file string, s *payfile.Summary, thing string) (v rep
 			a.notef("%s:%d: skipped %s", file, p.Line, p.Text)
 		}
 	}
-	for _, warning := range []string{s.EncodingWarning, s.NoteWarning, s.IDWarning} {
+	for _, warning := range []string{s.EncodingWarning, s.NoteWarning, s.IDWarning, s.ExpiryWarning} {
 		if warning != "" {
 			a.tellf("warning: %s: %s", file, warning)
 		}

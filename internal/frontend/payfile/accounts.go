@@ -121,7 +121,8 @@ func (t *table) readAccount(cells []cell, line int) (a Account, err error) {
 	get := func(r role) cell { return at(cells, l.index[r]) }
 	a = Account{Line: line, Type: get(roleType).word()}
 	if l.header == nil && len(cells) < 3 && len(t.choices) == 0 {
-		return a, fmt.Errorf("the line has %d fields: expected name, currency and balance, optionally followed by credit line and state", len(cells))
+		return a, fmt.Errorf("the line has %d fields: expected name, currency and balance, optionally followed by credit line and state. "+
+			"For names and balances that give their currency, pass --columns name=A,balance=B", len(cells))
 	}
 	if a.Name, err = parseAccount(get(roleName)); err != nil {
 		return a, l.blame(l.index[roleName], err)

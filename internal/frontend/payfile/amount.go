@@ -42,6 +42,21 @@ func (a Amount) String() string {
 	return a.Number + [...]string{Major: "", Cents: " cents", Minor: " minor"}[a.Scale]
 }
 
+// Canonical returns the same text for every spelling of a value, such as 12.50, 12.5 and 1250 cents.
+// places are those of the currency, and matter only for the scale Minor. Ids are derived from the
+// result, so it must never change.
+func (a Amount) Canonical(places int) string {
+	whole, fraction, _ := strings.Cut(a.Number, ".")
+	digits := strings.TrimLeft(whole+fraction, "0")
+	significant := strings.TrimRight(digits, "0")
+	if significant == "" {
+		return "0"
+	}
+	shift := [...]int{Major: 0, Cents: 2, Minor: places}[a.Scale]
+	exponent := len(digits) - len(significant) - len(fraction) - shift
+	return significant + "e" + strconv.Itoa(exponent)
+}
+
 // Negative reports whether the amount has a minus sign.
 func (a Amount) Negative() bool { return strings.HasPrefix(a.Number, "-") }
 

@@ -17,7 +17,8 @@
 // Read table.go first. It takes rows from text.go or workbook.go. top.go finds the header, and
 // sample.go looks at the form of the cells below it. roles.go works out from both what the columns
 // mean, with the vocabulary in words.go. row.go checks the shape of each row, and doubts.go, numbers.go,
-// marks.go, endings.go, directions.go and scales.go check the ignored columns. strict.go and
-// categories.go cover the words that those do not know. payments.go and accounts.go turn rows into
-// entries; freeform.go handles lines that have no header, including course files.
+// marks.go, endings.go, expiry.go, ignoredids.go, directions.go and scales.go check the ignored
+// columns. strict.go and categories.go cover the words that those do not know. payments.go and
+// accounts.go turn rows into entries; freeform.go handles lines that have no header, including
+// course files.
 package payfile

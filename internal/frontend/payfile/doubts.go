@@ -194,7 +194,7 @@ func (t *table) checkIgnored(line int, cells []cell) error {
 		if !col.isFree() {
 			continue
 		}
-		err := cmp.Or(t.checkMark(line, i, cells), t.checkParty(i, cells))
+		err := cmp.Or(t.checkMark(line, i, cells), t.checkExpiry(i, cells), t.checkParty(i, cells))
 		if err == nil && !col.blamed {
 			err = cmp.Or(t.checkNumber(i, cells), t.checkMoney(i, c), t.checkSign(i, c))
 			col.blamed = err != nil

@@ -22,6 +22,9 @@ var (
 	stopWord = regexp.MustCompile(`^(` + cancelledWords + `|paid|sent|settled|processed|executed|completed?|done|closed|duplicate|rejected|declined|deleted|` +
 		`reversed|returned|refunded|blocked|hold|stopped|(aus)?(be|ge)zahlt|uberwiesen|ausgefuhrt|erledigt|abgelehnt|geloscht|\w*sperr(e|t|kennzeichen)|zuruckgestellt|` +
 		`(pay|regl|rejet|bloqu)ee?|pago|(pagad|abonad|devuelt|rechazad|pagat|eseguit|revocat|rifiutat)[oa]|betaald|voldaan|afgewezen|(za|o|wy)placon[oyae])$`)
+	// failureWord says that an attempt to pay the line has failed, in its status or result.
+	failureWord  = regexp.MustCompile(`^(failed|error|returned|reversed|refunded)$`)
+	resultHeader = regexp.MustCompile(`^((last|payment|payout|transfer|transaction|txn|processing) )?(result|outcome)s?( code)?$`)
 	// goWord says that a line may be paid, in a status or as the header of a flag.
 	goWord = regexp.MustCompile(`^(approved|approval|authori[sz]ed|released|confirmed|verified|valid|active|ok|pay|freigegeben|freigabe|genehmigt|gepruft|aktiv|zahlen|` +
 		`(approuv|valid)ee?|actif|(aprobad|aprovad|approvat|activ)[oa]|goedgekeurd|akkoord|actief|zatwierdzon[oyae])$`)
@@ -56,6 +59,8 @@ type marks struct {
 	status     bool    // of the payment, as opposed to a marital status
 	maybePlace bool    // the header could also be part of an address
 	closing    bool    // a date in it ends the account
+	expiry     bool    // a date in it ends the validity of the account's balance
+	result     bool    // of an attempt to pay
 	rejection  bool    // any value in it says that the line was rejected
 
 	last        string // the previous value, with its verdict
@@ -69,6 +74,8 @@ type marks struct {
 func (t *table) marksOf(h heading) (m marks) {
 	m.closing = t.namesClosing(h)
 	m.rejection = h.is(rejectionHeader)
+	m.expiry = t.kind == accountKind && h.is(expiryHeader)
+	m.result = t.kind == paymentKind && h.is(resultHeader)
 	if h.has(stateWord) && t.kind == paymentKind {
 		m.status = !h.has(dateWord) && (!h.has(unknownWord|otherWord|payeeParty|accountWord) || h.is(invoiceHeader) || h.is(statusHeader))
 		m.maybePlace = h.is(regionHeader) || h.has(payeeWord|payerWord)
@@ -95,7 +102,7 @@ func (t *table) marksOf(h heading) (m marks) {
 // statusOf reads a status such as "paid 15.01.", "not paid", "not approved" or "à régler".
 func statusOf(value string) verdict {
 	words := wordOrSign.FindAllString(value, -1)
-	negated := slices.ContainsFunc(words, func(w string) bool { return notWords[w] }) || strings.HasPrefix(value, "to be ")
+	negated := isNegated(value, words)
 	switch {
 	case slices.ContainsFunc(words, stopWord.MatchString):
 		return map[bool]verdict{true: proceed, false: stop}[negated]
@@ -107,10 +114,22 @@ func statusOf(value string) verdict {
 	return unclear
 }
 
+func isNegated(value string, words []string) bool {
+	return slices.ContainsFunc(words, func(w string) bool { return notWords[w] }) || strings.HasPrefix(value, "to be ")
+}
+
+// saysFailed reports whether a status or result is a failure: "failed" and "error: no account" are,
+// but "no error" is not.
+func saysFailed(value string) bool {
+	words := wordOrSign.FindAllString(value, -1)
+	i := slices.IndexFunc(words, failureWord.MatchString)
+	return i >= 0 && !isNegated(value, words[:i])
+}
+
 // judge returns what a folded value of a column says about its line.
 func (t *table) judge(c *column, value string) verdict {
 	switch m := &c.marks; {
-	case t.kind == paymentKind && cancelledValue.MatchString(value):
+	case t.kind == paymentKind && cancelledValue.MatchString(value), (m.status || m.result) && saysFailed(value):
 		return stop
 	case t.kind == paymentKind && c.has(stateWord):
 		return statusOf(value)

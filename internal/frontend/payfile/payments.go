@@ -31,6 +31,7 @@ type Payment struct {
 	EarlierID string // what commit 718673ab read instead, rounded or without its number format; else ""
 	Set       string // of a course file
 	Text      string // the line itself, if it has the form payer, payee, amount and no header applies
+	Others    string // the ignored cells with their headers, as text that is safe in a comment
 	Step      *Step  // comes before the transfer; nil: none
 
 	EffectiveDate string // as 2026-12-31
@@ -83,6 +84,7 @@ type paymentReader struct {
 	table     *table
 	free      freeform
 	ids       unique
+	ignored   ignoredIDs
 	withoutID Problems
 	longNotes Problems
 	record    spool.Record
@@ -107,6 +109,8 @@ func ReadPayments(ctx context.Context, in io.Reader, o Options) (*Payments, erro
 		r.findRivalDates(t.layout)
 	}
 	defer r.ids.close()
+	r.ignored.column = t.likelyIDColumn()
+	defer r.ignored.close()
 	if err = t.read(ctx, r.readRow); err == nil {
 		err = r.finish()
 	}
@@ -153,7 +157,12 @@ func (r *paymentReader) readRow(line row, cells []cell) (err error) {
 		if err := r.addTransfer(&p); err != nil {
 			return err
 		}
-		p.Labels = t.labelsOf(cells[min(r.free.indent, len(cells)):])
+		own := cells[min(r.free.indent, len(cells)):]
+		p.Labels = t.labelsOf(own)
+		if t.options.KeepOthers {
+			p.Others = t.otherCells(own)
+		}
+		t.failure = errors.Join(t.failure, r.ignored.add(cells, p.Line))
 		if t.layout != nil {
 			t.layout.noteDirections(&p, cells)
 		}
@@ -240,8 +249,8 @@ func (r *paymentReader) readCells(line row, cells []cell) (p Payment, err error)
 	}
 	reference := get(roleReference)
 	p.Reference = reference.value()
-	if reference.shown != "" && reference.shown != reference.text && !scientific.MatchString(reference.shown) {
-		p.Reference = reference.shown
+	if shown := fullText(reference); shown != reference.text {
+		p.Reference = shown
 	}
 	if i := l.index[roleReference]; i >= 0 && i == len(l.columns)-1 && line.cells == nil && len(cells) > i+1 {
 		for _, c := range withoutEmpty(cells[i+1:]) { // the text has separators and no quotes
@@ -280,7 +289,7 @@ func oneLine(text string) string {
 }
 
 // finish makes the checks that need the whole file.
-func (r *paymentReader) finish() error {
+func (r *paymentReader) finish() (err error) {
 	l := r.table.layout
 	r.spans = r.table.remarks.spans
 	if long := r.longNotes; long.Count > 0 {
@@ -297,8 +306,11 @@ func (r *paymentReader) finish() error {
 			r.Ignored = append(r.Ignored, Column{Letter: columnLetter(i), Header: c.text})
 		}
 	}
+	if r.ignored.column >= 0 {
+		r.IDWarning, err = r.ignored.warning(l)
+	}
 	if !r.HasIDs {
-		return nil
+		return err
 	}
 	const otherwise = "give each line an id of its own, or leave the column out with --columns id="
 	label := l.label(l.index[roleID])
@@ -331,7 +343,7 @@ func (f *Payments) All() iter.Seq2[Payment, error] {
 
 // Append appends the payment to a record of a spool.
 func (p *Payment) Append(r spool.Record) spool.Record {
-	r = p.Amount.append(r).Uint(uint64(p.Line), uint64(p.Place)).Text(p.From, p.To, p.Reference, p.Date, p.ID, p.EarlierID, p.Set, p.Text).
+	r = p.Amount.append(r).Uint(uint64(p.Line), uint64(p.Place)).Text(p.From, p.To, p.Reference, p.Date, p.ID, p.EarlierID, p.Set, p.Text, p.Others).
 		Text(p.EffectiveDate, p.ZonedTime, p.EarlierDates, string(p.Labels)).Bool(p.Integer, p.Overdraw, p.Step != nil)
 	if s := p.Step; s != nil {
 		r = r.Uint(uint64(s.Fails), uint64(s.Returns)).Text(s.Balance).Bool(s.Live != nil).Uint(uint64(len(s.Live)))
@@ -345,7 +357,7 @@ func (p *Payment) Append(r spool.Record) spool.Record {
 // ParsePayment reads what Append wrote.
 func ParsePayment(f *spool.Fields) Payment {
 	p := Payment{Amount: parseStoredAmount(f), Line: int(f.Uint()), Place: int(f.Uint()), From: f.Text(), To: f.Text(),
-		Reference: f.Text(), Date: f.Text(), ID: f.Text(), EarlierID: f.Text(), Set: f.Text(), Text: f.Text(), EffectiveDate: f.Text(),
+		Reference: f.Text(), Date: f.Text(), ID: f.Text(), EarlierID: f.Text(), Set: f.Text(), Text: f.Text(), Others: f.Text(), EffectiveDate: f.Text(),
 		ZonedTime: f.Text(), EarlierDates: f.Text(), Labels: Labels(f.Text()), Integer: f.Bool(), Overdraw: f.Bool()}
 	if f.Bool() {
 		p.Step = &Step{Fails: int(f.Uint()), Returns: int(f.Uint()), Balance: f.Text()}

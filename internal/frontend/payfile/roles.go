@@ -73,6 +73,8 @@ func (t *table) assignByHeader(l *layout, r role) error {
 			score += 40
 		}
 		switch {
+		case r == roleAmount && c.isMonthlyAmount(): // only if no other header names the amount
+			score--
 		case r == roleName && c.form == formName && rank > rankGuess:
 			score += 8
 		case r.isAccount() && c.form == formName:
@@ -194,6 +196,7 @@ func (t *table) missingRoles(l *layout, settled [roleCount]bool) (missing []role
 		case r == roleBalance && settled[r]:
 		case r == roleCurrency && (settled[r] || l.header != nil && l.index[roleBalance] >= 0 && (l.index[roleBalance] != 2 || l.columns[1].senses != unknownWord || !l.columns[1].isFree())):
 			// The balances have to name their currencies.
+		case r == roleCurrency && l.header == nil && l.index[roleBalance] == 1: // likewise
 		default:
 			missing, places = append(missing, r), append(places, i)
 			inPlace = inPlace && i < len(l.columns) && l.columns[i].isFree() && !l.columns[i].isCounter()

@@ -18,8 +18,9 @@ var (
 // Unnamed is a column that has none of raftbank's own headers, and is not in Options.Columns.
 type Unnamed struct {
 	Column
-	// Choice is the entry of Options.Columns that confirms how the column is read. It is "" for a column
-	// of scales beside the currency, since ignoring that would change the amounts.
+	// Choice is the entry of Options.Columns that confirms how the column is read, or that uses it if
+	// it seems to hold the payments' ids. It is "" for a column of scales beside the currency, since
+	// ignoring that would change the amounts.
 	Choice string
 }
 
@@ -59,6 +60,8 @@ func (t *table) unnamedColumns() (all []Unnamed) {
 			r = roleNone
 		case r == roleNone && givesUnit && !hasCurrency:
 			r, hasCurrency = roleCurrency, true
+		case c.used && i == t.likelyIDColumn():
+			r = roleID
 		}
 		u := Unnamed{Column: Column{Letter: columnLetter(i), Header: c.text}}
 		if r != roleNone {

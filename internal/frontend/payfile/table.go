@@ -48,6 +48,10 @@ type Options struct {
 	PlainOnly bool
 	// EarlierIDs makes a Problem of two payments whose ids differ, but whose EarlierIDs do not.
 	EarlierIDs bool
+	// KeepOthers fills in Payment.Others.
+	KeepOthers bool
+	// Today is the date, as 2026-12-31, before which an account counts as expired; "": none does.
+	Today string
 	// Progress is called now and then with the number of the line that is being read; nil: never.
 	Progress func(line int)
 }
@@ -97,7 +101,9 @@ type Summary struct {
 	EncodingWarning string
 	// NoteWarning is set if notes were too long to be stored as references.
 	NoteWarning string
-	// IDWarning is set if a sheet may not store an id as it was meant.
+	// ExpiryWarning is set if accounts have expiry dates, which the bank does not enforce.
+	ExpiryWarning string
+	// IDWarning is set if a sheet may not store an id as it was meant, or if ids seem to be ignored.
 	IDWarning   string
 	OtherSheets []string // that have content and were not read
 	Columns     []Column // nil: the file has no header, and is read by position

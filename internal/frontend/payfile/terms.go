@@ -47,7 +47,7 @@ func (t *table) noteUnusedDates(cells []cell) {
 		return
 	}
 	for i, c := range cells {
-		unused := i >= len(l.columns) || l.columns[i].isFree() || l.columns[i].role == roleDate
+		unused := i >= len(l.columns) || l.columns[i].isFree() && !l.columns[i].marks.expiry || l.columns[i].role == roleDate
 		if unused && (dateCell.MatchString(c.text) || c.number && formOf(c) == formText) {
 			for date := range strings.FieldsSeq(t.dates.readings(c)) {
 				oldest[columnLetter(i)] = min(cmp.Or(oldest[columnLetter(i)], date), date)

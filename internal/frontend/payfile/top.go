@@ -96,6 +96,8 @@ func (t *table) findHeader(top []row) (index int, cells []cell) {
 			index, cells = i, words
 		} else if !values && filled(words) == 2 && at(words, 1).text != "" && words[0].text != "" && len(t.directions(words)) == 2 {
 			index, cells = i, []cell{words[0], words[1], {text: roleKeys[roleAmount]}} // the amounts have no header
+		} else if !values && filled(words) == 2 && index < 0 && t.headsTwoColumns(words, top[i+1:]) {
+			index, cells = i, words
 		}
 	}
 	return index, cells
@@ -111,6 +113,25 @@ func (t *table) namesTwoColumns(cells []cell) bool {
 		})
 	}
 	return has(roleAmount) && (t.options.From != "" || t.directions(cells) == ">") || has(roleName) && (has(roleCurrency) || has(roleType))
+}
+
+// headsTwoColumns reports whether two cells are a header rather than a title, although they do not
+// name both columns. The first full row below must have two values, and one of the cells must name
+// money or be named in --columns.
+func (t *table) headsTwoColumns(cells []cell, below []row) bool {
+	var values []cell
+	for i := 0; i < len(below) && filled(values) < 2; i++ {
+		values, _ = t.cellsOf(below[i])
+	}
+	if t.kind == paymentKind && t.options.From == "" || filled(values) != 2 || !slices.ContainsFunc(values, isValue) {
+		return false
+	}
+	return slices.ContainsFunc(withoutEmpty(cells), func(c cell) bool {
+		h := t.options.readHeading(c.text)
+		r, _ := t.kind.classify(h, "")
+		chosen := slices.ContainsFunc(t.choices, func(x choice) bool { return fold(x.column) == fold(c.text) })
+		return chosen || r == t.kind.money || h.looksPayable()
+	})
 }
 
 // directions returns which of some cells name the payer (<) and the payee (>), in their order.

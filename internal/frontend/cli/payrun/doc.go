@@ -3,7 +3,7 @@
 //
 // Package payfile has read the file before. A run passes over it twice, one window of lines at a
 // time, so its memory does not grow with the file. Call these methods in order: Check, CheckRerun,
-// CheckRights, and then either Preview, or Begin, Send and WriteRejected.
+// CheckRights, WarnOfRepeat, and then either Preview, or Begin, Send and WriteRejected.
 //
 // A Reversal pays back what a run paid. It derives the same ids, and also works in windows.
 //

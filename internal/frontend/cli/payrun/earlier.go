@@ -28,6 +28,9 @@ func (r *Run) Check(ctx context.Context) error {
 		}
 	}
 	err = r.findPlan(ctx, number, lookUpErr)
+	if err == nil && r.plan.lookUpErr == nil && r.plan.bad.Count == 0 {
+		r.plan.lookUpErr = r.findRepeats(ctx)
+	}
 	switch {
 	case ctx.Err() != nil:
 		return exit.Errorf(exit.CodeInterrupted, "interrupted while looking up batch %s; nothing was sent", r.batch.Name)

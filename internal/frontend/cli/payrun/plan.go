@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/precheck"
 	"raftbank/internal/frontend/payfile"
@@ -60,6 +61,8 @@ type plan struct {
 	otherDay   int              // lines that were paid under an earlier reading of their dates
 	lookUpErr  error            // why the earlier runs could not be looked up; nil if they were
 
+	digest bank.PaymentsDigest // of all lines
+
 	// Of the lines that have no outcome.
 	badTerms  payfile.Problems
 	denied    payfile.Problems // by the token
@@ -87,7 +90,7 @@ func windows(lines iter.Seq2[line, error], size int) iter.Seq2[[]line, error] {
 				return
 			}
 			window = append(window, p)
-			if bytes += len(p.Text) + len(p.ID) + len(p.From) + len(p.To) + len(p.Amount.Number); len(window) == size || bytes > windowBytes {
+			if bytes += len(p.Text) + len(p.Others) + len(p.ID) + len(p.From) + len(p.To) + len(p.Amount.Number); len(window) == size || bytes > windowBytes {
 				if !yield(window, nil) {
 					return
 				}
@@ -127,6 +130,7 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 		}
 		for _, p := range transfers {
 			r.count(ctx, p)
+			r.addToDigest(p)
 			if r.o.DryRun {
 				r.preview(p)
 			}

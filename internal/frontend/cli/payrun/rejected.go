@@ -153,7 +153,11 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 			}
 		}
 		printf("")
-		printf("# line %d%s: %s", p.Line, set, p.why())
+		comment := p.why()
+		if asTable && p.Others != "" {
+			comment += " " + p.Others
+		}
+		printf("# line %d%s: %s", p.Line, set, comment)
 		printf("%s", text)
 	}
 	err := errors.Join(w.close(), r.rejected.Sync(), r.rejected.Close())

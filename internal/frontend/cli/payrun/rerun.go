@@ -3,7 +3,6 @@ package payrun
 import (
 	"fmt"
 
-	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/text/human"
 )
@@ -20,12 +19,14 @@ func (r *Run) CheckRerun() error {
 	if removed > 0 && open+r.summary.AlreadyAborted > 0 { // a line in the place of a refused one would count as refused
 		return r.refuseRemoved()
 	}
+	if !r.o.BatchGiven && !r.o.Again && !r.repeats.found.Named.IsZero() {
+		return r.refuseNamed()
+	}
 	if r.o.BatchGiven || r.numbering == byGlobalID || r.o.Unchanged || last.IsZero() || r.o.Rejected != "" && open == 0 {
 		return nil
 	}
-	when := client.Result{Already: last}
 	committed := r.summary.AlreadyCommitted
-	text := fmt.Sprintf("%s was run before, on %s: %s committed", r.batch.Name, when.When(), human.Count(committed))
+	text := fmt.Sprintf("%s was run before, on %s: %s committed", r.batch.Name, timeText(last), human.Count(committed))
 	// Invalid lines are refused without a request, so the bank has no record of them.
 	if refused := r.summary.Total - committed - open; refused > 0 {
 		text += fmt.Sprintf(", %s refused", human.Count(refused))

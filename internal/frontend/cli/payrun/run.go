@@ -60,10 +60,12 @@ type Options struct {
 	Now      func() time.Time
 	Caller   bank.Caller // has the rights of the token
 	Name     string      // of the file, for messages
+	OwnName  string      // the file's default batch name; "": it has none
 	Batch    string      // as BatchName returns it
 
 	BatchGiven       bool // the user chose Batch, and so may run the file again
 	Again            bool // Batch is from UniqueName, so it has no earlier runs
+	Demo             bool // the bank is the demo's, whose tour must leave its files to the user
 	PayerGiven       bool // the payer came from a flag, not from the file
 	DecimalMarkGiven bool // the decimal mark came from a flag
 
@@ -94,6 +96,7 @@ type Run struct {
 	marked    time.Time // when the batch recorded its numbering; zero if it has not
 	alias     string    // what the file calls the bank's unnamed currency
 	plan      plan
+	repeats   repeatGuard
 	calendar  *Calendar
 	rights    bank.Files // as Options.Caller, to ask what the token permits
 
@@ -129,6 +132,7 @@ func (r *Run) Begin(ctx context.Context) error {
 	if err := r.markNumbering(ctx); err != nil {
 		return err
 	}
+	r.repeats.begin(ctx)
 	r.noteEarlierRuns()
 	return nil
 }

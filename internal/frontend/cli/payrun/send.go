@@ -75,7 +75,10 @@ func (r *Run) sendLines(ctx context.Context, lines []*line) {
 	uninterrupted := context.WithoutCancel(ctx)
 	runSchedule(ctx, newSchedule(jobs, r.o.Unordered), r.o.Concurrency,
 		func(i int) client.Result { return r.send(uninterrupted, lines[i]) },
-		func(i int, result client.Result) { r.record(lines[i], result) })
+		func(i int, result client.Result) {
+			r.repeats.observe(uninterrupted, result.Outcome)
+			r.record(lines[i], result)
+		})
 }
 
 // send sends one line. It runs on many goroutines, and changes no shared state.

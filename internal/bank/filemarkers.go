@@ -1,0 +1,93 @@
+package bank
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"strings"
+	"time"
+
+	"raftbank/client"
+)
+
+// RepeatDays is for how many days FileMarkers finds the same payments under another file name.
+const RepeatDays = 35
+
+// PaymentsDigest identifies the payments of a file, in any order. It is the sum of their hashes, so
+// that it takes constant memory. The zero value has no payments.
+type PaymentsDigest [4]uint64
+
+// Add adds a payment that is described by some fields.
+func (d *PaymentsDigest) Add(fields ...string) {
+	hash := sha256.Sum256([]byte(strings.Join(fields, "\x00")))
+	for i := range d {
+		d[i] += binary.BigEndian.Uint64(hash[8*i:])
+	}
+}
+
+// FileMarkers recognizes payments that were sent under another batch name, whose ids a run cannot
+// derive. A marker is a cancelled id that is derived from the payments. Every workstation can look
+// it up, and it records nothing but its time.
+//
+// Later releases must derive the same ids. Errors: those of Transfers.
+type FileMarkers struct {
+	transfers Transfers
+	payments  PaymentsDigest
+}
+
+// Markers returns the markers of some payments.
+func (f Files) Markers(payments PaymentsDigest) FileMarkers {
+	return FileMarkers{f.transfers(), payments}
+}
+
+// Repeats says when the same payments were sent before. A time is zero if they were not.
+type Repeats struct {
+	Named time.Time // the first MarkNamed with the same file name
+	Paid  time.Time // the first MarkPaid of the latest day, within RepeatDays
+}
+
+// MarkNamed records that a file of this name is run under another batch name than its own.
+func (m FileMarkers) MarkNamed(ctx context.Context, file string) error {
+	_, err := m.transfers.Cancel(ctx, m.named(file))
+	return err
+}
+
+// MarkPaid records that some of the payments are paid today.
+func (m FileMarkers) MarkPaid(ctx context.Context, now time.Time) error {
+	_, err := m.transfers.Cancel(ctx, m.paid(now))
+	return err
+}
+
+// Find looks up the markers with one request to each cluster. It changes nothing.
+func (m FileMarkers) Find(ctx context.Context, file string, now time.Time) (Repeats, error) {
+	ids := []client.ID{m.named(file)}
+	for day := -RepeatDays; day <= 1; day++ { // another workstation's clock may be past midnight
+		ids = append(ids, m.paid(now.UTC().AddDate(0, 0, day)))
+	}
+	known, err := m.transfers.Probe(ctx, ids...)
+	if err != nil {
+		return Repeats{}, err
+	}
+	found := Repeats{Named: known[0].Result.Already}
+	for _, day := range known[1:] {
+		if day.Result.Already.After(found.Paid) {
+			found.Paid = day.Result.Already
+		}
+	}
+	return found, nil
+}
+
+func (m FileMarkers) named(file string) client.ID { return m.id("named\x00" + file) }
+
+func (m FileMarkers) paid(at time.Time) client.ID {
+	return m.id("paid\x00" + at.UTC().Format(time.DateOnly))
+}
+
+func (m FileMarkers) id(text string) client.ID {
+	content := []byte("raftbank file-transfer payments\x00")
+	for _, word := range m.payments {
+		content = binary.BigEndian.AppendUint64(content, word)
+	}
+	sum := sha256.Sum256(append(content, text...))
+	return client.ID(sum[:16])
+}

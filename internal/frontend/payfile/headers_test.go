@@ -1,0 +1,90 @@
+package payfile
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestFailedAttemptsAreRefused(t *testing.T) {
+	const marked, paid = "refused: the line is marked", "a:x>b:x 1"
+	for _, header := range []string{"status", "result", "Outcome", "Payout result", "payment_status"} {
+		file := "from,to,amount," + header + "\na:x,b:x,1,*"
+		wantEach(t, Options{}, file, "failed|ERROR|Returned|reversed|refunded|payment_failed|error: no account", marked)
+		wantEach(t, Options{}, file, "|ok|no error|not failed", paid)
+		wantEach(t, choosing("ignore=D"), file, "failed", paid)
+	}
+	wantEach(t, Options{}, "from,to,amount,*\na:x,b:x,1,failed", "failure_code|Exam result|KYC status", paid)
+	wantEach(t, Options{}, "from,to,amount,result\na:x,b:x,1,*", "sent|won", paid)
+}
+
+func TestIgnoredIDs(t *testing.T) {
+	const repeated = `these values are repeated: "7" in line 4, "b" in line 5. To`
+	for _, c := range []struct {
+		header, values string
+		columns        []string
+		warning, offer string
+	}{
+		{"Payout ID", "007 b 7 b", nil, repeated, "id=Payout ID"},
+		{"external_id", "007 b 7 b", nil, repeated, "id=external_id"},
+		{"Idempotency key", "a b", nil, "by their position. To", "id=Idempotency key"},
+		{"External ID", "a a a a a a a a", nil, `"a" in line 7, and 2 more`, "id=External ID"},
+		{"Employee ID", "a a", nil, "", "ignore=Employee ID"},
+		{"Payout ID", "a a", []string{"id="}, "", "ignore=Payout ID"},
+		{"Payout ID", "a a", []string{"ignore=D"}, "", ""},
+	} {
+		text := "from,to,amount," + c.header
+		for value := range strings.FieldsSeq(c.values) {
+			text += "\na:x,b:x,1.50," + value
+		}
+		f, err := ReadPayments(t.Context(), strings.NewReader(text), Options{Strict: true, Columns: c.columns})
+		if err != nil {
+			t.Fatal(err)
+		}
+		f.Close()
+		offer := ""
+		for _, u := range f.Unnamed {
+			offer += u.Choice
+		}
+		if f.HasIDs || offer != c.offer || !strings.Contains(f.IDWarning, c.warning) || c.warning == "" && f.IDWarning != "" {
+			t.Errorf("%v: ids: %t, offer %q, warning %q", c, f.HasIDs, offer, f.IDWarning)
+		}
+	}
+}
+
+func TestHeadersOfTwoColumns(t *testing.T) {
+	const opened = "a:x 2.50 0 open"
+	for _, c := range []struct{ text, columns, want string }{
+		{"Customer,Balance (EUR)\na:x,2.50", "", opened},
+		{"Balance (EUR);Customer\n2,50;a:x", "", opened},
+		{"Customer,Balance\n,EUR\na:x,2.50", "", opened},
+		{"Customer,Balance (EUR)\nb:x,\na:x,2.50", "", "the amount is empty"},
+		{"id,balance\na:x,2.50 EUR", "", opened},
+		{"id,balance\na:x,2.50", "", "add a column named currency"},
+		{"Who,Points\na:x,2.50 EUR", "", "--columns name=A,balance=B"},
+		{"Who,Points\na:x,2.50 EUR", "name=A balance=B", opened},
+		{"Who,Points\na:x,2.50 EUR", "name=Who balance=Points", opened},
+		{"Opening balance,Acme\na:x,EUR,2.50", "", opened},
+	} {
+		if got := imported(strings.NewReader(c.text), choosing(strings.Fields(c.columns)...)); !strings.Contains(got, c.want) {
+			t.Errorf("%v: %s", c, got)
+		}
+	}
+	from := Options{From: "a:x"}
+	const file = "Payee,*\nb:x,2.50"
+	wantEach(t, from, file, "Amount this period|Amount for the month|Salary this month|Betrag im Monat|Monatsbetrag", "a:x>b:x 2.50; guess")
+	wantEach(t, from, file, "Amount last month|Salary month|Salary per year|Gross amount", "refused: line 1: no header clearly names the amount: choose it with --columns amount=B")
+	wantEach(t, from, "Payee,Amount for the month,*\nb:x,9.00,2.50", "Amount", "a:x>b:x 2.50")
+	wantEach(t, from, "Payee,Amount for the month,*\nb:x,9.00,2.50", "Weekly amount", "a:x>b:x 2.50; guess")
+}
+
+// Markers are derived from these texts, so they must not change between releases.
+func TestCanonicalAmounts(t *testing.T) {
+	for a, want := range map[Amount]string{
+		{Number: "12.50"}: "125e-1", {Number: "1250", Scale: Cents}: "125e-1", {Number: "12500", Scale: Minor}: "125e-1",
+		{Number: "100"}: "1e2", {Number: "0.010"}: "1e-2", {Number: "0.00"}: "0",
+	} {
+		if got := a.Canonical(3); got != want {
+			t.Errorf("%s: got %s, want %s", a, got, want)
+		}
+	}
+}
