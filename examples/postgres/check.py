@@ -15,7 +15,7 @@ def differences(db: Database, bank: Bank) -> list[str]:
     [sent] = db.execute("SELECT max(turn) AS turn FROM outbox WHERE state = 'committed'")
     report = bank.with_options(deadline=900, timeout=600).get_trial_balance(groups="*")
     mirror.catch_up(db, bank)
-    return [*_compare_sums(db, report), *_compare_orders(db, sent["turn"])]
+    return [*_compare_sums(db, report), *_compare_orders(db, sent["turn"]), *_lost_payments(db), *_unbooked_orders(db)]
 
 
 def _compare_sums(db: Database, report: TrialBalance) -> Iterator[str]:
@@ -53,3 +53,19 @@ def _compare_orders(db: Database, last_turn: int | None) -> Iterator[str]:
         (last_turn,),
     ):
         yield f"order {row['order_id']} was paid, but its payment is missing"
+
+
+def _lost_payments(db: Database) -> Iterator[str]:
+    for row in db.execute("SELECT key, parts FROM mirror.lost ORDER BY committed_ns"):
+        parts = ", ".join(f"{payer} to {payee} {amount} {currency}" for payer, payee, amount, currency in row["parts"])
+        yield f"payment {row['key']} was lost in a restore: {parts.rstrip()} (in minor units)"
+
+
+def _unbooked_orders(db: Database) -> Iterator[str]:
+    """A request with one of these fields records what has already happened, so a refusal does not settle it."""
+    for row in db.execute(
+        """SELECT order_id, id, coalesce(refusal, 'cancelled') AS refusal FROM outbox WHERE state = 'refused'
+           AND (request @> '{"force": true}' OR request @> '{"overdraw": true}' OR request ? 'effective_date')
+           AND NOT EXISTS (SELECT FROM reviewed WHERE key = outbox.id) ORDER BY turn"""
+    ):
+        yield f"order {row['order_id']} is not booked: payment {row['id']} was refused as {row['refusal']}"

@@ -36,7 +36,8 @@ def repeat(step: Callable[[Database, Bank], bool], url: str, bank: Bank) -> None
                 while True:
                     if not step(db, bank):
                         time.sleep(POLL_SECONDS)
-        except (psycopg.OperationalError, RaftbankError) as error:
+        # InternalError includes a read-only database, and a transaction that was ended as idle.
+        except (psycopg.OperationalError, psycopg.InternalError, RaftbankError) as error:
             logging.warning("retrying: %s", error)
             time.sleep(RETRY_SECONDS)
 

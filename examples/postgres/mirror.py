@@ -10,6 +10,9 @@ from raftbank.types import ErasedText, Transfer
 
 from database import Database
 
+# PostgreSQL reads these names as abbreviations, which have no summer time.
+ZONE_ALIASES = {"CET": "Europe/Brussels", "MET": "Europe/Brussels", "EET": "Europe/Athens", "WET": "Europe/Lisbon"}
+
 
 def copy_page(db: Database, bank: Bank) -> bool:
     """Stores a page and its position in one transaction. Returns True if more may follow.
@@ -25,8 +28,7 @@ def copy_page(db: Database, bank: Bank) -> bool:
                 raise
             # No event says which payments a restore has lost, so `resume` is of no use here.
             logging.warning("the bank was restored or replaced; rebuilding the mirror")
-            db.execute("TRUNCATE mirror.payments, mirror.parts, mirror.chart")
-            db.execute("UPDATE mirror.feed SET position = NULL")
+            _start_rebuild(db)
             return True
         if feed["position"] is None:
             _copy_founding_balances(db, bank)
@@ -54,6 +56,18 @@ def nanoseconds(time: str) -> int:
     return seconds * 10**9 + (int(fraction[1].ljust(9, "0")) if fraction else 0)
 
 
+def _start_rebuild(db: Database) -> None:
+    """Sets aside the payments that the outbox cannot repeat, because this may be their only copy."""
+    db.execute(
+        """INSERT INTO mirror.lost
+           SELECT payments.*, jsonb_agg(jsonb_build_array(payer, payee, amount, currency) ORDER BY part)
+           FROM mirror.payments JOIN mirror.parts USING (key) WHERE key !~ '^founding-'
+           AND NOT EXISTS (SELECT FROM outbox WHERE outbox.id = key AND state <> 'refused') GROUP BY payments.key"""
+    )
+    db.execute("TRUNCATE mirror.payments, mirror.parts, mirror.chart")
+    db.execute("UPDATE mirror.feed SET position = NULL")
+
+
 def _store(db: Database, payment: Transfer) -> None:
     key = payment["key"]
     metadata = {_storable(name): _storable(value) for name, value in payment.get("metadata", {}).items()}
@@ -73,11 +87,11 @@ def _store(db: Database, payment: Transfer) -> None:
     ).fetchone()
     if added is None:
         return
-    for number, part in enumerate(payment["parts"]):
-        db.execute(
-            "INSERT INTO mirror.parts VALUES (%s, %s, %s, %s, %s, %s)",
-            (key, number, part["from"], part["to"], part["amount"], part.get("currency", "")),
-        )
+    parts = [(part["from"], part["to"], part["amount"], part.get("currency", "")) for part in payment["parts"]]
+    for number, part in enumerate(parts):
+        db.execute("INSERT INTO mirror.parts VALUES (%s, %s, %s, %s, %s, %s)", (key, number, *part))
+    # The key is not enough: a restored bank accepts a lost payment's id for another payment.
+    db.execute("DELETE FROM mirror.lost WHERE key = %s AND parts = %s", (key, Jsonb(parts)))
     if added["erased"]:
         _erase(db, {"kind": "transfer", "key": key})
 
@@ -99,7 +113,8 @@ def _erase(db: Database, erased: ErasedText) -> None:
 def _copy_chart(db: Database, bank: Bank) -> None:
     """The chart of accounts and the time zone have no events."""
     books = bank.get_books()
-    db.execute("UPDATE mirror.feed SET time_zone = %s", (books["time_zone"],))
+    zone = books["time_zone"]
+    db.execute("UPDATE mirror.feed SET time_zone = %s", (ZONE_ALIASES.get(zone, zone),))
     db.execute(
         """INSERT INTO mirror.chart SELECT * FROM jsonb_to_recordset(%s) AS accounts (name text, type text)
            EXCEPT TABLE mirror.chart ON CONFLICT (account) DO UPDATE SET type = excluded.type""",

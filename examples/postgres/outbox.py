@@ -10,6 +10,10 @@ from database import Database
 KEY_DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
 
+class OrderConflictError(ValueError):
+    """The order exists with another request. Nothing was stored."""
+
+
 def new_id() -> str:
     """Returns 128 random bits, written as the bank writes keys, so that the id is also the key.
 
@@ -29,7 +33,10 @@ def open_company_account(db: Database, name: str, type: CompanyAccountType) -> N
 
 
 def pay(db: Database, order: str, request: TransferRequest) -> bool:
-    """Stores an order and its transfer. Returns False, and changes nothing, if the order exists."""
+    """Stores an order and its transfer. Returns False, and changes nothing, if the order exists.
+
+    Raises OrderConflictError if the two requests differ in more than their text.
+    """
     return _add_order(db, order, Jsonb(request), refund_of=None)
 
 
@@ -50,7 +57,16 @@ def _add_account(db: Database, name: str, operation: str, request: Jsonb) -> Non
 def _add_order(db: Database, order: str, request: Jsonb, refund_of: str | None) -> bool:
     added = db.execute(
         """WITH placed AS (INSERT INTO orders (id) VALUES (%s) ON CONFLICT DO NOTHING RETURNING id)
-           INSERT INTO outbox (order_id, id, refund_of, operation, request) SELECT id, %s, %s, %s, %s FROM placed""",
-        (order, new_id(), refund_of, "transfer" if refund_of is None else "refund", request),
+           INSERT INTO outbox (order_id, id, refund_of, operation, request, terms)
+           SELECT id, %s, %s, %s, %s, without_text(%s) FROM placed""",
+        (order, new_id(), refund_of, "transfer" if refund_of is None else "refund", request, request),
     )
-    return added.rowcount == 1
+    if added.rowcount == 1:
+        return True
+    other = db.execute(
+        "SELECT FROM outbox WHERE order_id = %s AND (terms <> without_text(%s) OR refund_of IS DISTINCT FROM %s)",
+        (order, request, refund_of),
+    )
+    if other.rowcount:
+        raise OrderConflictError(f"order {order} exists with another request; a new payment needs a new order")
+    return False

@@ -7,6 +7,7 @@ from psycopg.rows import DictRow
 from psycopg.types.json import Jsonb
 from raftbank import Bank, RefusedError
 
+import mirror
 from database import Database
 from outbox import new_id
 from sender import call, exclusive
@@ -30,6 +31,7 @@ def resend(db: Database, bank: Bank) -> int:
     count = 0
     with exclusive(db), db.cursor("committed", withhold=True) as rows:
         pause(db)
+        mirror.copy_page(db, bank)  # it must notice the restore before any order gets a new id
         zone = ZoneInfo(bank.get_books()["time_zone"])
         # Accounts have no order, so they come first.
         rows.execute("SELECT * FROM outbox WHERE state = 'committed' ORDER BY order_id IS NOT NULL, turn")

@@ -15,12 +15,14 @@ CREATE TABLE outbox (
     turn      bigint UNIQUE,         -- the order of sending; transactions need not commit by seq
     attempts  integer NOT NULL DEFAULT 0,
     answer    jsonb,                 -- a payment's first answer: its amounts and commit time
-    refusal   text                   -- the bank's code; in a committed row, it refused the resend
+    refusal   text,                  -- the bank's code; in a committed row, it refused the resend
+    terms     jsonb                  -- the request as placed, without text; a resend changes request
 );
 CREATE INDEX ON outbox (turn, seq) WHERE state = 'pending';
 CREATE SEQUENCE outbox_turn;
 
--- Payments that were rightly made outside the outbox. The check does not report them.
+-- The check does not report these keys: payments that were rightly made outside the outbox, and
+-- refused orders that you have dealt with.
 CREATE TABLE reviewed (key text PRIMARY KEY);
 
 CREATE TABLE sender (paused boolean NOT NULL);
@@ -58,6 +60,11 @@ CREATE TABLE mirror.parts (
 );
 CREATE INDEX ON mirror.parts (payer);
 CREATE INDEX ON mirror.parts (payee);
+
+-- Payments from before a restore that have no order, until the rebuild finds them again. Each part
+-- is [payer, payee, amount, currency].
+CREATE TABLE mirror.lost (LIKE mirror.payments, parts jsonb NOT NULL);
+CREATE INDEX ON mirror.lost (key);
 
 -- A rebuild keeps these keys, because a restored bank has the text that was erased since its backup.
 CREATE TABLE mirror.erased (key text PRIMARY KEY);

@@ -8,7 +8,7 @@ from typing import Any
 
 from psycopg.rows import DictRow
 from psycopg.types.json import Jsonb
-from raftbank import Bank, InvalidArgumentError, RaftbankError, RefusedError, UnavailableError
+from raftbank import AlreadyCommittedError, Bank, InvalidArgumentError, RaftbankError, RefusedError, UnavailableError
 
 from database import Database
 from outbox import new_id
@@ -42,7 +42,7 @@ def send_next(db: Database, bank: Bank) -> bool:
         except InvalidArgumentError as error:
             _record_refusal(db, row, "invalid_request", error)
         except RaftbankError as error:
-            if not _is_final(error, row["attempts"]):
+            if not _is_final(bank, row, error):
                 raise
             _record_refusal(db, row, str(error.code), error)
         else:
@@ -66,7 +66,7 @@ def call(db: Database, bank: Bank, row: DictRow) -> Any:
     return method(*ids, **fields)
 
 
-def _is_final(error: RaftbankError, attempts: int) -> bool:
+def _is_final(bank: Bank, row: DictRow, error: RaftbankError) -> bool:
     if error.code == "amount_ambiguous":
         # It depends only on the request and its payment, and the bank leaves the id unused.
         return True
@@ -74,8 +74,18 @@ def _is_final(error: RaftbankError, attempts: int) -> bool:
         return False
     if error.problem["retry"] == "new_id":
         return True
+    if error.code not in ("invalid_request", "request_too_large", "other_settings"):
+        return False
     # The bank does not record these refusals, so they say nothing about an earlier attempt.
-    return attempts == 1 and error.code in ("invalid_request", "request_too_large", "other_settings")
+    return row["attempts"] == 1 or (row["order_id"] is not None and _cancel(bank, row["id"]))
+
+
+def _cancel(bank: Bank, id: str) -> bool:
+    try:
+        bank.cancel_transfer(id)
+    except AlreadyCommittedError:
+        return False
+    return True
 
 
 def _record_refusal(db: Database, row: DictRow, code: str, error: Exception) -> None:

@@ -1,18 +1,20 @@
 import os
 import secrets
 import tempfile
+from contextlib import ExitStack
 
 import pytest
 from raftbank.testing import temporary_bank
 
 import outbox
 from database import connect, create_tables
-from servers import Postgres
+from servers import Postgres, reserve_port
 from steps import pay, send_all
 
 
 def pytest_addoption(parser):
     parser.addoption("--orders", type=int, default=200, help="the number of orders in the disaster test")
+    parser.addoption("--jobs", type=int, default=60, help="the number of metered jobs in the disaster test")
 
 
 def pytest_configure():
@@ -24,9 +26,10 @@ def pytest_configure():
 
 @pytest.fixture(scope="session")
 def postgres():
-    # The socket needs a short path, which another user can reach.
-    with tempfile.TemporaryDirectory(dir="/tmp") as directory, Postgres(directory) as server:
-        yield server
+    with ExitStack() as stack:
+        # The socket needs a short path, which another user can reach.
+        directory = stack.enter_context(tempfile.TemporaryDirectory(dir="/tmp"))
+        yield stack.enter_context(Postgres(directory, reserve_port(stack)))
 
 
 @pytest.fixture

@@ -24,6 +24,14 @@ def wait_until(condition, what):
     return result
 
 
+def reserve_port(stack):
+    """On Linux, a socket that does not listen keeps its port from being assigned, but not from a server."""
+    reservation = stack.enter_context(socket.socket())
+    reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reservation.bind(("127.0.0.1", 0))
+    return reservation.getsockname()[1]
+
+
 class Process:
     def __init__(self, *command, kill_signal=signal.SIGKILL, **options):
         self.command = [str(word) for word in command]
@@ -50,23 +58,26 @@ class Process:
 
 
 class Postgres(Process):
-    """Listens only on a socket in its directory. SIGQUIT ends all its processes as a crash would."""
+    """Needs a password on its TCP port, but not on its socket. SIGQUIT ends all its processes as a crash would."""
 
-    def __init__(self, directory):
+    def __init__(self, directory, port):
         initdb = shutil.which("initdb") or max(Path("/usr/lib/postgresql").glob("*/bin/initdb"), default=None)
         assert initdb, "these tests need PostgreSQL: apt install postgresql"
         options = {"cwd": directory}
         if os.geteuid() == 0:  # PostgreSQL refuses to run as root
             shutil.chown(directory, "nobody")
             options["user"] = "nobody"
-        flags = ["--username=test", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync"]
+        flags = ["--username=test", "--auth-local=trust", "--auth-host=scram-sha-256"]
+        flags += ["--encoding=UTF8", "--locale=C", "--no-sync"]
         subprocess.run([initdb, "data", *flags], check=True, stdout=subprocess.DEVNULL, **options)
         self.directory = directory
+        self.port = port
         program = Path(initdb).with_name("postgres")
-        super().__init__(program, "-D", "data", "-h", "", "-k", directory, kill_signal=signal.SIGQUIT, **options)
+        addresses = ["-h", "127.0.0.1", "-p", port, "-k", directory]
+        super().__init__(program, "-D", "data", *addresses, kill_signal=signal.SIGQUIT, **options)
 
     def url(self, database="postgres"):
-        return f"host={self.directory} user=test dbname={database}"
+        return f"host={self.directory} port={self.port} user=test dbname={database}"
 
     def start(self):
         super().start()
@@ -84,7 +95,7 @@ class ReplicatedBank(ExitStack):
         super().__init__()
         self.directory = directory
         self.data = directory / "founded"
-        self.ports = [self.reserve_port() for _ in range(7)]  # for HTTP, and then by server
+        self.ports = [reserve_port(self) for _ in range(7)]  # for HTTP, and then by server
         self.client = self.enter_context(Bank(f"http://127.0.0.1:{self.ports[0]}"))
         self.processes = {}
         self.data.mkdir()
@@ -92,13 +103,6 @@ class ReplicatedBank(ExitStack):
         for server in (1, 2, 3):
             config += f'[[cluster.server]]\nid = {server}\naddr = "127.0.0.1:{self.ports[server]}"\n'
         (self.data / "bank.toml").write_text(config)
-
-    def reserve_port(self):
-        """On Linux, a socket that does not listen keeps its port from being assigned, but not from a server."""
-        reservation = self.enter_context(socket.socket())
-        reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        reservation.bind(("127.0.0.1", 0))
-        return reservation.getsockname()[1]
 
     def command(self, *arguments):
         return [PROGRAM, *arguments, "--config", self.data / "bank.toml"]

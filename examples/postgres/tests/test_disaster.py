@@ -1,4 +1,4 @@
-"""Orders through crashes, an erasure, a split, and a restore from an older backup."""
+"""Orders and metered jobs through crashes, and a restore from an older backup."""
 
 import os
 import subprocess
@@ -7,13 +7,19 @@ from collections import Counter
 from contextlib import ExitStack
 from pathlib import Path
 
+import check
+import jobs
+import metering
+import outbox
+import recovery
 import shop
 from database import connect
 from servers import PATIENCE_SECONDS, Process, ReplicatedBank, wait_until
-from steps import balances, column
+from steps import balances, column, pay, row
 
 EXAMPLE = Path(__file__).parent.parent
 ORDERS_PER_ROUND = 500
+JOBS_PER_ROUND = 100
 
 
 class Application(ExitStack):
@@ -64,6 +70,18 @@ class Application(ExitStack):
             self.bank.crash_leader(cluster)
             self.await_answer(f"sale-{first + 3 * quarter}")
             assert seller.child.wait(PATIENCE_SECONDS) == 0
+
+    def meter_through_crashes(self, numbers):
+        for first in numbers[::JOBS_PER_ROUND]:
+            end = min(first + JOBS_PER_ROUND, numbers.stop)
+            runner = self.spawn("tests/jobs.py", first, end)
+            self.await_answer(f"job-{(first + end) // 2}")
+            for process in (runner, *self.workers):
+                process.crash()
+            assert runner.child.wait(PATIENCE_SECONDS) == 0
+
+    def await_all_answers(self):
+        wait_until(lambda: not column(self.db, "SELECT seq FROM outbox WHERE state = 'pending'"), "all answers")
 
 
 def assert_paid_once(app, orders, erased):
@@ -121,3 +139,87 @@ def test_each_order_is_paid_once(postgres, url, tmp_path, pytestconfig, capsys):
         [repeated] = column(app.db, "SELECT count(*) FROM outbox WHERE attempts > 1")
     with capsys.disabled():
         print(f"{orders} sales; crashes interrupted {repeated} requests; the restore lost {len(missing)} payments")
+
+
+def assert_wallets(app, expected):
+    bank = app.bank.client
+    assert balances(bank) == expected
+    assert [wallet for wallet in expected if bank.get_account(wallet)["held"]] == []
+
+
+def test_each_wallet_is_exact_or_the_check_names_the_payment(postgres, url, tmp_path, pytestconfig, capsys):
+    count = pytestconfig.getoption("jobs")
+    half = count // 2
+    frozen = "frozen:wallet"
+    leaving = "leaving:wallet"
+    purchase = 200 * count
+    # Some wallets use up their grant, and the others have a rest that expires.
+    grants = {wallet: 5 * count * (number + 1) for number, wallet in enumerate(jobs.WALLETS)} | {frozen: 500}
+    expected = dict.fromkeys(jobs.WALLETS, purchase)
+    unused = dict(grants)
+    for wallet, cost, day in map(jobs.job, range(count)):
+        covered = min(cost, unused[wallet]) if day <= jobs.LAST_DAY else 0
+        unused[wallet] -= covered
+        expected[wallet] -= cost - covered
+    expected |= {frozen: purchase, leaving: 0}
+
+    with ReplicatedBank(tmp_path) as servers, Application(postgres, url, servers) as app:
+        servers.start()
+        app.start()
+        db = app.db
+        bank = servers.client
+        metering.set_up(db)
+        for wallet in expected:
+            outbox.open_account(db, wallet, {"currency": "USD"})
+            pay(db, f"purchase-{wallet}", f"@world {wallet} {purchase}")
+        for wallet, amount in grants.items():
+            metering.grant(db, f"grant-{wallet}", wallet, amount, first_day=jobs.FIRST_DAY, last_day=jobs.LAST_DAY)
+        app.await_all_answers()
+        app.meter_through_crashes(range(half))
+
+        def refund_by_staff(id, number):
+            refund = bank.refund(row(db, f"job-{number}")["id"], id, amount=7)
+            db.execute("INSERT INTO reviewed VALUES (%s) ON CONFLICT DO NOTHING", (refund["key"],))
+            return refund["key"]
+
+        # The backup has a refund, the freeze, and the holds of two jobs that are still running.
+        refund_by_staff("kept", 0)
+        expected[jobs.WALLETS[0]] += 7
+        for wallet in (frozen, leaving):
+            assert metering.reserve(bank, f"long-{wallet}", wallet, jobs.ESTIMATE, expires_at=jobs.EXPIRES_AT)
+        bank.change_account(frozen, version=0, state="frozen")
+        servers.run("backup", "backups")
+
+        for wallet in (frozen, leaving):
+            metering.charge(db, f"long-{wallet}", wallet, 60, model="large", day=jobs.LAST_DAY)
+        app.meter_through_crashes(range(half, count))
+        app.await_all_answers()
+        metering.release_charged(db, bank)
+        pay(db, "payout", f"{leaving} @world all")  # needs the money that was held
+        for wallet in grants:
+            assert metering.expire_grant(db, bank, f"grant-{wallet}", jobs.LAST_DAY)
+        lost = refund_by_staff("lost", half)
+        refunded = jobs.job(half)[0]
+        expected[refunded] += 7
+        app.await_all_answers()
+        assert_wallets(app, expected)
+        assert check.differences(db, bank) == []
+
+        recovery.pause(db)
+        [before_ns] = column(db, "SELECT max(committed_ns) FROM mirror.payments")
+        servers.restore("backups")
+        metering.release_charged(db, bank)
+        with app.spawn("main.py", "resend"):  # killed halfway
+            halfway = row(db, f"job-{half + half // 2}")["id"]
+            app.await_row(f"mirror.payments WHERE key = '{halfway}' AND committed_ns > {before_ns}")
+        app.run("resend")
+        line = f"payment {lost} was lost in a restore: {metering.REVENUE} to {refunded} 7 USD (in minor units)"
+        assert app.run("check", exit_code=1).splitlines() == [line]
+        assert_wallets(app, expected | {refunded: expected[refunded] - 7})
+
+        refund_by_staff("lost", half)
+        assert check.differences(db, bank) == []
+        assert_wallets(app, expected)
+        assert bank.audit()["ok"]
+    with capsys.disabled():
+        print(f"{count} metered jobs; the check named the refund that the restore lost")

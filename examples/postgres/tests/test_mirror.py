@@ -1,4 +1,6 @@
+from datetime import date, datetime
 from unittest.mock import patch
+from zoneinfo import ZoneInfo, available_timezones
 
 import pytest
 from raftbank import IncompleteError
@@ -95,7 +97,38 @@ def test_check_reports_each_kind_of_difference(db, bank, restored):
     ]
     db.execute("INSERT INTO reviewed VALUES (%s)", (twice["key"],))
     assert "has no order" not in str(check.differences(db, bank))
-    assert check.differences(db, restored) == ["order top-up was paid, but its payment is missing"]
+    assert check.differences(db, restored) == [
+        "order top-up was paid, but its payment is missing",
+        f"payment {twice['key']} was lost in a restore: @world to ana 100 EUR (in minor units)",
+    ]
+
+
+def test_lost_payment_is_kept_until_it_is_repeated(db, bank, restored):
+    for id in ("repeated", "reused"):
+        key = bank.transfer(id, parts=parts(f"@world ana {2**90}, ana shop 1"), reference="by hand")["key"]
+        db.execute("INSERT INTO reviewed VALUES (%s)", (key,))
+    mirror.catch_up(db, bank)
+    recovery.resend(db, restored)
+    assert len(check.differences(db, restored)) == 2
+    restored.transfer("repeated", parts=parts(f"@world ana {2**90}, ana shop 1"))
+    restored.transfer("reused", parts=parts("@world ana 2"))
+    lost = f"payment {key} was lost in a restore: @world to ana {2**90} EUR, ana to shop 1 EUR (in minor units)"
+    assert check.differences(db, restored) == [lost]
+    assert column(db, "SELECT (id, reference)::text FROM mirror.lost") == ['(reused,"by hand")']
+
+
+def test_days_in_zones_with_short_names(db, bank):
+    """Names such as CET are also PostgreSQL's abbreviations for a fixed offset."""
+    mirror.catch_up(db, bank)
+    books = bank.get_books()
+    for name in available_timezones() & set(column(db, "SELECT abbrev FROM pg_timezone_abbrevs")):
+        with patch.object(bank, "get_books", return_value=books | {"time_zone": name}):
+            mirror.catch_up(db, bank)
+        for month in (1, 7):
+            midnight_ns = int(datetime(2025, month, 2, tzinfo=ZoneInfo(name)).timestamp()) * 10**9
+            for time_ns, day in [(midnight_ns - 1, 1), (midnight_ns, 2)]:
+                db.execute("UPDATE mirror.payments SET committed_ns = %s", (time_ns,))
+                assert column(db, "SELECT DISTINCT day FROM mirror.postings") == [date(2025, month, day)], name
 
 
 def test_nanoseconds():

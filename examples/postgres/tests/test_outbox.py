@@ -1,9 +1,10 @@
 from unittest.mock import patch
 
 import pytest
-from raftbank import RefusedError
+from raftbank import RefusedError, UnknownOutcomeError
 
 import check
+import mirror
 import outbox
 import recovery
 import sender
@@ -119,6 +120,7 @@ def test_resend_stops_at_a_new_refusal(db, bank, restored):
     outbox.refund(db, "return", "sale", {"amount": 20})
     pay(db, "later", "ana shop 1")
     send_all(db, bank)
+    mirror.catch_up(db, bank)
     pay(db, "new", "ana shop 2")
     for _ in range(2):
         with pytest.raises(recovery.StoppedError, match=r"order sale .* insufficient_funds"):
@@ -131,3 +133,28 @@ def test_resend_stops_at_a_new_refusal(db, bank, restored):
     assert recovery.resend(db, restored) == 3
     send_all(db, restored)
     assert balances(restored) == {"ana": 67, "shop": 133}
+    assert check.differences(db, restored) == [f"payment {bank.get_transfer('by-hand')['key']} has no order"]
+
+
+def test_order_cannot_be_reused_for_another_request(db, bank, restored):
+    pay(db, "payout", "ana @world all", reference="private")
+    outbox.refund(db, "return", "payout", {"amount": 5})
+    send_all(db, bank)
+    recovery.resend(db, restored)  # rewrites both requests
+    assert not pay(db, "payout", "ana @world all", reference="other text")
+    assert not outbox.refund(db, "return", "payout", {"amount": 5})
+    with pytest.raises(ValueError, match="order top-up exists with another request"):
+        pay(db, "top-up", "@world ana 101")
+    with pytest.raises(outbox.OrderConflictError):
+        outbox.refund(db, "return", "top-up", {"amount": 5})
+
+
+def test_invalid_request_does_not_block_the_outbox_after_an_outage(db, bank):
+    pay(db, "future", "ana shop 1", effective_date="2100-01-01")
+    pay(db, "sale", "ana shop 10")
+    with patch.object(bank, "transfer", side_effect=UnknownOutcomeError("outage")), pytest.raises(UnknownOutcomeError):
+        send_all(db, bank)
+    send_all(db, bank)
+    assert row(db, "future")["refusal"] == "invalid_request"
+    assert bank.get_transfer(row(db, "future")["id"])["reason"] == "cancelled"
+    assert balances(bank) == {"ana": 90, "shop": 10}

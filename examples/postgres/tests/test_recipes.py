@@ -1,12 +1,15 @@
-from datetime import date
+from datetime import UTC, date, datetime, timedelta
 
 import pytest
+from psycopg.errors import ExclusionViolation
 
+import check
 import funds
 import metering
 import mirror
 import outbox
-from steps import balances, parts, pay, send_all
+import recovery
+from steps import balances, column, parts, pay, row, send_all
 
 WALLET = "ben:wallet"
 FIRST = date(2025, 3, 1)
@@ -46,6 +49,82 @@ def test_grant_is_spent_first_and_expires_once(db, bank, used, used_later, left)
         assert metering.expire_grant(db, bank, "welcome", LAST)
         send_all(db, bank)
         assert balances(bank)[WALLET] == left
+
+
+def test_hold_lasts_until_its_charge_has_committed(db, bank):
+    send_all(db, bank)
+    expires_at = datetime.now(UTC) + timedelta(hours=1)
+    assert metering.reserve(bank, "job", WALLET, 900, expires_at=expires_at)
+    metering.charge(db, "job", WALLET, 800, model="small", day=LAST)
+    metering.release_charged(db, bank)
+    assert bank.get_account(WALLET)["available"] == 100
+    send_all(db, bank)
+    metering.release_charged(db, bank)
+    assert bank.get_account(WALLET)["available"] == 200
+    assert not metering.reserve(bank, "job", WALLET, 900, expires_at=expires_at)
+
+
+def test_usage_is_booked_or_listed(db, bank):
+    send_all(db, bank)
+    bank.change_account(WALLET, version=0, state="frozen")
+    bank.close_period(through=LAST)
+    for order, day in [("frozen", LATER), ("closed", LAST), ("future", date(2100, 1, 1))]:
+        metering.charge(db, order, WALLET, 10, model="small", day=day)
+    pay(db, "declined", "ana shop 101")
+    send_all(db, bank)
+    assert balances(bank)[WALLET] == 990
+    assert check.differences(db, bank) == [
+        f"order closed is not booked: payment {row(db, 'closed')['id']} was refused as period_locked",
+        f"order future is not booked: payment {row(db, 'future')['id']} was refused as invalid_request",
+    ]
+    for order in ("closed", "future"):
+        metering.charge(db, f"{order}:2", WALLET, 10, model="small", day=LATER)
+        db.execute("INSERT INTO reviewed VALUES (%s)", (row(db, order)["id"],))
+    send_all(db, bank)
+    assert balances(bank)[WALLET] == 970
+    assert check.differences(db, bank) == []
+
+
+def test_statement_says_what_each_line_is(db, bank):
+    metering.grant(db, "welcome", WALLET, 500, first_day=FIRST)
+    metering.charge(db, "call", WALLET, 200, model="small", day=LAST)
+    send_all(db, bank)
+    assert metering.expire_grant(db, bank, "welcome", LAST)
+    send_all(db, bank)
+    references = {entry.get("reference") for entry in bank.iter_entries(WALLET)}
+    assert references >= {"Granted credit", "Usage of small", "Expired credit"}
+
+
+def test_grants_cannot_overlap(db, bank):
+    metering.grant(db, "march", WALLET, 500, first_day=FIRST)
+    with pytest.raises(ExclusionViolation):
+        metering.grant(db, "april", WALLET, 500, first_day=LATER)
+    assert row(db, "april") is None
+    send_all(db, bank)
+    assert metering.expire_grant(db, bank, "march", LAST)
+    with pytest.raises(ExclusionViolation):
+        metering.grant(db, "april", WALLET, 500, first_day=LAST, last_day=LATER)
+    for _ in range(2):
+        metering.grant(db, "april", WALLET, 500, first_day=LATER, last_day=LATER)
+    metering.grant(db, "may", WALLET, 500, first_day=date(2025, 5, 1))
+    send_all(db, bank)
+    with pytest.raises(ExclusionViolation):
+        metering.expire_grant(db, bank, "april", date(2025, 5, 1))
+
+
+def test_refused_grant_has_nothing_to_expire_and_frees_its_days(db, bank):
+    metering.grant(db, "zero", WALLET, 0, first_day=FIRST)
+    send_all(db, bank)
+    assert metering.expire_grant(db, bank, "zero", LAST)
+    metering.grant(db, "welcome", WALLET, 500, first_day=FIRST)
+    assert column(db, "SELECT id FROM grants") == ["welcome"]
+
+
+def test_grant_does_not_expire_during_a_restore(db, bank):
+    metering.grant(db, "welcome", WALLET, 500, first_day=FIRST)
+    send_all(db, bank)
+    recovery.pause(db)
+    assert not metering.expire_grant(db, bank, "welcome", LAST)
 
 
 def test_one_notice_each_time_the_balance_falls(db, bank):
