@@ -32,7 +32,7 @@ type requestLogArgs struct {
 // addFlags defines the flags. byDefault describes the command's default.
 func (r *requestLogArgs) addFlags(f *pflag.FlagSet, byDefault string) {
 	f.StringVar(&r.To, "request-log", "", "log changing requests as JSON lines to `FILE`; - is stderr, off is nowhere (default: "+byDefault+")")
-	f.Int64Var(&r.MiB, "request-log-size", defaultRequestLogMiB, "keep about `MIB` of the request log, in 4 files")
+	f.Int64Var(&r.MiB, "request-log-size", defaultRequestLogMiB, "keep about `MIB` of the request log, in 4 files, and as much again of its lines other than successful payments")
 }
 
 // open starts the log, or returns nil if it is off. A file that the user has named must be writable

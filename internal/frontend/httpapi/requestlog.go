@@ -47,6 +47,11 @@ func exportFormat(r *http.Request) string {
 	return ""
 }
 
+// isPaymentRoute reports whether a route makes transfers, refunds or holds, or settles or changes a hold.
+func isPaymentRoute(pattern string) bool {
+	return strings.HasPrefix(pattern, "PUT /v1/transfers/") || strings.HasPrefix(pattern, "PUT /v1/holds/") || pattern == "POST /v1/batches"
+}
+
 // logRefusedToken counts a request whose token admit has refused. p may be nil.
 func (a *API) logRefusedToken(r *http.Request, p *Problem) {
 	if p != nil && p.Code == codeUnauthorized && tokenOf(r) != "" {
@@ -84,6 +89,7 @@ func (a *API) beginLog(w http.ResponseWriter, r *http.Request, holder client.Hol
 		}
 	}
 	l := &loggedRequest{ResponseWriter: w, log: a.requests, entry: requestlog.Entry{Token: holder.Name, Owner: holder.Owner, Remote: r.RemoteAddr, Operation: r.Pattern}}
+	l.entry.Payments = isPaymentRoute(r.Pattern)
 	l.describePath(r)
 	if format != "" {
 		l.newDetails(1, 1).export(format, r.URL.Query())

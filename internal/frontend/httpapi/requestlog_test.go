@@ -5,6 +5,8 @@ import (
 	"io"
 	"net"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -49,6 +51,23 @@ func TestChangingRequestsAreLoggedWithoutErasableText(t *testing.T) {
 		"tokens_refused,items:1\n"
 	if got != want {
 		t.Errorf("got  %swant %sin\n%s", got, want, &text)
+	}
+}
+
+func TestOnlySuccessfulPaymentsAreNotRetained(t *testing.T) {
+	dir := t.TempDir()
+	log := requestlog.New(requestlog.NewFile(filepath.Join(dir, "requests.log"), 1<<20), func(int, error) { t.Error("lines were lost") })
+	api := New(Options{Bank: &fake{}, Listen: &net.TCPAddr{IP: net.IPv6loopback}, Requests: log})
+	const parts = `"parts":[{"from":"1","to":"2","amount":"5"}]}`
+	send(t, api, request("PUT", "/v1/transfers/a", "{"+parts))
+	send(t, api, request("POST", "/v1/batches", `{"id":"b",`+parts+"\n"+`{"id":"c",`+parts))
+	send(t, api, request("GET", "/v1/accounts/ann:eur/holds?format=csv", ""))
+	send(t, api, request("PUT", "/v1/transfers/d", "{}"))
+	log.Close()
+	text, err := os.ReadFile(filepath.Join(dir, "requests-retained.log"))
+	got := strings.Join(regexp.MustCompile(`(PUT|POST|GET) [^"]+|"status":\d+`).FindAllString(string(text), -1), " ")
+	if want := `GET /v1/accounts/{account}/holds "status":200 PUT /v1/transfers/{id} "status":400`; got != want {
+		t.Errorf("got %s, %v; want %s", got, err, want)
 	}
 }
 

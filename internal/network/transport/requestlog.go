@@ -48,7 +48,6 @@ type clientLog struct {
 // An openRequest is the log entry of a request whose replies are still being counted.
 type openRequest struct {
 	requestlog.Entry
-	payments bool   // the results may arrive in several replies
 	answered int    // items that have a result so far
 	step     string // for a step of a split, the start of the request's body
 }
@@ -199,7 +198,9 @@ func (r *openRequest) describe(m wire.Message) bool {
 }
 
 func (r *openRequest) describePayments(operation string, records []ledger.Record) {
-	r.Operation, r.payments, r.Items = operation, true, ledger.Operations(records)
+	r.Operation = operation
+	r.Payments = true
+	r.Items = ledger.Operations(records)
 	if len(records) == 0 {
 		return
 	}
@@ -276,7 +277,7 @@ func (r *openRequest) count(m *wire.Reply) bool {
 		r.Committed, r.answered, r.Outcome = r.Committed+int(run.Count), r.answered+int(run.Count), requestlog.OK
 	}
 	for _, run := range m.Voted {
-		r.Prepared, r.answered, r.Outcome = r.Prepared+int(run.Count), r.answered+int(run.Count), prepared
+		r.Prepared, r.answered, r.Outcome = r.Prepared+int(run.Count), r.answered+int(run.Count), requestlog.Prepared
 	}
 	for i := range m.Results {
 		r.countResult(&m.Results[i])
@@ -287,7 +288,7 @@ func (r *openRequest) count(m *wire.Reply) bool {
 	case m.Status != wire.StatusOK:
 		r.Outcome, r.Reason = requestlog.Refused, statusNames[m.Status]
 		r.Refused += max(r.Items-r.answered, 0)
-	case r.payments && r.answered < r.Items:
+	case r.Payments && r.answered < r.Items: // their results may arrive in several replies
 		return false
 	case r.Items > 1:
 		r.Outcome, r.Reason = requestlog.Answered, ""
@@ -296,10 +297,6 @@ func (r *openRequest) count(m *wire.Reply) bool {
 	}
 	return true
 }
-
-// prepared is the logged outcome of a yes vote. Whether the transfer commits depends on the other
-// clusters' votes.
-const prepared = "prepared"
 
 var statusNames = map[wire.Status]string{
 	wire.StatusNotLeader: "not_leader", wire.StatusBusy: "busy", wire.StatusWrongShard: "wrong_shard",
@@ -311,7 +308,7 @@ func (r *openRequest) countResult(x *wire.Result) {
 	ends := r.Operation == "cancel" || r.Operation == "resolve" // these succeed by aborting
 	switch {
 	case x.Code == ledger.ResultState && x.State == ledger.Prepared:
-		r.Prepared, r.Outcome = r.Prepared+1, prepared
+		r.Prepared, r.Outcome = r.Prepared+1, requestlog.Prepared
 	case x.Code == ledger.ResultState && (x.State == ledger.Committed) != ends,
 		x.Code == ledger.ResultChanged, x.Code == ledger.ResultAllocated, x.Code == ledger.ResultWithholding:
 		r.Committed, r.Outcome = r.Committed+1, requestlog.OK

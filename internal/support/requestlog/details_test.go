@@ -13,7 +13,7 @@ import (
 func TestLongDetailsAreContinued(t *testing.T) {
 	const items = 10_000
 	var text bytes.Buffer
-	l := &Log{to: &text}
+	l := &Log{sinks: []*sink{{to: &text}}}
 	d := l.NewDetails(items, 0)
 	for i := range items {
 		d.Begin()
@@ -43,7 +43,7 @@ func TestLongDetailsAreContinued(t *testing.T) {
 
 func TestAFullQueueDropsDetailsBeforeLines(t *testing.T) {
 	var text bytes.Buffer
-	l := &Log{to: &text}
+	l := &Log{sinks: []*sink{{to: &text}}}
 	for range 2 {
 		for range 3 {
 			l.Add(&Entry{Details: &Details{text: make([]byte, 0, maxQueuedBytes/2)}})

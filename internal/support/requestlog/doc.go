@@ -10,6 +10,7 @@
 //     counted, and the next line that is written reports the count.
 //   - An Entry has no text that can be erased: ids are keys, never the sender's text.
 //   - Clients without a valid token cause at most one line a minute.
+//   - Successful payments never push other lines out of the retained log (retained.go).
 //
 // Read first: Entry in entry.go, Log in log.go.
 //

@@ -10,13 +10,15 @@ import (
 	"github.com/oklog/ulid/v2"
 )
 
-// Outcomes that client servers and servers have in common.
+// Outcomes of a request.
 const (
 	OK      = "ok"      // the request has taken effect, now or earlier
 	Refused = "refused" // Reason says why
 	Unknown = "unknown" // it may have taken effect
 	// Answered is the outcome of several items that were all answered. The counts say how.
 	Answered = "answered"
+	// Prepared is a server's yes vote. Whether the transfer commits depends on the other clusters.
+	Prepared = "prepared"
 )
 
 // Entry is one request. Fields with the zero value are left out.
@@ -34,6 +36,8 @@ type Entry struct {
 	Status    int    // of HTTP
 	Counts
 	Details *Details // may be nil
+	// Payments marks a request for payments or holds, which the retained log omits if it succeeds.
+	Payments bool
 
 	detailsLost bool // Details were dropped because the queue was full
 }

@@ -1,10 +1,10 @@
 package requestlog
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"io"
+	"slices"
 	"sync"
 	"time"
 )
@@ -29,7 +29,6 @@ var errSlow = errors.New("the destination is too slow")
 
 // Log queues entries and writes them. Its methods may be called from any goroutine.
 type Log struct {
-	to   io.Writer
 	warn func(lost int, cause error)
 	wake chan struct{} // capacity 1: the queue is not empty
 	quit chan struct{}
@@ -46,16 +45,19 @@ type Log struct {
 
 	// owned by the writer
 	spare  []Entry
-	text   []byte
-	lost   int  // lines that the log does not account for yet
-	torn   bool // the destination ends in the middle of a line
+	sinks  []*sink // the whole log, and then the retained log if there is one
 	warned time.Time
 }
 
 // New starts a log. warn is called with the number of lost lines, at most once a minute, and must
-// not block. If to is a *File, Close closes it.
+// not block. If to is a *File, the retained log is kept beside it, and Close closes both.
 func New(to io.Writer, warn func(lost int, cause error)) *Log {
-	l := &Log{to: to, warn: warn, wake: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{})}
+	l := &Log{sinks: []*sink{{to: to}}, warn: warn, wake: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{})}
+	if f, ok := to.(*File); ok {
+		if retained := retainedFile(f); retained != nil {
+			l.sinks = append(l.sinks, &sink{to: retained})
+		}
+	}
 	go l.run()
 	return l
 }
@@ -105,7 +107,7 @@ func (l *Log) run() {
 	defer close(l.done)
 	for ending := false; !ending; {
 		pause := retryAfter
-		if l.lost == 0 {
+		if !slices.ContainsFunc(l.sinks, func(s *sink) bool { return s.lost > 0 }) {
 			select {
 			case <-l.wake:
 			case <-l.quit:
@@ -119,8 +121,8 @@ func (l *Log) run() {
 		}
 		l.write()
 	}
-	if f, ok := l.to.(*File); ok {
-		f.close()
+	for _, s := range l.sinks {
+		s.close()
 	}
 }
 
@@ -132,50 +134,24 @@ func (l *Log) write() {
 	l.queuedBytes = 0
 	l.mu.Unlock()
 	l.spare = entries
-	l.lost += skipped
-	err := l.writeEntries(entries)
-	if l.lost == 0 {
-		return
-	}
-	if time.Since(l.warned) >= warnEvery {
-		l.warned = time.Now()
-		if err == nil {
-			err = errSlow
-		}
-		l.warn(l.lost, err)
-	}
-	gap := Entry{Time: time.Now(), Operation: "lines_lost", Counts: Counts{Items: l.lost}}
-	if written, _ := l.send(gap.appendTo(nil)); written == 1 {
-		l.lost = 0
-	}
-}
-
-// writeEntries writes and clears entries, and counts the lines that it loses. It returns the first error.
-func (l *Log) writeEntries(entries []Entry) (first error) {
 	for i := range entries {
-		l.text = entries[i].appendTo(l.text)
+		l.sinks[0].add(&entries[i])
+		if len(l.sinks) > 1 {
+			retain(l.sinks[1], &entries[i])
+		}
 		l.unused.put(entries[i].Details)
-		if len(l.text) < writeBytes && i < len(entries)-1 {
-			continue
-		}
-		if written, err := l.send(l.text); err != nil {
-			l.lost += bytes.Count(l.text, []byte{'\n'}) - written
-			first = cmp.Or(first, err)
-		}
-		l.text = l.text[:0]
 	}
 	clear(entries)
-	return first
-}
-
-// send writes lines, and returns how many of them are complete.
-func (l *Log) send(lines []byte) (written int, err error) {
-	if l.torn {
-		if _, err := l.to.Write([]byte{'\n'}); err != nil {
-			return 0, err
+	for _, s := range l.sinks {
+		s.flush()
+		s.lost += skipped
+		if s.lost == 0 {
+			continue
 		}
+		if time.Since(l.warned) >= warnEvery {
+			l.warned = time.Now()
+			l.warn(s.lost, cmp.Or(s.err, errSlow))
+		}
+		s.markGap()
 	}
-	n, err := l.to.Write(lines)
-	l.torn = n > 0 && lines[n-1] != '\n'
-	return bytes.Count(lines[:n], []byte{'\n'}), err
 }

@@ -102,7 +102,7 @@ func TestFilesRotate(t *testing.T) {
 
 // BenchmarkEntry measures all the work for one request but the system call, which many share.
 func BenchmarkEntry(b *testing.B) {
-	l := &Log{to: io.Discard}
+	l := &Log{sinks: []*sink{{to: io.Discard}}}
 	for i := 0; b.Loop(); i++ {
 		l.Add(&Entry{Token: "shop", Remote: "10.0.0.7:51234", Operation: "PUT /v1/transfers/{id}", ID: [16]byte{1}, Outcome: OK, Status: 200})
 		if i%500 == 0 {

@@ -1,0 +1,71 @@
+package requestlog
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestPaymentsDoNotPushOutRetainedLines(t *testing.T) {
+	dir := t.TempDir()
+	l := New(NewFile(filepath.Join(dir, FileName), files*writeBytes), func(int, error) { t.Error("lines were lost") })
+	for _, e := range []Entry{
+		{Operation: "export", Outcome: OK},
+		{Operation: "paid", Payments: true, Outcome: OK},
+		{Operation: "voted", Payments: true, Outcome: Prepared},
+		{Operation: "all paid", Payments: true, Outcome: Answered, Counts: Counts{Items: 2, Committed: 1, Prepared: 1}},
+		{Operation: "declined", Payments: true, Outcome: Refused},
+		{Operation: "in doubt", Payments: true, Outcome: Unknown},
+		{Operation: "half paid", Payments: true, Outcome: Answered, Counts: Counts{Items: 2, Committed: 1}},
+	} {
+		e.Details = l.NewDetails(1, 0)
+		e.Details.Begin()
+		e.Details.Count("n", 1)
+		e.Details.End()
+		l.Add(&e)
+	}
+	for range 1000 {
+		l.Add(&Entry{Operation: strings.Repeat("x", 1000), Payments: true, Outcome: OK})
+	}
+	l.Close()
+	for _, suffix := range []string{"", ".1", ".2", ".3"} {
+		text, err := os.ReadFile(filepath.Join(dir, FileName+suffix))
+		if err != nil || strings.Contains(string(text), "export") {
+			t.Fatalf("the payments have not replaced %s%s: %v", FileName, suffix, err)
+		}
+	}
+	text, err := os.ReadFile(filepath.Join(dir, "requests-retained.log"))
+	got := regexp.MustCompile(`\{"time":"[^"]+","operation":|"`).ReplaceAllString(string(text), "")
+	const want = `export,outcome:ok,details:[{n:1}]}
+declined,outcome:refused,details:[{n:1}]}
+in doubt,outcome:unknown,details:[{n:1}]}
+half paid,outcome:answered,items:2,committed:1}
+`
+	if got != want {
+		t.Errorf("got %.500s, %v; want %s", got, err, want)
+	}
+}
+
+func TestAFailingRetainedLogIsReportedAndSparesTheOther(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, "requests-retained.log"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	var cause error
+	l := New(NewFile(filepath.Join(dir, FileName), 1<<20), func(_ int, err error) { cause = cmp.Or(cause, err) })
+	l.Add(&Entry{Operation: "export"})
+	l.Close()
+	text, _ := os.ReadFile(filepath.Join(dir, FileName))
+	if cause == nil || !strings.Contains(cause.Error(), "requests-retained.log") || !strings.HasSuffix(string(text), `"export"}`+"\n") {
+		t.Errorf("the warning is %v, and the log %q", cause, text)
+	}
+}
+
+func TestADeviceHasNoRetainedLog(t *testing.T) {
+	if f := retainedFile(NewFile(os.DevNull, 1<<20)); f != nil {
+		t.Errorf("it is %s", f.path)
+	}
+}
