@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -14,6 +15,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/lists"
 	"raftbank/internal/text/human"
 )
 
@@ -85,7 +87,7 @@ func (a *App) runDatastore(ctx context.Context, server int, q client.DatastoreQu
 		if a.Format == output.Table {
 			e.begin()
 		} else {
-			e.beginWith(&v, "servers", ">server cluster "+datastoreColumns+" from_name to_name currency actor_by actor_via", "")
+			e.beginWith(&v, "servers", ">server cluster "+datastoreColumns+" from_name to_name currency actor_by actor_via text time", "")
 		}
 		for i, s := range newest.Servers {
 			if a.Format == output.Table && i > 0 && len(newest.Servers[i-1].Entries) > 0 {
@@ -161,6 +163,7 @@ func (e *export) serverRows(ctx context.Context, c backend, s client.ServerDatas
 	case note != "":
 		a.notef("server %d of %s: %s", s.Server, s.Cluster, note)
 	}
+	var held []client.Entry // the last operation of a page, whose text may continue on the next
 	for next := uint64(0); len(older) > 0 && err == nil && e.err == nil; older = older[1:] {
 		var page client.ServerDatastore
 		if page, err = readPage(ctx, c, s.Server, older[0]); err != nil {
@@ -171,14 +174,21 @@ func (e *export) serverRows(ctx context.Context, c backend, s client.ServerDatas
 			break
 		}
 		next = page.Entries[len(page.Entries)-1].Row + 1
-		e.entries(ctx, c, &s, page.Entries)
+		rows := append(held, page.Entries...)
+		last := len(rows) - 1
+		for last > 0 && rows[last].Later {
+			last--
+		}
+		e.entries(ctx, c, &s, rows[:last])
+		held = rows[last:]
 	}
 	if err != nil {
+		e.entries(ctx, c, &s, held)
 		end := exit.Errorf(client.CodeUnavailable, "the rows of server %d of %s are incomplete: %v", s.Server, s.Cluster, err)
 		end.Err.Shard, end.Err.Phase, end.Err.Retryable = s.Shard, "read", true
 		return end.Hint("run the command again")
 	}
-	e.entries(ctx, c, &s, newest)
+	e.entries(ctx, c, &s, append(held, newest...))
 	return nil
 }
 
@@ -203,15 +213,38 @@ func (e *export) entries(ctx context.Context, c backend, s *client.ServerDatasto
 		if x.Later && x.From == "" {
 			continue // text that belongs to the row above
 		}
+		text := rowText(entries[i:])
+		written := ""
+		if x.TimeNs != 0 {
+			written = time.Unix(0, x.TimeNs).Format(lists.TimeLayout)
+		}
 		row := []string{strconv.Itoa(s.Server), s.Cluster, fmt.Sprint(x.Index), fmt.Sprint(x.Position), fmt.Sprint(x.Term), x.Kind, x.ID, x.From, x.To,
-			a.decimals(x.Amount, client.Currency(x.Currency)), x.Outcome, x.Reason, names[i][0], names[i][1], x.Currency, x.Actor.By, x.Actor.Via}
+			a.decimals(x.Amount, client.Currency(x.Currency)), x.Outcome, x.Reason, names[i][0], names[i][1], x.Currency, x.Actor.By, x.Actor.Via,
+			text, written}
 		if a.Format == output.Table {
 			row = append(row[2:12], x.Actor.String())
 			row[5], row[6], row[9] = names[i][0], names[i][1], human.Words(x.Reason)
 			if x.Kind == "revoke" || x.Kind == "chart" {
-				row[9] = x.Text
+				row[9] = text
 			}
 		}
 		e.row(row)
 	}
+}
+
+// rowText returns the text of the first row, with its continuation in the rows that follow. A
+// payment's or an account's own text is left out, because its first row has none.
+func rowText(rows []client.Entry) string {
+	text := rows[0].Text
+	if text == "" {
+		return ""
+	}
+	var rest string
+	for i := 1; i < len(rows) && rows[i].Later; i++ {
+		rest += rows[i].Text
+	}
+	if rows[0].Kind == "chart" && rest != "" { // a description, and then a name
+		return text + ": " + rest
+	}
+	return text + rest
 }

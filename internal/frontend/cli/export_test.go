@@ -74,7 +74,7 @@ func TestUsersTextInExports(t *testing.T) {
 	}
 	number := csvOf(t, mustRun(t, c, "account", "list", "-o", "csv"))[1][1]
 	if !slices.ContainsFunc(sheetOf(t, mustRun(t, c, "datastore", "-o", "xlsx")), func(row []string) bool {
-		return len(row) == 15 && row[7] == number && slices.Equal(row[12:], []string{"ann:eur", "@fees", "EUR"})
+		return len(row) == 19 && row[7] == number && slices.Equal(row[12:15], []string{"ann:eur", "@fees", "EUR"})
 	}) {
 		t.Errorf("datastore has no row with the name and the number %s of ann:eur", number)
 	}

@@ -161,12 +161,14 @@ func (f Format) money(currency string) func(minorUnits string) string {
 	return func(minorUnits string) string { return human.Decimal(minorUnits, places) }
 }
 
-// time has a fixed width, so that cells with the same offset sort in the order of time.
+// TimeLayout has a fixed width, so that cells with the same offset sort in the order of time.
+const TimeLayout = "2006-01-02T15:04:05.000000Z07:00"
+
 func (f Format) time(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
-	return t.In(f.Zone).Format("2006-01-02T15:04:05.000000Z07:00")
+	return t.In(f.Zone).Format(TimeLayout)
 }
 
 // changedCell says what a version of an account changed.
