@@ -22,6 +22,7 @@ type signOnArgs struct {
 func (s *signOnArgs) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&s.options.Issuer, "sso-issuer", "", "single sign-on: also accept ID tokens from the OpenID Connect provider at `URL`")
 	f.StringVar(&s.options.Audience, "sso-audience", "", "the client `ID` for which ID tokens must be issued")
+	f.StringSliceVar(&s.options.TrustedClients, "sso-trusted-client", nil, "also accept tokens for that audience that were issued to the client `ID`; repeat the flag, or separate ids with commas")
 	f.StringArrayVar(&s.groups, "sso-group", nil, "give a group rights, as `GROUP=RIGHTS`; repeat the flag, or separate groups with semicolons")
 	f.StringVar(&s.options.NameClaim, "sso-name-claim", "sub", "the `CLAIM` that names a user, permanently, in the history")
 	f.StringVar(&s.options.GroupsClaim, "sso-groups-claim", "groups", "the `CLAIM` that lists a user's groups")
@@ -29,7 +30,7 @@ func (s *signOnArgs) addFlags(f *pflag.FlagSet) {
 }
 
 func (s *signOnArgs) enabled() bool {
-	return s.options.Issuer != "" || s.options.Audience != "" || len(s.groups) > 0
+	return s.options.Issuer != "" || s.options.Audience != "" || len(s.groups) > 0 || len(s.options.TrustedClients) > 0
 }
 
 // parse checks the flags, and completes the options.
@@ -67,5 +68,6 @@ func (s *signOnArgs) build(log io.Writer) *httpapi.SignOn {
 	}
 	options := s.options
 	options.Log = log
-	return &httpapi.SignOn{Verify: sso.New(options).Verify, SignOutURL: s.signOutURL}
+	verifier := sso.New(options)
+	return &httpapi.SignOn{Verify: verifier.Verify, DescribeGroups: verifier.DescribeGroups, SignOutURL: s.signOutURL}
 }

@@ -325,7 +325,7 @@ func (a *API) dispatch(w http.ResponseWriter, r *http.Request) {
 		name, _, _ := strings.Cut(kind[0], ";")
 		kind[0] = strings.ToLower(strings.TrimSpace(name))
 	}
-	if p := checkHeaderSize(r); p != nil {
+	if p := checkHeaderSize(r, a.signOn != nil); p != nil {
 		p.write(w)
 	} else if clean := path.Clean(r.URL.Path); clean != r.URL.Path && clean+"/" != r.URL.Path {
 		newProblem(codeNoRoute, "the path %s is not in canonical form; use %s", r.URL.Path, clean).write(w) // the mux would send a payment elsewhere

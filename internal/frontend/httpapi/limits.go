@@ -11,6 +11,9 @@ const (
 	maxConns = 4096 // open at once, with or without a token
 
 	maxHeaderBytes = 32 << 10 // of one request, with its method and URL
+	// maxSignOnHeaderBytes replaces it under single sign-on. The proxy repeats a user's groups in its
+	// cookies and headers, so 200 Keycloak groups with names of 64 bytes take 99 KiB.
+	maxSignOnHeaderBytes = 112 << 10
 	// maxReadHeaderBytes is where net/http stops reading. Its own refusal names no limit, so there is
 	// room for ours in between.
 	maxReadHeaderBytes = 128 << 10
@@ -31,16 +34,20 @@ func allowWorkTime(w http.ResponseWriter) {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(workTimeout)) // not every writer has one
 }
 
-// checkHeaderSize refuses a request whose method, URL and headers exceed maxHeaderBytes.
-func checkHeaderSize(r *http.Request) *Problem {
+// checkHeaderSize refuses a request whose method, URL and headers exceed their limit.
+func checkHeaderSize(r *http.Request, signOn bool) *Problem {
+	limit := maxHeaderBytes
+	if signOn {
+		limit = maxSignOnHeaderBytes
+	}
 	size := len(r.Method) + len(r.RequestURI) + len(r.Host)
 	for name, values := range r.Header {
 		for _, value := range values {
 			size += len(name) + len(": \r\n") + len(value)
 		}
 	}
-	if size > maxHeaderBytes {
-		return newProblem(codeHeadersTooLarge, "the URL and headers have %d bytes: the limit is %d; send fewer or shorter headers and cookies", size, maxHeaderBytes)
+	if size > limit {
+		return newProblem(codeHeadersTooLarge, "the URL and headers have %d bytes: the limit is %d; send fewer or shorter headers and cookies", size, limit)
 	}
 	return nil
 }

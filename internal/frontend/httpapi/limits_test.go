@@ -67,7 +67,7 @@ func TestReferenceLimits(t *testing.T) {
 	section := between(limitsPage(t), "## HTTP requests", "### Quotas of a server")
 	l, row := newLimiters(), fmt.Sprintf
 	wantRows(t, regexp.MustCompile(`(?m)^\| [^|]+ \| [^|]*\d[^|]* \|`).FindAllString(section, -1), []string{
-		row("| URL and headers | %d KiB |", maxHeaderBytes>>10),
+		row("| URL and headers | %d KiB, or %d KiB with single sign-on |", maxHeaderBytes>>10, maxSignOnHeaderBytes>>10),
 		row("| Request body, or one transfer of a batch | %d KiB |", maxBodyBytes>>10),
 		row("| Batch | %d transfers and %d MiB |", maxLines, maxBatchBytes>>20),
 		row("| Time to send the headers | %.0f s |", headerTimeout.Seconds()),

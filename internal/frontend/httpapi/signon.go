@@ -17,6 +17,8 @@ const signOutHeader = "Raftbank-Sign-Out"
 type SignOn struct {
 	// Verify checks an ID token, as sso.Verifier does.
 	Verify func(token string) (client.Holder, error)
+	// DescribeGroups says which groups an ID token has, as sso.Verifier does.
+	DescribeGroups func(token string) string
 	// SignOutURL ends a browser's session at the proxy.
 	SignOutURL string
 }
@@ -64,10 +66,10 @@ func (a *API) admitUser(r *http.Request, user client.Holder, need right) (client
 		return client.Holder{}, forbiddenForAnyToken("a page from another origin may not send this request: %v", err)
 	case len(user.Rights) == 0:
 		return client.Holder{}, newProblem(codeForbidden, "%s is in no group that has rights in this bank. "+
-			"Ask its operator for access, then sign in again", user.Name)
+			"Ask its operator for access, then sign in again. %s", user.Name, a.signOn.DescribeGroups(tokenOf(r)))
 	case !need.heldBy(user):
-		return client.Holder{}, newProblem(codeForbidden, "the groups of %s have the rights %s, but %s %s requires the right %s",
-			user.Name, strings.Join(user.Rights, ","), r.Method, r.URL.Path, need)
+		return client.Holder{}, newProblem(codeForbidden, "the groups of %s have the rights %s, but %s %s requires the right %s. %s",
+			user.Name, strings.Join(user.Rights, ","), r.Method, r.URL.Path, need, a.signOn.DescribeGroups(tokenOf(r)))
 	}
 	return user, nil
 }

@@ -36,7 +36,8 @@ func signOnAPI() *API {
 		}
 		return client.Holder{}, &client.Error{Code: client.CodeUnavailable, Message: "outage"}
 	}
-	return New(Options{Bank: &fake{}, Verify: bank, SignOn: &SignOn{Verify: provider, SignOutURL: "/out"}})
+	describe := func(token string) string { return "Groups of " + strings.TrimPrefix(token, idToken("")) }
+	return New(Options{Bank: &fake{}, Verify: bank, SignOn: &SignOn{Verify: provider, DescribeGroups: describe, SignOutURL: "/out"}})
 }
 
 func TestSignOn(t *testing.T) {
@@ -49,6 +50,10 @@ func TestSignOn(t *testing.T) {
 	}{
 		{login, idToken("reader"), own, 200, "sso:ana", "/out"},
 		{login, idToken("guest"), own, 403, "no group", "/out"},
+		{login, idToken("guest"), own, 403, "Groups of guest", "/out"},
+		{login, idToken("reader"), "Cookie: " + strings.Repeat("c", 111<<10), 200, "sso:ana", "/out"},
+		{login, idToken("reader"), "Cookie: " + strings.Repeat("c", 112<<10), 431, "the limit is 114688", "/out"},
+		{"PUT /v1/transfers/a", idToken("reader"), own, 403, "Groups of reader", ""},
 		{login, idToken("expired"), own, 401, "refused", "/out"},
 		{login, idToken("new key"), own, 503, "outage", "/out"},
 		{login, "shop", own, 200, "shop", ""},
@@ -66,7 +71,7 @@ func TestSignOn(t *testing.T) {
 		w := httptest.NewRecorder()
 		api.ServeHTTP(w, request(method, path, "", "Authorization: Bearer "+x.token, x.header))
 		if w.Code != x.status || !strings.Contains(w.Body.String(), x.says) || w.Header().Get(signOutHeader) != x.signOut {
-			t.Errorf("%+v: %d %v %s", x, w.Code, w.Header(), w.Body)
+			t.Errorf("%s, %s, %.40s: %d %v %s", x.route, x.token, x.header, w.Code, w.Header(), w.Body)
 		}
 	}
 	status, text, _ := send(t, api, request("POST", "/console/login", `{"token":"`+idToken("reader")+`"}`))

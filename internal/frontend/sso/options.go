@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"raftbank/internal/network/keys"
@@ -21,6 +22,9 @@ type Options struct {
 	Groups      map[string]keys.Rights
 	Log         io.Writer         // gets a line when fetching keys begins to fail, and when it recovers
 	Transport   http.RoundTripper // nil: http.DefaultTransport
+
+	// TrustedClients are further applications whose tokens are accepted, if they have Audience too.
+	TrustedClients []string
 }
 
 // Validate reports a missing or unsafe setting.
@@ -31,6 +35,8 @@ func (o *Options) Validate() error {
 		return fmt.Errorf("invalid issuer %q: must be an https:// URL, or an http:// URL on loopback", o.Issuer)
 	case o.Audience == "":
 		return errors.New("the audience is missing")
+	case slices.Contains(o.TrustedClients, ""):
+		return errors.New("the id of a trusted client is empty")
 	case len(o.Groups) == 0:
 		return errors.New("no group has rights")
 	case o.NameClaim == "" || o.GroupsClaim == "":

@@ -12,7 +12,6 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 
 	"raftbank/client"
-	"raftbank/internal/network/keys"
 )
 
 const (
@@ -52,27 +51,38 @@ func (v *Verifier) Verify(token string) (client.Holder, error) {
 }
 
 func (v *Verifier) verify(token string) (client.Holder, error) {
-	signature := &signatureCheck{keys: v.keys}
-	config := &oidc.Config{ClientID: v.options.Audience, SupportedSigningAlgs: algorithms}
-	id, err := oidc.NewVerifier(v.options.Issuer, signature, config).Verify(context.Background(), token)
-	if signature.err != nil {
-		return client.Holder{}, signature.err
-	}
-	if expired, ok := errors.AsType[*oidc.TokenExpiredError](err); ok {
-		return client.Holder{}, fmt.Errorf("it expired at %s", expired.Expiry.UTC().Format(time.RFC3339))
-	}
+	claims, expiry, err := v.claimsOf(token)
 	if err != nil {
-		return client.Holder{}, err
-	}
-	var claims map[string]any
-	if err := id.Claims(&claims); err != nil {
 		return client.Holder{}, err
 	}
 	name, err := v.nameOf(claims)
 	if err != nil {
 		return client.Holder{}, err
 	}
-	return client.Holder{Name: name, Rights: v.rightsOf(claims).Names(), Until: id.Expiry}, nil
+	return client.Holder{Name: name, Rights: v.rightsOf(claims).Names(), Until: expiry}, nil
+}
+
+// claimsOf returns the claims of a token that is valid and was issued for this bank.
+func (v *Verifier) claimsOf(token string) (claims map[string]any, expiry time.Time, err error) {
+	signature := &signatureCheck{keys: v.keys}
+	config := &oidc.Config{ClientID: v.options.Audience, SupportedSigningAlgs: algorithms}
+	id, err := oidc.NewVerifier(v.options.Issuer, signature, config).Verify(context.Background(), token)
+	if signature.err != nil {
+		return nil, time.Time{}, signature.err
+	}
+	if expired, ok := errors.AsType[*oidc.TokenExpiredError](err); ok {
+		return nil, time.Time{}, fmt.Errorf("it expired at %s", expired.Expiry.UTC().Format(time.RFC3339))
+	}
+	if err != nil {
+		return nil, time.Time{}, err
+	}
+	if err := id.Claims(&claims); err != nil {
+		return nil, time.Time{}, err
+	}
+	if err := v.checkClient(claims, id.Audience); err != nil {
+		return nil, time.Time{}, err
+	}
+	return claims, id.Expiry, nil
 }
 
 func (v *Verifier) nameOf(claims map[string]any) (string, error) {
@@ -81,7 +91,6 @@ func (v *Verifier) nameOf(claims map[string]any) (string, error) {
 	unsuitable := func(r rune) bool { return !unicode.IsPrint(r) || r == utf8.RuneError }
 	claim := v.options.NameClaim
 	value, _ := claims[claim].(string)
-	verified := claims["email_verified"] // some providers send a string, and some omit it
 	var fault string
 	switch {
 	case strings.TrimSpace(value) == "":
@@ -90,7 +99,7 @@ func (v *Verifier) nameOf(claims map[string]any) (string, error) {
 		fault = fmt.Sprintf("has %d bytes, but the limit is %d", len(value), maxValueBytes)
 	case strings.ContainsFunc(value, unsuitable):
 		fault = "has unprintable characters or invalid UTF-8"
-	case claim == "email" && (verified == false || verified == "false"):
+	case isUnverifiedEmail(claims, claim):
 		fault = "has an unverified address"
 	default:
 		return namePrefix + value, nil
@@ -98,19 +107,10 @@ func (v *Verifier) nameOf(claims map[string]any) (string, error) {
 	return "", fmt.Errorf("the claim %q, which names the user, %s. Correct it at the provider, or choose another with --sso-name-claim", claim, fault)
 }
 
-func (v *Verifier) rightsOf(claims map[string]any) keys.Rights {
-	claim := claims[v.options.GroupsClaim]
-	groups, isList := claim.([]any)
-	if !isList { // some providers send a single group as a string
-		groups = []any{claim}
-	}
-	var rights keys.Rights
-	for _, group := range groups {
-		if name, ok := group.(string); ok {
-			rights |= v.options.Groups[name]
-		}
-	}
-	return rights
+// isUnverifiedEmail reports whether a claim is an address that its user may not own.
+func isUnverifiedEmail(claims map[string]any, claim string) bool {
+	verified := claims["email_verified"] // some providers send a string, and some omit it
+	return claim == "email" && (verified == false || verified == "false")
 }
 
 // signatureCheck is the oidc.KeySet for one token. It keeps its error, which the library returns

@@ -132,3 +132,65 @@ func TestParseGroups(t *testing.T) {
 		t.Error(groups, err)
 	}
 }
+
+func TestTokensOfOtherClients(t *testing.T) {
+	both := []string{"bank", "wiki"}
+	for _, x := range []struct {
+		claims               claims
+		byDefault, ifTrusted string // what the refusal says; "": the token is accepted
+	}{
+		{claims{"azp": "bank"}, "", ""},
+		{claims{"azp": "bank", "aud": both}, "", ""},
+		{claims{"aud": []string{"bank", "bank"}}, "", ""},
+		{claims{"azp": "wiki"}, `client "wiki" (claim azp)`, ""},
+		{claims{"azp": "wiki", "aud": []string{"bank", "account"}}, "--sso-trusted-client", ""},
+		{claims{"client_id": "wiki"}, "claim client_id", ""},
+		{claims{"cid": "wiki"}, "claim cid", ""},
+		{claims{"appid": "wiki"}, "claim appid", ""},
+		{claims{"azp": "bank", "client_id": "wiki"}, "claim client_id", ""},
+		{claims{"aud": both}, `audience "wiki"`, ""},
+		{claims{"aud": both, "azp": nil}, "--sso-trusted-client", ""},
+		{claims{"aud": []string{"bank", "wiki", "shop"}}, `audience "wiki"`, `audience "shop"`},
+		{claims{"azp": "shop"}, `client "shop"`, `client "shop"`},
+		{claims{"azp": both}, "not a string", "not a string"},
+		{claims{"azp": "wiki", "aud": "wiki"}, "expected audience", "expected audience"},
+	} {
+		f := newFixture()
+		for _, says := range []string{x.byDefault, x.ifTrusted} {
+			_, err := f.Verify(signed(1, x.claims))
+			refused := errors.Is(err, client.ErrUnauthorised) && strings.Contains(err.Error(), says)
+			if says == "" && err != nil || says != "" && !refused {
+				t.Errorf("%v, trusting %q: got %v, want %q", x.claims, f.options.TrustedClients, err, says)
+			}
+			f.options.TrustedClients = []string{"wiki"}
+		}
+	}
+}
+
+func TestDescribeGroups(t *testing.T) {
+	for says, changes := range map[string]claims{
+		`claim "roles" has "/helpdesk", "a\nb";`: {"roles": []string{"/helpdesk", "a\nb"}},
+		`"x" and 180 more`:                       {"roles": strings.Split(strings.Repeat("x", 200), "")},
+		"is absent":                              {"roles": nil},
+		"has no group names":                     {"roles": []int{7}},
+		"more than 200 groups":                   {"roles": nil, "_claim_names": claims{"roles": "a"}, "_claim_sources": claims{"a": claims{}}},
+	} {
+		if got := newFixture().DescribeGroups(signed(1, changes)); !strings.Contains(got, says) {
+			t.Errorf("got %q, want %q", got, says)
+		}
+	}
+}
+
+// TestAddressAsGroup is the setup for Google, whose tokens have no groups.
+func TestAddressAsGroup(t *testing.T) {
+	f := newFixture()
+	f.options.NameClaim = "sub"
+	f.options.GroupsClaim = "email"
+	f.options.Groups["ana@example.com"] = keys.Refund
+	for verified, want := range map[bool]string{true: "[read refund]", false: "[]"} {
+		user, err := f.Verify(signed(1, claims{"sub": "7", "email_verified": verified}))
+		if err != nil || fmt.Sprint(user.Rights) != want {
+			t.Errorf("verified: %t: got %v, %v; want %s", verified, user.Rights, err, want)
+		}
+	}
+}

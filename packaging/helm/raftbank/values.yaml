@@ -86,6 +86,8 @@ http:
     audience: ""
     # The rights of each group, such as {helpdesk: [refund, support]}.
     groups: {}
+    # Further clients whose tokens for that audience are accepted.
+    trustedClients: []
     # The claim that names a user, permanently, in the history.
     nameClaim: sub
     groupsClaim: groups

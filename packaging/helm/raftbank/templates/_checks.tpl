@@ -25,7 +25,7 @@
   {{- fail "http.plain and http.tlsSecret cannot be used together" }}
 {{- end }}
 {{- with $v.http.sso }}
-  {{- if and (or .issuer .audience .groups) (not (and .issuer .audience .groups)) }}
+  {{- if and (or .issuer .audience .groups .trustedClients) (not (and .issuer .audience .groups)) }}
     {{- fail "http.sso needs issuer, audience and groups" }}
   {{- end }}
 {{- end }}

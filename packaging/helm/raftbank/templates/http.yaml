@@ -43,6 +43,9 @@ spec:
             {{- range $group, $rights := $http.sso.groups }}
             - {{ print "--sso-group=" $group "=" (join "," $rights) | quote }}
             {{- end }}
+            {{- range $http.sso.trustedClients }}
+            - {{ print "--sso-trusted-client=" . | quote }}
+            {{- end }}
             {{- with $http.sso.nameClaim }}
             - {{ print "--sso-name-claim=" . | quote }}
             {{- end }}
