@@ -37,6 +37,9 @@ func (q *Capture) sendForced(ctx context.Context, c *Client, res *Result) error 
 	if err := q.checkForced(); err != nil {
 		return failUnsent(res, t, err)
 	}
+	if err := checkCompanyCurrency(ctx, c, t, ledger.KindTransfer); err != nil {
+		return failUnsent(res, t, err)
+	}
 	op, err := c.operation(ctx, nil, t, ledger.KindTransfer)
 	if err == nil {
 		err = c.Books().admitOperation(ctx, op)

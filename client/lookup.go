@@ -50,9 +50,10 @@ func (c *Client) lookUp(ctx context.Context, ts []Transfer) ([]Known, error) {
 			return nil, err
 		}
 		for i := range part {
-			own, err := c.operation(ctx, nil, &part[i], ledger.KindTransfer)
+			t := part[i] // a copy, because operation fills in a missing currency
+			own, err := c.operation(ctx, nil, &t, ledger.KindTransfer)
 			if errors.Is(err, ErrRefused) { // without such an account it cannot have been applied
-				own, err = ledger.Operation{c.recordOf(&part[i], ledger.KindTransfer)}, nil
+				own, err = ledger.Operation{c.recordOf(&t, ledger.KindTransfer)}, nil
 			}
 			if err != nil {
 				return nil, err

@@ -71,7 +71,7 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 	for _, at := range places {
 		res := &results[at]
 		t := &res.Transfer
-		if t.All || c.needsLookup(t) || t.hasTerms() && !warm() { // it takes several requests, which must not delay the others
+		if t.All || c.needsLookup(ctx, t) || t.hasTerms() && !warm() { // it takes several requests, which must not delay the others
 			alone.Go(func() { *res, _ = c.Transfer(ctx, *t) }) // the result has the error
 			continue
 		}
@@ -111,8 +111,9 @@ func (c *Client) transferChunk(ctx context.Context, results []Result, places []i
 	c.checkTexts(ctx, sent...)
 }
 
-// needsLookup reports whether a cluster has to be asked for the currency of one of a transfer's parts.
-func (c *Client) needsLookup(t *Transfer) bool {
+// needsLookup reports whether a cluster has to be asked for the currency of one of a transfer's parts,
+// or by checkCompanyCurrency.
+func (c *Client) needsLookup(ctx context.Context, t *Transfer) bool {
 	unknown := func(p Part) bool {
 		a := p.From // the account that currencyOf looks at
 		if a == 0 || a.OfBank() {
@@ -124,5 +125,9 @@ func (c *Client) needsLookup(t *Transfer) bool {
 		_, known := c.accounts.of(a)
 		return !known
 	}
-	return unknown(Part{From: t.From, To: t.To, Currency: t.Currency}) || slices.ContainsFunc(t.And, unknown)
+	if unknown(Part{From: t.From, To: t.To, Currency: t.Currency}) || slices.ContainsFunc(t.And, unknown) {
+		return true
+	}
+	suggested, err := suggestedCurrency(ctx, c, t)
+	return suggested != "" || err != nil
 }

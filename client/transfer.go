@@ -42,6 +42,9 @@ func (c *Client) submit(ctx context.Context, t *Transfer, kind ledger.Kind, res 
 	if drawn {
 		t.ID = NewID()
 	}
+	if err := checkCompanyCurrency(ctx, c, t, kind); err != nil {
+		return failUnsent(res, t, err)
+	}
 	k := c.calls.Get().(*call)
 	op, err := c.operation(ctx, k.record[:0], t, kind)
 	if err == nil {

@@ -11,7 +11,7 @@ type Transfer struct {
 	ID       ID // the idempotency key; if zero, the client generates one
 	From, To Account
 	Amount   Amount
-	Currency Currency // empty means the accounts' currency
+	Currency Currency // empty means the accounts' currency; set it if both are company accounts
 	// UserData and Code are for the caller's own use. They are stored with the transfer, and a
 	// retry must repeat them.
 	UserData uint64

@@ -93,12 +93,18 @@ func (b *Bank) resolve(ctx context.Context, who Caller, orders []Order, ts []cli
 // part converts a part whose accounts are the first two of found, if the caller may pay it.
 func (b *Bank) part(ctx context.Context, who Caller, named *Part, found []client.Account) (p client.Part, err error) {
 	p = client.Part{From: found[0], To: found[1], Currency: named.Currency}
-	if err = b.mayPay(ctx, who, p.From); err == nil && named.Amount.Decimal != nil && p.Currency == "" {
-		p.Currency, err = b.client.CurrencyOf(ctx, found[:2]...)
+	currency := named.Currency
+	if err = b.mayPay(ctx, who, p.From); err == nil && named.Amount.Decimal != nil && currency == "" {
+		currency, err = b.client.CurrencyOf(ctx, found[:2]...)
 	}
-	if err == nil {
-		p.Amount, err = named.Amount.in(p.Currency)
+	if err != nil {
+		return p, err
 	}
+	// Between company accounts the currency is only a default, and the client decides whether it applies.
+	if !p.From.OfBank() || !p.To.OfBank() {
+		p.Currency = currency
+	}
+	p.Amount, err = named.Amount.in(currency)
 	return p, err
 }
 

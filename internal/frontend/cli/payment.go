@@ -162,7 +162,7 @@ func (a *App) printUnsent(v report.Transfer, r *client.Result, err error) error 
 		v.Outcome = client.Unavailable
 	case r != nil && r.Outcome == client.Aborted:
 		v.Outcome = r.Outcome
-		if v.ID != "" && errcode.Of(r.Reason).UsesUpID() {
+		if v.ID != "" && errcode.Of(r.Reason).UsesUpID() && r.Reason != client.ReasonCancelled {
 			e = e.Hint("%s", strings.TrimPrefix(e.Err.Hint+"; another attempt needs a new --id", "; "))
 		}
 	}
@@ -192,8 +192,12 @@ func (a *App) paymentOf(ctx context.Context, c backend, r client.Result, id stri
 		return v
 	}
 	all := []client.Account{t.From, t.To, r.Account}
-	for _, p := range t.And {
+	t.And = slices.Clone(t.And)
+	for i, p := range t.And {
 		all = append(all, p.From, p.To)
+		if p.Currency == "" && p.From.OfBank() && p.To.OfBank() {
+			t.And[i].Currency, _ = c.CurrencyOf(ctx, p.From, p.To) // needs no request for these
+		}
 	}
 	names := c.Names(ctx, all...)
 	v.From, v.To, v.Currency = names[t.From], names[t.To], string(t.Currency)
