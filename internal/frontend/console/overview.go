@@ -25,7 +25,7 @@ type owed struct {
 func (c *Console) Owed(w http.ResponseWriter, r *http.Request) {
 	var at time.Time
 	if text := r.URL.Query().Get("at"); text != "" && at.UnmarshalText([]byte(text)) != nil {
-		invalidParameter(w, "at must be a time in RFC 3339")
+		invalidParameter(w, "at must be an RFC 3339 time such as 2026-12-19T21:00:00Z")
 		return
 	}
 	var out owed

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"strings"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	strict "github.com/go-json-experiment/json"
@@ -83,6 +85,9 @@ func decode(text []byte, v any) error {
 	return explain(err)
 }
 
+// mustBeTime is the message for an invalid time, in a body or a query parameter.
+const mustBeTime = "must be an RFC 3339 time such as 2026-12-19T21:00:00Z"
+
 // explain rewords an error of the JSON library, and names the place of the mistake.
 func explain(err error) error {
 	if err == nil {
@@ -98,6 +103,8 @@ func explain(err error) error {
 		case errors.Is(err, strict.ErrUnknownName):
 			err = fmt.Errorf("unknown field %q", at[strings.LastIndexByte(at, '/')+1:])
 			at = at[:strings.LastIndexByte(at, '/')]
+		case wrong.GoType == reflect.TypeFor[time.Time]():
+			err = errors.New(mustBeTime)
 		case wrong.Err != nil:
 			err = wrong.Err
 		default:

@@ -15,6 +15,7 @@ func TestOwnersExtendAndListHolds(t *testing.T) {
 	t.Cleanup(stop)
 	c := numberedOwners{clientOf(t, bank)}
 	const rest, later = `"amount":"8","expires_at":"2100-01-01T00:00:00Z"}`, `{"expires_at":"2101-01-01T00:00:00Z"}`
+	const badTime = `"expires_at: must be an RFC 3339 time such as 2026-12-19T21:00:00Z"`
 	for _, step := range []struct {
 		owner, line, body string
 		status            int
@@ -33,6 +34,9 @@ func TestOwnersExtendAndListHolds(t *testing.T) {
 		{"owner1", "PUT /v1/holds/" + idA + "/expiry", later, 200, `"expires_at":"2101-01-01T00:00:00Z"`},
 		{"owner1", "PUT /v1/holds/" + idA + "/expiry", later, 200, `"expires_at":"2101-01-01T00:00:00Z"`},
 		{"owner1", "PUT /v1/holds/" + idA + "/expiry", `{"expires_at":"2099-01-01T00:00:00Z"}`, 400, "already lasts"},
+		{"owner1", "PUT /v1/holds/" + idA + "/expiry", `{"expires_at":"2102-01-01"}`, 400, badTime},
+		{"owner1", "PUT /v1/holds/" + idA + "/expiry", `{"expires_at":4102444800}`, 400, badTime},
+		{"", "PUT /v1/holds/d", `{"from":"1","to":"2","amount":"8","expires_at":"2099-01-01T00:00:00"}`, 400, badTime},
 		{"owner1", "PUT /v1/holds/" + idA + "/expiry", `{}`, 400, "requires expires_at"},
 		{"", "PUT /v1/holds/" + idA, `{"from":"1","to":"2",` + rest, 200, `"expires_at":"2101-01-01T00:00:00Z"`},
 		{"owner2", "PUT /v1/holds/" + idA + "/release", "", 200, `"status":"ended"`},
