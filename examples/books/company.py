@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from raftbank import Bank, RefusedError
 
-from model import CHART, CURRENCY, TIME_ZONE, Payment, promo, wallet
+from model import CHART, CURRENCY, MAX_PROMO, TIME_ZONE, Payment, promo, wallet
 
 
 @dataclass(frozen=True)
@@ -37,7 +37,7 @@ class Company:
 
     def sign_up(self, customer: str, today: date) -> date:
         """Opens a customer's accounts. Returns the day on which that first happened."""
-        self.bank.open_account(promo(customer), currency=CURRENCY)
+        self.bank.open_account(promo(customer), currency=CURRENCY, max_balance=MAX_PROMO)
         account = self.bank.open_account(wallet(customer), currency=CURRENCY, metadata={"since": today.isoformat()})
         return date.fromisoformat(account["metadata"]["since"])
 
@@ -62,13 +62,14 @@ class Company:
         self.bank.batch(transfers=[payment.batch_transfer() for payment in payments], ordered=True)
 
     def status(self, payment_id: str) -> str | None:
-        """Returns None if the bank has not seen the id yet."""
+        """Returns None if the bank has not seen the id yet. A cancellation is "cancelled", not "aborted"."""
         try:
-            return self.bank.get_transfer(payment_id)["status"]
+            transfer = self.bank.get_transfer(payment_id)
         except RefusedError as error:
             if error.code != "transfer_not_found":
                 raise
             return None
+        return "cancelled" if transfer.get("reason") == "cancelled" else transfer["status"]
 
     def refund(self, payment_id: str, case: str, cents: int, day: date | None) -> None:
         """Returns a share of each part, so a sale gives back both revenue and VAT."""

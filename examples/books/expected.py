@@ -35,8 +35,8 @@ def last_month() -> Movements:
         "@vat": (refunded_vat, vat),
         "*:promo": (promotion, promotion),
         "*:wallet": (
-            usage + plan + vat + 2 * payout + chargeback,
-            top_ups + promotion + refund + refunded_vat + payout,
+            usage - promotion + plan + vat + 2 * payout + chargeback,
+            top_ups + refund + refunded_vat + payout,
         ),
         "@revenue:plans": (0, plan),
         "@revenue:usage": (refund, usage),
@@ -49,12 +49,13 @@ def last_month() -> Movements:
 def this_month() -> Movements:
     return {
         "@payable": (0, 12_00),
-        "@vat": (0, 1_90),
-        "*:promo": (0, 5_00),
-        "*:wallet": (11_90, 0),
+        "@vat": (1_90, 1_90),
+        "*:promo": (0, 5_00 + 25_00 + 2_50),
+        "*:wallet": (11_90, 7_50 + 1_90),
         "@revenue:plans": (0, 10_00),
+        "@revenue:usage": (10_00, 0),
         "@expense:hosting": (12_00, 0),
-        "@expense:promotions": (5_00, 0),
+        "@expense:promotions": (5_00 + 25_00, 0),
     }
 
 

@@ -11,6 +11,7 @@ from raftbank.types import BatchTransfer, CompanyAccountType, TransferPart
 
 CURRENCY = "EUR"
 TIME_ZONE = "Europe/Berlin"
+MAX_PROMO = 25_00  # the most promotional credit that a customer can be given at a time
 VAT_PERCENT = 19
 
 CHART: dict[str, CompanyAccountType] = {

@@ -40,25 +40,40 @@ def keep_minimum(company: Company, customer: str, cents: int) -> None:
     )
 
 
+class CancelledError(Exception):
+    """The bill was called off, so no further attempt may pay it."""
+
+
+def from_promo_first(customer: str, parts: list[Part], credit: int) -> list[Part]:
+    """The credit pays the company directly. Through the wallet, its refund could exceed a maximum balance."""
+    funded = []
+    for part in parts:
+        used = min(credit, part.cents)
+        credit -= used
+        funded += [Part(promo(customer), part.credit, used), replace(part, cents=part.cents - used)]
+    return [part for part in funded if part.cents > 0]
+
+
 def charge_promo_first(company: Company, customer: str, sale: Payment) -> str:
     """Posts a sale, paid from promotional credit as far as that goes. Returns the id that paid.
 
     The parts depend on a balance, so a retry could compute other ones. Each attempt is therefore looked
     up before it is sent, and the next one starts only after the bank has refused this one.
     """
-    price, attempt = sum(part.cents for part in sale.parts), 1
+    attempt = 1
     while True:
         attempt_id = f"{sale.id}:{attempt}"
         status = company.status(attempt_id)
         if status == "committed":
             return attempt_id
+        if status == "cancelled":
+            raise CancelledError(attempt_id)
         if status == "aborted":
             attempt += 1
             continue
-        credit = min(company.available(promo(customer)), price)
-        funding = [Part(promo(customer), wallet(customer), credit)] if credit > 0 else []
+        parts = from_promo_first(customer, sale.parts, max(company.available(promo(customer)), 0))
         try:
-            company.post(replace(sale, id=attempt_id, parts=funding + sale.parts))
+            company.post(replace(sale, id=attempt_id, parts=parts))
             return attempt_id
         except RefusedError as error:
             credit_was_spent = error.code == "insufficient_funds" and error.problem.get("account") == promo(customer)

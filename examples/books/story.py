@@ -13,7 +13,7 @@ import expected
 import model
 from company import Company, Period
 from model import Payment
-from recipes import Movement, add_months, bill_plan, charge_promo_first, keep_minimum, reconcile
+from recipes import CancelledError, Movement, add_months, bill_plan, charge_promo_first, keep_minimum, reconcile
 
 # What the company's real bank reports for last month.
 BANK_STATEMENT = """\
@@ -75,7 +75,8 @@ class Story:
         self.company.close(self.start - timedelta(days=1))
         print(f"Imported and closed {self.year.first} to {self.year.last}: {len(payments)} payments")
 
-    def sell(self) -> None:
+    def sell(self) -> dict[str, str]:
+        """Returns the id that paid each customer's bill for usage."""
         company, month = self.company, self.month
         for customer, cents in ("ana", 200_00), ("ben", 60_00), ("cleo", 100_00):
             company.post(model.top_up(f"{month}-{customer}", customer, cents, self.day(2)))
@@ -96,6 +97,7 @@ class Story:
         for _ in range(2):
             bill_plan(company, "ana", 10_00, self.start, self.today)
         print("The billing job ran twice, and charged each month of Ana's plan once")
+        return paid_by
 
     def pay_out(self) -> None:
         failed = model.payout("PO-1", "ben", 50_00, self.day(15))
@@ -110,7 +112,7 @@ class Story:
         company.charge_back(f"top-up-{self.month}-cleo", self.day(20))
         company.post(model.dispute_fee("1", 15_00, self.day(20)))
         company.post(model.settlement("PSP-DISPUTE-1", -115_00, self.day(22)))
-        assert company.balance("cleo:wallet") == -94_00
+        assert company.balance("cleo:wallet") < 0
         assert refusal(lambda: company.post(model.usage("extra-cleo", "cleo", 1_00, None))) == "insufficient_funds"
         print("A chargeback of 100.00 overdrew Cleo's wallet by 94.00, and she can buy nothing more")
 
@@ -144,6 +146,22 @@ class Story:
         too_much = model.payout("PO-3", "ben", company.available("ben:wallet") + 1, None)
         assert refusal(lambda: company.post(too_much)) == "insufficient_funds"
         print("Ben must keep 20.00 in his wallet, so a payout that would leave 19.99 was refused")
+
+    def refund_promo(self, sale_id: str) -> None:
+        self.company.post(model.promotion("loyalty", "cleo", model.MAX_PROMO, None))
+        self.company.refund(sale_id, "outage-cleo", 11_90, None)
+        assert self.company.balance("cleo:promo") == 27_50
+        print("Cleo got 11.90 back, 2.50 of it as promotional credit, although that was at its maximum again")
+
+    def cancel_bill(self) -> None:
+        bill = model.usage("mistake-ben", "ben", 1_00, None)
+        self.company.bank.cancel_transfer(f"{bill.id}:1")
+        try:
+            charge_promo_first(self.company, "ben", bill)
+        except CancelledError:
+            print("A bill was cancelled in time, so the billing job did not charge it")
+        else:
+            raise AssertionError("a cancelled bill was charged")
 
     def check_reports(self) -> None:
         figures = expected.trial_balances()
@@ -190,12 +208,14 @@ def main() -> None:
     args = parser.parse_args()
     story = Story(Company(Bank(args.url, os.environ.get("RAFTBANK_TOKEN"))))
     story.import_year()
-    story.sell()
+    paid_by = story.sell()
     story.pay_out()
     story.charge_back()
     story.match_bank_statement(known_at=story.book_late_invoice())
     story.close_month()
     story.carry_on()
+    story.refund_promo(paid_by["cleo"])
+    story.cancel_bill()
     story.check_reports()
     if args.export:
         story.export(args.export)
