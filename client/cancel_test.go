@@ -78,3 +78,27 @@ func TestRefuseKeepsFirstAnswer(t *testing.T) {
 		}
 	})
 }
+
+// Under a new id, a cancelled order would be paid after all.
+func TestCancelledIDGetsNoAdviceToUseANewOne(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		n.set(func() { n.bank.NowNs = booksStart.UnixNano() })
+		raiseLevel(t, c)
+		unsent := Transfer{ID: NewID(), From: 1, To: 2, Amount: Units(1)}
+		half := Transfer{ID: NewID(), From: 3, To: 13, Amount: Units(1)}
+		n.prepare(1, half)
+		ok[Result](t)(c.Cancel(t.Context(), unsent.ID))
+		ok[Result](t)(c.Cancel(t.Context(), half.ID))
+		for _, x := range []Transfer{unsent, half} {
+			_, err := c.Transfer(t.Context(), x)
+			if !errors.Is(err, ErrCancelled) || strings.Contains(err.Error(), "new id") {
+				t.Errorf("%s -> %s: %v", x.From, x.To, err)
+			}
+		}
+	})
+	cancelled := &idHolder{difference: "without overdraw", outcome: Aborted, reason: ReasonCancelled}
+	r := Result{Reason: ReasonIDConflict, holder: cancelled}
+	if got, want := r.Why(), "this id belongs to a cancelled transfer with the same parts, but without overdraw"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -11,7 +11,7 @@ import (
 
 // newIDAdvice ends the message for an id conflict that may be a retry with a mistake in it. Sending
 // such a retry under a new id would pay twice.
-const newIDAdvice = "; use a new id only for a different payment, or if the first one was refused"
+const newIDAdvice = "; use a new id only for a different payment, or if the first one was refused and not cancelled"
 
 // idHolder describes the other transfer in an id conflict: the one that already has the id.
 type idHolder struct {
@@ -21,6 +21,7 @@ type idHolder struct {
 	// empty, because the caller may not be entitled to see that transfer.
 	difference string
 	outcome    Outcome // empty if it is not finished
+	reason     Reason
 }
 
 // holderOf searches the clusters' answers for the other transfer that has op's id. It returns nil
@@ -32,7 +33,7 @@ func (c *Client) holderOf(op ledger.Operation, answers [][]wire.Result, item int
 	}
 	stored, asked := other.Transfer, transferOf(op)
 	difference := termsDifference(&stored, &asked)
-	h := &idHolder{sameTerms: difference == "", forceDiffers: stored.Force != asked.Force, outcome: other.Outcome}
+	h := &idHolder{sameTerms: difference == "", forceDiffers: stored.Force != asked.Force, outcome: other.Outcome, reason: other.Reason}
 	stored.EffectiveDate, stored.Overdraw, stored.Note = asked.EffectiveDate, asked.Overdraw, asked.Note
 	stored.Force = asked.Force
 	if stored.All {
@@ -70,6 +71,8 @@ func (r *Result) conflictReason() string {
 	switch h := r.holder; {
 	case h == nil || h.difference == "":
 		return "this id belongs to another transfer"
+	case h.reason == ReasonCancelled:
+		return "this id belongs to a cancelled transfer with the same parts, but " + h.difference
 	case h.outcome == Aborted:
 		return "this id belongs to a refused transfer with the same parts, but " + h.difference
 	default:
@@ -82,6 +85,8 @@ func (r *Result) conflictAdvice() string {
 	h, ordered := r.holder, len(r.Transfer.And) > 0 && r.RefundOf.IsZero()
 	termsAgree := h != nil && h.sameTerms
 	switch {
+	case h != nil && h.reason == ReasonCancelled: // a new id would undo the cancellation
+		return ""
 	case h != nil && h.difference != "" && h.outcome == Aborted:
 		return "; use a new id to try again"
 	case r.Transfer.Force || h != nil && h.forceDiffers:

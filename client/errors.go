@@ -28,7 +28,8 @@ var (
 	ErrUnauthorised error = &Error{Code: CodeUnauthorised, Message: "not authorised"}
 
 	// ErrRefused matches every refusal, whatever its reason. The request never commits, so another
-	// attempt needs a new id. Each of the following errors matches one Reason.
+	// attempt needs a new id. Make none after ErrCancelled, because it would undo the cancellation.
+	// Each of the following errors matches one Reason.
 	ErrRefused           error = conn.ErrRefused
 	ErrInsufficientFunds error = refusedFor(ReasonInsufficientFunds)
 	ErrNoAccount         error = refusedFor(ReasonNoAccount)

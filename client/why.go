@@ -18,7 +18,7 @@ const needsUpgrade = ", which is possible only after an upgrade: run " + conn.Fi
 // refusedUntilUpgrade replaces needsUpgrade in a final refusal.
 const refusedUntilUpgrade = ", which is possible only after an upgrade: run " + conn.FinishUpgrade + ", then send the transfer again with a new id"
 
-// cancelledHoldText gets no advice to use a new id, which would undo the cancellation.
+// cancelledHoldText is the reason of a hold whose id was cancelled.
 const cancelledHoldText = "the hold was cancelled before it was placed"
 
 // When formats Already for a message. It returns "" if this call decided the transfer.
@@ -31,14 +31,14 @@ func (r *Result) When() string {
 
 // Why explains in one sentence why a transfer was aborted, with the amounts at the moment of the
 // refusal. A refusal is permanent, so if it happened before this call, the sentence also says when,
-// and that another attempt needs a new id.
+// and that another attempt needs a new id. A cancellation gets no such advice, which would undo it.
 func (r *Result) Why() string { return r.WhyIn(Account.String, Amount.String) }
 
 // WhyIn is Why with the caller's own formatting of accounts and amounts.
 func (r *Result) WhyIn(account func(Account) string, amount func(Amount) string) string {
 	why := r.ReasonIn(account, amount)
 	switch {
-	case r.why == cancelledHoldText:
+	case r.Reason == ReasonCancelled:
 		return why
 	case !r.Already.IsZero(), r.refusedUnsent():
 		return why + "; use a new id to try again"

@@ -47,6 +47,7 @@ func newTransferCmd(a *App) *cobra.Command {
 			"clusters.\n\n"+
 			"The id is the idempotency key. Repeating a transfer with the same id returns the first outcome, even if "+
 			"that was a refusal, and never moves money twice. A new attempt after a refusal therefore needs a new id. "+
+			"Make none after the reason \"cancelled\", because it would undo the cancellation. "+
 			"A different transfer with an id that has paid is aborted with id_conflict. A refused request never commits, "+
 			"but only \"raftbank cancel ID\" blocks its id for every other transfer.\n\n"+
 			"Exit codes: 0 committed; 3 aborted; 4 unavailable (this attempt was definitely not applied); 5 outcome "+

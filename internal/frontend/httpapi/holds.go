@@ -131,7 +131,7 @@ func onHold(ctx context.Context, in *HoldRef, do func(context.Context, bank.Call
 
 func (a *API) putCapture(ctx context.Context, in *struct {
 	HoldRef
-	Capture string `path:"capture" maxLength:"64" example:"booking-12:1" doc:"Your id for this capture, which is its idempotency key. Use the same id for a retry, and a new id after a refusal."`
+	Capture string `path:"capture" maxLength:"64" example:"booking-12:1" doc:"Your id for this capture, which is its idempotency key. Use the same id for a retry, and a new id after a refusal other than cancelled."`
 	Body    captureOrder
 }) (*body[bank.Payment], error) {
 	who, b := callerOf(ctx), &in.Body

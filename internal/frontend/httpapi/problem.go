@@ -59,7 +59,7 @@ type Problem struct {
 	Code    string `json:"code" doc:"Identifies the error. Codes never change."`
 	Detail  string `json:"detail,omitempty" doc:"A description of this occurrence, for people. The wording can change."`
 	Applied string `json:"applied" enum:"no,yes,unknown" doc:"Whether the request moved money. no: it did not and never will. yes: the transfer has committed. unknown: this request, or an earlier copy of it, may have been applied."`
-	Retry   string `json:"retry" enum:"same_id,new_id,no" doc:"What to do next. same_id: retry the same request. new_id: the refusal is final, and another attempt needs a new id. no: the request will fail again until you fix the cause."`
+	Retry   string `json:"retry" enum:"same_id,new_id,no" doc:"What to do next. same_id: retry the same request. new_id: the refusal is final, and another attempt needs a new id; make none after the code cancelled, because it would undo the cancellation. no: the request will fail again until you fix the cause."`
 	ID      string `json:"id,omitempty" doc:"The id of the transfer or hold, as you sent it."`
 	// Numbers of the moment at which a transfer was refused.
 	Account    string `json:"account,omitempty" doc:"The account that caused the refusal."`
@@ -220,7 +220,7 @@ var speakOurWay = sync.OnceFunc(func() {
 				return newProblem(codeMediaType, "send the body as JSON, with the header Content-Type: application/json")
 			}
 			if strings.HasPrefix(d.Message, "invalid date/time") {
-				d.Message = "must be an RFC 3339 time such as 2026-12-19T21:00:00Z; in a URL, write the + of a time zone offset as %2B"
+				d.Message = mustBeTime + "; in a URL, write the + of a time zone offset as %2B"
 			}
 			details = append(details, strings.TrimPrefix(d.Location+": "+d.Message, "body: "))
 		}

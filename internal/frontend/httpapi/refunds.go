@@ -31,7 +31,7 @@ type refundOrder struct {
 // refundRequest is a request to refund a payment.
 type refundRequest struct {
 	ID     string `path:"id" maxLength:"64" example:"order-4711:1" doc:"The payment's id or key. A token with an owner needs the key for a payment that it did not send."`
-	Refund string `path:"refund" maxLength:"64" example:"order-4711:refund-1" doc:"Your id for this refund, which is its idempotency key. It must differ from the ids of all your other transfers. Use the same id for a retry, and a new id after a refusal."`
+	Refund string `path:"refund" maxLength:"64" example:"order-4711:refund-1" doc:"Your id for this refund, which is its idempotency key. It must differ from the ids of all your other transfers. Use the same id for a retry, and a new id after a refusal other than cancelled."`
 	From   string `query:"from" maxLength:"64" doc:"The payer's account, or the payee's if a company account paid. It is required only if several payments have this id."`
 	Body   refundOrder
 }

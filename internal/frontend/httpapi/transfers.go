@@ -63,7 +63,7 @@ func refusals() (list []string) {
 
 // transferOrder is a request to move money.
 type transferOrder struct {
-	ID   string `path:"id" maxLength:"64" example:"order-4711:1" doc:"Your id for this transfer, which is its idempotency key: 1 to 64 letters, digits and . _ - : @. Use the same id for a retry, and a new id after a refusal."`
+	ID   string `path:"id" maxLength:"64" example:"order-4711:1" doc:"Your id for this transfer, which is its idempotency key: 1 to 64 letters, digits and . _ - : @. Use the same id for a retry, and a new id after a refusal other than cancelled."`
 	Body order
 }
 

@@ -140,6 +140,8 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 		switch {
 		case p.refused.Reason == client.ReasonIDConflict:
 			text = "# " + text + "   (another run sent a different version of this line, and may have paid it)"
+		case p.refused.Reason == client.ReasonCancelled:
+			text = "# " + text + "   (it was cancelled, and this file would pay it under a new id)"
 		case errcode.Of(p.refused.Reason).MayBeUnrecorded() && !p.missing(): // a user who fixes the line in both files must not pay it twice
 			if !unreachable {
 				_, err := r.bank.transfers.Cancel(ctx, p.transfer.ID)

@@ -1892,7 +1892,7 @@ class AsyncMethods(ABC):
             id: The hold's id: 1 to 64 letters, digits and . _ - : @. An existing hold can also be
                 named by its key.
             capture: Your id for this capture, which is its idempotency key. Use the same id for a
-                retry, and a new id after a refusal.
+                retry, and a new id after a refusal other than cancelled.
             amount: The amount to pay from the hold, in minor units.
             from_: The payer's account, in place of the query parameter.
             date: The value date, as YYYY-MM-DD. It is stored but does not affect when the money
@@ -2314,7 +2314,8 @@ class AsyncMethods(ABC):
 
         Args:
             id: Your id for this transfer, which is its idempotency key: 1 to 64 letters, digits and
-                . _ - : @. Use the same id for a retry, and a new id after a refusal.
+                . _ - : @. Use the same id for a retry, and a new id after a refusal other than
+                cancelled.
             parts: The movements of money, 1 to 16. They are applied atomically: all or none.
             date: The value date, as YYYY-MM-DD. It is stored but does not affect when the money
                 moves.
@@ -2376,7 +2377,7 @@ class AsyncMethods(ABC):
                 did not send.
             refund: Your id for this refund, which is its idempotency key. It must differ from the
                 ids of all your other transfers. Use the same id for a retry, and a new id after a
-                refusal.
+                refusal other than cancelled.
             from_: The payer's account, or the payee's if a company account paid. It is required
                 only if several payments have this id.
             all: If true, refunds what is left of every part, except those that need company_parts.

@@ -917,7 +917,8 @@ class Problem(TypedDict):
     # which to continue without missing an event.
     resume: NotRequired[str]
     # What to do next. same_id: retry the same request. new_id: the refusal is final, and
-    # another attempt needs a new id. no: the request will fail again until you fix the cause.
+    # another attempt needs a new id; make none after the code cancelled, because it would undo
+    # the cancellation. no: the request will fail again until you fix the cause.
     retry: ProblemRetry
     # The HTTP status code.
     status: int

@@ -1424,7 +1424,7 @@ interface components {
             refundable?: (bigint);
             /** @description With other_bank, if this bank was restored from the position's bank: the position from which to continue without missing an event. */
             resume?: string;
-            /** @description What to do next. same_id: retry the same request. new_id: the refusal is final, and another attempt needs a new id. no: the request will fail again until you fix the cause. */
+            /** @description What to do next. same_id: retry the same request. new_id: the refusal is final, and another attempt needs a new id; make none after the code cancelled, because it would undo the cancellation. no: the request will fail again until you fix the cause. */
             retry: components["schemas"]["ProblemRetry"];
             /**
              * Format: int64
