@@ -67,7 +67,7 @@ class Script:
         self._reply = self.replies.pop(0) if len(self.replies) > 1 else self.replies[0]
         if isinstance(self._reply, ConnectionRefusedError | VerificationError):
             raise self._reply
-        return SimpleNamespace(exchange=self._exchange, reset=lambda: False, close=lambda: None)
+        return SimpleNamespace(address=None, exchange=self._exchange, reset=lambda: False, close=lambda: None)
 
     async def _exchange(self, server, request, _deadline):
         self.requests[-1].target = server.prefix + request.target

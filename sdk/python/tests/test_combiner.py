@@ -14,6 +14,7 @@ PARTS = [{"from": "a", "to": "b", "amount": 1}]
 INVALID = {"status": 400, "title": "", "code": "invalid_request", "applied": "no", "retry": "no"}
 NO_FUNDS = {"status": 422, "title": "", "code": "insufficient_funds", "applied": "no", "retry": "new_id"}
 UNDECIDED = {"status": 504, "title": "", "code": "outcome_unknown", "applied": "unknown", "retry": "same_id"}
+BUSY = {"status": 429, "title": "", "code": "too_many_requests", "applied": "unknown", "retry": "same_id"}
 
 
 def paid(id):
@@ -24,14 +25,22 @@ class Network:
     def __init__(self):
         self.bank = AsyncBank("http://localhost", combine_transfers=True)
         self.requests = asyncio.Queue()
+        self.now = 0  # of the event loop
+
+    async def advance(self, seconds):
+        """Moves the loop's clock, after the calls have done all that they can."""
+        for _ in range(20):
+            await asyncio.sleep(0)
+        self.now += seconds
 
     async def connect(self, _deadline):
-        return SimpleNamespace(exchange=self._exchange, reset=lambda: False, close=lambda: None)
+        return SimpleNamespace(address=None, exchange=self._exchange, reset=lambda: False, close=lambda: None)
 
     async def _exchange(self, _server, request, _deadline):
         body = asyncio.get_running_loop().create_future()
         self.requests.put_nowait((request, body))
-        await body
+        if isinstance(await body, Response):
+            return body.result()
         return Response(body.result()["status"] if "code" in body.result() else 200, {}, json.dumps(body.result()))
 
     def pay(self, ids, **options):
@@ -101,6 +110,52 @@ async def test_impatient_call_leaves_its_batch(network):
     assert await a == paid("a")
     answer({"results": [paid("a"), paid("b")]})
     assert await b == paid("b")
+
+
+@on_network
+async def test_calls_pause_after_an_overload_and_are_combined_again(network):
+    asyncio.get_running_loop().time = lambda: network.now
+    for reply, pause in [
+        (Response(429, {"retry-after": "3"}, b"<html>"), 3),
+        (Response(503, {}, b"<html>"), 0.1),
+        (BUSY, 0.1),
+        ({"results": [paid(id) | {"problem": BUSY} for id in "ab"]}, 0.1),
+    ]:
+        calls = network.pay("ab")
+        (await network.expect(["a", "b"]))(reply)
+        await network.advance(pause * 0.49)
+        await network.advance(0)
+        assert network.requests.empty()
+        await network.advance(pause * 0.52)
+        (await network.expect(["a", "b"]))({"results": [paid("a"), paid("b")]})
+        assert await asyncio.gather(*calls) == [paid("a"), paid("b")]
+
+
+@on_network
+async def test_pause_ends_the_calls_that_cannot_wait_and_counts_as_a_copy(network):
+    asyncio.get_running_loop().time = lambda: network.now
+    a, b, c, d = network.pay("a", deadline=39) + network.pay("bcd")
+    (await network.expect(["a", "b", "c", "d"]))(Response(429, {"retry-after": "40"}, b""))
+    await network.advance(0)
+    assert network.requests.empty()
+    with pytest.raises(UnknownOutcomeError, match="429"):
+        await a
+    b.cancel()
+    await network.advance(40)  # more than half of the deadline
+    (await network.expect(["c", "d"]))(INVALID)
+    (await network.expect("c"))(paid("c"))
+    (await network.expect("d"))(INVALID)
+    assert await c == paid("c")
+    with pytest.raises(UnknownOutcomeError):
+        await d
+
+
+@on_network
+async def test_calls_continue_singly_after_the_banks_503(network):
+    network.pay("ab")
+    (await network.expect(["a", "b"]))(BUSY | {"status": 503, "code": "unavailable"})
+    await network.expect("a")
+    await network.expect("b")
 
 
 @on_network

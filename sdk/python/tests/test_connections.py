@@ -1,5 +1,6 @@
 """Tests the client's settings, and its use of real sockets against a server on loopback."""
 
+import asyncio
 import base64
 import datetime
 import gzip
@@ -10,7 +11,7 @@ import socket
 import ssl
 import threading
 import traceback
-from contextlib import contextmanager, suppress
+from contextlib import closing, contextmanager, suppress
 from types import SimpleNamespace
 
 import pytest
@@ -19,7 +20,7 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 
-from raftbank import Bank, InvalidArgumentError, UnavailableError, UnverifiedServerError
+from raftbank import AsyncBank, Bank, InvalidArgumentError, UnavailableError, UnverifiedServerError
 
 OK = b"HTTP/1.1 200 OK\r\nConnection: close\r\n"
 ACCOUNT = OK + b'\r\n{"account":"1"}'
@@ -173,15 +174,63 @@ def test_interrupted_handshake_is_retried_and_sends_nothing(connect):
         connect(f"https://127.0.0.1:{port}", token_for(bytes(32)), deadline=0.2).cancel_transfer("x")
 
 
-def test_next_address_of_a_host_is_tried(connect, monkeypatch):
+@contextmanager
+def host_with(*ports):
+    """Gives every host one address for each port."""
+    addresses = [(socket.AF_INET, socket.SOCK_STREAM, 0, "", ("127.0.0.1", port)) for port in ports]
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(socket, "getaddrinfo", lambda *_, **__: addresses)
+        yield
+
+
+def test_next_address_of_a_host_is_tried(connect):
     with serving(ACCOUNT) as (port, _), socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
-        addresses = [
-            (socket.AF_INET, socket.SOCK_STREAM, 0, "", to) for to in (closed.getsockname(), ("127.0.0.1", port))
-        ]
-        with monkeypatch.context() as patch:
-            patch.setattr(socket, "getaddrinfo", lambda *_, **__: addresses)
+        with host_with(closed.getsockname()[1], port):
             assert connect(f"http://localhost:{port}").get_account("1") == {"account": "1"}
+
+
+@pytest.mark.parametrize("scheme", ["http", "https"])
+def test_address_that_accepts_but_never_answers_is_left(connect, tls, scheme):
+    context = tls.context if scheme == "https" else None
+    with (
+        serving(*[ACCOUNT] * 100, context=context) as (port, _),
+        socket.create_server(("127.0.0.1", 0)) as silent,
+        host_with(silent.getsockname()[1], port),
+    ):
+        bank = connect(f"{scheme}://localhost", token_for(tls.pin), timeout=0.2, deadline=20)
+        assert bank.get_account("1") == {"account": "1"}
+
+
+def test_attempts_alternate_between_addresses_that_fail(connect):
+    with serving(*[b""] * 9) as (port, first), serving(b"", ACCOUNT) as (other, second), host_with(port, other):
+        connect("http://localhost", deadline=20).get_account("1")
+    assert (len(first), len(second)) == (2, 2)
+
+
+def test_idle_connections_to_a_silent_address_are_not_used():
+    silent = asyncio.Event()
+    unanswered = []
+
+    async def answer(reader, writer):
+        was_open_before = not silent.is_set()
+        with closing(writer):
+            while await reader.read(65536):
+                if silent.is_set():
+                    unanswered.append(was_open_before)
+                else:
+                    writer.write(b'HTTP/1.1 200 OK\r\nContent-Length: 15\r\n\r\n{"account":"1"}')
+
+    async def run(port):
+        async with await asyncio.start_server(answer, "127.0.0.1") as first, AsyncBank("http://localhost") as bank:
+            with host_with(first.sockets[0].getsockname()[1], port):
+                await asyncio.gather(*(bank.get_account("1") for _ in range(3)))
+                silent.set()
+                await bank.with_options(timeout=0.2, deadline=20).get_account("1")
+
+    with serving(*[ACCOUNT] * 100) as (port, _):
+        asyncio.run(run(port))
+    assert unanswered.count(True) == 1
 
 
 def test_export_that_a_proxy_has_compressed_is_decompressed(connect):

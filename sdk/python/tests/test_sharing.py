@@ -225,7 +225,7 @@ def test_connection_is_not_reused_after_a_foreign_response(server, connect):
 
 
 def test_idle_connection_that_the_server_has_closed_costs_no_attempt(server, connect, monkeypatch):
-    monkeypatch.setattr("raftbank._retry.FIRST_DELAY_SECONDS", 10 * BOUND)  # a retry would fail
+    monkeypatch.setattr("raftbank._retry.pause_seconds", lambda *_: 10 * BOUND)  # a retry would fail
     bank = connect(server.url)
     pay(bank, "a")
     server.connections().pop().shutdown(socket.SHUT_RDWR)

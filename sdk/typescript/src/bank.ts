@@ -126,8 +126,7 @@ export class Bank extends WithOperations {
     const combiner = operation === "transfer" ? this.#combiner : undefined;
     const environment: Environment = {
       signal,
-      // The other half of the deadline is for sending it singly.
-      combine: combiner && (() => combiner.send(request, signal, Math.min(timeoutMs, deadlineMs / 2))),
+      combine: combiner && (() => combiner.send(request, signal, timeoutMs, deadlineMs)),
       send: (remainingMs) => this.#transport.send(request, signal, timeoutMs + request.waitMs, remainingMs),
       nowMs: () => performance.now(),
       sleep: (ms) => setTimeout(ms, undefined, { signal }).catch(() => undefined),

@@ -1,12 +1,13 @@
-// Sends the first attempts of concurrent transfers as one batch. A batch is sent once, and is never
-// retried. A call that gets no result of its own from it continues singly, so every outcome is
-// decided by the rule in retry.ts.
+// Sends the first attempts of concurrent transfers as one batch. If the server is overloaded, the
+// calls pause together and are combined again. Any other call that gets no result of its own
+// continues singly, so every outcome is decided by the rule in retry.ts.
 import { setImmediate } from "node:timers";
+import { pauseMs } from "./backoff.js";
 import { routes } from "./generated/tables.js";
 import type { BatchResult, Transfer } from "./generated/types.js";
 import { newRequest, type Request } from "./request.js";
 import { problemOf, resultOf } from "./response.js";
-import type { Reply, Share } from "./retry.js";
+import type { Overload, Reply, Share } from "./retry.js";
 import type { Transport } from "./transport.js";
 
 // A full batch stays below 1 MiB, the default limit of common proxies.
@@ -17,14 +18,53 @@ const MAX_BATCHES = 4; // in flight
 // A batch waits for its slowest transfer, whose cluster may be down.
 const SLOW_MS = 1000;
 
+/** What one batch has answered to one call. */
+type Answer = Omit<Share, "copies">;
+
 /** One call. */
-interface Member {
-  id: string;
-  item: string;
-  leavesAtMs: number;
-  sent: boolean;
+class Member {
+  readonly share: Promise<Share>;
+  copies = 0;
+  pauses = 0;
+  #resolve: ((share: Share) => void) | undefined; // until it is released
+  #patience: NodeJS.Timeout | undefined;
+  #leavesAtMs = 0;
+
+  constructor(
+    readonly id: string,
+    readonly item: string,
+    readonly timeoutMs: number,
+    readonly endsAtMs: number,
+  ) {
+    this.share = new Promise((resolve) => {
+      this.#resolve = resolve;
+    });
+  }
+
+  /** Reports whether it still waits for a batch. */
+  isWaiting(): boolean {
+    return this.#resolve !== undefined && performance.now() < this.#leavesAtMs;
+  }
+
+  /** Waits for a pause and then for a batch. Returns false if it has left, or lacks the time. */
+  wait(delayMs: number): boolean {
+    const nowMs = performance.now();
+    const remainingMs = this.endsAtMs - nowMs - delayMs;
+    if (!this.#resolve || remainingMs <= 0) return false;
+    // The other half is for sending it singly.
+    const patienceMs = delayMs + Math.min(this.timeoutMs, remainingMs / 2);
+    this.#leavesAtMs = nowMs + patienceMs;
+    clearTimeout(this.#patience);
+    this.#patience = setTimeout(this.release.bind(this), patienceMs);
+    return true;
+  }
+
   /** Ends its wait. Further calls have no effect. */
-  release(result?: Transfer): void;
+  release(answer: Answer = {}): void {
+    clearTimeout(this.#patience);
+    this.#resolve?.({ copies: this.copies, ...answer });
+    this.#resolve = undefined;
+  }
 }
 
 /** The waiting calls of one client. They leave when the event loop has run its other callbacks. */
@@ -38,30 +78,29 @@ export class Combiner {
     this.#transport = transport;
   }
 
-  /** Sends at most one copy of a transfer. It never throws, and returns early on the signal. */
-  send(request: Request, signal: AbortSignal, patienceMs: number): Promise<Share> {
+  /** Sends a transfer in batches. It never throws, and returns early on the signal. */
+  async send(request: Request, signal: AbortSignal, timeoutMs: number, deadlineMs: number): Promise<Share> {
     const { id = "", body = "" } = request;
     const item = `{"id":${JSON.stringify(id)},${body.slice(1)}`;
-    if (Buffer.byteLength(item) > MAX_CALL_BYTES) return Promise.resolve({ sent: false });
-    return new Promise((resolve) => {
-      const release = (result?: Transfer) => {
-        clearTimeout(patience);
-        this.#waiting.delete(member);
-        resolve({ sent: member.sent, result });
-      };
-      const member: Member = { id, item, leavesAtMs: performance.now() + patienceMs, sent: false, release };
-      const patience = setTimeout(release, patienceMs);
-      signal.addEventListener("abort", () => {
-        release();
-      });
-      if (this.#waiting.size === 0) setImmediate(this.#flush.bind(this));
-      this.#waiting.add(member);
+    const member = new Member(id, item, timeoutMs, performance.now() + deadlineMs);
+    if (Buffer.byteLength(item) > MAX_CALL_BYTES || !member.wait(0)) return { copies: 0 };
+    signal.addEventListener("abort", () => {
+      member.release();
     });
+    this.#add(member);
+    const share = await member.share;
+    this.#waiting.delete(member);
+    return share;
   }
 
   /** Aborts the batches in flight. */
   close(): void {
     this.#closing.abort();
+  }
+
+  #add(member: Member): void {
+    if (this.#waiting.size === 0) setImmediate(this.#flush.bind(this));
+    this.#waiting.add(member);
   }
 
   #flush(): void {
@@ -74,12 +113,11 @@ export class Combiner {
 
   #take(): Member[] {
     const members = new Map<string, Member>();
-    const nowMs = performance.now();
     for (const member of this.#waiting) {
       if (members.size === MAX_CALLS) break;
       this.#waiting.delete(member);
       // A repeated id would make the bank reject the whole batch.
-      if (members.has(member.id) || member.leavesAtMs <= nowMs) member.release();
+      if (members.has(member.id) || !member.isWaiting()) member.release();
       else members.set(member.id, member);
     }
     return [...members.values()];
@@ -92,30 +130,64 @@ export class Combiner {
       body: `{"transfers":[${members.map((member) => member.item).join()}]}`,
     };
     // From here on, an abort cannot keep a member from being sent.
-    for (const member of members) member.sent = true;
+    for (const member of members) member.copies++;
     this.#batches++;
     const reply = await this.#transport.send(batch, this.#closing.signal, SLOW_MS, SLOW_MS);
     this.#batches--;
-    const { sent, results } = readBatch(batch, reply);
+    const { sent, answerOf } = readBatch(batch, reply);
+    const earlierPauses = Math.max(...members.map((member) => member.pauses));
+    const delayMs = pauseMs(earlierPauses, "headers" in reply ? reply.headers : {});
+    const paused: Member[] = [];
     for (const [i, member] of members.entries()) {
-      member.sent = sent;
-      member.release(results?.[i]);
+      if (!sent) member.copies--;
+      const answer = answerOf?.(i);
+      if (answer?.overload && member.wait(delayMs)) paused.push(member);
+      else member.release(answer);
     }
+    if (paused.length > 0) this.#resumeAfter(delayMs, paused);
     this.#flush();
+  }
+
+  // One timer keeps the calls together. Their own timers keep the program running.
+  #resumeAfter(delayMs: number, members: Member[]): void {
+    const resume = () => {
+      for (const member of members) {
+        member.pauses++;
+        this.#add(member);
+      }
+    };
+    setTimeout(resume, delayMs).unref();
   }
 }
 
-// Errors are dropped: if their cause lasts, each call meets and reports it by itself.
-function readBatch(batch: Request, reply: Reply): { sent: boolean; results?: Transfer[] } {
+// Other errors are dropped: if their cause lasts, each call meets and reports it by itself.
+function readBatch(batch: Request, reply: Reply): { sent: boolean; answerOf?: (index: number) => Answer } {
   if ("error" in reply) return { sent: reply.sent };
   try {
-    if (reply.status === 200) return { sent: true, results: (resultOf(batch, reply) as BatchResult).results };
-    // The client server passes on none of a batch that it rejects. That answers no call.
+    if (reply.status === 200) {
+      const { results } = resultOf(batch, reply) as BatchResult;
+      return { sent: true, answerOf: (index) => answerIn(results[index]) };
+    }
     const problem = problemOf(batch, reply);
+    const overload = { status: reply.status, problem };
+    if (isOverload(overload)) return { sent: true, answerOf: () => ({ overload }) };
+    // The client server passes on none of a batch that it rejects. That answers no call.
     const rejected = problem?.applied === "no" || problem?.code === "forbidden";
     return { sent: !rejected };
   } catch {
     reply.disconnect?.();
     return { sent: true };
   }
+}
+
+function answerIn(result: Transfer | undefined): Answer {
+  const overload = result?.problem && { status: result.problem.status, problem: result.problem };
+  return overload && isOverload(overload) ? { overload } : { result };
+}
+
+// nginx limits requests with 503. The bank's own 503 may concern only one cluster, whose calls must
+// not hold up the others.
+function isOverload({ status, problem }: Overload): boolean {
+  if (problem) return status === 429 && problem.retry === "same_id";
+  return status === 429 || status === 503;
 }

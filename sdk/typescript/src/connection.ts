@@ -25,6 +25,13 @@ export class Connection extends Duplex {
     this.#server = server;
   }
 
+  /** Notes whether the server's address has answered a request. */
+  recordOutcome(answered: boolean): void {
+    if (!this.#socket) return;
+    if (answered) this.#server.addresses.recordResponse(this.#socket);
+    else this.#server.addresses.recordFailure(this.#socket);
+  }
+
   // A stream calls none of its other hooks before this one is done.
   override _construct(done: Done): void {
     this.#server.connect(this.#connecting.signal).then(
@@ -54,7 +61,11 @@ export class Connection extends Duplex {
 
   override destroy(error?: Error): this {
     this.#connecting.abort();
-    return super.destroy(error);
+    super.destroy(error);
+    // The agent would keep this socket until its "close" event, and could give it to a request
+    // that then never hears of it again.
+    this.emit("agentRemove");
+    return this;
   }
 
   override _destroy(error: Error | null, done: Done): void {

@@ -1,5 +1,6 @@
 // The retry rule. Once a copy of a write may have been sent, only the bank can settle its outcome.
 // Every other way in which the call ends is an unknown outcome, whatever happened to later copies.
+import { pauseMs } from "./backoff.js";
 import {
   AlreadyCommittedError,
   BatchError,
@@ -16,9 +17,6 @@ import type { BatchResult, Problem, Transfer } from "./generated/types.js";
 import type { Request } from "./request.js";
 import { problemOf, type Response, resultOf } from "./response.js";
 
-const FIRST_DELAY_MS = 100;
-const MAX_DELAY_MS = 2000;
-
 // The bank records the outcome of these writes under their ids, so a retry gets the first outcome.
 const RECORDED = ["transfer", "refund", "hold", "capture", "adjustHold", "batch"];
 
@@ -28,16 +26,25 @@ const OUTCOMES = ["committed", "refused", "unknown"];
 /** How an attempt ended. sent is false only if no byte of the request was written. */
 export type Reply = Response | { error: unknown; sent: boolean };
 
-/** What a call got from a batch. sent is false only if that copy cannot have reached the ledger. */
+/** A response that asks for fewer requests. A proxy's has no problem. */
+export interface Overload {
+  status: number;
+  problem?: Problem | undefined;
+}
+
+/** What a call got from its batches. */
 export interface Share {
-  sent: boolean;
+  /** How many of them may have reached the ledger. */
+  copies: number;
   result?: Transfer | undefined;
+  /** If it is set, the call must end, because the pause after it would outlast the deadline. */
+  overload?: Overload | undefined;
 }
 
 /** The network and the clock. Its functions never throw, and return early on the signal. */
 export interface Environment {
   signal: AbortSignal;
-  /** If it is set, it makes the first attempt. */
+  /** If it is set, it makes the first attempts. */
   combine?: (() => Promise<Share>) | undefined;
   send(remainingMs: number): Promise<Reply>;
   nowMs(): number;
@@ -65,15 +72,13 @@ export class Call {
     const endMs = environment.nowMs() + deadlineMs;
     const shared = environment.combine && this.#receiveShare(await environment.combine());
     if (shared) return shared;
-    let backoffMs = FIRST_DELAY_MS;
-    while (!signal.aborted && environment.nowMs() < endMs) {
+    for (let pauses = 0; !signal.aborted && environment.nowMs() < endMs; pauses++) {
       const reply = await environment.send(endMs - environment.nowMs());
       const result = this.#receive(reply);
       if (result !== undefined) return result;
-      const delayMs = Math.max((backoffMs * (1 + Math.random())) / 2, retryAfterMs(reply));
+      const delayMs = pauseMs(pauses, "headers" in reply ? reply.headers : {});
       if (environment.nowMs() + delayMs >= endMs) break;
       await environment.sleep(delayMs);
-      backoffMs = Math.min(2 * backoffMs, MAX_DELAY_MS);
     }
     if (this.#copies === 0) signal.throwIfAborted();
     if (signal.aborted) this.#recordCause(signal.reason);
@@ -102,23 +107,29 @@ export class Call {
     }
     if (reply.status !== 200) {
       if (problem) this.#throwIfFinal(problem);
-      else this.#throwIfProxyRefuses(reply);
+      else this.#throwIfProxyRefuses(reply.status, reply.body);
       return undefined;
     }
     return this.#request.operation === "batch" ? this.#receiveBatch(result as BatchResult) : result;
   }
 
-  #receiveShare({ sent, result }: Share): Transfer | undefined {
-    if (sent) this.#copies++;
+  #receiveShare({ copies, result, overload }: Share): Transfer | undefined {
+    this.#copies += copies;
+    if (overload) {
+      this.#details.status = overload.status;
+      if (overload.problem) this.#throwIfFinal(overload.problem);
+      else this.#throwIfProxyRefuses(overload.status);
+      throw this.#unsettled(UnavailableError);
+    }
     if (!result?.problem) return result?.status === "committed" ? result : undefined;
     this.#details.status = result.problem.status;
     this.#throwIfFinal(result.problem);
     return undefined;
   }
 
-  #throwIfProxyRefuses({ status, body }: Response): void {
+  #throwIfProxyRefuses(status: number, body?: Buffer): void {
     this.#reason = `HTTP status ${String(status)} without an error of the bank`;
-    if (status === 400 && body.includes("HTTPS")) this.#reason += "; the server may need an https:// URL";
+    if (status === 400 && body?.includes("HTTPS")) this.#reason += "; the server may need an https:// URL";
     if (status >= 300 && status < 500 && status !== 408 && status !== 429) throw this.#unsettled(UnavailableError);
   }
 
@@ -179,9 +190,4 @@ function moreCertain(earlier: Transfer, later: Transfer): Transfer {
 
 function describe(problem: Problem): string {
   return `${problem.detail ?? problem.title} (${problem.code})`;
-}
-
-function retryAfterMs(reply: Reply): number {
-  const seconds = "headers" in reply ? reply.headers["retry-after"] : undefined;
-  return seconds && /^\d+$/.test(seconds) ? 1000 * Number(seconds) : 0;
 }

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import net from "node:net";
 import tls from "node:tls";
+import { Addresses } from "./addresses.js";
 import { InvalidArgumentError, messageOf, UnverifiedServerError } from "./errors.js";
 import type { BankOptions } from "./options.js";
 
@@ -20,7 +21,8 @@ interface Trust {
 export class Server {
   readonly url: URL;
   readonly token: string;
-  readonly #address: { host: string; port: number };
+  readonly addresses = new Addresses();
+  readonly #address: { host: string; port: number; lookup: net.LookupFunction };
   #trusts: Trust[] = []; // ends with the one that failed last
 
   constructor(url: string | URL, options: BankOptions) {
@@ -28,7 +30,7 @@ export class Server {
     this.token = cleanToken(options.token ?? "");
     const secure = this.url.protocol === "https:";
     const host = this.url.hostname.replace(/^\[|\]$/g, "");
-    this.#address = { host, port: Number(this.url.port || (secure ? 443 : 80)) };
+    this.#address = { host, port: Number(this.url.port || (secure ? 443 : 80)), lookup: this.addresses.lookup };
     if (secure) {
       this.#trusts = trustsFor(host, this.token, options.caFile);
     } else if (options.caFile !== undefined) {
@@ -43,7 +45,7 @@ export class Server {
 
   /** Returns a new connection. Throws UnverifiedServerError if trying again would not help. */
   async connect(signal: AbortSignal): Promise<net.Socket> {
-    if (this.url.protocol === "http:") return established(net.connect(this.#address), "connect", signal);
+    if (this.url.protocol === "http:") return this.#established(net.connect(this.#address), "connect", signal);
     const failures: unknown[] = [];
     for (const trust of this.#trusts) {
       signal.throwIfAborted();
@@ -62,31 +64,35 @@ export class Server {
 
   async #handshake({ options, pin }: Trust, signal: AbortSignal): Promise<net.Socket> {
     const socket = tls.connect({ ...this.#address, ...options, rejectUnauthorized: !pin });
-    try {
-      await established(socket, "secureConnect", signal);
-    } catch (error) {
-      const { code = "" } = error as NodeJS.ErrnoException;
-      const rejected = Boolean(socket.authorizationError) || /^(ERR_SSL_|EPROTO$)/.test(code);
-      throw rejected ? new UnverifiedServerError(messageOf(error)) : error;
-    }
+    await this.#established(socket, "secureConnect", signal);
     if (pin && !hasKey(socket, pin)) {
       socket.destroy();
       throw new UnverifiedServerError("the server does not have the key that the token names");
     }
     return socket;
   }
+
+  async #established(socket: net.Socket, event: string, signal: AbortSignal): Promise<net.Socket> {
+    // An error would end the process if it came before a request listens for it.
+    socket.on("error", () => undefined);
+    this.addresses.watch(socket);
+    try {
+      await once(socket, event, { signal });
+    } catch (error) {
+      socket.destroy();
+      if (isRejection(socket, error)) throw new UnverifiedServerError(messageOf(error));
+      this.addresses.recordFailure(socket);
+      throw error;
+    }
+    return socket.setNoDelay();
+  }
 }
 
-async function established(socket: net.Socket, event: string, signal: AbortSignal): Promise<net.Socket> {
-  // An error would end the process if it came before a request listens for it.
-  socket.on("error", () => undefined);
-  try {
-    await once(socket, event, { signal });
-  } catch (error) {
-    socket.destroy();
-    throw error;
-  }
-  return socket.setNoDelay();
+/** Reports whether a handshake was rejected, as opposed to interrupted. */
+function isRejection(socket: net.Socket, error: unknown): boolean {
+  if (!(socket instanceof tls.TLSSocket)) return false;
+  const { code = "" } = error as NodeJS.ErrnoException;
+  return Boolean(socket.authorizationError) || /^(ERR_SSL_|EPROTO$)/.test(code);
 }
 
 function hasKey(socket: tls.TLSSocket, pin: Buffer): boolean {

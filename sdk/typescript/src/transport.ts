@@ -4,6 +4,8 @@ import http from "node:http";
 import https from "node:https";
 import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
+import { promisify } from "node:util";
+import { unzip } from "node:zlib";
 import { ConnectError, Connection } from "./connection.js";
 import { messageOf, UnverifiedServerError } from "./errors.js";
 import { JSON_TYPE, type Request } from "./request.js";
@@ -27,6 +29,9 @@ const NO_OTHER_AGENT: https.RequestOptions = {
 };
 const EMPTY_RANGE = /no protocols available/; // OpenSSL's error, whose code is only EPROTO
 
+/** An attempt has reached one of its time limits. */
+class AttemptTimeout extends Error {}
+
 /** A pool of verified connections to one server. */
 export class Transport {
   readonly url: string;
@@ -44,11 +49,16 @@ export class Transport {
     this.#slots = new Slots(maxConnections);
   }
 
-  /** Sends at most one copy of a request, and reads the whole response. */
+  /**
+   * Sends at most one copy of a request, and reads the whole response. It returns on the signal and
+   * at its time limits, whatever the socket does.
+   */
   async send(request: Request, signal: AbortSignal, timeoutMs: number, remainingMs: number): Promise<Reply> {
     const attempt = new AbortController();
-    const deadline = setTimeout(aborter(attempt, `${this.url} did not finish by the deadline`), remainingMs);
-    const cancel = aborter(attempt, "the call was aborted");
+    const deadline = setTimeout(expire(attempt, `${this.url} did not finish by the deadline`), remainingMs);
+    const cancel = () => {
+      attempt.abort(new Error("the call was aborted"));
+    };
     signal.addEventListener("abort", cancel);
     const admitted = await this.#slots.enter(attempt.signal);
     try {
@@ -67,12 +77,13 @@ export class Transport {
   }
 
   async #exchange(request: Request, attempt: AbortController, timeoutMs: number): Promise<Reply> {
-    const silence = setTimeout(aborter(attempt, `${this.url} was silent for ${String(timeoutMs)} ms`), timeoutMs);
+    const silence = setTimeout(expire(attempt, `${this.url} was silent for ${String(timeoutMs)} ms`), timeoutMs);
     let socket: Duplex | undefined;
     try {
       attempt.signal.throwIfAborted();
       const outgoing = this.#open(request, attempt.signal);
       outgoing.once("socket", (given) => {
+        if (attempt.signal.aborted) return; // it has been reported as not sent
         // We never give node:http a TLSSocket, so this one has not been verified. A mock's socket
         // is accepted: it answers by itself, or gets a Connection from our agent.
         if (this.#protocol === https && given instanceof TLSSocket) {
@@ -82,16 +93,24 @@ export class Transport {
         socket = given;
         outgoing.end(request.body);
       });
-      const response = await receive(outgoing, silence);
+      const response = await Promise.race([receive(outgoing, silence), rejectOnAbort(attempt.signal)]);
+      if (socket instanceof Connection) socket.recordOutcome(true);
       return { ...response, disconnect: () => socket?.destroy() };
     } catch (error) {
       if (error instanceof ConnectError) return { error: error.cause, sent: false };
       if (EMPTY_RANGE.test(messageOf(error))) return { error: new UnverifiedServerError(FOREIGN_AGENT), sent: false };
+      if (socket instanceof Connection) socket.recordOutcome(false);
+      // The idle connections probably lead to the same silent address.
+      if (attempt.signal.reason instanceof AttemptTimeout && this.#server.addresses.hasSeveral) this.#closeIdle();
       const sent = socket instanceof Connection ? socket.hasWritten : socket !== undefined;
       return { error: attempt.signal.aborted ? attempt.signal.reason : withoutPacket(error), sent };
     } finally {
       clearTimeout(silence);
     }
+  }
+
+  #closeIdle(): void {
+    for (const socket of Object.values(this.#agent.freeSockets).flat()) socket?.destroy();
   }
 
   #open(request: Request, signal: AbortSignal): http.ClientRequest {
@@ -107,10 +126,17 @@ export class Transport {
   }
 }
 
-function aborter(attempt: AbortController, reason: string): () => void {
+function expire(attempt: AbortController, reason: string): () => void {
   return () => {
-    attempt.abort(new Error(reason));
+    attempt.abort(new AttemptTimeout(reason));
   };
+}
+
+// node:http reports an abort only through the events of the socket, which may never come.
+function rejectOnAbort(signal: AbortSignal): Promise<never> {
+  return new Promise((_resolve, reject) => {
+    signal.addEventListener("abort", reject);
+  });
 }
 
 async function receive(outgoing: http.ClientRequest, silence: NodeJS.Timeout): Promise<Response> {
@@ -127,7 +153,11 @@ async function receive(outgoing: http.ClientRequest, silence: NodeJS.Timeout): P
     silence.refresh();
     chunks.push(chunk as Buffer);
   }
-  return { status: incoming.statusCode ?? 0, headers: incoming.headers, body: Buffer.concat(chunks) };
+  const { statusCode = 0, headers } = incoming;
+  const body = Buffer.concat(chunks);
+  // Some proxies compress although the request asks them not to.
+  const compressed = (headers["content-encoding"] ?? "identity").toLowerCase() !== "identity";
+  return { status: statusCode, headers, body: compressed ? await promisify(unzip)(body) : body };
 }
 
 // An error of the HTTP parser carries the bytes received, which could repeat the token.

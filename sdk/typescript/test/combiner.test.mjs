@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { EventEmitter, on } from "node:events";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { Bank } from "raftbank";
 import { Transport } from "../dist/transport.js";
 
@@ -27,7 +28,7 @@ function network(t) {
       if (!request.id) {
         assert.deepEqual(JSON.parse(request.body), { transfers: ids.map((id) => ({ id, parts: [{ ...part, amount: "1" }] })) });
       }
-      return (body) => resolve(body.error ? body : { status: body.code ? body.status : 200, headers: {}, body: JSON.stringify(body) });
+      return (body) => resolve(body.error || body.headers ? body : { status: body.code ? body.status : 200, headers: {}, body: JSON.stringify(body) });
     },
   };
 }
@@ -66,6 +67,55 @@ test("an abort and a short deadline leave the others alone", async (t) => {
   assert.equal(await b, "b");
   answer({ results: ["a", "b", "c"].map(paid) });
   assert.equal(await c, "c");
+});
+
+const page = (status, headers = {}) => ({ status, headers, body: "<html>" });
+const busy = problem(429, "too_many_requests", "unknown", "same_id");
+
+for (const [name, reply, pauseMs] of [
+  ["a proxy's 429", page(429, { "retry-after": "3" }), 3000],
+  ["a proxy's 503", page(503), 100],
+  ["the bank's 429", busy, 100],
+  ["a 429 for each transfer", { results: ["a", "b"].map((id) => ({ ...paid(id), problem: busy })) }, 100],
+]) {
+  test(`after ${name}, calls pause and are combined again`, async (t) => {
+    t.mock.timers.enable({ apis: ["setTimeout"] });
+    const { pay, expect } = network(t);
+    const calls = pay(["a", "b"]);
+    (await expect(["a", "b"]))(reply);
+    await setImmediate();
+    t.mock.timers.tick(pauseMs / 2 - 1);
+    pay(["other"]);
+    await expect("other");
+    t.mock.timers.tick(pauseMs / 2 + 1);
+    (await expect(["a", "b"]))({ results: ["a", "b"].map(paid) });
+    assert.deepEqual(await Promise.all(calls), ["a", "b"]);
+  });
+}
+
+test("a pause ends the calls that cannot wait, and counts as a copy for the others", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const { pay, expect } = network(t);
+  const stop = new AbortController();
+  const [a, b, c, d] = [...pay(["a"], { deadlineMs: 39_000 }), ...pay(["b"], { signal: stop.signal }), ...pay(["c", "d"])];
+  (await expect(["a", "b", "c", "d"]))(page(429, { "retry-after": "40" }));
+  pay(["other"]);
+  await expect("other");
+  stop.abort();
+  assert.deepEqual([await a, await b], ["UnknownOutcomeError", "UnknownOutcomeError"]);
+  t.mock.timers.tick(40_000); // more than half of the deadline
+  (await expect(["c", "d"]))(invalid);
+  (await expect("c"))(paid("c"));
+  (await expect("d"))(invalid);
+  assert.deepEqual([await c, await d], ["c", "UnknownOutcomeError"]);
+});
+
+test("after the bank's 503, which may concern one cluster, calls continue singly", async (t) => {
+  const { pay, expect } = network(t);
+  pay(["a", "b"]);
+  (await expect(["a", "b"]))(problem(503, "unavailable", "unknown", "same_id"));
+  await expect("a");
+  await expect("b");
 });
 
 test("calls wait behind four batches, and end when the client is closed", async (t) => {

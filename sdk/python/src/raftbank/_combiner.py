@@ -1,7 +1,7 @@
 """Sends the first attempts of concurrent transfers as one batch.
 
-A batch is sent once, and is never retried. A call that gets no result of its own from it continues
-singly, so every outcome is decided by the rule in _retry.py.
+If the server is overloaded, the calls pause together and are combined again. Any other call that
+gets no result of its own continues singly, so every outcome is decided by the rule in _retry.py.
 """
 
 import asyncio
@@ -13,6 +13,7 @@ from contextlib import suppress
 from functools import partial
 from weakref import WeakValueDictionary
 
+from ._backoff import pause_seconds
 from ._deadline import Deadline
 from ._messages import Request, Response
 from ._replies import Reply
@@ -37,7 +38,10 @@ class Combiner:
         self._queues: WeakValueDictionary[Hashable, _Queue] = WeakValueDictionary()
 
     async def send(self, delivery: Delivery) -> Reply | None:
-        """Sends at most one copy, which it counts. Returns None if the call must continue singly."""
+        """Counts the copies that it sends. Returns None if the call must continue singly.
+
+        It returns an overload only if the pause after it would outlast the deadline.
+        """
         loop = asyncio.get_running_loop()
         member = _Member(delivery, loop.create_future())
         if len(member.item) > MAX_CALL_BYTES:
@@ -45,11 +49,11 @@ class Combiner:
         owner = (os.getpid(), loop)
         queue = self._queues.get(owner) or self._queues.setdefault(owner, _Queue(self._transport, self._clock))
         queue.add(member)
-        patience = loop.call_later(delivery.deadline.shared_wait(), member.release)
+        member.wait(0)
         try:
             return await member.reply
         finally:
-            patience.cancel()
+            member.cancel_timer()
 
 
 class _Member:
@@ -61,6 +65,17 @@ class _Member:
         self.id = delivery.request.id or ""
         fields = (delivery.request.body or b"").removeprefix(b"{")
         self.item = b'{"id":%b,%b' % (json.dumps(self.id).encode(), fields)
+        self.pauses = 0
+        self._patience: asyncio.TimerHandle | None = None
+
+    def wait(self, pause: float) -> None:
+        """Limits the wait for a pause and the batch after it."""
+        self.cancel_timer()
+        self._patience = self.reply.get_loop().call_later(self.delivery.deadline.shared_wait(pause), self.release)
+
+    def cancel_timer(self) -> None:
+        if self._patience:
+            self._patience.cancel()
 
     def release(self, reply: Reply | None = None) -> None:
         if not self.reply.done():
@@ -74,7 +89,7 @@ class _Queue:
         self._transport = transport
         self._clock = clock
         self._waiting: deque[_Member] = deque()
-        self._batches: set[asyncio.Task[None]] = set()
+        self._batches: set[asyncio.Task[Reply | None]] = set()
 
     def add(self, member: _Member) -> None:
         if not self._waiting:
@@ -108,26 +123,54 @@ class _Queue:
         for member in members:
             member.delivery.copies += 1
         batch = Delivery(request, Deadline(SLOW_SECONDS, SLOW_SECONDS, self._clock))
-        task = asyncio.create_task(self._send(batch, members))
+        task = asyncio.create_task(self._send(batch))
         self._batches.add(task)
-        task.add_done_callback(partial(self._finish, members))
+        task.add_done_callback(partial(self._finish, batch, members))
 
-    async def _send(self, batch: Delivery, members: list[_Member]) -> None:
-        reply = None
+    async def _send(self, batch: Delivery) -> Reply | None:
         with suppress(OSError):  # if the cause lasts, each call meets and reports it by itself
-            reply = await self._transport.send(batch)
-        if reply and reply.result:
-            for member, result in zip(members, reply.result["results"], strict=True):
-                member.release(_own_reply(result))
-        elif not batch.copies or _is_rejection(reply):
-            for member in members:
-                member.delivery.copies -= 1
+            return await self._transport.send(batch)
+        return None
 
-    def _finish(self, members: list[_Member], task: asyncio.Task[None]) -> None:
+    def _finish(self, batch: Delivery, members: list[_Member], task: asyncio.Task[Reply | None]) -> None:
         self._batches.remove(task)
-        for member in members:
-            member.release()
+        reply = None if task.cancelled() or task.exception() else task.result()
+        rejected = not batch.copies or _is_rejection(reply)
+        pause = pause_seconds(max(member.pauses for member in members), reply)
+        paused = []
+        for member, own in zip(members, _own_replies(reply, len(members)), strict=True):
+            if rejected:
+                member.delivery.copies -= 1
+            if own and is_overload(own) and not member.reply.done() and pause < member.delivery.deadline.remaining():
+                member.wait(pause)
+                paused.append(member)
+            else:
+                member.release(own)
+        if paused:
+            task.get_loop().call_later(pause, self._resume, paused)  # one timer keeps them together
         self._flush()
+
+    def _resume(self, members: list[_Member]) -> None:
+        for member in members:
+            member.pauses += 1
+            self.add(member)
+
+
+def is_overload(reply: Reply) -> bool:
+    """Reports whether a response asks for fewer requests.
+
+    nginx limits requests with 503. The bank's own 503 may concern only one cluster, whose calls must
+    not hold up the others.
+    """
+    if reply.problem:
+        return reply.response.status == 429 and reply.problem["retry"] == "same_id"
+    return reply.response.status in (429, 503) and not reply.invalid
+
+
+def _own_replies(reply: Reply | None, count: int) -> list[Reply | None]:
+    if reply and reply.result:
+        return [_own_reply(result) for result in reply.result["results"]]
+    return [reply if reply and is_overload(reply) else None] * count
 
 
 def _own_reply(result: Transfer) -> Reply | None:
@@ -139,5 +182,6 @@ def _own_reply(result: Transfer) -> Reply | None:
 
 def _is_rejection(reply: Reply | None) -> bool:
     """Reports whether the client server passed on none of the batch. That answers no call."""
-    problem = reply.problem if reply else None
-    return problem is not None and (problem["applied"] == "no" or problem["code"] == "forbidden")
+    if not reply or not reply.problem or is_overload(reply):
+        return False
+    return reply.problem["applied"] == "no" or reply.problem["code"] == "forbidden"

@@ -12,7 +12,7 @@ import h11
 
 from ._deadline import Deadline
 from ._messages import Request, Response
-from ._runtime import CHUNK_BYTES, Runtime
+from ._runtime import CHUNK_BYTES, AddressInfo, Runtime
 from ._server import Server
 from ._tls import Session, Trust
 
@@ -22,7 +22,8 @@ GZIP_OR_ZLIB = 32 + zlib.MAX_WBITS
 class Connection:
     """A connected socket. Its methods raise OSError; close it after any exception."""
 
-    def __init__(self, sock: socket.socket, runtime: Runtime) -> None:
+    def __init__(self, sock: socket.socket, address: AddressInfo, runtime: Runtime) -> None:
+        self.address = address
         self._socket = sock
         self._runtime = runtime
         self._tls: Session | None = None

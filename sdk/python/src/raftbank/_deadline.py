@@ -17,9 +17,9 @@ class Deadline:
         """Returns the seconds that are left, which can be zero."""
         return max(self._end - self._clock(), 0)
 
-    def shared_wait(self) -> float:
-        """Returns how long a call may wait for a batch, so that it can still be sent singly."""
-        return min(self._timeout, self.remaining() / 2)
+    def shared_wait(self, pause: float) -> float:
+        """Returns how long a call may wait for a pause and a batch, and still be sent singly."""
+        return pause + min(self._timeout, (self.remaining() - pause) / 2)
 
     def next_wait(self) -> float:
         """Returns how long the server may now be silent. Raises TimeoutError at the deadline."""

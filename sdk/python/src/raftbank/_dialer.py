@@ -2,7 +2,9 @@
 
 import socket
 from collections.abc import Sequence
+from contextlib import suppress
 
+from ._addresses import Addresses
 from ._connection import Connection
 from ._deadline import Deadline
 from ._errors import message_of
@@ -25,7 +27,7 @@ class Dialer:
         self._server = server
         self._runtime = runtime
         self._trusts = server.trusts  # ends with the one that failed last
-        self._unreachable: frozenset[AddressInfo] = frozenset()
+        self.addresses = Addresses()
 
     async def connect(self, deadline: Deadline) -> Connection:
         """Returns a new connection, or raises OSError. No part of a request is sent."""
@@ -41,6 +43,8 @@ class Dialer:
             except BaseException as error:
                 connection.close()
                 self._trusts = [*(other for other in self._trusts if other is not trust), trust]
+                if not is_rejection(error):
+                    self.addresses.record_failure(connection.address)
                 if not isinstance(error, OSError):
                     raise
                 failures.append(error)
@@ -51,15 +55,11 @@ class Dialer:
         raise VerificationError(f"cannot verify the server, so check the URL, the token and ca_file: {reasons}")
 
     async def _connect_to_any(self, addresses: Sequence[AddressInfo], deadline: Deadline) -> Connection:
-        *others, last = sorted(addresses, key=lambda address: address in self._unreachable)
+        *others, last = self.addresses.order(addresses)
         for address in others:
             seconds = min(deadline.next_wait() / 2, FALLBACK_SECONDS)
-            try:
+            with suppress(OSError):
                 return await self._connect_to(address, seconds)
-            except BaseException as error:
-                self._unreachable = self._unreachable.intersection(addresses) | {address}
-                if not isinstance(error, OSError):
-                    raise
         return await self._connect_to(last, deadline.next_wait())
 
     async def _connect_to(self, address: AddressInfo, seconds: float) -> Connection:
@@ -70,6 +70,6 @@ class Dialer:
             await self._runtime.connect(sock, destination, seconds)
         except BaseException:
             sock.close()
+            self.addresses.record_failure(address)
             raise
-        self._unreachable -= {address}
-        return Connection(sock, self._runtime)
+        return Connection(sock, address, self._runtime)

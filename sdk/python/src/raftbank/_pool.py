@@ -82,6 +82,11 @@ class Pool:
             self._idle.append((time.monotonic() + IDLE_SECONDS, connection))
         self._close_expired()
 
+    def close_idle(self) -> None:
+        """Closes the connections that are idle now."""
+        while connection := self.take():
+            connection.close()
+
     def close(self) -> None:
         """Closes the idle connections now, and the others when their calls return them."""
         with self._lock:

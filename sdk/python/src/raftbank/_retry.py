@@ -4,12 +4,11 @@ Once a copy of a write may have been sent, only the bank can settle its outcome.
 in which the call ends is an unknown outcome, whatever happened to the later copies.
 """
 
-import random
-import re
 from collections import Counter
 from typing import Any
 
-from ._combiner import Combiner
+from ._backoff import pause_seconds
+from ._combiner import Combiner, is_overload
 from ._deadline import PASSED
 from ._dialer import VerificationError
 from ._errors import (
@@ -27,9 +26,6 @@ from ._messages import RECORDED, Response
 from ._replies import Reply
 from ._transport import Delivery, Transport
 from .types import BatchResult, Problem, Transfer
-
-FIRST_DELAY_SECONDS = 0.1
-MAX_DELAY_SECONDS = 2.0
 
 
 class Call:
@@ -52,6 +48,8 @@ class Call:
             reply = await combiner.send(self._delivery) if combiner else None
             if reply and self._succeeded(reply):
                 return reply.result
+            if reply and is_overload(reply):
+                raise self._unsettled(UnavailableError)
             return await self._retry()
         except BaseException as error:
             # A cancellation must keep its type to take effect.
@@ -62,16 +60,16 @@ class Call:
 
     async def _retry(self) -> Any:
         deadline = self._delivery.deadline
-        backoff = FIRST_DELAY_SECONDS
+        pauses = 0
         while deadline.remaining():
             reply = await self._send()
             if reply and self._succeeded(reply):
                 return reply.result
-            delay = max(backoff * random.uniform(0.5, 1), _retry_after(reply))
+            delay = pause_seconds(pauses, reply)
             if delay >= deadline.remaining():
                 break
             await self._transport.runtime.sleep(delay)
-            backoff = min(2 * backoff, MAX_DELAY_SECONDS)
+            pauses += 1
         raise self._unsettled(UnavailableError)
 
     async def _send(self) -> Reply | None:
@@ -176,8 +174,3 @@ def _more_certain(earlier: Transfer, later: Transfer) -> Transfer:
 
 def _describe(problem: Problem) -> str:
     return f"{problem.get('detail') or problem['title']} ({problem['code']})"
-
-
-def _retry_after(reply: Reply | None) -> float:
-    seconds = reply.response.headers.get("retry-after", "") if reply else ""
-    return float(seconds) if re.fullmatch("[0-9]+", seconds) else 0.0

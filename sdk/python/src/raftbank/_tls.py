@@ -46,7 +46,7 @@ def trusts_for(host: str, pin: bytes | None, ca_file: str | os.PathLike[str] | N
     return [Trust(context, "bank-" + pin[:16].hex(), pin), authorities, Trust(context, host, pin)]
 
 
-def is_rejection(error: Exception) -> bool:
+def is_rejection(error: BaseException) -> bool:
     """Reports whether a handshake was rejected, as opposed to interrupted."""
     return type(error) in (ssl.SSLError, ssl.SSLCertVerificationError)
 

@@ -13,9 +13,10 @@ import os
 from dataclasses import dataclass
 from typing import NoReturn
 
+from ._connection import Connection
 from ._deadline import Deadline
 from ._dialer import Dialer
-from ._messages import Request
+from ._messages import Request, Response
 from ._pool import Pool
 from ._replies import Reply, recognize
 from ._runtime import Runtime, Waiter
@@ -81,7 +82,7 @@ class Transport:
         try:
             delivery.deadline.next_wait()  # a call that is out of time is not sent
             delivery.copies += 1
-            response = await connection.exchange(self.server, delivery.request, delivery.deadline)
+            response = await self._response(connection, pool, delivery)
             reply = recognize(delivery.request, response)
             reusable = reply.invalid is None and connection.reset()
             return reply
@@ -90,3 +91,15 @@ class Transport:
                 pool.put(connection)
             else:
                 connection.close()
+
+    async def _response(self, connection: Connection, pool: Pool, delivery: Delivery) -> Response:
+        addresses = self._dialer.addresses
+        try:
+            response = await connection.exchange(self.server, delivery.request, delivery.deadline)
+        except BaseException as error:  # also a cancellation, which may be the caller's own timeout
+            addresses.record_failure(connection.address)
+            if isinstance(error, TimeoutError) and addresses.has_several:
+                pool.close_idle()  # they probably lead to the same silent address
+            raise
+        addresses.record_response(connection.address)
+        return response
