@@ -2,7 +2,7 @@
 //
 //	go test -tags clients ./lab/suites/clients
 //
-// It needs Python 3.11 or later and Node.js 20 or later, and installs pinned generators, linters
+// It needs Python 3.11 or later and Node.js 20.11 or later, and installs pinned generators, linters
 // and schemathesis into a temporary directory. To keep them between runs, add -tools DIR.
 //
 // For each language, the test generates a client, lints and type-checks the example of
@@ -17,6 +17,8 @@
 // TestSDKScenarios runs the table in scenarios_test.go through sdk/python and sdk/typescript. The
 // drivers in testdata/sdk only make the calls, faults_test.go is the proxy, and oracle_test.go
 // checks the outcomes. The released SDKs run it too; see released_test.go.
+//
+// TestSDKCallsEndByTheirDeadlines makes many calls of one client through a faulty proxy; see -calls.
 //
 // TestSDKInHosts runs a shop in real web servers and pools, and compares each of its answers with
 // the ledger. With -short, it uses fewer hosts and payments.

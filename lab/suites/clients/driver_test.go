@@ -16,6 +16,8 @@ import (
 	"raftbank/lab/fixtures/process"
 )
 
+const maxReportBytes = 16 << 20
+
 // call is a line of a driver's input. The driver answers with a line that has the same number, and
 // either "result" or "error".
 type call struct {
@@ -33,6 +35,10 @@ type call struct {
 	Combine       bool `json:"combine,omitempty"`
 
 	Transfers []transferCall `json:"transfers,omitempty"` // of the method payTogether
+
+	// Callers makes that many callers share the transfers. Each begins its next call as soon as the
+	// last one ends, and adds "elapsed" to the report.
+	Callers int `json:"callers,omitempty"`
 }
 
 // driver is a process that makes concurrent calls through an SDK. It knows no scenario.
@@ -76,7 +82,9 @@ func startDriver(t *testing.T, w workspace, command ...string) *driver {
 
 func (d *driver) read(t *testing.T, output io.Reader) {
 	defer close(d.ended)
-	for lines := bufio.NewScanner(output); lines.Scan(); {
+	lines := bufio.NewScanner(output)
+	lines.Buffer(nil, maxReportBytes)
+	for lines.Scan() {
 		var report struct{ Number int }
 		if err := json.Unmarshal(lines.Bytes(), &report); err != nil {
 			t.Errorf("the driver printed %q: %v", lines.Text(), err)

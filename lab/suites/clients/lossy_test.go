@@ -30,6 +30,8 @@ type lossyProxy struct {
 	copies   map[string]int // by the last segment of the path, and by the ids in a batch
 	requests int
 	dropped  int
+	faults   []fault // if they are set, requests meet them in turn
+	run      *scenarioRun
 }
 
 func startLossyProxy(t *testing.T, b *sdkBank, scheme string) *lossyProxy {
@@ -64,6 +66,20 @@ func (p *lossyProxy) stall(id string) context.Context {
 	return ctx
 }
 
+// inject replaces the losses with other faults. Call it before the first request.
+func (p *lossyProxy) inject(run *scenarioRun, faults []fault) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.run = run
+	p.faults = faults
+}
+
+func (p *lossyProxy) hasUsedAllFaults() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.requests >= len(p.faults)
+}
+
 func (p *lossyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
@@ -76,7 +92,8 @@ func (p *lossyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for _, transfer := range batch.Transfers {
 		ids = append(ids, transfer.ID)
 	}
-	p.faultFor(ids)(exchange{&faultProxy{forward: p.forward}, w, r})
+	handle := p.faultFor(ids)
+	handle(exchange{&faultProxy{run: p.run, forward: p.forward}, w, r})
 }
 
 func (p *lossyProxy) faultFor(ids []string) fault {
@@ -92,6 +109,9 @@ func (p *lossyProxy) faultFor(ids []string) fault {
 	}
 	if notices != nil {
 		return applied(append(notices, stall)...)
+	}
+	if p.faults != nil {
+		return p.faults[p.requests%len(p.faults)]
 	}
 	if p.requests%dropEvery == 0 {
 		p.dropped++

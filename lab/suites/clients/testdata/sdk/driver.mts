@@ -16,6 +16,7 @@ interface Call {
   no_wait_for_hold?: boolean;
   combine?: boolean;
   transfers?: TransferCall[];
+  callers?: number;
 }
 
 interface TransferCall {
@@ -50,6 +51,20 @@ function pay(bank: raftbank.Bank, { id, fields, cancel }: TransferCall): Promise
   return report;
 }
 
+async function payInTurn(bank: raftbank.Bank, transfers: TransferCall[], callers: number): Promise<object[]> {
+  const reports: object[] = [];
+  const queue = transfers.entries();
+  const caller = async () => {
+    for (const [i, transfer] of queue) {
+      const beganMs = performance.now();
+      const report = await pay(bank, transfer);
+      reports[i] = { ...report, elapsed: `${(performance.now() - beganMs).toFixed(0)}ms` };
+    }
+  };
+  await Promise.all(Array.from({ length: callers }, caller));
+  return reports;
+}
+
 async function resultOf(call: Call): Promise<unknown> {
   if (call.method === "verifyWebhook") {
     const [body = "", secret = ""] = call.arguments;
@@ -58,6 +73,7 @@ async function resultOf(call: Call): Promise<unknown> {
   const options = { token: call.token, deadlineMs: call.deadline_ms, caFile: call.ca_file };
   const bank = new raftbank.Bank(call.url, call.combine ? { ...options, combineTransfers: true } : options);
   try {
+    if (call.transfers && call.callers) return await payInTurn(bank, call.transfers, call.callers);
     if (call.transfers) return await Promise.all(call.transfers.map((transfer) => pay(bank, transfer)));
     const method = Reflect.get(bank, call.method) as (...args: unknown[]) => unknown;
     const result = method.call(bank, ...call.arguments, call.fields, call.no_wait_for_hold ? { waitForHold: false } : {});

@@ -8,7 +8,8 @@ import itertools
 import json
 import re
 import sys
-from collections.abc import Awaitable
+import time
+from collections.abc import Awaitable, Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -71,8 +72,39 @@ async def _pay_together(bank: raftbank.AsyncBank, transfers: list[Json]) -> list
     return await asyncio.gather(*tasks)
 
 
+async def _pay_in_turn(
+    pay: Callable[[Json], Awaitable[object]], call: Json
+) -> list[Json]:
+    reports: list[Json] = [{} for _ in call["transfers"]]
+    queue = enumerate(call["transfers"])
+
+    async def caller() -> None:
+        for i, transfer in queue:
+            began = time.monotonic()
+            report = await _report(pay(transfer))
+            reports[i] = report | {"elapsed": f"{time.monotonic() - began:.3f}s"}
+
+    await asyncio.gather(*(caller() for _ in range(call["callers"])))
+    return reports
+
+
+async def _pay_in_threads(call: Json) -> list[Json]:
+    bank = raftbank.Bank(call["url"], call["token"], **_options(call))
+    with bank, ThreadPoolExecutor(call["callers"]) as threads:
+
+        def pay(t: Json) -> Awaitable[object]:
+            future = threads.submit(bank.transfer, t["id"], **t["fields"])
+            return asyncio.wrap_future(future)
+
+        return await _pay_in_turn(pay, call)
+
+
 async def _call_async(call: Json) -> object:
     async with raftbank.AsyncBank(call["url"], call["token"], **_options(call)) as bank:
+        if "callers" in call:
+            return await _pay_in_turn(
+                lambda t: bank.transfer(t["id"], **t["fields"]), call
+            )
         if call["method"] == "payTogether":
             return await _pay_together(bank, call["transfers"])
         result = _invoke(bank, call)
@@ -92,6 +124,8 @@ async def _result(call: Json) -> object:
         return raftbank.verify_webhook(body.encode(), call["fields"], secret)
     if sys.argv[1] == "async":
         return await _call_async(call)
+    if "callers" in call:
+        return await _pay_in_threads(call)
     return await asyncio.to_thread(_call_sync, call)
 
 
