@@ -41,6 +41,7 @@ func (s *Status) Health() (problems []string, anyServerMayStop bool) {
 	}
 	problems = append(problems, s.StorageWarnings()...)
 	problems = append(problems, s.MemoryWarnings()...)
+	problems = append(problems, s.RevocationWarnings()...)
 	problems = append(problems, s.PendingWarnings()...)
 	problems = append(problems, s.SlowDiskWarnings()...)
 	// With a broken link, the next leader may be one that cannot reach the others.

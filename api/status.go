@@ -102,6 +102,11 @@ type ServerStatus struct {
 	Storage *StorageStatus `json:"storage,omitempty" doc:"Damage to the server's data, and the progress of its scrub. Servers of earlier releases omit it."`
 	// Label is the label in the server's configuration.
 	Label string `json:"label,omitempty" doc:"The label in the server's configuration."`
+	// Revocations counts the revoked ids and names that take up space in the cluster's list. See
+	// Status.RevocationWarnings.
+	Revocations int `json:"revocations,omitempty" doc:"How many revoked token ids and names take up space in the cluster's list of at most 1,000."`
+	// OutdatedClients has at most 100 entries. Servers up to 0.5.0 report none.
+	OutdatedClients []OutdatedClient `json:"outdated_clients,omitempty" doc:"Connected client servers and other clients of release 0.5.0 or older, at most 100."`
 
 	// Cause says why the server is not Up: CauseNotServing if it runs but is not ready yet.
 	Cause Cause `json:"-"`

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"raftbank/internal/client/admin"
+	"raftbank/internal/client/clienthook"
 )
 
 // The methods of this file change the bank's servers, format level and tokens.
@@ -119,7 +120,10 @@ func (c *Client) RevokeToken(ctx context.Context, id string, until time.Time) er
 // bank's clock. Tokens created from then on work, and another call sets a new cutoff.
 // It needs format level 5. Verify of releases up to 0.4.0 still accepts the tokens.
 //
+// The name may be a customer's, so from format level 6 on the history omits it. The servers' list of
+// revocations keeps it.
+//
 // Errors: as for RevokeToken.
 func (c *Client) RevokeTokensNamed(ctx context.Context, name string) (cutoff time.Time, err error) {
-	return c.operator().RevokeTokensNamed(ctx, name)
+	return c.operator().RevokeTokensNamed(ctx, name, clienthook.Of(ctx).RecordsName)
 }

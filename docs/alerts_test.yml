@@ -27,6 +27,7 @@ tests:
       - {series: 'raftbank_server_state_limit_bytes{server="1", shard="C1"}', values: "100x480"}
       - {series: 'raftbank_server_state_bytes{server="2", shard="C1"}', values: "79x480"}
       - {series: 'raftbank_server_state_limit_bytes{server="2", shard="C1"}', values: "0x480"}
+      - {series: 'raftbank_server_revocations{server="1", shard="C1"}', values: "799x480"}
       - {series: 'raftbank_server_disk_free_bytes{server="1", shard="C1"}', values: "21x480"}
       - {series: 'raftbank_server_disk_size_bytes{server="1", shard="C1"}', values: "100x480"}
       - {series: 'raftbank_server_log_write_seconds_bucket{server="1", shard="C1", le="0.0512"}', values: "0+100x480"}
@@ -48,6 +49,7 @@ tests:
       - {eval_time: 13m, alertname: RaftbankReplicaBehind}
       - {eval_time: 2h, alertname: RaftbankDiskFillsUp}
       - {eval_time: 2h, alertname: RaftbankMemoryFillsUp}
+      - {eval_time: 2h, alertname: RaftbankRevocationsFillUp}
       - {eval_time: 2h, alertname: RaftbankSlowDisk}
       - {eval_time: 2h, alertname: RaftbankClockOff}
       - {eval_time: 2h, alertname: RaftbankTimeAhead}
@@ -113,6 +115,7 @@ tests:
       - {series: 'raftbank_server_follower_behind_entries{server="1", shard="C1", follower="2"}', values: "5000x80"}
       - {series: 'raftbank_server_state_bytes{server="1", shard="C1"}', values: "85x80"}
       - {series: 'raftbank_server_state_limit_bytes{server="1", shard="C1"}', values: "100x80"}
+      - {series: 'raftbank_server_revocations{server="1", shard="C1"}', values: "800x80"}
       - {series: 'raftbank_server_disk_free_bytes{server="1", shard="C1"}', values: "19x80"}
       - {series: 'raftbank_server_disk_size_bytes{server="1", shard="C1"}', values: "100x80"}
       - {series: 'raftbank_server_log_write_seconds_bucket{server="1", shard="C1", le="0.1024"}', values: "0+90x80"}
@@ -150,6 +153,12 @@ tests:
           - exp_labels: {severity: ticket, shard: C1}
             exp_annotations:
               summary: "The accounts and holds of C1 take 85% of the memory for them, and new ones are refused at 100%. Raise the memory limit of its servers, or add a cluster with raftbank grow."
+      - eval_time: 15m
+        alertname: RaftbankRevocationsFillUp
+        exp_alerts:
+          - exp_labels: {severity: ticket, shard: C1}
+            exp_annotations:
+              summary: "The list of revoked tokens of C1 has 800 of at most 1000 entries, and no token can be revoked when it is full. Rotate the bank's key with raftbank key change."
       - eval_time: 15m
         alertname: RaftbankSlowDisk
         exp_alerts:

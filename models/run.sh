@@ -366,6 +366,14 @@ small fail offsets.pml -DBUG_REPLACE
 small fail offsets.pml -DBUG_NOCOPY
 small fail offsets.pml -DBUG_OWNEND
 
+small pass revoke.pml
+small pass revoke.pml -DAHEAD
+small fail revoke.pml -DBUG_NORETIRE
+small fail revoke.pml -DBUG_NOTIME
+small fail revoke.pml -DAHEAD -DBUG_NOKEYS
+small fail revoke.pml -DAHEAD -DBUG_FORGET
+small reach revoke.pml -DREACH1
+small reach revoke.pml -DAHEAD -DREACH2
 small pass refundable.pml
 small fail refundable.pml -DBUG_NOCOPY
 small fail refundable.pml -DBUG_TYPEFIRST

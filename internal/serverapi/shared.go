@@ -14,6 +14,7 @@ type (
 	InDoubtTransfer = api.InDoubtTransfer
 	BrokenLink      = api.BrokenLink
 	LearnerStatus   = api.LearnerStatus
+	OutdatedClient  = api.OutdatedClient
 	ReplaceReply    = api.ReplaceReply
 	ReplaceRequest  = api.ReplaceRequest
 	ServerDatastore = api.ServerDatastore

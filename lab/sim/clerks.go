@@ -60,7 +60,7 @@ func newClerks(w *world) clerks {
 		c.share = c.rng.Float64() * 0.6
 		c.upgrade = drawUpgrade(w)
 	}
-	if w.o.Books || w.o.Rot || w.o.Cards {
+	if w.o.Books || w.o.Rot || w.o.Cards || w.changesKeys() {
 		c.share = max(c.share, 0.5)
 	}
 	return c
@@ -71,6 +71,7 @@ func (l *workload) clerk(c *clientProc) {
 	k := &l.clerks
 	switch n := k.rng.IntN(100); {
 	case l.raiseLevel(c):
+	case l.drawRevocations(c):
 	case l.drawErasure(c):
 	case l.drawSweep(c):
 	case l.drawCompanyPayment(c):
@@ -218,7 +219,7 @@ func (k *clerks) changed(s *submission, r *wire.Result) {
 	}
 	change, _ := unwrapCap(s.change)
 	switch change.Kind() {
-	case ledger.ChangeRevoke, ledger.ChangeRevokeName:
+	case ledger.ChangeRevoke, ledger.ChangeRevokeName, ledger.ChangeRevokeRecordedName:
 		k.revoked = append(k.revoked, s)
 	case ledger.ChangeErase:
 		k.erased = append(k.erased, s)

@@ -343,13 +343,10 @@ func (s *refShard) change(c ledger.Change) verdict {
 	switch c.Kind() {
 	case ledger.ChangeFreeze:
 		return s.freeze(c)
-	case ledger.ChangeRevoke:
-		if _, known := s.revoked[string(c[9:])]; !known {
-			s.noteRevocation()
-		}
-		s.revoked[string(c[9:])] = refRevocation{}
-	case ledger.ChangeRevokeName:
-		s.revokeName(c)
+	case ledger.ChangeRevoke, ledger.ChangeRevokeName, ledger.ChangeRevokeRecordedName:
+		return s.revoke(c)
+	case ledger.ChangeKeys:
+		s.revoked.noteKeys(c, s.timeNs/1e9)
 	case ledger.ChangeLevel:
 		s.level = max(s.level, le.Uint32(c[1:]))
 	case ledger.ChangeConfirmDecimals, ledger.ChangeAddDecimals:

@@ -19,9 +19,9 @@ type refShard struct {
 	given    map[uint32]uint64 // the last number of each series
 	holds    map[ledger.TransferID]*refHold
 	refunds  map[ledger.TransferID][]*refOutcome // by payment
-	revoked  map[string]refRevocation            // by id or name
-	decimals map[string]int                      // nil until a table is confirmed
-	backup   uint32                              // the cut of the newest that was noted
+	revoked  refRevocations
+	decimals map[string]int // nil until a table is confirmed
+	backup   uint32         // the cut of the newest that was noted
 	level    uint32
 	bank     int   // how many accounts the bank itself has
 	timeNs   int64 // of the newest entry
@@ -122,8 +122,9 @@ type verdict struct {
 func newRefShard(id shard.ID) *refShard {
 	return &refShard{
 		id: id, accounts: map[refKey]*refAccount{}, names: map[string]shard.Account{}, given: map[uint32]uint64{},
-		holds: map[ledger.TransferID]*refHold{}, revoked: map[string]refRevocation{}, ids: map[ledger.TransferID]*refOutcome{}, votes: map[uint64]*refOutcome{},
+		holds: map[ledger.TransferID]*refHold{}, ids: map[ledger.TransferID]*refOutcome{}, votes: map[uint64]*refOutcome{},
 		asked: map[shard.ID]uint64{}, refunds: map[ledger.TransferID][]*refOutcome{},
+		revoked:      refRevocations{list: map[string]refRevocation{}, dropped: map[string]bool{}},
 		refPlacement: refPlacement{copies: map[shard.Account]bool{}},
 	}
 }

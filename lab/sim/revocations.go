@@ -1,53 +1,162 @@
 package sim
 
 import (
+	"encoding/binary"
 	"fmt"
 	"maps"
+	"slices"
 
+	"raftbank/internal/client/session"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/wire"
 )
 
 // revocation returns the revocation of an id or a name for a random number. Names and requests are
 // few, so that both repeat.
 func revocation(n int) ledger.Change {
-	if n%2 == 0 {
+	name, request := fmt.Sprintf("name-%d", n%4), uint64(n%3)
+	switch {
+	case n%2 == 0:
 		return ledger.Revocation{Token: fmt.Sprintf("token-%d", n), Until: 1 << 40}.Change()
+	case n%5 == 0:
+		return ledger.RevokeRecordedName(name, request)
 	}
-	return ledger.RevokeName(fmt.Sprintf("name-%d", n%4), uint64(n%3))
+	return ledger.RevokeName(name, request)
 }
 
-// refRevocation is the reference for a revoked name. It is zero for an id.
+func (w *world) changesKeys() bool { return slices.Contains(w.o.Faults, string(faultKeyFiles)) }
+
+// tokenKeys returns the keys with which a server starts this time. The bank gets a new key every
+// second, and a server may have a file from any step of any of these changes.
+func (s *server) tokenKeys() ledger.KeyRange {
+	if !s.w.changesKeys() {
+		return ledger.KeyRange{}
+	}
+	newest := uint32(s.w.wallUs() / second)
+	if s.rng.chance(0.3) {
+		newest -= uint32(s.rng.between(1, 10))
+		s.w.struck(faultKeyFiles)
+	}
+	return ledger.KeyRange{Oldest: newest - uint32(s.rng.IntN(2)), Newest: newest}
+}
+
+// drawRevocations fills a cluster's list of revocations, or revokes one token. It reports whether
+// it has done either.
+func (l *workload) drawRevocations(c *clientProc) bool {
+	rng := l.clerks.rng
+	if !l.w.changesKeys() || !rng.chance(0.2) {
+		return false
+	}
+	t := pick(rng, l.w.check.shards)
+	if len(t.ref.revoked.list) > ledger.MaxRevoked/2 || rng.chance(0.7) {
+		l.change(c, t.id, revocation(rng.IntN(100)))
+		return true
+	}
+	var changes []ledger.Change
+	for i := range ledger.MaxRevoked {
+		changes = append(changes, ledger.Revocation{Token: fmt.Sprintf("%d-%d", l.w.now, i), Until: 1 << 40}.Change())
+	}
+	op := c.call(session.Call{Shard: t.id, Build: func(h wire.Header) wire.Message {
+		return &wire.ChangeRequest{Header: h, Changes: changes}
+	}})
+	l.begun(c, op, &submission{kind: askChange, shard: t.id})
+	return true
+}
+
+// refRevocations is the reference for a shard's revocations.
+type refRevocations struct {
+	list                map[string]refRevocation // by id or name
+	dropped             map[string]bool
+	newestKey, firstKey int64
+}
+
 type refRevocation struct {
-	request string
-	cutoff  int64
+	request string // "" for an id
+	cutoff  int64  // 0 for an id
+	lastKey int64
 }
 
-// revokeName is the reference for ChangeRevokeName.
-func (s *refShard) revokeName(c ledger.Change) {
-	request, name := string(c[1:9]), string(c[9:])
-	if s.revoked[name].request != request {
-		s.revoked[name] = refRevocation{request: request, cutoff: s.timeNs/1e9 + 62}
+// revoke is the reference for the revocation of an id or a name.
+func (s *refShard) revoke(c ledger.Change) verdict {
+	r, subject, now := &s.revoked, string(c[9:]), s.timeNs/1e9
+	old, known := r.list[subject]
+	if !known && len(r.list) >= ledger.MaxRevoked {
+		r.drop(func(v refRevocation) bool { return v.cutoff != 0 && v.cutoff+400*24*3600 < now })
+	}
+	if !known && len(r.list) >= ledger.MaxRevoked {
+		return verdict{code: ledger.ResultNoEffect, reason: ledger.ReasonFull}
+	}
+	var v refRevocation
+	if c.Kind() != ledger.ChangeRevoke {
+		v = refRevocation{request: string(c[1:9]), cutoff: now + 62}
+	}
+	if s.level >= ledger.LevelSafeguards {
+		v.lastKey = max(now, v.cutoff, r.newestKey)
+	}
+	if !known || old.request != v.request {
+		r.list[subject] = v
 		s.noteRevocation()
 	}
+	return verdict{code: ledger.ResultChanged}
 }
 
-// revocationsAreRight checks that a server at the end of its log has the reference's revocations,
-// and all that were acknowledged.
-func (k *checker) revocationsAreRight(t *shardTruth, s *server) {
-	cutoffs := map[string]int64{}
-	for _, v := range s.machine.State().Revoked() {
-		if v.Name == "" {
-			cutoffs[v.Token] = 0
-		} else {
-			cutoffs[v.Name] = v.Cutoff()
+// noteKeys is the reference for ChangeKeys.
+func (r *refRevocations) noteKeys(c ledger.Change, now int64) {
+	oldest := int64(binary.LittleEndian.Uint32(c[1:]))
+	r.newestKey = max(r.newestKey, int64(binary.LittleEndian.Uint32(c[5:])))
+	for _, subject := range slices.Sorted(maps.Keys(r.list)) {
+		if v := r.list[subject]; v.lastKey == 0 {
+			v.lastKey = max(now, v.cutoff, r.newestKey)
+			r.list[subject] = v
 		}
 	}
-	if !maps.EqualFunc(cutoffs, t.ref.revoked, func(cutoff int64, want refRevocation) bool { return cutoff == want.cutoff }) {
-		k.w.fail(CheckModel, "%s has the revocations %v, want %#v", s.name(), cutoffs, t.ref.revoked)
+	if len(r.list) < ledger.MaxRevoked {
+		return
+	}
+	for _, v := range r.drop(func(v refRevocation) bool { return v.lastKey < oldest }) {
+		r.firstKey = max(r.firstKey, v.lastKey+1)
+	}
+}
+
+func (r *refRevocations) drop(useless func(refRevocation) bool) (gone []refRevocation) {
+	for _, subject := range slices.Sorted(maps.Keys(r.list)) {
+		if v := r.list[subject]; useless(v) {
+			gone = append(gone, v)
+			r.dropped[subject] = true
+			delete(r.list, subject)
+		}
+	}
+	return gone
+}
+
+// retiredKeys counts the servers that have retired keys at the end of a run.
+const retiredKeys = "servers with retired keys"
+
+// revocationsAreRight checks that a server at the end of its log enforces the reference's
+// revocations and retired keys, and that it has forgotten none that was acknowledged.
+func (k *checker) revocationsAreRight(t *shardTruth, s *server) {
+	want := &t.ref.revoked
+	cutoffs := map[string]int64{}
+	var firstKey int64
+	for _, text := range s.machine.State().RevokedTexts() {
+		if name, cutoff, ok := ledger.ParseRevokedName(text); ok {
+			cutoffs[name] = cutoff
+		} else if first, ok := ledger.ParseFirstKey(text); ok {
+			firstKey = int64(first)
+			k.w.count("bank", retiredKeys, 1)
+		} else {
+			cutoffs[text] = 0
+		}
+	}
+	if !maps.EqualFunc(cutoffs, want.list, func(cutoff int64, v refRevocation) bool { return cutoff == v.cutoff }) {
+		k.w.fail(CheckModel, "%s has the revocations %v, want %#v", s.name(), cutoffs, want.list)
+	}
+	if firstKey != want.firstKey {
+		k.w.fail(CheckModel, "%s accepts the keys from %d on, want %d", s.name(), firstKey, want.firstKey)
 	}
 	for _, acked := range k.w.load.clerks.revoked {
 		subject := string(acked.change[9:])
-		if _, has := cutoffs[subject]; !has && k.w.ancestor(t.id, acked.version) == acked.shard {
+		if _, has := cutoffs[subject]; !has && !want.dropped[subject] && k.w.ancestor(t.id, acked.version) == acked.shard {
 			k.w.fail(CheckDurable, "%s has forgotten that %s was revoked", s.name(), subject)
 		}
 	}

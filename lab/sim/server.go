@@ -213,6 +213,7 @@ func (s *server) open() {
 		Replica: replica.Options{
 			Server: s.id, Topology: s.startingConfig(), Keys: s.w.keys, Version: "sim", Debug: s.w.story != nil, Limits: limits,
 			FoundingLevel: s.w.load.clerks.upgrade.from, PreferredLeader: s.preferredLeader, Zones: s.zoneData,
+			TokenKeys: s.tokenKeys(),
 		},
 	})
 	if err != nil {

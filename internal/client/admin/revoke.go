@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,17 +22,29 @@ func (op Operator) RevokeToken(ctx context.Context, id string, until time.Time) 
 	return revocationError(lack, err)
 }
 
-// RevokeTokensNamed implements Client.RevokeTokensNamed of package client, which documents it.
-func (op Operator) RevokeTokensNamed(ctx context.Context, name string) (time.Time, error) {
+// RevokeTokensNamed implements Client.RevokeTokensNamed of package client, which documents it. With
+// record, the history may have the name.
+func (op Operator) RevokeTokensNamed(ctx context.Context, name string, record bool) (time.Time, error) {
 	if err := keys.CheckName(name); err != nil {
 		return time.Time{}, &api.Error{Code: api.CodeUsage, Phase: "change", Message: err.Error()}
 	}
 	var cutoffNs int64
-	lack, err := op.ChangeAllWith(ctx, ledger.RevokeName(name, rand.Uint64()), func(r *wire.Result) {
-		cutoffNs = max(cutoffNs, r.TimeNs)
-	})
-	var e *api.Error
-	if errors.As(err, &e) && e.Code == api.CodeRefused && e.Reason != api.ReasonFull {
+	noteCutoff := func(r *wire.Result) { cutoffNs = max(cutoffNs, r.TimeNs) }
+	request := rand.Uint64()
+	changes := []ledger.Change{ledger.RevokeName(name, request)}
+	if record {
+		// A cluster below level 6 refuses this change, and records the name of the other one.
+		changes = slices.Insert(changes, 0, ledger.RevokeRecordedName(name, request))
+	}
+	var lack []string
+	var err error
+	for _, change := range changes {
+		lack, err = op.ChangeAllWith(ctx, change, noteCutoff)
+		if !mayNeedUpgrade(err) {
+			break
+		}
+	}
+	if e := (*api.Error)(nil); errors.As(err, &e) && e.Code == api.CodeRefused && e.Reason != api.ReasonFull {
 		explained := *e
 		explained.Message = "cannot revoke all tokens of a name yet: upgrade all servers, then run " + conn.FinishUpgrade
 		explained.Hint = "until then, revoke each token by its id, or invalidate all tokens with: raftbank key change"
@@ -44,6 +57,13 @@ func (op Operator) RevokeTokensNamed(ctx context.Context, name string) (time.Tim
 	return time.Unix(0, cutoffNs).UTC(), nil
 }
 
+// mayNeedUpgrade reports whether an error can come from a server that does not accept the kind of a
+// change. A server that does not know the kind finds no right for it.
+func mayNeedUpgrade(err error) bool {
+	var e *api.Error
+	return errors.As(err, &e) && !e.Retryable && e.Reason != api.ReasonFull
+}
+
 // revocationError explains the result of ChangeAll for a revocation.
 func revocationError(unreached []string, err error) error {
 	var e *api.Error
@@ -54,7 +74,7 @@ func revocationError(unreached []string, err error) error {
 		return &explained
 	case errors.As(err, &e) && e.Reason == api.ReasonFull:
 		return &api.Error{Code: api.CodeRefused, Phase: "change", Message: fmt.Sprintf("the limit of %d revoked tokens has been reached", ledger.MaxRevoked),
-			Hint: "rotate the bank's key, which invalidates all existing tokens: raftbank key change"}
+			Hint: "finish any upgrade, and then rotate the bank's key, which invalidates all existing tokens and frees their entries: raftbank key change"}
 	}
 	return err
 }

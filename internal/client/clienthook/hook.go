@@ -39,6 +39,9 @@ type Hook struct {
 	// LogsCallers declares to the servers that this client writes every payment to its own request
 	// log.
 	LogsCallers bool
+	// RecordsName, in the context of a call to RevokeTokensNamed, lets the history record the name
+	// permanently. The caller must know that it is not a customer's.
+	RecordsName bool
 }
 
 type key struct{}

@@ -43,7 +43,9 @@ const (
 	ChangeCap    ChangeKind = 16 // cap 16, then a change that opens or sets an account (cap.go)
 	ChangeFreeze ChangeKind = 17 // account 8, version 4, state 1 (freeze.go)
 
-	ChangeRevokeName ChangeKind = 18 // request 8, name (revoke.go)
+	ChangeRevokeName         ChangeKind = 18 // request 8, name (revoke.go)
+	ChangeRevokeRecordedName ChangeKind = 19 // as ChangeRevokeName
+	ChangeKeys               ChangeKind = 20 // oldest 4, newest 4 (retiredkeys.go)
 )
 
 // MaxChangeBytes bounds the length of a Change.
@@ -72,7 +74,7 @@ func (c Change) Subject() (id TransferID, account string) {
 
 // Known reports whether this program knows the kind. A replica stops at an unknown kind, as it does
 // for records.
-func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeRevokeName }
+func (c Change) Known() bool { return c.Kind() >= ChangeRevoke && c.Kind() <= ChangeKeys }
 
 func (s *State) applyChange(c Change) Result {
 	r := codec.NewReader(c)
@@ -83,8 +85,10 @@ func (s *State) applyChange(c Change) Result {
 	switch c.Kind() {
 	case ChangeRevoke:
 		return s.revoke(r)
-	case ChangeRevokeName:
-		return s.revokeName(r)
+	case ChangeRevokeName, ChangeRevokeRecordedName:
+		return s.revokeName(r, c.Kind() == ChangeRevokeRecordedName)
+	case ChangeKeys:
+		return s.noteKeys(r)
 	case ChangeOpen, ChangeOpenWithMetadata:
 		return s.openAccount(r, c.Kind() == ChangeOpenWithMetadata, Cap{})
 	case ChangeSet, ChangeSetWithMetadata:

@@ -18,7 +18,7 @@ func (c Change) Describe(field func(name, value string)) {
 	case ChangeRevoke:
 		r.Uint64()
 		field("token_id", restUpTo(r, maxTokenID))
-	case ChangeRevokeName:
+	case ChangeRevokeName, ChangeRevokeRecordedName:
 		r.Uint64()
 		field("token_name", restUpTo(r, maxTokenID))
 	case ChangeName:

@@ -100,6 +100,8 @@ func (c Change) Level() uint32 {
 		return LevelCorrections
 	case ChangeRevokeName:
 		return LevelControls
+	case ChangeRevokeRecordedName, ChangeKeys:
+		return LevelSafeguards
 	}
 	// This includes ChangeLevel itself: a replica that does not support the new level must stop.
 	return LevelFirst

@@ -19,6 +19,10 @@ type Revocation struct {
 
 	Name    string
 	request uint64 // the request number of the last RevokeName for Name
+
+	// lastKey is at least the id of every key that can have signed a token which this revocation
+	// covers (retiredkeys.go). It is 0 while it is unknown, as it always is below LevelSafeguards.
+	lastKey int64
 }
 
 const (
@@ -44,6 +48,20 @@ func (v Revocation) Change() Change {
 // Result.TimeNs. request is a random number that keeps a duplicate from moving the cutoff.
 func RevokeName(name string, request uint64) Change {
 	return append(binary.LittleEndian.AppendUint64([]byte{byte(ChangeRevokeName)}, request), name...)
+}
+
+// RevokeRecordedName is RevokeName for a name that is not a customer's. From LevelSafeguards on, the
+// history records only such names, because their rows cannot be erased.
+func RevokeRecordedName(name string, request uint64) Change {
+	c := RevokeName(name, request)
+	c[0] = byte(ChangeRevokeRecordedName)
+	return c
+}
+
+// Revokes reports whether the change revokes an id or a name.
+func (c Change) Revokes() bool {
+	k := c.Kind()
+	return k == ChangeRevoke || k == ChangeRevokeName || k == ChangeRevokeRecordedName
 }
 
 // Cutoff returns the earliest start, in Unix seconds, of a token that a name's revocation spares.
@@ -89,13 +107,15 @@ func (s *State) revoke(r *codec.Reader) Result {
 		return Result{Code: ResultNoEffect, Reason: ReasonFull}
 	}
 	if added {
+		s.boundKeys(listed)
 		s.writeRevocation(fmt.Sprintf("token %+q", v.Token))
 	}
 	return Result{Code: ResultChanged}
 }
 
-// revokeName applies a ChangeRevokeName. Like the shard's clock, a cutoff never decreases.
-func (s *State) revokeName(r *codec.Reader) Result {
+// revokeName applies a ChangeRevokeName or, with recorded, a ChangeRevokeRecordedName. Like the
+// shard's clock, a cutoff never decreases.
+func (s *State) revokeName(r *codec.Reader, recorded bool) Result {
 	v := Revocation{request: r.Uint64(), Until: s.timeNs/1e9 + CutoffAheadSeconds + MaxTokenAgeSeconds}
 	v.Name = string(r.Rest())
 	if r.Err() != nil || !v.valid() || s.marks.Level < LevelControls {
@@ -107,7 +127,12 @@ func (s *State) revokeName(r *codec.Reader) Result {
 	}
 	if added || listed.request != v.request {
 		*listed = v
-		s.writeRevocation(fmt.Sprintf("all tokens of %+q", v.Name))
+		s.boundKeys(listed)
+		what := "all tokens of a name"
+		if recorded || s.marks.Level < LevelSafeguards {
+			what = fmt.Sprintf("all tokens of %+q", v.Name)
+		}
+		s.writeRevocation(what)
 	}
 	return Result{Code: ResultChanged, TimeNs: listed.Cutoff() * 1e9}
 }
@@ -128,7 +153,7 @@ func (s *State) listRevocation(v Revocation) (listed *Revocation, added bool) {
 		return &s.revoked[at], false
 	}
 	if len(s.revoked) >= MaxRevoked {
-		s.revoked = slices.DeleteFunc(s.revoked, func(o Revocation) bool { return o.Until < s.timeNs/1e9 })
+		s.revoked = slices.DeleteFunc(s.revoked, s.hasExpired)
 	}
 	if len(s.revoked) >= MaxRevoked {
 		return nil, false
@@ -138,11 +163,26 @@ func (s *State) listRevocation(v Revocation) (listed *Revocation, added bool) {
 	return &s.revoked[at], true
 }
 
+func (s *State) hasExpired(v Revocation) bool { return v.Until < s.timeNs/1e9 }
+
+// RevokedTexts returns what servers enforce and send to clients: the Text of each revocation, and
+// the text for ParseFirstKey if keys have been retired.
+func (s *State) RevokedTexts() (texts []string) {
+	for _, v := range s.revoked {
+		texts = append(texts, v.Text())
+	}
+	if first := s.tokenKeys.first; first != 0 {
+		texts = append(texts, FirstKeyText(first))
+	}
+	return texts
+}
+
 // Revoked returns the revocations, sorted by id and name. The caller must not change them.
 func (s *State) Revoked() []Revocation { return s.revoked }
 
 // appendRevoked encodes number 4, and for each until 8, length of the id 1, id. From LevelControls
-// on, an empty id is followed by request 8, length of the name 1, name.
+// on, an empty id is followed by request 8, length of the name 1, name. From LevelSafeguards on,
+// each ends with lastKey 8, and the list is followed by the newest key 4 and the first key 4.
 func (s *State) appendRevoked(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(s.revoked)))
 	for _, v := range s.revoked {
@@ -152,6 +192,13 @@ func (s *State) appendRevoked(b []byte) []byte {
 			b = binary.LittleEndian.AppendUint64(b, v.request)
 			b = append(append(b, byte(len(v.Name))), v.Name...)
 		}
+		if s.marks.Level >= LevelSafeguards {
+			b = binary.LittleEndian.AppendUint64(b, uint64(v.lastKey))
+		}
+	}
+	if s.marks.Level >= LevelSafeguards {
+		b = binary.LittleEndian.AppendUint32(b, s.tokenKeys.newest)
+		b = binary.LittleEndian.AppendUint32(b, s.tokenKeys.first)
 	}
 	return b
 }
@@ -164,10 +211,16 @@ func (s *State) decodeRevoked(r *codec.Reader, level uint32) {
 			v.request = r.Uint64()
 			v.Name = string(r.Bytes(uint64(r.Byte())))
 		}
+		if level >= LevelSafeguards {
+			v.lastKey = int64(r.Uint64())
+		}
 		if n := len(s.revoked); n >= MaxRevoked || !v.valid() || n > 0 && compareRevocations(s.revoked[n-1], v) >= 0 {
 			r.Invalid("invalid list of revoked tokens")
 			return
 		}
 		s.revoked = append(s.revoked, v)
+	}
+	if level >= LevelSafeguards {
+		s.tokenKeys = tokenKeys{newest: r.Uint32(), first: r.Uint32()}
 	}
 }

@@ -33,6 +33,7 @@ type State struct {
 	terms     []EntryID
 	witnesses []Witness
 	revoked   []Revocation // sorted by compareRevocations
+	tokenKeys tokenKeys
 	marks     Marks
 	decimals  decimalsTable
 	bankNames bankNames

@@ -44,7 +44,7 @@ const (
 type Hello struct {
 	Role   Role
 	Bank   txn.BankID // zero from a client
-	KeyID  txn.KeyID  // peers only
+	KeyID  txn.KeyID  // of a peer; for clients see SetLevel
 	Server shard.ServerID
 	Nonce  [16]byte // the dialler's challenge
 	Token  string   // a client's token, which an open bank does not need; for peers see SetAddr
@@ -69,6 +69,13 @@ func (h *Hello) SetLogsCallers() { h.Server = 1 }
 // LogsCallers reports whether a client has called SetLogsCallers.
 func (h *Hello) LogsCallers() bool { return h.Role == RoleClient && h.Server == 1 }
 
+// SetLevel states in a client's Hello the highest format level that the client supports. It is
+// stored in KeyID, which clients do not otherwise set and older servers ignore.
+func (h *Hello) SetLevel(level uint32) { h.KeyID = txn.KeyID(level) }
+
+// Level returns what a client has passed to SetLevel. It is 0 for releases up to 0.5.0.
+func (h *Hello) Level() uint32 { return uint32(h.KeyID) }
+
 // HelloReply answers Hello. Two servers also prove to each other that they have the bank's key:
 // Proof is the HMAC of the dialler's nonce, and the dialler replies with a Proof message for Nonce.
 type HelloReply struct {
@@ -81,7 +88,7 @@ type HelloReply struct {
 	Proof     [32]byte
 	Refuse    string          // why the connection is refused, or empty; if set, the other fields are not
 	Keys      []txn.PublicKey // the public parts of the server's keys, in the key file's order
-	// Revoked has the ledger.Revocation.Text of each revocation that the server knows.
+	// Revoked has the server's revocations, as ledger.State.RevokedTexts returns them.
 	Revoked []string
 	// Topology is the server's configuration without splits. The dialler compares it with its own,
 	// or adopts it if it has none.

@@ -51,7 +51,7 @@ func (r *revoker) checkName(name string) error {
 // revokeEverywhere revokes a name, and then the ids that the list has for it, which older client
 // servers understand too.
 func (r *revoker) revokeEverywhere(ctx context.Context, c backend, name string) (time.Time, error) {
-	cutoff, err := c.RevokeTokensNamed(ctx, name)
+	cutoff, err := c.RevokeTokensNamed(clienthook.With(ctx, clienthook.Hook{RecordsName: r.hasNoOwner(name)}), name)
 	if err != nil {
 		return cutoff, exit.From(err)
 	}
@@ -59,7 +59,6 @@ func (r *revoker) revokeEverywhere(ctx context.Context, c backend, name string) 
 	if !r.app.Format.IsJSON() {
 		_, _ = fmt.Fprintf(r.app.Out, "revoked: all tokens named %s that are created before %s\n", name, v.Cutoff)
 	}
-	r.app.tellf("warning: client servers of release 0.4.0 or earlier still accept these tokens, except those revoked by id. Upgrade any that are still running")
 	if r.hasKey {
 		if err := daemon.NoteCutoff(r.keyFile, r.list, name, cutoff); err != nil {
 			r.app.tellf("warning: the tokens were revoked, but this machine has no record of that: %v", err)
@@ -69,10 +68,31 @@ func (r *revoker) revokeEverywhere(ctx context.Context, c backend, name string) 
 	if err != nil {
 		r.app.tellf("This machine has no record of a valid token named %s, so a mistyped name would go unnoticed. Names are case-sensitive", name)
 	}
-	if err := r.revokeIDs(ctx, c, listed, &v); err != nil {
+	err = r.revokeIDs(ctx, c, listed, &v)
+	status, _ := c.Status(ctx) // an empty status causes a warning too
+	if warning := revokedNameWarning(status); warning != "" {
+		r.app.tellf("%s", warning)
+	}
+	if err != nil {
 		return cutoff, err
 	}
 	return cutoff, r.printJSON(&v)
+}
+
+// hasNoOwner reports whether the list has tokens of a name, and none of them has an owner.
+// Otherwise the name may be a customer's.
+func (r *revoker) hasNoOwner(name string) bool {
+	listed := false
+	for _, t := range r.created {
+		if t.Name != name {
+			continue
+		}
+		if t.Owner != "" {
+			return false
+		}
+		listed = true
+	}
+	return listed
 }
 
 // awaitCutoff waits until new tokens of a name work, or says when they will. token create does not

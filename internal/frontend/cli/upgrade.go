@@ -20,7 +20,7 @@ func newUpgradeCmd(a *App) *cobra.Command {
 			"upgrade. The exception is raftbank 0.1: stop its servers and migrate its data with \"raftbank restore\".\n\n"+
 			"First, stop one server and start the new version on the same data directory. When \"raftbank status\" "+
 			"shows it as a follower, continue with the next server. Then restart the client servers, which work with "+
-			"both versions. Finally, run \"raftbank upgrade finish\".\n\n"+
+			"both versions. Finally, run \"raftbank upgrade finish\". Both commands list the connected clients of 0.5.0 or older.\n\n"+
 			"Until you run \"raftbank upgrade finish\", you can roll back by starting the previous version again.",
 		func(ctx context.Context, _ []string) error { return a.runUpgrade(ctx, backend.Upgrade) })
 	var decimals map[string]int
@@ -81,6 +81,9 @@ func (a *App) runUpgrade(ctx context.Context, call func(backend, context.Context
 			a.notef("There is nothing to finish: these versions support the same format level")
 		default:
 			a.notef("The upgrade is finished: every cluster uses format level %d", u.Level)
+		}
+		for _, note := range outdatedNotes(u.OutdatedClients) {
+			a.notef("%s", note)
 		}
 	})
 }

@@ -58,6 +58,7 @@ func TestVectors(t *testing.T) {
 func TestTokenComesBack(t *testing.T) {
 	for _, token := range []Token{shop, {Name: "a@b.c_d-1", ID: "02", Rights: Accounts | Operate, From: now, Until: now.Add(MaxAge), Owner: "user-42"}} {
 		got, err := bank.Check(signed(t, bank, token), now)
+		token.SignedBy = bank.Keys[0].ID
 		if err != nil || !reflect.DeepEqual(*got, token) {
 			t.Errorf("got %+v, %v, want %+v", got, err, token)
 		}

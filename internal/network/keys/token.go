@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"raftbank/internal/core/txn"
 	"raftbank/internal/text/textenc"
 )
 
@@ -49,6 +50,9 @@ type Token struct {
 	From   time.Time `json:"from"`            // start of validity, in whole seconds
 	Until  time.Time `json:"until"`           // end of validity, at most MaxAge later
 	Owner  string    `json:"owner,omitempty"` // if set, restricts the token to this owner's accounts
+
+	// SignedBy is the key that has signed the token. Only Verifier.Check sets it.
+	SignedBy txn.KeyID `json:"-"`
 }
 
 // claims is the signed payload of a token.
@@ -124,11 +128,13 @@ func (v *Verifier) Check(token string, now time.Time) (*Token, error) {
 	if err != nil {
 		return nil, withAdvice(err, c)
 	}
-	if err := v.verify(token, c); err != nil {
+	key, err := v.verify(token, c)
+	if err != nil {
 		return nil, withAdvice(err, c)
 	}
 	rights, err := ParseRights(c.Rights...)
 	t := c.token(rights)
+	t.SignedBy = key
 	if err == nil {
 		err = t.Validate()
 	}
@@ -144,25 +150,25 @@ func (v *Verifier) Check(token string, now time.Time) (*Token, error) {
 	return t, nil
 }
 
-// verify checks the signature against each of the bank's keys. If none matches, it uses the
-// unverified claims to choose the most helpful error.
-func (v *Verifier) verify(token string, c *claims) error {
+// verify returns the key that has signed a token. If there is none, it uses the unverified claims to
+// choose the most helpful error.
+func (v *Verifier) verify(token string, c *claims) (txn.KeyID, error) {
 	dot := strings.LastIndexByte(token, '.')
 	signature, err := base64.RawURLEncoding.Strict().DecodeString(token[dot+1:])
 	known := false
 	for i := range v.Keys {
 		if err == nil && ed25519.Verify(v.Keys[i].Tokens[:], []byte(token[:dot]), signature) {
-			return nil
+			return v.Keys[i].ID, nil
 		}
 		known = known || pin(v.Keys[i].Servers).String() == c.Servers
 	}
 	switch {
 	case c.Bank != hex.EncodeToString(v.Bank[:]):
-		return ErrForeign
+		return 0, ErrForeign
 	case !known:
-		return ErrOldKey
+		return 0, ErrOldKey
 	}
-	return ErrForged
+	return 0, ErrForged
 }
 
 // Revoked returns ErrRevoked, with advice on how to replace t.

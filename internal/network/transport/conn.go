@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
 )
@@ -75,6 +76,7 @@ type Conn struct {
 	token      string               // name of an accepted client's token; "" in an open bank
 	log        *clientLog           // of an accepted client; nil if the server has no request log
 	legacy     bool                 // the accepted client cannot follow a split
+	level      uint32               // what the accepted client has stated in its Hello
 	writerDone chan struct{}        // closed when the writer goroutine has exited
 	watcher    sync.WaitGroup       // the goroutine that watches a dialled connection for outages
 
@@ -116,6 +118,7 @@ func Dial(ctx context.Context, addr string, h wire.Hello) (*Conn, wire.HelloRepl
 		return nil, wire.HelloReply{}, fmt.Errorf("%s: %w", addr, ErrHTTPPort)
 	}
 	h.Role = wire.RoleClient
+	h.SetLevel(ledger.Level)
 	// An HTTP server answers only once it has read a whole line, and its answer is needed for
 	// ErrHTTPPort. The nonce can carry the newline, because a client's nonce is not used in any
 	// proof.

@@ -140,7 +140,7 @@ func (s *Server) accept(nc net.Conn, r *bufio.Reader) (*wire.Hello, *keys.Token,
 		Topology: *s.founding.Load(), Placement: table.Version(), Table: *table, Legacy: h.Legacy,
 	}
 	if s.o.Authority != nil {
-		reply.Keys, reply.Revoked = s.o.Authority.Keys, s.revocations().texts
+		s.revocations().announce(reply, s.o.Authority.Keys)
 	} else {
 		for i := range s.o.Keys.Keys {
 			reply.Keys = append(reply.Keys, txn.PublicKey{ID: s.o.Keys.Keys[i].ID})

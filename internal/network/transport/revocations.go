@@ -6,14 +6,17 @@ import (
 	"time"
 
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/txn"
+	"raftbank/internal/core/wire"
 	"raftbank/internal/network/keys"
 )
 
 // Revocations decides which tokens are revoked. Both servers and the processes that serve the HTTP
 // API use it. The zero value is empty. Add must not run concurrently with another call.
 type Revocations struct {
-	ids     map[string]bool
-	cutoffs map[string]int64 // by token name; tokens that begin before this Unix time are revoked
+	ids      map[string]bool
+	cutoffs  map[string]int64 // by token name; tokens that begin before this Unix time are revoked
+	firstKey txn.KeyID        // keys with lower ids are retired
 }
 
 // Add merges the revocations of a wire.HelloReply into r. It never removes one, because the server
@@ -26,18 +29,29 @@ func (r *Revocations) Add(texts []string) {
 	for _, text := range texts {
 		if name, cutoff, ok := ledger.ParseRevokedName(text); ok {
 			r.cutoffs[name] = max(r.cutoffs[name], cutoff)
+		} else if first, ok := ledger.ParseFirstKey(text); ok {
+			r.firstKey = max(r.firstKey, txn.KeyID(first))
 		} else {
 			r.ids[text] = true
 		}
 	}
 }
 
-// Check returns an error that wraps keys.ErrRevoked if a token is revoked.
+// Retired reports whether the bank has dropped revocations of tokens that a key may have signed. All
+// tokens of such a key are refused, also if it is in the key file.
+func (r Revocations) Retired(key txn.KeyID) bool { return key < r.firstKey }
+
+// Check returns an error that wraps keys.ErrRevoked if a verified token is revoked.
 //
 // Revoking a name does not affect the short-lived tokens that commands sign for themselves with the
 // key file. Otherwise a stolen token with the right operate could revoke their names, and so block
 // its own revocation and the rotation of the key.
 func (r Revocations) Check(t *keys.Token) error {
+	if r.Retired(t.SignedBy) {
+		return fmt.Errorf("%w, like all tokens of key %d, which the bank has retired after a key change. "+
+			"Give every server the newest bank.key, and create a new token with it: raftbank token create %s --rights %s",
+			keys.ErrRevoked, t.SignedBy, t.Name, t.Rights)
+	}
 	cutoff, named := r.cutoffs[t.Name]
 	if named && t.From.Unix() < cutoff && t.Until.Sub(t.From) > keys.CommandAge {
 		return fmt.Errorf("%w, like all tokens named %s that are created before %s. "+
@@ -57,7 +71,14 @@ type revokedList struct {
 	texts []string
 }
 
-// Revoke replaces the server's revocations. Each is a ledger.Revocation.Text.
+// announce puts the revocations and the keys that are not retired into a reply. Clients up to 0.5.0
+// do not know that keys can be retired, but they accept only the keys that are listed.
+func (l revokedList) announce(reply *wire.HelloReply, all []txn.PublicKey) {
+	reply.Revoked = l.texts
+	reply.Keys = slices.DeleteFunc(slices.Clone(all), func(k txn.PublicKey) bool { return l.Retired(k.ID) })
+}
+
+// Revoke replaces the server's revocations with a result of ledger.State.RevokedTexts.
 func (s *Server) Revoke(texts []string) {
 	if slices.Equal(texts, s.revocations().texts) {
 		return

@@ -70,6 +70,9 @@ var rights = map[any]keys.Rights{
 	ledger.ChangeCap:    keys.Accounts,
 	ledger.ChangeFreeze: keys.Support, // or keys.Accounts
 
+	ledger.ChangeRevokeRecordedName: keys.Operate,
+	ledger.ChangeKeys:               keys.Operate, // but the replica refuses it from any client
+
 	ledger.ChangeRefuse:          keys.Transfer,
 	ledger.ChangeOpen:            keys.Accounts,
 	ledger.ChangeSet:             keys.Accounts,

@@ -377,6 +377,7 @@ func (s *Server) readPeer(r *bufio.Reader, from shard.ServerID, addr string) err
 func (s *Server) serveClient(ctx context.Context, in *meteredReader, r *bufio.Reader, h *wire.Hello, token *keys.Token) {
 	c := newConn(in.nc, r, s.o.QueueBytes)
 	c.budget, c.legacy, in.c = &s.budget, h.Legacy, c
+	c.level = h.Level()
 	c.log = newClientLog(s.o.Requests, c.Remote(), h, token)
 	if token != nil {
 		c.token = token.Name

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"path/filepath"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -36,7 +37,7 @@ func Init(o InitOptions) (bank string, err error) {
 	var ring *txn.KeyRing
 	made := true
 	if o.LostKey {
-		ring, err = datadir.RenewKeyFile(vfs.Default, o.KeyFile, o.DataDir, rand.Reader)
+		ring, err = datadir.RenewKeyFile(vfs.Default, o.KeyFile, o.DataDir, datadir.NewKey{ID: keyIDAt(time.Now()), Random: rand.Reader})
 	} else {
 		ring, made, err = datadir.NewKeyFile(vfs.Default, o.KeyFile, o.DataDir, false, rand.Reader)
 	}

@@ -172,6 +172,7 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 	s.gauge("data_bytes", "Size of the server's data directory.", float64(f.dataBytes))
 	s.gauge("state_bytes", "Estimated memory that the cluster's accounts and holds take.", float64(f.StateBytes))
 	s.gauge("state_limit_bytes", "Memory for accounts and holds beyond which this server, as leader, refuses new ones; 0 if there is no limit.", float64(f.StateLimitBytes))
+	s.gauge("revocations", "Revoked token ids and names that take up space in the cluster's list of at most 1,000.", float64(f.Revocations))
 	s.gauge("term", "Current Raft term, as seen by this server.", float64(f.Term))
 	s.gauge("commit_index", "Index of the latest log entry that the server knows to be committed.", float64(f.Commit))
 	s.gauge("applied_index", "Index of the latest log entry that the server has applied.", float64(f.Applied))

@@ -3,6 +3,7 @@ package daemon
 import (
 	"maps"
 	"runtime"
+	"slices"
 
 	"raftbank/internal/serverapi"
 )
@@ -16,12 +17,25 @@ func (n *node) describe(s *serverapi.ServerStatus) {
 	s.Storage = n.server.Storage()
 	s.OldestPreparedMs = n.server.Replica().OldestPreparedMs()
 	s.DiskBytes, s.OldClients = n.diskBytes, n.net.LegacyClients()
+	s.OutdatedClients = n.outdatedClients()
 	m, w := s.Counters, n.server.Log().Written()
 	n.addNetworkCounters(m)
 	maps.Copy(m, n.server.Store().Metrics())
 	m["log_bytes"], m["log_syncs"] = w.Bytes, w.Syncs
 	m["goroutines"], m["search_rows"] = uint64(runtime.NumGoroutine()), n.search.index.Indexed()
 	addProcessCounters(m)
+}
+
+// maxOutdatedClients bounds the list in a status.
+const maxOutdatedClients = 100
+
+func (n *node) outdatedClients() (all []serverapi.OutdatedClient) {
+	n.net.OutdatedClients(func(token, host string) {
+		all = append(all, serverapi.OutdatedClient{Token: token, Host: host})
+	})
+	slices.SortFunc(all, serverapi.OutdatedClient.Compare)
+	all = slices.Compact(all)
+	return all[:min(len(all), maxOutdatedClients)]
 }
 
 func (n *node) addNetworkCounters(m map[string]uint64) {

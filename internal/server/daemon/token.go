@@ -201,13 +201,17 @@ const (
 	KeyDropped KeyStep = 3 // the old key is removed, which invalidates the tokens that it signed
 )
 
+// keyIDAt returns the id of a key that replaces another at some time. The ledger compares it with
+// the times of revocations; see ledger.KeyRange.
+func keyIDAt(now time.Time) txn.KeyID { return txn.KeyID(now.Unix()) }
+
 // nextKeys returns the keys after the next step of a rotation. draw fills a secret with random
 // bytes.
-func nextKeys(old []txn.Key, draw func([]byte)) ([]txn.Key, KeyStep) {
+func nextKeys(old []txn.Key, now time.Time, draw func([]byte)) ([]txn.Key, KeyStep) {
 	newest := slices.MaxFunc(old, func(a, b txn.Key) int { return int(int64(a.ID) - int64(b.ID)) })
 	switch {
 	case len(old) == 1:
-		k := txn.Key{ID: newest.ID + 1}
+		k := txn.Key{ID: max(newest.ID+1, keyIDAt(now))}
 		draw(k.Secret[:])
 		return []txn.Key{newest, k}, KeyAdded
 	case old[0].ID != newest.ID:
@@ -237,7 +241,7 @@ func ChangeKey(ctx context.Context, keyFile string, t *shard.Topology) (step Key
 	if silent, err = compareKeys(ctx, ring, t.Servers(), token); err != nil {
 		return 0, silent, err
 	}
-	ring.Keys, step = nextKeys(ring.Keys, func(b []byte) { rand.Read(b) })
+	ring.Keys, step = nextKeys(ring.Keys, time.Now(), func(b []byte) { rand.Read(b) })
 	return step, silent, datadir.ReplaceKeyFile(vfs.Default, keyFile, ring)
 }
 
@@ -251,7 +255,7 @@ func compareKeys(ctx context.Context, ring *txn.KeyRing, servers []shard.Server,
 			if err == nil {
 				c.Close()
 			}
-			if errors.Is(err, transport.ErrRefused) || errors.Is(err, keys.ErrUnknownServer) || err == nil && !slices.EqualFunc(hello.Keys, ring.Keys, func(a txn.PublicKey, b txn.Key) bool { return a.ID == b.ID }) {
+			if errors.Is(err, transport.ErrRefused) || errors.Is(err, keys.ErrUnknownServer) || err == nil && !hasKeys(&hello, ring) {
 				err = ErrOtherKeys
 			}
 			errs[i] = err
@@ -267,4 +271,12 @@ func compareKeys(ctx context.Context, ring *txn.KeyRing, servers []shard.Server,
 		}
 	}
 	return silent, nil
+}
+
+// hasKeys reports whether a server has the keys of ring. Servers do not list retired keys.
+func hasKeys(hello *wire.HelloReply, ring *txn.KeyRing) bool {
+	var revoked transport.Revocations
+	revoked.Add(hello.Revoked)
+	want := slices.DeleteFunc(slices.Clone(ring.Keys), func(k txn.Key) bool { return revoked.Retired(k.ID) })
+	return slices.EqualFunc(hello.Keys, want, func(a txn.PublicKey, b txn.Key) bool { return a.ID == b.ID })
 }

@@ -117,6 +117,7 @@ func (r *Replica) status() *serverapi.ServerStatus {
 		Level: r.state.Marks().Level, MaxLevel: ledger.Level, TimeAheadNs: r.timeAheadNs(), ClockJumpNs: r.jumpNs,
 	}
 	s.DiskNearlyFull, s.StateBytes, s.StateLimitBytes = r.Group.DiskNearlyFull(), r.state.Footprint().Total(), r.options.Limits.StateBytes
+	s.Revocations = r.state.RevocationsInUse(r.tokenKeys())
 	s.SlowSyncMs, s.StalledSyncMs = r.Group.SlowSyncs()
 	_, s.DecimalsRecorded = r.state.Decimals()
 	configured, _, _ := r.options.Topology.Server(r.options.Server)

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"slices"
 
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/wire"
@@ -14,7 +15,7 @@ const maxChanges = 1024
 // idempotent, so a duplicate request is simply proposed again.
 func (r *Replica) change(c call, m *wire.ChangeRequest) {
 	opens, level := false, ledger.LevelFirst
-	needsTime := false
+	revokes := false
 	var refused []ledger.TransferID
 	for i, change := range m.Changes {
 		if err := change.Check(); err != nil {
@@ -22,8 +23,12 @@ func (r *Replica) change(c call, m *wire.ChangeRequest) {
 			return
 		}
 		kind := change.WithoutCap().Kind()
+		if kind == ledger.ChangeKeys { // a false claim could cancel revocations
+			r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("change %d: only a leader can log its keys", i))
+			return
+		}
 		opens = opens || kind == ledger.ChangeOpen || kind == ledger.ChangeOpenWithMetadata
-		needsTime = needsTime || kind == ledger.ChangeRevokeName
+		revokes = revokes || change.Revokes()
 		level = max(level, change.Level())
 		if id, _, ok := change.Refused(); ok {
 			refused = append(refused, id)
@@ -36,8 +41,8 @@ func (r *Replica) change(c call, m *wire.ChangeRequest) {
 	if !r.leading(c) || !r.initialized(c) || !r.atLevel(c, level) || !r.hasCapacity(c, 0) || opens && !r.hasDiskSpace(c) {
 		return
 	}
-	if needsTime && r.Group.Time() == 0 {
-		r.busy(c, "the new leader does not know the time yet")
+	if revokes && (r.Group.Time() == 0 || !r.Group.OwnTermApplied()) {
+		r.busy(c, "the new leader does not know the time and the format level yet")
 		return
 	}
 	if refused != nil && !r.mayCancel(c, refused) {
@@ -70,8 +75,14 @@ func (r *Replica) admitChanges(c call, m *wire.ChangeRequest) {
 		r.refuseForMemory(refused...)
 		return
 	}
+	if r.state.Marks().Level >= ledger.LevelSafeguards && slices.ContainsFunc(changes, ledger.Change.Revokes) {
+		r.proposeKeys()
+	}
 	r.proposeChanges(changes, waiters, actorsFor(waiters, m.Actors))
 	r.queue.reserveGrowth(grows, refused)
+	if slices.ContainsFunc(changes, raisesToSafeguards) {
+		r.proposeKeys()
+	}
 }
 
 // atLevel reports whether the shard has reached a format level. If not, it rejects the request.
@@ -85,13 +96,4 @@ func (r *Replica) atLevel(c call, level uint32) bool {
 		r.answers.status(c, wire.StatusBadRequest, fmt.Sprintf("%s cannot accept this request until the upgrade is finished: raftbank upgrade finish", r.options.Shard))
 	}
 	return false
-}
-
-// publishRevoked puts the current list of revocations into the output, so that the server rejects
-// those tokens.
-func (r *Replica) publishRevoked() {
-	r.out.Revoked = nil
-	for _, v := range r.state.Revoked() {
-		r.out.Revoked = append(r.out.Revoked, v.Text())
-	}
 }

@@ -27,6 +27,7 @@ type Metrics struct {
 	// These are as in serverapi.ServerStatus.
 	StateBytes, StateLimitBytes uint64
 	TimeAheadNs, ClockJumpNs    int64
+	Revocations                 int
 }
 
 // OutcomeCount is the number of transfers and holds with one outcome that this replica has applied
@@ -49,6 +50,7 @@ func (r *Replica) Metrics() *Metrics {
 		TimeAheadNs: r.timeAheadNs(), ClockJumpNs: r.jumpNs, Placement: r.placementMetrics(),
 	}
 	f.StateBytes, f.StateLimitBytes = r.state.Footprint().Total(), r.options.Limits.StateBytes
+	f.Revocations = r.state.RevocationsInUse(r.tokenKeys())
 	f.Throttled = maps.Clone(r.queries.throttles.counts)
 	f.Applied, _ = r.state.Applied()
 	f.Queued, f.Bytes = r.queue.size()

@@ -78,6 +78,9 @@ type Options struct {
 	// FoundingLevel is the initial format level of a new bank, or 0 for the newest. The simulator
 	// sets it to test upgrades.
 	FoundingLevel uint32
+	// TokenKeys, if not zero, is logged in place of the ids in Keys. The simulator sets it to test
+	// key changes.
+	TokenKeys ledger.KeyRange
 	// FoundingDecimals are the decimal places that a new bank records. They must include the bank's
 	// initial currency, Topology.Currency.
 	FoundingDecimals []shard.Decimals

@@ -137,21 +137,21 @@ func TestLostKey(t *testing.T) {
 
 func TestRenewKeyFile(t *testing.T) {
 	mem := vfs.NewMem()
-	if _, err := RenewKeyFile(mem, "/data/bank.key", "", source(1)); !errors.Is(err, ErrKeyFile) {
+	if _, err := RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(1)}); !errors.Is(err, ErrKeyFile) {
 		t.Fatalf("without a directory: %v", err)
 	}
 	d := mustDir(t, mem)
-	if _, err := RenewKeyFile(mem, "/data/bank.key", "", source(1)); !errors.Is(err, ErrLocked) {
+	if _, err := RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(1)}); !errors.Is(err, ErrLocked) {
 		t.Fatalf("while a server runs: %v", err)
 	}
 	must(t, d.Close())
-	ring, err := RenewKeyFile(mem, "/data/bank.key", "", source(1))
+	ring, err := RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(1)})
 	must(t, err)
 	if ring.Bank != testBank {
 		t.Fatalf("the key is of bank %x", ring.Bank)
 	}
 	must(t, mustDir(t, mem).Close())
-	if _, err := RenewKeyFile(mem, "/data/bank.key", "", source(2)); !errors.Is(err, ErrKeyFile) {
+	if _, err := RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(2)}); !errors.Is(err, ErrKeyFile) {
 		t.Fatalf("over a key that is there: %v", err)
 	}
 	other := testIdentity()
@@ -160,7 +160,7 @@ func TestRenewKeyFile(t *testing.T) {
 	must(t, err)
 	must(t, d.Close())
 	must(t, mem.Remove("/data/bank.key"))
-	if _, err := RenewKeyFile(mem, "/data/bank.key", "", source(2)); !errors.Is(err, ErrForeignDir) {
+	if _, err := RenewKeyFile(mem, "/data/bank.key", "", NewKey{ID: 7, Random: source(2)}); !errors.Is(err, ErrForeignDir) {
 		t.Fatalf("directories of two banks: %v", err)
 	}
 }

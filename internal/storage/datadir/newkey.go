@@ -29,7 +29,7 @@ func NewKeyFile(fsys vfs.FS, path, dataDir string, open bool, random io.Reader) 
 		if len(ownedDirs(fsys, path, dataDir)) > 0 {
 			ring, err = KeyFile(fsys, path, dataDir) // another server has just created it, or it is lost
 		} else {
-			made, err = createKeyFile(fsys, path, &txn.KeyRing{Open: open}, random)
+			made, err = createKeyFile(fsys, path, &txn.KeyRing{Open: open}, NewKey{ID: 1, Random: random})
 			if err == nil {
 				ring, err = readKeyFile(fsys, path)
 			}
@@ -43,12 +43,18 @@ func NewKeyFile(fsys vfs.FS, path, dataDir string, open bool, random io.Reader) 
 	return ring, made, SyncDir(fsys, fsys.PathDir(path))
 }
 
+// NewKey describes a key to create.
+type NewKey struct {
+	ID     txn.KeyID // must be higher than the ids of the bank's earlier keys
+	Random io.Reader // the source of its secret
+}
+
 // RenewKeyFile creates a key file with a new key for an existing bank, after every copy of its key
 // file was lost. It takes the bank's id from the data directories next to path or at dataDir. No
 // server may be running on them.
 //
 // Errors: ErrKeyFile, ErrLocked, ErrForeignDir.
-func RenewKeyFile(fsys vfs.FS, path, dataDir string, random io.Reader) (ring *txn.KeyRing, err error) {
+func RenewKeyFile(fsys vfs.FS, path, dataDir string, key NewKey) (ring *txn.KeyRing, err error) {
 	if _, err := fsys.Stat(path); !isNotExist(err) {
 		return nil, keyFileError(path, "already exists", "if it is unusable, move it aside first")
 	}
@@ -70,7 +76,7 @@ func RenewKeyFile(fsys vfs.FS, path, dataDir string, random io.Reader) (ring *tx
 	if owned[0].bank == (txn.BankID{}) {
 		return nil, Damaged(fsys.PathJoin(owned[0].path, identityName), "does not identify its bank")
 	}
-	if _, err := createKeyFile(fsys, path, &txn.KeyRing{Bank: owned[0].bank}, random); err != nil {
+	if _, err := createKeyFile(fsys, path, &txn.KeyRing{Bank: owned[0].bank}, key); err != nil {
 		return nil, err
 	}
 	return readKeyFile(fsys, path)
@@ -129,15 +135,15 @@ func owner(fsys vfs.FS, path string) (ownedDir, bool) {
 // createKeyFile creates the key file with a new key for the ring's bank, or for a new random bank
 // id if that is zero. It hard-links a complete temporary file to path, which never replaces an
 // existing file. If one exists, made is false and there is no error.
-func createKeyFile(fsys vfs.FS, path string, ring *txn.KeyRing, random io.Reader) (made bool, err error) {
+func createKeyFile(fsys vfs.FS, path string, ring *txn.KeyRing, key NewKey) (made bool, err error) {
 	if err := MakeDir(fsys, fsys.PathDir(path)); err != nil {
 		return false, err
 	}
 	var drawn [16 + 32 + 8]byte
-	if _, err := io.ReadFull(random, drawn[:]); err != nil {
+	if _, err := io.ReadFull(key.Random, drawn[:]); err != nil {
 		return false, fmt.Errorf("generate a key: %w", err)
 	}
-	ring.Keys = []txn.Key{{ID: 1}}
+	ring.Keys = []txn.Key{{ID: key.ID}}
 	if ring.Bank == (txn.BankID{}) {
 		copy(ring.Bank[:], drawn[:16])
 	}

@@ -22,10 +22,11 @@ type release struct {
 	program func() (string, error) // builds it once for all tests
 }
 
-// The last releases of format levels 3 and 4.
+// The last releases of format levels 3, 4 and 5.
 const (
 	beforeLevel4 = "4514a13"
 	beforeLevel5 = "27d0dd9"
+	beforeLevel6 = "97e20a1"
 )
 
 var (
@@ -36,6 +37,8 @@ var (
 	acrossLevels []release
 	// lastOfLevel4 is beforeLevel5, or else the program given with -before.
 	lastOfLevel4 release
+	// lastOfLevel5 is the same for beforeLevel6.
+	lastOfLevel5 release
 )
 
 func TestMain(m *testing.M) {
@@ -55,6 +58,7 @@ func TestMain(m *testing.M) {
 	}
 	acrossLevels = releases
 	lastOfLevel4 = releaseNamed(beforeLevel5)
+	lastOfLevel5 = releaseNamed(beforeLevel6)
 	if testing.Short() {
 		acrossLevels = []release{releaseNamed(beforeLevel4), lastOfLevel4, releases[len(releases)-1]}
 		releases = releases[len(releases)-1:]
@@ -64,6 +68,7 @@ func TestMain(m *testing.M) {
 		releases = []release{{"given", func() (string, error) { return *oldProgram, nil }}}
 		acrossLevels = releases
 		lastOfLevel4 = releases[0]
+		lastOfLevel5 = releases[0]
 	}
 	m.Run()
 }

@@ -140,6 +140,13 @@ groups:
         annotations:
           summary: "The accounts and holds of {{ $labels.shard }} take {{ $value | humanizePercentage }} of the memory for them, and new ones are refused at 100%. Raise the memory limit of its servers, or add a cluster with raftbank grow."
 
+      - alert: RaftbankRevocationsFillUp
+        expr: max by (shard) (raftbank_server_revocations) >= 800
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The list of revoked tokens of {{ $labels.shard }} has {{ $value }} of at most 1000 entries, and no token can be revoked when it is full. Rotate the bank's key with raftbank key change."
+
       - alert: RaftbankSlowDisk
         expr: histogram_quantile(0.99, sum by (server, shard, le) (rate(raftbank_server_log_write_seconds_bucket[5m]))) > 0.1
         for: 10m

@@ -394,6 +394,15 @@ class Money(TypedDict):
     currency: NotRequired[str]
 
 
+class OutdatedClient(TypedDict):
+    """A connected program of release 0.5.0 or older."""
+
+    # The IP address from which it has connected.
+    host: str
+    # The name of its token. An open bank has none.
+    token: NotRequired[str]
+
+
 class OwnerShare(TypedDict):
     """How a transfer changes one owner's balances, in minor units of its summary's currency."""
 
@@ -1725,12 +1734,16 @@ class ServerStatus(TypedDict):
     old_clients: NotRequired[int]
     # How long a leader has known its oldest unfinished transfer, in milliseconds.
     oldest_prepared_ms: NotRequired[int]
+    # Connected client servers and other clients of release 0.5.0 or older, at most 100.
+    outdated_clients: NotRequired[list[OutdatedClient]]
     # The servers that were added to the cluster and do not vote yet.
     pending_servers: NotRequired[list[int]]
     # The version of the server's placement table.
     placement_version: NotRequired[int]
     # How many cross-cluster transfers are in progress.
     prepared: int
+    # How many revoked token ids and names take up space in the cluster's list of at most 1,000.
+    revocations: NotRequired[int]
     # A server's role in its cluster. Known values (ServerRole): leader, follower, candidate,
     # learner, unknown. Later versions may add values.
     role: str

@@ -1261,6 +1261,15 @@ interface components {
         } & {
             [key: string]: unknown;
         };
+        /** @description A connected program of release 0.5.0 or older. */
+        OutdatedClient: {
+            /** @description The IP address from which it has connected. */
+            host: string;
+            /** @description The name of its token. An open bank has none. */
+            token?: string;
+        } & {
+            [key: string]: unknown;
+        };
         /** @description How a transfer changes one owner's balances, in minor units of its summary's currency. */
         OwnerShare: {
             /** @description Like fees, but for all fee_accounts. It is absent if it equals fees. */
@@ -1652,6 +1661,8 @@ interface components {
              * @description How long a leader has known its oldest unfinished transfer, in milliseconds.
              */
             oldest_prepared_ms?: number;
+            /** @description Connected client servers and other clients of release 0.5.0 or older, at most 100. */
+            outdated_clients?: components["schemas"]["OutdatedClient"][];
             /** @description The servers that were added to the cluster and do not vote yet. */
             pending_servers?: number[];
             /**
@@ -1664,6 +1675,11 @@ interface components {
              * @description How many cross-cluster transfers are in progress.
              */
             prepared: number;
+            /**
+             * Format: int64
+             * @description How many revoked token ids and names take up space in the cluster's list of at most 1,000.
+             */
+            revocations?: number;
             /** @description A server's role in its cluster. Known values (ServerRole): leader, follower, candidate, learner, unknown. Later versions may add values. */
             role: (ServerRole | (string & {}));
             /**
@@ -3023,6 +3039,7 @@ export type Money = components["schemas"]["Money"];
 export type OpenAccountRequest = components["schemas"]["OpenAccountRequest"];
 export type OpenCompanyAccountRequest = components["schemas"]["OpenCompanyAccountRequest"];
 export type OtherPayment = components["schemas"]["OtherPayment"];
+export type OutdatedClient = components["schemas"]["OutdatedClient"];
 export type OwnerShare = components["schemas"]["OwnerShare"];
 export type PastAudit = components["schemas"]["PastAudit"];
 export type PastTotal = components["schemas"]["PastTotal"];

@@ -1,0 +1,131 @@
+package ledger
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// changeAt applies changes at a Unix time, and returns the result of the last.
+func (m *machine) changeAt(seconds int64, changes ...Change) Result {
+	results := m.Apply(m.next, 1, &Entry{TimeNs: seconds * 1e9, Commands: []Command{{Kind: CmdChange, Changes: changes}}})
+	m.next++
+	return results[len(results)-1]
+}
+
+func revokeID(id string) Change { return Revocation{Token: id, Until: 1e9}.Change() }
+
+// fillRevocations fills the list at a Unix time.
+func (m *machine) fillRevocations(seconds int64) {
+	for n := 0; len(m.Revoked()) < MaxRevoked; n++ {
+		m.changeAt(seconds, revokeID(fmt.Sprint("filler-", n)))
+	}
+}
+
+func firstKeyOf(s *State) uint32 {
+	texts := s.RevokedTexts()
+	first, _ := ParseFirstKey(texts[len(texts)-1])
+	return first
+}
+
+// TestKeyChangeFreesRevocations: the bank's key 1 is replaced by key 500, whose tokens are called
+// "new". The fillers are revoked at time 100.
+func TestKeyChangeFreesRevocations(t *testing.T) {
+	old, both, replaced := KeyRange{1, 1}.Change(), KeyRange{1, 500}.Change(), KeyRange{500, 500}.Change()
+	for _, x := range []struct {
+		what    string
+		seconds int64
+		changes []Change
+	}{
+		{"during the change", 600, []Change{both, revokeID("new")}},
+		{"the key's creator had a clock that was ahead", 200, []Change{both, revokeID("new")}},
+		{"then the leader went back to the old file", 200, []Change{both, old, revokeID("new")}},
+		{"the leader did not have the key yet", 500, []Change{old, revokeID("new")}},
+		{"a name whose cutoff is after the key's creation", 450, []Change{old, RevokeName("new", 1)}},
+		{"a name that is revoked again", 600, []Change{both, RevokeName("ann", 2)}},
+	} {
+		m := openAtLevel(1, LevelSafeguards)
+		m.changeAt(10, old, RevokeName("ann", 1))
+		for n := range MaxRevoked - 2 {
+			m.changeAt(100, revokeID(fmt.Sprint(n)))
+		}
+		m.changeAt(x.seconds, x.changes...)
+		m.fillRevocations(x.seconds)
+		if got := m.changeAt(700, both, revokeID("next")); got.Reason != ReasonFull {
+			t.Errorf("%s: while the old key is accepted: %+v", x.what, got)
+		}
+		m.State = again(t, m.State)
+		inUse := m.RevocationsInUse(KeyRange{500, 500})
+		if got := m.changeAt(700, replaced, revokeID("next")); got.Code != ResultChanged {
+			t.Errorf("%s: after the change: %+v", x.what, got)
+		}
+		subject := string(x.changes[len(x.changes)-1][9:])
+		kept := slices.ContainsFunc(m.Revoked(), func(v Revocation) bool { return v.Token+v.Name == subject })
+		if !kept || len(m.Revoked()) != inUse+1 || inUse > 2 {
+			t.Errorf("%s: %d were in use, and the list is now %v", x.what, inUse, m.Revoked())
+		}
+		m.changeAt(800, old)
+		if first := firstKeyOf(again(t, m.State)); first != 101 {
+			t.Errorf("%s: the first key is %d", x.what, first)
+		}
+	}
+}
+
+func TestKeysAreRetiredOnlyByAFullList(t *testing.T) {
+	m := openAtLevel(1, LevelSafeguards)
+	m.changeAt(100, KeyRange{1, 1}.Change(), revokeID("a"))
+	m.changeAt(600, KeyRange{500, 500}.Change(), revokeID("b"))
+	if got := m.RevokedTexts(); !slices.Equal(got, []string{"a", "b"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
+// TestRevocationsFromBeforeTheUpgrade: nothing is known about their keys, so they stay until the
+// first key change after the upgrade.
+func TestRevocationsFromBeforeTheUpgrade(t *testing.T) {
+	m := openAtLevel(1, LevelControls)
+	m.fillRevocations(100)
+	if got := m.changeAt(600, RaiseLevel(LevelSafeguards), KeyRange{2, 2}.Change(), revokeID("next")); got.Reason != ReasonFull {
+		t.Errorf("with the key from before the upgrade: %+v", got)
+	}
+	if got := m.changeAt(800, KeyRange{700, 700}.Change(), revokeID("next")); got.Code != ResultChanged || firstKeyOf(m.State) != 601 {
+		t.Errorf("with a later key: %+v, the first key is %d", got, firstKeyOf(m.State))
+	}
+}
+
+func TestHistoryOmitsRevokedNames(t *testing.T) {
+	for _, x := range []struct {
+		level  uint32
+		change Change
+		want   string
+	}{
+		{LevelControls, RevokeName("emma", 1), `all tokens of "emma"`},
+		{LevelSafeguards, RevokeName("emma", 1), "all tokens of a name"},
+		{LevelSafeguards, RevokeRecordedName("emma", 1), `all tokens of "emma"`},
+	} {
+		m := openAtLevel(1, x.level)
+		m.do(Command{Kind: CmdChange, Changes: []Change{x.change}, Actors: Actors{{Actor: viaWeb("ann")}}})
+		row := &m.Rows(m.RowCount()-1, 1)[0]
+		if got := m.OperationOf(row).PermanentText(); got != x.want || m.Revoked()[0].Name != "emma" {
+			t.Errorf("level %d, kind %d: the row has %q, and the list %v", x.level, x.change.Kind(), got, m.Revoked())
+		}
+	}
+}
+
+// FuzzParseFirstKey also checks that no revocation, which any operator can send, retires keys.
+func FuzzParseFirstKey(f *testing.F) {
+	f.Add(" ", uint32(7))
+	f.Add(strings.Repeat(" ", maxTokenID), uint32(1<<32-1))
+	f.Fuzz(func(t *testing.T, text string, n uint32) {
+		for _, v := range []Revocation{{Token: text}, {Name: text, Until: int64(n) + MaxTokenAgeSeconds}} {
+			if _, ok := ParseFirstKey(v.Text()); ok && v.valid() {
+				t.Errorf("%+v retires keys", v)
+			}
+		}
+		_, _, isName := ParseRevokedName(FirstKeyText(n))
+		if got, ok := ParseFirstKey(FirstKeyText(n)); !ok || got != n || isName {
+			t.Errorf("key %d was read as %d", n, got)
+		}
+	})
+}
