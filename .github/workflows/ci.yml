@@ -30,6 +30,9 @@ jobs:
           persist-credentials: false
       - name: Trust the checkout, which belongs to another user
         run: git config --system --add safe.directory '*'
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "20" # the oldest that the SDK supports; Debian 12 has only 18
       - uses: actions/cache@v4
         with:
           path: |

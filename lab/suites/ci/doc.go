@@ -1,3 +1,3 @@
-// Package ci tests .ci/runner with small stages in a temporary repository. The tests need Linux, bash
-// and git, and are skipped without them.
+// Package ci tests .ci/runner with small stages in a temporary repository. It also tests that .ci/run
+// checks the version of Node.js. The tests need Linux, bash and git, and are skipped without them.
 package ci
