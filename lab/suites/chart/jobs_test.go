@@ -27,6 +27,13 @@ func TestOnlyThePruneHasTheIdentityAndItsCredentials(t *testing.T) {
 	}
 }
 
+func TestPruneHasADeadline(t *testing.T) {
+	for deadline, want := range map[string]string{"": "43200", "deadlineSeconds: null": "43200", "deadlineSeconds: 1000000": "1000000"} {
+		resources := render(t, `{backup: {to: "s3://a/b"}, prune: {schedule: "@daily", `+deadline+`}}`)
+		resources["CronJob/bank-prune"].want(t, "spec.jobTemplate.spec.activeDeadlineSeconds", want)
+	}
+}
+
 // With --reuse-values, an upgrade lacks the defaults that the installed chart did not have.
 func TestValuesWithoutNewerDefaultsRender(t *testing.T) {
 	resources := render(t, `{backup: {to: "s3://a/b"}, prune: null, instanceOverride: null, restore: {nodes: null}}`)

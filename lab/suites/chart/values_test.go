@@ -57,6 +57,7 @@ func TestMistypedAndContradictoryValuesAreRefused(t *testing.T) {
 		{`backup: {envSecret: a}`, "no backups would be taken"},
 		{`prune: {schedule: "@daily"}`, "needs backup.to"},
 		{`prune: {schedule: daily}`, "/prune/schedule"},
+		{`prune: {deadlineSeconds: 0}`, "/prune/deadlineSeconds"},
 		{`prune: {keep: {days: 3}}`, "days"},
 		{`prune: {keep: {within: 3m}}`, "within"},
 		{`prune: {keep: {daily: 3}}`, "would not be pruned"},

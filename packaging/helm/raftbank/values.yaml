@@ -130,6 +130,8 @@ prune:
   keep: {}
   # For encrypted backups, the name of a Secret with the entry backup.identity.
   identitySecret: ""
+  # A Job that has not finished after this time fails, so that the next one can run.
+  deadlineSeconds: 43200
   # It needs about as much memory as one server of every cluster together.
   resources:
     requests: {cpu: 500m, memory: 2Gi}

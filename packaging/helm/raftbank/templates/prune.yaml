@@ -18,6 +18,8 @@ spec:
     spec:
       # A prune can be repeated after an eviction or an outage of the store.
       backoffLimit: 2
+      # A pod that cannot start never fails, and its Job would block all later ones.
+      activeDeadlineSeconds: {{ $prune.deadlineSeconds | default 43200 | int64 }}
       template:
         metadata: {{- include "raftbank.podMetadata" $pod | nindent 10 }}
         spec:
