@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -109,6 +110,9 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	}
 	port := portOptions{Host: c.Listen, Port: c.Port, Certificate: certificate, Authority: authority, Token: token, LimitMemory: c.Serve, SkipIDCheck: c.SkipIDCheck,
 		Requests: requests}
+	if authority != nil {
+		port.Key = &portKey{authority: authority, file: c.KeyFile(), optional: certificate != nil, log: a.Err}
+	}
 	port.SignOn = c.SignOn.build(a.Err)
 	if c.Serve { // a shell reports the failures of its commands
 		port.Outages = a.Err
@@ -122,6 +126,9 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	}
 	defer stop()
 	if err := a.checkAdmitted(ctx); err != nil { // a silent server delays it, and must not delay who uses the port
+		return err
+	}
+	if err := port.Key.checkStart(token); err != nil {
 		return err
 	}
 	if c.Metrics != "" {
@@ -197,6 +204,8 @@ type portOptions struct {
 	// Without either of these two, the port serves plain HTTP.
 	Certificate *portCertificate
 	Authority   *keys.Authority
+	// Key compares Authority with the token. May be nil.
+	Key *portKey
 	// SignOn needs a Token. May be nil.
 	SignOn *httpapi.SignOn
 	// Latest returns the token that should replace Token, or the same one. nil: it cannot change.
@@ -220,7 +229,7 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 	if err := server.listen(o.Host, o.Port); err != nil {
 		return nil, nil, portError(o.Port, err)
 	}
-	options, token := client.Options{SkipIDCheck: o.SkipIDCheck}, &ownToken{latest: o.Latest, log: a.Err}
+	options, token := client.Options{SkipIDCheck: o.SkipIDCheck}, &ownToken{latest: o.Latest, key: o.Key, log: a.Err}
 	if o.Token != "" { // an open bank takes no connection with one
 		if token.credential, err = client.NewCredential(o.Token); err != nil {
 			server.close()
@@ -253,7 +262,8 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 	unwatchToken, unwatchCertificate := func() {}, func() {}
 	if o.Token != "" {
 		token.verify = own.Verify
-		server.verify, server.ready = token.verifyCaller, token.ready
+		server.verify = token.verifyCaller
+		server.ready = func() error { return cmp.Or(o.Key.ready(), token.ready()) }
 		server.signOn = o.SignOn
 		server.registry.MustRegister(token.expiryMetric())
 		unwatchToken = token.watch(a)

@@ -33,6 +33,7 @@ type ownToken struct {
 	credential *client.Credential
 	latest     func() (string, error) // returns the token that should be in use; nil: it cannot change
 	verify     func(token string) (client.Holder, error)
+	key        *portKey // may be nil
 	log        io.Writer
 
 	// Owned by the goroutine that calls check.
@@ -92,10 +93,22 @@ func (o *ownToken) check(now time.Time) {
 		o.refused = false
 		o.logf("The bank accepts this client server's token again")
 	}
+	o.key.follow(o.intended())
 	if warning := expiryWarning(o.credential.Token(), now); warning != "" && now.Sub(o.warned) >= day {
 		o.warned = now
 		o.logf("%s", warning)
 	}
+}
+
+// intended returns the token in use or, once the bank refuses that, the one that should replace it.
+// The token of a restored bank cannot be loaded without a restart.
+func (o *ownToken) intended() string {
+	if o.latest != nil && o.ready() != nil {
+		if token, err := o.latest(); err == nil {
+			return token
+		}
+	}
+	return o.credential.Token()
 }
 
 // renew switches to the latest token, unless that is known to be unusable. If the bank cannot be
