@@ -63,7 +63,7 @@ func (r *Replica) admin(c call, m *wire.AdminRequest) {
 	var err error
 	switch m.Kind {
 	case wire.AdminStatus:
-		v = r.status()
+		v = r.statusFor(c)
 	case wire.AdminReplace:
 		v, err = r.replace(m)
 	case wire.AdminAbandon:

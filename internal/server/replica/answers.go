@@ -32,7 +32,7 @@ type answer struct {
 	reply, refusal *wire.Reply
 	earlier        []*wire.Reply // completed replies to a TRANSFER, with other commit times
 	groups         []voteGroup   // facts to sign and attach to reply
-	audit          bool          // reveals only the progress of an audit, and is never withheld
+	audit          bool          // reveals only an audit's progress or a leaderlessStatus; never withheld
 }
 
 // voteGroup holds facts about transfers with the same participants. They are signed together, as
