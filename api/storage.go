@@ -83,8 +83,9 @@ func (s *StorageStatus) Problems(server int) (problems []string) {
 		problems = append(problems, s.HistoryDamage)
 	}
 	if s.IndexDamage != "" {
-		problems = append(problems, fmt.Sprintf("its id index is damaged (%s). Stop the server, move its data directory aside, "+
-			"start it again, and run raftbank replace %d. Keep the other servers of its cluster running until that is done", s.IndexDamage, server))
+		problems = append(problems, fmt.Sprintf("its id index is damaged (%s). If its cluster has other servers, keep them running: stop this one, "+
+			"move its data directory aside, start it again, and run raftbank replace %d. "+
+			"If it has none, run raftbank backup while the server still runs, and then raftbank restore", s.IndexDamage, server))
 	}
 	if s.LogDamage != "" {
 		problems = append(problems, fmt.Sprintf("its Raft log is damaged (%s). Keep the server running until a checkpoint has replaced that part", s.LogDamage))

@@ -56,7 +56,8 @@ func (c *Client) CancelGrow(ctx context.Context) (Growth, error) {
 // to replace a server that is still running.
 //
 // Errors: ErrClosed; ErrRefused if the cluster refuses; ErrUnavailable if it has no leader at
-// present; a usage error if the bank has no such server.
+// present, which is not Retryable if it waits for this very server (see Abandon); a usage error if
+// the bank has no such server.
 func (c *Client) Replace(ctx context.Context, q ReplaceRequest) (ReplaceReply, error) {
 	return c.operator().Replace(ctx, q)
 }

@@ -89,16 +89,25 @@ func planAbandon(status api.Status, servers []int) (plan []abandonment, err erro
 	return plan, nil
 }
 
+// awaitedServers returns the absent servers for which a cluster is waiting, in ascending order.
+func awaitedServers(c api.ShardStatus) (awaited []int) {
+	for i := range c.Servers {
+		awaited = append(awaited, c.Servers[i].AwaitedServers...)
+	}
+	slices.Sort(awaited)
+	return slices.Compact(awaited)
+}
+
+// serverArguments returns the numbers of servers as a command line has them.
+func serverArguments(servers []int) string { return strings.Trim(fmt.Sprint(servers), "[]") }
+
 func checkAwaited(c api.ShardStatus, named []int) error {
-	var awaited []int
 	for _, s := range c.Servers {
 		if s.Up && slices.Contains(named, s.Server) {
 			return abandonError(api.CodeRefused, "server %d is running with its data, so it cannot be abandoned", s.Server)
 		}
-		awaited = append(awaited, s.AwaitedServers...)
 	}
-	slices.Sort(awaited)
-	awaited = slices.Compact(awaited)
+	awaited := awaitedServers(c)
 	switch {
 	case c.Leader != nil:
 		return abandonError(api.CodeRefused, "%s has a leader and is not waiting for server %d. If that server has lost its data, "+
@@ -108,7 +117,7 @@ func checkAwaited(c api.ShardStatus, named []int) error {
 			"and raftbank status must say that they are waiting for that server", named[0], c.Cluster)
 	case !slices.Equal(awaited, slices.Sorted(slices.Values(named))):
 		return abandonError(api.CodeRefused, "name exactly the servers for which %s is waiting: raftbank abandon %s",
-			c.Cluster, strings.Trim(fmt.Sprint(awaited), "[]"))
+			c.Cluster, serverArguments(awaited))
 	}
 	return nil
 }

@@ -44,11 +44,24 @@ func (op Operator) Replace(ctx context.Context, q api.ReplaceRequest) (api.Repla
 	if unusable == len(cluster.Servers) {
 		return api.ReplaceReply{}, last
 	}
-	message := fmt.Sprintf("%s currently has no leader", cluster.Shard)
-	if last != nil {
-		message += ": " + last.Error()
+	status, _ := op.status(ctx) // silent servers wait for no other
+	return api.ReplaceReply{}, noLeader(cluster.Shard, awaitedServers(status.Cluster(int(cluster.Shard))), q.Server, last)
+}
+
+// noLeader explains why a cluster without a leader cannot replace a server. last is the last
+// failure of a request, or nil. If the cluster waits for that server's data, a retry cannot succeed.
+func noLeader(cluster shard.ID, awaited []int, server int, last error) error {
+	e := &api.Error{Code: api.CodeUnavailable, Phase: wire.AdminReplace, Retryable: !slices.Contains(awaited, server)}
+	e.Message = fmt.Sprintf("%s currently has no leader", cluster)
+	switch {
+	case len(awaited) > 0:
+		e.Message += fmt.Sprintf(": it is waiting for %s, which may have the only copy of acknowledged payments. "+
+			"Start what is missing, with its data. If that is impossible, first accept the risk of losing those payments: raftbank abandon %s",
+			shard.ServerNames(awaited), serverArguments(awaited))
+	case last != nil:
+		e.Message += ": " + last.Error()
 	}
-	return api.ReplaceReply{}, &api.Error{Code: api.CodeUnavailable, Phase: wire.AdminReplace, Message: message, Retryable: true}
+	return e
 }
 
 // notAMember explains why a server that no cluster has cannot be replaced.

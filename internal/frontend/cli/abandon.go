@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/report"
 )
@@ -55,8 +56,22 @@ func runAbandon(ctx context.Context, a *App, args []string) error {
 		return a.print(&report.Abandoned{Servers: servers})
 	}
 	for _, n := range servers {
-		_, _ = fmt.Fprintf(a.Out, "server %d: removed from its cluster. Move its data directory aside, start it with an empty one, "+
-			"and run: raftbank replace %[1]d\n", n)
+		line := "server %d: removed from its cluster. Move its data directory aside, start it with an empty one, and run: raftbank replace %[1]d\n"
+		if rejoinsInAPair(a.Topology, servers, n) {
+			line = "server %d: removed from its cluster. Move its data directory aside, and start it with an empty one. " +
+				"When all abandoned servers are running, run: raftbank add-servers finish\n"
+		}
+		_, _ = fmt.Fprintf(a.Out, line, n)
 	}
 	return nil
+}
+
+// rejoinsInAPair reports whether a server is one of two added servers that a cluster has abandoned.
+// They can become voters only together.
+func rejoinsInAPair(t *shard.Topology, abandoned []int, server int) bool {
+	_, cluster, ok := t.Server(shard.ServerID(server))
+	if !ok || !cluster.IsAdded(shard.ServerID(server)) {
+		return false
+	}
+	return slices.ContainsFunc(abandoned, func(other int) bool { return other != server && cluster.IsAdded(shard.ServerID(other)) })
 }

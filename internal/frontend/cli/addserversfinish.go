@@ -14,6 +14,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/client/clienthook"
+	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 )
 
@@ -31,9 +32,10 @@ func newAddFinishCmd(a *App) *cobra.Command {
 	cmd := a.newCommand("finish", "Copy the data to the new servers and let them vote",
 		"Run this after all servers have been started with the file that \"raftbank add-servers prepare\" has written. "+
 			"One cluster after the other, the new servers copy the data as learners and then become voting members. "+
+			"An added server that has lost its data, and runs with an empty data directory, is replaced. "+
 			"Payments continue meanwhile. If the command is interrupted, run it again to resume.\n\n"+
 			"Exit code 3 means that a cluster refused, for example because a replacement is in progress. "+
-			"Exit code 4 means that the timeout expired.",
+			"Exit code 4 means that the timeout expired, or that another command has to be run first, which the message names.",
 		f.run)
 	cmd.Flags().DurationVar(&f.timeout, "timeout", 0, "stop waiting after `DURATION`; completed steps are not undone (default: no limit)")
 	addStartDirFlag(cmd, &f.dataDir)
@@ -122,16 +124,35 @@ func (f *addFinish) step(ctx context.Context, status *client.Status) (string, er
 		case c.Leader == nil:
 			return "waiting for a leader of " + c.Cluster, nil
 		case len(c.Pending()) > 0:
-			return f.advance(ctx, c.Pending())
+			return f.advance(ctx, status, c.Pending())
 		case slices.ContainsFunc(c.Servers, func(s client.ServerStatus) bool { return len(s.Pending) > 0 }):
 			return "waiting for all servers of " + c.Cluster + " to apply the change", nil
+		}
+		for i := range c.Servers {
+			if s := &c.Servers[i]; s.Cause == client.CauseNotServing && f.isAdded(s.Server) {
+				return f.replaceIfEmpty(ctx, s)
+			}
 		}
 	}
 	return "", nil
 }
 
+func (f *addFinish) isAdded(server int) bool {
+	return slices.ContainsFunc(f.app.Topology.AddedServers(), func(s shard.AddedServer) bool { return int(s.ID) == server })
+}
+
+// replaceIfEmpty takes a step for a voter that runs but does not serve. If its directory is empty,
+// the leader removes it, which makes it pending again. A server that is only starting stays.
+func (f *addFinish) replaceIfEmpty(ctx context.Context, s *client.ServerStatus) (string, error) {
+	_, err := f.client.Replace(ctx, client.ReplaceRequest{Server: s.Server, Attempt: f.attempt})
+	if errors.Is(err, client.ErrRefused) && !takesPart(ctx, f.client, s.Server) {
+		return "", err
+	}
+	return fmt.Sprintf("waiting for server %d, which does not serve. If it has lost its data, it is being replaced; otherwise see raftbank status", s.Server), nil
+}
+
 // advance takes one step for each pending server of a cluster.
-func (f *addFinish) advance(ctx context.Context, pending []int) (string, error) {
+func (f *addFinish) advance(ctx context.Context, status *client.Status, pending []int) (string, error) {
 	var texts []string
 	for _, n := range pending {
 		r, err := f.client.Replace(ctx, client.ReplaceRequest{Server: n, Attempt: f.attempt})
@@ -141,6 +162,11 @@ func (f *addFinish) advance(ctx context.Context, pending []int) (string, error) 
 			return e.Message, nil
 		case err != nil:
 			return "", err
+		}
+		if len(pending) == 1 && r.Obstacle != "" {
+			if err := missingPartner(status, n); err != nil {
+				return "", err
+			}
 		}
 		text := phaseText(r)
 		if r.Phase == client.ReplaceRemoved { // it never had a member

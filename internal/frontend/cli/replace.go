@@ -51,7 +51,7 @@ func newReplaceCmd(a *App) *cobra.Command {
 			"configuration file on every machine; running servers load it without a restart. The command names a mismatch while it waits.\n\n"+
 			"Exit code 3 means that the cluster refused: the server is still running with its data, another "+
 			"replacement is in progress, or the remaining servers are not a majority. Exit code 4 means that the "+
-			"cluster has no leader or the timeout expired.",
+			"timeout expired, or that another command has to be run first, which the message names.",
 		func(ctx context.Context, args []string) error {
 			r.Server = strings.Join(args, "")
 			return a.runReplace(ctx, r)
@@ -135,6 +135,7 @@ func (a *App) replaceServer(ctx context.Context, c backend, n int, args replaceA
 	defer ticker.Stop()
 	q := client.ReplaceRequest{Server: n, Attempt: rand.Uint64(), Force: args.Force}
 	var last, doing string
+	obstructed := 0 // counts the answers with an obstacle
 	for asked := 1; ; asked++ {
 		r, err := c.Replace(ctx, q)
 		var e *client.Error
@@ -149,6 +150,13 @@ func (a *App) replaceServer(ctx context.Context, c backend, n int, args replaceA
 		case r.Phase == client.ReplacePromoted:
 			return r, nil
 		case r.Obstacle != "":
+			obstructed++
+			if obstructed > replaceQuietly { // by now, a command that runs beside this one has added the partner
+				v, _ := c.Status(ctx) // silent servers report nothing
+				if err := missingPartner(&v, n); err != nil {
+					return r, err
+				}
+			}
 			doing = fmt.Sprintf("server %d: %s", n, r.Obstacle)
 		case asked <= replaceQuietly && (r.Phase == client.ReplaceWaiting || r.Phase == client.ReplaceLearner && r.Percent == 100):
 		default:
@@ -177,6 +185,40 @@ func (a *App) replaceServer(ctx context.Context, c backend, n int, args replaceA
 		case <-ticker.C:
 		}
 	}
+}
+
+// missingPartner returns an error if an added server has joined its cluster, but cannot vote until
+// another command brings in a second server. Call it only if the leader has reported an obstacle.
+func missingPartner(v *client.Status, n int) error {
+	for _, c := range v.Shards {
+		if !slices.Contains(c.Pending(), n) {
+			continue
+		}
+		var pending, absent []int
+		for i := range c.Servers {
+			s := &c.Servers[i]
+			isPending := slices.Contains(c.Pending(), s.Server)
+			switch {
+			case s.Server == n && s.Leader == nil:
+				return nil // the obstacle is the network
+			case s.Server == n:
+			case isPending && s.Up:
+				return nil // it has joined too
+			case isPending:
+				pending = append(pending, s.Server)
+			case !s.Up:
+				absent = append(absent, s.Server)
+			}
+		}
+		e := exit.Errorf(client.CodeUnavailable, "server %d has caught up, but can become a voting member only together with a second server", n)
+		switch {
+		case len(pending) > 0:
+			return e.Hint("start %s with an empty data directory, and run: raftbank add-servers finish", serversText(pending))
+		case len(absent) > 0:
+			return e.Hint("start server %d with an empty data directory if it was abandoned or has lost its data, and run: raftbank replace %[1]d", absent[0])
+		}
+	}
+	return nil
 }
 
 // takesPart reports whether a server leads or follows: such a one is not lost.

@@ -300,7 +300,7 @@ func serverFailure(me shard.Server, err error) error {
 	case daemon.BadDirectory(err):
 		return exit.Usagef("%s", text).Hint("no data was changed")
 	case daemon.Gone(err):
-		return exit.Errorf(client.CodeInternal, "%s", text).Hint("acknowledged transfers are stored on a majority of the servers; the cluster continues without this one")
+		return exit.Errorf(client.CodeInternal, "%s", text).Hint("acknowledged transfers are stored on a majority of the servers; the cluster continues if a majority is running")
 	case daemon.Lost(err):
 		return exit.Errorf(client.CodeInternal, "%s", text).Hint("the data of the other servers is unchanged, and the other clusters continue")
 	case daemon.Refused(err):

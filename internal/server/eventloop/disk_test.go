@@ -79,4 +79,10 @@ func TestReplacementSaysThatTheCopyDoesNotFit(t *testing.T) {
 	if !strings.Contains(err.Error(), "has only 1 of 1024 MiB free") {
 		t.Error(err)
 	}
+	s.drop = nil
+	n.group().SetDisk(1<<29, 1<<30)
+	s.until("the next attempt succeeds", func() bool {
+		r, _ := s.leader(1).group().Replace(id, 2, false) // it fails until the warning has expired
+		return r.Phase == raftgroup.Promoted
+	})
 }

@@ -87,7 +87,7 @@ func (s *Server) tickFileDamage() {
 	}
 	index := s.indexDamage()
 	if index != "" && index != d.index {
-		s.event(raftgroup.LevelError, "the id index is damaged: replace this server (see raftbank replace --help)", "err", index)
+		s.event(raftgroup.LevelError, "the id index is damaged: keep this server running, and see raftbank status for the remedy", "err", index)
 	}
 	d.index = index
 	// Only a new checkpoint replaces a damaged log. While a split pauses checkpoints, the log

@@ -9,6 +9,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/txn"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/server/view"
 	"raftbank/internal/serverapi"
 )
@@ -105,17 +106,23 @@ func (r *Replica) acceptPlan(c call, p ledger.Plan, certificate []byte) {
 		r.busy(c, fmt.Sprintf("%s has not yet removed the learners of %s", r.options.Shard, h.Plan.Split.Child))
 	case len(r.Group.Pending()) > 0:
 		r.refusePlan(c, "cannot split %s while some of its added servers do not vote; run `raftbank add-servers finish` first", r.options.Shard)
-	case r.replacing():
-		r.refusePlan(c, "cannot split %s while one of its servers is being replaced; finish `raftbank replace` first", r.options.Shard)
+	case r.replacing() != 0:
+		r.refusePlan(c, "cannot split %s while one of its servers is being replaced; run `raftbank replace %s` first", r.options.Shard, r.replacing())
 	default:
 		r.logPlan(c, ledger.StepAccept, p)
 	}
 }
 
-// replacing reports whether a server of this shard is being replaced, and is therefore not a voter.
-func (r *Replica) replacing() bool {
+// replacing returns a server of this shard that is being replaced, and is therefore not a voter, or
+// 0 if there is none.
+func (r *Replica) replacing() shard.ServerID {
 	m, changed := r.state.Members()
-	return changed && len(m.Voters) < len(r.directory.Servers(r.options.Shard))
+	for _, s := range r.directory.Servers(r.options.Shard) {
+		if changed && !slices.ContainsFunc(m.Voters, func(id uint64) bool { return raftgroup.ServerOf(id) == s.ID }) {
+			return s.ID
+		}
+	}
+	return 0
 }
 
 // cancelPlan cancels a plan on its parent. It requires the first shard's certificate, because

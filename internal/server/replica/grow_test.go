@@ -207,9 +207,9 @@ func TestImpossiblePlansAreRefused(t *testing.T) {
 	b.until("the old server is removed", 100, func() bool {
 		b.bus = append(b.bus, letter{replaced, b.leader(2), &wire.Probe{Shard: 2, Server: replaced, Incarnation: 7, State: wire.ReplicaJoining}})
 		b.admin(b.leader(2), wire.AdminReplace, serverapi.ReplaceRequest{Server: int(replaced), Attempt: 1, Force: true}, &serverapi.ReplaceReply{})
-		return b.replicas[b.leader(2)].replacing()
+		return b.replicas[b.leader(2)].replacing() != 0
 	})
-	b.wantRefusal(2, serverapi.GrowAccept, b.step(1, serverapi.GrowOpen, b.nextPlan(2)).Open, wire.StatusBadRequest, "is being replaced")
+	b.wantRefusal(2, serverapi.GrowAccept, b.step(1, serverapi.GrowOpen, b.nextPlan(2)).Open, wire.StatusBadRequest, "raftbank replace "+replaced.String())
 }
 
 func TestPlansAndTablesNeedTheLevel(t *testing.T) {

@@ -37,11 +37,11 @@ var (
 	ErrKeyLost = fmt.Errorf("%w: it is lost", ErrKeyFile)
 )
 
-// restoreHint is the advice that follows a report of damage. It assumes that the replica has peers.
+// restoreHint is the advice that follows a report of damage.
 const restoreHint = "keep the directory, and leave this server stopped; its cluster continues if a majority of its servers is healthy." +
 	" Either restore the whole directory from a copy made while the server was stopped, or replace the server:" +
 	" move the directory aside, start the server with a new one, and run raftbank replace with its number." +
-	" If a majority of the cluster is damaged, do not replace servers: see raftbank restore --help"
+	" If the cluster has no other server, or a majority is damaged, do not replace servers: see raftbank restore --help"
 
 // DamageText returns the description of the damage that err wraps, without the advice that follows
 // it, for callers that give different advice. For any other error it returns the whole message.

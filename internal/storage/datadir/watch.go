@@ -92,7 +92,8 @@ func (d *Dir) GoneError(name string) error {
 		what = "data directory " + name
 	}
 	return Explain(ErrGone, "%s was removed, moved, replaced or unmounted while the server was running: "+
-		"put it back and restart the server. If it is lost, move the remaining files aside, start the server, and run: raftbank replace %s",
+		"put it back and restart the server. If it is lost and the cluster has no other server, create a new bank from a backup: raftbank restore. "+
+		"If the cluster has others, move the remaining files aside, start the server, and run: raftbank replace %s",
 		what, d.id.Server)
 }
 

@@ -27,20 +27,9 @@ func (b *agedBank) loseLastCopy() {
 	b.t.Helper()
 	b.must(b.Kill(3))
 	b.serving(1, 2)
-	id := agedPayment(b.paid).ID
 	b.pay(1)
 	b.must(b.Kill(1, 2))
-
-	name := filepath.Join(b.DataDir(2), datadir.Segments.Name(1))
-	raw, err := os.ReadFile(name)
-	b.must(err)
-	at, magic := bytes.LastIndex(raw, id[:]), []byte("RBLK")
-	if next := bytes.Index(raw[at:], magic); next >= 0 {
-		clear(raw[at+next:]) // on a slow machine, the idle mark comes before the kill
-	}
-	first := bytes.LastIndex(raw[:at], magic)
-	raw[first+b.random.IntN(at+len(id)-first)] ^= 1 << b.random.IntN(8)
-	b.must(os.WriteFile(name, raw, 0o600))
+	b.damageLastPayment(2)
 
 	b.must(b.Start(2, 3))
 	b.until("C1 waits for server 1", func() (bool, string) {
@@ -50,6 +39,22 @@ func (b *agedBank) loseLastCopy() {
 		}
 		return strings.Contains(fmt.Sprint(c), "raftbank abandon 1"), fmt.Sprint(c)
 	})
+}
+
+// damageLastPayment flips a bit in the last block of a stopped server's log, which has that payment.
+func (b *agedBank) damageLastPayment(server int) {
+	b.t.Helper()
+	id := agedPayment(b.paid - 1).ID
+	name := filepath.Join(b.DataDir(server), datadir.Segments.Name(1))
+	raw, err := os.ReadFile(name)
+	b.must(err)
+	at, magic := bytes.LastIndex(raw, id[:]), []byte("RBLK")
+	if next := bytes.Index(raw[at:], magic); next >= 0 {
+		clear(raw[at+next:]) // on a slow machine, the idle mark comes before the kill
+	}
+	first := bytes.LastIndex(raw[:at], magic)
+	raw[first+b.random.IntN(at+len(id)-first)] ^= 1 << b.random.IntN(8)
+	b.must(os.WriteFile(name, raw, 0o600))
 }
 
 // hasLastPayment looks at the last payment's payer, which has made no other.
