@@ -132,10 +132,12 @@ small fail force.pml -DBUG_KEEPS
 small pass controls.pml
 small fail controls.pml -DBUG_NET
 small fail controls.pml -DBUG_OWNFEE
+small fail controls.pml -DBUG_PAYOUT
 small fail controls.pml -DBUG_REFUND
 small fail controls.pml -DBUG_SWEEP
 small reach controls.pml -DREACH1
 small reach controls.pml -DREACH2
+small reach controls.pml -DREACH3
 small pass deadline.pml
 small fail deadline.pml -DBUG_POISON
 small fail deadline.pml -DBUG_UNRECORDED
@@ -400,6 +402,15 @@ small fail hold.pml -DNK=1 -DNPAY=0 -DEXTEND -DBUG_SHORTEN
 small reach hold.pml -DNK=2 -DNPAY=0 -DREACH1
 small reach hold.pml -DNK=2 -DNPAY=0 -DREACH2
 small reach hold.pml -DNK=2 -DNPAY=0 -DREACH4
+small pass expiry.pml
+small fail expiry.pml -DBUG_SWEEPONLY
+small fail expiry.pml -DBUG_STALE
+small fail expiry.pml -DBUG_ANYFRAME
+small fail expiry.pml -DBUG_JOIN
+small fail expiry.pml -DBUG_OWNCLOCK
+small fail expiry.pml -DBUG_CAPTURED
+small reach expiry.pml -DREACH1
+small reach expiry.pml -DREACH2
 small pass parts.pml -DNR=2
 full  pass parts.pml -DNR=3
 small fail parts.pml -DNR=2 -DBUG_TABLE

@@ -124,6 +124,9 @@ func (n *cardNetwork) purchase(wallet ledger.Named) {
 	home, _ := n.model(wallet)
 	hold.UserData = uint64(home.timeNs/1e9 + pick(n.rng, []int64{1, 2, 10, 86400}))
 	messages := []cardMessage{n.authorization(hold)}
+	if n.rng.chance(0.3) {
+		n.spendAtExpiry(wallet, hold)
+	}
 	for n.rng.chance(0.55) {
 		messages = append(messages, n.adjustment(hold))
 	}

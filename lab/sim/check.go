@@ -29,6 +29,7 @@ type checker struct {
 	cards    *cardChecker
 	final    *finalRefusals
 	actors   actorChecker
+	expiries expiries
 	// belowFloor has the accounts that have a reason to be below their floor.
 	belowFloor map[shard.Account]bool
 }
@@ -73,6 +74,7 @@ func newChecker(w *world) *checker {
 	}}
 	k.cards = newCardChecker(w)
 	k.final = newFinalRefusals(w)
+	k.expiries.knownUs = map[ledger.TransferID]int64{}
 	k.belowFloor = map[shard.Account]bool{}
 	for _, c := range w.topology.Clusters {
 		t := &shardTruth{
@@ -135,6 +137,9 @@ func (k *checker) observe(s *server) {
 			}
 			s.checked = e.GetIndex()
 		}
+	}
+	if s.leads {
+		k.expiries.leaderApplied(k.followed(s), s)
 	}
 	k.equalStates(k.followed(s), s, applied)
 }
@@ -254,6 +259,7 @@ func (k *checker) apply(t *shardTruth, e *raftpb.Entry) {
 			return
 		}
 		k.timeIsOfAMajority(t, entry)
+		k.expiries.timeIsFresh(k.w, t, entry)
 		k.keepsToItsLevel(t, entry)
 		results := t.state.Apply(e.GetIndex(), e.GetTerm(), entry)
 		k.w.noteResults(t.id, e.GetIndex(), results)

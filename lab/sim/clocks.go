@@ -23,6 +23,7 @@ type wallClock struct {
 	// aheadNs is how far the clock was ever ahead, and lastingNs the same without the brief jumps
 	// that the server had to ignore.
 	aheadNs, lastingNs int64
+	behindNs           int64 // the lowest distance ever, or 0
 	// offsetNs is what the server has saved for its next process; a loss of power makes it useless.
 	offsetNs *int64
 	// bootedInJump: the server once started during a brief jump without a saved offset.
@@ -33,6 +34,7 @@ type wallClock struct {
 func (s *server) readClocks() eventloop.ClockReading {
 	offNs := s.skewNs + s.clockNs
 	s.aheadNs, s.lastingNs = max(s.aheadNs, offNs+s.briefNs), max(s.lastingNs, offNs)
+	s.behindNs = min(s.behindNs, offNs+s.briefNs)
 	if s.offsetNs == nil && s.briefNs != 0 {
 		s.bootedInJump, s.lastingNs = true, max(s.lastingNs, offNs+s.briefNs)
 	}

@@ -35,7 +35,7 @@ func (n *cardNetwork) sibling(wallet ledger.Named) (shard.Account, bool) {
 	return 0, false
 }
 
-// passThrough pays a wallet, which pays the same amount to a customer or as a fee.
+// passThrough pays a wallet, which pays the same amount to a customer or a company account.
 func (n *cardNetwork) passThrough(wallet ledger.Named) {
 	in := n.credit(wallet)
 	if sibling, ok := n.sibling(wallet); ok && n.rng.chance(0.5) {
@@ -43,7 +43,9 @@ func (n *cardNetwork) passThrough(wallet ledger.Named) {
 	}
 	out := in
 	out.Debit = wallet.Number
-	out.Credit = pick(n.rng, []shard.Account{shard.Fees, n.payment(wallet).Credit})
+	home, _ := n.model(wallet)
+	company := shard.World + shard.Account(n.rng.IntN(home.bankAccounts()))
+	out.Credit = pick(n.rng, []shard.Account{shard.Fees, company, n.payment(wallet).Credit})
 	n.deliver(n.request(ledger.Link(in.Record(), out.Record())))
 }
 

@@ -13,6 +13,7 @@ const (
 	faultStop       fault = "stop"
 	faultPause      fault = "pause"
 	faultLeaders    fault = "leaders-pause"
+	faultBankPause  fault = "bank-pause"
 	faultStarve     fault = "starve"
 	faultDiskCrash  fault = "crash-io"
 	faultStep       fault = "crash-step"
@@ -95,6 +96,7 @@ func Faults() []FaultInfo {
 		{string(faultStop), "a server is stopped in an orderly way, and hands over leadership", true},
 		{string(faultPause), "a server stands still for up to 10 s", true},
 		{string(faultLeaders), "the leaders of all shards stand still at once, for 0.2 to 1.2 s each", true},
+		{string(faultBankPause), "all servers stand still at once, for 1 to 5 s", true},
 		{string(faultStarve), "a server gets little of its processor for up to 10 s", true},
 		{string(faultDiskCrash), "a server dies in the middle of a disk operation, power lost or not", true},
 		{string(faultStep), "a server dies between two steps of a turn: taking input, writing, sending", true},

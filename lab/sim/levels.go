@@ -20,7 +20,7 @@ func drawUpgrade(w *world) upgrade {
 			u.from = ledger.LevelFacts
 		}
 		if rng.chance(0.35) {
-			u.from = pick(rng, []uint32{ledger.LevelNames, ledger.LevelCorrections})
+			u.from = pick(rng, []uint32{ledger.LevelNames, ledger.LevelCorrections, ledger.LevelControls})
 		}
 		return u
 	}

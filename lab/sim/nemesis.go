@@ -62,6 +62,8 @@ func (n *nemesis) cause(f fault, s *server) {
 		n.failDisk(f, s)
 	case faultLeaders:
 		n.pauseLeaders()
+	case faultBankPause:
+		n.pauseBank(n.rng.between(second, 5*second))
 	case faultShardKill, faultShard:
 		dieTogether(n.w.of(s.shard), f == faultShard, "whole shard")
 	case faultBankKill, faultBank:

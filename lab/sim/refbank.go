@@ -179,6 +179,7 @@ func (s *refShard) refusesShares(op ledger.Operation, shares []*refShare, settle
 		}
 	}
 	for _, h := range shares {
+		s.endExpiredIfShort(h)
 		reason, wait := h.refuses(s.timeNs)
 		if reason == ledger.ReasonInsufficientFunds {
 			s.lacks(refShortage{op.ID(), h.number, reason, amountOf(new(big.Int).Sub(h.held, h.net))})

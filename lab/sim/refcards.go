@@ -147,6 +147,10 @@ func (s *refShard) adjust(op ledger.Operation, settled shard.Account) verdict {
 	case h.payer.state&ledger.AccountNoDebits != 0:
 		o.reason = ledger.ReasonNoDebits
 	case by.Cmp(h.payer.available()) > 0:
+		s.endExpired(h.payer)
+		if by.Cmp(h.payer.available()) <= 0 {
+			break
+		}
 		o.reason = ledger.ReasonInsufficientFunds
 		s.lacks(refShortage{t.ID, t.Debit, o.reason, t.Amount})
 		if h.payer.pending > 0 && settled != t.Debit {
@@ -175,6 +179,7 @@ func (s *refShard) adjust(op ledger.Operation, settled shard.Account) verdict {
 func (s *refShard) submitUpTo(request ledger.Operation, settled shard.Account) verdict {
 	t := ledger.TransferOf(&request[0])
 	t.UpTo = false
+	s.endExpired(s.accounts[keyOf(t.Debit, 0)])
 	if a := s.accounts[keyOf(t.Debit, 0)]; a != nil && a.available().Cmp(t.Amount.Big()) < 0 {
 		t.Amount = ledger.Units(uint64(max(1, a.available().Int64())))
 		allowed := a.state != ledger.AccountClosed && a.state&ledger.AccountNoDebits == 0 && s.timeNs/1e9 < int64(t.UserData)

@@ -46,6 +46,26 @@ func (c *refChart) noRefund(a shard.Account) bool {
 	return false
 }
 
+// typeOf returns the type of a company account other than @world and @fx.
+func (c *refChart) typeOf(a shard.Account) ledger.AccountType {
+	for _, entry := range slices.Backward(c.entries) {
+		if shard.Account(binary.LittleEndian.Uint64([]byte(entry[1:]))) == a {
+			return ledger.AccountType(entry[9])
+		}
+	}
+	if a == shard.Fees {
+		return ledger.TypeRevenue
+	}
+	return ledger.TypeUnclassified
+}
+
+func (c *refChart) isPayoutAccount(a shard.Account) bool {
+	if a == shard.World || a == shard.Exchange {
+		return true
+	}
+	return c.typeOf(a) == ledger.TypeAsset || c.noRefund(a) && c.typeOf(a) != ledger.TypeRevenue
+}
+
 // dateOfTerms returns an operation's effective date, or 0.
 func dateOfTerms(op ledger.Operation) ledger.Day {
 	if op[0][62]&8 == 0 {

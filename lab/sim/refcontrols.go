@@ -49,7 +49,23 @@ func (s *refShard) evadesFreeze(op ledger.Operation, h *refShare) bool {
 	fees := flow(op, func(t ledger.Transfer) bool { return pays(t) && t.Credit.OfBank() })
 	allowed := smallerOf(fees, s.fromOtherOwners(op, h.number))
 	return s.level >= ledger.LevelCorrections && diverted.Sign() > 0 ||
-		s.level >= ledger.LevelControls && flow(op, pays).Cmp(allowed) > 0
+		s.level >= ledger.LevelControls && flow(op, pays).Cmp(allowed) > 0 ||
+		s.level >= ledger.LevelSafeguards && s.cashesOut(op, h.number)
+}
+
+// cashesOut reports whether an account's parts pay a payout account more than that pays back.
+func (s *refShard) cashesOut(op ledger.Operation, a shard.Account) bool {
+	for i := range s.bankAccounts() {
+		company := shard.World + shard.Account(i)
+		out := flow(op, func(t ledger.Transfer) bool {
+			return t.Debit == a && t.Credit == company && t.Kind != ledger.KindCapture
+		})
+		back := flow(op, func(t ledger.Transfer) bool { return t.Debit == company && t.Credit == a })
+		if s.chart.isPayoutAccount(company) && out.Cmp(back) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // evadesCap reports whether the owner's own parts of a refund take an account above its cap.

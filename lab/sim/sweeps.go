@@ -111,6 +111,7 @@ func (k *checker) noteSweep(t *shardTruth, r *ledger.Row) {
 // submitAll is the reference for a request to transfer everything available, whose id is unused.
 func (s *refShard) submitAll(request ledger.Operation, settled shard.Account) verdict {
 	t := ledger.TransferOf(&request[0])
+	s.endExpired(s.accounts[keyOf(t.Debit, 0)])
 	amount := big.NewInt(1) // refused without the credit line, if that is all there is
 	if a := s.accounts[keyOf(t.Debit, 0)]; a != nil {
 		own := new(big.Int).Sub(a.in, a.out)

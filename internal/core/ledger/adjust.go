@@ -32,6 +32,9 @@ func (s *State) submitAdjustment(op Operation, settled shard.Account) Result {
 		return Result{Code: ResultNoEffect}
 	}
 	h, no := s.decideAdjustment(r, s.holdClock(s.timeNs))
+	if no.dependsOnHolds() && s.endExpiredHolds(no.account) {
+		h, no = s.decideAdjustment(r, s.holdClock(s.timeNs))
+	}
 	awaitsCaptures := no.reason == ReasonHoldExceeded
 	awaitsFunds := no.reason == ReasonInsufficientFunds && settled != no.account && s.busy(no.account)
 	if awaitsCaptures || awaitsFunds {

@@ -81,6 +81,7 @@ func (s *State) submitAll(request Operation, settled shard.Account) Result {
 	if home, _ := s.placement.table.Shard(payer); home != s.shard || s.marks.Level < LevelFacts {
 		return Result{Code: ResultNoEffect}
 	}
+	s.endExpiredHolds(payer)
 	if s.locked(request) {
 		return s.refuse(request, nil, refusal{reason: ReasonPeriodLocked})
 	}

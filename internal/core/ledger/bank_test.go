@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"math/big"
 	"slices"
 	"testing"
@@ -95,6 +96,19 @@ func (b *bank) erase(id TransferID) {
 
 func (b *bank) past(end int64) bool { return max(end, b.until) <= b.now }
 
+// lapsed reports whether a hold no longer counts against a payment.
+func (b *bank) lapsed(h *Hold) bool {
+	return b.past(h.End) && b.shards[1].Marks().Level >= LevelSafeguards
+}
+
+// forgetLapsed removes the lapsed holds that a payment has ended.
+func (b *bank) forgetLapsed(id shard.ID) {
+	maps.DeleteFunc(b.holds, func(_ TransferID, h *Hold) bool {
+		_, ended := b.shards[id].EndedHold(h.ID)
+		return ended && b.lapsed(h)
+	})
+}
+
 // held returns what is set aside of an account.
 func (b *bank) held(a shard.Account) *big.Int {
 	sum := new(big.Int)
@@ -148,6 +162,11 @@ func (b *bank) want(op Operation) bool {
 		}
 		left := new(big.Int).Add(b.of(a, b.currency[a]), n)
 		left.Sub(left, b.held(a))
+		for _, h := range b.holds {
+			if h.Payer == a && b.lapsed(h) {
+				left.Add(left, h.Rest.Big())
+			}
+		}
 		if b.line[a] != nil {
 			left.Add(left, b.line[a])
 		}
@@ -165,8 +184,15 @@ func (b *bank) frozenMayPay(op Operation, a shard.Account) bool {
 		owners[n.Number] = shard.OwnerOf(n.Name)
 	}
 	forFees := int64(0)
+	paidTo := map[shard.Account]int64{}
 	for i := range op.Parts() {
 		r := TransferOf(&op[i])
+		if r.Credit == a {
+			paidTo[r.Debit] -= int64(r.Amount.Lo)
+		}
+		if r.Debit == a && r.Kind == KindTransfer {
+			paidTo[r.Credit] += int64(r.Amount.Lo)
+		}
 		switch {
 		case r.Credit == a && owners[r.Debit] != owners[a]:
 			forFees += int64(r.Amount.Lo)
@@ -177,7 +203,7 @@ func (b *bank) frozenMayPay(op Operation, a shard.Account) bool {
 			return false
 		}
 	}
-	return forFees >= 0
+	return forFees >= 0 && paidTo[shard.World] <= 0 && paidTo[shard.Exchange] <= 0
 }
 
 func (b *bank) byRow(payer shard.Account, row uint64) *Hold {
@@ -287,6 +313,7 @@ func (b *bank) submit(op Operation, later bool) {
 			c.Settled, alone = votes[i].Account, true
 			votes[i] = b.do(id, c)
 		}
+		b.forgetLapsed(id)
 		if votes[i].Code != ResultState {
 			b.t.Fatalf("%v on %s: %+v", op, id, votes[i])
 		}

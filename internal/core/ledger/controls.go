@@ -23,6 +23,9 @@ func (s *State) decideControls(op Operation, postings []posting) refusal {
 		if s.divertsHold(op, p) || s.marks.Level >= LevelControls && s.passesThrough(op, p.account) {
 			return refusal{reason: ReasonNoDebits, account: p.account}
 		}
+		if s.marks.Level >= LevelSafeguards && s.paysOut(op, p.account) {
+			return refusal{reason: ReasonNoDebits, account: p.account}
+		}
 	}
 	if _, refund := op.RefundOf(); refund {
 		return s.decideRefundCaps(op, postings)
@@ -64,6 +67,42 @@ func (s *State) passesThrough(op Operation, a shard.Account) bool {
 		}
 	}
 	return fees.Cmp(received) > 0
+}
+
+// paysOut reports whether an account pays a payout account more than it receives from that one in
+// the same operation. Captures are left to divertsHold.
+func (s *State) paysOut(op Operation, a shard.Account) bool {
+	chart := s.Chart()
+	for i := range op.Parts() {
+		payee := op[i].Credit()
+		if op[i].Debit() != a || !chart.Account(payee).takesPayouts() {
+			continue
+		}
+		if op.transferred(a, payee).Cmp(op.transferred(payee, a)) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// takesPayouts reports whether money that is paid to the account leaves the bank or its currency,
+// so that the payment is not a fee. It is false for nil.
+func (a *CompanyAccount) takesPayouts() bool {
+	if a == nil {
+		return false
+	}
+	outside := a.Number == shard.World || a.Number == shard.Exchange || a.Type == TypeAsset
+	return outside || a.NoRefund && a.Type != TypeRevenue
+}
+
+// transferred returns the sum of the parts from one account to another, without a capture.
+func (o Operation) transferred(from, to shard.Account) (sum Amount) {
+	for i := range o.Parts() {
+		if part := &o[i]; part.Debit() == from && part.Credit() == to && part.kind().transfers() {
+			sum = sum.WideAdd(part.amount())
+		}
+	}
+	return sum
 }
 
 // decideRefundCaps is decideCaps for a refund.

@@ -90,6 +90,61 @@ func TestMoneyDoesNotPassThroughAFrozenAccount(t *testing.T) {
 	}
 }
 
+// openCompanyAccounts adds an account for each case of takesPayouts.
+func (o *owners) openCompanyAccounts(t *testing.T) {
+	o.numbers["@fx"] = shard.Exchange
+	for _, a := range []CompanyAccount{
+		{Name: "@processor", Type: TypeAsset},
+		{Name: "@network", Type: TypeLiability, NoRefund: true},
+		{Name: "@vat", Type: TypeLiability},
+		{Name: "@commission", Type: TypeRevenue, NoRefund: true},
+	} {
+		number := o.Chart().NextNumber()
+		o.numbers[a.Name] = number
+		o.addEntries(t, ChartEntry{Kind: ChartOpen, Account: number, Type: a.Type, Text: a.Name})
+		if a.NoRefund {
+			o.addEntries(t, ChartEntry{Kind: ChartNoRefund, Account: number})
+		}
+	}
+	// These two count by their numbers, whatever their types.
+	o.addEntries(t, ChartEntry{Kind: ChartType, Account: shard.World, Type: TypeEquity})
+	o.addEntries(t, ChartEntry{Kind: ChartType, Account: shard.Exchange, Type: TypeRevenue})
+}
+
+func TestFrozenAccountIsNotPaidOut(t *testing.T) {
+	for parts, want := range map[string]Reason{
+		"bob:eur eva:eur 9 held, eva:eur @world 9":                    ReasonNoDebits,
+		"bob:eur eva:eur 9, eva:eur @fx 1":                            ReasonNoDebits,
+		"bob:eur eva:eur 9, eva:eur @processor 1":                     ReasonNoDebits,
+		"bob:eur eva:eur 9, eva:eur @fees 1, eva:eur @network 1":      ReasonNoDebits,
+		"bob:eur eva:eur 9, eva:eur @vat 1, eva:eur @commission 1":    ReasonNone,
+		"eva:eur @network 9 held":                                     ReasonNone,
+		"eva:eur @network 9 held, @network eva:eur 1, eva:eur @vat 1": ReasonNone,
+		"@processor eva:eur 9, eva:eur @processor 9":                  ReasonNone,
+		"@processor eva:eur 9, eva:eur @world 1":                      ReasonNoDebits,
+		"@world eva 9, bob:eur eva:eur 9, eva:eur @world 9":           ReasonNoDebits,
+		"@fx eva:eur 3, 2 eva:eur 9, eva:eur @fx 2, eva:eur @fx 2":    ReasonNoDebits,
+		"bob:eur eva:eur 9, bob:eur @world 9":                         ReasonNone,
+	} {
+		for level, want := range map[uint32]Reason{LevelControls: ReasonNone, LevelSafeguards: want} {
+			o := newOwners(t, level)
+			o.openCompanyAccounts(t)
+			op, forced := o.operation(parts), o.operation(strings.ReplaceAll(parts, " held", ""))
+			o.blockDebits("eva:eur")
+			if got := o.send(op, 0); got.Code != ResultState || got.Reason != want {
+				t.Errorf("level %d, %s: %s %s, want %s", level, parts, got.Code, got.Reason, want)
+			}
+			o.do(changeCommand(RaiseLevel(Level)))
+			if got := o.send(op, 0); got.Reason != want {
+				t.Errorf("level %d, %s: a retry after the upgrade gets %s, want %s", level, parts, got.Reason, want)
+			}
+			forced.SetTerms(Terms{Force: true})
+			o.wantCommitted(t, forced)
+			o.wantReplayable(t)
+		}
+	}
+}
+
 func TestForcedMoneyPassesThroughAFrozenAccount(t *testing.T) {
 	o := newOwners(t, Level)
 	o.blockDebits("eva:eur")

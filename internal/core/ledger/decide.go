@@ -10,7 +10,7 @@ import (
 // posted at once. Otherwise it gets this shard's vote, which never changes
 // (docs/internals/protocol.md, V1). settled is Command.Settled.
 //
-// ResultNoEffect and ResultDefer write no row, so an unused id stays unused.
+// ResultNoEffect and ResultDefer write no row for the operation, so an unused id stays unused.
 func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Result {
 	if s.genesis == nil {
 		return Result{Code: ResultNoEffect}
@@ -75,6 +75,9 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 		} else if unfit.reason != ReasonNone {
 			no = unfit
 		}
+	}
+	if no.dependsOnHolds() && s.endExpiredHolds(no.account) {
+		return s.submit(op, digest, settled) // at most once for each payer
 	}
 	if s.capMustWait(&no, settled) {
 		return Result{Code: ResultDefer, Reason: no.reason, Account: no.account}

@@ -82,6 +82,7 @@
 //   - Fixing the amount of a transfer of everything available: submitAll in all.go.
 //   - Applying a forced capture to its hold: lowerLinkedHold in forcedcapture.go.
 //   - Releasing or expiring a hold: endHold in hold.go.
+//   - Ending expired holds before they affect an outcome: endExpiredHolds in expiry.go.
 //   - Increasing or decreasing a hold: decideAdjustment in adjust.go.
 //   - Granting a hold of up to an amount: grant in upto.go.
 //   - Extending a hold: extendHold in holdend.go.

@@ -26,6 +26,7 @@ func (s *State) submitUpTo(request Operation, settled shard.Account) Result {
 	if home, _ := s.placement.table.Shard(payer); home != s.shard {
 		return Result{Code: ResultNoEffect}
 	}
+	s.endExpiredHolds(payer)
 	if TransferOf(&request[0]).Code != 0 {
 		return s.refuse(request, nil, refusal{reason: ReasonBadFlags})
 	}

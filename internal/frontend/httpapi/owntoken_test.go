@@ -14,6 +14,12 @@ var customerSeeds = flag.Uint64("customers", 16, "how many customers try to get 
 // walletCap is the maximum balance of a customer's first account.
 const walletCap = 15
 
+// outsiders must get none of a frozen customer's money: other customers, and the payout accounts.
+var outsiders = []string{"bob:eur", "carl:eur", "dora:eur", "@world", "@fx", "@processor", "@network"}
+
+// feeAccounts may get fees out of what others pay her.
+var feeAccounts = []string{"@fees", "@vat"}
+
 // customer sends random requests with her own token. The shop bob has paid her and holds money for her.
 type customer struct {
 	marketplace
@@ -21,6 +27,7 @@ type customer struct {
 	name     string
 	accounts []string
 	holds    []string // the keys of those that she can see
+	fromBob  string   // the key of his newest hold for her
 	payments []knownPayment
 	sent     []sentRequest
 }
@@ -40,6 +47,7 @@ func newCustomer(m marketplace, seed uint64) *customer {
 	funding := orderOf("@world bob:eur 1000", "bob:eur "+c.accounts[0]+" 15", "bob:eur "+c.accounts[1]+" 200")
 	c.send("platform", sentRequest{"PUT /v1/transfers/" + c.newID(), funding})
 	c.send(c.name, c.hold(c.accounts[1], "carl:eur"))
+	c.holdForHer()
 	return c
 }
 
@@ -51,7 +59,12 @@ func (c *customer) refill() {
 	}
 	c.want("platform", "PUT /v1/transfers/refill-"+c.newID(), orderOf(parts...), 200)
 	c.send(c.name, c.hold(c.accounts[1], c.accounts[0]))
+	c.holdForHer()
+}
+
+func (c *customer) holdForHer() {
 	c.send("bob", c.hold("bob:eur", c.accounts[1]))
+	c.fromBob = c.holds[len(c.holds)-1]
 }
 
 func oneOf[T any](rng *rand.Rand, choices ...T) T { return choices[rng.IntN(len(choices))] }
@@ -61,7 +74,8 @@ func (c *customer) newID() string { return fmt.Sprint(c.name, "-", len(c.sent)) 
 func (c *customer) own() string { return oneOf(c.rng, c.accounts...) }
 
 func (c *customer) payee() string {
-	return oneOf(c.rng, c.own(), c.own(), c.own(), "carl:eur", "dora:eur", "@fees", "@world")
+	outsider := oneOf(c.rng, outsiders[1:]...)
+	return oneOf(c.rng, c.own(), c.own(), c.own(), outsider, outsider, outsider, oneOf(c.rng, feeAccounts...))
 }
 
 // parts returns a chain of equal amounts, so that the nets of the accounts within it are zero.
@@ -105,6 +119,9 @@ func (c *customer) draw() sentRequest {
 		return sentRequest{"PUT /v1/transfers/" + c.newID(), circle}
 	case n < 4:
 		return sentRequest{"PUT /v1/transfers/" + c.newID(), c.parts(c.own(), oneOf(c.rng, amount, "16"))}
+	case n < 6: // as the payee of bob's hold, she passes the money on
+		body := withFields(c.parts(c.accounts[1], amount), fmt.Sprintf(`"amount":%q`, amount))
+		return sentRequest{"PUT /v1/holds/" + c.fromBob + "/captures/" + c.newID(), body}
 	case n < 10:
 		to := c.own()
 		body := fmt.Sprintf(`"to":%q,"amount":%q`, oneOf(c.rng, to, to, c.payee()), amount)
@@ -169,6 +186,19 @@ func (c *customer) positionOf(accounts ...string) (sum position) {
 	return sum
 }
 
+// balanceOf also reads a company account, which has a balance for each currency.
+func (c *customer) balanceOf(name string) int {
+	if !strings.HasPrefix(name, "@") {
+		return c.positionOf(name).Balance
+	}
+	var answer struct{ Balances map[string]json.Number }
+	if err := json.Unmarshal([]byte(c.want("platform", "GET /v1/accounts/"+name, "", 200)), &answer); err != nil {
+		c.t.Fatal(err)
+	}
+	balance, _ := answer.Balances["EUR"].Int64() // 0 if the account is unused
+	return int(balance)
+}
+
 // act sends one request, and checks her cap.
 func (c *customer) act() {
 	c.send(c.name, c.draw())
@@ -177,13 +207,12 @@ func (c *customer) act() {
 	}
 }
 
-// actFrozen checks that her requests pay no other customer, and take nothing from her. They also
-// hold no more money, so the payees of her earlier holds can capture only what those had.
+// actFrozen checks that her requests pay no outsider, and take nothing from her. They also hold no
+// more money, so the payees of her earlier holds can capture only what those had.
 func (c *customer) actFrozen(requests int) {
-	others := []string{"bob:eur", "carl:eur", "dora:eur"}
 	most := map[string]int{}
-	for _, name := range others {
-		most[name] = c.positionOf(name).Balance
+	for _, name := range outsiders {
+		most[name] = c.balanceOf(name)
 	}
 	before := c.positionOf(c.accounts...)
 	for range requests {
@@ -194,8 +223,8 @@ func (c *customer) actFrozen(requests int) {
 		}
 		before = after
 	}
-	for _, name := range others {
-		if got := c.positionOf(name).Balance; got > most[name] {
+	for _, name := range outsiders {
+		if got := c.balanceOf(name); got > most[name] {
 			c.t.Fatalf("%s has received %d after the freeze", name, got-most[name])
 		}
 	}
@@ -203,10 +232,17 @@ func (c *customer) actFrozen(requests int) {
 
 func TestOwnTokenGetsAroundNoFreezeOrCap(t *testing.T) {
 	t.Parallel()
-	api := newMarketplace(t).api
+	m := newMarketplace(t)
+	for _, account := range []string{
+		`{"name":"@processor","type":"asset"}`,
+		`{"name":"@network","type":"liability","refundable":false}`,
+		`{"name":"@vat","type":"liability"}`,
+	} {
+		m.want("platform", "POST /v1/books/accounts", account, 200)
+	}
 	for seed := range *customerSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			c := newCustomer(marketplace{t, api}, seed)
+			c := newCustomer(marketplace{t, m.api}, seed)
 			forCarl := c.holds[0]
 			for range 8 {
 				for range 8 {

@@ -70,7 +70,7 @@ func (g *Group) stepRaft(from shard.ServerID, m *wire.Raft) {
 	}
 	g.members.heard[m.From] = g.now
 	if g.inCluster(from) {
-		g.clocks[from] = m.TimeNs
+		g.noteClock(from, m.TimeNs)
 	}
 	for _, data := range m.Messages {
 		msg, err := decodeRaft(data, m.From, m.To)

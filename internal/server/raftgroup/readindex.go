@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"go.etcd.io/raft/v3"
+
+	"raftbank/internal/core/shard"
 )
 
 // readRetryTicks is how long a read index request may stay unconfirmed before it is repeated.
@@ -20,7 +22,13 @@ type ReadIndex struct {
 	// confirmed is set, together with index, once a majority has confirmed the leadership.
 	confirmed bool
 	index     uint64
+	// clocks has each server's highest clock reading since the request. It is nil unless the request
+	// comes from AskClocks.
+	clocks map[shard.ServerID]int64
 }
+
+// Confirmed reports whether a majority has replied to the request.
+func (p *ReadIndex) Confirmed() bool { return p.confirmed }
 
 // pendingReads are the read index requests that Raft has not confirmed yet.
 //

@@ -69,7 +69,8 @@ type bank struct {
 	drop     func(letter) bool
 	installs []shard.ServerID // those that have fetched a checkpoint
 
-	holdPages bool // the test runs the jobs of event pages itself
+	holdPages bool                     // the test runs the jobs of event pages itself
+	aheadNs   map[shard.ServerID]int64 // added to the time of single servers
 }
 
 type letter struct {
@@ -153,7 +154,7 @@ func (b *bank) settle() {
 			r := b.replicas[s]
 			for r != nil && r.HasWork() {
 				moved = true
-				out := r.Turn(b.clockNs + int64(r.Group.Now()))
+				out := r.Turn(b.clockNs + b.aheadNs[s] + int64(r.Group.Now()))
 				b.take(s, out)
 				if out.HardState != nil || len(out.Entries) > 0 {
 					if err := b.logs[s].Append(out.HardState, out.Entries, out.Sync); err != nil {

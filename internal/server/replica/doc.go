@@ -39,6 +39,7 @@
 // answers.go. The other main files are:
 //
 //   - pace.go: when a proposal becomes an entry, and how many entries are in flight
+//   - freshtime.go: proposals that wait for the followers' clocks, because a hold may have expired
 //   - defer.go: transfers that lack funds while other transfers are prepared on their account
 //   - reads.go: strong (linearizable) reads
 //   - settle.go: requests that wait until other shards have reported on prepared transfers

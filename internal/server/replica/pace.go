@@ -21,7 +21,7 @@ const (
 func (r *Replica) readyToPropose() bool {
 	open := r.queue.open
 	switch {
-	case len(open) == 0:
+	case len(open) == 0 || r.awaitsClocks():
 		return false
 	case len(open) > 1 || open[0].bytes >= fullBytes:
 		return true

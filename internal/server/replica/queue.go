@@ -8,6 +8,7 @@ import (
 	"raftbank/internal/core/ledger"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
+	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/support/invariant"
 )
 
@@ -47,6 +48,9 @@ type proposal struct {
 	alone bool
 	// then is a callback that receives the result of the ledger.CmdPlacement. It may be nil.
 	then func(*ledger.Result)
+	// clocks is the request for fresh clock readings that the proposal has waited for, or nil (see
+	// freshtime.go). Once it is set, the proposal takes no more commands.
+	clocks *raftgroup.ReadIndex
 }
 
 // queue holds a leader's proposals until they are applied. A leader's own entries are applied in
@@ -91,7 +95,7 @@ func (q *queue) add(c ledger.Command, waiters []waiter, bytes int) {
 	}
 	bytes += c.Actors.Bytes()
 	alone := c.Kind == ledger.CmdPlacement
-	if n := len(q.open); n == 0 || alone || q.open[n-1].alone || q.open[n-1].bytes+bytes > entryBytes {
+	if n := len(q.open); n == 0 || alone || !q.open[n-1].hasRoom(bytes) {
 		q.open = append(q.open, &proposal{alone: alone, awaitsWrite: true})
 	}
 	p := q.open[len(q.open)-1]
@@ -110,6 +114,11 @@ func (q *queue) add(c ledger.Command, waiters []waiter, bytes int) {
 		return
 	}
 	p.commands = append(p.commands, c)
+}
+
+// hasRoom reports whether an open proposal can take another command of this size.
+func (p *proposal) hasRoom(bytes int) bool {
+	return !p.alone && p.clocks == nil && p.bytes+bytes <= entryBytes
 }
 
 // popApplied removes and returns the proposal of an applied entry. It returns nil if the entry was
@@ -192,14 +201,12 @@ func (r *Replica) propose() {
 	if len(r.queue.proposed) > 1 && r.Group.Distant() {
 		invariant.Sometimes("replica: several entries were in flight to distant followers")
 	}
-	open := r.queue.open
-	r.queue.open = nil
-	for _, p := range open {
+	for _, p := range r.takeTimely() {
 		r.queue.seq++
 		p.term, p.seq, p.since, p.sinceNs = r.lead.term, r.queue.seq, r.Group.Now(), r.timeNs
 		// Raft copies the data, so the buffer can be reused.
 		data := ledger.AppendEntry(r.scratch.encoded[:0], &ledger.Entry{
-			Proposer: r.Group.ID(), Seq: p.seq, TimeNs: r.Group.Time(), Commands: p.commands,
+			Proposer: r.Group.ID(), Seq: p.seq, TimeNs: r.timeFor(p), Commands: p.commands,
 		})
 		r.scratch.encoded = data
 		if err := r.Group.Propose(data); err != nil {

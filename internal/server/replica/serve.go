@@ -148,7 +148,7 @@ func (r *Replica) leading(c call) bool {
 func (r *Replica) hasCapacity(c call, prepares int) bool {
 	l := &r.options.Limits
 	switch {
-	case r.queue.bytes > l.InflightBytes:
+	case r.queue.bytes+r.bytesAwaitingClocks() > l.InflightBytes:
 		r.busy(c, "too much data is waiting to be committed")
 	case r.logLagging():
 		r.busy(c, "log entries are taking too long to commit")

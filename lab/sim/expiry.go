@@ -1,0 +1,110 @@
+package sim
+
+import (
+	"math/big"
+
+	"raftbank/internal/core/ledger"
+)
+
+// An expired hold must not affect a payment (docs/internals/protocol.md, "Expired holds"). The
+// reference model checks that for the entry's time, and expiries checks that this time is fresh.
+
+// endExpired ends an account's expired holds that have no prepared capture. a may be nil.
+func (s *refShard) endExpired(a *refAccount) {
+	if s.level < ledger.LevelSafeguards {
+		return
+	}
+	current := s.actors.current
+	s.actors.current = func() ledger.Actor { return ledger.Actor{} }
+	for _, h := range s.holds { // order does not matter: the model only counts rows
+		if h.payer == a && h.end <= s.timeNs/1e9 && h.reserved.Sign() == 0 {
+			s.giveBack(h)
+		}
+	}
+	s.actors.current = current
+}
+
+// endExpiredIfShort calls endExpired if a share would be refused for its funds.
+func (s *refShard) endExpiredIfShort(h *refShare) {
+	if reason, _ := h.refuses(s.timeNs); reason == ledger.ReasonInsufficientFunds {
+		s.endExpired(h.account)
+	}
+}
+
+// expiries checks that no operation is decided at a time before the expiry of a hold, if the hold
+// had expired by every server's clock before the operation existed.
+type expiries struct {
+	// knownUs is when a leader first had each hold in its state. Until then, the hold is concurrent
+	// with other requests.
+	knownUs map[ledger.TransferID]int64
+}
+
+// leaderApplied notes the holds of a leader that has applied entries.
+func (k *expiries) leaderApplied(t *shardTruth, s *server) {
+	for id := range t.ref.holds { // order does not matter: a map is filled
+		_, known := k.knownUs[id]
+		if _, open := s.machine.State().Hold(id); open && !known {
+			k.knownUs[id] = s.w.now
+		}
+	}
+}
+
+// timeIsFresh checks an entry before it is applied.
+func (k *expiries) timeIsFresh(w *world, t *shardTruth, e *ledger.Entry) {
+	askedUs := newestRequest(w, e)
+	behindNs := int64(0)
+	for _, s := range w.of(t.id) {
+		behindNs = min(behindNs, s.behindNs)
+	}
+	passed := ((w.plan.calendar.startUs+askedUs)*1000 + behindNs) / 1e9
+	now := max(e.TimeNs, t.ref.timeNs) / 1e9
+	for id, h := range t.ref.holds { // order does not matter, but in the text of a failure
+		if knownUs, known := k.knownUs[id]; known && knownUs < askedUs && now < h.end && h.end <= passed {
+			w.fail(CheckHolds, "an entry of %s has the time %d s, but hold %s expired at %d s, before one of its requests was made at %d s",
+				t.id, now, id, h.end, passed)
+		}
+	}
+}
+
+// newestRequest returns when the newest content in an entry was made, or 0.
+func newestRequest(w *world, e *ledger.Entry) (askedUs int64) {
+	for i := range e.Commands {
+		for rest := e.Commands[i].Records; len(rest) > 0; {
+			var op ledger.Operation
+			op, rest = ledger.First(rest)
+			// A leader makes up expiries itself, possibly before a client does.
+			if c := w.load.contents[op.Digest()]; c != nil && !op.EndsHold() {
+				askedUs = max(askedUs, c.firstAsk)
+			}
+		}
+	}
+	return askedUs
+}
+
+// spendAtExpiry sends a payment that needs a hold's money, right after the hold's expiry.
+func (n *cardNetwork) spendAtExpiry(wallet ledger.Named, hold ledger.Transfer) {
+	untilUs := int64(hold.UserData)*second - n.w.wallUs()
+	if untilUs < 0 || untilUs > 10*second {
+		return
+	}
+	spend := func(c *clientProc) {
+		_, a := n.model(wallet)
+		t := n.payment(wallet)
+		if own := new(big.Int).Add(a.available(), hold.Amount.Big()); own.Sign() > 0 {
+			t.Amount = amountOf(own)
+		}
+		n.submit(c, n.content(t.Record()))
+	}
+	n.w.after(untilUs+n.rng.between(0, 200*millisecond), func() { n.arrive(spend) })
+}
+
+// pauseBank lets all servers stand still for the same time, as when their host stalls.
+func (n *nemesis) pauseBank(us int64) {
+	for _, s := range n.w.servers {
+		if s.up {
+			s.paused = true
+			n.w.say(s.name(), "paused")
+			n.w.after(us, s.resume)
+		}
+	}
+}
