@@ -1,8 +1,8 @@
 package api
 
 import (
-	"cmp"
 	"fmt"
+	"strings"
 )
 
 // maxLagEntries is how far a server may be behind and still count as able to take over.
@@ -19,10 +19,11 @@ func (s *Status) Health() (problems []string, anyServerMayStop bool) {
 			newest = max(newest, c.Servers[j].Commit)
 		}
 		for j := range c.Servers {
-			anyServerMayStop = anyServerMayStop && !c.Servers[j].DiskNearlyFull // such a server may not start again
+			mayNotStart := c.Servers[j].DiskNearlyFull || c.Servers[j].ConfigError != ""
+			anyServerMayStop = anyServerMayStop && !mayNotStart
 			switch v := &c.Servers[j]; {
 			case !v.Up || v.Note != "":
-				problems = append(problems, cmp.Or(v.Note, fmt.Sprintf("server %d of %s does not answer", v.Server, c.Cluster)))
+				problems = append(problems, v.problem(c.Cluster))
 			case v.Applied+maxLagEntries < newest:
 				problems = append(problems, fmt.Sprintf("server %d of %s is %d entries behind", v.Server, c.Cluster, newest-v.Applied))
 			default:
@@ -39,6 +40,8 @@ func (s *Status) Health() (problems []string, anyServerMayStop bool) {
 		anyServerMayStop = anyServerMayStop && c.Leader != nil && able > len(c.Servers)/2+1 && len(c.AwaitingRepair()) == 0
 		anyServerMayStop = anyServerMayStop && len(c.UnsafeToRestart()) == 0
 	}
+	problems = append(problems, s.LossWarnings()...)
+	problems = append(problems, s.ConfigWarnings()...)
 	problems = append(problems, s.StorageWarnings()...)
 	problems = append(problems, s.MemoryWarnings()...)
 	problems = append(problems, s.RevocationWarnings()...)
@@ -46,4 +49,18 @@ func (s *Status) Health() (problems []string, anyServerMayStop bool) {
 	problems = append(problems, s.SlowDiskWarnings()...)
 	// With a broken link, the next leader may be one that cannot reach the others.
 	return append(problems, s.Stalls()...), anyServerMayStop && len(s.BrokenLinks) == 0
+}
+
+// problem says why the server does not serve, in a sentence that begins with its name.
+func (s *ServerStatus) problem(cluster string) string {
+	name := fmt.Sprint("server ", s.Server)
+	switch {
+	case s.Note == "":
+		return name + " of " + cluster + " does not answer"
+	case strings.HasPrefix(s.Note, name+" "):
+		return s.Note
+	case s.Up && s.Detail != "":
+		return s.Detail
+	}
+	return name + " of " + cluster + ": " + s.Note
 }

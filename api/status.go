@@ -107,6 +107,11 @@ type ServerStatus struct {
 	Revocations int `json:"revocations,omitempty" doc:"How many revoked token ids and names take up space in the cluster's list of at most 1,000."`
 	// OutdatedClients has at most 100 entries. Servers up to 0.5.0 report none.
 	OutdatedClients []OutdatedClient `json:"outdated_clients,omitempty" doc:"Connected client servers and other clients of release 0.5.0 or older, at most 100."`
+	// PossibleLossSinceNs is the time after which acknowledged payments of the cluster may be lost, or
+	// 0. The server reports it for 24 hours, or until it restarts. See Status.LossWarnings.
+	PossibleLossSinceNs int64 `json:"possible_loss_since_ns,omitempty" doc:"If acknowledged payments of the cluster may be lost, the time after which they were made, in nanoseconds since the Unix epoch. It is reported for 24 hours, or until the server restarts."`
+	// ConfigError says why the server would not start again with its present configuration file.
+	ConfigError string `json:"config_error,omitempty" doc:"Why the server would not start again with its present configuration file."`
 
 	// Cause says why the server is not Up: CauseNotServing if it runs but is not ready yet.
 	Cause Cause `json:"-"`

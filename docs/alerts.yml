@@ -60,6 +60,12 @@ groups:
         annotations:
           summary: "Server {{ $labels.server }} of {{ $labels.shard }} has raised the alarm {{ $labels.alarm }}. Run raftbank status for details and recovery steps."
 
+      - alert: RaftbankPaymentsMayBeLost
+        expr: min by (shard) (raftbank_server_possible_loss_since_timestamp_seconds > 0)
+        labels: {severity: page}
+        annotations:
+          summary: "Payments that {{ $labels.shard }} has acknowledged since {{ $value | humanizeTimestamp }} may be lost. Senders must send them again with the same ids, and readers of events must go back to that time. Run raftbank status for details."
+
       - alert: RaftbankReplicaBehind
         expr: raftbank_server_follower_behind_entries > 1000
         for: 5m

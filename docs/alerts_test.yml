@@ -376,3 +376,18 @@ tests:
               summary: "A transfer has been in doubt on C1 for 2m 0s, and its money is reserved. Run raftbank status to see the transfer and which cluster is down or unreachable."
       - {eval_time: 4m, alertname: RaftbankPeerUnreachable}
       - {eval_time: 4m, alertname: RaftbankTransferInDoubt}
+
+  - name: a possible loss is reported once for its cluster, with the earliest time
+    interval: 1m
+    input_series:
+      - {series: 'raftbank_server_possible_loss_since_timestamp_seconds{server="1", shard="C1"}', values: "0x4 1800000060x10"}
+      - {series: 'raftbank_server_possible_loss_since_timestamp_seconds{server="2", shard="C1"}', values: "0x4 1800000000x10"}
+      - {series: 'raftbank_server_possible_loss_since_timestamp_seconds{server="3", shard="C1"}', values: "0x15"}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: RaftbankPaymentsMayBeLost}
+      - eval_time: 6m
+        alertname: RaftbankPaymentsMayBeLost
+        exp_alerts:
+          - exp_labels: {severity: page, shard: C1}
+            exp_annotations:
+              summary: "Payments that C1 has acknowledged since 2027-01-15 08:00:00 +0000 UTC may be lost. Senders must send them again with the same ids, and readers of events must go back to that time. Run raftbank status for details."

@@ -61,7 +61,7 @@ func TestOwnTokenOfAClientServer(t *testing.T) {
 			}
 		}
 	}
-	await(log, "the log", "warning: token http expires at ")
+	await(log, "the log", `level=WARN msg="token http expires at `)
 	await(get, "/metrics", metric)
 	await(get, "/v1/accounts/1", "200 OK")
 

@@ -81,7 +81,7 @@ func TestClientServerWithTheKeyOfAnEarlierBank(t *testing.T) {
 	certified := n.serveHTTP(flags(oldKey, "--tls-cert", ca.CertFile, "--tls-key", ca.KeyFile)...)
 	_, err = process.Await(wait, "a warning", func() (bool, string) {
 		log, _ := os.ReadFile(filepath.Join(n.dir, strings.TrimPrefix(certified, "127.0.0.1:")+".log"))
-		return strings.Contains(string(log), "warning: "+mismatch), string(log)
+		return strings.Contains(string(log), `level=WARN msg="`+mismatch), string(log)
 	})
 	must(err)
 	await(certified, &tls.Config{RootCAs: ca.Roots}, "200 OK")

@@ -22,9 +22,17 @@ type Watcher struct {
 	Addresses atomic.Pointer[shard.Addresses]
 
 	path     string
+	running  *shard.Topology
 	founding *shard.Topology
-	seen     reading // the file at the last check
-	judged   bool    // seen has been applied or rejected
+	latest   atomic.Pointer[parsed] // the content that was judged last; nil before the first
+	seen     reading                // the file at the last check
+	judged   bool                   // seen has been applied or rejected
+}
+
+// parsed is the topology in the file, or the error from reading or parsing it.
+type parsed struct {
+	topology *shard.Topology
+	err      error
 }
 
 // A reading is the content of the file, or the error from reading it.
@@ -39,7 +47,7 @@ func NewWatcher(path string, t *shard.Topology) *Watcher {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
-	w, addresses := &Watcher{path: path, founding: t.Founding()}, t.Addresses()
+	w, addresses := &Watcher{path: path, running: t, founding: t.Founding()}, t.Addresses()
 	w.Addresses.Store(&addresses)
 	return w
 }
@@ -61,17 +69,35 @@ func (w *Watcher) Check(force bool) (moved []shard.Server, err error) {
 	if skip {
 		return nil, nil
 	}
+	var t *shard.Topology
+	if err == nil {
+		t, _, err = Parse(now.data, w.path)
+	}
+	if err != nil {
+		err = lines(err)[0] // one line for the log
+	}
+	w.latest.Store(&parsed{t, err})
 	if err != nil {
 		return nil, err
 	}
-	return w.apply(now.data)
+	return w.apply(t, now.data)
 }
 
-func (w *Watcher) apply(data []byte) (moved []shard.Server, err error) {
-	t, _, err := Parse(data, w.path)
-	if err != nil {
-		return nil, lines(err)[0] // one line for the log
+// RestartError returns why a server would refuse to start with the file as Check last judged it, or
+// nil. Any goroutine may call it.
+func (w *Watcher) RestartError(server shard.ServerID) error {
+	switch latest := w.latest.Load(); {
+	case latest == nil:
+		return nil
+	case latest.err != nil:
+		return latest.err
+	default:
+		return restartError(server, w.running, latest.topology, w.path)
 	}
+}
+
+// apply takes the addresses of t, which was parsed from data.
+func (w *Watcher) apply(t *shard.Topology, data []byte) (moved []shard.Server, err error) {
 	old, listed := *w.Addresses.Load(), t.Addresses()
 	next := old.With(listed)
 	// A truncated file can be a valid configuration of the default bank, whose servers are on

@@ -1,6 +1,10 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"raftbank/internal/core/shard"
+)
 
 // The leader and one follower have a payment. The follower loses it, and meets the third server first.
 func TestScenarioDamagedLastBlock(t *testing.T) {
@@ -28,6 +32,49 @@ func TestScenarioDamagedLastBlock(t *testing.T) {
 	}
 	b.heal(leader)
 	b.finish()
+	if since := b.lossReported(1); since != 0 {
+		t.Errorf("a loss since %d is reported, although the leader had the payment", since)
+	}
+}
+
+// lossReported returns the earliest time since which a running server of a shard has reported a
+// possible loss, or 0.
+func (b *steadyBank) lossReported(id shard.ID) (sinceNs int64) {
+	for _, s := range b.of(id) {
+		if s.possibleLoss != nil && (sinceNs == 0 || s.possibleLoss.SinceNs < sinceNs) {
+			sinceNs = s.possibleLoss.SinceNs
+		}
+	}
+	return sinceNs
+}
+
+// Both servers that have a payment lose it. This exceeds the fault model, so the scenario ends with
+// the warning, which must come before the cluster serves again.
+func TestScenarioLastBlockDamagedOnAMajority(t *testing.T) {
+	b := newSteadyBank(t, millisecond)
+	behind := b.follower(1)
+	b.kill(behind)
+	damaged := []*server{b.leader(1), b.follower(1)}
+	paid := false
+	b.transfer(1, 2, func() { paid = true })
+	b.runUntil("the payment's answer", func() bool { return paid })
+	paidNs := damaged[0].machine.State().TimeNs()
+	b.loss.struck = true
+	for _, s := range damaged {
+		b.kill(s)
+		if !s.disk.flipLastBlock() {
+			t.Fatal("no block was damaged")
+		}
+	}
+	for _, s := range b.of(1) {
+		b.heal(s)
+	}
+	if b.leader(1).machine.State().TimeNs() >= paidNs {
+		t.Fatal("the payment has survived")
+	}
+	if since := b.lossReported(1); since == 0 || since >= paidNs {
+		t.Errorf("a payment of %d is lost, and a loss is reported since %d", paidNs, since)
+	}
 }
 
 func TestScenarioLastBlockDamagedAfterAVote(t *testing.T) {

@@ -91,6 +91,8 @@ type process struct {
 	awaited   bool // it has waited in doubt for an absent server
 	stopping  bool // in an orderly way
 	reordered bool // it was started with bank_accounts in another order
+	// possibleLoss is what it has reported, or nil.
+	possibleLoss *raftgroup.PossibleLoss
 }
 
 // arrived is what the process has yet to take.
@@ -508,6 +510,10 @@ func (s *server) send(out *replica.Output) {
 	for i := range out.Events {
 		s.w.say(s.name(), "%s %s", out.Events[i].Text, attrs(out.Events[i].Attrs))
 		s.w.check.majorityKept(s, &out.Events[i])
+	}
+	if out.PossibleLoss != nil {
+		s.w.say(s.name(), "reports that payments may be lost")
+		s.possibleLoss = out.PossibleLoss
 	}
 	if out.Alarm != "" {
 		s.alarmed(out.Alarm)

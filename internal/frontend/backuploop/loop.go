@@ -132,7 +132,7 @@ func (l *Loop) succeeded(b client.Backup, took time.Duration) {
 	case l.failed > 0:
 		log.Info("backups work again", "failed_attempts", l.failed)
 	case l.last.IsZero():
-		log.Info("took the first backup")
+		log.Info("took the first backup since this service started")
 	default:
 		log.Debug("took a backup")
 	}

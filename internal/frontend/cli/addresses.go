@@ -2,28 +2,29 @@ package cli
 
 import (
 	"fmt"
-	"log/slog"
 	"sync/atomic"
 	"time"
 
 	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
+	"raftbank/internal/server/daemon"
 )
 
 // watchAddresses follows the servers' addresses in the configuration file until stop is called. It
-// calls report after a change, or if the file cannot be used. Without a file, addresses is nil.
-func (a *App) watchAddresses(report func(moved []shard.Server, err error)) (addresses *atomic.Pointer[shard.Addresses], stop func()) {
-	w := config.NewWatcher(a.ConfigPath, a.Topology)
+// calls report after a change, or if the file cannot be used. Without a file, w is nil.
+func (a *App) watchAddresses(report func(moved []shard.Server, err error)) (w *config.Watcher, stop func()) {
+	w = config.NewWatcher(a.ConfigPath, a.Topology)
 	if w == nil {
 		return nil, func() {}
 	}
-	return &w.Addresses, a.keepReloading(func(_ time.Time, asked bool) { report(w.Check(asked)) })
+	return w, a.keepReloading(func(_ time.Time, asked bool) { report(w.Check(asked)) })
 }
 
-// watchServerAddresses is watchAddresses for a server, which keeps listening at its own address.
-func (a *App) watchServerAddresses(me shard.Server, log *slog.Logger) (addresses *atomic.Pointer[shard.Addresses], stop func()) {
-	log = log.With("node", me.ID)
-	return a.watchAddresses(func(moved []shard.Server, err error) {
+// watchServerConfig is watchAddresses for a server, which keeps listening at its own address. It
+// sets o.Addresses and o.ConfigError.
+func (a *App) watchServerConfig(me shard.Server, o *daemon.Options) (stop func()) {
+	log := o.Logger.With("node", me.ID)
+	w, stop := a.watchAddresses(func(moved []shard.Server, err error) {
 		if err != nil {
 			log.Warn("cannot reload the configuration, so the previous addresses stay in use", "err", err)
 		}
@@ -35,12 +36,23 @@ func (a *App) watchServerAddresses(me shard.Server, log *slog.Logger) (addresses
 			}
 		}
 	})
+	if w == nil {
+		return stop
+	}
+	o.Addresses = &w.Addresses
+	o.ConfigError = func() string {
+		if err := w.RestartError(me.ID); err != nil {
+			return err.Error()
+		}
+		return ""
+	}
+	return stop
 }
 
 // watchClientAddresses is watchAddresses for a process that runs clients.
 func (a *App) watchClientAddresses() (addresses *atomic.Pointer[shard.Addresses], stop func()) {
 	log := a.Err
-	return a.watchAddresses(func(moved []shard.Server, err error) {
+	w, stop := a.watchAddresses(func(moved []shard.Server, err error) {
 		if err != nil {
 			_, _ = fmt.Fprintf(log, "warning: cannot reload the configuration, so the previous addresses stay in use: %v\n", err)
 		}
@@ -48,4 +60,8 @@ func (a *App) watchClientAddresses() (addresses *atomic.Pointer[shard.Addresses]
 			_, _ = fmt.Fprintf(log, "Loaded a new address for server %s: %s\n", s.ID, s.Addr)
 		}
 	})
+	if w == nil {
+		return nil, stop
+	}
+	return &w.Addresses, stop
 }

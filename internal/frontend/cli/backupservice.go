@@ -40,10 +40,11 @@ func (s *backupService) run(ctx context.Context, a *App, store backup.Store, o c
 		return exit.Usagef("--every %v is too short: it must be at least %v", s.every, backuploop.MinInterval)
 	}
 	a.steady(s.logFormat)
-	log, err := newLogger(a.Err, s.logLevel, s.logFormat)
+	log, stopLog, err := a.startLog(s.logLevel, s.logFormat)
 	if err != nil {
 		return err
 	}
+	defer stopLog()
 	addresses, unwatch := a.watchClientAddresses()
 	defer unwatch()
 	c, token, err := a.connectService(clienthook.Hook{Topology: a.Topology, Addresses: addresses})

@@ -37,6 +37,8 @@ type clientArgs struct {
 	KeyFile     func() string
 	Metrics     string // address
 	Requests    requestLogArgs
+	LogLevel    string
+	LogFormat   string
 }
 
 // newClientCmd builds the command client.
@@ -60,6 +62,8 @@ func newClientCmd(a *App) *cobra.Command {
 	c.KeyFile = a.keyFileFlag(f)
 	f.StringVar(&c.Metrics, "metrics", "", metricsUsage)
 	c.Requests.addFlags(f, "stderr with --serve, otherwise off")
+	f.StringVar(&c.LogLevel, "log-level", "info", "with --serve, log `LEVEL`: debug, info, warn or error")
+	f.StringVar(&c.LogFormat, "log-format", "", "with --serve, log `FORMAT`: text or json (default: plain lines on a terminal, otherwise text)")
 	f.BoolVar(&c.SkipIDCheck, "skip-id-check", false, "do not look up a payment's id on the other clusters; a reused id can then pay twice")
 	f.BoolVar(&c.StopOnError, "stop-on-error", false, "stop a script at the first line that fails, and exit with its code")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -85,8 +89,15 @@ func newClientCmd(a *App) *cobra.Command {
 func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	stderr, logTo := a.Err, requestLogOff
 	if c.Serve {
-		a.steady("text")
+		a.steady(c.LogFormat)
 		logTo = requestLogStderr
+	}
+	if c.Serve && (c.LogFormat != "" || c.LogLevel != "info" || !isTerminal(a.Err)) {
+		_, stopLog, err := a.startLog(c.LogLevel, c.LogFormat)
+		if err != nil {
+			return err
+		}
+		defer stopLog()
 	}
 	requests, err := c.Requests.open(logTo, stderr, warnOfLostRequests(a.Err))
 	if err != nil {

@@ -195,8 +195,7 @@ func (a *App) runServer(ctx context.Context, s serverArgs) error {
 		defer stop()
 		shows = ". Metrics on " + url
 	}
-	var unwatch func()
-	s.Addresses, unwatch = a.watchServerAddresses(me, s.Logger)
+	unwatch := a.watchServerConfig(me, &s.Options)
 	defer unwatch()
 	s.Server, s.Topology, s.Version = me.ID, a.Topology, version
 	s.Ready = func(addr string) {

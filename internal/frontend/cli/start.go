@@ -41,6 +41,7 @@ type startArgs struct {
 	TLS        tlsArgs
 	SignOn     signOnArgs
 	LogLevel   string
+	LogFormat  string
 	RequestLog requestLogArgs
 	NoFounding bool
 	Clusters   *int  // nil: as in the configuration
@@ -115,6 +116,7 @@ func newStartCmd(a *App) *cobra.Command {
 	s.SignOn.addFlags(f)
 	s.RequestLog.addFlags(f, requestlog.FileName+" in the data directory")
 	f.StringVar(&s.LogLevel, "log-level", "warn", "`LEVEL` of the servers' log on stderr: debug, info, warn or error")
+	f.StringVar(&s.LogFormat, "log-format", "", "write the servers' log and this command's own lines in `FORMAT`: text or json (default: text for the servers, and plain lines)")
 	return cmd
 }
 
@@ -151,14 +153,23 @@ func (a *App) runStart(ctx context.Context, s startArgs) error {
 		}
 	}
 	stderr := a.Err
-	a.steady("text")
+	a.steady(s.LogFormat)
+	serverLog, serverEnv := a.Err, s.RequestLog.serverEnv()
+	if s.LogFormat != "" {
+		_, stopLog, err := a.startLog("info", s.LogFormat)
+		if err != nil {
+			return err
+		}
+		defer stopLog()
+		serverEnv = append(serverEnv, envName("log-format")+"="+s.LogFormat)
+	}
 	if s.requests, err = s.RequestLog.open(filepath.Join(s.DataDir, requestlog.FileName), stderr, warnOfLostRequests(a.Err)); err != nil {
 		return err
 	}
 	defer s.requests.Close()
 	servers, err := supervisor.NewBank(supervisor.BankOptions{
-		Topology: a.Topology, ConfigPath: a.ConfigPath, DataDir: s.DataDir, LogLevel: s.LogLevel, Env: s.RequestLog.serverEnv(),
-		Log: a.Err, Notef: a.notef, Warnf: a.tellf,
+		Topology: a.Topology, ConfigPath: a.ConfigPath, DataDir: s.DataDir, LogLevel: s.LogLevel, Env: serverEnv,
+		Log: serverLog, Notef: a.notef, Warnf: a.tellf,
 		Reload:    watchConfig(cmp.Or(a.ConfigPath, ownConfig(s.DataDir))),
 		Cancelled: func(ctx context.Context, c shard.Cluster) bool { return a.lacksCluster(ctx, access, c) },
 	})
@@ -205,7 +216,7 @@ func (a *App) configureStart(s *startArgs) (err error) {
 		return exit.Usagef("--data-dir is empty")
 	}
 	s.Listen = strings.Trim(s.Listen, "[]")
-	if _, err := newLogger(io.Discard, s.LogLevel, "text"); err != nil {
+	if _, err := newLogger(io.Discard, s.LogLevel, s.LogFormat); err != nil {
 		return err
 	}
 	if s.certificate, err = s.TLS.certificate(); err != nil {

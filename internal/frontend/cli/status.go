@@ -34,7 +34,7 @@ func newStatusCmd(a *App) *cobra.Command {
 			"to 10 minutes. To set another limit, write it with an equals sign: --wait=1h. If the bank is too small "+
 			"ever to tolerate the loss of a machine, the wait ends once all servers are up to date.\n\n"+
 			"It also names running servers that cannot reach each other, and transfers that have been in doubt for 10 seconds. "+
-			"It reports damaged data, and how long ago the servers last verified all their data. "+
+			"It reports payments that may be lost, a configuration file with which a server would not start again, damaged data, and how long ago the servers last verified all their data. "+
 			"It lists connected clients of 0.5.0 or older, and warns if the list of revoked tokens is 80% full.\n\n"+
 			"The exit code is 0 even if some servers are down. It is 4 if every server is down or waiting, if a running server cannot reach "+
 			"another, if transfers stay in doubt although every cluster has a leader, or if --wait times out.",
@@ -173,7 +173,7 @@ func (a *App) runStatus(ctx context.Context) error {
 			return
 		}
 		a.statusRows(w, v)
-		for _, note := range slices.Concat(awaitNotes(v), v.PendingWarnings(), v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), storageNotes(v), accessNotes(v)) {
+		for _, note := range slices.Concat(awaitNotes(v), v.LossWarnings(), v.ConfigWarnings(), v.PendingWarnings(), v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), storageNotes(v), accessNotes(v)) {
 			a.notef("%s", note)
 		}
 		if verdict != "" && a.Format == output.Plain {
@@ -275,7 +275,7 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 		columns = ". . . . .index"
 	}
 	a.grid(w, columns, "index", rows)
-	for _, note := range slices.Concat(notes, v.PendingWarnings(), v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), a.splitNotes(v), storageNotes(v), accessNotes(v)) {
+	for _, note := range slices.Concat(notes, v.LossWarnings(), v.ConfigWarnings(), v.PendingWarnings(), v.Stalls(), v.MemoryWarnings(), v.SlowDiskWarnings(), clockNotes(v), a.splitNotes(v), storageNotes(v), accessNotes(v)) {
 		_, _ = fmt.Fprintln(w, "  "+note)
 	}
 	if complete {

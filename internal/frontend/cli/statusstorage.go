@@ -37,10 +37,13 @@ func storageNotes(v client.Status) []string {
 
 // restartRisks says which servers may not start again, and why.
 func restartRisks(v client.Status) (risks []string) {
-	var lost, damaged []int
+	var lost, damaged, misconfigured []int
 	for _, c := range v.Shards {
 		unsafe := c.UnsafeToRestart()
 		for _, s := range c.Servers {
+			if s.ConfigError != "" {
+				misconfigured = append(misconfigured, s.Server)
+			}
 			switch {
 			case !slices.Contains(unsafe, s.Server):
 			case s.Storage.LostBlocks > 0:
@@ -55,6 +58,9 @@ func restartRisks(v client.Status) (risks []string) {
 	}
 	if len(damaged) > 0 {
 		risks = append(risks, serversText(damaged)+" may not start again because of damaged files")
+	}
+	if len(misconfigured) > 0 {
+		risks = append(risks, serversText(misconfigured)+" would not start again because of the configuration file")
 	}
 	return risks
 }

@@ -59,10 +59,11 @@ func (a *App) runWebhook(ctx context.Context, file string, w webhookArgs) error 
 		return nil
 	}
 	a.steady(w.LogFormat)
-	log, err := newLogger(a.Err, w.LogLevel, w.LogFormat)
+	log, stopLog, err := a.startLog(w.LogLevel, w.LogFormat)
 	if err != nil {
 		return err
 	}
+	defer stopLog()
 	if err := a.checkAdmitted(ctx); err != nil {
 		return err
 	}

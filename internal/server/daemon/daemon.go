@@ -38,6 +38,9 @@ type Options struct {
 	Topology *shard.Topology
 	// Addresses, if not nil, has the other servers' current addresses, which replace those of Topology.
 	Addresses *atomic.Pointer[shard.Addresses]
+	// ConfigError returns why the server would not start again with its configuration file as it is
+	// now, or "". It must not block, and may be nil.
+	ConfigError func() string
 	// DataDir is created if it does not exist.
 	DataDir string
 	// KeyFile is the path of the bank's key file, which must exist. If it is empty, the server uses
@@ -123,6 +126,7 @@ type node struct {
 	server    *eventloop.Server
 	search    indexFeed
 	diskBytes uint64 // size of the data directory at the last measurement
+	loss      lossNotice
 	// contradicted is set once the server has reported that the configuration contradicts a logged
 	// split, so that it reports this only once.
 	contradicted bool

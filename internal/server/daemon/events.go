@@ -20,6 +20,7 @@ const (
 	EventPeerUp         = transport.EventPeerUp
 	EventPeerDown       = transport.EventPeerDown
 	EventContradiction  = "configuration_contradicts_log"
+	EventPossibleLoss   = "possible_loss"
 	EventSplitStage     = "split_stage"
 	EventStopping       = "stopping"
 )

@@ -208,6 +208,9 @@ func (l *loop) send(out *replica.Output) {
 		e := &out.Events[i]
 		l.node.o.Logger.Log(context.Background(), slog.Level(e.Level), e.Text, e.Attrs...)
 	}
+	if out.PossibleLoss != nil {
+		l.node.loss.raise(l.node.o.Logger, out.PossibleLoss.SinceNs)
+	}
 	if out.Revoked != nil {
 		l.node.net.Revoke(out.Revoked)
 	}

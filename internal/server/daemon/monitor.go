@@ -39,6 +39,7 @@ type snapshot struct {
 	learner          bool
 	stalled          string // describes the damage whose repair the server is waiting for, or is ""
 	ownAlarm         string
+	lossSinceNs      int64
 	unreached        []transport.Unreached
 	storage          *serverapi.StorageStatus
 }
@@ -137,6 +138,7 @@ func (l *loop) snapshot() *snapshot {
 	}
 	f.learner = n.isLearner(f.Metrics)
 	f.storage = l.server.Storage()
+	f.lossSinceNs = n.loss.since()
 	return f
 }
 
@@ -154,6 +156,7 @@ func (m *Monitor) Collect(to chan<- prometheus.Metric) {
 	}
 	s.gauge("learner", "1 if the server belongs to a new cluster and the split has not happened yet.", flag(f.learner))
 	s.gauge("old_clients", "Connected clients of version 0.2, which are refused after a split.", float64(f.oldClients))
+	s.gauge("possible_loss_since_timestamp_seconds", "Unix time after which acknowledged payments may be lost, or 0. It is reported for 24 hours, or until a restart.", float64(f.lossSinceNs)/1e9)
 	s.unreached(f.unreached)
 	s.storage(f.storage)
 	if f.disk.TotalBytes > 0 {

@@ -15,6 +15,10 @@ func (n *node) describe(s *serverapi.ServerStatus) {
 	n.describeLinks(s)
 	s.Label = n.o.Topology.Label
 	s.Storage = n.server.Storage()
+	s.PossibleLossSinceNs = n.loss.since()
+	if n.o.ConfigError != nil {
+		s.ConfigError = n.o.ConfigError()
+	}
 	s.OldestPreparedMs = n.server.Replica().OldestPreparedMs()
 	s.DiskBytes, s.OldClients = n.diskBytes, n.net.LegacyClients()
 	s.OutdatedClients = n.outdatedClients()

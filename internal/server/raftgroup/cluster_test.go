@@ -52,6 +52,7 @@ type cluster struct {
 	logs     map[shard.ServerID]*memoryLog
 	cut      map[shard.ServerID]bool   // no messages in or out
 	doubts   map[shard.ServerID]uint64 // Options.DoubtTerm
+	warned   []shard.ServerID          // those that have raised Output.PossibleLoss
 	bus      []letter
 	fatal    map[shard.ServerID]error
 	drop     func(letter) bool
@@ -165,6 +166,9 @@ func (c *cluster) copied(m wire.Message) wire.Message {
 func (c *cluster) take(from shard.ServerID, out Output) {
 	if out.DoubtEnded {
 		delete(c.doubts, from)
+	}
+	if out.PossibleLoss != nil {
+		c.warned = append(c.warned, from)
 	}
 	if out.Install {
 		c.installs = append(c.installs, from)

@@ -17,6 +17,8 @@ import (
 type State interface {
 	// Applied returns the last applied entry.
 	Applied() (index, term uint64)
+	// TimeNs returns the latest time of an applied entry, in Unix nanoseconds.
+	TimeNs() int64
 	// TermAt returns the term of an applied entry. ok is false if the state does not know it.
 	TermAt(index uint64) (term uint64, ok bool)
 	// Members returns the membership, or false if it has not changed since the founding.

@@ -62,6 +62,7 @@
 //     handover.go.
 //   - Turning a learner into a voter of the new cluster: restartAfterSplit in learner.go.
 //   - Voting after the last block of the log was discarded: covers in doubt.go.
+//   - When such a block may have had the last copy of a payment: lossPossible in possibleloss.go.
 //   - Detecting lost data within a cluster: contradicts in alarm.go.
 //   - Sending several parts of a checkpoint at once: ask in stream.go.
 //   - Rejecting requests when a disk is nearly full: OutOfSpace in disk.go.

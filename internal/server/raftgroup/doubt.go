@@ -50,6 +50,9 @@ type doubt struct {
 	ticks   uint64 // since the end of the replay
 	// leaderless counts the ticks since the server last had a leader.
 	leaderless uint64
+	// lossTerm is the doubted term if the server has reported a possible loss (see possibleloss.go),
+	// or else 0.
+	lossTerm uint64
 }
 
 // newest returns the last entry and the voters of the most up-to-date log, among the reported logs
@@ -67,13 +70,22 @@ func (d *doubt) newest() (last ledger.EntryID, voters []uint64) {
 	return last, voters
 }
 
+// leaderReported reports whether one of the reports is from a process that has led the doubted term
+// or a later one. A leader has every entry that was committed up to its term.
+func (d *doubt) leaderReported() bool {
+	for _, r := range d.reports { // order does not matter: any one suffices
+		if r.ledTerm >= d.term {
+			return true
+		}
+	}
+	return false
+}
+
 // missing returns the voters whose reports are still needed, because they may have a committed
 // entry that no reported log has.
 func (d *doubt) missing(voters []uint64) (ids []uint64) {
-	for _, r := range d.reports { // order does not matter: any one suffices
-		if r.ledTerm >= d.term {
-			return nil // a leader has every entry that was committed up to its term
-		}
+	if d.leaderReported() {
+		return nil
 	}
 	for _, id := range voters {
 		if _, reported := d.reports[id]; !reported && id != d.id {
@@ -115,14 +127,27 @@ func (d *doubt) admit(m *raftpb.Message) bool {
 		return false
 	}
 	switch m.GetType() {
-	case raftpb.MsgPreVote, raftpb.MsgVote:
+	case raftpb.MsgPreVote:
 		return d.covers(candidateLog(m))
+	case raftpb.MsgVote:
+		return d.admitVote(candidateLog(m))
 	// Granted pre-votes and MsgTimeoutNow are dropped, because they would make this server a
 	// candidate.
 	case raftpb.MsgPreVoteResp:
 		return m.GetReject()
 	}
 	return m.GetType() != raftpb.MsgTimeoutNow
+}
+
+// admitVote reports whether the server may vote for a log that ends with last.
+func (d *doubt) admitVote(last ledger.EntryID) bool {
+	if !d.covers(last) {
+		return false
+	}
+	if last.Term <= d.term {
+		d.checkForLoss()
+	}
+	return true
 }
 
 // noteReport keeps a report if its sender has left the doubted term. Otherwise the sender could
@@ -174,18 +199,17 @@ func (g *Group) askForReports() {
 
 // end ends the doubt, and logs why.
 func (d *doubt) end() {
-	_, voters := d.newest()
+	compared := !d.awaitingSplit() && !d.laterThan(d.term)
+	if compared {
+		d.checkForLoss()
+	}
 	switch {
-	case d.awaitingSplit() || d.disk.entryAt(d.disk.lastIndex()).Term > d.term:
-		d.out.Event(LevelInfo, "the discarded block is no longer needed: this server follows a leader's log")
-	case len(d.missing(voters)) > 0:
-		d.out.Event(LevelWarn, "continuing without the abandoned servers: payments in the discarded block may be lost")
-	case slices.Equal(voters, []uint64{d.id}):
-		d.out.Event(LevelWarn, "no other server has a copy of the discarded block. It is harmless if a power failure interrupted its write. "+
-			"Otherwise the last payments before the crash may be lost: send them again with the same ids")
-	default:
+	case d.lossTerm != 0: // that warning says it all
+	case compared && !d.leaderReported():
 		invariant.Sometimes("replica: ended a doubt by comparing logs")
-		d.out.Event(LevelInfo, "the discarded block is no longer needed: no other server has a newer log")
+		d.out.Event(LevelInfo, "the discarded block is not needed: a majority reports intact logs, and none of them is newer")
+	default: // another server may have compared the logs
+		d.out.Event(LevelInfo, "caught up with a leader's log after discarding a block; raftbank status warns if payments may be lost")
 	}
 	d.term = 0
 	d.out.DoubtEnded = true

@@ -87,6 +87,7 @@ func TestClusterWaitsForTheLastCopy(t *testing.T) {
 				c.start(s)
 			}
 			c.wantRecovered()
+			c.wantWarning(false)
 		}
 	}
 }
@@ -99,6 +100,7 @@ func TestAllLogsTorn(t *testing.T) {
 			c.discard(s, 0)
 		}
 		c.wantRecovered()
+		c.wantWarning(true)
 	}
 }
 
@@ -134,6 +136,7 @@ func TestSurvivingLeaderNeedsNoThirdServer(t *testing.T) {
 	c.commit()
 	c.discard(all[1], 1)
 	c.wantRecovered()
+	c.wantWarning(false)
 }
 
 // Earlier releases neither hand over nor report on request.
@@ -194,6 +197,7 @@ func TestAbandon(t *testing.T) {
 			}
 		}
 		c.waitLeader()
+		c.wantWarning(true)
 		c.members[c.leader()].Abandon(absent)
 		c.commit()
 		if !c.members[c.leader()].Abandon(absent) {

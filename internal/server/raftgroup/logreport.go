@@ -28,7 +28,10 @@ type logReport struct {
 	voters []uint64
 	// ledTerm is the last term in which the sender's running Group was the leader, or 0.
 	ledTerm uint64
-	at      uint64 // tick of arrival
+	// intact says that the sender has lost nothing that it acknowledged (see doubt.intact). Releases
+	// up to 0.5.0 never set it. It decides only whether a possible loss is reported.
+	intact bool
+	at     uint64 // tick of arrival
 }
 
 // compareLogs orders logs by their last entries, as elections do.
@@ -46,14 +49,17 @@ func (c *core) lastVoters() []uint64 {
 	return votersAt(c.disk.log, c.disk.state, c.options.Founders, c.disk.lastIndex())
 }
 
-// addLogReport adds ledTerm and the voters to a pre-vote request, in fields that Raft ignores in
-// that message.
-func (c *core) addLogReport(m *raftpb.Message) {
+// addLogReport adds ledTerm, the voters and intact to a pre-vote request, in fields that Raft
+// ignores in that message.
+func (g *Group) addLogReport(m *raftpb.Message) {
 	if m.GetType() != raftpb.MsgPreVote {
 		return
 	}
-	m.Commit = new(c.ledTerm)
-	for _, id := range c.lastVoters() {
+	m.Commit = new(g.ledTerm)
+	if g.doubt.intact() {
+		m.RejectHint = new(uint64(1))
+	}
+	for _, id := range g.lastVoters() {
 		m.Context = binary.LittleEndian.AppendUint64(m.Context, id)
 	}
 }
@@ -61,6 +67,7 @@ func (c *core) addLogReport(m *raftpb.Message) {
 // logReportOf reads the report in a pre-vote request, whose term is the sender's term plus 1.
 func logReportOf(m *raftpb.Message, now uint64) logReport {
 	r := logReport{term: max(m.GetTerm(), 1) - 1, last: candidateLog(m), ledTerm: m.GetCommit(), at: now}
+	r.intact = m.GetRejectHint() == 1
 	for id := range slices.Chunk(m.GetContext(), 8) {
 		if len(id) == 8 {
 			r.voters = append(r.voters, binary.LittleEndian.Uint64(id))

@@ -65,6 +65,8 @@ type Output struct {
 	// DoubtEnded is set when the server is no longer in doubt (see doubt.go). Later starts need no
 	// Options.DoubtTerm.
 	DoubtEnded bool
+	// PossibleLoss, if not nil, is newly raised. The caller must tell the operator.
+	PossibleLoss *PossibleLoss
 	// Pause lists the client connections whose queries were refused, possibly with duplicates. The
 	// caller should stop reading from them until the next tick.
 	Pause []uint64
@@ -112,5 +114,5 @@ func (o *Output) Take() Output {
 
 // Empty reports whether there is nothing to do.
 func (o *Output) Empty() bool {
-	return len(o.Sends) == 0 && len(o.Events) == 0 && o.Fatal == nil && !o.Install && o.Revoked == nil
+	return len(o.Sends) == 0 && len(o.Events) == 0 && o.Fatal == nil && !o.Install && o.Revoked == nil && o.PossibleLoss == nil
 }

@@ -27,7 +27,9 @@ func (r *Replica) apply(e raftgroup.Entry) {
 	results := r.state.ApplyEncoded(e.Index, e.Term, entry, e.Data)
 	if g := r.state.Genesis(); !opened && g != nil {
 		r.checkGenesis(g)
-		r.out.Event(raftgroup.LevelInfo, "bank opened", "index", e.Index, "term", raftgroup.Elections(e.Term))
+		if e.Index > r.Group.ReplaysTo() { // at a restart it would look like a new bank
+			r.out.Event(raftgroup.LevelInfo, "bank opened", "index", e.Index, "term", raftgroup.Elections(e.Term))
+		}
 	}
 	if len(r.state.BankAccounts()) > named {
 		r.checkNames()
@@ -121,12 +123,12 @@ func (r *Replica) observeResults(index uint64, c *ledger.Command, results []ledg
 			r.Group.Counters["unknown_here"]++
 		case c.Kind == ledger.CmdBarrier && res.Code == ledger.ResultWithholding && res.Index == index:
 			r.Group.Counters["audit_barriers"]++
-			r.out.Event(raftgroup.LevelInfo, "audit: withholding replies", "number", res.Epoch, "index", index)
+			r.out.Event(raftgroup.LevelDebug, "audit: withholding replies", "number", res.Epoch, "index", index)
 		case c.Kind == ledger.CmdVoid && res.Code == ledger.ResultVoid:
 			r.Group.Counters["audit_voids"]++
-			r.out.Event(raftgroup.LevelInfo, "audit: void", "number", res.Epoch, "index", index)
+			r.out.Event(raftgroup.LevelDebug, "audit: void", "number", res.Epoch, "index", index)
 		case c.Kind == ledger.CmdRelease && res.Code == ledger.ResultReleased:
-			r.out.Event(raftgroup.LevelInfo, "audit: released", "number", res.Epoch, "index", index)
+			r.out.Event(raftgroup.LevelDebug, "audit: released", "number", res.Epoch, "index", index)
 		}
 	}
 }

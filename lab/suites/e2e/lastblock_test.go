@@ -87,7 +87,11 @@ func TestDamagedLastBlock(t *testing.T) {
 		t.Errorf("status does not name the command: %s", notes)
 	}
 	b.want(3, "abandon 3")
+	if status := b.want(0, "status -o table").Out; strings.Contains(status, "may be lost") {
+		t.Errorf("status warns before anything is lost: %s", status)
+	}
 	b.want(0, "abandon 1")
+	b.want(0, "status -o table", "server 2 reports that payments which C1 has acknowledged since")
 	if b.hasLastPayment() {
 		t.Fatal("the damaged block did not have the payment")
 	}

@@ -1709,6 +1709,8 @@ class ServerStatus(TypedDict):
     clock_jump_ns: NotRequired[int]
     # The index of the last log entry that the server knows to be committed.
     commit: int
+    # Why the server would not start again with its present configuration file.
+    config_error: NotRequired[str]
     # Counters since the process started, by name.
     counters: NotRequired[dict[str, int]]
     # True if the cluster has recorded the decimal places of its currencies. Absent until the
@@ -1740,6 +1742,10 @@ class ServerStatus(TypedDict):
     pending_servers: NotRequired[list[int]]
     # The version of the server's placement table.
     placement_version: NotRequired[int]
+    # If acknowledged payments of the cluster may be lost, the time after which they were made,
+    # in nanoseconds since the Unix epoch. It is reported for 24 hours, or until the server
+    # restarts.
+    possible_loss_since_ns: NotRequired[int]
     # How many cross-cluster transfers are in progress.
     prepared: int
     # How many revoked token ids and names take up space in the cluster's list of at most 1,000.

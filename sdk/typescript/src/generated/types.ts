@@ -1617,6 +1617,8 @@ interface components {
              * @description The index of the last log entry that the server knows to be committed.
              */
             commit: number;
+            /** @description Why the server would not start again with its present configuration file. */
+            config_error?: string;
             /** @description Counters since the process started, by name. */
             counters?: {
                 [key: string]: number;
@@ -1670,6 +1672,11 @@ interface components {
              * @description The version of the server's placement table.
              */
             placement_version?: number;
+            /**
+             * Format: int64
+             * @description If acknowledged payments of the cluster may be lost, the time after which they were made, in nanoseconds since the Unix epoch. It is reported for 24 hours, or until the server restarts.
+             */
+            possible_loss_since_ns?: number;
             /**
              * Format: int64
              * @description How many cross-cluster transfers are in progress.
