@@ -51,8 +51,8 @@ func newRestoreCmd(a *App) *cobra.Command {
 			"backup in their original order, including those that opened accounts, and with the same ids: nothing is applied twice. "+
 			"Leave out those that were refused or cancelled, because the new bank may pay them. No hold expires during the first 24 "+
 			"hours after the restore, so resend captures within that time. The command lists the holds that are overdue, also in "+
-			"overdue-holds.csv: release each when the resent requests reach its expiry. Resend \"all\" and --up-to with the "+
-			"amounts that were first answered.\n\n"+
+			"overdue-holds.csv: release each when the resent requests reach its expiry. Holds that expire during those "+
+			"24 hours are in expiring-holds.csv. Resend \"all\" and --up-to with the amounts that were first answered.\n\n"+
 			"A backup contains its own configuration. Use --config to give the new bank different addresses or a "+
 			"different number of servers; its clusters, accounts and currencies must stay the same. A backup from "+
 			"before a split restores the clusters of that time.\n\n"+
@@ -186,7 +186,8 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 	// A job that restores one server leaves its file on that server's volume, so its log has all.
 	overdue := overdueList{holds: r.Overdue, dir: v.To, whole: notes.single != nil && !isTerminal(a.screen) && !isTerminal(a.Err)}
 	if err == nil {
-		v.Overdue = overdue.report()
+		v.Overdue = reportHolds(r.Overdue)
+		v.Expiring = reportHolds(r.Expiring)
 	}
 	for _, warning := range r.Warnings {
 		a.tellf("warning: %s", warning.Message)
@@ -215,7 +216,8 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 		if a.Format == output.Table {
 			a.style().Spread(w, fmt.Sprintf("  Created a new bank in %s from %s in %s", v.To, notes.source, human.Duration(time.Duration(v.ElapsedMs)*time.Millisecond)), "OK")
 		} else {
-			a.grid(w, "point bank to #elapsed_ms #overdue_holds", "", [][]string{{v.Point, v.Bank, v.To, fmt.Sprint(v.ElapsedMs), fmt.Sprint(len(v.Overdue))}})
+			row := []string{v.Point, v.Bank, v.To, fmt.Sprint(v.ElapsedMs), fmt.Sprint(len(v.Overdue)), fmt.Sprint(len(v.Expiring))}
+			a.grid(w, "point bank to #elapsed_ms #overdue_holds #expiring_holds", "", [][]string{row})
 			w = a.Err // people read what comes next, also if the data goes elsewhere
 		}
 		var b strings.Builder
@@ -240,6 +242,7 @@ func (a *App) makeBank(v report.Restored, notes newBankNotes, write func() (rest
 		}
 		b.WriteString(closedText(r.Closed))
 		b.WriteString(overdue.text(a.style()))
+		b.WriteString(expiringText(r.Expiring, v.To))
 		if notes.more != nil {
 			notes.more(&b)
 		}

@@ -21,12 +21,22 @@ type overdueList struct {
 	whole bool   // the text is not limited to maxOverdueShown
 }
 
-func (l overdueList) report() []report.OverdueHold {
-	out := make([]report.OverdueHold, len(l.holds))
-	for i, h := range l.holds {
+func reportHolds(holds []restore.OverdueHold) []report.OverdueHold {
+	out := make([]report.OverdueHold, len(holds))
+	for i, h := range holds {
 		out[i] = report.OverdueHold{Key: h.Key, From: h.From, Rest: h.Rest, Currency: h.Currency, ExpiresAt: h.ExpiresAt}
 	}
 	return out
+}
+
+// expiringText points to the holds that will become overdue.
+func expiringText(holds []restore.OverdueHold, dir string) string {
+	if len(holds) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("\n%s lists %s whose expiry is within the bank's first 24 hours.\n"+
+		"The money stays held until those hours are over, unless you release a hold after its expiry.\n",
+		filepath.Join(dir, restore.ExpiringFile), human.Plural(len(holds), "hold"))
 }
 
 // text lists the holds and says what to do with them.

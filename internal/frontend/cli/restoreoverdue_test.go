@@ -58,7 +58,9 @@ func TestResentPayoutAfterAnOverdueHold(t *testing.T) {
 func TestRestoreListsOverdueHolds(t *testing.T) {
 	g := newOverdueBank(t)
 	first := time.Now().Add(-time.Hour).UTC().Truncate(time.Second)
-	g.holdUntil("eva:eur", 1, first.Add(2*time.Hour))
+	soon := first.Add(24 * time.Hour)
+	expiring := g.holdUntil("eva:eur", 1, soon)
+	g.holdUntil("eva:eur", 1, soon.Add(2*time.Hour))
 	g.run(0, "", "hold", "release", g.holdUntil("eva:eur", 1, first))
 	keys := []string{g.holdUntil("eva:eur", 60_00, first)}
 	g.run(0, "", "hold", "capture", keys[0], "10")
@@ -82,9 +84,14 @@ func TestRestoreListsOverdueHolds(t *testing.T) {
 		if !strings.HasPrefix(string(file), firstLines) || strings.Count(string(file), "\n") != 1+len(keys) {
 			t.Errorf("%v: the file has:\n%s", flags, file)
 		}
+		file, err = os.ReadFile(filepath.Join(to, "expiring-holds.csv"))
+		g.must(err)
+		if string(file) != fmt.Sprintf("key,from,rest,currency,expires_at\n%s,eva:eur,0.01,EUR,%s\n", expiring, soon.Format(time.RFC3339)) {
+			t.Errorf("%v: the file of expiring holds has:\n%s", flags, file)
+		}
 		return out
 	}
-	for format, want := range map[string]string{"table": "and 2 more", "plain": "\t12\n", "csv": ",12"} {
+	for format, want := range map[string]string{"table": "and 2 more", "plain": "\t12\t1\n", "csv": ",12,1"} {
 		if out := restore(maxOverdueShown, "-o", format); !strings.Contains(out, want) {
 			t.Errorf("%s lacks %q:\n%s", format, want, out)
 		}
@@ -94,6 +101,9 @@ func TestRestoreListsOverdueHolds(t *testing.T) {
 	want := report.OverdueHold{Key: keys[0], From: "eva:eur", Rest: "5000", Currency: "EUR", ExpiresAt: first}
 	if v.Overdue[0] != want {
 		t.Errorf("got %+v, want %+v", v.Overdue[0], want)
+	}
+	if len(v.Expiring) != 1 || v.Expiring[0].Key != expiring {
+		t.Errorf("the expiring holds are %+v, want %s", v.Expiring, expiring)
 	}
 	keyFile := filepath.Join(t.TempDir(), "new.key")
 	g.run(0, "", "init", "--key-file", keyFile)

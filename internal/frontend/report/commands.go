@@ -359,6 +359,7 @@ type Restored struct {
 	To        string        `json:"to"`
 	ElapsedMs int64         `json:"elapsed_ms"`
 	Overdue   []OverdueHold `json:"overdue_holds"`
+	Expiring  []OverdueHold `json:"expiring_holds"` // their expiry is within the bank's first 24 hours
 	Error     *client.Error `json:"error,omitempty"`
 }
 

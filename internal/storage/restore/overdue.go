@@ -6,8 +6,8 @@ import (
 	"errors"
 	"math"
 	"os"
-	"path/filepath"
 	"slices"
+	"sort"
 	"time"
 
 	"raftbank/internal/core/ledger"
@@ -15,8 +15,14 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// OverdueFile lists the overdue holds in the new bank's directory, if there are any.
-const OverdueFile = "overdue-holds.csv"
+// Files in the new bank's directory. Each exists only if it lists a hold.
+const (
+	// OverdueFile lists the overdue holds.
+	OverdueFile = "overdue-holds.csv"
+	// ExpiringFile lists the holds that become overdue during holdGracePeriod. They are not in
+	// OverdueFile, because scripts release all of its holds.
+	ExpiringFile = "expiring-holds.csv"
+)
 
 // OverdueHold is an active hold whose expiry had passed at the time of the restore. The old bank
 // may have spent its money since, but the new one keeps it held for holdGracePeriod.
@@ -30,24 +36,24 @@ type OverdueHold struct {
 	digits int // the currency's decimal places
 }
 
-// Row returns the hold's line of OverdueFile, which has a decimal amount.
+// Row returns the hold's line in its file, which has a decimal amount.
 func (h *OverdueHold) Row() []string {
 	return []string{h.Key, h.From, human.Decimal(h.Rest, h.digits), h.Currency, h.ExpiresAt.Format(time.RFC3339)}
 }
 
-// overdueHolds collects the overdue holds of all clusters.
+// overdueHolds collects the holds of all clusters that are overdue, or will be.
 type overdueHolds struct {
 	at   time.Time // zero: none are collected, because no bank is written
 	list []OverdueHold
 }
 
-// add collects the overdue holds of a replayed cluster. It must run before the new bank's marks are
-// set, because they postpone expiry.
-func (o *overdueHolds) add(s *ledger.State) {
+// add collects the holds of a replayed cluster that expire by the end of the grace period. It must
+// run before the new bank's marks are set, because they postpone expiry.
+func (o *overdueHolds) add(s *ledger.State, graceEnd time.Time) {
 	if o.at.IsZero() {
 		return
 	}
-	for _, end := range s.DueHolds(o.at.UnixNano(), math.MaxInt) {
+	for _, end := range s.DueHolds(graceEnd.UnixNano(), math.MaxInt) {
 		h, _ := s.Hold(end.ID())
 		if h.Rest.IsZero() {
 			continue
@@ -60,7 +66,7 @@ func (o *overdueHolds) add(s *ledger.State) {
 }
 
 // sorted returns the holds in the order of their expiry, with their decimal places.
-func (o *overdueHolds) sorted(decimals []shard.Decimals) []OverdueHold {
+func (o *overdueHolds) sorted(decimals []shard.Decimals) (overdue, expiring []OverdueHold) {
 	digits := shard.DigitsByCode(decimals)
 	for i := range o.list {
 		o.list[i].digits = digits[o.list[i].Currency]
@@ -68,15 +74,16 @@ func (o *overdueHolds) sorted(decimals []shard.Decimals) []OverdueHold {
 	slices.SortFunc(o.list, func(a, b OverdueHold) int {
 		return cmp.Or(a.ExpiresAt.Compare(b.ExpiresAt), cmp.Compare(a.From, b.From), cmp.Compare(a.Key, b.Key))
 	})
-	return o.list
+	n := sort.Search(len(o.list), func(i int) bool { return o.list[i].ExpiresAt.After(o.at) })
+	return o.list[:n:n], o.list[n:]
 }
 
-// writeOverdue creates OverdueFile in a directory, unless there are no holds.
-func writeOverdue(dir string, holds []OverdueHold) error {
+// writeHolds creates a file that lists holds, unless there are none.
+func writeHolds(path string, holds []OverdueHold) error {
 	if len(holds) == 0 {
 		return nil
 	}
-	f, err := os.OpenFile(filepath.Join(dir, OverdueFile), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}

@@ -69,6 +69,8 @@ type Restored struct {
 	Warnings []Warning
 	// Overdue are the holds that OverdueFile lists, in the order of their expiry.
 	Overdue []OverdueHold
+	// Expiring are those of ExpiringFile, in the same order.
+	Expiring []OverdueHold
 }
 
 // Restore writes the data directories of a new bank with the contents of a backup, which it
@@ -215,8 +217,13 @@ func (b *books) setMarks(now time.Time) error {
 	if behind || from == b.last {
 		from += uint64(b.gap().Milliseconds())
 	}
-	b.marks = ledger.Marks{Level: ledger.Level, HoldsUntil: now.Add(holdGracePeriod).Unix(), NumbersFrom: from}
+	b.marks = ledger.Marks{Level: ledger.Level, HoldsUntil: b.graceEnd(now).Unix(), NumbersFrom: from}
 	return nil
+}
+
+// graceEnd returns the time before which no hold of a bank that is restored now expires.
+func (b *books) graceEnd(now time.Time) time.Time {
+	return time.Unix(0, max(now.UnixNano(), b.newest)).Add(holdGracePeriod)
 }
 
 // write creates the new bank's key file, configuration and data directories.
@@ -228,8 +235,11 @@ func (b *books) write(to string, r *Restored) error {
 	if r.Decimals, err = b.chooseDecimals(); err != nil {
 		return err
 	}
-	r.Overdue = b.overdue.sorted(b.decimals)
-	if err := writeOverdue(to, r.Overdue); err != nil {
+	r.Overdue, r.Expiring = b.overdue.sorted(b.decimals)
+	if err := writeHolds(filepath.Join(to, OverdueFile), r.Overdue); err != nil {
+		return err
+	}
+	if err := writeHolds(filepath.Join(to, ExpiringFile), r.Expiring); err != nil {
 		return err
 	}
 	if len(b.chosen.Hosts) > 0 {

@@ -169,7 +169,7 @@ func (b *books) verify() error {
 		if err := b.finishPrepared(replays[i], &p.Shards[i]); err != nil {
 			return err
 		}
-		b.overdue.add(replays[i].State())
+		b.overdue.add(replays[i].State(), b.graceEnd(b.now()))
 		for _, t := range replays[i].State().Totals() {
 			if sums[t.Currency] == nil {
 				sums[t.Currency], b.currencies = new(big.Int), append(b.currencies, t.Currency)
