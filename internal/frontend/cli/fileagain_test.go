@@ -114,7 +114,8 @@ func TestInterruptedAgainCanBeContinued(t *testing.T) {
 		t.Fatalf("exit %d\n%s", code, &out)
 	}
 	_, text := runLine(t, b, strings.TrimSpace(command))
-	if b.credited[9] != 8 || !strings.Contains(text, "8 lines, ") || !strings.Contains(text, ": 7 committed, 1 sent by other runs, ") {
+	if b.credited[9] != 8 || !strings.Contains(text, "8 lines, ") || !strings.Contains(text, ": 7 committed, 1 sent by earlier runs, ") ||
+		!strings.Contains(text, "paid: 7 in 7 transfers\npaid by all runs: 8 in 8 transfers\n") {
 		t.Errorf("%s: account 9 got %d\n%s", command, b.credited[9], text)
 	}
 }
@@ -133,7 +134,7 @@ func TestSummaryCountsAConcurrentRun(t *testing.T) {
 	out, _ := run("table")
 	for _, want := range []string{
 		"4 lines, batch t.txt: 1 committed, 1 refused, 2 sent by other runs, ",
-		"other runs: 1 committed, 1 refused\n  paid: 4 in 1 transfer\n  Another run sent this batch at the same time.",
+		"other runs: 1 committed, 1 refused\n  paid by all runs: 5 in 2 transfers\n  Another run sent this batch at the same time.",
 	} {
 		if !strings.Contains(out, want) {
 			t.Errorf("want %q in\n%s", want, out)

@@ -30,9 +30,14 @@ func (r *fileRun) finish(ctx context.Context, run *payrun.Run, elapsed time.Dura
 	}
 	v.TPS = perSecond(v.Committed+sum(v.Aborted), elapsed)
 	v.NotSent = v.Total - r.result.Answered
-	v.Paid = r.result.Paid
+	if r.result.Meanwhile == 0 {
+		v.Paid = r.result.Paid
+	}
+	if v.AlreadyCommitted+v.AlreadyAborted > 0 {
+		v.BatchPaid = r.result.BatchPaid
+	}
 	if r.app.Format.IsJSON() {
-		for _, line := range r.app.totalLines("paid", v.Paid, "transfer") {
+		for _, line := range r.paidLines() {
 			r.app.notef("%s", line)
 		}
 	}
@@ -60,6 +65,10 @@ func (r *fileRun) summaryLines() []string {
 	if byOthers == v.Total && v.Total > 0 && r.result.Meanwhile == 0 {
 		return []string{fmt.Sprintf("nothing new: %s committed and %s refused by earlier runs of batch %s", committedBefore, refusedBefore, v.Batch)}
 	}
+	others := "earlier runs"
+	if r.result.Meanwhile > 0 {
+		others = "other runs"
+	}
 	counts := human.Count(v.Committed) + " committed"
 	for _, c := range []struct {
 		n    int
@@ -68,7 +77,7 @@ func (r *fileRun) summaryLines() []string {
 		{sum(v.Aborted), "refused"},
 		{v.Unavailable, "not applied"},
 		{v.Unknown, "unknown"},
-		{byOthers, "sent by other runs"},
+		{byOthers, "sent by " + others},
 		{v.NotSent, "not sent"},
 	} {
 		if c.n > 0 {
@@ -78,13 +87,19 @@ func (r *fileRun) summaryLines() []string {
 	seconds := float64(v.ElapsedMs) / 1000
 	lines := []string{fmt.Sprintf("%s, batch %s: %s, %.2f s, %s/s", human.Plural(v.Total, "line"), v.Batch, counts, seconds, human.Count(int(v.TPS)))}
 	if byOthers > 0 {
-		lines = append(lines, fmt.Sprintf("other runs: %s committed, %s refused", committedBefore, refusedBefore))
+		lines = append(lines, fmt.Sprintf("%s: %s committed, %s refused", others, committedBefore, refusedBefore))
 	}
-	lines = append(lines, r.app.totalLines("paid", v.Paid, "transfer")...)
+	lines = append(lines, r.paidLines()...)
 	if r.result.Meanwhile > 0 {
 		lines = append(lines, "Another run sent this batch at the same time. No line was paid twice, but both runs may count the same line as their own.")
 	}
 	return lines
+}
+
+// paidLines gives the amounts that this run has paid, and those of the whole batch if they differ.
+func (r *fileRun) paidLines() []string {
+	own := r.app.totalLines("paid", r.v.Paid, "transfer")
+	return append(own, r.app.totalLines("paid by all runs", r.v.BatchPaid, "transfer")...)
 }
 
 // text prints the summary in the table format, with the first refused lines.

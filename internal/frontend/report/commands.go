@@ -88,8 +88,11 @@ type FileTransfer struct {
 	Unavailable int            `json:"unavailable"`
 	Unknown     int            `json:"unknown"`
 	NotSent     int            `json:"not_sent,omitempty"` // because the run was interrupted
-	// Paid has the sums of the lines that this run committed.
+	// Paid has the sums of the lines that this run committed. It is absent if a concurrent run sent
+	// some, because a line that both sent at once may count in both.
 	Paid []CurrencyTotal `json:"paid,omitempty"`
+	// BatchPaid has the sums of the file's committed lines, if other runs have sent some.
+	BatchPaid []CurrencyTotal `json:"batch_paid,omitempty"`
 	// Lines that an earlier or concurrent run of the batch decided are not applied again.
 	AlreadyCommitted int `json:"already_committed,omitempty"`
 	AlreadyAborted   int `json:"already_aborted,omitempty"`

@@ -237,6 +237,7 @@ func (r *Run) applyKnown(p *line, known *client.Known) string {
 	switch known.Result.Outcome {
 	case client.Committed:
 		r.summary.AlreadyCommitted++
+		r.plan.batchPaid.Add(r.currency(p), p.transfer.Amount.Big())
 	case client.Aborted:
 		r.summary.AlreadyAborted++
 		t := r.host.Describe(known.Result, p.named)

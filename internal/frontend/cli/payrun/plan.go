@@ -61,7 +61,8 @@ type plan struct {
 	otherDay   int              // lines that were paid under an earlier reading of their dates
 	lookUpErr  error            // why the earlier runs could not be looked up; nil if they were
 
-	digest bank.PaymentsDigest // of all lines
+	digest    bank.PaymentsDigest // of all lines
+	batchPaid Totals              // by all runs of the batch; Send adds to it
 
 	// Of the lines that have no outcome.
 	badTerms  payfile.Problems
@@ -107,7 +108,7 @@ func windows(lines iter.Seq2[line, error], size int) iter.Seq2[[]line, error] {
 // lookUpErr says that an earlier look-up failed, it only checks the lines.
 func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) error {
 	r.plan.lines.Close()
-	r.plan, r.numbering = plan{numbered: true, totals: Totals{}, breakdown: NewBreakdown(&r.file.Summary), lookUpErr: lookUpErr}, number
+	r.plan, r.numbering = plan{numbered: true, batchPaid: Totals{}, totals: Totals{}, breakdown: NewBreakdown(&r.file.Summary), lookUpErr: lookUpErr}, number
 	r.summary.AlreadyCommitted, r.summary.AlreadyAborted = 0, 0
 	defer r.host.Progress("")
 	var record spool.Record

@@ -64,7 +64,7 @@ func (r *Run) refuseNamed() error {
 	}
 	// The bank does not know the name. A command with a placeholder would pay if it were pasted.
 	return exit.Usagef("%s was run with the same payments under a named batch on %s; nothing was sent", r.o.Name, when).Steps(
-		"to continue that run, repeat its command with the same --batch. With the right name, --dry-run shows the paid lines as paid_before",
+		"to continue that run, repeat its command with the same --batch. To check a name first, add --dry-run, which must report lines from earlier runs",
 		"to pay the whole file again, run: "+r.newBatchCommand())
 }
 

@@ -143,8 +143,8 @@ type Result struct {
 	Refused  int // lines that this run or an earlier one refused
 	// Meanwhile counts the lines that another run of the batch decided during this one.
 	Meanwhile int
-	// Paid has the sums of the lines that this run committed.
-	Paid []report.CurrencyTotal
+	// Paid has the sums of the lines that this run committed, and BatchPaid those of all committed lines.
+	Paid, BatchPaid []report.CurrencyTotal
 	// FirstRefused has the first few of the refused lines.
 	FirstRefused []RefusedLine
 	// Denied is the error of a line that the token did not permit, or nil.
@@ -158,6 +158,7 @@ func (r *Run) Result() Result {
 		Refused:      r.refused.count,
 		Meanwhile:    r.meanwhile,
 		Paid:         r.paid.List(),
+		BatchPaid:    r.plan.batchPaid.List(),
 		FirstRefused: r.refused.first,
 		Denied:       r.denied,
 	}

@@ -131,6 +131,9 @@ func (r *Run) record(p *line, result client.Result) {
 // tally counts a line's outcome for this run, or for a concurrent run of the batch that came first.
 func (r *Run) tally(p *line, result client.Result) {
 	committed := result.Outcome == client.Committed
+	if committed {
+		r.plan.batchPaid.Add(r.currency(p), p.transfer.Amount.Big())
+	}
 	// After a conflict, the id's earlier outcome is that of a different transfer.
 	byOther := !result.Already.IsZero() && result.Reason != client.ReasonIDConflict
 	switch {
