@@ -153,7 +153,8 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	if certificate != nil {
 		a.notef("The port uses TLS with the certificate %s", certificate)
 	} else if authority != nil {
-		a.notef("The port uses TLS with the bank's key: curl -k --pinnedpubkey %s", authority.Pin())
+		// A space follows the pin, so that a script which cuts it out of the log gets no quotation mark.
+		a.notef("The port uses TLS with the bank's key: curl -k --pinnedpubkey %s URL", authority.Pin())
 	}
 	greeting := fmt.Sprintf("raftbank %s client on port %d: %s", version, c.Port, human.Plural(len(a.Client.Topology().Clusters), "cluster"))
 	if !a.Topology.Empty() {

@@ -300,7 +300,7 @@ func TestStatus(t *testing.T) {
 		problem string
 	}{
 		{func(*client.ServerStatus) {}, true, "[]"},
-		{func(s *client.ServerStatus) { s.Up, s.Note = false, "connection refused" }, false, "[\"connection refused\"]"},
+		{func(s *client.ServerStatus) { s.Up, s.Note = false, "connection refused" }, false, "[\"server 3 of C1: connection refused\"]"},
 		{func(s *client.ServerStatus) { s.Applied = 1000 }, false, "server 3 of C1 is 49000 entries behind"},
 	} {
 		_, text, _ := send(t, newAPI(&fake{status: servers(x.change)}), request("GET", "/v1/status", ""))

@@ -52,7 +52,7 @@ func TestReferenceBankLimits(t *testing.T) {
 		row("| A workbook, unpacked | %d MiB,", worksheet.MaxWorkbookBytes>>20),
 		row("| Lifetime of a token | %.0f days |", keys.MaxAge.Hours()/24),
 		row("| Size of a token | %d bytes,", keys.MaxTokenBytes),
-		row("| Revoked tokens that have not expired; a revoked name counts as one for 400 days | %d |", ledger.MaxRevoked),
+		row("| Revoked tokens that have not expired; a revoked name counts as one for 400 days. [A key change frees them](security.md#a-full-list-of-revocations) | %d |", ledger.MaxRevoked),
 		row("| Clusters per bank | %d |", shard.MaxClusters),
 		row("| Transfers per request from a client to a server | %d |", wire.MaxBatch),
 	} {

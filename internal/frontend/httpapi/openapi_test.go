@@ -238,7 +238,7 @@ func TestValueSetsAreComplete(t *testing.T) {
 	files, _ := filepath.Glob("../../../client/*.go")
 	values, _ := filepath.Glob("../../../api/*.go")
 	checked := 0
-	for _, name := range slices.Concat(files, values, []string{"../../api/answers.go"}) {
+	for _, name := range slices.Concat(files, values, []string{"../../serverapi/answers.go"}) {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)
 		if err != nil {
 			t.Fatal(err)

@@ -217,8 +217,8 @@ var changeNames = map[ledger.ChangeKind]string{
 	ledger.ChangeCap: "set_account", ledger.ChangeFreeze: "freeze_account",
 	ledger.ChangeErase: "erase_text", ledger.ChangeEraseMetadata: "erase_metadata",
 	ledger.ChangeRevoke: "revoke_token", ledger.ChangeLevel: "finish_upgrade", ledger.ChangeRefuse: "refuse_id",
-	ledger.ChangeRevokeName: "revoke_token",
-	ledger.ChangeBackup:     "record_backup", ledger.ChangeBackupCut: "record_backup", ledger.ChangeName: "record_name",
+	ledger.ChangeRevokeName: "revoke_token", ledger.ChangeRevokeRecordedName: "revoke_token", ledger.ChangeKeys: "record_keys",
+	ledger.ChangeBackup: "record_backup", ledger.ChangeBackupCut: "record_backup", ledger.ChangeName: "record_name",
 	ledger.ChangeAddDecimals: "record_decimals", ledger.ChangeConfirmDecimals: "record_decimals",
 }
 

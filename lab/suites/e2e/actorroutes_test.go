@@ -173,5 +173,5 @@ func (o *office) actDirectly() {
 	o.wantRowsBy(client.Actor{By: "admin", Via: "token-revoke"}, "a revocation with the key", func() {
 		o.admin("token revoke app --all --no-wait --key-file " + o.keyFile)
 	})
-	o.admin("datastore -o table", `all tokens of "app"`)
+	o.admin("datastore -o table", "all tokens of a name") // these tokens have owners
 }

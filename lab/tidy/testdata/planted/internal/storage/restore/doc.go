@@ -1,5 +1,5 @@
-// Package inspect has copies of answer types.
-package inspect
+// Package restore has copies of answer types.
+package restore
 
 import answers "raftbank/internal/serverapi"
 
