@@ -199,6 +199,7 @@ func (term *terminal) run(line string) []string {
 			term.read.Scan()
 			return got
 		case text == "> "+line: // the shell's echo
+		case strings.HasPrefix(text, "waiting for "): // a note of a command that takes long
 		case strings.HasPrefix(text, "bash: ") && strings.Contains(text, "Killed"): // job control
 		default:
 			got = append(got, text)
