@@ -85,6 +85,14 @@ func (d *Dir) Unlinked(name string, f vfs.File) bool {
 
 func isGone(err error) bool { return isNotExist(err) || errors.Is(err, syscall.ENOTDIR) }
 
+// CheckExists returns an ErrGone if the directory itself no longer exists.
+func (d *Dir) CheckExists() error {
+	if _, err := d.fs.Stat(d.path); isGone(err) {
+		return d.GoneError(d.path)
+	}
+	return nil
+}
+
 // GoneError returns the ErrGone for a name that no longer exists or refers to another file.
 func (d *Dir) GoneError(name string) error {
 	what := "file " + name

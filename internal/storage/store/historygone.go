@@ -7,15 +7,18 @@ func (h *History) checkLinked(file uint64) error {
 	h.rewriting.RLock()
 	defer h.rewriting.RUnlock()
 	if name := h.fileName(file); h.dir.Unlinked(name, h.files[file].current()) {
-		return historyGone(name)
+		return historyGone(h.dir, name)
 	}
 	return nil
 }
 
 // historyGone returns the error for a history file that was removed or replaced. It advises moving
 // aside any other file under that name, because an old copy may contain text that has since been
-// erased.
-func historyGone(name string) error {
+// erased. If the whole directory is gone, the error says that instead.
+func historyGone(dir *datadir.Dir, name string) error {
+	if err := dir.CheckExists(); err != nil {
+		return err
+	}
 	return datadir.Explain(datadir.ErrGone, "history file %s was removed, moved or replaced while the server was running: "+
 		"put it back if you have it, or else move aside any file in its place. Then restart the server, "+
 		"which fetches the missing rows from the other servers of its cluster. If none has them, take them from a backup: raftbank repair DIR", name)
@@ -26,7 +29,7 @@ func historyGone(name string) error {
 func (s *Store) GoneError(name string) error {
 	for n := range uint64(len(s.history.files)) {
 		if name == s.history.fileName(n) {
-			return historyGone(name)
+			return historyGone(s.dir, name)
 		}
 	}
 	return s.dir.GoneError(name)

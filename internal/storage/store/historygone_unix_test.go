@@ -5,6 +5,7 @@ package store
 import (
 	"errors"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -36,4 +37,10 @@ func TestCheckerNoticesADeletedOrReplacedFile(t *testing.T) {
 	check("deleted", datadir.ErrGone)
 	must(t, os.WriteFile(name, content, 0o600))
 	check("replaced", datadir.ErrGone)
+
+	// The advice for a single file is to restart, which would found a new bank in an empty directory.
+	must(t, os.Rename(d.File(""), d.File("")+"-moved"))
+	if _, err := h.checker().Check(0, 1); err == nil || !strings.HasPrefix(err.Error(), "data directory ") {
+		t.Errorf("moved directory: got %v", err)
+	}
 }

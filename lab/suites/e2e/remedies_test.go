@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -88,6 +89,8 @@ func (b *bank) wantHealthy() {
 	b.until("status reports no problem", func() (bool, string) {
 		status := b.Status()
 		problems, _ := status.Health()
+		// After abandon, these stay for a day, whatever the operator does.
+		problems = slices.DeleteFunc(problems, func(p string) bool { return slices.Contains(status.LossWarnings(), p) })
 		return len(status.Shards) > 0 && len(problems) == 0, fmt.Sprint(problems)
 	})
 	b.want(0, "transfer 999 1000 1")
