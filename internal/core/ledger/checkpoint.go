@@ -197,6 +197,11 @@ func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	}
 	s.chain.decode(r, s.index)
 	slots := s.restoreGenesis(r, level)
+	if s.genesis == nil {
+		// Only GENESIS ties a state to a shard. A new server of a split may fetch an earlier
+		// checkpoint from its parent.
+		s.shard = id
+	}
 	if r.Err() == nil && !s.placement.admits(s.shard, s.Table()) {
 		return nil, fmt.Errorf("%w: the checkpoint belongs to %s, not to %s", ErrBadState, s.shard, id)
 	}

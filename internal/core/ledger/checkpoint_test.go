@@ -195,3 +195,23 @@ func TestRestoreRefuses(t *testing.T) {
 		t.Errorf("another shard's checkpoint: %v", err)
 	}
 }
+
+// A leader whose log is damaged takes a checkpoint at once, even before GENESIS. A new server of a
+// split must be able to start from it.
+func TestChildRestoresParentsCheckpointBeforeGenesis(t *testing.T) {
+	parent, child := New(1), New(4)
+	parent.Skip(1, 1)
+	child.Skip(1, 1)
+	head := func(s *State) Saved {
+		f := s.Freeze()
+		f.Step(1 << 10)
+		return pagesOfCheckpoints{}.take(f)
+	}
+	restored, err := Restore(4, parent.history, parent.ids, head(parent))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Equal(head(restored).Head, head(child).Head) {
+		t.Error("the state differs from that of a server which has applied the entry itself")
+	}
+}

@@ -2,11 +2,14 @@ package ledger
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"reflect"
 	"slices"
 	"testing"
+
+	"raftbank/internal/core/shard"
 )
 
 // sampleEntry has every kind of command.
@@ -209,6 +212,9 @@ func FuzzRestore(f *testing.F) {
 		back, err := Restore(1, s.history, &memoryIndex{NewIDTable()}, Saved{Head: head, Page: saved.Page})
 		if err != nil {
 			return
+		}
+		if back.genesis == nil { // Restore has replaced the shard's id
+			back.shard = shard.ID(binary.LittleEndian.Uint32(head[len(checkpointMagic)+1:]))
 		}
 		if got := back.Freeze(); !bytes.Equal(got.Head(), head) {
 			t.Fatalf("the head is again %x, not %x", got.Head(), head)
