@@ -3,7 +3,7 @@
 // A report reads the bank's whole history. It is therefore read when the user asks, and never polled.
 
 import { get, prepare, send, withQuery } from "./api.js";
-import { chartCard } from "./chart.js";
+import { chartCard } from "./chartofaccounts.js";
 import { card, dot, el, heading, update } from "./dom.js";
 import { date, moment } from "./format.js";
 import { journalTable } from "./journal.js";
