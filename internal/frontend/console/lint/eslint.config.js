@@ -8,7 +8,7 @@ const network = ["fetch", "XMLHttpRequest", "EventSource", "WebSocket", "sendBea
 
 /**
  * Amounts arrive as strings, so a page could compute one only with BigInts or through Number.
- * The chart in totals.js has the one exception, which fails as unused if the rule stops working.
+ * The exceptions, such as the coordinates in chart.js, fail as unused if the rule stops working.
  * @type {import("eslint").Rule.RuleModule}
  */
 const noArithmetic = {
