@@ -1,6 +1,8 @@
 // Builds and updates elements. Text is only ever set as text, so nothing that the bank stores is
 // read as HTML.
 
+import { money, rounded } from "./format.js";
+
 /** @typedef {Node | string | false | null | undefined} Content */
 /** @typedef {Content | Content[] | Content[][]} Child */
 /** @typedef {Record<string, string | number | boolean | undefined>} Attributes */
@@ -29,7 +31,31 @@ function build(element, attributes, children) {
     if (value !== false && value !== undefined) element.setAttribute(name, value === true ? "" : String(value));
   }
   element.append(...nodes(children));
+  if (element instanceof HTMLTableElement) alignRows([...element.rows]);
   return element;
+}
+
+/**
+ * Aligns right-aligned numbers on their decimal points. Each is followed by the invisible digits that
+ * it lacks, which console.css draws and a user cannot copy.
+ * @param {HTMLElement[]} column elements that hold anything but a number are left alone
+ */
+export function alignDecimals(column) {
+  const numbers = column.filter((cell) => /^[−+]?[\d,]+(\.\d+)?$/.test(cell.textContent));
+  const fractions = numbers.map((cell) => cell.textContent.replace(/^[^.]+/, ""));
+  if (fractions.every((fraction) => fraction.length === fractions[0].length && fraction.length <= ".00".length)) return;
+  const longest = ".".padEnd(Math.max(...fractions.map((fraction) => fraction.length)), "0");
+  for (const [i, cell] of numbers.entries()) cell.dataset.padding = longest.slice(fractions[i].length);
+}
+
+/**
+ * Aligns each column of cells with the class "n". Pages do not call it: it is applied to every new
+ * table, and to the rows that replace those of a table's body.
+ * @param {Node[]} rows other nodes are ignored
+ */
+function alignRows(rows) {
+  const cells = rows.flatMap((row) => (row instanceof HTMLTableRowElement ? [...row.cells] : [])).filter((cell) => cell.matches("td.n"));
+  for (const index of new Set(cells.map((cell) => cell.cellIndex))) alignDecimals(cells.filter((cell) => cell.cellIndex === index));
 }
 
 /**
@@ -77,7 +103,9 @@ export const byID = (id) => /** @type {HTMLElement} */ (document.getElementById(
  * @param {Child[]} children
  */
 export function fill(parent, ...children) {
-  parent.replaceChildren(...nodes(children));
+  const next = nodes(children);
+  alignRows(next);
+  parent.replaceChildren(...next);
 }
 
 /**
@@ -88,6 +116,7 @@ export function fill(parent, ...children) {
  */
 export function update(parent, ...children) {
   const next = nodes(children);
+  alignRows(next);
   if (next.length === parent.childNodes.length && next.every((node, i) => node.isEqualNode(parent.childNodes[i]))) return;
   const focused = parent.contains(document.activeElement) ? document.activeElement : null;
   parent.replaceChildren(...next);
@@ -111,6 +140,19 @@ export function largeAmount(text) {
   const element = el("strong", {}, text);
   element.style.setProperty("--characters", String(text.length));
   return element;
+}
+
+/**
+ * Shows a headline figure with its currency. If it is rounded, the exact amount is below it, where a
+ * phone and a keyboard need no tooltip to reach it.
+ * @param {string | bigint} amount
+ * @param {string} currency
+ * @param {Child[]} notes further lines, each a small element
+ */
+export function headline(amount, currency, ...notes) {
+  const exact = money(amount, currency);
+  const short = money(rounded(amount, currency), currency);
+  return el("p", "sum", largeAmount(short), el("abbr", {}, currency), short !== exact && el("small", "exact", `exactly ${exact}`), ...notes);
 }
 
 /** Says that a request is under way. The tables of its card are dimmed meanwhile. */

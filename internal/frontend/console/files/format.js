@@ -15,8 +15,18 @@ export const digits = (n) => String(n).replace(/\B(?=(\d{3})+$)/g, ",").replace(
  */
 const placesOf = (currency) => decimalPlaces.get(currency) ?? 0;
 
+/** The currencies that ISO 4217 divides into thousandths. */
+const thousandths = new Set(["BHD", "IQD", "JOD", "KWD", "LYD", "OMR", "TND"]);
+
 /**
- * Formats minor units: 1250 cents are "12.50".
+ * Returns how many decimal places an amount shows even if they are zeros.
+ * @param {string} currency
+ */
+const usualPlaces = (currency) => Math.min(placesOf(currency), thousandths.has(currency) ? 3 : 2);
+
+/**
+ * Formats minor units exactly, without trailing zeros beyond the usual places. 1250 cents are
+ * "12.50". With nine places, 12500000000 is "12.50" too, and 4200000 is "0.0042".
  * @param {string | bigint} amount
  */
 export function money(amount, currency = "") {
@@ -24,7 +34,21 @@ export function money(amount, currency = "") {
   const value = BigInt(amount);
   if (!places) return digits(value);
   const padded = String(abs(value)).padStart(places + 1, "0");
-  return `${value < 0n ? "−" : ""}${digits(padded.slice(0, -places))}.${padded.slice(-places)}`;
+  const fraction = padded.slice(-places).replace(/0+$/, "").padEnd(usualPlaces(currency), "0");
+  return `${value < 0n ? "−" : ""}${digits(padded.slice(0, -places))}.${fraction}`;
+}
+
+/**
+ * Rounds minor units to the usual places, half away from zero. It keeps three significant digits, so
+ * that a small amount never becomes zero. Only headline figures and the scales of charts may use it.
+ * @param {string | bigint} amount
+ */
+export function rounded(amount, currency = "") {
+  const value = BigInt(amount);
+  const dropped = Math.min(placesOf(currency) - usualPlaces(currency), String(abs(value)).length - 3);
+  if (dropped <= 0) return value;
+  const step = BigInt("1".padEnd(dropped + 1, "0"));
+  return ((value + (value < 0n ? -step : step) / 2n) / step) * step; // eslint-disable-line amounts/no-arithmetic -- shown with the exact amount
 }
 
 /**
@@ -55,7 +79,10 @@ export function parseMoney(text, currency = "") {
  * Says why parseMoney has rejected a text.
  * @param {string} text
  */
-export const invalidAmount = (text, currency = "") => `${text} is not a valid amount: use a format like ${money("1250", currency).replace(",", "")}`;
+export function invalidAmount(text, currency = "") {
+  const example = money("1250".padEnd(placesOf(currency) + 2, "0"), currency).replace(",", "");
+  return `${text} is not a valid amount: use a format like ${example}`;
+}
 
 /** @param {bigint} n */
 export const abs = (n) => (n < 0n ? -n : n);
