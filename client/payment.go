@@ -95,7 +95,7 @@ func visibleTransferOf(key ID, r *TransferRecord, parts []Part) VisibleTransfer 
 // FoundTransfer is a payment that Search has found.
 type FoundTransfer struct {
 	Key         ID
-	Outcome     Outcome   // Committed or Undecided
+	Outcome     Outcome   // Committed or Undecided; with SearchQuery.Declined, Aborted
 	CommittedAt time.Time // in UTC; zero unless it is committed
 	Parts       []Part    // with an Owner, only those that involve its accounts
 	Note        Note
@@ -106,6 +106,24 @@ type FoundTransfer struct {
 	Overdraw      bool
 	Forced        bool  // it was sent with Force
 	Actor         Actor // zero for an owner
+
+	// These are set for a declined transfer. A refused request with Transfer.All has the amount 0.
+	Reason    Reason    // with an Owner, as from Gateway.VisibleReason
+	RefusedAt time.Time // in UTC
+	// ReasonAccount is the account that Reason is about, such as the payer that lacked funds. It is 0
+	// if there is none, or if the Owner may not know it.
+	ReasonAccount Account
+}
+
+func foundHitOf(h *serverapi.SearchHit) FoundTransfer {
+	t := foundTransferOf(&h.Payment)
+	if h.Refusal != nil {
+		t.Outcome = Aborted
+		t.Reason = h.Refusal.Reason
+		t.ReasonAccount = h.Refusal.Account
+		t.RefusedAt = time.Unix(0, h.TimeNs).UTC()
+	}
+	return t
 }
 
 func foundTransferOf(p *serverapi.Payment) FoundTransfer {

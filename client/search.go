@@ -45,8 +45,9 @@ type SearchQuery struct {
 	Limit                      int // per page, up to MaxSearchLimit; 0 means DefaultSearchLimit
 	// Cursor is the Next of the previous page. It keeps that page's filters, unless they are set again.
 	Cursor string
-	// Declined makes SearchHolds find the holds that were declined instead of those that were placed.
-	// Account and Owner then select the payer only. Search does not accept it.
+	// Declined finds the transfers or holds that a cluster refused, instead of those that it accepted.
+	// Account and Owner then select payers only: accounts that would have paid more than they received.
+	// It cannot be combined with Hold, RefundOf or effective dates.
 	Declined bool
 	// Actor must equal the actor's By or Via. It cannot be combined with Owner, which hides actors.
 	Actor string
@@ -75,13 +76,13 @@ type HoldSearchPage struct {
 }
 
 // Search finds committed and in-doubt payments on all clusters. Following Next returns each of them
-// once. Refused payments and erased text are not found. A cluster that does not respond within two
-// seconds is left out and named in the page.
+// once. Erased text is not found, and refused payments only with Declined. A cluster that does not
+// respond within two seconds is left out and named in the page.
 //
 // Errors: ErrClosed, ErrNoHold; ErrNoPayment and ErrPaymentAmbiguous for RefundOf; ErrUnavailable
 // if no cluster responds, or if Owner's cluster does not; ErrRefused if a leader runs version
-// 0.2.0, or if Actor is set and one runs 0.4.0 or earlier; a usage error for an invalid query or
-// cursor.
+// 0.2.0, if Actor is set and one runs 0.4.0 or earlier, or if Declined is set and one runs 0.5.0 or
+// earlier; a usage error for an invalid query or cursor.
 func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) {
 	found, err := c.search(ctx, q, false)
 	if err != nil {
@@ -91,7 +92,7 @@ func (c *Client) Search(ctx context.Context, q SearchQuery) (SearchPage, error) 
 	slices.SortStableFunc(found.hits, func(a, b serverapi.SearchHit) int { return cmp.Compare(b.DateNs(), a.DateNs()) })
 	page := SearchPage{Next: found.next, Coverage: found.Coverage}
 	for i := range found.hits {
-		t := foundTransferOf(&found.hits[i].Payment)
+		t := foundHitOf(&found.hits[i])
 		t.Actor = found.viewer.VisibleActor(t.Actor)
 		page.Transfers = append(page.Transfers, t)
 	}

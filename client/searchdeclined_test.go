@@ -3,8 +3,10 @@ package client
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"raftbank/internal/core/shard"
@@ -81,4 +83,103 @@ func TestTheClientHidesADeclineFromItsPayee(t *testing.T) {
 			t.Errorf("visible to the owner of %d: %t", account, got)
 		}
 	}
+}
+
+// declines follows the cursors of a search for declined transfers, and describes each result.
+func declines(t *testing.T, c *Client, q SearchQuery) (got []string) {
+	t.Helper()
+	q.Declined = true
+	for more := true; more; more = q.Cursor != "" {
+		q.Limit = 1
+		page := must(c.Search(t.Context(), q))
+		for _, x := range page.Transfers {
+			got = append(got, fmt.Sprintf("%s: %s of %d", x.Note.Reference, x.Reason, x.ReasonAccount))
+			if x.Outcome != Aborted || x.RefusedAt.IsZero() || !x.CommittedAt.IsZero() || page.Silent != nil || page.Behind != nil {
+				t.Errorf("got %+v", page)
+			}
+		}
+		q = SearchQuery{Cursor: page.Next}
+	}
+	slices.Sort(got)
+	return got
+}
+
+func TestDeclinedTransfersAreListed(t *testing.T) {
+	const tooMuch = 9_000_000
+	inIndexedBank(t, func(t *testing.T, b *indexedBank, c *Client) {
+		ctx := t.Context()
+		// The accounts up to 10 are on the first cluster. 8 and 12 are frozen, and 3 is empty.
+		for _, a := range []Account{8, 12} {
+			if err := c.ChangeAccount(ctx, a, Settings{State: AccountFrozen}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		mustTransfer(t, c, 3, 4, 1_000_000)
+		_, _ = c.PlaceHold(ctx, fuelHold(0, tooMuch))
+		for i, x := range []struct {
+			name string
+			Transfer
+		}{
+			{"local", Transfer{From: 9, To: 2, Amount: Units(tooMuch)}},
+			{"by payer", Transfer{From: 9, To: 11, Amount: Units(tooMuch)}},
+			{"by payee", Transfer{From: 9, To: 12, Amount: Units(1)}},
+			{"by both", Transfer{From: 13, To: 8, Amount: Units(tooMuch)}},
+			// The cluster of the first part is never asked, because it is the second that pays.
+			{"two payers", Transfer{From: 13, To: 14, Amount: Units(1), And: []Part{{From: 9, To: 14, Amount: Units(tooMuch)}}}},
+			{"all", Transfer{From: 3, To: 11, All: true}},
+		} {
+			x.ID, x.Note.Reference = ID{2, byte(i)}, x.name
+			if r, _ := c.Transfer(ctx, x.Transfer); r.Outcome != Aborted {
+				t.Fatalf("%s: %+v", x.name, r)
+			}
+		}
+		expect := func(q SearchQuery, want ...string) {
+			t.Helper()
+			if got := declines(t, c, q); !slices.Equal(got, want) {
+				t.Errorf("%+v: found %q, want %q", q, got, want)
+			}
+		}
+		all, byBoth := "all: insufficient_funds of 3", "by both: insufficient_funds of 13"
+		byPayee, byPayer := "by payee: no_credits of 12", "by payer: insufficient_funds of 9"
+		local, twoPayers := "local: insufficient_funds of 9", "two payers: insufficient_funds of 9"
+		expectAll := func() {
+			t.Helper()
+			expect(SearchQuery{}, all, byBoth, byPayee, byPayer, local, twoPayers)
+			expect(SearchQuery{Account: 9}, byPayee, byPayer, local, twoPayers)
+			expect(SearchQuery{Account: 13}, byBoth, twoPayers)
+			expect(SearchQuery{Account: 3}, all)
+			expect(SearchQuery{Account: 11})
+			expect(SearchQuery{Text: ID{2, 2}.String()}, byPayee)
+		}
+		synctest.Wait()
+		if r := must(c.GetTransfer(ctx, ID{2, 3})); r.Shards[0].Reason == r.Shards[1].Reason {
+			t.Fatalf("both clusters should have refused: %+v", r.Shards)
+		}
+		expectAll()
+		for _, parent := range []shard.ID{1, 2} {
+			b.set(func() { b.split(parent, parent == 1) })
+			expectAll()
+		}
+
+		must(c.EraseText(ctx, ID{2, 2}))
+		must(c.EraseText(ctx, ID{2, 4}))
+		expect(SearchQuery{Text: "by"}, byBoth, byPayer)
+		expect(SearchQuery{Account: 9}, ": insufficient_funds of 9", ": no_credits of 12", byPayer, local)
+
+		for _, q := range []SearchQuery{{Hold: "h"}, {RefundOf: "p"}, {EffectiveFrom: "2026-01-01"}} {
+			q.Declined = true
+			_, err := c.Search(ctx, q)
+			apiError(t, err, CodeUsage)
+		}
+
+		b.set(func() { // as release 0.5.0 answers
+			b.twist = func(_ shard.ServerID, r *wire.Reply) error {
+				r.Body = bytes.ReplaceAll(r.Body, []byte(`,"declined_transfers":true`), nil)
+				return nil
+			}
+		})
+		if _, err := c.Search(ctx, SearchQuery{Declined: true, Account: 11}); !errors.Is(err, ErrRefused) {
+			t.Errorf("a server that lists only declined holds: %v", err)
+		}
+	})
 }

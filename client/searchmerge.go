@@ -20,7 +20,7 @@ const (
 	indexWait = 2 * time.Second
 	// searchPageTime is how long a search tries to fill a page before it returns a short one.
 	searchPageTime = 5 * time.Second
-	// outcomeWait is how long the hits that are still prepared wait for their other clusters.
+	// outcomeWait is how long a cluster's hits wait for lookups on their other clusters.
 	outcomeWait = time.Second
 	// outcomesAtOnce is how many of those are looked up concurrently for one cluster.
 	outcomesAtOnce = 16
@@ -152,6 +152,10 @@ func (c *Client) readStream(ctx context.Context, s *searchStream, q serverapi.Se
 	if err != nil {
 		return err
 	}
+	if q.DeclinedTransfers() && !page.DeclinedTransfers {
+		return &Error{Code: CodeRefused, Phase: "read", Shard: int(s.shard),
+			Message: "cannot list declined transfers until the servers of " + s.shard.String() + " are upgraded"}
+	}
 	if q.Declined && !page.Declined {
 		return &Error{Code: CodeRefused, Phase: "read", Shard: int(s.shard),
 			Message: "cannot list declined holds until the servers of " + s.shard.String() + " are upgraded"}
@@ -160,8 +164,13 @@ func (c *Client) readStream(ctx context.Context, s *searchStream, q serverapi.Se
 		return &Error{Code: CodeRefused, Phase: "read", Shard: int(s.shard),
 			Message: "cannot search by actor until the servers of " + s.shard.String() + " are upgraded"}
 	}
+	if q.DeclinedTransfers() {
+		page.Hits = c.withoutRepeatedRefusals(ctx, page.Hits)
+	} else {
+		page.Hits = c.completeOutcomes(ctx, page.Hits)
+	}
 	var hits []serverapi.SearchHit
-	for _, h := range c.completeOutcomes(ctx, page.Hits) {
+	for _, h := range page.Hits {
 		visible := q.Includes(h.DateNs()) && countsIn(&h, q.Days)
 		if visible && owner != "" {
 			if visible, err = c.restrictHit(ctx, &h, &q, owner); err != nil {
@@ -191,31 +200,42 @@ func askIndex[T any](ctx context.Context, c *Client, cluster shard.ID, request q
 // acknowledged as soon as all votes exist, so these may already be committed. It returns the hits
 // that have not been aborted.
 func (c *Client) completeOutcomes(ctx context.Context, hits []serverapi.SearchHit) []serverapi.SearchHit {
+	prepared := func(h *serverapi.SearchHit) bool { return h.CommitNs == 0 }
+	return dropHits(ctx, hits, prepared, func(ctx context.Context, h *serverapi.SearchHit) bool {
+		t, err := Gateway{Bank: c}.GetTransfer(ctx, h.ID.String())
+		if err != nil || !slices.Equal(t.Parts, h.Parts) {
+			return false // it is listed as in doubt
+		}
+		if t.Outcome == Committed {
+			h.CommitNs = t.CommittedAt.UnixNano()
+		}
+		return t.Outcome == Aborted
+	})
+}
+
+// dropHits calls lookUp concurrently for the doubtful hits, for at most outcomeWait, and removes
+// those for which it returns true.
+func dropHits(ctx context.Context, hits []serverapi.SearchHit, doubtful func(*serverapi.SearchHit) bool,
+	lookUp func(context.Context, *serverapi.SearchHit) (drop bool),
+) []serverapi.SearchHit {
 	ctx, cancel := context.WithTimeout(ctx, outcomeWait)
 	defer cancel()
-	aborted := make([]bool, len(hits))
+	dropped := make([]bool, len(hits))
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, outcomesAtOnce)
 	for i := range hits {
-		if h := &hits[i]; h.CommitNs == 0 {
+		if h := &hits[i]; doubtful(h) {
 			slots <- struct{}{}
 			wg.Go(func() {
 				defer func() { <-slots }()
-				t, err := Gateway{Bank: c}.GetTransfer(ctx, h.ID.String())
-				if err != nil || !slices.Equal(t.Parts, h.Parts) {
-					return // it is listed as in doubt
-				}
-				aborted[i] = t.Outcome == Aborted
-				if t.Outcome == Committed {
-					h.CommitNs = t.CommittedAt.UnixNano()
-				}
+				dropped[i] = lookUp(ctx, h)
 			})
 		}
 	}
 	wg.Wait()
 	kept := hits[:0]
 	for i := range hits {
-		if !aborted[i] {
+		if !dropped[i] {
 			kept = append(kept, hits[i])
 		}
 	}
@@ -226,13 +246,17 @@ func (c *Client) completeOutcomes(ctx context.Context, hits []serverapi.SearchHi
 func (c *Client) restrictHit(ctx context.Context, h *serverapi.SearchHit, q *serverapi.SearchQuery, owner string) (visible bool, err error) {
 	note, key := ParseNote(h.Text), h.ID.String()
 	sender := note.SentID(owner, key) != key
-	h.Parts, err = visibleParts(h.Parts, visibilityFacts{committed: h.CommitNs != 0 && !q.Declined, sender: sender}, func(a Account) (bool, error) {
+	all := h.Parts
+	h.Parts, err = visibleParts(all, visibilityFacts{committed: h.CommitNs != 0 && !q.Declined, sender: sender}, func(a Account) (bool, error) {
 		if q.Accounts != nil || shard.Account(a).Series() != q.Series {
 			return slices.Contains(q.Accounts, uint64(a)), nil
 		}
 		name, err := c.OwnerOf(ctx, a)
 		return name == owner, err
 	})
+	if h.Refusal != nil {
+		Gateway{Bank: c, Owner: owner}.restrictRefusal(ctx, h, all)
+	}
 	involved := slices.ContainsFunc(h.Parts, func(p Part) bool { return q.Account == 0 || p.From == Account(q.Account) || p.To == Account(q.Account) })
 	return involved && (sender || !h.ByID), err // only the sender may find a payment by the text of its id
 }

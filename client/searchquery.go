@@ -160,8 +160,10 @@ func (c *searchCursor) check() error {
 		return badQuery("%v", ledger.CheckCaller(f.Actor))
 	case f.Actor != "" && c.Owner != "":
 		return badQuery("a search cannot select both an actor and an owner, because owners see no actors; select an account instead of the owner")
-	case f.Declined && !f.Holds:
-		return badQuery("only a search for holds can select the declined ones")
+	case f.DeclinedTransfers() && (c.Hold != "" || c.RefundOf != ""):
+		return badQuery("a search for declined transfers cannot select the captures of a hold or the refunds of a payment")
+	case f.DeclinedTransfers() && f.Days != nil:
+		return badQuery("declined transfers do not count on any day: select them by the time when they were declined")
 	case f.Holds && c.Hold != "":
 		return badQuery("a search for holds cannot select the captures of a hold")
 	case f.Holds && f.Days != nil:
@@ -176,7 +178,7 @@ func (c *Client) serverQuery(ctx context.Context, at *searchCursor) (q serverapi
 	if q.Days, err = c.Books().withTimes(ctx, q.Days); err != nil {
 		return q, err
 	}
-	if home, ok := c.routes.Shard(shard.Account(q.Account)); ok && q.Declined { // no other cluster lists them
+	if home, ok := c.routes.Shard(shard.Account(q.Account)); ok && q.Declined && q.Holds { // no other cluster lists them
 		maps.DeleteFunc(at.Before, func(id shard.ID, _ uint64) bool { return id != home })
 	}
 	if at.Owner != "" {

@@ -3,7 +3,9 @@ package serverapi
 import (
 	"cmp"
 
+	"raftbank/api"
 	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
 )
 
 // Limits of a SearchQuery and a TotalsQuery.
@@ -38,10 +40,13 @@ type SearchQuery struct {
 	Hold      uint64 `json:"hold,omitempty"`
 	HoldPayer uint64 `json:"hold_payer,omitempty"`
 	Holds     bool   `json:"holds,omitempty"`    // search holds instead of payments
-	Declined  bool   `json:"declined,omitempty"` // with Holds: the declined ones, by their payers
+	Declined  bool   `json:"declined,omitempty"` // the declined ones, by their payers
 	Before    uint64 `json:"before,omitempty"`   // only rows below this one
 	Limit     int    `json:"-"`                  // travels in the request, whose cost depends on it
 }
+
+// DeclinedTransfers reports whether the query lists declined transfers.
+func (q *SearchQuery) DeclinedTransfers() bool { return q.Declined && !q.Holds }
 
 // Includes reports whether a time is in the query's period.
 func (q *SearchQuery) Includes(timeNs int64) bool {
@@ -87,6 +92,8 @@ type SearchPage struct {
 	// Declined and Actor confirm those filters, which servers of 0.4.0 and earlier ignore.
 	Declined bool `json:"declined,omitempty"`
 	Actor    bool `json:"actor,omitempty"`
+	// DeclinedTransfers confirms that the hits are transfers. Servers of 0.5.0 return declined holds.
+	DeclinedTransfers bool `json:"declined_transfers,omitempty"`
 }
 
 // SearchHit is a payment or a hold.
@@ -96,6 +103,17 @@ type SearchHit struct {
 	TimeNs   int64  `json:"time_ns"`         // of that row
 	ByID     bool   `json:"by_id,omitempty"` // it matches only with words of the sender's id
 	HoldInfo Hold   `json:"hold,omitzero"`   // in a search for holds
+
+	Refusal *Refusal `json:"refusal,omitempty"` // of a declined transfer, whose CommitNs is 0
+}
+
+// Refusal says why a shard declined a transfer.
+type Refusal struct {
+	Reason  api.Reason  `json:"reason"`
+	Account api.Account `json:"account,omitempty"` // the account that the reason is about, if any
+	// Before has the participants whose accounts come earlier in the transfer. If one of them has
+	// refused it too, clients list only that refusal.
+	Before []shard.ID `json:"before,omitempty"`
 }
 
 // DateNs returns the commit time, or the time of the vote while there is none.

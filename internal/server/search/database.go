@@ -19,7 +19,7 @@ import (
 // formatVersion must change whenever the encoding of keys or values changes, or the way that text
 // is split into words. An index with another formatVersion or unicodeVersion is rebuilt, so there
 // are no migrations.
-const formatVersion = 7
+const formatVersion = 8
 
 // maxOpenFiles is how many files the database keeps open at most.
 const maxOpenFiles = 80

@@ -15,16 +15,24 @@ func (b *testBank) decline(text string) uint64 {
 	return b.write(row, ledger.Operation{hold.Record()}.WithText(text))
 }
 
+// refuse records a transfer as declined, within the shard or by its vote.
+func (b *testBank) refuse(kind ledger.RowKind, text string, legs ...leg) uint64 {
+	return b.write(ledger.Row{Kind: kind, State: ledger.Aborted, Reason: ledger.ReasonNoDebits}, b.operation(text, legs...))
+}
+
 func TestTheErasedWordsOfADeclineAreSwept(t *testing.T) {
 	b := newTestBank(t)
-	row := b.decline("pharmacy")
+	hold := b.decline("pharmacy")
+	transfer := b.refuse(ledger.RowPrepare, "pharmacy", leg{hotel, mia, 1})
 	b.flush()
 	proposed := func() bool {
 		before := b.history.reads
 		b.search(serverapi.SearchQuery{Holds: true, Declined: true, Text: "pharmacy"})
+		b.search(serverapi.SearchQuery{Declined: true, Text: "pharmacy"})
 		return b.history.reads > before
 	}
-	b.erase(row)
+	b.erase(hold)
+	b.erase(transfer)
 	b.flush()
 	if !proposed() {
 		t.Fatal("the index lacks the word before the sweep")
@@ -36,15 +44,43 @@ func TestTheErasedWordsOfADeclineAreSwept(t *testing.T) {
 
 func TestAnIndexFromBeforeDeclinesIsRebuilt(t *testing.T) {
 	b := newTestBank(t)
-	row := b.decline("")
+	row := b.refuse(ledger.RowIntra, "", leg{mia, books, 1})
 	b.catchUp()
-	b.index.change(func() { // as release 0.4.0 stores it
-		b.index.open.lists[declineList] = run{}
-		b.index.db.header[0] = 5
+	b.index.change(func() { // as release 0.5.0 stores it
+		b.index.open.lists[declinedTransferList] = run{}
+		b.index.db.header[0] = 7
 	})
 	b.flush()
 	b.restart()
-	if got := b.search(serverapi.SearchQuery{Holds: true, Declined: true, Account: uint64(mia)}); !slices.Equal(got, []uint64{row}) {
+	if got := b.search(serverapi.SearchQuery{Declined: true}); !slices.Equal(got, []uint64{row}) {
 		t.Errorf("found the rows %d, want %d", got, row)
+	}
+}
+
+func TestDeclinedTransfersAreFoundByTheirPayers(t *testing.T) {
+	b := newTestBank(t)
+	hold := b.decline("")
+	b.pay("", leg{mia, books, 1})
+	order := b.refuse(ledger.RowIntra, "", leg{books, noah, 1}, leg{mia, books, 10})
+	shared := b.refuse(ledger.RowPrepare, "", leg{hotel, books, 5}, leg{noah, books, 5})
+	b.vote("", leg{mia, hotel, 1})
+	for _, c := range []struct {
+		query serverapi.SearchQuery
+		want  []uint64
+	}{
+		{serverapi.SearchQuery{}, []uint64{shared, order}},
+		{serverapi.SearchQuery{Holds: true}, []uint64{hold}},
+		{serverapi.SearchQuery{Account: uint64(mia)}, []uint64{order}},
+		{serverapi.SearchQuery{Account: uint64(books)}, nil},
+		{serverapi.SearchQuery{Account: uint64(hotel)}, []uint64{shared}},
+		{serverapi.SearchQuery{Series: noah.Series()}, []uint64{shared}},
+		{serverapi.SearchQuery{Series: noah.Series(), Account: uint64(hotel)}, nil},
+		{serverapi.SearchQuery{Series: books.Series(), Accounts: []uint64{uint64(books)}}, nil},
+		{serverapi.SearchQuery{FromNs: b.nowNs}, nil},
+	} {
+		c.query.Declined = true
+		if got := b.search(c.query); !slices.Equal(got, c.want) {
+			t.Errorf("%+v: found the rows %d, want %d", c.query, got, c.want)
+		}
 	}
 }

@@ -11,7 +11,8 @@
 //   - A payment is indexed at its first row, and only on its text shard: the shard of its first
 //     part's debit side, which has the authoritative copy of its text. The first row of a
 //     cross-shard payment is the vote, so the caller looks up the outcome.
-//   - A declined hold is indexed and matched by its payer alone, so its payee cannot find it.
+//   - A declined hold or transfer is indexed on the shard that refused it (declines.go). It is
+//     indexed and matched by its payers alone, so its payee cannot find it.
 //   - A row is indexed under the placement table that applied when it was written. A server that
 //     copies a shard as a learner before a split can therefore keep its index in the child shard.
 //     After a split, the payment's current text shard lists it, and the shard that wrote its commit

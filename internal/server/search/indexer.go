@@ -57,9 +57,7 @@ func (x *indexer) addOperation(s *segment, a *ledger.Archive, row uint64, head *
 		return
 	}
 	if isDecline(head.Kind, head.State, x.op) {
-		s.queue(newTerm(declineList, 0), row)
-		s.queue(accountTerm(x.op[0].Debit()), row)
-		x.postWords(s, row)
+		x.postDecline(s, row)
 		s.postActor(actor, row)
 		return
 	}
@@ -96,11 +94,6 @@ func shardIf(keeps bool, id shard.ID) shard.ID {
 // state.
 func isListed(kind ledger.RowKind, state ledger.TransferState) bool {
 	return kind == ledger.RowIntra && state == ledger.Committed || kind == ledger.RowPrepare && state == ledger.Prepared || kind == ledger.RowHold
-}
-
-// isDecline reports whether the first row of an operation records a hold that was declined.
-func isDecline(kind ledger.RowKind, state ledger.TransferState, op ledger.Operation) bool {
-	return kind == ledger.RowIntra && state == ledger.Aborted && op.PlacesHold()
 }
 
 // post adds the postings of the current operation.

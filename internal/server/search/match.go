@@ -52,15 +52,16 @@ func (m *matcher) listsAll() bool {
 	return !m.readsText() && m.query.Account == 0 && m.query.Series == 0 && m.query.Actor == ""
 }
 
-// match checks the operation that begins at a row. The outcome and date of a vote are not known
-// here, so the caller checks those.
+// match checks the operation that begins at a row. The outcome and date of a YES vote are not
+// known here, so the caller checks those.
 func (m *matcher) match(a *ledger.Archive, position uint64) (found view.Match, ok bool) {
 	q, r := m.query, &found.Row
 	a.Read(position, r)
 	if r.Continuation || !m.matchKind(r) {
 		return found, false
 	}
-	if r.Kind != ledger.RowPrepare && !q.Includes(r.DateNs()) {
+	dated := r.State != ledger.Prepared
+	if dated && !q.Includes(r.DateNs()) {
 		return found, false
 	}
 	found.Actor = a.ActorOf(r)
@@ -68,10 +69,10 @@ func (m *matcher) match(a *ledger.Archive, position uint64) (found view.Match, o
 		return found, false
 	}
 	found.Operation = a.OperationOf(r)
-	if day := found.Operation.Terms().Day; (day != 0 || r.Kind != ledger.RowPrepare) && !q.Days.Includes(day, r.DateNs()) {
+	if day := found.Operation.Terms().Day; (day != 0 || dated) && !q.Days.Includes(day, r.DateNs()) {
 		return found, false
 	}
-	if route, _ := a.Route(found.Operation); route.TextShard() != a.Shard() || !m.matchParts(found.Operation) {
+	if !m.matchAccounts(a, &found) {
 		return found, false
 	}
 	if !m.readsText() {
@@ -98,12 +99,23 @@ func (m *matcher) match(a *ledger.Archive, position uint64) (found view.Match, o
 }
 
 // matchKind reports whether the operation that begins at r is of the kind that the query lists: a
-// payment, a hold or a declined hold.
+// payment or a hold, accepted or declined.
 func (m *matcher) matchKind(r *ledger.Row) bool {
 	if m.query.Declined {
-		return isDecline(r.Kind, r.State, ledger.Operation{r.Record})
+		first := ledger.Operation{r.Record}
+		return isDecline(r.Kind, r.State, first) && m.query.Holds == first.PlacesHold()
 	}
 	return isListed(r.Kind, r.State) && m.query.Holds == (r.Kind == ledger.RowHold)
+}
+
+// matchAccounts reports whether this shard lists the operation, and whether it passes the filters
+// on accounts.
+func (m *matcher) matchAccounts(a *ledger.Archive, found *view.Match) bool {
+	if m.query.Declined {
+		return m.matchDecline(a, found)
+	}
+	route, _ := a.Route(found.Operation)
+	return route.TextShard() == a.Shard() && m.matchParts(found.Operation)
 }
 
 // matchParts reports whether a single part of the operation passes all filters on accounts. If
@@ -111,10 +123,6 @@ func (m *matcher) matchKind(r *ledger.Row) bool {
 // see.
 func (m *matcher) matchParts(op ledger.Operation) bool {
 	q, parts := m.query, op.Parts()
-	if q.Declined {
-		payer := op[0].Debit()
-		return (q.Series == 0 || m.owns(payer)) && (q.Account == 0 || q.Account == uint64(payer))
-	}
 	for i := range parts {
 		t := ledger.TransferOf(&parts[i])
 		switch {

@@ -81,7 +81,7 @@ func (l lookup) candidates(m *matcher) rowSet {
 		}
 		all.sets = append(all.sets, l.listSet(seriesLists+listID(q.Series), tags))
 	}
-	if q.Account != 0 {
+	if q.Account != 0 && !q.Declined {
 		require(accountTerm(shard.Account(q.Account)))
 	}
 	if q.Actor != "" {
@@ -97,7 +97,7 @@ func (l lookup) candidates(m *matcher) rowSet {
 	}
 	switch {
 	case q.Declined:
-		require(newTerm(declineList, 0))
+		require(declineTerm(shard.Account(q.Account), q.Holds))
 	case q.Holds:
 		require(newTerm(holdList, 0))
 	case m.listsAll():

@@ -24,17 +24,21 @@ const (
 	foundingLists        = seriesLists + shard.Series + 1 // numbered accounts that were created with the bank
 	linkLists            = foundingLists + numberLists    // targets of refunds, captures and adjustments (links.go)
 	actorLists           = linkLists + linkListCount      // the names of actors (actors.go)
-	bankLists            = actorLists + actorListCount    // company accounts
+	payerLists           = actorLists + actorListCount    // the payers of declined holds and transfers (declines.go)
+	bankLists            = payerLists + payerListCount    // company accounts
 	paymentList          = bankLists + numberLists        // every payment, with one posting for up to markRows rows
 	holdList             = paymentList + 1                // every hold
-	declineList          = holdList + 1                   // every declined hold
-	listCount            = declineList + 1
+
+	declinedHoldList     = holdList + 1
+	declinedTransferList = declinedHoldList + 1
+	listCount            = declinedTransferList + 1
 
 	numberLists = 1 << 10
 	markRows    = 64
 
 	linkListCount  = 1 << 8
 	actorListCount = 1 << 6
+	payerListCount = 1 << 8
 )
 
 func newTerm(list listID, tag uint16) term { return term(list)<<16 | term(tag) }

@@ -38,13 +38,16 @@ type Matches struct {
 	Behind bool
 }
 
-// Match is an operation that passes a query's filters. If its row is a vote, its outcome and its
-// date have not been checked.
+// Match is an operation that passes a query's filters. If its row is a YES vote, its outcome and
+// its date have not been checked.
 type Match struct {
 	Row       ledger.Row
 	Operation ledger.Operation
 	Actor     ledger.Actor
 	ByID      bool // as in serverapi.SearchHit
+	// Cause and Before are Account and Before of a decline's serverapi.Refusal.
+	Cause  shard.Account
+	Before []shard.ID
 }
 
 // maxTotals limits the entries of an answer, which is encoded in the event loop.
@@ -89,6 +92,7 @@ func (v *View) Search(m query.SearchArgs) (*Scan, error) {
 func (v *View) searchPage(q *serverapi.SearchQuery, matches *Matches) *serverapi.SearchPage {
 	bank := v.State.Genesis().Bank
 	page := &serverapi.SearchPage{Bank: hex.EncodeToString(bank[:]), Next: matches.Next, Behind: matches.Behind, Declined: q.Declined, Actor: q.Actor != ""}
+	page.DeclinedTransfers = q.DeclinedTransfers()
 	for i := range matches.Found {
 		if hit, ok := v.searchHit(q, &matches.Found[i]); ok {
 			page.Hits = append(page.Hits, hit)
@@ -104,6 +108,11 @@ func (v *View) searchHit(q *serverapi.SearchQuery, m *Match) (serverapi.SearchHi
 	hit := serverapi.SearchHit{Payment: paymentOf(op), Row: row.Position, TimeNs: row.TimeNs, ByID: m.ByID}
 	hit.Text = op.Text()
 	hit.Actor = api.ActorOf(m.Actor)
+	if q.DeclinedTransfers() { // a refusal is final, so the state has nothing to add
+		hit.Refusal = &serverapi.Refusal{Reason: api.Reason(row.Reason.String()), Account: api.Account(m.Cause), Before: m.Before}
+		hit.Hold = holdOf(v.State, op)
+		return hit, true
+	}
 	hit.CommitNs = row.DateNs()
 	if row.Kind == ledger.RowPrepare {
 		o, _ := v.State.Lookup(op.ID())
