@@ -157,6 +157,7 @@ var layers = map[string]layer{
 	"lab/planted/overlay":      {},
 	"lab/planted/mutate":       {},
 	"lab/bench":                {},
+	"lab/speedgate":            {},
 	"lab/recorder":             {},
 	"lab/cli":                  {},
 	"lab/fixtures/process":     {},

@@ -106,7 +106,10 @@ type Storage struct {
 	MaxLogSize int64
 	// HistoryFileSize is the size of a new history's files. Default 64 MiB.
 	HistoryFileSize int64
-	Scrub           ScrubPace
+	// SumRows is the size of a block of the cached sums, and of one step of a report. Only the speed
+	// gate changes it. Default 131,072.
+	SumRows int
+	Scrub   ScrubPace
 }
 
 // node is one running server.
@@ -181,7 +184,10 @@ func (n *node) serverOptions(ctx context.Context) eventloop.Options {
 			Zones:            zone.CalendarOf,
 			PreferredLeader:  n.o.preferredLeader,
 			MoreStatus:       n.describe, Unsent: n.net.Unsent, Search: n.search.index,
-			Limits: replica.Limits{Prepared: n.o.MaxPrepared, StateBytes: n.o.MaxStateBytes, SilentTicks: int(n.o.SilentAfter / tickInterval)},
+			Limits: replica.Limits{
+				Prepared: n.o.MaxPrepared, StateBytes: n.o.MaxStateBytes, SilentTicks: int(n.o.SilentAfter / tickInterval),
+				ScanBudget: m.SumRows,
+			},
 		},
 	}
 }

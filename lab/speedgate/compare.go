@@ -1,0 +1,98 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"text/tabwriter"
+)
+
+var (
+	errCostsMore     = errors.New("a payment costs more than in the baseline")
+	errOtherWorkload = errors.New("the workload differs from the baseline's, so the counts cannot be compared")
+)
+
+// A measure is one count of a cost, with its limit. It may rise by percent or by slack, whichever is
+// more. The slack keeps a count that is nearly zero from failing for a rise that nobody could notice.
+type measure struct {
+	name    string
+	of      func(*cost) float64
+	percent float64
+	slack   float64
+}
+
+var measures = []measure{
+	{name: "instructions", of: func(c *cost) float64 { return c.Instructions }, percent: 3},
+	{name: "allocations", of: func(c *cost) float64 { return c.Allocations }, percent: 5, slack: 0.02},
+	{name: "bytes allocated", of: func(c *cost) float64 { return c.AllocatedBytes }, percent: 10, slack: 16},
+	{name: "bytes written", of: func(c *cost) float64 { return c.WrittenBytes }, percent: 3},
+}
+
+// margin returns how far a count may rise above the baseline's.
+func (m *measure) margin(baseline float64) float64 { return max(baseline*m.percent/100, m.slack) }
+
+// shownFunctions is how many functions explain a rise in instructions.
+const shownFunctions = 10
+
+// compare prints both sets of costs, and reports whether one has fallen by more than it may rise.
+//
+// Errors: errCostsMore, errOtherWorkload.
+func compare(out io.Writer, baseline, current []cost) (gained bool, err error) {
+	sameWorkload := func(a, b cost) bool { return a.name() == b.name() && a.Digest == b.Digest }
+	if len(current) == 0 || !slices.EqualFunc(baseline, current, sameWorkload) {
+		return false, errOtherWorkload
+	}
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
+	fmt.Fprintln(table, "\tper payment\tbaseline\tnow\tchange\tlimit\t")
+	for i := range current {
+		for _, m := range measures {
+			was, is := m.of(&baseline[i]), m.of(&current[i])
+			verdict := ""
+			if is > was+m.margin(was) {
+				verdict, err = "  TOO HIGH", errCostsMore
+			}
+			gained = gained || is < was-m.margin(was)
+			fmt.Fprintf(table, "%s\t%s\t%.2f\t%.2f\t%+.2f%%\t%.2f\t%s\n", current[i].name(), m.name, was, is, 100*(is/was-1), was+m.margin(was), verdict)
+		}
+	}
+	_ = table.Flush() // the result does not depend on the output
+	for i := range current {
+		was, is := &baseline[i], &current[i]
+		if is.Instructions > was.Instructions+measures[0].margin(was.Instructions) {
+			fmt.Fprintf(out, "\n%s: the functions with the most added instructions per payment\n", is.name())
+			printFunctions(out, added(was.Functions, is.Functions), shownFunctions)
+		}
+	}
+	return gained, err
+}
+
+func added(was, is map[string]float64) map[string]float64 {
+	rises := map[string]float64{}
+	for function, n := range is {
+		if n > was[function] {
+			rises[function] = n - was[function]
+		}
+	}
+	return rises
+}
+
+// printFunctions prints the n functions with the most instructions.
+func printFunctions(out io.Writer, instructions map[string]float64, n int) {
+	mostFirst := func(a, b string) int { return cmp.Compare(instructions[b], instructions[a]) }
+	names := slices.SortedFunc(maps.Keys(instructions), mostFirst)
+	for _, name := range names[:min(n, len(names))] {
+		fmt.Fprintf(out, "%10.1f  %s\n", instructions[name], name)
+	}
+}
+
+// printCosts prints each cost with its n most expensive functions.
+func printCosts(out io.Writer, costs []cost, n int) {
+	for _, c := range costs {
+		fmt.Fprintf(out, "%s, per payment: %.0f instructions, %.2f allocations, %.0f bytes allocated, %.0f bytes written\n",
+			c.name(), c.Instructions, c.Allocations, c.AllocatedBytes, c.WrittenBytes)
+		printFunctions(out, c.Functions, n)
+	}
+}

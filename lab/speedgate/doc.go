@@ -1,0 +1,31 @@
+// Command speedgate counts what a payment costs, and fails if that has risen since a baseline commit.
+// It counts instead of timing, so a busy machine does not change the result.
+//
+// A count runs two processes of this program under cachegrind: a real server, which is the only one
+// of its cluster, and the Go client. The client sends one batch at a time over loopback. Both run on
+// the fake clock of package testing/synctest, and the server's advances only when the client says so.
+// The server therefore sees the same ticks between the same batches in every run, and its own timers
+// start its checkpoints, packing, indexing and sums.
+//
+// Each process takes a mark before and after the counted batches, and a cost is the difference
+// between the two. So it includes neither the start nor the opening of accounts.
+//
+// Build the program with go build -ldflags=-w. With go run it has no symbols, so cachegrind cannot
+// name its functions.
+//
+// # Invariants
+//
+//   - No counted work depends on real time.
+//   - The baseline is counted by its own version of this program, in the same run. The two versions
+//     share only the command "count --json FILE" and the fields of cost.
+//   - Counts of different workloads are never compared.
+//   - The check never skips. It fails without valgrind or without the baseline.
+//
+// Read first: check in check.go, then runPair in count.go and runClient in client.go.
+//
+// # Where to find things
+//
+//   - Drawing the payments of a count: prepareShop in workload.go.
+//   - Deciding whether a cost is too high: compare in compare.go.
+//   - Saving cachegrind's counts in the middle of a run: saveInstructions in fork_linux.go.
+package main

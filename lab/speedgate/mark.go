@@ -1,0 +1,27 @@
+package main
+
+import "runtime"
+
+// A mark has a process's totals at one moment.
+type mark struct {
+	// Fork is the id of the process under which cachegrind has saved the instructions so far.
+	Fork           int
+	Allocations    uint64
+	AllocatedBytes uint64
+	WrittenBytes   uint64 // by the replica to its disk and its request log
+	ReceivedBytes  uint64 // by the replica from the client
+}
+
+// A report is what a counted process prints when it ends.
+type report struct {
+	Begin, End mark
+	Digest     string // of the workload; only the client has it
+}
+
+func (m *mark) take() (err error) {
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	m.Allocations, m.AllocatedBytes = stats.Mallocs, stats.TotalAlloc
+	m.Fork, err = saveInstructions()
+	return err
+}

@@ -1,0 +1,187 @@
+package main
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"raftbank/client"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/frontend/loadtest"
+	"raftbank/internal/server/daemon"
+)
+
+// A workload is a fixed series of batches.
+type workload struct {
+	name      string
+	batchSize int
+	batches   int // that are counted; one more precedes them, to fill the buffers
+	// prepare opens the accounts and draws the payments. It writes them to inputs, and returns a
+	// function that sends the batch with a number.
+	prepare func(ctx context.Context, w *workload, c *client.Client, inputs io.Writer) (func(batch int) error, error)
+}
+
+var workloads = []workload{
+	{name: "shop", batchSize: 1000, batches: 8, prepare: prepareShop},
+	{name: "plain", batchSize: 4096, batches: 8, prepare: preparePlain},
+}
+
+const (
+	// batchTime passes on the replica's clock after each batch.
+	batchTime = 50 * time.Millisecond
+	// settleTime passes before and after the counted batches, so that the count has all of their
+	// background work and none of the setup's.
+	settleTime = 3 * time.Second
+)
+
+// smallStorage scales a server's sizes down, so that a short run has the checkpoints, packed files,
+// sums and index writes that a real server has in a long one.
+var smallStorage = daemon.Storage{
+	CheckpointSize:  1 << 20,
+	SegmentSize:     1 << 20,
+	LogBytes:        1 << 20,
+	HistoryFileSize: 1 << 18,
+	IndexWindow:     1 << 13,
+	SearchBytes:     2 << 20,
+	SumRows:         1 << 13,
+}
+
+func workloadNamed(name string) (*workload, error) {
+	i := slices.IndexFunc(workloads, func(w workload) bool { return w.name == name })
+	if i < 0 {
+		return nil, fmt.Errorf("unknown workload %q: must be shop or plain", name)
+	}
+	return &workloads[i], nil
+}
+
+func (w *workload) payments() int { return w.batchSize * w.batches }
+
+// load prepares the workload on a bank. The digest identifies the payments and the settings, so that
+// counts of different workloads are never compared.
+func (w *workload) load(ctx context.Context, c *client.Client) (send func(batch int) error, digest string, err error) {
+	inputs := sha256.New()
+	s := smallStorage // by field, so that a new setting with its default leaves the digest as it is
+	fmt.Fprintln(inputs, w.batchSize, w.batches, batchTime, settleTime)
+	fmt.Fprintln(inputs, s.CheckpointSize, s.SegmentSize, s.LogBytes, s.HistoryFileSize, s.IndexWindow, s.SearchBytes, s.SumRows)
+	send, err = w.prepare(ctx, w, c, inputs)
+	return send, fmt.Sprintf("%.6x", inputs.Sum(nil)), err
+}
+
+// topology returns a bank of one server.
+func topology(addr string) *shard.Topology {
+	t := shard.DefaultTopology()
+	t.Clusters = shard.NewClusters(1)
+	t.Clusters[0].Servers = []shard.Server{{ID: 1, Addr: addr}}
+	t.OpeningBalance = loadtest.Opening
+	return t
+}
+
+func newGenerator(o loadtest.Options) *loadtest.Generator {
+	o.Seed = 1
+	return loadtest.NewGenerator(topology(""), o, 0, 0)
+}
+
+func preparePlain(ctx context.Context, w *workload, c *client.Client, inputs io.Writer) (func(int) error, error) {
+	transfers := make([]client.Transfer, w.payments()+w.batchSize)
+	newGenerator(loadtest.Options{}).Fill(transfers)
+	var drawn []byte
+	for i := range transfers {
+		t := &transfers[i]
+		drawn = binary.AppendUvarint(drawn, uint64(t.From))
+		drawn = binary.AppendUvarint(drawn, uint64(t.To))
+	}
+	_, err := inputs.Write(drawn)
+	return func(batch int) error { return transferAll(ctx, c, transfers[batch*w.batchSize:][:w.batchSize]) }, err
+}
+
+const (
+	currency      = "EUR"
+	customerCount = 3000
+)
+
+func prepareShop(ctx context.Context, w *workload, c *client.Client, inputs io.Writer) (func(int) error, error) {
+	o := loadtest.Options{Workload: loadtest.Shop, Customers: customerCount}
+	payments := make([]loadtest.Payment, w.payments()+w.batchSize)
+	newGenerator(o).FillPayments(payments)
+	for i := range payments {
+		p := &payments[i]
+		p.ID = fmt.Sprintf("order-k3x9f2a1-%d:1", i+1) // the generator's ids differ between runs
+		fmt.Fprintln(inputs, p.ID, p.Customer, p.Shop, p.Amount, p.Fee, p.Reference)
+	}
+	customers, shops := loadtest.ShopAccounts(o)
+	if _, err := openAccounts(ctx, c, shops); err != nil {
+		return nil, err
+	}
+	for names := range slices.Chunk(customers, w.batchSize) {
+		if err := openCustomers(ctx, c, names); err != nil {
+			return nil, err
+		}
+	}
+	return func(batch int) error { return pay(ctx, c, payments[batch*w.batchSize:][:w.batchSize]) }, nil
+}
+
+func openAccounts(ctx context.Context, c *client.Client, names []string) ([]client.Account, error) {
+	openings := make([]client.Opening, len(names))
+	for i, name := range names {
+		openings[i] = client.Opening{Name: name, Currency: currency}
+	}
+	return c.OpenAccounts(ctx, openings...)
+}
+
+func openCustomers(ctx context.Context, c *client.Client, names []string) error {
+	accounts, err := openAccounts(ctx, c, names)
+	if err != nil {
+		return err
+	}
+	deposits := make([]client.Transfer, len(names))
+	for i, name := range names {
+		id, err := client.TransferID("deposit:" + name)
+		if err != nil {
+			return err
+		}
+		deposits[i] = client.Transfer{ID: id, From: client.World, To: accounts[i], Amount: client.Units(loadtest.Opening), Currency: currency}
+	}
+	return transferAll(ctx, c, deposits)
+}
+
+// pay makes the calls of an application: it looks up the names, hashes the ids, and sends the batch.
+func pay(ctx context.Context, c *client.Client, payments []loadtest.Payment) error {
+	names := make([]string, 0, 2*len(payments))
+	for i := range payments {
+		names = append(names, payments[i].Customer, payments[i].Shop)
+	}
+	accounts, err := c.FindAll(ctx, names...)
+	if err != nil {
+		return err
+	}
+	transfers := make([]client.Transfer, len(payments))
+	fees := make([]client.Part, len(payments))
+	for i := range payments {
+		p := &payments[i]
+		customer, shop := accounts[2*i], accounts[2*i+1]
+		id, err := client.TransferID(p.ID)
+		if err != nil {
+			return err
+		}
+		fees[i] = client.Part{From: customer, To: client.Fees, Amount: client.Units(p.Fee), Currency: currency}
+		transfers[i] = client.Transfer{
+			ID: id, From: customer, To: shop, Amount: client.Units(p.Amount), Currency: currency, And: fees[i : i+1],
+			Note: client.Note{ID: p.ID, Reference: p.Reference},
+		}
+	}
+	return transferAll(ctx, c, transfers)
+}
+
+// transferAll fails unless every transfer commits, because a refusal costs less than a payment.
+func transferAll(ctx context.Context, c *client.Client, transfers []client.Transfer) error {
+	tally, err := c.TransferMany(ctx, transfers)
+	if len(tally.Others) > 0 {
+		return errors.Join(fmt.Errorf("%d of %d transfers did not commit", len(tally.Others), len(transfers)), err)
+	}
+	return err
+}
