@@ -19,8 +19,8 @@ import (
 	"raftbank/lab/fixtures/process"
 )
 
-// build compiles raftbank once for all tests. TestMain sets it.
-var build func() (string, error)
+// build and buildBackdating compile raftbank once for all tests. TestMain sets them.
+var build, buildBackdating func() (string, error)
 
 func TestMain(m *testing.M) {
 	dir, err := os.MkdirTemp("", "raftbank-browser")
@@ -29,6 +29,7 @@ func TestMain(m *testing.M) {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	build = sync.OnceValues(func() (string, error) { return process.Build(dir, "raftbank") })
+	buildBackdating = sync.OnceValues(func() (string, error) { return backdatingProgram(filepath.Join(dir, "backdating")) })
 	m.Run()
 }
 
@@ -44,6 +45,7 @@ type bank struct {
 	token   string // with all rights; empty in the demo
 	keyFile string
 	config  string // the file
+	program string
 }
 
 func startDemo(t *testing.T) *bank {
@@ -60,13 +62,17 @@ const label = "staging <i>2"
 
 // startProtected starts a protected bank that serves plain HTTP.
 func startProtected(t *testing.T, env ...string) *bank {
-	program := raftbank(t)
+	return startProgram(t, raftbank(t), label, env...)
+}
+
+// startProgram is startProtected with another build of raftbank, and another label.
+func startProgram(t *testing.T, program, label string, env ...string) *bank {
 	b, err := process.NewBank(program, t.TempDir(), nil)
 	must(t, err)
 	t.Cleanup(func() { _ = b.Close() })
 	settings, err := os.ReadFile(b.Config)
 	must(t, err)
-	must(t, os.WriteFile(b.Config, fmt.Appendf(nil, "label = %q\n%s\n[decimals]\nSOL = 9\n", label, settings), 0o600))
+	must(t, os.WriteFile(b.Config, fmt.Appendf(nil, "label = %q\n%s\n[decimals]\nSOL = 9\nCRD = 9\n", label, settings), 0o600))
 	if o, err := process.Command(program, "", bound, "init", "--config", b.Config, "--data-dir", b.DataDir(1)); err != nil || o.Code != 0 {
 		t.Fatalf("%v: %s", err, o)
 	}
@@ -78,12 +84,12 @@ func startProtected(t *testing.T, env ...string) *bank {
 	must(t, err)
 	token, err := os.ReadFile(filepath.Join(b.Dir, "admin.token"))
 	must(t, err)
-	return &bank{url: fmt.Sprint("http://127.0.0.1:", b.Ports[0]), token: strings.TrimSpace(string(token)), keyFile: filepath.Join(b.Dir, "bank.key"), config: b.Config}
+	return &bank{url: fmt.Sprint("http://127.0.0.1:", b.Ports[0]), token: strings.TrimSpace(string(token)), keyFile: filepath.Join(b.Dir, "bank.key"), config: b.Config, program: program}
 }
 
 // newToken creates a token. args are those of raftbank token create.
 func (b *bank) newToken(t *testing.T, args ...string) string {
-	o, err := process.Command(raftbank(t), "", bound, append([]string{"token", "create", "--key-file", b.keyFile, "-q"}, args...)...)
+	o, err := process.Command(b.program, "", bound, append([]string{"token", "create", "--key-file", b.keyFile, "-q"}, args...)...)
 	if err != nil || o.Code != 0 {
 		t.Fatalf("%v: %s", err, o)
 	}
