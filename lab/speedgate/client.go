@@ -51,9 +51,9 @@ func runClient(w *workload, addr, commandAddr string) (report, error) {
 	return r, checkBackgroundWork(before, after)
 }
 
-// count sends the counted batches between two marks of each process.
+// count sends the counted batches between two readings of each process.
 func (d *driver) count(w *workload, send func(batch int) error, r *report) error {
-	if err := errors.Join(d.tell(markBegin), r.Begin.take()); err != nil {
+	if err := errors.Join(d.tell(readBegin), r.Begin.take()); err != nil {
 		return err
 	}
 	for batch := 1; batch <= w.batches; batch++ {
@@ -61,7 +61,7 @@ func (d *driver) count(w *workload, send func(batch int) error, r *report) error
 			return fmt.Errorf("batch %d: %w", batch, err)
 		}
 	}
-	return errors.Join(r.End.take(), d.tell(passSettleTime), d.tell(markEnd))
+	return errors.Join(r.End.take(), d.tell(passSettleTime), d.tell(readEnd))
 }
 
 // tell sends a command to the replica's process and waits until it has been carried out.

@@ -24,8 +24,12 @@ type measure struct {
 	slack   float64
 }
 
+var instructions = measure{name: "instructions", of: func(c *cost) float64 { return c.Instructions }, percent: 3}
+
+// measures has wider limits for allocations, whose own work the instructions already include. They
+// stand for the garbage collector, which is off. Bytes allocated rise in steps when a buffer grows.
 var measures = []measure{
-	{name: "instructions", of: func(c *cost) float64 { return c.Instructions }, percent: 3},
+	instructions,
 	{name: "allocations", of: func(c *cost) float64 { return c.Allocations }, percent: 5, slack: 0.02},
 	{name: "bytes allocated", of: func(c *cost) float64 { return c.AllocatedBytes }, percent: 10, slack: 16},
 	{name: "bytes written", of: func(c *cost) float64 { return c.WrittenBytes }, percent: 3},
@@ -61,7 +65,7 @@ func compare(out io.Writer, baseline, current []cost) (gained bool, err error) {
 	_ = table.Flush() // the result does not depend on the output
 	for i := range current {
 		was, is := &baseline[i], &current[i]
-		if is.Instructions > was.Instructions+measures[0].margin(was.Instructions) {
+		if is.Instructions > was.Instructions+instructions.margin(was.Instructions) {
 			fmt.Fprintf(out, "\n%s: the functions with the most added instructions per payment\n", is.name())
 			printFunctions(out, added(was.Functions, is.Functions), shownFunctions)
 		}
@@ -80,11 +84,11 @@ func added(was, is map[string]float64) map[string]float64 {
 }
 
 // printFunctions prints the n functions with the most instructions.
-func printFunctions(out io.Writer, instructions map[string]float64, n int) {
-	mostFirst := func(a, b string) int { return cmp.Compare(instructions[b], instructions[a]) }
-	names := slices.SortedFunc(maps.Keys(instructions), mostFirst)
+func printFunctions(out io.Writer, functions map[string]float64, n int) {
+	mostFirst := func(a, b string) int { return cmp.Compare(functions[b], functions[a]) }
+	names := slices.SortedFunc(maps.Keys(functions), mostFirst)
 	for _, name := range names[:min(n, len(names))] {
-		fmt.Fprintf(out, "%10.1f  %s\n", instructions[name], name)
+		fmt.Fprintf(out, "%10.1f  %s\n", functions[name], name)
 	}
 }
 

@@ -46,7 +46,7 @@ func count(ctx context.Context, w *workload) ([]cost, error) {
 	defer os.RemoveAll(dir)
 	ofReplica, ofClient, err := runPair(ctx, w, dir)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w\n%s", err, valgrindLogs(dir))
 	}
 	replica, err := costOf(w, dir, ofReplica)
 	if err != nil {
@@ -59,7 +59,32 @@ func count(ctx context.Context, w *workload) ([]cost, error) {
 	replica.Process, client.Process = "replica", "client"
 	replica.Digest = client.Digest
 	client.WrittenBytes = w.perPayment(ofReplica.Begin.ReceivedBytes, ofReplica.End.ReceivedBytes)
-	return []cost{replica, client}, nil
+	return []cost{replica, client}, checkSums(w, &replica)
+}
+
+// checkSums fails if the count lacks the cached sums, which no counter of the server's status shows.
+func checkSums(w *workload, replica *cost) error {
+	var instructions float64
+	for function, n := range replica.Functions {
+		if strings.HasPrefix(function, "raftbank/internal/server/view.") {
+			instructions += n
+		}
+	}
+	if w.summed && instructions < 50 { // an idle server's ticks take about one
+		return errors.New("the count lacks the sums of package view: adjust smallStorage, or build with go build if the program has no symbols")
+	}
+	return nil
+}
+
+// valgrindLogs returns what valgrind has logged, which explains its own failures.
+func valgrindLogs(dir string) string {
+	var all []byte
+	files, _ := filepath.Glob(filepath.Join(dir, "valgrind.*")) // the pattern is valid
+	for _, file := range files {
+		text, _ := os.ReadFile(file) // the caller has an error to report already
+		all = append(all, text...)
+	}
+	return string(all)
 }
 
 // runPair runs the replica's process and the client's, and returns their reports.
@@ -100,7 +125,7 @@ func runPair(ctx context.Context, w *workload, dir string) (ofReplica, ofClient 
 // underCachegrind returns a command whose instructions are counted into files in dir.
 func underCachegrind(ctx context.Context, dir string, args ...string) *exec.Cmd {
 	options := []string{
-		"--tool=cachegrind", "--cache-sim=no", "--vgdb=no",
+		"--tool=cachegrind", "--cache-sim=no", "--vgdb=no", "--quiet",
 		"--log-file=" + filepath.Join(dir, "valgrind.%p"), "--cachegrind-out-file=" + filepath.Join(dir, "counts.%p"),
 	}
 	cmd := exec.CommandContext(ctx, "valgrind", append(options, args...)...)
@@ -114,7 +139,7 @@ func (w *workload) perPayment(begin, end uint64) float64 {
 	return float64(end-begin) / float64(w.payments())
 }
 
-// costOf returns the difference between the two marks of a report.
+// costOf returns the difference between the two readings of a report.
 func costOf(w *workload, dir string, r report) (cost, error) {
 	c := cost{
 		Workload: w.name, Digest: r.Digest, Functions: map[string]float64{},
@@ -139,7 +164,7 @@ func costOf(w *workload, dir string, r report) (cost, error) {
 	return c, nil
 }
 
-func readInstructions(dir string, m mark) (map[string]uint64, error) {
+func readInstructions(dir string, m reading) (map[string]uint64, error) {
 	data, err := os.ReadFile(filepath.Join(dir, "counts."+strconv.Itoa(m.Fork)))
 	if err != nil {
 		return nil, err

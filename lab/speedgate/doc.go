@@ -7,7 +7,7 @@
 // The server therefore sees the same ticks between the same batches in every run, and its own timers
 // start its checkpoints, packing, indexing and sums.
 //
-// Each process takes a mark before and after the counted batches, and a cost is the difference
+// Each process takes a reading before and after the counted batches, and a cost is the difference
 // between the two. So it includes neither the start nor the opening of accounts.
 //
 // Build the program with go build -ldflags=-w. With go run it has no symbols, so cachegrind cannot

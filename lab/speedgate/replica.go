@@ -23,8 +23,8 @@ type command byte
 const (
 	passBatchTime command = iota
 	passSettleTime
-	markBegin
-	markEnd
+	readBegin
+	readEnd
 )
 
 // replica is the process that runs a real server on a fake clock.
@@ -106,9 +106,9 @@ func (r *replica) execute(c command) error {
 		passTime(batchTime)
 	case passSettleTime:
 		passTime(settleTime)
-	case markBegin:
+	case readBegin:
 		return r.take(&r.report.Begin)
-	case markEnd:
+	case readEnd:
 		return r.take(&r.report.End)
 	default:
 		return fmt.Errorf("unknown command %d", c)
@@ -116,7 +116,7 @@ func (r *replica) execute(c command) error {
 	return nil
 }
 
-func (r *replica) take(m *mark) error {
+func (r *replica) take(m *reading) error {
 	m.WrittenBytes, m.ReceivedBytes = r.disk.writtenBytes.Load(), r.relay.receivedBytes
 	return m.take()
 }

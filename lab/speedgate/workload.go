@@ -20,14 +20,15 @@ import (
 type workload struct {
 	name      string
 	batchSize int
-	batches   int // that are counted; one more precedes them, to fill the buffers
+	batches   int  // that are counted; one more precedes them, to fill the buffers
+	summed    bool // its accounts have names, so the cached sums cover them
 	// prepare opens the accounts and draws the payments. It writes them to inputs, and returns a
 	// function that sends the batch with a number.
 	prepare func(ctx context.Context, w *workload, c *client.Client, inputs io.Writer) (func(batch int) error, error)
 }
 
 var workloads = []workload{
-	{name: "shop", batchSize: 1000, batches: 8, prepare: prepareShop},
+	{name: "shop", batchSize: 1000, batches: 8, summed: true, prepare: prepareShop},
 	{name: "plain", batchSize: 4096, batches: 8, prepare: preparePlain},
 }
 

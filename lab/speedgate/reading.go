@@ -2,8 +2,8 @@ package main
 
 import "runtime"
 
-// A mark has a process's totals at one moment.
-type mark struct {
+// A reading has a process's totals at one moment.
+type reading struct {
 	// Fork is the id of the process under which cachegrind has saved the instructions so far.
 	Fork           int
 	Allocations    uint64
@@ -14,11 +14,11 @@ type mark struct {
 
 // A report is what a counted process prints when it ends.
 type report struct {
-	Begin, End mark
+	Begin, End reading
 	Digest     string // of the workload; only the client has it
 }
 
-func (m *mark) take() (err error) {
+func (m *reading) take() (err error) {
 	var stats runtime.MemStats
 	runtime.ReadMemStats(&stats)
 	m.Allocations, m.AllocatedBytes = stats.Mallocs, stats.TotalAlloc
