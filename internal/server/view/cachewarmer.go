@@ -30,6 +30,7 @@ type CacheWarmer struct {
 	// disabled is set once a block has more groups of customer accounts than a report can show.
 	// Reports must then combine accounts with patterns, so they cannot use these sums.
 	disabled bool
+	groups   *groupCache // nil until the first job; only the running job uses it
 }
 
 // zoneKey changes whenever a chart's calendar may have changed.
@@ -84,6 +85,9 @@ func (s *CacheWarmer) Next(v *View, zones ZoneData) *SumJob {
 		return nil
 	}
 	s.zone = zone
+	if s.groups == nil {
+		s.groups = new(groupCache)
+	}
 	return &SumJob{
 		next: *s, zones: zones, offsets: offsets, nowNs: v.State.TimeNs(),
 		rows: rows, blockRows: v.BlockRows(), names: v.State.Names(),
@@ -115,7 +119,7 @@ func (j *SumJob) Run(a *ledger.Archive) {
 	// Extend the calendar by a day, because a commit time can come from a shard whose clock is
 	// ahead.
 	calendar := j.zones(j.next.zone.name, &j.offsets, j.nowNs+ledger.DayNs)
-	q := &serverapi.ReportQuery{Span: ledger.Span{KnownNs: math.MaxInt64, Calendar: calendar}}
+	span := &ledger.Span{KnownNs: math.MaxInt64, Calendar: calendar}
 	done := &j.next.done
 	if !done.agree(calendar) {
 		*done = summedRows{}
@@ -124,8 +128,8 @@ func (j *SumJob) Run(a *ledger.Archive) {
 		rows := ledger.RowRange{From: done.end, To: done.end + j.blockRows}
 		done.end = rows.To // advance first, because reading a damaged block panics
 		block := j.cached.at(rows.From)
-		if block == nil || !block.serves(&q.Span) {
-			done.include(j.read(a, q, rows), calendar)
+		if block == nil || !block.serves(span) {
+			done.include(j.read(a, span, rows), calendar)
 			return
 		}
 		done.include(block.daySums, calendar)
@@ -133,8 +137,8 @@ func (j *SumJob) Run(a *ledger.Archive) {
 }
 
 // read adds up a block, and caches it if reports can use it.
-func (j *SumJob) read(a *ledger.Archive, q *serverapi.ReportQuery, rows ledger.RowRange) *daySums {
-	block := readTrialBlock(a, j.names, q, rows)
+func (j *SumJob) read(a *ledger.Archive, span *ledger.Span, rows ledger.RowRange) *daySums {
+	block := readTrialBlock(a, &groupFinder{names: j.names, cache: j.next.groups}, span, rows)
 	block.background = true
 	j.next.disabled = block.groups() > serverapi.MaxGroups
 	if block.end == rows.To && !j.next.disabled {

@@ -22,7 +22,7 @@ func (v *View) TrialBalance(m query.ReportArgs) (*Scan, error) {
 	}
 	t := &trialScan{
 		query:  q,
-		names:  v.State.Names(),
+		groups: &groupFinder{names: v.State.Names(), patterns: q.Patterns},
 		budget: v.budget(),
 		cached: snapshotSums[trialBlock](v, trialSeries(q.Patterns)),
 	}
@@ -36,7 +36,7 @@ func trialSeries(patterns shard.Grouping) string { return "trial " + strings.Joi
 // to the block that has its first row.
 type trialScan struct {
 	query  *serverapi.ReportQuery
-	names  *ledger.Names
+	groups *groupFinder
 	budget int
 	cached *sumSnapshot[trialBlock]
 }
@@ -78,7 +78,7 @@ func (t *trialScan) trialPage(a *ledger.Archive) *serverapi.TrialPage {
 func (t *trialScan) read(a *ledger.Archive, row uint64) *trialBlock {
 	size := uint64(t.budget)
 	rows := ledger.RowRange{From: row, To: min(row-row%size+size, t.query.End)}
-	block := readTrialBlock(a, t.names, t.query, rows)
+	block := readTrialBlock(a, t.groups, &t.query.Span, rows)
 	if block.end-row == size {
 		t.cached.add(row, block, block.sliceBytes())
 	}
