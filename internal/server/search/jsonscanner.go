@@ -67,13 +67,14 @@ func (s *jsonScanner) text() (content []byte, ok bool) {
 	}
 	rest := s.input[s.offset:]
 	for i, c := range rest {
-		if c == '"' {
-			s.offset += i + 1
-			return rest[:i], true
+		if plainInString[c] {
+			continue
 		}
-		if c == '\\' || c < ' ' || c >= utf8.RuneSelf {
+		if c != '"' {
 			break
 		}
+		s.offset += i + 1
+		return rest[:i], true
 	}
 	s.offset-- // back to the opening quote
 	start := s.offset
@@ -85,6 +86,14 @@ func (s *jsonScanner) text() (content []byte, ok bool) {
 	s.unquoted, _ = jsontext.AppendUnquote(s.unquoted, s.input[start:s.offset])
 	return s.unquoted[before:], true
 }
+
+// plainInString is true for the ASCII characters that a JSON string can contain without an escape.
+var plainInString = func() (plain [256]bool) {
+	for c := ' '; c < utf8.RuneSelf; c++ {
+		plain[c] = c != '"' && c != '\\'
+	}
+	return plain
+}()
 
 // skipValue reads a value of any type.
 func (s *jsonScanner) skipValue() bool {

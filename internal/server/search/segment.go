@@ -44,18 +44,26 @@ func (s *segment) bytes() int {
 // post records that a row has a term. Rows must be posted in ascending order.
 func (s *segment) post(t term, row uint64) {
 	r, offset := &s.lists[t.list()], uint32(row%spanRows)
-	if r.data == nil {
-		*r = newRun(uint32(s.first % spanRows))
-		r.data = make([]byte, 0, firstBytes)
-	} else if len(r.data) >= runBytes && offset/runRows > r.last/runRows {
-		s.full[t.list()] = append(s.full[t.list()], *r)
-		size := len(r.data)
-		*r = newRun(offset - offset%runRows)
-		r.data = make([]byte, 0, size+size/8)
+	if r.data == nil || len(r.data) >= runBytes && offset/runRows > r.last/runRows {
+		s.beginRun(t.list(), offset)
 	}
 	before := len(r.data)
 	r.add(offset, t.tag(), t.list().tagged())
 	s.listBytes += len(r.data) - before
+}
+
+// beginRun gives a list its first run, or the next one, for a posting at an offset.
+func (s *segment) beginRun(list listID, offset uint32) {
+	r := &s.lists[list]
+	if r.data == nil {
+		*r = newRun(uint32(s.first % spanRows))
+		r.data = make([]byte, 0, firstBytes)
+		return
+	}
+	s.full[list] = append(s.full[list], *r)
+	size := len(r.data)
+	*r = newRun(offset - offset%runRows)
+	r.data = make([]byte, 0, size+size/8)
 }
 
 // runs returns the runs of a list, oldest first.

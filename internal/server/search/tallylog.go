@@ -2,6 +2,7 @@ package search
 
 import (
 	"encoding/binary"
+	"math/bits"
 
 	"raftbank/internal/core/shard"
 	"raftbank/internal/support/codec"
@@ -46,12 +47,17 @@ func (l *tallyLog) add(key tallyKey, t *tally) {
 	if t.refunds != 0 {
 		has |= hasRefunds
 	}
-	for i := range t.sums {
-		if t.sums[i].Hi != 0 {
-			has |= hasSum<<i | hasHighBits
-		} else if t.sums[i].Lo != 0 {
-			has |= hasSum << i
+	var used, high uint64 // a bit for each sum that is not zero, and the union of their upper halves
+	for i := sumCount - 1; i >= 0; i-- {
+		used <<= 1
+		if t.sums[i].Lo|t.sums[i].Hi != 0 {
+			used |= 1
 		}
+		high |= t.sums[i].Hi
+	}
+	has |= used * hasSum
+	if high != 0 {
+		has |= hasHighBits
 	}
 	b := binary.AppendUvarint(l.data, has)
 	b = binary.AppendUvarint(b, uint64(key.account-shard.InSeries(key.account.Series(), 0)))
@@ -69,13 +75,11 @@ func (l *tallyLog) add(key tallyKey, t *tally) {
 	if has&hasRefunds != 0 {
 		b = binary.AppendUvarint(b, t.refunds)
 	}
-	for i := range t.sums {
-		if has&(hasSum<<i) == 0 {
-			continue
-		}
-		b = binary.AppendUvarint(b, t.sums[i].Lo)
-		if has&hasHighBits != 0 {
-			b = binary.AppendUvarint(b, t.sums[i].Hi)
+	for ; used != 0; used &= used - 1 {
+		sum := &t.sums[bits.TrailingZeros64(used)]
+		b = binary.AppendUvarint(b, sum.Lo)
+		if high != 0 {
+			b = binary.AppendUvarint(b, sum.Hi)
 		}
 	}
 	l.data, l.scope = b, key.tallyScope
