@@ -275,6 +275,7 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 	if o.Token != "" {
 		token.verify = own.Verify
 		server.verify = token.verifyCaller
+		server.ownName = token.name
 		server.ready = func() error { return cmp.Or(o.Key.ready(), token.ready()) }
 		server.signOn = o.SignOn
 		server.registry.MustRegister(token.expiryMetric())

@@ -41,6 +41,7 @@ type clientServer struct {
 	server    *httpapi.Server
 	tls       *tls.Config                               // nil: the port speaks plain HTTP
 	verify    func(token string) (client.Holder, error) // nil: the bank is open
+	ownName   func() string                             // of the token that it uses itself; nil: the bank is open
 	signOn    *httpapi.SignOn                           // may be nil
 	ready     func() error                              // why requests cannot be served
 	done      chan struct{}
@@ -112,7 +113,7 @@ func (s *clientServer) responded(route string, status int, took time.Duration) {
 
 // handler serves the bank, and beside it this process's figures.
 func (s *clientServer) handler(bank httpapi.Bank) *httpapi.API {
-	api := httpapi.New(httpapi.Options{Bank: bank, Version: version, Listen: s.listener.Addr(), Verify: s.verify, SignOn: s.signOn, Ready: s.ready, Observe: s.recorder.Observe,
+	api := httpapi.New(httpapi.Options{Bank: bank, Version: version, Listen: s.listener.Addr(), Verify: s.verify, OwnName: s.ownName, SignOn: s.signOn, Ready: s.ready, Observe: s.recorder.Observe,
 		Requests: s.requests, Responded: s.responded, Throttled: func(quota string) func() { return s.throttled.WithLabelValues(quota).Inc }})
 	api.HandleFunc("GET /metrics", metricsOf(s.registry).ServeHTTP)
 	api.HandleFunc("GET /performance", func(w http.ResponseWriter, _ *http.Request) {
@@ -128,7 +129,7 @@ func (s *clientServer) handler(bank httpapi.Bank) *httpapi.API {
 	api.HandleFunc("GET /console/live", s.console.Live)
 	api.HandleFunc("GET /console/in-doubt", s.console.InDoubt)
 	api.HandleFunc("GET /console/owed", s.console.Owed)
-	api.HandleFunc("GET /console/today", s.console.Today)
+	api.HandleFunc("GET /console/activity", s.console.Activity)
 	api.HandleFunc("GET /console/seen/{id}", s.console.Transfer)
 	return api
 }

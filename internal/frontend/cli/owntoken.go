@@ -42,6 +42,12 @@ type ownToken struct {
 	refused      bool      // a refusal was logged
 }
 
+// name returns the name of the token that is in use now.
+func (o *ownToken) name() string {
+	name, _ := o.credential.Describe()
+	return name
+}
+
 // ready returns an error that names the token if the bank refuses it.
 func (o *ownToken) ready() error {
 	err := o.credential.Refused()

@@ -3,9 +3,9 @@ package console
 import (
 	"cmp"
 	"errors"
-	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"raftbank/client"
@@ -44,115 +44,202 @@ func (c *Console) Owed(w http.ResponseWriter, r *http.Request) {
 	write(w, http.StatusOK, out)
 }
 
-// today is the response of Today.
-type today struct {
+// activityDays is how many days the overview covers, including today.
+const activityDays = 30
+
+// activities is the response of Activity.
+type activities struct {
+	Days       []string    `json:"days"`       // oldest first, in the form 2026-12-31
 	Currencies []*activity `json:"currencies"` // busiest first, and the unnamed one last
-	Compared   bool        `json:"compared"`   // yesterday had payments
 	client.Coverage
 }
 
-// activity is today's in one currency.
+// activity is what happened in one currency.
 type activity struct {
-	Currency    client.Currency               `json:"currency"`
-	Volume      figure                        `json:"volume"`
-	Fees        figure                        `json:"fees"`
+	Currency client.Currency `json:"currency"`
+	// Figures are those that were not zero on every day, with the most important first.
+	Figures     []figure                      `json:"figures"`
 	ToCompany   map[client.AccountType]string `json:"to_company"`
 	FromCompany map[client.AccountType]string `json:"from_company"`
-	Today       []volumeStep                  `json:"today,omitempty"`
-	Yesterday   []volumeStep                  `json:"yesterday,omitempty"`
 
-	payments uint64
+	activeDays int
+	payments   uint64 // between customers
 }
 
-// figure is today's amount, and how much more that is than yesterday's by the same time.
+// figure is one of the overview's amounts.
 type figure struct {
-	Amount string `json:"amount"`
-	Change string `json:"change"`
+	Name  figureName `json:"name"`
+	Total string     `json:"total"`
+	Days  []string   `json:"days"` // an amount for each of activities.Days
+	// Change is how much more today has than yesterday had by the same time. It is absent if
+	// yesterday had no payments in the currency.
+	Change string `json:"change,omitempty"`
 }
 
-// volumeStep is a day's volume through the quarter hour that begins at Start.
-type volumeStep struct {
-	Start  time.Time `json:"start"`
-	Volume string    `json:"volume"`
+type figureName string
+
+const (
+	volume  figureName = "volume"
+	fees    figureName = "fees"
+	revenue figureName = "revenue"
+	topUps  figureName = "top_ups"
+)
+
+// in returns the figure's amount in one period.
+func (name figureName) in(p *client.PeriodTotal) string {
+	switch name {
+	case volume:
+		return p.Volume
+	case fees:
+		return p.Fees
+	case revenue:
+		return bank.Minus(p.ToCompany.Revenue, p.FromCompany.Revenue)
+	case topUps:
+		return p.FromCompany.Asset // p.TopUps has only those from @world
+	}
+	panic("unreachable: unknown figure " + name)
 }
 
-// Today responds with the totals of the present day in the parameter time_zone.
-func (c *Console) Today(w http.ResponseWriter, r *http.Request) {
+// Activity responds with the totals of the last activityDays days in the parameter time_zone. It
+// reads only the servers' totals by quarter hour, and no payment or account.
+func (c *Console) Activity(w http.ResponseWriter, r *http.Request) {
 	zone, err := time.LoadLocation(r.URL.Query().Get("time_zone"))
 	if err != nil {
 		invalidParameter(w, "time_zone must be an IANA name, such as Europe/Berlin")
 		return
 	}
-	now := time.Now().In(zone)
-	yesterday := time.Date(now.Year(), now.Month(), now.Day()-1, 0, 0, 0, 0, time.UTC)
-	totals, err := c.Bank.PaymentTotals(r.Context(), client.TotalsQuery{
-		From: yesterday.Format(time.DateOnly), To: now.Format(time.DateOnly), Location: zone, Interval: client.ByQuarter,
-	})
+	now := c.now().In(zone)
+	days := daysThrough(now)
+	daily, err := c.Bank.PaymentTotals(r.Context(), client.TotalsQuery{From: days[0], To: days[activityDays-1], Location: zone})
 	if err != nil {
 		unavailable(w, err)
 		return
 	}
-	write(w, http.StatusOK, todayOf(&totals, now))
+	yesterday := days[activityDays-2]
+	quarters, err := c.Bank.PaymentTotals(r.Context(), client.TotalsQuery{From: yesterday, To: yesterday, Location: zone, Interval: client.ByQuarter})
+	if err != nil {
+		unavailable(w, err)
+		return
+	}
+	write(w, http.StatusOK, activitiesOf(&daily, &quarters, now))
 }
 
-// todayOf adds up the quarter hours of today and yesterday.
-func todayOf(totals *client.PaymentTotals, now time.Time) today {
-	out := today{Coverage: totals.Coverage}
-	all := map[client.Currency]*activity{}
-	for i := range totals.Totals {
-		p := &totals.Totals[i]
-		a := all[p.Currency]
-		if a == nil {
-			a = &activity{
-				Currency: p.Currency, Volume: figure{"0", "0"}, Fees: figure{"0", "0"},
-				ToCompany: map[client.AccountType]string{}, FromCompany: map[client.AccountType]string{},
-			}
-			all[p.Currency] = a
-		}
-		a.payments += p.Payments
-		if p.Date == now.Format(time.DateOnly) {
-			a.addToday(p)
-		} else {
-			a.addYesterday(p, now.AddDate(0, 0, -1))
-			out.Compared = true
-		}
+// daysThrough returns the days of the overview that ends at a time.
+func daysThrough(now time.Time) []string {
+	days := make([]string, activityDays)
+	for i := range days {
+		days[i] = time.Date(now.Year(), now.Month(), now.Day()+1-activityDays+i, 0, 0, 0, 0, time.UTC).Format(time.DateOnly)
 	}
-	out.Currencies = slices.AppendSeq([]*activity{}, maps.Values(all))
+	return days
+}
+
+// activitiesOf adds up the totals of each day, and compares today with the quarter hours of yesterday.
+func activitiesOf(daily, yesterday *client.PaymentTotals, now time.Time) activities {
+	out := activities{Days: daysThrough(now), Currencies: []*activity{}, Coverage: daily.Coverage}
+	quarters := byCurrency(yesterday)
+	if len(yesterday.Silent)+len(yesterday.Behind) > 0 {
+		quarters = nil // today would look better than it is
+	}
+	for currency, days := range byCurrency(daily) {
+		a := activityOf(currency, days)
+		for _, name := range a.ranking(days) {
+			f := figureOf(name, out.Days, days)
+			f.compare(quarters[currency], now.AddDate(0, 0, -1))
+			a.addFigure(f)
+		}
+		out.Currencies = append(out.Currencies, a)
+	}
 	slices.SortFunc(out.Currencies, func(a, b *activity) int {
 		if a.Currency == "" || b.Currency == "" {
 			return cmp.Compare(b.Currency, a.Currency)
 		}
-		return cmp.Or(cmp.Compare(b.payments, a.payments), cmp.Compare(a.Currency, b.Currency))
+		return cmp.Or(cmp.Compare(b.activeDays, a.activeDays), cmp.Compare(b.payments, a.payments), cmp.Compare(a.Currency, b.Currency))
 	})
 	return out
 }
 
-func (a *activity) addToday(p *client.PeriodTotal) {
-	a.Today = appendStep(a.Today, p)
-	a.Volume = figure{bank.Plus(a.Volume.Amount, p.Volume), bank.Plus(a.Volume.Change, p.Volume)}
-	a.Fees = figure{bank.Plus(a.Fees.Amount, p.Fees), bank.Plus(a.Fees.Change, p.Fees)}
-	for t, amount := range p.ToCompany.All() {
-		a.ToCompany[t] = bank.Plus(a.ToCompany[t], amount)
+func byCurrency(totals *client.PaymentTotals) map[client.Currency][]*client.PeriodTotal {
+	periods := map[client.Currency][]*client.PeriodTotal{}
+	for i := range totals.Totals {
+		p := &totals.Totals[i]
+		periods[p.Currency] = append(periods[p.Currency], p)
 	}
-	for t, amount := range p.FromCompany.All() {
-		a.FromCompany[t] = bank.Plus(a.FromCompany[t], amount)
+	return periods
+}
+
+// activityOf returns an activity that has no figures yet.
+func activityOf(currency client.Currency, days []*client.PeriodTotal) *activity {
+	a := &activity{
+		Currency: currency, Figures: []figure{}, activeDays: len(days),
+		ToCompany: map[client.AccountType]string{}, FromCompany: map[client.AccountType]string{},
+	}
+	for _, p := range days {
+		a.payments += p.Payments
+		for t, amount := range p.ToCompany.All() {
+			a.ToCompany[t] = bank.Plus(a.ToCompany[t], amount)
+		}
+		for t, amount := range p.FromCompany.All() {
+			a.FromCompany[t] = bank.Plus(a.FromCompany[t], amount)
+		}
+	}
+	return a
+}
+
+// ranking orders the figures by their importance to the business. A marketplace pays out about as
+// much as its customers pay each other, whereas a card program's customers pay mostly to company
+// accounts. The line between the two is drawn at half of that.
+func (a *activity) ranking(days []*client.PeriodTotal) []figureName {
+	margin := "0"
+	for _, p := range days {
+		margin = bank.Plus(margin, bank.Plus(p.Paid, p.Paid))
+	}
+	for _, amount := range a.ToCompany {
+		margin = bank.Minus(margin, amount)
+	}
+	if a.payments > 0 && !strings.HasPrefix(margin, "-") {
+		return []figureName{volume, fees, revenue, topUps}
+	}
+	return []figureName{revenue, topUps, volume, fees}
+}
+
+// addFigure leaves out a figure that is always zero. Fees are revenue, so if there is no other
+// revenue, it keeps only the first of the two.
+func (a *activity) addFigure(f figure) {
+	isZero := !slices.ContainsFunc(f.Days, func(amount string) bool { return amount != "0" })
+	isRepeated := f.Name.isIncome() && slices.ContainsFunc(a.Figures, func(earlier figure) bool {
+		return earlier.Name.isIncome() && slices.Equal(earlier.Days, f.Days)
+	})
+	if !isZero && !isRepeated {
+		a.Figures = append(a.Figures, f)
 	}
 }
 
-// addYesterday includes in the comparison the whole quarter hour that contains sameTime.
-func (a *activity) addYesterday(p *client.PeriodTotal, sameTime time.Time) {
-	a.Yesterday = appendStep(a.Yesterday, p)
-	if !p.Start.After(sameTime) {
-		a.Volume.Change = bank.Minus(a.Volume.Change, p.Volume)
-		a.Fees.Change = bank.Minus(a.Fees.Change, p.Fees)
+func (name figureName) isIncome() bool { return name == fees || name == revenue }
+
+func figureOf(name figureName, dates []string, days []*client.PeriodTotal) figure {
+	amounts := map[string]string{}
+	for _, p := range days {
+		amounts[p.Date] = name.in(p)
 	}
+	f := figure{Name: name}
+	for _, date := range dates {
+		f.Days = append(f.Days, cmp.Or(amounts[date], "0"))
+		f.Total = bank.Plus(f.Total, amounts[date])
+	}
+	return f
 }
 
-func appendStep(steps []volumeStep, p *client.PeriodTotal) []volumeStep {
-	if len(steps) == 0 {
-		return []volumeStep{{p.Start, p.Volume}}
+// compare sets Change. It includes the whole quarter hour of yesterday that contains sameTime.
+func (f *figure) compare(yesterday []*client.PeriodTotal, sameTime time.Time) {
+	if len(yesterday) == 0 {
+		return
 	}
-	return append(steps, volumeStep{p.Start, bank.Plus(steps[len(steps)-1].Volume, p.Volume)})
+	f.Change = f.Days[len(f.Days)-1]
+	for _, p := range yesterday {
+		if !p.Start.After(sameTime) {
+			f.Change = bank.Minus(f.Change, f.Name.in(p))
+		}
+	}
 }
 
 func invalidParameter(w http.ResponseWriter, detail string) {

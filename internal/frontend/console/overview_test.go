@@ -1,23 +1,85 @@
 package console
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"raftbank/client"
 )
 
-func TestTodayIsComparedWithYesterdayAtTheSameTime(t *testing.T) {
-	now := time.Date(2026, 5, 3, 12, 5, 0, 0, time.UTC)
-	period := func(hoursAgo time.Duration, currency client.Currency, amount string) client.PeriodTotal {
-		start := now.Add(-hoursAgo * time.Hour).Truncate(time.Hour)
-		return client.PeriodTotal{Date: start.Format(time.DateOnly), Start: start, Currency: currency, Volume: amount, Fees: "1", ToCompany: client.TypeTotals{Asset: amount}}
+var noon = time.Date(2026, 5, 3, 12, 5, 0, 0, time.UTC)
+
+// period returns the totals of a period in which customers paid each other and @fees.
+func period(hoursAgo time.Duration, currency client.Currency, paid, fees string) client.PeriodTotal {
+	start := noon.Add(-hoursAgo * time.Hour).Truncate(time.Hour)
+	p := client.PeriodTotal{Date: start.Format(time.DateOnly), Start: start, Currency: currency, Paid: paid, Volume: paid, Fees: fees}
+	if paid != "0" {
+		p.Payments = 1
 	}
-	got := todayOf(&client.PaymentTotals{Totals: []client.PeriodTotal{
-		period(24, "EUR", "50"), period(23, "EUR", "900"), period(1, "", "7"), period(1, "EUR", "30"), period(0, "EUR", "4"),
-	}}, now)
-	a := got.Currencies[0]
-	if !got.Compared || a.Volume != (figure{"34", "-16"}) || a.Fees != (figure{"2", "1"}) || a.ToCompany[client.Asset] != "34" || a.Yesterday[1].Volume != "950" {
-		t.Errorf("got %+v", a)
+	return p
+}
+
+func totalsOf(periods ...client.PeriodTotal) *client.PaymentTotals {
+	return &client.PaymentTotals{Totals: periods}
+}
+
+func TestFiguresFitTheBusiness(t *testing.T) {
+	type sums = client.TypeTotals
+	for _, c := range []struct {
+		business, paid, fees string
+		to, from             sums
+		want                 string
+	}{
+		{"marketplace", "100", "3", sums{Asset: "97", Revenue: "3"}, sums{Asset: "120"}, "volume 100, fees 3, top_ups 120"},
+		{"marketplace with a revenue account", "100", "0", sums{Revenue: "3"}, sums{}, "volume 100, revenue 3"},
+		{"marketplace with other revenue", "100", "3", sums{Revenue: "8"}, sums{}, "volume 100, fees 3, revenue 8"},
+		{"credits", "0", "0", sums{Revenue: "40"}, sums{Asset: "50", Revenue: "4", Expense: "9"}, "revenue 36, top_ups 50"},
+		{"credits refunded", "0", "0", sums{}, sums{Revenue: "4"}, "revenue -4"},
+		{"cards", "10", "2", sums{Asset: "80", Revenue: "2"}, sums{Asset: "90"}, "revenue 2, top_ups 90, volume 10"},
+		{"wallet that passes every top-up on", "50", "0", sums{}, sums{Asset: "50"}, "volume 50, top_ups 50"},
+		{"leader without totals by type", "0", "2", sums{}, sums{}, "fees 2"},
+		{"promotions only", "0", "0", sums{}, sums{Expense: "9"}, ""},
+	} {
+		today := period(0, "EUR", c.paid, c.fees)
+		today.ToCompany, today.FromCompany = c.to, c.from
+		var got []string
+		for _, f := range activitiesOf(totalsOf(today), totalsOf(), noon).Currencies[0].Figures {
+			got = append(got, fmt.Sprint(f.Name, " ", f.Total, f.Change))
+		}
+		if strings.Join(got, ", ") != c.want {
+			t.Errorf("%s: got %q, want %s", c.business, got, c.want)
+		}
+	}
+}
+
+func TestActivityHasEveryDayOfTheBusiestCurrencyFirst(t *testing.T) {
+	got := activitiesOf(totalsOf(period(29*24, "USD", "5", "0"), period(48, "", "1", "0"), period(24, "", "1", "0"),
+		period(0, "", "1", "0"), period(0, "EUR", "900", "0"), period(0, "USD", "-5", "0")), totalsOf(), noon)
+	var currencies []client.Currency
+	for _, a := range got.Currencies {
+		currencies = append(currencies, a.Currency)
+	}
+	if !slices.Equal(currencies, []client.Currency{"USD", "EUR", ""}) || got.Days[0] != "2026-04-04" || got.Days[29] != "2026-05-03" {
+		t.Fatalf("got %q on %v", currencies, got.Days)
+	}
+	f := got.Currencies[0].Figures[0]
+	if want := "5" + strings.Repeat(" 0", 28) + " -5"; strings.Join(f.Days, " ") != want || f.Total != "0" {
+		t.Errorf("got %+v, want the days %s", f, want)
+	}
+}
+
+func TestTodayIsComparedWithYesterdayAtTheSameTime(t *testing.T) {
+	daily := totalsOf(period(24, "EUR", "950", "0"), period(0, "EUR", "34", "0"))
+	yesterday := totalsOf(period(24, "EUR", "50", "0"), period(23, "EUR", "900", "0"))
+	change := func() string { return activitiesOf(daily, yesterday, noon).Currencies[0].Figures[0].Change }
+	if got := change(); got != "-16" {
+		t.Errorf("the change is %q, want -16", got)
+	}
+	yesterday.Silent = append(yesterday.Silent, "C2")
+	if got := change(); got != "" {
+		t.Errorf("the change is %q although yesterday is incomplete", got)
 	}
 }

@@ -92,7 +92,7 @@ var rights = map[string]right{
 	"POST /console/login":                         open,
 	"POST /console/logout":                        open,
 	"GET /console/live":                           read,
-	"GET /console/today":                          read,
+	"GET /console/activity":                       read,
 	"GET /console/order":                          read,
 	"GET /console/shop":                           read,
 	"GET /console/owed":                           read,

@@ -43,6 +43,8 @@ type Options struct {
 	Listen  net.Addr // an open bank is served on a loopback address alone
 	// Verify checks a token, as client.Client does. nil: the bank is open, and nobody needs one.
 	Verify func(token string) (client.Holder, error)
+	// OwnName returns the name of the token with which Bank reaches the servers. May be nil.
+	OwnName func() string
 	// SignOn adds single sign-on to Verify, which must then be set. May be nil.
 	SignOn *SignOn
 	// Observe is told every transfer's result; nil: nobody is. It is called by many goroutines.
@@ -64,6 +66,7 @@ type API struct {
 	bank     Bank // for status, audits, names and currencies
 	payments *bank.Bank
 	verify   func(token string) (client.Holder, error) // nil: the bank is open
+	ownName  func() string                             // may be nil
 	signOn   *SignOn                                   // may be nil
 	local    bool                                      // every client is on this machine
 	mux      *http.ServeMux
@@ -82,7 +85,7 @@ var problemType = reflect.TypeFor[Problem]()
 func New(o Options) *API {
 	speakOurWay()
 	a := &API{bank: o.Bank, payments: bank.New(o.Bank, o.Observe), verify: o.Verify, mux: http.NewServeMux(), origins: http.NewCrossOriginProtection(),
-		limits: newLimiters(), drain: newDrain(), requests: o.Requests, responded: o.Responded}
+		limits: newLimiters(), drain: newDrain(), requests: o.Requests, responded: o.Responded, ownName: o.OwnName}
 	if o.Throttled != nil {
 		a.limits.countThrottled(o.Throttled)
 	}

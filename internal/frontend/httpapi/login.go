@@ -44,11 +44,18 @@ func cookieNameAt(path string) string {
 	return prefixCookieName
 }
 
+// consoleUser tells the console who is signed in.
+type consoleUser struct {
+	client.Holder
+	// Via is this client server's own token: the actor's via of every change that it makes.
+	Via string `json:"via,omitempty"`
+}
+
 // loginRoutes let a browser trade a token for a cookie that no page can read.
 func (a *API) loginRoutes() {
 	a.HandleFunc("GET /console/login", func(w http.ResponseWriter, r *http.Request) {
 		if a.verify == nil {
-			writeHolder(w, client.Holder{})
+			writeUser(w, consoleUser{})
 			return
 		}
 		holder, err := a.verify(tokenOf(r))
@@ -56,12 +63,16 @@ func (a *API) loginRoutes() {
 			refusedToken(err).write(w)
 			return
 		}
-		writeHolder(w, holder)
+		user := consoleUser{Holder: holder}
+		if a.ownName != nil && holder.Owner == "" { // owners never see actors
+			user.Via = a.ownName()
+		}
+		writeUser(w, user)
 	})
 	a.HandleFunc("POST /console/login", a.login)
 	a.HandleFunc("POST /console/logout", func(w http.ResponseWriter, r *http.Request) {
 		setCookie(w, consolePath(r), &http.Cookie{MaxAge: -1})
-		writeHolder(w, client.Holder{})
+		writeUser(w, consoleUser{})
 	})
 }
 
@@ -89,7 +100,7 @@ func (a *API) login(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	setCookie(w, consolePath(r), &http.Cookie{Value: asked.Token, Expires: holder.Until})
-	writeHolder(w, holder)
+	writeUser(w, consoleUser{Holder: holder})
 }
 
 func setCookie(w http.ResponseWriter, path string, c *http.Cookie) {
@@ -97,7 +108,7 @@ func setCookie(w http.ResponseWriter, path string, c *http.Cookie) {
 	http.SetCookie(w, c)
 }
 
-func writeHolder(w http.ResponseWriter, h client.Holder) {
+func writeUser(w http.ResponseWriter, user consoleUser) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(h) // a reader who went away is no error of ours
+	_ = json.NewEncoder(w).Encode(user) // a reader who went away is no error of ours
 }

@@ -81,16 +81,17 @@ func payInJanuary(p *page, b *proxiedBank, year string) {
 	p.press("Capture 3.00 DKK")
 	p.shows("Effective 1 Feb " + year)
 	p.visit("#/accounts/max:dkk")
-	p.shows("overdraw to outside the bank, by admin via start Effective 20 Jan " + year)
+	p.shows("overdraw to outside the bank, by admin Effective 20 Jan " + year)
 	p.visit("#/transfers?by=effective&from=" + year + "-01-20&to=" + year + "-01-20")
-	p.shows("overdraw max → @world Effective 20 Jan " + year)
+	p.shows("overdraw max → @world, by admin Effective 20 Jan " + year)
 	p.lacks("Top-up")
 }
 
 func readReports(p *page, year string) {
 	// Earlier steps pay customers in three other currencies, which must not hide this one.
 	p.visit("#/")
-	p.shows("Company accounts From customers To customers", "Revenue 43.00 0.00 DKK")
+	p.follow("DKK")
+	p.shows("Revenue 43.00DKK", "Company accounts Type From customers To customers", "Revenue 43.00 0.00 DKK")
 	p.follow("7.00 overdrawn")
 	p.shows("max:dkk")
 	p.lacks("lea:dkk")
@@ -128,7 +129,7 @@ func readReports(p *page, year string) {
 	p.visit("#/accounts/@revenue:usage")
 	p.shows("A company account of the type revenue.", "+3.00 43.00", "+40.00 40.00")
 	p.fill("by", "effective")
-	p.shows("1 Feb "+year+" Payment from lea, by admin via start Committed", "Closing balance 43.00.")
+	p.shows("1 Feb "+year+" Payment from lea, by admin Committed", "Closing balance 43.00.")
 	p.press("Move money")
 	p.press("Cancel")
 }

@@ -129,8 +129,8 @@ func TestPictures(t *testing.T) {
 	p.do("enlarge the window", chromedp.EmulateViewport(1400, 1400))
 	// The chart spans a minute. Waiting inside the page leaves the processor to the bank.
 	for _, percent := range []int{0, 25, 50, 75} {
-		p.do("watch the chart", chromedp.WaitReady(chromedp.CSS(".chart")), chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
-			_, err := chromedp.Poll[bool](fmt.Sprint("parseFloat(document.querySelector('.chart circle').getAttribute('cx')) > ", percent),
+		p.do("watch the chart", chromedp.WaitReady(chromedp.CSS(".plot")), chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
+			_, err := chromedp.Poll[bool](fmt.Sprint("parseFloat(document.querySelector('.plot circle').getAttribute('cx')) > ", percent),
 				chromedp.WithPollingInterval(time.Second), chromedp.WithPollingTimeout(bound))(ctx, t)
 			return err
 		}))

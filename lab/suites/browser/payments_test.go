@@ -43,7 +43,7 @@ func testEmptyBank(p *page, b *proxiedBank) {
 
 	b.pay(p.t, "bread", "Bread", "mia:eur bakery:eur 683", "bakery:eur @fees 13")
 	p.visit("#/")
-	p.shows("Volume 6.83EUR", "Fees 0.13EUR", "Owed to customers 49.87EUR", "Bread mia → bakery 6.83 EUR")
+	p.shows("Volume 6.83EUR", "Fees 0.13EUR", "Owed to customers 49.87EUR", "Bread mia → bakery, by admin 6.83 EUR")
 
 	p.visit("#/accounts/mai:eur")
 	p.shows("There is no account mai:eur.", "Did you mean one of these?", "mia:eur 43.17")
@@ -291,7 +291,7 @@ func testSearch(p *page, b *proxiedBank) {
 	p.visit("#/audits")
 	p.press("Search")
 	for _, c := range [][]string{
-		{"atlas", "Order 4711: an atlas 31.50 EUR fay → maps · order-4711"},
+		{"atlas", "Order 4711: an atlas 31.50 EUR fay → maps · order-4711 · by admin"},
 		{"#order-4712", hostile},
 		{"globe", "Holds A globe 9.00 EUR held"},
 		{"Fay", "Order 4711: an atlas", "Holds A globe", "Accounts fay:eur 67.50 EUR"},

@@ -1,8 +1,9 @@
 // Audits: is all the money there, now or at the end of a past day?
 
-import { asProblem, call, get, prepare } from "./api.js";
-import { button, columns, dot, el, fill, heading, input, labelled } from "./dom.js";
-import { clock, counted, day, digits, duration, isoDate, midnight, money } from "./format.js";
+import { asProblem, call, get, orNull, prepare } from "./api.js";
+import { button, card, columns, dot, el, fill, heading, input, labelled } from "./dom.js";
+import { clock, counted, day, digits, duration, isoDate, midnight, moment, money } from "./format.js";
+import { lastBackupMs } from "./health.js";
 import { may } from "./session.js";
 import { downloadButtons, showPage } from "./view.js";
 
@@ -11,7 +12,7 @@ export async function auditsPage(view) {
   const { signal } = view;
   const sentence = "An audit adds up all accounts at one moment, without stopping payments. Each currency must sum to zero.";
   if (!may("operate")) {
-    showPage(view, "Audits", heading("Audits", `${sentence} It requires a token with the right operate.`));
+    showPage(view, "Audits", heading("Audits", `${sentence} It requires a token with the right operate.`), historyCard(signal));
     return;
   }
   const status = el("p", { role: "status" });
@@ -46,8 +47,33 @@ export async function auditsPage(view) {
     el("section", "card", el("h2", {}, "Audit a past day"),
       el("p", "soft lead", `The books at the end of a day, or at a time of that day, in ${Intl.DateTimeFormat().resolvedOptions().timeZone}. This goes by commit time and changes nothing. `,
         "To lock a period, use ", el("a", { href: "#/books/periods" }, "Books"), "."), form),
-    results);
+    results, historyCard(signal));
   await auditNow();
+}
+
+/**
+ * Says how an auditor proves that the past is unchanged. The console cannot do that: the proof must
+ * not depend on the bank's own servers.
+ * @param {AbortSignal} signal
+ */
+function historyCard(signal) {
+  const backup = el("span", { class: "soft", role: "status" });
+  void orNull(get("/v1/status", { signal })).then((status) => { fill(backup, lastBackup(status)); });
+  /** @param {string} title @param {string} text @param {string} command */
+  const step = (title, text, command) => el("li", {}, el("b", {}, title), el("p", {}, text), el("pre", {}, command));
+  return card("Verify the signed history", backup,
+    el("p", "soft lead", "Signed backups let an auditor prove that no past entry was changed, without access to the bank."),
+    el("ol", "steps",
+      step("Create a key, once", "Give audit.key.pub to the auditor.", "raftbank backup keygen audit.key"),
+      step("Sign every backup", "Send the new checkpoints to the auditor regularly.", "raftbank backup BACKUPS --signing-key audit.key --checkpoints SIGNED"),
+      step("Verify a backup", "The auditor uses the checkpoints received earlier.", "raftbank backup verify BACKUPS --checkpoints RECEIVED --public-key audit.key.pub")));
+}
+
+/** @param {api.Status | null} status */
+function lastBackup(status) {
+  if (!status?.shards.some((cluster) => cluster.servers.some((server) => server.up))) return dot("warn", "The time of the last backup is unavailable");
+  const takenMs = lastBackupMs(status);
+  return takenMs ? `Last backup: ${moment(takenMs)}` : dot("warn", "The servers know of no backup");
 }
 
 /** @param {api.Audit} audit */

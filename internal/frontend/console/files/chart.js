@@ -10,6 +10,7 @@ import { money, moneyIn } from "./format.js";
  * @typedef {object} Point
  * @property {string} label its day or time, in words
  * @property {string | bigint} amount in minor units
+ * @property {string} [remark] is shown below the amount
  * @property {number} [timeMs] places a step; without it, the points are evenly spaced
  */
 
@@ -52,9 +53,7 @@ export class Chart {
   show(series) {
     const { points, currency, shape, end } = series;
     const values = points.map((point) => Number(point.amount)); // eslint-disable-line amounts/no-arithmetic -- for coordinates
-    const ticks = ticksAround(values);
-    const top = Number(ticks[0]);
-    const bottom = Number(ticks.at(-1));
+    const { ticks, top, bottom } = scaleOf(values);
     /** @param {number} value */
     const y = (value) => (100 * (top - value)) / (top - bottom);
     this.#series = series;
@@ -62,7 +61,11 @@ export class Chart {
     update(this.#drawing,
       ticks.map((tick) => svg("path", { class: tick ? "grid" : "zero", d: `M0 ${y(Number(tick))}H100` })),
       shape === "bars" ? bars(this.#positions, y(0)) : steps(this.#positions, y(0)));
-    update(this.#scale, tickLabels(ticks, currency).map((label) => el("span", {}, label)));
+    update(this.#scale, tickLabels(ticks, currency).map((label, i) => {
+      const element = el("span", {}, label);
+      element.style.top = `${y(Number(ticks[i]))}%`;
+      return element;
+    }));
     update(this.#axis, el("span", {}, points[0].label), el("span", {}, (end ?? points[points.length - 1]).label));
     this.#area.ariaLabel = describe(series);
     this.#area.ariaValueMax = String(points.length);
@@ -73,12 +76,13 @@ export class Chart {
   #choose(wanted) {
     const { points, currency, shape } = this.#series;
     const index = Math.max(0, Math.min(wanted ?? Infinity, points.length - 1));
-    const { label, amount } = points[index];
+    const { label, amount, remark } = points[index];
     const { x, y } = this.#positions[index];
     this.#chosen = wanted === undefined ? undefined : index;
     this.#area.ariaValueNow = String(index + 1);
-    this.#area.ariaValueText = `${label}: ${moneyIn(amount, currency)}`;
-    update(this.#readout, el("span", {}, label), " ", el("b", {}, moneyIn(amount, currency)));
+    this.#area.ariaValueText = `${label}: ${moneyIn(amount, currency)}${remark ? `, ${remark}` : ""}`;
+    update(this.#readout, el("span", {}, label), " ", el("b", {}, moneyIn(amount, currency)),
+      points.some((point) => point.remark) && el("span", "remark", remark)); // keeps its line, so that the chart does not jump
     update(this.#marker,
       wanted !== undefined && svg("line", { x1: `${x}%`, x2: `${x}%`, y1: 0, y2: "100%" }),
       (wanted !== undefined || shape === "steps") && svg("circle", { cx: `${x}%`, cy: `${y}%`, r: 4.5 }));
@@ -121,18 +125,21 @@ function horizontal({ points, shape, end }) {
 }
 
 /**
- * Returns round amounts at equal distances, highest first, that enclose some values and zero.
+ * Returns a range that has some values and zero, and its ticks: round amounts at equal distances.
  * @param {number[]} values
  */
-function ticksAround(values) {
+function scaleOf(values) {
   const low = values.reduce((a, b) => Math.min(a, b), 0);
   const high = values.reduce((a, b) => Math.max(a, b), low ? 0 : 1);
   const leastStep = Math.max(1, (high - low) / 3);
   const zeros = Math.floor(Math.log10(leastStep));
   const leading = [1, 2, 5].find((n) => n * 10 ** zeros >= leastStep) ?? 10;
   const step = leading * 10 ** zeros;
-  const first = Math.ceil(high / step);
-  return Array.from({ length: first - Math.floor(low / step) + 1 }, (_, i) => BigInt(`${(first - i) * leading}${"0".repeat(zeros)}`));
+  // A value that barely passes a tick gets no further one, which would leave much of the chart empty.
+  const first = Math.ceil(high / step - 0.3);
+  const last = Math.floor(low / step + 0.3);
+  const ticks = Array.from({ length: first - last + 1 }, (_, i) => BigInt(`${(first - i) * leading}${"0".repeat(zeros)}`));
+  return { ticks, top: Math.max(high, first * step), bottom: Math.min(low, last * step) };
 }
 
 /**

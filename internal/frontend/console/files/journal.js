@@ -1,9 +1,9 @@
 // Shows the journal: each payment with its postings.
 
 import { columns, el } from "./dom.js";
-import { byActor, date, money, when } from "./format.js";
+import { date, money, when } from "./format.js";
 import { statementAddress } from "./reports.js";
-import { isReadable, termsMark, transferAddress } from "./summary.js";
+import { actorLinks, isReadable, termsMark, transferAddress } from "./summary.js";
 
 /**
  * @param {import("./reports.js").Head} head
@@ -19,7 +19,7 @@ function paymentRow({ id = "", key, reference, effective_date, committed_at, ref
   const day = date(effective_date, "short");
   return el("tr", {}, el("td", "when wide", day),
     el("td", { colspan: 4 }, key ? el("a", { href: transferAddress({ id: key }) }, title) : title,
-      el("small", {}, termsMark({ overdraw, forced }), el("span", "thin", `${day}, `), id && id !== title && isReadable(id) && `${id}, `, `committed ${when(committed_at)}`, byActor(actor))));
+      el("small", {}, termsMark({ overdraw, forced }), el("span", "thin", `${day}, `), id && id !== title && isReadable(id) && `${id}, `, `committed ${when(committed_at)}`, actorLinks(actor))));
 }
 
 /**

@@ -63,7 +63,10 @@ export async function paymentsPage(view) {
       if (holds()) return searchHolds({ ...holdFilters(), limit: 25 }, after, signal);
       return searchPayments({ ...paymentFilters(), limit: 25 }, after, signal);
     },
-    show: (items) => { update(body, items.map((item) => ("expires_at" in item ? holdRow(item) : paymentRow(item)))); },
+    show(items) {
+      const current = Object.fromEntries(query);
+      update(body, items.map((item) => ("expires_at" in item ? holdRow(item, current) : paymentRow(item, current))));
+    },
   });
   const refusals = el("div");
   showPage(view, "Payments",

@@ -5,7 +5,7 @@ import { button, dot, el, fill, input, svg } from "./dom.js";
 import { day, money, when, words } from "./format.js";
 import { findHold } from "./order.js";
 import { searchHolds, searchPayments } from "./payments.js";
-import { holdAddress, holdEnd, holdTitle, isReadable, shortName, stateMark, summarize, titleOf, transferAddress } from "./summary.js";
+import { actorNames, holdAddress, holdEnd, holdTitle, isReadable, shortName, stateMark, summarize, titleOf, transferAddress } from "./summary.js";
 
 /**
  * @typedef {object} Hit
@@ -226,7 +226,7 @@ function paymentHit(transfer) {
   const { payers, payees, amount, currency } = summarize(transfer);
   return {
     address: transferAddress(transfer), title: titleOf(transfer), mark: stateMark(transfer), amount, currency,
-    detail: [payers && `${payers} → ${payees}`, isReadable(transfer.id) && transfer.id].filter(Boolean).join(" · "),
+    detail: [payers && `${payers} → ${payees}`, isReadable(transfer.id) && transfer.id, transfer.actor && `by ${actorNames(transfer.actor).join(" via ")}`].filter(Boolean).join(" · "),
     aside: transfer.committed_at && when(transfer.committed_at),
   };
 }

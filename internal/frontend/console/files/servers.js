@@ -60,7 +60,7 @@ export class Servers {
     if (demo) this.#faults = demo.servers;
     const { state, sentence, detail } = health(status);
     update(this.#summary, dot(state, sentence), el("span", "soft", detail));
-    document.title = `${state ? sentence : "Today"} – raftbank`;
+    document.title = `${state ? sentence : "Overview"} – raftbank`;
     update(this.#figures, figures(live.seconds));
     for (const cluster of status.shards.map(assess)) {
       const row = this.#place(cluster.cluster, this.#clusters, () => el("div", { class: "cluster", role: "group", "aria-label": cluster.cluster }));

@@ -14,6 +14,9 @@ export const session = {
   rights: [],
 };
 
+/** The client server that serves this page. The name of its own token is empty in an open bank, and for owners. */
+export const clientServer = { token: "" };
+
 /**
  * Reports whether the user has a right. It only decides what is offered: the server checks again.
  * @param {"refund" | "support" | "transfer" | "accounts" | "operate"} right
@@ -62,6 +65,7 @@ export async function startSession() {
   try {
     const holder = await get("/console/login", {});
     Object.assign(session, userOf(holder));
+    clientServer.token = holder.via ?? "";
   } catch (error) {
     const problem = asProblem(error);
     if (proxy.signOutURL && problem.fields.status === 403) await askToSignInAgain(problem.message);

@@ -1,14 +1,13 @@
 // What the holder of a token with an owner sees. The API returns only that owner's accounts and payments.
 
 import { get, prepare } from "./api.js";
-import { button, card, columns, dot, el, heading, update } from "./dom.js";
+import { button, card, columns, dot, el, heading, headline, update } from "./dom.js";
 import { money } from "./format.js";
 import { holdsCard } from "./holds.js";
 import { openPayDialog } from "./pay.js";
 import { inUse, searchPayments } from "./payments.js";
 import { may, session } from "./session.js";
 import { accountLink, amountCells, leadingCells, outsideKind, stateMark, summarize, titleOf, transferAddress } from "./summary.js";
-import { figure } from "./totals.js";
 import { downloadButtons, every, incomplete, PagedList, showPage } from "./view.js";
 
 /** @typedef {import("./view.js").View} View */
@@ -23,7 +22,7 @@ const isPayout = (transfer) => !isRefund(transfer) && (transfer.parts ?? []).som
 export async function shopPage(view) {
   const { signal } = view;
   const accounts = await readAccounts(signal);
-  const sums = el("section", { class: "sums even", "aria-label": "Money" });
+  const sums = el("section", { class: "sums", "aria-label": "Money" });
   const note = el("p", { class: "note soft", role: "status" });
   const payments = shopList(signal, { keep: (t) => !isPayout(t) && !isRefund(t), row: paymentRow, size: 15, empty: "No payments yet." });
   const payouts = shopList(signal, { keep: isPayout, row: sideRow, size: 4, empty: "No recent payouts." });
@@ -62,7 +61,7 @@ const readAccounts = async (signal) => (await get("/v1/accounts", { query: { lim
 function sumCards(accounts, { currencies, payout_days }) {
   /** @param {"balance" | "earned_today" | "paid_out"} field */
   const figures = (field) => currencies.map(({ [field]: amount, currency = "" }) =>
-    (amount ? figure(amount, currency) : el("p", "soft", `Too many accounts to add up ${currency}`)));
+    (amount ? headline(amount, currency) : el("p", "soft", `Too many accounts to add up ${currency}`)));
   /** @param {string} title @param {HTMLElement[]} amounts @param {import("./dom.js").Child} remark */
   const sumCard = (title, amounts, remark) => el("div", "card", el("h2", {}, title), amounts, el("p", "soft", remark));
   return [

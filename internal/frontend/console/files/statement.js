@@ -2,8 +2,8 @@
 
 import { get, invalid, prepare, withQuery } from "./api.js";
 import { card, columns, el, input, labelled, select, update } from "./dom.js";
-import { abs, byActor, counted, date, listed, moment, money, signed, when } from "./format.js";
-import { effectiveNote, holdAddress, leadingCells, outsideKind, plainUnits, shortName, termsMark, titleOf, transferAddress } from "./summary.js";
+import { abs, counted, date, listed, moment, money, signed, when } from "./format.js";
+import { actorLinks, effectiveNote, holdAddress, leadingCells, outsideKind, plainUnits, shortName, termsMark, titleOf, transferAddress } from "./summary.js";
 import { downloadButtons, filterForm, PagedList, period } from "./view.js";
 
 const kinds = { "": "All kinds", payment: "Payments", refund: "Refunds", world: "Top-ups, payouts", pending: "Holds, pending" };
@@ -116,7 +116,7 @@ export function statementCard(view, name, currencies) {
  * @param {boolean} effective
  */
 function entryCells(entry, row, effective) {
-  const detail = [termsMark(entry), row.detail, row.detail && byActor(entry.actor)];
+  const detail = [termsMark(entry), row.detail, row.detail && actorLinks(entry.actor)];
   if (!effective || !entry.effective_date) return leadingCells({ ...row, detail, note: effectiveNote(entry) });
   return leadingCells({ ...row, day: date(entry.effective_date, "short"), detail, note: `Committed ${when(row.time)}` });
 }

@@ -1,9 +1,9 @@
 // Describes a transfer in a few words, and links to transfers, holds and accounts.
 
-import { url } from "./api.js";
+import { url, withQuery } from "./api.js";
 import { dot, el } from "./dom.js";
-import { date, listed, money, when } from "./format.js";
-import { session } from "./session.js";
+import { date, listed, moment, money, when } from "./format.js";
+import { clientServer, session } from "./session.js";
 
 /** Stands for the currency without a name in the address of a statement. */
 export const plainUnits = "units";
@@ -145,6 +145,20 @@ export const termsMark = ({ overdraw, forced }) => (forced || overdraw) && el("s
 export const effectiveNote = ({ effective_date }) => (effective_date ? `Effective ${date(effective_date, "short")}` : "");
 
 /**
+ * Returns the names of an actor that a list shows. This client server's own token would be on nearly every line.
+ * @param {api.Actor} actor
+ */
+export const actorNames = ({ by, via }) => (via === by || via === clientServer.token ? [by] : [by, via]);
+
+/**
+ * Returns the end of a line in a list, such as ", by alice", in which each name leads to its payments.
+ * @param {api.Actor | undefined} actor
+ * @param {Record<string, string>} filters the other filters of that list
+ */
+export const actorLinks = (actor, filters = {}) => actor && el("span", {},
+  actorNames(actor).map((name, i) => [i ? " via " : ", by ", el("a", { href: withQuery("#/transfers", { ...filters, actor: name }) }, name)]));
+
+/**
  * @typedef {object} Row
  * @property {string} [time]
  * @property {string} [day] is shown in place of the time
@@ -170,18 +184,26 @@ export const leadingCells = ({ time, day = time && when(time), address, title, d
  */
 export const amountCells = (amount, currency = "") => [el("td", "n", amount !== "" && money(amount, currency)), el("td", "code", currency)];
 
-/** @param {api.Transfer} transfer */
-export function paymentRow(transfer) {
+/**
+ * @param {api.Transfer} transfer
+ * @param {Record<string, string>} [filters] of the list, which a click on the actor keeps
+ */
+export function paymentRow(transfer, filters) {
   const { payers, payees, amount, currency } = summarize(transfer);
-  const detail = [stateMark(transfer), termsMark(transfer), `${payers} → ${payees}`];
+  const detail = [stateMark(transfer), termsMark(transfer), `${payers} → ${payees}`, actorLinks(transfer.actor, filters)];
   return el("tr", {}, leadingCells({ time: transfer.committed_at, address: transferAddress(transfer), title: titleOf(transfer), detail, note: effectiveNote(transfer) }),
     amountCells(amount, currency));
 }
 
-/** @param {api.Hold} hold */
-export function holdRow(hold) {
+/**
+ * @param {api.Hold} hold
+ * @param {Record<string, string>} [filters] of the list, which a click on the actor keeps
+ */
+export function holdRow(hold, filters) {
   const { from, to, currency, status } = hold;
-  const detail = [status === "held" ? dot("open", "held") : `${holdEnd(hold)}: `, `${shortName(from, currency)} → ${shortName(to, currency)}`];
-  return el("tr", {}, leadingCells({ time: hold.placed_at, address: holdAddress(hold), title: holdTitle(hold), detail }),
+  const detail = [status === "held" ? dot("open", "held") : `${holdEnd(hold)}: `, `${shortName(from, currency)} → ${shortName(to, currency)}`,
+    actorLinks(hold.actor, { ...filters, kind: "holds" })];
+  const note = status === "held" ? `Expires ${moment(hold.expires_at)}` : "";
+  return el("tr", {}, leadingCells({ time: hold.placed_at, address: holdAddress(hold), title: holdTitle(hold), detail, note }),
     amountCells(status === "held" ? hold.rest : hold.amount, currency));
 }

@@ -1,82 +1,257 @@
-// Today's totals, compared with yesterday's, and the chart of the volume.
+// The overview's amounts. overview.go adds them up, and decides which figures a bank has.
 
-import { el, largeAmount, svg } from "./dom.js";
-import { abs, clock, isoDate, midnight, money } from "./format.js";
+import { asProblem, get, orNull, withQuery } from "./api.js";
+import { Chart } from "./chart.js";
+import { columns, dot, el, headline, update } from "./dom.js";
+import { abs, clock, day, midnight, money } from "./format.js";
+import { typeTitles } from "./reports.js";
+import { plainUnits } from "./summary.js";
+import { incomplete } from "./view.js";
 
-const periodMs = 15 * 60_000;
+/** How many of the figures have a chart. */
+const maxCharts = 2;
 
-/** How many currencies a card shows. */
-export const maxCurrencies = 3;
+/** How many readings a live chart keeps. The demo has one every second. */
+const maxReadings = 600;
 
-/**
- * Shows one amount in a card, and how it compares with yesterday's.
- * @param {bigint | string} amount
- * @param {string} currency
- * @param {bigint} [change] since yesterday
- */
-export function figure(amount, currency, change) {
-  return el("p", "sum", largeAmount(money(amount, currency)), el("abbr", {}, currency),
-    change === 0n && el("small", {}, "the same", el("span", "wide", " as yesterday")),
-    !!change && el("small", {}, `${money(abs(change), currency)} ${change > 0n ? "more" : "less"}`, el("span", "wide", " than yesterday")));
+const meanings = {
+  volume: { title: "Volume", definition: "Paid by customers to each other, less refunds." },
+  fees: { title: "Fees", definition: "Paid by customers to @fees, less what came back." },
+  revenue: { title: "Revenue", definition: "Paid by customers to revenue accounts, less what came back. The income statement can differ." },
+  top_ups: { title: "Top-ups", definition: "Received by customers from asset accounts." },
+};
+
+/** The cards of one currency. They keep their last values while a cluster is unavailable, and say so. */
+export class Totals {
+  #period = el("p");
+  #tabs = el("nav", { class: "tabs", "aria-label": "Currency", hidden: true });
+  #charts = el("div", "totals");
+  #others = el("div", "totals");
+  #note = el("p", { class: "note soft", role: "status" });
+  element = el("section", { class: "overview", "aria-label": "Money" },
+    el("div", "top", el("div", {}, el("h1", {}, "Last 30 days"), this.#period), this.#tabs), this.#charts, this.#others, this.#note);
+  /** @type {api.Activities | undefined} */
+  #activities;
+  /** @type {Map<string, ChartCard>} by currency and figure */
+  #cards = new Map();
+  #owed;
+  #view;
+  #live;
+
+  /**
+   * @param {import("./view.js").View} view
+   * @param {boolean} live charts the totals as the page reads them, for a bank that is only minutes old
+   */
+  constructor(view, live) {
+    this.#view = view;
+    this.#live = live;
+    this.#owed = new Owed(view.signal);
+  }
+
+  async refresh() {
+    const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+    try {
+      this.#activities = await get("/console/activity", { query: { time_zone: zone }, signal: this.#view.signal });
+    } catch (error) {
+      update(this.#note, dot("warn", `These amounts are not up to date: ${asProblem(error).message}`));
+      return;
+    }
+    const { days, currencies, silent } = this.#activities;
+    const warning = incomplete(this.#activities);
+    update(this.#period, `${day(midnight(days[0]))} to today, ${clock(Date.now())}, by commit time in ${zone}.`);
+    update(this.#note, warning && dot("warn", warning));
+    this.#showCharts(days, !warning);
+    this.#showOthers();
+    if (silent?.length || !currencies.some(({ figures }) => figures.some((figure) => figure.change))) return;
+    await this.#owed.readYesterday();
+    this.#showOthers();
+  }
+
+  async refreshOwed() {
+    await this.#owed.read();
+    this.#showOthers();
+  }
+
+  /** Returns the currencies that have moved or are owed, and the activity of the one that is shown. */
+  #selection() {
+    const active = this.#activities?.currencies ?? [];
+    // A bank can start with numbered accounts in units that it never uses.
+    const owed = this.#owed.currencies().filter((code) => code || !active.length);
+    const all = [...new Set([...active.map((a) => a.currency), ...owed])];
+    const currency = all.find((code) => (code || plainUnits) === this.#view.query.get("currency")) ?? all.at(0) ?? "";
+    /** @type {api.Activity} */
+    const idle = { currency, figures: [], to_company: {}, from_company: {} };
+    return { all, shown: active.find((a) => a.currency === currency) ?? idle };
+  }
+
+  /**
+   * @param {string[]} days
+   * @param {boolean} complete
+   */
+  #showCharts(days, complete) {
+    const { currency, figures } = this.#selection().shown;
+    const elements = figures.slice(0, maxCharts).map((figure) => {
+      const key = `${currency} ${figure.name}`;
+      const card = this.#cards.get(key) ?? new ChartCard(figure.name, currency);
+      this.#cards.set(key, card);
+      if (this.#live) card.showLive(figure, complete);
+      else card.showDays(figure, days);
+      return card.element;
+    });
+    update(this.#charts, elements);
+  }
+
+  #showOthers() {
+    const { all, shown } = this.#selection();
+    const { currency, figures } = shown;
+    this.#tabs.hidden = all.length < 2;
+    update(this.#tabs, all.map((code) =>
+      el("a", { href: withQuery("#/", { currency: code || plainUnits }), "aria-current": code === currency && "page" }, code || "Units")));
+    update(this.#others,
+      figures.slice(maxCharts).map((figure) => el("div", "card", el("h2", {}, meanings[figure.name].title),
+        headline(figure.total, currency), el("p", "soft", meanings[figure.name].definition))),
+      this.#activities && this.#owed.card(currency), companyCard(shown));
+  }
+}
+
+/** A figure with its chart. */
+class ChartCard {
+  #total = el("div");
+  #place = el("div", "drawing");
+  element;
+  /** @type {Chart | undefined} */
+  #chart;
+  /** @type {(import("./chart.js").Point & {timeMs: number})[]} */
+  #readings = [];
+  #title;
+  #currency;
+
+  /**
+   * @param {api.Figure["name"]} name
+   * @param {string} currency
+   */
+  constructor(name, currency) {
+    const { title, definition } = meanings[name];
+    this.#title = title;
+    this.#currency = currency;
+    this.element = el("div", "card charted", el("h2", {}, title), this.#total, this.#place, el("p", "soft", definition));
+  }
+
+  /**
+   * @param {api.Figure} figure
+   * @param {string[]} days
+   */
+  showDays({ total, days: amounts, change }, days) {
+    const last = days.length - 1;
+    /** @type {import("./chart.js").Point[]} */
+    const points = days.map((date, i) => ({ label: i === last ? "Today" : day(midnight(date), "short"), amount: amounts[i] }));
+    points[last].remark = change && comparison(BigInt(change), this.#currency);
+    this.#show(total, { name: `${this.#title} by day`, currency: this.#currency, shape: "bars", points });
+  }
+
+  /**
+   * @param {api.Figure} figure
+   * @param {boolean} complete a total that lacks a cluster would look like a drop
+   */
+  showLive({ total }, complete) {
+    const now = Date.now();
+    if (complete || !this.#readings.length) {
+      this.#readings = [...this.#readings, { timeMs: now, label: clock(now, "seconds"), amount: total }].slice(-maxReadings);
+    }
+    const startMs = this.#readings[0].timeMs;
+    const endMs = startMs + Math.max(60_000, 1.1 * (now - startMs));
+    const end = { timeMs: endMs, label: clock(endMs, "seconds") };
+    this.#show(total, { name: `${this.#title}, live`, currency: this.#currency, shape: "steps", points: this.#readings, end });
+  }
+
+  /**
+   * @param {string} total
+   * @param {import("./chart.js").Series} series
+   */
+  #show(total, series) {
+    update(this.#total, headline(total, this.#currency));
+    if (this.#chart) {
+      this.#chart.show(series);
+      return;
+    }
+    this.#chart = new Chart(series);
+    this.#place.append(this.#chart.element);
+  }
 }
 
 /**
- * Reports whether all payments are so recent that periods of 15 minutes cannot show their course.
- * @param {api.Activity} activity
- */
-export const isYoung = ({ today, yesterday }) => !yesterday && !!today && Date.parse(today[0].start) > Date.now() - 2 * periodMs;
-
-/** @typedef {[fraction: number, volume: bigint]} Point a share of the chart's width, and the volume by then */
-
-/**
- * Draws the volume through the day, with yesterday's behind it.
- * @param {api.Activity} activity
- */
-export function dayChart({ today = [], yesterday, currency }) {
-  const now = Date.now();
-  /** @param {api.VolumeStep[]} steps @param {number} day 0 for today */
-  const pointsOf = (steps, day) => {
-    const [start, end] = [day, day + 1].map((days) => midnight(isoDate(now), days).getTime());
-    /** @param {number} time @param {string} volume @returns {Point} */
-    const point = (time, volume) => [Math.min(1, (time - start) / (end - start)), BigInt(volume)];
-    return [point(start, "0"), ...steps.map((step) => point(Date.parse(step.start), step.volume)), point(now, steps.at(-1)?.volume ?? "0")];
-  };
-  const earlier = yesterday ? pointsOf(yesterday, -1) : [];
-  return chart(pointsOf(today, 0), earlier, currency,
-    ["00:00", el("span", {}, el("span", "key", "today"), earlier.length > 0 && [" \u00a0 ", el("span", "key then", "yesterday")]), "24:00"]);
-}
-
-/**
- * Draws the volume as the page has read it since it was opened.
- * @param {[timeMs: number, volume: bigint][]} readings
+ * @param {bigint} change since yesterday at this time
  * @param {string} currency
  */
-export function liveChart(readings, currency) {
-  const start = readings[0][0];
-  const spanMs = Math.max(60_000, 1.1 * (readings[readings.length - 1][0] - start));
-  return chart(readings.map(([time, volume]) => [(time - start) / spanMs, volume]), [], currency,
-    [clock(start, "seconds"), el("span", "key", "live"), clock(start + spanMs, "seconds")]);
+const comparison = (change, currency) =>
+  `${change ? `${money(abs(change), currency)} ${change > 0n ? "more" : "less"} than` : "the same as"} yesterday by now`;
+
+/** @param {api.Activity} activity */
+function companyCard({ currency, to_company, from_company }) {
+  const rows = Object.entries(typeTitles)
+    .filter(([type]) => type in to_company && (to_company[type] !== "0" || from_company[type] !== "0"))
+    .map(([type, title]) => el("tr", {}, el("td", "whole", title),
+      el("td", "n", money(to_company[type], currency)), el("td", "n", money(from_company[type], currency)), el("td", "code wide", currency)));
+  return rows.length > 0 && el("div", "card company", el("h2", {}, "Company accounts"), el("div", "scroll", el("table", {},
+    columns(["Type"], ["From customers", "n"], ["To customers", "n"], ["", "code wide"]), el("tbody", {}, rows))));
 }
 
-/**
- * @param {Point[]} points
- * @param {Point[]} earlier
- * @param {string} currency
- * @param {import("./dom.js").Content[]} legend left, middle and right
- */
-function chart(points, earlier, currency, legend) {
-  const volumes = [...points, ...earlier].map(([, volume]) => volume);
-  const [low, high] = [volumes.reduce((a, b) => (b < a ? b : a), 0n), volumes.reduce((a, b) => (b > a ? b : a), 1n)];
-  /** @param {bigint} volume */
-  const y = (volume) => (1000 - Number((940n * (volume - low)) / (high - low))) / 10; // eslint-disable-line amounts/no-arithmetic -- a coordinate
-  /** @param {Point[]} list */
-  const line = (list) => list.map(([x, volume], i) => `${i ? `H${(100 * x).toFixed(1)}V` : "M0 "}${y(volume)}`).join("");
-  const [lastX, last] = points[points.length - 1];
-  return el("div", "chart",
-    svg("svg", { role: "img", "aria-label": `Today's volume over time, now ${money(last, currency)} ${currency}` },
-      svg("line", { x1: 0, x2: "100%", y1: "100%", y2: "100%" }),
-      svg("svg", { viewBox: "0 0 100 100", preserveAspectRatio: "none", width: "100%", height: "100%", overflow: "visible" },
-        svg("path", { class: "under", d: `${line(points)}V100H0Z` }), svg("path", { class: "then", d: line(earlier) }), svg("path", { class: "now", d: line(points) })),
-      svg("circle", { cx: `${(100 * lastX).toFixed(1)}%`, cy: `${y(last)}%`, r: 5 })),
-    el("p", "soft", legend.map((part) => el("span", {}, part))));
+/** What the company owes its customers. */
+class Owed {
+  /** @type {api.Owed | undefined} */
+  #now;
+  #isStale = false;
+  /** @type {{at: number, owed: api.Owed | null} | undefined} */
+  #yesterday;
+  #signal;
+
+  /** @param {AbortSignal} signal */
+  constructor(signal) {
+    this.#signal = signal;
+  }
+
+  async read() {
+    const owed = await orNull(get("/console/owed", { signal: this.#signal }));
+    this.#now = owed ?? this.#now;
+    this.#isStale = !owed;
+  }
+
+  async readYesterday() {
+    const at = new Date().setDate(new Date().getDate() - 1);
+    if (at - (this.#yesterday?.at ?? 0) < 5 * 60_000) return;
+    // A bank that has not finished its upgrade cannot read its own accounts in the past.
+    const owed = await orNull(get("/console/owed", { query: { at: new Date(at).toISOString() }, signal: this.#signal }));
+    this.#yesterday = { at, owed };
+  }
+
+  /**
+   * An older leader reports only the net amount.
+   * @param {string} currency
+   */
+  #amounts(currency) {
+    const { balances = {}, gross } = this.#now ?? {};
+    const { owed = "0", overdrawn = "0" } = gross ? gross[currency] ?? {} : { owed: balances[currency] };
+    return { owed, overdrawn, isZero: owed === "0" && overdrawn === "0" };
+  }
+
+  /** Returns the currencies in which customers have balances, with the unnamed one last. */
+  currencies() {
+    const codes = Object.keys(this.#now?.gross ?? this.#now?.balances ?? {}).filter((code) => !this.#amounts(code).isZero);
+    return codes.sort((a, b) => (a && b ? a.localeCompare(b) : b.length - a.length));
+  }
+
+  /** @param {string} currency */
+  card(currency) {
+    const { owed, overdrawn, isZero } = this.#amounts(currency);
+    if (isZero && !this.#isStale) return false;
+    const net = !!this.#now && !this.#now.gross;
+    const then = this.#yesterday?.owed?.balances;
+    const sheet = net ? "#/books/balance-sheet" : "#/books/balance-sheet?gross=true";
+    const list = currency ? `#/accounts?overdrawn=true&currency=${currency}` : sheet; // the sheet has the numbered accounts
+    return el("div", "card", el("h2", {}, el("a", { href: sheet }, "Owed to customers", net && ", net")),
+      this.#now && headline(owed, currency,
+        overdrawn !== "0" && el("small", {}, el("a", { href: list }, `${money(overdrawn, currency)} overdrawn`)),
+        then && el("small", {}, `${money(then[currency] ?? "0", currency)} net yesterday`)),
+      this.#isStale ? dot("warn", "Not up to date") : el("p", "soft", `The sum of their ${net ? "" : "positive "}balances now.`));
+  }
 }

@@ -38,19 +38,15 @@ declare namespace api {
   type TrialSums = TrialBalance["currencies"][number]["total"];
 
   // The responses of the routes that are not in the document (routes.Private).
-  interface Holder { name: string; owner?: string; rights: string[] | null }
+  interface Holder { name: string; owner?: string; rights: string[] | null; via?: string }
   interface Live { seconds: Second[]; failed: Failed[] }
   interface Second { committed: number; refused: number; between: number; p50_us: number }
   interface Movement { id: string; from: string; to: string; amount: string; currency?: string }
   interface Failed extends Movement { at: string; outcome: string; reason?: string; available?: string }
   interface Owed { balances: Partial<Record<string, string>>; gross?: Partial<Record<string, { owed: string; overdrawn: string }>> }
-  interface Figure { amount: string; change: string }
-  interface VolumeStep { start: string; volume: string }
-  interface Activity {
-    currency: string; volume: Figure; fees: Figure; to_company: Record<string, string>; from_company: Record<string, string>;
-    today?: VolumeStep[]; yesterday?: VolumeStep[];
-  }
-  interface Today extends Omit<Totals, "totals" | "time_zone"> { currencies: Activity[]; compared: boolean }
+  interface Figure { name: "volume" | "fees" | "revenue" | "top_ups"; total: string; days: string[]; change?: string }
+  interface Activity { currency: string; figures: Figure[]; to_company: Record<string, string>; from_company: Record<string, string> }
+  interface Activities extends Omit<Totals, "totals" | "time_zone"> { days: string[]; currencies: Activity[] }
   interface Share { account: string; currency?: string; changes: Partial<Record<string, string>>; total: string }
   interface PaymentSums { currency?: string; paid: string; refunded: string; captured: string; shares: Share[] }
   interface OwnerMoney { currency?: string; balance?: string; earned_today: string; paid_out: string }

@@ -12,7 +12,7 @@ declare namespace routes {
     };
     "/console/logout": { post: Returns<unknown> };
     "/console/live": { get: Returns<api.Live> };
-    "/console/today": { get: Returns<api.Today> & { parameters: { query?: { time_zone?: string } } } };
+    "/console/activity": { get: Returns<api.Activities> & { parameters: { query?: { time_zone?: string } } } };
     "/console/owed": { get: Returns<api.Owed> & { parameters: { query?: { at?: string } } } };
     "/console/order": { get: Returns<api.PaymentSums> & { parameters: { query?: { payments?: string; payer?: string } } } };
     "/console/shop": { get: Returns<api.OwnerSums> & { parameters: { query?: { time_zone?: string } } } };

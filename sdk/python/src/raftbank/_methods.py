@@ -2057,16 +2057,14 @@ class Methods(ABC):
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
-        declined: bool | None = None,
     ) -> t.TransferPage:
         """Search transfers (GET /v1/transfers).
 
         Finds transfers on all clusters, newest first. All filters must match; without any, it lists
         the newest transfers. Words match as a whole, ignoring case, accents and punctuation. Words
         that are joined by punctuation, as in an e-mail address, must be adjacent and in order.
-        Erased text is not found, and refused transfers only with 'declined'. Unless 'silent' or
-        'behind' names a cluster, the result includes every transfer that was acknowledged before
-        the request.
+        Refused transfers and erased text are not found. Unless 'silent' or 'behind' names a
+        cluster, the result includes every transfer that was acknowledged before the request.
 
         Args:
             q: Words that must all occur in the reference, the metadata values or the sender's id.
@@ -2091,11 +2089,6 @@ class Methods(ABC):
             effective_from: Return only what counts on this day or later: by its effective date, or
                 else by the day of its commit in the bank's time zone.
             effective_to: Return only what counts on this day or earlier.
-            declined: Return the transfers, captures and refunds that a cluster refused, with their
-                reasons, instead of those that were accepted. The filters account and owner then
-                select payers only, from and to refer to the time of the refusal, and related, hold,
-                refund_of and effective dates are refused. An export has the additional columns
-                reason and reason_account.
         """
         return cast(
             t.TransferPage,
@@ -2117,7 +2110,6 @@ class Methods(ABC):
                     "refund_of": refund_of,
                     "effective_from": effective_from,
                     "effective_to": effective_to,
-                    "declined": declined,
                 },
             ),
         )
@@ -2140,7 +2132,6 @@ class Methods(ABC):
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
-        declined: bool | None = None,
     ) -> Items[t.Transfer, t.TransferPage]:
         """Search transfers (GET /v1/transfers).
 
@@ -2169,11 +2160,6 @@ class Methods(ABC):
             effective_from: Return only what counts on this day or later: by its effective date, or
                 else by the day of its commit in the bank's time zone.
             effective_to: Return only what counts on this day or earlier.
-            declined: Return the transfers, captures and refunds that a cluster refused, with their
-                reasons, instead of those that were accepted. The filters account and owner then
-                select payers only, from and to refer to the time of the refusal, and related, hold,
-                refund_of and effective dates are refused. An export has the additional columns
-                reason and reason_account.
         """
         return Items(
             self._call,
@@ -2194,7 +2180,6 @@ class Methods(ABC):
                 "refund_of": refund_of,
                 "effective_from": effective_from,
                 "effective_to": effective_to,
-                "declined": declined,
             },
             "transfers",
         )
@@ -2217,7 +2202,6 @@ class Methods(ABC):
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
-        declined: bool | None = None,
     ) -> bytes:
         """Search transfers (GET /v1/transfers).
 
@@ -2245,11 +2229,6 @@ class Methods(ABC):
             effective_from: Return only what counts on this day or later: by its effective date, or
                 else by the day of its commit in the bank's time zone.
             effective_to: Return only what counts on this day or earlier.
-            declined: Return the transfers, captures and refunds that a cluster refused, with their
-                reasons, instead of those that were accepted. The filters account and owner then
-                select payers only, from and to refer to the time of the refusal, and related, hold,
-                refund_of and effective dates are refused. An export has the additional columns
-                reason and reason_account.
         """
         return cast(
             bytes,
@@ -2271,7 +2250,6 @@ class Methods(ABC):
                     "refund_of": refund_of,
                     "effective_from": effective_from,
                     "effective_to": effective_to,
-                    "declined": declined,
                 },
             ),
         )

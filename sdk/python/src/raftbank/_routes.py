@@ -137,7 +137,6 @@ ROUTES = {
             "refund_of",
             "effective_from",
             "effective_to",
-            "declined",
         ],
         "",
         "TransferPage",
