@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"encoding/binary"
 	"hash/maphash"
+	"runtime"
+	"slices"
 	"sync"
 )
 
@@ -24,16 +26,18 @@ type accountIdentity struct{ Name, Currency string }
 type nameCache struct {
 	limit int // of entries; 0: maxKnownAccounts
 
-	mu sync.RWMutex // guards the following
-	// queue has the encoded entries, oldest first. An entry's position is its offset plus
-	// evictedBytes.
-	queue        []byte
-	entries      int
-	evictedBytes uint64
-	byNumber     map[Account]uint64 // positions
-	byName       map[uint64]uint64  // positions, by the hash of the name; on a collision the newer entry wins
-	seed         maphash.Seed
+	mu       sync.RWMutex  // guards the following
+	queue    []byte        // the encoded entries, oldest first
+	oldest   queuePosition // of the entry at the start of queue
+	entries  int
+	byNumber positionTable // has the newest entry with each number
+	byName   positionTable // has the newest entry with each name
+	seed     maphash.Seed  // set by the first call of note
 }
+
+// queuePosition is the number of bytes that were queued before an entry. It wraps around, which is
+// harmless because the queue is far shorter than 4 GiB.
+type queuePosition uint32
 
 // nameEntry is an entry of the queue, which stores it as the number in 8 bytes, the two lengths in
 // 4 bytes each, and the two texts.
@@ -44,21 +48,41 @@ type nameEntry struct {
 
 const nameEntryHeadBytes = 16
 
-func (c *nameCache) at(position uint64) nameEntry {
+func (c *nameCache) at(position queuePosition) nameEntry {
 	le := binary.LittleEndian
-	b := c.queue[position-c.evictedBytes:]
+	b := c.queue[position-c.oldest:]
 	nameEnd := nameEntryHeadBytes + le.Uint32(b[8:])
 	end := nameEnd + le.Uint32(b[12:])
 	return nameEntry{Account(le.Uint64(b)), b[nameEntryHeadBytes:nameEnd], b[nameEnd:end]}
+}
+
+func (c *nameCache) hashNumber(a Account) keyHash { return keyHashOf(maphash.Comparable(c.seed, a)) }
+
+func (c *nameCache) hashName(name string) keyHash { return keyHashOf(maphash.String(c.seed, name)) }
+
+func (c *nameCache) findNumber(hash keyHash, a Account) (queuePosition, bool) {
+	for position := range c.byNumber.candidates(hash) {
+		if c.at(position).number == a {
+			return position, true
+		}
+	}
+	return 0, false
+}
+
+func (c *nameCache) findName(hash keyHash, name string) (queuePosition, bool) {
+	for position := range c.byName.candidates(hash) {
+		if string(c.at(position).name) == name {
+			return position, true
+		}
+	}
+	return 0, false
 }
 
 // note caches accounts, and evicts the oldest ones if the cache is full.
 func (c *nameCache) note(infos []AccountInfo) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.byName == nil {
-		c.byNumber = map[Account]uint64{}
-		c.byName = map[uint64]uint64{}
+	if c.queue == nil {
 		c.seed = maphash.MakeSeed()
 	}
 	limit := cmp.Or(c.limit, maxKnownAccounts)
@@ -73,15 +97,21 @@ func (c *nameCache) note(infos []AccountInfo) {
 }
 
 func (c *nameCache) add(number Account, name, currency string) {
-	if position, ok := c.byNumber[number]; ok {
-		if e := c.at(position); string(e.name) == name && string(e.currency) == currency {
+	numberHash := c.hashNumber(number)
+	if old, ok := c.findNumber(numberHash, number); ok {
+		if e := c.at(old); string(e.name) == name && string(e.currency) == currency {
 			return
 		}
+		c.byNumber.remove(positionSlot{numberHash, old})
 	}
-	position := c.evictedBytes + uint64(len(c.queue))
-	c.byNumber[number] = position
+	position := c.oldest + queuePosition(len(c.queue))
+	c.byNumber.insert(positionSlot{numberHash, position})
 	if name != "" {
-		c.byName[maphash.String(c.seed, name)] = position
+		nameHash := c.hashName(name)
+		if old, ok := c.findName(nameHash, name); ok {
+			c.byName.remove(positionSlot{nameHash, old})
+		}
+		c.byName.insert(positionSlot{nameHash, position})
 	}
 	le := binary.LittleEndian
 	c.queue = le.AppendUint64(c.queue, uint64(number))
@@ -95,24 +125,22 @@ func (c *nameCache) add(number Account, name, currency string) {
 // evictOldest forgets one entry. Evicting a busy account costs one lookup, whereas tracking recent
 // use would make every hit a write. The memory is freed when the queue next outgrows its array.
 func (c *nameCache) evictOldest() {
-	position := c.evictedBytes
-	e := c.at(position)
-	if c.byNumber[e.number] == position {
-		delete(c.byNumber, e.number)
-	}
-	if hash := maphash.Bytes(c.seed, e.name); c.byName[hash] == position {
-		delete(c.byName, hash)
-	}
+	e := c.at(c.oldest)
+	c.byNumber.remove(positionSlot{c.hashNumber(e.number), c.oldest})
+	c.byName.remove(positionSlot{c.hashName(string(e.name)), c.oldest})
 	size := nameEntryHeadBytes + len(e.name) + len(e.currency)
 	c.queue = c.queue[size:]
-	c.evictedBytes += uint64(size)
+	c.oldest += queuePosition(size)
 	c.entries--
 }
 
 func (c *nameCache) of(a Account) (accountIdentity, bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	position, ok := c.byNumber[a]
+	if c.entries == 0 {
+		return accountIdentity{}, false // there may be no seed yet
+	}
+	position, ok := c.findNumber(c.hashNumber(a), a)
 	if !ok {
 		return accountIdentity{}, false
 	}
@@ -121,21 +149,45 @@ func (c *nameCache) of(a Account) (accountIdentity, bool) {
 	return accountIdentity{both[:len(e.name)], both[len(e.name):]}, true
 }
 
+// namesAtOnce is how many lookups of names overlap.
+const namesAtOnce = 64
+
 // fill sets the account of each name that is cached, and zero for the others.
+//
+// In a large cache, a lookup mostly waits for memory: first for its slot, and then for its entry.
+// fill therefore takes each step for many names before the next step, so that the waits overlap.
 func (c *nameCache) fill(accounts []Account, names []string) {
 	clear(accounts)
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	if c.entries == 0 {
+	if c.byName.used == 0 {
 		return // there may be no seed yet
 	}
-	for i, name := range names {
-		position, ok := c.byName[maphash.String(c.seed, name)]
-		if !ok {
-			continue
+	for some := range slices.Chunk(names, namesAtOnce) {
+		hashes := make([]keyHash, 0, namesAtOnce)
+		for _, name := range some {
+			hashes = append(hashes, c.hashName(name))
 		}
-		if e := c.at(position); string(e.name) == name {
-			accounts[i] = e.number
+		c.byName.prefetch(hashes)
+		c.prefetchEntries(hashes)
+		for i, name := range some {
+			if position, ok := c.findName(hashes[i], name); ok {
+				accounts[i] = c.at(position).number
+			}
 		}
+		accounts = accounts[len(some):]
 	}
+}
+
+// prefetchEntries is like positionTable.prefetch, for the entries of some names.
+func (c *nameCache) prefetchEntries(hashes []keyHash) {
+	positions := make([]queuePosition, 0, namesAtOnce)
+	for _, hash := range hashes {
+		positions = slices.AppendSeq(positions, c.byName.candidates(hash))
+	}
+	var loaded byte
+	for _, position := range positions {
+		loaded += c.queue[position-c.oldest]
+	}
+	runtime.KeepAlive(loaded)
 }

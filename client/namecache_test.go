@@ -1,15 +1,16 @@
 package client
 
 import (
-	"hash/maphash"
+	"math"
+	"math/rand/v2"
 	"runtime"
 	"strconv"
 	"testing"
 )
 
 func TestFullCacheEvictsAPart(t *testing.T) {
-	const limit, atOnce = 6400, 50
-	k := nameCache{limit: limit}
+	const limit, atOnce = 6400, namesAtOnce + 16
+	k := nameCache{limit: limit, oldest: math.MaxUint32 - 1000} // positions wrap around
 	for first := 1; first < 3*limit; first += atOnce {
 		infos, names := make([]AccountInfo, atOnce), make([]string, atOnce)
 		for i := range infos {
@@ -25,8 +26,8 @@ func TestFullCacheEvictsAPart(t *testing.T) {
 				t.Fatalf("%s was just added, and is %d, %+v", names[i], a, info)
 			}
 		}
-		if n, least := len(k.byNumber), min(first, limit-limit/evictedShare); n < least || n > limit || len(k.byName) != n {
-			t.Fatalf("%d numbers and %d names are cached, want %d to %d of both", n, len(k.byName), least, limit)
+		if n, least := k.byNumber.used, min(first, limit-limit/evictedShare); n < least || n > limit || k.byName.used != n {
+			t.Fatalf("%d numbers and %d names are cached, want %d to %d of both", n, k.byName.used, least, limit)
 		}
 	}
 }
@@ -34,11 +35,31 @@ func TestFullCacheEvictsAPart(t *testing.T) {
 func TestNameWithTheHashOfAnotherIsNotFound(t *testing.T) {
 	var c nameCache
 	c.note([]AccountInfo{{Account: "7", Name: "alice"}})
-	c.byName[maphash.String(c.seed, "bob")] = c.byNumber[7]
+	c.byName.insert(positionSlot{c.hashName("bob"), c.oldest})
+	c.byNumber.insert(positionSlot{c.hashNumber(8), c.oldest})
 	var found [2]Account
 	c.fill(found[:], []string{"alice", "bob"})
 	if found != [2]Account{7, 0} {
 		t.Errorf("alice and bob are %v", found)
+	}
+	c.note([]AccountInfo{{Account: "8", Name: "bob"}})
+	c.fill(found[:], []string{"alice", "bob"})
+	if info, _ := c.of(8); found != [2]Account{7, 8} || info.Name != "bob" {
+		t.Errorf("alice and bob are %v, and account 8 is %+v", found, info)
+	}
+}
+
+// A restored bank can give a name another number.
+func TestCacheKeepsTheLatestNumberOfAName(t *testing.T) {
+	var c nameCache
+	c.note([]AccountInfo{{Account: "7", Name: "alice"}, {Account: "8", Name: "alice"}})
+	for range 2 {
+		var found [1]Account
+		c.fill(found[:], []string{"alice"})
+		if found[0] != 8 {
+			t.Errorf("with %d entries, alice is %d", c.entries, found[0])
+		}
+		c.evictOldest()
 	}
 }
 
@@ -64,5 +85,22 @@ func BenchmarkCollectionWithFullNameCache(b *testing.B) {
 	}
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
-	b.ReportMetric(float64(memory.HeapAlloc)/float64(len(c.byNumber)), "B/account")
+	b.ReportMetric(float64(memory.HeapAlloc)/float64(c.entries), "B/account")
+}
+
+// BenchmarkFillFromFullNameCache looks up 1,000 random names.
+func BenchmarkFillFromFullNameCache(b *testing.B) {
+	var c nameCache
+	name := func(i int) string { return "customer-" + strconv.Itoa(i) + ":eur" }
+	for i := range maxKnownAccounts {
+		c.note([]AccountInfo{{Account: strconv.Itoa(i + 1), Name: name(i), Currency: "EUR"}})
+	}
+	names := make([]string, 1_000_000)
+	for i := range names {
+		names[i] = name(rand.IntN(maxKnownAccounts))
+	}
+	found := make([]Account, 1000)
+	for first := 0; b.Loop(); first = (first + len(found)) % len(names) {
+		c.fill(found, names[first:first+len(found)])
+	}
 }
