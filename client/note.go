@@ -3,7 +3,6 @@ package client
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -44,13 +43,7 @@ func (n *Note) text() (string, error) {
 			return "", badNote("invalid value date %.100q: use the form 2026-12-31", n.Date)
 		}
 	}
-	var b strings.Builder
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	if err := e.Encode(*n); err != nil {
-		return "", badNote("%v", err)
-	}
-	text := strings.TrimSpace(b.String())
+	text := string(appendNote(make([]byte, 0, 256), n)) // the buffer is on the stack
 	if len(text) > MaxNote {
 		return "", badNote("id, reference, date and metadata take %d bytes together; the limit is %d", len(text), MaxNote)
 	}
@@ -63,9 +56,13 @@ func badNote(format string, args ...any) error {
 
 // ParseNote decodes the stored text of a transfer or a hold, such as HistoryLine.Text or
 // Entry.Text. Text that is not an encoded Note is returned as its Reference.
-func ParseNote(text string) (n Note) {
-	if text != "" && json.Unmarshal([]byte(text), &n) != nil {
-		n = Note{Reference: text}
+func ParseNote(text string) Note {
+	if n, ok := scanNote(text); ok || text == "" {
+		return n
+	}
+	var n Note
+	if json.Unmarshal([]byte(text), &n) != nil {
+		return Note{Reference: text}
 	}
 	return n
 }
