@@ -102,9 +102,7 @@ func readPayment(r *codec.Reader, e *Event) {
 	e.TimeNs = int64(r.Uvarint())
 	e.CommitNs = int64(r.Uvarint())
 	e.TextAt = int(r.Uvarint())
-	for _, text := range [...]*string{&e.ID, &e.From, &e.To, &e.Amount, (*string)(&e.Currency), &e.Text, &e.EffectiveDate, &e.Actor.By, &e.Actor.Via} {
-		*text = string(readSized(r))
-	}
+	readTexts(r, &e.ID, &e.From, &e.To, &e.Amount, (*string)(&e.Currency), &e.Text, &e.EffectiveDate, &e.Actor.By, &e.Actor.Via)
 	for _, flag := range [...]*bool{&e.Capture, &e.Overdraw, &e.Forced} {
 		*flag = r.Bool()
 	}
@@ -121,9 +119,34 @@ func readPayment(r *codec.Reader, e *Event) {
 			From:     api.Account(r.Uvarint()),
 			To:       api.Account(r.Uvarint()),
 			Amount:   api.Amount{Lo: r.Uvarint(), Hi: r.Uvarint()},
-			Currency: api.Currency(readSized(r)),
+			Currency: readCurrency(r, e.Currency),
 		}
 	}
+}
+
+// readTexts reads consecutive strings with one allocation. Strings of different events share no
+// memory, so a caller that keeps one does not keep the page.
+func readTexts(r *codec.Reader, texts ...*string) {
+	joined := make([]byte, 0, 256) // both are on the stack
+	sizes := make([]int, 0, 16)
+	for range texts {
+		text := readSized(r)
+		joined = append(joined, text...)
+		sizes = append(sizes, len(text))
+	}
+	rest := string(joined)
+	for i, size := range sizes {
+		*texts[i], rest = rest[:size], rest[size:]
+	}
+}
+
+// readCurrency reads a currency, without an allocation if it is the likely one.
+func readCurrency(r *codec.Reader, likely api.Currency) api.Currency {
+	code := readSized(r)
+	if string(code) == string(likely) {
+		return likely
+	}
+	return api.Currency(code)
 }
 
 func appendNumbers(b []byte, numbers ...uint64) []byte {

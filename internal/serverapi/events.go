@@ -111,14 +111,13 @@ func (e *Event) StoredPayment() (Payment, error) {
 		p.Text = e.HoldInfo.Text
 	}
 	first := Part{Currency: e.Currency}
-	err := errors.Join(
-		p.ID.UnmarshalText([]byte(e.ID)),
-		first.From.UnmarshalText([]byte(e.From)),
-		first.To.UnmarshalText([]byte(e.To)),
-		first.Amount.UnmarshalText([]byte(amount)),
-	)
+	var errs [4]error
+	p.ID, errs[0] = api.ParseID(e.ID)
+	first.From, errs[1] = api.ParseAccount(e.From)
+	first.To, errs[2] = api.ParseAccount(e.To)
+	first.Amount, errs[3] = api.ParseAmount(amount)
 	if len(p.Parts) == 0 {
 		p.Parts = []Part{first}
 	}
-	return p, err
+	return p, errors.Join(errs[:]...)
 }

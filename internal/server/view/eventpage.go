@@ -86,7 +86,7 @@ func (p *eventPage) build(history eventSource) {
 		}
 		history.Read(position, &row)
 		switch kind := eventType(&row); {
-		case !p.types[kind]:
+		case kind == "" || !p.types[kind]: // most rows continue an operation, and need no lookup
 		case needsState(kind):
 			p.drafts = append(p.drafts, eventDraft{row: position})
 			empty++

@@ -37,7 +37,7 @@ func paymentOf(op ledger.Operation) serverapi.Payment {
 func paymentAt(rows rowSource, row *ledger.Row, op ledger.Operation) serverapi.Payment {
 	p := paymentOf(op)
 	if row.Kind == ledger.RowIntra && len(op.WithoutText()) < len(op) { // saves reading the rows again
-		p.Text = op.Text()
+		p.Text = string(op.AppendText(make([]byte, 0, 256))) // the buffer is on the stack
 	} else {
 		p.Text = rows.TextOf(row)
 	}
