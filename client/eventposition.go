@@ -18,6 +18,20 @@ type position struct {
 // String returns the text that Client.position reads.
 func (p *position) String() string { return p.bank + "." + strings.Join(p.rows, ".") }
 
+// withRow returns the text of the position that differs from p in the row of one cluster.
+func (p *position) withRow(cluster int, row uint64) string {
+	b := append(make([]byte, 0, 128), p.bank...) // on the stack
+	for i, text := range p.rows {
+		b = append(b, '.')
+		if i == cluster {
+			b = strconv.AppendUint(b, row, 10)
+		} else {
+			b = append(b, text...)
+		}
+	}
+	return string(b)
+}
+
 // reached reports whether the events of a cluster that a split created may be delivered. They may
 // once the reader has received all events that the parent wrote before the split, which keeps the
 // events of a moved account in order. parent is an index into p.rows, or -1 for a cluster without a

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"raftbank/internal/client/conn"
@@ -102,99 +101,11 @@ func (c *Client) askAncestors(ctx context.Context) (*serverapi.Events, error) {
 	return nil, errs[0]
 }
 
-// readEvents reads the events after a position of this bank.
-func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
-	after := q.After
-	out := Events{Next: after}
-	p, invalid := c.position(after)
-	types, badType := q.typeNames()
-	err := cmp.Or(invalid, badType)
-	if err != nil {
-		return out, err
-	}
-	clusters := c.topology.Clusters
-	if len(p.rows) > len(clusters) {
-		c.view.Refresh(ctx) // if this finds a newer table, withCurrentTable drops the error and starts over
-		return out, badPosition(after)
-	}
-	wait := conn.StragglerWait
-	if c.silentEventReads.Load()%16 == 0 { // wait longer at times: a silent cluster may be back, but far away
-		wait = c.o.Deadline
-	}
-	pages, errs := conn.QueryAll(ctx, c.view, wait, func(i int) query.Request[serverapi.Events] {
-		return query.Events.With(query.EventsArgs{Cursor: p.rows[i], Types: types, Limit: q.clusterLimit(len(clusters)), Encoding: serverapi.CompactEvents})
-	}, func(*serverapi.Events) bool { return after != Now })
-	for i := range clusters {
-		name := clusters[i].Shard.String()
-		if errs[i] != nil {
-			var e *Error
-			if after == Now || !errors.As(errs[i], &e) || e.Code != CodeUnavailable {
-				return out, errs[i]
-			}
-			out.Silent = append(out.Silent, name)
-			continue
-		}
-		if types != nil && !pages[i].Typed {
-			return out, needsLevel(&Error{Code: CodeRefused, Phase: "read", Message: "the leader of " + name + " reports only transfers"}, "events of holds and accounts")
-		}
-		if slices.Contains(q.Types, EventTextErased) && !pages[i].Erasures {
-			return out, needsLevel(&Error{Code: CodeRefused, Phase: "read", Message: "the leader of " + name + " does not report erasures"}, "events of erasures")
-		}
-		if p.bank == "" {
-			p.bank = pages[i].Bank
-		}
-		if p.bank != pages[i].Bank {
-			return out, ErrOtherBank
-		}
-	}
-	c.silentEventReads.Add(1)
-	if out.Silent == nil {
-		c.silentEventReads.Store(0)
-	}
-	if len(out.Silent) == len(clusters) {
-		return out, errs[0]
-	}
-	names := eventNames{c: c}
-	for i := range pages {
-		if errs[i] != nil || !p.reached(c.parentIndex(i), pages[i].First) {
-			continue
-		}
-		if out.Silent, err = c.completeEvents(ctx, &pages[i], out.Silent); err != nil {
-			return Events{Next: after}, err
-		}
-		out.Events = slices.Grow(out.Events, len(pages[i].Entries))
-		for j := range pages[i].Entries {
-			row := &pages[i].Entries[j]
-			if row.Erased != nil && row.Erased.Unless != 0 { // that cluster reports it
-				continue
-			}
-			p.rows[i] = strconv.FormatUint(row.Row+1, 10)
-			e, err := eventOf(clusters[i].Shard, row)
-			if err != nil {
-				return out, err
-			}
-			if q.Named && names.awaitsSilent(&e, out.Silent) {
-				pages[i].Next, pages[i].More = row.Row, false
-				break
-			}
-			e.After = p.String()
-			out.Events = append(out.Events, e)
-		}
-		p.rows[i], out.More = fmt.Sprint(pages[i].Next), out.More || pages[i].More || !pages[i].Typed && len(pages[i].Entries) > 0
-	}
-	if err := names.fetch(ctx); err != nil {
-		return Events{Next: after}, err
-	}
-	out.Next = p.String()
-	return out, nil
-}
-
-// eventOf converts a row of a cluster. The caller sets After.
+// eventOf converts a row of a cluster. The caller sets Cluster and After.
 func eventOf(cluster shard.ID, row *serverapi.Event) (Event, error) {
 	e := Event{
 		EventID:  eventID(cluster, row),
 		Type:     cmp.Or(EventType(row.Type), EventCommitted),
-		Cluster:  cluster.String(),
 		Time:     time.Unix(0, cmp.Or(row.CommitNs, row.TimeNs)).UTC(),
 		HoldInfo: row.HoldInfo,
 		EndedBy:  row.EndedBy,
@@ -213,7 +124,7 @@ func eventOf(cluster shard.ID, row *serverapi.Event) (Event, error) {
 	}
 	p, err := row.StoredPayment()
 	if err != nil {
-		return e, &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("row %d of %s: %v", row.Row, e.Cluster, err)}
+		return e, &Error{Code: CodeInternal, Phase: "read", Message: fmt.Sprintf("row %d of %s: %v", row.Row, cluster, err)}
 	}
 	e.setPayment(&p)
 	return e, nil

@@ -46,8 +46,9 @@ type EventQuery struct {
 	// PageSize is about how many events to read if that many are waiting. It saves work for a caller
 	// that needs only a few. It is not a limit: a call can return more.
 	PageSize int
-	// Bulk reads up to about 8,000 events instead of PageSize, and at most about 2 MiB from each cluster.
-	// Set it to keep up with a busy bank. Servers up to version 0.4.0 return their usual pages.
+	// Bulk reads pages of up to about 8,000 events instead of PageSize, and of at most about 2 MiB
+	// from each cluster. If PageSize is 0 and more events are waiting, a call reads up to three such
+	// pages. Set it to keep up with a busy bank. Servers up to version 0.4.0 return their usual pages.
 	Bulk bool
 	// Named is for a reader that looks up the names of the accounts in each event. If an event
 	// needs a name from a cluster that does not answer, that event and the later events of its own
@@ -65,6 +66,18 @@ func (q *EventQuery) clusterLimit(clusters int) uint32 {
 		size = serverapi.BulkEvents
 	}
 	return uint32(size / clusters)
+}
+
+// bulkRounds is how many pages a call with EventQuery.Bulk reads from each cluster at most. All
+// but the first are built while the client converts the page before.
+const bulkRounds = 3
+
+// maxRounds returns how many pages a call may read from each cluster.
+func (q *EventQuery) maxRounds() int {
+	if q.Bulk && q.PageSize <= 0 {
+		return bulkRounds
+	}
+	return 1
 }
 
 // ChangedAccount is an account with the version that an event created.
