@@ -39,6 +39,9 @@ type AccountQuery struct {
 	At time.Time
 	// Overdrawn lists only the accounts with a negative balance, whether or not a credit line covers it.
 	Overdrawn bool
+	// Sort, if it is not empty, ranks the accounts by balance. It needs a Currency, and cannot be
+	// combined with After, At, Text, Metadata or a Limit above 256.
+	Sort AccountSort
 }
 
 // Accounts lists accounts in the order of their names. Pass next as q.After to get the following
@@ -49,13 +52,22 @@ type AccountQuery struct {
 // one call examines at most 131,072 accounts per cluster. With those filters, a page that is not the
 // last can be short or empty.
 //
+// With q.Sort, it examines all accounts and returns the first q.Limit in that order, without further
+// pages. A ranking is not a snapshot: each balance is read once, at some moment during the call, so
+// money that moves meanwhile can appear in two accounts or in none.
+//
 // Errors: ErrClosed; *Error: usage for an invalid filter, unavailable if a cluster that may have
-// matching accounts does not answer, refused for Text and Metadata if its leader is too old for them.
+// matching accounts does not answer, refused for Text, Metadata and Sort if its leader is too old
+// for them.
 func (c *Client) Accounts(ctx context.Context, q AccountQuery) (infos []AccountInfo, next string, err error) {
 	return pageWithCurrentTable(c, func(c *Client) ([]AccountInfo, string, error) { return c.listAccounts(ctx, q) })
 }
 
 func (c *Client) listAccounts(ctx context.Context, q AccountQuery) (infos []AccountInfo, next string, err error) {
+	if q.Sort != "" {
+		infos, err = rankAccounts(ctx, c, q)
+		return infos, "", err
+	}
 	if q.isPast() {
 		return c.accountsAt(ctx, q)
 	}
@@ -67,21 +79,18 @@ func (c *Client) listAccounts(ctx context.Context, q AccountQuery) (infos []Acco
 		return nil, "", err
 	}
 	clusters := c.clustersWith(&q)
-	if q.Owner != "" { // user-42 owns user-42 and user-42:eur, but not user-421:eur or user-42-b
-		if !strings.HasPrefix(q.Prefix, q.Owner+":") && !strings.HasPrefix(q.Owner, q.Prefix) {
-			return nil, "", nil
+	names, ok := q.names()
+	if !ok {
+		return nil, "", nil
+	}
+	request.Prefix = names.prefix
+	if names.bareOwner && q.After < q.Owner {
+		page, err := c.askFiltered(ctx, clusters[0], &q, query.AccountsArgs{Names: []string{q.Owner}, AccountList: query.AccountList{Options: request.Options}})
+		if err != nil {
+			return nil, "", err
 		}
-		if len(q.Prefix) <= len(q.Owner) {
-			request.Prefix = q.Owner + ":"
-		}
-		if q.After < q.Owner && len(q.Prefix) <= len(q.Owner) {
-			page, err := c.askFiltered(ctx, clusters[0], &q, query.AccountsArgs{Names: []string{q.Owner}, AccountList: query.AccountList{Options: request.Options}})
-			if err != nil {
-				return nil, "", err
-			}
-			if infos = q.keep(page.Accounts); len(infos) == q.Limit {
-				return infos, q.cursorAt(q.Owner), nil
-			}
+		if infos = q.keep(page.Accounts); len(infos) == q.Limit {
+			return infos, q.cursorAt(q.Owner), nil
 		}
 	}
 	for range maxListRounds {
@@ -95,6 +104,24 @@ func (c *Client) listAccounts(ctx context.Context, q AccountQuery) (infos []Acco
 		}
 	}
 	return infos, q.cursorAt(request.Cursor), nil
+}
+
+// nameSet has the names that the Owner and the Prefix of a query both select.
+type nameSet struct {
+	prefix    string // all names that begin with it
+	bareOwner bool   // also the name that is the owner alone
+}
+
+// names returns the names that a query selects, or false if its Owner and Prefix exclude each other.
+// user-42 owns user-42 and user-42:eur, but not user-421:eur or user-42-b.
+func (q *AccountQuery) names() (nameSet, bool) {
+	switch {
+	case q.Owner == "" || strings.HasPrefix(q.Prefix, q.Owner+":"):
+		return nameSet{prefix: q.Prefix}, true
+	case strings.HasPrefix(q.Owner, q.Prefix):
+		return nameSet{prefix: q.Owner + ":", bareOwner: true}, true
+	}
+	return nameSet{}, false
 }
 
 // request validates and normalizes the query, and returns the request for its first page.

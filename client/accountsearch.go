@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 
 	"raftbank/internal/client/conn"
 	"raftbank/internal/core/shard"
@@ -61,10 +60,5 @@ func (c *Client) askFiltered(ctx context.Context, s shard.ID, q *AccountQuery, r
 	}
 	request := query.AccountSearch.With(query.AccountSearchArgs{Query: query.Encode(*search), AccountList: r.AccountList})
 	page, err := conn.Query(ctx, c.view, s, 0, request)
-	if e, ok := errors.AsType[*Error](err); ok && e.Code == CodeRefused {
-		explained := *e
-		explained.Message, explained.Detail = "cannot find accounts by their metadata until the servers of "+s.String()+" are upgraded", e.Message
-		return nil, &explained
-	}
-	return &page, err
+	return &page, oldLeaderError(err, s, "find accounts by their metadata")
 }

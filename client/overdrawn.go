@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"errors"
 	"math/big"
 	"slices"
 
@@ -46,13 +45,7 @@ func (b Books) CustomerBalances(ctx context.Context) (map[Currency]CustomerBalan
 
 // overdrawnError explains the refusal of a server that does not know a query.
 func overdrawnError(s shard.ID, err error) error {
-	if e, ok := errors.AsType[*Error](err); ok && e.Code == CodeRefused {
-		explained := *e
-		explained.Message = "cannot add up overdrawn accounts until the servers of " + s.String() + " are upgraded"
-		explained.Detail = e.Message
-		return &explained
-	}
-	return err
+	return oldLeaderError(err, s, "add up overdrawn accounts")
 }
 
 // separateOverdrawn moves the negative closing balances from a draft's groups to separate lines.

@@ -32,3 +32,9 @@ type ChangedAccount struct {
 	// except for Change.Version, and the client fetches them from that shard.
 	Moved bool `json:"moved,omitempty"`
 }
+
+// RankingQuery says which named accounts a query.Ranking sorts by balance, and in which direction.
+type RankingQuery struct {
+	Prefix     string `json:"prefix,omitempty"`
+	Descending bool   `json:"descending,omitempty"` // the highest balances first
+}

@@ -203,7 +203,8 @@ class Operation:
 
     def export_arguments(self) -> dict[str, Argument]:
         """Returns the arguments of the export, which the document describes only in prose."""
-        [refused] = re.findall(r"It refuses (\w+) and (\w+)", self.export)
+        [sentence] = re.findall(r"It refuses (.+?)\.", self.export)
+        refused = re.split(", | and ", sentence)
         formats = re.findall(r"format=(\w+)", self.export)
         return {
             "format": Argument("format", "query", {"enum": formats}, False, "The type of the file."),

@@ -106,7 +106,7 @@ function addOperation(path, method, operation) {
   if (isPaged || reports.includes(name)) {
     route.exporter = `export${noun}`;
     const formats = literals(["csv", "xlsx", ...(name === "listJournal" ? ["hledger"] : [])]);
-    const paging = literals(["limit", name === "listEvents" ? "wait" : "after"]);
+    const paging = literals(["limit", name === "listEvents" ? "wait" : "after", ...(name === "listAccounts" ? ["sort"] : [])]);
     const filters = query.length > 0 ? `Omit<T.${params}, ${paging.join(" | ")}> & ` : "";
     const fields = `${filters}{ format?: ${formats.join(" | ")}; time_zone?: string }`;
     declare(route.exporter, `Returns all of {@link ${name}} as a file, by default CSV.`, fields, "Promise<Uint8Array>");

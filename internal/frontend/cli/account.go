@@ -23,6 +23,12 @@ import (
 // accountStates are the values of --state.
 var accountStates = []string{string(client.AccountOpen), string(client.AccountNoDebits), string(client.AccountNoCredits), string(client.AccountFrozen), string(client.AccountClosed)}
 
+// accountSorts are the values of --sort.
+var accountSorts = []string{string(client.LowestBalanceFirst), string(client.HighestBalanceFirst)}
+
+// rankingNote follows a list that is sorted by balance.
+const rankingNote = "this ranking is not a snapshot: balances were read one after another, while payments continued"
+
 func newAccountCmd(a *App) *cobra.Command {
 	var currency, line string
 	var maxBalance maxBalanceFlag
@@ -89,11 +95,14 @@ func newAccountCmd(a *App) *cobra.Command {
 	var at string
 	var pairs []string
 	var list *cobra.Command
-	list = a.newCommand("list", "List named accounts, sorted by name",
+	list = a.newCommand("list", "List named accounts, sorted by name or balance",
 		"Founding accounts have only a number and are not listed, and \"raftbank books\" lists the company's accounts. If there are more accounts than the limit, the "+
 			"command for the next page is printed on stderr.\n\n"+
 			"With --at, the accounts are listed with the balances, credit lines and states of that time. To get the founding "+
-			"accounts and company accounts too, run \"raftbank audit --at TIME --accounts FILE\".",
+			"accounts and company accounts too, run \"raftbank audit --at TIME --accounts FILE\".\n\n"+
+			"With --sort, the command ranks the accounts of one --currency by balance, and equal balances by name. A ranking has "+
+			"at most 256 accounts and no further pages, and cannot be combined with --at, --metadata or --words. It is not a "+
+			"snapshot: money that moves while the balances are read can appear in two accounts or in none.",
 		func(ctx context.Context, _ []string) (err error) {
 			wanted, err := metadataFilter(pairs)
 			if err != nil {
@@ -105,7 +114,7 @@ func newAccountCmd(a *App) *cobra.Command {
 					return err
 				}
 			}
-			if a.Format != output.Table && !list.Flags().Changed("limit") {
+			if a.Format != output.Table && !list.Flags().Changed("limit") && q.Sort == "" {
 				q.Limit = math.MaxInt
 			}
 			return a.listAccounts(ctx, q, givenFlags(list, "owner", "prefix", "currency", "state", "limit", "output"))
@@ -118,11 +127,13 @@ func newAccountCmd(a *App) *cobra.Command {
 	list.Flags().StringVar((*string)(&q.State), "state", "", "list only accounts in `STATE`: open, no_debits, no_credits, frozen or closed")
 	list.Flags().StringArrayVar(&pairs, "metadata", nil, "list only accounts with exactly this `KEY=VALUE` in their metadata; may be repeated")
 	list.Flags().StringVar(&q.Text, "words", "", "list only accounts with these `WORDS` in their metadata values; they match as in find")
+	list.Flags().StringVar((*string)(&q.Sort), "sort", "", "rank the accounts in `ORDER`: balance for the most overdrawn first, or -balance for the largest first")
 	list.Flags().StringVar(&q.After, "after", "", "start after the account `NAME`, or at the cursor printed with the previous page")
-	list.Flags().IntVar(&q.Limit, "limit", 100, "list at most `N` accounts (default: 100 in table format, otherwise all)")
+	list.Flags().IntVar(&q.Limit, "limit", 100, "list at most `N` accounts (default: 100 in table format or with --sort, otherwise all)")
 	list.Flag("limit").DefValue = "0" // the text says it
 	list.Example = "  raftbank account list --owner user-42\n  raftbank account list --currency EUR --state frozen\n" +
-		"  raftbank account list --metadata crm=8841\n  raftbank account list --words mia.berg@example.com"
+		"  raftbank account list --metadata crm=8841\n  raftbank account list --words mia.berg@example.com\n" +
+		"  raftbank account list --currency EUR --sort -balance --limit 10\n  raftbank account list --currency EUR --sort balance --overdrawn"
 
 	var file tableArgs
 	load := a.newCommand("import FILE", "Open and fund accounts from a CSV file or workbook",
@@ -227,7 +238,7 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 	}
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
 		for left, more := q.Limit, true; more && e.err == nil; more = v.Next != "" && left > 0 {
-			q.Limit = min(left, 256)
+			q.Limit = left // the client shortens a page, and refuses a ranking that is too long
 			page, next, err := accountsOf(c).List(ctx, q)
 			if !e.begun {
 				e.beginWith(&v, "accounts", columns.String(), "account credit_line max_balance")
@@ -248,6 +259,9 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 		e.endTable()
 		if provisional {
 			a.notef(provisionalNote)
+		}
+		if q.Sort != "" {
+			a.notef(rankingNote)
 		}
 		if v.Next != "" && !a.Format.IsJSON() && e.err == nil {
 			a.notef("next page: %s", a.command("account list%s --after %s", given, v.Next))

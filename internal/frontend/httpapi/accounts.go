@@ -63,7 +63,7 @@ type accountAnswer struct {
 
 // accountsAnswer is a page of accounts.
 type accountsAnswer struct {
-	Accounts []client.AccountInfo `json:"accounts" nullable:"false" doc:"The accounts, sorted by name."`
+	Accounts []client.AccountInfo `json:"accounts" nullable:"false" doc:"The accounts, sorted by name unless the request has 'sort'."`
 	Next     string               `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page. With currency, state, q or metadata, a short or empty page is not necessarily the last."`
 }
 
@@ -106,7 +106,7 @@ func (a *API) accountRoutes(api huma.API) {
 	}, reads, a.getAccount)
 	route(api, huma.Operation{
 		OperationID: "listAccounts", Method: http.MethodGet, Path: "/v1/accounts", Summary: "List accounts",
-		Description: "Lists accounts by name. Founding accounts have no name and are not included.",
+		Description: "Lists accounts by name, or ranks those of one currency by balance. Founding accounts have no name and are not included.",
 	}, []string{codeBusy, codeUnavailable, codeConfigurations}, a.listAccounts)
 	route(api, huma.Operation{
 		OperationID: "listEntries", Method: http.MethodGet, Path: "/v1/accounts/{account}/entries", Summary: "Get an account's statement",
@@ -206,13 +206,15 @@ type accountsRequest struct {
 	MetadataFilter
 	Overdrawn bool      `query:"overdrawn" doc:"Return only accounts with a negative balance."`
 	At        time.Time `query:"at" doc:"Return the accounts as they were at this time, without their metadata, so q and metadata are refused. The filter state then means the state at that time, and a short or empty page is not necessarily the last."`
+	Sort      string    `query:"sort" enum:"balance,-balance" doc:"Rank the accounts by balance: 'balance' returns the most overdrawn first, and '-balance' the largest. Equal balances are sorted by name. It needs currency, has no further pages, and cannot be combined with at, q or metadata. A ranking is not a snapshot: money that moves during the request can appear in two accounts or in none."`
 	After     string    `query:"after" maxLength:"16000" doc:"The 'next' value of the previous page. It keeps that page's filters, unless you set them again."`
 	Limit     int       `query:"limit" default:"100" minimum:"1" maximum:"256" doc:"The maximum number of accounts per page."`
 }
 
 func (a *API) listAccounts(ctx context.Context, in *accountsRequest) (*body[accountsAnswer], error) {
 	list, next, err := a.accountsOf(ctx).List(ctx, client.AccountQuery{Owner: in.Owner, Prefix: in.Prefix, After: in.After, Limit: in.Limit, Overdrawn: in.Overdrawn,
-		Currency: client.Currency(in.Currency), State: client.AccountState(in.State), At: in.At, Text: in.Text, Metadata: (*client.Metadata)(&in.Metadata)})
+		Currency: client.Currency(in.Currency), State: client.AccountState(in.State), At: in.At, Text: in.Text, Metadata: (*client.Metadata)(&in.Metadata),
+		Sort: client.AccountSort(in.Sort)})
 	if err != nil {
 		return nil, readProblem(err)
 	}

@@ -17,6 +17,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/frontend/lists"
+	"raftbank/internal/text/human"
 	"raftbank/internal/text/spool"
 )
 
@@ -126,7 +127,7 @@ func (w problemsOnly) Write(b []byte) (int, error) {
 func documentExport(op *huma.Operation) {
 	if form, ok := exportForms[op.OperationID]; ok {
 		op.Description += " With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, " +
-			"with its times in time_zone (by default UTC). It refuses " + strings.Join(form.refused(), " and ") + ". " +
+			"with its times in time_zone (by default UTC). It refuses " + human.List(form.refused()) + ". " +
 			"Its columns are " + strings.ReplaceAll(strings.Join(form.HTTP, ", "), "#", "") + "."
 		if form.hledger {
 			op.Description += " With format=hledger, the file is a journal for hledger."

@@ -24,6 +24,7 @@ type exportForm struct {
 	takesZone   bool // the route has a parameter time_zone of its own
 	feed        bool // after is where the list begins, and the list ends when it has caught up
 	hledger     bool // the list can also be exported for hledger
+	ranks       bool // the route has a parameter sort, with which it returns only the first items
 	convert     pageConverter
 }
 
@@ -31,6 +32,9 @@ type exportForm struct {
 func (f exportForm) refused() []string {
 	if f.feed {
 		return []string{"limit", "wait"}
+	}
+	if f.ranks {
+		return []string{"limit", "after", "sort"}
 	}
 	return []string{"limit", "after"}
 }
@@ -41,7 +45,7 @@ type pageConverter func(ctx context.Context, e *export, page any) (rows []lists.
 // exportForms has the lists that can be exported, by operation id.
 var exportForms = map[string]exportForm{
 	"listEntries":         {List: lists.Statement, name: "statement", pageSize: 1000, reversed: true, needsPeriod: true, convert: typed(statementRows)},
-	"listAccounts":        {List: lists.Accounts, name: "accounts", pageSize: 256, convert: typed(accountRows)},
+	"listAccounts":        {List: lists.Accounts, name: "accounts", pageSize: 256, ranks: true, convert: typed(accountRows)},
 	"listAccountChanges":  {List: lists.Changes, name: "changes", pageSize: 256, reversed: true, convert: typed(changeRows)},
 	"searchTransfers":     {List: lists.Payments, name: "transfers", pageSize: 1000, reversed: true, convert: typed(transferRows)},
 	"searchHolds":         {List: lists.FoundHolds, name: "holds", pageSize: 1000, reversed: true, convert: typed(foundHoldRows)},

@@ -56,6 +56,7 @@ var rights = map[any]keys.Rights{
 	query.Search.Number:        keys.Read,
 	query.PaymentTotals.Number: keys.Read,
 	query.AccountSearch.Number: keys.Read,
+	query.Ranking.Number:       keys.Read,
 
 	query.Chart.Number:        keys.Read,
 	query.TrialBalance.Number: keys.Read,

@@ -100,6 +100,11 @@ func accountSearchCost(r *Replica, a query.AccountSearchArgs) cost {
 	return readCost(len(a.Query)/jsonBytesWork + rowsWork*view.Lines(a.Limit) + scanned/placesWork)
 }
 
+func rankingCost(r *Replica, a query.RankingArgs) cost {
+	scanned := min(r.state.Customers(), ledger.MaxAccountsScanned)
+	return readCost(len(a.Query)/jsonBytesWork + rowsWork*view.Lines(a.Limit) + scanned/filterWork)
+}
+
 func chartCost(r *Replica, _ query.AtTime) cost {
 	entries, timesNs := r.state.EncodedChart()
 	others := len(r.state.EncodedList(ledger.OffsetList)) + len(r.state.EncodedList(ledger.RefundList))

@@ -32,6 +32,7 @@ var queryTable = byKind(
 	serves(query.Search, searchCost, noWait, (*view.View).Search),
 	serves(query.PaymentTotals, totalsCost, awaitTotals, (*view.View).PaymentTotals),
 	serves(query.AccountSearch, accountSearchCost, noWait, (*view.View).SearchAccounts),
+	serves(query.Ranking, rankingCost, noWait, (*view.View).Ranking),
 
 	serves(query.Chart, chartCost, awaitTime, (*view.View).ChartCopy),
 	serves(query.TrialBalance, reportCost, noWait, (*view.View).TrialBalance),

@@ -25,6 +25,8 @@
 //   - Adding up blocks in the background: Next in cachewarmer.go, paced by tick in
 //     internal/server/replica/summing.go.
 //   - Finding accounts by their metadata: SearchAccounts in accountsearch.go.
+//   - Ranking accounts by balance: Ranking in ranking.go, and Slice in
+//     internal/core/ledger/ranking.go.
 //   - Sorting a statement by effective date: page in dated.go.
 //   - Limiting the cache of sorted statements: shrink in statementcache.go.
 //   - Deciding which shard reports a transfer as an event: transferEvent in events.go.

@@ -30,6 +30,7 @@ var (
 	Search        = declare[SearchArgs, serverapi.SearchPage](60, Scan)
 	PaymentTotals = declare[TotalsArgs, serverapi.PaymentTotals](61, Scan)
 	AccountSearch = declare[AccountSearchArgs, serverapi.Accounts](62, Scan)
+	Ranking       = declare[RankingArgs, serverapi.Accounts](65, Quick)
 
 	Chart        = declare[AtTime, serverapi.ChartCopy](70, Quick) // the time is optional
 	TrialBalance = declare[ReportArgs, serverapi.TrialPage](71, Report)
@@ -89,6 +90,11 @@ type (
 	}
 	AccountSearchArgs struct {
 		Query JSON[serverapi.AccountSearch] `in:"Text"`
+		AccountList
+	}
+	// RankingArgs asks for the Limit accounts that rank first in the slice of names after Cursor.
+	RankingArgs struct {
+		Query JSON[serverapi.RankingQuery] `in:"Text"`
 		AccountList
 	}
 	// HoldsArgs asks for the hold with ID and up to Limit of its adjustments, or without an ID for

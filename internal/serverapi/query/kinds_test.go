@@ -55,6 +55,8 @@ func TestEveryKindKeepsItsRequest(t *testing.T) {
 		pin(t, Search, SearchArgs{Encode(serverapi.SearchQuery{Account: 7}), 5}, m{Kind: 60, Text: `{"account":7}`, Limit: 5}),
 		pin(t, PaymentTotals, TotalsArgs{"{}"}, m{Kind: 61, Text: "{}"}),
 		pin(t, AccountSearch, AccountSearchArgs{"{}", list}, m{Kind: 62, Text: "{}", Account: 512, Currency: 3, Cursor: "c", Limit: 5}),
+		pin(t, Ranking, RankingArgs{Encode(serverapi.RankingQuery{Prefix: "p", Descending: true}), list},
+			m{Kind: 65, Text: `{"prefix":"p","descending":true}`, Account: 512, Currency: 3, Cursor: "c", Limit: 5}),
 		pin(t, Chart, AtTime{At(12)}, m{Kind: 70, Text: "12"}),
 		pin(t, TrialBalance, ReportArgs{"{}"}, m{Kind: 71, Text: "{}"}),
 		pin(t, Journal, ReportArgs{"{}"}, m{Kind: 72, Text: "{}"}),

@@ -1,4 +1,5 @@
-// The list of accounts, now or at a moment in the past, and the dialogs that open one and erase several.
+// The list of accounts, now, at a moment in the past or ranked by balance, and the dialogs that open
+// one and erase several.
 
 import { call, get, invalid, learnCurrency, prepare } from "./api.js";
 import { openDialog } from "./dialog.js";
@@ -13,6 +14,9 @@ export const states = {
   open: "Open", no_debits: "No debits: no payments out", no_credits: "No credits: no payments in", frozen: "Frozen: no payments in or out", closed: "Closed permanently",
 };
 
+/** How many accounts a page of the list has, and a whole ranking. */
+const pageSize = 50;
+
 /** @param {import("./view.js").View} view */
 export async function accountsPage(view) {
   const { query, signal } = view;
@@ -25,18 +29,20 @@ export async function accountsPage(view) {
       at: at && timestamp(new Date(at), at), q, metadata, overdrawn: query.get("overdrawn") === "true" || undefined,
     };
   };
+  const sort = () => /** @type {"balance" | "-balance" | null} */ (query.get("sort")); // the API rejects any other
   const table = el("div");
   const list = new PagedList({
     empty: "No named accounts match.",
     async read(after) {
-      const page = await get("/v1/accounts", { query: { ...filters(), after, limit: 50 }, signal });
+      if (sort() && !filters().currency) return { items: [], warning: "Enter a currency to rank its accounts by balance." };
+      const page = await get("/v1/accounts", { query: { ...filters(), sort: sort(), after, limit: pageSize }, signal });
       return { items: page.accounts, next: page.next, warning: page.accounts.some((a) => a.provisional) ? "Provisional: this moment is not final yet." : "" };
     },
-    show: (accounts) => { update(table, accounts.length > 0 && accountsTable(accounts)); },
+    show: (accounts) => { update(table, accounts.length > 0 && [sort() && rankingNote(), accountsTable(accounts)]); },
   });
   const others = el("div", "two half");
   showPage(view, "Accounts",
-    heading("Accounts", "Sorted by name. Set a moment to see the balances as they were then.",
+    heading("Accounts", "Choose an order to see the largest or most overdrawn, or a moment to see past balances.",
       may("accounts") && button("erase-accounts", "Erase text", () => { openErasureDialog(); }),
       may("accounts") && button("open-account", "Open an account", () => { openAccountDialog(); }, { class: "main" })),
     el("section", { class: "card", "aria-label": "Named accounts" },
@@ -44,6 +50,7 @@ export async function accountsPage(view) {
         el("label", "grow", "Name starts with", input("prefix", { type: "search" })),
         labelled("Owner", input("owner")), labelled("Metadata", input("metadata", { placeholder: "crm=8841" })),
         labelled("Currency", input("currency", { maxlength: 4 })),
+        labelled("Order", select("sort", { "": "Name", "-balance": "Largest first", balance: "Most overdrawn first" })),
         labelled("State", select("state", { "": "Any", ...Object.fromEntries(Object.keys(states).map((state) => [state, words(state)])) })),
         labelled("Balance", select("overdrawn", { "": "Any", true: "Overdrawn" })),
         labelled("Moment", input("at", { type: "datetime-local", step: "any" })), downloadButtons(() => prepare("GET", "/v1/accounts", { query: filters() }))),
@@ -54,6 +61,10 @@ export async function accountsPage(view) {
     every(30_000, signal, async () => { update(others, otherAccounts(await get("/v1/status", { signal }), await get("/v1/books", { signal }))); }),
   ]);
 }
+
+const rankingNote = () => el("p", "note soft",
+  `Up to ${String(pageSize)} accounts are ranked. This is not a snapshot: balances were read one after another, while payments continued. ` +
+  "Downloads have all matching accounts, by name.");
 
 /**
  * @param {api.Status} status

@@ -27,12 +27,14 @@ class AsyncMethods(ABC):
         metadata: dict[str, str] | None = None,
         overdrawn: bool | None = None,
         at: str | datetime.datetime | None = None,
+        sort: Literal["balance", "-balance"] | None = None,
         after: str | None = None,
         limit: int | None = None,
     ) -> t.AccountPage:
         """List accounts (GET /v1/accounts).
 
-        Lists accounts by name. Founding accounts have no name and are not included.
+        Lists accounts by name, or ranks those of one currency by balance. Founding accounts have no
+        name and are not included.
 
         Args:
             owner: Return only the accounts of this owner.
@@ -46,6 +48,10 @@ class AsyncMethods(ABC):
             at: Return the accounts as they were at this time, without their metadata, so q and
                 metadata are refused. The filter state then means the state at that time, and a
                 short or empty page is not necessarily the last.
+            sort: Rank the accounts by balance: 'balance' returns the most overdrawn first, and
+                '-balance' the largest. Equal balances are sorted by name. It needs currency, has no
+                further pages, and cannot be combined with at, q or metadata. A ranking is not a
+                snapshot: money that moves during the request can appear in two accounts or in none.
             after: The 'next' value of the previous page. It keeps that page's filters, unless you
                 set them again.
             limit: The maximum number of accounts per page.
@@ -63,6 +69,7 @@ class AsyncMethods(ABC):
                     "metadata": metadata,
                     "overdrawn": overdrawn,
                     "at": at,
+                    "sort": sort,
                     "after": after,
                     "limit": limit,
                 },
@@ -80,6 +87,7 @@ class AsyncMethods(ABC):
         metadata: dict[str, str] | None = None,
         overdrawn: bool | None = None,
         at: str | datetime.datetime | None = None,
+        sort: Literal["balance", "-balance"] | None = None,
         after: str | None = None,
         limit: int | None = None,
     ) -> AsyncItems[t.AccountSummary, t.AccountPage]:
@@ -99,6 +107,10 @@ class AsyncMethods(ABC):
             at: Return the accounts as they were at this time, without their metadata, so q and
                 metadata are refused. The filter state then means the state at that time, and a
                 short or empty page is not necessarily the last.
+            sort: Rank the accounts by balance: 'balance' returns the most overdrawn first, and
+                '-balance' the largest. Equal balances are sorted by name. It needs currency, has no
+                further pages, and cannot be combined with at, q or metadata. A ranking is not a
+                snapshot: money that moves during the request can appear in two accounts or in none.
             after: The 'next' value of the previous page. It keeps that page's filters, unless you
                 set them again.
             limit: The maximum number of accounts per page.
@@ -115,6 +127,7 @@ class AsyncMethods(ABC):
                 "metadata": metadata,
                 "overdrawn": overdrawn,
                 "at": at,
+                "sort": sort,
                 "after": after,
                 "limit": limit,
             },

@@ -1556,7 +1556,7 @@ class PeriodTotal(TypedDict):
 class AccountPage(TypedDict):
     """A page of accounts."""
 
-    # The accounts, sorted by name.
+    # The accounts, sorted by name unless the request has 'sort'.
     accounts: list[AccountSummary]
     # Pass it as 'after' to get the next page. It is absent on the last page. With currency,
     # state, q or metadata, a short or empty page is not necessarily the last.

@@ -7,12 +7,12 @@ export type Fields<P, Copied = never> = {
   [K in keyof P]: P[K] | (undefined extends P[K] ? undefined : K extends Copied ? undefined : never);
 };
 export interface Operations {
-  /** List accounts. Lists accounts by name. Founding accounts have no name and are not included. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit and after. Its columns are name, account, currency, state, balance, available, held, credit_line, metadata, max_balance. */
+  /** List accounts. Lists accounts by name, or ranks those of one currency by balance. Founding accounts have no name and are not included. With the header Accept: text/csv, or format=csv or format=xlsx in the query, the response is the whole list as a file, with its times in time_zone (by default UTC). It refuses limit, after and sort. Its columns are name, account, currency, state, balance, available, held, credit_line, metadata, max_balance. */
   listAccounts(fields?: Fields<T.ListAccountsParams>, options?: CallOptions): Promise<T.AccountPage>;
   /** Iterates over all pages of {@link listAccounts}. */
   iterAccounts(fields?: Fields<T.ListAccountsParams>, options?: CallOptions): Items<T.AccountSummary, T.AccountPage>;
   /** Returns all of {@link listAccounts} as a file, by default CSV. */
-  exportAccounts(fields?: Fields<Omit<T.ListAccountsParams, "limit" | "after"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
+  exportAccounts(fields?: Fields<Omit<T.ListAccountsParams, "limit" | "after" | "sort"> & { format?: "csv" | "xlsx"; time_zone?: string }>, options?: CallOptions): Promise<Uint8Array>;
   /** Get an account. The read is linearizable: the balances include every transfer that was reported as committed before the request. */
   getAccount(account: string, fields?: Fields<T.GetAccountParams>, options?: CallOptions): Promise<T.Account>;
   /** Change an account. Changes the credit line, the maximum balance, the state or the metadata. New metadata replaces all of the previous one, which is permanently erased. It is safe to repeat the request. With the content type application/merge-patch+json, the metadata is merged instead (RFC 7396): other keys are kept, and null removes a key, all metadata or the maximum balance. The version is then optional, and concurrent patches of different keys are all kept. The right support allows only a state that blocks debits, credits or both, and keeps the blocks that the account has. */

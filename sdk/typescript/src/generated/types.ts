@@ -119,7 +119,7 @@ interface components {
         };
         /** @description A page of accounts. */
         AccountPage: {
-            /** @description The accounts, sorted by name. */
+            /** @description The accounts, sorted by name unless the request has 'sort'. */
             accounts: components["schemas"]["AccountSummary"][];
             /** @description Pass it as 'after' to get the next page. It is absent on the last page. With currency, state, q or metadata, a short or empty page is not necessarily the last. */
             next?: string;
@@ -2345,6 +2345,11 @@ interface components {
              * @description Return the accounts as they were at this time, without their metadata, so q and metadata are refused. The filter state then means the state at that time, and a short or empty page is not necessarily the last.
              */
             at?: (string | Date);
+            /**
+             * @description Rank the accounts by balance: 'balance' returns the most overdrawn first, and '-balance' the largest. Equal balances are sorted by name. It needs currency, has no further pages, and cannot be combined with at, q or metadata. A ranking is not a snapshot: money that moves during the request can appear in two accounts or in none.
+             * @enum {string}
+             */
+            sort?: "balance" | "-balance";
             /** @description The 'next' value of the previous page. It keeps that page's filters, unless you set them again. */
             after?: string;
             /**

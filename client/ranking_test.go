@@ -1,0 +1,181 @@
+package client
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+	"raftbank/internal/serverapi/query"
+)
+
+// newRankedBank has 60 owners with balances from -5 to 5, so there are many ties on each cluster.
+// The owner m has further accounts: empty ones, and one at each end of its names with a balance that
+// needs more than 64 bits.
+func newRankedBank(t *testing.T, empty int) *indexedBank {
+	b := newIndexedBank(t)
+	const huge = "18446744073709551616"
+	balances := map[string]string{"m": "4", "m-1": "9", "m1:a": "-9", "m:0": huge, "m:z": "-" + huge, "m:usd": "7"}
+	for i := range 60 {
+		balances[fmt.Sprint("user-", i)] = fmt.Sprint(i%11 - 5)
+	}
+	for name, balance := range balances {
+		digits, negative := strings.CutPrefix(balance, "-")
+		amount := must(ParseAmount(digits))
+		o := Opening{Name: name, Currency: "EUR", CreditLine: amount, Metadata: &Metadata{"crm": name}}
+		if name == "m:usd" {
+			o.Currency = "USD"
+		}
+		account := must(b.c.OpenAccount(t.Context(), o))
+		payment := Transfer{From: World, To: account, Amount: amount, Currency: o.Currency}
+		if negative {
+			payment.From, payment.To = account, World
+		}
+		if !amount.IsZero() {
+			must(b.c.Transfer(t.Context(), payment))
+		}
+		if name == "user-3" || name == "user-9" {
+			if err := b.c.ChangeAccount(t.Context(), account, Settings{Version: 1, CreditLine: amount, State: AccountFrozen}); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	var openings []Opening
+	for i := range empty {
+		openings = append(openings, Opening{Name: fmt.Sprintf("m:%05d", i), Currency: "EUR"})
+	}
+	must(b.c.OpenAccounts(t.Context(), openings...))
+	return b
+}
+
+// listByName returns all pages of a list.
+func listByName(t *testing.T, c *Client, q AccountQuery) (all []AccountInfo) {
+	for {
+		page, next, err := c.Accounts(t.Context(), q)
+		all = append(all, must(page, err)...)
+		if next == "" {
+			return all
+		}
+		q.After = next
+	}
+}
+
+// wantRanking compares a ranking with the first accounts of a list by name, sorted by balance.
+func wantRanking(t *testing.T, c *Client, q AccountQuery, byName []AccountInfo) {
+	t.Helper()
+	want := slices.Clone(byName)
+	slices.SortStableFunc(want, func(a, b AccountInfo) int {
+		if q.Sort == HighestBalanceFirst {
+			a, b = b, a
+		}
+		if a.Balance == b.Balance {
+			return 0
+		}
+		return bigOf(a.Balance).Cmp(bigOf(b.Balance))
+	})
+	want = want[:min(len(want), cmp.Or(q.Limit, 256))]
+	got, next, err := c.Accounts(t.Context(), q)
+	if err != nil || next != "" || asJSON(got) != asJSON(want) {
+		t.Errorf("%+v: next %q, error %v\n got %.900s\nwant %.900s", q, next, err, asJSON(got), asJSON(want))
+	}
+}
+
+func TestRankingEqualsTheSortedList(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newRankedBank(t, ledger.MaxAccountsScanned)
+		for _, x := range []struct {
+			q       AccountQuery
+			matches int
+		}{
+			{AccountQuery{Currency: "EUR"}, ledger.MaxAccountsScanned + 65},
+			{AccountQuery{Currency: "USD"}, 1},
+			{AccountQuery{Currency: "CHF"}, 0},
+			{AccountQuery{Currency: "EUR", Owner: "m"}, ledger.MaxAccountsScanned + 3},
+			{AccountQuery{Currency: "USD", Owner: "m"}, 1},
+			{AccountQuery{Currency: "EUR", Owner: "m", Prefix: "m:z"}, 1},
+			{AccountQuery{Currency: "EUR", Owner: "m", Prefix: "user"}, 0},
+			{AccountQuery{Currency: "EUR", Owner: "m", Overdrawn: true}, 1},
+			{AccountQuery{Currency: "EUR", Prefix: "user-1"}, 11},
+			{AccountQuery{Currency: "EUR", Overdrawn: true}, 32},
+			{AccountQuery{Currency: "EUR", State: AccountFrozen}, 2},
+		} {
+			byName := listByName(t, b.c, x.q)
+			if len(byName) != x.matches {
+				t.Fatalf("%+v lists %d accounts, want %d", x.q, len(byName), x.matches)
+			}
+			for _, x.q.Sort = range []AccountSort{LowestBalanceFirst, HighestBalanceFirst} {
+				for _, x.q.Limit = range []int{0, 1, 4} {
+					wantRanking(t, b.c, x.q, byName)
+				}
+			}
+		}
+	})
+}
+
+// The splits come before, between and after the slices of the cluster that splits.
+func TestSplitDuringARanking(t *testing.T) {
+	for replies := 1; replies <= 4; replies++ {
+		synctest.Test(t, func(t *testing.T) {
+			b := newRankedBank(t, ledger.MaxAccountsScanned)
+			byName := listByName(t, b.c, AccountQuery{Currency: "EUR"})
+			b.splitAfter(replies, b.c.homeOf("m"), true)
+			wantRanking(t, b.c, AccountQuery{Currency: "EUR", Sort: HighestBalanceFirst}, byName)
+			b.set(func() {
+				if got := len(b.bank.Topology.Clusters); got != 3 {
+					t.Errorf("the bank has %d clusters, so it did not split after %d replies", got, replies)
+				}
+			})
+		})
+	}
+}
+
+func TestRankingIsNeverPartial(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newRankedBank(t, 0)
+		q := AccountQuery{Currency: "EUR", Sort: LowestBalanceFirst}
+		b.set(func() {
+			b.refuse = func(to shard.ServerID, m wire.Message) string {
+				if r, ok := m.(*wire.QueryRequest); ok && r.Kind == query.Ranking.Number && to > 3 {
+					return "unknown kind of query"
+				}
+				return ""
+			}
+		})
+		got, _, err := b.c.Accounts(t.Context(), q)
+		if got != nil || !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "servers of C2 are upgraded") {
+			t.Errorf("with an old leader: %d accounts and %v, want a refusal that names C2", len(got), err)
+		}
+		b.set(func() { b.mute = map[shard.ServerID]bool{4: true, 5: true, 6: true} })
+		got, _, err = b.c.Accounts(t.Context(), q)
+		if got != nil || !errors.Is(err, ErrUnavailable) {
+			t.Errorf("with a silent cluster: %d accounts and %v, want unavailable", len(got), err)
+		}
+	})
+}
+
+func TestRankingRefusesWhatItWouldIgnore(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, _ *network, c *Client) {
+		for want, q := range map[string]AccountQuery{
+			`invalid sort "name"`: {Sort: "name", Currency: "EUR"},
+			"needs a currency":    {Sort: LowestBalanceFirst},
+			"no further pages":    {Sort: LowestBalanceFirst, Currency: "EUR", After: "ann"},
+			"invalid limit 257":   {Sort: LowestBalanceFirst, Currency: "EUR", Limit: 257},
+			"invalid limit -1":    {Sort: LowestBalanceFirst, Currency: "EUR", Limit: -1},
+			"at a past time":      {Sort: LowestBalanceFirst, Currency: "EUR", At: time.Now()},
+			"by their metadata":   {Sort: LowestBalanceFirst, Currency: "EUR", Text: "mia"},
+			"metadata cannot":     {Sort: LowestBalanceFirst, Currency: "EUR", Metadata: &Metadata{"crm": "1"}},
+		} {
+			_, _, err := c.Accounts(t.Context(), q)
+			if e := apiError(t, err, CodeUsage); !strings.Contains(e.Message, want) {
+				t.Errorf("%+v: got %q, want %q", q, e.Message, want)
+			}
+		}
+	})
+}
