@@ -27,6 +27,9 @@ type Payment struct {
 	CompanyAmounts     []client.Amount `json:"company_amounts,omitempty" doc:"With not_refunded: this refund's share of those parts, and 0 for the payment's other parts. Absent if none is due. To refund it, send it as amounts under a new id. Do not send the first amount again with company_parts, which would refund the customer twice."`
 	DatedBeforePayment string          `json:"dated_before_payment,omitempty" format:"date" doc:"A warning in the response to a refund whose effective date is before the day on which its payment counts. The value is that day. The refund has committed."`
 
+	RefusedAt     time.Time `json:"refused_at,omitzero" doc:"When the transfer was declined. Returned only by a search for declined transfers."`
+	ReasonAccount string    `json:"reason_account,omitempty" doc:"With refused_at: the account that the reason is about, such as the payer that lacked funds. It is absent if there is none, or if the token's owner may not know it."`
+
 	Ambiguous bool           `json:"ambiguous,omitempty" doc:"True if more than one payment has committed under this id. The other fields describe one of them, and others has the rest. Returned only by GET."`
 	Others    []OtherPayment `json:"others,omitempty" doc:"If the id is ambiguous, the other payments with this id."`
 
@@ -63,13 +66,16 @@ type Amount struct {
 	Decimal func(client.Currency) (client.Amount, error)
 }
 
-// MarshalText implements encoding.TextMarshaler.
-func (a Amount) MarshalText() ([]byte, error) {
+// String returns the number of minor units, or "all".
+func (a Amount) String() string {
 	if a.All {
-		return []byte("all"), nil
+		return "all"
 	}
-	return a.Units.MarshalText()
+	return a.Units.String()
 }
+
+// MarshalText implements encoding.TextMarshaler.
+func (a Amount) MarshalText() ([]byte, error) { return []byte(a.String()), nil }
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (a *Amount) UnmarshalText(text []byte) error {
@@ -106,6 +112,9 @@ func seenAs(who Caller, t *client.FoundTransfer, d Details, names map[client.Acc
 		Parts: withNames(t.Parts, names), Hold: keyText(t.Hold), RefundOf: keyText(t.RefundOf), SentID: who.VisibleSentID(&t.Note, t.Key.String()),
 		Details: d}
 	p.Actor = who.visibleActor(d.Actor)
+	p.Reason = t.Reason
+	p.RefusedAt = t.RefusedAt
+	p.ReasonAccount = names[t.ReasonAccount]
 	if t.Outcome != client.Aborted {
 		p.Total = client.TotalOf(t.Parts)
 	}

@@ -66,9 +66,6 @@ func (b *Bank) SearchHolds(ctx context.Context, who Caller, s Search) (Found[Hol
 	if err := b.restrict(ctx, who, &s); err != nil {
 		return Found[Hold]{}, err
 	}
-	if s.Declined && s.Related {
-		return Found[Hold]{}, &client.Error{Code: client.CodeUsage, Message: "declined cannot be combined with related"}
-	}
 	page, err := b.client.SearchHolds(ctx, s.SearchQuery)
 	namesCtx, cancel := namesContext(ctx, page.Coverage)
 	defer cancel()
@@ -98,6 +95,9 @@ func (b *Bank) restrict(ctx context.Context, who Caller, s *Search) (err error) 
 	}
 	if who.Owner != "" && s.Actor != "" {
 		return forbidden("token %s is restricted to the accounts of %s, so it cannot search by actor", who.Name, who.Owner)
+	}
+	if s.Declined && s.Related {
+		return &client.Error{Code: client.CodeUsage, Message: "declined cannot be combined with related"}
 	}
 	if s.Related && (s.Limit == 0 || s.Limit > maxRelatedResults) {
 		s.Limit = maxRelatedResults

@@ -22,9 +22,9 @@ import (
 
 // findFlags are the flags of find that are not fields of the query as they are.
 type findFlags struct {
-	account, from, to string
-	metadata          []string
-	holds, related    bool
+	account, from, to         string
+	metadata                  []string
+	holds, transfers, related bool
 }
 
 func newFindCmd(a *App) *cobra.Command {
@@ -36,7 +36,7 @@ func newFindCmd(a *App) *cobra.Command {
 			"that they were sent with, newest first. Only whole words match; case, accents and punctuation are ignored. "+
 			"Words that are joined by punctuation, as in an e-mail address, must be adjacent and in order. "+
 			"Without words or flags, it lists the newest payments of the bank.\n\n"+
-			"Refused transfers and erased text are not found. Plain, CSV and xlsx output has all results unless --limit is set. "+
+			"Erased text is not found, and refused transfers only with --declined --transfers. Plain, CSV and xlsx output has all results unless --limit is set. "+
 			"If there are more results, the command for the next page is printed on stderr.\n\n"+
 			"If a cluster does not respond or its search index is being rebuilt, the command prints what it has found, "+
 			"names the cluster, and exits with code 4.",
@@ -45,12 +45,12 @@ func newFindCmd(a *App) *cobra.Command {
 			if a.exportsAll(cmd) {
 				q.Limit = allRows
 			}
-			flags.holds = flags.holds || q.Declined
-			return a.runFind(ctx, q, &flags, givenFlags(cmd, "holds", "declined", "related", "limit", "output"))
+			flags.holds = flags.holds || q.Declined && !flags.transfers
+			return a.runFind(ctx, q, &flags, givenFlags(cmd, "holds", "transfers", "declined", "related", "limit", "output"))
 		})
 	cmd.Args = cobra.ArbitraryArgs
 	cmd.Example = "  raftbank find 4711\n  raftbank find --metadata order=4711 --related\n  raftbank find book --account mia:eur --from 2026-12-01 -o csv\n" +
-		"  raftbank find --declined --account mia:eur"
+		"  raftbank find --declined --account mia:eur\n  raftbank find --declined --transfers --account mia:eur"
 	f := cmd.Flags()
 	f.StringVar(&q.Reference, "reference", "", "only payments with these `WORDS` in their reference")
 	f.StringArrayVar(&flags.metadata, "metadata", nil, "only payments with exactly this `KEY=VALUE` in their metadata; may be repeated")
@@ -63,7 +63,8 @@ func newFindCmd(a *App) *cobra.Command {
 	f.StringVar(&flags.to, "to", "", "omit payments from `TIME` on; a date includes the whole day")
 	effectiveFlags(f, &q.EffectiveFrom, &q.EffectiveTo)
 	f.BoolVar(&flags.holds, "holds", false, "find holds instead of payments")
-	f.BoolVar(&q.Declined, "declined", false, "find declined holds with their reasons; --account and --owner then select the payer")
+	f.BoolVar(&flags.transfers, "transfers", false, "with --declined, find declined transfers instead of holds")
+	f.BoolVar(&q.Declined, "declined", false, "find declined holds, or with --transfers declined transfers, with their reasons; --account and --owner then select the payer")
 	f.BoolVar(&flags.related, "related", false, "add the refunds of each payment and the captures of each hold, in table or JSON output")
 	f.IntVar(&q.Limit, "limit", client.DefaultSearchLimit, "show the newest `N` results (default: all in plain, CSV and xlsx output, otherwise 50)")
 	cmd.Flag("limit").DefValue = "0" // the text says it
@@ -75,6 +76,9 @@ func newFindCmd(a *App) *cobra.Command {
 func (a *App) completeSearch(q *client.SearchQuery, f *findFlags) (err error) {
 	if q.Limit <= 0 {
 		return exit.Usagef("--limit must be positive: %d", q.Limit)
+	}
+	if f.holds && f.transfers {
+		return exit.Usagef("--holds cannot be combined with --transfers: they are separate lists")
 	}
 	if f.related && a.Format != output.Table && !a.Format.IsJSON() {
 		return exit.Usagef("--related needs -o table or -o json; to export captures or refunds, use --hold or --refund-of")
@@ -129,6 +133,9 @@ func (a *App) runFind(ctx context.Context, q client.SearchQuery, flags *findFlag
 		case printed == 0 && err == nil:
 			a.notef("nothing matches")
 		}
+		if q.Declined && flags.holds && a.Format == output.Table && e.err == nil {
+			a.notef("this lists only holds; to list declined transfers, use --declined --transfers")
+		}
 		if err == nil && e.err == nil {
 			a.suggestRelated(ctx, c, q, flags, printed > 0)
 		}
@@ -156,7 +163,7 @@ func (a *App) suggestRelated(ctx context.Context, c backend, q client.SearchQuer
 		a.notef("to see captures and refunds too, add --related")
 	}
 	q.Limit, q.Cursor = 1, ""
-	if !flags.holds {
+	if !flags.holds && !q.Declined {
 		if page, err := bank.New(c, nil).SearchHolds(ctx, operator, bank.Search{SearchQuery: q}); err == nil && len(page.Items) > 0 {
 			a.notef("a hold matches; to see it with its captures, add --holds --related")
 		}
@@ -215,8 +222,10 @@ func (a *App) foundColumns(holds, declined bool) lists.Columns {
 	switch {
 	case a.Format == output.Table:
 		return strings.Fields("time effective_date from to #amount .currency status reference id actor")
-	case declined:
+	case declined && holds:
 		return lists.DeclinedHolds.Command
+	case declined:
+		return lists.DeclinedTransfers.Command
 	case holds:
 		return lists.FoundHolds.Command
 	}
@@ -251,6 +260,9 @@ func (a *App) foundLines(e *export, f *report.FoundItem) {
 			status := cmp.Or(f.EndedBy, f.Status)
 			if f.Reason != "" {
 				status += ": " + string(f.Reason)
+			}
+			if f.ReasonAccount != "" {
+				status += " (" + f.ReasonAccount + ")"
 			}
 			if status == string(client.Committed) { // the usual case needs no word
 				status = ""

@@ -141,6 +141,7 @@ func TestSearchAndTotals(t *testing.T) {
 	b.do(shop, "PUT", "/v1/holds/"+holds[0].Key+"/captures/night-1", `{"amount":"25","reference":"first night"}`, http.StatusOK)
 
 	b.checkDeclines(mia, shop)
+	b.checkDeclinedTransfers(mia, shop, rival)
 	b.expect("operator", "", "first night", "INV/2026/4711", "secret 4711", "Café #4711", "", "top-up")
 	b.expect("operator", "reference=4711", "INV/2026/4711", "secret 4711", "Café #4711")
 	b.expect("operator", "q=CAFE+4711", "Café #4711")

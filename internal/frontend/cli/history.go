@@ -34,7 +34,7 @@ func newHistoryCmd(a *App) *cobra.Command {
 			"With --from or --to, payments are selected and sorted by their commit times, and the opening balance plus "+
 			"their amounts is the closing balance.\n\n"+
 			"A transfer that this account's cluster refused does not appear in its statement. To see those, "+
-			"run \"raftbank datastore --account ACCOUNT\", or for holds \"raftbank find --declined --account ACCOUNT\".\n\n"+
+			"run \"raftbank find --declined --transfers --account ACCOUNT\". Without --transfers, it lists declined holds.\n\n"+
 			"If there are older lines, the command for the next page is printed on stderr. All pages show the "+
 			"statement as it was when the first page was read.\n\n"+
 			"With --effective-from, --effective-to or --known-at, payments are selected and sorted by the day on which they "+

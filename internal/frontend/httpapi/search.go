@@ -34,6 +34,8 @@ type transferSearch struct {
 
 	EffectiveFrom string `query:"effective_from" format:"date" doc:"Return only what counts on this day or later: by its effective date, or else by the day of its commit in the bank's time zone."`
 	EffectiveTo   string `query:"effective_to" format:"date" doc:"Return only what counts on this day or earlier."`
+
+	Declined bool `query:"declined" doc:"Return the transfers, captures and refunds that a cluster refused, with their reasons, instead of those that were accepted. The filters account and owner then select payers only, from and to refer to the time of the refusal, and related, hold, refund_of and effective dates are refused. An export has the additional columns reason and reason_account."`
 }
 
 type holdSearch struct {
@@ -43,7 +45,7 @@ type holdSearch struct {
 
 // transfersAnswer is a page of a search for transfers.
 type transfersAnswer struct {
-	Transfers []bank.Payment `json:"transfers" nullable:"false" doc:"The transfers, newest first. Their status is committed or in-doubt."`
+	Transfers []bank.Payment `json:"transfers" nullable:"false" doc:"The transfers, newest first. Their status is committed or in-doubt, or with declined, aborted."`
 	Next      string         `json:"next,omitempty" doc:"Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last."`
 	client.Coverage
 }
@@ -61,7 +63,7 @@ func (a *API) searchRoutes(api huma.API) {
 		OperationID: "searchTransfers", Method: http.MethodGet, Path: "/v1/transfers", Summary: "Search transfers",
 		Description: "Finds transfers on all clusters, newest first. All filters must match; without any, it lists the newest transfers. " +
 			"Words match as a whole, ignoring case, accents and punctuation. Words that are joined by punctuation, as in an e-mail address, must be adjacent and in order. " +
-			"Refused transfers and erased text are not found. " +
+			"Erased text is not found, and refused transfers only with 'declined'. " +
 			"Unless 'silent' or 'behind' names a cluster, the result includes every transfer that was acknowledged before the request.",
 	}, append([]string{codeNoHold, codeHoldAmbiguous, codeNoTransfer, codePaymentAmbiguous}, problems...), a.searchTransfers)
 	route(api, huma.Operation{
@@ -92,6 +94,7 @@ func (a *API) searchTransfers(ctx context.Context, in *transferSearch) (*body[tr
 	s := in.search()
 	s.Hold, s.RefundOf = in.Hold, in.RefundOf
 	s.EffectiveFrom, s.EffectiveTo = in.EffectiveFrom, in.EffectiveTo
+	s.Declined = in.Declined
 	found, err := a.payments.Search(ctx, callerOf(ctx), s)
 	switch {
 	case errors.Is(err, client.ErrNoHold):

@@ -47,12 +47,15 @@ const (
 // findColumns are the released columns of find, for payments and for holds.
 const findColumns = "time id status from to #amount currency reference value_date #part sent_id refund_of hold #total"
 
+// transferColumns are the released columns of the export of GET /v1/transfers.
+const transferColumns = "time id key status from to #amount currency reference value_date metadata parts"
+
 // The lists. They must not be modified.
 var (
 	// Statement has lines for money that has not moved, and so pending and reason, only on the command line.
 	Statement = define(statementFields, "time id counterparty #amount #pending result reason #balance #available reference value_date committed_at refund_of", "")
 	// Payments has a row for each part on the command line, and for each payment in HTTP.
-	Payments    = define(paymentFields, findColumns, "time id key status from to #amount currency reference value_date metadata parts")
+	Payments    = define(paymentFields, findColumns, transferColumns)
 	FoundHolds  = define(holdFields+holdActorFields, findColumns, "")
 	ActiveHolds = define(holdFields+holdActorFields, "from to #amount #captured #rest currency status until id", "")
 	Accounts    = define(accountFields, "", "")
@@ -61,7 +64,8 @@ var (
 	Totals      = define(totalFields, "", "")
 	Events      = define(eventFields, "", "")
 
-	DeclinedHolds = define(holdFields+" reason"+actorFields, findColumns, "")
+	DeclinedHolds     = define(holdFields+" reason"+actorFields, findColumns, "")
+	DeclinedTransfers = define(paymentFields+" reason reason_account", findColumns, transferColumns)
 )
 
 // The columns of get-transfer, which HTTP does not export. They must not be modified.

@@ -1,6 +1,7 @@
 package lists
 
 import (
+	"cmp"
 	"fmt"
 	"math/big"
 	"slices"
@@ -15,7 +16,7 @@ import (
 func (f Format) PaymentParts(x *bank.Payment) []Row {
 	rows := make([]Row, len(x.Parts))
 	for i, p := range x.Parts {
-		row := f.movement(x, p.From, p.To, p.Amount.Units.String(), p.Currency)
+		row := f.movement(x, p.From, p.To, p.Amount.String(), p.Currency)
 		if slices.ContainsFunc(x.Parts[:i], func(earlier bank.Part) bool { return earlier.Currency == p.Currency }) {
 			delete(row, "total")
 		}
@@ -28,6 +29,9 @@ func (f Format) PaymentParts(x *bank.Payment) []Row {
 // lists them.
 func (f Format) Payment(x *bank.Payment) Row {
 	from, to, amount, currency := summarize(x)
+	if len(x.Parts) == 1 {
+		amount = x.Parts[0].Amount.String() // it can be "all"
+	}
 	row := f.movement(x, from, to, amount, currency)
 	if len(x.Parts) > 1 {
 		var parts []string
@@ -42,9 +46,15 @@ func (f Format) Payment(x *bank.Payment) Row {
 // movement returns the row for some of a payment's money.
 func (f Format) movement(x *bank.Payment, from, to, amount string, currency client.Currency) Row {
 	money := f.money(string(currency))
-	return Row{"time": f.time(x.CommittedAt), "id": x.ID, "key": x.Key.String(), "sent_id": x.SentID, "status": string(x.Status),
+	row := Row{"time": f.time(cmp.Or(x.CommittedAt, x.RefusedAt)), "id": x.ID, "key": x.Key.String(), "sent_id": x.SentID, "status": string(x.Status),
 		"from": from, "to": to, "amount": money(amount), "currency": string(currency), "total": money(x.TotalIn(currency).String()),
-		"hold": x.Hold, "refund_of": x.RefundOf}.WithDetails(&x.Details)
+		"hold": x.Hold, "refund_of": x.RefundOf}
+	if !x.RefusedAt.IsZero() {
+		row["reason"] = string(x.Reason)
+		row["reason_account"] = x.ReasonAccount
+		delete(row, "total") // nothing was paid
+	}
+	return row.WithDetails(&x.Details)
 }
 
 // summarize reduces a transfer to all that the payer of its first part pays in that part's currency.

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"time"
 
 	"raftbank/client"
@@ -20,7 +21,7 @@ type FoundItem struct {
 	ID     string         `json:"id"` // as other commands accept it
 	Key    string         `json:"key"`
 	SentID string         `json:"sent_id,omitempty"` // the sender's own id, even if it has an owner
-	Status string         `json:"status"`            // committed or in-doubt; of a hold, held, ended or declined
+	Status string         `json:"status"`            // committed, in-doubt or aborted; of a hold, held, ended or declined
 	Time   time.Time      `json:"time,omitzero"`     // when it committed, or was placed or declined
 	Parts  []Part         `json:"parts"`
 	Total  []client.Money `json:"total,omitempty"` // of a payment: what its accounts pay in net, per currency
@@ -31,9 +32,10 @@ type FoundItem struct {
 	ExpiresAt time.Time    `json:"expires_at,omitzero"` // of a hold
 	EndActor  client.Actor `json:"end_actor,omitzero"`  // of a hold that was released
 
-	// These are set for a declined hold, whose amount is 0.
-	Reason    client.Reason `json:"reason,omitempty"`
-	Requested string        `json:"requested,omitempty"`
+	// These are set by --declined.
+	Reason        client.Reason `json:"reason,omitempty"`
+	ReasonAccount string        `json:"reason_account,omitempty"` // of a transfer
+	Requested     string        `json:"requested,omitempty"`      // of a hold, whose amount is 0
 
 	// These are set by --related.
 	Refunds      []FoundItem `json:"refunds,omitempty"`
@@ -43,10 +45,10 @@ type FoundItem struct {
 
 // FoundPayment converts a payment that a search has found.
 func FoundPayment(p *bank.Payment) FoundItem {
-	out := FoundItem{ID: p.ID, Key: p.Key.String(), SentID: p.SentID, Status: string(p.Status), Time: p.CommittedAt, Total: p.Total,
-		Details: p.Details, Hold: p.Hold, RefundOf: p.RefundOf}
+	out := FoundItem{ID: p.ID, Key: p.Key.String(), SentID: p.SentID, Status: string(p.Status), Time: cmp.Or(p.CommittedAt, p.RefusedAt), Total: p.Total,
+		Details: p.Details, Hold: p.Hold, RefundOf: p.RefundOf, Reason: p.Reason, ReasonAccount: p.ReasonAccount}
 	for _, x := range p.Parts {
-		out.Parts = append(out.Parts, Part{From: x.From, To: x.To, Amount: x.Amount.Units.String(), Currency: string(x.Currency)})
+		out.Parts = append(out.Parts, Part{From: x.From, To: x.To, Amount: x.Amount.String(), Currency: string(x.Currency)})
 	}
 	for _, r := range p.Refunds.Refunds {
 		refund := FoundPayment(&bank.Payment{ID: r.ID, Key: r.Key, SentID: r.SentID, Status: r.Status, CommittedAt: r.CommittedAt, Parts: r.Parts, RefundOf: out.Key, Details: r.Details})

@@ -2070,14 +2070,16 @@ class Methods(ABC):
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
+        declined: bool | None = None,
     ) -> t.TransferPage:
         """Search transfers (GET /v1/transfers).
 
         Finds transfers on all clusters, newest first. All filters must match; without any, it lists
         the newest transfers. Words match as a whole, ignoring case, accents and punctuation. Words
         that are joined by punctuation, as in an e-mail address, must be adjacent and in order.
-        Refused transfers and erased text are not found. Unless 'silent' or 'behind' names a
-        cluster, the result includes every transfer that was acknowledged before the request.
+        Erased text is not found, and refused transfers only with 'declined'. Unless 'silent' or
+        'behind' names a cluster, the result includes every transfer that was acknowledged before
+        the request.
 
         Args:
             q: Words that must all occur in the reference, the metadata values or the sender's id.
@@ -2102,6 +2104,11 @@ class Methods(ABC):
             effective_from: Return only what counts on this day or later: by its effective date, or
                 else by the day of its commit in the bank's time zone.
             effective_to: Return only what counts on this day or earlier.
+            declined: Return the transfers, captures and refunds that a cluster refused, with their
+                reasons, instead of those that were accepted. The filters account and owner then
+                select payers only, from and to refer to the time of the refusal, and related, hold,
+                refund_of and effective dates are refused. An export has the additional columns
+                reason and reason_account.
         """
         return cast(
             t.TransferPage,
@@ -2123,6 +2130,7 @@ class Methods(ABC):
                     "refund_of": refund_of,
                     "effective_from": effective_from,
                     "effective_to": effective_to,
+                    "declined": declined,
                 },
             ),
         )
@@ -2145,6 +2153,7 @@ class Methods(ABC):
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
+        declined: bool | None = None,
     ) -> Items[t.Transfer, t.TransferPage]:
         """Search transfers (GET /v1/transfers).
 
@@ -2173,6 +2182,11 @@ class Methods(ABC):
             effective_from: Return only what counts on this day or later: by its effective date, or
                 else by the day of its commit in the bank's time zone.
             effective_to: Return only what counts on this day or earlier.
+            declined: Return the transfers, captures and refunds that a cluster refused, with their
+                reasons, instead of those that were accepted. The filters account and owner then
+                select payers only, from and to refer to the time of the refusal, and related, hold,
+                refund_of and effective dates are refused. An export has the additional columns
+                reason and reason_account.
         """
         return Items(
             self._call,
@@ -2193,6 +2207,7 @@ class Methods(ABC):
                 "refund_of": refund_of,
                 "effective_from": effective_from,
                 "effective_to": effective_to,
+                "declined": declined,
             },
             "transfers",
         )
@@ -2215,6 +2230,7 @@ class Methods(ABC):
         refund_of: str | None = None,
         effective_from: str | datetime.date | None = None,
         effective_to: str | datetime.date | None = None,
+        declined: bool | None = None,
     ) -> bytes:
         """Search transfers (GET /v1/transfers).
 
@@ -2242,6 +2258,11 @@ class Methods(ABC):
             effective_from: Return only what counts on this day or later: by its effective date, or
                 else by the day of its commit in the bank's time zone.
             effective_to: Return only what counts on this day or earlier.
+            declined: Return the transfers, captures and refunds that a cluster refused, with their
+                reasons, instead of those that were accepted. The filters account and owner then
+                select payers only, from and to refer to the time of the refusal, and related, hold,
+                refund_of and effective dates are refused. An export has the additional columns
+                reason and reason_account.
         """
         return cast(
             bytes,
@@ -2263,6 +2284,7 @@ class Methods(ABC):
                     "refund_of": refund_of,
                     "effective_from": effective_from,
                     "effective_to": effective_to,
+                    "declined": declined,
                 },
             ),
         )

@@ -137,6 +137,7 @@ ROUTES = {
             "refund_of",
             "effective_from",
             "effective_to",
+            "declined",
         ],
         "",
         "TransferPage",

@@ -1855,6 +1855,9 @@ class Transfer(TypedDict):
     # timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later versions may
     # add values.
     reason: NotRequired[str]
+    # With refused_at: the account that the reason is about, such as the payer that lacked
+    # funds. It is absent if there is none, or if the token's owner may not know it.
+    reason_account: NotRequired[str]
     # Free text shown in statements, such as an order number.
     reference: NotRequired[str]
     # The whole and what is left, of the parts that the token can refund. Returned only by GET,
@@ -1873,6 +1876,8 @@ class Transfer(TypedDict):
     refunded: NotRequired[list[int]]
     # The payment's refunds, oldest first. Returned only by GET.
     refunds: NotRequired[list[RefundSummary]]
+    # When the transfer was declined. Returned only by a search for declined transfers.
+    refused_at: NotRequired[str]
     # committed: the money moved. aborted: no money moved, and this request never commits; only
     # a cancellation blocks the id for other payments too. in-doubt: not every cluster has voted
     # yet. unknown: retry with the same id. Known values (TransferStatus): committed, aborted,
@@ -2132,7 +2137,8 @@ class TransferPage(TypedDict):
     next: NotRequired[str]
     # Clusters that did not respond. Their payments are missing from this response.
     silent: NotRequired[list[str]]
-    # The transfers, newest first. Their status is committed or in-doubt.
+    # The transfers, newest first. Their status is committed or in-doubt, or with declined,
+    # aborted.
     transfers: list[Transfer]
 
 

@@ -1984,6 +1984,8 @@ interface components {
             problem?: components["schemas"]["Problem"];
             /** @description Why the transfer was aborted. Known values (AbortReason): account_closed, bad_amount, bad_currency, bad_parts, bad_refund, cancelled, full, hold_exceeded, insufficient_funds, max_balance, no_account, no_credits, no_debits, no_hold, no_payment, not_refundable, overflow, partial_exchange, payers_apart, period_locked, refund_exceeded, same_account, timed_out, too_many_refunds, too_many_shards, id_conflict, declined. Later versions may add values. */
             reason?: (AbortReason | (string & {}));
+            /** @description With refused_at: the account that the reason is about, such as the payer that lacked funds. It is absent if there is none, or if the token's owner may not know it. */
+            reason_account?: string;
             /** @description Free text shown in statements, such as an order number. */
             reference?: string;
             /** @description The whole and what is left, of the parts that the token can refund. Returned only by GET, and absent if there are none. */
@@ -1998,6 +2000,11 @@ interface components {
             refunded?: (bigint)[];
             /** @description The payment's refunds, oldest first. Returned only by GET. */
             refunds?: components["schemas"]["RefundSummary"][];
+            /**
+             * Format: date-time
+             * @description When the transfer was declined. Returned only by a search for declined transfers.
+             */
+            refused_at?: string;
             /** @description committed: the money moved. aborted: no money moved, and this request never commits; only a cancellation blocks the id for other payments too. in-doubt: not every cluster has voted yet. unknown: retry with the same id. Known values (TransferStatus): committed, aborted, in-doubt, unknown. Later versions may add values. */
             status: (TransferStatus | (string & {}));
             /** @description What each cluster recorded about the transfer. Returned only by GET. */
@@ -2066,7 +2073,7 @@ interface components {
             next?: string;
             /** @description Clusters that did not respond. Their payments are missing from this response. */
             silent?: string[];
-            /** @description The transfers, newest first. Their status is committed or in-doubt. */
+            /** @description The transfers, newest first. Their status is committed or in-doubt, or with declined, aborted. */
             transfers: components["schemas"]["Transfer"][];
         } & {
             [key: string]: unknown;
@@ -2932,6 +2939,8 @@ interface components {
              * @description Return only what counts on this day or earlier.
              */
             effective_to?: string;
+            /** @description Return the transfers, captures and refunds that a cluster refused, with their reasons, instead of those that were accepted. The filters account and owner then select payers only, from and to refer to the time of the refusal, and related, hold, refund_of and effective dates are refused. An export has the additional columns reason and reason_account. */
+            declined?: boolean;
         };
         CancelTransferParams: Record<string, never>;
         GetTransferParams: Record<string, never>;
