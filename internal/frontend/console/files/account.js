@@ -2,7 +2,8 @@
 
 import { asProblem, call, find, get, invalid, url } from "./api.js";
 import { accountsTable, openAccountDialog, parseMaxBalance, states } from "./accounts.js";
-import { declinesCard } from "./declines.js";
+import { balanceCard } from "./balancechart.js";
+import { declinedHoldsCard, declinedTransfersCard } from "./declines.js";
 import { openDialog } from "./dialog.js";
 import { button, card, dot, el, fill, heading, input, labelled, largeAmount, select, update } from "./dom.js";
 import { byActor, capital, invalidAmount, localTime, moment, money, moneyIn, parseMoney, words } from "./format.js";
@@ -11,7 +12,7 @@ import { openPayDialog } from "./pay.js";
 import { inUse } from "./payments.js";
 import { may, mayPayFrom, session } from "./session.js";
 import { statementCard } from "./statement.js";
-import { accountLink, amountCells, isBanks } from "./summary.js";
+import { accountLink, amountCells, isBanks, plainUnits } from "./summary.js";
 import { every, PagedList, showPage, timestamp } from "./view.js";
 
 /** @typedef {import("./view.js").View} View */
@@ -32,12 +33,14 @@ export async function accountPage(view, asked) {
   const title = account.name ?? `Account ${name}`;
   const [state, equation, settings] = [el("span"), el("section", { class: "card equation", "aria-label": "Balance" }), el("div", "stack")];
   const statement = statementCard(view, name, [currency]);
-  const lists = [holdsCard(name, "holds", signal), holdsCard(name, "incoming-holds", signal), declinesCard(name, signal)];
+  const lists = [holdsCard(name, "holds", signal), holdsCard(name, "incoming-holds", signal), declinedTransfersCard(name, signal), declinedHoldsCard(name, signal)];
+  const chart = balanceCard(name, currency, signal);
   const changes = changesCard(path, currency, signal);
   const others = account.name ? [otherAccountsCard(account.name, signal)] : [];
   showPage(view, title,
     heading(title, state, mayPayFrom(name) && button("pay-from", "Move money", () => { openPayDialog({ from: name }); }, { class: "main" })),
     equation,
+    chart.element,
     el("div", "two around",
       el("div", "stack side", lists.map((list) => list.element)),
       statement.element,
@@ -52,6 +55,7 @@ export async function accountPage(view, asked) {
     }),
     every(3000, signal, async () => inUse(statement.body) || statement.refresh()),
     every(10_000, signal, () => Promise.all([...lists, ...others, changes].map((list) => list.refresh()))),
+    every(10_000, signal, chart.refresh),
   ]);
 }
 
@@ -267,17 +271,23 @@ async function banksAccountPage(view, name, used) {
   const { signal } = view;
   const body = el("tbody");
   const path = { account: name };
-  const chart = await get("/v1/books", { signal });
-  const type = chart.accounts.find((a) => a.name === name)?.type ?? "unclassified";
-  const statement = statementCard(view, name, Object.keys(used).filter((code) => code || used[code] !== "0").sort((a, b) => Number(!a) - Number(!b)));
+  const books = await get("/v1/books", { signal });
+  const type = books.accounts.find((a) => a.name === name)?.type ?? "unclassified";
+  const currencies = Object.keys(used).filter((code) => code || used[code] !== "0").sort((a, b) => Number(!a) - Number(!b));
+  const statement = statementCard(view, name, currencies);
+  const shown = view.query.get("currency");
+  const chart = balanceCard(name, currencies.find((code) => (code || plainUnits) === shown) ?? currencies.at(0) ?? "", signal);
+  const declines = declinedTransfersCard(name, signal);
   showPage(view, name,
     heading(name, [`A company account of the type ${type}. `,
       (type === "asset" || type === "expense") && "What it pays out is negative here, and positive in the reports."],
     mayPayFrom(name) && button("pay-from-company", "Move money", () => { openPayDialog({ from: name }); }, { class: "main" })),
+    chart.element,
     el("div", "two",
       el("div", "stack side",
         card("Balance", null, el("table", {}, body), el("p", "note soft", "Added up from all clusters, so it can be inexact while transfers run. Reports are exact."),
           el("a", { class: "more", href: url`#/transfers?account=${name}` }, "Search its payments")),
+        declines.element,
         pastBalanceCard(path, "", signal)),
       statement.element));
   await Promise.all([
@@ -286,6 +296,8 @@ async function banksAccountPage(view, name, used) {
       update(body, Object.entries(balances).map(([currency, balance]) => el("tr", {}, amountCells(balance, currency))));
     }),
     every(10_000, signal, async () => inUse(statement.body) || statement.refresh()),
+    every(10_000, signal, declines.refresh),
+    every(10_000, signal, chart.refresh),
   ]);
 }
 

@@ -1,36 +1,101 @@
-// An account's declined holds.
+// An account's declined transfers and holds.
 
 import { card, dot, el, update } from "./dom.js";
 import { capital, moment, moneyIn, words } from "./format.js";
-import { searchHolds } from "./payments.js";
-import { holdAddress, holdTitle, shortName } from "./summary.js";
+import { searchHolds, searchPayments } from "./payments.js";
+import { holdAddress, holdTitle, shortName, summarize, titleOf, transferAddress } from "./summary.js";
 import { PagedList } from "./view.js";
 
 /**
- * Returns a card with a payer's declined holds and their reasons. It is hidden if there are none.
+ * @typedef {object} Decline
+ * @property {string} address
+ * @property {string} title
+ * @property {string} amount in words, with its currency
+ * @property {string} reason in words
+ * @property {string} parties
+ * @property {string} time
+ */
+
+const pageSize = 5;
+
+/**
+ * Returns a card with a payer's declined transfers and their reasons. It is hidden if there are none.
  * @param {string} account
  * @param {AbortSignal} signal
  */
-export function declinesCard(account, signal) {
+export const declinedTransfersCard = (account, signal) => declinesCard("Declined transfers", async (after) => {
+  const page = await searchPayments({ account, declined: true, limit: pageSize }, after, signal);
+  return { ...page, items: page.items.map((transfer) => declinedTransfer(transfer, account)) };
+});
+
+/**
+ * Like declinedTransfersCard, for holds.
+ * @param {string} account
+ * @param {AbortSignal} signal
+ */
+export const declinedHoldsCard = (account, signal) => declinesCard("Declined holds", async (after) => {
+  const page = await searchHolds({ account, declined: true, limit: pageSize }, after, signal);
+  return { ...page, items: page.items.map(declinedHold) };
+});
+
+/**
+ * @param {api.Transfer} transfer
+ * @param {string} account whose page this is
+ * @returns {Decline}
+ */
+function declinedTransfer(transfer, account) {
+  const { reason, reason_account: cause = account, refused_at = "" } = transfer;
+  const { payers, payees, amount, currency } = summarize(transfer);
+  const alone = transfer.summary?.payers.every((payer) => payer === account);
+  return {
+    address: transferAddress(transfer),
+    title: titleOf(transfer),
+    amount: transfer.parts?.at(0)?.amount === "all" ? "Everything" : moneyIn(amount, currency),
+    reason: cause === account ? words(reason) : `${words(reason)}: ${shortName(cause, currency)}`,
+    parties: alone ? `To ${payees}` : `From ${payers} to ${payees}`,
+    time: refused_at,
+  };
+}
+
+/**
+ * @param {api.Hold} hold
+ * @returns {Decline}
+ */
+function declinedHold(hold) {
+  return {
+    address: holdAddress(hold),
+    title: holdTitle(hold),
+    amount: moneyIn(hold.requested ?? "0", hold.currency),
+    reason: words(hold.reason),
+    parties: `For ${shortName(hold.to, hold.currency)}`,
+    time: hold.refused_at ?? "",
+  };
+}
+
+/**
+ * @param {string} heading
+ * @param {(after: string) => Promise<import("./view.js").Page<Decline>>} search
+ */
+function declinesCard(heading, search) {
   const items = el("ul", "list");
   let incomplete = false;
-  /** @type {PagedList<api.Hold>} */
+  /** @type {PagedList<Decline>} */
   const list = new PagedList({
     empty: "",
     async read(after) {
-      const page = await searchHolds({ account, declined: true, limit: 5 }, after, signal);
+      const page = await search(after);
       incomplete = Boolean(page.warning);
       return page;
     },
-    show(holds, lastPage) {
-      element.hidden = lastPage && !incomplete && !holds.length;
-      update(items, holds.map((hold) => el("li", {},
-        el("div", "row", el("a", { class: "in", href: holdAddress(hold) }, holdTitle(hold)), el("span", {}, moneyIn(hold.requested ?? "0", hold.currency))),
-        el("p", {}, dot("no", capital(words(hold.reason)))),
-        el("p", {}, `For ${shortName(hold.to, hold.currency)}, ${moment(hold.refused_at ?? "")}`))));
+    show(declines, lastPage) {
+      element.hidden = lastPage && !incomplete && !declines.length;
+      update(items, declines.map(({ address, title, amount, reason, parties, time }) => el("li", {},
+        el("div", "row", el("a", { class: "in", href: address }, title), el("span", {}, amount)),
+        el("p", {}, dot("no", capital(reason))),
+        el("p", {}, `${parties}, ${moment(time)}`))));
     },
   });
-  const element = card("Declined holds", null, list.note, items, list.more);
+  const element = card(heading, null, list.note, items, list.more);
   element.hidden = true;
   return { element, refresh: () => list.refresh() };
 }
