@@ -41,7 +41,7 @@ func (b *searchBank) checkDeclinedTransfers(payer, payee, rival string) {
 		{"operator", list + "&q=shared&account=" + payer, `"reason_account":"` + rival, `"declined"`},
 		{"operator", list + "&account=" + payee, `"transfers":[]`, "order"},
 		{payee, list, `"transfers":[]`, "order"},
-		{payer, list + "&format=csv", ",aborted," + payer, "suite"},
+		{payer, list + "&format=csv", ",insufficient_funds," + payer, "suite"},
 		{payer, "/v1/transfers?format=csv", "top-up", "reason"},
 		{payer, "/v1/holds?declined=true", "suite", "9999"},
 	})

@@ -67,11 +67,12 @@ var exportForms = map[string]exportForm{
 func exportFormOf(c huma.Context) (exportForm, bool) {
 	id := c.Operation().OperationID
 	form, ok := exportForms[id]
-	if id != "searchHolds" {
-		return form, ok
-	}
-	if declined, _ := strconv.ParseBool(c.Query("declined")); declined { // the route refuses an invalid value
+	declined, _ := strconv.ParseBool(c.Query("declined")) // the route refuses an invalid value
+	switch {
+	case declined && id == "searchHolds":
 		form.List, form.name = lists.DeclinedHolds, "declined-holds"
+	case declined && id == "searchTransfers":
+		form.List, form.name = lists.DeclinedTransfers, "declined-transfers"
 	}
 	return form, ok
 }
