@@ -170,7 +170,7 @@ function bars(positions, zero) {
  * @param {number} zero its height
  */
 function steps(positions, zero) {
-  const line = `M0 ${positions[0].y}${positions.map(({ x, y }) => `H${x.toFixed(2)}V${y.toFixed(2)}`).join("")}`;
+  const line = `M0 ${positions[0].y}${positions.map(({ x, y }) => `H${x.toFixed(2)}V${y.toFixed(2)}`).join("")}H100`;
   return [svg("path", { class: "under", d: `${line}V${zero}H0Z` }), svg("path", { class: "course", d: line })];
 }
 
