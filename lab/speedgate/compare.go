@@ -28,9 +28,10 @@ var instructions = measure{name: "instructions", of: func(c *cost) float64 { ret
 
 // measures has wider limits for allocations, whose own work the instructions already include. They
 // stand for the garbage collector, which is off. Bytes allocated rise in steps when a buffer grows.
+// The allocations of a replica vary by up to 0.07 per payment between runs.
 var measures = []measure{
 	instructions,
-	{name: "allocations", of: func(c *cost) float64 { return c.Allocations }, percent: 5, slack: 0.02},
+	{name: "allocations", of: func(c *cost) float64 { return c.Allocations }, percent: 5, slack: 0.2},
 	{name: "bytes allocated", of: func(c *cost) float64 { return c.AllocatedBytes }, percent: 10, slack: 16},
 	{name: "bytes written", of: func(c *cost) float64 { return c.WrittenBytes }, percent: 3},
 }

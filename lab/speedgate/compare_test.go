@@ -10,7 +10,7 @@ import (
 func someCosts() []cost {
 	return []cost{
 		{
-			Workload: "shop", Process: "replica", Digest: "a1", Instructions: 48000, Allocations: 3, AllocatedBytes: 3500, WrittenBytes: 1400,
+			Workload: "shop", Process: "replica", Digest: "a1", Instructions: 48000, Allocations: 5, AllocatedBytes: 3500, WrittenBytes: 1400,
 			Functions: map[string]float64{"apply": 30000, "indexer": 18000},
 		},
 		{
@@ -52,7 +52,7 @@ func TestLimits(t *testing.T) {
 		{"4% more allocations", func(r, _ *cost) { r.Allocations *= 1.04 }, nil, false},
 		{"6% more allocations", func(r, _ *cost) { r.Allocations *= 1.06 }, errCostsMore, false},
 		{"twice nearly no allocations", func(_, c *cost) { c.Allocations *= 2 }, nil, false},
-		{"an allocation for every 20 payments", func(_, c *cost) { c.Allocations += 0.05 }, errCostsMore, false},
+		{"an allocation for every 4 payments", func(_, c *cost) { c.Allocations += 0.25 }, errCostsMore, false},
 		{"9% more bytes allocated", func(r, _ *cost) { r.AllocatedBytes *= 1.09 }, nil, false},
 		{"11% more bytes allocated", func(r, _ *cost) { r.AllocatedBytes *= 1.11 }, errCostsMore, false},
 		{"2% more bytes written", func(r, _ *cost) { r.WrittenBytes *= 1.02 }, nil, false},
