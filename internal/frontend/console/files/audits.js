@@ -60,7 +60,8 @@ function historyCard(signal) {
   const backup = el("span", { class: "soft", role: "status" });
   void orNull(get("/v1/status", { signal })).then((status) => { fill(backup, lastBackup(status)); });
   /** @param {string} title @param {string} text @param {string} command */
-  const step = (title, text, command) => el("li", {}, el("b", {}, title), el("p", {}, text), el("pre", {}, command));
+  const step = (title, text, command) => el("li", {}, el("b", {}, title), el("p", {}, text),
+    el("pre", {}, command.split(/( )/).map((word) => (word === " " ? word : el("span", {}, word))))); // a flag must not break at its hyphens
   return card("Verify the signed history", backup,
     el("p", "soft lead", "Signed backups let an auditor prove that no past entry was changed, without access to the bank."),
     el("ol", "steps",
