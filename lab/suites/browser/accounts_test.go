@@ -22,7 +22,7 @@ func testAccount(p *page, b *proxiedBank) {
 	b.put(p.t, "transfers/gil-1/refunds/gil-1:r", `{"amount":"200","reference":"Too cold"}`)
 
 	p.visit("#/accounts/gil:chf")
-	p.shows("Sauna to gym, by admin via start −12.00 38.00", "By card from outside the bank, by admin via start +50.00 50.00")
+	p.shows("Sauna to gym, by admin −12.00 38.00", "By card from outside the bank, by admin +50.00 50.00")
 	p.fill("kind", "refund")
 	p.shows("1 line", "Too cold")
 	p.fill("kind", "")
