@@ -18,6 +18,12 @@ func (s *State) Applied() (index, term uint64) { return s.index, s.term }
 // Genesis returns the shard's GENESIS, or nil until it is applied. The caller must not change it.
 func (s *State) Genesis() *Genesis { return s.genesis }
 
+// Knows reports whether Lookup would find an id, without decoding its rows.
+func (s *State) Knows(id TransferID) bool {
+	_, ok := s.find(id)
+	return ok
+}
+
 // Lookup returns what the shard has recorded about an id, or false if the id's state is None.
 func (s *State) Lookup(id TransferID) (Outcome, bool) {
 	position, ok := s.find(id)

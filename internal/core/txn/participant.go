@@ -36,6 +36,8 @@ type Ask struct {
 type Ledger interface {
 	// Lookup returns the recorded state of an id, and whether the id is known.
 	Lookup(id ledger.TransferID) (ledger.Outcome, bool)
+	// Knows reports whether an id is known. It is much cheaper than Lookup.
+	Knows(id ledger.TransferID) bool
 	// Route reports which shards take part in an operation.
 	Route(op ledger.Operation) (ledger.Routing, ledger.Reason)
 	// Prepared lists the prepared transfers in vote order.
@@ -287,8 +289,7 @@ func (p *Participant) isRelevant(b *Block) bool {
 		if t := p.pending.get(v.ID); t != nil {
 			return !t.proposed && b.Shard != p.self
 		}
-		_, known := p.state.Lookup(v.ID)
-		return !known
+		return !p.state.Knows(v.ID)
 	})
 }
 
@@ -339,7 +340,7 @@ func (p *Participant) onVote(b *Block, v *Vote) {
 // strayFact handles a certificate for an id that is not tracked. It matters only if the ledger does
 // not know the id at all.
 func (p *Participant) strayFact(b *Block, v *Vote) {
-	if _, known := p.state.Lookup(v.ID); known {
+	if p.state.Knows(v.ID) {
 		return
 	}
 	switch {

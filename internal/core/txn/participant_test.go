@@ -30,6 +30,8 @@ func (preparedLedger) Lookup(id ledger.TransferID) (ledger.Outcome, bool) {
 	}, true
 }
 
+func (preparedLedger) Knows(ledger.TransferID) bool { return true }
+
 func (n preparedLedger) VoteAt(position uint64) (id ledger.TransferID, ok bool) {
 	binary.BigEndian.PutUint64(id[:], position)
 	return id, position > 0 && position <= uint64(n)

@@ -52,3 +52,17 @@ func TestTransferDoesNotInheritTheTimerOfAFinishedOne(t *testing.T) {
 		}
 	}
 }
+
+// Late and repeated FINISHes come when a leader is overloaded, so they must be cheap.
+func TestLateCertificateReadsNoRows(t *testing.T) {
+	state := &countingLedger{}
+	p := NewParticipant(ParticipantOptions{Shard: 1, Term: 1, Keys: ring(), State: state, Timing: DefaultTiming})
+	op, digest := paymentTo(1, 1001)
+	p.Voted(op, digest, 1, 0)
+	finished := Vote{ID: ledger.TransferID{2}, Fact: ledger.FactYes}
+	prepared := Vote{ID: op.ID(), Digest: *digest, Fact: ledger.FactYes}
+	p.OnBlocks([]Block{ring().Sign(2, Stamp{}, []Vote{finished, prepared})})
+	if commits := len(p.Take().Commits); commits != 1 || state.lookups != 0 {
+		t.Errorf("%d commits after %d lookups, want 1 after none", commits, state.lookups)
+	}
+}
