@@ -237,6 +237,9 @@ func (o Operation) Same(other Operation) bool {
 // Check returns why an operation is malformed, or ReasonNone. It needs no state. A leader rejects a
 // malformed operation before it reaches the log, so its id stays unused.
 func Check(op Operation) Reason {
+	if op.Plain() && !op.ID().IsZero() {
+		return checkTransfer(&op[0]) // no rule about flags or parts applies
+	}
 	if op.IsCompanyRefund() && op.link() == nil {
 		return ReasonBadRefund
 	}

@@ -57,6 +57,10 @@ func TransferOf(r *Record) Transfer {
 	return t
 }
 
+// Plain reports whether the operation is a single transfer without flags, and so without text, a
+// link or terms.
+func (o Operation) Plain() bool { return len(o) == 1 && o[0].kind() == KindTransfer && o[0][62] == 0 }
+
 // Link joins records into one operation, in place, by setting FlagLinked on all but the last.
 func Link(records ...Record) Operation {
 	for i := range records {

@@ -52,9 +52,27 @@ func paymentDetails(log *requestlog.Log, records []ledger.Record, actors ledger.
 	for i := 0; len(records) > 0; i++ {
 		var op ledger.Operation
 		op, records = ledger.First(records)
-		addPayment(d, op, actors.At(i))
+		actor := actors.At(i)
+		if actor.By != "" || !addPlain(d, op) {
+			addPayment(d, op, actor)
+		}
 	}
 	return d
+}
+
+// addPlain is a shortcut for a plain transfer between two customers. It adds exactly what
+// addPayment would. For anything else it returns false.
+func addPlain(d *requestlog.Details, op ledger.Operation) bool {
+	if !op.Plain() {
+		return false
+	}
+	t := ledger.TransferOf(&op[0])
+	incomplete := t.ID.IsZero() || t.Debit == 0 || t.Credit == 0 || t.Amount.Lo == 0
+	if incomplete || t.Debit.OfBank() || t.Credit.OfBank() || t.Amount.Hi != 0 {
+		return false
+	}
+	d.Transfer(t.ID, uint64(t.Debit), uint64(t.Credit), t.Amount.Lo)
+	return true
 }
 
 func addPayment(d *requestlog.Details, op ledger.Operation, actor ledger.Actor) {

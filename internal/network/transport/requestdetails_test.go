@@ -56,6 +56,44 @@ func TestLinesHaveEveryItemOfARequest(t *testing.T) {
 	}
 }
 
+func TestShortcutLogsWhatTheGeneralPathLogs(t *testing.T) {
+	var records []ledger.Record
+	for _, change := range []func(*ledger.Transfer){
+		func(*ledger.Transfer) {},
+		func(p *ledger.Transfer) { p.ID = ledger.TransferID{} },
+		func(p *ledger.Transfer) { p.Debit = 0 },
+		func(p *ledger.Transfer) { p.Credit = 0 },
+		func(p *ledger.Transfer) { p.Debit = shard.World },
+		func(p *ledger.Transfer) { p.Credit = shard.Fees },
+		func(p *ledger.Transfer) { p.Amount.Lo = 0 },
+		func(p *ledger.Transfer) { p.Amount.Hi = 1 },
+		func(p *ledger.Transfer) { p.Kind = ledger.KindHold },
+		func(p *ledger.Transfer) { p.Terms.Force = true },
+	} {
+		p := ledger.Transfer{ID: ledger.TransferID{1}, Debit: 7, Credit: shard.InSeries(3, 1), Amount: ledger.Units(1250), UserData: 9}
+		change(&p)
+		records = append(records, p.Record(), p.Record())
+	}
+	var text bytes.Buffer
+	log := requestlog.New(&text, func(int, error) { t.Error("lines were lost") })
+	var actors ledger.Actors
+	general := log.NewDetails(0, 0)
+	for i := range records {
+		actor := ledger.Actor{By: []string{"", "ana"}[i%2]}
+		actors.Set(i, actor)
+		addPayment(general, records[i:i+1], actor)
+	}
+	log.Add(&requestlog.Entry{Details: general})
+	log.Add(&requestlog.Entry{Details: paymentDetails(log, records, actors)})
+	log.Close()
+	lines := strings.Split(text.String(), "\n")
+	_, want, _ := strings.Cut(lines[0], "details")
+	_, got, _ := strings.Cut(lines[1], "details")
+	if got != want || want == "" {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
 func TestMalformedRequestsGiveValidLines(t *testing.T) {
 	var text bytes.Buffer
 	log := requestlog.New(&text, func(int, error) { t.Error("lines were lost") })

@@ -11,8 +11,10 @@ import (
 // goroutine that has read the request encodes them, so the queue keeps nothing of the request itself.
 // Callers must not add text that can be erased. Fields with the zero value are left out.
 type Details struct {
-	text  []byte // each finished item is followed by a newline
-	depth int    // of the objects that are open
+	// text has the items. Each is followed by a newline if it fills a line, otherwise by a comma.
+	text      []byte
+	lineStart int // where the last line begins in text
+	depth     int // of the objects that are open
 }
 
 // Typical sizes of an item without its parts, and of a part.
@@ -64,8 +66,30 @@ func (d *Details) End() {
 	case d.last() == '{':
 		d.text = d.text[:len(d.text)-1]
 	default:
-		d.text = append(d.text, '}', '\n')
+		d.text = append(d.text, '}')
+		d.endItem()
 	}
+}
+
+// endItem adds the separator that follows an item.
+func (d *Details) endItem() {
+	if len(d.text)-d.lineStart < fullLineBytes {
+		d.text = append(d.text, ',')
+		return
+	}
+	d.text = append(d.text, '\n')
+	d.lineStart = len(d.text)
+}
+
+// Transfer adds the most common item, a payment with an id and one part, in half the time that its
+// single fields take. No argument may be zero.
+func (d *Details) Transfer(id [16]byte, from, to, amount uint64) {
+	b := appendQuotedKey(append(d.text, `{"id":`...), id)
+	b = strconv.AppendUint(append(b, `,"parts":[{"from":"`...), from, 10)
+	b = strconv.AppendUint(append(b, `","to":"`...), to, 10)
+	b = strconv.AppendUint(append(b, `","amount":"`...), amount, 10)
+	d.text = append(b, `"}]}`...)
+	d.endItem()
 }
 
 // BeginList begins a field that is a list of objects.

@@ -47,8 +47,8 @@ type Counts struct {
 	Items, Committed, Prepared, Refused int
 }
 
-// fullLineBytes is the length from which a line takes no further item. Lines thus stay below 16 KiB,
-// where container runtimes split them.
+// fullLineBytes is the length of a line's details from which it takes no further item. Lines thus
+// stay below 16 KiB, where container runtimes split them.
 const fullLineBytes = 4 << 10
 
 // appendTo appends the entry's lines.
@@ -62,16 +62,13 @@ func (e *Entry) appendTo(b []byte) []byte {
 		items = e.Details.text
 	}
 	for len(items) > 0 {
-		b = appendName(b, "details")
-		for before := byte('['); before == '[' || len(items) > 0 && len(b)-start < fullLineBytes; before = ',' {
-			var item []byte
-			item, items, _ = bytes.Cut(items, []byte{'\n'})
-			b = append(append(b, before), item...)
-		}
+		var line []byte
+		line, items, _ = bytes.Cut(items, []byte{'\n'})
+		b = append(appendName(b, "details"), '[')
+		b = append(b, bytes.TrimSuffix(line, []byte{','})...)
 		b = append(b, ']')
 		if len(items) > 0 {
 			b = append(b, "}\n"...)
-			start = len(b)
 			b = appendText(append(b, caller...), "operation", "continued")
 		}
 	}
