@@ -47,11 +47,15 @@ func DecodeVote(b []byte) (v Vote, rest []byte, ok bool) {
 	if len(b) < VoteSize {
 		return Vote{}, nil, false
 	}
-	copy(v.ID[:], b)
-	copy(v.Digest[:], b[16:])
+	v.decode(b)
+	return v, b[VoteSize:], true
+}
+
+// decode reads the slot with which b begins.
+func (v *Vote) decode(b []byte) {
+	v.ID, v.Digest = ledger.TransferID(b), ledger.Digest(b[16:])
 	v.Fact, v.Reason = ledger.Fact(b[factOffset]), ledger.Reason(b[factOffset+1])
 	v.Epoch = binary.LittleEndian.Uint32(b[factOffset+2:])
-	return v, b[VoteSize:], true
 }
 
 // Slots returns how many slots AppendSlots writes.
@@ -156,7 +160,8 @@ func decodeVoteSlots(b []byte) (votes []Vote, ok bool) {
 		votes = make([]Vote, n)
 	}
 	for i := range votes {
-		votes[i], b, _ = DecodeVote(b)
+		votes[i].decode(b)
+		b = b[VoteSize:]
 	}
 	rest := votes
 	for slot := range slices.Chunk(b, VoteSize) {

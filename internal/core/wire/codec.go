@@ -191,14 +191,15 @@ func (r *reader) text() string { return string(r.Bytes(uint64(r.count(1, maxText
 
 // list reads n byte arrays.
 func list[T ledger.Record | ledger.Digest | ledger.TransferID](r *reader, n int) []T {
-	if n == 0 {
+	var element T
+	size := len(element)
+	b := r.Bytes(uint64(n * size))
+	if len(b) == 0 {
 		return nil
 	}
 	out := make([]T, n)
 	for i := range out {
-		if v := r.Bytes(uint64(len(out[i]))); v != nil {
-			out[i] = T(v)
-		}
+		out[i] = T(b[i*size:])
 	}
 	return out
 }

@@ -88,6 +88,12 @@ func ReadFrameMax(r *bufio.Reader, maxBytes int) (Message, error) {
 	return readFrame(r, maxBytes, firstReadBytes)
 }
 
+// ReadTrustedFrame is ReadFrame for a connection from another server of the bank. It allocates the
+// whole frame at once, which saves copying log entries while they arrive.
+func ReadTrustedFrame(r *bufio.Reader) (Message, error) {
+	return readFrame(r, MaxFrameBytes, MaxFrameBytes)
+}
+
 func readFrame(r *bufio.Reader, maxBytes, firstBytes int) (Message, error) {
 	var prefix [prefixBytes]byte
 	if _, err := io.ReadFull(r, prefix[:]); err != nil {

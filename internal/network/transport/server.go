@@ -356,7 +356,7 @@ func (s *Server) readPeer(r *bufio.Reader, from shard.ServerID, addr string) err
 		defer withdraw()
 	}
 	for {
-		m, err := wire.ReadFrame(r)
+		m, err := wire.ReadTrustedFrame(r)
 		if err != nil {
 			return err
 		}

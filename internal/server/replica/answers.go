@@ -23,10 +23,14 @@ type answers struct {
 	open   map[call]*answer
 	order  []call          // keys of open in insertion order, which keeps the output deterministic
 	closed map[uint64]bool // connections closed since the last flush
+	// recent is the element of open that get returned last, or nil. The items of a batch are
+	// answered one after the other, so it saves a lookup for each.
+	recent *answer
 }
 
 // answer is what one request has accumulated since the last flush.
 type answer struct {
+	call call
 	// reply has the results of items. refusal is sent after it, and has a status for all items that
 	// are still unanswered. Either may be nil.
 	reply, refusal *wire.Reply
@@ -51,12 +55,24 @@ const groupsSearched = 64
 func (a *answers) init() { a.open, a.closed = map[call]*answer{}, map[uint64]bool{} }
 
 func (a *answers) get(c call) *answer {
+	if a.recent != nil && a.recent.call == c {
+		return a.recent
+	}
 	ans := a.open[c]
 	if ans == nil {
-		ans = &answer{}
+		ans = &answer{call: c}
 		a.open[c] = ans
 		a.order = append(a.order, c)
 	}
+	a.recent = ans
+	return ans
+}
+
+// take removes and returns the answer to a request in order.
+func (a *answers) take(c call) *answer {
+	ans := a.open[c]
+	delete(a.open, c)
+	a.recent = nil
 	return ans
 }
 
@@ -151,6 +167,9 @@ func (a *answers) vote(c call, parts []shard.ID, v txn.Vote, entry ledger.EntryI
 	ans := a.get(c)
 	for i := len(ans.groups) - 1; i >= max(0, len(ans.groups)-groupsSearched); i-- {
 		if g := &ans.groups[i]; slices.Equal(g.participants, parts) {
+			if len(g.votes) == cap(g.votes) {
+				g.votes = slices.Grow(g.votes, len(g.votes)) // append would add only a quarter, and copy more often
+			}
 			g.votes = append(g.votes, v)
 			if entry.Index > g.entry.Index {
 				g.entry = entry
@@ -169,8 +188,7 @@ func (r *Replica) flushAnswers() {
 		r.releaseWithheld()
 	}
 	for _, c := range a.order {
-		ans := a.open[c]
-		delete(a.open, c)
+		ans := a.take(c)
 		if c.server == 0 && a.closed[c.conn] {
 			continue
 		}
