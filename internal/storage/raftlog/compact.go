@@ -73,6 +73,13 @@ func (l *Log) Compact(index uint64) error {
 	return nil
 }
 
+// KeepForReuse announces that each call of Compact will release about this many bytes. The log then
+// keeps enough files for recycling, because it would otherwise fill as many new ones with zeros.
+func (l *Log) KeepForReuse(bytes int64) {
+	needed := int(bytes/l.segmentBytes) + 2 // the interval begins and ends within a segment
+	l.unused.extra = max(0, needed-poolSegments)
+}
+
 // releaseSegment renames a segment's file so that Open ignores it. The file goes into the pool for
 // recycling, or is queued for deletion if the pool is full or the file has an unusual size.
 func (l *Log) releaseSegment(number uint64) error {
@@ -81,7 +88,7 @@ func (l *Log) releaseSegment(number uint64) error {
 	if err != nil {
 		return err
 	}
-	if info.Size() != l.segmentBytes || len(l.unused.pool) >= poolSegments {
+	if info.Size() != l.segmentBytes || len(l.unused.pool) >= poolSegments+l.unused.extra {
 		return l.unused.discard(l.dir, name)
 	}
 	free := name + freeSuffix

@@ -13,8 +13,8 @@ import (
 const (
 	// The next segment is prepared once 1/prepareAt of the current one is used.
 	prepareAt = 4
-	// poolSegments is the maximum number of files kept for recycling. A checkpoint releases about
-	// that many, so in the steady state no new segment has to be filled.
+	// poolSegments is the maximum number of files kept for recycling, unless KeepForReuse raises it.
+	// A checkpoint releases about that many, so in the steady state no new segment has to be filled.
 	poolSegments = 10
 )
 

@@ -155,6 +155,34 @@ func TestSegmentsAreUsedAgain(t *testing.T) {
 	wantFilled(t, again, 116, 120)
 }
 
+// A large bank compacts its log seldom, and each time releases more files than the usual pool holds.
+func TestKeepForReuse(t *testing.T) {
+	const segmentBytes, released = 4096, 3 * poolSegments
+	created := 0
+	fsys := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Kind == errorfs.OpCreate {
+			created++
+		}
+		return nil
+	}))
+	l, err := openLog(mustDir(t, fsys), Options{SegmentBytes: segmentBytes, Voters: []uint64{1, 2, 3}})
+	must(t, err)
+	l.KeepForReuse(released * segmentBytes)
+	growAndCompact := func() {
+		for end := l.segment.number + released; l.segment.number < end; {
+			fill(t, l, 1)
+		}
+		must(t, l.Compact(l.last()))
+	}
+	growAndCompact()
+	before := created
+	growAndCompact()
+	if created != before {
+		t.Errorf("%d segments were filled with zeros, want none", created-before)
+	}
+	must(t, l.Close())
+}
+
 // TestCrashAtEveryStepOfReuse takes a crash image before every operation on the disk while a log grows, is cut and
 // uses its segments again, and recovers from each: nothing that was synced is lost, and nothing old comes back.
 func TestCrashAtEveryStepOfReuse(t *testing.T) {

@@ -41,6 +41,7 @@ func (l *Log) NextTask() (Task, error) {
 // unusedFiles tracks the files of released segments.
 type unusedFiles struct {
 	pool     []string // to be recycled
+	extra    int      // how many files pool may have beyond poolSegments
 	surplus  []string // to be deleted
 	removing *removal // the deletion in progress, or nil
 }
