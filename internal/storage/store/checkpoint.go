@@ -29,6 +29,8 @@ type runningCheckpoint struct {
 	tail   []byte // the rows after the last full block of the history
 	bytes  uint64 // of the pages that were given to jobs
 	job    *Job   // the job that is running, or nil
+	// compressor is nil below compressLevel.
+	compressor *pageCompressor
 }
 
 // Busy reports whether a checkpoint is under way.
@@ -48,6 +50,9 @@ func (s *Store) Begin(segment uint64) error {
 	f := s.state.Freeze()
 	to := Checkpoint{raftlog.Start{Index: f.Index, Term: f.Term, Segment: segment}, f.Rows}
 	s.running = &runningCheckpoint{to: to, frozen: f, tail: s.history.end().tail}
+	if ledger.SavedLevel(f.Head()) >= compressLevel {
+		s.running.compressor = new(pageCompressor)
+	}
 	return nil
 }
 
@@ -83,7 +88,7 @@ func (s *Store) Step(n int) *Job {
 func (s *Store) pagesJob() *Job {
 	c := s.running
 	c.bytes += uint64(c.frozen.ReadyBytes())
-	return &Job{store: s, to: c.to, pages: c.frozen.Take(), bytes: c.bytes}
+	return &Job{store: s, to: c.to, pages: c.frozen.Take(), bytes: c.bytes, compressor: c.compressor}
 }
 
 // lastJob returns a job that also makes the checkpoint durable.
@@ -124,7 +129,9 @@ type Job struct {
 	store *Store // the job uses only its immutable fields
 	to    Checkpoint
 	pages []ledger.Page
-	bytes uint64 // of the checkpoint's pages, up to and including these
+	bytes uint64 // of the checkpoint's pages, up to and including these, before compression
+	// compressor is nil if the pages are stored plain.
+	compressor *pageCompressor
 
 	// Only the last job of a checkpoint has these.
 	rest     []pendingKeys  // all keys except those of pages
@@ -137,9 +144,12 @@ type Job struct {
 // Last reports whether the checkpoint is durable once this job has run.
 func (j *Job) Last() bool { return j.rest != nil }
 
-// Run performs the job. After an error the state of the disk is unknown, and the process must exit.
+// Run performs the job, once. After an error the state of the disk is unknown, and the process must exit.
 func (j *Job) Run() error {
 	table := j.store.table
+	if j.compressor != nil {
+		j.compressor.compress(j.pages)
+	}
 	if !j.Last() {
 		return table.Stage(j.batch())
 	}

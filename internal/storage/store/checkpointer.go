@@ -11,6 +11,9 @@ const defaultMaxLogBytes = 1 << 30
 // defaultCheckpointBytes is the default of CheckpointerOptions.EveryBytes.
 const defaultCheckpointBytes = 64 << 20
 
+// largeCheckpointBytes is the size of the pages from which a checkpoint delays the next one.
+const largeCheckpointBytes = defaultCheckpointBytes / 2
+
 const (
 	// stepPages is how many pages of accounts a step encodes if there is no load.
 	stepPages = 32
@@ -23,9 +26,9 @@ const (
 type CheckpointerOptions struct {
 	// EveryBytes is the amount of log between the beginnings of two checkpoints. Default 64 MiB.
 	//
-	// If a checkpoint wrote more than 64 MiB, the next one waits until the log has grown by as much
-	// as it wrote, so that checkpoints do not cost more than they save. The wait is capped at four
-	// times EveryBytes, because a restart has to replay that log.
+	// If the pages of a checkpoint have more than 32 MiB before compression, the next one waits until
+	// the log has grown by twice their size, so that checkpoints remain a small share of the work.
+	// The wait is capped at four times EveryBytes, because a restart has to replay that log.
 	EveryBytes int64
 	// MaxLogBytes limits the log that is retained for unresponsive members. Beyond it, compaction
 	// ignores them. Default 1 GiB.
@@ -134,8 +137,9 @@ func (k *Checkpointer) compact(index uint64) error {
 
 // Done records that a Job's Run has returned nil, and returns the last durable checkpoint.
 func (k *Checkpointer) Done(j *Job) Checkpoint {
-	if j.bytes > defaultCheckpointBytes {
-		k.next = max(k.next, k.began+min(j.bytes, 4*uint64(k.every)))
+	if j.bytes > largeCheckpointBytes {
+		k.next = max(k.next, k.began+min(2*j.bytes, 4*uint64(k.every)))
+		k.log.KeepForReuse(int64(k.next - k.began))
 	}
 	k.store.Done(j)
 	return k.store.last

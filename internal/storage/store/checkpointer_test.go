@@ -68,7 +68,7 @@ func TestKeeperWritesNoMoreThanTheLog(t *testing.T) {
 		t.Fatal("a checkpoint wrote nothing")
 	}
 	began, want := r.keeper.began, 4*uint64(r.keeper.every)
-	j.bytes = defaultCheckpointBytes + 1
+	j.bytes = largeCheckpointBytes + 1
 	r.keeper.Done(j)
 	for range 1000 {
 		r.write()

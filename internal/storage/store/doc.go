@@ -75,7 +75,7 @@
 //
 //	"checkpoint"             the last checkpoint (Store.encode)
 //	"checkpoint-index"       which ids of the table are valid at that checkpoint (Store.checkpointKeys)
-//	"a", number 4            a page of accounts
+//	"a", number 4            a page of accounts; from format level 6 on usually compressed (pages.go)
 //	"b"                      the number of rows whose changes of settings are all in the table (settings.go)
 //	"b", account 8, version 4   the position of a row that changed an account's settings
 //	"f", id 16, position 8   a committed refund of the payment with that id begins at that row; it has no value

@@ -14,10 +14,10 @@ const (
 	// reached it, so that older releases refuse the checkpoint before they meet a packed file.
 	packLevel = ledger.LevelNames
 
-	// A step packs twice as many blocks as were added since the last step, so that it keeps pace
-	// with any load, plus busyBlocks. That is 40 MB/s, and takes about 3 ms of processor time per
-	// tick.
-	busyBlocks = 512
+	// A checkpoint releases many files at once. Packing them faster than necessary would slow down
+	// payments after each checkpoint. So a step packs a quarter more blocks than were added since
+	// the last step, which keeps pace with any load, and at least busyBlocks, which is 10 MB/s.
+	busyBlocks = 128
 	// idleBlocks is the size of a step after idleTicks without a new row.
 	idleBlocks = 4096
 	idleTicks  = 20
@@ -115,7 +115,8 @@ func (p *packer) tick() {
 			return
 		}
 	}
-	blocks := busyBlocks + 2*(h.rows-p.paced)/blockRows
+	added := (h.rows - p.paced) / blockRows
+	blocks := max(busyBlocks, added+added/4)
 	if p.idle >= idleTicks {
 		blocks = idleBlocks
 	}

@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// A step packs more blocks than were written since the last one, and not the whole backlog.
+// A step packs more blocks than were written since the last one, and not many more.
 func TestPackingOutrunsTheHistory(t *testing.T) {
 	const fileBlocks = 2560
 	d := mustDir(t, vfs.NewMem())
@@ -29,7 +29,7 @@ func TestPackingOutrunsTheHistory(t *testing.T) {
 		write(written)
 		before := p.job().blocks
 		p.tick()
-		if packed := p.job().blocks - before; packed <= written || packed > busyBlocks+2*written {
+		if packed := p.job().blocks - before; packed <= written || packed > max(busyBlocks, written*5/4) {
 			t.Errorf("%d blocks were packed after %d were written", packed, written)
 		}
 	}

@@ -24,12 +24,6 @@ const (
 // checkpointKey is the table key of the last checkpoint. doc.go lists all keys.
 var checkpointKey = []byte("checkpoint")
 
-const pagePrefix = 'a'
-
-func pageKey(b []byte, number uint32) []byte {
-	return binary.BigEndian.AppendUint32(append(b, pagePrefix), number)
-}
-
 // Options bound a store's memory and files. Zero fields take the defaults.
 type Options struct {
 	// Table opens the Table that holds the index and the checkpoints at a path. If it is nil, the
@@ -278,11 +272,11 @@ func (s *Store) State(id shard.ID) (_ *ledger.State, err error) {
 	}
 	if s.last.Index == 0 {
 		s.state = ledger.NewOn(id, s.history, s.index)
+		s.state.SetAllocator(allocateSlots)
 		return s.state, s.openIndexes()
 	}
-	s.state, err = ledger.Restore(id, s.history, s.index, ledger.Saved{Head: s.head, Page: func(number uint32) ([]byte, error) {
-		return s.page(s.table, number)
-	}})
+	page := func(number uint32) ([]byte, error) { return s.page(s.table, number) }
+	s.state, err = ledger.Restore(id, s.history, s.index, ledger.Saved{Head: s.head, Page: page, Allocate: allocateSlots})
 	if errors.As(err, new(ledger.FormatError)) {
 		return nil, formatError(s.path, err)
 	}
@@ -304,14 +298,6 @@ func (s *Store) openIndexes() error {
 	s.state.SetLineage(s.options.Lineage)
 	s.refunds.open(s.table, s.path, s.state)
 	return s.settings.open(s.table, s.path, s.state)
-}
-
-func (s *Store) page(from View, number uint32) ([]byte, error) {
-	data, ok, err := from.Get(pageKey(nil, number), nil)
-	if err == nil && !ok {
-		err = datadir.Damaged(s.path, "is missing page %d of the accounts", number)
-	}
-	return data, err
 }
 
 // inDir returns the path of one of the generation's files, relative to the data directory.
