@@ -109,7 +109,6 @@ func (a *App) measureBooks(ctx context.Context, p *booksArgs, size bench.BooksSi
 		return nil, err
 	}
 	defer bank.Close()
-	bank.Flags = []string{"--log-segment", "64"}
 	if p.procs > 0 {
 		bank.Env = []string{fmt.Sprint("GOMAXPROCS=", p.procs)}
 	}

@@ -34,7 +34,6 @@ func restartReplica(ctx context.Context, raftbank string, row *bench.Row) (time.
 		return 0, err
 	}
 	defer func() { _ = bank.Close() }() // nothing depends on it
-	bank.Flags = []string{"--log-segment", "64"}
 	for id := range replicas {
 		if err := bank.Start(id + 1); err != nil {
 			return 0, err

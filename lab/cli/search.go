@@ -82,7 +82,6 @@ func (a *App) runSearch(ctx context.Context, p searchArgs) error {
 		return err
 	}
 	defer bank.Close()
-	bank.Flags = []string{"--log-segment", "64"}
 	if err := bank.Start(bank.All()...); err != nil {
 		return err
 	}

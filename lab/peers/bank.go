@@ -64,7 +64,6 @@ func (s *sitting) newBank(program string, clusters, replicas int) (*bank, error)
 			s.fail(err)
 		}
 	})
-	servers.Flags = []string{"--log-segment", "64"}
 	if len(ports) > runtime.NumCPU() {
 		servers.Env = []string{"GOMAXPROCS=1"}
 	}
@@ -75,14 +74,23 @@ func (s *sitting) newBank(program string, clusters, replicas int) (*bank, error)
 
 // start starts the servers, and suspends them once they serve.
 func (b *bank) start(ctx context.Context) error {
-	if err := b.servers.Start(b.servers.All()...); err != nil {
+	if err := b.launch(); err != nil {
 		return err
-	}
-	for _, n := range b.servers.All() {
-		b.pids = append(b.pids, b.servers.Server(n).Pid())
 	}
 	_, _, err := b.suspend(ctx)
 	return err
+}
+
+// launch starts the servers' processes.
+func (b *bank) launch() error {
+	if err := b.servers.Start(b.servers.All()...); err != nil {
+		return err
+	}
+	b.pids = nil
+	for _, n := range b.servers.All() {
+		b.pids = append(b.pids, b.servers.Server(n).Pid())
+	}
+	return nil
 }
 
 // tempDir makes a directory that lasts until the section cleans up.

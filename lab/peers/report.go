@@ -20,13 +20,13 @@ import (
 // The releases that the report compares with: the one for most sections, the last one before packing
 // and the present shop workload, and the last one without a search index.
 const (
-	lastRelease     = "27d0dd9a3387d183c72887bdc09033f56ca69b77"
+	lastRelease     = "97e20a12046b87fd8c74191375aa47e493b4c14d"
 	previousRelease = "718673aba0e19055d0fa40156f9baa8feb1ab06d"
 	plainRelease    = "8c4924efb01d57bb22836e75ceebadab56de82c1"
 )
 
 // versionOf names those releases in the tables.
-var versionOf = map[string]string{lastRelease: "0.4.0", previousRelease: "0.2.1-dev", plainRelease: "0.2.0"}
+var versionOf = map[string]string{lastRelease: "0.5.0", previousRelease: "0.2.1-dev", plainRelease: "0.2.0"}
 
 // clusterCounts are the sizes of bank for which the comparisons are made.
 var clusterCounts = []int{1, 3}
@@ -42,7 +42,7 @@ var sections = []section{
 	{"latency", (*sitting).latency}, {"idle", (*sitting).idle}, {"failover", (*sitting).failover}, {"clusters", (*sitting).clusters},
 	{"ids", (*sitting).ids}, {"search", (*sitting).search}, {"books", (*sitting).books}, {"peers", (*sitting).peers},
 	{"capacity", (*sitting).capacity}, {"sustained", (*sitting).sustained}, {"distance", (*sitting).distance},
-	{"sdks", (*sitting).sdks}, {"release", (*sitting).againstRelease},
+	{"sdks", (*sitting).sdks}, {"release", (*sitting).againstRelease}, {"costs", (*sitting).costs},
 	{"large", largeSection((*largeBench).busy)},
 	{"large-costs", largeSection((*largeBench).costs)},
 	{"large-steady", largeSection((*largeBench).steady)},
@@ -81,12 +81,12 @@ func reportFlags(o *options) func(context.Context, *options) error {
 	}
 	only := flag.String("sections", "", "only these sections, separated by commas: "+strings.Join(names, ", "))
 	payments := flag.Int("payments", 200_000, "payments of a run in the section disk; ids, search and books use multiples of it")
-	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the sections shop, sustained, sdks and large; disk, release, capacity and clusters have a tenth of them")
+	flag.IntVar(&o.customers, "customers", loadtest.MaxCustomers, "customers in the sections shop, sustained, costs, sdks and large; disk, release, capacity and clusters have a tenth of them")
 	flag.IntVar(&o.runs, "runs", 5, "alternating runs behind each ratio")
 	flag.DurationVar(&o.duration, "duration", 3*time.Second, "measured window in the sections shop, sdks, plain, release, distance and idle; the others use a part of it")
 	flag.DurationVar(&o.warmup, "warmup", 500*time.Millisecond, "load before it")
 	flag.StringVar(&o.json, "json", "", "write the tables and all runs to this file")
-	long := flag.Duration("long", 20*time.Second, "measured window in the sections capacity and sustained")
+	long := flag.Duration("long", 20*time.Second, "measured window in the sections capacity, costs and sustained")
 	quota := flag.Int("quota", 10, "percent of a core for each server in the section capacity; 0 estimates the capacity without cgroups")
 	var large largeOptions
 	flag.IntVar(&large.earlier, "earlier", 10_000_000, "payments that the large bank has behind it")

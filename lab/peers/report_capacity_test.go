@@ -69,6 +69,22 @@ func smallSitting(t *testing.T) *sitting {
 	}
 }
 
+func TestCostsSection(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts two banks")
+	}
+	s := smallSitting(t)
+	s.long = time.Second
+	err := s.measure(t.Context(), []section{{"costs", (*sitting).costs}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows := s.Tables[0].Rows
+	if len(rows) != 5 || rows[0][3] == noFigure || rows[4][3] == noFigure {
+		t.Errorf("got the rows %v", rows)
+	}
+}
+
 func TestCapacityAndDistanceSections(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts twelve banks")

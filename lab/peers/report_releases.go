@@ -67,6 +67,7 @@ func (s *sitting) againstRelease(ctx context.Context) error {
 	s.alternate(ctx, s.o.runs, own, release)
 	t := newTable("Shop batches against "+release.Name, "Measure", ">Ratio: median (range)")
 	t.add("Payments per second", ratio(own, release, (*result).rate))
+	t.add("Payments per CPU second", ratio(release, own, (*result).totalUs))
 	t.add("Peak memory of a server", ratio(own, release, func(r *result) float64 { return float64(*r.Bench.PeakRSSBytes) }))
 	s.print(t, rateTable("Shop batches", own, release))
 	return nil

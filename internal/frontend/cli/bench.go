@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"raftbank/client"
+	"raftbank/internal/config"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/sandbox"
@@ -253,7 +254,9 @@ func (a *App) measure(ctx context.Context, p benchArgs, t *shard.Topology, own *
 		result.Versions["servers"] = v
 	}
 	if own != nil {
-		result.Config.Spawned, result.Config.ServerProcs, result.Config.LogSegmentMiB = true, serverProcs(p.Bank), benchSegmentMiB
+		result.Config.Spawned = true
+		result.Config.ServerProcs = serverProcs(p.Bank)
+		result.Config.LogSegmentMiB = int(config.DefaultStorage().LogSegmentMiB)
 	}
 	if p.Restart && ctx.Err() == nil && own.Died() == nil {
 		if result.RestartMs, err = timeRestart(ctx, own); err != nil {

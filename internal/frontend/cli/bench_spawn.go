@@ -32,7 +32,7 @@ func (a *App) spawnBank(ctx context.Context, p benchArgs, t *shard.Topology) (b 
 	}
 	usualArgs := b.Processes.Args
 	b.Processes.Args = func(n int) []string {
-		args := append(usualArgs(n), "--log-segment", fmt.Sprint(benchSegmentMiB))
+		args := usualArgs(n)
 		if p.Profile != "" {
 			args = append(args, "--cpu-profile", filepath.Join(p.Profile, fmt.Sprintf("server-%d.pprof", n)))
 		}
@@ -45,9 +45,6 @@ func (a *App) spawnBank(ctx context.Context, p benchArgs, t *shard.Topology) (b 
 // benchReplayTimeout limits the wait for servers that start with data. They all replay their logs and
 // load their id filters at once, on the same cores.
 const benchReplayTimeout = 2 * time.Minute
-
-// benchSegmentMiB is the size of the log's files in a bank of the bench: large loads fill the default every 50,000 transfers.
-const benchSegmentMiB = 64
 
 // serverProcs returns GOMAXPROCS of every server, or 0 to leave it to Go.
 func serverProcs(b benchBankArgs) int {
