@@ -2,10 +2,10 @@
 
 import { asProblem, get, orNull, withQuery } from "./api.js";
 import { Chart } from "./chart.js";
-import { columns, dot, el, headline, update } from "./dom.js";
+import { dot, el, headline, update } from "./dom.js";
 import { abs, clock, day, midnight, money } from "./format.js";
 import { typeTitles } from "./reports.js";
-import { plainUnits } from "./summary.js";
+import { amountCells, plainUnits } from "./summary.js";
 import { incomplete } from "./view.js";
 
 /** How many of the figures have a chart. */
@@ -186,14 +186,17 @@ class ChartCard {
 const comparison = (change, currency) =>
   `${change ? `${money(abs(change), currency)} ${change > 0n ? "more" : "less"} than` : "the same as"} yesterday by now`;
 
-/** @param {api.Activity} activity */
+/**
+ * Has one column of amounts, because a phone cannot fit two with nine decimal places.
+ * @param {api.Activity} activity
+ */
 function companyCard({ currency, to_company, from_company }) {
-  const rows = Object.entries(typeTitles)
-    .filter(([type]) => type in to_company && (to_company[type] !== "0" || from_company[type] !== "0"))
-    .map(([type, title]) => el("tr", {}, el("td", "whole", title),
-      el("td", "n", money(to_company[type], currency)), el("td", "n", money(from_company[type], currency)), el("td", "code wide", currency)));
-  return rows.length > 0 && el("div", "card company", el("h2", {}, "Company accounts"), el("div", "scroll", el("table", {},
-    columns(["Type"], ["From customers", "n"], ["To customers", "n"], ["", "code wide"]), el("tbody", {}, rows))));
+  /** @param {string} title @param {string} direction @param {string | undefined} amount */
+  const row = (title, direction, amount = "0") =>
+    (amount === "0" ? [] : [el("tr", {}, el("td", {}, title, " ", el("span", "soft", direction)), amountCells(amount, currency))]);
+  const rows = Object.entries(typeTitles).flatMap(([type, title]) =>
+    [...row(title, "from customers", to_company[type]), ...row(title, "to customers", from_company[type])]);
+  return rows.length > 0 && el("div", "card company", el("h2", {}, "Company accounts"), el("table", {}, el("tbody", {}, rows)));
 }
 
 /** What the company owes its customers. */
