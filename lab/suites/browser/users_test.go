@@ -78,6 +78,13 @@ func testPhone(p *page, b *proxiedBank) {
 			p.until("!document.querySelector('dialog')")
 		}
 	}
+	p.visit("#/transfers")
+	p.shows("Words or id", word)
+	p.lacks("Metadata")
+	p.press("More filters")
+	p.until("document.activeElement.name === 'account'")
+	p.visit("#/transfers?account=jo:eur") // a filter that is in use is never hidden
+	p.shows("Metadata")
 }
 
 // testShop signs in as a shop that shares a customer and an order with a rival.

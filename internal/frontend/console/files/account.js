@@ -5,7 +5,7 @@ import { accountsTable, openAccountDialog, parseMaxBalance, states } from "./acc
 import { balanceCard } from "./balancechart.js";
 import { declinedHoldsCard, declinedTransfersCard } from "./declines.js";
 import { openDialog } from "./dialog.js";
-import { button, card, dot, el, fill, heading, input, labelled, largeAmount, select, update } from "./dom.js";
+import { button, card, dot, el, fill, heading, input, labelled, largeAmount, listAmount, select, update } from "./dom.js";
 import { byActor, capital, invalidAmount, localTime, moment, money, moneyIn, parseMoney, words } from "./format.js";
 import { holdsCard } from "./holds.js";
 import { openPayDialog } from "./pay.js";
@@ -77,7 +77,7 @@ function otherAccountsCard(name, signal) {
     show(accounts, complete) {
       element.hidden = complete && !accounts.length;
       update(items, accounts.map((a) => el("li", {},
-        el("div", "row", accountLink(a.name ?? a.account), el("span", {}, moneyIn(a.balance, a.currency))))));
+        el("div", "row", accountLink(a.name ?? a.account), listAmount(a.balance, a.currency)))));
     },
   });
   const element = card(`Other accounts of ${owner}`, null, list.note, items, list.more);

@@ -18,7 +18,7 @@ export const chartCard = ({ accounts }) => card("Company accounts",
   el("p", "soft lead", "Each takes every currency and has no limit. Its type says where reports show it. Customers' accounts are liabilities."),
   el("table", {}, columns(["Account"], ["Type"], ["Refundable"], [""]), el("tbody", {}, accounts.map(({ name, type, refundable }) => el("tr", {},
     el("td", {}, accountLink(name)), el("td", "whole", capital(type)), el("td", {}, refundableCell(name, refundable)),
-    el("td", "n", may("accounts") && button("set-type", "Set type", () => { openTypeDialog(name, type); }, { "aria-label": `Set the type of ${name}` })))))));
+    el("td", "n", may("accounts") && button("set-type", "Set type", () => { openTypeDialog(name, type); }, { "aria-label": `Set type of ${name}` })))))));
 
 /**
  * @param {string} name
@@ -64,7 +64,7 @@ function openCompanyAccountDialog() {
 function openTypeDialog(name, current) {
   const type = typeField(current);
   openDialog({
-    title: `Set the type of ${name}`,
+    title: `Set type of ${name}`,
     intro: "No balance changes. The account moves to another section of the reports. Closed periods keep the type that it had at their close. Reports and journals that end later use the new type for all earlier payments too, which can change the retained earnings that they bring forward.",
     body: labelled("Type", type),
     submit: button("confirm-set-type", "Save", null),

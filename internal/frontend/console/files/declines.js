@@ -1,7 +1,7 @@
 // An account's declined transfers and holds.
 
-import { card, dot, el, update } from "./dom.js";
-import { capital, moment, moneyIn, words } from "./format.js";
+import { card, dot, el, listAmount, update } from "./dom.js";
+import { capital, moment, words } from "./format.js";
 import { searchHolds, searchPayments } from "./payments.js";
 import { holdAddress, holdTitle, shortName, summarize, titleOf, transferAddress } from "./summary.js";
 import { PagedList } from "./view.js";
@@ -10,7 +10,7 @@ import { PagedList } from "./view.js";
  * @typedef {object} Decline
  * @property {string} address
  * @property {string} title
- * @property {string} amount in words, with its currency
+ * @property {HTMLElement} amount with its currency
  * @property {string} reason in words
  * @property {string} parties
  * @property {string} time
@@ -50,7 +50,7 @@ function declinedTransfer(transfer, account) {
   return {
     address: transferAddress(transfer),
     title: titleOf(transfer),
-    amount: transfer.parts?.at(0)?.amount === "all" ? "Everything" : moneyIn(amount, currency),
+    amount: transfer.parts?.at(0)?.amount === "all" ? el("span", {}, "Everything") : listAmount(amount, currency),
     reason: cause === account ? words(reason) : `${words(reason)}: ${shortName(cause, currency)}`,
     parties: alone ? `To ${payees}` : `From ${payers} to ${payees}`,
     time: refused_at,
@@ -65,7 +65,7 @@ function declinedHold(hold) {
   return {
     address: holdAddress(hold),
     title: holdTitle(hold),
-    amount: moneyIn(hold.requested ?? "0", hold.currency),
+    amount: listAmount(hold.requested ?? "0", hold.currency),
     reason: words(hold.reason),
     parties: `For ${shortName(hold.to, hold.currency)}`,
     time: hold.refused_at ?? "",
@@ -90,7 +90,7 @@ function declinesCard(heading, search) {
     show(declines, lastPage) {
       element.hidden = lastPage && !incomplete && !declines.length;
       update(items, declines.map(({ address, title, amount, reason, parties, time }) => el("li", {},
-        el("div", "row", el("a", { class: "in", href: address }, title), el("span", {}, amount)),
+        el("div", "row", el("a", { class: "in", href: address }, title), amount),
         el("p", {}, dot("no", capital(reason))),
         el("p", {}, `${parties}, ${moment(time)}`))));
     },

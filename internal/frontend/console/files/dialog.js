@@ -56,6 +56,8 @@ export function openDialog({ title, intro, body, submit, extra, status = el("p",
     event.preventDefault();
     if (!busy) void send();
   });
+  for (const type of ["input", "change", "click"]) form.addEventListener(type, () => { fitAmounts(form); });
+  fitAmounts(form);
   dialog.addEventListener("close", () => {
     open.abort();
     dialog.remove();
@@ -63,4 +65,14 @@ export function openDialog({ title, intro, body, submit, extra, status = el("p",
   addEventListener("hashchange", close, { signal: open.signal });
   document.body.append(dialog);
   dialog.showModal();
+}
+
+/**
+ * Lets amounts.css shrink the text of large amount fields until all digits are visible.
+ * @param {HTMLFormElement} form
+ */
+function fitAmounts(form) {
+  for (const field of /** @type {NodeListOf<HTMLInputElement>} */ (form.querySelectorAll(".money input"))) {
+    field.style.setProperty("--characters", String(field.value.length || 1));
+  }
 }

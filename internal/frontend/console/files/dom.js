@@ -31,31 +31,39 @@ function build(element, attributes, children) {
     if (value !== false && value !== undefined) element.setAttribute(name, value === true ? "" : String(value));
   }
   element.append(...nodes(children));
-  if (element instanceof HTMLTableElement) alignRows([...element.rows]);
+  if (element.matches("table, ul, ol")) alignAmounts(element instanceof HTMLTableElement ? [...element.rows] : [...element.children]);
   return element;
 }
 
+/** With more characters than this, two numbers do not fit beside a text on a phone. */
+const maxShortNumber = "100,000.00".length;
+
 /**
- * Aligns right-aligned numbers on their decimal points. Each is followed by the invisible digits that
- * it lacks, which console.css draws and a user cannot copy.
+ * Marks right-aligned numbers so that amounts.css aligns them on their decimal points. Each is then
+ * followed by the digits that it lacks, which a user can neither see nor copy.
  * @param {HTMLElement[]} column elements that hold anything but a number are left alone
  */
-export function alignDecimals(column) {
+function alignDecimals(column) {
   const numbers = column.filter((cell) => /^[−+]?[\d,]+(\.\d+)?$/.test(cell.textContent));
   const fractions = numbers.map((cell) => cell.textContent.replace(/^[^.]+/, ""));
-  if (fractions.every((fraction) => fraction.length === fractions[0].length && fraction.length <= ".00".length)) return;
-  const longest = ".".padEnd(Math.max(...fractions.map((fraction) => fraction.length)), "0");
-  for (const [i, cell] of numbers.entries()) cell.dataset.padding = longest.slice(fractions[i].length);
+  const longest = fractions.reduce((a, b) => (b.length > a.length ? b : a), "").replace(/\d/g, "0");
+  const isUsual = longest.length <= ".00".length && fractions.every((fraction) => fraction.length === longest.length);
+  for (const [i, cell] of numbers.entries()) {
+    const padding = longest.slice(fractions[i].length);
+    if (!isUsual) cell.dataset.padding = padding;
+    cell.toggleAttribute("data-long", cell.textContent.length + padding.length > maxShortNumber);
+  }
 }
 
 /**
- * Aligns each column of cells with the class "n". Pages do not call it: it is applied to every new
- * table, and to the rows that replace those of a table's body.
- * @param {Node[]} rows other nodes are ignored
+ * Aligns each column of cells with the class "n" in a table's rows, and the elements with the class
+ * "amount" in a list's items. It is applied to every new table or list, and to new content of one.
+ * @param {Node[]} siblings other nodes are ignored
  */
-function alignRows(rows) {
-  const cells = rows.flatMap((row) => (row instanceof HTMLTableRowElement ? [...row.cells] : [])).filter((cell) => cell.matches("td.n"));
+function alignAmounts(siblings) {
+  const cells = siblings.flatMap((row) => (row instanceof HTMLTableRowElement ? [...row.cells] : [])).filter((cell) => cell.matches("td.n"));
   for (const index of new Set(cells.map((cell) => cell.cellIndex))) alignDecimals(cells.filter((cell) => cell.cellIndex === index));
+  alignDecimals(siblings.flatMap((item) => (item instanceof HTMLLIElement ? /** @type {HTMLElement[]} */ ([...item.querySelectorAll(".amount")]) : [])));
 }
 
 /**
@@ -104,7 +112,7 @@ export const byID = (id) => /** @type {HTMLElement} */ (document.getElementById(
  */
 export function fill(parent, ...children) {
   const next = nodes(children);
-  alignRows(next);
+  alignAmounts(next);
   parent.replaceChildren(...next);
 }
 
@@ -116,7 +124,7 @@ export function fill(parent, ...children) {
  */
 export function update(parent, ...children) {
   const next = nodes(children);
-  alignRows(next);
+  alignAmounts(next);
   if (next.length === parent.childNodes.length && next.every((node, i) => node.isEqualNode(parent.childNodes[i]))) return;
   const focused = parent.contains(document.activeElement) ? document.activeElement : null;
   parent.replaceChildren(...next);
@@ -137,7 +145,7 @@ export const dot = (kind, ...words) => el("span", `dot ${kind}`, ...words);
  * @param {string} text
  */
 export function largeAmount(text) {
-  const element = el("strong", {}, text);
+  const element = el("strong", { "data-long": text.length > maxShortNumber }, text);
   element.style.setProperty("--characters", String(text.length));
   return element;
 }
@@ -154,6 +162,12 @@ export function headline(amount, currency, ...notes) {
   const short = money(rounded(amount, currency), currency);
   return el("p", "sum", largeAmount(short), el("abbr", {}, currency), short !== exact && el("small", "exact", `exactly ${exact}`), ...notes);
 }
+
+/**
+ * Shows an amount with its currency in an item of a list, which aligns it with those of the other items.
+ * @param {string | bigint} amount
+ */
+export const listAmount = (amount, currency = "") => el("span", {}, el("span", "amount", money(amount, currency)), " ", el("span", "code", currency));
 
 /** Says that a request is under way. The tables of its card are dimmed meanwhile. */
 export const loading = () => el("span", "loading", "Loading …");

@@ -2,7 +2,7 @@
 
 import { call, get, invalid, prepare } from "./api.js";
 import { openDialog } from "./dialog.js";
-import { button, card, el, input, labelled, update } from "./dom.js";
+import { button, card, el, input, labelled, listAmount, update } from "./dom.js";
 import { invalidAmount, localTime, moment, money, moneyIn, parseMoney } from "./format.js";
 import { openAdjustDialog } from "./holdadjust.js";
 import { sendOnce } from "./once.js";
@@ -31,7 +31,7 @@ export function holdsCard(account, kind, signal) {
     show(holds, complete) {
       element.hidden = incoming && complete && !holds.length;
       update(items, holds.map((hold) => el("li", {},
-        el("div", "row", el("a", { class: "in", href: holdAddress(hold) }, holdTitle(hold)), el("span", {}, moneyIn(hold.rest, hold.currency))),
+        el("div", "row", el("a", { class: "in", href: holdAddress(hold) }, holdTitle(hold)), listAmount(hold.rest, hold.currency)),
         el("p", {}, termsMark(hold), `${incoming ? "From" : "For"} ${shortName(incoming ? hold.from : hold.to, hold.currency)}, until ${moment(hold.expires_at)}`))));
     },
   });

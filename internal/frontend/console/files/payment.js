@@ -2,7 +2,7 @@
 
 import { asProblem, call } from "./api.js";
 import { openDialog } from "./dialog.js";
-import { button, card, columns, dot, el, heading, update } from "./dom.js";
+import { button, card, columns, dot, el, heading, listAmount, update } from "./dom.js";
 import { byActor, moment, money, moneyIn, signed, when, words } from "./format.js";
 import { holdButtons } from "./holds.js";
 import { byTime, findHold, orderOfHold, orderOfTransfer } from "./order.js";
@@ -171,7 +171,7 @@ function storyCard({ hold, payments, partial }, steps) {
    * @param {string} [time]
    */
   const item = (kind, [title, detail], [amount, currency], time) => el("li", kind, el("div", {}, el("b", {}, title), el("p", {}, detail)),
-    el("span", "n", money(amount, currency), " ", el("span", "code", currency), time && el("time", { datetime: time, title: time }, when(time))));
+    el("span", "n", listAmount(amount, currency), time && el("time", { datetime: time, title: time }, when(time))));
   const payer = hold && shortName(hold.from, hold.currency);
   const stories = steps.filter(({ transfer }) => transfer.parts?.length).map(({ transfer, label }) => {
     const { amount, currency } = summarize(transfer);

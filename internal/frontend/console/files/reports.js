@@ -81,7 +81,7 @@ export const typeTitles = { asset: "Assets", liability: "Liabilities", equity: "
  */
 export function trialTable(figures, lines, total) {
   /** @param {api.TrialSums} sums */
-  const movements = ({ debits, credits }) => el("small", "thin", `Debits ${money(debits, figures.currency)}, credits ${money(credits, figures.currency)}`);
+  const movements = ({ debits, credits }) => el("small", "thin", `Debits ${money(debits, figures.currency)}, credits\u00a0${money(credits, figures.currency)}`);
   return el("div", "scroll", el("table", "report trial",
     el("thead", {},
       el("tr", "spans", el("th"), el("th", { class: "n wide", colspan: 2 }, "Opening balance"), el("th", { class: "n wide", colspan: 2 }, "In the period"),

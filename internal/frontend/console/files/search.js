@@ -34,7 +34,7 @@ export function openSearch(preset = "") {
   const close = () => { dialog.close(); };
   const dialog = el("dialog", { id: "search", "aria-label": "Search" },
     el("div", "ask", svg("svg", { viewBox: "0 0 18 18", "aria-hidden": "true" }, svg("circle", { cx: 7.5, cy: 7.5, r: 5.5 }), svg("path", { d: "M12 12l4.5 4.5" })),
-      field, button("close-search", [el("span", "wide", "Esc"), el("span", "thin", "Close")], close, { "aria-label": "Close" })),
+      field, button("close-search", "Close", close, { "aria-keyshortcuts": "Escape" })),
     results,
     el("footer", {}, el("span", "wide", el("kbd", {}, "↑"), " ", el("kbd", {}, "↓"), " choose \u00a0 ", el("kbd", {}, "↵"), " open"), status));
   const options = () => [...results.querySelectorAll("a")];
@@ -127,7 +127,7 @@ function option({ address, title, detail, mark, amount, currency, aside }, text,
     return at < 0 ? whole : [whole.slice(0, at), el("mark", {}, whole.slice(at, at + text.length)), whole.slice(at + text.length)];
   };
   return el("li", { role: "presentation" }, el("a", { href: address, role: "option", id: `found-${position}`, tabindex: -1 },
-    el("span", {}, marked(title)), el("span", "n", amount && money(amount, currency)), el("span", "code", currency),
+    el("span", {}, marked(title)), el("span", "n amount", amount && money(amount, currency)), el("span", "code", currency),
     el("small", {}, mark && [mark, " · "], marked(detail)), el("time", {}, aside)));
 }
 

@@ -175,6 +175,7 @@ export function filterForm({ query, signal }, onChange, ...fields) {
   const form = el("form", { class: "filter", role: "search" }, ...fields);
   const controls = /** @type {HTMLInputElement[]} */ ([...form.querySelectorAll("[name]")]);
   for (const control of controls) control.value = query.get(control.name) ?? "";
+  if (controls.slice(1).every((control) => !control.value)) fold(form);
   let timer = 0;
   const apply = () => {
     if (signal.aborted) return;
@@ -188,6 +189,20 @@ export function filterForm({ query, signal }, onChange, ...fields) {
   });
   form.addEventListener("submit", (event) => { event.preventDefault(); });
   return form;
+}
+
+/**
+ * Hides all filters but the first on a phone, where they would fill the screen above the list.
+ * @param {HTMLFormElement} form
+ */
+function fold(form) {
+  const more = button("more-filters", "More filters", () => {
+    form.classList.remove("brief");
+    more.remove();
+    /** @type {HTMLElement} */ (form.querySelectorAll("[name]")[1]).focus();
+  }, { class: "thin" });
+  form.classList.add("brief");
+  form.firstElementChild?.after(more);
 }
 
 /**
