@@ -46,21 +46,24 @@ func testLabel(p *page, b *proxiedBank) {
 	equal(p.t, "a server's label", status.Shards[0].Servers[0].Label, label)
 }
 
-// testNinePlaces checks that long amounts stay on one line.
+// testNinePlaces checks that amounts lose only their trailing zeros, and that long ones fit.
 func testNinePlaces(p *page, b *proxiedBank) {
 	b.open(p.t, "nina:sol", "nino:sol")
 	b.pay(p.t, "nine-1", "Nine", "@world nina:sol 999999123456789")
 	b.pay(p.t, "nine-2", "Nine", "nina:sol nino:sol 123456123456789", "nina:sol @fees 1234123456789")
 	b.put(p.t, "holds/nine-3", `{"from":"nina:sol","to":"nino:sol","amount":"123456123456789","expires_at":"2100-01-01T00:00:00Z"}`)
-	b.awaitIndex(p.t, "q=nine", 2)
-	for _, width := range []int64{390, 800, 1400} {
-		p.do("resize the window", chromedp.EmulateViewport(width, 900))
-		for _, address := range []string{"", "accounts?prefix=nin", "accounts/nina:sol", "accounts/@fees", "transfers?q=nine", "transfers/nine-2", "holds/nine-3", "books"} {
-			p.visit("#/" + address)
-			p.until(`/\.\d{9}/.test(probe.text()) && !probe.names(".loading").length`)
-			if broken := evaluate[string](p, "probe.brokenAmounts()"); broken != "" {
-				p.t.Errorf("#/%s at %d pixels: %s", address, width, broken)
-			}
-		}
-	}
+	b.pay(p.t, "nine-4", "Nine", "nina:sol nino:sol 12500000000")
+	b.pay(p.t, "nine-5", "Nine", "nina:sol nino:sol 4200000")
+	b.awaitIndex(p.t, "q=nine", 4)
+	p.visit("#/transfers?q=nine")
+	p.shows(" 0.0042 SOL", " 12.50 SOL", " 999,999.123456789 SOL")
+	headline := `import("./console/dom.js").then(({headline}) => { window.headlines = %s.map((n) => [...headline(n, "SOL").children].map((e) => e.textContent).join(" ")) }) && window.headlines?.join("; ")`
+	equal(p.t, "the headline figures", p.until(headline, []string{"0", "12500000000", "4213456", "7", "-1999995000000"}),
+		"0.00 SOL; 12.50 SOL; 0.00421 SOL exactly 0.004213456; 0.000000007 SOL; −2,000.00 SOL exactly −1,999.995")
+
+	p.inspectPages([]screen{{1360, 900, ""}, {800, 900, ""}, {390, 844, ""}},
+		"", "accounts?prefix=nin", "accounts/nina:sol", "accounts/@fees", "transfers?q=nine", "transfers/nine-2", "books", "holds/nine-3")
+	p.press("Capture")
+	p.inspect("a capture", []screen{{390, 844, ""}})
+	p.press("Cancel")
 }

@@ -20,10 +20,12 @@ import (
 // first, each step opens accounts of its own, so it can be run alone with -run.
 func TestConsole(t *testing.T) {
 	pressed := map[string]bool{}
+	inspected := map[string]bool{}
 	t.Run("bank", func(t *testing.T) {
 		b := &proxiedBank{bank: startProtected(t)}
 		p := browse(t, b.startProxy(t))
 		p.pressed = pressed
+		p.inspected = inspected
 		p.signIn(b.token)
 		for _, step := range []struct {
 			name string
@@ -35,7 +37,7 @@ func TestConsole(t *testing.T) {
 			{"company parts", testCompanyParts}, {"opened capture", testOpenedCapture}, {"company costs", testCompanyCosts}, {"shortfall", testShortfall},
 			{"other accounts", testOtherAccounts}, {"holds first on a phone", testHoldsFirstOnAPhone},
 			{"keyboard", testKeyboard}, {"phone", testPhone}, {"books", testBooks}, {"label", testLabel}, {"nine places", testNinePlaces},
-			{"roles", testRoles}, {"shop", testShop},
+			{"inspection", testInspection}, {"roles", testRoles}, {"shop", testShop},
 		} {
 			p.run(step.name, func(p *page) { step.test(p, b) })
 		}
@@ -44,6 +46,7 @@ func TestConsole(t *testing.T) {
 		b := startDemo(t)
 		p := browse(t, b.url)
 		p.pressed = pressed
+		p.inspected = inspected
 		testMarket(p, b)
 		testFaults(p, b)
 		testGrow(p, b)

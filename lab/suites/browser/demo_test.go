@@ -6,19 +6,20 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
-	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
 	"raftbank/client"
 )
 
-var pictures = flag.String("pictures", "", "write pictures of the console into `DIR`")
+var (
+	pictures    = flag.String("pictures", "", "write the documents' pictures of the console into `DIR`")
+	screenshots = flag.String("screens", "", "write a picture of every page and dialog that is inspected into `DIR`")
+)
 
 // testMarket looks at the orders that the demo makes while the console is open.
 func testMarket(p *page, b *bank) {
@@ -31,6 +32,7 @@ func testMarket(p *page, b *bank) {
 	p.shows("Order 4711: three books", "mia paid 64.00 EUR and was refunded 12.50.", "Capture 1", "Capture 2", "+12.50 −51.50")
 	p.follow("Messages of the client")
 	p.shows("PREPARE")
+	p.inspect("an order with its timeline", screens)
 	p.follow("Overview")
 }
 
@@ -47,6 +49,9 @@ func testFaults(p *page, b *bank) {
 		p.shows("Server 5 is down. The bank is still available.", "Server 5 "+c.state)
 		if serves() {
 			p.t.Errorf("%s server 5: it still serves", c.fault)
+		}
+		if c.fault == "Kill" {
+			p.inspect("the demo's overview", screens)
 		}
 		p.press(c.repair + " server 5")
 		p.shows("All is well")
@@ -119,14 +124,9 @@ func TestPictures(t *testing.T) {
 	}
 	p := browse(t, startDemo(t).url)
 	save := func(name string, take chromedp.Action[[]byte]) {
-		picture, err := chromedp.Run(p.ctx, take)
-		must(t, err)
-		must(t, os.WriteFile(filepath.Join(*pictures, name+".png"), picture, 0o644))
+		p.savePicture(filepath.Join(*pictures, name+".png"), take)
 	}
-	scheme := func(name string) chromedp.Action[chromedp.Void] {
-		return command(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: name}}})
-	}
-	p.do("enlarge the window", chromedp.EmulateViewport(1400, 1400))
+	p.use(screen{1400, 1400, "light"})
 	// The chart spans a minute. Waiting inside the page leaves the processor to the bank.
 	for _, percent := range []int{0, 25, 50, 75} {
 		p.do("watch the chart", chromedp.WaitReady(chromedp.CSS(".plot")), chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
@@ -140,9 +140,9 @@ func TestPictures(t *testing.T) {
 	}
 	p.shows("Server 5 is down")
 	save("overview", chromedp.CaptureScreenshot())
-	p.do("use the dark scheme", scheme("dark"))
+	p.use(screen{1400, 1400, "dark"})
 	save("overview-dark", chromedp.CaptureScreenshot())
-	p.do("use the light scheme", scheme("light"), chromedp.EmulateViewport(1400, 900))
+	p.use(screen{1400, 900, "light"})
 	p.visit("#/transfers/web-4711:1")
 	p.shows("Capture 2", "Messages of the client")
 	save("payment", chromedp.FullScreenshot(100))

@@ -39,6 +39,7 @@ func TestOverview(t *testing.T) {
 				testActors(p)
 				testSignedHistory(p, b)
 			}
+			inspectBusiness(p, b, kind)
 		})
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/chromedp/cdproto/browser"
 	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/input"
 	cdppage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
@@ -38,13 +39,14 @@ type page struct {
 	url       string          // of the console
 	downloads string          // the directory
 	pressed   map[string]bool // the actions of the buttons that were pressed
+	inspected map[string]bool // the dialogs that were inspected, by the action that submits them
 }
 
 // browse starts a browser on a console. Its time zone is not UTC, which is the bank's.
 func browse(t *testing.T, url string) *page {
 	t.Helper()
 	p := &page{t: t, url: url, downloads: t.TempDir(), pressed: map[string]bool{}}
-	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.IgnoreCertErrors, chromedp.Env("TZ=Europe/Berlin"))
+	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.StartTimeout(bound), chromedp.IgnoreCertErrors, chromedp.Env("TZ=Europe/Berlin"))
 	if os.Geteuid() == 0 {
 		options = append(options, chromedp.NoSandbox) // it does not start as root otherwise
 	}
@@ -57,6 +59,8 @@ func browse(t *testing.T, url string) *page {
 	must(t, err)
 	_, err = chromedp.CallBrowser(p.ctx, browser.SetDownloadBehavior, browser.SetDownloadBehaviorParams{Behavior: "allow", DownloadPath: p.downloads})
 	must(t, err)
+	// A headless window never has the focus, and so would not show where it is.
+	p.do("focus the window", command(emulation.SetFocusEmulationEnabled, emulation.SetFocusEmulationEnabledParams{Enabled: true}))
 	p.do("open the console", chromedp.EmulateViewport(1400, 900), chromedp.Navigate(url))
 	return p
 }
@@ -153,8 +157,19 @@ func (p *page) lacks(texts ...string) {
 }
 
 // press presses the first button with a name, once it is visible, enabled and not covered.
+//
+// If the page has a set of inspected dialogs, it first inspects a dialog that is not in it. TestConsole
+// presses every button, so it misses no dialog, and sees each with its fields filled in.
 func (p *page) press(name string) {
 	p.t.Helper()
+	if p.inspected != nil {
+		p.until("probe.names('button').includes(%s)", name)
+		dialog := evaluate[string](p, "probe.dialog()")
+		if dialog != "" && !p.inspected[dialog] {
+			p.inspected[dialog] = true
+			p.inspect("the dialog "+dialog, screens)
+		}
+	}
 	p.pressed[p.until("probe.press(%s)", name)] = true
 }
 

@@ -8,6 +8,13 @@
   addEventListener("securitypolicyviolation", (event) => errors.push(`the policy ${event.violatedDirective} is violated`));
   addEventListener("unhandledrejection", (event) => setTimeout(() => event.defaultPrevented || errors.push(String(event.reason))));
 
+  let requests = 0;
+  const send = fetch;
+  globalThis.fetch = (...request) => {
+    requests++;
+    return send(...request).finally(() => requests--);
+  };
+
   /** @param {string} text */
   const squeeze = (text) => text.replace(/\s+/g, " ").trim();
 
@@ -60,23 +67,11 @@
       return true;
     },
 
-    /** Lists the amounts that are broken across lines, or stick out of their place. */
-    brokenAmounts() {
-      const broken = [];
-      const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
-      while (texts.nextNode()) {
-        const node = texts.currentNode;
-        for (const match of (node.textContent ?? "").matchAll(/[−+]?[\d,]+\.\d+/g)) {
-          const range = new Range();
-          range.setStart(node, match.index);
-          range.setEnd(node, match.index + match[0].length);
-          const lines = new Set([...range.getClientRects()].map((r) => r.top));
-          const place = node.parentElement?.closest(".sum, .scroll table, .card") ?? document.body;
-          if (lines.size > 1 || range.getBoundingClientRect().right > place.getBoundingClientRect().right + 1) broken.push(node.parentElement?.outerHTML);
-        }
-      }
-      return broken.join("; ");
-    },
+    /** Reports whether the page has all that it has asked for. */
+    loaded: () => requests === 0 && !visible(".loading").length,
+
+    /** Returns the action of the button that submits the topmost dialog, if there is one. */
+    dialog: () => visible("dialog [type=submit]").at(0)?.dataset.action ?? "",
 
     /** Describes what is wrong with the page, whatever it shows. */
     defects() {
