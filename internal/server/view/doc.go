@@ -27,6 +27,7 @@
 //   - Finding accounts by their metadata: SearchAccounts in accountsearch.go.
 //   - Ranking accounts by balance: Ranking in ranking.go, and Slice in
 //     internal/core/ledger/ranking.go.
+//   - Finding the group of an account: find in groupfinder.go.
 //   - Sorting a statement by effective date: page in dated.go.
 //   - Limiting the cache of sorted statements: shrink in statementcache.go.
 //   - Deciding which shard reports a transfer as an event: transferEvent in events.go.
