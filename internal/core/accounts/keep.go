@@ -13,7 +13,6 @@ func (t *Table) Keep(founding shard.Range, keep func(shard.Account) bool, old At
 	t.Hash() // so that the cached hashes can be copied
 	from := new(Table)
 	*from, *t = *t, Table{}
-	t.SetAllocator(from.slabs.allocate)
 	if c := from.checkpoint; c != nil {
 		c.table, c.attached = from, old
 	}

@@ -44,7 +44,6 @@ type Table struct {
 	first    shard.Account // number of the first founding account
 	founding int           // how many founding accounts there are
 	chunks   []chunk
-	slabs    slabs
 	count    int
 	index    index // of the accounts after the founding ones
 	// metadata has the position of the history row with the metadata, by slot. It is saved, but not hashed.
@@ -108,11 +107,7 @@ func (t *Table) grow(n int) int {
 		if i == 0 {
 			size = min(size, max(2*have, want)) // the simulator creates very many small banks
 		}
-		if t.slabs.covers(i) {
-			c.slots = t.slabs.cut(i)
-		} else {
-			c.slots = append(c.slots, make([]Slot, size-have)...)
-		}
+		c.slots = append(c.slots, make([]Slot, size-have)...)
 		c.hashes = append(c.hashes, make([]uint64, size-have)...)
 		c.stale = append(c.stale, make([]uint8, size-have)...)
 	}

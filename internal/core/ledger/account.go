@@ -16,10 +16,6 @@ type (
 	Names = accounts.Names
 	// Page is an encoded run of accounts in a checkpoint.
 	Page = accounts.Page
-	// Slot is the memory of one account.
-	Slot = accounts.Slot
-	// Allocator provides the memory of a large table of accounts.
-	Allocator = accounts.Allocator
 )
 
 // States of an account.
@@ -48,7 +44,3 @@ func ParseAmount(s string) (Amount, error) { return accounts.ParseAmount(s) }
 
 // Units returns n minor units.
 func Units(n uint64) Amount { return accounts.Units(n) }
-
-// SetAllocator sets where a new state gets the memory for its accounts once they are many. A
-// restored state has Saved.Allocate instead. No result depends on it.
-func (s *State) SetAllocator(allocate Allocator) { s.accounts.SetAllocator(allocate) }

@@ -170,8 +170,6 @@ var ErrBadState = errors.New("invalid ledger state")
 type Saved struct {
 	Head []byte
 	Page func(number uint32) ([]byte, error)
-	// Allocate is optional. See State.SetAllocator.
-	Allocate Allocator
 }
 
 // Restore returns the state that a checkpoint describes. h must have exactly the checkpoint's rows,
@@ -191,7 +189,6 @@ func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	r.Bytes(uint64(len(checkpointMagic)) + 1)
 	level := SavedLevel(c.Head)
 	s := NewOn(id, h, x)
-	s.SetAllocator(c.Allocate)
 	s.shard = shard.ID(r.Uint32())
 	s.index, s.term, s.timeNs = r.Uint64(), r.Uint64(), int64(r.Uint64())
 	rows, hash := r.Uint64(), r.Uint64()

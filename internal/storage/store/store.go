@@ -272,11 +272,10 @@ func (s *Store) State(id shard.ID) (_ *ledger.State, err error) {
 	}
 	if s.last.Index == 0 {
 		s.state = ledger.NewOn(id, s.history, s.index)
-		s.state.SetAllocator(allocateSlots)
 		return s.state, s.openIndexes()
 	}
 	page := func(number uint32) ([]byte, error) { return s.page(s.table, number) }
-	s.state, err = ledger.Restore(id, s.history, s.index, ledger.Saved{Head: s.head, Page: page, Allocate: allocateSlots})
+	s.state, err = ledger.Restore(id, s.history, s.index, ledger.Saved{Head: s.head, Page: page})
 	if errors.As(err, new(ledger.FormatError)) {
 		return nil, formatError(s.path, err)
 	}
