@@ -50,6 +50,11 @@ type Checkpointer struct {
 	// the next one is due.
 	began uint64
 	next  uint64
+	// place and places are Place and Places of the options; places is at least 1.
+	place, places uint64
+	// delayed is set if the last checkpoint was large. staggered is set if the current one began at
+	// the end of such a delay, and so not at the same time as those of the other replicas.
+	delayed, staggered bool
 	// startCommit is the commit index at startup. No checkpoint begins until the log has been
 	// replayed up to it.
 	startCommit uint64
@@ -72,9 +77,10 @@ func NewCheckpointer(s *Store, l *raftlog.Log, o CheckpointerOptions) *Checkpoin
 		o.MaxLogBytes = defaultMaxLogBytes
 	}
 	k := &Checkpointer{store: s, log: l, every: o.EveryBytes, maxLogBytes: o.MaxLogBytes, rows: s.history.Len()}
+	k.place, k.places = uint64(o.Place), uint64(max(1, o.Places))
 	// Log.Appended includes the log that was loaded at startup. That counts toward the first
 	// checkpoint, because the next restart would replay it again.
-	k.next = uint64(o.EveryBytes) + uint64(o.EveryBytes)*uint64(o.Place)/uint64(max(1, o.Places))
+	k.next = uint64(o.EveryBytes) + uint64(o.EveryBytes)*k.place/k.places
 	if hs, _, err := l.InitialState(); err == nil {
 		k.startCommit = hs.GetCommit()
 	}
@@ -113,6 +119,7 @@ func (k *Checkpointer) Step(all, live uint64) (*Job, error) {
 	due = due || pastDamage != 0 && applied >= pastDamage
 	if !k.store.Busy() && due && !k.paused && applied >= k.startCommit {
 		k.began = k.log.Appended()
+		k.staggered = k.delayed && k.began >= k.next
 		k.next = k.began + uint64(k.every)
 		// Begin has just copied all state that is not in pages. To keep the step short, pages are
 		// encoded from the next step on.
@@ -137,10 +144,21 @@ func (k *Checkpointer) compact(index uint64) error {
 
 // Done records that a Job's Run has returned nil, and returns the last durable checkpoint.
 func (k *Checkpointer) Done(j *Job) Checkpoint {
-	if j.bytes > largeCheckpointBytes {
-		k.next = max(k.next, k.began+min(2*j.bytes, 4*uint64(k.every)))
-		k.log.KeepForReuse(int64(k.next - k.began))
+	k.delayed = j.bytes > largeCheckpointBytes
+	if k.delayed {
+		k.delayNext(j.bytes)
 	}
 	k.store.Done(j)
 	return k.store.last
+}
+
+// delayNext puts off the checkpoint that follows a large one with that many bytes of pages.
+func (k *Checkpointer) delayNext(bytes uint64) {
+	wait := min(2*bytes, 4*uint64(k.every))
+	k.log.KeepForReuse(int64(wait))
+	if !k.staggered {
+		// Each replica waits for another share of the interval once, and they take turns from then on.
+		wait = wait * (k.place + 1) / k.places
+	}
+	k.next = max(k.next, k.began+wait)
 }

@@ -127,6 +127,27 @@ func TestKeepersTakeTurns(t *testing.T) {
 	}
 }
 
+// An idle shard makes a checkpoint on all replicas at once. If it is large, they must drift apart again.
+func TestLargeCheckpointsTakeTurns(t *testing.T) {
+	const every = 3000
+	for place, want := range [][2]uint64{{4000, 12000}, {8000, 12000}, {12000, 12000}} {
+		r := newKeeperRun(t)
+		k := NewCheckpointer(r.store, r.log, CheckpointerOptions{EveryBytes: every, Place: place, Places: 3})
+		k.Schedule(false, 1)
+		var waits [2]uint64
+		for i := range waits {
+			j := r.awaitJob(k, 0)
+			must(t, j.Run())
+			j.bytes = largeCheckpointBytes + 1
+			k.Done(j)
+			waits[i] = k.next - k.began
+		}
+		if waits != want {
+			t.Errorf("replica %d waits for %v bytes of log, want %v", place, waits, want)
+		}
+	}
+}
+
 // TestKeeperOfARestlessServer: a server that starts again and again makes its checkpoint all the same. Else each start would read a longer log.
 func TestKeeperOfARestlessServer(t *testing.T) {
 	const every = 6000
