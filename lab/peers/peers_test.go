@@ -58,9 +58,9 @@ func TestSystemsGetTheSameTransfers(t *testing.T) {
 	}
 }
 
-// startForTest starts a PostgreSQL peer for the rest of a test, below the directory that it returns.
-func startForTest(t *testing.T, o *options, name string) (*postgres, string) {
-	dir, err := os.MkdirTemp("", "peers-test-") // PostgreSQL's user must get there
+// postgresDir returns a temporary directory that PostgreSQL's user can reach.
+func postgresDir(t *testing.T) string {
+	dir, err := os.MkdirTemp("", "peers-test-")
 	if err == nil {
 		err = os.Chmod(dir, 0o755)
 	}
@@ -68,6 +68,12 @@ func startForTest(t *testing.T, o *options, name string) (*postgres, string) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	return dir
+}
+
+// startForTest starts a PostgreSQL peer for the rest of a test, below the directory that it returns.
+func startForTest(t *testing.T, o *options, name string) (*postgres, string) {
+	dir := postgresDir(t)
 	p, stop, err := start(t.Context(), o, dir, topology(o, 1), name)
 	if errors.Is(err, errNotHere) {
 		t.Skip(err)

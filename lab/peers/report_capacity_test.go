@@ -71,16 +71,21 @@ func smallSitting(t *testing.T) *sitting {
 
 func TestCostsSection(t *testing.T) {
 	if testing.Short() {
-		t.Skip("starts two banks")
+		t.Skip("starts two banks and PostgreSQL")
 	}
 	s := smallSitting(t)
 	s.long = time.Second
-	err := s.measure(t.Context(), []section{{"costs", (*sitting).costs}})
+	s.dir = postgresDir(t)
+	t.Cleanup(s.cleanUp)
+	err := s.costs(t.Context())
+	if errors.Is(err, errNotHere) {
+		t.Skip(err)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	rows := s.Tables[0].Rows
-	if len(rows) != 5 || rows[0][3] == noFigure || rows[4][3] == noFigure {
+	if len(s.Failures) > 0 || len(rows) != 6 || rows[0][3] == noFigure || rows[5][3] == noFigure {
 		t.Errorf("got the rows %v", rows)
 	}
 }

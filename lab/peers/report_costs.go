@@ -8,8 +8,8 @@ import (
 	"raftbank/internal/frontend/loadtest"
 )
 
-// costs compares what a shop payment costs with the last release, in runs that are long enough for
-// checkpoints. Both banks are paid through this version's client.
+// costs compares what a shop payment costs with the last release and the fair PostgreSQL, in runs
+// that are long enough for checkpoints. Both banks are paid through this version's client.
 func (s *sitting) costs(ctx context.Context) error {
 	old, err := s.release(lastRelease)
 	if err != nil {
@@ -27,9 +27,13 @@ func (s *sitting) costs(ctx context.Context) error {
 		banks = append(banks, b)
 		pair = append(pair, b.contender(v.name, load, false))
 	}
-	s.alternate(ctx, s.o.runs, pair...)
-
 	own, release := pair[0], pair[1]
+	fair, err := s.startPostgres(ctx, "Fair PostgreSQL", pgFair, s.long/2)
+	if err != nil {
+		return err
+	}
+	s.alternate(ctx, s.o.runs, own, release, fair.batches)
+
 	t := newTable("Costs of shop batches against "+release.Name, "Measure", ">This version", ">"+release.Name, ">Ratio: median (range)")
 	add := func(measure string, f figure) {
 		t.add(measure, number(own.mean(f, (*result).payments)), number(release.mean(f, (*result).payments)), ratio(own, release, f))
@@ -38,7 +42,9 @@ func (s *sitting) costs(ctx context.Context) error {
 	add("Of that in the servers", (*result).serverUs)
 	add("Bytes written per payment", func(r *result) float64 { return r.DiskBytes / r.payments() })
 	add("Peak memory of a server, MiB", func(r *result) float64 { return float64(r.PeakBytes >> 20) })
-	defer s.print(t, rateTable("Long runs of shop batches", pair...))
+	rate := (*result).rate
+	t.add("Rate against the fair PostgreSQL", ratio(own, fair.batches, rate), ratio(release, fair.batches, rate), ratio(own, release, rate))
+	defer s.print(t, rateTable("Long runs of shop batches", own, release, fair.batches))
 
 	var seconds []float64
 	for _, b := range banks {
