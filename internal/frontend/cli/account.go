@@ -240,6 +240,9 @@ func (a *App) listAccounts(ctx context.Context, q client.AccountQuery, given str
 		for left, more := q.Limit, true; more && e.err == nil; more = v.Next != "" && left > 0 {
 			q.Limit = left // the client shortens a page, and refuses a ranking that is too long
 			page, next, err := accountsOf(c).List(ctx, q)
+			if err != nil && q.Sort != "" {
+				return err // a ranking has one page, so nothing has been printed
+			}
 			if !e.begun {
 				e.beginWith(&v, "accounts", columns.String(), "account credit_line max_balance")
 			}

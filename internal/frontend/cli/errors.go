@@ -61,10 +61,7 @@ func (a *App) advise(e *client.Error) {
 // elsewhere it needs the configuration that this command was given.
 func (a *App) localCommands(text string) string {
 	const program = "raftbank "
-	flag := ""
-	if a.ConfigPath != "" && a.ConfigPath != a.Getenv(envName("config")) && !strings.Contains(text, "--config") {
-		flag = "--config " + safetext.ShellWord(a.ConfigPath) + " "
-	}
+	flag := a.configFlag(text)
 	if !strings.Contains(text, program) || !a.InShell && flag == "" {
 		return text
 	}
@@ -78,9 +75,22 @@ func (a *App) localCommands(text string) string {
 	return strings.ReplaceAll(text, program+"server", program+flag+"server")
 }
 
+// configFlag returns the flag that the commands in a text need to reach this bank, followed by a
+// space, or "" if they need none.
+func (a *App) configFlag(text string) string {
+	if a.ConfigPath == "" || a.ConfigPath == a.Getenv(envName("config")) || strings.Contains(text, "--config") {
+		return ""
+	}
+	return "--config " + safetext.ShellWord(a.ConfigPath) + " "
+}
+
 // command returns how a user types a command here.
 func (a *App) command(format string, args ...any) string {
-	return a.localCommands("raftbank " + fmt.Sprintf(format, args...))
+	line := fmt.Sprintf(format, args...)
+	if a.InShell {
+		return a.localCommands("raftbank " + line)
+	}
+	return "raftbank " + a.configFlag(line) + line
 }
 
 // noServerAtAll says that the whole bank is down; or why it cannot be asked, if that is what the client found.

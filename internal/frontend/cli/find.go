@@ -168,6 +168,12 @@ func (a *App) suggestRelated(ctx context.Context, c backend, q client.SearchQuer
 			a.notef("a hold matches; to see it with its captures, add --holds --related")
 		}
 	}
+	if !found && !flags.holds && !q.Declined {
+		q.Declined = true
+		if page, err := bank.New(c, nil).Search(ctx, operator, bank.Search{SearchQuery: q}); err == nil && len(page.Items) > 0 {
+			a.notef("a declined transfer matches; to see it, add --declined --transfers")
+		}
+	}
 }
 
 // coverageError returns the error of an answer that may lack some cluster's payments, or nil.

@@ -95,10 +95,12 @@ func TestRankingSaysWhatItIsNot(t *testing.T) {
 	}{
 		{"--currency EUR --sort -balance", 0, "not a snapshot"},
 		{"--sort balance", 2, "needs a currency"},
+		{"--sort largest --currency EUR -o csv", 2, "invalid sort"},
 		{"--currency EUR --sort balance --limit 257", 2, "at most 256 accounts"},
 		{"--currency EUR --sort balance --after ann", 2, "no further pages"},
 	} {
-		if code, text := runLine(t, c, "account list "+x.flags); code != x.code || !strings.Contains(text, x.want) {
+		code, text := runLine(t, c, "account list "+x.flags)
+		if code != x.code || !strings.Contains(text, x.want) || strings.Contains(text, incompleteLine) {
 			t.Errorf("%s: exit code %d, want %d and %q in:\n%s", x.flags, code, x.code, x.want, text)
 		}
 	}
