@@ -91,7 +91,7 @@ func readReports(p *page, year string) {
 	// Earlier steps pay customers in three other currencies, which must not hide this one.
 	p.visit("#/")
 	p.follow("DKK")
-	p.shows("Revenue 43.00DKK", "Company accounts", "Revenue from customers 43.00 DKK")
+	p.shows("Revenue 43.00DKK", "Company accounts", "Revenue received from customers 43.00 DKK")
 	p.follow("7.00 overdrawn")
 	p.shows("max:dkk")
 	p.lacks("lea:dkk")

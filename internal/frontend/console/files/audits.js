@@ -102,9 +102,11 @@ const closingCard = (audit, label, at) => resultCard(audit, label,
  */
 function resultCard({ ok, error, totals, shards }, time, detail, download) {
   const transit = totals.some((t) => BigInt(t.in_transit ?? 0));
+  /** @param {string} column @param {string} amount */
+  const cell = (column, amount) => el("td", { class: "n", "data-column": column }, amount);
   /** @param {string} label @param {Total} total */
   const cells = (label, { currency, customers, bank, in_transit = "0" }) => el("tr", {}, el("td", {}, label),
-    el("td", "n", money(customers, currency)), el("td", "n", money(bank, currency)), transit && el("td", "n", money(in_transit, currency)));
+    cell("Customers", money(customers, currency)), cell("The bank", money(bank, currency)), transit && cell("In transit", money(in_transit, currency)));
   /** @param {string} first @param {HTMLElement[]} rows */
   const table = (first, rows) => el("div", "scroll", el("table", {},
     columns([first], ["Customers", "n"], ["The bank", "n"], .../** @type {[string, string][]} */ (transit ? [["In transit", "n"]] : [])), el("tbody", {}, rows)));

@@ -180,6 +180,17 @@ export const counted = (n, noun) => `${digits(n)} ${noun}${n === 1 ? "" : "s"}`;
  */
 export const words = (code = "") => code.replaceAll("_", " ");
 
+const reasons = new Map([
+  ["no_debits", "the paying account is frozen or allows no debits"],
+  ["no_credits", "the receiving account is frozen or allows no credits"],
+]);
+
+/**
+ * Says why a transfer or a hold was refused.
+ * @param {string} code
+ */
+export const reasonText = (code = "") => reasons.get(code) ?? words(code);
+
 /** @param {string} text */
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 

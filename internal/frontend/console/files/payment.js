@@ -3,7 +3,7 @@
 import { asProblem, call } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, card, columns, dot, el, heading, listAmount, update } from "./dom.js";
-import { byActor, moment, money, moneyIn, signed, when, words } from "./format.js";
+import { byActor, moment, money, moneyIn, reasonText, signed, when } from "./format.js";
 import { holdButtons } from "./holds.js";
 import { byTime, findHold, orderOfHold, orderOfTransfer } from "./order.js";
 import { hasUnansweredRefund, openRefundDialog, openRetryDialog, openReverseDialog, refundChoices, reversiblePayments } from "./refund.js";
@@ -146,13 +146,16 @@ function sentence({ hold, payments, sums }) {
     const payer = shortName(hold.from, hold.currency);
     const paid = sums && BigInt(sums.paid) > 0n ? `${payer} paid ${moneyIn(sums.paid, sums.currency)}${back}.`
       : hold.captured === "0" ? "" : `${moneyIn(hold.captured, hold.currency)} was captured.`;
-    if (hold.status === "declined") return [dot("no", "Declined"), `: ${words(hold.reason)}. No money was held. ${hold.from && paid}`];
+    if (hold.status === "declined") return [dot("no", "Declined"), `: ${reasonText(hold.reason)}. No money was held. ${hold.from && paid}`];
     if (hold.status === "cancelled") return [dot("no", "Cancelled"), " before it was placed. No money was held."];
     if (hold.amount === "0") return paid || "The hold was decreased to nothing, and has ended.";
     if (hold.status === "held") return [dot("open", "Held"), `: ${moneyIn(hold.rest, hold.currency)} until ${moment(hold.expires_at)}. ${paid}`];
     return paid || `${endOf(hold)}, and ${moneyIn(hold.rest, hold.currency)} is available to ${payer} again.`;
   }
-  if (first?.status === "aborted") return [dot("no", "Refused"), `: ${words(first.reason)}. No money was moved.`];
+  if (first?.status === "aborted") {
+    const parties = payers && ` from ${payers} to ${payees}`; // a cancelled transfer may have no parts
+    return [dot("no", "Refused"), `: ${reasonText(first.reason)}. No money was moved${parties}.`];
+  }
   if (first?.status === "in-doubt") return [dot("warn", "In doubt"), ": not every cluster has voted yet. The money is set aside until they have."];
   if (exchange) return `${payers} exchanged ${moneyIn(amount, currency)}${back}.`;
   return `${payers} paid ${moneyIn(amount, currency)} to ${payees}${back}.`;

@@ -2,7 +2,7 @@
 
 import { get, prepare } from "./api.js";
 import { button, card, dot, el, heading, input, labelled, select, update } from "./dom.js";
-import { moneyIn, words } from "./format.js";
+import { moneyIn, reasonText } from "./format.js";
 import { openPayDialog } from "./pay.js";
 import { may, session } from "./session.js";
 import { amountCells, holdRow, leadingCells, paymentRow, shortName, transferAddress } from "./summary.js";
@@ -102,7 +102,7 @@ function refusalsCard({ failed }) {
       const refused = t.outcome === "aborted";
       return el("tr", {}, leadingCells({
         time: t.at, address: transferAddress(t), title: `${shortName(t.from, t.currency)} → ${shortName(t.to, t.currency)}`,
-        detail: dot(refused ? "no" : "warn", refused ? words(t.reason) + funds : t.outcome === "unknown" ? "outcome unknown" : "not applied"),
+        detail: dot(refused ? "no" : "warn", refused ? reasonText(t.reason) + funds : t.outcome === "unknown" ? "outcome unknown" : "not applied"),
       }), amountCells(t.amount, t.currency));
     }))));
 }

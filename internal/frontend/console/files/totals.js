@@ -195,7 +195,7 @@ function companyCard({ currency, to_company, from_company }) {
   const row = (title, direction, amount = "0") =>
     (amount === "0" ? [] : [el("tr", {}, el("td", {}, title, " ", el("span", "soft", direction)), amountCells(amount, currency))]);
   const rows = Object.entries(typeTitles).flatMap(([type, title]) =>
-    [...row(title, "from customers", to_company[type]), ...row(title, "to customers", from_company[type])]);
+    [...row(title, "received from customers", to_company[type]), ...row(title, "paid to customers", from_company[type])]);
   return rows.length > 0 && el("div", "card company", el("h2", {}, "Company accounts"), el("table", {}, el("tbody", {}, rows)));
 }
 
