@@ -97,10 +97,8 @@ def use_transfers(bank):
     with pytest.raises(raftbank.AlreadyCommittedError):
         bank.cancel_transfer("order")
     check_list(bank, "search_transfers", "transfers", metadata={"for": "Zoë & co"})
-    with pytest.raises(raftbank.RefusedError):
-        bank.transfer("yacht", parts=parts("ana:eur", "shop:eur", 10**12))
-    declined = bank.search_transfers(account="ana:eur", declined=True)["transfers"][0]
-    assert (declined["id"], declined["reason_account"]) == ("yacht", "ana:eur")
+    declined = bank.search_transfers(account="shop:eur", declined=True)["transfers"][0]
+    assert (declined["id"], declined["reason_account"]) == ("large", "shop:eur")
     check_list(bank, "list_entries", "entries", "ana:eur")
     assert bank.list_entries("@world", currency="EUR")["entries"][0]["available"] == "unlimited"
 
