@@ -52,7 +52,7 @@ func (b *searchBank) checkDeclinedTransfers(payer, payee, rival string) {
 		b.run(0, want, "find", "--declined", "--transfers", "--account", payer, "-o", format)
 	}
 	b.run(0, "--transfers", "find", "--declined", "--transfers", "--limit", "1")
-	b.run(0, "a declined transfer matches", "find", "shared")
+	b.run(0, "a declined transfer matches", "find", "shared", "-o", "table")
 	b.run(2, "separate lists", "find", "--declined", "--transfers", "--holds")
 }
 

@@ -189,7 +189,7 @@ func figureDifferences(p *page, want dailyFigures, today string) (differences []
 // signs and proportions.
 func readBars(p *page, n int) (amounts []string) {
 	slider := fmt.Sprintf("document.querySelectorAll('.overview [role=slider]')[%d]", n)
-	p.until("(document.querySelectorAll('.overview [role=slider]')[%s].focus(), true)", n)
+	p.until("(document.querySelectorAll('.overview [role=slider]')[%v].focus(), true)", n)
 	p.keys(kb.Home)
 	for range 30 {
 		_, text, _ := strings.Cut(evaluate[string](p, "document.activeElement.ariaValueText"), ": ")
