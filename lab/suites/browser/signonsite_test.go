@@ -57,7 +57,7 @@ func startSignOnSite(t *testing.T) *signOnSite {
 
 // documented returns a code block of the reference, with the test's provider and other replacements.
 func (s *signOnSite) documented(t *testing.T, language string, replacements map[string]string) string {
-	page, err := os.ReadFile("../../../docs/reference/single-sign-on.md")
+	page, err := os.ReadFile("../../../docs/operate/single-sign-on.md")
 	must(t, err)
 	_, block, _ := strings.Cut(string(page), "```"+language+"\n")
 	block, _, _ = strings.Cut(block, "```")
