@@ -78,7 +78,7 @@ type Balance struct {
 }
 
 // Balance reads an account from its cluster's leader. The read is linearizable: it includes every
-// transfer that was acknowledged before the call (docs/internals/protocol.md, section 7). For a
+// transfer that was acknowledged before the call (docs/internals/protocol/reads.md). For a
 // company account such as Fees, use BankAccount.
 //
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable.

@@ -138,8 +138,8 @@ type ShardAnswer = clienthook.ShardAnswer
 // Deprecated: Use the demo's CrashClient command.
 type LieReport = clienthook.LieReport
 
-// Lie plays a client that breaks the commit protocol (docs/internals/protocol.md, crash point 9). It needs
-// a bank without tokens and a transfer between two shards.
+// Lie plays a client that breaks the commit protocol (docs/internals/protocol/invariants.md, crash
+// point 9). It needs a bank without tokens and a transfer between two shards.
 //
 // Deprecated: Use CrashClient 9 in the demo.
 func (c *Client) Lie(ctx context.Context, t Transfer) (LieReport, error) {
@@ -150,7 +150,8 @@ func (c *Client) Lie(ctx context.Context, t Transfer) (LieReport, error) {
 }
 
 // SendLatePrepare sends one PREPARE to the last participant of a transfer between two shards, as a
-// delayed copy would arrive (docs/internals/protocol.md, crash point 7). It needs a bank without tokens.
+// delayed copy would arrive (docs/internals/protocol/invariants.md, crash point 7). It needs a bank
+// without tokens.
 //
 // Deprecated: Use CrashClient 7 in the demo.
 func (c *Client) SendLatePrepare(ctx context.Context, t Transfer) (ShardAnswer, error) {

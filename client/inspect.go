@@ -59,7 +59,7 @@ func (c *Client) Explain(ctx context.Context, id ID) (Explain, error) {
 }
 
 // Audit adds up the whole bank at one consistent cut through all clusters' logs, while transfers
-// continue (docs/internals/protocol.md, section 9). The total includes every transfer that was
+// continue (docs/internals/protocol/audits.md). The total includes every transfer that was
 // acknowledged, or seen by a completed read, before the call. It includes none that begins after
 // the call, and none only in part.
 //

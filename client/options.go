@@ -36,7 +36,8 @@ type Options struct {
 	//
 	// Deprecated: Pass the address of a server to Open.
 	Topology *Topology
-	// CrashPoint makes the client call Crash at crash point 1 to 8 of docs/internals/protocol.md.
+	// CrashPoint makes the client call Crash at crash point 1 to 8 of
+	// docs/internals/protocol/invariants.md.
 	//
 	// Deprecated: Use the demo's CrashClient command.
 	CrashPoint int

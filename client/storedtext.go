@@ -19,7 +19,7 @@ import (
 // Two requests with the same id can leave different texts (notes) on the clusters of a transfer.
 // The authoritative text is on the cluster of the first part's debit side. This file fetches that
 // text, and the actor stored with it, whenever another cluster reports that its own copy may differ
-// (docs/internals/protocol.md, "One text per transfer").
+// (docs/internals/protocol/text.md).
 
 const (
 	// textsAtOnce is how many texts one call fetches concurrently.

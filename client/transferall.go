@@ -12,7 +12,7 @@ import (
 // transferAll carries out a request with Transfer.All. In the first round, the payer's cluster
 // determines the amount. If the payee is on the same cluster, it also moves the money. Otherwise it
 // votes on the transfer, and a second round with that amount completes it like any other retry
-// (docs/internals/protocol.md, section 8).
+// (docs/internals/protocol/controls.md, "Transferring everything available").
 func (c *Client) transferAll(ctx context.Context, t *Transfer, res *Result) error {
 	start, drawn := time.Now(), t.ID.IsZero()
 	if drawn {

@@ -1,5 +1,5 @@
 /*
- * One actor per transfer (docs/internals/protocol.md, "Actors").
+ * One actor per transfer (docs/internals/protocol/text.md, "Actors").
  *
  * Two clients send one transfer without text to its two shards, in any order, and each claims to have
  * the other's token. Shard 0 is the text shard. Each shard is raised to format level 5 at any time,

@@ -1,4 +1,4 @@
-/* adjust.pml - adjusting, partly granting and cancelling a hold (docs/internals/protocol.md, "Adjusting a hold").
+/* adjust.pml - adjusting, partly granting and cancelling a hold (docs/internals/protocol/holds.md, "Adjusting a hold").
  *
  * The payer's shard and one hold. A request for up to ASKED, an increase, a decrease and a cancellation
  * arrive in any order and any number of times. A capture of 1 is prepared and then commits or aborts.

@@ -1,4 +1,4 @@
-/* all.pml - transferring everything available (docs/internals/protocol.md, "Transferring everything available").
+/* all.pml - transferring everything available (docs/internals/protocol/controls.md, "Transferring everything available").
  *
  * One id, the payer's shard and the payee's shard. Two clients send the same request, and may crash
  * after any step or reach their deadline. Recovery may poison the payee at any time. The payer has a

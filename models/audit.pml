@@ -1,4 +1,4 @@
-/* audit.pml - the cross-shard snapshot (barrier + held acknowledgements): docs/internals/protocol.md, section 9.
+/* audit.pml - the cross-shard snapshot (barrier + held acknowledgements): docs/internals/protocol/audits.md.
  * Three operations: X on shard 0 only, Y on shard 1 only, W across both.  One audit.
  * A shard's log is cut by barrier 1 into epoch 0 and epoch 1; every applied vote/commit carries its epoch, the commit
  * epoch is the maximum over participants; the audit includes exactly what has commit epoch 0.

@@ -1,4 +1,4 @@
-/* audit_total.pml - the parts of an audit, its numbers and its ends: docs/internals/protocol.md, section 9.  audit.pml asks what must be
+/* audit_total.pml - the parts of an audit, its numbers and its ends: docs/internals/protocol/audits.md.  audit.pml asks what must be
  * withheld; this one has votes, FINISH, the cuts of several numbers and the settling that precedes a shard's answer.
  *
  * Two shards, NT transfers between them (-DLOCAL: the last one is inside shard 1, posted by its own entry), NA audits with the numbers 1 to NA at once, each run by somebody who may stop at any

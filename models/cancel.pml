@@ -1,4 +1,4 @@
-/* cancel.pml - CANCEL(id) of an id of which nobody knows the content: docs/internals/protocol.md, section 3.
+/* cancel.pml - CANCEL(id) of an id of which nobody knows the content: docs/internals/protocol/ids.md.
  *
  * One id, two contents under it (its owner used it twice, or lies), every shard of the bank.  A canceller asks all shards
  * (STATUS).  If some shard holds records it settles those contents (poison to their participants).  If none does it writes

@@ -1,4 +1,4 @@
-/* commit.pml - client-driven, implicit-commit protocol for a sharded escrow ledger: docs/internals/protocol.md, sections 2 to 6.
+/* commit.pml - client-driven, implicit-commit protocol for a sharded escrow ledger: docs/internals/protocol/invariants.md and the chapters before it.
  *
  * Assumption modelled, not verified here: each shard is ONE durable, linearizable state machine (Raft inside the
  * shard gives that).  What can fail: clients (stop for ever at any step), leaders (lose all volatile resolver
@@ -19,7 +19,7 @@
  *
  * -DBYSTANDER adds a shard outside P that has a tombstone for the id (CANCEL's wildcard, or a liar's poison), so that a
  * genuine ABORTED certificate of a shard without a say is about.  It must not undo a vote, nor make a client report; a shard
- * that has not voted may take it for a reason to abort (section 4: always safe).
+ * that has not voted may take it for a reason to abort (docs/internals/protocol/messages.md: always safe).
  *
  * Build:  spin -a [-DNS=2 -DNT=1 -DNC=2 -DCONCRETE -DSAME -DHORIZON ...] commit.pml
  *         gcc -O2 -DSAFETY -DNOFAIR -DCOLLAPSE -o pan pan.c && ./pan -m1000000 -w24

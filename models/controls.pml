@@ -1,4 +1,4 @@
-/* controls.pml - freezes and caps on the parts of a payment (docs/internals/protocol.md, "Freezes and caps").
+/* controls.pml - freezes and caps on the parts of a payment (docs/internals/protocol/controls.md, "Freezes and caps").
  *
  * Eva has a wallet with a cap, and a pot with a hold for the wallet. There are also a shop and a
  * company account, which takes either fees or payouts. A payment has one or two parts of one unit

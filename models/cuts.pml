@@ -1,5 +1,5 @@
 /*
- * Which cuts a shard keeps (docs/internals/protocol.md, section 9; internal/core/ledger/backupcuts.go).
+ * Which cuts a shard keeps (docs/internals/protocol/backups.md, "Which cuts are kept"; internal/core/ledger/backupcuts.go).
  *
  * An operator runs audits while RUNNING backups run at once, again and again. A backup takes a cut
  * like an audit, collects it, and marks it. The operator's last KEPT cuts must always be there.

@@ -1,4 +1,4 @@
-/* deadline.pml - the deadline of a request that one shard decides (docs/internals/protocol.md, section 5).
+/* deadline.pml - the deadline of a request that one shard decides (docs/internals/protocol/outcome.md).
  *
  * A caller sends one request under one id, up to three times and also after a definite answer. Copies
  * and poison reach the shard in any order, arbitrarily late or never. A deadline may pass at any moment.

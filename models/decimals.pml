@@ -1,4 +1,4 @@
-/* decimals.pml - clients agree on the decimal places of a currency (docs/internals/protocol.md, "Decimal places").
+/* decimals.pml - clients agree on the decimal places of a currency (docs/internals/protocol/settings.md, "Decimal places").
  *
  * One currency and three clusters of a bank with a confirmed table. Each cluster has a leader's entry for the currency, and a follower's
  * copy that lags. Two clients, whose configurations give any of two values, each open an account on any cluster and may stop after any step.

@@ -1,4 +1,4 @@
-/* doubt.pml - a server that discards the last block of its log (docs/internals/protocol.md, section 10).
+/* doubt.pml - a server that discards the last block of its log (docs/internals/protocol/last-block.md).
  *
  * Three servers run Raft up to the election of a second term. Votes, acknowledgements and reports stay in the
  * network, so they arrive arbitrarily late, also after their sender has lost what they promise. A crash may tear a write

@@ -1,4 +1,4 @@
-/* expiry.pml - an expired hold affects no payment (docs/internals/protocol.md, "Expired holds").
+/* expiry.pml - an expired hold affects no payment (docs/internals/protocol/holds.md, "Expired holds").
  *
  * One shard of three servers has a hold that ends at EXPIRY, and may get a capture of it. A payment
  * needs the hold's money. Time passes at any moment, so every step can follow a stall. Each follower

@@ -1,4 +1,4 @@
-/* force.pml - forced captures (docs/internals/protocol.md, "Forced captures").  A hold, its end, an ordinary capture and two
+/* force.pml - forced captures (docs/internals/protocol/holds.md, "Forced captures").  A hold, its end, an ordinary capture and two
  * forced captures arrive in any order and any number of times.  The payee's shard may refuse each capture.  What a forced
  * capture books never depends on the hold, and the hold always covers the ordinary capture that is prepared on it.
  *

@@ -1,6 +1,6 @@
 /* fork.pml - what plain strong reads do NOT promise: two overlapping reads of two different accounts may order two
  * concurrent transfers differently (long fork).  A violation here is EXPECTED; it is why multi-account reads must use
- * the barrier snapshot (audit.pml): docs/internals/protocol.md, section 7. */
+ * the barrier snapshot (audit.pml): docs/internals/protocol/reads.md. */
 #define P 1
 #define C 2
 byte st[4];            /* transfer*2+shard; no aborts needed */

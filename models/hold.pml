@@ -8,7 +8,7 @@
  * Rules checked (default): a hold has a rest of its own.
  *   a. Placing moves money from the payer's account to the hold in one entry.  It is refused like a payment.
  *   b. A capture is a transfer that the hold pays, under the rules for every account: its vote reserves, and who finds too little while others are
- *      prepared on the hold is deferred (docs/internals/protocol.md, section 8).  Captures go side by side.
+ *      prepared on the hold is deferred (docs/internals/protocol/refusals.md).  Captures go side by side.
  *   c. Release and expiry move the rest back, in one entry, and only while nothing is prepared on the hold.  A release waits, expiry passes by.
  *   d. Once its time has passed a hold takes no new capture.
  *   e. The entry that captures the last of a hold ends it.  This applies from a format level on, which is raised at any instant (-DRAISE) or
@@ -22,7 +22,7 @@
  *   transfer that it settled wholly done or wholly undone.  When nothing can happen any more nothing is prepared, held or waiting, and the
  *   balance is the opening one less what was committed.  No run is endless, so that end always comes.
  *
- * Left out: the payee's account, currencies, credits from elsewhere (justify.pml has them), the 16 rounds of section 8 (a request goes on), who
+ * Left out: the payee's account, currencies, credits from elsewhere (justify.pml has them), the limit of 16 rounds (a request goes on), who
  *   may capture.  Time is one step at any instant: "the end has passed"; with EXTEND, one for each of three expiries.
  *
  * Also checked: an empty hold ends without a release or expiry; a hold that was past its expiry never takes a capture again; a hold never

@@ -1,4 +1,4 @@
-/* idcheck.pml - an id pays once, although it has no home cluster (docs/internals/protocol.md, "The id check").
+/* idcheck.pml - an id pays once, although it has no home cluster (docs/internals/protocol/ids.md, "The id check").
  *
  * Two shards, and two contents under one id: content s has shard s as its only participant. Each of
  * NR requests has either content and goes through either of two clients, at any moment. A request

@@ -1,4 +1,4 @@
-/* justify.pml - when a refusal may be recorded: docs/internals/protocol.md, section 8.  "Insufficient funds" may be said only if at
+/* justify.pml - when a refusal may be recorded: docs/internals/protocol/refusals.md.  "Insufficient funds" may be said only if at
  * some instant of the request the funds were short, counting as reserved only what was undecided then.
  *
  * One account here with NX cross-shard transfers (credits and debits of one unit, in every mixture), NL debits and one

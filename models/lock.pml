@@ -1,4 +1,4 @@
-/* lock.pml - the amounts of a closed period are final (docs/internals/protocol.md, "The chart").
+/* lock.pml - the amounts of a closed period are final (docs/internals/protocol/books.md, "Closing a period").
  *
  * Two shards, and one day that ends at time END. Each shard has its own book time. One transfer
  * between them is either dated in that day, or counts on the day of its commit time. A client

@@ -1,5 +1,5 @@
 /* names.pml - the names of the bank's own accounts are recorded once, and alike on all clusters
- * (docs/internals/protocol.md, "Names of the company accounts").
+ * (docs/internals/protocol/settings.md, "Names of the company accounts").
  *
  * Two clusters of a bank below format level 3. Each has a log and one server that stands for
  * whichever is its leader. A server may restart at any moment with either of two lists, and then

@@ -1,5 +1,4 @@
-/* offsets.pml - a locked day ends at the same time for every reader (docs/internals/protocol.md,
- * "The chart").
+/* offsets.pml - a locked day ends at the same time for every reader (docs/internals/protocol/books.md, "Time zone offsets").
  *
  * Two shards, and two clients that close one day. Their zone data differ: the day ends at time 1 for
  * one of them, and at time 2 for the other. A client reads the shards at different moments, and may

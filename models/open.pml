@@ -1,5 +1,5 @@
 /* open.pml - a company account has one number, and is used only when every shard has it
- * (docs/internals/protocol.md, "The chart").
+ * (docs/internals/protocol/books.md, "The chart").
  *
  * Two shards, of which the second may split once. Two clients each open an account. They read the
  * shards at different moments, and may stop after any step. A chart is a list of names and

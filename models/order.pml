@@ -5,7 +5,7 @@
  *
  * Rules:
  *   a. The client asks the payer shards in ascending order, each after the one before has voted yes.  It asks the other shards at any time.
- *   b. A shard that lacks funds follows section 8 of docs/internals/protocol.md: it defers, settles what is prepared, and proposes again, flagged or not.
+ *   b. A shard that lacks funds follows docs/internals/protocol/refusals.md: it defers, settles what is prepared, and proposes again, flagged or not.
  *   c. Settling calls an operation undecided when BOTH other shards have answered: each with a fresh None or a YES of any age, at least one with None.
  * Checked: an operation commits on all three shards or on none; nothing stays prepared or waits forever; money is conserved and no balance is
  *   negative; a refusal for insufficient funds was true at some instant of the request.  If no client dies: of contending operations that could
@@ -18,7 +18,7 @@
  * -DWAIT    a shard that lacks funds waits until undecided debits have ended.  A dead client then delays others until it is poisoned
  * -DWOUND   all shards are asked at once, and one that lacks funds poisons operations with a higher id, although their clients are alive
  *
- * Left out: several accounts on a shard (payers.pml), holds, the 16 rounds of section 8, time, and other numbers of shards.
+ * Left out: several accounts on a shard (payers.pml), holds, the limit of 16 rounds, time, and other numbers of shards.
  *
  * Faulty: -DBUG_PARALLEL  all shards are asked at once: two operations refuse each other (with -DWAIT they wait for each other forever)
  *         -DBUG_DESCEND   one client asks in descending order

@@ -1,4 +1,4 @@
-/* plan.pml - one split makes each version of the placement table (docs/internals/protocol.md, section 17).
+/* plan.pml - one split makes each version of the placement table (docs/internals/protocol/splits.md).
  *
  * Three shards, of which shard 0 is the first. Each is one durable, linearizable state machine. Any number of clients open, accept, cancel
  * and close up to N plans, for any parents. They keep no state: a certificate or a signed table is a permanent fact, which can be presented

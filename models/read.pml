@@ -1,4 +1,4 @@
-/* read.pml - strong reads of one account per shard, against implicit commit: docs/internals/protocol.md, section 7.
+/* read.pml - strong reads of one account per shard, against implicit commit: docs/internals/protocol/reads.md.
  * NT transfers, each between shard 0 and shard 1; -DINTRA: the last one is local to shard 0 (posted by its own entry).
  * NRD readers, each on either shard; -DONESHARD: all on shard 0.
  *

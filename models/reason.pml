@@ -1,5 +1,5 @@
 /*
- * The reason of a wildcard tombstone (docs/internals/protocol.md, section 3).
+ * The reason of a wildcard tombstone (docs/internals/protocol/messages.md).
  *
  * Three clients use up one id in turn, each with CANCEL or REFUSE. A client reads the state of both
  * shards, writes a tombstone on each, and reports a reason. It may crash between any two steps.

@@ -1,4 +1,4 @@
-/* refund.pml - refunds and reversals (docs/internals/protocol.md, "Refunds").
+/* refund.pml - refunds and reversals (docs/internals/protocol/refunds.md).
  *
  * One payment with two equal legs. Shard 0 keeps leg 0 and shard 1 keeps leg 1. Shard 2 has the
  * payment's payer, who receives the refunds. Two clients each send one refund of any

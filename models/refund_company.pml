@@ -1,4 +1,4 @@
-/* refund_company.pml - refunds of company parts (docs/internals/protocol.md, "Refunds of company parts").
+/* refund_company.pml - refunds of company parts (docs/internals/protocol/refunds.md, "Refunds of company parts").
  *
  * One committed payment has a customer part that shard 0 keeps, another that shard 1 keeps, and a
  * company part. Its anchor is the customer of the first. At any step, shard 0 may split and move that

@@ -1,4 +1,4 @@
-/* refund_copies.pml - copies of one request for a refund (docs/internals/protocol.md, "Copies of one refund").
+/* refund_copies.pml - copies of one request for a refund (docs/internals/protocol/refunds.md, "Copies of one refund").
  *
  * A payment has two parts with no shard in common. Two clients send copies of one request under one
  * id. Shares depend on other refunds, so each copy refunds any of the parts: content 1, 2, or 3 for

@@ -1,5 +1,5 @@
 /* refundable.pml - an account that is set to not refundable is so on every shard
- * (docs/internals/protocol.md, "The chart").
+ * (docs/internals/protocol/books.md, "The chart").
  *
  * Two shards and one asset account. Two clients each make it a liability that is not refundable.
  * A client reads the shards at different moments, and may stop after any step. A client of an

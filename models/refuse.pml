@@ -1,10 +1,10 @@
-/* refuse.pml - a refusal must be justified: docs/internals/protocol.md, section 8.  Account B on shard 0 receives two credits T0, T1 from shard 1 (implicit
+/* refuse.pml - a refusal must be justified: docs/internals/protocol/refusals.md.  Account B on shard 0 receives two credits T0, T1 from shard 1 (implicit
  * commit) and has two debits D0, D1 of one unit each (single-shard).  An acknowledged credit counts as money at once:
  * if c credits were acknowledged (or aborted ones: none count) before a debit was submitted and fewer than c other debits
  * have been taken when it is refused, the refusal is wrong.
  * Rule checked: at apply, "not enough" with pending transfers on the account => DEFER once: settle every transfer pending now
  * (ask the other shard; voted => wait for the local FINISH), then apply again; only then may it be refused.  That was the first rule
- * of section 8.  It suffices for the credits of this model, not in general: the rule of today is in justify.pml.
+ * of that chapter.  It suffices for the credits of this model, not in general: the rule of today is in justify.pml.
  * Faulty: -DBUG_NOSETTLE (refuse at once) -DBUG_PRECHECK (leader looks before proposing, apply refuses at once)
  */
 #define NONE 0

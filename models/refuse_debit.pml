@@ -1,6 +1,6 @@
 /* refuse_debit.pml - a justified refusal, with a pending DEBIT whose transfer the other shard aborted and its client has
- * reported: docs/internals/protocol.md, section 8.  The aborted debit still holds its reservation, so settling the pending credits
- * alone (the rule of section 7, step 2) is not enough: without -DFIXED a violation is expected.  -DFIXED defers once and settles
+ * reported: docs/internals/protocol/refusals.md.  The aborted debit still holds its reservation, so settling the pending credits
+ * alone (the rule of a strong read, step 2) is not enough: without -DFIXED a violation is expected.  -DFIXED defers once and settles
  * both kinds: enough for the one debit of this model, not in general (justify.pml). */
 #define NONE 0
 #define P 1
@@ -26,7 +26,7 @@ again: if
        :: atomic { s1==A } -> s0!=P                 /* ABORTED: FINISH(abort) and wait too */
        :: atomic { s1==NONE } -> skip
 #else
-       :: atomic { s1==A || s1==NONE } -> skip      /* section 7 step 2: do not wait */
+       :: atomic { s1==A || s1==NONE } -> skip      /* strong read, step 2: do not wait */
 #endif
     fi; settled=1; goto again
  fi }

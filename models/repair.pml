@@ -1,5 +1,5 @@
 /*
- * Repairing the history (docs/internals/protocol.md, "Repairing the history").
+ * Repairing the history (docs/internals/protocol/repair.md).
  *
  * Three replicas have two blocks each. Replica 0 may lose both, and each of the others a different
  * one. The log has one entry, which erases the text of both blocks in turn. A replica that meets a

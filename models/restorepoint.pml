@@ -1,5 +1,5 @@
 /* restorepoint.pml - servers that were restored one by one serve only from one backup
- * (docs/internals/protocol.md, "Servers that are restored separately").
+ * (docs/internals/protocol/backups.md, "Servers that are restored separately").
  *
  * Two clusters of three servers. Each server has one of two backups, and an operator may restore a
  * waiting one again from backup 0. A server compares the other cluster and then its own, and a

@@ -1,5 +1,5 @@
 /*
- * One text per transfer (docs/internals/protocol.md, "One text per transfer").
+ * One text per transfer (docs/internals/protocol/text.md).
  *
  * Two clients send one transfer with different texts to three shards, in any order, and may start
  * over. Shard 0 is the text shard. Each shard stores the first text that reaches it and votes YES;

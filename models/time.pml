@@ -1,4 +1,4 @@
-/* time.pml - one commit time per transfer, and moments that are final (docs/internals/protocol.md, "Commit time").
+/* time.pml - one commit time per transfer, and moments that are final (docs/internals/protocol/commit-time.md).
  *
  * NS shards take part in a transfer X that pays an account on shard 1. A second transfer Y, inside shard 1, spends that money. Shard 1
  * also has a hold that expires at MAXT. Every entry carries any time, so the clocks are skewed without a bound. Each shard starts at

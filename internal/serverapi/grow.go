@@ -22,7 +22,7 @@ const (
 	GrowCancelled = "cancelled" // the split will never happen under this number
 )
 
-// GrowRequest is one step of adding a cluster (docs/internals/protocol.md, section 17).
+// GrowRequest is one step of adding a cluster (docs/internals/protocol/splits.md).
 type GrowRequest struct {
 	Step string `json:"step"`
 	Plan Plan   `json:"plan"`

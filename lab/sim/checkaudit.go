@@ -62,7 +62,7 @@ func (k *checker) contains(a *auditFact, c *content) bool {
 
 // auditsAreRight: an audit's totals are those of exactly the transfers with a commit epoch below its number, so no
 // money is missing at the cut; and its place in the order of all operations, which the servers give, is
-// between its beginning and its end (docs/internals/protocol.md, section 9).
+// between its beginning and its end (docs/internals/protocol/audits.md).
 func (k *checker) auditsAreRight(known map[*content]int64) {
 	for i, a := range k.audits {
 		if !k.totalsAreRight(a) || !k.cutIsInOrder(a, known) {

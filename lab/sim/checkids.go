@@ -10,7 +10,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// An id pays once (docs/internals/protocol.md, "The id check"). A second payment can commit only if a client
+// An id pays once (docs/internals/protocol/ids.md, "The id check"). A second payment can commit only if a client
 // sends it, so the checker fails as soon as one is sent outside the two exceptions. It judges from
 // the client's messages and the shards' logs, and asks the engine nothing.
 

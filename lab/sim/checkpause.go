@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// These checks test the two premises of an audit's proof (docs/internals/protocol.md, section 9). A violation
+// These checks test the two premises of an audit's proof (docs/internals/protocol/audits.md). A violation
 // shows in an audit's totals only if certain transfers happen to run at that moment.
 
 // pause is the time during which a shard withheld its replies for an audit.

@@ -75,7 +75,7 @@ func (k *checker) knownCommits() map[*content]int64 {
 // readsAreRight: a strong read shows an account's sums at its read index, and some of the transfers that were pending
 // there and have been posted since; its read index is not before anything that was applied when it began; and it
 // shows every transfer that anybody was told to be committed, or that any finished read has shown on either of
-// its accounts, before it began, or before a transfer was asked for that it shows (docs/internals/protocol.md, section 7).
+// its accounts, before it began, or before a transfer was asked for that it shows (docs/internals/protocol/reads.md).
 //
 // known gets the transfers that reads make known; a violation is that of check.
 func (k *checker) readsAreRight(known map[*content]int64, check Check) {

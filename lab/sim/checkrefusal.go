@@ -76,7 +76,7 @@ func (k *checker) shift(a shard.Account, by int64) {
 }
 
 // refusalIsJustified: insufficient funds may be said only if the account was short at an instant since the refused
-// transfer was first asked for, with all that was decided counted in (docs/internals/protocol.md, section 8).
+// transfer was first asked for, with all that was decided counted in (docs/internals/protocol/refusals.md).
 func (k *checker) refusalIsJustified(t *shardTruth, r *ledger.Row) {
 	c := k.contentOf(t, r)
 	if r.State != ledger.Aborted || r.Reason != ledger.ReasonInsufficientFunds || c == nil || c.clerk {

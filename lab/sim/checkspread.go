@@ -63,7 +63,7 @@ func (k *checker) abortIsRecorded(c *content, by string) {
 }
 
 // oneRivalIsPaid checks that operations which could each be paid alone did not all refuse each
-// other (docs/internals/protocol.md, section 8).
+// other (docs/internals/protocol/refusals.md, "Payers on several shards").
 func (k *checker) oneRivalIsPaid(race contention) {
 	if len(race.rivals) == 0 {
 		return

@@ -46,7 +46,7 @@ func (c *clientProc) after(us int64, do func()) {
 	c.w.push(us, event{do: do, client: c, boot: c.boot})
 }
 
-// start begins an incarnation; crashPoint is 0, or where it is to die (docs/internals/protocol.md, section 11).
+// start begins an incarnation; crashPoint is 0, or where it is to die (docs/internals/protocol/invariants.md).
 func (c *clientProc) start(crashPoint int) {
 	if c.up {
 		return

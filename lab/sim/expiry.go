@@ -6,8 +6,9 @@ import (
 	"raftbank/internal/core/ledger"
 )
 
-// An expired hold must not affect a payment (docs/internals/protocol.md, "Expired holds"). The
-// reference model checks that for the entry's time, and expiries checks that this time is fresh.
+// An expired hold must not affect a payment (docs/internals/protocol/holds.md, "Expired holds").
+// The reference model checks that for the entry's time, and expiries checks that this time is
+// fresh.
 
 // endExpired ends an account's expired holds that have no prepared capture. a may be nil.
 func (s *refShard) endExpired(a *refAccount) {

@@ -9,7 +9,7 @@ type nemesis struct {
 	w   *world
 	rng random
 	// shielded is a shard whose servers are left alone until a time: one of them is rolled back, and that is
-	// noticed only by others that live (docs/internals/protocol.md has the promise).
+	// noticed only by others that live (docs/internals/protocol/lost-data.md has the promise).
 	shielded    shard.ID
 	shieldUntil int64
 	rolledBack  bool // once a run

@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// refShard is the transition table of docs/internals/protocol.md, section 4, written down once more as naively as
+// refShard is the transition table of docs/internals/protocol/messages.md, written down once more as naively as
 // possible: maps, big numbers, no reuse. It replays a shard's committed log and says what each item must answer.
 type refShard struct {
 	id       shard.ID
@@ -33,11 +33,12 @@ type refShard struct {
 	chart     refChart
 	actors    refActors
 
-	// Audits (docs/internals/protocol.md, section 9): the highest number given out, the newest cut's number, and how each
+	// Audits (docs/internals/protocol/audits.md): the highest number given out, the newest cut's number, and how each
 	// of the newest cuts stands.
 	allocated, epoch uint32
 	cuts             []refCut
-	// asked is the newest term in which a leader of another shard has greeted this one (section 10).
+	// asked is the newest term in which a leader of another shard has greeted this one
+	// (docs/internals/protocol/lost-data.md).
 	asked map[shard.ID]uint64
 	refPlacement
 	onShortage func(refShortage) // may be nil

@@ -263,7 +263,7 @@ func (w *world) healLast() {
 }
 
 // Bounds of the liveness phase. A transfer is poisoned after 5 s in P, and may need 5 s more
-// (docs/internals/protocol.md, section 5); elections and restarts come before that.
+// (docs/internals/protocol/outcome.md); elections and restarts come before that.
 const (
 	settleUs  = 20 * second
 	healthyUs = 2 * second  // after the last fault every shard has restarted what it needs, and has a leader that knows what is prepared

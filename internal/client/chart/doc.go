@@ -1,7 +1,7 @@
 // Package chart changes the bank's chart on all shards: it opens a company account, sets a type or
-// the time zone, and locks or reopens a period (docs/internals/protocol.md, "The chart"). The chart
-// is an append-only list of such changes. Every shard has a copy, and the first shard decides the
-// order.
+// the time zone, and locks or reopens a period (docs/internals/protocol/books.md, "The chart"). The
+// chart is an append-only list of such changes. Every shard has a copy, and the first shard decides
+// the order.
 //
 // A time is final on a shard once no further payment can be dated at or before it there.
 //

@@ -20,7 +20,7 @@ type Hook struct {
 	// it so that the client does not bypass their proxies.
 	ConfiguredOnly bool
 	// CrashPoint, if not 0, makes the client call Crash at that crash point, 1 to 8
-	// (docs/internals/protocol.md, section 11). Point 9 is Lie.
+	// (docs/internals/protocol/invariants.md, "Crash points"). Point 9 is Lie.
 	CrashPoint int
 	// Crash ends the process and must not return. It is required with CrashPoint. If an outcome has
 	// just been reported, Crash is called 100 ms later, so that the caller can print the outcome.

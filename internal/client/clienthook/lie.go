@@ -22,7 +22,7 @@ type ShardAnswer struct {
 
 // SendLatePrepare sends one PREPARE to the last participant of a transfer between two shards, as if
 // the network had delayed it, and returns the answer. It does not finish the transfer
-// (docs/internals/protocol.md, section 11, point 7).
+// (docs/internals/protocol/invariants.md, crash point 7).
 func SendLatePrepare(ctx context.Context, config *shard.Topology, r ledger.Record) (ShardAnswer, error) {
 	t, parts, err := crossParts(ctx, config, &r)
 	if err != nil {
@@ -79,10 +79,10 @@ type LieReport struct {
 	Bank txn.BankID
 }
 
-// Lie acts as a client that breaks the protocol (docs/internals/protocol.md, section 11, point 9).
-// It prepares two contents under one id, sends FINISH with forged certificates for both commit and
-// abort, and sends CANCEL without a certificate. None of this may move or release money. Recovery,
-// or a client's Resolve, later aborts both contents.
+// Lie acts as a client that breaks the protocol (docs/internals/protocol/invariants.md, crash point
+// 9). It prepares two contents under one id, sends FINISH with forged certificates for both commit
+// and abort, and sends CANCEL without a certificate. None of this may move or release money.
+// Recovery, or a client's Resolve, later aborts both contents.
 func Lie(ctx context.Context, config *shard.Topology, r ledger.Record) (LieReport, error) {
 	var report LieReport
 	t, parts, err := crossParts(ctx, config, &r)

@@ -1,5 +1,5 @@
 // Package growth adds a cluster to a bank, or cancels a plan to add one
-// (docs/internals/protocol.md, section 17). The new cluster, the child, takes over half of the
+// (docs/internals/protocol/splits.md). The new cluster, the child, takes over half of the
 // accounts of an existing cluster, the parent. A plan is such a split after the first shard has
 // numbered and certified it.
 //

@@ -1,5 +1,6 @@
 // Package repairer gives servers the blocks of history that no replica has intact, from a backup
-// (docs/internals/protocol.md, "Repairing from a backup"). It reaches them only through an Ask.
+// (docs/internals/protocol/repair.md, "Repairing from a backup"). It reaches them only through an
+// Ask.
 //
 // Invariants: rows are sent only after their whole file has passed its checksum, and without the text
 // that the server's history erases. The server decides whether they belong to its history.

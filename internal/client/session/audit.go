@@ -55,7 +55,7 @@ type Audit struct {
 	Abandoned []uint32
 }
 
-// audit is one audit in progress (docs/internals/protocol.md, section 9). BARRIER makes a shard
+// audit is one audit in progress (docs/internals/protocol/audits.md). BARRIER makes a shard
 // mark a position in its log, the cut, and pause its replies. The audit succeeds once every shard
 // has answered BARRIER and has then confirmed that it is still paused. That proves that, at the
 // instant of the last BARRIER, no client had learned of anything beyond any shard's cut.

@@ -8,7 +8,7 @@ import (
 	"raftbank/internal/core/wire"
 )
 
-// The crash points of docs/internals/protocol.md, section 11. Point 9 is a dishonest client, which
+// The crash points of docs/internals/protocol/invariants.md. Point 9 is a dishonest client, which
 // is not a crash.
 const (
 	crashBeforeSend   = 1

@@ -23,13 +23,13 @@
 //
 //   - A transfer is retried only with the same id and content, so it is applied at most once.
 //   - A transfer ends as unavailable only if every copy that was handed to a connection was
-//     certainly refused without effect (docs/internals/protocol.md, section 5).
+//     certainly refused without effect (docs/internals/protocol/outcome.md).
 //   - A transfer with a chosen id is sent only after the id check (idcheck.go).
 //   - An audit has a result only if every shard confirmed that it stayed paused until all had
-//     paused (section 9).
+//     paused (docs/internals/protocol/audits.md).
 //   - The engine routes only by tables that servers have sent. A newer table reroutes the transfers
 //     in flight, and restarts resolutions and audits, so that "all shards" are those of one version
-//     (section 17).
+//     (docs/internals/protocol/across-a-split.md).
 //   - Transfers are not sent again while their server shows signs of life, and are refused before
 //     their deadline only under overload.
 //   - Queues, batches, retries and the number of transfers in flight are limited.

@@ -52,7 +52,7 @@ type Step struct {
 	Actor   shard.ID // the shard that acted, or 0 for the client
 	Kind    StepKind
 	To      shard.ID // with StepSent
-	Request string   // with StepSent: its name in docs/internals/protocol.md
+	Request string   // with StepSent: its name in docs/internals/protocol/messages.md
 	Text    string   // for the user
 }
 

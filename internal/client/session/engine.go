@@ -28,7 +28,7 @@ type Options struct {
 	AuditTicks    uint64 // how long an audit may try: default 1000 (10 s)
 	MaxInFlight   int    // operations in flight; more wait in a queue: default 65536
 	Trace         bool   // emit steps
-	CrashPoint    int    // 1 to 8 (docs/internals/protocol.md, section 11), or 0 for none
+	CrashPoint    int    // 1 to 8 (docs/internals/protocol/invariants.md), or 0 for none
 }
 
 func (o Options) withDefaults() Options {

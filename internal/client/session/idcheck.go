@@ -10,8 +10,8 @@ import (
 )
 
 // A shard accepts an id once, but two payments with no shard in common could both commit under one
-// id. This file prevents that (docs/internals/protocol.md, "The id check"). No TRANSFER or PREPARE of a
-// transfer with a chosen id is sent until
+// id. This file prevents that (docs/internals/protocol/ids.md, "The id check"). No TRANSFER or
+// PREPARE of a transfer with a chosen id is sent until
 //
 //  1. the engine's earlier transfers with that id and another content are over, and
 //  2. every shard that does not take part has said that it has no other payment under the id, or has

@@ -16,7 +16,7 @@ const patienceTicks = 100
 // maxResolveRounds limits how often a resolution starts over because the transfer changed state.
 const maxResolveRounds = 3
 
-// resolution is a Resolve or Cancel (docs/internals/protocol.md, section 3). It first sends STATUS
+// resolution is a Resolve or Cancel (docs/internals/protocol/ids.md). It first sends STATUS
 // to every shard. Each distinct operation (content) that is found under the id gets a recovery
 // coordinator. An id that no shard knows is reported as not found, or is used up on every shard
 // with a wildcard tombstone, which blocks any content.

@@ -13,7 +13,7 @@ import (
 )
 
 // Actor says who asked for a change. It is outside the operation's digest, and decides nothing
-// (docs/internals/protocol.md, "Actors"). The zero value means that none is recorded.
+// (docs/internals/protocol/text.md, "Actors"). The zero value means that none is recorded.
 type Actor struct {
 	// Via is the name of the token on the connection. The server sets it.
 	Via string

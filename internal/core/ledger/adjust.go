@@ -5,9 +5,9 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// An adjustment increases or decreases a hold (docs/internals/protocol.md, "Adjusting a hold"). It
-// has an id of its own, names its hold by row as a capture does, and is decided by the payer's
-// shard alone. If it is accepted, it writes:
+// An adjustment increases or decreases a hold (docs/internals/protocol/holds.md). It has an id of
+// its own, names its hold by row as a capture does, and is decided by the payer's shard alone. If
+// it is accepted, it writes:
 //
 //   - a RowAdjust with the request as it came, so that retries are answered like any other;
 //   - a RowResize under the hold's id, with the hold as it now is (holdrows.go);

@@ -10,7 +10,7 @@ import (
 )
 
 // A transfer with FlagAll moves all funds that its payer has available. It has two forms
-// (docs/internals/protocol.md, section 8):
+// (docs/internals/protocol/controls.md, "Transferring everything available"):
 //
 //   - The request has the amount 0, and goes to the payer's shard alone.
 //   - That shard fills in the amount, and posts or prepares the result, the fixed form. All shards

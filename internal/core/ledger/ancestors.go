@@ -11,9 +11,9 @@ import (
 
 // A restored bank continues the histories of the bank that was backed up, and that bank may have
 // written more rows after the backup. From some row on, the same position therefore names different
-// rows in the two banks. Every shard records that row for all shards (docs/internals/protocol.md,
-// "Positions after a restore"). The record is in the history, so it reaches new servers, children
-// and later backups like any other row.
+// rows in the two banks. Every shard records that row for all shards
+// (docs/internals/protocol/backups.md, "Positions after a restore"). The record is in the history,
+// so it reaches new servers, children and later backups like any other row.
 
 // Ancestor is a bank from which this one was restored, directly or through other banks.
 type Ancestor struct {

@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/support/mix"
 )
 
-// Stage is the state of an audit at one shard (docs/internals/protocol.md, section 9).
+// Stage is the state of an audit at one shard (docs/internals/protocol/audits.md).
 type Stage uint8
 
 // The stages of an audit that has cut this shard's log. All but StageWithholding are final.
@@ -174,7 +174,7 @@ func (s *State) Epoch() uint32 { return s.audit.epoch }
 
 // Withholding returns the number of the audit for which the shard is withholding replies, or 0.
 // While it is set, no replica may send a reply that depends on an entry after that audit's BARRIER
-// (docs/internals/protocol.md, section 9).
+// (docs/internals/protocol/audits.md).
 func (s *State) Withholding() uint32 {
 	if c := s.audit.newest(); c != nil && c.Stage == StageWithholding {
 		return c.Number

@@ -7,7 +7,8 @@ import (
 	"raftbank/internal/support/codec"
 )
 
-// This file decides which cuts a shard keeps (docs/internals/protocol.md, "Which cuts are kept").
+// This file decides which cuts a shard keeps
+// (docs/internals/protocol/backups.md, "Which cuts are kept").
 //
 // A backup begins as an ordinary audit. Once that audit is over, the backup no longer needs the
 // cut, and marks it (Cut.Backup). A shard can therefore forget a marked cut without making a backup

@@ -10,8 +10,9 @@ import (
 
 // Records refer to the company accounts by number, and GENESIS only says how many there are. From
 // LevelNames on, a shard also records which name each number has, so that a configuration cannot
-// give one account's money to another (docs/internals/protocol.md, "Names of the company
-// accounts"). The built-in names are constants of the format and have no rows.
+// give one account's money to another
+// (docs/internals/protocol/settings.md, "Names of the company accounts"). The built-in names are
+// constants of the format and have no rows.
 
 // firstNamed is the number of the first account in the configuration's list bank_accounts.
 const firstNamed = shard.Exchange + 1

@@ -1,6 +1,6 @@
 package ledger
 
-// This file has the times of the books (docs/internals/protocol.md, "Commit time"). All are Unix
+// This file has the times of the books (docs/internals/protocol/commit-time.md). All are Unix
 // nanoseconds.
 //
 // A shard has two times. Its clock is the latest time of a log entry, and decides when holds expire.

@@ -86,7 +86,7 @@ func (s *State) decideCaps(postings []posting) refusal {
 
 // capMustWait reports whether a refusal for exceeding a cap must be deferred. The account's
 // prepared transfers may already be decided, and an aborted credit or a committed debit could let
-// the operation fit (docs/internals/protocol.md, section 8).
+// the operation fit (docs/internals/protocol/controls.md, "Maximum balances").
 func (s *State) capMustWait(no *refusal, settled shard.Account) bool {
 	return no.reason == ReasonMaxBalance && settled != no.account && s.busy(no.account)
 }

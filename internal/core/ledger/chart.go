@@ -11,7 +11,7 @@ import (
 // The chart is what all shards must agree on about the company's books: its accounts, their types,
 // the time zone and the period lock. It is the result of a list of ChartEntry values. The first shard
 // decides their order, and clients copy them to the other shards, so that each shard has a prefix of
-// the first one's list (docs/internals/protocol.md, "The chart").
+// the first one's list (docs/internals/protocol/books.md, "The chart").
 
 // AccountType says where reports show a company account. The numbers are part of the log format.
 type AccountType uint8

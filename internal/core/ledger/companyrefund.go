@@ -12,7 +12,8 @@ import (
 // keeper is instead the shard of the payment's anchor, one of its customer accounts (see anchor).
 //
 // A refund that may include a company part is a company refund. All its parts have
-// KindCompanyRefund and name the anchor (docs/internals/protocol.md, "Refunds of company parts").
+// KindCompanyRefund and name the anchor
+// (docs/internals/protocol/refunds.md, "Refunds of company parts").
 //
 // The kind is on the parts, and not on the link record, because clients up to 0.3.0 ignore the
 // link's kind. They would ask the wrong shards, and could report a committed refund as aborted.

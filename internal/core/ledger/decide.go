@@ -8,7 +8,7 @@ import (
 
 // submit applies one operation. If digest is nil, all its accounts are on this shard and it is
 // posted at once. Otherwise it gets this shard's vote, which never changes
-// (docs/internals/protocol.md, V1). settled is Command.Settled.
+// (docs/internals/protocol/invariants.md, V1). settled is Command.Settled.
 //
 // ResultNoEffect and ResultDefer write no row for the operation, so an unused id stays unused.
 func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Result {
@@ -83,7 +83,7 @@ func (s *State) submit(op Operation, digest *Digest, settled shard.Account) Resu
 		return Result{Code: ResultDefer, Reason: no.reason, Account: no.account}
 	}
 	if no.lacksFunds() && settled != no.account && s.busy(no.account) {
-		// A prepared operation may still free or bring funds (docs/internals/protocol.md, section 8).
+		// A prepared operation may still free or bring funds (docs/internals/protocol/refusals.md).
 		invariant.Sometimes("ledger: deferred a refusal")
 		return Result{Code: ResultDefer, Reason: no.reason, Account: no.account, Available: no.available}
 	}

@@ -10,8 +10,8 @@ import (
 )
 
 // The ledger counts in minor units and never uses decimal places. It keeps them so that all clients
-// convert "12.50" in the same way. docs/internals/protocol.md, "Decimal places", says how clients
-// keep the shards in agreement.
+// convert "12.50" in the same way. docs/internals/protocol/settings.md, "Decimal places", says how
+// clients keep the shards in agreement.
 
 const (
 	// MaxCurrencies bounds the currencies whose decimal places a shard records.

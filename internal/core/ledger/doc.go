@@ -7,9 +7,9 @@
 // like a success.
 //
 // Apply evaluates the transition table of the commit protocol. It does not verify certificates: the
-// leader does that before it proposes, so that replicas do not depend on key files. Section and
-// rule numbers in comments refer to docs/internals/protocol.md. Package accounts, below this one,
-// stores, hashes and saves the accounts.
+// leader does that before it proposes, so that replicas do not depend on key files. Rule names in
+// comments, such as V1, refer to docs/internals/protocol/invariants.md. Package accounts, below
+// this one, stores, hashes and saves the accounts.
 //
 // # Invariants
 //

@@ -8,7 +8,7 @@ import (
 
 // The leader ends expired holds a few times per second (DueHolds), so an operation can be applied
 // before that. From LevelSafeguards on, such holds end as soon as an outcome depends on them
-// (docs/internals/protocol.md, "Expired holds").
+// (docs/internals/protocol/holds.md, "Expired holds").
 
 // endExpiredHolds ends a payer's expired holds, and reports whether there were any. A hold with a
 // prepared capture stays. It must be called before the current item has written a row. The ends

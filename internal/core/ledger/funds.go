@@ -4,8 +4,8 @@ import "raftbank/internal/core/shard"
 
 // Funds is a snapshot of what an account, and the hold that an operation captures, had available
 // when the operation was deferred. The leader adds the outcomes of the transfers that were prepared
-// at that instant, to find out whether a refusal is justified (docs/internals/protocol.md, section
-// 8).
+// at that instant, to find out whether a refusal is justified
+// (docs/internals/protocol/refusals.md).
 type Funds struct {
 	number  shard.Account
 	account Account

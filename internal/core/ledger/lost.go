@@ -9,7 +9,7 @@ import (
 )
 
 // Lost is an operation that another shard has committed, but that this shard has lost. A restore
-// applies this shard's side again (docs/internals/protocol.md, section 12).
+// applies this shard's side again (docs/internals/protocol/backups.md).
 type Lost struct {
 	Operation Operation
 	Epoch     uint32 // of the commit

@@ -5,7 +5,7 @@ import "raftbank/internal/core/shard"
 // Text is not part of an operation's digest, so two senders of one id can leave different texts on
 // its participants. The copy on one participant, the text shard, is authoritative. Any other
 // participant sets Row.TextElsewhere in its commit if it could not confirm that its copy is the
-// same, and readers then ask the text shard (docs/internals/protocol.md, "One text per transfer").
+// same, and readers then ask the text shard (docs/internals/protocol/text.md).
 // The same rule applies to the actor.
 //
 // No decision of Apply may depend on stored text. After a restart, Apply replays entries over rows

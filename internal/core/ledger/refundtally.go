@@ -5,7 +5,7 @@ import "raftbank/internal/core/shard"
 // Each leg (part) of a payment has one keeper: the shard on which the leg was credited, and on
 // which its refunds are therefore debited. For a leg between two company accounts, the keeper is
 // the shard of the payment's anchor (companyrefund.go). Only the keeper knows all refunds of the
-// leg, so it alone decides whether one more fits (docs/internals/protocol.md, "Refunds"). Other
+// leg, so it alone decides whether one more fits (docs/internals/protocol/refunds.md). Other
 // participants treat a refund as an ordinary transfer.
 
 // MaxPartialRefunds is how many refunds of one payment a keeper accepts with any amount. A further

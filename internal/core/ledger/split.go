@@ -9,8 +9,9 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// This file divides a shard's state at SPLIT (docs/internals/protocol.md, "Splitting a cluster").
-// Parent and child run the same code on the same state, and each keeps its part:
+// This file divides a shard's state at SPLIT
+// (docs/internals/protocol/splits.md, "What each side keeps"). Parent and child run the same code
+// on the same state, and each keeps its part:
 //
 //   - A customer's account, with its name, holds and rows, goes to the shard that the new table names.
 //   - The company accounts keep their balances on the parent, and start empty on the child.

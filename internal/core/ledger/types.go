@@ -4,7 +4,7 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// TransferState is the state of an id at one shard (docs/internals/protocol.md, section 2).
+// TransferState is the state of an id at one shard (docs/internals/protocol/data-model.md).
 type TransferState uint8
 
 // The states of an id at a shard. Only a FINISH with certified facts ends Prepared. Committed and
@@ -72,14 +72,15 @@ const (
 	CmdFinish   CommandKind = 4
 	CmdPoison   CommandKind = 5 // writes a tombstone for one content of an id
 	CmdCancel   CommandKind = 6 // writes a wildcard tombstone, for any content of an id
-	// The commands of an audit (docs/internals/protocol.md, section 9).
+	// The commands of an audit (docs/internals/protocol/audits.md).
 	CmdBarrier  CommandKind = 7  // cuts the log and starts withholding replies
 	CmdVoid     CommandKind = 8  // ends withholding; the snapshot was not confirmed
 	CmdRelease  CommandKind = 9  // ends withholding; the snapshot was confirmed
 	CmdAllocate CommandKind = 10 // allocates the next audit number; first shard only
 	// CmdFinishVotes is a compact CmdFinish that commits transfers with consecutive votes.
 	CmdFinishVotes CommandKind = 11
-	// CmdGreet records the term of another shard's new leader (section 10).
+	// CmdGreet records the term of another shard's new leader
+	// (docs/internals/protocol/lost-data.md).
 	CmdGreet CommandKind = 12
 	// CmdChange makes changes that move no money, such as opening accounts (change.go).
 	CmdChange CommandKind = 13
@@ -172,7 +173,7 @@ type Command struct {
 	// Settled, in CmdTransfer and CmdPrepare, is an account whose prepared transfers the leader has
 	// settled, or 0. To settle them is to ask the other participants, and to finish those that are
 	// decided. An operation that lacks funds on this account is refused instead of deferred
-	// (section 8). See also SettledOnce and SettledFor.
+	// (docs/internals/protocol/refusals.md). See also SettledOnce and SettledFor.
 	Settled   shard.Account
 	Records   []Record      // CmdTransfer, CmdPrepare: operations, one after the other
 	Digests   []Digest      // CmdPrepare, one for each operation
@@ -258,7 +259,8 @@ const (
 	// caused it or found it.
 	ResultState ResultCode = iota
 	// ResultDefer means that the decision depends on how prepared transfers end, usually because
-	// funds are insufficient without them. It is not a vote, and nothing changed (section 8).
+	// funds are insufficient without them. It is not a vote, and nothing changed
+	// (docs/internals/protocol/refusals.md).
 	ResultDefer
 	// ResultConflict means that the id is used for other content, which amounts to an abort of the
 	// requested content. For a change or a step, it means that the request contradicts the state.

@@ -16,8 +16,8 @@ type EntryID struct {
 }
 
 // Witness is what a shard has recorded about another shard's log. It is derived from the recording
-// shard's own log, so it survives the loss of the other shard's disks (docs/internals/protocol.md,
-// section 10).
+// shard's own log, so it survives the loss of the other shard's disks
+// (docs/internals/protocol/lost-data.md).
 type Witness struct {
 	Shard shard.ID // the other shard
 	// GreetedIn is the newest term in which a leader of Shard has greeted this shard. Facts that

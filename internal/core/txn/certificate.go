@@ -60,7 +60,7 @@ type Vote struct {
 
 // Stamp records the state of the signer's log at the time of signing. Other shards remember it, so
 // that they can detect if the signer's cluster later loses committed entries
-// (docs/internals/protocol.md, section 10).
+// (docs/internals/protocol/lost-data.md).
 type Stamp struct {
 	Term  uint64         // the signing replica's term
 	Entry ledger.EntryID // an applied entry, no older than the votes; zero if they predate the log

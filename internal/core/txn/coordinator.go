@@ -88,7 +88,7 @@ const (
 // allocate.
 const MaxActions = 3
 
-// Coordinator is the client's side of one transfer (docs/internals/protocol.md, sections 3 and 5).
+// Coordinator is the client's side of one transfer (docs/internals/protocol/outcome.md).
 //
 // Unlike the coordinator of classic two-phase commit, it only learns the outcome and does not
 // choose it. A transfer is committed because every participant voted YES, or aborted because one
@@ -153,8 +153,7 @@ type Explanation struct {
 }
 
 // TextCheck says whether the text that the bank has stored for a transfer is the one that this
-// coordinator sent. It can differ if the id was sent before (docs/internals/protocol.md, section
-// 16).
+// coordinator sent. It can differ if the id was sent before (docs/internals/protocol/text.md).
 type TextCheck uint8
 
 // Results of comparing the texts. A higher value overrides a lower one.

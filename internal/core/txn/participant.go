@@ -60,7 +60,7 @@ type Timing struct {
 	SettleTicks  uint64 // interval between the inquiries of a settlement (default 4: 200 ms)
 }
 
-// DefaultTiming is the timing of docs/internals/protocol.md, section 5, for ticks of 50 ms.
+// DefaultTiming is the timing of docs/internals/protocol/outcome.md, for ticks of 50 ms.
 var DefaultTiming = Timing{InquireTicks: 20, PoisonTicks: 100, SettleTicks: 4}
 
 // maxAsk is the most items in one Ask.
@@ -157,7 +157,7 @@ type ParticipantOptions struct {
 	// Greeted reports whether another shard has answered this leader's greeting, the message with
 	// which a new leader announces its term and checks that its own shard has lost no entries.
 	// Until a shard has answered, its certificates cause no tombstone here
-	// (docs/internals/protocol.md, section 10). If Greeted is nil, all shards count as having
+	// (docs/internals/protocol/lost-data.md). If Greeted is nil, all shards count as having
 	// answered.
 	Greeted   func(shard.ID) bool
 	Placement Placement

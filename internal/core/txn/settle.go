@@ -8,9 +8,9 @@ import (
 )
 
 // Settlement finds out the outcomes of prepared transfers without forcing them. Strong reads and
-// deferred transfers need that (docs/internals/protocol.md, sections 7 and 8). It ends once each of
-// its transfers has either been finished on this shard, or is known to have been undecided at some
-// instant after the settlement began.
+// deferred transfers need that (docs/internals/protocol/reads.md and
+// docs/internals/protocol/refusals.md). It ends once each of its transfers has either been finished
+// on this shard, or is known to have been undecided at some instant after the settlement began.
 type Settlement struct {
 	Transfers []ledger.TransferID
 	// Undecided lists the transfers that were found to be undecided. When the settlement has ended,

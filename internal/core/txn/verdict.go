@@ -2,7 +2,7 @@ package txn
 
 import "raftbank/internal/core/ledger"
 
-// Verdict applies the commit rule (docs/internals/protocol.md, section 5) to a transfer with the
+// Verdict applies the commit rule (docs/internals/protocol/outcome.md) to a transfer with the
 // given number of participants. facts has at most one fact from each of them, in any order. A
 // participant that has not voted, or not answered, is left out or given as FactNone.
 //

@@ -212,7 +212,7 @@ type ProbeReply struct {
 }
 
 // Greet asks a server of another shard what that shard has recorded about the sender's log, so that
-// the sender can detect lost data (docs/internals/protocol.md, section 10).
+// the sender can detect lost data (docs/internals/protocol/lost-data.md).
 type Greet struct {
 	Shard shard.ID // the sender's shard
 	Term  uint64   // the sending leader's term; 0 from a server whose cluster has no log yet
@@ -335,7 +335,7 @@ type CancelRequest struct {
 }
 
 // BalanceRequest reads accounts. A strong (linearizable) read goes to the leader
-// (docs/internals/protocol.md, section 7). Any other read returns what the receiving replica has
+// (docs/internals/protocol/reads.md). Any other read returns what the receiving replica has
 // applied. Unlike query.Accounts, a strong read first asks the other participants about the
 // transfers that are prepared on the accounts, so it needs those shards to be reachable.
 type BalanceRequest struct {
@@ -344,7 +344,7 @@ type BalanceRequest struct {
 	Accounts []shard.Account
 }
 
-// AuditStep is what an AuditRequest asks for (docs/internals/protocol.md, section 9).
+// AuditStep is what an AuditRequest asks for (docs/internals/protocol/audits.md).
 type AuditStep uint8
 
 // Steps of an audit, in order. If a shard does not confirm, AuditVoid is sent instead of

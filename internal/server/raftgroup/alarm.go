@@ -14,7 +14,7 @@ import (
 // Data directories can be lost, restored from old copies, or copied while their server runs. A
 // replica cannot detect this from its own disk. The loss shows when one replica knows that an entry
 // is committed and a leader or a majority lacks it, which Raft rules out while all disks are
-// intact. A server's failure to answer is never evidence. docs/internals/protocol.md, section 10,
+// intact. A server's failure to answer is never evidence. docs/internals/protocol/lost-data.md
 // has the rules, and models/torn.pml checks them.
 
 // alarmEveryTicks is how often a replica repeats its alarm to the rest of its cluster: 1 s.

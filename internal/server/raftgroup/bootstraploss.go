@@ -17,7 +17,7 @@ import (
 )
 
 // This file has the checks for lost data that a Bootstrapper makes before its replica votes
-// (docs/internals/protocol.md, section 10).
+// (docs/internals/protocol/lost-data.md).
 
 // votersAt returns the voters as of an index: those of the applied state, with the membership
 // changes in the log up to that index. It returns nil if the log cannot be read that far.

@@ -34,7 +34,7 @@
 //   - A replica that finds that a committed entry is lost raises an alarm, which stops the shard
 //     (alarm.go).
 //
-// docs/internals/protocol.md, section 10, has the rules on lost data.
+// docs/internals/protocol/lost-data.md has the rules on lost data.
 //
 // # Identity and membership
 //

@@ -26,7 +26,7 @@ import (
 // the doubted term, does not become a candidate, and votes only for a log that is known to contain
 // every committed entry of the block (see covers). The doubt ends when its own log qualifies.
 //
-// docs/internals/protocol.md, "A discarded last block", has the full argument, and models/doubt.pml
+// docs/internals/protocol/last-block.md has the full argument, and models/doubt.pml
 // checks the rules.
 
 const (

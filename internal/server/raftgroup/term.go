@@ -9,7 +9,7 @@ import "math"
 //
 // The detection of lost data compares entries by index and term, and so depends on this: in the
 // probes of a starting server, in a follower's check of its leader, and in what other shards record
-// about this one (docs/internals/protocol.md, section 10).
+// about this one (docs/internals/protocol/lost-data.md).
 
 // electionBits is the width of the lower part.
 const electionBits = 24

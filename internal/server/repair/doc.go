@@ -1,6 +1,6 @@
 // Package repair replaces damaged blocks of a server's history with copies from the other servers
-// of its cluster, and sends them the copies that they need (docs/internals/protocol.md,
-// "Repairing the history"). It also takes blocks from a client that reads a backup (frombackup.go).
+// of its cluster, and sends them the copies that they need (docs/internals/protocol/repair.md). It
+// also takes blocks from a client that reads a backup (frombackup.go).
 //
 // It needs no leader, no log and no ledger, so it also runs on a server that cannot load its state.
 // It reads no clock and starts no goroutine, and reaches the disk only through a History.

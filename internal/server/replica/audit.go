@@ -27,7 +27,7 @@ type auditTimer struct {
 	since  uint64 // tick at which the timer started
 }
 
-// audit serves one step of an audit (docs/internals/protocol.md, section 9). The replies reveal
+// audit serves one step of an audit (docs/internals/protocol/audits.md). The replies reveal
 // nothing about entries after the BARRIER, so they are never withheld.
 func (r *Replica) audit(c call, m *wire.AuditRequest) {
 	if !r.leading(c) || !r.hasCapacity(c, 0) {

@@ -9,8 +9,8 @@ import (
 )
 
 // This file keeps the list bank_accounts in the server's configuration consistent with the list in
-// the log (docs/internals/protocol.md, "Names of the company accounts"). Clients compare their list
-// with the server's when they connect.
+// the log (docs/internals/protocol/settings.md, "Names of the company accounts"). Clients compare
+// their list with the server's when they connect.
 
 // proposeChanges queues changes for the log. If they raise the shard's format level to
 // ledger.LevelNames, it adds the configured names of the company accounts to the same command, so

@@ -12,7 +12,7 @@ import (
 
 // A transfer that lacks funds is not refused while other transfers are prepared on its account,
 // because their outcomes could make the money available. The leader defers it, settles those
-// transfers, and then proposes it again. See docs/internals/protocol.md, section 8.
+// transfers, and then proposes it again. See docs/internals/protocol/refusals.md.
 
 // maxDeferrals bounds how often one transfer is deferred. Another round is needed only if other
 // transfers have taken the money that it was waiting for.

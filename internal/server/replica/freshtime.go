@@ -9,7 +9,7 @@ import (
 // An entry's time decides which holds have expired. It comes from the clock readings that the
 // leader has last received, which are old after a stall or an election. If that could make a
 // difference, the open proposals wait for one round trip that brings new readings. The leader's own
-// clock decides only whether they wait (docs/internals/protocol.md, "Expired holds").
+// clock decides only whether they wait (docs/internals/protocol/holds.md, "Expired holds").
 
 // timeIsStale reports whether a hold may have expired by this server's clock, but not by the time
 // that a new entry would have.

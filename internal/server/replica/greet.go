@@ -14,7 +14,7 @@ import (
 )
 
 // Greetings detect that a shard has lost committed entries, for example because its disks were
-// rolled back (docs/internals/protocol.md, section 10; models/greet.pml).
+// rolled back (docs/internals/protocol/lost-data.md; models/greet.pml).
 //
 // Each shard records a witness for every other shard: the newest entry of that shard's log that it
 // has seen in a certificate. A new leader sends a greeting with its term and its witness to every

@@ -16,7 +16,7 @@ import (
 
 // A plan is a proposed split of one shard, the parent. The bank's first shard opens one plan at a
 // time, and the parent accepts or cancels it. A client carries the certificates between the two
-// shards (docs/internals/protocol.md, section 17; models/plan.pml).
+// shards (docs/internals/protocol/splits.md; models/plan.pml).
 
 // grow serves wire.AdminGrow. Every step first checks the state at a read index, so repeating a
 // step that has been applied writes nothing.

@@ -12,9 +12,9 @@ import (
 )
 
 // A request is served only under the version of the placement table by which its caller routed it
-// (docs/internals/protocol.md, section 17). admit checks the version when the request arrives. Log
-// commands carry the version, and the ledger checks it again when it applies them. Scans and counts
-// check it when they finish. All other waiting requests are rejected by changeTable.
+// (docs/internals/protocol/across-a-split.md). admit checks the version when the request arrives.
+// Log commands carry the version, and the ledger checks it again when it applies them. Scans and
+// counts check it when they finish. All other waiting requests are rejected by changeTable.
 
 // placement is derived from the applied placement table. Only the bank's original clusters are
 // taken from the configuration, which may lack splits or list one that has not happened.

@@ -142,10 +142,10 @@ func (r *Replica) balances(c call, m *wire.BalanceRequest) {
 	}
 }
 
-// readAccounts serves a strong read whose read index has been applied (docs/internals/protocol.md,
-// section 7). A transfer that is still prepared here may already be committed and acknowledged. So
-// readAccounts copies the accounts, asks the other shards about the transfers that are prepared on
-// them (see settle.go), and applies the outcomes to the copy.
+// readAccounts serves a strong read whose read index has been applied
+// (docs/internals/protocol/reads.md). A transfer that is still prepared here may already be
+// committed and acknowledged. So readAccounts copies the accounts, asks the other shards about the
+// transfers that are prepared on them (see settle.go), and applies the outcomes to the copy.
 //
 // The reply cannot use the current balances. A transfer X that was prepared after the read index
 // may be acknowledged while it is still prepared here. If its caller's next transfer Y is then

@@ -18,7 +18,7 @@ import (
 // are prepared on this shard. They wait while the leader settles those transfers: its
 // txn.Participant asks the other shards about them, and finishes the ones that are decided.
 // Settling never forces an outcome, so it can also find that a transfer is still undecided. See
-// docs/internals/protocol.md, sections 7 to 9.
+// docs/internals/protocol/reads.md, refusals.md and audits.md.
 
 // settleReadTicks is how long a strong read waits for other shards before it gets BUSY.
 const settleReadTicks = 100

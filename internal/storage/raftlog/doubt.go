@@ -21,7 +21,7 @@ const (
 // was a torn write, which is harmless, or was written completely and damaged later. If it was
 // complete, the server may have acknowledged entries that it no longer has, and its vote could
 // elect a leader that lacks them. It must therefore restrict its part in elections until it has
-// caught up (see "A discarded last block" in docs/internals/protocol.md).
+// caught up (see docs/internals/protocol/last-block.md).
 //
 // The zero value means no doubt. A Doubt is unrelated to the in-doubt transactions of two-phase
 // commit.

@@ -308,7 +308,7 @@ func (r *run) strikeDiskFull(_ *rand.Rand, n int) error {
 // crashed names what is counted when a client has died at a point.
 func crashed(point int) string { return fmt.Sprintf("client killed at crash point %d", point) }
 
-// crashes runs client processes that die at the crash points of docs/internals/protocol.md, section 11, while two other clients settle
+// crashes runs client processes that die at the crash points of docs/internals/protocol/invariants.md, while two other clients settle
 // each transfer at once: second incarnations. Point 7 is a late copy of 2: the network faults make such copies.
 func (r *run) crashes(random *rand.Rand) {
 	for n := 0; r.ctx.Err() == nil; n++ {

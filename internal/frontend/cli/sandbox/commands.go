@@ -23,8 +23,8 @@ type Faults interface {
 	Partition(ctx context.Context, groups [][]int) (string, error)
 	// Heal removes all partitions.
 	Heal(ctx context.Context) (string, error)
-	// CrashClient kills a coordinator at a crash point of docs/internals/protocol.md, section 11. args has
-	// the transfer's accounts and amount, or is empty.
+	// CrashClient kills a coordinator at a crash point of docs/internals/protocol/invariants.md.
+	// args has the transfer's accounts and amount, or is empty.
 	CrashClient(ctx context.Context, point int, args []string) (string, error)
 	// Leader returns the leader of a cluster.
 	Leader(ctx context.Context, id shard.ID) (int, error)

@@ -21,8 +21,8 @@ import (
 	"raftbank/internal/text/human"
 )
 
-// The crash points of docs/internals/protocol.md, section 11. At points 1 to 6 a client just dies. The last
-// three also need a late message, a second client, or a client that breaks the protocol.
+// The crash points of docs/internals/protocol/invariants.md. At points 1 to 6 a client just dies.
+// The last three also need a late message, a second client, or a client that breaks the protocol.
 const (
 	crashAfterNo    = 6
 	crashLateCopy   = 7
