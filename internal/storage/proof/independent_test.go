@@ -21,15 +21,16 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// pageVerifier checks signatures and roots as docs/reference/formats.md describes them. It uses no
-// code of raftbank, and reads the kinds of rows from the page itself.
+// pageVerifier checks signatures and roots as docs/internals/formats/signed-checkpoints.md describes
+// them. It uses no code of raftbank, and reads the kinds of rows from the page itself.
 type pageVerifier struct {
 	names     map[byte]string
 	keepsText map[byte]bool
 }
 
 func readFormatsPage() pageVerifier {
-	_, section, _ := strings.Cut(string(must(os.ReadFile("../../../docs/reference/formats.md"))), "### Rows and leaves")
+	page := must(os.ReadFile("../../../docs/internals/formats/signed-checkpoints.md"))
+	_, section, _ := strings.Cut(string(page), "\n## Rows and leaves")
 	section, _, _ = strings.Cut(section, "\n#")
 	v := pageVerifier{map[byte]string{}, map[byte]bool{}}
 	for _, m := range regexp.MustCompile("(?m)^\\| ([0-9]+) \\| `(.+?)` \\|.*\\| (Kept|Zeroed) \\|").FindAllStringSubmatch(section, -1) {
@@ -168,7 +169,7 @@ func TestAVerifierThatFollowsThePageAcceptsEveryKindOfRow(t *testing.T) {
 		switch known := !errors.Is(new(ledger.Row).Decode(row), ledger.ErrFormat); {
 		case !known && page.names[kind] == "":
 		case page.names[kind] != name || page.keepsText[kind] == ledger.Erasable(row):
-			t.Errorf("row kind %d (%s) is missing or wrong under \"Rows and leaves\" in formats.md", kind, name)
+			t.Errorf("row kind %d (%s) is missing or wrong under \"Rows and leaves\" in signed-checkpoints.md", kind, name)
 		case !written[kind]:
 			t.Errorf("everyKindOfRow writes no row of kind %d (%s)", kind, name)
 		}

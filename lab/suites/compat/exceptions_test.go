@@ -5,6 +5,7 @@ package compat
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,8 +14,7 @@ import (
 
 const (
 	exceptionsFile = "testdata/answers/exceptions.txt"
-	upgradePage    = "../../../docs/manual/11-upgrading.md"
-	changesPage    = "../../../docs/reference/changes.md"
+	releasePages   = "../../../docs/releases/*.md"
 
 	replayPays = "a replay pays"
 )
@@ -55,13 +55,17 @@ func (r release) exceptedDifferences(t *testing.T, sent []exchange) (all []strin
 	return all
 }
 
-// readUpgradeNotes returns the upgrade page, followed by the page that covers older releases.
+// readUpgradeNotes returns the pages of all releases, including the one with the table of releases.
 func readUpgradeNotes(t *testing.T) string {
-	newest, err := os.ReadFile(upgradePage)
+	pages, err := filepath.Glob(releasePages)
 	must(t, err)
-	older, err := os.ReadFile(changesPage)
-	must(t, err)
-	return string(newest) + string(older)
+	var notes strings.Builder
+	for _, page := range pages {
+		text, err := os.ReadFile(page)
+		must(t, err)
+		notes.Write(text)
+	}
+	return notes.String()
 }
 
 // releaseOf looks up a version in the table of releases.
@@ -69,7 +73,7 @@ func releaseOf(t *testing.T, version string) release {
 	row := regexp.MustCompile(`(?m)^\| ` + regexp.QuoteMeta(version) + ` \| ([0-9a-f]{7})`)
 	r := release(firstMatch(row, readUpgradeNotes(t)))
 	if !slices.Contains(releases(t), r) {
-		t.Fatalf("%s has no recorded release %q", changesPage, version)
+		t.Fatalf("%s have no recorded release %q", releasePages, version)
 	}
 	return r
 }
@@ -95,6 +99,6 @@ func TestAnswersOnTheUpgradePage(t *testing.T) {
 	slices.Sort(got)
 	slices.Sort(want)
 	if !slices.Equal(got, want) {
-		t.Errorf("%s and %s list:\n%s\n%s lists:\n%s", upgradePage, changesPage, got, exceptionsFile, want)
+		t.Errorf("%s list:\n%s\n%s lists:\n%s", releasePages, got, exceptionsFile, want)
 	}
 }
