@@ -57,8 +57,8 @@ gzip -9n "$share/doc/raftbank/licences"
 gzip -9n <CHANGELOG.md >"$share/doc/raftbank/CHANGELOG.md.gz"
 # The pages keep their folders, so that the links between them work.
 install -m 644 docs/README.md docs/openapi.json docs/alerts.yml "$share/doc/raftbank/"
-for folder in manual reference internals pictures; do
-  install -D -m 644 -t "$share/doc/raftbank/$folder" "docs/$folder"/*
+find docs -mindepth 2 -type f ! -name '.*' | while read -r file; do
+  install -D -m 644 "$file" "$share/doc/raftbank/${file#docs/}"
 done
 case $version in *-*) changelog=changelog.Debian.gz ;; *) changelog=changelog.gz ;; esac
 gzip -9n >"$share/doc/raftbank/$changelog" <<END

@@ -35,13 +35,13 @@ type proxied struct {
 }
 
 // TestBehindNginx puts a bank behind Debian's nginx, with TLS and a path prefix: once as
-// docs/reference/operations.md says, and once with proxy_pass as the only setting.
+// docs/operate/serve-http.md says, and once with proxy_pass as the only setting.
 func TestBehindNginx(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/operations.md")
+	page, err := os.ReadFile("../../../docs/operate/serve-http.md")
 	must(t, err)
 	documented := regexp.MustCompile("(?s)```nginx\n(.*?)```").FindStringSubmatch(string(page))
 	if documented == nil {
-		t.Fatal("docs/reference/operations.md has no nginx configuration")
+		t.Fatal("docs/operate/serve-http.md has no nginx configuration")
 	}
 	bare := regexp.MustCompile(`(?m)^ *(proxy_http_version|proxy_set_header|proxy_read_timeout|client_max_body_size|keepalive) .*\n`).ReplaceAllString(documented[1], "")
 	bank := startProtected(t)

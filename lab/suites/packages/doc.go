@@ -1,7 +1,7 @@
 // Package packages tests the Debian package with its units, and the image of the Dockerfile. It also
-// runs docs/manual/08-operations.md and docs/reference/operations.md, block by block, on three
-// machines, later six, and the operator's own. All are disposable copies of this machine
-// (machine.sh). That needs root or sudo, openssh-server and python3.
+// runs the pages in docs/operate, block by block, on three machines, later six, and the operator's
+// own. All are disposable copies of this machine (machine.sh). That needs root or sudo,
+// openssh-server and python3.
 //
 //	go test -tags packages ./lab/suites/packages
 package packages

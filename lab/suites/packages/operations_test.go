@@ -15,28 +15,31 @@ import (
 	"testing"
 )
 
-// pages are the documents whose commands TestOperations runs.
-var pages = []string{"docs/manual/08-operations.md", "docs/reference/operations.md"}
-
-// order has every title of the pages that has commands under it. Those of the manual keep their
-// order, and those of the reference come where the bank is in the state that they need.
+// order has every title in docs/operate that has commands under it. The titles of one page keep
+// their order, and each page comes where the bank is in the state that it needs.
 var order = []string{
-	"Production deployment",
-	"HTTP API and console",
-	"Backups",
-	"Continuous backups",
-	"Verifying backups",
-	"Retention",
-	"Rolling upgrade",
-	"Replacing a machine",
-	"Replacing a machine by one with another address",
-	"Rotating a compromised key",
-	"Restoring from a backup",
-	"After a restore",
-	"Webhooks after a restore",
-	"Recovering from the loss of two machines",
-	"Growing the bank",
-	"Moving a bank from one machine to three",
+	"Create the configuration and the key",
+	"Start the servers",
+	"Make a first payment",
+	"Start the client server",
+	"Take a backup",
+	"Start the backup service",
+	"Verify the backups in the bucket",
+	"Prune every day",
+	"Upgrade one machine at a time",
+	"Finish the upgrade",
+	"Keep the host name",
+	"Use another address",
+	"Introduce the new key",
+	"Replace the tokens and drop the old key",
+	"Restore the data",
+	"Switch to the new bank",
+	"Resume webhooks",
+	"Rebuild the bank from the remaining machine",
+	"Decide whether to split",
+	"Start the new servers",
+	"Split the cluster",
+	"Move a bank from one machine to three",
 }
 
 // block is a block of commands on a page.
@@ -83,7 +86,7 @@ type occasion struct {
 
 // occasions are by title. Commands under another one are run as they are.
 var occasions = map[string]occasion{
-	"Production deployment": {after: func(s *site, _ string) {
+	"Make a first payment": {after: func(s *site, _ string) {
 		s.want("raftbank balance user-42:eur", "50.00")
 		// What init prints makes a bank as well. This one has the numbered accounts that later checks use.
 		s.each("systemctl stop 'raftbank@*'; rm -r /etc/raftbank/* /var/lib/raftbank/* /etc/systemd/system/*.wants/raftbank@*")
@@ -93,7 +96,7 @@ var occasions = map[string]occasion{
 			s.without(name, 1)
 		}
 	}},
-	"HTTP API and console": {says: `"status":"committed"`, after: func(s *site, _ string) {
+	"Start the client server": {says: `"status":"committed"`, after: func(s *site, _ string) {
 		s.want("raftbank balance alice:eur", "100.00")
 		s.followGuide()
 		a := s.machines["a.example"]
@@ -105,12 +108,12 @@ var occasions = map[string]occasion{
 			systemctl daemon-reload; systemctl restart 'raftbank*'`)
 		s.operator.want("curl --silent --show-error --fail --retry 30 --retry-delay 1 --insecure https://a.example:9000/readyz http://a.example:9101/metrics", "ok", "raftbank_server_serving")
 	}},
-	"Backups": {
+	"Take a backup": {
 		before: func(s *site) { s.want(early, "COMMITTED") },
 		says:   "totals match the audit",
 		after:  func(s *site, _ string) { s.want("raftbank status", "Last backup: ") },
 	},
-	"Continuous backups": {
+	"Start the backup service": {
 		before: (*site).createBucket,
 		after: func(s *site, _ string) {
 			s.machines["b.example"].want(`until curl --silent --fail 127.0.0.1:9097/readyz; do sleep 0.2; done
@@ -123,12 +126,14 @@ var occasions = map[string]occasion{
 				systemctl disable --now raftbank-backup; rm -r /var/lib/raftbank-backup /etc/raftbank/backup.*`)
 		},
 	},
-	"Verifying backups": {says: "totals match the audit", after: func(s *site, _ string) { s.want(late, "COMMITTED") }},
-	"Rolling upgrade": {
+	"Verify the backups in the bucket": {says: "totals match the audit", after: func(s *site, _ string) { s.want(late, "COMMITTED") }},
+	"Upgrade one machine at a time": {
 		before: func(s *site) {
 			s.giveNext()
 			s.served = s.customer()
 		},
+	},
+	"Finish the upgrade": {
 		says: "The upgrade is finished",
 		after: func(s *site, _ string) {
 			s.each("dpkg-query --show raftbank | grep -F " + next)
@@ -136,12 +141,12 @@ var occasions = map[string]occasion{
 			s.served()
 		},
 	},
-	"Replacing a machine": {
+	"Keep the host name": {
 		before: func(s *site) { s.boot("c.example") },
 		says:   "Any one machine may be stopped now: yes",
 		after:  func(s *site, _ string) { s.without("a.example", 1) },
 	},
-	"Replacing a machine by one with another address": {
+	"Use another address": {
 		before: func(s *site) {
 			s.machines["c.example"].burn()
 			delete(s.machines, "c.example")
@@ -157,15 +162,17 @@ var occasions = map[string]occasion{
 			s.moveBack()
 		},
 	},
-	"Rotating a compromised key": {
+	"Introduce the new key": {
 		before: func(s *site) { s.run("cp admin.token old.token") },
+	},
+	"Replace the tokens and drop the old key": {
 		after: func(s *site, _ string) {
 			s.want("raftbank balance 107", " 13")
 			s.followGuide() // with the new tokens
 			s.run("code=0; raftbank balance 107 --token-file old.token || code=$?; [ $code = 6 ] # not authorised")
 		},
 	},
-	"Restoring from a backup": {
+	"Restore the data": {
 		before: func(s *site) {
 			s.sendWebhooks()
 			s.boot(hosts...)
@@ -179,13 +186,13 @@ var occasions = map[string]occasion{
 			s.want("raftbank balance 107", " 13")
 		},
 	},
-	"After a restore": {says: "none lost, none added", after: func(s *site, _ string) {
+	"Switch to the new bank": {says: "none lost, none added", after: func(s *site, _ string) {
 		s.followGuide()
 		s.machines["b.example"].want("until curl --silent --fail 127.0.0.1:9097/readyz; do sleep 0.2; done")
 		s.want(`echo "$BACKUP_TO."; raftbank backup verify "$BACKUP_TO"`, "-2.", "totals match the audit")
 	}},
-	"Webhooks after a restore": {after: (*site).checkWebhooksResumed},
-	"Recovering from the loss of two machines": {
+	"Resume webhooks": {after: (*site).checkWebhooksResumed},
+	"Rebuild the bank from the remaining machine": {
 		before: func(s *site) {
 			s.want("raftbank check conservation", "OK") // so all servers have all that was paid
 			s.boot("a.example", "b.example")
@@ -198,14 +205,16 @@ var occasions = map[string]occasion{
 			s.without("c.example", 1)
 		},
 	},
-	"Moving a bank from one machine to three": {before: (*site).runLocalBank, says: "nothing is lost", after: (*site).checkMoved},
-	"Growing the bank": {
+	"Move a bank from one machine to three": {before: (*site).runLocalBank, says: "nothing is lost", after: (*site).checkMoved},
+	"Decide whether to split": {
 		before: func(s *site) {
 			s.run("cp rescued/bank.* raftbank-machines; cp $RAFTBANK_TOKEN_FILE new.token; mv new.token admin.token\n" +
 				"export RAFTBANK_CONFIG=$PWD/raftbank-machines/bank.toml RAFTBANK_TOKEN_FILE=$PWD/admin.token")
 			s.boot(newHosts...)
 			s.served = s.customer()
 		},
+	},
+	"Split the cluster": {
 		says: "Split C1 into C1 and C2",
 		after: func(s *site, _ string) {
 			s.served()
@@ -273,17 +282,17 @@ func (s *site) moveBack() {
 	delete(s.machines, "g.example")
 }
 
-// followGuide sends the first requests of docs/manual/03-payments.md, which open accounts and pay from @world,
+// followGuide sends the first requests of docs/guide/accounts.md, which open accounts and pay from @world,
 // with the application's token to the client server that the page has set up.
 func (s *site) followGuide() {
 	s.t.Helper()
-	guide, err := os.ReadFile("../../../docs/manual/03-payments.md")
+	guide, err := os.ReadFile("../../../docs/guide/accounts.md")
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	requests := slices.DeleteFunc(blocksOf(string(guide)), func(b block) bool { return !strings.Contains(b.commands, "$BANK/v1/") })
 	if len(requests) < 2 {
-		s.t.Fatal("docs/manual/03-payments.md has fewer than two blocks of requests to $BANK/v1/")
+		s.t.Fatal("docs/guide/accounts.md has fewer than two blocks of requests to $BANK/v1/")
 	}
 	token := s.operator.want("cat ~/shop.token")
 	s.machines["a.example"].want(`BANK=https://localhost:9000
@@ -338,12 +347,21 @@ func (s *site) giveNext() {
 	s.operator.want("cp /packages/raftbank.deb ~")
 }
 
-// blocksByTitle reads the commands of the pages, and checks that order has exactly their titles.
+// blocksByTitle reads the commands of the pages in docs/operate, and checks that order has exactly
+// their titles. It leaves out install.md, whose commands TestDebianPackage and TestImage run.
 func blocksByTitle(t *testing.T) map[string][]string {
 	t.Helper()
+	pages, err := filepath.Glob("../../../docs/operate/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
 	commands := map[string][]string{}
+	pageOf := map[string]string{}
 	for _, name := range pages {
-		page, err := os.ReadFile("../../../" + name)
+		if filepath.Base(name) == "install.md" {
+			continue
+		}
+		page, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -353,7 +371,12 @@ func blocksByTitle(t *testing.T) map[string][]string {
 			if at < previous {
 				t.Fatalf("%s: the title %q is missing from order, or out of place", name, b.title)
 			}
-			previous, commands[b.title] = at, append(commands[b.title], b.commands)
+			if other := pageOf[b.title]; other != "" && other != name {
+				t.Fatalf("both %s and %s have commands under %q", other, name, b.title)
+			}
+			previous = at
+			pageOf[b.title] = name
+			commands[b.title] = append(commands[b.title], b.commands)
 		}
 	}
 	for _, title := range slices.AppendSeq(slices.Clone(order), maps.Keys(occasions)) {
@@ -364,7 +387,7 @@ func blocksByTitle(t *testing.T) map[string][]string {
 	return commands
 }
 
-// TestOperations runs every block of commands of the pages, in one shell.
+// TestOperations runs the sh blocks of the pages in docs/operate, in one shell.
 func TestOperations(t *testing.T) {
 	needDebian(t)
 	blocks := blocksByTitle(t)

@@ -168,7 +168,8 @@ func TestDebianPackage(t *testing.T) {
 	m.want("systemd-analyze verify raftbank@1.service raftbank-client.service raftbank-webhook.service raftbank-backup.service")
 	m.want("gzip -dc /usr/share/man/man1/raftbank.1.gz | grep -e ^.SH -e '^raftbank server'", "raftbank server ID [PORT]", ".SH USAGE")
 	// The documentation keeps its folders, so that its relative links work.
-	m.want("cd /usr/share/doc/raftbank/manual; ls 08-operations.md ../README.md ../reference/operations.md ../internals/protocol.md " +
+	m.want("cd /usr/share/doc/raftbank/operate; ls deploy.md ../README.md ../guide/accounts.md ../reference/commands.md " +
+		"../releases/README.md ../internals/protocol.md ../internals/protocol/*.md ../internals/formats/*.md " +
 		"../alerts.yml ../openapi.json ../pictures/payment.png")
 	m.want("bash -c '. /usr/share/bash-completion/completions/raftbank'")
 

@@ -8,16 +8,16 @@ import (
 	"testing"
 )
 
-// installPage returns what the pattern's group matches in docs/manual/01-install.md.
+// installPage returns what the pattern's group matches in docs/operate/install.md.
 func installPage(t *testing.T, pattern string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/manual/01-install.md")
+	page, err := os.ReadFile("../../../docs/operate/install.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	found := regexp.MustCompile(pattern).FindSubmatch(page)
 	if found == nil {
-		t.Fatalf("nothing in docs/manual/01-install.md matches %s", pattern)
+		t.Fatalf("nothing in docs/operate/install.md matches %s", pattern)
 	}
 	return string(found[1])
 }
