@@ -24,10 +24,30 @@ import (
 // The right transfer allows some refunds, so the counterpart of refund lacks it too.
 var allRightsBut = map[string]string{"read": "", "refund": "operate", "transfer": "operate", "accounts": "transfer,operate"}
 
-// TestGuide runs every example of docs/manual/03-payments.md, 05-search-events-exports.md and 07-cards.md,
-// in order, and compares the responses with the pages. It does so against the open bank that the first
-// page starts, and against a protected bank of three clusters, served as in docs/reference/http.md,
-// where each example must fail without its stated right and succeed with only that.
+// guidePages are the pages whose examples share one bank, in reading order. Paths are relative to docs.
+var guidePages = []string{
+	"guide/accounts.md",
+	"guide/payments.md",
+	"guide/retries.md",
+	"guide/holds.md",
+	"guide/refunds.md",
+	"guide/clients.md",
+	"guide/search.md",
+	"guide/statements.md",
+	"guide/events.md",
+	"guide/webhooks.md",
+	"guide/exports.md",
+	"guide/erase-text.md",
+	"guide/console.md",
+	"../examples/cards/README.md",
+	"../examples/cards/out-of-order.md",
+	"../examples/cards/limits.md",
+}
+
+// TestGuide runs every example of guidePages, in order, and compares the responses with the pages.
+// It does so against the open bank that the first page starts, and against a protected bank of three
+// clusters, served as in docs/reference/http.md, where each example must fail without its stated right
+// and succeed with only that.
 func TestGuide(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts real servers")
@@ -36,8 +56,10 @@ func TestGuide(t *testing.T) {
 		t.Skip("needs curl 7.82 or later: ", err)
 	}
 	t.Parallel()
-	examples := append(readExamples(t, "manual/03-payments.md"), readExamples(t, "manual/05-search-events-exports.md")...)
-	examples = append(examples, readExamples(t, "manual/07-cards.md")...)
+	var examples []pageExample
+	for _, page := range guidePages {
+		examples = append(examples, readExamples(t, page)...)
+	}
 	start, address, steps := examples[0], examples[1], examples[2:]
 
 	t.Run("open", func(t *testing.T) {
@@ -107,7 +129,7 @@ func newGuideReader(t *testing.T) *guideReader {
 	return r
 }
 
-// keepOneCluster cuts the configuration down to the bank that the manual starts.
+// keepOneCluster cuts the configuration down to the bank that the guide starts.
 func (r *guideReader) keepOneCluster() {
 	r.t.Helper()
 	one := shard.DefaultTopology()

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -39,7 +40,7 @@ func readExamples(t *testing.T, name string) (examples []pageExample) {
 	page, end := string(data), 0
 	for _, at := range codeBlock.FindAllStringSubmatchIndex(page, -1) {
 		before, language, code := page[end:at[0]], page[at[2]:at[3]], page[at[4]:at[5]]
-		place := fmt.Sprintf("docs/%s:%d", name, 1+strings.Count(page[:at[0]], "\n"))
+		place := fmt.Sprintf("%s:%d", path.Join("docs", name), 1+strings.Count(page[:at[0]], "\n"))
 		end = at[1]
 		switch last := len(examples) - 1; {
 		case language == "python": // lab/suites/clients runs it

@@ -22,9 +22,9 @@ func TestSDKForPythonPassesItsOwnTests(t *testing.T) {
 	w.with("PYTHONDONTWRITEBYTECODE=1").run(t, "pytest", "-q")
 }
 
-// followManual runs the Python program of the manual's page on payments twice.
+// followManual runs the Python program of docs/guide/clients.md twice.
 func (b *sdkBank) followManual(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/manual/03-payments.md")
+	page, err := os.ReadFile("../../../docs/guide/clients.md")
 	check(t, err)
 	programs := regexp.MustCompile("(?s)```python\n(.*?)```").FindAllSubmatch(page, -1)
 	if len(programs) != 1 {

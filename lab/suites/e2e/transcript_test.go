@@ -21,7 +21,7 @@ import (
 // TestTranscripts types the commands in the console blocks of two pages, and compares the output.
 // With -v it prints the output, from which the pages can be updated.
 func TestTranscripts(t *testing.T) {
-	for _, page := range []string{"README.md", "docs/manual/nine-server-bank.md"} {
+	for _, page := range []string{"README.md", "docs/guide/nine-server-bank.md"} {
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			steps := readTranscript(t, "../../../"+page)
 			if len(steps) == 0 {

@@ -1,5 +1,5 @@
-// Package install runs the commands of docs/manual/01-install.md and docs/reference/builds.md
-// outside the checkout.
+// Package install runs the commands of docs/guide/first-payment.md, docs/guide/testing.md and
+// docs/reference/builds.md outside the checkout.
 //
 // TestInstall starts from a git URL: a build, the first payment, a module that imports the Go
 // client, and the Debian package. It also checks that every kind of build reports its commit's

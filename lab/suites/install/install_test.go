@@ -17,7 +17,10 @@ import (
 	"raftbank/lab/fixtures/process"
 )
 
-const buildsPage = "docs/reference/builds.md"
+const (
+	buildsPage  = "docs/reference/builds.md"
+	testingPage = "docs/guide/testing.md"
+)
 
 func TestInstall(t *testing.T) {
 	origin := newOrigin(t)
@@ -56,7 +59,7 @@ func fromClone(u user, version string) {
 // firstPayment makes the page's first payment twice, in a bank on free ports instead of the default ones.
 func firstPayment(u user) {
 	t, dir := u.t, u.t.TempDir()
-	steps := blocks(t, "Your first payment", 3)
+	steps := blocks(t, "Your first payment", 4)
 	ports, err := freeport.Take(2)
 	if err != nil {
 		t.Fatal(err)
@@ -79,7 +82,7 @@ func firstPayment(u user) {
 	for range 2 {
 		u.want(dir, pay, `"balance":"5000"`)
 	}
-	u.want(dir, steps[2], "deposit-1")
+	u.want(dir, steps[3], "deposit-1")
 }
 
 // fromModule installs raftbank without a clone, and runs the page's Go program and its Go test.
@@ -94,7 +97,7 @@ func fromModule(u user, version string) {
 	u.run(dir, strings.ReplaceAll(client[1], "@main", "@"+commit))
 	u.want(dir, "cat go.mod", "replace raftbank => git.example.com/raftbank.git v0.0.0-20260104093001-")
 
-	test := blocks(t, "Testing your application", 3)
+	test := blocksOf(t, testingPage, "In Go", 2)
 	write(t, filepath.Join(dir, "main_test.go"), test[0])
 	u.want(dir, test[1], "PASS\nok  \tshop\t")
 

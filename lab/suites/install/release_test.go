@@ -73,7 +73,7 @@ func fromWheel(u user) {
 	u.want(dir, "python3 -m zipfile --list *.whl", "LICENSE")
 
 	u.run(dir, activate+`pip install --quiet --constraint "$HOST/raftbank.git/lab/suites/clients/testdata/tools.txt" pytest`)
-	write(t, filepath.Join(dir, "test_shop.py"), blocks(t, "Testing your application", 3)[2])
+	write(t, filepath.Join(dir, "test_shop.py"), blocksOf(t, testingPage, "In Python", 1)[0])
 	u.want(dir, activate+"pytest", "1 passed")
 
 	t.Run("README", func(t *testing.T) {

@@ -117,10 +117,11 @@ func (u user) want(dir, commands, text string) {
 	}
 }
 
-// blocks returns the code blocks under a heading of the manual's page, of which there must be count.
+// blocks returns the code blocks under a heading of the page on the first payment, of which
+// there must be count.
 func blocks(t *testing.T, heading string, count int) []string {
 	t.Helper()
-	return blocksOf(t, "docs/manual/01-install.md", heading, count)
+	return blocksOf(t, "docs/guide/first-payment.md", heading, count)
 }
 
 // blocksOf is like blocks, for any page of the repository.
