@@ -182,7 +182,7 @@ func (r *repairRun) refusal(servers []api.ServerStorageCheck) *api.Error {
 	for _, s := range servers {
 		if why := r.target(s.Server).Refusal; why != nil && !passed(s) {
 			return &api.Error{Code: api.CodeViolation, Phase: phaseRepair, Message: why.Error(),
-				Hint: "keep the servers running and try another backup. If none helps, see \"Damaged data\" in the manual"}
+				Hint: "keep the servers running and try another backup. If none helps, see docs/operate/damaged-data.md"}
 		}
 	}
 	return nil

@@ -82,7 +82,7 @@ func MarkSetupError(e *api.Error) {
 	case api.CauseOtherBank:
 		code, e.Hint = api.CodeUsage, "stop the servers, put their data directories back or restore a backup, and then restart this client"
 	case api.CauseOldServer:
-		code, e.Hint = api.CodeUsage, "migrate the servers as docs/internals/migration.md describes, or use the client of raftbank 0.1"
+		code, e.Hint = api.CodeUsage, "migrate the servers as docs/releases/migrate-from-0.1.0.md describes, or use the client of raftbank 0.1"
 	default:
 		return
 	}

@@ -440,7 +440,7 @@ func (b *fakeBank) CheckConservation(context.Context) (client.Check, error) {
 	case "violation":
 		v.OK, v.Total, hashes = &no, "9999", &no
 		v.Note = "C1: servers 1 and 2 differ at index 1204"
-		v.Error = &client.Error{Code: client.CodeViolation, Message: v.Note, Hint: "keep every data directory as it is; see docs/reference/cli.md, check"}
+		v.Error = &client.Error{Code: client.CodeViolation, Message: v.Note, Hint: "keep every data directory as it is; see docs/operate/check.md"}
 	}
 	sh := client.ShardCheck{Shard: 1, Cluster: "C1", Totals: fakeTotals(v.Total, "-10000"), InFlight: v.InFlight, HashesOK: hashes}
 	for n := 1; n <= 3; n++ {

@@ -38,7 +38,8 @@ func commandReference(root *cobra.Command) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# Command reference\n\n<!-- Generated from the commands. Do not edit; run: %s -->\n\n", regenerate)
 	b.WriteString("This page lists every command of `raftbank` with its flags, as `raftbank COMMAND --help` does.\n" +
-		"[Command line](cli.md) covers output formats, exit codes, JSON fields, file formats and the shell.\n\n| Task | Commands |\n|---|---|\n")
+		"See also the [conventions and output formats](cli.md), [JSON fields](json-fields.md), [exit codes](errors.md) and\n" +
+		"[the shell](shell.md).\n\n| Task | Commands |\n|---|---|\n")
 	groups := groupsOf(root)
 	for _, g := range groups {
 		var links []string
@@ -47,8 +48,8 @@ func commandReference(root *cobra.Command) string {
 		}
 		fmt.Fprintf(&b, "| %s | %s |\n", g.title, strings.Join(links, ", "))
 	}
-	b.WriteString("\n## Global flags\n\nEvery command accepts these flags. Any flag can also be set by an environment variable:\n" +
-		"`--data-dir` is `RAFTBANK_DATA_DIR`. A flag overrides its variable.\n")
+	b.WriteString("\n## Global flags\n\nEvery command accepts these flags. Most flags can also be set by an\n" +
+		"[environment variable](configuration.md#environment-variables): `--data-dir` is `RAFTBANK_DATA_DIR`.\n")
 	writeFlagTable(&b, root.PersistentFlags())
 	for _, g := range groups {
 		fmt.Fprintf(&b, "\n## %s\n", g.title)

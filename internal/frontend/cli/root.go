@@ -78,7 +78,8 @@ func newRootCmd(a *App) *cobra.Command {
 			"  raftbank transfer @world ana:eur 50.00 --id deposit-1\n" +
 			"  raftbank history ana:eur\n\n" +
 			"Run \"raftbank demo\" to watch a temporary bank survive crashes.\n\n" +
-			"Any flag can also be set by an environment variable: --data-dir is RAFTBANK_DATA_DIR.\n\n" +
+			"Most flags can also be set by an environment variable: --data-dir is RAFTBANK_DATA_DIR. " +
+			"For the exceptions, see docs/reference/configuration.md.\n\n" +
 			"Exit codes: 0 success, 1 internal error, 2 invalid usage, 3 refused by the ledger, 4 unavailable, " +
 			"5 outcome unknown, 6 not authorised, 7 a check found a violation, 130 interrupted.",
 		Version:       version,

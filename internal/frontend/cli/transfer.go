@@ -94,7 +94,7 @@ func newTransferCmd(a *App) *cobra.Command {
 	cmd.Flags().StringVar(&t.Currency, "currency", "", "currency `CODE`; needed only if both accounts are company accounts")
 	noteFlags(cmd.Flags(), &t.Note)
 	termsFlags(cmd.Flags(), &t.Terms)
-	cmd.Flags().IntVar(&t.CrashPoint, "crash-point", 0, "kill this client at a crash point of docs/internals/protocol.md, section 11")
+	cmd.Flags().IntVar(&t.CrashPoint, "crash-point", 0, "kill this client at a crash point of docs/internals/protocol/invariants.md")
 	_ = cmd.Flags().MarkHidden("crash-point") // the flag exists, so this cannot fail
 	return cmd
 }

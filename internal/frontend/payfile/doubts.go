@@ -235,7 +235,7 @@ func (l *layout) checkPostings() error {
 	dated := count(func(c column) bool { return c.has(dateWord) }) > 0
 	if named > 0 && parties < 2 && (count(isSide) >= 2 || signed && dated) {
 		return errors.New("this looks like a journal with one posting per row, but each line needs both a payer and a payee: " +
-			`convert it as "Journals with one posting per row" in docs/manual/06-files.md describes`)
+			`convert it as "Journals with one posting per row" in docs/guide/import.md describes`)
 	}
 	return nil
 }
