@@ -4,12 +4,12 @@ package api
 // cluster's log. Total, Expected, Posted and InFlight are in the currency of the founding accounts,
 // those that were created with the bank. Totals covers every currency.
 type Audit struct {
-	OK         *bool        `json:"ok"` // the books balance; nil if no cut could be taken
-	Epoch      uint32       `json:"epoch"`
+	OK         *bool        `json:"ok"`                 // the books balance; nil if no cut could be taken
+	Epoch      uint32       `json:"epoch"`              // the audit's number
 	Total      string       `json:"total,omitempty"`    // the sum of the customers' balances
 	Expected   string       `json:"expected,omitempty"` // what the company accounts show as owed to customers
 	Posted     string       `json:"posted,omitempty"`
-	InFlight   string       `json:"in_flight,omitempty"` // Total - Posted: money between clusters at the cut
+	InFlight   string       `json:"in_flight,omitempty"` // Total minus Posted: money between clusters at the cut
 	Totals     []Total      `json:"totals"`              // by currency
 	Accounts   uint64       `json:"accounts"`
 	Unfinished int          `json:"unfinished"`
@@ -55,7 +55,7 @@ type ShardAudit struct {
 type Total struct {
 	Currency  string `json:"currency,omitempty"`
 	Customers string `json:"customers"`
-	Bank      string `json:"bank"`          // the company accounts: @world, @fees, @fx, ...
+	Bank      string `json:"bank"`          // the company accounts; over the whole bank, Customers and Bank add up to zero
 	In        string `json:"in,omitempty"`  // credits to customers that were in progress between clusters at the cut
 	Out       string `json:"out,omitempty"` // the same for debits; Customers includes both
 }
@@ -63,11 +63,11 @@ type Total struct {
 // Check is the result of Client.CheckConservation. OK is nil if the totals could not be compared,
 // for example because transfers were running.
 type Check struct {
-	OK       *bool        `json:"ok"`
-	Total    string       `json:"total"`    // the sum of the customers' balances, in the founding accounts' currency
-	Expected string       `json:"expected"` // what the company accounts show as owed to customers
-	Totals   []Total      `json:"totals"`   // by currency
-	InFlight int          `json:"in_flight"`
+	OK       *bool        `json:"ok"`        // null if the bank was too busy to compare
+	Total    string       `json:"total"`     // the sum of the customers' balances, in the founding accounts' currency
+	Expected string       `json:"expected"`  // what the company accounts show as owed to customers
+	Totals   []Total      `json:"totals"`    // by currency
+	InFlight int          `json:"in_flight"` // a number of transfers
 	Note     string       `json:"note,omitempty"`
 	Shards   []ShardCheck `json:"shards"`
 	Error    *Error       `json:"error,omitempty"`
@@ -78,7 +78,7 @@ type IDCheck struct {
 	Payments uint64     `json:"payments"` // the number of committed payments that were checked
 	Reused   []ReusedID `json:"reused"`   // in the order of the ids
 	// More is set if the check stopped early because it had found MaxReusedIDs ids.
-	More  bool   `json:"more,omitempty"`
+	More  bool   `json:"more,omitempty"` // the list is incomplete
 	Error *Error `json:"error,omitempty"`
 }
 
@@ -119,7 +119,7 @@ type ServerCheck struct {
 	Applied  uint64   `json:"applied"`
 	Commit   uint64   `json:"commit"`
 	Prepared int      `json:"prepared"`
-	Totals   []Total  `json:"totals"`   // by currency; over all clusters, Customers and Bank add up to zero
+	Totals   []Total  `json:"totals"`   // by currency; over all clusters, they add up to zero
 	Negative int      `json:"negative"` // accounts below their credit line without a recorded cause; must be 0
 	Hash     HashAt   `json:"hash"`     // at Applied
 	Hashes   []HashAt `json:"hashes"`   // at the latest log indexes that are multiples of 64

@@ -5,7 +5,7 @@ import "strings"
 // Error describes a failed call, with a message for people and codes for programs. Use errors.Is to
 // compare it with the Err values of package client.
 type Error struct {
-	Code      string `json:"code"` // one of the Code constants
+	Code      string `json:"code"` // a stable word, such as "refused"
 	Message   string `json:"message"`
 	Shard     int    `json:"shard,omitempty"` // the cluster that did not answer, or that refused
 	Phase     string `json:"phase,omitempty"` // the step that failed, such as route, prepare or read

@@ -37,13 +37,13 @@ const (
 // Growth is the state of a split.
 type Growth struct {
 	Split
-	Stage GrowStage `json:"stage"`
+	Stage GrowStage `json:"stage"` // not_started, planned, copying, handover, announcing, done or cancelled
 	// Placement is the version of the placement table after the split; 0 before the split is
 	// planned.
 	Placement int `json:"placement_version,omitempty"`
-	// Percent is how much of the parent's data the slowest new server has, in GrowCopying.
+	// Percent is how much of the parent's data the slowest new server has, while copying.
 	Percent int `json:"percent,omitempty"`
-	// Learners are the new servers, in GrowCopying and GrowHandover.
+	// Learners are the new servers, while copying and during the handover.
 	Learners []LearnerStatus `json:"learners,omitempty"`
 	// Waiting says what the split is waiting for, such as "servers 10, 11 to start".
 	Waiting string `json:"waiting,omitempty"`

@@ -28,7 +28,7 @@ type HistoryLine struct {
 	Parts        []Part `json:"parts,omitempty"`        // set if the transfer has several; Amount is then the account's net amount
 	Text         string `json:"text,omitempty"`         // the transfer's note; decode it with client.ParseNote
 	RefundOf     string `json:"refund_of,omitempty"`    // for a refund, the id of the payment
-	Result       string `json:"result"`                 // one of the Line constants
+	Result       string `json:"result"`                 // opening, posted, reserved, announced, released, held, hold_adjusted, hold_lowered or hold_ended
 	Reason       string `json:"reason,omitempty"`       // for LineReleased, why the transfer was aborted
 	Balance      string `json:"balance"`                // after this line
 	Available    string `json:"available"`              // after this line, counting what was held and reserved then
@@ -74,14 +74,14 @@ func (l HistoryLine) CommittedAt() time.Time {
 type Freshness struct {
 	Server int    `json:"server"` // the server that answered
 	Role   string `json:"role"`
-	Strong bool   `json:"strong"` // the read was linearizable: it includes every write acknowledged before it began
+	Strong bool   `json:"strong"` // a majority confirmed the answer, so it includes every write acknowledged before the read
 	Term   uint64 `json:"term"`
 	// Applied is the log index that the answer reflects. For a stale read, Heard counts the
 	// cluster's replicas that reported their progress, including this one, and Behind is how many
 	// entries the answer lags behind the most advanced of them. Both are 0 for a strong read.
 	Applied uint64 `json:"applied"`
-	Behind  uint64 `json:"behind"`
-	Heard   int    `json:"heard"`
+	Behind  uint64 `json:"behind"` // in a stale read, entries behind the most advanced replica
+	Heard   int    `json:"heard"`  // in a stale read, replicas that answered
 }
 
 // Entry is one row of a server's history, as Client.Datastore and Client.Explain return it.
@@ -91,8 +91,8 @@ type Entry struct {
 	Position uint32 `json:"position"` // the position of the row within its log entry
 	Term     uint64 `json:"term"`
 	// Kind is the type of the row: genesis, intra, prepare, commit, abort, tombstone, hold,
-	// hold-adjust, hold-resize, hold-extend, hold-end, open, set, split, handover, moved, name,
-	// ancestor, chart, actor or revoke.
+	// hold-adjust, hold-resize, hold-extend, hold-lowered, hold-end, open, set, erase, split,
+	// handover, moved, name, ancestor, chart, actor or revoke.
 	Kind     string `json:"kind"`
 	Later    bool   `json:"later,omitempty"` // the row continues the transfer of the previous row
 	ID       string `json:"id"`
@@ -137,8 +137,8 @@ type ShardTransfer struct {
 	Hold         string  `json:"hold,omitempty"`      // for a capture, the id of the hold; only the payer's shard knows it
 	RefundOf     string  `json:"refund_of,omitempty"` // for a refund, the id of the payment
 	Entries      []Entry `json:"entries"`             // oldest first
-	// RefundLegs has, for each of a refund's Parts, the number of the payment's part that it returns,
-	// from 1.
+	// RefundLegs has the number, from 1, of the payment's part that each of a refund's Parts
+	// returns.
 	RefundLegs []int `json:"refund_legs,omitempty"`
 	// TextShard is the shard with the authoritative copy of the note. It is set for a refund with
 	// parts between company accounts, for which that shard cannot be derived from Parts.
@@ -160,7 +160,7 @@ type HoldInfo struct {
 	To       string `json:"to"`
 	Amount   string `json:"amount"`
 	Currency string `json:"currency,omitempty"`
-	Status   string `json:"status"`         // "held", "ended", HoldDeclined or HoldCancelled
+	Status   string `json:"status"`         // held, ended, declined or cancelled
 	Rest     string `json:"rest"`           // the amount still held; after the end, the amount that was given back
 	Captured string `json:"captured"`       // the sum of its captures
 	Reserved string `json:"reserved"`       // the part of Rest that is reserved for captures in progress
@@ -179,8 +179,8 @@ type HoldInfo struct {
 	Initial string `json:"initial,omitempty"`
 	// Reason and RefusedNs say why and when a hold was declined or cancelled.
 	Reason    string `json:"reason,omitempty"`
-	RefusedNs int64  `json:"refused_ns,omitempty"`
-	Forced    bool   `json:"forced,omitempty"` // it was placed with force
+	RefusedNs int64  `json:"refused_ns,omitempty"` // set with Reason if it was never placed
+	Forced    bool   `json:"forced,omitempty"`     // it was placed with force
 	// Actor placed the hold, or tried to, or cancelled its id. EndActor released it.
 	Actor    Actor `json:"actor,omitzero"`
 	EndActor Actor `json:"end_actor,omitzero"`

@@ -111,7 +111,7 @@ type ReplaceReply struct {
 	// Leader is the cluster's leader, or 0 if it is not known. Only the leader takes a step, so the
 	// reply of another server has no Phase.
 	Leader int    `json:"leader"`
-	Phase  string `json:"phase,omitempty"` // one of the Replace constants
+	Phase  string `json:"phase,omitempty"` // waiting, removed, learner, streaming or promoted
 	// Percent is how much of the checkpoint, or of the log, the new process has received.
 	Percent int `json:"percent"`
 	// Obstacle says, for people, why the leader cannot reach the server: its address differs from this
@@ -166,5 +166,5 @@ type Backup struct {
 	// Recipients is set for an encrypted location. It lists each set of public keys for which files
 	// there were encrypted. A restore needs one secret key from every set. An empty set stands for
 	// unknown keys.
-	Recipients [][]string `json:"recipients,omitempty"`
+	Recipients [][]string `json:"recipients,omitempty"` // sets of public keys; a restore needs one key of each, and an empty set is unknown
 }

@@ -44,8 +44,8 @@ type ServerStatus struct {
 	Term     uint64 `json:"term"`
 	Commit   uint64 `json:"commit"`
 	Applied  uint64 `json:"applied"`
-	Prepared int    `json:"prepared"`
-	Hash     string `json:"hash"` // the state hash at Applied
+	Prepared int    `json:"prepared"` // unfinished transfers
+	Hash     string `json:"hash"`     // the state hash at Applied
 	Up       bool   `json:"up"`
 	Note     string `json:"note,omitempty"` // why the server is not serving
 	Version  string `json:"version,omitempty"`

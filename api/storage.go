@@ -117,7 +117,7 @@ func (s *Status) StorageWarnings() (warnings []string) {
 
 // StorageCheck is the result of Client.CheckStorage.
 type StorageCheck struct {
-	// OK says that every server has read all its data, and that no damage remains.
+	// OK says that every server has read all its data, and no damage remains.
 	OK      bool                 `json:"ok"`
 	Servers []ServerStorageCheck `json:"servers"`
 	// Error has CodeViolation if damage remains, or else CodeUnavailable if a server was not checked.
@@ -128,7 +128,7 @@ type StorageCheck struct {
 type ServerStorageCheck struct {
 	Server         int           `json:"server"`
 	Cluster        string        `json:"cluster"`
-	Result         StorageResult `json:"result"`
+	Result         StorageResult `json:"result"`          // intact, repaired, unchecked or damaged
 	Percent        int           `json:"percent"`         // how much of its data the server has read
 	RepairedBlocks uint64        `json:"repaired_blocks"` // history blocks that were repaired during the check
 	DamagedBlocks  int           `json:"damaged_blocks"`  // history blocks that remain damaged

@@ -15,14 +15,14 @@ type Upgrade struct {
 	Level    uint32         `json:"level"` // the target: the highest format level that any server supports
 	Versions []VersionInUse `json:"versions"`
 	Old      []int          `json:"old"`            // servers that do not support Level
-	Silent   []int          `json:"silent"`         // servers that do not answer; they also block FinishUpgrade
+	Silent   []int          `json:"silent"`         // servers that do not answer; they also block finishing
 	Behind   []string       `json:"behind"`         // clusters of which no answering server is at Level yet
 	Next     string         `json:"next,omitempty"` // what to do next; empty if the upgrade is finished
 	Error    *Error         `json:"error,omitempty"`
-	// Decimals are the decimal places of each currency, if FinishUpgrade has just recorded them.
+	// Decimals are the decimal places of each currency, if finishing has just recorded them.
 	Decimals map[Currency]int `json:"decimals,omitempty"`
 	// BankAccounts are the names of the company accounts in the order of their numbers, if
-	// FinishUpgrade has just recorded them.
+	// finishing has just recorded them.
 	BankAccounts []string `json:"bank_accounts,omitempty"`
 	// OutdatedClients should be upgraded too, but do not block FinishUpgrade.
 	OutdatedClients []OutdatedClient `json:"outdated_clients,omitempty"`

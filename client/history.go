@@ -44,8 +44,8 @@ type History struct {
 	// plus the amounts of all posted and opening lines equals the closing balance. OpeningBalance
 	// is set on the last page. ClosingBalance is set on every page, except for empty pages before
 	// the first line. Servers of 0.2.0 send neither.
-	OpeningBalance string `json:"opening_balance,omitempty"`
-	ClosingBalance string `json:"closing_balance,omitempty"`
+	OpeningBalance string `json:"opening_balance,omitempty"` // with a period, on the last page
+	ClosingBalance string `json:"closing_balance,omitempty"` // with a period
 	// Provisional says that payments can still be dated within the period, so it may get more
 	// lines.
 	Provisional bool `json:"provisional,omitempty"`

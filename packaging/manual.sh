@@ -15,10 +15,14 @@ section() {
   {
     section commands DESCRIPTION
     section cli USAGE
+    section shell SHELL
+    section json-fields "JSON FIELDS"
     section errors ERRORS
+    section refusals REFUSALS
     section configuration CONFIGURATION
     section metrics METRICS
     section limits LIMITS
+    section quotas QUOTAS
   } |
     sed -E 's/\[([^]]+)\]\([^)]*\)/\1/g; s/\\[|]/\x01/g' | awk -F ' *[|] *' '
     /^[|]-/ { split(heading, head); line = ""; next }

@@ -25,8 +25,8 @@ const referenceDir = "../../docs/reference/"
 // generatedTable matches a table after a comment that says what it is generated from.
 var generatedTable = regexp.MustCompile(`(<!-- Generated: ([\w ]+)\..*-->\n\n)(?:\|.*\n)+`)
 
-// TestReference compares the pages on metrics, configuration and errors with the code. With -rewrite,
-// it generates their tables. Package httpapi checks what depends on HTTP.
+// TestReference compares the pages on metrics, configuration, errors and refusals with the code. With
+// -rewrite, it generates their tables. Package httpapi checks what depends on HTTP.
 func TestReference(t *testing.T) {
 	all := load(t, "../..", func(string, string) {})
 
@@ -54,10 +54,9 @@ func TestReference(t *testing.T) {
 	}
 	wantSame(t, "errors.md", matches(page, "(?m)^\\| (\\d+ \\| `\\w+`)"), codes)
 
-	_, page, _ = strings.Cut(page, "\n## Refusal reasons\n")
-	page, _, _ = strings.Cut(page, "\n## ")
+	page = generate(t, "refusals.md", nil)
 	reasons := append(all.find("api/reason.go", `Reason = "(\w+)"`), all.find("internal/core/ledger/text.go", `\bReason\w+: +"(\w+)"`)...)
-	wantSame(t, "errors.md", append(matches(page, "(?m)^\\| `(\\w+)` \\|"), "none"), reasons)
+	wantSame(t, "refusals.md", append(matches(page, "(?m)^\\| `(\\w+)` \\|"), "none"), reasons)
 }
 
 // generate returns a page with its generated tables made anew, and checks that the file is the same.
@@ -71,8 +70,15 @@ func generate(t *testing.T, name string, table func(subject string) string) stri
 		m := generatedTable.FindStringSubmatch(old)
 		return m[1] + table(m[2])
 	})
+	wantPage(t, name, string(got), want)
+	return want
+}
+
+// wantPage checks that a page has the wanted text. With -rewrite, it writes that text.
+func wantPage(t *testing.T, name, got, want string) {
+	t.Helper()
 	switch {
-	case want == string(got):
+	case want == got:
 	case *rewrite:
 		if err := os.WriteFile(referenceDir+name, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
@@ -80,7 +86,6 @@ func generate(t *testing.T, name string, table func(subject string) string) stri
 	default:
 		t.Errorf("%s is out of date. Run: go test ./lab/tidy -run TestReference -rewrite", name)
 	}
-	return want
 }
 
 // wantSame compares what a page lists with what the code has.

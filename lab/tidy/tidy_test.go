@@ -10,7 +10,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -123,7 +122,7 @@ func check(t *testing.T, root, commandLine string, allowed []allowance) *tree {
 		all.links(name, documents)
 	}
 	if commandLine == "" {
-		commandLine = documents["docs/reference/cli.md"] + documents["docs/reference/commands.md"]
+		commandLine = documents["docs/reference/cli.md"] + documents["docs/reference/shell.md"] + documents["docs/reference/commands.md"]
 	}
 	all.commands(commandLine)
 	slices.Sort(all.problems)
@@ -239,12 +238,8 @@ func (t *tree) words(f *file) {
 	})
 }
 
-// unprinted has the JSON fields of package api that no command prints.
-var unprinted = []string{"attempt", "before", "force", "limit", "obstacle"}
-
 // commands checks that a document names, in backquotes, every command and flag of the command line,
-// and the JSON fields of the packages api and report, which commands print. Files named
-// deprecated*.go and fields tagged as deprecated are exempt: the manual hides them.
+// including hidden ones. Files named deprecated*.go are exempt: the docs leave them out.
 func (t *tree) commands(document string) {
 	named := map[string]bool{}
 	for _, span := range regexp.MustCompile("`[^`\n]+`").FindAllString(document, -1) {
@@ -262,8 +257,7 @@ func (t *tree) commands(document string) {
 	}
 	flag := regexp.MustCompile(`^(String|Bool|Int|Uint|Float|Duration)[A-Za-z0-9]*(Var)?P?$`)
 	for _, f := range t.files {
-		printed := f.dir == "api" || f.dir == "internal/frontend/report"
-		if f.test || f.dir != "internal/frontend/cli" && !printed || strings.HasPrefix(path.Base(f.path), "deprecated") {
+		if f.test || f.dir != "internal/frontend/cli" || strings.HasPrefix(path.Base(f.path), "deprecated") {
 			continue
 		}
 		ast.Inspect(f.File, func(n ast.Node) bool {
@@ -281,15 +275,6 @@ func (t *tree) commands(document string) {
 				if ok && flag.MatchString(sel.Sel.Name) && len(n.Args) >= at+3 {
 					want(n.Pos(), n.Args[at])
 				}
-			case *ast.Field:
-				if n.Tag != nil && printed {
-					tag, _ := strconv.Unquote(n.Tag.Value)
-					name, _, _ := strings.Cut(reflect.StructTag(tag).Get("json"), ",")
-					exempt := reflect.StructTag(tag).Get("deprecated") != "" || f.dir == "api" && slices.Contains(unprinted, name)
-					if name != "" && name != "-" && !named[name] && !exempt {
-						t.say(n.Pos(), "command", "field %s is not in docs/reference/cli.md", name)
-					}
-				}
 			}
 			return true
 		})
@@ -305,7 +290,7 @@ func TestRepository(t *testing.T) {
 
 // TestRulesFire shows that each rule finds exactly what is planted for it: where a comment says "want" with the rule.
 func TestRulesFire(t *testing.T) {
-	all := check(t, "testdata/planted", "`raftbank known --known-flag` gives `known_field`; secret", []allowance{
+	all := check(t, "testdata/planted", "`raftbank known --known-flag`; secret", []allowance{
 		{why: "used", calls: "Client.Status"},
 		{why: "for another frontend, and stale", where: "loadtest/", calls: "Client.Transfer"},
 	})

@@ -20,10 +20,10 @@ import (
 type startReport struct {
 	URL       string `json:"url"`
 	DataDir   string `json:"data_dir"`
-	Config    string `json:"config,omitempty"`
+	Config    string `json:"config,omitempty"` // if a file is used
 	Protected bool   `json:"protected"`
-	TokenFile string `json:"token_file,omitempty"`
-	Pin       string `json:"pin,omitempty"` // of the TLS key, as curl --pinnedpubkey takes it
+	TokenFile string `json:"token_file,omitempty"` // if the first token is still valid
+	Pin       string `json:"pin,omitempty"`        // of the TLS key, as curl --pinnedpubkey takes it
 
 	tokenUntil time.Time
 	servers    int

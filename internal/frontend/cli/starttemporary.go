@@ -17,7 +17,7 @@ import (
 // temporaryReport is the line that start --temporary prints once payments work.
 type temporaryReport struct {
 	URL     string `json:"url"`     // of the HTTP API and the console
-	Servers string `json:"servers"` // as client.Open takes them
+	Servers string `json:"servers"` // the servers' addresses, separated by commas
 	Config  string `json:"config"`  // the file for --config of other commands
 }
 

@@ -24,15 +24,15 @@ import (
 	"raftbank/internal/text/worksheet"
 )
 
-// limitsPage returns docs/reference/limits.md without the commas in its numbers.
-func limitsPage(t *testing.T) string {
+// limitsPage returns a page of docs/reference without the commas in its numbers.
+func limitsPage(t *testing.T, name string) string {
 	t.Helper()
-	return regexp.MustCompile(`,(\d{3})`).ReplaceAllString(referencePage(t, "limits.md"), "$1")
+	return regexp.MustCompile(`,(\d{3})`).ReplaceAllString(referencePage(t, name), "$1")
 }
 
 // TestReferenceBankLimits compares the limits that apply to every interface with the code.
 func TestReferenceBankLimits(t *testing.T) {
-	page, row := limitsPage(t), fmt.Sprintf
+	page, row := limitsPage(t, "limits.md"), fmt.Sprintf
 	for _, want := range []string{
 		row("| Parts in a transfer | %d |", client.MaxParts),
 		row("| Id or account name | %d characters |", shard.MaxName),
@@ -52,7 +52,7 @@ func TestReferenceBankLimits(t *testing.T) {
 		row("| A workbook, unpacked | %d MiB,", worksheet.MaxWorkbookBytes>>20),
 		row("| Lifetime of a token | %.0f days |", keys.MaxAge.Hours()/24),
 		row("| Size of a token | %d bytes,", keys.MaxTokenBytes),
-		row("| Revoked tokens that have not expired; a revoked name counts as one for 400 days. [A key change frees them](security.md#a-full-list-of-revocations) | %d |", ledger.MaxRevoked),
+		row("| Revoked tokens that have not expired | %d |", ledger.MaxRevoked),
 		row("| Clusters per bank | %d |", shard.MaxClusters),
 		row("| Transfers per request from a client to a server | %d |", wire.MaxBatch),
 	} {
@@ -64,7 +64,8 @@ func TestReferenceBankLimits(t *testing.T) {
 
 // TestReferenceLimits compares the limits and quotas of a client server with the code.
 func TestReferenceLimits(t *testing.T) {
-	section := between(limitsPage(t), "## HTTP requests", "### Quotas of a server")
+	section := between(limitsPage(t, "limits.md"), "## HTTP requests", "## Memory of a client server") +
+		between(limitsPage(t, "quotas.md"), "## Quotas of a client server", "## Quotas of a server")
 	l, row := newLimiters(), fmt.Sprintf
 	wantRows(t, regexp.MustCompile(`(?m)^\| [^|]+ \| [^|]*\d[^|]* \|`).FindAllString(section, -1), []string{
 		row("| URL and headers | %d KiB, or %d KiB with single sign-on |", maxHeaderBytes>>10, maxSignOnHeaderBytes>>10),

@@ -22,14 +22,6 @@ func referencePage(t *testing.T, name string) string {
 	return string(page)
 }
 
-// tableRows returns the rows of a page's tables that match a pattern, as far as they match, without
-// backquotes and sorted.
-func tableRows(page, pattern string) []string {
-	rows := regexp.MustCompile("(?m)^"+pattern).FindAllString(strings.ReplaceAll(page, "`", ""), -1)
-	slices.Sort(rows)
-	return rows
-}
-
 func wantRows(t *testing.T, got, want []string) {
 	t.Helper()
 	for _, row := range want {
@@ -44,47 +36,72 @@ func wantRows(t *testing.T, got, want []string) {
 	}
 }
 
-// TestReferenceRoutes compares the routes of docs/reference/http.md, and who may use them, with the code.
-func TestReferenceRoutes(t *testing.T) {
-	undocumented := regexp.MustCompile(`^/$| /(\{\$\}|console|demo|healthz)`) // the console's, and deprecated ones
-	var want []string
-	for pattern, need := range rights {
-		if undocumented.MatchString(pattern) {
-			continue
-		}
-		owner := "no"
-		if forOwners[pattern] || need == open {
-			owner = "yes"
-		}
-		if need == open {
-			need = "none"
-		}
-		want = append(want, fmt.Sprintf("| %s | %s | %s |", pattern, string(need), owner))
-	}
-	wantRows(t, tableRows(referencePage(t, "http.md"), `\| [A-Z]+ /\S* \| [\w ]+ \| \w+ \|`), want)
+const regenerateRoutes = "go test ./internal/frontend/httpapi -run TestReferenceRoutes -rewrite"
+
+const routesIntroduction = "# HTTP routes\n\n<!-- Generated from the OpenAPI document and the routes' rights. Do not edit; run: " + regenerateRoutes + " -->\n\n" +
+	"[HTTP API](http.md) has the conventions, and the [OpenAPI document](../openapi.json) explains every route and field.\n\n" +
+	"*Right* is the [right](rights.md) that a token needs in a protected bank, and *Owner* says whether a token that is\n" +
+	"restricted to an owner can use the route. Required fields and parameters are **bold**. *Exportable* marks the lists that\n" +
+	"are also available as [files](exports.md).\n"
+
+// otherRoutes describes the public routes that the OpenAPI document leaves out.
+var otherRoutes = map[string]string{
+	"GET /{$}":   "The [web console](console.md). The routes under `/console/` and `/demo` exist only for it.",
+	"GET /livez": "`ok` while the client server is running.",
+	"GET /readyz": "`ok`, or 503 while no server answers, the servers run a different bank, or they refuse the client server's own token. " +
+		"It does not check each cluster: if one is down, a load balancer gains nothing by choosing another client server.",
+	"GET /metrics":         "The client server's [Prometheus metrics](metrics.md#client-servers).",
+	"GET /performance":     "The throughput and latency that `raftbank performance` prints.",
+	"GET /docs":            "The API documentation as a web page.",
+	"GET /v1/openapi.json": "The OpenAPI document.",
 }
 
-// TestReferenceDescriptions checks that the routes in docs/reference/http.md are described as in the
-// OpenAPI document. With -rewrite, it generates the descriptions.
-func TestReferenceDescriptions(t *testing.T) {
-	doc, got := servedDocument(t), referencePage(t, "http.md")
-	route := regexp.MustCompile("(?m)^(\\| `([A-Z]+) (/\\S*)` \\|[^|]+\\|[^|]+\\|).*")
-	want := route.ReplaceAllStringFunc(got, func(row string) string {
-		m := route.FindStringSubmatch(row)
-		if op := doc.at("paths", m[3], strings.ToLower(m[2])); op != nil {
-			return m[1] + " " + describeOperation(doc, op) + " |"
+// TestReferenceRoutes checks that docs/reference/routes.md matches the OpenAPI document and the routes'
+// rights. With -rewrite, it generates the page.
+func TestReferenceRoutes(t *testing.T) {
+	doc, rows := servedDocument(t), map[string]string{}
+	undocumented := regexp.MustCompile(`^/$| /(console|demo|healthz)`) // the console's, and deprecated ones
+	pathFirst := func(pattern string) string { return pattern[strings.Index(pattern, "/"):] + " " + pattern }
+	byPath := func(a, b string) int { return strings.Compare(pathFirst(a), pathFirst(b)) }
+	for _, pattern := range slices.SortedFunc(maps.Keys(rights), byPath) {
+		method, route, _ := strings.Cut(pattern, " ")
+		tag, description := "other routes", otherRoutes[pattern]
+		if op := doc.at("paths", route, strings.ToLower(method)); op != nil {
+			tag, description = op["tags"].([]any)[0].(string), describeOperation(doc, op)
 		}
-		return row
-	})
-	switch {
-	case got == want:
-	case *rewrite:
-		if err := os.WriteFile(referenceDir+"http.md", []byte(want), 0o644); err != nil {
+		if description != "" {
+			rows[tag] += routeRow(pattern, description)
+		} else if !undocumented.MatchString(pattern) {
+			t.Errorf("%s is neither in the OpenAPI document nor in otherRoutes", pattern)
+		}
+	}
+	var tags []string
+	for _, tag := range doc["tags"].([]any) {
+		tags = append(tags, tag.(map[string]any)["name"].(string))
+	}
+	want := routesIntroduction
+	for _, tag := range append(tags, "other routes") {
+		want += "\n## " + strings.ToUpper(tag[:1]) + tag[1:] + "\n\n| Route | Right | Owner | Description |\n|---|---|---|---|\n" + rows[tag]
+	}
+	if *rewrite {
+		if err := os.WriteFile(referenceDir+"routes.md", []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
-	default:
-		t.Error("docs/reference/http.md is out of date. Run: go test ./internal/frontend/httpapi -run TestReference -rewrite")
 	}
+	if referencePage(t, "routes.md") != want {
+		t.Error("docs/reference/routes.md is out of date. Run:", regenerateRoutes)
+	}
+}
+
+func routeRow(pattern, description string) string {
+	need, owner := "`"+strings.ReplaceAll(string(rights[pattern]), " or ", "` or `")+"`", "no"
+	if rights[pattern] == open {
+		need = "none"
+	}
+	if rights[pattern] == open || forOwners[pattern] {
+		owner = "yes"
+	}
+	return fmt.Sprintf("| `%s` | %s | %s | %s |\n", strings.TrimSuffix(pattern, "{$}"), need, owner, description)
 }
 
 // describeOperation returns an operation's summary, its query parameters and the fields of its body.

@@ -4,8 +4,8 @@ import "raftbank/client"
 
 // Bench is what one benchmark run measured. A pointer that is null was not measured.
 type Bench struct {
-	System   string            `json:"system"`  // raftbank, or a peer
-	Started  string            `json:"started"` // RFC 3339
+	System   string            `json:"system"` // raftbank, or a peer
+	Started  string            `json:"started"`
 	Config   BenchConfig       `json:"config"`
 	Versions map[string]string `json:"versions"`
 	Machine  BenchMachine      `json:"machine"`
@@ -15,25 +15,25 @@ type Bench struct {
 	Committed   int               `json:"committed"`
 	Aborted     map[string]int    `json:"aborted"` // by reason
 	Unavailable int               `json:"unavailable"`
-	Shed        int               `json:"shed"` // of unavailable: that no caller took, for the bound on those that wait
+	Shed        int               `json:"shed"` // unavailable because they exceeded --queue
 	Unknown     int               `json:"unknown"`
-	Undrained   int               `json:"undrained"` // of unavailable and unknown: without an answer when the drain ended
+	Undrained   int               `json:"undrained"` // unavailable or unknown because they were not answered in time
 	TPS         float64           `json:"tps"`       // committed transfers per second that were answered in the window
 	LatencyUs   LatencyUs         `json:"latency_us"`
 	Kinds       []KindPerformance `json:"kinds"` // intra, cross, read, authorization
 
-	Causes       map[string]int `json:"causes"`                  // of sent transfers that ended as unavailable or unknown
+	Causes       map[string]int `json:"causes"`                  // unavailable and unknown transfers, by cause
 	FirstFailure string         `json:"first_failure,omitempty"` // the explanation of the first of them
 
 	CPUUsPerTransfer     BenchCPU `json:"cpu_us_per_transfer"`
 	RSSBytes             *uint64  `json:"rss_bytes"` // of all servers together, at the end of the window
 	ClientRSSBytes       *uint64  `json:"client_rss_bytes"`
-	DiskBytesPerTransfer *float64 `json:"disk_bytes_per_transfer"` // written by all servers, by the kernel's account
-	LogBytesPerTransfer  *float64 `json:"log_bytes_per_transfer"`  // given to the raft logs
+	DiskBytesPerTransfer *float64 `json:"disk_bytes_per_transfer"` // written by all servers
+	LogBytesPerTransfer  *float64 `json:"log_bytes_per_transfer"`  // written to the Raft logs
 	SyncsPerTransfer     *float64 `json:"syncs_per_transfer"`      // fsync and fdatasync of all servers
 
 	PeakRSSBytes           *uint64  `json:"peak_rss_bytes"`            // of the largest server
-	StoredBytesPerTransfer *float64 `json:"stored_bytes_per_transfer"` // growth of all servers' data, without the logs
+	StoredBytesPerTransfer *float64 `json:"stored_bytes_per_transfer"` // with all indexes, without the logs
 	RestartMs              *float64 `json:"restart_ms"`                // from killing all servers until the bank serves again
 
 	NameMissShare *float64 `json:"name_miss_share"` // of the shop workload's name lookups, from 0 to 1
@@ -42,7 +42,7 @@ type Bench struct {
 	HashesOK       *bool  `json:"hashes_ok"`
 	CheckNote      string `json:"check_note,omitempty"`
 
-	Stretches    []BenchStretch  `json:"stretches"`
+	Stretches    []BenchStretch  `json:"stretches"` // one for every --stretch committed transfers
 	Timeline     []BenchSlice    `json:"timeline"`
 	Distribution []BenchQuantile `json:"distribution"` // of transfers
 	// ReadDistribution is that of reads.
@@ -58,13 +58,13 @@ type BenchConfig struct {
 	InFlight     int     `json:"in_flight"` // requests that each client has open
 	DurationMs   int64   `json:"duration_ms"`
 	WarmupMs     int64   `json:"warmup_ms"`
-	CrossPercent *int    `json:"cross_percent"` // null: as uniform pairs fall
+	CrossPercent *int    `json:"cross_percent"` // null if accounts are paired at random
 	Skew         float64 `json:"skew"`          // exponent of Zipf's law; 0: uniform
 	Hot          int     `json:"hot"`           // hot accounts, one of which every transfer touches
 	ReadsPercent int     `json:"reads_percent"`
 	Rate         float64 `json:"rate"`     // transfers due per second; 0: closed loop
 	Queue        int     `json:"queue"`    // requests that wait for a caller, at most; 0: no bound
-	DrainMs      int64   `json:"drain_ms"` // after the window, in which what was due in it may still be answered
+	DrainMs      int64   `json:"drain_ms"` // time for late answers
 	Seed         uint64  `json:"seed"`
 	DeadlineMs   int64   `json:"deadline_ms"`
 
@@ -73,7 +73,7 @@ type BenchConfig struct {
 	Customers int    `json:"customers"`  // of the shop and cards workloads
 	NameCache string `json:"name_cache"` // of the shop workload: warm or cold
 	Transfers int    `json:"transfers"`  // after which the run ends; 0: only the duration ends it
-	HTTP      bool   `json:"http"`       // through the HTTP API instead of the Go client
+	HTTP      bool   `json:"http"`       // instead of the Go client
 
 	Shards         int    `json:"shards"`
 	Replicas       int    `json:"replicas"`
@@ -90,7 +90,7 @@ type BenchMachine struct {
 	Cores       int      `json:"cores"`
 	MemoryBytes uint64   `json:"memory_bytes"`
 	System      string   `json:"system"`  // operating system, its release, architecture
-	Load1m      *float64 `json:"load_1m"` // load average when the run began: what others did to the machine
+	Load1m      *float64 `json:"load_1m"` // load average when the run began
 }
 
 // BenchCPU is CPU time in microseconds per committed transfer.

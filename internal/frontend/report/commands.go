@@ -10,12 +10,11 @@ import (
 
 // Step is one part of a transfer's latency, counted from the client's initiation.
 type Step struct {
-	AtUs  int64  `json:"at_us"`
+	AtUs  int64  `json:"at_us"` // since the client began
 	Actor string `json:"actor"` // "client", "C1"
 	Text  string `json:"text"`
-	Kind  string `json:"kind,omitempty"` // a client.StepKind: sent, voted_yes, voted_no, refused; absent for other steps
-	// Times is how many steps like the ones before this one stands for, the last of them at AtUs; 0: it is one.
-	Times int `json:"times,omitempty"`
+	Kind  string `json:"kind,omitempty"`  // sent, voted_yes, voted_no or refused; absent for other steps
+	Times int    `json:"times,omitempty"` // how often the step was repeated, the last time at AtUs
 }
 
 // Part is one movement of money. From and To are the names of the accounts, if they have any.
@@ -34,35 +33,30 @@ type Transfer struct {
 	To        string         `json:"to"`
 	Amount    string         `json:"amount"`
 	Currency  string         `json:"currency,omitempty"`
-	Parts     []Part         `json:"parts,omitempty"` // of a transfer with several
-	Total     []client.Money `json:"total,omitempty"` // with Parts, if it is committed: what its accounts pay in net, per currency
-	Kind      client.Kind    `json:"kind"`
+	Parts     []Part         `json:"parts,omitempty"`   // of a transfer with several
+	Total     []client.Money `json:"total,omitempty"`   // for a committed payment with several parts, what its accounts pay net, by currency
+	Kind      client.Kind    `json:"kind"`              // intra within a cluster, cross between clusters, or refused by the client
 	Outcome   client.Outcome `json:"outcome,omitempty"` // absent: there is none to tell, Error says why
 	Reason    client.Reason  `json:"reason,omitempty"`
 	Detail    string         `json:"detail,omitempty"` // the reason as a sentence with its numbers
 	Available string         `json:"available,omitempty"`
-	// AlreadyNs is when the bank had committed or aborted it, by its own clock, if that was before this command.
-	AlreadyNs int64         `json:"already_ns,omitempty"`
-	LatencyUs int64         `json:"latency_us"`
-	Steps     []Step        `json:"steps,omitempty"`
-	Error     *client.Error `json:"error,omitempty"`
-	// Requested is what a hold or its decrease has asked for, if Amount is less.
-	Requested string `json:"requested,omitempty"`
-	// All marks a transfer of everything available. Amount is "all" if it has none.
-	All bool `json:"all,omitempty"`
+	AlreadyNs int64          `json:"already_ns,omitempty"` // when an earlier command decided the transfer
+	LatencyUs int64          `json:"latency_us"`
+	Steps     []Step         `json:"steps,omitempty"`
+	Error     *client.Error  `json:"error,omitempty"`
+	Requested string         `json:"requested,omitempty"` // what a hold or its decrease asked for, if less was applied
+	All       bool           `json:"all,omitempty"`       // true for a transfer of everything available, whose Amount is "all" unless it committed
 	// CommittedAt is the commit time, by the bank's clocks.
 	CommittedAt time.Time `json:"committed_at,omitzero"`
 	// RefundOf is the id of the payment that a refund pays back. Refundable is what is left of it, if
 	// the refund was refused for exceeding that.
-	RefundOf   string `json:"refund_of,omitempty"`
-	Refundable string `json:"refundable,omitempty"`
-	// NotRefunded, CompanyAmounts and DatedBeforePayment are as in client.Result.
-	NotRefunded        []Part          `json:"not_refunded,omitempty"`
-	CompanyAmounts     []client.Amount `json:"company_amounts,omitempty"`
-	DatedBeforePayment string          `json:"dated_before_payment,omitempty"`
-	// TextDiffers says that the transfer has another reference, date or metadata than the command gave.
-	TextDiffers bool         `json:"text_differs,omitempty"`
-	Stored      *client.Note `json:"stored,omitempty"` // with TextDiffers: the text that counts
+	RefundOf           string          `json:"refund_of,omitempty"`
+	Refundable         string          `json:"refundable,omitempty"`           // after refund_exceeded, what is left of the payment
+	NotRefunded        []Part          `json:"not_refunded,omitempty"`         // without --company-parts, what is left of the parts between two company accounts
+	CompanyAmounts     []client.Amount `json:"company_amounts,omitempty"`      // the amounts by part that pay back only this refund's share of those parts
+	DatedBeforePayment string          `json:"dated_before_payment,omitempty"` // the payment's day, if the refund's effective date is earlier
+	TextDiffers        bool            `json:"text_differs,omitempty"`         // true for a retry with other text than is stored
+	Stored             *client.Note    `json:"stored,omitempty"`               // the text that counts in that case
 	// EffectiveDate and Overdraw are as in client.Transfer.
 	EffectiveDate string `json:"effective_date,omitempty"`
 	Overdraw      bool   `json:"overdraw,omitempty"`
@@ -82,38 +76,36 @@ type LatencyUs struct {
 // FileTransfer summarises a file of transfers.
 type FileTransfer struct {
 	Batch       string         `json:"batch"`
-	Total       int            `json:"total"`
+	Total       int            `json:"total"`     // lines
 	Committed   int            `json:"committed"` // by this run
-	Aborted     map[string]int `json:"aborted"`   // likewise
+	Aborted     map[string]int `json:"aborted"`   // by this run
 	Unavailable int            `json:"unavailable"`
 	Unknown     int            `json:"unknown"`
 	NotSent     int            `json:"not_sent,omitempty"` // because the run was interrupted
 	// Paid has the sums of the lines that this run committed. It is absent if a concurrent run sent
 	// some, because a line that both sent at once may count in both.
-	Paid []CurrencyTotal `json:"paid,omitempty"`
-	// BatchPaid has the sums of the file's committed lines, if other runs have sent some.
-	BatchPaid []CurrencyTotal `json:"batch_paid,omitempty"`
-	// Lines that an earlier or concurrent run of the batch decided are not applied again.
-	AlreadyCommitted int `json:"already_committed,omitempty"`
-	AlreadyAborted   int `json:"already_aborted,omitempty"`
+	Paid             []CurrencyTotal `json:"paid,omitempty"`              // by this run; absent if another ran concurrently
+	BatchPaid        []CurrencyTotal `json:"batch_paid,omitempty"`        // by all runs, if there were others
+	AlreadyCommitted int             `json:"already_committed,omitempty"` // by earlier or concurrent runs of the batch
+	AlreadyAborted   int             `json:"already_aborted,omitempty"`
 
 	Skipped     int               `json:"skipped,omitempty"`      // bad lines, with the deprecated --on-error=skip
-	ServerLines int               `json:"server_lines,omitempty"` // that were left out: only the demo fails servers
+	ServerLines int               `json:"server_lines,omitempty"` // skipped lines of a course file that fail servers
 	ElapsedMs   int64             `json:"elapsed_ms"`
 	TPS         float64           `json:"tps"`
 	LatencyUs   LatencyUs         `json:"latency_us,omitzero"` // absent: nothing was measured
 	Kinds       []KindPerformance `json:"kinds,omitempty"`
-	Unknowns    []string          `json:"unknown_ids,omitempty"`
-	BadLines    []string          `json:"bad_lines,omitempty"`     // file:line: what; nothing was sent, or not these
-	Refused     []string          `json:"refused_lines,omitempty"` // file:line: payer -> payee: amount: why, the first ones
+	Unknowns    []string          `json:"unknown_ids,omitempty"`   // the first 1,000
+	BadLines    []string          `json:"bad_lines,omitempty"`     // the first 1,000
+	Refused     []string          `json:"refused_lines,omitempty"` // the first 1,000
 	Error       *client.Error     `json:"error,omitempty"`
 
 	Reading
-	QueryLines int `json:"query_lines,omitempty"` // balance queries that were left out: only the demo answers them
+	QueryLines int `json:"query_lines,omitempty"` // skipped balance queries of a course file
 	// With --dry-run.
 	DryRun  bool              `json:"dry_run,omitempty"`
-	Preview []PlannedTransfer `json:"preview,omitempty"`
-	Totals  []CurrencyTotal   `json:"totals,omitempty"` // of the lines that would be sent
+	Preview []PlannedTransfer `json:"preview,omitempty"` // the first ten lines of a dry run
+	Totals  []CurrencyTotal   `json:"totals,omitempty"`  // of the lines that would be sent
 }
 
 // KindPerformance is the figures of one kind of transfer.
@@ -130,11 +122,11 @@ type KindPerformance struct {
 // Performance is what a client server has measured since its start or the last reset.
 type Performance struct {
 	Client    string            `json:"client"` // address of the client server, or "session"
-	Loop      string            `json:"loop"`   // open or closed
+	Loop      string            `json:"loop"`   // closed if each transfer waits for the previous answer, otherwise open
 	SinceMs   int64             `json:"since_ms"`
 	Kinds     []KindPerformance `json:"kinds"`
 	Total     KindPerformance   `json:"total"`
-	BusyMs    int64             `json:"busy_ms"` // time with at least one transfer in flight; throughput is per this time
+	BusyMs    int64             `json:"busy_ms"` // time with a transfer in flight, on which throughput is based
 	Error     *client.Error     `json:"error,omitempty"`
 	Reachable bool              `json:"reachable"`
 }
@@ -165,18 +157,17 @@ type ConfigCluster struct {
 // Config is the effective configuration.
 type Config struct {
 	OpeningBalance string          `json:"opening_balance"`
-	Total          string          `json:"total"` // what GENESIS opens
+	Total          string          `json:"total"` // of the founding accounts' opening balances
 	Clusters       []ConfigCluster `json:"clusters"`
 	Label          string          `json:"label,omitempty"`
 }
 
 // Init is what init made, and how to start the bank's servers.
 type Init struct {
-	Bank    string `json:"bank"` // its id
-	KeyFile string `json:"key_file"`
-	// Machines get a copy of the files beside the key file; or Servers are to be started where that is.
-	Machines []InitMachine `json:"machines,omitempty"`
-	Servers  []InitServer  `json:"servers,omitempty"`
+	Bank     string        `json:"bank"` // its id
+	KeyFile  string        `json:"key_file"`
+	Machines []InitMachine `json:"machines,omitempty"` // each gets a copy of the files
+	Servers  []InitServer  `json:"servers,omitempty"`  // instead of Machines, for one machine
 }
 
 // InitMachine is one machine of a new bank.
@@ -205,10 +196,10 @@ type Replaced struct {
 
 // Token is a token that was made. Only the command that makes it has its text.
 type Token struct {
-	Token  string   `json:"token,omitempty"` // what its holder shows
+	Token  string   `json:"token,omitempty"` // only when it is created
 	Name   string   `json:"name"`
 	Rights []string `json:"rights"`
-	Owner  string   `json:"owner,omitempty"` // whose accounts alone it is for
+	Owner  string   `json:"owner,omitempty"` // the token is restricted to this owner's accounts
 	From   string   `json:"from"`            // RFC 3339
 	Until  string   `json:"until"`
 	ID     string   `json:"id"`
@@ -220,14 +211,14 @@ type Token struct {
 type Tokens struct {
 	Tokens []Token `json:"tokens"`
 	// Cutoff is set by token revoke --all: the name's tokens that are created before it are revoked.
-	Cutoff string `json:"cutoff,omitempty"` // RFC 3339
+	Cutoff string `json:"cutoff,omitempty"`
 }
 
 // KeyChange is how far the change of a bank's key is.
 type KeyChange struct {
 	KeyFile string `json:"key_file"`
 	Step    int    `json:"step"`   // 1: a new key is accepted; 2: it signs; 3: the old one is gone
-	Silent  []int  `json:"silent"` // servers that did not answer
+	Silent  []int  `json:"silent"` // servers that did not answer, and need the file before they start
 }
 
 // Account is an account as it is.
@@ -246,18 +237,18 @@ type Accounts struct {
 
 // Import is what became of a book that was taken over.
 type Import struct {
-	Accounts  int           `json:"accounts"` // that are there now
-	Deposits  int           `json:"deposits"` // balances that are paid in, by this run or before
-	New       int           `json:"new"`      // of them: by this run
+	Accounts  int           `json:"accounts"` // how many exist now
+	Deposits  int           `json:"deposits"` // including those of earlier runs, even if they were reversed
+	New       int           `json:"new"`      // deposits by this run
 	ElapsedMs int64         `json:"elapsed_ms"`
 	Error     *client.Error `json:"error,omitempty"`
 
 	Reading
-	BadLines []string `json:"bad_lines,omitempty"` // file:line: what; nothing was sent
+	BadLines []string `json:"bad_lines,omitempty"` // the first 1,000; nothing was sent
 	// With --dry-run.
 	DryRun  bool             `json:"dry_run,omitempty"`
-	Preview []PlannedAccount `json:"preview,omitempty"`
-	Totals  []CurrencyTotal  `json:"totals,omitempty"` // of the balances
+	Preview []PlannedAccount `json:"preview,omitempty"` // the first ten lines of a dry run
+	Totals  []CurrencyTotal  `json:"totals,omitempty"`  // of the balances
 }
 
 // Hold is money that is set aside.
@@ -270,11 +261,9 @@ type Hold struct {
 
 // Erased says of how many operations the text was erased.
 type Erased struct {
-	Erased int `json:"erased"`
-	// Related is how many captures and refunds of those operations were erased with them.
-	Related int `json:"related,omitempty"`
-	// AccountMetadata says that the metadata of the account was erased as well.
-	AccountMetadata bool          `json:"account_metadata,omitempty"`
+	Erased          int           `json:"erased"`                     // the number of ids, or of the accounts' operations
+	Related         int           `json:"related,omitempty"`          // further captures and refunds
+	AccountMetadata bool          `json:"account_metadata,omitempty"` // true if any of the accounts had metadata
 	Error           *client.Error `json:"error,omitempty"`
 }
 
@@ -289,7 +278,7 @@ type Holds struct {
 // BalanceThen is what an account had at a time.
 type BalanceThen struct {
 	Account   string `json:"account"`
-	At        string `json:"at"` // RFC 3339
+	At        string `json:"at"`
 	Currency  string `json:"currency,omitempty"`
 	Balance   string `json:"balance"`
 	Available string `json:"available"`
@@ -323,7 +312,7 @@ type BackupPoint struct {
 	Time  time.Time `json:"time"`  // of the cut
 	Bank  string    `json:"bank"`
 	Cut   uint32    `json:"cut"`
-	Rows  uint64    `json:"rows"` // of history
+	Rows  uint64    `json:"rows"`
 }
 
 // Verified says whether a backup is good.
@@ -341,8 +330,8 @@ type Verified struct {
 
 // Warning is a restore.Warning. Importing that package would add the storage engine to every user of this one.
 type Warning struct {
-	Kind    string `json:"kind"`
-	ID      string `json:"id"`
+	Kind    string `json:"kind"` // reused_id, excess_refund, book_time or decimals
+	ID      string `json:"id"`   // the reused id, the payment's id, or the currency
 	Message string `json:"message"`
 }
 

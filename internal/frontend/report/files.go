@@ -4,10 +4,10 @@ import "raftbank/client"
 
 // Reading says how a file of payments or accounts was understood.
 type Reading struct {
-	Understood  string   `json:"understood,omitempty"` // one line for people
-	Ignored     []string `json:"ignored,omitempty"`    // columns and sheets
-	SkippedRows []string `json:"skipped_rows,omitempty"`
-	Warning     string   `json:"warning,omitempty"` // the header leaves the role of a column open
+	Understood  string   `json:"understood,omitempty"`   // how the columns were read
+	Ignored     []string `json:"ignored,omitempty"`      // columns and sheets
+	SkippedRows []string `json:"skipped_rows,omitempty"` // titles, totals and footers
+	Warning     string   `json:"warning,omitempty"`      // the header is unclear
 
 	IgnoredValues []IgnoredValue `json:"ignored_values,omitempty"`
 }

@@ -9,13 +9,10 @@ type Grow struct {
 	First string `json:"first_account,omitempty"`
 	Last  string `json:"last_account,omitempty"`
 	// The numbers of accounts after the split, if both clusters report them.
-	ParentAccounts *uint64 `json:"parent_accounts,omitempty"`
-	ChildAccounts  *uint64 `json:"child_accounts,omitempty"`
-	// ElapsedMs is how long this command waited for the split.
-	ElapsedMs int64 `json:"elapsed_ms"`
-	// Config is the configuration file that has the split, or from which it was removed.
-	Config string `json:"config,omitempty"`
-	// Commands deploy and start the new servers.
-	Commands []string      `json:"commands,omitempty"`
-	Error    *client.Error `json:"error,omitempty"`
+	ParentAccounts *uint64       `json:"parent_accounts,omitempty"` // how many it has now
+	ChildAccounts  *uint64       `json:"child_accounts,omitempty"`
+	ElapsedMs      int64         `json:"elapsed_ms"`         // how long the command waited
+	Config         string        `json:"config,omitempty"`   // the file that was changed
+	Commands       []string      `json:"commands,omitempty"` // they deploy and start the new servers
+	Error          *client.Error `json:"error,omitempty"`
 }

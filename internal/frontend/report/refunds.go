@@ -10,11 +10,10 @@ import (
 
 // Refunds is what has been refunded of a payment. The amounts are by part of the payment.
 type Refunds struct {
-	Refunded   []client.Amount `json:"refunded,omitempty"`
-	Refundable []client.Amount `json:"refundable,omitempty"`
-	Refunds    []Refund        `json:"refunds,omitempty"` // oldest first
-	// WithCompanyParts is as in client.Refunds.
-	WithCompanyParts []client.Amount `json:"refundable_with_company_parts,omitempty"`
+	Refunded         []client.Amount `json:"refunded,omitempty"`                      // by part
+	Refundable       []client.Amount `json:"refundable,omitempty"`                    // by part
+	Refunds          []Refund        `json:"refunds,omitempty"`                       // oldest first
+	WithCompanyParts []client.Amount `json:"refundable_with_company_parts,omitempty"` // if it differs
 	// RefundsUnknown means that a cluster did not answer, so the other fields are absent.
 	RefundsUnknown bool `json:"refunds_unknown,omitempty"`
 }
@@ -25,7 +24,7 @@ type Refund struct {
 	SentID      string          `json:"sent_id,omitempty"` // as in Transfer
 	Outcome     client.Outcome  `json:"outcome"`           // committed or in-doubt
 	CommittedAt time.Time       `json:"committed_at,omitzero"`
-	Amounts     []client.Amount `json:"amounts"`
+	Amounts     []client.Amount `json:"amounts"` // by part
 	Parts       []bank.Part     `json:"parts"`
 	bank.Details
 }

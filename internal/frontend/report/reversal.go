@@ -14,16 +14,15 @@ type FileReversal struct {
 	Refused         int        `json:"refused"` // by the bank when the file was run, so never paid
 	NotSent         int        `json:"not_sent"`
 
-	// NotInFile counts the batch's payments that no line of the file corresponds to.
-	NotInFile int `json:"not_in_file,omitempty"`
+	NotInFile int `json:"not_in_file,omitempty"` // the batch's payments beyond the end of the file
 
-	NotReversedLines []ReversalLine `json:"not_reversed_lines,omitempty"` // the first ones
-	BadLines         []string       `json:"bad_lines,omitempty"`          // file:line: what; nothing was sent
+	NotReversedLines []ReversalLine `json:"not_reversed_lines,omitempty"` // the first 1,000
+	BadLines         []string       `json:"bad_lines,omitempty"`          // the first 1,000; nothing was sent
 	Error            *client.Error  `json:"error,omitempty"`
 
 	Reading
 	DryRun  bool           `json:"dry_run,omitempty"`
-	Preview []ReversalLine `json:"preview,omitempty"` // the first lines of ToReverse, with DryRun
+	Preview []ReversalLine `json:"preview,omitempty"` // the first ten lines to reverse, in a dry run
 }
 
 // LineTotals is a number of lines, with their sums per currency.

@@ -34,12 +34,12 @@ type FoundItem struct {
 
 	// These are set by --declined.
 	Reason        client.Reason `json:"reason,omitempty"`
-	ReasonAccount string        `json:"reason_account,omitempty"` // of a transfer
-	Requested     string        `json:"requested,omitempty"`      // of a hold, whose amount is 0
+	ReasonAccount string        `json:"reason_account,omitempty"` // with --declined, of a transfer
+	Requested     string        `json:"requested,omitempty"`      // with --declined, of a hold
 
 	// These are set by --related.
-	Refunds      []FoundItem `json:"refunds,omitempty"`
-	Captures     []FoundItem `json:"captures,omitempty"`
+	Refunds      []FoundItem `json:"refunds,omitempty"`       // with --related
+	Captures     []FoundItem `json:"captures,omitempty"`      // with --related
 	MoreCaptures string      `json:"more_captures,omitempty"` // the cursor of the older ones
 }
 

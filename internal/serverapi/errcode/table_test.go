@@ -56,10 +56,11 @@ func TestReference(t *testing.T) {
 			want = append(want, fmt.Sprintf("%s | %d | %s | %s", code, r.Status, r.Applied, r.Retry))
 		}
 	}
-	wantSame(t, find(t, "docs/reference/errors.md", `^\| (\w+ \| (?:yes|no|in range|\d{3} \| \w+ \| \w+)) \|`), want)
+	const row = `^\| (\w+ \| (?:yes|no|in range|\d{3} \| \w+ \| \w+)) \|`
+	wantSame(t, append(find(t, "docs/reference/errors.md", row), find(t, "docs/reference/refusals.md", row)...), want)
 }
 
-func TestRetryTableOfTheManual(t *testing.T) {
+func TestRetryTableOfTheGuide(t *testing.T) {
 	statuses := map[string][]string{}
 	for _, r := range table {
 		key := r.Retry + " | " + r.Applied
@@ -70,5 +71,5 @@ func TestRetryTableOfTheManual(t *testing.T) {
 		slices.Sort(list)
 		want = append(want, key+" | "+strings.Join(slices.Compact(list), ", "))
 	}
-	wantSame(t, find(t, "docs/manual/03-payments.md", `^\| (\w+ \| \w+ \| \d{3}[\d, ]*) \|`), want)
+	wantSame(t, find(t, "docs/guide/retries.md", `^\| (\w+ \| \w+ \| \d{3}[\d, ]*) \|`), want)
 }

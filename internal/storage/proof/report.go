@@ -8,7 +8,7 @@ import (
 
 // Report is the result of comparing a backup with an auditor's checkpoints.
 type Report struct {
-	// Proven means that there is no problem and that the checkpoints cover the whole backup.
+	// Proven means that there is no problem and the checkpoints cover the whole backup.
 	Proven      bool      `json:"proven"`
 	Checkpoints int       `json:"checkpoints"` // files that were read
 	Clusters    []Cluster `json:"shards"`
