@@ -1,7 +1,7 @@
 package client
 
 // This file keeps the names and fields of version 0.1.0 that can coexist with today's.
-// docs/internals/migration.md lists them with their replacements.
+// docs/releases/deprecated-names.md lists them with their replacements.
 
 import (
 	"context"

@@ -7,7 +7,7 @@
 // # Ids and outcomes
 //
 // Every transfer has an id, which is its idempotency key. The same id is never applied twice, and a
-// different payment under it is refused with [ErrIDConflict] (docs/manual/03-payments.md, "An id
+// different payment under it is refused with [ErrIDConflict] (docs/guide/retries.md, "An id
 // pays once", has the exceptions). The client keeps no state on disk. To survive a restart of your
 // program, store each transfer with its id before the first call, and send it again with the same
 // id afterwards.

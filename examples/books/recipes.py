@@ -1,4 +1,4 @@
-"""Four things that raftbank leaves to the application. docs/manual/04-accounting.md explains each."""
+"""Four things that raftbank leaves to the application. examples/books/recipes.md explains each."""
 
 import csv
 from collections import Counter

@@ -1,7 +1,7 @@
 """Books the messages of a card network, in any order and however often they arrive.
 
 Each request follows from its message and from answers that never change, so a duplicate becomes the
-same request, and the issuer needs no lock or database. docs/manual/07-cards.md explains the requests.
+same request, and the issuer needs no lock or database. README.md explains the requests.
 Amounts are in euro cents.
 """
 

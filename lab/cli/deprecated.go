@@ -2,7 +2,7 @@ package cli
 
 // The files deprecated*.go implement the commands that version 0.1.0 had in raftbank, with the
 // flags, environment variables, output formats and exit codes of that release. raftbank forwards
-// them here. docs/internals/migration.md lists them with their replacements.
+// them here. docs/releases/deprecated-names.md lists them with their replacements.
 
 import (
 	"context"

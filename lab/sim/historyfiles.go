@@ -15,7 +15,7 @@ import (
 	"raftbank/internal/storage/store"
 )
 
-// This file reads the history from a disk as docs/reference/formats.md describes it. It does not use
+// This file reads the history from a disk as docs/internals/formats/storage.md describes it. It does not use
 // package store for that, because a read through the store would tell the server of its damage.
 
 const (

@@ -14,7 +14,7 @@ const (
 	newerAdvice = "it was written by a newer version. Keep the data as it is, and start the newer raftbank"
 	olderAdvice = "it was written by an older version of raftbank. Keep the data as it is: that version can still read it"
 	// migrateAdvice is for the formats of raftbank 0.1.
-	migrateAdvice = "it was written by raftbank 0.1. Keep the data as it is, and migrate it with raftbank restore OLD --to NEW (see docs/internals/migration.md)"
+	migrateAdvice = "it was written by raftbank 0.1. Keep the data as it is, and migrate it with raftbank restore OLD --to NEW (see docs/releases/migrate-from-0.1.0.md)"
 )
 
 // The format versions that raftbank 0.1 wrote.

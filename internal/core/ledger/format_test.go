@@ -28,7 +28,7 @@ func TestUnknownFormats(t *testing.T) {
 	change := Command{Kind: CmdChange, Changes: []Change{RaiseLevel(Level)}}
 	const (
 		item    = entryHeaderSize + commandHeaderSize
-		migrate = ": it was written by raftbank 0.1. Keep the data as it is, and migrate it with raftbank restore OLD --to NEW (see docs/internals/migration.md)"
+		migrate = ": it was written by raftbank 0.1. Keep the data as it is, and migrate it with raftbank restore OLD --to NEW (see docs/releases/migrate-from-0.1.0.md)"
 		older   = ": it was written by an older version of raftbank. Keep the data as it is: that version can still read it"
 		newer   = ": it was written by a newer version. Keep the data as it is, and start the newer raftbank"
 	)

@@ -1,6 +1,6 @@
 package ledger
 
-// This file defines the records of a forced capture (docs/reference/formats.md, "Forced captures").
+// This file defines the records of a forced capture (docs/internals/formats/operations.md, "Forced captures").
 // Its parts are forced transfers, and the first one debits the hold's payer. A link record follows
 // them and names the hold by its id, so the content never depends on a lookup of the hold.
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// This file defines the records of a refund (docs/reference/formats.md, "Refunds"). refundtally.go
+// This file defines the records of a refund (docs/internals/formats/operations.md, "Refunds"). refundtally.go
 // decides whether a shard accepts one.
 //
 // A refund is an operation with an id of its own. Each of its parts is an ordinary transfer that

@@ -117,7 +117,7 @@ func readFrame(r *bufio.Reader, maxBytes, firstBytes int) (Message, error) {
 		return nil, fmt.Errorf("%w: frame of %d bytes", ErrChecksum, size)
 	}
 	// Accept a Hello of a slightly newer version. The dialler learns from the reply which version
-	// to use (docs/reference/formats.md).
+	// to use (docs/internals/formats/changing.md).
 	version, typ := body[0], Type(body[1])
 	if typ == TypeHello && (version == ActorsVersion || version == ActorsVersion+1) {
 		version = Version

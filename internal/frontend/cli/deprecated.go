@@ -1,6 +1,6 @@
 package cli
 
-// This file keeps the commands and flags of version 0.1.0 working. docs/internals/migration.md lists them
+// This file keeps the commands and flags of version 0.1.0 working. docs/releases/deprecated-names.md lists them
 // with their replacements.
 
 import (

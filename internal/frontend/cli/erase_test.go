@@ -531,6 +531,6 @@ func TestLaterBackupSharesErasedRowsWithEarlierOnes(t *testing.T) {
 	b.backUp(dir)
 	b.command("erase --account ANN", "")
 	if !strings.Contains(b.backUp(dir), accountValue) {
-		t.Error("a later backup no longer has the erased text: update docs/manual/05-search-events-exports.md and the help of erase")
+		t.Error("a later backup no longer has the erased text: update docs/guide/erase-text.md and the help of erase")
 	}
 }

@@ -3,8 +3,10 @@ package cli
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -50,18 +52,19 @@ func commandReference(root *cobra.Command) string {
 	}
 	b.WriteString("\n## Global flags\n\nEvery command accepts these flags. Most flags can also be set by an\n" +
 		"[environment variable](configuration.md#environment-variables): `--data-dir` is `RAFTBANK_DATA_DIR`.\n")
-	writeFlagTable(&b, root.PersistentFlags())
+	flags := flagTables{}
+	flags.write(&b, root, root.PersistentFlags())
 	for _, g := range groups {
 		fmt.Fprintf(&b, "\n## %s\n", g.title)
 		for _, c := range g.commands {
-			writeCommand(&b, c)
+			writeCommand(&b, c, flags)
 		}
 	}
 	return b.String()
 }
 
 // writeCommand renders a command and its subcommands.
-func writeCommand(b *strings.Builder, cmd *cobra.Command) {
+func writeCommand(b *strings.Builder, cmd *cobra.Command, flags flagTables) {
 	fmt.Fprintf(b, "\n### %s\n\n```text\n%s\n```\n\n", cmd.CommandPath(), strings.Join(usageLines(cmd), "\n"))
 	var last wrap.Block
 	for _, block := range wrap.Blocks(description(cmd)) {
@@ -78,7 +81,7 @@ func writeCommand(b *strings.Builder, cmd *cobra.Command) {
 	if len(cmd.Aliases) > 0 {
 		fmt.Fprintf(b, "\nAlso available as `%s`.\n", strings.Join(cmd.Aliases, "`, `"))
 	}
-	writeFlagTable(b, cmd.LocalFlags())
+	flags.write(b, cmd, cmd.LocalFlags())
 	if cmd.Example != "" {
 		fmt.Fprintf(b, "\n```sh\n%s\n```\n", regexp.MustCompile(`(?m)^  `).ReplaceAllString(strings.Trim(cmd.Example, "\n"), ""))
 	}
@@ -88,18 +91,34 @@ func writeCommand(b *strings.Builder, cmd *cobra.Command) {
 			break
 		}
 		for _, c := range g.commands {
-			writeCommand(b, c)
+			writeCommand(b, c, flags)
 		}
 	}
 }
 
-func writeFlagTable(b *strings.Builder, flags *pflag.FlagSet) {
-	for i, r := range flagRows(flags) {
-		if i == 0 {
-			b.WriteString("\n| Flag | Meaning |\n|---|---|\n")
+// flagTables describes each flag once. It maps a table's row to the first command that has it.
+type flagTables map[string]string
+
+func (first flagTables) write(b *strings.Builder, cmd *cobra.Command, flags *pflag.FlagSet) {
+	cell := strings.NewReplacer("|", `\|`, "\n", " ").Replace
+	var table string
+	shared := map[string][]string{} // by the command that describes them
+	for _, r := range flagRows(flags) {
+		term := "`" + cell(strings.TrimSpace(r.Term)) + "`"
+		row := fmt.Sprintf("| %s | %s |\n", term, cell(markdown(r.Text)))
+		if owner, described := first[row]; described {
+			shared[owner] = append(shared[owner], term)
+			continue
 		}
-		cell := strings.NewReplacer("|", `\|`, "\n", " ").Replace
-		fmt.Fprintf(b, "| `%s` | %s |\n", cell(strings.TrimSpace(r.Term)), cell(markdown(r.Text)))
+		first[row] = cmd.CommandPath()
+		table += row
+	}
+	for _, owner := range slices.Sorted(maps.Keys(shared)) {
+		anchor := strings.ReplaceAll(owner, " ", "-")
+		table += fmt.Sprintf("| %s | as for [`%s`](#%s) |\n", strings.Join(shared[owner], ", "), strings.TrimPrefix(owner, "raftbank "), anchor)
+	}
+	if table != "" {
+		b.WriteString("\n| Flag | Meaning |\n|---|---|\n" + table)
 	}
 }
 

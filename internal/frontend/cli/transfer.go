@@ -31,7 +31,7 @@ type transferArgs struct {
 	Currency         string   // where no customer's account says it
 	Note             client.Note
 	Terms            bank.Terms
-	CrashPoint       int // hidden: kill this process at a crash point of docs/internals/protocol.md, section 11
+	CrashPoint       int // hidden: kill this process at a crash point of docs/internals/protocol/invariants.md
 }
 
 func newTransferCmd(a *App) *cobra.Command {

@@ -64,7 +64,8 @@
 // The rows after the last full block are stored in the checkpoint. Blocks are therefore written
 // whole, and a torn write cannot harm a row that a checkpoint relies on.
 //
-// From format level 3 on, full files before the last checkpoint are packed in the background. docs/reference/formats.md has their format.
+// From format level 3 on, full files before the last checkpoint are packed in the background.
+// docs/internals/formats/storage.md has their format.
 //
 //	packer.go       decides which file is packed when
 //	packjob.go      writes the packed copy of one file, and replaces the original

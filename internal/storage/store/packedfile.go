@@ -12,7 +12,7 @@ import (
 	"raftbank/internal/support/invariant"
 )
 
-// This file has the format of a packed history file (docs/reference/formats.md) and reads it.
+// This file has the format of a packed history file (docs/internals/formats/storage.md) and reads it.
 
 const (
 	packedMagic datadir.Magic = "RBANKHPK"
