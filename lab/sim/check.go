@@ -8,6 +8,7 @@ import (
 	"math/big"
 	"slices"
 
+	"github.com/cespare/xxhash/v2"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/ledger"
@@ -332,6 +333,9 @@ func (k *checker) followRows(t *shardTruth) {
 
 // chainHolds: the chain after an entry is the hash of the chain before it, the entry and what came of it.
 func (k *checker) chainHolds(t *shardTruth, e *raftpb.Entry, data []byte, results []ledger.Result) {
+	if t.state.Marks().Level >= ledger.LevelSafeguards {
+		data = binary.LittleEndian.AppendUint64(nil, xxhash.Sum64(data))
+	}
 	link := binary.LittleEndian.AppendUint64(bytes.Clone(t.chains[len(t.chains)-1][:]), e.GetIndex())
 	link = append(binary.LittleEndian.AppendUint64(link, e.GetTerm()), data...)
 	for i := range results {

@@ -31,7 +31,7 @@ var layers = map[string]layer{
 	"internal/support/codec":     {Pure: true},
 	"internal/support/mix":       {Pure: true},
 	"internal/core/accounts":     {Pure: true, Own: own("support/invariant", "support/codec", "support/mix", "core/shard"), Outside: []string{"github.com/tidwall/btree"}},
-	"internal/core/ledger": {Pure: true, Own: own("support/codec", "support/mix", "core/accounts", "support/invariant", "core/shard"), Outside: []string{"github.com/oklog/ulid/", "github.com/tidwall/btree"},
+	"internal/core/ledger": {Pure: true, Own: own("support/codec", "support/mix", "core/accounts", "support/invariant", "core/shard"), Outside: []string{"github.com/oklog/ulid/", "github.com/tidwall/btree", "github.com/cespare/xxhash/v2"},
 		// The seed keeps clients from choosing ids that collide; no result depends on it.
 		Allow: []string{"hash/maphash"}},
 	"internal/core/txn":  {Pure: true, Own: own("support/invariant", "core/shard", "core/ledger")},

@@ -6,6 +6,8 @@ import (
 	"hash"
 	"hash/crc32"
 
+	"github.com/cespare/xxhash/v2"
+
 	"raftbank/internal/support/codec"
 )
 
@@ -30,23 +32,33 @@ const pointSize = 8 + 8 + 32
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // chain is a running hash of all applied entries: their indexes, terms, bytes and result codes.
+//
+// It detects replicas that have diverged by accident. It is no evidence against tampering, which
+// signed checkpoints provide. So from LevelSafeguards on, SHA-256 covers only the XXH64 of an
+// entry's bytes: on a processor without SHA instructions, hashing all of them took an eighth of a
+// server's time.
 type chain struct {
 	crc uint32
 	sum [32]byte
 	// points is trimmed to the newest keptPoints whenever it reaches twice that length.
 	points []HashPoint
 
-	sha hash.Hash
-	buf []byte
+	sha    hash.Hash
+	buf    []byte
+	digest [8]byte // of the entry's bytes
 }
 
-// extend adds one entry. data is empty for an entry without a payload.
-func (c *chain) extend(index, term uint64, data []byte, results []Result) {
+// extend adds one entry. data is empty for an entry without a payload. level is the shard's format
+// level after the entry.
+func (c *chain) extend(id EntryID, data []byte, results []Result, level uint32) {
+	if level >= LevelSafeguards {
+		data = binary.LittleEndian.AppendUint64(c.digest[:0], xxhash.Sum64(data))
+	}
 	if c.sha == nil {
 		c.sha = sha256.New()
 	}
-	head := binary.LittleEndian.AppendUint64(c.buf[:0], index)
-	head = binary.LittleEndian.AppendUint64(head, term)
+	head := binary.LittleEndian.AppendUint64(c.buf[:0], id.Index)
+	head = binary.LittleEndian.AppendUint64(head, id.Term)
 	codes := head
 	for i := range results {
 		codes = append(codes, byte(results[i].Code), byte(results[i].State), byte(results[i].Reason))

@@ -132,7 +132,7 @@ func (s *State) beginEntry(index, term uint64) {
 
 func (s *State) endEntry(data []byte, results []Result) {
 	s.acting = attribution{}
-	s.chain.extend(s.index, s.term, data, results)
+	s.chain.extend(EntryID{Index: s.index, Term: s.term}, data, results, s.marks.Level)
 	s.accounts.LimitStale()
 	if s.index%pointEvery == 0 {
 		s.chain.note(s.index, s.Hash())

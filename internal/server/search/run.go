@@ -8,7 +8,6 @@ import (
 const (
 	// runBytes is the target size of a run. A list continues in a new run once it is reached, so
 	// that a search can read a common word near one row without decoding the whole segment.
-	// common word near one row without decoding the whole segment.
 	runBytes = 4 << 10
 	// runRows aligns the runs that continue a list: each begins at a multiple of runRows. A run's
 	// first row is part of its key, which remains after an erasure. Without the alignment, the key
