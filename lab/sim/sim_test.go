@@ -137,13 +137,13 @@ func TestPanicOutsideAnEventIsAViolation(t *testing.T) {
 
 // TestDocumentsNameCheckers keeps the table of the documents complete.
 func TestDocumentsNameCheckers(t *testing.T) {
-	text, err := os.ReadFile("../../docs/internals/testing.md")
+	text, err := os.ReadFile("../../docs/internals/testing/checkers.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range Checks() {
 		if !strings.Contains(string(text), "| `"+string(c)+"` | ") {
-			t.Errorf("docs/internals/testing.md lacks a line of %s", c)
+			t.Errorf("docs/internals/testing/checkers.md lacks a line of %s", c)
 		}
 	}
 }
