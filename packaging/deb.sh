@@ -55,10 +55,13 @@ The licences of everything that the programs contain are in /usr/share/doc/raftb
 END
 gzip -9n "$share/doc/raftbank/licences"
 gzip -9n <CHANGELOG.md >"$share/doc/raftbank/CHANGELOG.md.gz"
-# The pages keep their folders, so that the links between them work.
-install -m 644 docs/README.md docs/openapi.json docs/alerts.yml "$share/doc/raftbank/"
-find docs -mindepth 2 -type f ! -name '.*' | while read -r file; do
-  install -D -m 644 "$file" "$share/doc/raftbank/${file#docs/}"
+# The pages keep their folders, so that the links between them work. A link that leaves docs becomes
+# the path of its target.
+find docs -type f ! -name '.*' ! -name '*_test.yml' | while read -r file; do
+  installed=$share/doc/raftbank/${file#docs/}
+  install -D -m 644 "$file" "$installed"
+  depth=$(printf %s "$file" | tr -cd / | wc -c)
+  case $file in *.md) sed -i -E "s|\]\((\.\./){$depth}([^)#]*)[^)]*\)|] (\`\2\` in the source)|g" "$installed" ;; esac
 done
 case $version in *-*) changelog=changelog.Debian.gz ;; *) changelog=changelog.gz ;; esac
 gzip -9n >"$share/doc/raftbank/$changelog" <<END

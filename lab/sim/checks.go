@@ -54,7 +54,7 @@ const (
 	CheckLoss         Check = "loss"
 )
 
-// Checks lists the checkers in the order of the invariants. docs/internals/testing.md says what each holds.
+// Checks lists the checkers in the order of the invariants. docs/internals/testing/checkers.md says what each holds.
 func Checks() []Check {
 	return []Check{
 		CheckConservation, CheckFloor, CheckAtomicity, CheckDurable, CheckFailure, CheckFinal, CheckAgreement, CheckOnce, CheckIDs, CheckPendingAge,

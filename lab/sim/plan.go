@@ -94,7 +94,7 @@ func (o Options) Validate() error {
 	case planted.Built:
 		return fmt.Errorf("unknown planted bug %q", o.Planted)
 	default:
-		return errors.New("this binary was built without planted bugs: see \"Planted bugs\" in docs/internals/testing.md")
+		return errors.New("this binary was built without planted bugs: see docs/internals/testing/planted-bugs.md")
 	}
 }
 

@@ -19,12 +19,8 @@ var (
 	// indexPlace matches "NAME in FILE" in a package comment.
 	indexPlace = regexp.MustCompile(`(\w+)\s+in\s+([\w/]+\.go)`)
 
-	heading       = regexp.MustCompile(`^#{1,6} +(.*)`)
-	sectionNumber = regexp.MustCompile(`^\d+-`)
-	notInSlug     = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
-
-	// citation matches the name of a page in Go source, with the title of a section before or after it.
-	citation = regexp.MustCompile(`(?:\\?"([^"\\]+)\\?" in )?(docs/[\w/.-]+\.md)(?:, \\?"([A-Z][^"\\]+)\\?")?`)
+	heading   = regexp.MustCompile(`^#{1,6} +(.*)`)
+	notInSlug = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
 // slug returns the anchor that GitHub gives a heading.
@@ -98,26 +94,6 @@ func (t *tree) resolves(from, target string, documents map[string]string) bool {
 	}
 	_, err := os.Stat(filepath.Join(t.root, name))
 	return err == nil
-}
-
-// citations checks the pages and sections that comments and messages name.
-func (t *tree) citations(f *file, documents map[string]string) {
-	for i, line := range f.lines {
-		if !strings.Contains(line, "docs/") {
-			continue
-		}
-		for _, m := range citation.FindAllStringSubmatch(line, -1) {
-			text, found := documents[m[2]]
-			for _, title := range []string{m[1], m[3]} {
-				found = found && (title == "" || slices.ContainsFunc(anchors(text), func(anchor string) bool {
-					return sectionNumber.ReplaceAllString(anchor, "") == slug(title)
-				}))
-			}
-			if !found {
-				t.problems = append(t.problems, fmt.Sprintf("%s:%d: link: nothing is at %s", f.path, i+1, m[0]))
-			}
-		}
-	}
 }
 
 // index checks the list under "Where to find things" in a package comment. Each item must have

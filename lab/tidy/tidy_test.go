@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"unicode/utf8"
 )
 
 // file is one parsed source file.
@@ -30,7 +31,8 @@ type tree struct {
 	root     string
 	fset     *token.FileSet
 	files    []*file
-	dirs     []string // with Go files
+	others   map[string]string // the text of files with citingExtensions, by path
+	dirs     []string          // with Go files
 	problems []string
 }
 
@@ -38,20 +40,22 @@ type tree struct {
 // every Markdown file.
 func load(t *testing.T, root string, document func(name, text string)) *tree {
 	t.Helper()
-	all := &tree{root: root, fset: token.NewFileSet()}
+	all := &tree{root: root, fset: token.NewFileSet(), others: map[string]string{}}
 	err := filepath.WalkDir(root, func(name string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
 		if d.IsDir() {
 			_, notModule := os.Stat(filepath.Join(name, "go.mod"))
-			if name != root && (d.Name() == "testdata" || d.Name() == "node_modules" || strings.HasPrefix(d.Name(), ".") || notModule == nil) {
+			hidden := strings.HasPrefix(d.Name(), ".") && d.Name() != ".ci"
+			if name != root && (d.Name() == "testdata" || d.Name() == "node_modules" || hidden || notModule == nil) {
 				return filepath.SkipDir
 			}
 			return nil
 		}
 		rel, err := filepath.Rel(root, name)
-		if err != nil || path.Ext(name) != ".go" && path.Ext(name) != ".md" {
+		isOther := d.Type().IsRegular() && slices.Contains(citingExtensions, path.Ext(name))
+		if err != nil || path.Ext(name) != ".go" && path.Ext(name) != ".md" && !isOther {
 			return err
 		}
 		text, err := os.ReadFile(name)
@@ -61,6 +65,12 @@ func load(t *testing.T, root string, document func(name, text string)) *tree {
 		rel = filepath.ToSlash(rel)
 		if path.Ext(name) == ".md" {
 			document(rel, string(text))
+			return nil
+		}
+		if isOther {
+			if utf8.Valid(text) { // not a program that was built here
+				all.others[rel] = string(text)
+			}
 			return nil
 		}
 		f, err := parser.ParseFile(all.fset, rel, text, parser.ParseComments|parser.SkipObjectResolution)
@@ -112,8 +122,11 @@ func check(t *testing.T, root, commandLine string, allowed []allowance) *tree {
 	for _, f := range all.files {
 		all.words(f)
 		all.hiddenStatements(f)
-		all.citations(f, documents)
+		all.citations(f.path, strings.Join(f.lines, "\n"), documents)
 		all.index(f)
+	}
+	for name, text := range all.others {
+		all.citations(name, text, documents)
 	}
 	all.mapOrder(t)
 	all.layer(t, allowed)
@@ -298,6 +311,7 @@ func TestRulesFire(t *testing.T) {
 		"internal/core/shard: doc", "internal/stray: doc", "internal/util: doc", "internal/stray: table", "internal/util: table",
 		"internal/util/util.go:1: name", "guide.md:2: link", "guide.md:3: link", "guide.md:3: link", "guide.md:4: link",
 		"guide.md:5: link", "guide.md:5: link", "guide.md:6: link", "guide.md:6: link",
+		"alerts.yml:4: link", "alerts.yml:5: link", "alerts.yml:6: link", "alerts.yml:8: link",
 		"Client.Transfer: layer",
 		// A mark beside these would be their docstring.
 		"internal/core/shard/bad.go:24: doc", "internal/core/shard/bad.go:33: doc",

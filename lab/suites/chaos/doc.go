@@ -1,5 +1,5 @@
 // Package chaos runs a bank of nine real server processes under mixed faults drawn from a seed, with several clients
-// at work, and checks afterwards what everybody was told against what the bank holds: see docs/internals/testing.md.
+// at work, and checks afterwards what everybody was told against what the bank holds: see docs/internals/testing/real-processes.md.
 //
 // The faults stay within what the bank promises to bear: one server of each cluster at a time, or all servers of a
 // cluster or of the bank killed and started again. It runs on Linux, with the build tag chaos:

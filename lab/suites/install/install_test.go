@@ -136,6 +136,7 @@ func fromPackage(u user, earlier, later string) {
 	u.want(dir, "root/usr/bin/raftbank --version", "raftbank "+later+"\n")
 	u.want(dir, "root/usr/bin/raftlab --version", "raftlab "+later+"\n")
 	u.want(dir, "gzip -dc root/usr/share/doc/raftbank/licences.gz | grep porcupine", "contains github.com/anishathalye/porcupine") // only in raftlab
+	wantLinksIntact(t, filepath.Join(dir, "root/usr/share/doc/raftbank"))
 
 	u.run(dir, `umask 077; git -C raftbank archive --prefix=archive/ HEAD | tar -x --no-same-permissions
 		archive/packaging/deb.sh '' archive; cmp later.deb archive/*.deb`)
