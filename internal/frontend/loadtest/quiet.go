@@ -7,7 +7,10 @@ import (
 
 const (
 	quietInterval = 200 * time.Millisecond
-	quietBound    = 30 * time.Second
+	// quietTime is how long servers must stay quiet. A server packs its history slowly, and puts off
+	// its checkpoint, until it has been idle for a second.
+	quietTime  = 1600 * time.Millisecond
+	quietBound = 30 * time.Second
 	// Servers are quiet below quietPercent of one core, plus idlePercent for each of them.
 	quietPercent = 20
 	idlePercent  = 2
@@ -28,7 +31,9 @@ func awaitQuiet(ctx context.Context, servers int, cpu func() (time.Duration, err
 	if err != nil {
 		return 0, err
 	}
-	last, quiet := first, quietInterval*time.Duration(quietPercent+idlePercent*servers)/100
+	quiet := quietInterval * time.Duration(quietPercent+idlePercent*servers) / 100
+	last := first
+	var work, quietFor time.Duration
 	for range quietBound / quietInterval {
 		select {
 		case <-ctx.Done():
@@ -36,10 +41,18 @@ func awaitQuiet(ctx context.Context, servers int, cpu func() (time.Duration, err
 		case <-time.After(quietInterval):
 		}
 		now, err := cpu()
-		if err != nil || now-last < quiet {
-			return last - first, err
+		if err != nil {
+			return work, err
+		}
+		quietFor += quietInterval
+		if now-last >= quiet {
+			work = now - first
+			quietFor = 0
+		}
+		if quietFor >= quietTime {
+			break
 		}
 		last = now
 	}
-	return last - first, nil
+	return work, nil
 }
