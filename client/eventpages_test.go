@@ -61,7 +61,7 @@ func TestBulkReadsAheadOnlyWithinACall(t *testing.T) {
 
 		for _, i := range []int{bulkPage - 1, bulkPage} {
 			again := must(c.EventsOf(ctx, EventQuery{After: first.Events[i].After, Bulk: true, PageSize: 1}))
-			if got, want := again.Events[0].EventID, first.Events[i+1].EventID; got != want || len(again.Events) != bulkPage {
+			if got, want := again.Events[0].EventID, first.Events[i+1].EventID; got != want || len(again.Events) != bulkPage/2 {
 				t.Errorf("after event %d come %d events from %s, want one page from %s", i, len(again.Events), got, want)
 			}
 		}

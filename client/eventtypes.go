@@ -47,8 +47,8 @@ type EventQuery struct {
 	// that needs only a few. It is not a limit: a call can return more.
 	PageSize int
 	// Bulk reads pages of up to about 8,000 events instead of PageSize, and of at most about 2 MiB
-	// from each cluster. If PageSize is 0 and more events are waiting, a call reads up to three such
-	// pages. Set it to keep up with a busy bank. Servers up to version 0.4.0 return their usual pages.
+	// from each cluster. If PageSize is 0, a call reads up to two pages of twice that size. Set it
+	// to keep up with a busy bank. Older servers return smaller pages.
 	Bulk bool
 	// Named is for a reader that looks up the names of the accounts in each event. If an event
 	// needs a name from a cluster that does not answer, that event and the later events of its own
@@ -62,15 +62,18 @@ func (q *EventQuery) clusterLimit(clusters int) uint32 {
 	if q.PageSize > 0 {
 		size = min(q.PageSize, size)
 	}
-	if q.Bulk {
+	switch {
+	case q.Bulk && q.PageSize > 0:
+		size = serverapi.BulkEvents / 2
+	case q.Bulk:
 		size = serverapi.BulkEvents
 	}
 	return uint32(size / clusters)
 }
 
-// bulkRounds is how many pages a call with EventQuery.Bulk reads from each cluster at most. All
-// but the first are built while the client converts the page before.
-const bulkRounds = 3
+// bulkRounds is how many pages a call with EventQuery.Bulk reads from each cluster at most. The
+// second is built while the client converts the first.
+const bulkRounds = 2
 
 // maxRounds returns how many pages a call may read from each cluster.
 func (q *EventQuery) maxRounds() int {

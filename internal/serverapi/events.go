@@ -23,11 +23,19 @@ const (
 const (
 	// PageEvents is the usual number of events, and the most that servers up to 0.4.0 return.
 	PageEvents = 1000
-	// BulkEvents is the most events that a server returns at once.
-	BulkEvents = 8000
-	// EventPageBytes is the size at which a page ends, however few events it has.
-	EventPageBytes = 2 << 20
+	// BulkEvents is the most events that a server returns at once. A busy leader takes about
+	// 0.2 s for any query, and with smaller pages a reader would fall behind its payments.
+	BulkEvents = 16_000
 )
+
+// EventPageBytes returns the size at which a page with that limit of events ends, however few events
+// it has.
+func EventPageBytes(limit int) int {
+	if limit > BulkEvents/2 {
+		return 4 << 20
+	}
+	return 2 << 20
+}
 
 // Events is a page of the events that one shard reports, from a row of its history on. Only one
 // participant reports a cross-shard transfer.

@@ -80,7 +80,7 @@ func (p *eventPage) build(history eventSource) {
 	empty := 0
 	for position := p.first; position < p.head.Next; position++ {
 		enough := position-p.first >= MaxRows && len(p.drafts) >= p.limit
-		if enough || len(p.entries) >= serverapi.EventPageBytes || empty == maxLoopEvents {
+		if enough || len(p.entries) >= serverapi.EventPageBytes(p.limit) || empty == maxLoopEvents {
 			p.head.Next, p.head.More = position, true
 			break
 		}
@@ -123,7 +123,7 @@ func (p *eventPage) finish(v *View) (any, error) {
 	entries, rest := make([]byte, 0, len(p.entries)), p.entries
 	count, made := 0, 0
 	for _, d := range p.drafts {
-		if made == maxLoopEvents || len(entries) >= serverapi.EventPageBytes {
+		if made == maxLoopEvents || len(entries) >= serverapi.EventPageBytes(p.limit) {
 			p.head.Next, p.head.More = d.row, true
 			break
 		}

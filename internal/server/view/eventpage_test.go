@@ -29,7 +29,7 @@ func (b *feeBank) pageSizes(encoding serverapi.EventEncoding, types ...string) (
 	for more := true; more; {
 		var page serverapi.Events
 		body := b.eventPage(q)
-		if err := page.UnmarshalBinary(body); err != nil || len(body) > serverapi.EventPageBytes+8<<10 {
+		if err := page.UnmarshalBinary(body); err != nil || len(body) > serverapi.EventPageBytes(serverapi.BulkEvents)+8<<10 {
 			b.t.Fatalf("a page of %d bytes: %v", len(body), err)
 		}
 		sizes = append(sizes, len(page.Entries))
@@ -40,23 +40,26 @@ func (b *feeBank) pageSizes(encoding serverapi.EventEncoding, types ...string) (
 
 func TestPagesEndAtTheirNumberOfEvents(t *testing.T) {
 	b := newFeeBank(t, 1200)
-	b.pay(1, 8100)
-	if got := b.pageSizes(serverapi.CompactEvents); !slices.Equal(got, []int{8000, 100}) {
+	b.pay(1, 16_100)
+	if got := b.pageSizes(serverapi.CompactEvents); !slices.Equal(got, []int{16_000, 100}) {
 		t.Errorf("pages of %v payments", got)
 	}
-	if got := b.pageSizes(serverapi.CompactEvents, serverapi.EventCommitted, serverapi.EventAccountOpened); !slices.Equal(got, []int{1000, 8000, 301}) {
+	if got := b.pageSizes(serverapi.CompactEvents, serverapi.EventCommitted, serverapi.EventAccountOpened); !slices.Equal(got, []int{1000, 16_000, 301}) {
 		t.Errorf("pages of %v accounts and payments", got)
 	}
 }
 
 func TestPagesEndAtTheirSize(t *testing.T) {
 	b := newFeeBank(t, 2)
-	for i := range 400 {
+	for i := range 800 {
 		x := ledger.Transfer{ID: ledger.TransferID{1, byte(i >> 8), byte(i)}, Debit: b.customers[0], Credit: b.customers[1], Amount: ledger.Units(1)}
 		b.apply(ledger.Command{Kind: ledger.CmdTransfer, Records: ledger.Operation{x.Record()}.WithText(strings.Repeat("<", ledger.MaxText))})
 	}
-	if got := b.pageSizes(""); len(got) != 2 || got[0]+got[1] != 400 {
+	if got := b.pageSizes(""); len(got) != 2 || got[0]+got[1] != 800 {
 		t.Errorf("pages of %v events", got)
+	}
+	if body := b.eventPage(query.EventsArgs{Cursor: "0", Limit: 8000}); len(body) > 2<<20+8<<10 {
+		t.Errorf("the largest page that version 0.5.0 requests has %d bytes", len(body))
 	}
 }
 
