@@ -30,7 +30,8 @@ func runReadme(t *testing.T, w workspace, arguments string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, rest, _ := strings.Cut(string(readme), "raftbank start --empty --clusters 1 &\n")
+	unindented := strings.ReplaceAll(string(readme), "\n    ", "\n")
+	_, rest, _ := strings.Cut(unindented, "raftbank start --empty --clusters 1 &\n")
 	commands, _, found := strings.Cut(rest, "\nkill %1")
 	if !found {
 		t.Fatal("the README does not start and stop a bank")
