@@ -14,7 +14,8 @@ import (
 
 // In some seeds more is lost than a shard can bear. The directories of a majority are put back to earlier moments, or those of the whole bank to
 // copies that were taken one after the other, or all directories of a shard are emptied. Money is gone then, and no rule brings it back. But
-// whoever can know must notice (docs/internals/protocol/lost-data.md). From that moment on CheckLoss alone looks.
+// every server that has evidence of the loss must detect it (docs/internals/protocol/lost-data.md).
+// From that moment on, only CheckLoss runs.
 
 // loss is what a seed loses, and what is known of it.
 type loss struct {
