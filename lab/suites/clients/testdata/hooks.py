@@ -19,6 +19,7 @@ BEYOND_THE_SCHEMA = re.compile(
             r"the period (ends before it begins|begins on|has \d+ days)",
             r"unknown time zone",
             r"past metadata is not kept",
+            r"sorting by balance needs a currency|sorted by balance have no further|cannot be sorted by balance",
             r"refunds of a payment cannot also select",
             r"declined cannot be combined with related|cannot select both an actor and an owner",
             r"nothing to change: give the account's type",
