@@ -117,9 +117,13 @@ func TestHistoryOmitsRevokedNames(t *testing.T) {
 func FuzzParseFirstKey(f *testing.F) {
 	f.Add(" ", uint32(7))
 	f.Add(strings.Repeat(" ", maxTokenID), uint32(1<<32-1))
+	f.Add(strings.Repeat(" ", maxTokenID+1), uint32(0))
 	f.Fuzz(func(t *testing.T, text string, n uint32) {
 		for _, v := range []Revocation{{Token: text}, {Name: text, Until: int64(n) + MaxTokenAgeSeconds}} {
-			if _, ok := ParseFirstKey(v.Text()); ok && v.valid() {
+			if !v.valid() {
+				continue // apply refuses it, so it is never listed
+			}
+			if _, ok := ParseFirstKey(v.Text()); ok {
 				t.Errorf("%+v retires keys", v)
 			}
 		}
