@@ -30,7 +30,7 @@ func TestCachedSumsEqualTheFullScan(t *testing.T) {
 				for _, s := range n.bank.Topology.Map().Shards() {
 					state := stateOf(s)
 					if caches[state] == nil {
-						caches[state] = new(view.SumCache)
+						caches[state] = view.NewSumCache()
 					}
 					k := sumsCheck{m, view.View{State: state, Sums: caches[state], ScanBudget: []int{13, 70}[seed]}}
 					k.compare(fmt.Sprintf("seed %d, %s after %s", seed, s, stage), accounts)

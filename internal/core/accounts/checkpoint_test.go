@@ -27,7 +27,7 @@ func (d *countedData) AppendTo(b []byte, _ int) []byte {
 }
 
 func tableOfSize(accounts int) *Table {
-	t := new(Table)
+	t := NewTable()
 	t.AddFounding(shard.Range{First: 1, Last: shard.Account(accounts)}, 10, 1)
 	return t
 }

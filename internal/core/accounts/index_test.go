@@ -9,7 +9,7 @@ import (
 
 // TestNumbersInAnyOrder adds accounts as a restore does, in the order in which other clusters name them.
 func TestNumbersInAnyOrder(t *testing.T) {
-	var x Table
+	x := NewTable()
 	for i, n := range []uint64{1, 2, 12, 11, 13, 5} {
 		number := shard.InSeries(7, n)
 		if x.Find(number, 0) != NoSlot {

@@ -12,7 +12,7 @@ import "raftbank/internal/core/shard"
 func (t *Table) Keep(founding shard.Range, keep func(shard.Account) bool, old Attachment) (slots []int32) {
 	t.Hash() // so that the cached hashes can be copied
 	from := new(Table)
-	*from, *t = *t, Table{}
+	*from, *t = *t, *NewTable()
 	if c := from.checkpoint; c != nil {
 		c.table, c.attached = from, old
 	}

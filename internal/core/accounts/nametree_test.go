@@ -76,7 +76,7 @@ func TestAccountsCostTheCollectorLittle(t *testing.T) {
 		return int(samples[0].Value.Uint64()), int(samples[1].Value.Uint64())
 	}
 	liveBefore, scannedBefore := measure()
-	var table Table
+	table := NewTable()
 	for i := range uint64(accounts) {
 		table.Add(Account{}, Identity{Number: shard.InSeries(1, i+1), Name: fmt.Sprintf("user-%011d:eur", i)})
 	}

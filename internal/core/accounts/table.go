@@ -38,8 +38,8 @@ type chunk struct {
 
 // Table holds the accounts of one shard. The founding accounts, which were created with the bank,
 // have the first slots, in the order of their numbers. Opened accounts and the shard's shares (its
-// own balances) of company accounts follow in the order in which they are added. The zero Table is
-// empty. It is not safe for concurrent use.
+// own balances) of company accounts follow in the order in which they are added. It is not
+// safe for concurrent use.
 type Table struct {
 	first    shard.Account // number of the first founding account
 	founding int           // how many founding accounts there are
@@ -61,6 +61,9 @@ type Table struct {
 	checkpoint *Checkpoint // the running one, or nil
 	walk       *Walk       // the running one, or nil
 }
+
+// NewTable returns an empty table.
+func NewTable() *Table { return &Table{index: index{byName: newNameTree()}} }
 
 // AddFounding adds the founding accounts to an empty table, each with the same balance, and the
 // share of @world that pays for them. It returns the total.

@@ -78,7 +78,8 @@ func New(id shard.ID) *State {
 // NewOn is like New, but uses the given history and index, which must be empty.
 func NewOn(id shard.ID, h History, x Index) *State {
 	return &State{
-		shard: id, prepared: newPreparedSet(), holds: newHoldTable(), history: h, ids: x,
+		accounts: *accounts.NewTable(),
+		shard:    id, prepared: newPreparedSet(), holds: newHoldTable(), history: h, ids: x,
 		settings: memorySettings{}, refunds: newRefundTable(), placement: placement{lineage: []shard.ID{id}},
 	}
 }

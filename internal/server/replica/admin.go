@@ -25,7 +25,7 @@ func (r *Replica) view() *view.View {
 	v.Index = r.options.Search
 	v.Statements = &r.jobs.statements
 	v.ScanBudget = r.options.Limits.ScanBudget
-	v.Sums = &r.jobs.sums
+	v.Sums = r.jobs.sums
 	if r.lead.participant != nil {
 		v.AgeMs = r.ageMs
 	}

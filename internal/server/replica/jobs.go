@@ -58,7 +58,7 @@ type jobs struct {
 	queued, running []*Job
 	scans, pages    *quota.Quota
 	statements      view.StatementCache
-	sums            view.SumCache
+	sums            *view.SumCache
 	summing         summing
 }
 

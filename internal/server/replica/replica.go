@@ -171,6 +171,7 @@ func New(o Options) (*Replica, error) {
 	r.loadPlacement()
 	r.publishPlacement()
 	r.queries.init(r.state)
+	r.jobs.sums = view.NewSumCache()
 	r.jobs.scans = quota.New(maxQueuedScans)
 	r.jobs.pages = quota.New(maxQueuedPages)
 	r.recounts.quota = quota.New(maxCountWaiters)

@@ -33,7 +33,7 @@ func (s *summing) tick(r *Replica) {
 		return
 	}
 	s.pauseTicks = max(0, s.pauseTicks-1)
-	v := view.View{State: r.state, Sums: &r.jobs.sums, ScanBudget: r.options.Limits.ScanBudget}
+	v := view.View{State: r.state, Sums: r.jobs.sums, ScanBudget: r.options.Limits.ScanBudget}
 	written := r.state.RowCount() - s.startRows
 	resting := s.pauseTicks > 0 && written > 0 && written < v.BlockRows()/2
 	// A running trial balance is probably reading the same block.
