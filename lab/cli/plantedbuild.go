@@ -44,7 +44,7 @@ func (a *App) runWithPlantedBugs(ctx context.Context, args []string) (int, error
 		return 0, err
 	}
 	program := filepath.Join(dir, "raftlab")
-	build := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-overlay", mutated, "-o", program, "./cmd/raftlab")
+	build := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-ldflags=-w", "-overlay", mutated, "-o", program, "./cmd/raftlab")
 	build.Dir, build.Stderr = root, a.Err
 	if err := build.Run(); err != nil {
 		return 0, errors.Join(ctx.Err(), fmt.Errorf("build raftlab with the mutations in %s: %w", overlay.Mutations, err))

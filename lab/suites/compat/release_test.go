@@ -46,7 +46,7 @@ func buildCurrent() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("packaging/commit.sh: %w", err)
 	}
-	return process.Build(scratch, "raftbank", fmt.Sprintf("-ldflags=-X 'raftbank/internal/support/buildinfo.linked=%s'", bytes.TrimSpace(commit)))
+	return process.Build(scratch, "raftbank", fmt.Sprintf("-ldflags=-w -X 'raftbank/internal/support/buildinfo.linked=%s'", bytes.TrimSpace(commit)))
 }
 
 // release is the abbreviated commit of a release.
@@ -134,7 +134,7 @@ func (r release) build(t *testing.T) programs { return compile(t, r.source(t)) }
 func compile(t *testing.T, dir string) programs {
 	binary := filepath.Join(dir, "bin", "raftbank")
 	if _, err := os.Stat(binary); err != nil {
-		tool(t, dir, "go", "build", "-buildvcs=false", "-o", filepath.Dir(binary)+"/", "./cmd/raftbank")
+		tool(t, dir, "go", "build", "-buildvcs=false", process.NoDebugInfo, "-o", filepath.Dir(binary)+"/", "./cmd/raftbank")
 	}
 	return programs{binary, binary}
 }
