@@ -144,8 +144,9 @@ func adviceIn(f *ast.File) map[token.Pos]string {
 	return found
 }
 
-// TestEveryRemedyHasATest keeps the list of remedies complete, and free of rows that are outdated.
-func TestEveryRemedyHasATest(t *testing.T) {
+// TestListOfRemediesMatchesTheSource checks that every message with a recovery command is listed,
+// and that every listed message and test exists. Whether a test reaches its message is left to review.
+func TestListOfRemediesMatchesTheSource(t *testing.T) {
 	all := load(t, "../..", func(string, string) {})
 	used := map[string]bool{}
 	for _, f := range all.files {
