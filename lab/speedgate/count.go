@@ -95,7 +95,7 @@ func runPair(ctx context.Context, w *workload, dir string) (ofReplica, ofClient 
 	}
 	ctx, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
-	replica := underCachegrind(ctx, dir, program, "replica", dir)
+	replica := underCachegrind(ctx, dir, program, "replica", w.name, dir)
 	pipe, err := replica.StdoutPipe()
 	if err != nil {
 		return ofReplica, ofClient, err
@@ -108,11 +108,11 @@ func runPair(ctx context.Context, w *workload, dir string) (ofReplica, ofClient 
 		_ = replica.Wait() // its report is complete or missing by now
 	}()
 	output := bufio.NewReader(pipe)
-	var addr, commandAddr string
-	if _, err := fmt.Fscanln(output, &addr, &commandAddr); err != nil {
+	var addrs, commandAddr string
+	if _, err := fmt.Fscanln(output, &addrs, &commandAddr); err != nil {
 		return ofReplica, ofClient, fmt.Errorf("the replica did not start: %w", err)
 	}
-	printed, err := underCachegrind(ctx, dir, program, "client", w.name, addr, commandAddr).Output()
+	printed, err := underCachegrind(ctx, dir, program, "client", w.name, addrs, commandAddr).Output()
 	if err != nil {
 		return ofReplica, ofClient, fmt.Errorf("run the client: %w", errors.Join(err, ctx.Err()))
 	}

@@ -37,3 +37,25 @@ func TestMissingBackgroundWorkFails(t *testing.T) {
 		t.Error("accepted a count without sums")
 	}
 }
+
+func TestCountOfOtherWorkFails(t *testing.T) {
+	type counters = map[string]uint64
+	cross := &workload{batchSize: 5, batches: 2, clusters: 2}
+	idle := &workload{clusters: 1, idle: 100}
+	for _, tc := range []struct {
+		name          string
+		w             *workload
+		before, after counters
+		valid         bool
+	}{
+		{"finished by the client", cross, counters{"finishes": 5}, counters{"finishes": 15}, true},
+		{"last batch unfinished", cross, counters{"finishes": 5}, counters{"finishes": 10}, false},
+		{"finished by recovery", cross, nil, counters{"finishes": 10, "inquiries": 5}, false},
+		{"later checkpoints", idle, counters{"checkpoint_index": 4}, counters{"checkpoint_index": 9}, true},
+		{"first checkpoint", idle, nil, counters{"checkpoint_index": 9}, false},
+	} {
+		if err := tc.w.checkPath(tc.before, tc.after); (err == nil) != tc.valid {
+			t.Errorf("%s: got %v", tc.name, err)
+		}
+	}
+}

@@ -1,8 +1,8 @@
 // Command speedgate counts what a payment costs, and fails if that has risen since a baseline commit.
 // It counts instead of timing, so a busy machine does not change the result.
 //
-// A count runs two processes of this program under cachegrind: a real server, which is the only one
-// of its cluster, and the Go client. The client sends one batch at a time over loopback. Both run on
+// A count runs two processes of this program under cachegrind: one with a real server for each
+// cluster, and the Go client. The client sends one batch at a time over loopback. Both run on
 // the fake clock of package testing/synctest, and the server's advances only when the client says so.
 // The server therefore sees the same ticks between the same batches in every run, and its own timers
 // start its checkpoints, packing, indexing and sums.

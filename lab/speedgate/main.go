@@ -8,11 +8,12 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 )
 
 const usage = `usage:
-  speedgate count [--workload shop|plain] [--functions N] [--json FILE]
+  speedgate count [--workload shop|cross|plain|idle] [--functions N] [--json FILE]
         count what a payment costs in this program
   speedgate compare OLD.json NEW.json
         compare two counts, and fail if the second is above a limit
@@ -29,12 +30,16 @@ func main() {
 func run(args []string) error {
 	is := func(command string, operands int) bool { return len(args) == 1+operands && args[0] == command }
 	switch {
-	case is("replica", 1): // count starts this command and the next
-		return runReplica(args[1])
+	case is("replica", 2): // count starts this command and the next
+		w, err := workloadNamed(args[1])
+		if err != nil {
+			return err
+		}
+		return runReplica(w, args[2])
 	case is("client", 3):
 		w, err := workloadNamed(args[1])
 		if err == nil {
-			runOnFakeClock(func() (report, error) { return runClient(w, args[2], args[3]) })
+			runOnFakeClock(func() (report, error) { return runClient(w, strings.Split(args[2], ","), args[3]) })
 		}
 		return err
 	case is("compare", 2):
@@ -53,7 +58,7 @@ func run(args []string) error {
 
 func countCommand(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("count", flag.ExitOnError)
-	only := flags.String("workload", "", "count only this workload: shop or plain")
+	only := flags.String("workload", "", "count only this workload: "+workloadNames)
 	functions := flags.Int("functions", 0, "print this many of the functions with the most instructions")
 	file := flags.String("json", "", "write the counts to this file, for compare")
 	_ = flags.Parse(args) // it exits on an error

@@ -1,39 +1,45 @@
 package main
 
 import (
+	"context"
 	"io"
 	"net"
+	"slices"
 )
 
-// A relay connects sockets to a server in a bubble. A goroutine of the bubble that waited for a socket
-// would stop the clock permanently. So goroutines outside the bubble read the sockets, and hand their
-// input to one goroutine inside it as tasks. The clock can advance only during a task.
-//
-// A relay is also the server's net.Listener.
+// A relay connects sockets to the servers in a bubble. A goroutine of the bubble that waited for a
+// socket would stop the clock permanently. So goroutines outside the bubble read the sockets, and hand
+// their input to one goroutine inside it as tasks. The clock can advance only during a task.
 type relay struct {
-	net.Listener
+	ports []*port // one for each server
 
 	tasks chan func() // made outside the bubble, like done
 	done  chan struct{}
 
-	// The other fields belong to the bubble.
-	accepted      chan net.Conn
-	receivedBytes uint64
+	receivedBytes uint64 // belongs to the bubble
 }
 
-// newRelay must be called outside the bubble.
-func newRelay(l net.Listener) *relay {
-	r := &relay{Listener: l, tasks: make(chan func()), done: make(chan struct{})}
-	go func() {
-		for {
-			socket, err := l.Accept()
-			if err != nil {
-				return
-			}
-			go r.forward(socket)
+// newRelay opens a port for each server. It must be called outside the bubble.
+func newRelay(servers int) (*relay, error) {
+	r := &relay{tasks: make(chan func()), done: make(chan struct{})}
+	for range servers {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			return nil, err
 		}
-	}()
-	return r
+		p := &port{Listener: l, relay: r}
+		r.ports = append(r.ports, p)
+		go p.acceptSockets()
+	}
+	return r, nil
+}
+
+// addrs returns the servers' addresses.
+func (r *relay) addrs() (all []string) {
+	for _, p := range r.ports {
+		all = append(all, p.Addr().String())
+	}
+	return all
 }
 
 // do runs a task in the bubble and waits for it.
@@ -49,12 +55,10 @@ func (r *relay) runTask() {
 	r.done <- struct{}{}
 }
 
-func (r *relay) forward(socket net.Conn) {
+func (r *relay) forward(socket net.Conn, to *port) {
 	var pipe net.Conn
 	r.do(func() {
-		var serverEnd net.Conn
-		pipe, serverEnd = net.Pipe()
-		r.accepted <- serverEnd
+		pipe = to.openPipe()
 		go func() {
 			_, _ = io.Copy(socket, pipe) // the client reports a broken connection
 			_ = socket.Close()
@@ -76,5 +80,36 @@ func (r *relay) forward(socket net.Conn) {
 	}
 }
 
+// A port is one server's transport.Network. All of its connections are pipes.
+type port struct {
+	net.Listener
+	relay    *relay
+	accepted chan net.Conn // made in the bubble
+}
+
+// acceptSockets runs outside the bubble.
+func (p *port) acceptSockets() {
+	for {
+		socket, err := p.Listener.Accept()
+		if err != nil {
+			return
+		}
+		go p.relay.forward(socket, p)
+	}
+}
+
+// openPipe returns a new connection to the port's server.
+func (p *port) openPipe() net.Conn {
+	callerEnd, serverEnd := net.Pipe()
+	p.accepted <- serverEnd
+	return callerEnd
+}
+
 // Accept implements net.Listener.
-func (r *relay) Accept() (net.Conn, error) { return <-r.accepted, nil }
+func (p *port) Accept() (net.Conn, error) { return <-p.accepted, nil }
+
+// Connect implements transport.Network.
+func (p *port) Connect(_ context.Context, addr string) (net.Conn, error) {
+	peer := slices.Index(p.relay.addrs(), addr)
+	return p.relay.ports[peer].openPipe(), nil
+}

@@ -8,9 +8,11 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"raftbank/internal/core/shard"
 	"raftbank/internal/server/daemon"
 	"raftbank/internal/storage/datadir"
 	"raftbank/internal/support/requestlog"
@@ -27,7 +29,7 @@ const (
 	readEnd
 )
 
-// replica is the process that runs a real server on a fake clock.
+// replica is the process that runs one real server for each cluster, on a fake clock.
 type replica struct {
 	relay  *relay
 	disk   countingDisk
@@ -38,8 +40,8 @@ type replica struct {
 
 // runReplica prints the addresses for the client and for its commands. It serves until the client's
 // process ends, and then prints its report. It returns only if it cannot start.
-func runReplica(dir string) error {
-	requests, err := net.Listen("tcp", "127.0.0.1:0")
+func runReplica(w *workload, dir string) error {
+	relay, err := newRelay(w.clusters)
 	if err != nil {
 		return err
 	}
@@ -47,14 +49,14 @@ func runReplica(dir string) error {
 	if err != nil {
 		return err
 	}
-	r := &replica{relay: newRelay(requests), disk: countingDisk{FS: vfs.Default}}
+	r := &replica{relay: relay, disk: countingDisk{FS: vfs.Default}}
 	go r.readCommands(commands)
-	fmt.Println(requests.Addr(), commands.Addr())
-	runOnFakeClock(func() (report, error) { return r.serve(dir) })
+	fmt.Println(strings.Join(relay.addrs(), ","), commands.Addr())
+	runOnFakeClock(func() (report, error) { return r.serve(w, dir) })
 	return nil
 }
 
-func (r *replica) serve(dir string) (report, error) {
+func (r *replica) serve(w *workload, dir string) (report, error) {
 	keyFile := filepath.Join(dir, "bank.key")
 	if _, _, err := datadir.NewKeyFile(&r.disk, keyFile, "", true, rand.Reader); err != nil {
 		return report{}, err
@@ -63,17 +65,22 @@ func (r *replica) serve(dir string) (report, error) {
 	lost := func(lines int, cause error) {
 		logger.Warn("lines of the request log were lost", "lines", lines, "err", cause)
 	}
-	options := daemon.Options{
-		Server: 1, Topology: topology(r.relay.Addr().String()), DataDir: filepath.Join(dir, "data"), KeyFile: keyFile,
-		Logger: logger, Requests: requestlog.New(&r.disk, lost), Storage: smallStorage,
+	for _, p := range r.relay.ports {
+		p.accepted = make(chan net.Conn)
 	}
-	r.relay.accepted = make(chan net.Conn)
-	go func() {
-		err := daemon.RunTemporary(context.Background(), options, &r.disk, r.relay)
-		logger.Error("the server has stopped", "err", err)
-		os.Exit(1)
-	}()
-	passTime(settleTime) // the server elects itself and opens the numbered accounts
+	for i, p := range r.relay.ports {
+		id := shard.ServerID(i + 1)
+		options := daemon.Options{
+			Server: id, Topology: w.topology(r.relay.addrs()), DataDir: filepath.Join(dir, id.String()), KeyFile: keyFile,
+			Logger: logger, Requests: requestlog.New(&r.disk, lost), Storage: smallStorage,
+		}
+		go func() {
+			err := daemon.RunTemporary(context.Background(), options, &r.disk, p)
+			logger.Error("the server has stopped", "node", id, "err", err)
+			os.Exit(1)
+		}()
+	}
+	passTime(settleTime) // each server elects itself and opens its numbered accounts
 	for !r.ended && r.err == nil {
 		r.relay.runTask()
 	}

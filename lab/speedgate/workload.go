@@ -20,7 +20,10 @@ import (
 type workload struct {
 	name      string
 	batchSize int
-	batches   int  // that are counted; one more precedes them, to fill the buffers
+	batches   int  // that are counted
+	warmUps   int  // batches that precede them, to fill the buffers
+	clusters  int  // of one server each; with two, every payment is between them
+	idle      int  // further numbered accounts, which no payment uses
 	summed    bool // its accounts have names, so the cached sums cover them
 	// prepare opens the accounts and draws the payments. It writes them to inputs, and returns a
 	// function that sends the batch with a number.
@@ -28,9 +31,14 @@ type workload struct {
 }
 
 var workloads = []workload{
-	{name: "shop", batchSize: 1000, batches: 8, summed: true, prepare: prepareShop},
-	{name: "plain", batchSize: 4096, batches: 8, prepare: preparePlain},
+	{name: "shop", batchSize: 1000, batches: 8, warmUps: 1, clusters: 1, summed: true, prepare: prepareShop},
+	{name: "cross", batchSize: 1000, batches: 6, warmUps: 1, clusters: 2, summed: true, prepare: prepareShop},
+	{name: "plain", batchSize: 4096, batches: 8, warmUps: 1, clusters: 1, prepare: preparePlain},
+	// The warm-up includes the first checkpoint, which has to write every account.
+	{name: "idle", batchSize: 4096, batches: 8, warmUps: 6, clusters: 1, idle: 200_000, prepare: preparePlain},
 }
+
+const workloadNames = "shop, cross, plain or idle"
 
 const (
 	// batchTime passes on the replica's clock after each batch.
@@ -55,41 +63,53 @@ var smallStorage = daemon.Storage{
 func workloadNamed(name string) (*workload, error) {
 	i := slices.IndexFunc(workloads, func(w workload) bool { return w.name == name })
 	if i < 0 {
-		return nil, fmt.Errorf("unknown workload %q: must be shop or plain", name)
+		return nil, fmt.Errorf("unknown workload %q: must be %s", name, workloadNames)
 	}
 	return &workloads[i], nil
 }
 
 func (w *workload) payments() int { return w.batchSize * w.batches }
 
+// drawn returns the number of payments including those of the warm-up.
+func (w *workload) drawn() int { return w.batchSize * (w.warmUps + w.batches) }
+
 // load prepares the workload on a bank. The digest identifies the payments and the settings, so that
 // counts of different workloads are never compared.
 func (w *workload) load(ctx context.Context, c *client.Client) (send func(batch int) error, digest string, err error) {
 	inputs := sha256.New()
 	s := smallStorage // by field, so that a new setting with its default leaves the digest as it is
-	fmt.Fprintln(inputs, w.batchSize, w.batches, batchTime, settleTime)
+	fmt.Fprintln(inputs, w.batchSize, w.batches, w.warmUps, w.clusters, w.idle, batchTime, settleTime)
 	fmt.Fprintln(inputs, s.CheckpointSize, s.SegmentSize, s.LogBytes, s.HistoryFileSize, s.IndexWindow, s.SearchBytes, s.SumRows)
 	send, err = w.prepare(ctx, w, c, inputs)
 	return send, fmt.Sprintf("%.6x", inputs.Sum(nil)), err
 }
 
-// topology returns a bank of one server.
-func topology(addr string) *shard.Topology {
+// activeAccounts returns the workload's bank without its idle accounts.
+func (w *workload) activeAccounts() *shard.Topology {
 	t := shard.DefaultTopology()
-	t.Clusters = shard.NewClusters(1)
-	t.Clusters[0].Servers = []shard.Server{{ID: 1, Addr: addr}}
+	t.Clusters = shard.NewClusters(w.clusters)
 	t.OpeningBalance = loadtest.Opening
 	return t
 }
 
-func newGenerator(o loadtest.Options) *loadtest.Generator {
+// topology returns the workload's bank, given the address of each cluster's server.
+func (w *workload) topology(addrs []string) *shard.Topology {
+	t := w.activeAccounts()
+	for i, addr := range addrs {
+		t.Clusters[i].Servers = []shard.Server{{ID: shard.ServerID(i + 1), Addr: addr}}
+	}
+	t.Clusters[w.clusters-1].Range.Last += shard.Account(w.idle)
+	return t
+}
+
+func (w *workload) generator(o loadtest.Options) *loadtest.Generator {
 	o.Seed = 1
-	return loadtest.NewGenerator(topology(""), o, 0, 0)
+	return loadtest.NewGenerator(w.activeAccounts(), o, 0, 0)
 }
 
 func preparePlain(ctx context.Context, w *workload, c *client.Client, inputs io.Writer) (func(int) error, error) {
-	transfers := make([]client.Transfer, w.payments()+w.batchSize)
-	newGenerator(loadtest.Options{}).Fill(transfers)
+	transfers := make([]client.Transfer, w.drawn())
+	w.generator(loadtest.Options{}).Fill(transfers)
 	var drawn []byte
 	for i := range transfers {
 		t := &transfers[i]
@@ -107,8 +127,7 @@ const (
 
 func prepareShop(ctx context.Context, w *workload, c *client.Client, inputs io.Writer) (func(int) error, error) {
 	o := loadtest.Options{Workload: loadtest.Shop, Customers: customerCount}
-	payments := make([]loadtest.Payment, w.payments()+w.batchSize)
-	newGenerator(o).FillPayments(payments)
+	payments := w.drawPayments(o)
 	for i := range payments {
 		p := &payments[i]
 		p.ID = fmt.Sprintf("order-k3x9f2a1-%d:1", i+1) // the generator's ids differ between runs
@@ -124,6 +143,19 @@ func prepareShop(ctx context.Context, w *workload, c *client.Client, inputs io.W
 		}
 	}
 	return func(batch int) error { return pay(ctx, c, payments[batch*w.batchSize:][:w.batchSize]) }, nil
+}
+
+// drawPayments draws shop payments. With several clusters, it keeps only those between clusters.
+func (w *workload) drawPayments(o loadtest.Options) (payments []loadtest.Payment) {
+	generator := w.generator(o)
+	var next [1]loadtest.Payment
+	for len(payments) < w.drawn() {
+		generator.FillPayments(next[:])
+		if w.clusters == 1 || next[0].Kind == client.Cross {
+			payments = append(payments, next[0])
+		}
+	}
+	return payments
 }
 
 func openAccounts(ctx context.Context, c *client.Client, names []string) ([]client.Account, error) {

@@ -131,7 +131,7 @@ func Dial(ctx context.Context, addr string, h wire.Hello) (*Conn, wire.HelloRepl
 		}
 		refuseHTTPS(config)
 	}
-	nc, r, reply, err := dial(ctx, addr, &h, config)
+	nc, r, reply, err := dialer(connectTCP).dial(ctx, addr, &h, config)
 	if isOpenBank(err) {
 		err = &RefusedError{takesNoToken}
 	} else if isOldServer(ctx, addr, err) {
@@ -148,10 +148,13 @@ func Dial(ctx context.Context, addr string, h wire.Hello) (*Conn, wire.HelloRepl
 	return c, *reply, nil
 }
 
+// A dialer opens a connection to an address.
+type dialer func(ctx context.Context, addr string) (net.Conn, error)
+
 // dial connects, with TLS if config is not nil, and exchanges Hello and HelloReply. It returns a
 // refusal as an error.
-func dial(ctx context.Context, addr string, h *wire.Hello, config *tls.Config) (nc net.Conn, r *bufio.Reader, reply *wire.HelloReply, err error) {
-	raw, err := connectTCP(ctx, addr)
+func (connect dialer) dial(ctx context.Context, addr string, h *wire.Hello, config *tls.Config) (nc net.Conn, r *bufio.Reader, reply *wire.HelloReply, err error) {
+	raw, err := connect(ctx, addr)
 	if err != nil {
 		return nil, nil, nil, err
 	}

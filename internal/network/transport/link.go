@@ -193,7 +193,7 @@ func (l *link) connect(ctx context.Context, addr string) (net.Conn, *bufio.Reade
 	if l.s.o.Authority != nil {
 		config = l.s.o.Authority.PeerTLS()
 	}
-	nc, r, reply, err := dial(ctx, addr, h, config)
+	nc, r, reply, err := l.s.o.peerDialer().dial(ctx, addr, h, config)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -66,6 +66,20 @@ type Options struct {
 	ClientsBytes int
 }
 
+// Network is a listener that also connects to the other servers. As Options.Listener, it lets servers
+// in one process run without sockets.
+type Network interface {
+	net.Listener
+	Connect(ctx context.Context, addr string) (net.Conn, error)
+}
+
+func (o *Options) peerDialer() dialer {
+	if network, ok := o.Listener.(Network); ok {
+		return network.Connect
+	}
+	return connectTCP
+}
+
 const (
 	defaultMaxClients = 1024
 	defaultQueueBytes = 32 << 20

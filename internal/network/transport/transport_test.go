@@ -232,7 +232,7 @@ func rawPeer(t *testing.T, addr string, key *txn.Key) net.Conn {
 	if underTLS {
 		config = keys.New(testKeys).PeerTLS()
 	}
-	nc, _, reply, err := dial(ctx, addr, h, config)
+	nc, _, reply, err := dialer(connectTCP).dial(ctx, addr, h, config)
 	if err != nil {
 		t.Fatal(err)
 	}
