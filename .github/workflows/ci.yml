@@ -18,6 +18,23 @@ concurrency:
 
 jobs:
   checks:
+    name: ${{ matrix.name }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include: # together, the stages of the default run; lab/suites/ci checks that
+          - name: static
+            stages: gofmt scripts python javascript generated vet lint
+          - name: tests
+            stages: demo test speed
+          - name: simulator
+            stages: seeds sim planted
+          - name: processes
+            stages: e2e compat
+          - name: interfaces
+            stages: sdk clients postgres console
+          - name: race
+            stages: precompile race
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
@@ -40,8 +57,10 @@ jobs:
             ~/.cache/go-build
             ~/.cache/raftbank-ci
             ~/.cache/staticcheck
-          key: ci-${{ hashFiles('go.sum', '.ci/*') }}
-      - run: .ci/run
+          # A saved cache never changes, so each commit saves its own, starting from the newest.
+          key: ci-${{ matrix.name }}-${{ hashFiles('go.sum') }}-${{ github.sha }}
+          restore-keys: ci-${{ matrix.name }}-${{ hashFiles('go.sum') }}-
+      - run: .ci/run --allow-skips tools ${{ matrix.stages }} untouched
 
   vulnerabilities:
     runs-on: ubuntu-24.04

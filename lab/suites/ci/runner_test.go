@@ -102,6 +102,30 @@ func TestBackgroundContinuesAfterAFailureAndResumes(t *testing.T) {
 	r.expect(plan, 0, "setup bad", "FIXED=1")
 }
 
+func TestBackgroundFailureIsReportedWhenTheCurrentStageEnds(t *testing.T) {
+	// The pipes make setup end after bad has failed, and keep the background busy until good has run.
+	const plan = normalPriority + `mkfifo "$tmp/failed" "$tmp/resume"
+bad() { echo the cause; false; }
+editor() { echo >"$tmp/failed"; read -r <"$tmp/resume"; }
+setup() { read -r <"$tmp/failed"; }
+start_background bad editor; run_stages setup good; echo >"$tmp/resume"; await_background`
+	out := newRepository(t).expect(plan, 1, "good")
+	early, _, _ := strings.Cut(out, "ran good")
+	if !strings.Contains(early, "the cause") || strings.Count(out, "FAILED in the background: bad") != 1 {
+		t.Errorf("want one report of the failure, before the next stage:\n%s", out)
+	}
+}
+
+func TestRunContinuesAfterItsFirstVerdict(t *testing.T) {
+	const plan = "run_stages bad; first_verdict; run_stages setup"
+	r := newRepository(t)
+	failed := r.expect(plan, 1, "setup")
+	passed := r.expect(plan, 0, "bad setup", "FIXED=1")
+	if !strings.Contains(failed, " s: FAILED: bad\n") || !strings.Contains(passed, " s: passed\n") {
+		t.Errorf("wrong verdicts:\n%s\n%s", failed, passed)
+	}
+}
+
 func TestKilledBackgroundFailsTheRun(t *testing.T) {
 	newRepository(t).expect(normalPriority+`bad() { kill -9 "$self"; }; start_background bad good; await_background`, 1, "")
 }
@@ -160,5 +184,26 @@ func TestFullRunsEveryStage(t *testing.T) {
 		if stage := strings.Fields(line)[0]; !slices.Contains(planned, stage) {
 			t.Errorf("full does not run the stage %s", stage)
 		}
+	}
+}
+
+// wordsAfter returns the sorted words that follow a pattern on the lines of a text.
+func wordsAfter(pattern, text string) (words []string) {
+	for _, m := range regexp.MustCompile(`(?:`+pattern+`) (.*)`).FindAllStringSubmatch(text, -1) {
+		words = append(words, strings.Fields(m[1])...)
+	}
+	slices.Sort(words)
+	return words
+}
+
+func TestWorkflowRunsTheStagesOfTheDefaultRun(t *testing.T) {
+	plan := regexp.MustCompile(`(?s)\n(run_stages tools .*?\n).*\n  default\)(.*?);;`).FindStringSubmatch(readScript(t, "run"))
+	if plan == nil {
+		t.Fatal("cannot find the default plan in .ci/run")
+	}
+	want := wordsAfter("run_stages|start_background", plan[1]+plan[2])
+	workflow := strings.ReplaceAll(readScript(t, "../.github/workflows/ci.yml"), "${{ matrix.stages }}", "")
+	if got := wordsAfter("stages:|--allow-skips", workflow); !slices.Equal(got, want) {
+		t.Errorf("the workflow runs %s, want %s", got, want)
 	}
 }
