@@ -98,6 +98,7 @@ type Participant struct {
 	now      uint64
 	pending  pendingSet
 	takeover takeover
+	silence  silence
 	lists    [16][]shard.ID // see sharedList
 	// due has one entry for each pending transfer, ordered by the tick of its next inquiry. A FIFO
 	// queue is enough, because the interval is always t1. The entry of a finished transfer is
@@ -174,6 +175,7 @@ func NewParticipant(o ParticipantOptions) *Participant {
 		self: o.Shard, keys: o.Keys, state: o.State, timing: o.Timing,
 		nextSeq: o.Term<<32 | 1, now: 1, greeted: o.Greeted, placement: o.Placement,
 	}
+	p.silence.heardAt = map[shard.ID]uint64{}
 	p.takeover.perTick = cmp.Or(o.LoadPerTick, maxAskPerTick)
 	p.beginTakeover()
 	p.loadNext(p.takeover.perTick)
@@ -489,6 +491,7 @@ func (p *Participant) Tick() {
 // inquireOrPoison asks the other participants about a transfer, with poison if its age is at least
 // t2.
 func (p *Participant) inquireOrPoison(t *pending) {
+	p.silence.overdueAt = p.now
 	poison := p.now-t.since >= p.timing.PoisonTicks
 	p.ask(t, poison)
 }

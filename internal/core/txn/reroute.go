@@ -80,6 +80,7 @@ func (p *Participant) Reroute(to Placement) {
 	*p = Participant{
 		self: p.self, keys: p.keys, state: p.state, timing: p.timing, greeted: p.greeted, placement: to,
 		now: p.now, nextSeq: p.nextSeq, settlements: p.settlements, suspects: p.suspects, Ignored: p.Ignored,
+		silence: p.silence,
 	}
 	ids := p.beginTakeover()
 	p.loadNext(len(ids))

@@ -68,15 +68,18 @@ func (r *Replica) deferItem(d *deferral, res *ledger.Result) {
 	}
 	r.settle(prepared, &settleWait{
 		kind: settleDeferral, call: w.call, timeoutTicks: deferTicks,
-		done: func(s *txn.Settlement) { r.proposeAgain(d, s) }, giveUp: func() { r.dropDeferral(d) },
+		done: func(s *txn.Settlement) { r.proposeAgain(d, s) }, giveUp: func(silent shard.ID) { r.dropDeferral(d, silent) },
 	})
 }
 
 // dropDeferral reports that this copy of the transfer was not applied and never will be. The id
-// stays unused.
-func (r *Replica) dropDeferral(d *deferral) {
+// stays unused. silent is the shard that it waited for, or 0 if none is known to be silent.
+func (r *Replica) dropDeferral(d *deferral, silent shard.ID) {
 	invariant.Sometimes("replica: gave up a deferred transfer")
 	r.answers.result(d.waiter.call, d.waiter.item, &ledger.Result{Code: ledger.ResultDefer, Reason: ledger.ReasonTimedOut, Account: d.account})
+	if silent != 0 {
+		r.answers.ok(d.waiter.call).SetAwaited(silent)
+	}
 }
 
 // proposeAgain proposes a deferred transfer again after its settlement.

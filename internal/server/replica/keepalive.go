@@ -13,8 +13,8 @@ import (
 const keepaliveTicks = 2
 
 // sendKeepalives sends an empty reply, which answers no request, to the clients whose requests are
-// queued, in the log, settling, withheld or being scanned. Without it, they would resend their
-// requests and add to the load of a leader that is already slow.
+// queued, in the log, settling, withheld, being scanned or waiting for a final time. Without it,
+// they would resend their requests and add to the load of a leader that is already slow.
 //
 // A leader that has proposals in flight but has applied nothing since the last call sends no
 // keepalives. It may have lost its majority or have a stalled disk, so its clients should try
@@ -40,6 +40,9 @@ func (r *Replica) sendKeepalives() {
 	// the leader has one, so that they leave a leader that is cut off.
 	if r.Group.HearsMajority(keepaliveTicks) {
 		calls = slices.Concat(calls, r.recounts.calls(), r.jobs.overdue(r.Group.Now()))
+		for _, w := range r.lead.finalWaits {
+			calls = append(calls, w.call)
+		}
 	}
 	conns := r.queries.conns()
 	for _, c := range calls {

@@ -37,6 +37,7 @@ func (r *Replica) stepInquiryReply(from shard.ServerID, m *wire.Reply) {
 	}
 	if m.Leader != 0 {
 		r.leaderHints[sender] = m.Leader
+		r.lead.participant.Heard(sender)
 	}
 	if m.Table.Version() > r.smap.Version() { // the participant asks again once the table is applied
 		r.adoptTable(call{}, &m.Table, func() {})

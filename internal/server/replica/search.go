@@ -1,6 +1,9 @@
 package replica
 
-import "raftbank/internal/core/txn"
+import (
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/txn"
+)
 
 const (
 	// maxSettledForTotals is how many prepared transfers a query for totals waits for. If more are
@@ -21,7 +24,8 @@ func (r *Replica) settleForTotals(c call, answer, giveUp func()) {
 		giveUp()
 	default:
 		r.settle(r.state.Prepared(), &settleWait{
-			kind: settleRead, call: c, timeoutTicks: totalsTimeoutTicks, giveUp: giveUp, done: func(*txn.Settlement) { answer() },
+			kind: settleRead, call: c, timeoutTicks: totalsTimeoutTicks,
+			giveUp: func(shard.ID) { giveUp() }, done: func(*txn.Settlement) { answer() },
 		})
 	}
 }

@@ -51,9 +51,9 @@ type settleWait struct {
 	call  call
 	since uint64 // tick at which the wait began
 	done  func(*txn.Settlement)
-	// giveUp is called instead of done once the wait has lasted timeoutTicks. If it is nil, the
-	// wait has no timeout.
-	giveUp       func()
+	// giveUp is called instead of done once the wait has lasted timeoutTicks, or if a shard that it
+	// needs is silent. It gets that shard, or 0. If it is nil, the wait has no limit.
+	giveUp       func(silent shard.ID)
 	timeoutTicks uint64
 }
 
@@ -106,6 +106,11 @@ func (r *Replica) settle(prepared []ledger.TransferID, w *settleWait) {
 		r.answers.status(w.call, wire.StatusNotLeader, "")
 		return
 	}
+	if silent := r.lead.participant.ProbeSilent(prepared); silent != 0 && w.giveUp != nil {
+		invariant.Sometimes("replica: refused to wait for a silent shard")
+		w.giveUp(silent)
+		return
+	}
 	s := &r.settling
 	w.since = r.Group.Now()
 	s.waits[r.lead.participant.Settle(prepared)] = w
@@ -140,16 +145,28 @@ func (r *Replica) canSettle(c call) bool {
 }
 
 // settleForRead calls answer once each of the prepared transfers is finished or was found to be
-// undecided. It replies BUSY instead if that takes longer than settleReadTicks.
+// undecided. It replies BUSY instead if that takes longer than settleReadTicks, or needs a silent
+// shard.
 func (r *Replica) settleForRead(c call, prepared []ledger.TransferID, answer func(*txn.Settlement)) {
 	if len(prepared) == 0 {
 		answer(&txn.Settlement{})
 		return
 	}
 	invariant.Sometimes("replica: settled what was pending before a strong read")
-	r.settle(prepared, &settleWait{kind: settleRead, call: c, done: answer, timeoutTicks: settleReadTicks, giveUp: func() {
-		r.busy(c, "another shard has not reported the outcome of pending transfers on the account")
+	r.settle(prepared, &settleWait{kind: settleRead, call: c, done: answer, timeoutTicks: settleReadTicks, giveUp: func(silent shard.ID) {
+		r.giveUpRead(c, silent)
 	}})
+}
+
+// giveUpRead replies BUSY to a read whose transfers are not settled. If that is because of a silent
+// shard, the reply names it, and does not count as a sign that this shard is overloaded.
+func (r *Replica) giveUpRead(c call, silent shard.ID) {
+	if silent == 0 {
+		r.busy(c, "another shard has not reported the outcome of pending transfers on the account")
+		return
+	}
+	r.answers.status(c, wire.StatusBusy, "an unfinished transfer waits for "+silent.String()+", which does not answer")
+	r.answers.get(c).refusal.SetAwaited(silent)
 }
 
 // expireWaits gives up reads and deferred transfers that have waited too long for other shards.
@@ -161,10 +178,15 @@ func (r *Replica) expireWaits() {
 	gone := map[*txn.Settlement]bool{}
 	for _, s := range r.settling.oldestFirst() {
 		w := r.settling.waits[s]
-		if w.giveUp == nil || r.Group.Now()-w.since < w.timeoutTicks {
+		expired := r.Group.Now()-w.since >= w.timeoutTicks
+		if w.giveUp == nil || w.kind == settleDeferral && !expired { // its client may not send it again
 			continue
 		}
-		w.giveUp()
+		silent := r.lead.participant.ProbeSilent(s.Transfers)
+		if silent == 0 && !expired {
+			continue
+		}
+		w.giveUp(silent)
 		gone[s] = true
 		r.settling.take(s)
 	}
