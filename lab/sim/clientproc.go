@@ -56,7 +56,8 @@ func (c *clientProc) start(crashPoint int) {
 	}
 	c.boot++
 	c.up, c.crashPoint = true, crashPoint
-	c.driver = session.NewDriver(session.Options{Topology: c.w.founding, CrashPoint: crashPoint, Trace: c.w.story != nil}, c)
+	failFast := c.operator == nil && c.id%2 == 0 // like a client server
+	c.driver = session.NewDriver(session.Options{Topology: c.w.founding, CrashPoint: crashPoint, Trace: c.w.story != nil, FailFast: failFast}, c)
 	c.flushDue, c.busy, c.ids = false, 0, newIDWatch(c)
 	c.chooseCaller()
 	c.w.say(c.name(), "starts, crash point %d", crashPoint)

@@ -33,6 +33,9 @@ type Hook struct {
 	KnownAccounts int
 	// NameMisses, if not nil, counts the names that FindAll did not find in the client's cache.
 	NameMisses *atomic.Uint64
+	// Health, if not nil, is called when the client's view of a cluster changes. unreachedLeader is
+	// not 0 if the cluster has a leader that the client cannot reach. It must not block.
+	Health func(s shard.ID, down bool, unreachedLeader shard.ServerID)
 	// NoSteps asks the command line for a client without Options.Trace, which saves CPU time when
 	// many transfers are sent and their steps are not shown.
 	NoSteps bool

@@ -73,6 +73,7 @@ func Query[T any](ctx context.Context, v *View, s shard.ID, server shard.ServerI
 	call := session.Call{Shard: s, Server: server, Build: func(h wire.Header) wire.Message { return q.Message(h, server == 0) }}
 	if server != 0 {
 		call.Ticks = SurveyTicks
+		call.Stale = true
 	} else {
 		call.LongDeadline = q.Pace() == query.Report
 	}
@@ -95,13 +96,22 @@ func (v *View) AskResults(ctx context.Context, s shard.ID, ids int, request func
 
 // QueryAll sends a query to the leaders of all clusters at once. The function request gets a
 // cluster's index in the topology, and the answers and errors are in that order. Once the function
-// enough has accepted an answer, the other clusters have only the duration wait left to answer.
+// enough has accepted an answer, the other clusters have only the duration wait left to answer, and
+// at most StragglerWait if they are down.
 func QueryAll[T any](ctx context.Context, v *View, wait time.Duration, request func(i int) query.Request[T], enough func(*T) bool) ([]T, []error) {
 	clusters := v.Topology.Clusters
+	answered, satisfied := make([]bool, len(clusters)), false
 	values, errs := GatherUntil(ctx, clusters, func(ctx context.Context, cluster shard.Cluster) (T, error) {
 		i := slices.IndexFunc(clusters, func(other shard.Cluster) bool { return other.Shard == cluster.Shard })
 		return Query(ctx, v, cluster.Shard, 0, request(i))
-	}, func(_ int, value *T, err error) (time.Duration, bool) { return wait, err == nil && enough(value) })
+	}, func(i int, value *T, err error) (time.Duration, bool) {
+		answered[i] = true
+		satisfied = satisfied || err == nil && enough(value)
+		if v.RestAreDown(answered) {
+			return min(wait, StragglerWait), satisfied
+		}
+		return wait, satisfied
+	})
 	for i, err := range errs {
 		if err == ErrNotAwaited {
 			errs[i] = SilentCluster(&clusters[i], "read")

@@ -15,10 +15,11 @@ import (
 	"raftbank/internal/network/keys"
 )
 
-// Options configure a connection. Every field except MaxInFlight, Trace, Claims and Hook must be set.
+// Options configure a connection. Deadline, Logger and Dial must be set.
 type Options struct {
 	Deadline    time.Duration // of a transfer or a request
 	MaxInFlight int           // operations in flight; 0: the engine's default
+	FailFast    bool          // see session.Options
 	Trace       bool          // fill Call.Steps
 	Logger      *slog.Logger
 	Dial        DialFunc
@@ -33,6 +34,7 @@ type Conn struct {
 	Options       Options
 	founding      *shard.Topology // the configuration before any split; servers must agree with it
 	newest        atomic.Pointer[View]
+	outages       atomic.Pointer[[]session.Outage]
 	book          addressBook
 	configDiffers atomic.Bool           // the server that answered last has another configuration
 	refounded     atomic.Pointer[error] // see Refounded
@@ -63,6 +65,7 @@ func Open(ctx context.Context, servers string, o Options) (*View, error) {
 		configured, table = &hello.Topology, hello.Table
 	}
 	c := &Conn{Options: o, founding: configured.Founding(), ended: make(chan struct{}), wake: make(chan struct{}, 1)}
+	c.outages.Store(new([]session.Outage))
 	c.setLatest(c.founding) // only servers can say which splits have happened
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	l := &loop{c: c, disconnected: map[shard.ServerID]string{}, seeker: seeker{configured: configured, down: map[shard.ServerID]bool{}}}
@@ -73,6 +76,7 @@ func Open(ctx context.Context, servers string, o Options) (*View, error) {
 		Topology:      configured,
 		DeadlineTicks: deadlineTicks,
 		MaxInFlight:   limit,
+		FailFast:      o.FailFast,
 		Trace:         o.Trace,
 		CrashPoint:    o.Hook.CrashPoint,
 	}, l)

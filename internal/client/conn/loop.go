@@ -111,6 +111,7 @@ func (l *loop) run() {
 		l.now = time.Time{}
 		l.followAddresses()
 		l.publish()
+		l.publishOutages()
 		l.driver.Flush()
 		if others, transfers := l.others.admit(), l.transfers.admit(); others || transfers {
 			l.c.wakeLoop() // the next turn sends them

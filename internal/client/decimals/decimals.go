@@ -210,7 +210,7 @@ func (tab Table) collectDecimals(ctx context.Context, code *api.Currency) *bankT
 
 func askCluster(ctx context.Context, v *conn.View, s shard.ID, strong bool) decimalsAnswer {
 	a := decimalsAnswer{cluster: s, strong: strong}
-	a.Decimals, a.err = conn.AskFor[serverapi.Decimals](ctx, v, session.Call{Shard: s, Build: func(h wire.Header) wire.Message {
+	a.Decimals, a.err = conn.AskFor[serverapi.Decimals](ctx, v, session.Call{Shard: s, Stale: !strong, Build: func(h wire.Header) wire.Message {
 		return query.Decimals.With(query.DecimalsArgs{}).Message(h, strong)
 	}}, phaseDecimals)
 	return a

@@ -28,6 +28,8 @@ type Cluster struct {
 	leader  *Server // known or hinted; nil: try the servers in rotation
 	next    int     // position of the rotation
 
+	hint hint
+
 	reached     bool
 	doubtful    bool
 	starting    bool // it comes from a split, and has served nothing yet
@@ -36,6 +38,12 @@ type Cluster struct {
 	hops        int    // consecutive refusals that named a leader
 	refusals    uint64 // consecutive refusals
 	refusal     string // the reason for the latest refusal
+}
+
+// hint is the latest refusal that named a leader. It is dropped when the cluster serves a request or
+// reports an election.
+type hint struct {
+	leader, from *Server
 }
 
 // New returns a cluster without connections. The configuration must not change afterwards.
@@ -66,6 +74,29 @@ func (c *Cluster) Reached() bool { return c.reached }
 // connection that was lost is no such failure.
 func (c *Cluster) Unreachable() bool {
 	return !slices.ContainsFunc(c.servers, func(s *Server) bool { return s.up || s.connecting || !s.dialFailed })
+}
+
+// UnreachedLeader returns the server that a reachable one names as the leader, if this client has no
+// connection to it or gets no answer from it. Otherwise it returns 0.
+func (c *Cluster) UnreachedLeader() shard.ServerID {
+	if h := c.hint; h.leader != nil && !h.leader.responds() && h.from.responds() {
+		return h.leader.id
+	}
+	return 0
+}
+
+// Rejects reports whether the client cannot connect for a reason other than an outage, such as its
+// token or configuration.
+func (c *Cluster) Rejects() bool {
+	rejecting := func(s *Server) bool { return s.linkCause.permanent() }
+	return !slices.ContainsFunc(c.servers, (*Server).Connected) && slices.ContainsFunc(c.servers, rejecting)
+}
+
+// LimitBackOff lets Dial try every server again at the given tick, or earlier.
+func (c *Cluster) LimitBackOff(tick uint64) {
+	for _, s := range c.servers {
+		s.retryTick = min(s.retryTick, tick)
+	}
 }
 
 // Doubtful reports whether the cluster may be unable to serve: it has not served a request yet, or
@@ -137,6 +168,7 @@ func (c *Cluster) Dial(dst []shard.ServerID, now uint64, sending bool) []shard.S
 func (s *Server) Served() {
 	c := s.cluster
 	c.leader = s
+	c.hint = hint{}
 	c.hops, c.refusals, c.starting = 0, 0, false
 	c.doubtful, c.busy, c.refusal = false, false, ""
 }
@@ -148,8 +180,9 @@ func (s *Server) Refused(now uint64, r *wire.Reply) {
 	c.refusals++
 	switch r.Status {
 	case wire.StatusNotLeader, wire.StatusLost:
-		i := slices.IndexFunc(c.servers, func(hint *Server) bool { return hint.id == r.Leader })
+		i := slices.IndexFunc(c.servers, func(named *Server) bool { return named.id == r.Leader })
 		if i >= 0 && c.servers[i] != s {
+			c.hint = hint{leader: c.servers[i], from: s}
 			c.follow(now, c.servers[i])
 		} else {
 			c.awaitElection(now, s)
@@ -175,8 +208,8 @@ func (s *Server) Refused(now uint64, r *wire.Reply) {
 }
 
 // follow takes a leader hint. Several hints in a row mean that an election is still running.
-func (c *Cluster) follow(now uint64, hint *Server) {
-	c.leader = hint
+func (c *Cluster) follow(now uint64, leader *Server) {
+	c.leader = leader
 	c.hops++
 	if c.hops > maxHops {
 		c.hops = 0
@@ -190,6 +223,7 @@ func (c *Cluster) awaitElection(now uint64, refusing *Server) {
 		c.loseLeader()
 	}
 	c.doubtful = true
+	c.hint = hint{}
 	c.pausedUntil = now + ElectionTicks
 }
 

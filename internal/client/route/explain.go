@@ -52,6 +52,9 @@ func (c *Cluster) Explain() (Cause, string) {
 		return incompatible.linkCause, incompatible.linkError
 	case up == 0:
 		return CauseNoServer, c.config.Silence()
+	case c.UnreachedLeader() != 0:
+		leader := c.hint.leader
+		return CauseOther, fmt.Sprintf("the leader of %s is server %s (%s), but this client cannot reach it", id, leader.id, leader.addr)
 	case c.busy && c.refusal != "":
 		return CauseOverloaded, fmt.Sprintf("%s is unavailable: %s", id, c.refusal)
 	case c.refusal != "":

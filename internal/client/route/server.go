@@ -104,3 +104,7 @@ func (s *Server) Suspect(untilTick uint64) {
 }
 
 func (s *Server) suspected(now uint64) bool { return now < s.suspectUntil }
+
+// responds reports whether the server is connected, and has sent a message since it was last
+// suspected.
+func (s *Server) responds() bool { return s.up && s.suspectUntil == 0 }

@@ -17,6 +17,8 @@ func (e *Engine) blame(o *op) (shard.ID, route.Cause, string) {
 		}
 		cause, detail := s.Explain()
 		return s.Shard(), cause, detail
+	case o.kind == opCall && o.call.awaits != nil && !e.cluster(o.call.Shard).health.down:
+		return o.call.awaits.id, route.CauseOther, e.explainWait(o.call.Shard, o.call.awaits)
 	case o.kind == opCall:
 		return e.blameCluster(o.call.Shard)
 	case o.kind == opResolve:
@@ -33,6 +35,11 @@ func (e *Engine) blameTransfer(t *transfer) (shard.ID, route.Cause, string) {
 		return r.Shard, r.Cause, r.Detail
 	}
 	participants := t.coord.Participants()
+	for _, id := range participants {
+		if c := e.cluster(id); e.failsFast(c) || c.health.down && t.admitted {
+			return e.blameCluster(id)
+		}
+	}
 	if !t.admitted {
 		return participants[0], route.CauseOverloaded, fmt.Sprintf("this client has reached its limit of %d transfers in flight", e.inFlight)
 	}
@@ -77,5 +84,19 @@ func (e *Engine) blameCluster(id shard.ID) (shard.ID, route.Cause, string) {
 		return id, route.CauseOther, "this bank has no such cluster"
 	}
 	cause, detail := c.route.Explain()
+	if e.failsFast(c) {
+		detail += fmt.Sprintf("; this has lasted %d s", (e.now-c.health.doubtTick)/ticksPerSecond)
+	}
 	return id, cause, detail
+}
+
+const ticksPerSecond = 100
+
+// explainWait says why a working cluster cannot answer: it needs an outcome from a silent one.
+func (e *Engine) explainWait(working shard.ID, silent *cluster) string {
+	why := fmt.Sprintf("%s does not answer %s", silent.id, working)
+	if silent.health.down {
+		_, _, why = e.blameCluster(silent.id)
+	}
+	return fmt.Sprintf("an unfinished transfer waits for %s: %s", silent.id, why)
 }

@@ -64,7 +64,7 @@ func (e *Engine) sendBulks(o *op, records []ledger.Record) (others []uint32) {
 // canSendBulk reports whether n transfers may be sent to a cluster at once.
 func (e *Engine) canSendBulk(c *cluster, n int) bool {
 	return c.lane.CanBypass(n) && !c.route.Busy() && !c.route.Paused(e.now) && c.route.Target(e.now) != nil &&
-		!e.isStalled(c) && c.delivery == nil
+		!e.isStalled(c) && c.delivery == nil && !e.failsFast(c)
 }
 
 // newBulk selects the records at some positions. Consecutive ones are not copied.

@@ -14,6 +14,8 @@ type Call struct {
 	Shard  shard.ID       // the shard whose leader is asked, unless Server is set
 	Server shard.ServerID // the only server to ask, whatever its role
 	Ticks  uint64         // how long to wait: default DeadlineTicks
+	// Stale marks a read that any replica can answer, even without a leader.
+	Stale bool
 	// LongDeadline makes the call wait at least AuditTicks.
 	LongDeadline bool
 	// Version is the version of the placement table by which the caller chose the shard, or 0 if
@@ -22,6 +24,8 @@ type Call struct {
 	Version shard.Version
 	// Build returns the request with the given header. It is called again for every retry.
 	Build func(wire.Header) wire.Message
+
+	awaits *cluster // the silent cluster for which the latest copy was refused, or nil
 }
 
 // Call sends one request to a shard's leader or to a specific server.
@@ -54,7 +58,8 @@ func (e *Engine) ownCall(c *cluster, build func(wire.Header) wire.Message) *op {
 	return o
 }
 
-// startCall queues a call, or fails it if the bank has no such server or cluster.
+// startCall queues a call, or fails it if the bank has no such server or cluster, or if it must not
+// wait for one that is down.
 func (e *Engine) startCall(o *op) {
 	if e.endIfOutdated(o) {
 		return
@@ -65,7 +70,7 @@ func (e *Engine) startCall(o *op) {
 	} else if it.server = e.servers[o.call.Server]; it.server != nil {
 		it.cluster = e.cluster(it.server.Shard())
 	}
-	if it.cluster == nil {
+	if it.cluster == nil || e.callFailsFast(it) {
 		e.fail(o)
 		return
 	}
@@ -89,7 +94,7 @@ func (e *Engine) flushDirect() {
 
 func (e *Engine) onCallReply(r *request, reply *wire.Reply) {
 	e.forget(r)
-	if !r.direct() {
+	if !r.direct() && !r.items[0].op.call.Stale {
 		e.served(r)
 	}
 	if it := r.items[0]; !it.over() {

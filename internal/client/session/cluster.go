@@ -11,8 +11,9 @@ import (
 
 // cluster is the engine's work for one cluster.
 type cluster struct {
-	id    shard.ID
-	route *route.Cluster
+	id     shard.ID
+	route  *route.Cluster
+	health health
 
 	lane     *lane.Lane[*item] // single-shard transfers, sent as the window allows
 	ready    []*item           // all other items, sent with the next flush
@@ -104,6 +105,10 @@ func (e *Engine) connect() {
 func (e *Engine) unanswered(r *request) {
 	if !r.awaited() {
 		e.forget(r)
+		// Callers that always give up early must not keep an outage from being noticed.
+		if !r.direct() && r.server == r.cluster.route.Leader() && !e.isWorking(r.cluster) {
+			r.cluster.health.doubt(e.now)
+		}
 		return
 	}
 	e.arm(e.o.AnswerTicks, timerRequest, r.id)
@@ -149,6 +154,9 @@ func (e *Engine) isStalled(c *cluster) bool {
 func (e *Engine) heard(s *route.Server, reply *wire.Reply) {
 	s.Heard(e.now, reply)
 	c := e.cluster(s.Shard())
+	if keepalive := reply.Request == 0; keepalive && reply.Leader == s.ID() {
+		c.health.markAlive()
+	}
 	c.stalled = slices.DeleteFunc(c.stalled, func(r *request) bool {
 		if r.server == s {
 			r.silent = false
@@ -161,7 +169,7 @@ func (e *Engine) heard(s *route.Server, reply *wire.Reply) {
 // that are stalled at silent servers.
 func (e *Engine) served(r *request) {
 	r.server.Served()
-	r.cluster.lookups.skipped, r.cluster.lookups.served = false, true
+	r.cluster.health = health{served: true}
 	stalled := r.cluster.stalled
 	r.cluster.stalled = nil
 	for _, other := range stalled {

@@ -31,7 +31,7 @@
 //     in flight, and restarts resolutions and audits, so that "all shards" are those of one version
 //     (docs/internals/protocol/across-a-split.md).
 //   - Transfers are not sent again while their server shows signs of life, and are refused before
-//     their deadline only under overload.
+//     their deadline only under overload, or with Options.FailFast (health.go).
 //   - Queues, batches, retries and the number of transfers in flight are limited.
 //
 // An operation (engine.go) is a transfer or batch (transfer.go, bulk.go), a resolution
@@ -42,5 +42,6 @@
 // # Where to find things
 //
 //   - Refusing an id that has paid on other clusters: isOtherPayment in idcheck.go.
+//   - Deciding that a cluster is down: watchHealth in health.go.
 //   - Deciding when a client retries: onRefusal in reply.go.
 package session

@@ -98,13 +98,14 @@ type Result struct {
 	Decision txn.Decision // of a call: DecidedUnavailable if Reply is nil
 	Reason   ledger.Reason
 	txn.Explanation
-	Shard     shard.ID         // if unavailable or unknown: the cluster that did not answer
-	Cause     route.Cause      // if unavailable or unknown
-	Detail    string           // if unavailable or unknown: the explanation for the user
-	LinkError string           // with CauseUnreachable: why the last connection ended, if there was one
-	NotFound  bool             // of Resolve: every shard answered, and none knows the id
-	Reused    bool             // with ReasonIDConflict: the other payment is on shards that take no part in this one
-	Operation ledger.Operation // the transfer; an empty record with the id if it was never found
+	Shard      shard.ID         // if unavailable or unknown: the cluster that did not answer
+	Cause      route.Cause      // if unavailable or unknown
+	Detail     string           // if unavailable or unknown: the explanation for the user
+	LinkError  string           // with CauseUnreachable: why the last connection ended, if there was one
+	FailedFast bool             // of a transfer: it did not wait for Shard, because of Options.FailFast
+	NotFound   bool             // of Resolve: every shard answered, and none knows the id
+	Reused     bool             // with ReasonIDConflict: the other payment is on shards that take no part in this one
+	Operation  ledger.Operation // the transfer; an empty record with the id if it was never found
 	// Cross is set if the transfer has several participants.
 	Cross    bool
 	Reply    *wire.Reply // of a call

@@ -27,6 +27,7 @@ type Options struct {
 	BusyTicks     uint64 // how long a transfer waits under overload: default 25 (250 ms)
 	AuditTicks    uint64 // how long an audit may try: default 1000 (10 s)
 	MaxInFlight   int    // operations in flight; more wait in a queue: default 65536
+	FailFast      bool   // do not wait for a cluster that has been down for DeadlineTicks
 	Trace         bool   // emit steps
 	CrashPoint    int    // 1 to 8 (docs/internals/protocol/invariants.md), or 0 for none
 }
@@ -141,7 +142,7 @@ func (e *Engine) Tick() {
 	e.load.Tick(e.now, e.inFlight+len(e.waiting))
 	e.fireTimers()
 	e.requeueDelayed()
-	e.probeSkipped()
+	e.watchHealth()
 	e.crashTick()
 }
 

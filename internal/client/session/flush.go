@@ -38,6 +38,9 @@ func (e *Engine) flushCluster(c *cluster) {
 	if !c.hasWork() {
 		return
 	}
+	if c.route.Doubtful() {
+		c.health.doubt(e.now)
+	}
 	c.lane.Trim()
 	to := c.route.Target(e.now)
 	if to == nil || c.route.Paused(e.now) {

@@ -60,11 +60,7 @@ func (k *idCheck) delays() bool { return k.phase != checkPassed }
 
 // lookups is what the id check needs of one cluster.
 type lookups struct {
-	unsent lookup
-	// skipped is set when the cluster fails to answer a lookup, and cleared when it serves any
-	// request again. The id check does not ask a skipped cluster.
-	skipped bool
-	served  bool // it has served this engine before
+	unsent  lookup
 	distant bool // its leader has reported a long round trip to its followers
 }
 
@@ -172,7 +168,7 @@ func (e *Engine) lookUp(t *transfer) {
 	t.check.phase, t.check.round, t.check.missing = checkLooking, t.check.round+1, 0
 	participants := t.coord.Participants()
 	for _, c := range e.clusters {
-		if !c.lookups.skipped && !slices.Contains(participants, c.id) {
+		if !c.health.down && !slices.Contains(participants, c.id) {
 			c.lookups.unsent = append(c.lookups.unsent, lookupEntry{t, t.check.round})
 			t.check.missing++
 		}
@@ -236,7 +232,7 @@ func (e *Engine) lookupEnded(c *cluster, l lookup, r *Result) {
 		}
 	} else if !e.isWorking(c) {
 		invariant.Sometimes("session: the id check began to skip a cluster")
-		c.lookups.skipped = true
+		c.health.markDown(e.now)
 	}
 	for _, a := range l {
 		if a.waits() {
@@ -266,18 +262,12 @@ func (e *Engine) refuseReuse(t *transfer) {
 	e.act(t, t.coord.Poison(actions[:0], ledger.ReasonCancelled))
 }
 
-// isWorking reports whether a cluster has a leader that shows signs of life.
-func (e *Engine) isWorking(c *cluster) bool {
-	leader := c.route.Leader()
-	return leader != nil && leader.SilentTicks(e.now) < e.o.AnswerTicks
-}
-
 // lookupIsLate ends the wait for a lookup after AnswerTicks. A cluster that is merely slow gets half
 // of the transfers' deadline, because load alone should not switch the check off. A new engine also
 // needs time to connect and to find the leader.
 func (e *Engine) lookupIsLate(o *op) {
 	waited := e.now - o.startTick
-	patient := e.isWorking(o.ownCallTo) || !o.ownCallTo.lookups.served && waited < reachTicks
+	patient := e.isWorking(o.ownCallTo) || !o.ownCallTo.health.served && waited < reachTicks
 	if patient && waited+e.o.AnswerTicks <= e.o.DeadlineTicks/2 {
 		e.arm(e.o.AnswerTicks, timerLookup, uint64(o.id))
 		return
@@ -295,20 +285,4 @@ func (e *Engine) failLookups(c *cluster) {
 			e.fail(o)
 		}
 	})
-}
-
-// probeSkippedTicks is the least time between two probes of a cluster that is skipped.
-const probeSkippedTicks = 10
-
-// probeSkipped probes the skipped clusters to notice when they are back. It probes even without
-// traffic; otherwise the first payment after an outage would not be checked.
-func (e *Engine) probeSkipped() {
-	if e.now%probeSkippedTicks != 0 {
-		return
-	}
-	for _, c := range e.clusters {
-		if c.lookups.skipped {
-			e.probe(c)
-		}
-	}
 }

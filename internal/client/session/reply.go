@@ -68,7 +68,7 @@ func (e *Engine) onReply(s *route.Server, reply *wire.Reply) {
 
 // onAnswers passes the results in a reply to the items that they answer.
 func (e *Engine) onAnswers(r *request, reply *wire.Reply) {
-	votes := voteFinder{blocks: reply.Blocks, commitNs: reply.CommitNs()}
+	votes := voteFinder{blocks: reply.Blocks, commitNs: reply.CommitNs(), awaited: reply.Awaited()}
 	switch r.kind {
 	case itemTransfer:
 		e.onRuns(r, reply.Committed, ledger.Committed, &votes)
@@ -147,6 +147,8 @@ func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinde
 		e.endTransfer(t, &Result{
 			Decision: txn.DecidedUnavailable, Operation: t.coord.Operation(), Shard: from, Cause: route.CauseMemoryFull, Detail: route.MemoryFull(from),
 		})
+	case dropped && e.cluster(votes.awaited) != nil:
+		e.awaitFunds(it, e.awaitedCluster(votes.awaited))
 	case dropped && !t.coord.MayBeApplied() && e.now+deferTicks >= t.op.startTick+e.o.DeadlineTicks:
 		e.endTransfer(t, &Result{
 			Decision: txn.DecidedUnavailable, Operation: t.coord.Operation(), Cross: t.coord.Cross(), Shard: from, Cause: route.CauseOther,
@@ -157,6 +159,22 @@ func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinde
 	default:
 		it.closed = true
 	}
+}
+
+// awaitFunds handles a transfer whose funds depend on an outcome from a silent cluster. Its own shard
+// no longer lets it wait, so the engine repeats it for at least as long as the shard would have.
+func (e *Engine) awaitFunds(it *item, silent *cluster) {
+	t := it.transfer
+	waited := e.now - t.op.startTick
+	outOfTime := waited >= wire.DeferMs/10 && waited+deferTicks >= e.o.DeadlineTicks
+	if t.coord.MayBeApplied() || !outOfTime && !e.failsFast(silent) {
+		e.retryLater(it, maxQueryPauseTicks)
+		return
+	}
+	e.endTransfer(t, &Result{
+		Decision: txn.DecidedUnavailable, Operation: t.coord.Operation(), Cross: t.coord.Cross(), Shard: silent.id, FailedFast: !outOfTime,
+		Detail: "the available funds are not known, because " + e.explainWait(it.cluster.id, silent),
+	})
 }
 
 // answerIn converts a shard's result for a coordinator. The caller adds the vote, if there is one.
@@ -188,6 +206,10 @@ func answerStep(from shard.ID, a *txn.Answer, cross bool) Step {
 // onRefusal handles a status other than OK, which applies to every open item of the request.
 func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 	e.forget(r)
+	permanent := reply.Status == wire.StatusWrongShard || reply.Status == wire.StatusBadRequest
+	if !r.direct() && (permanent || reply.Status == wire.StatusBusy) {
+		r.cluster.health.markAlive()
+	}
 	if reply.Status == wire.StatusBusy && r.kind.isQuery() {
 		e.retryQuery(r, reply)
 		return
@@ -208,7 +230,6 @@ func (e *Engine) onRefusal(r *request, reply *wire.Reply) {
 		return
 	}
 	neverLogged := reply.Status < wire.StatusLost
-	permanent := reply.Status == wire.StatusWrongShard || reply.Status == wire.StatusBadRequest
 	for _, it := range r.items {
 		if it == nil || it.over() {
 			continue
@@ -243,12 +264,23 @@ const (
 	maxQueryPauseTicks = 32
 )
 
-// retryQuery repeats a query that a busy server refused, until its operation's deadline.
+// retryQuery repeats a query that a busy server refused, until its operation's deadline. A read is
+// also refused if it needs an outcome from a silent cluster, and may then fail fast.
 func (e *Engine) retryQuery(r *request, reply *wire.Reply) {
-	r.server.RefusedQuery(reply.Text)
+	silent := e.awaitedCluster(reply.Awaited())
+	if silent == nil {
+		r.server.RefusedQuery(reply.Text)
+	}
 	for _, it := range r.items {
 		if it == nil || it.over() {
 			continue
+		}
+		if call := it.op.call; call != nil {
+			call.awaits = silent
+			if silent != nil && e.failsFast(silent) {
+				e.fail(it.op)
+				continue
+			}
 		}
 		e.retryLater(it, min(uint64(queryPauseTicks)<<min(it.refusals, 8), maxQueryPauseTicks))
 		it.refusals++

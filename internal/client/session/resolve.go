@@ -90,6 +90,7 @@ func (e *Engine) askStatus(o *op) {
 	}
 	e.step(o, Step{Text: "STATUS to every cluster"})
 	e.arm(patienceTicks, timerPatience, uint64(o.id))
+	e.resolveIfAnswered(o)
 }
 
 func (e *Engine) onStatus(it *item, res *wire.Result) {
@@ -100,8 +101,24 @@ func (e *Engine) onStatus(it *item, res *wire.Result) {
 	}
 	s.answered[i], s.results[i] = true, *res
 	e.step(it.op, Step{Actor: it.cluster.id, Text: res.StoredState().String()})
-	if !slices.Contains(s.answered, false) {
-		e.resolve(it.op)
+	e.resolveIfAnswered(it.op)
+}
+
+// resolveIfAnswered continues once every shard that is worth waiting for has answered STATUS.
+func (e *Engine) resolveIfAnswered(o *op) {
+	s := o.resolution
+	for i, answered := range s.answered {
+		if !answered && !e.failsFast(e.clusters[i]) {
+			return
+		}
+	}
+	if slices.Contains(s.answered, false) && len(s.contents()) == 0 {
+		e.resolutionTimeout(o) // the shard that is down may have the transfer
+		return
+	}
+	e.resolve(o)
+	if slices.ContainsFunc(s.found, e.transferFailsFast) { // the other participants may know the outcome
+		e.arm(e.o.BusyTicks, timerOp, uint64(o.id))
 	}
 }
 

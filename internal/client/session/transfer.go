@@ -118,6 +118,12 @@ func (e *Engine) begin(o *op, place uint32, records ledger.Operation) {
 	}
 	t.coord.Init(records, &routing)
 	t.coord.OrderBy(e.placement)
+	if e.transferFailsFast(t) {
+		res := e.resultOf(t, txn.DecidedUnavailable)
+		res.FailedFast = true
+		e.endTransfer(t, &res)
+		return
+	}
 	e.admitTransfer(t)
 }
 

@@ -18,6 +18,7 @@ type voteFinder struct {
 	indexed bool
 	// commitNs is the reply's commit time, for transfers of one shard, which have no votes.
 	commitNs int64
+	awaited  shard.ID // see wire.Reply.Awaited
 }
 
 func (f *voteFinder) find(s shard.ID, id ledger.TransferID, d ledger.Digest) (*txn.Vote, *txn.Block) {
