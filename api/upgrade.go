@@ -62,7 +62,11 @@ func (s *Status) Upgrade() Upgrade {
 			u.Old = append(u.Old, v.Servers...)
 		}
 	}
+	silentClusters := 0
 	for _, cluster := range s.Shards {
+		if !slices.ContainsFunc(cluster.Servers, func(s ServerStatus) bool { return !slices.Contains(u.Silent, s.Server) }) {
+			silentClusters++
+		}
 		// One server at the level is enough: a follower may not have applied the entry that raised
 		// it yet.
 		if !slices.ContainsFunc(cluster.Servers, func(s ServerStatus) bool {
@@ -76,6 +80,8 @@ func (s *Status) Upgrade() Upgrade {
 	case len(u.Old)+len(u.Behind) == 0:
 	case len(start) == 0:
 		u.Next = finishUpgrade
+	case len(u.Old) == 0 && silentClusters == len(u.Behind): // no answer shows a need to upgrade
+		u.Next = fmt.Sprintf("no answer from %s, so the upgrade cannot be checked; see: raftbank status", shard.ServerNames(u.Silent))
 	default:
 		oneAtATime := ""
 		if len(start) > 1 {

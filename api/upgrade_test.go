@@ -22,6 +22,8 @@ func TestUpgrade(t *testing.T) {
 		{"all are new", [4]ServerStatus{server(1, 1, 0), server(2, 1, 0), server(3, 1, 0), server(4, 1, 0)}, "raftbank upgrade finish"},
 		{"half finished", [4]ServerStatus{server(1, 1, 1), server(2, 1, 1), server(3, 1, 0), server(4, 1, 0)}, "raftbank upgrade finish"},
 		{"finished", [4]ServerStatus{server(1, 1, 1), server(2, 1, 0), server(3, 1, 0), server(4, 1, 1)}, ""},
+		{"finished, a cluster down", [4]ServerStatus{server(1, 1, 1), server(2, 1, 1), down(3), down(4)}, "no answer from servers 3"},
+		{"unfinished, a cluster down", [4]ServerStatus{server(1, 1, 0), server(2, 1, 0), down(3), down(4)}, "start the newer raftbank"},
 		{"finished, one down", [4]ServerStatus{server(1, 1, 1), server(2, 1, 1), server(3, 1, 1), down(4)}, ""},
 	} {
 		s := Status{Shards: []ShardStatus{{Cluster: "C1", Servers: x.servers[:2]}, {Cluster: "C2", Servers: x.servers[2:]}}}

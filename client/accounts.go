@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -15,6 +16,7 @@ import (
 	"raftbank/internal/core/wire"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/serverapi/query"
+	"raftbank/internal/support/missingnames"
 )
 
 func parseState(s AccountState, phase string) (ledger.AccountState, error) {
@@ -280,22 +282,27 @@ func (c *Client) describe(ctx context.Context, o wire.AccountOptions, accounts .
 }
 
 func (c *Client) describeInView(ctx context.Context, o wire.AccountOptions, accounts ...Account) ([]AccountInfo, error) {
-	var out []AccountInfo
 	byShard := map[shard.ID][]shard.Account{}
 	for _, a := range slices.Compact(slices.Sorted(slices.Values(accounts))) {
 		if s, ok := c.routes.Shard(shard.Account(a)); ok {
 			byShard[s] = append(byShard[s], shard.Account(a))
 		}
 	}
-	for s, numbers := range byShard {
-		for part := range slices.Chunk(numbers, wire.MaxQueryItems) {
+	// Every cluster is asked even if one fails, so that the others' names reach the cache.
+	found, errs := conn.Gather(ctx, slices.Sorted(maps.Keys(byShard)), func(ctx context.Context, s shard.ID) (infos []AccountInfo, _ error) {
+		for part := range slices.Chunk(byShard[s], wire.MaxQueryItems) {
 			page, err := c.askAccounts(ctx, s, query.AccountsArgs{Accounts: part, AccountList: query.AccountList{Options: o}})
 			if err != nil {
 				return nil, err
 			}
-			out = append(out, page.Accounts...)
+			infos = append(infos, page.Accounts...)
 		}
+		return infos, nil
+	})
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
 	}
+	out := slices.Concat(found...)
 	slices.SortFunc(out, func(a, b AccountInfo) int { return cmp.Compare(a.Number(), b.Number()) })
 	return out, nil
 }
@@ -348,7 +355,16 @@ const (
 // Names is NameOf for several accounts. It looks up the names that are not cached in batches, by
 // cluster.
 func (c *Client) Names(ctx context.Context, accounts ...Account) map[Account]string {
-	names, _ := c.requireNames(ctx, accounts) // an account whose name is unknown keeps its number
+	names, err := c.requireNames(ctx, accounts)
+	if err == nil {
+		return names
+	}
+	routes := c.view.Latest().Routes
+	for a, name := range names {
+		if home, ok := routes.Shard(shard.Account(a)); ok && a.Opened() && name == a.String() {
+			missingnames.Note(ctx, home.String())
+		}
+	}
 	return names
 }
 
@@ -362,6 +378,9 @@ func (c *Client) requireNames(ctx context.Context, accounts []Account) (map[Acco
 		if !known && a.Opened() {
 			unknown = append(unknown, a)
 		}
+	}
+	if unknown == nil {
+		return names, nil
 	}
 	// The cache may evict what describe has just added, so it is only the fallback.
 	infos, err := c.describe(ctx, identityOnly, unknown...)

@@ -83,10 +83,13 @@ type Balance struct {
 //
 // Errors: ErrClosed, ErrNoAccount, ErrUnavailable.
 func (c *Client) Balance(ctx context.Context, a Account) (AccountBalance, error) {
-	return withCurrentTable(c, func(c *Client) (AccountBalance, error) { return c.strongBalance(ctx, a) })
+	return withCurrentTable(c, func(c *Client) (AccountBalance, error) { return c.leaderBalance(ctx, a, c.balance) })
 }
 
-func (c *Client) strongBalance(ctx context.Context, a Account) (AccountBalance, error) {
+// balanceReader reads an account from the leader of a call's shard.
+type balanceReader func(context.Context, session.Call, Account) (AccountBalance, error)
+
+func (c *Client) leaderBalance(ctx context.Context, a Account, read balanceReader) (AccountBalance, error) {
 	s, ok := c.routes.Shard(shard.Account(a))
 	if !ok {
 		err := c.noAccount(a)
@@ -95,7 +98,7 @@ func (c *Client) strongBalance(ctx context.Context, a Account) (AccountBalance, 
 		}
 		return AccountBalance{Account: a}, err
 	}
-	b, err := c.balance(ctx, session.Call{Shard: s}, a)
+	b, err := read(ctx, session.Call{Shard: s}, a)
 	switch {
 	case err == nil && !b.Exists:
 		return b, c.noAccount(a)
@@ -103,6 +106,30 @@ func (c *Client) strongBalance(ctx context.Context, a Account) (AccountBalance, 
 		b.Name = c.NameOf(ctx, a)
 	}
 	return b, err
+}
+
+// SettledBalance is Balance without the wait for other clusters, so it works while a transfer of the
+// account is in doubt because of an outage. The settings are current. The amounts are not final:
+// PendingIn and PendingOut may include transfers that have already been acknowledged.
+//
+// Errors: ErrClosed, ErrNoAccount, ErrUnavailable.
+func (c *Client) SettledBalance(ctx context.Context, a Account) (AccountBalance, error) {
+	return withCurrentTable(c, func(c *Client) (AccountBalance, error) { return c.leaderBalance(ctx, a, c.settledBalance) })
+}
+
+// settledBalance makes a strong read of no account, and then a stale read from the server that has
+// answered, whose state is at least as new.
+func (c *Client) settledBalance(ctx context.Context, q session.Call, a Account) (AccountBalance, error) {
+	q.Build = func(h wire.Header) wire.Message { return &wire.BalanceRequest{Header: h, Strong: true} }
+	r, err := c.view.Ask(ctx, q, "read")
+	if err != nil {
+		return AccountBalance{Account: a}, err
+	}
+	b, err := c.balance(ctx, session.Call{Server: r.Server, Ticks: conn.SurveyTicks}, a)
+	if err != nil || b.Applied < r.Reply.Applied { // that server has stopped or restarted in between
+		return c.balance(ctx, q, a)
+	}
+	return b, nil
 }
 
 // BalanceAt reads an account from server s, which need not be the leader. The result is what that
@@ -118,7 +145,7 @@ func (c *Client) balanceAt(ctx context.Context, s int, a Account) (AccountBalanc
 		return AccountBalance{Account: a}, c.noAccount(a)
 	}
 	_, _ = c.view.FindServer(ctx, s) // for a server of a new cluster; the request reports an unknown one
-	b, err := c.balance(ctx, session.Call{Server: shard.ServerID(s), Ticks: conn.SurveyTicks}, a)
+	b, err := c.balance(ctx, session.Call{Server: shard.ServerID(s), Stale: true, Ticks: conn.SurveyTicks}, a)
 	if err == nil && !b.Exists { // the zero sums are not a balance
 		return b, &Error{Code: CodeRefused, Phase: "read", Message: fmt.Sprintf("server %d does not hold account %s", s, a)}
 	}

@@ -10,8 +10,8 @@ import (
 )
 
 // A lookup waits briefly for a cluster that takes no part, since that may have another payment under
-// the id. During an outage, only one lookup in every lateFor does.
-func TestLookupWaitsOnceForASilentBystander(t *testing.T) {
+// the id. It does not wait for a cluster that is known to be down.
+func TestLookupDoesNotWaitForABystanderThatIsDown(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
 		id := mustTransfer(t, c, 1, 2, 3).Transfer.ID
 		n.set(func() { n.mute[4], n.mute[5], n.mute[6] = true, true, true })
@@ -24,9 +24,10 @@ func TestLookupWaitsOnceForASilentBystander(t *testing.T) {
 			}
 		}
 		lookUp(conn.StragglerWait)
+		<-time.After(time.Second) // of the bubble
 		lookUp(0)
-		<-time.After(lateFor) // of the bubble
-		lookUp(conn.StragglerWait)
+		<-time.After(time.Minute)
+		lookUp(0)
 	})
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"raftbank/internal/client/clienthook"
@@ -27,16 +26,14 @@ type Client struct {
 
 // shared is the state that a client keeps across versions of the placement table.
 type shared struct {
-	o                Options
-	accounts         accountCache
-	decimals         *decimals.Cache
-	chart            chartCache
-	refunding        refundQueues
-	verifier         verifier
-	bystanders       bystanders
-	holdWait         time.Duration // how long a lookup on all clusters waits for the slow ones
-	silentEventReads atomic.Uint64 // consecutive reads of events in which some cluster did not answer
-	calls            sync.Pool     // finished *call values, for reuse
+	o         Options
+	accounts  accountCache
+	decimals  *decimals.Cache
+	chart     chartCache
+	refunding refundQueues
+	verifier  verifier
+	holdWait  time.Duration // how long a lookup on all clusters waits for the slow ones
+	calls     sync.Pool     // finished *call values, for reuse
 }
 
 // Open connects to a bank. servers is a comma-separated list of addresses, such as

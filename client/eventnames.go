@@ -14,22 +14,27 @@ type eventNames struct {
 	missing []Account
 }
 
-// awaitsSilent reports whether an event needs an account name that is not cached and whose cluster
-// has not answered. It notes the other missing names for fetch.
-func (n *eventNames) awaitsSilent(e *Event, silent []string) bool {
+// unavailable returns an event's accounts whose names are not cached and whose clusters have not
+// answered. It notes the other missing names for fetch.
+func (n *eventNames) unavailable(e *Event, silent []string) (unnamed []Account) {
 	for _, p := range e.Parts {
 		for _, a := range [...]Account{p.From, p.To} {
-			if _, cached := n.c.accounts.of(a); cached || !a.Opened() {
-				continue
+			_, cached := n.c.accounts.of(a)
+			switch {
+			case cached || !a.Opened() || slices.Contains(unnamed, a):
+			case slices.Contains(silent, n.clusterOf(a)):
+				unnamed = append(unnamed, a)
+			default:
+				n.missing = append(n.missing, a)
 			}
-			home, _ := n.c.routes.Shard(shard.Account(a))
-			if slices.Contains(silent, home.String()) {
-				return true
-			}
-			n.missing = append(n.missing, a)
 		}
 	}
-	return false
+	return unnamed
+}
+
+func (n *eventNames) clusterOf(a Account) string {
+	home, _ := n.c.routes.Shard(shard.Account(a))
+	return home.String()
 }
 
 // fetch looks up the noted names. It fails only if a later attempt could find more.

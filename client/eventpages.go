@@ -50,7 +50,7 @@ func (c *Client) readEvents(ctx context.Context, q EventQuery) (Events, error) {
 		if continues && rounds == 1 {
 			out.Events = slices.Grow(out.Events, q.maxRounds()*round.count()*9/8) // pages vary a little
 		}
-		longer, err := c.appendEvents(ctx, out.Events, &round, q.Named)
+		longer, err := c.appendEvents(ctx, out.Events, &round, &q)
 		// After the first round, an error only ends the call early. The next call reports it.
 		if err != nil && rounds == 1 {
 			return Events{Next: q.After}, err
@@ -82,11 +82,7 @@ func (c *Client) askEvents(ctx context.Context, q EventQuery) (round eventPages,
 		c.view.Refresh(ctx) // if this finds a newer table, withCurrentTable drops the error and starts over
 		return round, badPosition(q.After)
 	}
-	wait := conn.StragglerWait
-	if c.silentEventReads.Load()%16 == 0 { // wait longer at times: a silent cluster may be back, but far away
-		wait = c.o.Deadline
-	}
-	pages, errs := conn.QueryAll(ctx, c.view, wait, func(i int) query.Request[serverapi.Events] {
+	pages, errs := conn.QueryAll(ctx, c.view, c.o.Deadline, func(i int) query.Request[serverapi.Events] {
 		return query.Events.With(query.EventsArgs{Cursor: p.rows[i], Types: types, Limit: q.clusterLimit(len(clusters)), Encoding: serverapi.CompactEvents})
 	}, func(*serverapi.Events) bool { return q.After != Now })
 	for i := range clusters {
@@ -111,10 +107,6 @@ func (c *Client) askEvents(ctx context.Context, q EventQuery) (round eventPages,
 		if p.bank != pages[i].Bank {
 			return round, ErrOtherBank
 		}
-	}
-	c.silentEventReads.Add(1)
-	if round.silent == nil {
-		c.silentEventReads.Store(0)
 	}
 	if len(round.silent) == len(clusters) {
 		return round, errs[0]
@@ -143,8 +135,8 @@ func (r *eventPages) count() (n int) {
 }
 
 // appendEvents completes and converts the events of a round. The result has them after the earlier
-// events. named is EventQuery.Named.
-func (c *Client) appendEvents(ctx context.Context, earlier []Event, round *eventPages, named bool) (out Events, err error) {
+// events.
+func (c *Client) appendEvents(ctx context.Context, earlier []Event, round *eventPages, q *EventQuery) (out Events, err error) {
 	out = Events{Events: slices.Grow(earlier, round.count()), Silent: round.silent}
 	p := round.from
 	names := eventNames{c: c}
@@ -152,11 +144,16 @@ func (c *Client) appendEvents(ctx context.Context, earlier []Event, round *event
 		if page == nil || !p.reached(c.parentIndex(i), page.First) { // the parent's page may have been cut
 			continue
 		}
-		if out.Silent, err = c.completeEvents(ctx, page, out.Silent); err != nil {
+		awaited, err := c.completeEvents(ctx, page, out.Silent)
+		if err != nil {
 			return out, err
+		}
+		if awaited != "" && !slices.Contains(out.Silent, awaited) {
+			out.Silent = append(out.Silent, awaited)
 		}
 		cluster := c.topology.Clusters[i].Shard
 		clusterName := cluster.String()
+		wait := EventWait{Cluster: clusterName, WaitsFor: awaited, Needs: NeedsDetails}
 		for j := range page.Entries {
 			row := &page.Entries[j]
 			if row.Erased != nil && row.Erased.Unless != 0 { // that cluster reports it
@@ -166,13 +163,20 @@ func (c *Client) appendEvents(ctx context.Context, earlier []Event, round *event
 			if err != nil {
 				return out, err
 			}
-			if named && names.awaitsSilent(&e, out.Silent) {
+			if q.Named {
+				e.Unnamed = names.unavailable(&e, out.Silent)
+			}
+			if e.Unnamed != nil && !q.AllowUnnamed {
+				wait.WaitsFor, wait.Needs = names.clusterOf(e.Unnamed[0]), NeedsName
 				page.Next, page.More = row.Row, false
 				break
 			}
 			e.Cluster = clusterName
 			e.After = p.withRow(i, row.Row+1)
 			out.Events = append(out.Events, e)
+		}
+		if wait.WaitsFor != "" {
+			out.Waiting = append(out.Waiting, wait)
 		}
 		p.rows[i] = strconv.FormatUint(page.Next, 10)
 		out.More = out.More || page.More || !page.Typed && len(page.Entries) > 0

@@ -33,14 +33,38 @@ type Events struct {
 	// bank and lacks events that precede the position. A reader that continues at Resume misses no
 	// event of this bank.
 	Resume string
+	// Waiting lists the clusters that answered, but whose next event needs a cluster in Silent.
+	Waiting []EventWait
+}
+
+// EventWait says why a working cluster's events are delayed.
+type EventWait struct {
+	Cluster  string `json:"cluster"`   // the cluster whose events wait
+	WaitsFor string `json:"waits_for"` // the cluster that does not answer
+	Needs    string `json:"needs"`     // "name" or "details"
+}
+
+// Values of EventWait.Needs.
+const (
+	NeedsName    = "name"    // an account's name; see EventQuery.AllowUnnamed
+	NeedsDetails = "details" // something else, such as the hold of a capture
+)
+
+// String returns the explanation as a sentence.
+func (w EventWait) String() string {
+	what := "an event's details"
+	if w.Needs == NeedsName {
+		what = "an account's name"
+	}
+	return fmt.Sprintf("the events of %s wait for %s from %s", w.Cluster, what, w.WaitsFor)
 }
 
 // Events returns the next committed transfers after a position. Pass "" to start at the first
 // event, Now to start at the present, or the Next of an earlier call. A reader that follows Next
 // gets every event exactly once. The page is empty if there are no new events yet, so poll.
 //
-// A cluster that does not answer is listed in Events.Silent. It delays the call by 0.3 s, and
-// occasionally by Options.Deadline.
+// A cluster that does not answer is listed in Events.Silent. It delays the first call by up to
+// Options.Deadline, and later ones by 0.3 s, or not at all with Options.FailFast.
 //
 // Errors: ErrClosed, ErrOtherBank; ErrRefused for an invalid position; ErrUnavailable if no cluster
 // answers or, with Now, if any cluster does not.
@@ -135,9 +159,9 @@ const eventsAtOnce = 16
 
 // completeEvents fills in what only another cluster knows: the hold of a capture, the text of a
 // transfer whose TextAt names another cluster, and the change of an account that a split has moved.
-// If that cluster does not answer, it is added to silent and the page is cut before the event, so
+// If that cluster does not answer, its name is returned and the page is cut before the event, so
 // that no event is delivered incomplete.
-func (c *Client) completeEvents(ctx context.Context, page *serverapi.Events, silent []string) ([]string, error) {
+func (c *Client) completeEvents(ctx context.Context, page *serverapi.Events, silent []string) (awaited string, err error) {
 	var lacking []int
 	for i := range page.Entries {
 		if row := &page.Entries[i]; row.Capture && row.Hold == (ID{}) || row.TextAt != 0 || row.Account != nil && row.Account.Moved || erasureIncomplete(row.Erased) {
@@ -153,16 +177,13 @@ func (c *Client) completeEvents(ctx context.Context, page *serverapi.Events, sil
 				continue
 			}
 			if !errors.Is(err, ErrUnavailable) {
-				return silent, err
+				return "", err
 			}
 			page.Next, page.Entries, page.More = page.Entries[group[j]].Row, page.Entries[:group[j]], false
-			if !slices.Contains(silent, clusters[j]) {
-				silent = append(silent, clusters[j])
-			}
-			return silent, nil
+			return clusters[j], nil
 		}
 	}
-	return silent, nil
+	return "", nil
 }
 
 // completeChange asks the cluster that has an account now about one of its versions, and returns that

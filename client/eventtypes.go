@@ -54,6 +54,8 @@ type EventQuery struct {
 	// needs a name from a cluster that does not answer, that event and the later events of its own
 	// cluster are left for another call.
 	Named bool
+	// AllowUnnamed, with Named, returns such an event at once, and lists the accounts in Event.Unnamed.
+	AllowUnnamed bool
 }
 
 // clusterLimit returns how many events to request from each of some clusters.

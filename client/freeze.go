@@ -24,13 +24,13 @@ func (v Settings) OnlyFreezes(now AccountInfo) bool {
 
 // settingsChange returns the ledger change that applies the settings, in a form that the client's
 // token may send. For a token with the right "support" but not "accounts", that is a ledger.Freeze.
-// Errors: ErrUnauthorised if the settings need more than a freeze; those of Client.Balance.
+// Errors: ErrUnauthorised if the settings need more than a freeze; those of Client.SettledBalance.
 func settingsChange(ctx context.Context, c *Client, asked *Settings, v *ledger.Settings) (ledger.Change, error) {
 	claims := c.view.Options.Claims
 	if claims == nil || claims().Rights.Allow(keys.Accounts) || !claims().Rights.Allow(keys.Support) {
 		return v.Change(), nil
 	}
-	now, err := c.Balance(ctx, Account(v.Account))
+	now, err := c.SettledBalance(ctx, Account(v.Account))
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 	"strings"
+
+	"raftbank/internal/core/shard"
 )
 
 // GatewayBank is what a Gateway needs from a client. *Client implements it.
@@ -41,6 +43,9 @@ func (g Gateway) Owns(ctx context.Context, a Account) (bool, error) {
 		return true, nil
 	}
 	owner, err := g.Bank.OwnerOf(ctx, a)
+	if errors.Is(err, ErrUnavailable) && shard.Account(a).Series() != shard.SeriesOf(g.Owner) {
+		return false, nil // the number rules it out, so a counterparty's outage need not stop the caller
+	}
 	return err == nil && owner == g.Owner, err
 }
 

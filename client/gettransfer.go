@@ -19,7 +19,7 @@ import (
 // GetTransfer returns everything that the bank has recorded under a transfer's id: its content, its
 // outcome, and its rows on every shard. It asks the leaders of all shards, because an id does not
 // say which of them take part. Once all participants have answered, it waits only briefly for the
-// other shards, and not at all for one that has recently failed to answer.
+// other shards, and not at all for one that is known to be down.
 //
 // The outcome is NotFound if no shard had a record of the id when the call began. The transfer may
 // still arrive; use Cancel to prevent that. TransferRecord.Error is set if the outcome depends on a
@@ -49,20 +49,13 @@ func (c *Client) getTransfer(ctx context.Context, id ID) (TransferRecord, error)
 		}
 		// Once the outcome is final, the clusters that have not answered are not participants. They
 		// may still have another payment under the id, so wait briefly for them, unless all of them
-		// were recently late.
+		// are down.
 		answered[i] = true
-		for i := range clusters {
-			if !answered[i] && !c.bystanders.isLate(clusters[i].Shard) {
-				return c.holdWait, final
-			}
+		if c.view.RestAreDown(answered) {
+			return 0, final
 		}
-		return 0, final
+		return c.holdWait, final
 	})
-	for i, err := range errs {
-		if s := clusters[i].Shard; err == conn.ErrNotAwaited && !c.bystanders.isLate(s) {
-			c.bystanders.noteLate(s)
-		}
-	}
 	if slices.Contains(errs, ErrClosed) {
 		return out, ErrClosed
 	}

@@ -31,6 +31,11 @@ type Options struct {
 	// whether they have a payment under it. That saves work in a bank with very many clusters, but an
 	// id that is reused for other accounts can then pay twice.
 	SkipIDCheck bool
+	// FailFast keeps one cluster's outage from occupying all of a program's workers. Once a cluster has
+	// been silent or without a leader for a whole Deadline, calls that need it return ErrUnavailable
+	// at once, until the client's probes find it working again. Such a call uses up no id and reserves
+	// nothing. Pause before you repeat it.
+	FailFast bool
 
 	// Topology is the bank's configuration. If it is set, OpenWith asks no server for it.
 	//
@@ -56,7 +61,7 @@ type Options struct {
 // Errors: ErrUnauthorised if Token is not a token; an error for invalid deprecated options.
 func (o *Options) connection(hook clienthook.Hook) (conn.Options, error) {
 	out := conn.Options{
-		Deadline: o.Deadline, MaxInFlight: o.MaxInFlight, Trace: o.Trace, Dial: o.dial, Hook: o.withDeprecated(hook),
+		Deadline: o.Deadline, MaxInFlight: o.MaxInFlight, FailFast: o.FailFast, Trace: o.Trace, Dial: o.dial, Hook: o.withDeprecated(hook),
 		Logger: cmp.Or(o.Logger, slog.New(slog.DiscardHandler)),
 	}
 	token := keys.Clean(o.Token)

@@ -35,7 +35,7 @@ func overtakenIf(mayBeApplied bool, e *Error) *Error {
 // whether an earlier copy of the request may have created version v.Version+1. It returns true if
 // the history cannot be read.
 func (v *Settings) mayHaveApplied(ctx context.Context, c *Client, a Account) bool {
-	now, err := c.Balance(ctx, a)
+	now, err := c.SettledBalance(ctx, a)
 	if err != nil {
 		return true
 	}

@@ -208,6 +208,7 @@ type Event struct {
 	Erased   *ErasedText     // for EventTextErased. Of a transfer or hold, ID and Parts are set too
 
 	Adjustment *AdjustmentInfo // for EventHoldAdjusted
+	Unnamed    []Account       // with EventQuery.AllowUnnamed: the accounts whose names are unavailable
 }
 
 func (e *Event) setPayment(p *serverapi.Payment) {

@@ -162,6 +162,7 @@ func (c *Client) fillResult(res *Result, r *session.Result) {
 	res.Outcome, res.Reason, res.Cause = outcomeOf(r.Decision), conn.ReasonOf(r.Reason), conn.CauseOf(r.Cause)
 	res.Account, res.Available, res.Shard, res.Detail = Account(r.Account), Amount(r.Available), int(r.Shard), r.Detail
 	res.reused = r.Reused
+	res.FailedFast = r.FailedFast
 	res.malformed = res.Outcome == Aborted && len(r.Operation) > 0 && ledger.Check(r.Operation) != ledger.ReasonNone
 	switch {
 	case res.Outcome == Committed:

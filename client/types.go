@@ -121,6 +121,8 @@ type Result struct {
 	// DatedBeforePayment is the day on which that payment counts, as YYYY-MM-DD, if Refund has committed
 	// with an earlier effective date. Reports for the days in between have the refund without the payment.
 	DatedBeforePayment string
+	// FailedFast is set with Unavailable if the call did not wait for Shard; see Options.FailFast.
+	FailedFast bool
 
 	malformed bool // no bank would accept the transfer, so it was not sent
 

@@ -202,6 +202,13 @@ groups:
         annotations:
           summary: "The client server at {{ $labels.instance }} cannot use the bank. Its log and /readyz give the reason."
 
+      - alert: RaftbankClientCannotReachLeader
+        expr: raftbank_client_unreached_leader > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The client server at {{ $labels.instance }} cannot reach server {{ $value }}, the leader of {{ $labels.shard }}, so its requests for that cluster fail. Check the network between them, or restart that server so that another one leads."
+
       - alert: RaftbankHTTPErrors
         expr: >
           sum by (instance) (rate(raftbank_client_response_seconds_count{route=~".* /v1/.*", status=~"5.."}[5m]))

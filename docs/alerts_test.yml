@@ -107,6 +107,19 @@ tests:
             exp_annotations:
               summary: "25% of the API requests to a fail with a server error. Run raftbank status on its machine."
 
+  - name: a client server reaches only the followers
+    interval: 15s
+    input_series:
+      - {series: 'raftbank_client_unreached_leader{instance="a", shard="C1"}', values: "2x20"}
+      - {series: 'raftbank_client_unreached_leader{instance="a", shard="C2"}', values: "0x7 5 0x10"}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: RaftbankClientCannotReachLeader
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a, shard: C1}
+            exp_annotations:
+              summary: "The client server at a cannot reach server 2, the leader of C1, so its requests for that cluster fail. Check the network between them, or restart that server so that another one leads."
+
   - name: an unhealthy server
     interval: 15s
     input_series:

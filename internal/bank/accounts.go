@@ -3,6 +3,8 @@ package bank
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"time"
 
 	"raftbank/client"
@@ -18,6 +20,7 @@ type accountsClient interface {
 	Erase(ctx context.Context, q client.Erasure) (client.Erased, error)
 
 	Accounts(ctx context.Context, q client.AccountQuery) (infos []client.AccountInfo, next string, err error)
+	SettledBalance(ctx context.Context, a client.Account) (client.AccountBalance, error)
 	BankAccount(ctx context.Context, a client.Account) ([]client.AccountInfo, error)
 	AccountAt(ctx context.Context, a client.Account, at time.Time) ([]client.AccountInfo, error)
 	AccountChanges(ctx context.Context, a client.Account, q client.ChangesQuery) (changes []client.AccountChange, next string, err error)
@@ -49,6 +52,9 @@ type Account struct {
 	client.AccountBalance
 	Metadata   *client.Metadata
 	Currencies []client.AccountInfo // a company account's balance in each, summed over all clusters
+	// WaitsFor names the cluster that kept GetOrSettled from making a strong read. The amounts are then
+	// those of client.Client.SettledBalance.
+	WaitsFor string
 }
 
 // Get returns a customer's account with its metadata, or a company account.
@@ -64,10 +70,47 @@ func (a Accounts) Get(ctx context.Context, account client.Account) (now Account,
 		return now, err
 	}
 	now.AccountBalance, err = c.Balance(ctx, account)
-	if err != nil || now.Version == 0 { // version 0 has no metadata, which saves most reads a request
+	if err != nil {
 		return now, err
 	}
-	infos, err := c.Describe(ctx, account)
+	return a.withMetadata(ctx, now)
+}
+
+// GetOrSettled is Get, but returns the settled balance if the strong read is unavailable. The answer
+// to a change uses it, so that another cluster's outage does not hide that the change was made.
+func (a Accounts) GetOrSettled(ctx context.Context, account client.Account) (Account, error) {
+	now, err := a.Get(ctx, account)
+	failure, _ := errors.AsType[*client.Error](err)
+	if failure == nil || failure.Code != client.CodeUnavailable || account.OfBank() {
+		return now, err
+	}
+	now.AccountBalance, err = a.Settings(ctx, account, nil)
+	if err != nil {
+		return now, err
+	}
+	if !now.PendingIn.IsZero() || !now.PendingOut.IsZero() { // otherwise the outage has just ended
+		now.WaitsFor = fmt.Sprintf("C%d", failure.Shard)
+	}
+	return a.withMetadata(ctx, now)
+}
+
+// Settings reads a customer's account before a change, which may give it a new state. Only closing
+// depends on the balance, so only that waits for unfinished transfers with other clusters.
+func (a Accounts) Settings(ctx context.Context, account client.Account, newState *client.AccountState) (client.AccountBalance, error) {
+	if err := a.mayRead(ctx, account); err != nil {
+		return client.AccountBalance{}, err
+	}
+	if newState != nil && *newState == client.AccountClosed {
+		return a.bank.client.Balance(ctx, account)
+	}
+	return a.bank.client.SettledBalance(ctx, account)
+}
+
+func (a Accounts) withMetadata(ctx context.Context, now Account) (Account, error) {
+	if now.Version == 0 { // it has no metadata, which saves most reads a request
+		return now, nil
+	}
+	infos, err := a.bank.client.Describe(ctx, now.Account)
 	if len(infos) == 0 {
 		return now, err
 	}
@@ -171,7 +214,7 @@ func (a Accounts) Update(ctx context.Context, account client.Account, u AccountU
 			MaxBalance: u.MaxBalance, RemoveMaxBalance: u.RemoveMaxBalance,
 		})
 	}
-	now, err := a.bank.client.Balance(ctx, account)
+	now, err := a.Settings(ctx, account, u.State)
 	if err != nil {
 		return err
 	}

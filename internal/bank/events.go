@@ -3,6 +3,7 @@ package bank
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -27,8 +28,9 @@ type Event struct {
 	Account  *client.ChangedAccount `json:"account,omitempty" doc:"For the events of accounts: the account's new settings."`
 	Erased   *client.ErasedText     `json:"erased,omitempty" doc:"For text_erased: whose text to erase from your own copies. The same erasure can be reported more than once."`
 
-	Adjustment *Adjustment  `json:"adjustment,omitempty" doc:"For hold_adjusted: the adjustment."`
-	Actor      client.Actor `json:"actor,omitzero"`
+	Adjustment *Adjustment      `json:"adjustment,omitempty" doc:"For hold_adjusted: the adjustment."`
+	Actor      client.Actor     `json:"actor,omitzero"`
+	Unnamed    []client.Account `json:"unnamed,omitempty" doc:"Only with allow_unnamed: the accounts that this event has by number instead of by name, because their cluster did not respond."`
 
 	// Stored is set instead of Transfer, Hold, Account and Erased if EventQuery.AsStored is.
 	Stored *client.Event `json:"-"`
@@ -40,6 +42,8 @@ type Events struct {
 	Next   string   `json:"next" doc:"The position to pass as 'after' in the next request."`
 	Silent []string `json:"silent,omitempty" doc:"Clusters that did not respond. Their events are delivered later."`
 	More   bool     `json:"more,omitempty" doc:"True if the reader may not have caught up with the clusters that responded, even if this page is empty."`
+
+	Waiting []client.EventWait `json:"waiting,omitempty" doc:"Clusters that responded, but whose events are delayed because the next one needs a silent cluster."`
 
 	// Resume is set only beside client.ErrOtherBank, as in client.Events.
 	Resume string `json:"-"`
@@ -77,10 +81,14 @@ func (b *Bank) AwaitEvents(ctx context.Context, who Caller, q EventQuery) (page 
 	}
 	for end := time.Now().Add(q.Wait); ; q.After = page.Next {
 		e, err := b.readEvents(ctx, who, q)
+		if err == nil && b.ownershipUnknown(ctx, who, e.Events) {
+			q.AllowUnnamed = false
+			e, err = b.readEvents(ctx, who, q)
+		}
 		if err != nil {
 			return Events{Resume: e.Resume}, err
 		}
-		page = Events{Next: e.Next, Silent: e.Silent, More: e.More}
+		page = Events{Next: e.Next, Silent: e.Silent, Waiting: e.Waiting, More: e.More}
 		if q.AsStored && who.Owner == "" {
 			page.Events = storedEvents(e.Events, q.Limit)
 		} else if page.Events, err = b.visibleEvents(ctx, who, e.Events, q.Limit); err != nil {
@@ -119,6 +127,19 @@ func (b *Bank) readEvents(ctx context.Context, who Caller, q EventQuery) (client
 	return b.client.EventsOf(ctx, q.EventQuery)
 }
 
+// ownershipUnknown reports whether an unnamed account may belong to the caller's owner. Only its name
+// can show whether the caller may see the event.
+func (b *Bank) ownershipUnknown(ctx context.Context, who Caller, events []client.Event) bool {
+	for i := range events {
+		for _, a := range events[i].Unnamed {
+			if _, err := b.gateway(who).Owns(ctx, a); errors.Is(err, client.ErrUnavailable) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // storedEvents wraps at most limit events, or all if that is 0.
 func storedEvents(events []client.Event, limit int) []Event {
 	list := make([]Event, min(len(events), cmp.Or(limit, len(events))))
@@ -131,14 +152,11 @@ func storedEvents(events []client.Event, limit int) []Event {
 
 // visibleEvents converts the events that the caller may see: at most limit, unless that is 0.
 func (b *Bank) visibleEvents(ctx context.Context, who Caller, events []client.Event, limit int) ([]Event, error) {
-	list, all := []Event{}, []client.Part(nil)
+	list := []Event{}
 	if who.Owner == "" { // it sees them all
 		list = slices.Grow(list, min(len(events), cmp.Or(limit, len(events))))
 	}
-	for i := range events {
-		all = append(all, involved(&events[i])...)
-	}
-	names := b.names(ctx, all) // in one request per cluster
+	names := b.eventNames(ctx, events)
 	for i := range events {
 		x := &events[i]
 		parts, err := b.gateway(who).VisibleParts(ctx, involved(x))
@@ -148,11 +166,31 @@ func (b *Bank) visibleEvents(ctx context.Context, who Caller, events []client.Ev
 		case len(parts) == 0 && who.Owner != "":
 			continue
 		}
-		if list = append(list, b.eventOf(ctx, who, x, parts, names)); len(list) == limit {
+		if list = append(list, eventOf(who, x, parts, names)); len(list) == limit {
 			break
 		}
 	}
 	return list, nil
+}
+
+// eventNames returns the names of the events' accounts, with at most one request per cluster. It does
+// not wait again for those that are known to be unavailable.
+func (b *Bank) eventNames(ctx context.Context, events []client.Event) map[client.Account]string {
+	var all []client.Account
+	unnamed := map[client.Account]bool{}
+	for i := range events {
+		for _, p := range involved(&events[i]) {
+			all = append(all, p.From, p.To)
+		}
+		for _, a := range events[i].Unnamed {
+			unnamed[a] = true
+		}
+	}
+	names := b.client.Names(ctx, slices.DeleteFunc(all, func(a client.Account) bool { return unnamed[a] })...)
+	for a := range unnamed {
+		names[a] = a.String()
+	}
+	return names
 }
 
 // involved returns the accounts whose owners may see an event, as parts.
@@ -176,15 +214,20 @@ func involved(x *client.Event) []client.Part {
 }
 
 // eventOf converts an event of which the caller may see some parts.
-func (b *Bank) eventOf(ctx context.Context, who Caller, x *client.Event, parts []client.Part, names map[client.Account]string) Event {
+func eventOf(who Caller, x *client.Event, parts []client.Part, names map[client.Account]string) Event {
 	out := Event{ID: x.EventID, Type: string(cmp.Or(x.Type, client.EventCommitted)), Time: x.Time, After: x.After, Erased: x.Erased}
 	out.Actor = who.visibleActor(x.Actor)
+	for _, a := range x.Unnamed {
+		if slices.ContainsFunc(parts, func(p client.Part) bool { return p.From == a || p.To == a }) {
+			out.Unnamed = append(out.Unnamed, a)
+		}
+	}
 	switch {
 	case x.Account != nil:
 		out.Account = new(*x.Account)
 		out.Account.Actor = out.Actor
 	case x.HoldInfo != nil:
-		out.Hold = &b.namedHolds(ctx, who, []client.HoldInfo{*x.HoldInfo})[0]
+		out.Hold = &holdsWithNames(who, []client.HoldInfo{*x.HoldInfo}, names)[0]
 		out.Hold.EndedBy = x.EndedBy
 		if x.Adjustment != nil {
 			out.Adjustment = new(adjustmentOf(who, x.HoldInfo, x.Adjustment))

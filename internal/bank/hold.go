@@ -235,10 +235,14 @@ func (b *Bank) namedHolds(ctx context.Context, who Caller, infos []client.HoldIn
 	for _, h := range infos {
 		all = append(all, h.Payer(), h.Payee())
 	}
-	names, out := b.client.Names(ctx, all...), make([]Hold, len(infos))
+	return holdsWithNames(who, infos, b.client.Names(ctx, all...))
+}
+
+func holdsWithNames(who Caller, infos []client.HoldInfo, names map[client.Account]string) []Hold {
+	out := make([]Hold, len(infos))
 	for i, h := range infos {
 		note := client.ParseNote(h.Text)
-		out[i] = Hold{ID: note.SentID(who.Owner, h.ID), Key: h.ID, Status: h.Status, EndedBy: h.EndedBy, From: names[all[2*i]], To: names[all[2*i+1]],
+		out[i] = Hold{ID: note.SentID(who.Owner, h.ID), Key: h.ID, Status: h.Status, EndedBy: h.EndedBy, From: names[h.Payer()], To: names[h.Payee()],
 			Currency: h.Currency, Amount: h.Amount, Captured: h.Captured, Reserved: h.Reserved, Rest: h.Rest,
 			ExpiresAt: time.Unix(h.End, 0).UTC(), Forced: h.Forced, SenderText: senderText(&note), Info: h}
 		out[i].Requested, out[i].Initial = h.Requested, h.Initial

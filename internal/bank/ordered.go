@@ -10,7 +10,7 @@ import (
 )
 
 // maxOpenRounds is how many rounds may leave a transfer without an outcome before the rest of an ordered
-// batch is given up. Each of them can take a whole timeout.
+// batch is given up. Each of them can take a whole timeout, so a fast failure does not count.
 const maxOpenRounds = 2
 
 // PayInOrder is PayAll with the outcomes that the orders would have if each began after the previous one
@@ -68,7 +68,10 @@ func sendInOrder(who Caller, ts []client.Transfer, capped map[client.Account]boo
 				*r = sent.results[n]
 			}
 			if r.Outcome != client.Committed && r.Outcome != client.Aborted && (r.Outcome == client.Unknown || !isInvalid(r.Err())) {
-				open[i], lastOpen = r, r
+				open[i] = r
+				if !r.FailedFast {
+					lastOpen = r
+				}
 			}
 		}
 		if lastOpen != before {

@@ -121,3 +121,29 @@ func TestHeldBackByAMissingRight(t *testing.T) {
 		t.Errorf("the dependent transfer: %v", err)
 	}
 }
+
+func TestFastFailuresHoldBackOnlyDependentTransfers(t *testing.T) {
+	const down = 100 // accounts from here on are on the cluster that is down
+	// Each round passes money on, and also pays an account that is down from an account of its own.
+	var ts []client.Transfer
+	for a := client.Account(1); a <= 2*maxOpenRounds; a++ {
+		side := a + 10
+		ts = append(ts, client.Transfer{From: a, To: a + 1, And: []client.Part{{From: a, To: side}}}, client.Transfer{From: side, To: down + a})
+	}
+	dependent := client.Transfer{From: 11, To: 50}
+	sent := sendInOrder(operator, append(ts, dependent), nil, func(round []client.Transfer) (b sentBatch, _ error) {
+		for _, x := range round {
+			r := client.Result{Transfer: x, Outcome: client.Committed}
+			if x.To >= down {
+				r.Outcome, r.FailedFast = client.Unavailable, true
+			}
+			b.results = append(b.results, r)
+		}
+		return b, nil
+	})
+	for _, r := range sent.results {
+		if x := r.Transfer; (r.Outcome == client.Committed) != (x.To < dependent.To) {
+			t.Errorf("%s to %s is %s: %s", x.From, x.To, r.Outcome, r.Detail)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"raftbank/client"
+	"raftbank/internal/support/missingnames"
 )
 
 // Entry is one line of a statement.
@@ -34,6 +35,7 @@ type Statement struct {
 	ClosingBalance string         `json:"closing_balance,omitempty" doc:"With from or to, from the first page with entries on: opening_balance plus the amounts of all posted and opening entries."`
 	Provisional    bool           `json:"provisional,omitempty" doc:"True if the end of the period was not final, so the period may still get more entries."`
 	Roles
+	NamesMissing []string `json:"names_missing,omitempty" doc:"Clusters that did not respond, so that some of their accounts appear by number instead of by name. No entry is missing."`
 
 	Name string `json:"-"` // of the account, if the page has entries
 	// Head is the page as the cluster returned it, without its lines. Its Error is set if the page
@@ -88,9 +90,10 @@ func (b *Bank) statementOf(ctx context.Context, who Caller, account client.Accou
 		others[i], _ = client.ParseAccount(l.Counterparty) // an opening has none
 		all = append(append(all, l.Parts...), client.Part{From: others[i], To: account})
 	}
+	ctx, missing := missingnames.Collect(ctx)
 	names := b.names(ctx, all)
 	out := Statement{Account: account, Name: names[account], Currency: h.Currency, Entries: make([]Entry, 0, len(h.Lines)), Next: h.Next,
-		OpeningBalance: h.OpeningBalance, ClosingBalance: h.ClosingBalance, Provisional: h.Provisional}
+		OpeningBalance: h.OpeningBalance, ClosingBalance: h.ClosingBalance, Provisional: h.Provisional, NamesMissing: missing.Clusters()}
 	for i, l := range h.Lines {
 		if who.Owner != "" && isAttemptToPay(&l) {
 			continue

@@ -70,7 +70,7 @@ var layers = map[string]layer{
 	"internal/server/eventloop": {Pure: true, Own: own("serverapi", "storage/scrub", "server/repair", "server/restorepoint", "core/shard", "core/ledger", "core/wire", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store")},
 	"internal/server/search":    {Own: own("storage/scrub", "support/codec", "support/mix", "serverapi", "core/shard", "core/ledger", "server/view")},
 	"internal/server/daemon":    {Own: own("serverapi/zone", "storage/scrub", "support/requestlog", "server/search", "support/quota", "text/iso4217", "core/shard", "core/ledger", "core/txn", "core/wire", "serverapi", "server/raftgroup", "server/replica", "storage/datadir", "storage/raftlog", "storage/store", "server/eventloop", "network/transport", "network/keys")},
-	"client":                    {Own: append(own("serverapi/errcode", "serverapi/query", "serverapi/zone", "client/admin", "client/audit", "client/backups", "client/chart", "client/clienthook", "client/conn", "client/decimals", "client/inspect", "client/pastaudit", "client/refund", "client/route", "client/session", "serverapi", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport", "storage/backup"), "api")},
+	"client":                    {Own: append(own("support/missingnames", "serverapi/errcode", "serverapi/query", "serverapi/zone", "client/admin", "client/audit", "client/backups", "client/chart", "client/clienthook", "client/conn", "client/decimals", "client/inspect", "client/pastaudit", "client/refund", "client/route", "client/session", "serverapi", "core/ledger", "core/shard", "core/txn", "core/wire", "network/keys", "network/transport", "storage/backup"), "api")},
 	"internal/client/conn":      {Own: append(own("serverapi/query", "support/invariant", "core/shard", "core/ledger", "core/txn", "core/wire", "client/clienthook", "client/route", "client/session", "network/keys", "network/transport", "text/excerpt"), "api")},
 	"internal/client/inspect":   {Own: append(own("client/conn", "serverapi", "core/shard", "core/wire"), "api")},
 	"internal/client/audit":     {Own: append(own("serverapi/query", "client/conn", "client/session", "serverapi", "core/ledger", "core/shard", "core/wire"), "api")},
@@ -81,9 +81,9 @@ var layers = map[string]layer{
 	// What tests, the demo and the command line may do with a client, and others may not.
 	"internal/client/clienthook": {Own: own("core/shard", "core/ledger", "core/txn", "core/wire", "serverapi", "network/transport")},
 	// The rules of payments, between the frontends and the public client.
-	"internal/bank": {Own: append(own("core/shard"), "client")},
+	"internal/bank": {Own: append(own("support/missingnames", "core/shard"), "client")},
 	// The bank over HTTP, through the public client.
-	"internal/frontend/httpapi": {Own: append(own("serverapi/errcode", "support/requestlog", "bank", "frontend/lists", "text/workbook", "support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
+	"internal/frontend/httpapi": {Own: append(own("support/missingnames", "serverapi/errcode", "support/requestlog", "bank", "frontend/lists", "text/workbook", "support/quota", "text/csvtable", "text/human", "text/spool", "text/safetext", "text/excerpt", "text/textenc"), "client")},
 
 	"internal/server/restorepoint": {Pure: true, Own: own("support/codec", "core/shard", "core/ledger", "core/wire", "server/raftgroup")},
 
@@ -92,14 +92,15 @@ var layers = map[string]layer{
 	"internal/frontend/payfile": {Own: append(own("core/shard", "text/spool", "text/textenc", "text/worksheet"), "client")},
 	"internal/text/spool":       {},
 
-	"internal/support/requestlog": {},
-	"internal/support/quota":      {Pure: true},
-	"internal/text/excerpt":       {Pure: true},
-	"internal/text/safetext":      {Pure: true},
-	"internal/text/workbook":      {},
-	"internal/text/worksheet":     {},
-	"internal/text/csvtable":      {Own: own("text/safetext", "text/workbook")},
-	"internal/text/textenc":       {},
+	"internal/support/requestlog":   {},
+	"internal/support/missingnames": {},
+	"internal/support/quota":        {Pure: true},
+	"internal/text/excerpt":         {Pure: true},
+	"internal/text/safetext":        {Pure: true},
+	"internal/text/workbook":        {},
+	"internal/text/worksheet":       {},
+	"internal/text/csvtable":        {Own: own("text/safetext", "text/workbook")},
+	"internal/text/textenc":         {},
 	// The event feed, sent to the operator's endpoints.
 	"internal/frontend/webhook": {Own: append(own("bank", "core/shard", "text/safetext", "storage/datadir", "text/textenc"), "client")},
 	// The schedule of backup --every.
@@ -119,7 +120,7 @@ var layers = map[string]layer{
 	"internal/frontend/loadtest": {Own: append(own("core/shard", "core/ledger", "frontend/report", "client/clienthook", "support/buildinfo"), "client")},
 	// The page of the deprecated bench --report.
 	"internal/frontend/benchpage": {Own: own("frontend/report")},
-	"internal/frontend/cli": {Own: append(own("serverapi/errcode", "support/requestlog", "bank", "frontend/lists", "frontend/cli/bookstable", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo", "frontend/tempbank",
+	"internal/frontend/cli": {Own: append(own("support/missingnames", "serverapi/errcode", "support/requestlog", "bank", "frontend/lists", "frontend/cli/bookstable", "frontend/cli/exit", "frontend/cli/output", "frontend/cli/shell", "frontend/cli/precheck", "frontend/cli/payrun", "frontend/cli/deploy", "frontend/cli/supervisor", "frontend/cli/sandbox", "frontend/cli/demo", "frontend/tempbank",
 		"text/human", "text/wrap", "frontend/payfile", "text/safetext", "text/workbook", "frontend/benchpage", "support/buildinfo", "support/invariant", "core/shard", "core/ledger", "core/txn", "serverapi", "frontend/report", "client/clienthook", "config", "server/daemon", "frontend/loadtest", "network/transport", "core/wire", "support/freeport", "frontend/httpapi", "frontend/backuploop", "frontend/console", "frontend/webhook", "frontend/sso", "network/keys", "storage/datadir", "storage/agestore", "storage/s3store", "storage/prune", "storage/backup", "storage/proof", "storage/restore", "storage/legacy", "text/excerpt", "text/textenc"),
 		"client", "examples")},
 	"internal/frontend/cli/exit":       {Own: []string{"client"}},

@@ -50,7 +50,7 @@ func newAccountCmd(a *App) *cobra.Command {
 			if meansCompany(open, args[0]) {
 				return companyAccounts{a}.change(open, args[0], bank.Books.OpenAccountWith)
 			}
-			return a.accountDo(ctx, args[0], func(c backend) (client.Account, error) {
+			return a.accountDo(ctx, args[0], bank.Accounts.GetOrSettled, func(c backend) (client.Account, error) {
 				o := client.Opening{Name: args[0], Currency: client.Currency(currency), Metadata: metadataFlag(metadata)}
 				if !open.Flags().Changed("currency") {
 					if o.Currency = client.Currency(a.Topology.Currency.String()); o.Currency == "" {
@@ -88,7 +88,7 @@ func newAccountCmd(a *App) *cobra.Command {
 			if isCompanyName(args[0]) {
 				return companyAccounts{a}.show(ctx, args[0])
 			}
-			return a.accountDo(ctx, args[0], func(c backend) (client.Account, error) { return find(ctx, c, args[0]) })
+			return a.accountDo(ctx, args[0], bank.Accounts.Get, func(c backend) (client.Account, error) { return find(ctx, c, args[0]) })
 		})
 
 	var q client.AccountQuery
@@ -177,8 +177,11 @@ func find(ctx context.Context, c backend, text string) (client.Account, error) {
 	return 0, e.Hint("to list the accounts of its owner, run: raftbank account list --owner %s", shard.OwnerOf(text))
 }
 
+// accountReader is bank.Accounts.Get or GetOrSettled.
+type accountReader func(bank.Accounts, context.Context, client.Account) (bank.Account, error)
+
 // accountDo does something to an account, and shows it as it is then.
-func (a *App) accountDo(ctx context.Context, word string, do func(backend) (client.Account, error)) error {
+func (a *App) accountDo(ctx context.Context, word string, read accountReader, do func(backend) (client.Account, error)) error {
 	v := client.Balance{Account: word}
 	now, err := ask(ctx, a, func(c backend) (bank.Account, error) {
 		account, err := do(c)
@@ -188,12 +191,15 @@ func (a *App) accountDo(ctx context.Context, word string, do func(backend) (clie
 		if account.OfBank() {
 			return bank.Account{}, exit.Errorf(client.CodeUsage, "%s is a company account and has no settings but its type", word).Hint("to see its name and type, run: raftbank books")
 		}
-		return accountsOf(c).Get(ctx, account)
+		return read(accountsOf(c), ctx, account)
 	})
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
-	r := report.Account{AccountBalance: now.AccountBalance, Metadata: now.Metadata}
+	r := report.Account{AccountBalance: now.AccountBalance, Metadata: now.Metadata, Provisional: now.WaitsFor != "", WaitsFor: now.WaitsFor}
+	if r.Provisional && !a.Format.IsJSON() {
+		a.tellf("the balance is not final: an unfinished transfer waits for %s", r.WaitsFor)
+	}
 	return a.answer(&r, &r.Error, nil, func(w io.Writer) {
 		money := func(n string) string { return a.decimals(n, now.Currency) }
 		if a.Format != output.Table {

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"raftbank/client"
+	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 )
 
@@ -85,12 +86,12 @@ func (a *App) setAccount(ctx context.Context, word string, f *accountSetFlags) e
 	if err != nil {
 		return err
 	}
-	return a.accountDo(ctx, word, func(c backend) (client.Account, error) {
+	return a.accountDo(ctx, word, bank.Accounts.GetOrSettled, func(c backend) (client.Account, error) {
 		account, err := find(ctx, c, word)
 		if err != nil || account.OfBank() {
 			return account, err
 		}
-		now, err := accountsOf(c).Balance(ctx, account)
+		now, err := accountsOf(c).Settings(ctx, account, p.State)
 		if err == nil && f.creditLine != "" {
 			p.CreditLine = new(client.Amount)
 			*p.CreditLine, err = a.parseMoney(f.creditLine, now.Currency)

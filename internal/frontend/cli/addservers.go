@@ -155,7 +155,7 @@ func mayAddServers(status *client.Status, configured *shard.Topology) error {
 		return exit.Errorf(client.CodeRefused, "cannot add servers while a split is prepared or under way").
 			Hint("finish it, or run: raftbank grow --cancel")
 	case len(u.Silent) > 0:
-		return exit.Errorf(client.CodeUnavailable, "cannot add servers without an answer from %s", serversText(u.Silent)).
+		return exit.Temporaryf("cannot add servers without an answer from %s", serversText(u.Silent)).
 			Hint("check the servers: raftbank status")
 	case u.Next != "" || u.Level < ledger.LevelControls: // earlier releases cannot read the file, so a rollback would fail
 		return exit.Errorf(client.CodeRefused, "cannot add servers before the bank is upgraded").

@@ -100,14 +100,29 @@ func (a *App) runBalance(ctx context.Context, word string) error {
 		v.Account = word
 	}
 	if err == nil && !v.Strong {
-		e := exit.Errorf(client.CodeUnavailable, "a majority of %s is unreachable: the balance is from the most up-to-date replica and may be stale", v.Cluster)
-		e.Err.Shard, e.Err.Phase, e.Err.Retryable = v.Shard, "read", true
-		err = e.Hint("to see which servers are down, run: raftbank status")
+		err = staleBalance(&v)
 	}
 	if e := exit.From(err); e != nil && e.Code != exit.Unavailable || v.Replicas == nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	return a.answer(&v, &v.Error, err, func(w io.Writer) { a.balanceTable(w, v) })
+}
+
+// staleBalance explains why the strong read of a balance has failed. The cause can be another cluster.
+func staleBalance(v *client.Balance) error {
+	answering := 0
+	for _, r := range v.Replicas {
+		if r.Up {
+			answering++
+		}
+	}
+	why, cluster := "a majority of "+v.Cluster+" is unreachable", v.Shard
+	if v.Error != nil && 2*answering > len(v.Replicas) {
+		why, cluster = v.Error.Message, v.Error.Shard
+	}
+	e := exit.Temporaryf("%s: the balance is from the most up-to-date replica and may be stale", why)
+	e.Err.Shard, e.Err.Phase = cluster, "read"
+	return e.Hint("to see which servers are down, run: raftbank status")
 }
 
 // balanceTable prints the strong read and the replicas. In plain the first row is the read itself,

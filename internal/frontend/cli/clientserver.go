@@ -255,17 +255,19 @@ func (a *App) serveClient(o portOptions) (server *clientServer, stop func(), err
 			unwatchAddresses()
 		}
 	}()
-	connect := func(trace, logsCallers bool) (backend, error) {
-		options.Trace = trace
-		return a.connect(clienthook.Hook{Topology: a.Topology, Addresses: addresses, LogsCallers: logsCallers}, options)
-	}
-	session, err := connect(true, false)
+	hook := clienthook.Hook{Topology: a.Topology, Addresses: addresses}
+	options.Trace = true
+	session, err := a.connect(hook, options)
 	if err != nil {
 		server.close()
 		return nil, nil, fmt.Errorf("cannot connect to the bank: %w", err)
 	}
 	a.Client = session
-	own, err := connect(o.Trace, o.Requests != nil)
+	hook.LogsCallers = o.Requests != nil
+	hook.Health = newClusterMetrics(server.registry, a.Topology).set
+	options.Trace = o.Trace
+	options.FailFast = true // unlike the shell, whose one user can wait
+	own, err := a.connect(hook, options)
 	if err != nil {
 		_ = session.Close()
 		server.close()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -40,6 +41,7 @@ func newEventsCmd(a *App) *cobra.Command {
 		})
 	cmd.Flags().StringVar(&q.After, "after", "", "start after `POSITION`, or at the end of the feed with \"now\" (default: at the first event)")
 	cmd.Flags().StringSliceVar(&types, "types", nil, "list the events of these comma-separated `TYPES` (default: committed)")
+	cmd.Flags().BoolVar(&q.AllowUnnamed, "allow-unnamed", false, "show an account by number if its cluster is down, instead of stopping before its event")
 	cmd.Flags().IntVar(&limit, "limit", 100, "list at most `N` events (default: 100 in table format, otherwise all)")
 	cmd.Flag("limit").DefValue = "0" // the text says it
 	cmd.Example = "  raftbank events --types hold_placed,hold_ended"
@@ -53,6 +55,7 @@ func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) er
 	}
 	v := report.Events{Events: []report.Event{}, Next: q.After}
 	return a.export(ctx, &v, &v.Error, func(c backend, e *export) error {
+		unnamed := false
 		for more := true; more && e.err == nil; q.After = v.Next {
 			q.Bulk = limit > client.MaxEventPageSize
 			page, err := bank.New(c, nil).AwaitEvents(ctx, operator, bank.EventQuery{EventQuery: q, AsStored: a.Format.IsJSON()})
@@ -70,12 +73,20 @@ func (a *App) listEvents(ctx context.Context, q client.EventQuery, limit int) er
 			}
 			a.printEvents(e, page.Events)
 			v.Next, v.Silent, limit = page.Next, page.Silent, limit-len(page.Events)
+			v.Waiting = page.Waiting
+			unnamed = unnamed || slices.ContainsFunc(page.Events, func(x bank.Event) bool { return x.Unnamed != nil })
 			more = limit > 0 && page.More
 		}
 		e.endTable()
 		if !a.Format.IsJSON() && e.err == nil {
 			if v.Silent != nil {
 				a.tellf("%s did not answer; those events follow the position below", strings.Join(v.Silent, " and "))
+			}
+			for _, wait := range v.Waiting {
+				a.tellf("%s", wait)
+			}
+			if unnamed {
+				a.tellf("some accounts appear by number, because their cluster did not answer")
 			}
 			a.notef("to continue, add: --after %s", v.Next)
 		}

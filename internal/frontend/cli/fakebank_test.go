@@ -536,3 +536,7 @@ func (b *fakeBank) CheckIDs(context.Context) (client.IDCheck, error) {
 func (*fakeBank) Describe(context.Context, ...client.Account) ([]client.AccountInfo, error) {
 	return nil, nil
 }
+
+func (b *fakeBank) SettledBalance(ctx context.Context, a client.Account) (client.AccountBalance, error) {
+	return b.Balance(ctx, a)
+}

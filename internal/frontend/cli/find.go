@@ -189,7 +189,7 @@ func coverageError(v client.Coverage, behind string) error {
 	if reasons == nil {
 		return nil
 	}
-	return exit.Errorf(client.CodeUnavailable, "the result may be incomplete: %s", strings.Join(reasons, "; ")).Hint("try again, or check the clusters: raftbank status")
+	return exit.Temporaryf("the result may be incomplete: %s", strings.Join(reasons, "; ")).Hint("try again, or check the clusters: raftbank status")
 }
 
 // searchResult is a payment or a hold.

@@ -18,6 +18,7 @@ import (
 	"raftbank/internal/config"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/support/missingnames"
 )
 
 // needsNoConfig marks commands that work without a configuration.
@@ -146,7 +147,14 @@ func (a *App) newCommand(use, short, more string, run func(ctx context.Context, 
 			}
 			return nil
 		},
-		RunE: func(cmd *cobra.Command, args []string) error { return run(cmd.Context(), args) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, missing := missingnames.Collect(cmd.Context())
+			err := run(ctx, args)
+			if clusters := missing.Clusters(); clusters != nil {
+				a.tellf("warning: %s did not respond, so some accounts appear by number instead of by name", strings.Join(clusters, " and "))
+			}
+			return err
+		},
 	}
 }
 

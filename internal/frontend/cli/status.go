@@ -70,7 +70,7 @@ func (a *App) waitForSpare(ctx context.Context, most time.Duration) error {
 		v, err := c.Status(ctx)
 		switch said, settled := spare(v); {
 		case errors.Is(ctx.Err(), context.DeadlineExceeded):
-			return exit.Errorf(client.CodeUnavailable, "waited for %s. %s", most, cmp.Or(last, "No server has answered")).
+			return exit.Temporaryf("waited for %s. %s", most, cmp.Or(last, "No server has answered")).
 				Hint("to see which servers are down, run: raftbank status")
 		case ctx.Err() != nil:
 			return ctx.Err()
@@ -146,7 +146,7 @@ func (a *App) runStatus(ctx context.Context) error {
 	switch {
 	case err != nil || up:
 	case waiting:
-		err = exit.Errorf(client.CodeUnavailable, "no server is serving: all that answer are waiting").Hint("the note on each server says what it waits for")
+		err = exit.Temporaryf("no server is serving: all that answer are waiting").Hint("the note on each server says what it waits for")
 	default:
 		err = a.noServerAtAll(v.Error)
 	}

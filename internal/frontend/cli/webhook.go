@@ -106,7 +106,7 @@ func (a *App) connectService(hook clienthook.Hook) (c backend, token *ownToken, 
 	if err != nil {
 		return nil, nil, err
 	}
-	var options client.Options
+	options := client.Options{FailFast: true}
 	if text != "" {
 		token = &ownToken{log: a.Err}
 		if file := a.TokenFile; file != "" {

@@ -53,5 +53,5 @@ func (a *API) eraseAccountMetadata(ctx context.Context, in *AccountPath) (*body[
 	if err := a.accountsOf(ctx).EraseMetadata(ctx, account); err != nil {
 		return nil, readProblem(err)
 	}
-	return a.accountNow(ctx, account)
+	return answerAccount(a.accountsOf(ctx).GetOrSettled(ctx, account))
 }

@@ -44,7 +44,8 @@ type accountAnswer struct {
 	Name        string              `json:"name,omitempty" doc:"The account name. Founding accounts have none."`
 	Currency    client.Currency     `json:"currency,omitempty"`
 	At          time.Time           `json:"at,omitzero" doc:"Present if the request had ?at=TIME. The response then has the balances, credit_line and state of that time. If credit_line is absent, the server does not know it yet, and available counts the current one."`
-	Provisional bool                `json:"provisional,omitempty"`
+	Provisional bool                `json:"provisional,omitempty" doc:"True if the amounts are not final. With at, the time has not passed on the cluster, or a payment from before it is unfinished. Otherwise see waits_for."`
+	WaitsFor    string              `json:"waits_for,omitempty" doc:"Only after a change or with allow_provisional: the cluster whose outage keeps a transfer of this account in doubt. The balance then lacks the amounts in pending_in and pending_out, although they may have been committed."`
 	Balance     string              `json:"balance,omitempty" doc:"Posted credits minus posted debits. It can be negative if the account has a credit line."`
 	Available   string              `json:"available,omitempty" doc:"What the account can spend: balance - held - pending_out + credit_line, or 0 if that is negative."`
 	Shortfall   client.Amount       `json:"shortfall,omitzero" doc:"The amount by which available would be negative, for example after an overdraw. It is absent if there is none, and for a past time."`
@@ -132,7 +133,7 @@ func (a *API) putAccount(ctx context.Context, in *struct {
 	if err != nil {
 		return nil, problemOf(err)
 	}
-	return a.accountNow(ctx, account)
+	return answerAccount(a.accountsOf(ctx).GetOrSettled(ctx, account))
 }
 
 func (a *API) patchAccount(ctx context.Context, in *struct {
@@ -162,38 +163,40 @@ func (a *API) patchAccount(ctx context.Context, in *struct {
 	if err != nil {
 		return nil, readProblem(err)
 	}
-	return a.accountNow(ctx, account)
+	return answerAccount(a.accountsOf(ctx).GetOrSettled(ctx, account))
 }
 
 func (a *API) getAccount(ctx context.Context, in *struct {
 	AccountPath
-	At time.Time `query:"at" doc:"Return the account as it was at this time, by the bank's clock: with the payments that were committed at or before it."`
+	At               time.Time `query:"at" doc:"Return the account as it was at this time, by the bank's clock: with the payments that were committed at or before it."`
+	AllowProvisional bool      `query:"allow_provisional" doc:"If a transfer of the account is in doubt because another cluster is down, return the settled balance, marked as provisional, instead of 503. It has no effect with at."`
 }) (*body[accountAnswer], error) {
 	account, err := a.account(ctx, in.Account)
 	switch {
 	case err != nil:
 		return nil, err
+	case in.At.IsZero() && in.AllowProvisional:
+		return answerAccount(a.accountsOf(ctx).GetOrSettled(ctx, account))
 	case in.At.IsZero():
-		return a.accountNow(ctx, account)
+		return answerAccount(a.accountsOf(ctx).Get(ctx, account))
 	}
 	return a.accountAt(ctx, account, in.At)
 }
 
-func (a *API) accountNow(ctx context.Context, account client.Account) (*body[accountAnswer], error) {
-	b, err := a.accountsOf(ctx).Get(ctx, account)
+func answerAccount(b bank.Account, err error) (*body[accountAnswer], error) {
 	if err != nil {
 		return nil, readProblem(err)
 	}
-	if account.OfBank() {
-		out := accountAnswer{Account: account, Name: b.Name, Balances: map[string]string{}}
+	if b.Account.OfBank() {
+		out := accountAnswer{Account: b.Account, Name: b.Name, Balances: map[string]string{}}
 		for _, p := range b.Currencies {
 			out.Balances[p.Currency] = p.Balance
 		}
 		return answer(out)
 	}
-	return answer(accountAnswer{Account: account, Metadata: b.Metadata, Name: b.Name, Currency: b.Currency, Balance: b.Balance, Available: b.Available.String(), Held: &b.Held,
+	return answer(accountAnswer{Account: b.Account, Metadata: b.Metadata, Name: b.Name, Currency: b.Currency, Balance: b.Balance, Available: b.Available.String(), Held: &b.Held,
 		Shortfall: b.Shortfall, PendingIn: &b.PendingIn, PendingOut: &b.PendingOut, CreditLine: &b.CreditLine, MaxBalance: b.MaxBalance,
-		State: b.State, Version: &b.Version, Server: b.Server, Applied: b.Applied})
+		State: b.State, Version: &b.Version, Server: b.Server, Applied: b.Applied, Provisional: b.WaitsFor != "", WaitsFor: b.WaitsFor})
 }
 
 // accountsRequest chooses a page of accounts.

@@ -25,11 +25,13 @@ const (
 type EventFilter struct {
 	After string   `query:"after" maxLength:"2000" example:"now" doc:"The position to resume from: the 'after' of an event or the 'next' of a page. Use 'now' for new events only. Omit it to start at the bank's first event."`
 	Types []string `query:"types" enum:"committed,hold_placed,hold_extended,hold_ended,account_opened,account_changed,text_erased,hold_adjusted" minItems:"1" doc:"The types of events to return. The default is committed. All types share their positions."`
+
+	AllowUnnamed bool `query:"allow_unnamed" doc:"Do not wait for the name of an account whose cluster is down. The event then has the account's number, and lists it in 'unnamed'."`
 }
 
 // query returns the query for the events after a position. Its wait ends with stop.
 func (f *EventFilter) query(stop context.Context, after string, limit int, wait time.Duration) bank.EventQuery {
-	q := bank.EventQuery{EventQuery: client.EventQuery{After: after}, Limit: limit, Wait: wait, Stop: stop.Done()}
+	q := bank.EventQuery{EventQuery: client.EventQuery{After: after, AllowUnnamed: f.AllowUnnamed}, Limit: limit, Wait: wait, Stop: stop.Done()}
 	for _, t := range f.Types {
 		q.Types = append(q.Types, client.EventType(t))
 	}

@@ -95,6 +95,9 @@ func (s *eventStream) write(page bank.Events) error {
 	for _, cluster := range page.Silent { // a comment, which browsers pass over
 		fmt.Fprintf(&text, ": %s does not answer\n", cluster)
 	}
+	for _, wait := range page.Waiting {
+		fmt.Fprintf(&text, ": %s\n", wait)
+	}
 	// An id alone is no event. It moves the position past rows that tell nothing, and shows that the stream is alive.
 	fmt.Fprintf(&text, "id: %s\n\n", page.Next)
 	s.after = page.Next

@@ -17,6 +17,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/frontend/lists"
+	"raftbank/internal/support/missingnames"
 	"raftbank/internal/text/human"
 	"raftbank/internal/text/spool"
 )
@@ -29,9 +30,10 @@ import (
 // response a Content-Length, by which a caller detects a broken download even through a proxy.
 
 const (
-	csvContentType    = "text/csv"
-	xlsxContentType   = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
-	provisionalHeader = "Raftbank-Provisional"
+	csvContentType     = "text/csv"
+	xlsxContentType    = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
+	provisionalHeader  = "Raftbank-Provisional"
+	namesMissingHeader = "Raftbank-Names-Missing"
 )
 
 // fileKind is a format of exports.
@@ -95,12 +97,17 @@ func (a *API) serveExport(c huma.Context, next func(huma.Context)) {
 		p.write(w)
 		return
 	}
-	first := r.Clone(context.WithValue(r.Context(), exportKey{}, e))
+	ctx, missing := missingnames.Collect(r.Context())
+	first := r.Clone(context.WithValue(ctx, exportKey{}, e))
 	first.URL.RawQuery, first.Header = query.Encode(), http.Header{"Accept": {jsonContentType}}
 	next(humago.NewContext(c.Operation(), first, problemsOnly{w, e}))
-	if e.file != nil {
-		e.send(w)
+	if e.file == nil {
+		return
 	}
+	if clusters := missing.Clusters(); clusters != nil {
+		w.Header().Set(namesMissingHeader, strings.Join(clusters, ", "))
+	}
+	e.send(w)
 }
 
 // problemsOnly passes on the response of a route unless its export has been collected.

@@ -439,3 +439,7 @@ func (b *fake) Refund(ctx context.Context, q client.Refund) (client.Result, erro
 func (b *fake) Refunds(context.Context, client.RefundQuery) (client.Refunds, error) {
 	return client.Refunds{}, b.err
 }
+
+func (b *fake) SettledBalance(ctx context.Context, a client.Account) (client.AccountBalance, error) {
+	return b.Balance(ctx, a)
+}

@@ -230,6 +230,10 @@ var fieldRules = map[string]fieldRule{
 	"ClusterAudit.inherited_rows":       {doc: "How many of cut_rows the cluster has in common with the one from which it was split."},
 	"ClusterAudit.cut_rows":             {doc: "How many rows the cluster's history had at that index."},
 
+	"EventWait.cluster":   {doc: "The cluster whose events wait."},
+	"EventWait.waits_for": {doc: "The silent cluster."},
+	"EventWait.needs":     {doc: "name: the name of an account, which allow_unnamed does without. details: something else, such as the hold of a capture."},
+
 	"provisional":          {doc: "True if the time in at is not final, so the result can still change: it has not passed on the cluster, or a payment from before it is unfinished."},
 	"PastTotal.accounts":   {doc: "How many customer accounts existed in this currency."},
 	"PastTotal.customers":  {doc: "The sum of the customers' balances.", pattern: signedForm},

@@ -224,8 +224,10 @@ type KeyChange struct {
 // Account is an account as it is.
 type Account struct {
 	client.AccountBalance
-	Metadata *client.Metadata `json:"metadata,omitempty"`
-	Error    *client.Error    `json:"error,omitempty"`
+	Metadata    *client.Metadata `json:"metadata,omitempty"`
+	Provisional bool             `json:"provisional,omitempty"` // after a change: the amounts are not final
+	WaitsFor    string           `json:"waits_for,omitempty"`   // the cluster that keeps a transfer in doubt
+	Error       *client.Error    `json:"error,omitempty"`
 }
 
 // Accounts are a list of accounts.

@@ -17,11 +17,12 @@ type AccountChanges struct {
 
 // Events are the events after a position.
 type Events struct {
-	Events []Event       `json:"events"`
-	Next   string        `json:"next"`             // the position to continue from
-	Silent []string      `json:"silent,omitempty"` // clusters whose events are missing so far
-	Resume string        `json:"resume,omitempty"` // beside an error: where to continue after a restore
-	Error  *client.Error `json:"error,omitempty"`
+	Events  []Event            `json:"events"`
+	Next    string             `json:"next"`              // the position to continue from
+	Silent  []string           `json:"silent,omitempty"`  // clusters whose events are missing so far
+	Waiting []client.EventWait `json:"waiting,omitempty"` // clusters whose next event needs a silent one
+	Resume  string             `json:"resume,omitempty"`  // beside an error: where to continue after a restore
+	Error   *client.Error      `json:"error,omitempty"`
 }
 
 // Event is one event. Which of Transfer, Hold, Account and Erased is set depends on its type.

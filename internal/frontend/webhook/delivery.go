@@ -32,8 +32,9 @@ type delivery struct {
 	log       *slog.Logger
 
 	// Owned by the goroutine that calls run.
-	position        string    // as saved; "": none is
-	incompleteSince time.Time // when the feed began to fail or to lack a cluster; zero: it is complete
+	position        string             // as saved; "": none is
+	incompleteSince time.Time          // when the feed began to fail or to lack a cluster; zero: it is complete
+	waits           []client.EventWait // of the last page
 
 	// Also read by the goroutines that report metrics and readiness.
 	started           atomic.Bool  // a position is saved
@@ -79,7 +80,7 @@ func (d *delivery) run(ctx context.Context) error {
 // sendPage reads one page of the feed and sends its events, up to the first that fails. A retry
 // reads the page again, so it does not send text that was erased in the meantime.
 func (d *delivery) sendPage(ctx context.Context) (*retry, error) {
-	query := FeedQuery{After: d.position, Owner: d.Owner, Types: d.Types, Wait: feedWait}
+	query := FeedQuery{After: d.position, Owner: d.Owner, Types: d.Types, Wait: feedWait, AllowUnnamed: d.AllowUnnamed}
 	if d.position == "" { // "now" must become a saved position at once, or a restart would move it
 		query.After, query.Wait = d.start, 0
 	}
@@ -96,6 +97,7 @@ func (d *delivery) sendPage(ctx context.Context) (*retry, error) {
 		}
 		return &retry{message: "cannot read the event feed", attributes: []any{"err", err}, maxBackoff: maxFeedBackoff}, nil
 	}
+	d.logWaits(page.Waiting)
 	oldest := oldestFrom(page.Events)
 	for i, event := range page.Events {
 		d.noteWaiting(oldest[i])
@@ -127,6 +129,16 @@ func (d *delivery) advance(position string) error {
 	d.position = position
 	d.started.Store(true)
 	return nil
+}
+
+// logWaits logs once that a working cluster's events are delayed by another cluster.
+func (d *delivery) logWaits(waits []client.EventWait) {
+	for _, w := range waits {
+		if !slices.Contains(d.waits, w) {
+			d.log.Warn("events wait for a cluster that is down", "cluster", w.Cluster, "waits_for", w.WaitsFor, "needs", w.Needs)
+		}
+	}
+	d.waits = waits
 }
 
 func (d *delivery) noteCompleteness(complete bool) {

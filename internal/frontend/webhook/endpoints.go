@@ -31,7 +31,7 @@ const (
 	minSecretBytes, maxSecretBytes = 24, 64
 
 	secretAdvice = `create one with: echo "whsec_$(openssl rand -base64 32)"`
-	knownKeys    = "name, url, secret, secret_file, owner, types and start"
+	knownKeys    = "name, url, secret, secret_file, owner, types, start and allow_unnamed"
 )
 
 var endpointName = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,63}$`)
@@ -41,6 +41,8 @@ type Endpoint struct {
 	Name  string             // identifies its position, its log lines and its metrics
 	Owner string             // it gets only what a token with this owner may see; "": everything
 	Types []client.EventType // of the events that it gets; empty: the feed's default
+	// AllowUnnamed is that of client.EventQuery.
+	AllowUnnamed bool
 
 	url     string
 	signers []*standardwebhooks.Webhook
@@ -57,6 +59,8 @@ type endpointTable struct {
 	Owner      *string             `toml:"owner"`
 	Types      *[]client.EventType `toml:"types"`
 	Start      string              `toml:"start"`
+
+	AllowUnnamed bool `toml:"allow_unnamed"`
 }
 
 // Load reads and validates a file of endpoints. The error has one line for each mistake.
@@ -110,7 +114,7 @@ func syntaxError(path string, err error) error {
 		line, _ := e.Position()
 		path += ":" + strconv.Itoa(line)
 	}
-	return fmt.Errorf(`%s: invalid line; expected [[endpoint]], key = "text" with plain quotes, or types = ["committed"], and each key only once per endpoint`, path)
+	return fmt.Errorf(`%s: invalid line; expected [[endpoint]], key = "text" with plain quotes, types = ["committed"] or allow_unnamed = true, and each key only once per endpoint`, path)
 }
 
 // validate converts a table. A relative secret_file is looked up in dir.
@@ -125,6 +129,7 @@ func (t *endpointTable) validate(dir string) (e Endpoint, mistakes []error) {
 		fail("url %v", err)
 	}
 	e.url = t.URL
+	e.AllowUnnamed = t.AllowUnnamed
 	var err error
 	if e.signers, err = t.signers(dir); err != nil {
 		fail("%v", err)

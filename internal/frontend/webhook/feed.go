@@ -20,14 +20,17 @@ type FeedQuery struct {
 	Owner string             // "": the events of all owners
 	Types []client.EventType // empty: the default types
 	Wait  time.Duration      // for the first event
+
+	AllowUnnamed bool
 }
 
 // FeedPage is a page of events.
 type FeedPage struct {
-	Events []FeedEvent
-	Next   string
-	Silent []string // clusters that did not answer
-	Resume string   // beside client.ErrOtherBank, as in client.Events
+	Events  []FeedEvent
+	Next    string
+	Silent  []string // clusters that did not answer
+	Resume  string   // beside client.ErrOtherBank, as in client.Events
+	Waiting []client.EventWait
 }
 
 // FeedEvent is an encoded event, with the fields that a delivery needs.
@@ -42,11 +45,11 @@ func FeedOf(b *bank.Bank) Feed {
 	return func(ctx context.Context, q FeedQuery) (FeedPage, error) {
 		who := bank.Unrestricted()
 		who.Owner = q.Owner
-		got, err := b.EventPage(ctx, who, bank.EventQuery{EventQuery: client.EventQuery{After: q.After, Types: q.Types}, Wait: q.Wait})
+		got, err := b.EventPage(ctx, who, bank.EventQuery{EventQuery: client.EventQuery{After: q.After, Types: q.Types, AllowUnnamed: q.AllowUnnamed}, Wait: q.Wait})
 		if err != nil {
 			return FeedPage{Resume: got.Resume}, err
 		}
-		page := FeedPage{Next: got.Next, Silent: got.Silent}
+		page := FeedPage{Next: got.Next, Silent: got.Silent, Waiting: got.Waiting}
 		for _, e := range got.Events {
 			var text bytes.Buffer
 			if err := json.NewEncoder(safetext.JSONWriter{To: &text}).Encode(e); err != nil {

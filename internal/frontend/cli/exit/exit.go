@@ -66,6 +66,13 @@ func Errorf(code, format string, args ...any) *Error {
 	return Wrap(&client.Error{Code: code, Message: fmt.Sprintf(format, args...)})
 }
 
+// Temporaryf returns a failure with the code unavailable, after which the same command may succeed.
+func Temporaryf(format string, args ...any) *Error {
+	e := Errorf(client.CodeUnavailable, format, args...)
+	e.Err.Retryable = true
+	return e
+}
+
 // Usagef returns a failure for invalid input.
 func Usagef(format string, args ...any) *Error {
 	return Errorf(client.CodeUsage, format, args...)

@@ -24,7 +24,8 @@ import { every, PagedList, showPage, timestamp } from "./view.js";
 export async function accountPage(view, asked) {
   const { signal } = view;
   const path = { account: asked };
-  const found = await find("/v1/accounts/{account}", { path, signal });
+  const query = { allow_provisional: true };
+  const found = await find("/v1/accounts/{account}", { path, query, signal });
   if (!found) return missingAccountPage(view, asked);
   const name = found.name ?? found.account;
   if (isBanks(name)) return banksAccountPage(view, name, found.balances ?? {});
@@ -47,9 +48,9 @@ export async function accountPage(view, asked) {
       el("div", "stack", others.map((list) => list.element), pastBalanceCard(path, currency, signal), settings, changes.element)));
   await Promise.all([
     every(2000, signal, async () => {
-      account = await get("/v1/accounts/{account}", { path, signal });
+      account = await get("/v1/accounts/{account}", { path, query, signal });
       update(state, dot(account.state === "open" ? "" : account.state === "closed" ? "no" : "warn", capital(words(account.state))), currency && `, in ${currency}`,
-        account.pending_in !== "0" && `. ${moneyIn(account.pending_in ?? "0", currency)} is on its way in`);
+        account.waits_for ? [". ", dot("warn", inDoubt(account))] : account.pending_in !== "0" && `. ${moneyIn(account.pending_in ?? "0", currency)} is on its way in`);
       update(equation, equationOf(account));
       update(settings, settingsCard(() => account));
     }),
@@ -86,14 +87,23 @@ function otherAccountsCard(name, signal) {
 }
 
 /**
+ * Says which amounts a settled balance lacks, and why.
+ * @param {api.Account} account
+ */
+function inDoubt({ pending_in = "0", pending_out = "0", currency, waits_for = "" }) {
+  const amounts = [pending_in !== "0" && `${moneyIn(pending_in, currency)} incoming`, pending_out !== "0" && `${moneyIn(pending_out, currency)} outgoing`];
+  return `The balance is not final. In doubt until ${waits_for} answers: ${amounts.filter(Boolean).join(" and ")}.`;
+}
+
+/**
  * Shows how the available amount comes about.
  * @param {api.Account} account
  */
-function equationOf({ balance = "0", held = "0", pending_out = "0", credit_line = "0", available = "0", shortfall, currency }) {
+function equationOf({ balance = "0", held = "0", pending_out = "0", credit_line = "0", available = "0", shortfall, currency, waits_for }) {
   /** @param {string} label @param {string | bigint} amount */
   const term = (label, amount) => el("p", "sum", el("small", {}, label), largeAmount(money(amount, currency)));
   return [
-    term("Balance", balance), el("i", {}, "−"),
+    term(waits_for ? "Settled balance" : "Balance", balance), el("i", {}, "−"),
     term("Held", held),
     ...(pending_out === "0" ? [] : [el("i", {}, "−"), term("On its way out", pending_out)]),
     el("i", {}, "+"), term("Credit line", credit_line),

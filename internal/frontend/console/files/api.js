@@ -266,4 +266,5 @@ export async function download(list, format, zone = Intl.DateTimeFormat().resolv
   link.href = URL.createObjectURL(content);
   link.click();
   setTimeout(() => { URL.revokeObjectURL(link.href); }, 60_000);
+  return { namesMissing: headers.get("Raftbank-Names-Missing")?.split(", ") };
 }

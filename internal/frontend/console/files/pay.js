@@ -46,7 +46,7 @@ async function toPart({ from, to, amount: typed }, signal) {
   const customer = [from, to].find((name) => !isBanks(name));
   let currency = named.toUpperCase();
   if (currency) await learnCurrency(currency);
-  else if (customer) currency = (await get("/v1/accounts/{account}", { path: { account: customer }, signal })).currency ?? "";
+  else if (customer) currency = (await get("/v1/accounts/{account}", { path: { account: customer }, query: { allow_provisional: true }, signal })).currency ?? "";
   const amount = number.toLowerCase() === "all" ? "all" : parseMoney(number, currency);
   if (amount === null) throw invalid(invalidAmount(typed, currency));
   return { from, to, amount: String(amount), currency: currency || undefined };

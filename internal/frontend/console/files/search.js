@@ -168,7 +168,7 @@ async function findAll(text, signal) {
     attempt(isID && find("/v1/transfers/{id}", { path: { id: text }, signal })), // also finds a refused one
     attempt(isID && findHold(text, null, signal)),
     attempt(isID && find("/v1/accounts", { query: { prefix: name, limit: maxOthers }, signal })),
-    attempt(/^(\d+|@[\w.:-]+)$/.test(name) && find("/v1/accounts/{account}", { path: { account: name }, signal })),
+    attempt(/^(\d+|@[\w.:-]+)$/.test(name) && find("/v1/accounts/{account}", { path: { account: name }, query: { allow_provisional: true }, signal })),
   ]);
   const accounts = [...(account ? [account] : []), ...named?.accounts ?? []];
   const isParty = named?.accounts.some((a) => a.name === name || a.name?.startsWith(`${name}:`)) ?? false;

@@ -4,7 +4,7 @@ import { get, invalid, prepare, withQuery } from "./api.js";
 import { card, columns, el, input, labelled, select, update } from "./dom.js";
 import { abs, counted, date, listed, moment, money, signed, when } from "./format.js";
 import { actorLinks, effectiveNote, holdAddress, leadingCells, outsideKind, plainUnits, shortName, termsMark, titleOf, transferAddress } from "./summary.js";
-import { downloadButtons, filterForm, PagedList, period } from "./view.js";
+import { downloadButtons, filterForm, PagedList, period, withoutNames } from "./view.js";
 
 const kinds = { "": "All kinds", payment: "Payments", refund: "Refunds", world: "Top-ups, payouts", pending: "Holds, pending" };
 
@@ -80,7 +80,8 @@ export function statementCard(view, name, currencies) {
       update(balances, [page.opening_balance && `Opening balance ${money(page.opening_balance, currency)}. `, closing && `Closing balance ${money(closing, currency)}.`]);
       const roles = { outside_accounts: page.outside_accounts ?? [] };
       const lines = page.entries.map((entry) => ({ ...entry, account: name, roles }));
-      return { items: lines.filter(matches), next: page.next, warning: page.provisional && query.get("to") ? "Provisional: this period can still get more entries." : "" };
+      const warnings = [page.provisional && query.get("to") && "Provisional: this period can still get more entries.", page.names_missing && withoutNames(page.names_missing)];
+      return { items: lines.filter(matches), next: page.next, warning: warnings.filter(Boolean).join(" ") };
     },
     show(entries, complete) {
       update(count, entries.length > 0 && `${complete ? "" : "Latest "}${counted(entries.length, "line")}`);

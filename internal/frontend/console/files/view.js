@@ -77,6 +77,12 @@ export function incomplete({ silent, behind }) {
 }
 
 /**
+ * Warns that the names of some clusters' accounts are missing.
+ * @param {string[]} clusters
+ */
+export const withoutNames = (clusters) => `${listed(clusters)} did not respond, so some accounts appear by number instead of by name.`;
+
+/**
  * @template T
  * @typedef {{items: T[], next?: string, warning?: string}} Page
  */
@@ -240,7 +246,8 @@ export function downloadButtons(list, { prefix = "", hint = "Download the whole 
     if (pressed.ariaDisabled) return;
     pressed.ariaDisabled = "true";
     try {
-      await download(list(), format, zone);
+      const { namesMissing } = await download(list(), format, zone);
+      if (namesMissing) toast(dot("warn", withoutNames(namesMissing)));
     } catch (error) {
       toast(dot("no", asProblem(error).message));
     } finally {

@@ -186,7 +186,9 @@ class AsyncMethods(ABC):
             ),
         )
 
-    async def get_account(self, account: str, *, at: str | datetime.datetime | None = None) -> t.Account:
+    async def get_account(
+        self, account: str, *, at: str | datetime.datetime | None = None, allow_provisional: bool | None = None
+    ) -> t.Account:
         """Get an account (GET /v1/accounts/{account}).
 
         The read is linearizable: the balances include every transfer that was reported as committed
@@ -196,8 +198,14 @@ class AsyncMethods(ABC):
             account: The account's name or number.
             at: Return the account as it was at this time, by the bank's clock: with the payments
                 that were committed at or before it.
+            allow_provisional: If a transfer of the account is in doubt because another cluster is
+                down, return the settled balance, marked as provisional, instead of 503. It has no
+                effect with at.
         """
-        return cast(t.Account, await self._call("get_account", {"account": account, "at": at}))
+        return cast(
+            t.Account,
+            await self._call("get_account", {"account": account, "at": at, "allow_provisional": allow_provisional}),
+        )
 
     async def change_account(
         self,
@@ -1462,6 +1470,7 @@ class AsyncMethods(ABC):
             ]
         ]
         | None = None,
+        allow_unnamed: bool | None = None,
         limit: int | None = None,
         wait: int | None = None,
     ) -> t.EventPage:
@@ -1477,12 +1486,18 @@ class AsyncMethods(ABC):
                 'now' for new events only. Omit it to start at the bank's first event.
             types: The types of events to return. The default is committed. All types share their
                 positions.
+            allow_unnamed: Do not wait for the name of an account whose cluster is down. The event
+                then has the account's number, and lists it in 'unnamed'.
             limit: End the response after this many events. Without it, the stream never ends.
             wait: Only for a JSON page: how many seconds to wait for the first event. With 0, an
                 empty page is returned at once.
         """
         return cast(
-            t.EventPage, await self._call("get_events", {"after": after, "types": types, "limit": limit, "wait": wait})
+            t.EventPage,
+            await self._call(
+                "get_events",
+                {"after": after, "types": types, "allow_unnamed": allow_unnamed, "limit": limit, "wait": wait},
+            ),
         )
 
     async def list_events(
@@ -1502,6 +1517,7 @@ class AsyncMethods(ABC):
             ]
         ]
         | None = None,
+        allow_unnamed: bool | None = None,
         limit: int | None = None,
         wait: int | None = None,
     ) -> t.EventPage:
@@ -1515,12 +1531,18 @@ class AsyncMethods(ABC):
                 'now' for new events only. Omit it to start at the bank's first event.
             types: The types of events to return. The default is committed. All types share their
                 positions.
+            allow_unnamed: Do not wait for the name of an account whose cluster is down. The event
+                then has the account's number, and lists it in 'unnamed'.
             limit: The maximum number of events per page.
             wait: How many seconds to wait for the first event if there is none yet. Keep it below
                 your HTTP client's timeout.
         """
         return cast(
-            t.EventPage, await self._call("list_events", {"after": after, "types": types, "limit": limit, "wait": wait})
+            t.EventPage,
+            await self._call(
+                "list_events",
+                {"after": after, "types": types, "allow_unnamed": allow_unnamed, "limit": limit, "wait": wait},
+            ),
         )
 
     async def export_events(
@@ -1542,6 +1564,7 @@ class AsyncMethods(ABC):
             ]
         ]
         | None = None,
+        allow_unnamed: bool | None = None,
     ) -> bytes:
         """Get a page of events (GET /v1/events/page).
 
@@ -1554,10 +1577,21 @@ class AsyncMethods(ABC):
                 'now' for new events only. Omit it to start at the bank's first event.
             types: The types of events to return. The default is committed. All types share their
                 positions.
+            allow_unnamed: Do not wait for the name of an account whose cluster is down. The event
+                then has the account's number, and lists it in 'unnamed'.
         """
         return cast(
             bytes,
-            await self._call("list_events", {"format": format, "time_zone": time_zone, "after": after, "types": types}),
+            await self._call(
+                "list_events",
+                {
+                    "format": format,
+                    "time_zone": time_zone,
+                    "after": after,
+                    "types": types,
+                    "allow_unnamed": allow_unnamed,
+                },
+            ),
         )
 
     async def search_holds(

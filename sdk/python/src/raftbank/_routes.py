@@ -22,7 +22,7 @@ ROUTES = {
         "",
         "AccountPage",
     ),
-    "get_account": Route("GET", "/v1/accounts/{account}", ["at"], "", "Account"),
+    "get_account": Route("GET", "/v1/accounts/{account}", ["at", "allow_provisional"], "", "Account"),
     "change_account": Route("PATCH", "/v1/accounts/{account}", [], "ChangeAccountRequest", "Account"),
     "open_account": Route("PUT", "/v1/accounts/{account}", [], "OpenAccountRequest", "Account"),
     "get_dated_balance": Route(
@@ -86,8 +86,10 @@ ROUTES = {
     "list_clusters": Route("GET", "/v1/clusters", [], "", "ClusterList"),
     "get_currency": Route("GET", "/v1/currencies/{currency}", [], "", "Currency"),
     "erase_accounts": Route("POST", "/v1/erasures", [], "ErasureRequest", "Erasure"),
-    "get_events": Route("GET", "/v1/events", ["after", "types", "limit", "wait"], "", "EventPage"),
-    "list_events": Route("GET", "/v1/events/page", ["after", "types", "limit", "wait"], "", "EventPage"),
+    "get_events": Route("GET", "/v1/events", ["after", "types", "allow_unnamed", "limit", "wait"], "", "EventPage"),
+    "list_events": Route(
+        "GET", "/v1/events/page", ["after", "types", "allow_unnamed", "limit", "wait"], "", "EventPage"
+    ),
     "search_holds": Route(
         "GET",
         "/v1/holds",

@@ -360,6 +360,14 @@ class ErasureRequest(TypedDict):
     accounts: list[str]
 
 
+class EventWait(TypedDict):
+    """EventWait"""
+
+    cluster: str
+    needs: str
+    waits_for: str
+
+
 class HoldExtensionRequest(TypedDict):
     """A later expiry for a hold."""
 
@@ -705,8 +713,8 @@ class Account(TypedDict):
     pending_in: NotRequired[int]
     # The amount reserved by outgoing cross-cluster transfers that are in progress.
     pending_out: NotRequired[int]
-    # True if the time in at is not final, so the result can still change: it has not passed on
-    # the cluster, or a payment from before it is unfinished.
+    # True if the amounts are not final. With at, the time has not passed on the cluster, or a
+    # payment from before it is unfinished. Otherwise see waits_for.
     provisional: NotRequired[bool]
     # The server that answered. The read was confirmed by a majority of its cluster.
     server: NotRequired[int]
@@ -718,6 +726,10 @@ class Account(TypedDict):
     state: NotRequired[str]
     # Increases with each change of the credit line, maximum balance, state or metadata.
     version: NotRequired[int]
+    # Only after a change or with allow_provisional: the cluster whose outage keeps a transfer
+    # of this account in doubt. The balance then lacks the amounts in pending_in and
+    # pending_out, although they may have been committed.
+    waits_for: NotRequired[str]
 
 
 class AccountSummary(TypedDict):
@@ -1910,6 +1922,9 @@ class StatementPage(TypedDict):
     # Those of its accounts that receive fees: @fees, and the revenue accounts that the company
     # has added.
     fee_accounts: NotRequired[list[str]]
+    # Clusters that did not respond, so that some of their accounts appear by number instead of
+    # by name. No entry is missing.
+    names_missing: NotRequired[list[str]]
     # Pass it as 'after' to get the next page. It is absent on the last page; a short page is
     # not necessarily the last.
     next: NotRequired[str]
@@ -2201,6 +2216,9 @@ class Event(TypedDict):
     # hold_ended, account_opened, account_changed, text_erased, hold_adjusted. Later versions
     # may add values.
     type: str
+    # Only with allow_unnamed: the accounts that this event has by number instead of by name,
+    # because their cluster did not respond.
+    unnamed: NotRequired[list[str]]
 
 
 class HoldPage(TypedDict):
@@ -2241,3 +2259,6 @@ class EventPage(TypedDict):
     next: str
     # Clusters that did not respond. Their events are delivered later.
     silent: NotRequired[list[str]]
+    # Clusters that responded, but whose events are delayed because the next one needs a silent
+    # cluster.
+    waiting: NotRequired[list[EventWait]]

@@ -43,7 +43,7 @@ interface components {
             pending_in?: (bigint);
             /** @description The amount reserved by outgoing cross-cluster transfers that are in progress. */
             pending_out?: (bigint);
-            /** @description True if the time in at is not final, so the result can still change: it has not passed on the cluster, or a payment from before it is unfinished. */
+            /** @description True if the amounts are not final. With at, the time has not passed on the cluster, or a payment from before it is unfinished. Otherwise see waits_for. */
             provisional?: boolean;
             /**
              * Format: int64
@@ -59,6 +59,8 @@ interface components {
              * @description Increases with each change of the credit line, maximum balance, state or metadata.
              */
             version?: number;
+            /** @description Only after a change or with allow_provisional: the cluster whose outage keeps a transfer of this account in doubt. The balance then lacks the amounts in pending_in and pending_out, although they may have been committed. */
+            waits_for?: string;
         } & {
             [key: string]: unknown;
         };
@@ -889,6 +891,8 @@ interface components {
             transfer?: components["schemas"]["Transfer"];
             /** @description What an event reports. Known values (EventType): committed, hold_placed, hold_extended, hold_ended, account_opened, account_changed, text_erased, hold_adjusted. Later versions may add values. */
             type: (EventType | (string & {}));
+            /** @description Only with allow_unnamed: the accounts that this event has by number instead of by name, because their cluster did not respond. */
+            unnamed?: string[];
         } & {
             [key: string]: unknown;
         };
@@ -902,6 +906,8 @@ interface components {
             next: string;
             /** @description Clusters that did not respond. Their events are delivered later. */
             silent?: string[];
+            /** @description Clusters that responded, but whose events are delayed because the next one needs a silent cluster. */
+            waiting?: components["schemas"]["EventWait"][];
         } & {
             [key: string]: unknown;
         };
@@ -910,6 +916,13 @@ interface components {
          * @enum {string}
          */
         EventType: "committed" | "hold_placed" | "hold_extended" | "hold_ended" | "account_opened" | "account_changed" | "text_erased" | "hold_adjusted";
+        EventWait: {
+            cluster: string;
+            needs: string;
+            waits_for: string;
+        } & {
+            [key: string]: unknown;
+        };
         /** @description A page of the accounts in a group. */
         GroupPage: {
             /** @description True if the books are closed through the last day, and the report has all of its payments. */
@@ -1864,6 +1877,8 @@ interface components {
             entries: components["schemas"]["StatementEntry"][];
             /** @description Those of its accounts that receive fees: @fees, and the revenue accounts that the company has added. */
             fee_accounts?: string[];
+            /** @description Clusters that did not respond, so that some of their accounts appear by number instead of by name. No entry is missing. */
+            names_missing?: string[];
             /** @description Pass it as 'after' to get the next page. It is absent on the last page; a short page is not necessarily the last. */
             next?: string;
             /** @description With from or to, on the last page: the balance at the start of the period. */
@@ -2372,6 +2387,8 @@ interface components {
              * @description Return the account as it was at this time, by the bank's clock: with the payments that were committed at or before it.
              */
             at?: (string | Date);
+            /** @description If a transfer of the account is in doubt because another cluster is down, return the settled balance, marked as provisional, instead of 503. It has no effect with at. */
+            allow_provisional?: boolean;
         };
         ChangeAccountParams: {
             /** @description How far the balance may go below zero. If it is set below the amount already drawn, the account cannot pay until its balance has recovered. */
@@ -2698,6 +2715,8 @@ interface components {
             after?: string;
             /** @description The types of events to return. The default is committed. All types share their positions. */
             types?: ("committed" | "hold_placed" | "hold_extended" | "hold_ended" | "account_opened" | "account_changed" | "text_erased" | "hold_adjusted")[];
+            /** @description Do not wait for the name of an account whose cluster is down. The event then has the account's number, and lists it in 'unnamed'. */
+            allow_unnamed?: boolean;
             /**
              * Format: int32
              * @description End the response after this many events. Without it, the stream never ends.
@@ -2715,6 +2734,8 @@ interface components {
             after?: string;
             /** @description The types of events to return. The default is committed. All types share their positions. */
             types?: ("committed" | "hold_placed" | "hold_extended" | "hold_ended" | "account_opened" | "account_changed" | "text_erased" | "hold_adjusted")[];
+            /** @description Do not wait for the name of an account whose cluster is down. The event then has the account's number, and lists it in 'unnamed'. */
+            allow_unnamed?: boolean;
             /**
              * Format: int32
              * @description The maximum number of events per page.
@@ -3041,6 +3062,7 @@ export type ErasureRequest = components["schemas"]["ErasureRequest"];
 export type Event = components["schemas"]["Event"];
 export type EventPage = components["schemas"]["EventPage"];
 export type EventType = components["schemas"]["EventType"];
+export type EventWait = components["schemas"]["EventWait"];
 export type GroupPage = components["schemas"]["GroupPage"];
 export type Hold = components["schemas"]["Hold"];
 export type HoldEnd = components["schemas"]["HoldEnd"];

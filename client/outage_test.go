@@ -1,0 +1,199 @@
+package client
+
+import (
+	"errors"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+	"raftbank/internal/core/wire"
+)
+
+// outagesOfC2 are the ways in which the second cluster goes down. All times in this file are those of
+// a bubble.
+var outagesOfC2 = map[string]func(*network){
+	"killed":     func(n *network) { n.down[4], n.down[5], n.down[6] = true, true, true },
+	"frozen":     func(n *network) { n.mute[4], n.mute[5], n.mute[6] = true, true, true },
+	"one server": func(n *network) { n.down[4], n.down[5], n.bank.Leaders[2] = true, true, 0 },
+}
+
+// takeOutC2 starts an outage, and returns when the client has known of it for more than a deadline.
+func takeOutC2(t *testing.T, n *network, c *Client, outage func(*network)) {
+	must(c.Balance(t.Context(), 11))
+	n.set(func() { outage(n) })
+	began := time.Now()
+	_, err := c.Balance(t.Context(), 11)
+	if took := time.Since(began); !errors.Is(err, ErrUnavailable) || took < 2900*time.Millisecond {
+		t.Fatalf("the first read must wait for its deadline, but returned %v after %v", err, took)
+	}
+	<-time.After(time.Second)
+}
+
+func restoreC2(n *network) {
+	n.set(func() {
+		clear(n.down)
+		clear(n.mute)
+		n.bank.Leaders[2] = 4
+	})
+}
+
+func wantBlamesC2(t *testing.T, what string, err error) {
+	t.Helper()
+	if e := apiError(t, err, CodeUnavailable); e.Shard != 2 || !e.Retryable || !strings.Contains(e.Message, "C2") || strings.Contains(e.Message, "C1") {
+		t.Errorf("%s: %+v", what, *e)
+	}
+}
+
+func TestFailFastDoesNotWaitForAClusterThatIsDown(t *testing.T) {
+	for name, outage := range outagesOfC2 {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, Options{FailFast: true}, func(t *testing.T, n *network, c *Client) {
+				ctx := t.Context()
+				takeOutC2(t, n, c, outage)
+				began := time.Now()
+				across := Transfer{ID: ID{1}, From: 1, To: 11, Amount: Units(10)}
+				_, err := c.Transfer(ctx, across)
+				wantBlamesC2(t, "a transfer", err)
+				_, err = c.Balance(ctx, 11)
+				wantBlamesC2(t, "a read", err)
+				_, err = c.FindAll(ctx, "a:eur", "b:eur", "c:eur", "d:eur", "e:eur", "f:eur")
+				wantBlamesC2(t, "a lookup of names", err)
+				if r, _ := c.Cancel(ctx, across.ID); r.Outcome != Unknown || r.Shard != 2 {
+					t.Errorf("a cancellation: %+v", r)
+				}
+				results, _ := c.TransferBatch(ctx, []Transfer{{From: 12, To: 13, Amount: Units(1)}, {ID: ID{2}, From: 2, To: 3, Amount: Units(1)}})
+				if !results[0].FailedFast || results[1].Outcome != Committed {
+					t.Errorf("a batch: %+v", results)
+				}
+				must(c.Resolve(ctx, ID{2}))
+				if page := must(c.Events(ctx, "")); len(page.Events) != 1 || len(page.Silent) != 1 {
+					t.Errorf("the feed: %+v", page)
+				}
+				if b := must(c.Balance(ctx, 1)); b.Available != Units(10) {
+					t.Errorf("the failed transfer has reserved money: %+v", b)
+				}
+				if took := time.Since(began); took != 0 {
+					t.Errorf("the calls waited for %v", took)
+				}
+
+				<-time.After(time.Minute)
+				restoreC2(n)
+				<-time.After(2 * time.Second) // without traffic
+				if _, err := c.Transfer(ctx, across); err != nil {
+					t.Errorf("the same id after the outage: %v", err)
+				}
+			})
+		})
+	}
+}
+
+func TestClientWaitsForAClusterByDefault(t *testing.T) {
+	inBubble(t, Options{}, func(t *testing.T, n *network, c *Client) {
+		takeOutC2(t, n, c, outagesOfC2["killed"])
+		time.AfterFunc(time.Second, func() { restoreC2(n) })
+		if r := mustTransfer(t, c, 1, 11, 1); r.Outcome != Committed {
+			t.Error(r.Err())
+		}
+	})
+}
+
+func TestRepeatedElectionsDoNotFailFast(t *testing.T) {
+	inBubble(t, Options{FailFast: true}, func(t *testing.T, n *network, c *Client) {
+		for range 5 {
+			n.set(func() { n.bank.Leaders[2] = 0 })
+			time.AfterFunc(2500*time.Millisecond, func() { restoreC2(n) })
+			if r := mustTransfer(t, c, 1, 11, 1); r.Outcome != Committed {
+				t.Fatal(r.Err())
+			}
+		}
+	})
+}
+
+func TestSlowClusterIsNotDown(t *testing.T) {
+	for name, instead := range map[string]func(*wire.Reply){
+		"overloaded":      func(r *wire.Reply) { *r = wire.Reply{Request: r.Request, Status: wire.StatusBusy} },
+		"only keepalives": func(r *wire.Reply) { *r = wire.Reply{Status: wire.StatusOK, Leader: 4} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, Options{FailFast: true}, func(t *testing.T, n *network, c *Client) {
+				n.set(func() {
+					n.twist = func(to shard.ServerID, r *wire.Reply) error {
+						if to == 4 {
+							instead(r)
+						}
+						return nil
+					}
+				})
+				for range 20 {
+					if r := mustTransfer(t, c, 1, 11, 1); r.FailedFast || r.Outcome == Committed {
+						t.Fatalf("%s: %v", r.Outcome, r.Err())
+					}
+				}
+			})
+		})
+	}
+}
+
+// waitForC2 answers as C1 does while account 1 has a transfer in doubt with C2.
+func waitForC2(_ shard.ServerID, r *wire.Reply) error {
+	switch {
+	case len(r.Balances) > 0 && r.Balances[0].Account == 1:
+		*r = wire.Reply{Request: r.Request, Status: wire.StatusBusy}
+		r.SetAwaited(2)
+	case len(r.Results) > 0 && r.Results[0].Reason == ledger.ReasonInsufficientFunds:
+		r.Results[0] = wire.Result{Code: ledger.ResultDefer, Reason: ledger.ReasonTimedOut}
+		r.SetAwaited(2)
+	}
+	return nil
+}
+
+func TestTransferInDoubtBlamesTheOtherCluster(t *testing.T) {
+	for failFast, wait := range map[bool]time.Duration{true: 0, false: 5 * time.Second} {
+		inBubble(t, Options{FailFast: failFast}, func(t *testing.T, n *network, c *Client) {
+			takeOutC2(t, n, c, outagesOfC2["killed"])
+			n.set(func() { n.twist = waitForC2 })
+			began := time.Now()
+			_, err := c.Balance(t.Context(), 1)
+			wantBlamesC2(t, "a read", err)
+			_, err = c.Transfer(t.Context(), Transfer{From: 1, To: 2, Amount: Units(11)})
+			wantBlamesC2(t, "a transfer that needs the money in doubt", err)
+			if took := time.Since(began); took < wait || took > wait*11/10 {
+				t.Errorf("with FailFast %t, the calls took %v, want %v", failFast, took, wait)
+			}
+		})
+	}
+}
+
+func TestUnreachableLeaderIsNamed(t *testing.T) {
+	for name, cut := range map[string]func(*network){
+		"refuses connections": func(n *network) { n.down[1] = true },
+		"silent":              func(n *network) { n.mute[1] = true },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := newNetwork()
+				var reported atomic.Int64
+				n.hook.Health = func(_ shard.ID, _ bool, leader shard.ServerID) { reported.Store(int64(leader)) }
+				c := n.open(t, Options{FailFast: true})
+				defer c.Close()
+				n.set(func() { cut(n) })
+				for range 20 {
+					r := mustTransfer(t, c, 1, 2, 1)
+					if !strings.HasPrefix(r.Detail, "the leader of C1 is server 1 (127.0.0.1:9001), but this client cannot reach it") || reported.Load() != 1 {
+						t.Fatalf("%s; the metric is %d", r.Detail, reported.Load())
+					}
+					<-time.After(170 * time.Millisecond) // meets every phase of the probes
+				}
+				restoreC2(n) // also ends the faults of C1
+				<-time.After(2 * time.Second)
+				if reported.Load() != 0 {
+					t.Error("the leader is still reported as unreachable")
+				}
+			})
+		})
+	}
+}
