@@ -48,6 +48,8 @@ type transferCall struct {
 	ID     string          `json:"id"`
 	Fields json.RawMessage `json:"fields"`
 	Cancel bool            `json:"cancel,omitempty"` // before the event loop's next turn
+	// StartMs, with call.Callers, delays the transfer until that long after the call has begun.
+	StartMs int64 `json:"start_ms,omitempty"`
 }
 
 func (r *scenarioRun) transferCall(id, from, to string, amount int) transferCall {

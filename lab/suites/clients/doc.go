@@ -20,6 +20,9 @@
 //
 // TestSDKCallsEndByTheirDeadlines makes many calls of one client through a faulty proxy; see -calls.
 //
+// TestSDKDuringOutages takes out each cluster while an application runs; see -timed-outages.
+// TestTransferInDoubt checks what each interface says about an account that waits for such a cluster.
+//
 // TestSDKInHosts runs a shop in real web servers and pools, and compares each of its answers with
 // the ledger. With -short, it uses fewer hosts and payments.
 //

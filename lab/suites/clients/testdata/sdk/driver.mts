@@ -1,5 +1,6 @@
 // Makes the calls on standard input through the SDK. driver_test.go describes the input and output.
 import { createInterface } from "node:readline";
+import { setTimeout } from "node:timers/promises";
 import { inspect } from "node:util";
 import * as raftbank from "raftbank";
 
@@ -23,6 +24,7 @@ interface TransferCall {
   id: string;
   fields: raftbank.TransferParams;
   cancel?: boolean;
+  start_ms?: number;
 }
 
 const ERRORS = {
@@ -56,6 +58,7 @@ async function payInTurn(bank: raftbank.Bank, transfers: TransferCall[], callers
   const queue = transfers.entries();
   const caller = async () => {
     for (const [i, transfer] of queue) {
+      if (transfer.start_ms) await setTimeout(transfer.start_ms);
       const beganMs = performance.now();
       const report = await pay(bank, transfer);
       reports[i] = { ...report, elapsed: `${(performance.now() - beganMs).toFixed(0)}ms` };

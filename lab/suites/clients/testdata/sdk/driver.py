@@ -77,9 +77,14 @@ async def _pay_in_turn(
 ) -> list[Json]:
     reports: list[Json] = [{} for _ in call["transfers"]]
     queue = enumerate(call["transfers"])
+    # Transfers with the same start share a timer, so that they can be combined.
+    starts = {t["start_ms"] for t in call["transfers"] if "start_ms" in t}
+    timers = {ms: asyncio.create_task(asyncio.sleep(ms / 1000)) for ms in starts}
 
     async def caller() -> None:
         for i, transfer in queue:
+            if "start_ms" in transfer:
+                await timers[transfer["start_ms"]]
             began = time.monotonic()
             report = await _report(pay(transfer))
             reports[i] = report | {"elapsed": f"{time.monotonic() - began:.3f}s"}
