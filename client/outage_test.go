@@ -62,6 +62,9 @@ func TestFailFastDoesNotWaitForAClusterThatIsDown(t *testing.T) {
 				wantBlamesC2(t, "a read", err)
 				_, err = c.FindAll(ctx, "a:eur", "b:eur", "c:eur", "d:eur", "e:eur", "f:eur")
 				wantBlamesC2(t, "a lookup of names", err)
+				wantBlamesC2(t, "an audit", must(c.Audit(ctx)).Error)
+				_, err = c.AuditAt(ctx, began.Add(-time.Hour), AuditAtOptions{})
+				wantBlamesC2(t, "an audit of the past", err)
 				if r, _ := c.Cancel(ctx, across.ID); r.Outcome != Unknown || r.Shard != 2 {
 					t.Errorf("a cancellation: %+v", r)
 				}

@@ -102,6 +102,9 @@ func (c *Client) auditAt(ctx context.Context, at time.Time, o AuditAtOptions) (P
 		case c.view.Outdated():
 			return PastAudit{}, err
 		case errors.Is(err, ErrUnavailable) && errors.As(err, &silent):
+			if c.o.FailFast && c.view.Down(shard.ID(silent.Shard)) {
+				return PastAudit{At: at.UTC()}, err
+			}
 			err = w.pause(ctx, shard.ID(silent.Shard), "it does not answer", silent)
 		case err != nil:
 		case wait == nil:

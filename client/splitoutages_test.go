@@ -30,6 +30,9 @@ func (b *indexedBank) silence(s shard.ID, silent bool) {
 			b.mute[server.ID] = silent
 		}
 	})
+	if !silent {
+		<-time.After(2 * time.Second) // of the bubble, in which the client finds the leader again
+	}
 }
 
 func TestChildsEventsWaitForItsParent(t *testing.T) {

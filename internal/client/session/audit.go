@@ -84,6 +84,11 @@ func (e *Engine) askAudit(o *op, phase auditPhase) {
 	a.phase, a.waiting = phase, false
 	a.open = slices.Clone(e.clusters)
 	if phase == auditAllocate {
+		if i := slices.IndexFunc(e.clusters, e.failsFast); i >= 0 {
+			a.open = a.open[i : i+1]
+			e.fail(o)
+			return
+		}
 		a.open = []*cluster{e.clusters[0]}
 	}
 	for _, c := range a.open {

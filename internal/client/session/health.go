@@ -11,8 +11,8 @@ import (
 const (
 	// probeTicks is the least time between two probes of a cluster whose health is in doubt.
 	probeTicks = 10
-	// redialTicks limits the back-off of connections while requests fail fast. Those requests do not
-	// wait for the cluster, so the client should be connected by the time that it has a leader.
+	// redialTicks limits the back-off of connections to a cluster that is down. Some requests do not
+	// wait for it, so the client should be connected by the time that it has a leader.
 	redialTicks = 20
 )
 
@@ -57,6 +57,8 @@ func (e *Engine) watchHealth() {
 		}
 		if c.route.Rejects() { // the first request after a token's renewal must not fail fast
 			h.doubtTick = e.now
+		} else if h.down {
+			c.route.LimitBackOff(e.now + redialTicks)
 		}
 		waited, limit := e.now-h.doubtTick, e.o.AnswerTicks
 		if !h.served { // a new engine needs time to connect and to find the leader
@@ -68,9 +70,6 @@ func (e *Engine) watchHealth() {
 		// Most doubts end with the request that raised them, and need no probe.
 		if e.now%probeTicks == 0 && (h.down || waited >= limit/2) {
 			e.probe(c)
-		}
-		if e.failsFast(c) {
-			c.route.LimitBackOff(e.now + redialTicks)
 		}
 	}
 }

@@ -165,6 +165,13 @@ func (e *Engine) onVote(r *request, it *item, res *wire.Result, votes *voteFinde
 // no longer lets it wait, so the engine repeats it for at least as long as the shard would have.
 func (e *Engine) awaitFunds(it *item, silent *cluster) {
 	t := it.transfer
+	t.awaited = silent.id
+	if t.coord.MayBeApplied() && e.failsFast(silent) {
+		// Another participant may have voted, so the id cannot stay unused. The deadline would end
+		// the transfer in the same way, but would hold up its caller and its batch until then.
+		e.expire(t)
+		return
+	}
 	waited := e.now - t.op.startTick
 	outOfTime := waited >= wire.DeferMs/10 && waited+deferTicks >= e.o.DeadlineTicks
 	if t.coord.MayBeApplied() || !outOfTime && !e.failsFast(silent) {

@@ -27,7 +27,8 @@ type transfer struct {
 	// belowLevel is the reason to report if the transfer was poisoned because a participant's
 	// format level is too low.
 	belowLevel ledger.Reason
-	endTick    uint64 // when its grace period ends, once that has begun
+	awaited    shard.ID // the silent cluster on which its funds have depended, or 0
+	endTick    uint64   // when its grace period ends, once that has begun
 
 	forbidden *Result // set once a server has refused it for a missing right
 }
@@ -231,6 +232,9 @@ func (e *Engine) decided(t *transfer) {
 	}
 	if t.belowLevel != ledger.ReasonNone && d == txn.DecidedAborted && reason == ledger.ReasonCancelled {
 		res.Reason, res.TimeNs = t.belowLevel, 0
+	}
+	if t.awaited != 0 && d == txn.DecidedAborted && reason == ledger.ReasonTimedOut {
+		res.Awaited = t.awaited
 	}
 	if t.forbidden != nil && d == txn.DecidedAborted && reason == ledger.ReasonTimedOut {
 		res = *t.forbidden // the missing right, not the deadline, caused the poison

@@ -121,6 +121,9 @@ func staleBalance(v *client.Balance) error {
 		why, cluster = v.Error.Message, v.Error.Shard
 	}
 	e := exit.Temporaryf("%s: the balance is from the most up-to-date replica and may be stale", why)
+	if cluster != v.Shard {
+		e = exit.Temporaryf("this is the settled balance, which is not final, because %s", why)
+	}
 	e.Err.Shard, e.Err.Phase = cluster, "read"
 	return e.Hint("to see which servers are down, run: raftbank status")
 }

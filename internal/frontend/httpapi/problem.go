@@ -114,6 +114,9 @@ func problemOf(err error) *Problem {
 	if e.Detail != "" && (e.Code == client.CodeUnavailable || e.Code == client.CodeUsage) {
 		p.Detail = excerpt.Message(e.Detail) // without "not applied", which is true of this attempt alone: an earlier one may have been
 	}
+	if e.Code == client.CodeUnknown && e.Shard != 0 && !strings.Contains(e.Message, e.Detail) {
+		p.Detail = excerpt.Message("outcome unknown: " + e.Detail + "; to find out, repeat the request")
+	}
 	if e.Cause == client.CauseOvertaken {
 		row := errcode.Of(p.Code).Overtaken()
 		p.Applied, p.Retry = row.Applied, row.Retry

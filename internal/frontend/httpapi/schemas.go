@@ -31,6 +31,7 @@ var schemaNames = map[reflect.Type]struct{ name, doc string }{
 	reflect.TypeFor[erasureRequest]():         {"ErasureRequest", "The accounts whose text to erase."},
 	reflect.TypeFor[erasureAnswer]():          {"Erasure", "What the erasure of all text about several accounts has covered."},
 	reflect.TypeFor[client.ErasedText]():      {"ErasedText", "The transfer, hold or account whose text was erased."},
+	reflect.TypeFor[client.EventWait]():       {"EventWait", "Why the events of a working cluster are delayed."},
 	reflect.TypeFor[currencyAnswer]():         {"Currency", "How the bank writes the amounts of a currency."},
 	reflect.TypeFor[bank.Entry]():             {"StatementEntry", "One change of an account."},
 	reflect.TypeFor[bank.Statement]():         {"StatementPage", "A page of an account's statement."},

@@ -85,10 +85,14 @@ func TestTransferInDoubt(t *testing.T) {
 	defer b.signal(t, syscall.SIGCONT, process.ServersOf(3))
 	_, text := b.send("PUT", "/v1/transfers/in-doubt", paymentBody(d.remote, d.shop, 500))
 	wantJSON(t, "the payment", text, `{"code":"outcome_unknown"}`)
+	if !strings.Contains(text, "C3 ") {
+		t.Errorf("the payment does not name the cluster: %s", text)
+	}
 	b.must(t, "PUT", "/v1/transfers/later", paymentBody(d.local, "@fees", 1))
 	d.awaitText(t, "/v1/accounts/"+d.shop, failedFast)
 
 	t.Run("reads name the cluster that is down", d.checkReads)
+	t.Run("payments that need the money in doubt", d.checkDependentPayments)
 	t.Run("the shop can be frozen", d.checkFreeze)
 	t.Run("the feed says what it waits for", d.checkFeed)
 	t.Run("statements warn of missing names", d.checkStatements)
@@ -109,6 +113,16 @@ func (d doubt) checkReads(t *testing.T) {
 	d.awaitText(t, "/metrics", `raftbank_client_cluster_down{shard="C3"} 1`)
 	d.awaitText(t, "/metrics", `raftbank_client_cluster_down{shard="C1"} 0`)
 	d.must(t, "GET", "/readyz", "")
+}
+
+func (d doubt) checkDependentPayments(t *testing.T) {
+	// A payee's cluster votes at once, so that payment cannot end with its id unused.
+	for code, payee := range map[string]string{"unavailable": d.local, "timed_out": d.openOn(t, 2, "supplier")} {
+		_, text := d.send("PUT", "/v1/transfers/dependent-"+code, paymentBody(d.shop, payee, openingCents+1))
+		if !strings.Contains(text, `"code":"`+code+`"`) || !strings.Contains(text, "an unfinished transfer waits for C3") {
+			t.Errorf("to %s: %s", payee, text)
+		}
+	}
 }
 
 func (d doubt) checkFreeze(t *testing.T) {

@@ -361,10 +361,14 @@ class ErasureRequest(TypedDict):
 
 
 class EventWait(TypedDict):
-    """EventWait"""
+    """Why the events of a working cluster are delayed."""
 
+    # The cluster whose events wait.
     cluster: str
+    # name: the name of an account, which allow_unnamed does without. details: something else,
+    # such as the hold of a capture.
     needs: str
+    # The silent cluster.
     waits_for: str
 
 

@@ -916,9 +916,13 @@ interface components {
          * @enum {string}
          */
         EventType: "committed" | "hold_placed" | "hold_extended" | "hold_ended" | "account_opened" | "account_changed" | "text_erased" | "hold_adjusted";
+        /** @description Why the events of a working cluster are delayed. */
         EventWait: {
+            /** @description The cluster whose events wait. */
             cluster: string;
+            /** @description name: the name of an account, which allow_unnamed does without. details: something else, such as the hold of a capture. */
             needs: string;
+            /** @description The silent cluster. */
             waits_for: string;
         } & {
             [key: string]: unknown;
