@@ -166,7 +166,9 @@ func (r *Replica) giveUpRead(c call, silent shard.ID) {
 		return
 	}
 	r.answers.status(c, wire.StatusBusy, "an unfinished transfer waits for "+silent.String()+", which does not answer")
-	r.answers.get(c).refusal.SetAwaited(silent)
+	if refusal := r.answers.get(c).refusal; refusal != nil {
+		refusal.SetAwaited(silent)
+	}
 }
 
 // expireWaits gives up reads and deferred transfers that have waited too long for other shards.
