@@ -49,6 +49,7 @@ func (o backupOperator) check(err error) {
 }
 
 func (o backupOperator) newKey() (public, secret string) {
+	//lint:ignore SA1019 existing backups use X25519 keys
 	key, err := age.GenerateX25519Identity()
 	o.check(err)
 	return key.Recipient().String(), key.String()

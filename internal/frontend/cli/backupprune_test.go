@@ -37,8 +37,10 @@ func TestPruneAndRedact(t *testing.T) {
 	}
 	dir := t.TempDir()
 	in := func(name string) string { return filepath.Join(dir, name) }
+	//lint:ignore SA1019 existing backups use X25519 keys
 	key, err := age.GenerateX25519Identity()
 	check(err)
+	//lint:ignore SA1019 existing backups use X25519 keys
 	other, err := age.GenerateX25519Identity()
 	check(err)
 	check(os.WriteFile(in("identity"), []byte(key.String()), 0o600))

@@ -31,6 +31,7 @@ func Wrap(inner backup.Store, keys Keys) (backup.Store, error) {
 	}
 	s := &encrypted{Store: inner}
 	for i, text := range keys.Recipients {
+		//lint:ignore SA1019 existing backups use X25519 keys
 		parsed, err := age.ParseRecipients(strings.NewReader(text))
 		if err != nil { // its text may quote a secret key that was given by mistake
 			return nil, fmt.Errorf("recipient %d is not an age public key: it must start with age1, as printed by age-keygen", i+1)

@@ -29,6 +29,7 @@ func must[T any](v T, err error) T {
 }
 
 func newKeys(t *testing.T) (writer, reader Keys) {
+	//lint:ignore SA1019 existing backups use X25519 keys
 	id, file := must(age.GenerateX25519Identity()), filepath.Join(t.TempDir(), "identity")
 	must(0, os.WriteFile(file, []byte(id.String()+"\n"), 0o600))
 	return Keys{Recipients: []string{id.Recipient().String()}}, Keys{IdentityFile: file}
@@ -126,6 +127,7 @@ func TestEncryptedAndPlainFilesDoNotMix(t *testing.T) {
 }
 
 func TestErrorsDoNotQuoteSecretKeys(t *testing.T) {
+	//lint:ignore SA1019 existing backups use X25519 keys
 	secret, file := must(age.GenerateX25519Identity()).String(), filepath.Join(t.TempDir(), "identity")
 	must(0, os.WriteFile(file, []byte(secret+"X\n"), 0o600))
 	for i, keys := range []Keys{{Recipients: []string{secret}}, {IdentityFile: secret}, {IdentityFile: file}} {

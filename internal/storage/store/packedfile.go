@@ -64,6 +64,7 @@ type blockPacker struct {
 func (p *blockPacker) pack(b []byte, n uint64, block []byte) []byte {
 	rows, at := block[:trailerOffset], len(b)
 	b = slices.Grow(b, maxPackedBlock)[:at+maxPackedBlock]
+	//lint:ignore SA1019 S2 is part of the stored format
 	size := copy(b[at+4:], s2.Encode(b[at+4:], rows))
 	b = b[:at+4+size]
 	binary.LittleEndian.PutUint32(b[at:], packedSum(p.seed, n, b[at+4:]))

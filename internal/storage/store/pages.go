@@ -38,6 +38,7 @@ func (c *pageCompressor) compress(pages []ledger.Page) {
 		start := len(b)
 		b = append(b, compressedMark...)
 		b = slices.Grow(b, s2.MaxEncodedLen(len(p.Data)))
+		//lint:ignore SA1019 S2 is part of the stored format
 		block := s2.Encode(b[len(b):cap(b)], p.Data)
 		b = b[:len(b)+len(block)]
 		pages[i].Data = slices.Clip(b[start:])

@@ -260,6 +260,7 @@ func TestRestartRepairsADeletedHistoryFile(t *testing.T) {
 func TestBackupsOfABankWithLostHistory(t *testing.T) {
 	t.Parallel()
 	b := newAgedBank(t, "--scrub-rate=0")
+	//lint:ignore SA1019 existing backups use X25519 keys
 	key, err := age.GenerateX25519Identity()
 	b.must(err)
 	plain := t.TempDir()

@@ -20,6 +20,7 @@ func TestRepairFromABackup(t *testing.T) {
 		t.Run(fmt.Sprint(servers), func(t *testing.T) {
 			t.Parallel()
 			b := newAgedBankOf(t, servers, "--scrub-rate=0")
+			//lint:ignore SA1019 existing backups use X25519 keys
 			key, err := age.GenerateX25519Identity()
 			b.must(err)
 			identity := filepath.Join(t.TempDir(), "identity")

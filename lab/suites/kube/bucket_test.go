@@ -42,6 +42,7 @@ type bucket struct {
 }
 
 func startBucket(t *testing.T) *bucket {
+	//lint:ignore SA1019 existing backups use X25519 keys
 	identity, err := age.GenerateX25519Identity()
 	must(t, err)
 	client := seaweed.Start(t)

@@ -74,6 +74,7 @@ func testStore(t *testing.T, s3 *process.Proxy) {
 
 // newKeys returns the flags for writing and for reading encrypted backups.
 func newKeys(t *testing.T) (recipient, identity string) {
+	//lint:ignore SA1019 existing backups use X25519 keys
 	id, err := age.GenerateX25519Identity()
 	must(t, err)
 	file := filepath.Join(t.TempDir(), "identity")
