@@ -5,6 +5,7 @@ package clients
 import (
 	"context"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -19,9 +20,11 @@ import (
 	"raftbank/internal/core/shard"
 )
 
-// Each of the application's five callers starts 20 payments a second, in bursts that can be combined.
+var paymentRate = flag.Int("payment-rate", 100, "payments a second during the outages, of all callers together")
+
+// The callers start their payments at random times, in bursts that can be combined.
 const (
-	burstEvery  = 200 * time.Millisecond
+	callerCount = 5
 	burstSize   = 4
 	poolWorkers = 16
 	retryAfter  = time.Second
@@ -72,7 +75,9 @@ func startApplication(t *testing.T) *application {
 
 // schedule draws one caller's payments between random customers.
 func (a *application) schedule(duration time.Duration) (payments []*scheduledPayment) {
-	for start := burstEvery; start <= duration; start += burstEvery {
+	bursts := int(duration.Seconds()) * *paymentRate / (callerCount * burstSize)
+	for range bursts {
+		start := time.Duration(a.rng.Int64N(int64(duration)))
 		for range burstSize {
 			pair := a.rng.Perm(len(a.customers))
 			p := &scheduledPayment{id: fmt.Sprint("order-", len(a.payments)), from: a.customers[pair[0]], to: a.customers[pair[1]], start: start}
@@ -100,7 +105,7 @@ type round struct {
 // run starts a round in which a cluster will go down, or none if that is 0.
 func (a *application) run(t *testing.T, duration time.Duration, down shard.ID) *round {
 	r := &round{application: a, t: t, down: down, workers: make(chan struct{}, poolWorkers), latencies: map[string][]time.Duration{}}
-	r.underWay = time.After(time.Second + 3*time.Millisecond) // in the middle of a burst
+	r.underWay = time.After(time.Second)
 	for _, sdk := range []string{"python", "typescript"} {
 		for _, combine := range []bool{false, true} {
 			payments := a.schedule(duration)
@@ -113,7 +118,7 @@ func (a *application) run(t *testing.T, duration time.Duration, down shard.ID) *
 			p.committed = r.send("PUT", "/v1/transfers/"+p.id, paymentBody(p.from.name, p.to.name, 1))
 			r.note("http", p, time.Since(began))
 		})
-		switch i % 8 {
+		switch i % 8 { // some payments come with another job
 		case 0:
 			hold := fmt.Sprintf(`{"from":%q,"to":%q,"amount":"1","expires_at":"2099-01-01T00:00:00Z"}`, p.from.name, p.to.name)
 			r.startJob(p.start, p.avoids(down), func() { r.send("PUT", "/v1/holds/hold-"+p.id, hold) })
@@ -124,6 +129,7 @@ func (a *application) run(t *testing.T, duration time.Duration, down shard.ID) *
 			r.startJob(p.start, c.cluster != down, func() { r.send("PATCH", "/v1/accounts/"+c.name, `{"version":0,"state":"frozen"}`) })
 		}
 	}
+	r.startJob(duration, true, func() {}) // the round lasts until every caller has started its payments
 	r.all.Go(r.healthy.Wait)
 	return r
 }
