@@ -257,7 +257,8 @@ func TestBodiesThatNeverCome(t *testing.T) {
 			_, _ = io.Copy(io.Discard, far)
 			limit := 2 * strangerTimeout
 			if first == "POST /v1/batches" { // in an open bank this caller is admitted
-				limit = batchReadTimeout
+				const linger = 500 * time.Millisecond // of net/http since Go 1.27, so that the response arrives
+				limit = batchReadTimeout + linger
 			}
 			if took := time.Since(begun); took > limit {
 				t.Errorf("%s kept its connection for %s", first, took)
