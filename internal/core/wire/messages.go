@@ -409,6 +409,7 @@ const (
 	AdminInDoubt   = "in-doubt"  // none -> serverapi.ServerInDoubt
 	AdminCheck     = "check"     // none -> api.ServerCheck
 	AdminFault     = "fault"     // transport.Faults -> the same; only with --allow-faults
+	AdminTrace     = "trace"     // trace.Cursor -> trace.Page; only in the demo
 	AdminAbandon   = "abandon"   // serverapi.AbandonRequest -> serverapi.AbandonReply
 	AdminReplace   = "replace"   // api.ReplaceRequest -> api.ReplaceReply
 	AdminGrow      = "grow"      // the steps of a split: see grow.go in package serverapi

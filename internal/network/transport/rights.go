@@ -98,6 +98,7 @@ var rights = map[any]keys.Rights{
 	wire.AdminGrow:      keys.Operate,
 	wire.AdminScrub:     keys.Operate,
 	wire.AdminRepair:    keys.Operate,
+	wire.AdminTrace:     keys.Operate,
 	wire.AdminFault:     keys.Operate,
 }
 

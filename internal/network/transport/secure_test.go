@@ -172,7 +172,7 @@ func TestEveryRequestNeedsItsRight(t *testing.T) {
 		}
 	}
 	// Written down a second time: who changes the table changes this too.
-	if want := map[keys.Rights]int{keys.Read: 10, keys.Transfer: 16, keys.Accounts: 28, keys.Operate: 27}; !reflect.DeepEqual(allowed, want) {
+	if want := map[keys.Rights]int{keys.Read: 10, keys.Transfer: 16, keys.Accounts: 28, keys.Operate: 28}; !reflect.DeepEqual(allowed, want) {
 		t.Errorf("requests that each right allows: %v, want %v", allowed, want)
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"raftbank/internal/server/eventloop"
 	"raftbank/internal/server/raftgroup"
 	"raftbank/internal/server/replica"
+	"raftbank/internal/server/trace"
 	"raftbank/internal/serverapi"
 	"raftbank/internal/serverapi/zone"
 	"raftbank/internal/storage/datadir"
@@ -51,6 +52,8 @@ type Options struct {
 	Listen string
 	// AllowFaults lets clients inject faults into this server's links (wire.AdminFault).
 	AllowFaults bool
+	// Trace records messages and writes for the demo (wire.AdminTrace).
+	Trace bool
 	// ForceBootstrap founds the cluster without waiting for servers that do not answer.
 	ForceBootstrap bool
 	// NoFounding lets a server with an empty directory join a cluster, but never found one.
@@ -128,7 +131,8 @@ type node struct {
 	front     *front
 	server    *eventloop.Server
 	search    indexFeed
-	diskBytes uint64 // size of the data directory at the last measurement
+	trace     *trace.Recorder // nil without Options.Trace
+	diskBytes uint64          // size of the data directory at the last measurement
 	loss      lossNotice
 	// contradicted is set once the server has reported that the configuration contradicts a logged
 	// split, so that it reports this only once.
@@ -265,6 +269,10 @@ func (n *node) listen(addr string) (err error) {
 		return err
 	}
 	n.front = newFront(n.net, wire.Notice{Server: n.o.Server, Detail: "is reading its log"}.Encode())
+	if n.o.Trace {
+		n.trace = trace.NewRecorder(n.o.Server)
+		n.front.trace = n.trace
+	}
 	n.listening = time.Now()
 	n.net.Serve(n.front)
 	if n.o.Ready != nil {

@@ -8,6 +8,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/core/wire"
 	"raftbank/internal/network/transport"
+	"raftbank/internal/server/trace"
 )
 
 // network is the part of transport.Server that front uses.
@@ -22,6 +23,7 @@ type network interface {
 type front struct {
 	inbox *inbox
 	net   network
+	trace *trace.Recorder // may be nil
 	// closedText is the reason for refusing requests during startup. It is nil once open has been
 	// called.
 	closedText atomic.Pointer[string]
@@ -51,6 +53,8 @@ func (f *front) Client(conn uint64, token string, m wire.Message) {
 	} else if ok && a.Kind == wire.AdminAddresses {
 		reply.Status = wire.StatusOK
 		reply.Body, _ = json.Marshal(f.net.Addresses()) // a map of strings
+	} else if ok && a.Kind == wire.AdminTrace {
+		f.readTrace(a, &reply)
 	} else if text := f.closedText.Load(); text != nil {
 		reply.Status, reply.Text = wire.StatusNotReady, *text
 	} else if f.inbox.putClient(conn, token, m) {
@@ -74,4 +78,20 @@ func (f *front) fault(m *wire.AdminRequest, reply *wire.Reply) {
 		return
 	}
 	reply.Status, reply.Body = wire.StatusOK, m.Body
+}
+
+// readTrace handles a wire.AdminTrace request.
+func (f *front) readTrace(m *wire.AdminRequest, reply *wire.Reply) {
+	reply.Status = wire.StatusBadRequest
+	if f.trace == nil {
+		reply.Text = "only the servers of raftbank demo record events"
+		return
+	}
+	var from trace.Cursor
+	if err := json.Unmarshal(m.Body, &from); err != nil {
+		reply.Text = fmt.Sprintf("trace request: %v", err)
+		return
+	}
+	reply.Status = wire.StatusOK
+	reply.Body, _ = json.Marshal(f.trace.Read(from)) // it has only numbers and strings
 }

@@ -4,9 +4,12 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+
+	"raftbank/internal/core/wire"
 )
 
 // The first byte of an encoded raft message selects its form. Appends carry all the data, so they
@@ -84,6 +87,20 @@ func decodeRaft(b []byte, from, to uint64) (*raftpb.Message, error) {
 		return nil, fmt.Errorf("%w: from %x to %x in a frame from %x to %x", errRaftMessage, m.GetFrom(), m.GetTo(), from, to)
 	}
 	return m, nil
+}
+
+// Unpack decodes the messages of a frame that is being sent or was received, for an observer. It
+// leaves out malformed ones.
+func Unpack(frame *wire.Raft) (messages []*raftpb.Message) {
+	for i, b := range frame.Messages {
+		if frame.Data != nil {
+			b = slices.Concat(b, slices.Concat(frame.Data[i]...))
+		}
+		if m, err := decodeRaft(b, frame.From, frame.To); err == nil {
+			messages = append(messages, m)
+		}
+	}
+	return messages
 }
 
 func decodeAppend(b []byte, from, to uint64) (*raftpb.Message, error) {
