@@ -58,7 +58,7 @@ var allowedCalls = []allowance{
 	{
 		why:   "the sandbox injects faults into its own bank",
 		where: "cli/sandbox/",
-		calls: "client.Open Client.Balance Client.Transfer Client.GetTransfer Client.Resolve clienthook.Fault clienthook.Lie clienthook.SendLatePrepare",
+		calls: "client.Open Client.Balance Client.Transfer Client.GetTransfer Client.Resolve clienthook.Ask clienthook.Fault clienthook.Lie clienthook.SendLatePrepare",
 	},
 	{
 		why:   "a crash point ends the process in the middle of a transfer",

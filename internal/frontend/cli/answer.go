@@ -125,6 +125,9 @@ func (a *App) tellWaiting(ctx context.Context, c backend) (end func()) {
 
 // missing says of every cluster that cannot serve why.
 func missing(s client.Status) (texts []string) {
+	if text := awaitedFounders(s); text != "" {
+		return []string{text}
+	}
 	for _, c := range s.Shards {
 		c = c.WithoutPending()
 		var away []int
@@ -132,7 +135,7 @@ func missing(s client.Status) (texts []string) {
 			if server.Cause == client.CauseOldServer {
 				return nil // the command's error explains it
 			}
-			if !server.Up {
+			if !server.Up && server.Role != "waiting" {
 				away = append(away, server.Server)
 			}
 		}

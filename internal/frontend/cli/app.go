@@ -17,6 +17,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/cli/sandbox"
+	"raftbank/internal/frontend/cli/shell"
 	"raftbank/internal/frontend/httpapi"
 )
 
@@ -86,6 +87,7 @@ type backend interface {
 type demoControls interface {
 	sandbox.Faults
 	Grow(ctx context.Context, args []string) (string, error)
+	BeginScene(shell.Line) (end func())
 }
 
 // connected is a client with the topology that it has learned from the servers.

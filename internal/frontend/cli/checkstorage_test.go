@@ -29,14 +29,14 @@ func (b *fakeBank) CheckStorage(_ context.Context, progress func(client.StorageC
 
 func TestDamageForbidsAStopOnlyIfARepairOrAStartIsAtRisk(t *testing.T) {
 	repairing := client.StorageStatus{RepairingBlocks: 1, HistoryDamage: "rows 0 to 30"}
-	current := &client.StorageStatus{Scrubbed: true, ScrubAgeMs: 90 * 60_000}
+	current := &client.StorageStatus{Scrubbed: true, ScrubAgeMs: 15 * 86_400_000}
 	for _, c := range []struct {
 		damaged client.StorageStatus
 		peer    *client.StorageStatus
 		mayStop bool
 		note    string
 	}{
-		{repairing, current, false, "server 1 of C1: rows 0 to 30\nLast complete scrub of server 2: within 2 hours\nNo complete scrub yet of server 1"},
+		{repairing, current, false, "server 1 of C1: rows 0 to 30\nNo complete scrub of server 2 for 14 days"},
 		{repairing, nil, true, "rows 0 to 30"}, // both peers await their upgrade
 		{client.StorageStatus{LostBlocks: 1, HistoryDamage: "no copy"}, current, true, "no copy"},
 		{client.StorageStatus{LostBlocks: 1, RestartUnsafe: true, HistoryDamage: "no copy"}, current, false, "no copy"},

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"syscall"
 	"time"
 
@@ -162,11 +163,13 @@ func (a *App) runClient(ctx context.Context, c clientArgs) error {
 	}
 	if c.Serve {
 		a.notef("%s. It serves the bank over HTTP until Ctrl-C: see /docs", greeting)
+		a.notef("web console: %s", port.consoleURL())
 		a.tellSystemd()
 		<-ctx.Done()
 		return nil
 	}
 	a.notef("%s. Type help for the commands", greeting)
+	a.notef("web console: %s", port.consoleURL())
 	if code := a.runShell(ctx, c.StopOnError); code != exit.OK {
 		return exit.Reported(code)
 	}
@@ -226,6 +229,21 @@ type portOptions struct {
 	Outages io.Writer
 	// Requests gets the changing HTTP requests. If it is nil, the servers log the payments.
 	Requests *requestlog.Log
+}
+
+// consoleURL returns the address at which a browser on this machine finds the console.
+func (o portOptions) consoleURL() string {
+	scheme, host := "http", o.Host
+	if host == "" || net.ParseIP(host).IsUnspecified() {
+		host = "127.0.0.1"
+	}
+	if o.Certificate != nil {
+		host = o.Certificate.host(host)
+	}
+	if o.Certificate != nil || o.Authority != nil {
+		scheme = "https"
+	}
+	return scheme + "://" + net.JoinHostPort(host, fmt.Sprint(o.Port))
 }
 
 // serveClient opens the session's client and its port. stop ends both.

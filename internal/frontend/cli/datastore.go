@@ -85,17 +85,17 @@ func (a *App) runDatastore(ctx context.Context, server int, q client.DatastoreQu
 			return err
 		}
 		if a.Format == output.Table {
-			e.begin()
+			err = e.serverTables(ctx, c, newest.Servers, q)
 		} else {
 			e.beginWith(&v, "servers", ">server cluster "+datastoreColumns+" from_name to_name currency actor_by actor_via text time", "")
-		}
-		for i, s := range newest.Servers {
-			if a.Format == output.Table && i > 0 && len(newest.Servers[i-1].Entries) > 0 {
-				e.write([]byte("\n"))
+			for _, s := range newest.Servers {
+				err = cmp.Or(err, e.serverRows(ctx, c, s, q))
 			}
-			err = cmp.Or(err, e.serverRows(ctx, c, s, q))
 		}
 		if !slices.ContainsFunc(newest.Servers, func(s client.ServerDatastore) bool { return s.Up }) {
+			if advice := foundingAdvice(ctx, c); advice != "" {
+				return exit.Temporaryf("the servers are waiting for %s", advice)
+			}
 			return a.noDatastore(c.Topology(), server, newest.Error)
 		}
 		if a.Format.IsSpreadsheet() && err == nil {
@@ -194,13 +194,20 @@ func (e *export) serverRows(ctx context.Context, c backend, s client.ServerDatas
 
 // entries prints one page of a server's rows.
 func (e *export) entries(ctx context.Context, c backend, s *client.ServerDatastore, entries []client.Entry) {
-	a := e.app
-	if a.Format.IsJSON() {
+	if e.app.Format.IsJSON() {
 		for i := range entries {
 			e.item(&entries[i])
 		}
 		return
 	}
+	for _, row := range e.entryCells(ctx, c, s, entries) {
+		e.row(row)
+	}
+}
+
+// entryCells returns the cells of some of a server's rows.
+func (e *export) entryCells(ctx context.Context, c backend, s *client.ServerDatastore, entries []client.Entry) (rows [][]string) {
+	a := e.app
 	names := make([][2]string, len(entries))
 	var texts []*string
 	for i := range entries {
@@ -228,8 +235,9 @@ func (e *export) entries(ctx context.Context, c backend, s *client.ServerDatasto
 				row[9] = text
 			}
 		}
-		e.row(row)
+		rows = append(rows, row)
 	}
+	return rows
 }
 
 // rowText returns the text of the first row, with its continuation in the rows that follow. A

@@ -14,13 +14,17 @@ import (
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/cli/sandbox"
+	"raftbank/internal/frontend/cli/scenes"
 	"raftbank/internal/support/freeport"
+	"raftbank/internal/text/human"
 )
 
 // demoArgs are the arguments of demo.
 type demoArgs struct {
 	DataDir     string // "" is a temporary one, removed at the end
 	Acts        bool
+	Marketplace bool
+	Accounts    int
 	StopOnError bool
 	TLS         tlsArgs
 }
@@ -31,16 +35,20 @@ func newDemoCmd(a *App) *cobra.Command {
 	cmd := a.newCommand("demo", "Watch a temporary bank survive crashes, then try it in a shell",
 		"Starts nine servers as child processes, and a client server. A scripted tour in seven acts makes transfers, kills a leader "+
 			"and a coordinator, and checks every balance. The demo then opens a shell on a terminal, or runs the commands in a pipe or file. "+
-			"There, Kill and Partition inject faults, and Grow adds a cluster while payments run.\n\n"+
+			"There, Kill and Partition inject faults, and Grow adds a cluster while payments run. "+
+			"The console's page Consensus replays the messages that each command caused.\n\n"+
 			"When the demo exits, its servers stop and its data is removed. For a bank that keeps its data, use raftbank start.",
 		func(ctx context.Context, _ []string) error { return a.runDemo(ctx, d) })
-	cmd.Example = "  raftbank demo\n  raftbank demo --acts=false < examples/lessons/2-kill-a-leader.txt"
+	cmd.Example = "  raftbank demo\n  raftbank demo --acts=false --marketplace=false < examples/lessons/2-kill-a-leader.txt"
 	// The demo brings its own configuration: a variable left by an earlier demo must not stop it.
 	cmd.Annotations = map[string]string{needsNoConfig: ""}
 	f := cmd.Flags()
 	f.StringVar(&d.DataDir, "data-dir", "", "`DIR` for the bank's data, which is then kept (default: a temporary directory)")
 	f.BoolVar(&d.Acts, "acts", true, "run the scripted tour; --acts=false goes straight to the shell")
 	f.BoolVar(&d.StopOnError, "stop-on-error", false, "stop a script at the first line that fails, and exit with its code")
+	f.BoolVar(&d.Marketplace, "marketplace", true, "make example orders while the console's overview is open, which also has a switch for them")
+	f.IntVar(&d.Accounts, "accounts", 3000, "open `N` accounts, a third of them on each cluster")
+	f.Lookup("accounts").Annotations = map[string][]string{noVariable: nil} // other commands use RAFTBANK_ACCOUNTS
 	d.TLS.addCertificateFlags(f)
 	return cmd
 }
@@ -55,7 +63,7 @@ func (a *App) runDemo(ctx context.Context, args demoArgs) error {
 		return err
 	}
 	a.ConfigPath = ""
-	topology, port, err := demoTopology()
+	topology, port, err := demoTopology(args.Accounts)
 	if err != nil {
 		return err
 	}
@@ -68,15 +76,17 @@ func (a *App) runDemo(ctx context.Context, args demoArgs) error {
 		return err
 	}
 	a.Files, a.Topology = bank.Dir, bank.Topology()
-	server, stop, err := a.serveClient(portOptions{Host: "127.0.0.1", Port: port, Certificate: certificate, Trace: true})
+	served := portOptions{Host: "127.0.0.1", Port: port, Certificate: certificate, Trace: true}
+	server, stop, err := a.serveClient(served)
 	if err != nil {
 		return err
 	}
 	defer stop()
 	bank.Client = a.Client
 	d := a.newDemo(bank)
+	d.Marketplace = args.Marketplace
 	defer d.ServeConsole(server.api, server.console.Observe)()
-	announceDemo(d, args, port, certificate)
+	announceDemo(d, args, served.consoleURL())
 	if args.Acts {
 		err = d.Tour(ctx)
 		a.Recorder.Reset() // Performance shows the user's own transfers, without the tour's failover
@@ -112,9 +122,11 @@ func (a *App) newDemo(bank *sandbox.Bank) *demo.Demo {
 		a.Format = output.Table
 	}
 	lines := tour.newShell()
+	history := scenes.NewHistory(bank)
+	bank.Observer = history
 	d.Options = demo.Options{
 		Bank: bank, Client: a.Client, Out: tour.Out, Color: !a.NoColor && isTerminal(tour.Out),
-		LastID: a.ids.last, Observe: a.Recorder.Observe,
+		History: history, LastID: a.ids.last, Observe: a.Recorder.Observe,
 		Exec: func(ctx context.Context, line string) int {
 			code, _ := lines.RunLine(ctx, line)
 			return code
@@ -124,18 +136,14 @@ func (a *App) newDemo(bank *sandbox.Bank) *demo.Demo {
 }
 
 // announceDemo prints where the demo's console and data are.
-func announceDemo(d *demo.Demo, args demoArgs, port int, certificate *portCertificate) {
+func announceDemo(d *demo.Demo, args demoArgs, console string) {
 	fate := "removed at the end"
 	if args.DataDir != "" {
 		fate = "kept"
 	}
-	console := "http://" + localAddr(port)
-	if certificate != nil {
-		console = "https://" + net.JoinHostPort(certificate.host("127.0.0.1"), fmt.Sprint(port))
-	}
-	_, _ = fmt.Fprintf(d.Out, "%s: 3 clusters of 3 servers. 3,000 accounts hold 10 each\n"+
-		"web console: %s\ndata in %s, %s. For other terminals:\n  export RAFTBANK_CONFIG=%s\n",
-		d.Bold("raftbank "+version+" demo"), console, d.Bank.Dir, fate, d.Bank.ConfigPath)
+	_, _ = fmt.Fprintf(d.Out, "%s: 3 clusters of 3 servers. %s accounts hold 10 each\n"+
+		"web console: %s\nRaft and two-phase commit, step by step: %s/#/consensus\ndata in %s, %s. For other terminals:\n  export RAFTBANK_CONFIG=%s\n",
+		d.Bold("raftbank "+version+" demo"), human.Count(args.Accounts), console, console, d.Bank.Dir, fate, d.Bank.ConfigPath)
 }
 
 // demoVerdict returns an error if a check of the tour failed. With a JSON format it prints the report.
@@ -152,10 +160,18 @@ func (a *App) demoVerdict(r *demo.Report, acts bool) error {
 	return a.answer(r, &r.Error, failed, nil)
 }
 
-// demoTopology returns the default bank and its HTTP port. If any of their ports is in use, it
-// picks free ones for all of them.
-func demoTopology() (*shard.Topology, int, error) {
+// demoTopology returns the default bank with a number of accounts, and its HTTP port. If any of
+// their ports is in use, it picks free ones for all of them.
+func demoTopology(accounts int) (*shard.Topology, int, error) {
+	const fewest, most = 300, 300_000
 	t := shard.DefaultTopology()
+	if accounts < fewest || accounts > most || accounts%len(t.Clusters) != 0 {
+		return nil, 0, exit.Usagef("--accounts must be a multiple of %d between %d and %d, got %d", len(t.Clusters), fewest, most, accounts)
+	}
+	each := accounts / len(t.Clusters)
+	for i := range t.Clusters {
+		t.Clusters[i].Range = shard.Range{First: shard.Account(i*each + 1), Last: shard.Account((i + 1) * each)}
+	}
 	free := func(addr string) bool {
 		l, err := net.Listen("tcp", addr)
 		return err == nil && l.Close() == nil

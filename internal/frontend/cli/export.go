@@ -31,6 +31,8 @@ type export struct {
 	lists   []string     // keys of the open JSON lists, the outermost first
 	follows bool         // the innermost list has an item
 	err     error        // the first failure to write
+	// alignWith gives several tables one layout; see output.Style.AlignWith.
+	alignWith [][]string
 }
 
 // export runs a command that prints through an export, and returns how the command ends. v points
@@ -120,7 +122,9 @@ func (e *export) beginWith(v any, key, names, spare string) {
 // table ends the open table, if any, and begins one; see output.Style.NewRows.
 func (e *export) table(names, spare string) {
 	e.endTable()
-	rows := e.app.style().NewRows(e.out, names, spare)
+	style := e.app.style()
+	style.AlignWith = e.alignWith
+	rows := style.NewRows(e.out, names, spare)
 	e.rows = &rows
 }
 

@@ -213,7 +213,8 @@ func (b slowBank) Replicas(ctx context.Context, a client.Account) (client.Balanc
 
 // TestWaitingIsSaid: without a majority a command was silent for three seconds.
 func TestWaitingIsSaid(t *testing.T) {
-	for scenario, want := range map[string]string{"minority": "waiting for a majority of C1: servers 1 and 2 do not answer\n", "": ""} {
+	for scenario, want := range map[string]string{"minority": "waiting for a majority of C1: servers 1 and 2 do not answer\n",
+		"": "the strong read includes log entries not yet applied by servers 2 and 3\n"} {
 		synctest.Test(t, func(t *testing.T) {
 			_, _, errs := runFake(slowBank{newFakeBank(scenario)}, "", nil, "balance", "1")
 			if said, _, _ := strings.Cut(errs, "raftbank: "); said != want {

@@ -312,8 +312,8 @@ func (b *fakeBank) Datastore(_ context.Context, server int, q client.DatastoreQu
 					sd.FirstIndex, sd.Total, sd.Truncated = 1206, 2, 0
 				}
 				sd.Entries = []client.Entry{
-					{Index: 1206, Term: 3, Kind: "prepare", ID: fakeID, From: "7", To: "2007", Amount: "5", Outcome: "yes", TimeNs: 1e18},
-					{Index: 1207, Position: 1, Term: 3, Kind: "commit", ID: fakeID, From: "7", To: "2007", Amount: "5", Outcome: "committed", TimeNs: 1e18 + 1e6},
+					{Row: 1205, Index: 1206, Term: 3, Kind: "prepare", ID: fakeID, From: "7", To: "2007", Amount: "5", Outcome: "yes", TimeNs: 1e18},
+					{Row: 1206, Index: 1207, Position: 1, Term: 3, Kind: "commit", ID: fakeID, From: "7", To: "2007", Amount: "5", Outcome: "committed", TimeNs: 1e18 + 1e6},
 				}
 			}
 			if b.scenario == "minority" && s.ID == 1 {

@@ -231,10 +231,10 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 			a.tellf("%s has no transfers", f.File)
 		}
 		if n := r.v.ServerLines; n > 0 {
-			a.notef("skipped %s with server failures or recoveries: these run only in the shell of raftbank demo", human.Plural(n, "line"))
+			a.notef("the server failures and recoveries on %s happen only in the shell of raftbank demo; any transfers on those lines still count", human.Plural(n, "line"))
 		}
 		if n := r.v.QueryLines; n > 0 {
-			a.notef("skipped %s with balance queries: these are answered only in the shell of raftbank demo", human.Plural(n, "line"))
+			a.notef("the balance queries on %s are answered only in the shell of raftbank demo", human.Plural(n, "line"))
 		}
 	}
 	if a.Format != output.Table && !f.Again {

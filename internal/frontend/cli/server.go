@@ -80,9 +80,10 @@ func newServerCmd(a *App) *cobra.Command {
 	f.BoolVar(&s.AllowFaults, "allow-faults", false, "let clients inject network faults into this server; for the demo and tests only")
 	f.BoolVar(&s.ForceBootstrap, "force-bootstrap", false, "create a new cluster even if some of its servers do not answer; if one of those has data, this can lose an existing bank")
 	f.BoolVar(&s.ExitWithStdin, "exit-with-stdin", false, "exit when standard input closes")
+	f.BoolVar(&s.Trace, "record-events", false, "record messages and writes for the demo's console")
 	f.StringVar(&s.CPUProfile, "cpu-profile", "", "write a CPU profile of the whole run to this file")
 	f.DurationVar(&s.SilentAfter, "silent-after", 30*time.Second, "treat a server as down after this `DURATION` without a message")
-	for _, name := range []string{"silent-after", "exit-with-stdin", "cpu-profile", "history-file-size"} {
+	for _, name := range []string{"silent-after", "exit-with-stdin", "record-events", "cpu-profile", "history-file-size"} {
 		_ = f.MarkHidden(name) // it is defined above
 	}
 	return cmd

@@ -36,6 +36,9 @@ func (a *App) newShell() *shell.Shell {
 // runShellLine runs a line on a copy of the App, so that its flags apply to that line only.
 func (a *App) runShellLine(ctx context.Context, line shell.Line) int {
 	own := *a
+	if a.Faults != nil {
+		defer a.Faults.BeginScene(line)()
+	}
 	if line.Fault || line.Name == shell.Grow && a.Faults != nil {
 		return own.runFault(ctx, line)
 	}

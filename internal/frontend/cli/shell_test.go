@@ -14,6 +14,7 @@ import (
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/output"
+	"raftbank/internal/frontend/cli/shell"
 	"raftbank/internal/frontend/cli/supervisor"
 	"raftbank/internal/frontend/report"
 )
@@ -146,6 +147,10 @@ func (f *fakeFaults) note(format string, args ...any) (string, error) {
 func (f *fakeFaults) DownSince(int) time.Time { return time.Time{} }
 func (f *fakeFaults) Change(_ context.Context, fault string, n int) (string, error) {
 	return f.note("%s %d", strings.ToLower(fault), n)
+}
+func (f *fakeFaults) BeginScene(shell.Line) func() { return func() {} }
+func (f *fakeFaults) CutLeader(_ context.Context, args []string) (string, error) {
+	return f.note("cut leader %v", args)
 }
 func (f *fakeFaults) Heal(context.Context) (string, error) { return f.note("heal") }
 func (f *fakeFaults) Partition(_ context.Context, groups [][]int) (string, error) {

@@ -241,6 +241,8 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 				away = append(away, name+" learner")
 			case s.Up && s.Role == "follower" && lacks(s, leader) > 0:
 				away = append(away, name+" is "+human.Count(lacks(s, leader))+" entries behind")
+			case s.Up && s.Role == "follower" && leader != nil && s.Term < leader.Term:
+				away = append(away, fmt.Sprintf("%s in term %d", name, s.Term))
 			case s.Up && s.Role == "follower":
 				follow = append(follow, name)
 			case s.Up && s.Role == "leader": // cut off, and does not know it yet
@@ -269,6 +271,9 @@ func (a *App) statusText(w io.Writer, v client.Status, complete bool) {
 			row = slices.Delete(row, 1, 2)
 		}
 		rows = append(rows, append(row, index))
+	}
+	if text := awaitedFounders(v); text != "" {
+		notes = append(notes, "Waiting for "+text)
 	}
 	columns := ". >. . . . .index"
 	if a.Topology.Empty() {

@@ -6,31 +6,24 @@ import (
 	"time"
 
 	"raftbank/client"
-	"raftbank/internal/text/human"
 )
 
-// storageNotes describes damage, and the age of the oldest complete pass of any server's scrub.
+// scrubOverdueDays is the age at which the alert RaftbankScrubOverdue fires too.
+const scrubOverdueDays = 14
+
+// storageNotes describes damage and overdue scrubs.
 func storageNotes(v client.Status) []string {
 	notes := v.StorageWarnings()
-	var scrubbed, never []int
-	var oldestMs int64
+	var overdue []int
 	for _, c := range v.Shards {
 		for _, s := range c.Servers {
-			switch {
-			case s.Storage == nil:
-			case s.Storage.Scrubbed:
-				scrubbed = append(scrubbed, s.Server)
-				oldestMs = max(oldestMs, s.Storage.ScrubAgeMs)
-			default:
-				never = append(never, s.Server)
+			if s.Storage != nil && s.Storage.ScrubAgeMs > scrubOverdueDays*24*time.Hour.Milliseconds() {
+				overdue = append(overdue, s.Server)
 			}
 		}
 	}
-	if len(scrubbed) > 0 {
-		notes = append(notes, fmt.Sprintf("Last complete scrub of %s: within %s", serversText(scrubbed), ageBound(oldestMs)))
-	}
-	if len(never) > 0 {
-		notes = append(notes, "No complete scrub yet of "+serversText(never))
+	if len(overdue) > 0 {
+		notes = append(notes, fmt.Sprintf("No complete scrub of %s for %d days. Run: raftbank check storage", serversText(overdue), scrubOverdueDays))
 	}
 	return notes
 }
@@ -63,16 +56,4 @@ func restartRisks(v client.Status) (risks []string) {
 		risks = append(risks, serversText(misconfigured)+" would not start again because of the configuration file")
 	}
 	return risks
-}
-
-// ageBound rounds an age up to minutes, hours or days.
-func ageBound(ms int64) string {
-	age := time.Duration(ms) * time.Millisecond
-	switch {
-	case age < time.Hour:
-		return human.Plural(int(age.Minutes())+1, "minute")
-	case age < 48*time.Hour:
-		return human.Plural(int(age.Hours())+1, "hour")
-	}
-	return human.Plural(int(age.Hours())/24+1, "day")
 }

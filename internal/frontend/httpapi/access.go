@@ -99,6 +99,8 @@ var rights = map[string]right{
 	"GET /console/in-doubt":                       read,
 	"GET /console/seen/{id}":                      read,
 	"GET /demo":                                   read,
+	"GET /demo/consensus":                         read,
+	"POST /demo/marketplace":                      operate,
 	"POST /demo/faults":                           operate,
 	"GET /livez":                                  open,
 	"GET /readyz":                                 open,

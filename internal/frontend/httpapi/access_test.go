@@ -17,7 +17,8 @@ import (
 
 // others are the routes that the program adds to the port.
 var others = []string{"GET /{$}", "GET /metrics", "GET /performance",
-	"GET /console", "GET /console/", "GET /console/live", "GET /console/in-doubt", "GET /console/owed", "GET /console/activity", "GET /console/seen/{id}", "GET /demo", "POST /demo/faults"}
+	"GET /console", "GET /console/", "GET /console/live", "GET /console/in-doubt", "GET /console/owed", "GET /console/activity", "GET /console/seen/{id}", "GET /demo", "POST /demo/faults",
+	"GET /demo/consensus", "POST /demo/marketplace"}
 
 // TestEveryRouteHasARight: a route without one cannot be registered, and the table has no other.
 func TestEveryRouteHasARight(t *testing.T) {

@@ -58,7 +58,7 @@ func TestEveryChangingRouteLogsItsIDsAndAccounts(t *testing.T) {
 	var text bytes.Buffer
 	log := requestlog.New(&text, func(int, error) { t.Error("lines were lost") })
 	m := newLoggedMarketplace(t, log)
-	tried := map[string]bool{"POST /demo/faults": true} // it is about servers
+	tried := map[string]bool{"POST /demo/faults": true, "POST /demo/marketplace": true} // they name no payment or account
 	for _, step := range steps {
 		method, path, _ := strings.Cut(step.request, " ")
 		r := request(method, path, step.body, "Authorization: Bearer platform")

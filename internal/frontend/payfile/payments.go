@@ -302,7 +302,7 @@ func (r *paymentReader) finish() (err error) {
 		}
 	}
 	for i, c := range r.table.courseHeader {
-		if h := fold(c.text); h != "" && !slices.ContainsFunc([]string{"set", "transaction", "live"}, func(w string) bool { return strings.Contains(h, w) }) {
+		if h := fold(c.text); h != "" && !slices.ContainsFunc([]string{"set", "transaction", "command", "live"}, func(w string) bool { return strings.Contains(h, w) }) {
 			r.Ignored = append(r.Ignored, Column{Letter: columnLetter(i), Header: c.text})
 		}
 	}

@@ -54,7 +54,10 @@ func startDemo(t *testing.T) *bank {
 	t.Cleanup(func() { demo.Stop(syscall.SIGTERM) })
 	_, err = process.Await(bound, "the demo is ready", func() (bool, string) { return strings.Contains(demo.Log(), "may be stopped now: yes"), demo.Log() })
 	must(t, err)
-	return &bank{url: regexp.MustCompile(`http://[\d.:]+`).FindString(demo.Log())}
+	return &bank{
+		url: regexp.MustCompile(`http://[\d.:]+`).FindString(demo.Log()), program: raftbank(t),
+		config: regexp.MustCompile(`RAFTBANK_CONFIG=(.*)`).FindStringSubmatch(demo.Log())[1],
+	}
 }
 
 // label is that of the protected bank.

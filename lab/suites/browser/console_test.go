@@ -37,16 +37,19 @@ func TestConsole(t *testing.T) {
 			{"company parts", testCompanyParts}, {"opened capture", testOpenedCapture}, {"company costs", testCompanyCosts}, {"shortfall", testShortfall},
 			{"other accounts", testOtherAccounts}, {"holds first on a phone", testHoldsFirstOnAPhone},
 			{"keyboard", testKeyboard}, {"phone", testPhone}, {"books", testBooks}, {"label", testLabel}, {"nine places", testNinePlaces},
-			{"inspection", testInspection}, {"roles", testRoles}, {"shop", testShop},
+			{"inspection", testInspection}, {"consensus", testConsensusWithoutDemo}, {"roles", testRoles}, {"shop", testShop},
 		} {
 			p.run(step.name, func(p *page) { step.test(p, b) })
 		}
 	})
 	t.Run("demo", func(t *testing.T) {
 		b := startDemo(t)
-		p := browse(t, b.url)
+		p := browseAt(t, b.url, "#/consensus")
 		p.pressed = pressed
 		p.inspected = inspected
+		testConsensus(p, b)
+		p.use(screens[0])
+		p.follow("Overview")
 		testMarket(p, b)
 		testFaults(p, b)
 		testGrow(p, b)

@@ -34,6 +34,8 @@ func testMarket(p *page, b *bank) {
 	p.shows("PREPARE")
 	p.inspect("an order with its timeline", screens)
 	p.follow("Overview")
+	p.press("Stop the marketplace")
+	p.press("Start the marketplace")
 }
 
 // testFaults presses the fault buttons, which are visible without opening anything.
@@ -42,11 +44,11 @@ func testFaults(p *page, b *bank) {
 		server := send[client.Status](p.t, b, "GET /v1/status", "").Shards[1].Servers[1]
 		return server.Up && server.Note == ""
 	}
-	for _, c := range []struct{ fault, state, repair string }{
-		{"Kill", "killed", "Restart"}, {"Pause", "paused", "Resume"}, {"Cut off", "cut off", "Reconnect"},
+	for _, c := range []struct{ fault, state, absence, repair string }{
+		{"Kill", "killed", "down", "Restart"}, {"Pause", "paused", "down", "Resume"}, {"Cut off", "cut off", "out of contact with a leader", "Reconnect"},
 	} {
 		p.press(c.fault + " server 5")
-		p.shows("Server 5 is down. The bank is still available.", "Server 5 "+c.state)
+		p.shows("Server 5 is "+c.absence+". The bank is still available.", "Server 5 "+c.state)
 		if serves() {
 			p.t.Errorf("%s server 5: it still serves", c.fault)
 		}
@@ -105,7 +107,7 @@ func testInDoubt(p *page, b *bank) {
 		defer close(sent)
 		_, _, _ = b.try("PUT", "/v1/transfers/doubtful", `{"parts":[{"from":"50","to":"2050","amount":"1"}]}`) // the outcome is read below
 	}()
-	p.until("/C3 is (unavailable|not serving requests)/.test(probe.text())") // the latter once the leader has stepped down
+	p.shows("C3 is unavailable", "no majority")
 	p.shows("A payment is in doubt")
 	p.press("Resolve")
 	key := evaluate[string](p, "document.querySelector('[data-action=resolve]').dataset.key")
@@ -122,10 +124,20 @@ func TestPictures(t *testing.T) {
 	if *pictures == "" {
 		t.Skip("only with -pictures DIR")
 	}
-	p := browse(t, startDemo(t).url)
+	p := browseAt(t, startDemo(t).url, "#/consensus")
 	save := func(name string, take chromedp.Action[[]byte]) {
 		p.savePicture(filepath.Join(*pictures, name+".png"), take)
 	}
+	p.press("Transfer")
+	p.tells("posts", "posts", "applies", "applies")
+	p.stepTo("Phase 2")
+	p.stepTo("(the FINISH)")
+	p.until("scrollTo(0, 0), document.activeElement.blur(), true")
+	p.use(laptops[1])
+	save("consensus", chromedp.CaptureScreenshot())
+	p.use(laptops[0])
+	save("consensus-dark", chromedp.CaptureScreenshot())
+	p.follow("Overview")
 	p.use(screen{1400, 1400, "light"})
 	// The chart spans a minute. Waiting inside the page leaves the processor to the bank.
 	for _, percent := range []int{0, 25, 50, 75} {

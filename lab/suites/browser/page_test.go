@@ -43,7 +43,10 @@ type page struct {
 }
 
 // browse starts a browser on a console. Its time zone is not UTC, which is the bank's.
-func browse(t *testing.T, url string) *page {
+func browse(t *testing.T, url string) *page { return browseAt(t, url, "") }
+
+// browseAt is browse with another first page.
+func browseAt(t *testing.T, url, address string) *page {
 	t.Helper()
 	p := &page{t: t, url: url, downloads: t.TempDir(), pressed: map[string]bool{}}
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.StartTimeout(bound), chromedp.IgnoreCertErrors, chromedp.Env("TZ=Europe/Berlin"))
@@ -61,7 +64,7 @@ func browse(t *testing.T, url string) *page {
 	must(t, err)
 	// A headless window never has the focus, and so would not show where it is.
 	p.do("focus the window", command(emulation.SetFocusEmulationEnabled, emulation.SetFocusEmulationEnabledParams{Enabled: true}))
-	p.do("open the console", chromedp.EmulateViewport(1400, 900), chromedp.Navigate(url))
+	p.do("open the console", chromedp.EmulateViewport(1400, 900), chromedp.Navigate(url+address))
 	return p
 }
 

@@ -212,14 +212,14 @@ func TestCheckStorage(t *testing.T) {
 	}
 	b.age(10_000)
 	b.untilAll("the search index reads no more", func(s *client.ServerStatus) bool { return s.Counters["search_rows"] >= 10_000 })
-	b.want(0, "status -o table", "No complete scrub yet")
+	b.untilAll("no scrub is complete", func(s *client.ServerStatus) bool { return !s.Storage.Scrubbed })
 	b.flip(70, 1, 2)
 	check(0, client.StorageRepaired, client.StorageRepaired, client.StorageIntact)
 	b.must(b.Kill(3))
 	check(4, client.StorageIntact, client.StorageIntact, client.StorageUnchecked)
 	b.must(b.Start(3))
 	b.serving(3)
-	b.want(0, "status -o table", "Last complete scrub of servers 1, 2 and 3")
+	b.untilAll("a scrub is complete", func(s *client.ServerStatus) bool { return s.Storage.Scrubbed })
 
 	for _, n := range []int{1, 3} {
 		segments, err := filepath.Glob(filepath.Join(b.DataDir(n), "log-*.seg"))

@@ -60,7 +60,7 @@ func TestLessonsRun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		o := command(t, string(text), "demo", "--acts=false")
+		o := command(t, string(text), "demo", "--acts=false", "--marketplace=false")
 		want(t, o, 0, "none lost, none added. No money is in transit.                 OK")
 		for _, bad := range []string{"unknown command", "VIOLATION", "FAILED", "panic"} {
 			if strings.Contains(o.Out+o.Err, bad) {

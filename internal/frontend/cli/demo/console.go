@@ -4,93 +4,113 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"slices"
+	"strconv"
+	"strings"
 	"sync"
-	"sync/atomic"
-	"time"
 
 	"raftbank/client"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/sandbox"
+	"raftbank/internal/frontend/cli/scenes"
 	"raftbank/internal/frontend/cli/shell"
 	"raftbank/internal/frontend/httpapi"
 )
 
-// The marketplace that runs while the console is open.
-const (
-	watchedFor = 3 * time.Second // after the console's last request
-	orderEvery = 400 * time.Millisecond
-	maxOrders  = 64 // in flight; those on an unavailable cluster wait
-)
-
-// ServeConsole adds the routes for the console's fault buttons, and runs a small marketplace while
-// the console is open. observe receives the results of its payments. stop ends it.
+// ServeConsole adds the demo's routes for the console, and runs a small marketplace while the
+// console's overview is open. observe receives the results of its payments. stop ends it.
 func (d *Demo) ServeConsole(api *httpapi.API, observe func(client.Result)) (stop func()) {
-	var polled atomic.Int64 // time of the console's last request, in Unix nanoseconds
+	var orders marketSwitch
+	orders.on.Store(d.Marketplace)
 	api.HandleFunc("GET /demo", func(w http.ResponseWriter, _ *http.Request) {
-		polled.Store(time.Now().UnixNano())
+		orders.watch()
 		conditions := map[int]string{}
 		for _, s := range d.Bank.Topology().Servers() {
 			conditions[int(s.ID)] = d.Bank.Condition(int(s.ID))
 		}
-		writeJSON(w, http.StatusOK, map[string]any{"servers": conditions})
+		writeJSON(w, http.StatusOK, map[string]any{"servers": conditions, "marketplace": orders.on.Load()})
 	})
-	api.HandleFunc("POST /demo/faults", d.serveFault)
+	api.HandleFunc("POST /demo/marketplace", orders.serve)
+	api.HandleFunc("POST /demo/faults", d.serveLine)
+	api.HandleFunc("GET /demo/consensus", func(w http.ResponseWriter, r *http.Request) {
+		number, _ := strconv.Atoi(r.FormValue("action")) // without one, the latest is shown
+		writeJSON(w, http.StatusOK, d.History.Report(r.Context(), number))
+	})
+	m := newMarket(d.Client, func(r client.Result) {
+		d.History.Ignore(r.Transfer.ID.String())
+		observe(r)
+	})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	running.Go(func() {
-		m := newMarket(d.Client, observe)
-		tick := time.NewTicker(orderEvery)
-		defer tick.Stop()
-		inFlight := make(chan struct{}, maxOrders)
-		for open, n := false, firstOrder; ; {
-			select {
-			case <-ctx.Done():
-				return
-			case <-tick.C:
-			}
-			switch {
-			case time.Since(time.Unix(0, polled.Load())) > watchedFor, len(inFlight) == maxOrders:
-			case !open:
-				open = m.open(ctx) == nil // it fails while the servers start, and can be repeated
-			default:
-				order := n
-				n++
-				inFlight <- struct{}{}
-				running.Go(func() {
-					m.sell(ctx, order)
-					<-inFlight
-				})
-			}
-		}
-	})
+	running.Go(func() { orders.run(ctx, m) })
 	return func() { cancel(); running.Wait() }
 }
 
-// serveFault runs one of the shell's fault commands, or Grow.
-func (d *Demo) serveFault(w http.ResponseWriter, r *http.Request) {
+// payingCommands are the shell's commands that send transfers.
+var payingCommands = []string{"Transfer", "FileTransfer", "Hold", "Refund", "Reverse", "Resolve", "Cancel", "CrashClient", "CutLeader"}
+
+// BeginScene starts a scene of the page "Consensus" if a line sends transfers or changes servers.
+// Call end when the line has run.
+func (d *Demo) BeginScene(l shell.Line) (end func()) {
+	pays := slices.Contains(payingCommands, l.Name)
+	if !pays && !l.Fault && l.Name != shell.Grow {
+		return func() {}
+	}
+	title := strings.Join(append([]string{l.Name}, l.Args...), " ")
+	title, _, _ = strings.Cut(title, " -") // flags may have a reference, metadata or a token
+	return d.History.Begin(scenes.Action{Title: title, Pays: pays, Crashes: l.Name == "CrashClient"})
+}
+
+// serveLine runs a line of the shell for the console.
+func (d *Demo) serveLine(w http.ResponseWriter, r *http.Request) {
 	var q struct {
 		Line string `json:"line"`
 	}
-	var l shell.Line
-	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<10)).Decode(&q)
-	if err == nil {
-		l, err = shell.Parse(q.Line)
+	if !readJSON(w, r, &q) {
+		return
 	}
-	text := ""
-	switch {
-	case err != nil:
-	case l.Name == shell.Grow:
-		text, err = d.Grow(r.Context(), l.Args)
-	case l.Fault:
-		text, err = sandbox.RunFault(r.Context(), d.Bank, l.Name, l.Args)
-	default:
-		err = exit.Usagef("%q is not a fault command", q.Line)
-	}
+	text, err := d.runLine(r.Context(), q.Line)
 	if err != nil {
-		writeJSON(w, http.StatusConflict, map[string]string{"title": "The command failed", "detail": err.Error(), "code": client.CodeRefused, "retry": "no"})
+		writeFailure(w, err)
 		return
 	}
 	writeJSON(w, http.StatusOK, map[string]string{"text": text})
+}
+
+// runLine runs a fault command, Grow, or a plain Transfer.
+func (d *Demo) runLine(ctx context.Context, text string) (string, error) {
+	l, err := shell.Parse(text)
+	if err != nil {
+		return "", err
+	}
+	if !l.Fault && l.Name != shell.Grow && l.Name != "Transfer" {
+		return "", exit.Usagef("%q is not a fault command", text)
+	}
+	defer d.BeginScene(l)()
+	switch l.Name {
+	case shell.Grow:
+		return d.Grow(ctx, l.Args)
+	case "Transfer":
+		return d.Bank.Transfer(ctx, l.Args)
+	}
+	return sandbox.RunFault(ctx, d.Bank, l.Name, l.Args)
+}
+
+// readJSON decodes a request's body. If it is invalid, readJSON responds and returns false.
+func readJSON(w http.ResponseWriter, r *http.Request, v any) bool {
+	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<10)).Decode(v)
+	if err != nil {
+		writeFailure(w, err)
+	}
+	return err == nil
+}
+
+func writeFailure(w http.ResponseWriter, err error) {
+	detail := err.Error()
+	if hint := exit.From(err).Err.Hint; hint != "" {
+		detail += "\n" + hint
+	}
+	writeJSON(w, http.StatusConflict, map[string]string{"title": "The command failed", "detail": detail, "code": client.CodeRefused, "retry": "no"})
 }
 
 func writeJSON(w http.ResponseWriter, status int, v any) {

@@ -1,3 +1,3 @@
 // Package demo runs the scripted tour of "raftbank demo", and gives the web console its fault
-// buttons and background load.
+// buttons, its scenes and its background load.
 package demo

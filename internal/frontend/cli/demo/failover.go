@@ -12,6 +12,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/core/shard"
 	"raftbank/internal/frontend/cli/sandbox"
+	"raftbank/internal/frontend/cli/scenes"
 	"raftbank/internal/text/human"
 )
 
@@ -79,6 +80,7 @@ func (l *load) work(ctx context.Context, from, to shard.Cluster) {
 			return
 		}
 		l.d.Observe(r)
+		l.d.History.Ignore(t.ID.String())
 		if r.Outcome == client.Committed || r.Outcome == client.Aborted {
 			now := time.Now()
 			l.mu.Lock()
@@ -119,7 +121,8 @@ func (d *Demo) killLeader(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := d.Bank.Processes.Kill(before.Server); err != nil {
+	defer d.History.Begin(scenes.Action{Title: "Kill and restart a leader under load"})()
+	if err := d.Bank.Inject(ctx, "Kill", before.Server); err != nil {
 		return err
 	}
 	killed := time.Now()
@@ -150,7 +153,7 @@ func (d *Demo) killLeader(ctx context.Context) error {
 		return err
 	}
 	say("%s acknowledges transfers again. The other clusters answered %s in the meantime", killedCluster, human.Count(others))
-	if err := d.Bank.Processes.Start(before.Server); err != nil {
+	if err := d.Bank.Inject(ctx, "Restart", before.Server); err != nil {
 		return err
 	}
 	back, err := d.Bank.AwaitLeader(ctx, cluster)

@@ -14,6 +14,7 @@ import (
 	"raftbank/examples"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/sandbox"
+	"raftbank/internal/frontend/cli/scenes"
 	"raftbank/internal/text/safetext"
 )
 
@@ -21,8 +22,12 @@ import (
 type Options struct {
 	Bank   *sandbox.Bank
 	Client Client
-	Out    io.Writer
-	Color  bool // headings are bold
+	// History is the Observer of Bank.
+	History *scenes.History
+	// Marketplace says whether the console's marketplace is switched on at the start.
+	Marketplace bool
+	Out         io.Writer
+	Color       bool // headings are bold
 	// Exec runs a line of the shell with its output on Out, and returns the exit code.
 	Exec func(ctx context.Context, line string) int
 	// LastID returns the transfer id that Exec printed last.
@@ -85,9 +90,10 @@ func (d *Demo) Tour(ctx context.Context) error {
 	if err := d.Start(ctx); err != nil {
 		return err
 	}
+	clusters := d.Bank.Topology().Founding().Clusters
 	d.heading("[2/7] Transfers: within a cluster, across clusters, and with insufficient funds")
 	d.run(ctx, "Transfer 1 2 1", exit.OK)
-	d.run(ctx, "Transfer 3 1003 4", exit.OK)
+	d.run(ctx, fmt.Sprintf("Transfer 3 %s 4", clusters[1].Range.First+2), exit.OK)
 	crossed := d.LastID()
 	d.run(ctx, "Transfer 5 6 99", exit.Refused)
 	d.run(ctx, "GetTransfer "+crossed, exit.OK)
@@ -102,7 +108,7 @@ func (d *Demo) Tour(ctx context.Context) error {
 		return err
 	}
 	d.heading("[5/7] Kill the coordinator after all shards voted YES, before it sends the outcome")
-	d.run(ctx, "CrashClient 4 7 2007 5", exit.OK)
+	d.run(ctx, fmt.Sprintf("CrashClient 4 7 %s 5", clusters[2].Range.First+6), exit.OK)
 	d.heading("[6/7] What a server has committed")
 	d.run(ctx, "PrintDatastore 3 --limit 3", exit.OK)
 	d.heading("[7/7] Is all the money there, and do all servers agree?")
@@ -113,7 +119,10 @@ func (d *Demo) Tour(ctx context.Context) error {
 
 // Start starts the servers and prints the leaders.
 func (d *Demo) Start(ctx context.Context) error {
-	if err := d.Bank.Start(ctx); err != nil {
+	end := d.History.Begin(scenes.Action{Title: "Start of the bank"})
+	err := d.Bank.Start(ctx)
+	end()
+	if err != nil {
 		return err
 	}
 	d.run(ctx, "Leaders", exit.OK)

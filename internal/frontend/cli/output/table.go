@@ -25,6 +25,9 @@ type Style struct {
 	Workbook *workbook.Writer
 	// ShortenIDs abbreviates the cells of an id column in place, for a table that is too wide.
 	ShortenIDs func(cells []string)
+	// AlignWith has rows of other tables with the same columns. The table format lays a table out as
+	// if it had them too.
+	AlignWith [][]string
 	// IsBankAccount reports whether a name, such as @fees, is one of the bank's own accounts.
 	IsBankAccount func(name string) bool
 }
@@ -54,6 +57,8 @@ func parseColumns(names string) []column {
 
 // fit aligns rows, and drops optional columns until they fit the width.
 func (s Style) fit(cols []column, optional string, rows [][]string) []string {
+	own := len(rows)
+	rows = slices.Concat(rows, s.AlignWith)
 	shown := make([][]string, len(cols)) // by column, with the header first
 	for c, col := range cols {
 		shown[c] = []string{strings.TrimSuffix(human.Words(col.name), " us")} // such cells have their own unit
@@ -83,10 +88,10 @@ func (s Style) fit(cols []column, optional string, rows [][]string) []string {
 			shown[c] = nil
 		}
 	}
-	lines := make([]string, len(rows)+1)
+	lines := make([]string, own+1)
 	for c, cells := range shown {
 		width := cellWidth(cells)
-		for i, cell := range cells {
+		for i, cell := range cells[:min(len(cells), len(lines))] {
 			pad := strings.Repeat(" ", width-TextWidth(cell))
 			if cols[c].right {
 				lines[i] += "  " + pad + s.Color(cell)

@@ -36,6 +36,8 @@ type Bank struct {
 	Processes  *supervisor.Supervisor
 	// Client is how the bank's state is observed. Set it before Start.
 	Client Client
+	// Observer, if set before Start, is told of all faults, and makes the servers record events.
+	Observer Observer
 	// Patience replaces Timeout in Await if it is not zero.
 	Patience time.Duration
 
@@ -50,6 +52,7 @@ type Bank struct {
 // Client is the part of *client.Client that a Bank needs.
 type Client interface {
 	Balance(context.Context, client.Account) (client.AccountBalance, error)
+	Transfer(context.Context, client.Transfer) (client.Result, error)
 	Status(context.Context) (client.Status, error)
 	GetTransfer(context.Context, client.ID) (client.TransferRecord, error)
 	Resolve(context.Context, client.ID) (client.Result, error)
@@ -103,7 +106,11 @@ func WriteFile(name string, text []byte) error {
 
 // serverArgs returns the arguments of server n's process.
 func (b *Bank) serverArgs(n int) []string {
-	return []string{"server", fmt.Sprint(n), "--config", b.ConfigPath, "--data-dir", filepath.Join(b.Dir, fmt.Sprint(n)), "--exit-with-stdin", "--allow-faults"}
+	args := []string{"server", fmt.Sprint(n), "--config", b.ConfigPath, "--data-dir", filepath.Join(b.Dir, fmt.Sprint(n)), "--exit-with-stdin", "--allow-faults"}
+	if b.Observer != nil {
+		args = append(args, "--record-events")
+	}
+	return args
 }
 
 // Start starts every server and waits until the bank is ready.
@@ -229,6 +236,7 @@ func (b *Bank) largestGroup(c *shard.Cluster) (most int) {
 }
 
 // Condition returns "killed", "paused" or "cut off" for a server with that fault, and otherwise "".
+// A server is cut off if it reaches no other server of its cluster.
 func (b *Bank) Condition(n int) string {
 	switch b.Processes.State(n) {
 	case supervisor.Dead:
@@ -238,7 +246,9 @@ func (b *Bank) Condition(n int) string {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if len(b.blocked[n]) == len(b.Topology().Servers())-1 {
+	_, c, _ := b.Topology().Server(shard.ServerID(n))
+	reaches := func(s shard.Server) bool { return int(s.ID) != n && !slices.Contains(b.blocked[n], int(s.ID)) }
+	if len(b.blocked[n]) > 0 && !slices.ContainsFunc(c.Servers, reaches) {
 		return "cut off"
 	}
 	return ""

@@ -26,6 +26,8 @@ type Faults interface {
 	// CrashClient kills a coordinator at a crash point of docs/internals/protocol/invariants.md.
 	// args has the transfer's accounts and amount, or is empty.
 	CrashClient(ctx context.Context, point int, args []string) (string, error)
+	// CutLeader cuts off the leader of the payer's cluster, and at once sends the transfer in args.
+	CutLeader(ctx context.Context, args []string) (string, error)
 	// Leader returns the leader of a cluster.
 	Leader(ctx context.Context, id shard.ID) (int, error)
 	// Servers returns the servers of a cluster that are in one of the states, or all of them if
@@ -48,6 +50,8 @@ func RunFault(ctx context.Context, f Faults, name string, args []string) (string
 		return f.Partition(ctx, groups)
 	case "Heal":
 		return f.Heal(ctx)
+	case "CutLeader":
+		return f.CutLeader(ctx, args)
 	case "CrashClient":
 		const example = "for example: CrashClient 4 7 2007 1"
 		if len(args) != 1 && len(args) != 4 {

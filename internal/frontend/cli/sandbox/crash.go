@@ -104,6 +104,14 @@ func (b *Bank) crashTransfer(point int, args []string) (client.Transfer, error) 
 			args[2] = "1000000"
 		}
 	}
+	return b.parseTransfer(args)
+}
+
+// parseTransfer parses X Y AMT, and gives the transfer a new id.
+func (b *Bank) parseTransfer(args []string) (client.Transfer, error) {
+	if len(args) != 3 {
+		return client.Transfer{}, exit.Usagef("a transfer needs a payer, a payee and an amount, for example: 1 2 3")
+	}
 	r, err := precheck.Parse(args[0], args[1], args[2])
 	if err != nil {
 		return client.Transfer{}, exit.Usagef("%v", err)
@@ -138,7 +146,7 @@ func (b *Bank) runCrash(ctx context.Context, point int, t client.Transfer) (repo
 		return "", exit.Errorf(client.CodeInternal, "the client did not reach crash point %d within %s", point, Timeout)
 	case err == nil, errors.As(err, &exited) && exited.ExitCode() >= 0:
 		return "", exit.Errorf(client.CodeRefused, "the client exited before crash point %d: %s", point, why).
-			Hint("crash points are for transfers between two shards, for example: CrashClient 4 7 2007 1")
+			Hint("crash points are for transfers between two clusters, and point 6 needs more money than the payer has. For an example, run: CrashClient %d", point)
 	case exited == nil:
 		return "", exit.Errorf(client.CodeInternal, "run the client: %v", err)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"raftbank/client"
@@ -54,27 +55,36 @@ func (b *Bank) DownSince(n int) time.Time {
 	return at
 }
 
+// processFaults has the commands that change a server's process.
+var processFaults = map[string]struct {
+	did, meaning string
+	apply        func(*supervisor.Supervisor, int) error
+}{
+	"Kill":    {"killed", "It loses its memory but keeps its disk, and its record ends here.", (*supervisor.Supervisor).Kill},
+	"Pause":   {"paused", "It keeps its memory but does nothing, and messages to it wait.", (*supervisor.Supervisor).Pause},
+	"Resume":  {"resumed", "It continues where it stopped, unaware of what has happened since.", (*supervisor.Supervisor).Resume},
+	"Restart": {"restarted", "It knows only what is on its disk.", (*supervisor.Supervisor).Start},
+}
+
+// Inject is Change without the wait for the bank's reaction.
+func (b *Bank) Inject(ctx context.Context, fault string, n int) error {
+	f := processFaults[fault]
+	label := fmt.Sprintf("server %d is %s", n, f.did)
+	sentence := fmt.Sprintf("Server %d is %s. %s", n, f.did, f.meaning)
+	err := b.observed(ctx, label, sentence, func() error { return f.apply(b.Processes, n) })
+	if err != nil || !b.running(n) {
+		return err
+	}
+	return b.sendBlocks(ctx, n) // it has missed any change of the partitions
+}
+
 // Change implements Faults.
 func (b *Bank) Change(ctx context.Context, fault string, n int) (string, error) {
 	_, c, ok := b.Topology().Server(shard.ServerID(n))
 	if !ok {
 		return "", b.unknown(fmt.Sprintf("server %d", n))
 	}
-	var err error
-	did := ""
-	switch fault {
-	case "Kill":
-		did, err = "killed", b.Processes.Kill(n)
-	case "Pause":
-		did, err = "paused", b.Processes.Pause(n)
-	case "Resume":
-		did, err = "resumed", b.Processes.Resume(n)
-	case "Restart":
-		did = "restarted"
-		if err = b.Processes.Start(n); err == nil {
-			err = b.sendBlocks(ctx, n) // a new process does not know about the partition
-		}
-	}
+	err := b.Inject(ctx, fault, n)
 	if err != nil {
 		e := exit.Errorf(client.CodeRefused, "%v", err)
 		if !b.Processes.Running(n) {
@@ -82,7 +92,7 @@ func (b *Bank) Change(ctx context.Context, fault string, n int) (string, error) 
 		}
 		return "", e
 	}
-	return b.awaitRecovery(ctx, fmt.Sprintf("%s server %d of %s", did, n, c.Shard), *c)
+	return b.awaitRecovery(ctx, fmt.Sprintf("%s server %d of %s", processFaults[fault].did, n, c.Shard), *c)
 }
 
 // awaitRecovery waits until the clusters have reacted to a fault, and appends their state to did.
@@ -114,7 +124,9 @@ func (b *Bank) Partition(ctx context.Context, groups [][]int) (string, error) {
 			blocked[n] = slices.Concat(slices.Delete(slices.Clone(groups), i, i+1)...)
 		}
 	}
-	if err := b.setBlocks(ctx, blocked); err != nil {
+	sentence := fmt.Sprintf("The network is cut between the servers %s. Clients still reach all of them.", describeGroups(groups))
+	err := b.observed(ctx, "the network is partitioned", sentence, func() error { return b.setBlocks(ctx, blocked) })
+	if err != nil {
 		return "", err
 	}
 	var divided []shard.Cluster
@@ -131,9 +143,20 @@ func (b *Bank) Partition(ctx context.Context, groups [][]int) (string, error) {
 	return b.awaitRecovery(ctx, "partitioned the network", divided...)
 }
 
+// describeGroups returns a text such as "[1] and [2 3]".
+func describeGroups(groups [][]int) string {
+	var texts []string
+	for _, group := range groups {
+		texts = append(texts, fmt.Sprint(group))
+	}
+	return strings.Join(texts, " and ")
+}
+
 // Heal implements Faults.
 func (b *Bank) Heal(ctx context.Context) (string, error) {
-	if err := b.setBlocks(ctx, nil); err != nil {
+	err := b.observed(ctx, "the network is healed", "The network is healed, so all servers reach each other again.",
+		func() error { return b.setBlocks(ctx, nil) })
+	if err != nil {
 		return "", err
 	}
 	return b.awaitRecovery(ctx, "healed the network", b.Client.Topology().Clusters...)
@@ -145,7 +168,7 @@ func (b *Bank) setBlocks(ctx context.Context, blocked map[int][]int) error {
 	b.blocked = blocked
 	b.mu.Unlock()
 	for _, s := range b.Topology().Servers() {
-		if n := int(s.ID); b.Processes.Running(n) { // the others get it when they restart
+		if n := int(s.ID); b.Processes.Running(n) { // the others get it when they run again
 			if err := b.sendBlocks(ctx, n); err != nil {
 				return exit.Errorf(client.CodeUnavailable, "cannot inject the fault into server %d: %v", n, err)
 			}

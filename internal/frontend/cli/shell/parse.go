@@ -58,6 +58,7 @@ func commands() []*command {
 		{name: "Partition", aliases: "cut split", args: "1,2|3", help: "cut the network between groups of servers; with C1, isolate its leader", fault: true},
 		{name: "Heal", aliases: "mend", help: "remove all network partitions", fault: true},
 		{name: "CrashClient", aliases: "crash-client", args: "POINT [X Y AMT]", help: "kill a coordinator at crash point 1 to 9", fault: true},
+		{name: "CutLeader", aliases: "cut-leader", args: "X Y AMT", help: "cut off the leader of X's cluster just before it gets this transfer", fault: true},
 		{name: "help", aliases: "? h", help: "show this list"},
 		{name: "exit", aliases: "quit q bye", help: "leave the shell"},
 	}

@@ -19,6 +19,26 @@ const clusterNames = (clusters) => listed(clusters.map((c) => c.cluster));
 export const serves = (server) => server.up && !server.note;
 
 /** @param {api.Server} server */
+export const answers = (server) => server.up || server.role === "waiting";
+
+/** @param {api.Server} server */
+const lacksLeader = (server) => server.up && server.note === "has no contact with a leader";
+
+/**
+ * Says why servers do not serve: "Server 4 is down, and server 5 is out of contact with a leader."
+ * @param {api.Server[]} servers
+ */
+function absence(servers) {
+  const groups = Object.entries({
+    down: servers.filter((s) => !answers(s)),
+    "out of contact with a leader": servers.filter(lacksLeader),
+    "not ready": servers.filter((s) => answers(s) && !lacksLeader(s)),
+  });
+  const clauses = groups.filter(([, group]) => group.length).map(([state, group]) => `${names(group)} ${are(group)} ${state}`);
+  return `${capital(clauses.join(", and "))}.`;
+}
+
+/** @param {api.Server} server */
 export const hasDamage = ({ storage }) => Boolean(storage?.history_damage ?? storage?.index_damage ?? storage?.restart_unsafe);
 
 /**
@@ -41,11 +61,12 @@ export function assess(cluster) {
   const pending = cluster.servers.find((s) => s.applied === applied)?.pending_servers ?? [];
   const voters = cluster.servers.filter((s) => !pending.includes(s.server));
   const serving = voters.filter(serves);
+  const ready = voters.filter((s) => serves(s) || lacksLeader(s));
   return {
     ...cluster, newest, voters,
     away: voters.filter((s) => !serves(s)),
     late: serving.filter((s) => newest - s.applied > farBehind),
-    majority: serving.length > voters.length / 2,
+    majority: ready.length > voters.length / 2,
     spare: serving.length - 1 > voters.length / 2,
     led: cluster.servers.some((s) => s.server === cluster.leader && s.up),
   };
@@ -68,7 +89,7 @@ export function health(status) {
   const electing = clusters.filter((c) => c.majority && !c.led);
   const away = clusters.flatMap((c) => c.away);
   const late = clusters.flatMap((c) => c.late);
-  const noted = stopped.flatMap((c) => c.away).filter((s) => s.up && s.note);
+  const noted = stopped.flatMap((c) => c.away).filter((s) => s.up && s.note && !lacksLeader(s));
   const alarm = noted.find((s) => s.awaited_servers) ?? noted.at(0); // data may be lost
   const { split } = status;
   const halted = [...stopped, ...electing];
@@ -83,13 +104,13 @@ export function health(status) {
     return { state: "no", sentence: `${clusterNames(stopped)} ${are(stopped)} not serving requests.`, detail: `Server ${alarm.server}: ${alarm.note ?? ""}` };
   }
   if (stopped.length === clusters.length) {
-    return { state: "no", sentence: "The bank is unavailable.", detail: `${capital(names(away))} ${are(away)} down. Each cluster needs a majority of its servers.` };
+    return { state: "no", sentence: "The bank is unavailable.", detail: `${absence(away)} Each cluster needs a majority of its servers.` };
   }
   if (stopped.length) {
     const down = stopped.flatMap((c) => c.away);
     return {
       state: "no", sentence: `${clusterNames(stopped)} ${are(stopped)} unavailable.`,
-      detail: `${capital(names(down))} ${are(down)} down. Accounts on the other clusters can still be used.`,
+      detail: `${absence(down)} The rest are no majority. Accounts on the other clusters can still be used.`,
     };
   }
   const link = status.broken_links?.at(0);
@@ -100,12 +121,12 @@ export function health(status) {
     };
   }
   if (electing.length) {
-    return { state: "warn", sentence: `${clusterNames(electing)} ${are(electing)} electing a leader.`, detail: "Payments wait for about a second." };
+    return { state: "warn", sentence: `${clusterNames(electing)} ${are(electing)} electing a leader.`, detail: "That takes about a second if a majority of the servers can reach each other." };
   }
   if (away.length) {
     const tight = clusters.filter((c) => c.away.length && !c.spare);
     return {
-      state: "warn", sentence: `${capital(names(away))} ${are(away)} down. The bank is still available.`,
+      state: "warn", sentence: `${absence(away)} The bank is still available.`,
       detail: tight.length ? `${clusterNames(tight)} cannot tolerate another failure.` : "",
     };
   }

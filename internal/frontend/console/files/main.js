@@ -5,6 +5,7 @@ import { accountsPage } from "./accounts.js";
 import { Problem } from "./api.js";
 import { auditsPage } from "./audits.js";
 import { booksPage } from "./books.js";
+import { consensusPage } from "./consensus.js";
 import { button, byID, el, fill, heading, loading } from "./dom.js";
 import { overviewPage } from "./overview.js";
 import { holdPage, paymentPage } from "./payment.js";
@@ -20,8 +21,8 @@ import { reportFailure } from "./view.js";
 const commonPages = { "accounts/": accountPage, transfers: paymentsPage, "transfers/": paymentPage, "holds/": holdPage };
 
 const bank = {
-  pages: { ...commonPages, "": overviewPage, accounts: accountsPage, books: booksPage, "books/": booksPage, audits: auditsPage },
-  menu: { "": "Overview", accounts: "Accounts", transfers: "Payments", books: "Books", audits: "Audits" },
+  pages: { ...commonPages, "": overviewPage, accounts: accountsPage, books: booksPage, "books/": booksPage, audits: auditsPage, consensus: consensusPage },
+  menu: { "": "Overview", accounts: "Accounts", transfers: "Payments", books: "Books", audits: "Audits", consensus: "Consensus" },
 };
 
 const shop = {

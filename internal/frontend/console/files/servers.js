@@ -1,9 +1,10 @@
 // The card with the clusters and their servers. In the demo it has buttons that inject faults.
 
-import { asProblem, call, get } from "./api.js";
-import { button, dot, el, fill, svg, update } from "./dom.js";
+import { call, get } from "./api.js";
+import { button, dot, el, svg, update } from "./dom.js";
+import { Faults } from "./faults.js";
 import { clock, counted, digits, duration } from "./format.js";
-import { assess, farBehind, hasDamage, health, scrubText, serves } from "./health.js";
+import { answers, assess, farBehind, hasDamage, health, scrubText, serves } from "./health.js";
 import { isDemo, may } from "./session.js";
 import { learnersRow } from "./split.js";
 
@@ -14,14 +15,13 @@ export class Servers {
   #figures = el("div", "figures");
   #clusters = el("div");
   #learners = el("div");
-  #output = el("pre", { class: "output", role: "status", hidden: true });
-  #inside = el("div", "inside", this.#clusters, this.#learners, this.#figures, this.#output);
+  #marketplace = el("span");
+  #inside = el("div", "inside", this.#clusters, this.#learners, this.#figures);
   element = el("details", "card servers", this.#summary, this.#inside);
   demo = false;
   /** @type {api.Status | undefined} */
   status;
-  /** @type {Record<string, string>} what the demo has done to each server: "", killed, paused or cut off */
-  #faults = {};
+  #faults;
   /** @type {Map<string, HTMLElement>} the places that are updated, so that a button survives a refresh */
   #places = new Map();
   /** @type {Map<number, number>} */
@@ -31,6 +31,8 @@ export class Servers {
   /** @param {AbortSignal} signal */
   constructor(signal) {
     this.#signal = signal;
+    this.#faults = new Faults(signal);
+    this.#inside.append(this.#faults.output);
   }
 
   async detectDemo() {
@@ -39,33 +41,45 @@ export class Servers {
     /** @type {HTMLButtonElement} */
     const grow = button("grow", "Grow", () => this.#grow(grow), { title: "Starts three more servers and moves half of C1's accounts to them" });
     this.#inside.prepend(el("div", "head", el("p", "soft", "This is a demo: stop any server or add a cluster, and watch payments continue."),
-      el("div", "line", grow,
-        button("crash-coordinator", "Kill a coordinator", () => this.#inject("CrashClient 4"), { title: "Kills a client in the middle of two-phase commit" }))));
+      el("div", "line", this.#marketplace, grow,
+        button("crash-coordinator", "Kill a coordinator", () => this.#faults.run("CrashClient 4"), { title: "Kills a client in the middle of two-phase commit" }))));
   }
 
   /** @param {HTMLButtonElement} pressed */
   async #grow(pressed) {
     pressed.disabled = true;
-    await this.#inject("Grow C1");
+    await this.#faults.run("Grow C1");
     pressed.disabled = false;
   }
 
-  async refresh() {
+  /** @param {boolean} on */
+  async #switchMarketplace(on) {
+    await call("POST", "/demo/marketplace", { body: { on }, signal: this.#signal });
+    dispatchEvent(new Event("bankchange"));
+  }
+
+  /** @param {string} title of the page while all is well */
+  async refresh(title = "Overview") {
     const [status, live, demo] = await Promise.all([
       get("/v1/status", { signal: this.#signal }),
       get("/console/live", { signal: this.#signal }),
       this.demo && get("/demo", { signal: this.#signal }),
     ]);
     this.status = status;
-    if (demo) this.#faults = demo.servers;
+    if (demo) {
+      this.#faults.conditions = demo.servers;
+      const label = `${demo.marketplace ? "Stop" : "Start"} the marketplace`;
+      update(this.#marketplace, button("marketplace", label, () => this.#switchMarketplace(!demo.marketplace)));
+    }
     const { state, sentence, detail } = health(status);
     update(this.#summary, dot(state, sentence), el("span", "soft", detail));
-    document.title = `${state ? sentence : "Overview"} – raftbank`;
+    document.title = `${state ? sentence : title} – raftbank`;
     update(this.#figures, figures(live.seconds));
     for (const cluster of status.shards.map(assess)) {
       const row = this.#place(cluster.cluster, this.#clusters, () => el("div", { class: "cluster", role: "group", "aria-label": cluster.cluster }));
       update(this.#place(`about ${cluster.cluster}`, row, () => el("div", "about")),
         el("b", {}, cluster.cluster), el("small", {}, `term ${Math.max(...cluster.servers.map((s) => s.term))}`),
+        !cluster.majority && el("small", {}, dot("no", "no majority")),
         cluster.parent !== undefined && el("small", {}, `split from C${cluster.parent}`), size(cluster));
       for (const server of cluster.servers) this.#showServer(server, cluster, row);
     }
@@ -95,61 +109,14 @@ export class Servers {
     const lastSeen = this.#lastSeenMs.get(n);
     const leads = serves(server) && leader === n;
     const box = this.#place(`server ${n}`, row, () => el("div"));
-    box.className = `server ${leads ? "leader" : serves(server) ? "" : "down"}`;
+    box.className = `server ${leads ? "leader" : serves(server) ? "" : answers(server) ? "apart" : "down"}`;
     box.title = scrubText(server);
-    const role = this.#faults[n] || (leads ? "leader" : serves(server) ? server.role : up ? "starting" : "down");
+    const role = this.#faults.conditions[n] || (answers(server) ? server.role : "down");
     const log = newest - applied > farBehind ? `${digits(newest - applied)} entries behind` : `entry ${digits(applied)}`;
     update(this.#place(`state ${n}`, box, () => el("div")), el("span", {}, `Server ${n}`), el("span", "role", role),
       el("progress", { value: up && newest ? Math.min(1, applied / newest).toFixed(2) : 0, "aria-label": `Log of server ${n}` }),
-      el("small", {}, up ? note ?? (hasDamage(server) ? "data is damaged" : log) : lastSeen ? `last seen at ${clock(lastSeen, "seconds")}` : "not responding"));
-    if (this.demo && may("operate")) update(this.#place(`faults ${n}`, box, () => el("div", "faults")), this.#faultButtons(n));
-  }
-
-  /** @param {number} n a server */
-  #faultButtons(n) {
-    /** @param {string} verb */
-    const named = (verb) => ({ "aria-label": `${verb} server ${n}` });
-    switch (this.#faults[n]) {
-      case "killed":
-        return button("restart", "Restart", () => this.#inject(`Restart ${n}`), named("Restart"));
-      case "paused":
-        return button("resume", "Resume", () => this.#inject(`Resume ${n}`), named("Resume"));
-      case "cut off":
-        return button("reconnect", this.#cutOff().length > 1 ? "Reconnect all" : "Reconnect", () => this.#inject("Heal"), named("Reconnect"));
-      default:
-        return [
-          button("kill", "Kill", () => this.#inject(`Kill ${n}`), named("Kill")),
-          button("pause", "Pause", () => this.#inject(`Pause ${n}`), named("Pause")),
-          button("cut-off", "Cut off", () => this.#isolate(n), named("Cut off")),
-        ];
-    }
-  }
-
-  #cutOff() {
-    return Object.keys(this.#faults).filter((server) => this.#faults[server] === "cut off");
-  }
-
-  /**
-   * Cuts off a server, in addition to those that are cut off already.
-   * @param {number} n
-   */
-  #isolate(n) {
-    const alone = [...this.#cutOff(), String(n)];
-    const others = Object.keys(this.#faults).filter((server) => !alone.includes(server));
-    return this.#inject(`Partition ${[...alone, others.join(",")].join("|")}`);
-  }
-
-  /** @param {string} line a fault command of the demo's shell */
-  async #inject(line) {
-    this.#output.hidden = false;
-    fill(this.#output, `> ${line}`);
-    try {
-      const { text } = await call("POST", "/demo/faults", { body: { line }, signal: this.#signal });
-      fill(this.#output, `> ${line}\n${text.trim()}`);
-    } catch (error) {
-      fill(this.#output, `> ${line}\n${asProblem(error).message}`);
-    }
-    dispatchEvent(new Event("bankchange"));
+      el("small", {}, answers(server) ? note ?? (hasDamage(server) ? "data is damaged" : log) : lastSeen ? `last seen at ${clock(lastSeen, "seconds")}` : "not responding"));
+    if (this.demo && may("operate")) update(this.#place(`faults ${n}`, box, () => el("div", "faults")), this.#faults.buttons(n));
   }
 }
 

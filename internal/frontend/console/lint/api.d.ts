@@ -53,5 +53,24 @@ declare namespace api {
   interface OwnerSums extends Omit<Totals, "totals" | "time_zone"> { currencies: OwnerMoney[]; payout_days: number }
   interface Seen { steps: { at_us: number; actor: string; text: string }[] | null }
   interface InDoubt { transfers: Movement[]; more: boolean }
-  interface Demo { servers: Record<string, string> }
+  interface Demo { servers: Record<string, string>; marketplace: boolean }
+
+  // Package scenes documents these.
+  interface Consensus { clusters: Group[]; servers: Replica[]; actions: Action[]; scene?: Scene }
+  interface Group { name: string; first: number; last: number; servers: number[] }
+  interface Replica { server: number; role: string; term: number; commit: number; condition: string; log?: LogEntry[] }
+  interface LogEntry { index: number; term: number; kind: "empty" | "transfer" | "prepare" | "finish" | "tombstone" | "bookkeeping" }
+  interface Action { number: number; title: string; running: boolean }
+  interface Scene extends Action { before: Replica[]; steps: SceneStep[]; heartbeats: number; shortened: boolean }
+  interface SceneStep {
+    at_us: number;
+    style: "raft" | "request" | "note" | "decision" | "fault" | "gap";
+    from: number;
+    to?: number[];
+    lost?: number[];
+    label: string;
+    sentence: string;
+    repeats?: number;
+    changed: Replica[];
+  }
 }

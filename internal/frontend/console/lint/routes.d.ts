@@ -19,6 +19,8 @@ declare namespace routes {
     "/console/seen/{id}": { get: Returns<api.Seen> & { parameters: { path: { id: string } } } };
     "/console/in-doubt": { get: Returns<api.InDoubt> };
     "/demo": { get: Returns<api.Demo> };
+    "/demo/consensus": { get: Returns<api.Consensus> & { parameters: { query?: { action?: number } } } };
+    "/demo/marketplace": { post: Returns<unknown> & { requestBody: Json<{ on: boolean }> } };
     "/demo/faults": { post: Returns<{ text: string }> & { requestBody: Json<{ line: string }> } };
   }
 

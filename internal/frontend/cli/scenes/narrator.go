@@ -1,0 +1,249 @@
+package scenes
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/server/trace"
+	"raftbank/internal/text/human"
+)
+
+// transitMax is how long a message without a record of its receipt counts as still in transit.
+const transitMax = 200 * time.Millisecond
+
+// narrator goes through the events of a scene, and turns them into steps.
+type narrator struct {
+	topology *shard.Topology
+	events   []event // up to the end of the scene
+	state    servers // after the current event
+	before   Server  // the state of the current event's server before that event
+
+	lost       map[int]bool // positions of the sent messages that have no receipt
+	folded     map[int]bool // positions of the messages that an earlier step includes
+	closed     map[connection]bool
+	rejections map[rejection]bool // in the whole scene
+	votes      ballots
+	// supporters has the servers that have voted for each candidate in its current election.
+	supporters map[int][]int
+	// written has the last write of each follower, until the follower has acknowledged it.
+	written map[int]*event
+
+	awaitsCrash    bool // the next client that disconnects is the coordinator that was killed
+	heartbeats     uint64
+	lastHeartbeats map[int]uint64 // each server's count at its previous event
+}
+
+type connection struct {
+	server int
+	conn   uint64
+}
+
+// rejection says that a follower has rejected an AppendEntries that follows an index.
+type rejection struct {
+	follower int
+	index    uint64
+}
+
+// newNarrator returns a narrator for h.events[first:end].
+func newNarrator(h *History, first, end int) *narrator {
+	n := &narrator{
+		topology: h.bank.Topology(), events: h.events[:end], state: h.stateAt(first),
+		lost: lostMessages(h.events, first, h.collectedNs), folded: map[int]bool{}, closed: map[connection]bool{},
+		votes: ballots{}, supporters: map[int][]int{}, written: map[int]*event{}, lastHeartbeats: map[int]uint64{},
+		rejections: map[rejection]bool{},
+	}
+	for i := first; i < end; i++ {
+		if e := &h.events[i]; e.Kind == trace.Sent && e.Message == trace.AppendEntries && e.Refusal != "" {
+			n.rejections[rejection{e.Server, e.Index}] = true
+		}
+	}
+	for i := range first {
+		if e := &h.events[i]; e.Kind == trace.Committed {
+			n.votes.count(n.cluster(e.Server), e.Transfers)
+		}
+	}
+	return n
+}
+
+// lostMessages returns the positions, from first on, of the messages between servers that were sent
+// but not received. A receipt belongs to the latest equal message that has none yet.
+func lostMessages(events []event, first int, collectedNs int64) map[int]bool {
+	type key struct {
+		from     int
+		envelope trace.Envelope
+	}
+	waiting := map[key][]int{}
+	for i := first; i < len(events); i++ {
+		e := &events[i]
+		switch {
+		case e.Peer == Client:
+		case e.Kind == trace.Sent:
+			k := key{e.Server, e.Envelope}
+			waiting[k] = append(waiting[k], i)
+		case e.Kind == trace.Received:
+			k := key{e.Peer, e.Envelope}
+			k.envelope.Peer = e.Server
+			waiting[k] = waiting[k][:max(0, len(waiting[k])-1)]
+		}
+	}
+	lost := map[int]bool{}
+	for _, positions := range waiting {
+		for _, i := range positions {
+			lost[i] = events[i].TimeNs < collectedNs-transitMax.Nanoseconds()
+		}
+	}
+	return lost
+}
+
+// narrate applies the event at a position, and returns its steps.
+func (n *narrator) narrate(i int) []*Step {
+	e := &n.events[i]
+	n.before = n.state[e.Server]
+	n.state.apply(e)
+	n.countHeartbeats(e)
+	var step *Step
+	switch e.Kind {
+	case faultEvent:
+		step = &Step{Style: Fault, Label: e.fault.label, Sentence: e.fault.sentence}
+	case gapEvent:
+		step = gapStep(e)
+	case trace.Started:
+		step = n.started(e)
+	case trace.Changed:
+		step = n.changed(e)
+	case trace.Wrote:
+		step = n.wrote(e)
+	case trace.Committed:
+		return n.committed(e)
+	case trace.Closed:
+		step = n.disconnected(e)
+	case trace.Received:
+		step = n.received(e)
+	case trace.Sent:
+		step = n.sent(i)
+	}
+	if step == nil {
+		return nil
+	}
+	return []*Step{step}
+}
+
+func (n *narrator) countHeartbeats(e *event) {
+	previous, known := n.lastHeartbeats[e.Server]
+	if known && e.State.Heartbeats > previous {
+		n.heartbeats += e.State.Heartbeats - previous
+	}
+	n.lastHeartbeats[e.Server] = e.State.Heartbeats
+}
+
+// received describes a client's request. A server's message is drawn when it is sent.
+func (n *narrator) received(e *event) *Step {
+	granted := e.Message == trace.RequestVote && e.Reply && e.Refusal == "" && e.Term == e.State.Term
+	if granted && !slices.Contains(n.supporters[e.Server], e.Peer) {
+		n.supporters[e.Server] = append(n.supporters[e.Server], e.Peer)
+	}
+	if e.Peer != Client {
+		return nil
+	}
+	step := &Step{Style: CommitMessage, From: Client, To: []int{e.Server}, ids: transferIDs(e.Transfers)}
+	step.Label, step.Sentence = n.request(e, step)
+	return step
+}
+
+// sent describes a message, together with the copies that its sender sends next to other servers.
+func (n *narrator) sent(i int) *Step {
+	if n.folded[i] {
+		return nil
+	}
+	e := &n.events[i]
+	step := &Step{Style: CommitMessage, From: e.Server, ids: transferIDs(e.Transfers)}
+	for j := i; j < len(n.events); j++ {
+		next := &n.events[j]
+		if next.Server != e.Server {
+			continue
+		}
+		if j > i && (!isCopy(e, next) || slices.Contains(step.To, next.Peer)) {
+			break
+		}
+		n.folded[j] = true
+		step.To = append(step.To, next.Peer)
+		if n.lost[j] || n.closed[connection{e.Server, e.Conn}] {
+			step.Lost = append(step.Lost, next.Peer)
+		}
+	}
+	switch {
+	case e.Count == 0:
+		step.Style = RaftMessage
+		step.Label, step.Sentence = n.raftMessage(e, step)
+	case e.Reply:
+		step.Label, step.Sentence = n.reply(e)
+	default:
+		step.Label, step.Sentence = n.request(e, step)
+	}
+	if step.Label == "" {
+		return nil
+	}
+	if len(step.Lost) > 0 {
+		step.Sentence += " It does not reach " + names(step.Lost...) + "."
+	}
+	return step
+}
+
+// isCopy reports whether b sends the same request as a.
+func isCopy(a, b *event) bool {
+	envelope := b.Envelope
+	envelope.Peer = a.Peer
+	sameContent := len(a.Entries) == len(b.Entries) && slices.Equal(a.Transfers, b.Transfers)
+	return b.Kind == trace.Sent && !a.Reply && envelope == a.Envelope && sameContent
+}
+
+func gapStep(e *event) *Step {
+	return &Step{
+		Style: Gap, Label: "gap in the record of " + names(e.Server), Changed: []Server{},
+		Sentence: fmt.Sprintf("The record of %s lacks %s, because a server keeps only its newest ones. "+
+			"Steps may be missing, and messages to it may seem lost.", names(e.Server), human.Plural(e.Count, "event")),
+	}
+}
+
+// note returns a step on the event's server. The sentence begins with that server.
+func note(e *event, label, format string, args ...any) *Step {
+	return &Step{Style: Note, From: e.Server, Label: label, Sentence: says(e, format, args...)}
+}
+
+// says returns a sentence whose subject is the event's server.
+func says(e *event, format string, args ...any) string {
+	return fmt.Sprintf("Server %d ", e.Server) + fmt.Sprintf(format, args...)
+}
+
+// cluster returns the name of a server's cluster.
+func (n *narrator) cluster(server int) string {
+	_, c, _ := n.topology.Server(shard.ServerID(server))
+	return c.Shard.String()
+}
+
+// names returns "the client", "server 2" or "servers 2 and 3".
+func names(numbers ...int) string {
+	if numbers[0] == Client {
+		return "the client"
+	}
+	if len(numbers) == 1 {
+		return fmt.Sprint("server ", numbers[0])
+	}
+	return "servers " + human.Numbers(slices.Sorted(slices.Values(numbers)))
+}
+
+func transferIDs(transfers []trace.Transfer) (ids []string) {
+	for _, t := range transfers {
+		ids = append(ids, t.ID)
+	}
+	return ids
+}
+
+func entryIDs(entries []trace.Entry) (ids []string) {
+	for _, e := range entries {
+		ids = append(ids, e.IDs...)
+	}
+	return ids
+}

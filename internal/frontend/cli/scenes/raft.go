@@ -1,0 +1,213 @@
+package scenes
+
+import (
+	"fmt"
+	"slices"
+
+	"raftbank/internal/core/shard"
+	"raftbank/internal/server/trace"
+)
+
+// This file describes elections and replication.
+
+func (n *narrator) started(e *event) *Step {
+	s := n.state[e.Server]
+	if s.lastIndex() == 0 {
+		return note(e, "starts", "starts as a follower with an empty log.")
+	}
+	return note(e, "starts", "starts as a follower with what it has on disk: term %d, and a log that ends at entry %d.", s.Term, s.lastIndex())
+}
+
+// changed describes a new role or leader. A candidacy is described with its first message.
+func (n *narrator) changed(e *event) *Step {
+	now := e.State
+	switch {
+	case now.Role == "leader":
+		return note(e, "leader", "has %s, and becomes leader of term %d.", n.majorityOf(e.Server), now.Term)
+	case now.Leader != 0:
+		return note(e, fmt.Sprint("follows ", now.Leader), "hears from server %d, the leader of term %d, and follows it.", now.Leader, now.Term)
+	case n.before.Role != "leader":
+		return nil
+	case e.TermRose:
+		return note(e, "steps down", "learns that another server has moved on from its term, and steps down. A restart can cause that too.")
+	}
+	return note(e, "steps down", "has not heard from a majority for an election timeout, and steps down.")
+}
+
+// majorityOf returns the votes that a new leader has, such as "two of three votes".
+func (n *narrator) majorityOf(server int) string {
+	_, c, _ := n.topology.Server(shard.ServerID(server))
+	votes := 1 + len(n.supporters[server])
+	numbers := []string{1: "one", "two", "three"}
+	if 2*votes <= len(c.Servers) || len(c.Servers) >= len(numbers) { // some votes precede the scene
+		return "a majority of the votes"
+	}
+	return numbers[votes] + " of " + numbers[len(c.Servers)] + " votes"
+}
+
+// wrote describes a write that no message explains: a follower's that replaces entries, or that of a
+// leader that has not sent them.
+func (n *narrator) wrote(e *event) *Step {
+	if e.State.Role == "leader" {
+		if !n.before.lacksLast(e.Entries) || bookkeeping(e.Entries) {
+			return nil
+		}
+		s := spanOf(e.Index, e.Entries)
+		step := note(e, "appends "+s.short(), "appends %s to its log, but cannot send to any follower at the moment.", s.withContent(e.Entries))
+		step.ids = entryIDs(e.Entries)
+		return step
+	}
+	n.written[e.Server] = e
+	replaced := n.before.between(e.Index-1, n.before.lastIndex())
+	if len(replaced) == 0 {
+		return nil
+	}
+	s := spanOf(e.Index, replaced)
+	return note(e, "overwrites "+s.short(), "discards its %s of term %d, because the leader's log differs there. "+
+		"It was never committed, so no client was told of a result that is now lost.", s.withContent(replaced), replaced[0].Term)
+}
+
+// committed describes a higher commit index, and any transfer that it decides.
+func (n *narrator) committed(e *event) (steps []*Step) {
+	s := span{e.Index + 1, e.State.Commit}
+	entries := n.before.between(e.Index, e.State.Commit)
+	decision := n.votes.count(n.cluster(e.Server), e.Transfers)
+	if bookkeeping(entries) {
+		return nil
+	}
+	step := note(e, "applies "+s.short(), "learns the leader's commit index from a heartbeat or an AppendEntries, and applies %s.", s)
+	if write := n.written[e.Server]; write != nil && write.Index <= s.last {
+		step.Sentence = says(e, "writes what it has received, and applies %s at once, which the leader has already committed.", s)
+	}
+	if e.State.Role == "leader" {
+		step = note(e, "commits "+s.short(), "commits %s, which a majority of %s now has on disk.%s", s, n.cluster(e.Server), n.effect(e))
+	}
+	step.ids = entryIDs(entries)
+	steps = append(steps, step)
+	if decision != nil {
+		steps = append(steps, decision)
+	}
+	return steps
+}
+
+// raftMessage describes a Raft message. It returns no label for one that is left out.
+func (n *narrator) raftMessage(e *event, step *Step) (label, sentence string) {
+	to := names(step.To...)
+	switch {
+	case e.Message == trace.AppendEntries && e.Reply:
+		return n.acknowledgement(e, step)
+	case e.Message == trace.AppendEntries:
+		return n.appendEntries(e, step)
+	case e.Reply:
+		return vote(e)
+	case e.Message == trace.PreVote:
+		return "pre-vote?", says(e, "has heard from no leader for its election timeout. In a pre-vote, which changes no term, "+
+			"it asks %s whether it could win term %d.", to, e.Term)
+	case e.Message == trace.RequestVote:
+		delete(n.supporters, e.Server)
+		return "RequestVote", says(e, "begins term %d as a candidate, votes for itself, and asks %s for a vote.", e.Term, to)
+	case e.Message == trace.TimeoutNow:
+		return "TimeoutNow", says(e, "hands over its leadership: it tells %s to begin an election at once.", to)
+	}
+	return "InstallSnapshot", says(e, "no longer has the entries that %s needs, and offers a checkpoint instead.", to)
+}
+
+func vote(e *event) (label, sentence string) {
+	switch {
+	case e.Message == trace.PreVote && e.Refusal == "":
+		return "pre-vote: yes", says(e, "would vote for server %d: it has no leader either, and its own log is not newer.", e.Peer)
+	case e.Message == trace.PreVote:
+		return "pre-vote: no", says(e, "would not vote for server %d, because its own log or term is newer.", e.Peer)
+	case e.Refusal == "":
+		return "vote: yes", says(e, "gives its only vote of term %d to server %d, after writing that to disk.", e.Term, e.Peer)
+	}
+	return "vote: no", says(e, "refuses to vote for server %d: it has already voted in term %d, or its own log is newer.", e.Peer, e.Term)
+}
+
+func (n *narrator) appendEntries(e *event, step *Step) (label, sentence string) {
+	to := names(step.To...)
+	step.ids = entryIDs(e.Entries)
+	if len(e.Entries) == 0 || bookkeeping(e.Entries) {
+		// Such a message is routine, unless it reveals that a follower's log differs.
+		step.To = slices.DeleteFunc(step.To, func(server int) bool {
+			return slices.Contains(step.Lost, server) || !n.rejections[rejection{server, e.Index}]
+		})
+		step.Lost = nil
+		if len(step.To) == 0 {
+			return "", ""
+		}
+		return fmt.Sprintf("append after %d?", e.Index), says(e, "sends %s an AppendEntries that fits only after entry %d of term %d.",
+			names(step.To...), e.Index, e.IndexTerm)
+	}
+	s := spanOf(e.Index+1, e.Entries)
+	if e.Index >= n.before.lastIndex() {
+		return "append " + s.short(), says(e, "appends %s to its log, and sends AppendEntries to %s.", s.withContent(e.Entries), to)
+	}
+	if s.last <= e.State.Commit {
+		return "append " + s.short(), says(e, "helps %s to catch up: it sends %s, which the cluster has already committed.", to, s)
+	}
+	return "append " + s.short(), says(e, "sends %s to %s.", s.withContent(e.Entries), to)
+}
+
+func (n *narrator) acknowledgement(e *event, step *Step) (label, sentence string) {
+	if e.Refusal != "" {
+		return fmt.Sprint("reject ", e.Index), says(e, "rejects the AppendEntries, because its log lacks the leader's entry %d. "+
+			"The leader must go back to where their logs agree.", e.Index)
+	}
+	write := n.written[e.Server]
+	if write == nil || e.Index < spanOf(write.Index, write.Entries).last {
+		return "", ""
+	}
+	delete(n.written, e.Server)
+	if bookkeeping(write.Entries) {
+		return "", ""
+	}
+	step.ids = entryIDs(write.Entries)
+	return fmt.Sprint("ack ", e.Index), says(e, "has written %s to its disk, and acknowledges that to server %d.", spanOf(write.Index, write.Entries), e.Peer)
+}
+
+// bookkeeping reports whether entries concern neither a transfer nor a new term. Most of those are
+// the greetings that clusters exchange after an election.
+func bookkeeping(entries []trace.Entry) bool {
+	whole := 0 < len(entries) && len(entries) < trace.TailEntries
+	return whole && !slices.ContainsFunc(entries, func(e trace.Entry) bool { return e.Kind != trace.OtherEntry })
+}
+
+// span is a range of log entries.
+type span struct{ first, last uint64 }
+
+// spanOf returns the span from an index to the last of some entries.
+func spanOf(first uint64, entries []trace.Entry) span {
+	return span{first, entries[len(entries)-1].Index}
+}
+
+func (s span) short() string {
+	if s.first == s.last {
+		return fmt.Sprint(s.first)
+	}
+	return fmt.Sprintf("%d–%d", s.first, s.last)
+}
+
+func (s span) String() string {
+	if s.first == s.last {
+		return fmt.Sprint("entry ", s.first)
+	}
+	return fmt.Sprintf("entries %d to %d", s.first, s.last)
+}
+
+var entryContents = map[trace.EntryKind]string{
+	trace.EmptyEntry:     "the empty entry that opens a term",
+	trace.TransferEntry:  "the transfer",
+	trace.PrepareEntry:   "the PREPARE",
+	trace.FinishEntry:    "the FINISH",
+	trace.TombstoneEntry: "a tombstone for the transfer",
+	trace.OtherEntry:     "bookkeeping",
+}
+
+// withContent also says what a single entry contains: "entry 9 (the PREPARE)".
+func (s span) withContent(entries []trace.Entry) string {
+	if s.first != s.last || len(entries[0].IDs) > 1 {
+		return s.String()
+	}
+	return fmt.Sprintf("%s (%s)", s, entryContents[entries[0].Kind])
+}

@@ -1,0 +1,182 @@
+package scenes
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"raftbank/internal/server/trace"
+)
+
+const (
+	maxSteps = 150
+	// aftermath is how long a scene continues after its command has returned. It covers the recovery
+	// of an abandoned transfer.
+	aftermath = 10 * time.Second
+)
+
+// Client is the number that stands for the client in From and To.
+const Client = 0
+
+// Scene is what happened after an action.
+type Scene struct {
+	Action
+	Before []Server `json:"before"`
+	Steps  []*Step  `json:"steps"`
+	// Heartbeats is the number that leaders sent between their first and last events in the scene.
+	Heartbeats uint64 `json:"heartbeats"`
+	// Shortened is set if the scene had more than maxSteps steps.
+	Shortened bool `json:"shortened"`
+}
+
+// Style says how a step is drawn.
+type Style string
+
+// Styles. A message is an arrow, and a note is on one server. The others span the diagram.
+const (
+	RaftMessage   Style = "raft"
+	CommitMessage Style = "request"
+	Note          Style = "note"
+	Decision      Style = "decision"
+	Fault         Style = "fault"
+	Gap           Style = "gap"
+)
+
+// Step is one element of a sequence diagram.
+type Step struct {
+	AtUs     int64  `json:"at_us"` // since the action began
+	Style    Style  `json:"style"`
+	From     int    `json:"from"`
+	To       []int  `json:"to,omitzero"`
+	Lost     []int  `json:"lost,omitzero"` // those of To that have no record of receiving it
+	Label    string `json:"label"`
+	Sentence string `json:"sentence"`
+	Repeats  int    `json:"repeats,omitzero"` // retries that are folded into this step
+	// Changed has the servers whose state differs from that of the previous step.
+	Changed []Server `json:"changed"`
+
+	ids []string // of the transfers that it concerns
+}
+
+// repeats reports whether a step is a retry of another, with the same result.
+func (s *Step) repeats(other *Step) bool {
+	sameWay := s.From == other.From && slices.Equal(s.To, other.To) && slices.Equal(s.Lost, other.Lost)
+	return len(s.To) > 0 && sameWay && s.Sentence == other.Sentence && slices.Equal(s.ids, other.ids)
+}
+
+// selection decides which steps belong to a scene. A transfer's second phase continues after its
+// command has returned, so in a script it overlaps with the next transfers.
+type selection struct {
+	own, foreign map[string]bool // ids
+	// From nextNs, when the next action begins, until endNs only the own transfers are followed.
+	nextNs, endNs int64
+}
+
+func (s *selection) includes(step *Step, timeNs int64) bool {
+	switch {
+	case slices.ContainsFunc(step.ids, func(id string) bool { return s.own[id] }):
+		return true
+	case timeNs >= s.nextNs:
+		return false
+	}
+	return len(step.ids) == 0 || slices.ContainsFunc(step.ids, func(id string) bool { return !s.foreign[id] })
+}
+
+// selectionFor returns the selection for h.actions[i].
+func (h *History) selectionFor(i int) selection {
+	a := h.actions[i]
+	s := selection{own: map[string]bool{}, foreign: map[string]bool{}, nextNs: math.MaxInt64, endNs: math.MaxInt64}
+	for _, id := range h.background {
+		s.foreign[id] = true
+	}
+	for _, id := range h.sentDuring(a) {
+		s.own[id] = !s.foreign[id]
+	}
+	for j := i - 1; a.Pays && j >= 0 && h.actions[j].Pays; j-- {
+		for _, id := range h.sentDuring(h.actions[j]) {
+			s.foreign[id] = true
+		}
+	}
+	if a.Running {
+		return s
+	}
+	s.endNs = a.endNs + aftermath.Nanoseconds()
+	for _, later := range h.actions[i+1:] {
+		beginNs := max(later.beginNs, a.endNs)
+		s.nextNs = min(s.nextNs, beginNs)
+		retries := slices.ContainsFunc(h.sentDuring(later), func(id string) bool { return s.own[id] })
+		if !a.Pays || !later.Pays || retries {
+			s.endNs = min(s.endNs, beginNs)
+			break
+		}
+	}
+	return s
+}
+
+// sentDuring returns the ids of the transfers that clients began during an action that pays.
+func (h *History) sentDuring(a *Action) (ids []string) {
+	if !a.Pays {
+		return nil
+	}
+	for i := h.position(a.beginNs); i < len(h.events) && (a.Running || h.events[i].TimeNs < a.endNs); i++ {
+		e := &h.events[i]
+		if e.Kind == trace.Received && e.Peer == Client && e.Message != trace.Finish {
+			ids = append(ids, transferIDs(e.Transfers)...)
+		}
+	}
+	return ids
+}
+
+// scene builds the scene of h.actions[i].
+func (h *History) scene(i int) *Scene {
+	action := h.actions[i]
+	selected := h.selectionFor(i)
+	first, end := h.position(action.beginNs), h.position(selected.endNs)
+	n := newNarrator(h, first, end)
+	n.awaitsCrash = action.Crashes
+	scene := &Scene{Action: *action, Before: n.state.changedSince(nil), Steps: h.gapsAround(action, min(end, h.position(selected.nextNs)))}
+	shown := n.state.clone()
+	for j := first; j < end; j++ {
+		timeNs := h.events[j].TimeNs
+		for _, step := range n.narrate(j) {
+			if !selected.includes(step, timeNs) {
+				continue
+			}
+			if k := slices.IndexFunc(scene.Steps, step.repeats); k >= 0 {
+				scene.Steps[k].Repeats++
+				continue
+			}
+			if len(scene.Steps) == maxSteps {
+				scene.Shortened = true
+				return scene
+			}
+			step.AtUs = (timeNs - action.beginNs) / 1000
+			step.Changed = n.state.changedSince(shown)
+			shown = n.state.clone()
+			scene.Steps = append(scene.Steps, step)
+			scene.Heartbeats = n.heartbeats
+		}
+	}
+	return scene
+}
+
+// gapsAround returns a step for each gap that may hide events of a scene, but whose mark is outside
+// the scene. end is the position of the first event after the scene.
+func (h *History) gapsAround(a *Action, end int) []*Step {
+	steps := []*Step{}
+	if len(h.base) > 0 && a.beginNs < h.events[0].TimeNs {
+		steps = append(steps, &Step{
+			Style: Gap, Label: "gap in the record", Changed: []Server{},
+			Sentence: "The beginning of this action is missing, because only the newest events are kept.",
+		})
+	}
+	seen := map[int]bool{}
+	for i := end; i < len(h.events); i++ {
+		e := &h.events[i]
+		if e.Kind == gapEvent && !seen[e.Server] {
+			steps = append(steps, gapStep(e))
+		}
+		seen[e.Server] = true
+	}
+	return steps
+}

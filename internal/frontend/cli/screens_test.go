@@ -1,0 +1,59 @@
+package cli
+
+import (
+	"slices"
+	"testing"
+
+	"raftbank/client"
+)
+
+func TestDatastoreSaysWhetherServersAgree(t *testing.T) {
+	server := func(n int, amounts ...string) client.ServerDatastore {
+		s := client.ServerDatastore{Server: n, Up: amounts != nil}
+		for i, amount := range amounts {
+			s.Entries = append(s.Entries, client.Entry{Row: uint64(i), Index: uint64(i + 5), Amount: amount})
+		}
+		return s
+	}
+	for want, third := range map[string]client.ServerDatastore{
+		"servers 1, 2 and 3 agree": server(3, "4", "9"),
+		"servers 1 and 2 agree; the newest rows have not reached server 3 yet": server(3, "4"),
+		"servers 1 and 2 agree; server 3 did not answer":                       server(3),
+		"the servers DISAGREE at index 6. Run: raftbank check conservation":    server(3, "4", "8"),
+	} {
+		if got := agreement([]client.ServerDatastore{server(1, "4", "9"), server(2, "4", "9"), third}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestBalanceExplainsAReplicaThatDiffers(t *testing.T) {
+	for want, replica := range map[string]client.ReplicaBalance{
+		"": {Server: 3, Up: true, Balance: "5", Behind: 2},
+		"the strong read includes log entries not yet applied by server 3":          {Server: 3, Up: true, Balance: "10", Behind: 2},
+		"the account changed between the strong read and the reads of the replicas": {Server: 3, Up: true, Balance: "4"},
+	} {
+		v := client.Balance{Strong: true, Balance: "5", Replicas: []client.ReplicaBalance{{Server: 1}, replica}}
+		if got := explainReplicas(v); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestNewBankNamesTheServersToStart(t *testing.T) {
+	v, err := newFakeBank("").Status(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, c := range v.Shards {
+		for j := range c.Servers {
+			c.Servers[j].Up = false
+			if i == 0 {
+				c.Servers[j].Role = "waiting"
+			}
+		}
+	}
+	if got := missing(v); !slices.Equal(got, []string{"the rest of the bank: start servers 4 to 9"}) {
+		t.Errorf("the command waits for %q", got)
+	}
+}

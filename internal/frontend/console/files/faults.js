@@ -1,0 +1,63 @@
+// The demo's fault buttons, and the output of the commands that they run.
+
+import { asProblem, call } from "./api.js";
+import { button, el, fill } from "./dom.js";
+
+export class Faults {
+  output = el("pre", { class: "output", role: "status", hidden: true });
+  /** @type {Record<string, string>} what the demo has done to each server: "", killed, paused or cut off */
+  conditions = {};
+  #signal;
+
+  /** @param {AbortSignal} signal */
+  constructor(signal) {
+    this.#signal = signal;
+  }
+
+  /** @param {number} n a server */
+  buttons(n) {
+    /** @param {string} verb */
+    const named = (verb) => ({ "aria-label": `${verb} server ${n}` });
+    switch (this.conditions[n]) {
+      case "killed":
+        return button("restart", "Restart", () => this.run(`Restart ${n}`), named("Restart"));
+      case "paused":
+        return button("resume", "Resume", () => this.run(`Resume ${n}`), named("Resume"));
+      case "cut off":
+        return button("reconnect", this.#cutOff().length > 1 ? "Reconnect all" : "Reconnect", () => this.run("Heal"), named("Reconnect"));
+      default:
+        return [
+          button("kill", "Kill", () => this.run(`Kill ${n}`), named("Kill")),
+          button("pause", "Pause", () => this.run(`Pause ${n}`), named("Pause")),
+          button("cut-off", "Cut off", () => this.#isolate(n), named("Cut off")),
+        ];
+    }
+  }
+
+  #cutOff() {
+    return Object.keys(this.conditions).filter((server) => this.conditions[server] === "cut off");
+  }
+
+  /**
+   * Cuts off a server, in addition to those that are cut off already.
+   * @param {number} n
+   */
+  #isolate(n) {
+    const alone = [...this.#cutOff(), String(n)];
+    const others = Object.keys(this.conditions).filter((server) => !alone.includes(server));
+    return this.run(`Partition ${[...alone, others.join(",")].join("|")}`);
+  }
+
+  /** @param {string} line a fault command of the demo's shell, or a transfer */
+  async run(line) {
+    this.output.hidden = false;
+    fill(this.output, `> ${line}`);
+    try {
+      const { text } = await call("POST", "/demo/faults", { body: { line }, signal: this.#signal });
+      fill(this.output, `> ${line}\n${text.trim()}`);
+    } catch (error) {
+      fill(this.output, `> ${line}\n${asProblem(error).message}`);
+    }
+    dispatchEvent(new Event("bankchange"));
+  }
+}

@@ -1,0 +1,108 @@
+// Draws a scene as a sequence diagram, with a lane for the client and for each server that takes part.
+
+import { el, svg } from "./dom.js";
+
+const client = 0;
+
+/** Rows shrink until the diagram has this many pixels, which fit a laptop's screen. */
+const fittingHeight = 490;
+const minRowHeight = 15;
+const maxRowHeight = 24;
+
+/**
+ * Returns the lanes' names, which stay in view, and the diagram.
+ * @param {api.Scene} scene
+ * @param {api.Group[]} clusters
+ * @param {number} current the number of the step to highlight, or 0
+ */
+export function sequenceDiagram({ steps }, clusters, current) {
+  const lanes = lanesOf(steps, clusters);
+  const rows = rowsOf(steps, lanes);
+  const rowCount = Math.max(...rows) + 1.5;
+  const rowHeight = Math.max(minRowHeight, Math.min(maxRowHeight, Math.floor(fittingHeight / rowCount)));
+  /** @param {number} actor */
+  const percent = (actor) => (100 * (lanes.indexOf(actor) + 0.5)) / lanes.length;
+  const names = lanes.map((n) => n === client
+    ? el("b", {}, "Client")
+    : el("b", {}, el("small", {}, `${clusters.find((c) => c.servers.includes(n))?.name ?? ""} `), `Server ${n}`));
+  const drawn = steps.map((step, i) => {
+    const phase = !current || i + 1 < current ? "" : i + 1 === current ? "current" : "future";
+    return svg("svg", { y: (rows[i] + 1) * rowHeight, height: 1, overflow: "visible" },
+      svg("g", { class: `step ${step.style} ${phase}`, "data-step": i + 1 }, svg("title", {}, step.sentence), shapes(step, percent)));
+  });
+  const diagram = el("div", {}, el("div", "names", names),
+    svg("svg", { height: rowCount * rowHeight, "aria-hidden": "true" },
+      lanes.map((n) => svg("line", { class: "lane", x1: `${percent(n)}%`, x2: `${percent(n)}%`, y1: 0, y2: "100%" })), drawn));
+  diagram.style.setProperty("--lanes", String(lanes.length));
+  return diagram;
+}
+
+/**
+ * Returns who takes part in a step. A fault or a decision has no lane of its own.
+ * @param {api.SceneStep} step
+ */
+const actors = ({ from, to, style }) => (to ? [from, ...to] : style === "note" ? [from] : []);
+
+/**
+ * Returns the servers of the clusters that take part. The client goes between the first two
+ * clusters, so that their arrows do not cross.
+ * @param {api.SceneStep[]} steps
+ * @param {api.Group[]} clusters
+ */
+function lanesOf(steps, clusters) {
+  const active = new Set(steps.flatMap(actors));
+  const groups = clusters.map((c) => c.servers).filter((servers) => servers.some((n) => active.has(n)));
+  if (active.has(client)) groups.splice(groups.length > 1 ? 1 : 0, 0, [client]);
+  return groups.flat();
+}
+
+/**
+ * Returns each step's row. A step shares the row of the one before if their lanes do not overlap.
+ * @param {api.SceneStep[]} steps
+ * @param {number[]} lanes
+ */
+function rowsOf(steps, lanes) {
+  let row = 0;
+  /** @type {{left: number, right: number}[]} */
+  let taken = [];
+  return steps.map((step) => {
+    const columns = actors(step).map((n) => lanes.indexOf(n));
+    const left = columns.length ? Math.min(...columns) : -Infinity;
+    const right = columns.length ? Math.max(...columns) : Infinity;
+    if (taken.some((other) => other.left <= right && left <= other.right)) {
+      row++;
+      taken = [];
+    }
+    taken.push({ left, right });
+    return row;
+  });
+}
+
+/**
+ * @param {api.SceneStep} step
+ * @param {(actor: number) => number} percent
+ */
+function shapes({ style, from, to, lost, label, repeats }, percent) {
+  /** @param {number} x */
+  const text = (x) => svg("text", { x: `${x}%`, y: to ? -4 : -1 }, repeats ? `${label} ×${repeats + 1}` : label);
+  if (style === "note") return [text(percent(from))];
+  if (!to) return [svg("rect", { y: -12.5, width: "100%", height: 15, rx: 4 }), text(50)];
+  const start = percent(from);
+  const nearest = to.map(percent).reduce((a, b) => (Math.abs(a - start) <= Math.abs(b - start) ? a : b));
+  return [text((start + nearest) / 2), svg("circle", { cx: `${start}%`, r: 2.5 }), ...to.flatMap((n) => arrow(start, percent(n), lost?.includes(n) ?? false))];
+}
+
+/**
+ * Draws an arrow between two positions in percent. A lost message ends in a cross.
+ * @param {number} start
+ * @param {number} end
+ * @param {boolean} lost
+ */
+function arrow(start, end, lost) {
+  const back = end > start ? -8 : 8;
+  const head = lost ? "M-4 -4L4 4M-4 4L4 -4" : `M0 0L${back} -3V3z`;
+  return [
+    svg("line", { class: lost && "lost", x1: `${start}%`, x2: `${end}%` }),
+    svg("svg", { x: `${end}%`, overflow: "visible" }, svg("path", { class: lost && "lost", d: head })),
+  ];
+}

@@ -1,0 +1,218 @@
+//go:build browser
+
+package browser
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/chromedp/chromedp/kb"
+
+	"raftbank/client"
+	"raftbank/lab/fixtures/process"
+)
+
+// laptops are the screens on which the scenes are inspected.
+var laptops = []screen{{1366, 768, "dark"}, {1366, 768, "light"}}
+
+// testConsensus plays five scenes, and checks each against the history that the servers have stored.
+// It must run before the overview is opened.
+func testConsensus(p *page, b *bank) {
+	p.use(laptops[1])
+	p.shows("Start of the bank", "Servers now")
+	testTransferScene(p, b)
+	testElectionAndCatchUpScenes(p, b)
+	testOverwriteScene(p, b)
+	testCrashScene(p, b)
+	p.fill("action", "2")
+	p.shows("Transfer 1 1001 2: ")
+	p.inspect("an earlier scene", screens)
+	if status, _, _ := b.try("GET", "/v1/accounts/mia:eur", ""); status != 404 {
+		p.t.Errorf("the page has started the marketplace: its account gets the status %d", status)
+	}
+}
+
+func testTransferScene(p *page, b *bank) {
+	p.tabTo("Transfer")
+	p.keys("\r")
+	p.shows("COMMITTED 1 -> 1001: 2")
+	for cluster := 1; cluster <= 2; cluster++ {
+		leader := b.leader(p, cluster)
+		prepare, commit := b.row(p, leader.Server, "1", "prepare"), b.row(p, leader.Server, "1", "commit")
+		p.tells(
+			fmt.Sprintf("Phase 1: .* asks C%d to vote on the transfer 1 → 1001: 2", cluster),
+			fmt.Sprintf(`Server %d appends entry %d \(the PREPARE\)`, leader.Server, prepare.Index),
+			fmt.Sprintf("has written entr.* %d .* acknowledges that to server %d", prepare.Index, leader.Server),
+			fmt.Sprintf("Server %d commits entr.* %d\\b.* votes YES", leader.Server, prepare.Index),
+			"The transfer is committed at this moment",
+			fmt.Sprintf("Phase 2: .* to C%d", cluster),
+			fmt.Sprintf(`Server %d appends entry %d \(the FINISH\)`, leader.Server, commit.Index),
+			fmt.Sprintf("Server %d commits entr.* %d\\b.* posts", leader.Server, commit.Index))
+		for server := 3*cluster - 2; server <= 3*cluster; server++ {
+			p.hasEntry(server, commit, "finish, committed")
+		}
+	}
+	p.until(`[".player", ".logs"].every((card) => document.querySelector(card).getBoundingClientRect().bottom + scrollY <= innerHeight)`)
+	p.until(`((box) => box.scrollHeight <= box.clientHeight && box.scrollWidth <= box.clientWidth)(document.querySelector(".sequence"))`)
+
+	p.press("Play")
+	p.shows("Step 2 of")
+	p.press("Stop")
+	leader := b.leader(p, 1).Server
+	prepare := b.row(p, leader, "1", "prepare")
+	p.stepTo(fmt.Sprintf("Server %d appends entry %d", leader, prepare.Index))
+	p.hasEntry(leader, prepare, "prepare, uncommitted")
+	p.stepTo("The transfer is committed at this moment")
+	p.hasEntry(leader, prepare, "prepare, committed")
+	p.press("Back")
+	p.shows("It can never take that vote back")
+	p.press("Next")
+	p.inspect("a transfer between clusters", laptops)
+}
+
+func testElectionAndCatchUpScenes(p *page, b *bank) {
+	old := b.leader(p, 1).Server
+	p.press(fmt.Sprint("Kill server ", old))
+	p.shows("2 of 3 servers have entry")
+	next := b.leader(p, 1)
+	p.tells(
+		fmt.Sprintf("Server %d is killed", old),
+		fmt.Sprintf("Server %d .* In a pre-vote, .* It does not reach server %d", next.Server, old),
+		fmt.Sprintf("Server %d begins term %d as a candidate", next.Server, next.Term),
+		fmt.Sprintf("gives its only vote of term %d to server %d", next.Term, next.Server),
+		fmt.Sprintf("Server %d has two of three votes, and becomes leader of term %d", next.Server, next.Term))
+	p.stepTo(fmt.Sprintf("Server %d begins term %d", next.Server, next.Term))
+	p.shows(fmt.Sprintf("Server %d candidate, term %d", next.Server, next.Term), fmt.Sprintf("Server %d killed", old))
+	p.inspect("an election", laptops)
+
+	p.transfer("11 12 1", "Transfer")
+	p.shows("COMMITTED 11 -> 12: 1")
+	p.press(fmt.Sprint("Restart server ", old))
+	p.shows("3 of 3 servers have entry")
+	p.tells(fmt.Sprintf("Server %d is restarted", old), "with what it has on disk", fmt.Sprintf("Server %d has written entr", old))
+	p.hasEntry(old, b.row(p, old, "11", "intra"), "transfer, committed")
+	p.stepTo(fmt.Sprintf("Server %d has written", old))
+	p.inspect("a follower catches up", laptops)
+}
+
+func testOverwriteScene(p *page, b *bank) {
+	// On a stalled machine, the leader can step down before the transfer reaches it.
+	for payer := 1021; payer < 1026; payer++ {
+		p.transfer(fmt.Sprint(payer, " 1030 1"), "CutLeader")
+		p.shows(fmt.Sprint(payer, " -> 1030: 1"))
+		old := p.until(`/cut off server (\d)/.exec(probe.text())?.[1]`)
+		p.tells("Server "+old+" is cut off", "Server "+old+" .* steps down")
+		appended := regexp.MustCompile("Server " + old + ` appends entry (\d+) \(the transfer\).* It does not reach`).FindStringSubmatch(p.until(sentences))
+		p.inspect("an isolated leader", laptops[1:])
+		p.press("Reconnect server " + old)
+		p.shows("healed the network")
+		if appended == nil {
+			continue
+		}
+		p.tells("The network is healed", "Server "+old+" discards its entr(y|ies) "+appended[1])
+		p.stepTo("discards")
+		p.inspect("an overwritten entry", laptops)
+		for _, row := range b.rows(p, int(old[0]-'0'), fmt.Sprint(payer)) {
+			if fmt.Sprint(row.Index) == appended[1] {
+				p.t.Errorf("server %s has applied the entry that the page calls discarded: %+v", old, row)
+			}
+		}
+		return
+	}
+	p.t.Error("no isolated leader has appended its transfer")
+}
+
+func testCrashScene(p *page, b *bank) {
+	p.transfer("(7, 2007, 1)", "CrashClient 4")
+	p.shows("No operator was needed")
+	for _, cluster := range []int{1, 3} {
+		leader := b.leader(p, cluster).Server
+		p.tells("The transfer is committed at this moment", "The coordinator is gone", "It needs no coordinator",
+			fmt.Sprintf("Server %d commits entr.* %d\\b.* posts", leader, b.row(p, leader, "7", "commit").Index))
+	}
+	if all := p.until(sentences); strings.Contains(all, "the client forwards") {
+		p.t.Errorf("the dead coordinator has sent a FINISH:\n%s", all)
+	}
+	p.stepTo("It needs no coordinator")
+	p.inspect("a crashed coordinator", laptops)
+}
+
+// testConsensusWithoutDemo opens the page on a bank whose servers record nothing.
+func testConsensusWithoutDemo(p *page, _ *proxiedBank) {
+	p.visit("#/consensus")
+	p.shows("raftbank demo", "leader", "follower", "Server 9")
+	p.lacks("Kill")
+	const servers = `[{server: 1, up: false}, {server: 2, up: false}, {server: 3, up: true, role: "candidate", note: "has no contact with a leader"}]`
+	p.until(`import("./console/health.js").then(({health}) => { window.said = health({shards: [{cluster: "C1", servers: ` + servers + `}]}).detail; }) && window.said`)
+	equal(p.t, "a cluster without a majority", p.until("said"),
+		"Servers 1 and 2 are down, and server 3 is out of contact with a leader. Each cluster needs a majority of its servers.")
+}
+
+// sentences is the JavaScript for the sentences of all steps, one on each line.
+const sentences = `[...document.querySelectorAll(".step title")].map((title) => title.textContent).join("\n")`
+
+// tells waits until the scene has steps that match patterns, in their order.
+func (p *page) tells(patterns ...string) {
+	p.t.Helper()
+	want := regexp.MustCompile(strings.Join(patterns, `.*\n(?s:.*)`))
+	_, err := process.Await(bound, "the scene matches "+want.String(), func() (bool, string) {
+		all := evaluate[string](p, sentences)
+		return want.MatchString(all), all
+	})
+	must(p.t, err)
+}
+
+// stepTo presses the right arrow key until the current step's sentence has a text.
+func (p *page) stepTo(text string) {
+	p.t.Helper()
+	p.tells(regexp.QuoteMeta(text))
+	for range 200 {
+		p.keys(kb.ArrowRight)
+		if strings.Contains(evaluate[string](p, `document.querySelector(".sentence").textContent`), text) {
+			return
+		}
+	}
+	p.t.Fatalf("the arrow key does not reach %q", text)
+}
+
+func (p *page) transfer(text, failure string) {
+	p.fill("transfer", text)
+	p.fill("failure", failure)
+	p.press("Transfer")
+}
+
+// hasEntry waits until a server's log shows the entry that wrote a row.
+func (p *page) hasEntry(server int, row client.Entry, description string) {
+	p.t.Helper()
+	p.until("Boolean(document.querySelector(%s))", fmt.Sprintf(`[data-server="%d"] [title="Entry %d of term %d: %s"]`, server, row.Index, row.Term, description))
+}
+
+func (b *bank) leader(p *page, cluster int) client.ServerStatus {
+	return *send[client.Status](p.t, b, "GET /v1/status", "").Cluster(cluster).LeadingServer()
+}
+
+// rows returns the rows of a server's history that concern an account.
+func (b *bank) rows(p *page, server int, account string) []client.Entry {
+	o, err := process.Command(b.program, "", bound, "datastore", "--config", b.config, "--server", fmt.Sprint(server), "-o", "json")
+	must(p.t, err)
+	var stored client.Datastore
+	must(p.t, json.Unmarshal([]byte(o.Out), &stored))
+	return slices.DeleteFunc(stored.Servers[0].Entries, func(e client.Entry) bool { return e.From != account })
+}
+
+// row waits for a server's row of a kind that debits an account.
+func (b *bank) row(p *page, server int, account, kind string) (row client.Entry) {
+	_, err := process.Await(bound, "the server has a row of the kind "+kind, func() (bool, string) {
+		rows := b.rows(p, server, account)
+		i := slices.IndexFunc(rows, func(e client.Entry) bool { return e.Kind == kind })
+		if i >= 0 {
+			row = rows[i]
+		}
+		return i >= 0, fmt.Sprint(rows)
+	})
+	must(p.t, err)
+	return row
+}
