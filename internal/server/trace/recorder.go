@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 
 	"raftbank/internal/core/ledger"
@@ -76,6 +77,9 @@ func (r *Recorder) Observe(s *eventloop.Server) {
 
 	before := r.state
 	r.state.Role = status.RoleText()
+	if status.Role == raft.StatePreCandidate {
+		r.state.Role = "pre-candidate"
+	}
 	r.state.Term = status.Term
 	r.state.Leader = int(status.Leader)
 	switch {

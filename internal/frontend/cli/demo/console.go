@@ -57,7 +57,7 @@ func (d *Demo) BeginScene(l shell.Line) (end func()) {
 		return func() {}
 	}
 	title := strings.Join(append([]string{l.Name}, l.Args...), " ")
-	title, _, _ = strings.Cut(title, " -") // flags may have a reference, metadata or a token
+	title, _, _ = strings.Cut(title, " --") // flags may have a reference, metadata or a token
 	return d.History.Begin(scenes.Action{Title: title, Pays: pays, Crashes: l.Name == "CrashClient"})
 }
 

@@ -68,7 +68,13 @@ func (b *Bank) CrashClient(ctx context.Context, point int, args []string) (strin
 		return "", err
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "client killed %s\n", crashWhere[point])
+	where := crashWhere[point]
+	table := b.Client.Topology().Map()
+	payer, _ := table.Shard(shard.Account(t.From))
+	if payee, _ := table.Shard(shard.Account(t.To)); payer == payee && point > 1 {
+		where = "during a transfer within one cluster, which has no PREPARE or FINISH"
+	}
+	fmt.Fprintf(&text, "client killed %s\n", where)
 	fmt.Fprintf(&text, "  transfer %s  %s\n", t.ID, human.Transfer(t.From.String(), t.To.String(), t.Amount.String()))
 	if reported != "" {
 		fmt.Fprintf(&text, "  it had reported %s\n", strings.ToUpper(reported))

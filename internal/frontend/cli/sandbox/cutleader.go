@@ -54,7 +54,7 @@ func (b *Bank) CutLeader(ctx context.Context, args []string) (string, error) {
 		return "", err
 	}
 	_, c, _ := b.Topology().Server(shard.ServerID(leader))
-	return b.awaitRecovery(ctx, fmt.Sprintf("cut off server %d, the leader of %s, until Heal\n  %s", leader, c.Shard, outcome), *c)
+	return fmt.Sprintf("cut off server %d, the leader of %s, until you reconnect it (Heal)\n  %s", leader, c.Shard, outcome), nil
 }
 
 // isolate cuts off server n, in addition to any partition. It is enough to tell that server, because

@@ -100,7 +100,11 @@ func (b *Bank) awaitRecovery(ctx context.Context, did string, clusters ...shard.
 	begin := time.Now()
 	for _, c := range clusters {
 		if most := b.largestGroup(&c); 2*most <= len(c.Servers) {
-			did += fmt.Sprintf("\n  %s: %d of %d servers are running; unavailable until a majority is back", c.Shard, most, len(c.Servers))
+			state := fmt.Sprintf("%d of %d servers are running", most, len(c.Servers))
+			if running, _ := b.Servers(c.Shard, supervisor.Running); len(running) > most {
+				state = "its servers are cut off from each other"
+			}
+			did += fmt.Sprintf("\n  %s: %s; unavailable until a majority is back", c.Shard, state)
 			continue
 		}
 		l, err := b.AwaitLeader(ctx, &c)

@@ -19,7 +19,7 @@ func (n *narrator) request(e *event, step *Step) (label, sentence string) {
 		asker = fmt.Sprintf("Server %d of %s", step.From, n.cluster(step.From))
 	}
 	if e.Count > 1 {
-		return fmt.Sprintf("%s (%d)", label, e.Count), fmt.Sprintf("%s sends %s one %s for %d transfers.", asker, names(step.To...), label, e.Count)
+		return fmt.Sprintf("%s (%d)", label, e.Count), fmt.Sprintf("%s sends %s one %s with a batch of %d transfers, each of which has its own outcome.", asker, names(step.To...), label, e.Count)
 	}
 	movement := e.Transfers[0].Movement
 	switch {
@@ -53,6 +53,8 @@ func (n *narrator) reply(e *event) (label, sentence string) {
 	t := e.Transfers[0]
 	to, cluster := names(e.Peer), n.cluster(e.Server)
 	switch {
+	case e.Refusal == "NOT_LEADER" && (e.Message == trace.Inquire || e.Message == trace.Poison):
+		return e.Refusal, says(e, "has no vote in its log. Any server can report a vote, but only the leader can be sure that there is none.")
 	case refusalMeanings[e.Refusal] != "":
 		return e.Refusal, says(e, "tells %s that %s.", to, refusalMeanings[e.Refusal])
 	case e.Refusal != "":
@@ -85,7 +87,7 @@ func (n *narrator) effect(e *event) string {
 	case t.State == "prepared":
 		return fmt.Sprintf(" With it, %s votes YES and marks the amount as pending. It can never take that vote back.", cluster)
 	case t.Row == "commit":
-		return fmt.Sprintf(" With it, %s posts the pending amount to its account.", cluster)
+		return fmt.Sprintf(" With it, %s posts its side of the transfer: the payer's debit, or the payee's credit.", cluster)
 	case t.Row == "abort":
 		return fmt.Sprintf(" With it, %s releases the pending amount.", cluster)
 	case t.Row == "prepare":
@@ -105,8 +107,8 @@ func (n *narrator) disconnected(e *event) *Step {
 	n.awaitsCrash = false
 	return &Step{
 		Style: Fault, Label: "the coordinator crashes",
-		Sentence: fmt.Sprintf("The coordinator is gone: its connection to server %d closes. No decision is lost with it, "+
-			"because it only carries messages, and every vote is in a cluster's log.", e.Server),
+		Sentence: fmt.Sprintf("The coordinator is gone: its connection to server %d closes, perhaps with replies unread. "+
+			"No decision is lost with it, because it only carries messages, and every vote is in a cluster's log.", e.Server),
 	}
 }
 

@@ -185,8 +185,12 @@ func (n *narrator) sent(i int) *Step {
 	if step.Label == "" {
 		return nil
 	}
-	if len(step.Lost) > 0 {
-		step.Sentence += " It does not reach " + names(step.Lost...) + "."
+	for _, server := range step.Lost {
+		if n.state[server].Condition == "paused" {
+			step.Sentence += " The paused " + names(server) + " has not read it."
+		} else {
+			step.Sentence += " It does not reach " + names(server) + "."
+		}
 	}
 	return step
 }

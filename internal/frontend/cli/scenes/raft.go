@@ -10,6 +10,10 @@ import (
 
 // This file describes elections and replication.
 
+// restartNote explains why terms can differ although the page shows the same number; see
+// raftgroup.Elections.
+const restartNote = " (Terms also have a hidden part, which a restarted server raises unless both others already follow a leader.)"
+
 func (n *narrator) started(e *event) *Step {
 	s := n.state[e.Server]
 	if s.lastIndex() == 0 {
@@ -29,7 +33,7 @@ func (n *narrator) changed(e *event) *Step {
 	case n.before.Role != "leader":
 		return nil
 	case e.TermRose:
-		return note(e, "steps down", "learns that another server has moved on from its term, and steps down. A restart can cause that too.")
+		return note(e, "steps down", "sees a newer term, and steps down."+restartNote)
 	}
 	return note(e, "steps down", "has not heard from a majority for an election timeout, and steps down.")
 }
@@ -117,7 +121,7 @@ func vote(e *event) (label, sentence string) {
 	case e.Message == trace.PreVote && e.Refusal == "":
 		return "pre-vote: yes", says(e, "would vote for server %d: it has no leader either, and its own log is not newer.", e.Peer)
 	case e.Message == trace.PreVote:
-		return "pre-vote: no", says(e, "would not vote for server %d, because its own log or term is newer.", e.Peer)
+		return "pre-vote: no", says(e, "would not vote for server %d, because its own log or term is newer."+restartNote, e.Peer)
 	case e.Refusal == "":
 		return "vote: yes", says(e, "gives its only vote of term %d to server %d, after writing that to disk.", e.Term, e.Peer)
 	}
@@ -144,7 +148,7 @@ func (n *narrator) appendEntries(e *event, step *Step) (label, sentence string) 
 		return "append " + s.short(), says(e, "appends %s to its log, and sends AppendEntries to %s.", s.withContent(e.Entries), to)
 	}
 	if s.last <= e.State.Commit {
-		return "append " + s.short(), says(e, "helps %s to catch up: it sends %s, which the cluster has already committed.", to, s)
+		return "append " + s.short(), says(e, "has no acknowledgement from %s for %s, which the cluster has already committed, and sends that again.", to, s)
 	}
 	return "append " + s.short(), says(e, "sends %s to %s.", s.withContent(e.Entries), to)
 }
@@ -200,7 +204,7 @@ var entryContents = map[trace.EntryKind]string{
 	trace.TransferEntry:  "the transfer",
 	trace.PrepareEntry:   "the PREPARE",
 	trace.FinishEntry:    "the FINISH",
-	trace.TombstoneEntry: "a tombstone for the transfer",
+	trace.TombstoneEntry: "a tombstone: a NO vote without a PREPARE",
 	trace.OtherEntry:     "bookkeeping",
 }
 

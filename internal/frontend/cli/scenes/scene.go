@@ -1,6 +1,7 @@
 package scenes
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -25,6 +26,8 @@ type Scene struct {
 	Steps  []*Step  `json:"steps"`
 	// Heartbeats is the number that leaders sent between their first and last events in the scene.
 	Heartbeats uint64 `json:"heartbeats"`
+	// Unsent is set if no server has received the action's transfer.
+	Unsent bool `json:"unsent"`
 	// Shortened is set if the scene had more than maxSteps steps.
 	Shortened bool `json:"shortened"`
 }
@@ -89,22 +92,25 @@ func (h *History) selectionFor(i int) selection {
 	for _, id := range h.background {
 		s.foreign[id] = true
 	}
-	for _, id := range h.sentDuring(a) {
+	for _, id := range h.sentDuring(i) {
 		s.own[id] = !s.foreign[id]
 	}
-	for j := i - 1; a.Pays && j >= 0 && h.actions[j].Pays; j-- {
-		for _, id := range h.sentDuring(h.actions[j]) {
-			s.foreign[id] = true
+	for j := range h.actions {
+		if j > i || a.Pays { // a fault's scene shows what becomes of earlier transfers
+			for _, id := range h.sentDuring(j) {
+				s.foreign[id] = true
+			}
 		}
 	}
 	if a.Running {
 		return s
 	}
 	s.endNs = a.endNs + aftermath.Nanoseconds()
-	for _, later := range h.actions[i+1:] {
+	for j := i + 1; j < len(h.actions); j++ {
+		later := h.actions[j]
 		beginNs := max(later.beginNs, a.endNs)
 		s.nextNs = min(s.nextNs, beginNs)
-		retries := slices.ContainsFunc(h.sentDuring(later), func(id string) bool { return s.own[id] })
+		retries := slices.ContainsFunc(h.sentDuring(j), func(id string) bool { return s.own[id] })
 		if !a.Pays || !later.Pays || retries {
 			s.endNs = min(s.endNs, beginNs)
 			break
@@ -113,12 +119,20 @@ func (h *History) selectionFor(i int) selection {
 	return s
 }
 
-// sentDuring returns the ids of the transfers that clients began during an action that pays.
-func (h *History) sentDuring(a *Action) (ids []string) {
+// sentDuring returns the ids of the transfers that clients began during h.actions[n], if it pays. If
+// two such actions overlap, a transfer belongs to the one that began last.
+func (h *History) sentDuring(n int) (ids []string) {
+	a := h.actions[n]
 	if !a.Pays {
 		return nil
 	}
-	for i := h.position(a.beginNs); i < len(h.events) && (a.Running || h.events[i].TimeNs < a.endNs); i++ {
+	endNs := cmp.Or(a.endNs, math.MaxInt64)
+	for _, later := range h.actions[n+1:] {
+		if later.Pays {
+			endNs = min(endNs, later.beginNs)
+		}
+	}
+	for i := h.position(a.beginNs); i < len(h.events) && h.events[i].TimeNs < endNs; i++ {
 		e := &h.events[i]
 		if e.Kind == trace.Received && e.Peer == Client && e.Message != trace.Finish {
 			ids = append(ids, transferIDs(e.Transfers)...)
@@ -135,6 +149,7 @@ func (h *History) scene(i int) *Scene {
 	n := newNarrator(h, first, end)
 	n.awaitsCrash = action.Crashes
 	scene := &Scene{Action: *action, Before: n.state.changedSince(nil), Steps: h.gapsAround(action, min(end, h.position(selected.nextNs)))}
+	scene.Unsent = action.Pays && len(selected.own) == 0 && len(scene.Steps) == 0 // a gap may hide it
 	shown := n.state.clone()
 	for j := first; j < end; j++ {
 		timeNs := h.events[j].TimeNs

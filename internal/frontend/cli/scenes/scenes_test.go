@@ -89,6 +89,19 @@ func TestOverlappingTransfersKeepTheirOwnSteps(t *testing.T) {
 	})
 }
 
+func TestTransferDuringAnotherHasItsOwnScene(t *testing.T) {
+	onStage(t, func(s *stage) {
+		endFirst := s.Begin(Action{Pays: true})
+		s.request(1, trace.Prepare, "first")
+		endSecond := s.Begin(Action{Pays: true})
+		s.request(4, trace.Prepare, "second")
+		endSecond()
+		endFirst()
+		s.want(1, "PREPARE to [1]")
+		s.want(2, "PREPARE to [4]")
+	})
+}
+
 func TestRetriesAreFoldedUnlessTheirResultDiffers(t *testing.T) {
 	onStage(t, func(s *stage) {
 		s.Begin(Action{})()

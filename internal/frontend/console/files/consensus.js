@@ -12,12 +12,12 @@ import { every, showPage } from "./view.js";
 /** What can go wrong during a transfer, by the shell's command. */
 const failures = {
   Transfer: "None",
-  "CrashClient 1": "Coordinator crashes before any message",
-  "CrashClient 2": "Coordinator crashes after one PREPARE",
-  "CrashClient 3": "Coordinator crashes after both PREPAREs",
-  "CrashClient 4": "Coordinator crashes after both YES votes",
-  "CrashClient 5": "Coordinator crashes after one FINISH",
-  "CrashClient 6": "Coordinator crashes after a NO (pay too much)",
+  "CrashClient 1": "1: Coordinator crashes before any message",
+  "CrashClient 2": "2: Coordinator crashes after one PREPARE",
+  "CrashClient 3": "3: Coordinator crashes after both PREPAREs",
+  "CrashClient 4": "4: Coordinator crashes after both YES votes",
+  "CrashClient 5": "5: Coordinator crashes after one FINISH",
+  "CrashClient 6": "6: Coordinator crashes after a NO (pay too much)",
   CutLeader: "The payer's leader is cut off",
 };
 
@@ -34,6 +34,8 @@ export async function consensusPage(view) {
   /** @type {number | null} the action that the user has chosen, until there is a new one */
   let chosen = null;
   let newest = 0;
+  /** @type {number | undefined} */
+  let shown;
   actions.addEventListener("change", () => {
     chosen = Number(actions.value);
     dispatchEvent(new Event("bankchange"));
@@ -52,6 +54,8 @@ export async function consensusPage(view) {
     faults.conditions = Object.fromEntries(report.servers.map((s) => [s.server, s.condition]));
     update(actions, report.actions.toReversed().map((a) => el("option", { value: a.number }, `${a.number}. ${a.title}`)));
     actions.value = String(report.scene?.number);
+    if (report.scene?.number !== shown) faults.showOutputOf(report.scene?.title);
+    shown = report.scene?.number;
     player.show(report);
   });
 }
@@ -78,17 +82,17 @@ function explanation() {
   /** @param {string} question @param {string} answer */
   const item = (question, answer) => el("div", {}, el("h3", {}, question), el("p", {}, answer));
   return card("How to read this page", null, el("div", "questions",
-    item("When is a log entry committed?", "Each cluster keeps one Raft log. Its leader, which is elected for a numbered term, appends an entry and sends it " +
+    item("When is a log entry committed?", "Each cluster has one shard of the accounts, and keeps one Raft log. Its leader, which is elected for a numbered term, appends an entry and sends it " +
       "to the followers. An entry of the leader's term is committed once two of the three servers have it on disk, and so are all entries before it. " +
       "Until then, a new leader may overwrite it."),
     item("When is a transfer committed?", "Within a cluster, a transfer commits with its log entry. Between clusters, the client coordinates two-phase commit: " +
-      "PREPARE asks each cluster to vote, and the transfer is committed at the moment when every cluster has committed a YES to its log. " +
-      "FINISH only tells the clusters afterwards."),
+      "PREPARE asks the payer's and the payee's cluster to vote, and the transfer is committed at the moment when both have committed a YES to their logs. " +
+      "FINISH only tells them afterwards. Servers sign their votes, so that a client cannot forge one."),
     item("Why does a dead coordinator block nothing?", "In the textbook protocol, only the coordinator knows the decision. Here the votes are the decision, " +
       "and they are replicated. A cluster that gets no FINISH asks the other for its vote after one second. " +
       "After five, it asks the other to vote NO unless it has voted."),
-    item("Is this a simulation?", "No. Every step was recorded by a real server process, or is a fault that you injected. Commands from the shell appear here too. " +
-      "Retries are folded into one arrow, as in ×3. Heartbeats, reads and the replication of bookkeeping entries are not drawn.")));
+    item("Is this a simulation?", "No. Every step was recorded by a real server process, or is a fault that you injected. Transfers and faults from the shell appear here too. " +
+      "Retries are folded into one arrow, as in ×3. Heartbeats, reads and the replication of bookkeeping entries, such as the greetings between clusters after an election, are not drawn.")));
 }
 
 /**

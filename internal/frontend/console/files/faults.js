@@ -7,6 +7,7 @@ export class Faults {
   output = el("pre", { class: "output", role: "status", hidden: true });
   /** @type {Record<string, string>} what the demo has done to each server: "", killed, paused or cut off */
   conditions = {};
+  #line = "";
   #signal;
 
   /** @param {AbortSignal} signal */
@@ -50,14 +51,20 @@ export class Faults {
 
   /** @param {string} line a fault command of the demo's shell, or a transfer */
   async run(line) {
+    this.#line = line;
     this.output.hidden = false;
     fill(this.output, `> ${line}`);
-    try {
-      const { text } = await call("POST", "/demo/faults", { body: { line }, signal: this.#signal });
-      fill(this.output, `> ${line}\n${text.trim()}`);
-    } catch (error) {
-      fill(this.output, `> ${line}\n${asProblem(error).message}`);
-    }
+    const { text } = await call("POST", "/demo/faults", { body: { line }, signal: this.#signal })
+      .catch((/** @type {unknown} */ error) => ({ text: asProblem(error).message }));
+    if (line === this.#line) fill(this.output, `> ${line}\n${text.trim()}`);
     dispatchEvent(new Event("bankchange"));
+  }
+
+  /**
+   * Hides the output unless it belongs to a command.
+   * @param {string | undefined} line
+   */
+  showOutputOf(line) {
+    this.output.hidden = line !== this.#line;
   }
 }

@@ -118,8 +118,9 @@ function summary({ title, steps, heartbeats, shortened }) {
 }
 
 /** @param {api.Scene} scene */
-function invitation({ running, steps }) {
+function invitation({ running, steps, unsent }) {
   if (running) return "Recording …";
+  if (unsent) return "No server received this transfer: its client crashed first, found it invalid, or found that a cluster has no leader.";
   if (!steps.length) return "No server has recorded anything for this action.";
   return "Press Next, Play or the arrow keys to follow what the servers did. Then send a transfer, or kill a leader.";
 }
