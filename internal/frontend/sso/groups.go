@@ -45,6 +45,8 @@ func (v *Verifier) groupsOf(claims map[string]any) ([]string, error) {
 		return nil, errors.New("is absent; the provider must add it")
 	case isUnverifiedEmail(claims, name):
 		return nil, errors.New("has an unverified address")
+	case isPrivateGoogleAccount(claims, name):
+		return nil, errors.New("has the address of a private Google account; outside gmail.com, only the accounts of an organization get rights")
 	}
 	values, isList := claim.([]any)
 	if !isList { // some providers send a single group as a string

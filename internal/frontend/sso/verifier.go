@@ -113,6 +113,19 @@ func isUnverifiedEmail(claims map[string]any, claim string) bool {
 	return claim == "email" && (verified == false || verified == "false")
 }
 
+// isPrivateGoogleAccount reports whether a claim is an address that Google verified only once. Its
+// user can keep such an account after losing the mailbox. Google vouches for Gmail addresses, and for
+// the accounts of an organization, which have the claim hd.
+func isPrivateGoogleAccount(claims map[string]any, claim string) bool {
+	issuer, _ := claims["iss"].(string)
+	if claim != "email" || strings.TrimPrefix(issuer, "https://") != "accounts.google.com" {
+		return false
+	}
+	address, _ := claims[claim].(string)
+	organization, _ := claims["hd"].(string)
+	return organization == "" && !strings.HasSuffix(strings.ToLower(address), "@gmail.com")
+}
+
 // signatureCheck is the oidc.KeySet for one token. It keeps its error, which the library returns
 // only as text.
 type signatureCheck struct {

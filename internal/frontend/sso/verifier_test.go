@@ -194,3 +194,25 @@ func TestAddressAsGroup(t *testing.T) {
 		}
 	}
 }
+
+func TestPrivateGoogleAccountHasNoRights(t *testing.T) {
+	const google = "https://accounts.google.com"
+	f := newFixture()
+	f.provider.SetIssuer(google)
+	f.Verifier = New(Options{Issuer: google, Audience: "bank", NameClaim: "email", GroupsClaim: "email", Log: &f.log, Transport: f,
+		Groups: map[string]keys.Rights{"ana@example.com": keys.Refund, "ana@gmail.com": keys.Refund}})
+	for _, x := range []struct {
+		claims claims
+		want   string
+	}{
+		{claims{}, "[]"},
+		{claims{"hd": ""}, "[]"},
+		{claims{"hd": "example.com"}, "[read refund]"},
+		{claims{"email": "ana@gmail.com"}, "[read refund]"},
+	} {
+		maps.Copy(x.claims, claims{"iss": google, "email_verified": true})
+		if user, err := f.Verify(signed(1, x.claims)); err != nil || fmt.Sprint(user.Rights) != x.want {
+			t.Errorf("%v: got %v, %v; want %s", x.claims, user.Rights, err, x.want)
+		}
+	}
+}

@@ -407,6 +407,7 @@ func (l *Log) write(kind blockKind, entries []*raftpb.Entry, sync bool) error {
 		}
 	}
 	l.hsPending, l.hsWritten = false, l.hs
+	l.buf = slices.Grow(l.buf, blockAlign) // so that the padding needs no copy
 	return l.putBlock(l.buf, kind, sync)
 }
 
@@ -446,6 +447,9 @@ func (l *Log) rollover(space int64) error {
 	next, err := l.nextSegment(max(l.segmentBytes, segmentHeaderSize+space+blockAlign))
 	if err != nil {
 		return l.fail("open the next segment", err)
+	}
+	if err := l.segment.clearEnd(); err != nil { // the seal's sync covers it
+		return errors.Join(l.fail("clear the end of the full segment", err), next.file.Close())
 	}
 	var hs *hardState
 	// The segment is still empty, for example because the new block is too large for it. The seal

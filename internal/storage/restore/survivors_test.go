@@ -100,3 +100,16 @@ func TestCompareThreeClusters(t *testing.T) {
 		})
 	}
 }
+
+func TestUndecidedTransferCountsOnce(t *testing.T) {
+	b := newThreeClusters()
+	l := &Survivors{books: &books{topology: shard.DefaultTopology(), lost: map[shard.ID][]ledger.Lost{}}}
+	for s := shard.ID(1); s <= 3; s++ {
+		b.vote(s)
+		l.histories = append(l.histories, historyIn(&member{state: b.states[s]}, s, l.books.topology.Map()))
+	}
+	l.compare()
+	if l.Undecided != 1 {
+		t.Errorf("%d transfers are undecided, want 1", l.Undecided)
+	}
+}

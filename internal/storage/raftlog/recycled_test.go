@@ -1,0 +1,35 @@
+package raftlog
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"go.etcd.io/raft/v3/raftpb"
+)
+
+// Small entries with text fill some segments, and large ones follow until every file of the pool
+// was used again.
+func TestReleasedTextDisappears(t *testing.T) {
+	mem := vfs.NewMem()
+	d := mustDir(t, mem)
+	l := mustLog(t, d, 64<<10)
+	add := func(data string) {
+		must(t, l.Append(hard(1, 1, l.last()), []*raftpb.Entry{ent(l.last()+1, 1, data)}, true))
+	}
+	for l.segment.number < 6 {
+		add(strings.Repeat("ERASED", 70)) // also where the large entries have padding
+	}
+	for l.segment.number < 6+poolSegments+2 {
+		add(strings.Repeat("x", 17<<10))
+		must(t, l.Compact(l.last()-1))
+	}
+	names, err := mem.List(testDir)
+	must(t, err)
+	for _, name := range names {
+		if strings.HasPrefix(name, "log-") && bytes.Contains(readAll(t, mem, d.File(name)), []byte("ERASED")) {
+			t.Errorf("%s still has the text", name)
+		}
+	}
+}
