@@ -56,9 +56,14 @@ def _compare_orders(db: Database, last_turn: int | None) -> Iterator[str]:
 
 
 def _lost_payments(db: Database) -> Iterator[str]:
-    for row in db.execute("SELECT key, parts FROM mirror.lost ORDER BY committed_ns"):
+    for row in db.execute("SELECT key, parts, refund_of, hold FROM mirror.lost ORDER BY committed_ns"):
         parts = ", ".join(f"{payer} to {payee} {amount} {currency}" for payer, payee, amount, currency in row["parts"])
-        yield f"payment {row['key']} was lost in a restore: {parts.rstrip()} (in minor units)"
+        kind = "a transfer"
+        if row["refund_of"]:
+            kind = f"a refund of {row['refund_of']}"
+        elif row["hold"]:
+            kind = f"a capture of hold {row['hold']}"
+        yield f"payment {row['key']} was lost in a restore: {parts.rstrip()} (in minor units); it was {kind}"
 
 
 def _unbooked_orders(db: Database) -> Iterator[str]:

@@ -91,7 +91,11 @@ def _store(db: Database, payment: Transfer) -> None:
     for number, part in enumerate(parts):
         db.execute("INSERT INTO mirror.parts VALUES (%s, %s, %s, %s, %s, %s)", (key, number, *part))
     # The key is not enough: a restored bank accepts a lost payment's id for another payment.
-    db.execute("DELETE FROM mirror.lost WHERE key = %s AND parts = %s", (key, Jsonb(parts)))
+    db.execute(
+        """DELETE FROM mirror.lost WHERE key = %s AND parts = %s
+           AND refund_of IS NOT DISTINCT FROM %s AND hold IS NOT DISTINCT FROM %s""",
+        (key, Jsonb(parts), payment.get("refund_of"), payment.get("hold")),
+    )
     if added["erased"]:
         _erase(db, {"kind": "transfer", "key": key})
 
@@ -105,9 +109,26 @@ def _erase(db: Database, erased: ErasedText) -> None:
     """Also erases the outbox's copy, which a resend would otherwise bring back."""
     subject = erased.get("key") or erased.get("name")
     db.execute("UPDATE outbox SET request = without_text(request) WHERE id = %s", (subject,))
+    _erase_lost(db, erased)
     if erased["kind"] == "transfer":
         db.execute("INSERT INTO mirror.erased VALUES (%s) ON CONFLICT DO NOTHING", (subject,))
         db.execute("UPDATE mirror.payments SET id = key, reference = NULL, metadata = NULL WHERE key = %s", (subject,))
+
+
+def _erase_lost(db: Database, erased: ErasedText) -> None:
+    """The bank does not know a lost payment, so no event names it, or says whom an erasure was for.
+
+    This erases the text of all lost payments of the customers that the event concerns.
+    """
+    db.execute(
+        """WITH concerned (account) AS (
+               SELECT unnest(ARRAY[payer, payee]) FROM mirror.parts WHERE key = %(subject)s UNION SELECT %(subject)s)
+           UPDATE mirror.lost SET id = key, reference = NULL, metadata = NULL
+           WHERE key = %(subject)s OR EXISTS (
+               SELECT FROM concerned, jsonb_array_elements(lost.parts) AS part
+               WHERE account !~ '^@' AND account IN (part ->> 0, part ->> 1))""",
+        {"subject": erased.get("key") or erased.get("name") or erased.get("account")},
+    )
 
 
 def _copy_chart(db: Database, bank: Bank) -> None:

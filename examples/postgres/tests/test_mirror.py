@@ -99,7 +99,7 @@ def test_check_reports_each_kind_of_difference(db, bank, restored):
     assert "has no order" not in str(check.differences(db, bank))
     assert check.differences(db, restored) == [
         "order top-up was paid, but its payment is missing",
-        f"payment {twice['key']} was lost in a restore: @world to ana 100 EUR (in minor units)",
+        f"payment {twice['key']} was lost in a restore: @world to ana 100 EUR (in minor units); it was a transfer",
     ]
 
 
@@ -113,8 +113,21 @@ def test_lost_payment_is_kept_until_it_is_repeated(db, bank, restored):
     restored.transfer("repeated", parts=parts(f"@world ana {2**90}, ana shop 1"))
     restored.transfer("reused", parts=parts("@world ana 2"))
     lost = f"payment {key} was lost in a restore: @world to ana {2**90} EUR, ana to shop 1 EUR (in minor units)"
-    assert check.differences(db, restored) == [lost]
+    assert check.differences(db, restored) == [lost + "; it was a transfer"]
     assert column(db, "SELECT (id, reference)::text FROM mirror.lost") == ['(reused,"by hand")']
+
+
+def test_lost_refund_is_not_replaced_by_a_transfer_and_is_erased(db, bank, restored):
+    for ledger in (bank, restored):
+        charge = ledger.transfer("charge", parts=parts("@world ana 9"), reference="Ana Lind")["key"]
+    bank.refund("charge", "back", amount=4, reference="Ana Lind")
+    mirror.catch_up(db, bank)
+    recovery.resend(db, restored)
+    restored.transfer("back", parts=parts("ana @world 4"))
+    assert check.differences(db, restored)[-1].endswith(f"it was a refund of {charge}")
+    restored.erase_account_text("ana")
+    mirror.catch_up(db, restored)
+    assert column(db, "SELECT reference FROM mirror.lost") == [None]
 
 
 def test_days_in_zones_with_short_names(db, bank):

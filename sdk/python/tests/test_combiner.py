@@ -184,3 +184,20 @@ def test_batch_that_was_not_sent_is_no_copy_in_any_loop(script):
 def test_option_must_be_a_bool():
     with pytest.raises(InvalidArgumentError, match="combine_transfers"):
         AsyncBank("http://localhost", combine_transfers="no")
+
+
+@on_network
+async def test_single_calls_combine_again_after_an_overload(network):
+    asyncio.get_running_loop().time = lambda: network.now
+    dated = {"date": "Sun, 06 Nov 1994 08:49:37 GMT", "retry-after": "Sun, 06 Nov 1994 08:49:40 GMT"}
+    calls = network.pay("ab")
+    (await network.expect(["a", "b"]))(Response(502, {}, b""))
+    for id in "ab":
+        await network.advance(0.05)
+        (await network.expect(id))(Response(429, dated, b""))
+    for seconds in (2.9, 0.1, 0):
+        await network.advance(seconds)
+    assert network.requests.empty()
+    await network.advance(0.2)
+    (await network.expect(["a", "b"]))({"results": [paid("a"), paid("b")]})
+    assert await asyncio.gather(*calls) == [paid("a"), paid("b")]

@@ -126,7 +126,7 @@ export class Bank extends WithOperations {
     const combiner = operation === "transfer" ? this.#combiner : undefined;
     const environment: Environment = {
       signal,
-      combine: combiner && (() => combiner.send(request, signal, timeoutMs, deadlineMs)),
+      combine: combiner && ((remainingMs) => combiner.send(request, signal, timeoutMs, remainingMs)),
       send: (remainingMs) => this.#transport.send(request, signal, timeoutMs + request.waitMs, remainingMs),
       nowMs: () => performance.now(),
       sleep: (ms) => setTimeout(ms, undefined, { signal }).catch(() => undefined),

@@ -1,13 +1,13 @@
 // Sends the first attempts of concurrent transfers as one batch. If the server is overloaded, the
 // calls pause together and are combined again. Any other call that gets no result of its own
-// continues singly, so every outcome is decided by the rule in retry.ts.
+// continues singly until it meets an overload, so every outcome is decided by the rule in retry.ts.
 import { setImmediate } from "node:timers";
 import { pauseMs } from "./backoff.js";
 import { routes } from "./generated/tables.js";
 import type { BatchResult, Transfer } from "./generated/types.js";
 import { newRequest, type Request } from "./request.js";
 import { problemOf, resultOf } from "./response.js";
-import type { Overload, Reply, Share } from "./retry.js";
+import { isOverload, type Reply, type Share } from "./retry.js";
 import type { Transport } from "./transport.js";
 
 // A full batch stays below 1 MiB, the default limit of common proxies.
@@ -83,12 +83,14 @@ export class Combiner {
     const { id = "", body = "" } = request;
     const item = `{"id":${JSON.stringify(id)},${body.slice(1)}`;
     const member = new Member(id, item, timeoutMs, performance.now() + deadlineMs);
-    if (Buffer.byteLength(item) > MAX_CALL_BYTES || !member.wait(0)) return { copies: 0 };
-    signal.addEventListener("abort", () => {
+    if (signal.aborted || Buffer.byteLength(item) > MAX_CALL_BYTES || !member.wait(0)) return { copies: 0 };
+    const leave = () => {
       member.release();
-    });
+    };
+    signal.addEventListener("abort", leave);
     this.#add(member);
     const share = await member.share;
+    signal.removeEventListener("abort", leave);
     this.#waiting.delete(member);
     return share;
   }
@@ -183,11 +185,4 @@ function readBatch(batch: Request, reply: Reply): { sent: boolean; answerOf?: (i
 function answerIn(result: Transfer | undefined): Answer {
   const overload = result?.problem && { status: result.problem.status, problem: result.problem };
   return overload && isOverload(overload) ? { overload } : { result };
-}
-
-// nginx limits requests with 503. The bank's own 503 may concern only one cluster, whose calls must
-// not hold up the others.
-function isOverload({ status, problem }: Overload): boolean {
-  if (problem) return status === 429 && problem.retry === "same_id";
-  return status === 429 || status === 503;
 }

@@ -1,6 +1,6 @@
 // The retry rule. Once a copy of a write may have been sent, only the bank can settle its outcome.
 // Every other way in which the call ends is an unknown outcome, whatever happened to later copies.
-import { pauseMs } from "./backoff.js";
+import { pauseMs, sharedPauseMs } from "./backoff.js";
 import {
   AlreadyCommittedError,
   BatchError,
@@ -44,8 +44,8 @@ export interface Share {
 /** The network and the clock. Its functions never throw, and return early on the signal. */
 export interface Environment {
   signal: AbortSignal;
-  /** If it is set, it makes the first attempts. */
-  combine?: (() => Promise<Share>) | undefined;
+  /** If it is set, it makes the first attempts, and those after an overload. */
+  combine?: ((remainingMs: number) => Promise<Share>) | undefined;
   send(remainingMs: number): Promise<Reply>;
   nowMs(): number;
   sleep(ms: number): Promise<void>;
@@ -58,6 +58,7 @@ export class Call {
   readonly #details: Details;
   #copies = 0; // of a write, that may have reached the bank
   #results: Transfer[] = []; // of a batch, combined over all attempts
+  #overloaded = false; // according to the last single attempt
   #reason = "the deadline has passed";
 
   constructor(request: Request, waitForHold = true) {
@@ -70,7 +71,7 @@ export class Call {
   async run(environment: Environment, deadlineMs: number): Promise<unknown> {
     const { signal } = environment;
     const endMs = environment.nowMs() + deadlineMs;
-    const shared = environment.combine && this.#receiveShare(await environment.combine());
+    const shared = environment.combine && this.#receiveShare(await environment.combine(deadlineMs));
     if (shared) return shared;
     for (let pauses = 0; !signal.aborted && environment.nowMs() < endMs; pauses++) {
       const reply = await environment.send(endMs - environment.nowMs());
@@ -78,7 +79,10 @@ export class Call {
       if (result !== undefined) return result;
       const delayMs = pauseMs(pauses, "headers" in reply ? reply.headers : {});
       if (environment.nowMs() + delayMs >= endMs) break;
-      await environment.sleep(delayMs);
+      const combine = this.#overloaded ? environment.combine : undefined;
+      await environment.sleep(combine ? Math.min(sharedPauseMs(delayMs, environment.nowMs()), endMs - environment.nowMs()) : delayMs);
+      const combined = combine && this.#receiveShare(await combine(endMs - environment.nowMs()));
+      if (combined) return combined;
     }
     if (this.#copies === 0) signal.throwIfAborted();
     if (signal.aborted) this.#recordCause(signal.reason);
@@ -87,6 +91,7 @@ export class Call {
 
   /** Returns the result, or undefined for a retry, and throws any other outcome. */
   #receive(reply: Reply): unknown {
+    this.#overloaded = false;
     const sent = "status" in reply || reply.sent;
     if (sent && this.#request.route.method !== "GET") this.#copies++;
     if ("error" in reply) {
@@ -106,6 +111,7 @@ export class Call {
       return undefined;
     }
     if (reply.status !== 200) {
+      this.#overloaded = isOverload({ status: reply.status, problem });
       if (problem) this.#throwIfFinal(problem);
       else this.#throwIfProxyRefuses(reply.status, reply.body);
       return undefined;
@@ -190,4 +196,11 @@ function moreCertain(earlier: Transfer, later: Transfer): Transfer {
 
 function describe(problem: Problem): string {
   return `${problem.detail ?? problem.title} (${problem.code})`;
+}
+
+// nginx limits requests with 503. The bank's own 503 may concern only one cluster, whose calls must
+// not hold up the others.
+export function isOverload({ status, problem }: Overload): boolean {
+  if (problem) return status === 429 && problem.retry === "same_id";
+  return status === 429 || status === 503;
 }

@@ -4,6 +4,9 @@ import { EventEmitter, on } from "node:events";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { Bank } from "raftbank";
+import { routes } from "../dist/generated/tables.js";
+import { newRequest } from "../dist/request.js";
+import { Call } from "../dist/retry.js";
 import { Transport } from "../dist/transport.js";
 
 const paid = (id) => ({ id, key: "K", status: "committed" });
@@ -131,4 +134,21 @@ test("calls wait behind four batches, and end when the client is closed", async 
 
 test("the option must be a boolean", () => {
   assert.throws(() => new Bank("http://localhost", { combineTransfers: "no" }), /combineTransfers must be true or false/);
+});
+
+test("single calls wake together after an overload, and are combined again", async () => {
+  const dated = { date: "Sun, 06 Nov 1994 08:49:37 GMT", "retry-after": "Sun, 06 Nov 1994 08:49:40 GMT" };
+  for (let nowMs of [50, 100]) {
+    const shares = [{ copies: 1 }, { copies: 1, result: paid("a") }];
+    const environment = {
+      signal: new AbortController().signal,
+      combine: async () => shares.shift(),
+      send: async () => page(429, dated),
+      nowMs: () => nowMs,
+      sleep: async (ms) => (nowMs += ms),
+    };
+    const call = new Call(newRequest("transfer", routes.transfer, ["a"], { parts: [part] }));
+    assert.deepEqual(await call.run(environment, 60_000), paid("a"));
+    assert.equal(nowMs, 3250);
+  }
 });

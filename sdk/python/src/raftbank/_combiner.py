@@ -1,11 +1,13 @@
 """Sends the first attempts of concurrent transfers as one batch.
 
 If the server is overloaded, the calls pause together and are combined again. Any other call that
-gets no result of its own continues singly, so every outcome is decided by the rule in _retry.py.
+gets no result of its own continues singly until it meets an overload, so every outcome is decided by
+the rule in _retry.py.
 """
 
 import asyncio
 import json
+import math
 import os
 from collections import deque
 from collections.abc import Callable, Hashable
@@ -27,6 +29,8 @@ MAX_BATCHES = 4  # in flight from one loop
 
 # A batch waits for its slowest transfer, whose cluster may be down.
 SLOW_SECONDS = 1.0
+
+SLOT_SECONDS = 0.25  # see shared_pause
 
 
 class Combiner:
@@ -154,6 +158,12 @@ class _Queue:
         for member in members:
             member.pauses += 1
             self.add(member)
+
+
+def shared_pause(pause: float) -> float:
+    """Extends a pause, so that calls which pause at about the same time continue together."""
+    now = asyncio.get_running_loop().time()
+    return math.ceil((now + pause) / SLOT_SECONDS) * SLOT_SECONDS - now
 
 
 def is_overload(reply: Reply) -> bool:

@@ -8,7 +8,7 @@ from collections import Counter
 from typing import Any
 
 from ._backoff import pause_seconds
-from ._combiner import Combiner, is_overload
+from ._combiner import Combiner, is_overload, shared_pause
 from ._deadline import PASSED
 from ._dialer import VerificationError
 from ._errors import (
@@ -45,12 +45,7 @@ class Call:
     async def run(self, combiner: Combiner | None = None) -> Any:
         """Returns the result, or raises a RaftbankError. Cancellations pass through."""
         try:
-            reply = await combiner.send(self._delivery) if combiner else None
-            if reply and self._succeeded(reply):
-                return reply.result
-            if reply and is_overload(reply):
-                raise self._unsettled(UnavailableError)
-            return await self._retry()
+            return await self._retry(combiner)
         except BaseException as error:
             # A cancellation must keep its type to take effect.
             if self._request.is_write and not isinstance(error, RaftbankError):
@@ -58,19 +53,35 @@ class Call:
                 error.add_note(f"{self._subject()}: {state}; repeat the same request")
             raise
 
-    async def _retry(self) -> Any:
+    async def _retry(self, combiner: Combiner | None) -> Any:
         deadline = self._delivery.deadline
         pauses = 0
-        while deadline.remaining():
+        shared = await self._combine(combiner) if combiner else None
+        while not shared and deadline.remaining():
             reply = await self._send()
             if reply and self._succeeded(reply):
                 return reply.result
             delay = pause_seconds(pauses, reply)
             if delay >= deadline.remaining():
                 break
-            await self._transport.runtime.sleep(delay)
             pauses += 1
+            if combiner and reply and is_overload(reply):
+                await self._transport.runtime.sleep(min(shared_pause(delay), deadline.remaining()))
+                shared = await self._combine(combiner)
+            else:
+                await self._transport.runtime.sleep(delay)
+        if shared:
+            return shared.result
         raise self._unsettled(UnavailableError)
+
+    async def _combine(self, combiner: Combiner) -> Reply | None:
+        """Returns a success, or None if the call must continue singly. Raises any other outcome."""
+        reply = await combiner.send(self._delivery)
+        if reply and self._succeeded(reply):
+            return reply
+        if reply and is_overload(reply):
+            raise self._unsettled(UnavailableError)
+        return None
 
     async def _send(self) -> Reply | None:
         try:

@@ -217,6 +217,7 @@ AMOUNTS: dict[str, dict[str, str | list[str]]] = {
     "Hold": {
         "adjustments": "Adjustment",
         "amount": [],
+        "available": [],
         "captured": [],
         "captures": "Transfer",
         "initial": [],
@@ -265,6 +266,7 @@ AMOUNTS: dict[str, dict[str, str | list[str]]] = {
     },
     "StatementPage": {"closing_balance": [], "entries": "StatementEntry", "opening_balance": []},
     "Transfer": {
+        "available": [],
         "company_amounts": [],
         "not_refunded": "TransferPart",
         "others": "OtherPayment",

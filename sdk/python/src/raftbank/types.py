@@ -1005,6 +1005,9 @@ class Adjustment(TypedDict):
     reference: NotRequired[str]
     # As for a transfer.
     text_differs: NotRequired[bool]
+    # The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is
+    # stored. If you send UUIDs as ids, match this field.
+    uuid: NotRequired[str]
 
 
 class ChangedAccount(TypedDict):
@@ -1226,6 +1229,9 @@ class JournalPayment(TypedDict):
     reference: NotRequired[str]
     # For a refund, the key of its payment.
     refund_of: NotRequired[str]
+    # The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is
+    # stored. If you send UUIDs as ids, match this field.
+    uuid: NotRequired[str]
 
 
 class ReportSection(TypedDict):
@@ -1392,6 +1398,9 @@ class RefundSummary(TypedDict):
     # committed, or in-doubt while the refund is in progress. Known values (TransferStatus):
     # committed, aborted, in-doubt, unknown. Later versions may add values.
     status: str
+    # The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is
+    # stored. If you send UUIDs as ids, match this field.
+    uuid: NotRequired[str]
 
 
 class StatementEntry(TypedDict):
@@ -1465,6 +1474,9 @@ class StatementEntry(TypedDict):
     term: int
     # When the entry was written, by the bank's clock.
     time: str
+    # The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is
+    # stored. If you send UUIDs as ids, match this field.
+    uuid: NotRequired[str]
 
 
 class TransferInTransit(TypedDict):
@@ -1825,6 +1837,9 @@ class Transfer(TypedDict):
     # True if more than one payment has committed under this id. The other fields describe one
     # of them, and others has the rest. Returned only by GET.
     ambiguous: NotRequired[bool]
+    # With refused_at and insufficient_funds: what reason_account had available then. It is
+    # absent if the token may not read that account.
+    available: NotRequired[int]
     # When the transfer committed, by the bank's clocks. The answer to the request, retries,
     # GET, events and statements all have the same time. It can be absent from an answer during
     # a rolling upgrade.
@@ -1909,6 +1924,9 @@ class Transfer(TypedDict):
     # What the accounts of the parts pay in net, per currency. It does not depend on the order
     # of the parts. It is absent if the transfer is aborted.
     total: NotRequired[list[Money]]
+    # The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is
+    # stored. If you send UUIDs as ids, match this field.
+    uuid: NotRequired[str]
 
 
 class StatementPage(TypedDict):
@@ -2078,6 +2096,8 @@ Hold = TypedDict(
         "adjustments": NotRequired[list[Adjustment]],
         # The amount set aside, with all adjustments. It is 0 if the hold was declined or cancelled.
         "amount": int,
+        # What the payer had available when the hold was declined for insufficient_funds.
+        "available": NotRequired[int],
         # The amount captured so far.
         "captured": int,
         # Only in a search with related=true: the newest 20 captures, with their refunds.
@@ -2139,6 +2159,9 @@ Hold = TypedDict(
         "text_differs": NotRequired[bool],
         # The payee's account. It is empty if from is.
         "to": str,
+        # The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is
+        # stored. If you send UUIDs as ids, match this field.
+        "uuid": NotRequired[str],
     },
 )
 """Money that is set aside for a payee."""

@@ -218,6 +218,8 @@ interface components {
             reference?: string;
             /** @description As for a transfer. */
             text_differs?: boolean;
+            /** @description The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is stored. If you send UUIDs as ids, match this field. */
+            uuid?: string;
         } & {
             [key: string]: unknown;
         };
@@ -957,6 +959,8 @@ interface components {
             adjustments?: components["schemas"]["Adjustment"][];
             /** @description The amount set aside, with all adjustments. It is 0 if the hold was declined or cancelled. */
             amount: (bigint);
+            /** @description What the payer had available when the hold was declined for insufficient_funds. */
+            available?: (bigint);
             /** @description The amount captured so far. */
             captured: (bigint);
             /** @description Only in a search with related=true: the newest 20 captures, with their refunds. */
@@ -1015,6 +1019,8 @@ interface components {
             text_differs?: boolean;
             /** @description The payee's account. It is empty if from is. */
             to: string;
+            /** @description The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is stored. If you send UUIDs as ids, match this field. */
+            uuid?: string;
         } & {
             [key: string]: unknown;
         };
@@ -1173,6 +1179,8 @@ interface components {
             reference?: string;
             /** @description For a refund, the key of its payment. */
             refund_of?: string;
+            /** @description The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is stored. If you send UUIDs as ids, match this field. */
+            uuid?: string;
         } & {
             [key: string]: unknown;
         };
@@ -1547,6 +1555,8 @@ interface components {
             reference?: string;
             /** @description committed, or in-doubt while the refund is in progress. Known values (TransferStatus): committed, aborted, in-doubt, unknown. Later versions may add values. */
             status: (TransferStatus | (string & {}));
+            /** @description The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is stored. If you send UUIDs as ids, match this field. */
+            uuid?: string;
         } & {
             [key: string]: unknown;
         };
@@ -1861,6 +1871,8 @@ interface components {
              * @description When the entry was written, by the bank's clock.
              */
             time: string;
+            /** @description The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is stored. If you send UUIDs as ids, match this field. */
+            uuid?: string;
         } & {
             [key: string]: unknown;
         };
@@ -1966,6 +1978,8 @@ interface components {
             actor?: components["schemas"]["Actor"];
             /** @description True if more than one payment has committed under this id. The other fields describe one of them, and others has the rest. Returned only by GET. */
             ambiguous?: boolean;
+            /** @description With refused_at and insufficient_funds: what reason_account had available then. It is absent if the token may not read that account. */
+            available?: (bigint);
             /**
              * Format: date-time
              * @description When the transfer committed, by the bank's clocks. The answer to the request, retries, GET, events and statements all have the same time. It can be absent from an answer during a rolling upgrade.
@@ -2034,6 +2048,8 @@ interface components {
             text_differs?: boolean;
             /** @description What the accounts of the parts pay in net, per currency. It does not depend on the order of the parts. It is absent if the transfer is aborted. */
             total?: components["schemas"]["Money"][];
+            /** @description The key in the spelling of a UUID, in lower case, if it is a valid one and no other id is stored. If you send UUIDs as ids, match this field. */
+            uuid?: string;
         } & {
             [key: string]: unknown;
         };
