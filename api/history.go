@@ -184,6 +184,8 @@ type HoldInfo struct {
 	// Actor placed the hold, or tried to, or cancelled its id. EndActor released it.
 	Actor    Actor `json:"actor,omitzero"`
 	EndActor Actor `json:"end_actor,omitzero"`
+	// Available is what the payer had when the hold was declined for insufficient funds.
+	Available string `json:"available,omitempty"`
 }
 
 // Payer returns the number of the account whose money is held.

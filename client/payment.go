@@ -113,6 +113,9 @@ type FoundTransfer struct {
 	// ReasonAccount is the account that Reason is about, such as the payer that lacked funds. It is 0
 	// if there is none, or if the Owner may not know it.
 	ReasonAccount Account
+	// Available is what ReasonAccount had at that time, in minor units. It is set only for insufficient
+	// funds, and not if the Owner may not read that account or the server is older than 0.7.0.
+	Available string
 }
 
 func foundHitOf(h *serverapi.SearchHit) FoundTransfer {
@@ -121,6 +124,7 @@ func foundHitOf(h *serverapi.SearchHit) FoundTransfer {
 		t.Outcome = Aborted
 		t.Reason = h.Refusal.Reason
 		t.ReasonAccount = h.Refusal.Account
+		t.Available = h.Refusal.Available
 		t.RefusedAt = time.Unix(0, h.TimeNs).UTC()
 	}
 	return t
@@ -241,6 +245,7 @@ type JournalPayment struct {
 	Date     string            `json:"date,omitempty" doc:"The value date that the sender gave. It does not affect the books."`
 	Metadata map[string]string `json:"metadata,omitempty"`
 	Actor    Actor             `json:"actor,omitzero"`
+	UUID     string            `json:"uuid,omitempty"` // the key as a UUID; see Note.UUID
 }
 
 func journalPaymentOf(p *serverapi.Payment, postings []Posting) JournalPayment {
@@ -248,6 +253,7 @@ func journalPaymentOf(p *serverapi.Payment, postings []Posting) JournalPayment {
 	key := serverapi.IDText(p.ID)
 	return JournalPayment{
 		ID:            cmp.Or(note.ID, key),
+		UUID:          note.UUID(key),
 		Key:           key,
 		CommittedAt:   time.Unix(0, p.CommitNs).UTC(),
 		Postings:      postings,

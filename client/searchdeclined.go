@@ -36,4 +36,9 @@ func (g Gateway) restrictRefusal(ctx context.Context, h *serverapi.SearchHit, al
 	if r.Reason == ReasonDeclined || !named {
 		r.Account = 0
 	}
+	if r.Account == 0 {
+		r.Available = ""
+	} else if own, _ := g.Owns(ctx, r.Account); !own { // if the lookup fails, the amount stays hidden
+		r.Available = ""
+	}
 }

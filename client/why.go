@@ -132,9 +132,9 @@ func (r *Result) reason(account func(Account) string, amount func(Amount) string
 	case ReasonBadCurrency:
 		return fmt.Sprintf("%s has a different currency", about)
 	case ReasonNoDebits:
-		return fmt.Sprintf("%s does not allow debits", about)
+		return fmt.Sprintf("%s does not allow debits: it is frozen, or set to no_debits", about)
 	case ReasonNoCredits:
-		return fmt.Sprintf("%s does not allow credits", about)
+		return fmt.Sprintf("%s does not allow credits: it is frozen, or set to no_credits", about)
 	case ReasonBadParts:
 		return "these parts cannot be combined in one transfer"
 	case ReasonTooManyShards:

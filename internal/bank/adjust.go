@@ -13,6 +13,7 @@ import (
 type Adjustment struct {
 	ID         string        `json:"id" doc:"The id as you sent it, or the key if another owner sent it."`
 	Key        client.ID     `json:"key" doc:"The bank's 26-character identifier of the adjustment."`
+	UUID       string        `json:"uuid,omitempty"` // the key as a UUID, if it is one and no other id is stored
 	Hold       string        `json:"hold" doc:"The key of the hold."`
 	Increase   client.Amount `json:"increase,omitzero" doc:"The amount that was added to the hold."`
 	Decrease   client.Amount `json:"decrease,omitzero" doc:"The amount that was given back. It is less than was requested if the hold had less left."`
@@ -151,7 +152,7 @@ func (b *Bank) HoldDetails(ctx context.Context, who Caller, ref HoldRef) (Hold, 
 
 func adjustmentOf(who Caller, h *client.HoldInfo, a *client.AdjustmentInfo) Adjustment {
 	note := client.ParseNote(a.Text)
-	return Adjustment{ID: note.SentID(who.Owner, a.ID.String()), Key: a.ID, Hold: h.ID, Increase: a.Increase, Decrease: a.Decrease,
+	return Adjustment{ID: note.SentID(who.Owner, a.ID.String()), Key: a.ID, UUID: note.UUID(a.ID.String()), Hold: h.ID, Increase: a.Increase, Decrease: a.Decrease,
 		Currency: h.Currency, Forced: a.Forced, AdjustedAt: time.Unix(0, a.TimeNs).UTC(), SenderText: senderText(&note),
 		Actor: who.visibleActor(a.Actor)}
 }

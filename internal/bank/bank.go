@@ -15,6 +15,7 @@ type Client interface {
 	FindAll(ctx context.Context, texts ...string) ([]client.Account, error)
 	Names(ctx context.Context, accounts ...client.Account) map[client.Account]string
 	CurrencyOf(ctx context.Context, accounts ...client.Account) (client.Currency, error)
+	DecimalPlaces(ctx context.Context, code client.Currency) (int, error)
 	Balance(ctx context.Context, a client.Account) (client.AccountBalance, error)
 
 	Transfer(ctx context.Context, t client.Transfer) (client.Result, error)

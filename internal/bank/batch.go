@@ -59,7 +59,7 @@ func (b *Bank) sendTogether(ctx context.Context, who Caller, ts []client.Transfe
 }
 
 func (b *Bank) payBatch(ctx context.Context, who Caller, orders []Order, send batchSender) (iter.Seq2[Payment, error], error) {
-	if err := who.need(rightTransfer); err != nil {
+	if err := who.mayOrder(); err != nil {
 		return nil, err
 	}
 	ts := make([]client.Transfer, len(orders))

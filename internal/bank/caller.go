@@ -16,6 +16,8 @@ type Caller struct {
 	Name   string   // of its token, for messages
 	Rights []string // of its token, with those that they include
 	Owner  string   // restricts it to this owner's accounts, unless it is empty
+	// PaysFrom and UpTo are as in client.Holder. Only Pay, PayAll and PayInOrder honour them.
+	PaysFrom, UpTo string
 
 	everyRight bool
 }

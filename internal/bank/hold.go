@@ -13,6 +13,7 @@ import (
 type Hold struct {
 	ID        string    `json:"id" doc:"The id as you sent it."`
 	Key       string    `json:"key" doc:"The bank's 26-character identifier of the hold. It is accepted in place of the id."`
+	UUID      string    `json:"uuid,omitempty"` // the key as a UUID, if it is one and no other id is stored
 	Status    string    `json:"status" enum:"held,ended,declined,cancelled"`
 	From      string    `json:"from"`
 	To        string    `json:"to"`
@@ -31,6 +32,7 @@ type Hold struct {
 	Requested string        `json:"requested,omitempty" doc:"The amount that was asked for, if the hold has up_to or was declined."`
 	Reason    client.Reason `json:"reason,omitempty" doc:"Why the hold was declined or cancelled."`
 	RefusedAt time.Time     `json:"refused_at,omitzero" doc:"When the hold was declined or cancelled, by the bank's clock."`
+	Available string        `json:"available,omitempty" doc:"What the payer had available when the hold was declined for insufficient_funds."`
 
 	Actor    client.Actor `json:"actor,omitzero" doc:"Who placed the hold, or tried to, or cancelled its id."`
 	EndActor client.Actor `json:"end_actor,omitzero" doc:"Who released the hold."`
@@ -245,6 +247,8 @@ func holdsWithNames(who Caller, infos []client.HoldInfo, names map[client.Accoun
 		out[i] = Hold{ID: note.SentID(who.Owner, h.ID), Key: h.ID, Status: h.Status, EndedBy: h.EndedBy, From: names[h.Payer()], To: names[h.Payee()],
 			Currency: h.Currency, Amount: h.Amount, Captured: h.Captured, Reserved: h.Reserved, Rest: h.Rest,
 			ExpiresAt: time.Unix(h.End, 0).UTC(), Forced: h.Forced, SenderText: senderText(&note), Info: h}
+		out[i].UUID = note.UUID(h.ID)
+		out[i].Available = h.Available
 		out[i].Requested, out[i].Initial = h.Requested, h.Initial
 		out[i].Actor, out[i].EndActor = who.visibleActor(h.Actor), who.visibleActor(h.EndActor)
 		if h.RefusedNs != 0 {

@@ -28,7 +28,7 @@ func (o *Order) Check() error {
 // and only if it has committed.
 // Errors: those of client.Client.Transfer and client.Client.Find; *ForbiddenError.
 func (b *Bank) Pay(ctx context.Context, who Caller, o Order) (Payment, error) {
-	if err := who.need(rightTransfer); err != nil {
+	if err := who.mayOrder(); err != nil {
 		return Payment{}, err
 	}
 	var t [1]client.Transfer
@@ -63,6 +63,11 @@ func (b *Bank) resolve(ctx context.Context, who Caller, orders []Order, ts []cli
 		if err := b.checkTerms(ctx, who, o.ID, o.Terms); err != nil {
 			return err
 		}
+		if who.PaysFrom != "" {
+			if err := (limitedPayer{b, who}).check(ctx, o); err != nil {
+				return err
+			}
+		}
 		for j := range o.Parts {
 			texts = append(texts, o.Parts[j].From, o.Parts[j].To)
 		}
@@ -74,7 +79,12 @@ func (b *Bank) resolve(ctx context.Context, who Caller, orders []Order, ts []cli
 	for i := range orders {
 		for j := range orders[i].Parts {
 			named, t := &orders[i].Parts[j], &ts[i]
-			p, err := b.part(ctx, who, named, found)
+			var p client.Part
+			if who.PaysFrom != "" {
+				p, err = b.convertPart(ctx, named, found)
+			} else {
+				p, err = b.part(ctx, who, named, found)
+			}
 			if err != nil {
 				return err
 			}
@@ -91,10 +101,18 @@ func (b *Bank) resolve(ctx context.Context, who Caller, orders []Order, ts []cli
 }
 
 // part converts a part whose accounts are the first two of found, if the caller may pay it.
-func (b *Bank) part(ctx context.Context, who Caller, named *Part, found []client.Account) (p client.Part, err error) {
+func (b *Bank) part(ctx context.Context, who Caller, named *Part, found []client.Account) (client.Part, error) {
+	if err := b.mayPay(ctx, who, found[0]); err != nil {
+		return client.Part{}, err
+	}
+	return b.convertPart(ctx, named, found)
+}
+
+// convertPart is part without the check of the payer.
+func (b *Bank) convertPart(ctx context.Context, named *Part, found []client.Account) (p client.Part, err error) {
 	p = client.Part{From: found[0], To: found[1], Currency: named.Currency}
 	currency := named.Currency
-	if err = b.mayPay(ctx, who, p.From); err == nil && named.Amount.Decimal != nil && currency == "" {
+	if named.Amount.Decimal != nil && currency == "" {
 		currency, err = b.client.CurrencyOf(ctx, found[:2]...)
 	}
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 type Payment struct {
 	ID          string         `json:"id" doc:"The id as you sent it."`
 	Key         client.ID      `json:"key" doc:"The bank's 26-character identifier of the transfer, by which other owners see it in statements and events. GET and DELETE accept it in place of the id. For retries, use your id."`
+	UUID        string         `json:"uuid,omitempty"` // the key as a UUID, if it is one and no other id is stored
 	Status      client.Outcome `json:"status" enum:"committed,aborted,in-doubt,unknown" doc:"committed: the money moved. aborted: no money moved, and this request never commits; only a cancellation blocks the id for other payments too. in-doubt: not every cluster has voted yet. unknown: retry with the same id."`
 	Reason      client.Reason  `json:"reason,omitempty" doc:"Why the transfer was aborted."`
 	CommittedAt time.Time      `json:"committed_at,omitzero" doc:"When the transfer committed, by the bank's clocks. The answer to the request, retries, GET, events and statements all have the same time. It can be absent from an answer during a rolling upgrade."`
@@ -29,6 +30,7 @@ type Payment struct {
 
 	RefusedAt     time.Time `json:"refused_at,omitzero" doc:"When the transfer was declined. Returned only by a search for declined transfers."`
 	ReasonAccount string    `json:"reason_account,omitempty" doc:"With refused_at: the account that the reason is about, such as the payer that lacked funds. It is absent if there is none, or if the token's owner may not know it."`
+	Available     string    `json:"available,omitempty" doc:"With refused_at and insufficient_funds: what reason_account had available then. It is absent if the token may not read that account."`
 
 	Ambiguous bool           `json:"ambiguous,omitempty" doc:"True if more than one payment has committed under this id. The other fields describe one of them, and others has the rest. Returned only by GET."`
 	Others    []OtherPayment `json:"others,omitempty" doc:"If the id is ambiguous, the other payments with this id."`
@@ -113,6 +115,8 @@ func seenAs(who Caller, t *client.FoundTransfer, d Details, names map[client.Acc
 		Details: d}
 	p.Actor = who.visibleActor(d.Actor)
 	p.Reason = t.Reason
+	p.UUID = t.Note.UUID(p.ID) // without another id, that is the key
+	p.Available = t.Available
 	p.RefusedAt = t.RefusedAt
 	p.ReasonAccount = names[t.ReasonAccount]
 	if t.Outcome != client.Aborted {

@@ -47,6 +47,7 @@ type RefundLimit struct {
 type RefundSummary struct {
 	ID          string          `json:"id" doc:"The refund's id, or its key if another owner sent it."`
 	Key         client.ID       `json:"key" doc:"The bank's identifier of the refund. GET /v1/transfers/{id} accepts it."`
+	UUID        string          `json:"uuid,omitempty"` // the key as a UUID, if it is one and no other id is stored
 	Status      client.Outcome  `json:"status" doc:"committed, or in-doubt while the refund is in progress."`
 	CommittedAt time.Time       `json:"committed_at,omitzero" doc:"When the refund committed, by the bank's clock."`
 	Amounts     []client.Amount `json:"amounts" doc:"What it pays back of each part, in the order of the payment's parts."`
@@ -200,7 +201,7 @@ func (b *Bank) refundsOf(ctx context.Context, who Caller, key client.ID, parts [
 	}
 	for _, r := range all.Refunds {
 		out.Refunds = append(out.Refunds, RefundSummary{
-			ID: r.Note.SentID(who.Owner, r.ID.String()), Key: r.ID, Status: r.Outcome, CommittedAt: r.CommittedAt,
+			ID: r.Note.SentID(who.Owner, r.ID.String()), Key: r.ID, UUID: r.Note.UUID(r.ID.String()), Status: r.Outcome, CommittedAt: r.CommittedAt,
 			Amounts: r.Amounts, Parts: b.namedParts(ctx, r.Parts), Details: refundDetails(&r),
 			SentID: who.VisibleSentID(&r.Note, r.ID.String()),
 		})

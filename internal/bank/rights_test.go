@@ -21,11 +21,11 @@ var needs = []struct {
 		Accounts.Get Accounts.GetOrSettled Accounts.Settings Accounts.Balance Accounts.At Accounts.DatedBalance Accounts.Changes Accounts.List Accounts.Statement`},
 	{rightRead, true, `Trace Accounts.NameParts Books.Chart Books.TrialBalance Books.BalanceSheet Books.IncomeStatement Books.GroupAccounts Books.Journal
 		Transfers.LookUp Transfers.HasPaid Transfers.Probe Transfers.AbsentSomewhere
-		Files.FindEach Files.Solvent Files.Capped Files.Started Files.StartTimes Files.Earlier Files.CheckDate Files.EarlierTerms Files.ReadLeft Files.Markers.Find Import.Sent Import.Check`},
+		Files.FindEach Files.Solvent Files.Capped Files.Started Files.StartTimes Files.Earlier Files.CheckDate Files.EarlierTerms Files.ReadLeft Transfers.Note Files.Markers.Find Files.BatchesOfName.Find Files.BatchesOfPayments.Find Import.Sent Import.Check`},
 	{rightRefund, false, "Refund"},
 	{rightRefund, true, "Files.Reverse Files.MayReverse"},
 	{rightTransfer, false, "Pay PayAll PayInOrder Cancel PlaceHold Capture ReleaseHold ExtendHold AdjustHold CancelHold"},
-	{rightTransfer, true, "Transfers.Send Transfers.RefuseMissing Transfers.Resolve Transfers.Cancel Files.Start Files.MaySend Files.Markers.MarkNamed Files.Markers.MarkPaid"},
+	{rightTransfer, true, "Transfers.Send Transfers.RefuseMissing Transfers.Resolve Transfers.Cancel Files.Start Files.MaySend Files.Markers.MarkNamed Files.Markers.MarkPaid Files.BatchesOfName.Add Files.BatchesOfPayments.Add Files.ClaimRetry"},
 	{rightAccounts, true, `EraseText EraseHoldText Import.Add Import.Permitted
 		Accounts.Open Accounts.Update Accounts.Patch Accounts.EraseMetadata Accounts.Erase
 		Books.OpenAccountWith Books.ChangeAccount Books.SetTimeZone Books.Close`},
@@ -50,7 +50,7 @@ func refusals(ctx context.Context, who Caller) map[string]bool {
 			name := prefix + v.Type().Method(i).Name
 			last := callWithZeros(ctx, who, v.Method(i))
 			err, isError := last.(error)
-			if next := reflect.ValueOf(last); !isError && last != nil && next.NumMethod() > 0 && (prefix == "" || name == "Files.Markers") {
+			if next := reflect.ValueOf(last); !isError && last != nil && next.NumMethod() > 0 && (prefix == "" || name == "Files.Markers" || strings.HasPrefix(name, "Files.BatchesOf")) {
 				visit(name+".", next)
 			} else {
 				_, refused[name] = errors.AsType[*ForbiddenError](err)

@@ -81,6 +81,18 @@ func (x Transfers) Probe(ctx context.Context, keys ...client.ID) ([]client.Known
 	return x.LookUp(ctx, ts)
 }
 
+// Note returns the text that is stored under a key.
+func (x Transfers) Note(ctx context.Context, key client.ID) (client.Note, error) {
+	if err := x.who.needBankWide(rightRead); err != nil {
+		return client.Note{}, err
+	}
+	record, err := x.bank.client.GetTransfer(ctx, key)
+	if err == nil && record.Error != nil {
+		err = record.Error
+	}
+	return client.ParseNote(record.Text), err
+}
+
 // HasPaid reports whether a transfer has committed under a key. It waits for at most a second.
 func (x Transfers) HasPaid(ctx context.Context, key client.ID) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)

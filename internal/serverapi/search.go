@@ -111,6 +111,8 @@ type SearchHit struct {
 type Refusal struct {
 	Reason  api.Reason  `json:"reason"`
 	Account api.Account `json:"account,omitempty"` // the account that the reason is about, if any
+	// Available is what Account had, if the reason is insufficient funds. Servers up to 0.6.0 omit it.
+	Available string `json:"available,omitempty"`
 	// Before has the participants whose accounts come earlier in the transfer. If one of them has
 	// refused it too, clients list only that refusal.
 	Before []shard.ID `json:"before,omitempty"`

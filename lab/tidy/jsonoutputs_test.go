@@ -21,6 +21,7 @@ var jsonOutputs = []jsonOutput{
 	{"hold list", "report.Holds", ""},
 	{"hold show, extend, release, cancel", "report.Hold", ""},
 	{"account open, show, set", "report.Account", ""},
+	{"account open, show, set that fails", "report.AccountRefusal", ""},
 	{"account list", "report.Accounts", ""},
 	{"account open, show, set for a company account", "report.CompanyAccount", ""},
 	{"account changes", "report.AccountChanges", ""},

@@ -130,7 +130,7 @@ func (c *Conn) forbidden(k *Call) string {
 		k.Request = &wire.TransferRequest{Records: records}
 	}
 	token := c.Options.Claims()
-	if why := transport.Refusal(token.Name, token.Rights, k.Request); why != "" {
+	if why := transport.RefusalOf(token, k.Request); why != "" {
 		return NotAuthorised + why
 	}
 	return ""

@@ -182,7 +182,6 @@ type accountReader func(bank.Accounts, context.Context, client.Account) (bank.Ac
 
 // accountDo does something to an account, and shows it as it is then.
 func (a *App) accountDo(ctx context.Context, word string, read accountReader, do func(backend) (client.Account, error)) error {
-	v := client.Balance{Account: word}
 	now, err := ask(ctx, a, func(c backend) (bank.Account, error) {
 		account, err := do(c)
 		if err != nil {
@@ -194,6 +193,7 @@ func (a *App) accountDo(ctx context.Context, word string, read accountReader, do
 		return read(accountsOf(c), ctx, account)
 	})
 	if err != nil {
+		v := report.AccountRefusal{Balance: client.Balance{Account: word}, Reason: exit.From(err).Err.Reason}
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	r := report.Account{AccountBalance: now.AccountBalance, Metadata: now.Metadata, Provisional: now.WaitsFor != "", WaitsFor: now.WaitsFor}

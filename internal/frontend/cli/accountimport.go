@@ -40,7 +40,8 @@ func (a *App) checkBook(ctx context.Context, t *tableArgs, k *importCheck, v *re
 		return err
 	}
 	book := k.book
-	v.Reading = a.explainTable(t.File, &book.Summary, "account")
+	v.Reading = a.explainTable(t, &book.Summary, "account")
+	warnings := fileWarnings{a, t, &v.Reading}
 	switch bad := &book.Problems; {
 	case bad.Count == 1:
 		v.BadLines = payrun.ProblemLines(t.File, bad.First)
@@ -55,19 +56,22 @@ func (a *App) checkBook(ctx context.Context, t *tableArgs, k *importCheck, v *re
 	if err := t.checkStrict(a, &book.Summary); err != nil {
 		return err
 	}
-	v.IgnoredValues = t.showIgnored(a, k.breakdown, "account")
+	v.IgnoredValues = t.showIgnored(warnings, k.breakdown, "account")
 	for _, total := range k.totals.List() {
-		a.warnWithdrawn(client.Currency(total.Currency))
+		warnings.add(report.WarnCurrency, withdrawnWarning(a.Topology, client.Currency(total.Currency)))
 	}
 	if t.DryRun {
 		v.DryRun, v.Preview, v.Totals = true, k.first, k.totals.List()
 	}
-	k.warn(ctx, t.File)
+	k.warn(ctx, warnings)
 	if err := k.imported.Permitted(); err != nil {
 		return exit.Errorf(client.CodeUnauthorised, "%v; nothing was sent", err)
 	}
-	if err := k.compare(ctx, t.File); err != nil {
+	if err := k.compare(ctx, warnings); err != nil {
 		return a.importError(err)
+	}
+	if err := warnings.verdict(); err != nil {
+		return err
 	}
 	return a.confirmGuess(ctx, t, &book.Summary)
 }
@@ -143,7 +147,7 @@ func (a *App) importAccounts(ctx context.Context, t tableArgs) error {
 	told()
 	a.progress("")
 	if n := k.imported.Undated; n > 0 {
-		a.tellf("warning: %s: an earlier import paid in %s without the effective date", t.File, human.Plural(n, "balance"))
+		fileWarnings{a, &t, &v.Reading}.add(report.WarnDates, "an earlier import paid in "+human.Plural(n, "balance")+" without the effective date")
 	}
 	v.ElapsedMs = a.now().Sub(began).Milliseconds()
 	if e := exit.From(err); e != nil && e.Err.Hint == "" && e.Code != exit.Usage && e.Code != exit.Refused {

@@ -93,7 +93,8 @@ func (k *importCheck) inBatches(ctx context.Context, do func([]bank.ImportLine) 
 }
 
 // compare checks a valid book against earlier imports. Errors: those of bank.Import.Check.
-func (k *importCheck) compare(ctx context.Context, file string) error {
+func (k *importCheck) compare(ctx context.Context, warnings fileWarnings) error {
+	file := warnings.args.File
 	earlier := 0
 	err := k.inBatches(ctx, func(lines []bank.ImportLine) error {
 		paid, err := k.imported.Check(ctx, slices.DeleteFunc(lines, func(l bank.ImportLine) bool { return l.Amount.IsZero() }))
@@ -102,7 +103,7 @@ func (k *importCheck) compare(ctx context.Context, file string) error {
 	})
 	switch {
 	case errors.Is(err, client.ErrUnavailable): // the import may not need that cluster, and checks again
-		k.app.tellf("warning: %s was not compared with earlier imports: %v", file, err)
+		warnings.add(report.WarnUnchecked, fmt.Sprintf("it was not compared with earlier imports: %v", err))
 	case err != nil:
 		return err
 	case earlier > 0:
@@ -173,16 +174,15 @@ func (k *importCheck) checkCompany(ctx context.Context, l *bank.ImportLine, x *p
 }
 
 // warn prints what may surprise the user.
-func (k *importCheck) warn(ctx context.Context, file string) {
-	warnings := k.calendar.Warnings(ctx, &k.book.Summary, k.dating)
+func (k *importCheck) warn(ctx context.Context, warnings fileWarnings) {
+	for _, text := range k.calendar.Warnings(ctx, &k.book.Summary, k.dating) {
+		warnings.add(report.WarnDates, text)
+	}
 	if n := k.overdrawn.Count; n > 0 {
-		warnings = append(warnings, fmt.Sprintf("%s will be overdrawn. The first is in %v", human.Plural(n, "account"), &k.overdrawn.First[0]))
+		warnings.add(report.WarnAccounts, fmt.Sprintf("%s will be overdrawn. The first is in %v", human.Plural(n, "account"), &k.overdrawn.First[0]))
 	}
 	for _, p := range k.company.First {
-		warnings = append(warnings, p.Error())
-	}
-	for _, warning := range warnings {
-		k.app.tellf("warning: %s: %s", file, warning)
+		warnings.add(report.WarnAccounts, p.Error())
 	}
 }
 

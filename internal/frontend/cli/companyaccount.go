@@ -123,7 +123,7 @@ func (k companyAccounts) show(ctx context.Context, name string) error {
 func (k companyAccounts) print(account client.CompanyAccount, err error) error {
 	a := k.app
 	if err != nil {
-		v := client.Balance{Account: account.Name}
+		v := report.AccountRefusal{Balance: client.Balance{Account: account.Name}, Reason: exit.From(err).Err.Reason}
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	v := report.CompanyAccount{CompanyAccount: account}

@@ -117,10 +117,17 @@ func (a *App) isCurrency(code string) bool {
 // warnWithdrawn warns about a new account in a currency that is no longer issued. It stays allowed,
 // because earlier releases allowed it and old books need it.
 func (a *App) warnWithdrawn(code client.Currency) {
-	if _, listed := shard.DigitsByCode(a.Topology.Decimals)[string(code)]; code.Withdrawn() && !listed {
-		a.notef("warning: %s has been withdrawn from ISO 4217, and an account's currency cannot be changed. "+
-			"To use it without this warning, list it under [decimals] in the configuration", code)
+	if warning := withdrawnWarning(a.Topology, code); warning != "" {
+		a.notef("warning: %s", warning)
 	}
+}
+
+func withdrawnWarning(t *shard.Topology, code client.Currency) string {
+	if _, listed := shard.DigitsByCode(t.Decimals)[string(code)]; !code.Withdrawn() || listed {
+		return ""
+	}
+	return string(code) + " has been withdrawn from ISO 4217, and an account's currency cannot be changed. " +
+		"To use it without this warning, list it under [decimals] in the configuration"
 }
 
 // placesError returns why some currency's amounts could not be converted, if the reason is not the

@@ -28,8 +28,8 @@ func newEraseCmd(a *App) *cobra.Command {
 			"For an account, the clusters read their whole history, which takes long in a large bank. Repeat --account "+
 			"to search for many accounts at once. If the command fails or "+
 			"is interrupted, run it again.\n\n"+
-			"The text remains in the Raft logs until they are truncated, which takes up to about 128 MiB of new "+
-			"entries (512 MiB with a million accounts). It also remains in backups. To remove it there, take a new "+
+			"The text remains in the Raft logs until they are overwritten, which takes up to about 256 MiB of new "+
+			"entries (1 GiB with a million accounts), and longer while a server is down. It also remains in backups. To remove it there, take a new "+
 			"backup, and then run \"raftbank backup prune\". If you restore a backup from before the erasure, erase the text again.",
 		func(ctx context.Context, args []string) error { return a.erase(ctx, args, accounts, statementOnly) })
 	cmd.Args = cobra.ArbitraryArgs

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/cli/payrun"
@@ -63,7 +64,34 @@ func (r *fileRun) flags() string {
 	if r.args.SkipBad {
 		line += " --on-error=skip"
 	}
-	return line
+	return line + r.outcomeFlags(r.args.Rejected)
+}
+
+// RejectedCommand returns the command that pays the file of refused lines.
+func (r *fileRun) RejectedCommand() string {
+	name := r.args.Rejected
+	extension := filepath.Ext(name)
+	next := filepath.Join(filepath.Dir(name), payrun.NextAttempt(strings.TrimSuffix(filepath.Base(name), extension))+extension)
+	return r.app.command("file-transfer %s --batch %s%s%s", safetext.ShellWord(name), safetext.ShellWord(payrun.NextAttempt(r.v.Batch)),
+		r.args.safeguards(), r.outcomeFlags(next))
+}
+
+// outcomeFlags returns the flags with which another run reports refused lines as this one does. It
+// gives --rejected a name that does not exist yet, unless rejected is empty.
+func (r *fileRun) outcomeFlags(rejected string) (line string) {
+	if r.args.FailOnAbort {
+		line += " --fail-on-abort"
+	}
+	if rejected == "" {
+		return line
+	}
+	name, extension := rejected, filepath.Ext(rejected)
+	for n := 2; ; n++ {
+		if _, err := os.Lstat(name); err != nil {
+			return line + " --rejected " + safetext.ShellWord(name)
+		}
+		name = fmt.Sprintf("%s_%d%s", strings.TrimSuffix(rejected, extension), n, extension)
+	}
 }
 
 // ownName returns the default batch name of a file: its base name, after following symbolic links.

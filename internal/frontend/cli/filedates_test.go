@@ -147,7 +147,7 @@ func testUnusedDates(b reversalBank) {
 		{"from,to,amount,date\n" + line + "2020-03-05", "--columns effective_date=D", ""},
 		{line + "2020-03-05", "--columns effective_date=D", ""},
 	} {
-		code, out := runLine(b.T, b.c, "file-transfer -q --dry-run "+b.file(c.text)+" "+c.flags)
+		code, out := runLine(b.T, b.c, "file-transfer -q --dry-run --batch unused "+b.file(c.text)+" "+c.flags)
 		if code != exit.OK || !strings.Contains(out, c.warning) || strings.Contains(out, "warning") != (c.warning != "") {
 			b.Errorf("%+v: exit %d\n%s", c, code, out)
 		}

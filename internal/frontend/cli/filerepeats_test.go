@@ -100,10 +100,10 @@ func TestForgottenBatchIsRefused(t *testing.T) {
 	o.want(fromShop+"--batch may", "pay.csv", payroll, exit.OK, "nothing new", "!warning")
 	o.want(fromShop+"--batch june", "pay.csv", payroll, exit.OK, payrollPaid, "!warning")
 	o.want(fromShop+"--again", "pay.csv", payroll, exit.OK, payrollPaid, repeatWarning)
-	o.want(fromShop+"--unchanged --dry-run", "pay.csv", payroll, exit.OK, "!warning")
-	o.want(fromShop+"--global-ids --dry-run", "pay.csv", "id,to,amount\na,ana:eur,10\nb,ben:eur,20\n", exit.OK, "!warning")
+	o.want(fromShop+"--unchanged --dry-run", "pay.csv", payroll, exit.OK, repeatWarning)
+	o.want(fromShop+"--global-ids --dry-run", "pay.csv", "id,to,amount\na,ana:eur,10\nb,ben:eur,20\n", exit.OK, repeatWarning)
 	for _, other := range []string{"ana:eur,20\nben:eur,10", "ana:eur,100\nben:eur,20", "ana:eur,10", "ana:eur,10\nben:eur,20\nben:eur,20\nben:eur,20"} {
-		o.want(fromShop+"--dry-run", "pay.csv", "to,amount\n"+other, exit.OK, "!warning")
+		o.want(fromShop+"--dry-run", "pay.csv", "to,amount\n"+other, exit.OK, "!"+repeatWarning, "a file of this name ran under a named batch")
 	}
 }
 
@@ -114,10 +114,11 @@ func TestSamePaymentsGetAWarning(t *testing.T) {
 	o.want(fromShop+"--dry-run", "copy.csv", payroll, exit.OK, "!warning")
 	o.day = 35
 	o.want(fromShop+"--dry-run -q -o json", "copy.csv", payroll, exit.OK, repeatWarning)
-	o.want(fromShop, "pay.csv", payroll, exit.OK, payrollPaid, repeatWarning)
+	o.want(fromShop, "pay.csv", payroll, exit.Usage, repeatRefusal)
+	o.want(fromShop, "copy.csv", payroll, exit.OK, payrollPaid, repeatWarning)
 	o.day = 70
 	o.want(fromShop+"--batch part", "start.csv", "to,amount\nana:eur,10\n", exit.OK, "!warning")
-	o.want(fromShop+"--batch part", "start.csv", payroll, exit.OK, "1 new, 1 already done", "!warning")
+	o.want(fromShop+"--batch part", "start.csv", payroll, exit.OK, "1 new, 1 already done", "!"+repeatWarning)
 	o.want(fromShop, "start.csv", payroll, exit.Usage, repeatRefusal)
 }
 

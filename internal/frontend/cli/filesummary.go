@@ -46,7 +46,7 @@ func (r *fileRun) finish(ctx context.Context, run *payrun.Run, elapsed time.Dura
 		end = exit.Errorf(client.CodeInternal, "stopped after %d of %d lines: %v", r.result.Answered, v.Total, stopped).Hint("to resume, run: %s", r.resumeCommand())
 	}
 	if err := run.WriteRejected(ctx, v.NotSent+v.Unavailable+v.Unknown); err != nil {
-		end = exit.Errorf(client.CodeInternal, "cannot write %s: %v", r.args.Rejected, err).Hint("to write it again, run: %s --rejected FILE", r.resumeCommand())
+		end = exit.Errorf(client.CodeInternal, "cannot write %s: %v", r.args.Rejected, err).Hint("to write it again, run: %s", r.resumeCommand())
 	}
 	return r.app.answer(v, &v.Error, end, func(w io.Writer) {
 		if r.app.Format == output.Table {
@@ -113,15 +113,18 @@ func (r *fileRun) text(w io.Writer) {
 		if p.Outcome.Available != "" {
 			why += ", " + r.app.money(p.Outcome.Available, client.Currency(p.Outcome.Currency)) + " available"
 		}
+		if p.Earlier {
+			why = "refused earlier: " + why
+		}
 		rows = append(rows, []string{"line", fmt.Sprint(p.Line), p.From + " -> " + p.To, p.Amount.String(), why})
 	}
 	r.app.grid(w, ". #. >. #. .", "", rows)
 	switch {
 	case r.result.Refused == 0:
 	case r.args.Rejected != "":
-		_, _ = fmt.Fprintf(w, "  All %s were written to %s. Fix them, then run:\n  %s\n", human.Count(r.result.Refused), r.args.Rejected, r.RejectedCommand())
+		_, _ = fmt.Fprintf(w, "  Wrote %s to %s. Fix that file, then run:\n  %s\n", human.Plural(r.result.Refused, "refused line"), r.args.Rejected, r.RejectedCommand())
 	default:
-		command := r.app.command("file-transfer %s%s", safetext.ShellWord(r.args.File), r.args.flags())
+		command := r.app.command("file-transfer %s%s", safetext.ShellWord(r.args.File), r.flags())
 		if r.args.Batch != "" || r.args.Again || r.args.GlobalIDs {
 			command = r.resumeCommand()
 		}

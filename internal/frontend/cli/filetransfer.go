@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -18,7 +19,6 @@ import (
 	"raftbank/internal/frontend/payfile"
 	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
-	"raftbank/internal/text/safetext"
 )
 
 // fileTransferArgs are the arguments of file-transfer.
@@ -50,7 +50,7 @@ func newFileTransferCmd(a *App) *cobra.Command {
 			"Independent lines run in parallel.\n\n"+
 			"Running a file again under the same batch name pays nothing twice. Without --batch, a file whose name the bank has seen before is "+
 			"refused, and the command prints how to send the remaining lines or pay the whole file again. "+
-			"So is a file that was run with the same payments under a named batch. Any other repeat of the same payments within 35 days gets a warning. "+
+			"So is a file that was run with the same payments under a named batch or with --again. Any other repeat of the same payments within 35 days gets a warning, on which --fail-on-warning stops. "+
 			"--again pays the whole file as a new batch, and prints that batch's name first. To continue such a run, pass the name to --batch. With "+
 			"--batch, you can run the file repeatedly: finished lines are skipped and lines added at the end are "+
 			"sent. If a line that was already sent has changed, nothing is sent. With an id column, lines are recognised by their ids, so they "+
@@ -58,8 +58,8 @@ func newFileTransferCmd(a *App) *cobra.Command {
 			"A refused transfer stays refused within its batch. Use --rejected to write the refused transfers to a "+
 			"file that you can fix and run.\n\n"+
 			"Course files with the columns Set Number, Transactions and Live Servers are also accepted. In the demo's "+
-			"shell, servers fail (F(n3)) and recover (R(n3)) as the file specifies, and balance queries are answered. Elsewhere, those lines are "+
-			"counted and skipped.\n\n"+
+			"shell, servers fail (F(n3)) and recover (R(n3)) as the file specifies, and balance queries are answered. Elsewhere, only the "+
+			"transfers run.\n\n"+
 			"Exit codes, in order of precedence: 2 the file is invalid or was refused, and nothing was sent; 130 "+
 			"interrupted; 5 an outcome is unknown; 6 the token does not permit some lines (nothing is sent); 4 a "+
 			"transfer was unavailable; 3 a transfer was aborted (only with --fail-on-abort); otherwise 0.",
@@ -102,10 +102,12 @@ type fileRun struct {
 	rec    *Recorder           // counts this file's transfers
 	v      report.FileTransfer // the summary so far
 	result payrun.Result
+
+	warnings fileWarnings
 }
 
 func (r *fileRun) Notef(format string, args ...any)            { r.app.notef(format, args...) }
-func (r *fileRun) Warnf(format string, args ...any)            { r.app.tellf(format, args...) }
+func (r *fileRun) Tellf(format string, args ...any)            { r.app.tellf(format, args...) }
 func (r *fileRun) Progress(text string)                        { r.app.progress(text) }
 func (r *fileRun) Places(code client.Currency) (int, error)    { return r.app.places(code) }
 func (r *fileRun) Money(n string, code client.Currency) string { return r.app.money(n, code) }
@@ -122,13 +124,14 @@ func (r *fileRun) Observe(result client.Result) {
 	r.app.Recorder.Observe(result)
 }
 
-func (r *fileRun) RejectedCommand() string {
-	return r.app.command("file-transfer %s --batch %s", safetext.ShellWord(r.args.Rejected), safetext.ShellWord(payrun.NextAttempt(r.v.Batch)))
+func (r *fileRun) Warnf(code report.WarningCode, format string, args ...any) {
+	r.warnings.add(code, fmt.Sprintf(format, args...))
 }
 
 // runFileTransfer runs a payment file and prints the summary.
 func (a *App) runFileTransfer(ctx context.Context, f fileTransferArgs) error {
 	r := &fileRun{app: a, args: f, rec: NewRecorder(), v: report.FileTransfer{Batch: f.Batch}}
+	r.warnings = fileWarnings{a, &r.args.tableArgs, &r.v.Reading}
 	err := output.CheckExtension("--rejected", f.Rejected, ".csv", ".xlsx")
 	if err == nil {
 		err = r.read(ctx)
@@ -151,15 +154,18 @@ func (a *App) runFileTransfer(ctx context.Context, f fileTransferArgs) error {
 		return r.nothingSent(err)
 	}
 	if err = cmp.Or(run.CheckRerun(), run.CheckRights()); err == nil {
-		r.v.IgnoredValues = f.showIgnored(a, run.Breakdown(), "transfer")
-		run.WarnOfDates(ctx)
-		run.WarnOfRepeat()
+		r.v.IgnoredValues = f.showIgnored(r.warnings, run.Breakdown(), "transfer")
+		run.Warn(ctx)
+		err = r.warnings.verdict()
 	}
 	if f.DryRun {
 		return r.finishDryRun(run.Preview(), err)
 	}
 	if err == nil {
 		err = run.Begin(ctx)
+	}
+	if err == nil { // Begin warns if it cannot record the run
+		err = r.warnings.verdict()
 	}
 	if err != nil {
 		return r.nothingSent(err)
@@ -210,7 +216,7 @@ func (r *fileRun) read(ctx context.Context) (err error) {
 		return err
 	}
 	file := r.file
-	r.v.Reading = a.explainTable(f.File, &file.Summary, "transfer")
+	r.v.Reading = a.explainTable(&f.tableArgs, &file.Summary, "transfer")
 	if f.SkipBad {
 		r.skipLines()
 	} else if file.Problems.Count > 0 {

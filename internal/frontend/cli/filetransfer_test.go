@@ -147,14 +147,14 @@ func TestRejectedWithOpenLines(t *testing.T) {
 	text, err := os.ReadFile(path)
 	const want = `# 1 transfer from -, refused in batch may. No money was moved for them.
 # Fix them, then run this file with the command below. Repeating that command pays nothing twice:
-#   raftbank file-transfer PATH --batch may-again
+#   raftbank file-transfer DIR/again.txt --batch may-again --rejected DIR/again-again.txt
 # Not listed here: 1 more that may or may not have been paid. To finish those, run the original file again:
-#   raftbank file-transfer - --batch may
+#   raftbank file-transfer - --batch may --rejected DIR/again_2.txt
 
 # line 2: account 7 cannot pay itself
 7,7,1 # who?
 `
-	if got := strings.ReplaceAll(string(text), path, "PATH"); err != nil || got != want {
+	if got := strings.ReplaceAll(string(text), filepath.Dir(path)+string(filepath.Separator), "DIR/"); err != nil || got != want {
 		t.Errorf("%v\n%s\nwant\n%s", err, got, want)
 	}
 	b.scenario = ""

@@ -216,7 +216,8 @@ func (s *statement) printLine(l *bank.Entry) {
 		s.item(struct {
 			*client.HistoryLine
 			CommittedAt time.Time `json:"committed_at,omitzero"`
-		}{&stored, l.CommittedAt})
+			UUID        string    `json:"uuid,omitempty"` // the key as a UUID, if it is one and no other id is stored
+		}{&stored, l.CommittedAt, l.UUID})
 		return
 	}
 	if a.Format != output.Table {

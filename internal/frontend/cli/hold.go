@@ -158,7 +158,7 @@ func (a *App) endOf(forHow, until string) (end time.Time, lasts time.Duration, e
 }
 
 func (a *App) placeHold(ctx context.Context, args []string, word string, o bank.HoldOrder) (err error) {
-	v := report.Transfer{ID: word, From: args[0], To: args[1], Amount: args[2]}
+	v := a.unsentReport(report.Transfer{ID: word, From: args[0], To: args[1], Amount: args[2]})
 	o.Part = bank.Part{From: args[0], To: args[1], Amount: a.typedAmount(args[2])}
 	if o.UpTo && o.Force {
 		return a.answer(&v, &v.Error, exit.Usagef("--up-to cannot be combined with --force"), nil)
@@ -224,7 +224,7 @@ func (a *App) printResolvedHold(t report.Transfer, h *client.HoldInfo) error {
 }
 
 func (a *App) captureHold(ctx context.Context, args []string, o captureOptions) error {
-	v := report.Transfer{ID: o.id, Amount: args[1]}
+	v := a.unsentReport(report.Transfer{ID: o.id, Amount: args[1]})
 	also := slices.Index(append(slices.Clone(args), "+"), "+")
 	parts := a.typedParts(args[also:], "", "a currency, so send it separately with raftbank transfer --currency")
 	q := bank.CaptureOrder{Amount: a.typedAmount(args[1]), Parts: parts, ReleaseRest: o.release, Note: o.note, EffectiveDate: o.effectiveDate, Force: o.force}
@@ -331,7 +331,7 @@ func (a *App) listHolds(ctx context.Context, word string, incoming bool) error {
 	}
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
 		if len(holds) == 0 && a.Format == output.Table {
-			text := word + " has no active holds"
+			text := word + " has no active holds as a payer. For those that it may capture, add --incoming"
 			if incoming {
 				text = "there are no active holds for " + word
 			}

@@ -75,7 +75,7 @@ func (h *holdAdjustment) run(ctx context.Context, args []string) error {
 	defer done()
 	adjusted, err := bank.New(c, nil).AdjustHold(ctx, operator, o)
 	if !wasSent(adjusted.Result) {
-		return a.printUnsent(v, adjusted.Result, unsent(err, h.id, "resolve"))
+		return a.printUnsent(a.unsentReport(v), adjusted.Result, unsent(err, h.id, "resolve"))
 	}
 	v = a.paymentOf(ctx, c, *adjusted.Result, h.id)
 	if err != nil || a.Format != output.Table {

@@ -23,8 +23,8 @@ func expiryWarning(token string, now time.Time) string {
 	if err != nil || !now.Before(t.Until) || t.Until.Sub(now) > expiryNotice {
 		return ""
 	}
-	return fmt.Sprintf("warning: token %s expires at %s. Replace it with a new one, created on a machine that has bank.key: raftbank token create %s --rights %s",
-		t.Name, t.Until.UTC().Format(time.RFC3339), t.Name, t.Rights)
+	return fmt.Sprintf("warning: token %s expires at %s. Replace it with a new one, created on a machine that has bank.key: %s",
+		t.Name, t.Until.UTC().Format(time.RFC3339), t.Command())
 }
 
 // ownToken looks after the token with which a client server uses the bank. It picks up a renewed

@@ -100,7 +100,7 @@ func named(ctx context.Context, c backend, texts ...*string) {
 
 // runPayment carries out a transfer that names accounts, has several parts, or text.
 func (a *App) runPayment(ctx context.Context, t transferArgs) error {
-	v := report.Transfer{ID: t.ID, From: t.From, To: t.To, Amount: t.Amount}
+	v := a.unsentReport(report.Transfer{ID: t.ID, From: t.From, To: t.To, Amount: t.Amount})
 	id, err := a.attemptID("transfer", t.ID)
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
@@ -143,6 +143,23 @@ func (a *App) amountOrAll(word string) bank.Amount {
 		return bank.Amount{All: true}
 	}
 	return a.typedAmount(word)
+}
+
+// unsentReport turns what the user typed into the report of a request that may not be sent. Amounts
+// are reported in minor units, so a typed one stays only if its currency has no decimal places.
+func (a *App) unsentReport(typed report.Transfer) report.Transfer {
+	founding := func(word string) bool {
+		account, err := client.ParseAccount(word)
+		return err == nil && !account.Opened() && !account.OfBank()
+	}
+	whole := (founding(typed.From) || founding(typed.To)) && !strings.Contains(typed.Amount, ".") && a.wholeUnits()
+	if !whole && !isAll(typed.Amount) {
+		typed.Amount = ""
+	}
+	if key, err := client.TransferID(typed.ID); err == nil && !dotted(typed.ID) {
+		typed.SentID = sentID(typed.ID, key)
+	}
+	return typed
 }
 
 // wasSent reports whether a result describes a transfer, and not just the id of a request.

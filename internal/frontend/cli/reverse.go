@@ -145,6 +145,7 @@ func (a *App) runFileReversal(ctx context.Context, f fileTransferArgs, o refundO
 		}
 	}
 	r.bank, r.summary.Reading = c, r.v.Reading
+	r.warnings = fileWarnings{a, &r.args.tableArgs, &r.summary.Reading}
 	r.reversal = payrun.NewReversal(r.file, c, r, &r.summary, payrun.ReversalOptions{Options: r.options(), Note: o.note, Terms: o.terms, Observe: a.Recorder.Observe,
 		CompanyRefunds: sync.OnceValue(func() bool { return !belowLevel(ctx, c, ledger.LevelCorrections) })})
 	defer r.reversal.Close()
@@ -156,13 +157,16 @@ func (a *App) runFileReversal(ctx context.Context, f fileTransferArgs, o refundO
 		if day := r.reversal.ClosedFrom(); day != "" {
 			remedy = "first run: " + a.command("books reopen %s", day)
 		}
-		a.tellf("warning: %s: %s", f.File, warning)
+		r.warnings.add(report.WarnDates, warning)
 		a.tellf("warning: a reversal cannot be undone. To reverse each line on its own date, %s", remedy)
 		a.tellf("to move a reversal afterwards, transfer its amount again on the reversal's date, and back with the payment's --effective-date")
-		if !f.DryRun && a.canAsk(&f.tableArgs) && !a.seemsScripted() && !a.askYes(ctx, "Continue?") {
+		if !f.DryRun && !f.FailOnWarning && a.canAsk(&f.tableArgs) && !a.seemsScripted() && !a.askYes(ctx, "Continue?") {
 			return r.nothingReversed(exit.Usagef("the date was not confirmed; nothing was reversed").
 				Hint("reopen the period, use a token with the right accounts, or choose a day with --effective-date"))
 		}
+	}
+	if err := r.warnings.verdict(); err != nil {
+		return r.nothingReversed(err)
 	}
 	if !f.DryRun {
 		if err := r.reversal.Send(ctx); err != nil {

@@ -69,10 +69,11 @@ func columnsFlags(choices []string) string {
 
 // showIgnored prints the count and the sum for each value of the ignored columns, and returns them for
 // the summary. With --strict, the user has decided about every column, so it only warns of marked lines.
-func (t *tableArgs) showIgnored(a *App, b payrun.Breakdown, thing string) []report.IgnoredValue {
+func (t *tableArgs) showIgnored(warnings fileWarnings, b payrun.Breakdown, thing string) []report.IgnoredValue {
+	a := warnings.app
 	for _, c := range b.Columns() {
 		if c.Marked != "" {
-			a.tellf("warning: %s: lines that are marked %s count too, because --columns ignores %s", t.File, human.Quote(c.Marked), columnName(c.Column))
+			warnings.add(report.WarnMarked, fmt.Sprintf("lines that are marked %s count too, because --columns ignores %s", human.Quote(c.Marked), columnName(c.Column)))
 		}
 	}
 	if t.Strict {

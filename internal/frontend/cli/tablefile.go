@@ -37,11 +37,15 @@ type tableArgs struct {
 	From        string // the payer of every line; "": the file names the payers
 	DryRun      bool
 	Strict      bool
+
+	FailOnWarning bool
 }
 
 func (t *tableArgs) addFlags(f *pflag.FlagSet, keys string) {
-	f.StringSliceVar(&t.Columns, "columns", nil, "`KEY=COLUMN` pairs that say what the columns are; KEY is "+keys+" or ignore, and COLUMN is a header, a letter, a number, or empty for none")
+	f.StringSliceVar(&t.Columns, "columns", nil, "`KEY=COLUMN` pairs that say what the columns are; KEY is "+keys+" or ignore, and COLUMN is a header, a letter, a number, or empty for none. "+
+		"To state the unit of money, add _minor or _whole to its KEY")
 	f.BoolVar(&t.Strict, "strict", false, "refuse the file unless every column has one of raftbank's own headers or is named in --columns; use it for real money")
+	f.BoolVar(&t.FailOnWarning, "fail-on-warning", false, "exit with code 2 before anything is sent if the file gets a warning; use it for real money")
 	f.StringVar(&t.Sheet, "sheet", "", "read the sheet with this `NAME` or number from a workbook that has several")
 	f.StringVar(&t.DecimalMark, "decimal-mark", "", "the `CHARACTER` before the cents, . or , (needed only for amounts such as 1,234)")
 	f.BoolVar(&t.DryRun, "dry-run", false, "check the file, show its first lines and the total per currency, and change nothing")
@@ -60,8 +64,16 @@ func (t *tableArgs) flags() (line string) {
 			line += " --" + f[0] + " " + safetext.ShellWord(f[1])
 		}
 	}
+	return line + t.safeguards()
+}
+
+// safeguards returns the flags that every command which is advised for a file must keep.
+func (t *tableArgs) safeguards() (line string) {
 	if t.Strict {
 		line += " --strict"
+	}
+	if t.FailOnWarning {
+		line += " --fail-on-warning"
 	}
 	return line
 }
@@ -121,7 +133,8 @@ func tokenHolder(a *App, c backend) bank.Caller {
 
 // explainTable says how a file was understood. The warning about an unclear header is printed in
 // every format, even with --quiet.
-func (a *App) explainTable(file string, s *payfile.Summary, thing string) (v report.Reading) {
+func (a *App) explainTable(t *tableArgs, s *payfile.Summary, thing string) (v report.Reading) {
+	file := t.File
 	var used []string
 	for _, c := range s.Columns {
 		text := c.Role + " " + columnName(c)
@@ -160,21 +173,20 @@ func (a *App) explainTable(file string, s *payfile.Summary, thing string) (v rep
 			a.notef("%s:%d: skipped %s", file, p.Line, p.Text)
 		}
 	}
-	for _, warning := range []string{s.EncodingWarning, s.NoteWarning, s.IDWarning, s.ExpiryWarning} {
-		if warning != "" {
-			a.tellf("warning: %s: %s", file, warning)
-		}
-	}
+	warnings := fileWarnings{a, t, &v}
+	warnings.add(report.WarnEncoding, s.EncodingWarning)
+	warnings.add(report.WarnLongNotes, s.NoteWarning)
+	warnings.add(report.WarnIDs, s.IDWarning)
+	warnings.add(report.WarnExpiry, s.ExpiryWarning)
+	warnings.add(report.WarnHeader, s.Guess)
+	warnings.add(report.WarnHeader, s.UnitWarning)
 	v.Warning = s.Guess
-	if s.Guess != "" {
-		a.tellf("warning: %s: %s", file, s.Guess)
-	}
 	return v
 }
 
 // confirmGuess asks a user at a terminal whether an unclear header was read correctly.
 func (a *App) confirmGuess(ctx context.Context, t *tableArgs, s *payfile.Summary) error {
-	if s.Guess == "" || t.DryRun || !a.canAsk(t) || s.OnlyLimitGuessed && a.seemsScripted() {
+	if s.Guess == "" || t.DryRun || t.FailOnWarning || !a.canAsk(t) || s.OnlyLimitGuessed && a.seemsScripted() {
 		return nil
 	}
 	if !a.askYes(ctx, "Is that correct?") {

@@ -99,12 +99,13 @@ func (a *App) usualKeyFile() string {
 // day is the unit of a token's age.
 const day = 24 * time.Hour
 
-func newTokenCmd(a *App) *cobra.Command {
+func newTokenCreateCmd(a *App) *cobra.Command {
 	var rights []string
 	var owner, tokenList string
 	var days int
 	var saver tokenSaver
-	var keyFile, listFile func() string
+	var payer payerFlags
+	var keyFile func() string
 	create := a.newCommand("create NAME", "Create a token with the bank's key file",
 		"The token is printed on standard output. Anyone who has it can use its rights until it expires, so keep it in a file that others cannot "+
 			"read. Commands take it from --token-file FILE or the variable RAFTBANK_TOKEN, and Go programs from client.Options.\n\n"+
@@ -117,6 +118,9 @@ func newTokenCmd(a *App) *cobra.Command {
 			"- operate: read, and also audit, back up, replace servers and reopen the books",
 		func(ctx context.Context, args []string) error {
 			o := daemon.TokenOptions{KeyFile: keyFile(), List: tokenList, Name: args[0], Rights: rights, Owner: owner, Age: time.Duration(days) * day}
+			if err := payer.apply(&o); err != nil {
+				return err
+			}
 			if saver != (tokenSaver{}) {
 				return saver.run(ctx, a, o)
 			}
@@ -129,17 +133,24 @@ func newTokenCmd(a *App) *cobra.Command {
 				_, err := fmt.Fprintln(a.Out, text)
 				return err
 			}
-			return a.print(&report.Token{Token: text, Name: t.Name, Rights: t.Rights.Names(), Owner: t.Owner, ID: t.ID,
+			return a.print(&report.Token{Token: text, Name: t.Name, Rights: t.Rights.Names(), Owner: t.Owner, ID: t.ID, PaysFrom: t.PaysFrom, UpTo: t.UpTo,
 				From: t.From.Format(time.RFC3339), Until: t.Until.Format(time.RFC3339)})
 		})
 	create.Example = "  umask 077    # only you can read the file\n  raftbank token create shop --rights transfer > shop.token\n  raftbank balance 5 --token-file shop.token"
-	create.Flags().StringSliceVar(&rights, "rights", nil, "comma-separated `RIGHTS`: read, refund, support, transfer, accounts, operate (required)")
+	create.Flags().StringSliceVar(&rights, "rights", nil, "comma-separated `RIGHTS`: read, refund, support, transfer, accounts, operate (required without --pays-from)")
 	create.Flags().StringVar(&owner, "owner", "", "limit the token to HTTP and to the accounts of `OWNER` (user-42 owns user-42:eur); only with the rights read and transfer")
 	create.Flags().IntVar(&days, "days", 90, "the token expires after `N` days, at most 400")
+	payer.addFlags(create.Flags())
 	saver.addFlags(create.Flags())
 	keyFile = a.keyFileFlag(create.Flags())
 	addTokenListFlag(create.Flags(), &tokenList)
+	return create
+}
 
+func newTokenCmd(a *App) *cobra.Command {
+	var tokenList string
+	var listFile func() string
+	create := newTokenCreateCmd(a)
 	list := a.newCommand("list", "List the tokens created with this key file",
 		"Only tokens created with this copy of the key file are listed. They are recorded next to it, or in the file of --token-list, without their signatures. "+
 			"The list does not show revocations that were made on other machines.",
@@ -157,7 +168,7 @@ func newTokenCmd(a *App) *cobra.Command {
 				case !a.now().Before(t.Until):
 					state = "expired"
 				}
-				v.Tokens = append(v.Tokens, report.Token{Name: t.Name, Rights: t.Rights.Names(), Owner: t.Owner, ID: t.ID,
+				v.Tokens = append(v.Tokens, report.Token{Name: t.Name, Rights: t.Rights.Names(), Owner: t.Owner, ID: t.ID, PaysFrom: t.PaysFrom, UpTo: t.UpTo,
 					From: t.From.Format(time.RFC3339), Until: t.Until.Format(time.RFC3339), State: state})
 			}
 			if a.Format.IsJSON() {
@@ -165,9 +176,9 @@ func newTokenCmd(a *App) *cobra.Command {
 			}
 			var rows [][]string
 			for _, t := range v.Tokens {
-				rows = append(rows, []string{t.Name, strings.Join(t.Rights, ","), t.Owner, t.State, t.From, t.Until, t.ID})
+				rows = append(rows, []string{t.Name, strings.Join(t.Rights, ","), t.Owner, t.State, t.From, t.Until, t.ID, t.PaysFrom, t.UpTo})
 			}
-			a.grid(a.Out, "name rights owner state from until id", "from", rows)
+			a.grid(a.Out, "name rights owner state from until id pays_from up_to", "from", rows)
 			return nil
 		})
 	listFile = a.keyFileFlag(list.Flags())
@@ -189,6 +200,9 @@ func (a *App) createToken(o daemon.TokenOptions) (string, keys.Token, error) {
 	} else if err != nil {
 		return "", t, a.keyUseFailure(err, o.KeyFile)
 	}
+	if strings.HasPrefix(t.PaysFrom, "@") {
+		a.tellf("warning: the company account %s has no credit line, so nothing limits the sum of this token's payments", t.PaysFrom)
+	}
 	if works := t.From.Add(-keys.Skew); works.After(time.Now()) {
 		a.tellf("All earlier tokens named %s were revoked. This one works from %s", t.Name, works.Format(time.RFC3339))
 	}
@@ -201,8 +215,14 @@ func (a *App) noteToken(t keys.Token) {
 	if t.Owner != "" {
 		whose = ", only for the accounts of " + t.Owner
 	}
+	if t.PaysFrom != "" {
+		whose = ", pays from " + t.PaysFrom
+	}
+	if t.UpTo != "" {
+		whose += " up to " + t.UpTo + " at a time"
+	}
 	a.notef("token %s: %s%s, until %s, id %s", t.Name, t.Rights, whose, t.Until.Format(time.DateOnly), t.ID)
-	if t.Owner == "" && t.Rights != keys.Read {
+	if t.Owner == "" && t.Rights != keys.Read || t.PaysFrom != "" {
 		a.notef("the history records this name permanently with each change that the token makes")
 	}
 }

@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -10,6 +12,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/cli/output"
 	"raftbank/internal/frontend/report"
 )
 
@@ -59,5 +62,11 @@ func (a *App) runTotals(ctx context.Context, q client.TotalsQuery, zone string) 
 	err = coverageError(v.Coverage, "%s has unfinished transfers that could count, or its search index is not up to date")
 	return a.answerList(&v, &v.Error, err, func(w io.Writer) {
 		booksCommands{a}.printer().Totals(w, v.Totals, q.Interval)
+		otherAssets := func(t client.PeriodTotal) bool {
+			return cmp.Or(t.FromCompany.Asset, "0") != t.TopUps || cmp.Or(t.ToCompany.Asset, "0") != t.Payouts
+		}
+		if a.Format == output.Table && slices.ContainsFunc(v.Totals, otherAssets) {
+			a.notef("top-ups and payouts count only @world here; the console counts all asset accounts, as the rows \"asset\" do")
+		}
 	})
 }

@@ -82,6 +82,17 @@ var forOwners = map[string]bool{
 	"GET /v1/events/page":                         true,
 }
 
+// forLimitedPayers are the routes on which Holder.PaysFrom replaces the right transfer. Package bank
+// checks each order against it.
+var forLimitedPayers = map[string]bool{"PUT /v1/transfers/{id}": true, "POST /v1/batches": true}
+
+// forOutages are the routes that an operator needs while no leader can confirm that a token is not
+// revoked. They show no account.
+var forOutages = map[string]bool{
+	"GET /v1/status": true, "GET /v1/clusters": true, "GET /metrics": true, "GET /performance": true,
+	"GET /console/login": true, "POST /console/login": true,
+}
+
 // rights has every route of the port. What is not in it cannot be registered.
 var rights = map[string]right{
 	"/":                                           open, // the answer for every other path
@@ -179,18 +190,42 @@ func (a *API) admit(r *http.Request, need right) (client.Holder, *Problem) {
 		return nobody, newProblem(codeUnauthorized, "this bank requires a token: send the header Authorization: Bearer TOKEN. "+
 			"Create one on a machine that has bank.key: raftbank token create NAME --rights %s", need.alternatives()[0])
 	}
-	holder, err := a.verify(token)
+	holder, err := a.verifyFor(r, token)
 	switch {
 	case err != nil:
 		return nobody, refusedToken(err)
 	case signedOn(holder):
 		return a.admitUser(r, holder, need)
+	case holder.PaysFrom != "" && forLimitedPayers[r.Pattern]:
 	case !need.heldBy(holder):
-		return nobody, newProblem(codeForbidden, "token %s has the rights %s, but %s %s requires the right %s. "+
-			"Create another token on a machine that has bank.key: raftbank token create NAME --rights %s",
-			holder.Name, strings.Join(holder.Rights, ","), r.Method, r.URL.Path, need, need.alternatives()[0])
+		return nobody, newProblem(codeForbidden, "token %s has the rights %s, but %s %s requires the right %s%s",
+			holder.Name, strings.Join(holder.Rights, ","), r.Method, r.URL.Path, need, adviceFor(holder, need))
 	}
 	return holder, nil
+}
+
+// adviceFor returns a sentence on how to get a missing right, or "" if a token with that right could
+// not keep the holder's limits.
+func adviceFor(holder client.Holder, need right) string {
+	const create = ". Create another token on a machine that has bank.key: raftbank token create NAME --rights "
+	switch {
+	case holder.PaysFrom != "":
+		return ""
+	case holder.Owner == "":
+		return create + need.alternatives()[0]
+	case slices.Contains(need.alternatives(), string(transfer)):
+		return create + "transfer --owner " + holder.Owner
+	}
+	return ""
+}
+
+// verifyFor checks the token of a request. The routes forOutages accept one that may be revoked.
+func (a *API) verifyFor(r *http.Request, token string) (client.Holder, error) {
+	holder, err := a.verify(token)
+	if unconfirmed, ok := errors.AsType[*client.UnconfirmedTokenError](err); ok && forOutages[r.Pattern] {
+		return unconfirmed.Holder, nil
+	}
+	return holder, err
 }
 
 // admitLocal decides for an open bank: whoever can reach a loopback address of this machine may do everything, and nobody else

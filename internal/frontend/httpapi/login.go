@@ -58,7 +58,7 @@ func (a *API) loginRoutes() {
 			writeUser(w, consoleUser{})
 			return
 		}
-		holder, err := a.verify(tokenOf(r))
+		holder, err := a.verifyFor(r, tokenOf(r))
 		if err != nil { // it ended a moment ago
 			refusedToken(err).write(w)
 			return
@@ -93,7 +93,7 @@ func (a *API) login(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	asked.Token = cleanToken(asked.Token)
-	holder, err := a.verify(asked.Token)
+	holder, err := a.verifyFor(r, asked.Token)
 	a.logSignIn(r, holder, err)
 	if err != nil {
 		refusedToken(err).write(w)

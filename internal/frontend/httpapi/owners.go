@@ -19,7 +19,7 @@ func callerOf(ctx context.Context) bank.Caller {
 
 // withCaller returns a request that has been admitted with a token, or without one by an open bank.
 func (a *API) withCaller(r *http.Request, h client.Holder) *http.Request {
-	who := bank.Caller{Name: h.Name, Rights: h.Rights, Owner: h.Owner}
+	who := bank.Caller{Name: h.Name, Rights: h.Rights, Owner: h.Owner, PaysFrom: h.PaysFrom, UpTo: h.UpTo}
 	if a.verify == nil {
 		who = bank.Unrestricted()
 	}

@@ -102,7 +102,7 @@ func problemOf(err error) *Problem {
 	case errors.As(err, new(*bank.HoldNotFoundError)):
 		return newProblem(codeNoHold, "%v", err)
 	case errors.Is(err, client.ErrNotFound):
-		return newProblem(codeNoTransfer, "%v. If you sent it and got no response, retry with the same id", err)
+		return newProblem(codeNoTransfer, "%v. Repeating this lookup does not settle it: if you sent it and got no response, send the transfer again with the same id", err)
 	case errors.Is(err, client.ErrCommitted):
 		return newProblem(codeCommitted, "%v", err)
 	case errors.Is(err, client.ErrClosed):

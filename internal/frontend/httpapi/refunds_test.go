@@ -41,6 +41,14 @@ func newLoggedMarketplace(t *testing.T, log *requestlog.Log) marketplace {
 			h.Rights = append(h.Rights, "accounts")
 		case "support":
 			h.Rights = []string{"read", "refund"}
+		case "reader":
+			h.Rights = []string{"read"}
+		case "kim":
+			h.Rights = []string{"read"}
+			h.PaysFrom, h.UpTo = "bob:eur", "20.00 EUR"
+		case "top-up":
+			h.Rights = []string{"read"}
+			h.PaysFrom, h.UpTo = "@world", "20 EUR"
 		case "operator":
 			h.Rights = []string{"read", "operate"}
 		default:

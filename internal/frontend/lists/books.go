@@ -24,7 +24,7 @@ var (
 	IncomeStatement = define(reportFields, "", "")
 	BalanceSheet    = define(reportFields, "", "")
 	Chart           = define(chartFields, "", "")
-	Journal         = define(journalFields, "", "")
+	Journal         = define(journalFields, "", "").with("uuid")
 )
 
 // KindTotal is the kind of a row that sums up other rows. To add up a column, leave out these rows
@@ -109,7 +109,7 @@ func (f Format) Postings(x *client.JournalPayment) []Row {
 	text := bank.SenderText{Reference: x.Reference, Date: x.Date, Metadata: x.Metadata}
 	rows := make([]Row, len(x.Postings))
 	for i, p := range x.Postings {
-		rows[i] = Row{"id": x.ID, "key": x.Key, "committed_at": f.time(x.CommittedAt), "account": p.Account, "type": string(p.Type),
+		rows[i] = Row{"id": x.ID, "key": x.Key, "uuid": x.UUID, "committed_at": f.time(x.CommittedAt), "account": p.Account, "type": string(p.Type),
 			"amount": f.money(string(p.Currency))(p.Amount), "currency": string(p.Currency),
 			"refund_of": x.RefundOf}.withText(text).withTerms(x.EffectiveDate, x.Overdraw, x.Forced).withActor(x.Actor)
 	}

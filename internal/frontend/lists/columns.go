@@ -53,19 +53,19 @@ const transferColumns = "time id key status from to #amount currency reference v
 // The lists. They must not be modified.
 var (
 	// Statement has lines for money that has not moved, and so pending and reason, only on the command line.
-	Statement = define(statementFields, "time id counterparty #amount #pending result reason #balance #available reference value_date committed_at refund_of", "")
+	Statement = define(statementFields, "time id counterparty #amount #pending result reason #balance #available reference value_date committed_at refund_of", "").with("uuid")
 	// Payments has a row for each part on the command line, and for each payment in HTTP.
-	Payments    = define(paymentFields, findColumns, transferColumns)
-	FoundHolds  = define(holdFields+holdActorFields, findColumns, "")
-	ActiveHolds = define(holdFields+holdActorFields, "from to #amount #captured #rest currency status until id", "")
+	Payments    = define(paymentFields, findColumns, transferColumns).with("uuid")
+	FoundHolds  = define(holdFields+holdActorFields, findColumns, "").with("uuid")
+	ActiveHolds = define(holdFields+holdActorFields, "from to #amount #captured #rest currency status until id", "").with("uuid")
 	Accounts    = define(accountFields, "", "")
 	Changes     = define(changeFields, "", "")
 	Closing     = define(closingFields, "", "")
 	Totals      = define(totalFields, "", "")
-	Events      = define(eventFields, "", "")
+	Events      = define(eventFields, "", "").with("uuid")
 
-	DeclinedHolds     = define(holdFields+" reason"+actorFields, findColumns, "")
-	DeclinedTransfers = define(paymentFields+" reason reason_account", findColumns, transferColumns)
+	DeclinedHolds     = define(holdFields+" reason"+actorFields, findColumns, "").with("#available", "uuid")
+	DeclinedTransfers = define(paymentFields+" reason reason_account", findColumns, transferColumns).with("#available", "uuid")
 )
 
 // The columns of get-transfer, which HTTP does not export. They must not be modified.
@@ -88,6 +88,11 @@ func define(fields, command, http string) List {
 		return columns
 	}
 	return List{Command: after(command), HTTP: after(http)}
+}
+
+// with returns the list with further columns at its end.
+func (l List) with(columns ...string) List {
+	return List{Command: slices.Concat(l.Command, columns), HTTP: slices.Concat(l.HTTP, columns)}
 }
 
 // typeTotalFields are what customers paid to and received from each type of company account.

@@ -46,12 +46,15 @@ func (f Format) Payment(x *bank.Payment) Row {
 // movement returns the row for some of a payment's money.
 func (f Format) movement(x *bank.Payment, from, to, amount string, currency client.Currency) Row {
 	money := f.money(string(currency))
-	row := Row{"time": f.time(cmp.Or(x.CommittedAt, x.RefusedAt)), "id": x.ID, "key": x.Key.String(), "sent_id": x.SentID, "status": string(x.Status),
+	row := Row{"time": f.time(cmp.Or(x.CommittedAt, x.RefusedAt)), "id": x.ID, "key": x.Key.String(), "uuid": x.UUID, "sent_id": x.SentID, "status": string(x.Status),
 		"from": from, "to": to, "amount": money(amount), "currency": string(currency), "total": money(x.TotalIn(currency).String()),
 		"hold": x.Hold, "refund_of": x.RefundOf}
 	if !x.RefusedAt.IsZero() {
 		row["reason"] = string(x.Reason)
 		row["reason_account"] = x.ReasonAccount
+		if i := slices.IndexFunc(x.Parts, func(p bank.Part) bool { return p.From == x.ReasonAccount }); i >= 0 {
+			row["available"] = f.money(string(x.Parts[i].Currency))(x.Available)
+		}
 		delete(row, "total") // nothing was paid
 	}
 	return row.WithDetails(&x.Details)

@@ -24,7 +24,7 @@ type Format struct {
 // the column amount adds up to the balance.
 func (f Format) Entry(x *bank.Entry, currency string) Row {
 	money := f.money(currency)
-	row := Row{"time": f.time(x.Time), "committed_at": f.time(x.CommittedAt), "id": x.ID, "key": x.Key, "counterparty": x.Counterparty,
+	row := Row{"time": f.time(x.Time), "committed_at": f.time(x.CommittedAt), "id": x.ID, "key": x.Key, "uuid": x.UUID, "counterparty": x.Counterparty,
 		"currency": currency, "balance": money(x.Balance), "available": money(x.Available), "result": x.Result, "reason": x.Reason,
 		"refund_of": x.RefundOf, "hold": x.Hold}
 	if x.Result == client.LinePosted || x.Result == client.LineOpening {
@@ -38,9 +38,9 @@ func (f Format) Entry(x *bank.Entry, currency string) Row {
 // Hold returns a row of FoundHolds, ActiveHolds or DeclinedHolds.
 func (f Format) Hold(x *bank.Hold) Row {
 	money, note := f.money(x.Currency), client.ParseNote(x.Info.Text)
-	return Row{"time": f.time(cmp.Or(x.PlacedAt, x.RefusedAt)), "id": x.ID, "key": x.Key, "sent_id": f.Caller.VisibleSentID(&note, x.Key), "status": x.Status, "ended_by": x.EndedBy,
+	return Row{"time": f.time(cmp.Or(x.PlacedAt, x.RefusedAt)), "id": x.ID, "key": x.Key, "uuid": x.UUID, "sent_id": f.Caller.VisibleSentID(&note, x.Key), "status": x.Status, "ended_by": x.EndedBy,
 		"from": x.From, "to": x.To, "amount": money(x.Amount), "captured": money(x.Captured), "rest": money(x.Rest), "currency": x.Currency, "part": "1",
-		"requested": money(x.Requested), "initial": money(x.Initial), "reason": string(x.Reason),
+		"requested": money(x.Requested), "initial": money(x.Initial), "reason": string(x.Reason), "available": money(x.Available),
 		"end_actor_by": x.EndActor.By, "end_actor_via": x.EndActor.Via,
 		"forced": flagCell(x.Forced), "expires_at": f.time(x.ExpiresAt), "until": x.ExpiresAt.UTC().Format(time.RFC3339)}.withText(x.SenderText).withActor(x.Actor)
 }

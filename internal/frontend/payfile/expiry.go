@@ -41,7 +41,7 @@ func (d *dates) lastDays(c cell) []string {
 }
 
 // checkExpiry refuses an open account that has expired according to the ignored column i. For any
-// other expiry, it sets Summary.ExpiryWarning.
+// other expiry of an account, and for an expired payment, it sets Summary.ExpiryWarning.
 func (t *table) checkExpiry(i int, cells []cell) error {
 	l, c := t.layout, at(cells, i)
 	switch {
@@ -51,7 +51,15 @@ func (t *table) checkExpiry(i int, cells []cell) error {
 		return nil
 	}
 	isPast := func(day string) bool { return day < t.options.Today }
-	if slices.ContainsFunc(t.dates.lastDays(c), isPast) || yesValues[c.word()] && strings.Contains(l.columns[i].words, "expired") {
+	expired := slices.ContainsFunc(t.dates.lastDays(c), isPast) || yesValues[c.word()] && strings.Contains(l.columns[i].words, "expired")
+	if t.kind == paymentKind {
+		if expired && t.summary.ExpiryWarning == "" {
+			t.summary.ExpiryWarning = fmt.Sprintf("%s says that a line has expired (%s), but it is paid like the others, and the money never expires. "+
+				"Delete such lines, or confirm them with --columns ignore=%s", l.label(i), quote(cmp.Or(c.shown, c.text)), columnLetter(i))
+		}
+		return nil
+	}
+	if expired {
 		return fmt.Errorf("the account has expired (%s), but its balance could be spent: delete the line, or write frozen in a column named state. "+
 			"To import every line as it is, pass --columns ignore=%s", quote(cmp.Or(c.shown, c.text)), columnLetter(i))
 	}

@@ -69,6 +69,7 @@ type column struct {
 	content
 	role      role
 	chosen    bool   // by the user, with --columns
+	stated    bool   // the user has given its unit
 	guess     bool   // its role follows from its position, its cells or a header that is only partly known
 	used      bool   // it has a value in some row
 	blamed    bool   // it has been reported as a whole
@@ -172,7 +173,7 @@ func (t *table) newLayout(header []cell, width int, sample [][]cell) (*layout, e
 			return nil, fmt.Errorf("%s holds scaled amounts, such as thousands: write the full amounts, and rename the column", l.label(i))
 		}
 	}
-	return l, nil
+	return l, l.checkSubunits()
 }
 
 // applyChoices applies --columns, and returns the roles that it settles.
@@ -191,9 +192,16 @@ func (t *table) applyChoices(l *layout) (settled [roleCount]bool, err error) {
 		}
 		l.assign(i, choice.role)
 		l.columns[i].chosen = true
+		if scale, stated := statedUnits[choice.unit]; stated {
+			if err := l.state(i, scale); err != nil {
+				return settled, err
+			}
+		}
 	}
+	afterActors := false
 	for i, c := range l.columns {
-		l.columns[i].chosen = c.chosen || actorHeaders[c.key()]
+		afterActors = afterActors || actorHeaders[c.key()]
+		l.columns[i].chosen = c.chosen || actorHeaders[c.key()] || afterActors && lastExportHeaders[c.key()]
 	}
 	return settled, nil
 }
@@ -250,15 +258,21 @@ func isValue(c cell) bool {
 type choice struct {
 	role   role
 	column string // "": the table has no such column
+	unit   string // a key of statedUnits, or ""
 }
 
 func parseChoices(k *kind, entries []string) (choices []choice, err error) {
 	for _, entry := range entries {
 		key, name, ok := strings.Cut(entry, "=")
 		key = strings.ReplaceAll(strings.ToLower(strings.TrimSpace(key)), "-", "_")
+		unit := key[max(0, strings.LastIndex(key, "_")):]
+		if _, stated := statedUnits[unit]; !stated {
+			unit = ""
+		}
+		key = strings.TrimSuffix(key, unit)
 		r := role(slices.Index(roleKeys[:], cmp.Or(map[string]string{"payer": "from", "payee": "to"}[key], key)))
 		switch name = strings.TrimSpace(name); {
-		case !ok || r != roleNone && !slices.Contains(k.roles, r):
+		case !ok || r != roleNone && !slices.Contains(k.roles, r) || unit != "" && !r.isMoney():
 			var keys []string
 			for _, r := range k.roles {
 				keys = append(keys, roleKeys[r])
@@ -266,10 +280,10 @@ func parseChoices(k *kind, entries []string) (choices []choice, err error) {
 			return nil, fmt.Errorf("invalid --columns entry %s: must be KEY=COLUMN, where KEY is %s or ignore", quote(entry), strings.Join(keys, ", "))
 		case r != roleNone && slices.ContainsFunc(choices, func(c choice) bool { return c.role == r }):
 			return nil, fmt.Errorf("--columns gives %s more than once", key)
-		case name == "" && (r.isAccount() || r == roleAmount):
+		case name == "" && (r.isAccount() || r == roleAmount || unit != ""):
 			return nil, fmt.Errorf("--columns %s= needs a column", key)
 		}
-		choices = append(choices, choice{r, name})
+		choices = append(choices, choice{r, name, unit})
 	}
 	return choices, nil
 }

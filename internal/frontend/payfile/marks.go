@@ -33,6 +33,11 @@ var (
 		"ouvert ouverte nouveau attente payer regler impaye impayee pendiente nuevo nueva abierta abierto vencida pagar pendente aperto aperta nuovo pagare " +
 		"openstaand nieuw betalen nowy nowa nowe oczekuje zaplaty wyplaty to for zu zur a en da te do")
 	notWords = setOf("not no non nicht pas sin nao niet nie")
+	// enabledWords and disabledWords are flags about a line or its account: "Enabled" or "Card disabled",
+	// but not "2FA enabled".
+	enabledWords  = setOf("enabled activated usable redeemable spendable aktiviert freigeschaltet habilitado habilitada abilitato ingeschakeld")
+	disabledWords = setOf("disabled deactivated inactive suspended locked deaktiviert inaktiv desactive inactif deshabilitado inactivo disabilitato")
+	accountNouns  = setOf("account card gift giftcard wallet voucher")
 	// flagFillers are dropped from the header of a flag: "already paid", "bezahlt am", "paid (y/n)".
 	flagFillers = setOf("is ist already bereits deja ya gia on am le el il op em date flag y j n yes no ja nein oui non")
 	yesValues   = setOf("yes y x true 1 ja j wahr oui vrai si sim verdadero vero waar tak prawda ano ✓ ✔")
@@ -74,7 +79,7 @@ type marks struct {
 func (t *table) marksOf(h heading) (m marks) {
 	m.closing = t.namesClosing(h)
 	m.rejection = h.is(rejectionHeader)
-	m.expiry = t.kind == accountKind && h.is(expiryHeader)
+	m.expiry = h.is(expiryHeader)
 	m.result = t.kind == paymentKind && h.is(resultHeader)
 	if h.has(stateWord) && t.kind == paymentKind {
 		m.status = !h.has(dateWord) && (!h.has(unknownWord|otherWord|payeeParty|accountWord) || h.is(invoiceHeader) || h.is(statusHeader))
@@ -89,6 +94,10 @@ func (t *table) marksOf(h heading) (m marks) {
 	switch {
 	case t.kind == accountKind && states[last] != "":
 		m.flag = map[bool]verdict{true: proceed, false: stop}[states[last] == stateOf("")]
+	case enabledWords[last] && (len(words) == 1 || accountNouns[words[0]]):
+		m.flag = proceed
+	case disabledWords[last] && (len(words) == 1 || accountNouns[words[0]]):
+		m.flag = stop
 	case t.kind == accountKind && !strings.Contains(last, "sperr"):
 	case stopWord.MatchString(last), h.words == "payment block", h.words == "do not pay":
 		m.flag = stop

@@ -58,7 +58,8 @@ func (s spans) apply(line int, a Amount) Amount {
 func (t *table) mentions(line int, what, text string) (all unit, scale *Problem) {
 	for _, word := range wordOrSign.FindAllString(text, -1) {
 		u, _ := t.options.unitOf(word, false)
-		if u.isScaled() || len(word) > 3 && vocabulary[fold(word)] == multiplierWord {
+		subunit := subunitWords[fold(word)] && strings.Contains(fold(text), "in "+fold(word)) // Penny is also a name
+		if u.isScaled() || subunit || len(word) > 3 && vocabulary[fold(word)] == multiplierWord {
 			scale = &Problem{line, fmt.Sprintf("the %s mentions %s, but the header of the amounts does not: "+
 				"put the unit in that header, as in %s_cents, or write full amounts and remove it from the %[1]s", what, quote(word), roleKeys[t.kind.money])}
 		} else if !strings.Contains(text, ":"+word) {

@@ -65,7 +65,8 @@ func (t *table) contradictsScale(col *column, c cell, a Amount) bool {
 			!t.layout.column(t.kind.money).has(wageWord)
 	}
 	first, rest, _ := strings.Cut(strings.TrimPrefix(c.word(), "in "), " ")
-	if multipliers[first] && len(rest) <= len("eur") {
+	inUnitColumn := col.is(assetHeader) && !t.layout.column(t.kind.money).stated
+	if (multipliers[first] || subunitWords[first] && inUnitColumn) && len(rest) <= len("eur") {
 		return true
 	}
 	if !strings.ContainsAny(c.text, " _") { // a single word for cents is applied

@@ -101,8 +101,10 @@ type Summary struct {
 	EncodingWarning string
 	// NoteWarning is set if notes were too long to be stored as references.
 	NoteWarning string
-	// ExpiryWarning is set if accounts have expiry dates, which the bank does not enforce.
+	// ExpiryWarning is set if lines have expiry dates, which the bank does not enforce.
 	ExpiryWarning string
+	// UnitWarning is set if a header may give a unit that is not known.
+	UnitWarning string
 	// IDWarning is set if a sheet may not store an id as it was meant, or if ids seem to be ignored.
 	IDWarning   string
 	OtherSheets []string // that have content and were not read
@@ -189,6 +191,7 @@ func (t *table) read(ctx context.Context, entry func(r row, cells []cell) error)
 			t.summary.Problems.Add(p.Line, t.layout.label(t.layout.index[t.dates.openRole])+": "+p.Text)
 		}
 		t.layout.describe(t.kind, t.choices, t.summary)
+		t.summary.UnitWarning = t.unitWarning()
 		if t.options.Strict {
 			t.summary.Unnamed = t.unnamedColumns()
 		}

@@ -205,6 +205,9 @@ type Token struct {
 	ID     string   `json:"id"`
 	// State is good, expired or revoked. The command that makes a token leaves it out.
 	State string `json:"state,omitempty"`
+
+	PaysFrom string `json:"pays_from,omitempty"` // the one account from which it pays
+	UpTo     string `json:"up_to,omitempty"`     // the limit of one such transfer, such as 20.00 EUR
 }
 
 // Tokens are those that were made where the key file lies.
@@ -228,6 +231,12 @@ type Account struct {
 	Provisional bool             `json:"provisional,omitempty"` // after a change: the amounts are not final
 	WaitsFor    string           `json:"waits_for,omitempty"`   // the cluster that keeps a transfer in doubt
 	Error       *client.Error    `json:"error,omitempty"`
+}
+
+// AccountRefusal is what a command on an account prints if it fails.
+type AccountRefusal struct {
+	client.Balance
+	Reason client.Reason `json:"reason,omitempty"` // if the bank has refused it
 }
 
 // Accounts are a list of accounts.

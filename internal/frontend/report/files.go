@@ -10,6 +10,7 @@ type Reading struct {
 	Warning     string   `json:"warning,omitempty"`      // the header is unclear
 
 	IgnoredValues []IgnoredValue `json:"ignored_values,omitempty"`
+	Warnings      []FileWarning  `json:"warnings,omitempty"` // all of them, also that of the header
 }
 
 // IgnoredValue is the sum of the lines that have one value in an ignored column, in one currency.

@@ -130,6 +130,10 @@ func TestTokensThatAreNotMade(t *testing.T) {
 		func(t *Token) { t.Name = "a b" },
 		func(t *Token) { t.Name = strings.Repeat("a", 65) },
 		func(t *Token) { t.Rights = 0 },
+		func(t *Token) { t.Rights, t.PaysFrom = Transfer, "a:eur" },
+		func(t *Token) { t.Rights, t.PaysFrom = Accounts, "a:eur" },
+		func(t *Token) { t.Rights, t.PaysFrom = Read, "a eur" },
+		func(t *Token) { t.UpTo = "20.00 EUR" },
 		func(t *Token) { t.Until = t.From },
 		func(t *Token) { t.Until = t.From.Add(MaxAge + time.Second) },
 	} {
@@ -244,4 +248,24 @@ func FuzzCheck(f *testing.F) {
 			t.Errorf("%q has another header, and is taken", text)
 		}
 	})
+}
+
+func TestAdviceKeepsTheLimitsOfAToken(t *testing.T) {
+	for limits, token := range map[string]Token{
+		" --owner ana": {Rights: Transfer, Owner: "ana"},
+		` --pays-from kim:eur --up-to "20.00 EUR"`: {Rights: Read, PaysFrom: "kim:eur", UpTo: "20.00 EUR"},
+	} {
+		token.Name, token.ID = "app", "01"
+		token.From, token.Until = now, now.Add(time.Hour)
+		_, expired := bank.Check(signed(t, bank, token), now.Add(2*time.Hour))
+		for _, err := range []error{expired, token.Revoked()} {
+			if err == nil || !strings.HasSuffix(err.Error(), limits) {
+				t.Errorf("%v: want%s", err, limits)
+			}
+		}
+	}
+	forged := Token{Name: "-x", Owner: "a --rights accounts", PaysFrom: "$(x)", UpTo: `"`}
+	if got, want := forged.Command(), `raftbank token create NAME --rights RIGHTS --owner OWNER --pays-from ACCOUNT --up-to "AMOUNT"`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
 }

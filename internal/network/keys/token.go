@@ -2,6 +2,7 @@ package keys
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/ed25519"
 	"encoding/base64"
 	"encoding/hex"
@@ -50,6 +51,9 @@ type Token struct {
 	From   time.Time `json:"from"`            // start of validity, in whole seconds
 	Until  time.Time `json:"until"`           // end of validity, at most MaxAge later
 	Owner  string    `json:"owner,omitempty"` // if set, restricts the token to this owner's accounts
+	// PaysFrom and UpTo are as in client.Holder. Releases up to 0.6.0 reject a token that has them.
+	PaysFrom string `json:"pays_from,omitempty"`
+	UpTo     string `json:"up_to,omitempty"`
 
 	// SignedBy is the key that has signed the token. Only Verifier.Check sets it.
 	SignedBy txn.KeyID `json:"-"`
@@ -65,9 +69,16 @@ type claims struct {
 	Rights  []string `json:"rights"`
 	Servers string   `json:"servers"`
 	Owner   string   `json:"owner,omitempty"`
+
+	PaysFrom string `json:"pays_from,omitempty"`
+	UpTo     string `json:"up_to,omitempty"`
 }
 
-var nameForm = regexp.MustCompile(`^[A-Za-z0-9._@-]{1,64}$`)
+var (
+	nameForm    = regexp.MustCompile(`^[A-Za-z0-9._@-]{1,64}$`)
+	accountForm = regexp.MustCompile(`^[a-z0-9._:@-]{1,64}$`)
+	upToForm    = regexp.MustCompile(`^\d{1,30}(\.\d{1,18})? [A-Z][A-Z0-9]{0,3}$`)
+)
 
 // CheckName returns an error if name is not a valid token name.
 func CheckName(name string) error {
@@ -93,6 +104,24 @@ func (t *Token) Validate() error {
 	case !t.From.Before(t.Until) || t.Until.Sub(t.From) > MaxAge:
 		return fmt.Errorf("a token's lifetime must be positive and at most %d days", MaxAge/(24*time.Hour))
 	}
+	return t.validatePayer()
+}
+
+// validatePayer checks PaysFrom and UpTo.
+func (t *Token) validatePayer() error {
+	switch {
+	case t.PaysFrom == "" && t.UpTo != "":
+		return errors.New("--up-to needs --pays-from")
+	case t.PaysFrom == "":
+	case t.Rights.Allow(Transfer):
+		return errors.New("--pays-from would not limit a token with the right transfer or accounts, which pays from every customer's account")
+	case t.Owner != "":
+		return errors.New("--pays-from cannot be combined with --owner")
+	case !accountForm.MatchString(t.PaysFrom):
+		return fmt.Errorf("invalid --pays-from %.70q: must be the lower-case name or the number of an account", t.PaysFrom)
+	case t.UpTo != "" && !upToForm.MatchString(t.UpTo):
+		return fmt.Errorf(`invalid --up-to %.70q: must be an amount with a decimal point, if any, and its currency, such as "20.00 EUR"`, t.UpTo)
+	}
 	return nil
 }
 
@@ -104,7 +133,7 @@ func (a *Authority) Sign(t Token) (string, error) {
 	}
 	payload, err := json.Marshal(claims{
 		Bank: hex.EncodeToString(a.Bank[:]), Name: t.Name, ID: t.ID, From: t.From.Unix(), Until: t.Until.Unix(),
-		Rights: t.Rights.Names(), Servers: pin(a.Keys[0].Servers).String(), Owner: t.Owner,
+		Rights: t.Rights.Names(), Servers: pin(a.Keys[0].Servers).String(), Owner: t.Owner, PaysFrom: t.PaysFrom, UpTo: t.UpTo,
 	})
 	if err != nil {
 		panic("unreachable: texts and numbers always marshal: " + err.Error())
@@ -173,7 +202,7 @@ func (v *Verifier) verify(token string, c *claims) (txn.KeyID, error) {
 
 // Revoked returns ErrRevoked, with advice on how to replace t.
 func (t *Token) Revoked() error {
-	return fmt.Errorf("%w. Create a new token on a machine that has bank.key: raftbank token create %s --rights %s", ErrRevoked, t.Name, t.Rights)
+	return fmt.Errorf("%w. Create a new token on a machine that has bank.key: %s", ErrRevoked, t.Command())
 }
 
 // ParseUnverified returns a token's contents without verifying its signature, so that a client can
@@ -193,7 +222,8 @@ func ParseUnverified(token string) (*Token, error) {
 }
 
 func (c *claims) token(rights Rights) *Token {
-	return &Token{Name: c.Name, ID: c.ID, Rights: rights, From: time.Unix(c.From, 0), Until: time.Unix(c.Until, 0), Owner: c.Owner}
+	return &Token{Name: c.Name, ID: c.ID, Rights: rights, From: time.Unix(c.From, 0), Until: time.Unix(c.Until, 0), Owner: c.Owner,
+		PaysFrom: c.PaysFrom, UpTo: c.UpTo}
 }
 
 // SameBank reports whether two tokens claim to belong to the same bank. It verifies neither.
@@ -242,14 +272,35 @@ func parseClaims(token string) (*claims, error) {
 
 // withAdvice appends to err the command that creates a replacement token. c may be nil.
 func withAdvice(err error, c *claims) error {
-	name, rights := "NAME", "RIGHTS"
-	if c != nil && nameForm.MatchString(c.Name) {
-		name = c.Name
-	}
+	t := &Token{}
 	if c != nil {
-		if r, err := ParseRights(c.Rights...); err == nil && r != 0 {
-			rights = r.String()
+		rights, _ := ParseRights(c.Rights...) // Command has a placeholder for none
+		t = c.token(rights)
+	}
+	return fmt.Errorf("%w. Create a new token on a machine that has bank.key: %s", err, t.Command())
+}
+
+// Command returns the command that creates a token like t, with all its limits. t may be unverified,
+// so an invalid value is replaced by a placeholder.
+func (t *Token) Command() string {
+	name := "NAME"
+	if nameForm.MatchString(t.Name) && t.Name[0] != '-' {
+		name = t.Name
+	}
+	command := fmt.Sprintf("raftbank token create %s --rights %s", name, cmp.Or(t.Rights.String(), "RIGHTS"))
+	for _, limit := range []struct {
+		format, value, placeholder string
+		form                       *regexp.Regexp
+	}{
+		{" --owner %s", t.Owner, "OWNER", accountForm},
+		{" --pays-from %s", t.PaysFrom, "ACCOUNT", accountForm},
+		{" --up-to %q", t.UpTo, "AMOUNT", upToForm},
+	} {
+		if limit.form.MatchString(limit.value) {
+			command += fmt.Sprintf(limit.format, limit.value)
+		} else if limit.value != "" {
+			command += fmt.Sprintf(limit.format, limit.placeholder)
 		}
 	}
-	return fmt.Errorf("%w. Create a new token on a machine that has bank.key: raftbank token create %s --rights %s", err, name, rights)
+	return command
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"raftbank/internal/core/ledger"
@@ -264,11 +265,26 @@ func Refusal(name string, held keys.Rights, m wire.Message) string {
 	case !held.Allow(need):
 		names := need.Names()
 		right := names[len(names)-1]
-		return fmt.Sprintf("token %s has the rights %s, but %q requires %s. Create a new token on a machine that has bank.key: raftbank token create NAME --rights %s",
-			name, held, what, right, (held | need))
+		return fmt.Sprintf("token %s has the rights %s, but %q requires %s%s%s", name, held, what, right, adviceOnRights, held|need)
 	}
 	return ""
 }
+
+// RefusalOf is Refusal for a whole token. It does not advise more rights for a token with limits,
+// because the new token would lose them.
+func RefusalOf(t *keys.Token, m wire.Message) string {
+	why := Refusal(t.Name, t.Rights, m)
+	if why == "" || t.Owner == "" && t.PaysFrom == "" {
+		return why
+	}
+	why, _, _ = strings.Cut(why, adviceOnRights)
+	if t.Owner != "" {
+		return why + ". A token with an owner works only with the HTTP API"
+	}
+	return why + ". This token pays only through the HTTP API and the console"
+}
+
+const adviceOnRights = ". Create a new token on a machine that has bank.key: raftbank token create NAME --rights "
 
 // authenticate verifies a client's token. In an open bank it returns nil, nil.
 func (s *Server) authenticate(h *wire.Hello) (*keys.Token, error) {

@@ -134,6 +134,7 @@ type node struct {
 	trace     *trace.Recorder // nil without Options.Trace
 	diskBytes uint64          // size of the data directory at the last measurement
 	loss      lossNotice
+	list      listWatch
 	// contradicted is set once the server has reported that the configuration contradicts a logged
 	// split, so that it reports this only once.
 	contradicted bool
@@ -268,12 +269,15 @@ func (n *node) listen(addr string) (err error) {
 	if err != nil {
 		return err
 	}
-	n.front = newFront(n.net, wire.Notice{Server: n.o.Server, Detail: "is reading its log"}.Encode())
+	notice := wire.Notice{Server: n.o.Server, Detail: "is reading its log"}.Encode()
+	n.front = newFront(n.net, notice)
 	if n.o.Trace {
 		n.trace = trace.NewRecorder(n.o.Server)
 		n.front.trace = n.trace
 	}
 	n.listening = time.Now()
+	n.list.state = transport.ListState{Notice: notice, StartedAt: n.listening}
+	n.net.SetListState(n.list.state)
 	n.net.Serve(n.front)
 	if n.o.Ready != nil {
 		n.o.Ready(n.net.Addr())

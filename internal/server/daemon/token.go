@@ -32,6 +32,8 @@ type TokenOptions struct {
 	Rights  []string
 	Owner   string        // if set, restricts the token to this owner's accounts
 	Age     time.Duration // lifetime
+
+	PaysFrom, UpTo string // as in keys.Token
 }
 
 // ErrUnlisted means that the token list cannot be written.
@@ -68,7 +70,7 @@ func CreateToken(o TokenOptions) (text string, t keys.Token, err error) {
 	if cutoff := notedCutoff(tokenList(o.KeyFile, o.List), o.Name); cutoff.After(from) {
 		from = cutoff
 	}
-	t = keys.Token{Name: o.Name, ID: rand.Text(), Rights: rights, Owner: o.Owner, From: from, Until: from.Add(o.Age)}
+	t = keys.Token{Name: o.Name, ID: rand.Text(), Rights: rights, Owner: o.Owner, From: from, Until: from.Add(o.Age), PaysFrom: o.PaysFrom, UpTo: o.UpTo}
 	if text, err = keys.New(ring).Sign(t); err != nil {
 		return "", t, err
 	}

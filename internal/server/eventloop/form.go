@@ -195,8 +195,8 @@ func (s *Server) logFormed() {
 	}
 }
 
-// waiting describes what a server without a replica is waiting for, for the log and for clients.
-func (s *Server) waiting() wire.Notice {
+// Waiting describes what a server without a replica is waiting for, for the log and for clients.
+func (s *Server) Waiting() wire.Notice {
 	me, cluster := s.o.Replica.Server, s.cluster.Shard
 	say := func(format string, args ...any) wire.Notice {
 		return wire.Notice{Server: me, Detail: fmt.Sprintf(format, args...)}
@@ -234,7 +234,7 @@ func (s *Server) waiting() wire.Notice {
 
 // logWaiting logs what the server is waiting for.
 func (s *Server) logWaiting() {
-	notice, event := s.waiting(), raftgroup.EventWaiting
+	notice, event := s.Waiting(), raftgroup.EventWaiting
 	if notice.Code == wire.NoticeWaiting {
 		event = raftgroup.EventWaitingForPeer
 	}
@@ -263,7 +263,7 @@ func (s *Server) stepForming(in *Input) {
 	}
 	if h := wire.HeaderOf(in.Message); h != nil {
 		s.notReadyReplies = append(s.notReadyReplies, raftgroup.Send{Conn: in.Conn, Message: &wire.Reply{
-			Request: h.Request, Status: wire.StatusNotReady, Text: s.waiting().Encode(),
+			Request: h.Request, Status: wire.StatusNotReady, Text: s.Waiting().Encode(),
 		}})
 	}
 }

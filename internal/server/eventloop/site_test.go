@@ -111,7 +111,7 @@ func (n *node) says() string {
 	case n.serves():
 		return n.group().Note()
 	}
-	return n.server.waiting().String()
+	return n.server.Waiting().String()
 }
 
 func (s *site) wantSays(id shard.ServerID, want string) {

@@ -40,7 +40,7 @@ func (s *Server) stallOn(failure any, dirty bool) bool {
 	s.out = replica.Output{}
 	if s.replica != nil {
 		stall.jobs = s.replica.RunningJobs()
-		s.out = s.replica.Abandon(s.waiting().Encode())
+		s.out = s.replica.Abandon(s.Waiting().Encode())
 	}
 	s.replica = nil
 	s.bootstrapper = nil

@@ -82,6 +82,19 @@ func (f *Bootstrapper) lacks(p shard.ServerID, e ledger.EntryID) bool {
 	return r.Lacks == e && slices.Contains(f.voters, RaftID(r.Server, r.Incarnation))
 }
 
+// LeaderEnd returns the last index and the term of the leader that the peers follow, or zeros. If
+// that leader has not replied itself, it returns the highest values of its followers.
+func (f *Bootstrapper) LeaderEnd() (index, term uint64) {
+	for _, r := range f.replies { // order does not matter: it takes the maximum
+		leader := f.replies[ServerOf(r.Lead)]
+		if r.Lead != 0 && (leader == nil || leader == r) {
+			index = max(index, r.LastIndex)
+			term = max(term, r.Term)
+		}
+	}
+	return index, term
+}
+
 // StartHardState returns a HardState with a fresh term (see term.go), which the caller must sync to
 // the log before it creates the Group. random may be any number.
 //

@@ -90,6 +90,7 @@ func (m *matcher) matchDecline(a *ledger.Archive, found *view.Match) bool {
 	for _, r := range a.Rows(position, len(found.Operation.Parts())) {
 		if r.Account != 0 { // only the rows of the parts that name the account have it
 			found.Cause = r.Account
+			found.Available = r.Available
 			break
 		}
 	}

@@ -53,6 +53,9 @@ func (v *View) unplacedHold(id ledger.TransferID) *serverapi.Hold {
 	t := ledger.TransferOf(&o.Record)
 	h.From, h.To = t.Debit.String(), t.Credit.String()
 	h.Requested, h.Currency = t.Amount.String(), t.Currency.String()
+	if o.Reason == ledger.ReasonInsufficientFunds {
+		h.Available = o.Available.String()
+	}
 	h.End = int64(t.UserData)
 	h.Text = o.Operation().Text()
 	return h

@@ -45,9 +45,10 @@ type Match struct {
 	Operation ledger.Operation
 	Actor     ledger.Actor
 	ByID      bool // as in serverapi.SearchHit
-	// Cause and Before are Account and Before of a decline's serverapi.Refusal.
-	Cause  shard.Account
-	Before []shard.ID
+	// Cause, Available and Before are the details of a decline's serverapi.Refusal.
+	Cause     shard.Account
+	Available ledger.Amount
+	Before    []shard.ID
 }
 
 // maxTotals limits the entries of an answer, which is encoded in the event loop.
@@ -110,6 +111,9 @@ func (v *View) searchHit(q *serverapi.SearchQuery, m *Match) (serverapi.SearchHi
 	hit.Actor = api.ActorOf(m.Actor)
 	if q.DeclinedTransfers() { // a refusal is final, so the state has nothing to add
 		hit.Refusal = &serverapi.Refusal{Reason: api.Reason(row.Reason.String()), Account: api.Account(m.Cause), Before: m.Before}
+		if row.Reason == ledger.ReasonInsufficientFunds && m.Cause != 0 {
+			hit.Refusal.Available = m.Available.String()
+		}
 		hit.Hold = holdOf(v.State, op)
 		return hit, true
 	}

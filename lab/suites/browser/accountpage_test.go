@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/chromedp/chromedp/kb"
 )
 
 // chartedAmounts is a JavaScript expression that goes through a chart with the keyboard, and returns
@@ -93,12 +95,17 @@ func testDeclinedTransfers(p *page, b *bank) {
 	}
 	equal(p.t, "declines by actor", len(b.get(p.t, "transfers?declined=true&actor=admin").Transfers), "3")
 	p.visit("#/accounts/zeno:eur")
-	p.shows("Savings Everything Insufficient funds To florist")
+	p.shows("Savings Everything Insufficient funds (0.00 EUR available then) To florist")
 	p.visit("#/accounts/zoe:eur")
-	p.shows("Declined transfers", "Roses 12.50 EUR Insufficient funds To florist", "Tulips 3.00 EUR Insufficient funds: zeno From zoe and zeno to florist")
+	p.shows("Declined transfers", "Roses 12.50 EUR Insufficient funds (5.00 EUR available then) To florist",
+		"Tulips 3.00 EUR Insufficient funds: zeno (0.00 EUR available then) From zoe and zeno to florist")
 	p.lacks("Declined holds")
 	p.follow("Roses")
-	p.shows("insufficient funds")
+	p.shows("insufficient funds (5.00 EUR available then)")
+	p.slash()
+	p.keys("tulips")
+	p.shows("Declined payments", "Tulips")
+	p.keys(kb.Escape)
 
 	b.put(p.t, "holds/zoe-vase", `{"from":"zoe:eur","to":"florist:eur","amount":"100","reference":"Vase","expires_at":"2099-06-15T12:00:00Z"}`)
 	p.visit("#/transfers?kind=holds&account=zoe:eur")
@@ -111,4 +118,23 @@ func TestAccountPage(t *testing.T) {
 	p.signIn(b.token)
 	p.run("balance chart", func(p *page) { testBalanceChart(p, b) })
 	p.run("declined transfers", func(p *page) { testDeclinedTransfers(p, b) })
+	p.run("goodwill", func(p *page) { testGoodwill(p, b) })
+}
+
+func testGoodwill(p *page, b *bank) {
+	b.open(p.t, "goodwill.kim:eur")
+	b.pay(p.t, "budget", "Budget", "@world goodwill.kim:eur 9000")
+	p.press("Sign out")
+	p.signIn(b.newToken(p.t, "kim", "--rights", "support", "--pays-from", "goodwill.kim:eur", "--up-to", "20.00 EUR"))
+	p.visit("#/accounts/zeno:eur")
+	p.press("Move money")
+	p.shows("You can pay customers from goodwill.kim:eur, up to 20.00 EUR at a time.")
+	p.lacks("Add part")
+	p.fill("Amount", "20.01")
+	p.keys(kb.Enter)
+	p.shows("can pay only up to 20.00 EUR")
+	p.fill("Amount", "20")
+	p.keys(kb.Enter)
+	p.shows("by kim")
+	equal(p.t, "Zeno's balance", b.get(p.t, "accounts/zeno:eur").Balance, "2000")
 }

@@ -8,6 +8,7 @@ import (
 
 	"raftbank/client"
 	"raftbank/internal/bank"
+	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 )
 
@@ -43,14 +44,14 @@ func (p *line) earlierTerms(stored *client.Transfer) (terms []bank.Terms) {
 	return terms
 }
 
-// WarnOfDates says so if lines count on another day than the file suggests. Call it after Check.
-func (r *Run) WarnOfDates(ctx context.Context) {
+// warnOfDates says so if lines count on another day than the file suggests.
+func (r *Run) warnOfDates(ctx context.Context) {
 	for _, warning := range r.calendar.Warnings(ctx, &r.file.Summary, r.plan.dating) {
-		r.host.Warnf("warning: %s: %s", r.o.Name, warning)
+		r.host.Warnf(report.WarnDates, "%s", warning)
 	}
 	if n := r.plan.otherDay; n > 0 {
-		r.host.Warnf("warning: %s: an earlier run read the dates differently, and paid %s with another effective date or none. "+
-			"To change that, reverse the file and pay it as a new batch", r.o.Name, human.Plural(n, "line"))
+		r.host.Warnf(report.WarnDates, "an earlier run read the dates differently, and paid %s with another effective date or none. "+
+			"To change that, reverse the file and pay it as a new batch", human.Plural(n, "line"))
 	}
 }
 

@@ -13,6 +13,9 @@ import (
 // PreviewLines is how many lines a dry run shows.
 const PreviewLines = 10
 
+// maxAmountBits is the width of the largest amount of a transfer.
+const maxAmountBits = 96
+
 // Totals adds up amounts by currency.
 type Totals map[client.Currency]*currencyTotal
 
@@ -45,6 +48,8 @@ func (r *Run) preview(p *line) {
 	if refused == nil && p.finishedAt.IsZero() {
 		if p.transfer.Amount.IsZero() {
 			refused = &precheck.Refusal{Reason: client.ReasonBadAmount, Message: "amount must be positive: 0"}
+		} else if p.transfer.Amount.Big().BitLen() > maxAmountBits {
+			refused = &precheck.Refusal{Reason: client.ReasonBadAmount, Message: "the amount exceeds the maximum of 2^96-1 minor units"}
 		} else if p.transfer.From == p.transfer.To {
 			refused = &precheck.Refusal{Reason: client.ReasonSameAccount, Message: p.From + " cannot pay itself"}
 		} else if err := r.calendar.Locked(p.EffectiveDate); err != nil {

@@ -112,7 +112,7 @@ func (r *Run) refuseChanged() error {
 		restore += ". If the file is unchanged, raftbank 0.2.0 may have paid it without regard to its header: check those payments"
 	}
 	return exit.Usagef("%s differs from what batch %s sent in %s; nothing was sent", r.o.Name, r.batch.Name, human.Plural(n, "line")).
-		Hint("%s. To pay the whole file as new payments, run: %s", restore, r.newBatchCommand())
+		Hint("%s. To pay the whole file again, run: %s", restore, r.newBatchCommand())
 }
 
 // findPlan is makePlan, with line numbers instead if those explain what the batch has sent.
@@ -241,6 +241,10 @@ func (r *Run) applyKnown(p *line, known *client.Known) string {
 	case client.Aborted:
 		r.summary.AlreadyAborted++
 		t := r.host.Describe(known.Result, p.named)
+		if t.Reason == client.ReasonNoAccount && !p.missing() && p.refusal == nil {
+			t.Detail = "refused earlier, because the line then named an account that did not exist"
+			t.Error.Detail = t.Detail
+		}
 		p.refused = &t
 	default:
 		return ""

@@ -20,7 +20,7 @@ func (r *Run) markMissing(ctx context.Context, p *line, why error) (err error) {
 	if other != 0 && !other.OfBank() {
 		if p.transfer.Currency, err = r.bank.client.CurrencyOf(ctx, other); err == nil {
 			if places, unknown := r.host.Places(p.transfer.Currency); unknown == nil && !p.Amount.Negative() {
-				p.transfer.Amount, _ = p.Amount.MinorUnits(p.transfer.Currency, places) // otherwise it is reported as typed
+				p.transfer.Amount, _ = p.Amount.MinorUnits(p.transfer.Currency, places) // otherwise none is reported
 			}
 		}
 	}
@@ -46,6 +46,8 @@ func (r *Run) describeMissing(p *line, result client.Result) report.Transfer {
 	}
 	if !p.transfer.Amount.IsZero() {
 		t.Amount, t.Currency = p.transfer.Amount.String(), string(p.transfer.Currency)
+	} else {
+		t.Amount = "" // without a currency, its minor units are unknown
 	}
 	return t
 }

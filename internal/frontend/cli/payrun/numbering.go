@@ -9,6 +9,7 @@ import (
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/report"
 	"raftbank/internal/storage/legacy"
 	"raftbank/internal/text/human"
 )
@@ -88,7 +89,7 @@ func (r *Run) chooseNumbering(ctx context.Context) (n numbering, lookUpErr, err 
 	case started != "":
 		how := map[bank.IDColumn]string{bank.BatchIDs: "with an id column and without --global-ids", bank.GlobalIDs: "with an id column and --global-ids"}[started]
 		return n, nil, exit.Usagef("batch %s was started %s, so its lines would now get other ids and be paid again; nothing was sent", r.batch.Name, how).
-			Hint("run it in the same way again. To pay the whole file as new payments, run: %s", r.newBatchCommand())
+			Hint("run it in the same way again. To pay the whole file again, run: %s", r.newBatchCommand())
 	}
 	// raftbank 0.2.0 ignored id columns, and a user may have added one since the last run.
 	for from := 1; from <= r.file.LastLine+placesAfterEnd; from += WindowLines {
@@ -101,7 +102,7 @@ func (r *Run) chooseNumbering(ctx context.Context) (n numbering, lookUpErr, err 
 			return n, lookUpErr, nil
 		}
 		if slices.ContainsFunc(known, bank.IsUsed) {
-			r.host.Warnf("batch %s was started without the id column, so its lines are still identified by their position", r.batch.Name)
+			r.host.Warnf(report.WarnIDs, "batch %s was started without the id column, so its lines are still identified by their position", r.batch.Name)
 			return byPlace, nil, nil
 		}
 		r.host.Progress("looking for earlier runs, line " + human.Count(from))
@@ -172,7 +173,7 @@ func (r *Run) tryLineNumbers(ctx context.Context) error {
 		return err
 	}
 	// Neither explains everything: the file was edited. Report the numbering that explains more.
-	r.host.Warnf("If raftbank 0.1 sent batch %s, its ids depend on line numbers: undo any comments or blank lines that were added or removed since", r.batch.Name)
+	r.host.Tellf("If raftbank 0.1 sent batch %s, its ids depend on line numbers: undo any comments or blank lines that were added or removed since", r.batch.Name)
 	if r.plan.changed.Count+r.plan.unmatched < unexplained {
 		return nil
 	}

@@ -61,6 +61,7 @@ type plan struct {
 	otherDay   int              // lines that were paid under an earlier reading of their dates
 	lookUpErr  error            // why the earlier runs could not be looked up; nil if they were
 
+	doubts    doubts
 	digest    bank.PaymentsDigest // of all lines
 	batchPaid Totals              // by all runs of the batch; Send adds to it
 
@@ -132,6 +133,7 @@ func (r *Run) makePlan(ctx context.Context, number numbering, lookUpErr error) e
 		for _, p := range transfers {
 			r.count(ctx, p)
 			r.addToDigest(p)
+			r.noteDoubts(ctx, p)
 			if r.o.DryRun {
 				r.preview(p)
 			}
@@ -278,7 +280,7 @@ func (r *Run) checkFounding(p *line) error {
 	}
 	if r.alias == "" {
 		r.alias = p.Amount.Currencies
-		r.host.Warnf("warning: %s:%d: these accounts use the bank's unnamed currency, which is taken to be %s", r.o.Name, p.Line, r.alias)
+		r.host.Warnf(report.WarnCurrency, "line %d: these accounts use the bank's unnamed currency, which is taken to be %s", p.Line, r.alias)
 	}
 	if p.Amount.Currencies != r.alias {
 		return fmt.Errorf("%s %s: these accounts have one currency, which an earlier line calls %s", p.Amount, p.Amount.Currencies, r.alias)

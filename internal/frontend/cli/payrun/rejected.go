@@ -28,6 +28,7 @@ const (
 type RefusedLine struct {
 	payfile.Payment
 	Outcome *report.Transfer
+	Earlier bool // an earlier run refused it
 }
 
 // refusedLines are the lines that this run or an earlier one refused.
@@ -46,7 +47,7 @@ func (r *Run) noteRefused(window []line) error {
 		}
 		r.refused.count++
 		if len(r.refused.first) < maxFirstRefused {
-			r.refused.first = append(r.refused.first, RefusedLine{p.Payment, p.refused})
+			r.refused.first = append(r.refused.first, RefusedLine{p.Payment, p.refused, !p.finishedAt.IsZero()})
 		}
 		if len(r.summary.Refused) < maxListed {
 			r.summary.Refused = append(r.summary.Refused, r.refusedLine(p, p.why()))
@@ -111,18 +112,14 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 		w = sheetLines(r.rejected, header)
 	}
 	printf := w.printf
-	printf("# %s from %s, refused in batch %s. No money was moved for them.", human.Plural(r.refused.count, "transfer"), r.o.Name, r.batch.Name)
-	printf("# Fix them, then run this file with the command below. Repeating that command pays nothing twice:")
-	printf("#   %s", r.host.RejectedCommand())
-	if open > 0 {
-		printf("# Not listed here: %s more that may or may not have been paid. To finish those, run the original file again:", human.Count(open))
-		printf("#   %s", r.resumeCommand())
-	}
+	r.introduceRejected(printf, open)
 	// Lines are copied as they are if they mean the same without the rest of the file.
 	asTable := r.file.Columns != nil || r.file.Sheet != "" || len(r.file.Skipped) > 0 || r.o.DecimalMarkGiven || output.IsWorkbookName(r.o.Rejected)
 	if asTable {
 		printf("%s", header)
 	}
+	claims := retryClaims{run: r}
+	defer r.warnOfRefusedElsewhere(&claims.lost)
 	unreachable := false // a cluster did not answer, and would delay every further line
 	for p, err := range spooled(&r.refused.all) {
 		if err != nil {
@@ -142,6 +139,8 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 			text = "# " + text + "   (another run sent a different version of this line, and may have paid it)"
 		case p.refused.Reason == client.ReasonCancelled:
 			text = "# " + text + "   (it was cancelled, and this file would pay it under a new id)"
+		case !claims.claim(ctx, &p):
+			text = "# " + text + "   (another batch may have refused and retried this id; check that before you pay it)"
 		case errcode.Of(p.refused.Reason).MayBeUnrecorded() && !p.missing(): // a user who fixes the line in both files must not pay it twice
 			if !unreachable {
 				_, err := r.bank.transfers.Cancel(ctx, p.transfer.ID)
@@ -167,4 +166,15 @@ func (r *Run) WriteRejected(ctx context.Context, open int) error {
 		_ = os.Remove(r.rejected.Name()) // a part of the lines would look like all of them
 	}
 	return err
+}
+
+// introduceRejected writes the comments at the top of the file of refused lines.
+func (r *Run) introduceRejected(printf func(string, ...any), open int) {
+	printf("# %s from %s, refused in batch %s. No money was moved for them.", human.Plural(r.refused.count, "transfer"), r.o.Name, r.batch.Name)
+	printf("# Fix them, then run this file with the command below. Repeating that command pays nothing twice:")
+	printf("#   %s", r.host.RejectedCommand())
+	if open > 0 {
+		printf("# Not listed here: %s more that may or may not have been paid. To finish those, run the original file again:", human.Count(open))
+		printf("#   %s", r.resumeCommand())
+	}
 }

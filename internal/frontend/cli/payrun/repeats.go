@@ -10,6 +10,7 @@ import (
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
 	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/report"
 )
 
 // addToDigest adds a line's accounts and amount to the digest of the file. Its other columns are
@@ -33,26 +34,65 @@ type repeatGuard struct {
 	markers bank.FileMarkers
 	began   time.Time
 
-	found       bank.Repeats // zero if the run is exempt from the check
-	namedIsOwed bool         // the run has yet to call MarkNamed
-	paidIsOwed  bool         // the run has yet to call MarkPaid
+	found bank.Repeats // zero if the run continues a batch
+	// overtaken is when another batch began to run the file after this one had. Otherwise it is zero.
+	overtaken time.Time
+	// namesake is when another batch last ran a file of this name, if this run begins the batch that
+	// is named after the file. Otherwise it is zero.
+	namesake time.Time
+
+	lists       []bank.BatchList // to which the run has yet to add its batch
+	namedIsOwed bool             // the run has yet to call MarkNamed
+	paidIsOwed  bool             // the run has yet to call MarkPaid
 }
 
 // findRepeats sets up the guard for a plan whose look-ups have succeeded.
 func (r *Run) findRepeats(ctx context.Context) (err error) {
 	o := &r.o
-	if r.plan.open == 0 || r.plan.numbered && (o.Again || o.Demo) {
+	if r.plan.done == r.summary.Total || r.plan.numbered && (r.plan.open == 0 || o.Again || o.Demo) {
 		return nil
 	}
-	g := repeatGuard{o: o, host: r.host, markers: r.bank.files.Markers(r.plan.digest), began: o.Now()}
-	g.namedIsOwed = o.BatchGiven && o.OwnName != "" && BatchName(o.OwnName) != r.batch.Name
+	r.repeats = repeatGuard{o: o, host: r.host, markers: r.bank.files.Markers(r.plan.digest), began: o.Now()}
+	g := &r.repeats
+	chosen := BatchName(o.OwnName) != r.batch.Name // the user has asked for this batch
+	g.namedIsOwed = chosen && o.OwnName != ""
 	g.paidIsOwed = !r.isCasual() // a newcomer's datastore shows only the transfers
-	resumes := r.plan.done > 0
-	if !resumes && !o.GlobalIDs && !o.Unchanged {
-		g.found, err = g.markers.Find(ctx, o.OwnName, g.began)
+	if r.plan.done == 0 && !(o.GlobalIDs && chosen) {
+		if g.found, err = g.markers.Find(ctx, o.OwnName, g.began); err != nil {
+			return err
+		}
 	}
-	r.repeats = g
-	return err
+	if r.isCasual() {
+		return nil
+	}
+	return r.findOtherBatches(ctx, chosen)
+}
+
+// findOtherBatches looks up the other batches that have run the same payments, or a file of the same
+// name. The name also finds a file that was edited in between.
+func (r *Run) findOtherBatches(ctx context.Context, chosen bool) error {
+	g := &r.repeats
+	g.lists = []bank.BatchList{r.bank.files.BatchesOfPayments(r.plan.digest)}
+	if r.o.OwnName != "" {
+		g.lists = append(g.lists, r.bank.files.BatchesOfName(r.o.OwnName))
+	}
+	if r.numbering == byGlobalID { // such batches share their ids
+		return nil
+	}
+	for i, list := range g.lists {
+		place, err := list.Find(ctx, r.batch)
+		byName := i > 0
+		switch {
+		case err != nil:
+			return err
+		case place.Other.IsZero():
+		case place.Listed || r.plan.done > 0:
+			g.overtaken = place.Other
+		case byName && !chosen:
+			g.namesake = place.Other
+		}
+	}
+	return nil
 }
 
 // refuseNamed returns the error for a file that was run under a named batch, and now has none.
@@ -64,16 +104,28 @@ func (r *Run) refuseNamed() error {
 	}
 	// The bank does not know the name. A command with a placeholder would pay if it were pasted.
 	return exit.Usagef("%s was run with the same payments under a named batch on %s; nothing was sent", r.o.Name, when).Steps(
-		"to continue that run, repeat its command with the same --batch. To check a name first, add --dry-run, which must report lines from earlier runs",
+		"to continue that run, repeat its command with the same --batch, or with the name that --again printed. To check a name first, add --dry-run, which must report lines from earlier runs",
 		"to pay the whole file again, run: "+r.newBatchCommand())
 }
 
-// WarnOfRepeat says so if another batch has recently made the same payments. Call it after Check.
-func (r *Run) WarnOfRepeat() {
-	if paid := r.repeats.found.Paid; !paid.IsZero() {
-		r.host.Warnf("warning: %s: a file with the same payers, payees and amounts was paid on %s, and batch %s pays them again",
-			r.o.Name, timeText(paid), r.batch.Name)
+// warnOfRepeats says so if another batch may have paid the lines that this run would send.
+func (r *Run) warnOfRepeats() {
+	switch g := &r.repeats; {
+	case r.plan.lookUpErr != nil:
+		r.host.Warnf(report.WarnUnchecked, "earlier runs cannot be looked up, so lines that another batch has paid would be paid again")
+	case !g.found.Paid.IsZero():
+		r.host.Warnf(report.WarnSamePayments, "a file with the same payers, payees and amounts was paid on %s, and batch %s pays them again",
+			timeText(g.found.Paid), r.batch.Name)
+	case !g.overtaken.IsZero():
+		r.host.Warnf(report.WarnOtherBatch, "%s, so continuing batch %s may pay its remaining lines again", g.overtakenText(), r.batch.Name)
+	case !g.namesake.IsZero():
+		r.host.Warnf(report.WarnOtherBatch, "a file of this name ran under a named batch on %s, and any lines that it paid are now paid again. "+
+			"To continue that batch instead, pass its name to --batch", timeText(g.namesake))
 	}
+}
+
+func (g *repeatGuard) overtakenText() string {
+	return "another batch ran a file with this name or these payments on " + timeText(g.overtaken)
 }
 
 func timeText(t time.Time) string {
@@ -81,13 +133,19 @@ func timeText(t time.Time) string {
 	return result.When()
 }
 
-// begin writes the marker that refuses a later run without --batch. It precedes the first line,
+// begin writes the markers by which other batches notice this one. They precede the first line,
 // because a run that was killed is the one that is most likely to be repeated.
 func (g *repeatGuard) begin(ctx context.Context) {
+	var err error
 	if g.namedIsOwed {
-		g.namedIsOwed = false
-		g.warnIfFailed(g.markers.MarkNamed(ctx, g.o.OwnName))
+		err = g.markers.MarkNamed(ctx, g.o.OwnName)
 	}
+	for _, list := range g.lists {
+		if err == nil {
+			err = list.Add(ctx, bank.NewFileBatch(g.o.Batch))
+		}
+	}
+	g.warnIfFailed(err)
 }
 
 // observe writes the marker for the warning once a line may have been paid. If the bank refuses
@@ -101,6 +159,6 @@ func (g *repeatGuard) observe(ctx context.Context, outcome client.Outcome) {
 
 func (g *repeatGuard) warnIfFailed(err error) {
 	if err != nil {
-		g.host.Warnf("warning: %s: cannot record this run, so paying the file again under another batch name may go unnoticed: %v", g.o.Name, err)
+		g.host.Warnf(report.WarnUnchecked, "cannot record this run, so paying the file again under another batch name may go unnoticed: %v", err)
 	}
 }

@@ -19,7 +19,8 @@ func (r *Run) CheckRerun() error {
 	if removed > 0 && open+r.summary.AlreadyAborted > 0 { // a line in the place of a refused one would count as refused
 		return r.refuseRemoved()
 	}
-	if !r.o.BatchGiven && !r.o.Again && !r.repeats.found.Named.IsZero() {
+	exempt := r.o.BatchGiven || r.o.Again || r.o.GlobalIDs || r.o.Unchanged // at most, they get a warning
+	if !exempt && r.plan.open > 0 && !r.repeats.found.Named.IsZero() {
 		return r.refuseNamed()
 	}
 	if r.o.BatchGiven || r.numbering == byGlobalID || r.o.Unchanged || last.IsZero() || r.o.Rejected != "" && open == 0 {
@@ -34,6 +35,10 @@ func (r *Run) CheckRerun() error {
 	if open == 0 {
 		return exit.Usagef("%s; nothing was sent", text).Steps("to pay it again, run: " + r.newBatchCommand())
 	}
+	if g := &r.repeats; !g.overtaken.IsZero() {
+		return exit.Usagef("%s, %s left. But %s, and may have paid those; nothing was sent now", text, human.Count(open), g.overtakenText()).
+			Steps("to pay the whole file again, run: " + r.newBatchCommand())
+	}
 	return exit.Usagef("%s, %s left; nothing was sent now", text, human.Count(open)).Steps(
 		"to send the remaining lines, run: "+r.resumeCommand(),
 		"to pay the whole file again, run: "+r.newBatchCommand())
@@ -46,7 +51,7 @@ func (r *Run) refuseRemoved() error {
 	}
 	return exit.Usagef("batch %s sent %s beyond the end of %s: lines have been removed, so others would be paid again; nothing was sent",
 		r.batch.Name, human.Plural(r.plan.removed, "line"), r.o.Name).
-		Hint("restore the original lines, including refused ones, and add new lines at the end. To pay the whole file as new payments, run: %s", r.newBatchCommand())
+		Hint("restore the original lines, including refused ones, and add new lines at the end. To pay the whole file again, run: %s", r.newBatchCommand())
 }
 
 // isCasual reports whether the file has only numbered accounts and no batch name. Its user is

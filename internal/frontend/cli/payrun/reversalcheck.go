@@ -10,6 +10,7 @@ import (
 	"raftbank/client"
 	"raftbank/internal/bank"
 	"raftbank/internal/frontend/cli/exit"
+	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 )
 
@@ -34,10 +35,10 @@ func (v *Reversal) Check(ctx context.Context) error {
 	}
 	v.warnOfOtherDays()
 	if v.early > 0 {
-		v.run.host.Warnf("warning: with --effective-date %s, the reversal of %s is dated before the payment", v.o.Terms.EffectiveDate, human.Plural(v.early, "line"))
+		v.run.host.Warnf(report.WarnDates, "with --effective-date %s, the reversal of %s is dated before the payment", v.o.Terms.EffectiveDate, human.Plural(v.early, "line"))
 	}
 	if v.unsent > 0 {
-		v.run.host.Warnf("warning: batch %s has not sent %s, and can still do so. If file-transfer is still running, stop it and repeat this command",
+		v.run.host.Warnf(report.WarnUnfinished, "batch %s has not sent %s, and can still do so. If file-transfer is still running, stop it and repeat this command",
 			v.o.Batch, human.Plural(v.unsent, "line"))
 	}
 	return nil

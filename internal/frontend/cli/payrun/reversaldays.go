@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"raftbank/internal/frontend/payfile"
+	"raftbank/internal/frontend/report"
 	"raftbank/internal/text/human"
 )
 
@@ -37,16 +38,16 @@ func (v *Reversal) warnOfOtherDays() {
 		return
 	}
 	host := v.run.host
-	host.Warnf("warning: %s: the earlier reversal of %s is booked on another day, and this command does not move it", v.o.Name, human.Plural(v.otherDay.Count, "line"))
+	host.Warnf(report.WarnDates, "the earlier reversal of %s is booked on another day, and this command does not move it", human.Plural(v.otherDay.Count, "line"))
 	shown := v.otherDay.First
 	if !v.o.DryRun {
 		shown = shown[:min(len(shown), PreviewLines)]
 	}
 	for _, line := range ProblemLines(v.o.Name, shown) {
-		host.Warnf("%s", line)
+		host.Tellf("%s", line)
 	}
 	if more := v.otherDay.Count - len(shown); more > 0 {
-		host.Warnf("and %s more; --dry-run lists the first %s", human.Count(more), human.Count(payfile.MaxProblems))
+		host.Tellf("and %s more; --dry-run lists the first %s", human.Count(more), human.Count(payfile.MaxProblems))
 	}
-	host.Warnf("to move a reversal, unless you have already done so, transfer its amount again on the reversal's date, and back with the right --effective-date")
+	host.Tellf("to move a reversal, unless you have already done so, transfer its amount again on the reversal's date, and back with the right --effective-date")
 }

@@ -33,9 +33,11 @@ func newAccess(c bank.Client, observe func(client.Result)) access {
 // Host is the command that runs the file. It prints messages, and knows how the user writes amounts
 // and commands.
 type Host interface {
-	// Notef prints a note that --quiet suppresses, and Warnf one that it does not.
+	// Notef prints a note that --quiet suppresses, and Tellf one that it does not.
 	Notef(format string, args ...any)
-	Warnf(format string, args ...any)
+	Tellf(format string, args ...any)
+	// Warnf reports a warning about the file.
+	Warnf(code report.WarningCode, format string, args ...any)
 	// Progress replaces the progress line. An empty text removes it.
 	Progress(text string)
 	// Places returns the decimal places of a currency.

@@ -1,7 +1,7 @@
 // The page of one account: its balance now or in the past, statement, holds and settings.
 
 import { asProblem, call, find, get, invalid, url } from "./api.js";
-import { accountsTable, openAccountDialog, parseMaxBalance, states } from "./accounts.js";
+import { blocksDebits, accountsTable, openAccountDialog, parseMaxBalance, states } from "./accounts.js";
 import { balanceCard } from "./balancechart.js";
 import { declinedHoldsCard, declinedTransfersCard } from "./declines.js";
 import { openDialog } from "./dialog.js";
@@ -38,8 +38,9 @@ export async function accountPage(view, asked) {
   const chart = balanceCard(name, currency, signal);
   const changes = changesCard(path, currency, signal);
   const others = account.name ? [otherAccountsCard(account.name, signal)] : [];
+  const preset = session.paysFrom && session.paysFrom !== name ? { to: name } : { from: name };
   showPage(view, title,
-    heading(title, state, mayPayFrom(name) && button("pay-from", "Move money", () => { openPayDialog({ from: name }); }, { class: "main" })),
+    heading(title, state, (mayPayFrom(name) || session.paysFrom) && button("pay-from", "Move money", () => { openPayDialog(preset); }, { class: "main" })),
     equation,
     chart.element,
     el("div", "two around",
@@ -99,7 +100,7 @@ function inDoubt({ pending_in = "0", pending_out = "0", currency, waits_for = ""
  * Shows how the available amount comes about.
  * @param {api.Account} account
  */
-function equationOf({ balance = "0", held = "0", pending_out = "0", credit_line = "0", available = "0", shortfall, currency, waits_for }) {
+function equationOf({ balance = "0", held = "0", pending_out = "0", credit_line = "0", available = "0", shortfall, currency, waits_for, state }) {
   /** @param {string} label @param {string | bigint} amount */
   const term = (label, amount) => el("p", "sum", el("small", {}, label), largeAmount(money(amount, currency)));
   return [
@@ -107,7 +108,7 @@ function equationOf({ balance = "0", held = "0", pending_out = "0", credit_line 
     term("Held", held),
     ...(pending_out === "0" ? [] : [el("i", {}, "−"), term("On its way out", pending_out)]),
     el("i", {}, "+"), term("Credit line", credit_line),
-    el("i", "equals", "="), term("Available", available),
+    el("i", "equals", "="), term(blocksDebits(state) ? "Blocked" : "Available", available),
     ...(shortfall ? [el("i", {}, "−"), term("Shortfall", shortfall)] : []),
   ];
 }
@@ -291,7 +292,7 @@ async function banksAccountPage(view, name, used) {
   showPage(view, name,
     heading(name, [`A company account of the type ${type}. `,
       (type === "asset" || type === "expense") && "What it pays out is negative here, and positive in the reports."],
-    mayPayFrom(name) && button("pay-from-company", "Move money", () => { openPayDialog({ from: name }); }, { class: "main" })),
+    (mayPayFrom(name) || session.paysFrom === name) && button("pay-from-company", "Move money", () => { openPayDialog({ from: name }); }, { class: "main" })),
     chart.element,
     el("div", "two",
       el("div", "stack side",

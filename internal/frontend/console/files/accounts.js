@@ -1,7 +1,7 @@
 // The list of accounts, now, at a moment in the past or ranked by balance, and the dialogs that open
 // one and erase several.
 
-import { call, get, invalid, learnCurrency, prepare } from "./api.js";
+import { call, get, invalid, learnCurrency, orNull, prepare, withQuery } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { button, card, columns, dot, el, heading, input, labelled, select, update } from "./dom.js";
 import { invalidAmount, money, parseMoney, words } from "./format.js";
@@ -13,6 +13,9 @@ import { downloadButtons, every, filterForm, metadataFilter, PagedList, showPage
 export const states = {
   open: "Open", no_debits: "No debits: no payments out", no_credits: "No credits: no payments in", frozen: "Frozen: no payments in or out", closed: "Closed permanently",
 };
+
+/** @param {string | undefined} state */
+export const blocksDebits = (state) => state === "frozen" || state === "no_debits";
 
 /** How many accounts a page of the list has, and a whole ranking. */
 const pageSize = 50;
@@ -31,14 +34,24 @@ export async function accountsPage(view) {
   };
   const sort = () => /** @type {"balance" | "-balance" | null} */ (query.get("sort")); // the API rejects any other
   const table = el("div");
+  const offered = el("datalist", { id: "currencies" });
+  /** @type {string[] | undefined} */
+  let currencies;
+  const offerCurrencies = async () => {
+    currencies ??= Object.keys((await orNull(get("/console/owed", { signal })))?.balances ?? {}).filter(Boolean).sort();
+    update(offered, currencies.map((value) => el("option", { value })));
+  };
+  const currencyLinks = () => el("p", "line", (currencies ?? []).map((currency) =>
+    el("a", { class: "button", href: withQuery("#/accounts", { ...Object.fromEntries(query), currency }) }, currency)));
   const list = new PagedList({
     empty: "No named accounts match.",
     async read(after) {
-      if (sort() && !filters().currency) return { items: [], warning: "Enter a currency to rank its accounts by balance." };
+      if (sort()) await offerCurrencies();
+      if (sort() && !filters().currency) return { items: [], warning: "Choose a currency to rank its accounts by balance." };
       const page = await get("/v1/accounts", { query: { ...filters(), sort: sort(), after, limit: pageSize }, signal });
       return { items: page.accounts, next: page.next, warning: page.accounts.some((a) => a.provisional) ? "Provisional: this moment is not final yet." : "" };
     },
-    show: (accounts) => { update(table, accounts.length > 0 && [sort() && rankingNote(), accountsTable(accounts)]); },
+    show: (accounts) => { update(table, sort() && currencyLinks(), accounts.length > 0 && [sort() && rankingNote(), accountsTable(accounts)]); },
   });
   const others = el("div", "two half");
   showPage(view, "Accounts",
@@ -49,7 +62,7 @@ export async function accountsPage(view) {
       filterForm(view, () => list.load(),
         el("label", "grow", "Name starts with", input("prefix", { type: "search" })),
         labelled("Owner", input("owner")), labelled("Metadata", input("metadata", { placeholder: "crm=8841" })),
-        labelled("Currency", input("currency", { maxlength: 4 })),
+        labelled("Currency", input("currency", { maxlength: 4, list: "currencies" })), offered,
         labelled("Order", select("sort", { "": "Name", "-balance": "Largest first", balance: "Most overdrawn first" })),
         labelled("State", select("state", { "": "Any", ...Object.fromEntries(Object.keys(states).map((state) => [state, words(state)])) })),
         labelled("Balance", select("overdrawn", { "": "Any", true: "Overdrawn" })),
@@ -90,7 +103,7 @@ export const accountsTable = (accounts) => el("table", {}, columns(["Account"], 
   el("tbody", {}, accounts.map(({ account, name = account, state, metadata = {}, balance, available, currency }) => el("tr", {},
     el("td", {}, accountLink(name), el("small", {}, state !== "open" && dot(state === "closed" ? "no" : "warn", words(state)),
       Object.entries(metadata).map(([key, value]) => `${key}: ${value}`).join(", "))),
-    el("td", "n wide", available && money(available, currency)), amountCells(balance, currency)))));
+    el("td", "n wide", blocksDebits(state) ? "blocked" : available && money(available, currency)), amountCells(balance, currency)))));
 
 /** Opens the dialog that opens an account. Sending it twice opens one account. */
 export function openAccountDialog(preset = "") {

@@ -3,7 +3,7 @@
 import { card, dot, el, listAmount, update } from "./dom.js";
 import { capital, moment, reasonText } from "./format.js";
 import { searchHolds, searchPayments } from "./payments.js";
-import { holdAddress, holdTitle, shortName, summarize, titleOf, transferAddress } from "./summary.js";
+import { fundsThen, holdAddress, holdTitle, shortName, summarize, titleOf, transferAddress } from "./summary.js";
 import { PagedList } from "./view.js";
 
 /**
@@ -51,7 +51,7 @@ function declinedTransfer(transfer, account) {
     address: transferAddress(transfer),
     title: titleOf(transfer),
     amount: transfer.parts?.at(0)?.amount === "all" ? el("span", {}, "Everything") : listAmount(amount, currency),
-    reason: cause === account ? reasonText(reason) : `${reasonText(reason)}: ${shortName(cause, currency)}`,
+    reason: (cause === account ? reasonText(reason) : `${reasonText(reason)}: ${shortName(cause, currency)}`) + fundsThen(transfer),
     parties: alone ? `To ${payees}` : `From ${payers} to ${payees}`,
     time: refused_at,
   };
@@ -66,7 +66,7 @@ function declinedHold(hold) {
     address: holdAddress(hold),
     title: holdTitle(hold),
     amount: listAmount(hold.requested ?? "0", hold.currency),
-    reason: reasonText(hold.reason),
+    reason: reasonText(hold.reason) + fundsThen(hold),
     parties: `For ${shortName(hold.to, hold.currency)}`,
     time: hold.refused_at ?? "",
   };

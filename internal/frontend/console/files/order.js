@@ -91,6 +91,7 @@ const refundsOf = async (payments, signal) => (await Promise.all(payments.flatMa
  * @param {AbortSignal} signal
  */
 async function withSendersID(transfer, signal) {
+  if (transfer.reason === "insufficient_funds") return withFunds(transfer, signal);
   if (isReadable(transfer.id)) return transfer;
   const page = await orNull(get("/v1/transfers", { query: { q: transfer.key }, signal }));
   return { ...transfer, id: page?.transfers.find((t) => t.key === transfer.key)?.id ?? transfer.id };
@@ -102,3 +103,14 @@ async function withSendersID(transfer, signal) {
  * @param {api.Transfer} b
  */
 export const byTime = (a, b) => Date.parse(a.committed_at ?? "9999") - Date.parse(b.committed_at ?? "9999");
+
+/**
+ * Adds what the payer of a declined transfer had then, which only a search returns.
+ * @param {api.Transfer} transfer
+ * @param {AbortSignal} signal
+ */
+async function withFunds(transfer, signal) {
+  const page = await orNull(get("/v1/transfers", { query: { q: transfer.key, declined: true }, signal }));
+  const { available, reason_account } = page?.transfers.find((t) => t.key === transfer.key) ?? {};
+  return { ...transfer, available, reason_account };
+}

@@ -52,11 +52,17 @@ async function toPart({ from, to, amount: typed }, signal) {
   return { from, to, amount: String(amount), currency: currency || undefined };
 }
 
+function introduction() {
+  if (session.paysFrom) return `You can pay customers from ${session.paysFrom}${session.upTo && `, up to ${session.upTo} at a time`}.`;
+  return session.owner ? "To pay out, send money to @world." : "@world stands for everything outside the bank.";
+}
+
 /**
  * Opens the dialog, with these accounts filled in.
  * @param {{from?: string, to?: string}} preset
  */
-export function openPayDialog({ from = "", to = "" } = {}) {
+export function openPayDialog({ from = session.paysFrom, to = "" } = {}) {
+  const limited = Boolean(session.paysFrom);
   const list = el("fieldset");
   const reference = input("reference", { maxlength: 140, placeholder: "Optional", autocapitalize: "sentences" });
   const terms = termsFields({ overdraw: true });
@@ -72,8 +78,8 @@ export function openPayDialog({ from = "", to = "" } = {}) {
   };
   /** @param {string} payee */
   const addPart = (payee) => {
-    const fields = [input("from", { value: from, required: true }), input("to", { value: payee, required: true }),
-      input("amount", { required: true, placeholder: "12.50, or all" })];
+    const fields = [input("from", { value: from, required: true, readonly: limited }), input("to", { value: payee, required: true }),
+      input("amount", { required: true, placeholder: limited ? "12.50" : "12.50, or all" })];
     const remove = button("remove-part", "Remove part", () => {
       part.remove();
       refresh();
@@ -85,11 +91,11 @@ export function openPayDialog({ from = "", to = "" } = {}) {
     refresh();
     fields.find((field) => !field.value)?.focus();
   };
-  const more = button("add-part", "Add part", () => { addPart(""); }, { title: "All parts take effect, or none does" });
+  const more = button("add-part", "Add part", () => { addPart(""); }, { title: "All parts take effect, or none does", hidden: limited });
   list.addEventListener("input", refresh);
   openDialog({
     title: "Move money",
-    intro: session.owner ? "To pay out, send money to @world." : "@world stands for everything outside the bank.",
+    intro: introduction(),
     body: [list, labelled("Reference", reference), terms.element],
     submit,
     extra: more,

@@ -9,7 +9,7 @@ import { byTime, findHold, orderOfHold, orderOfTransfer } from "./order.js";
 import { hasUnansweredRefund, openRefundDialog, openRetryDialog, openReverseDialog, refundChoices, reversiblePayments } from "./refund.js";
 import { openSearch } from "./search.js";
 import { isDemo, learnRefundable, may, session } from "./session.js";
-import { accountLink, effectiveNote, holdTitle, isPayeesFee, shortName, stateMark, summarize, termsMark, titleOf, wasPlaced } from "./summary.js";
+import { accountLink, effectiveNote, fundsThen, holdTitle, isPayeesFee, shortName, stateMark, summarize, termsMark, titleOf, wasPlaced } from "./summary.js";
 import { timelineCard } from "./timeline.js";
 import { every, showPage } from "./view.js";
 
@@ -154,7 +154,7 @@ function sentence({ hold, payments, sums }) {
   }
   if (first?.status === "aborted") {
     const parties = payers && ` from ${payers} to ${payees}`; // a cancelled transfer may have no parts
-    return [dot("no", "Refused"), `: ${reasonText(first.reason)}. No money was moved${parties}.`];
+    return [dot("no", "Refused"), `: ${reasonText(first.reason)}${fundsThen(first)}. No money was moved${parties}.`];
   }
   if (first?.status === "in-doubt") return [dot("warn", "In doubt"), ": not every cluster has voted yet. The money is set aside until they have."];
   if (exchange) return `${payers} exchanged ${moneyIn(amount, currency)}${back}.`;
@@ -196,7 +196,7 @@ function storyCard({ hold, payments, partial }, steps) {
     hold && wasPlaced(hold) && item("held", [`Held for ${shortName(hold.to, hold.currency)}`, ["Set aside on ", accountLink(hold.from), ` until ${moment(hold.expires_at)}`, byActor(hold.actor),
       hold.requested && `. Up to ${money(hold.requested, hold.currency)} was requested`]],
       [hold.initial ?? hold.amount, hold.currency], hold.placed_at),
-    hold && !wasPlaced(hold) && item("failed", [`The hold was ${hold.status}`,
+    hold && !wasPlaced(hold) && item("failed", [`The hold was ${hold.status}${fundsThen(hold)}`,
       [...(hold.from ? [accountLink(hold.from), ` for ${shortName(hold.to, hold.currency)}`] : ["Before it arrived"]), byActor(hold.actor)]],
       [hold.requested ?? "0", hold.currency], hold.refused_at),
     stories.map((story) => story.element),
@@ -274,9 +274,11 @@ function textCard({ key, hold }, transfers) {
   };
   /** @param {string} name @param {import("./dom.js").Child} value */
   const row = (name, value) => el("tr", {}, el("td", "field", name), el("td", {}, value));
+  const uuid = records.find((r) => r.key === key)?.uuid;
   const ids = records.map((r) => r.id).filter((id) => id !== key);
   return card("Ids and text", texts.size > 0 && may("accounts") && button("erase", "Erase the text", erase), el("table", {}, el("tbody", {},
     [...texts].map(([name, values]) => row(name, [...values].map((value) => el("span", "each", value)))),
     ids.length > 0 && row(ids.length > 1 ? "Ids" : "Id", ids.map((id, i) => [i > 0 && ", ", el("code", {}, id)])),
-    row("Key", el("code", {}, key)))));
+    row("Key", el("code", {}, key)),
+    uuid && row("Key as a UUID", el("code", {}, uuid)))));
 }

@@ -47,11 +47,12 @@ export const inUse = (list) => list.matches(":focus-within") || (list.matches(":
 /** @param {import("./view.js").View} view */
 export async function paymentsPage(view) {
   const { query, signal } = view;
-  const holds = () => query.get("kind") === "holds";
+  const holds = () => query.get("kind")?.endsWith("holds");
+  const declined = () => query.get("kind")?.startsWith("declined") ? true : undefined;
   const days = () => (query.get("by") === "effective" ? { effective_from: query.get("from"), effective_to: query.get("to") } : period(query));
   const filters = () => {
     const { q, metadata } = metadataFilter(query.get("metadata"));
-    return { q: [query.get("q"), q].filter(Boolean).join(" "), owner: query.get("owner"), account: query.get("account"), actor: query.get("actor"), metadata };
+    return { q: [query.get("q"), q].filter(Boolean).join(" "), owner: query.get("owner"), account: query.get("account"), actor: query.get("actor"), metadata, declined: declined() };
   };
   const paymentFilters = () => ({ ...filters(), ...days() });
   const holdFilters = () => ({ ...filters(), ...period(query) });
@@ -71,7 +72,7 @@ export async function paymentsPage(view) {
   const refusals = el("div");
   showPage(view, "Payments",
     heading("Payments", "Newest first. Search finds whole words of references, metadata and ids.",
-      may("transfer") && button("move-money", "Move money", () => { openPayDialog(); }, { class: "main" })),
+      (may("transfer") || session.paysFrom) && button("move-money", "Move money", () => { openPayDialog(); }, { class: "main" })),
     el("section", { class: "card", "aria-label": "Payments" },
       filterForm(view, () => list.load(),
         el("label", "grow", "Words or id", input("q", { type: "search", placeholder: "4711" })),
@@ -81,7 +82,7 @@ export async function paymentsPage(view) {
         labelled("Metadata", input("metadata", { placeholder: "order=4711" })),
         labelled("By", select("by", { "": "Commit time", effective: "Effective date" })),
         labelled("From", input("from", { type: "date" })), labelled("To", input("to", { type: "date" })),
-        labelled("Kind", select("kind", { "": "Payments", holds: "Holds" })),
+        labelled("Kind", select("kind", { "": "Payments", holds: "Holds", declined: "Declined payments", "declined-holds": "Declined holds" })),
         downloadButtons(() => (holds() ? prepare("GET", "/v1/holds", { query: holdFilters() }) : prepare("GET", "/v1/transfers", { query: paymentFilters() })))),
       list.note, el("table", {}, body), list.more),
     refusals);
@@ -92,7 +93,7 @@ export async function paymentsPage(view) {
 }
 
 /**
- * Lists what this client server has recently seen fail. The bank's search has only payments that moved money.
+ * Lists what this client server has recently seen fail. Unlike the bank's search, it has unanswered payments.
  * @param {api.Live} live
  */
 function refusalsCard({ failed }) {

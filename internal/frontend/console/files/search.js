@@ -5,7 +5,7 @@ import { button, dot, el, fill, input, svg } from "./dom.js";
 import { day, money, when, words } from "./format.js";
 import { findHold } from "./order.js";
 import { searchHolds, searchPayments } from "./payments.js";
-import { actorNames, holdAddress, holdEnd, holdTitle, isReadable, shortName, stateMark, summarize, titleOf, transferAddress } from "./summary.js";
+import { actorNames, fundsThen, holdAddress, holdEnd, holdTitle, isReadable, shortName, stateMark, summarize, titleOf, transferAddress } from "./summary.js";
 
 /**
  * @typedef {object} Hit
@@ -154,12 +154,14 @@ async function findAll(text, signal) {
   };
   /** @param {{q: string} | {account: string} | {owner: string} | false} filters */
   const search = async (filters) => {
-    const [payments, holds] = await Promise.all([
+    const [payments, holds, declined, declinedHolds] = await Promise.all([
       attempt(filters && searchPayments({ ...filters, limit: maxPayments + 1 }, "", signal)),
       attempt(filters && !!text && searchHolds({ ...filters, limit: maxOthers }, "", signal)),
+      attempt(filters && !!text && searchPayments({ ...filters, declined: true, limit: maxOthers }, "", signal)),
+      attempt(filters && !!text && searchHolds({ ...filters, declined: true, limit: maxOthers }, "", signal)),
     ]);
     if (payments?.warning) warnings.add(payments.warning);
-    return { payments: payments?.items ?? [], holds: holds?.items ?? [] };
+    return { payments: payments?.items ?? [], holds: [...holds?.items ?? [], ...declinedHolds?.items ?? []], declined: declined?.items ?? [] };
   };
   const name = text.toLowerCase().replace(/(?<=\d),(?=\d{3})/g, "");
   const isID = /^(?!\.+$)[\w.:@-]{1,64}$/.test(text);
@@ -181,6 +183,7 @@ async function findAll(text, signal) {
       ...transfers.slice(0, maxPayments).map((t) => ({ ...paymentHit(t), exact: t.key === transfer?.key })),
       ...(transfers.length > maxPayments ? [{ address: withQuery("#/transfers", party || { q: text }), title: "More payments", detail: "with filters and CSV" }] : []),
     ],
+    "Declined payments": distinct([...byParty.declined, ...byWords.declined]).filter((t) => t.key !== transfer?.key).slice(0, maxOthers).map(paymentHit),
     Holds: distinct([hold, ...byParty.holds, ...byWords.holds]).slice(0, maxOthers).map((h) => ({ ...holdHit(h), exact: h.key === hold?.key })),
     Accounts: accounts.map((a) => ({ ...accountHit(a), exact: a === account || a.name === name })),
   };
@@ -224,10 +227,11 @@ const distinct = (found) => [...new Map(found.flatMap((item) => (item ? [/** @ty
  */
 function paymentHit(transfer) {
   const { payers, payees, amount, currency } = summarize(transfer);
+  const time = transfer.committed_at ?? transfer.refused_at;
   return {
     address: transferAddress(transfer), title: titleOf(transfer), mark: stateMark(transfer), amount, currency,
-    detail: [payers && `${payers} → ${payees}`, isReadable(transfer.id) && transfer.id, transfer.actor && `by ${actorNames(transfer.actor).join(" via ")}`].filter(Boolean).join(" · "),
-    aside: transfer.committed_at && when(transfer.committed_at),
+    detail: [payers && `${payers} → ${payees}${fundsThen(transfer)}`, isReadable(transfer.id) && transfer.id, transfer.actor && `by ${actorNames(transfer.actor).join(" via ")}`].filter(Boolean).join(" · "),
+    aside: time && when(time),
   };
 }
 

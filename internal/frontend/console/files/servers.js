@@ -1,6 +1,6 @@
 // The card with the clusters and their servers. In the demo it has buttons that inject faults.
 
-import { call, get } from "./api.js";
+import { call, get, orNull } from "./api.js";
 import { button, dot, el, svg, update } from "./dom.js";
 import { Faults } from "./faults.js";
 import { clock, counted, digits, duration } from "./format.js";
@@ -62,7 +62,7 @@ export class Servers {
   async refresh(title = "Overview") {
     const [status, live, demo] = await Promise.all([
       get("/v1/status", { signal: this.#signal }),
-      get("/console/live", { signal: this.#signal }),
+      orNull(get("/console/live", { signal: this.#signal })), // without a leader, only the status is served
       this.demo && get("/demo", { signal: this.#signal }),
     ]);
     this.status = status;
@@ -74,7 +74,7 @@ export class Servers {
     const { state, sentence, detail } = health(status);
     update(this.#summary, dot(state, sentence), el("span", "soft", detail));
     document.title = `${state ? sentence : title} – raftbank`;
-    update(this.#figures, figures(live.seconds));
+    update(this.#figures, live && figures(live.seconds));
     for (const cluster of status.shards.map(assess)) {
       const row = this.#place(cluster.cluster, this.#clusters, () => el("div", { class: "cluster", role: "group", "aria-label": cluster.cluster }));
       update(this.#place(`about ${cluster.cluster}`, row, () => el("div", "about")),

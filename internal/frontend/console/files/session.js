@@ -12,6 +12,9 @@ export const session = {
   owner: "",
   /** @type {string[]} */
   rights: [],
+  /** The one account from which the token pays without the right transfer, and the limit of a transfer. */
+  paysFrom: "",
+  upTo: "",
 };
 
 /** The client server that serves this page. The name of its own token is empty in an open bank, and for owners. */
@@ -74,7 +77,7 @@ export async function startSession() {
 }
 
 /** @param {api.Holder} holder */
-const userOf = (holder) => ({ name: holder.name, owner: holder.owner ?? "", rights: holder.rights ?? [] });
+const userOf = (holder) => ({ name: holder.name, owner: holder.owner ?? "", rights: holder.rights ?? [], paysFrom: holder.pays_from ?? "", upTo: holder.up_to ?? "" });
 
 /** @type {Promise<void> | undefined} all requests that need a token wait for the same form */
 let asking;

@@ -2,7 +2,7 @@
 
 import { url, withQuery } from "./api.js";
 import { dot, el } from "./dom.js";
-import { date, listed, moment, money, when } from "./format.js";
+import { date, listed, moment, money, moneyIn, when } from "./format.js";
 import { clientServer, session } from "./session.js";
 
 /** Stands for the currency without a name in the address of a statement. */
@@ -190,8 +190,8 @@ export const amountCells = (amount, currency = "") => [el("td", "n", amount !== 
  */
 export function paymentRow(transfer, filters) {
   const { payers, payees, amount, currency } = summarize(transfer);
-  const detail = [stateMark(transfer), termsMark(transfer), `${payers} → ${payees}`, actorLinks(transfer.actor, filters)];
-  return el("tr", {}, leadingCells({ time: transfer.committed_at, address: transferAddress(transfer), title: titleOf(transfer), detail, note: effectiveNote(transfer) }),
+  const detail = [stateMark(transfer), termsMark(transfer), `${payers} → ${payees}${fundsThen(transfer)}`, actorLinks(transfer.actor, filters)];
+  return el("tr", {}, leadingCells({ time: transfer.committed_at ?? transfer.refused_at, address: transferAddress(transfer), title: titleOf(transfer), detail, note: effectiveNote(transfer) }),
     amountCells(amount, currency));
 }
 
@@ -201,9 +201,19 @@ export function paymentRow(transfer, filters) {
  */
 export function holdRow(hold, filters) {
   const { from, to, currency, status } = hold;
-  const detail = [status === "held" ? dot("open", "held") : `${holdEnd(hold)}: `, `${shortName(from, currency)} → ${shortName(to, currency)}`,
+  const detail = [status === "held" ? dot("open", "held") : `${holdEnd(hold)}: `, `${shortName(from, currency)} → ${shortName(to, currency)}${fundsThen(hold)}`,
     actorLinks(hold.actor, { ...filters, kind: "holds" })];
   const note = status === "held" ? `Expires ${moment(hold.expires_at)}` : "";
-  return el("tr", {}, leadingCells({ time: hold.placed_at, address: holdAddress(hold), title: holdTitle(hold), detail, note }),
-    amountCells(status === "held" ? hold.rest : hold.amount, currency));
+  return el("tr", {}, leadingCells({ time: hold.placed_at ?? hold.refused_at, address: holdAddress(hold), title: holdTitle(hold), detail, note }),
+    amountCells(status === "held" ? hold.rest : status === "declined" ? hold.requested ?? "0" : hold.amount, currency));
+}
+
+/**
+ * Says what the payer had when it lacked funds. It returns "" if the response does not say.
+ * @param {api.Transfer | api.Hold} declined
+ */
+export function fundsThen(declined) {
+  if (!declined.available) return "";
+  const currency = "expires_at" in declined ? declined.currency : declined.parts?.find((p) => p.from === declined.reason_account)?.currency;
+  return ` (${moneyIn(declined.available, currency)} available then)`;
 }

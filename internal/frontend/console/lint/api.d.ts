@@ -38,7 +38,7 @@ declare namespace api {
   type TrialSums = TrialBalance["currencies"][number]["total"];
 
   // The responses of the routes that are not in the document (routes.Private).
-  interface Holder { name: string; owner?: string; rights: string[] | null; via?: string }
+  interface Holder { name: string; owner?: string; rights: string[] | null; via?: string; pays_from?: string; up_to?: string }
   interface Live { seconds: Second[]; failed: Failed[] }
   interface Second { committed: number; refused: number; between: number; p50_us: number }
   interface Movement { id: string; from: string; to: string; amount: string; currency?: string }
@@ -61,7 +61,7 @@ declare namespace api {
   interface Replica { server: number; role: string; term: number; commit: number; condition: string; log?: LogEntry[] }
   interface LogEntry { index: number; term: number; kind: "empty" | "transfer" | "prepare" | "finish" | "tombstone" | "bookkeeping" }
   interface Action { number: number; title: string; running: boolean }
-  interface Scene extends Action { before: Replica[]; steps: SceneStep[]; heartbeats: number; shortened: boolean }
+  interface Scene extends Action { before: Replica[]; steps: SceneStep[]; heartbeats: number; unsent: boolean; shortened: boolean }
   interface SceneStep {
     at_us: number;
     style: "raft" | "request" | "note" | "decision" | "fault" | "gap";

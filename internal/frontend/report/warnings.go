@@ -1,0 +1,31 @@
+package report
+
+// FileWarning is something about a file that deserves a look, but stops the command only with
+// --fail-on-warning.
+type FileWarning struct {
+	Code    WarningCode `json:"code"` // a stable word, such as same_payments
+	Message string      `json:"message"`
+}
+
+// WarningCode is the kind of a FileWarning. docs/reference/file-warnings.md explains each.
+type WarningCode string
+
+// The codes of warnings.
+const (
+	WarnEncoding         WarningCode = "encoding"
+	WarnHeader           WarningCode = "unclear_header"
+	WarnIDs              WarningCode = "ids"
+	WarnLongNotes        WarningCode = "long_notes"
+	WarnExpiry           WarningCode = "expiry"
+	WarnMarked           WarningCode = "marked_lines"
+	WarnCurrency         WarningCode = "currency"
+	WarnDates            WarningCode = "dates"
+	WarnAccounts         WarningCode = "accounts"
+	WarnSamePayments     WarningCode = "same_payments"
+	WarnOtherBatch       WarningCode = "other_batch"
+	WarnOtherText        WarningCode = "other_text"
+	WarnMovedLines       WarningCode = "moved_lines"
+	WarnRefusedElsewhere WarningCode = "refused_elsewhere"
+	WarnUnchecked        WarningCode = "unchecked"
+	WarnUnfinished       WarningCode = "unfinished_batch"
+)
