@@ -124,7 +124,7 @@ func TestAccountPage(t *testing.T) {
 func testGoodwill(p *page, b *bank) {
 	b.open(p.t, "goodwill.kim:eur")
 	b.pay(p.t, "budget", "Budget", "@world goodwill.kim:eur 9000")
-	p.press("Sign out")
+	p.press("Sign out admin")
 	p.signIn(b.newToken(p.t, "kim", "--rights", "support", "--pays-from", "goodwill.kim:eur", "--up-to", "20.00 EUR"))
 	p.visit("#/accounts/zeno:eur")
 	p.press("Move money")
