@@ -24,13 +24,16 @@ func TestOverlappingExportsRetryALineOnce(t *testing.T) {
 	if !offers("week1", "!warning") || offers("week2", "may still be unpaid") || !offers("week1", "!warning") {
 		t.Error("only the batch that was refused first must offer the line")
 	}
+	o.want(fromShop+"--global-ids --batch week3 --fail-on-warning", "week3.csv", export, exit.Usage, "may still be unpaid")
 }
 
 func TestCorrectedLineIsRefusedEarlier(t *testing.T) {
 	o := newOffice(t)
 	o.want(fromShop+"--batch july", "wages.csv", strings.Replace(payroll, "ben", "bne", 1), exit.OK, "there is no account bne:eur")
 	o.want(fromShop+"--batch july", "wages.csv", payroll, exit.OK, "refused earlier", "--rejected FILE", "!there is no account")
-	o.want(fromShop+"--fail-on-warning -o json", "wages.csv", payroll, exit.Usage, `"code":"other_batch"`, `"committed":0`)
+	o.want(fromShop, "wages.csv", payroll, exit.Usage, repeatRefusal)
+	o.want(fromShop+"--fail-on-warning", "copy.csv", payroll, exit.Usage, repeatWarning)
+	o.want(fromShop+"--fail-on-warning -o json", "wages.csv", payroll+"ana:eur,1", exit.Usage, `"code":"other_batch"`, `"committed":0`)
 }
 
 func TestWarningsHaveCodesAndCanStopARun(t *testing.T) {

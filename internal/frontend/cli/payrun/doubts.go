@@ -22,7 +22,7 @@ const maxComparedTexts = 100
 type doubts struct {
 	compared  int
 	otherText payfile.Problems
-	elsewhere payfile.Problems // see refusedElsewhere
+	elsewhere payfile.Problems // see line.refusedElsewhere
 	// assumed has the lines between company accounts that got the founding currency, and other is
 	// a different currency of some line.
 	assumed payfile.Problems
@@ -67,7 +67,7 @@ func (r *Run) noteDoubts(ctx context.Context, p *line) {
 	if currency := r.currency(p); currency != founding && currency != "" {
 		d.other = currency
 	}
-	if r.refusedElsewhere(p) {
+	if p.refusedElsewhere {
 		d.elsewhere.Add(p.Line, p.ID)
 	}
 	if p.finishedAt.IsZero() && d.afterUnrecorded && !r.numbering.usesColumn() {

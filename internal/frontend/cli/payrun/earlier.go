@@ -150,7 +150,7 @@ func (r *Run) lookUp(ctx context.Context, lines []*line) error {
 			r.plan.changed.Add(p.Line, was)
 		}
 	}
-	return nil
+	return r.findRefusedElsewhere(ctx, lines)
 }
 
 func transfersOf(lines []*line) []client.Transfer {
@@ -244,6 +244,7 @@ func (r *Run) applyKnown(p *line, known *client.Known) string {
 		if t.Reason == client.ReasonNoAccount && !p.missing() && p.refusal == nil {
 			t.Detail = "refused earlier, because the line then named an account that did not exist"
 			t.Error.Detail = t.Detail
+			r.plan.corrected = true
 		}
 		p.refused = &t
 	default:

@@ -29,12 +29,13 @@ const (
 // line is one line of a file, with its state in a run.
 type line struct {
 	payfile.Payment
-	named      bool // its accounts and their currency were looked up in the bank
-	transfer   client.Transfer
-	refusal    *precheck.Refusal // set if the line is refused without contacting a server
-	finishedAt time.Time         // when an earlier run got its outcome; zero if none did
-	refused    *report.Transfer
-	changed    bool // an earlier run finished another transfer under this line's id
+	named            bool // its accounts and their currency were looked up in the bank
+	transfer         client.Transfer
+	refusal          *precheck.Refusal // set if the line is refused without contacting a server
+	finishedAt       time.Time         // when an earlier run got its outcome; zero if none did
+	refused          *report.Transfer
+	changed          bool // an earlier run finished another transfer under this line's id
+	refusedElsewhere bool // its bank-wide id was refused before this batch began
 
 	invalidTerms error // why the bank would not accept them for a new transfer
 }
@@ -59,6 +60,7 @@ type plan struct {
 	last       time.Time        // of the newest outcome of an earlier run
 	swapped    int              // changed lines that were sent in the opposite direction
 	otherDay   int              // lines that were paid under an earlier reading of their dates
+	corrected  bool             // a line that was refused for a missing account now has both accounts
 	lookUpErr  error            // why the earlier runs could not be looked up; nil if they were
 
 	doubts    doubts
@@ -300,7 +302,7 @@ func (r *Run) currency(p *line) client.Currency {
 func (p *line) append(r spool.Record) spool.Record {
 	t := &p.transfer
 	r = p.Append(r).Text(t.EffectiveDate).Bool(t.Overdraw).Text(string(t.ID[:]), string(t.Currency), t.Note.ID, t.Note.Reference, t.Note.Date).
-		Uint(uint64(t.From), uint64(t.To), uint64(t.Amount.Hi), t.Amount.Lo).Bool(p.named)
+		Uint(uint64(t.From), uint64(t.To), uint64(t.Amount.Hi), t.Amount.Lo).Bool(p.named).Bool(p.refusedElsewhere)
 	r = r.Bool(!p.finishedAt.IsZero())
 	if !p.finishedAt.IsZero() {
 		r = r.Uint(uint64(p.finishedAt.UnixNano()))
@@ -330,6 +332,7 @@ func spooled(s *spool.Spool) iter.Seq2[line, error] {
 			t.EffectiveDate, t.Overdraw = f.Text(), f.Bool()
 			t.ID, t.Currency, t.Note = client.ID(f.Bytes()), client.Currency(f.Text()), client.Note{ID: f.Text(), Reference: f.Text(), Date: f.Text()}
 			t.From, t.To, t.Amount.Hi, t.Amount.Lo, p.named = client.Account(f.Uint()), client.Account(f.Uint()), f.Uint(), f.Uint(), f.Bool()
+			p.refusedElsewhere = f.Bool()
 			if f.Bool() {
 				p.finishedAt = time.Unix(0, int64(f.Uint()))
 			}

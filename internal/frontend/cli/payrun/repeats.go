@@ -44,15 +44,18 @@ type repeatGuard struct {
 	lists       []bank.BatchList // to which the run has yet to add its batch
 	namedIsOwed bool             // the run has yet to call MarkNamed
 	paidIsOwed  bool             // the run has yet to call MarkPaid
+	paidEarlier bool             // it must do so even if it pays nothing
 }
 
 // findRepeats sets up the guard for a plan whose look-ups have succeeded.
 func (r *Run) findRepeats(ctx context.Context) (err error) {
 	o := &r.o
-	if r.plan.done == r.summary.Total || r.plan.numbered && (r.plan.open == 0 || o.Again || o.Demo) {
+	// A corrected file has other payments than those that its batch has recorded.
+	unrecorded := r.plan.corrected && r.summary.AlreadyCommitted > 0
+	if r.plan.done == r.summary.Total && !unrecorded || r.plan.numbered && (r.plan.open == 0 || o.Again || o.Demo) {
 		return nil
 	}
-	r.repeats = repeatGuard{o: o, host: r.host, markers: r.bank.files.Markers(r.plan.digest), began: o.Now()}
+	r.repeats = repeatGuard{o: o, host: r.host, markers: r.bank.files.Markers(r.plan.digest), began: o.Now(), paidEarlier: unrecorded}
 	g := &r.repeats
 	chosen := BatchName(o.OwnName) != r.batch.Name // the user has asked for this batch
 	g.namedIsOwed = chosen && o.OwnName != ""
@@ -116,7 +119,7 @@ func (r *Run) warnOfRepeats() {
 	case !g.found.Paid.IsZero():
 		r.host.Warnf(report.WarnSamePayments, "a file with the same payers, payees and amounts was paid on %s, and batch %s pays them again",
 			timeText(g.found.Paid), r.batch.Name)
-	case !g.overtaken.IsZero():
+	case !g.overtaken.IsZero() && r.plan.open > 0:
 		r.host.Warnf(report.WarnOtherBatch, "%s, so continuing batch %s may pay its remaining lines again", g.overtakenText(), r.batch.Name)
 	case !g.namesake.IsZero():
 		r.host.Warnf(report.WarnOtherBatch, "a file of this name ran under a named batch on %s, and any lines that it paid are now paid again. "+
@@ -146,6 +149,9 @@ func (g *repeatGuard) begin(ctx context.Context) {
 		}
 	}
 	g.warnIfFailed(err)
+	if g.paidEarlier {
+		g.observe(ctx, client.Committed)
+	}
 }
 
 // observe writes the marker for the warning once a line may have been paid. If the bank refuses

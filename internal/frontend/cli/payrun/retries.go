@@ -5,6 +5,7 @@ package payrun
 
 import (
 	"context"
+	"time"
 
 	"raftbank/client"
 	"raftbank/internal/frontend/payfile"
@@ -21,10 +22,29 @@ func (r *Run) hasGlobalID(p *line) bool {
 	return err == nil && id == p.transfer.ID
 }
 
-// refusedElsewhere reports whether a line's bank-wide id was refused before this batch began.
-func (r *Run) refusedElsewhere(p *line) bool {
-	refusedEarlier := p.refused != nil && !p.finishedAt.IsZero()
-	return refusedEarlier && r.hasGlobalID(p) && (r.marked.IsZero() || p.finishedAt.Before(r.marked))
+// findRefusedElsewhere sets line.refusedElsewhere. It asks by the id alone, because the look-up of a
+// line whose account is still missing finds nothing.
+func (r *Run) findRefusedElsewhere(ctx context.Context, lines []*line) error {
+	beforeBatch := func(at time.Time) bool { return !at.IsZero() && (r.marked.IsZero() || at.Before(r.marked)) }
+	var missing []*line
+	var ids []client.ID
+	for _, p := range lines {
+		switch {
+		case p.refused != nil:
+			p.refusedElsewhere = beforeBatch(p.finishedAt) && r.hasGlobalID(p)
+		case p.missing() && r.hasGlobalID(p):
+			missing = append(missing, p)
+			ids = append(ids, p.transfer.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	known, err := r.bank.transfers.Probe(ctx, ids...)
+	for i := range known {
+		missing[i].refusedElsewhere = beforeBatch(known[i].Result.Already)
+	}
+	return err
 }
 
 // retryClaims decides which refused lines a run offers for a retry.
@@ -40,7 +60,7 @@ func (c *retryClaims) claim(ctx context.Context, p *line) (own bool) {
 	switch {
 	case !r.hasGlobalID(p):
 		return true
-	case r.refusedElsewhere(p):
+	case p.refusedElsewhere:
 		return false
 	case c.failed == nil:
 		own, c.failed = r.bank.files.ClaimRetry(context.WithoutCancel(ctx), r.batch, p.transfer.ID)
