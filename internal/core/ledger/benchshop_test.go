@@ -26,6 +26,7 @@ func (h *countedHistory) Len() uint64 { return h.rows }
 // noIndex is the index of a shard that never sees an id twice.
 type noIndex struct{}
 
+func (noIndex) Screen([]TransferID, []bool)   {}
 func (noIndex) Warm([]Record)                 {}
 func (noIndex) Get(TransferID) (uint64, bool) { return 0, false }
 func (noIndex) Put(TransferID, uint64)        {}

@@ -139,14 +139,16 @@ type Chart struct {
 	// Actors has the actors of each list's entries. Only the first shard's are authoritative: on
 	// the other shards, Via is the client that copied the entry.
 	Actors ChartActors
+
+	numbers map[string]shard.Account // of Accounts, by name
 }
 
 // NewChart returns a chart that has no entries yet. configured is the list bank_accounts with which
 // the bank was founded.
 func NewChart(configured []string) *Chart {
-	c := &Chart{}
+	c := &Chart{numbers: map[string]shard.Account{}}
 	for i, name := range (&shard.Topology{BankAccounts: configured}).BankNames() {
-		c.Accounts = append(c.Accounts, CompanyAccount{Number: shard.World + shard.Account(i), Name: name})
+		c.open(CompanyAccount{Number: shard.World + shard.Account(i), Name: name})
 	}
 	c.Account(shard.World).Type, c.Account(shard.Fees).Type, c.Account(shard.Exchange).Type = TypeAsset, TypeRevenue, TypeAsset
 	c.Usable = len(c.Accounts)
@@ -173,11 +175,11 @@ func (c *Chart) Account(a shard.Account) *CompanyAccount {
 }
 
 // Named returns the account with a name, or nil.
-func (c *Chart) Named(name string) *CompanyAccount {
-	if i := slices.IndexFunc(c.Accounts, func(a CompanyAccount) bool { return a.Name == name }); i >= 0 {
-		return &c.Accounts[i]
-	}
-	return nil
+func (c *Chart) Named(name string) *CompanyAccount { return c.Account(c.numbers[name]) }
+
+func (c *Chart) open(a CompanyAccount) {
+	c.Accounts = append(c.Accounts, a)
+	c.numbers[a.Name] = a.Number
 }
 
 // NextNumber returns the number of the next account to be opened.
@@ -238,7 +240,7 @@ func (c *Chart) Add(e ChartEntry) Reason {
 	*list = append(*list, e)
 	switch e.Kind {
 	case ChartOpen:
-		c.Accounts = append(c.Accounts, CompanyAccount{Number: e.Account, Name: e.Text, Type: e.Type})
+		c.open(CompanyAccount{Number: e.Account, Name: e.Text, Type: e.Type})
 	case ChartType:
 		c.Account(e.Account).Type = e.Type
 	case ChartZone:

@@ -31,6 +31,8 @@ type Index interface {
 	// Warm prefetches what Get and Put will need for the records, and changes nothing. The loads
 	// are independent, so their cache misses overlap.
 	Warm(records []Record)
+	// Screen sets maybe[i] unless it can cheaply rule out that Get finds ids[i].
+	Screen(ids []TransferID, maybe []bool)
 	// Get returns the position of the id's outcome.
 	Get(id TransferID) (position uint64, ok bool)
 	// Put records the position of the id's outcome.
@@ -41,6 +43,12 @@ type Index interface {
 type memoryIndex struct{ ids IDTable }
 
 func (x *memoryIndex) Warm([]Record) {}
+
+func (x *memoryIndex) Screen(ids []TransferID, maybe []bool) {
+	for i, id := range ids {
+		_, maybe[i] = x.Get(id)
+	}
+}
 
 func (x *memoryIndex) Get(id TransferID) (uint64, bool) {
 	n := x.ids.Get(id)

@@ -249,3 +249,24 @@ func (w *wideSum) big() *big.Int {
 
 // Read copies the row at a position below RowCount into r. It fails as History.Read does.
 func (s *State) Read(position uint64, r *Row) { s.history.Read(position, r) }
+
+// Screen reports for each id whether Lookup may find it. It rules out nearly all unused ids, at a
+// fraction of the cost of Lookup.
+func (s *State) Screen(ids []TransferID) (maybe []bool) {
+	maybe = make([]bool, len(ids))
+	for from := 0; from < len(ids); from += warmAhead {
+		to := min(from+warmAhead, len(ids))
+		s.ids.Screen(ids[from:to], maybe[from:to])
+	}
+	if s.prepared.byID.Len() > 0 {
+		for i, id := range ids {
+			maybe[i] = maybe[i] || s.prepared.at(id) != 0
+		}
+	}
+	if s.holds.byID.used > 0 {
+		for i, id := range ids {
+			maybe[i] = maybe[i] || s.holds.find(id) != 0
+		}
+	}
+	return maybe
+}

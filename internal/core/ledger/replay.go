@@ -71,6 +71,7 @@ func (h *discardHistory) Raw(b []byte, position uint64, _ int) []byte {
 // has only one outcome for each id.
 type discardIndex struct{}
 
+func (discardIndex) Screen([]TransferID, []bool)   {}
 func (discardIndex) Warm([]Record)                 {}
 func (discardIndex) Get(TransferID) (uint64, bool) { return 0, false }
 func (discardIndex) Put(TransferID, uint64)        {}

@@ -97,21 +97,22 @@ func (r *Routing) routeSingle(m *shard.Map, record *Record) bool {
 // shard of the part's other side. A part between two company accounts is assigned to the shard of
 // the operation's first customer or, in a company refund, of the payment's anchor.
 func partShards(m *shard.Map, op Operation, accounts [2]shard.Account) [2]shard.ID {
-	debit, _ := m.Shard(accounts[0])
-	credit, _ := m.Shard(accounts[1])
+	var both shard.ID
 	switch bankPays, bankReceives := accounts[0].OfBank(), accounts[1].OfBank(); {
-	case bankPays && bankReceives && op.IsCompanyRefund():
-		debit = anchorShard(m, op[0].namedAnchor())
-		credit = debit
-	case bankPays && bankReceives:
-		debit = firstCustomerShard(m, op)
-		credit = debit
-	case bankPays:
-		debit = credit
-	case bankReceives:
-		credit = debit
+	case !bankPays && !bankReceives:
+		debit, _ := m.Shard(accounts[0])
+		credit, _ := m.Shard(accounts[1])
+		return [2]shard.ID{debit, credit}
+	case !bankPays:
+		both, _ = m.Shard(accounts[0])
+	case !bankReceives:
+		both, _ = m.Shard(accounts[1])
+	case op.IsCompanyRefund():
+		both = anchorShard(m, op[0].namedAnchor())
+	default:
+		both = firstCustomerShard(m, op)
 	}
-	return [2]shard.ID{debit, credit}
+	return [2]shard.ID{both, both}
 }
 
 // firstCustomerShard returns the shard of the first customer that an operation names, or the first

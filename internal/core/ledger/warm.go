@@ -39,20 +39,6 @@ func (s *State) warmIDs(records []Record) {
 	s.scratch.warmed += loaded
 }
 
-// WarmLookups loads what Lookup needs for the ids from i on, if i begins a group of warmAhead.
-func (s *State) WarmLookups(ids []TransferID, i int) {
-	if i%warmAhead != 0 {
-		return
-	}
-	records := s.scratch.ahead[:0]
-	for _, id := range ids[i:min(i+warmAhead, len(ids))] {
-		records = append(records, Record{})
-		records[len(records)-1].SetID(id)
-	}
-	s.warmIDs(records)
-	s.scratch.ahead = records
-}
-
 // warmAccounts loads the customers' accounts that the records change. Each step has a short loop of
 // its own, so that the processor has many loads under way at once.
 func (s *State) warmAccounts(records []Record) {

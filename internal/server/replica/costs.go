@@ -28,7 +28,7 @@ const (
 	poisonWork  = 2_000
 	poisonSaved = 32_768 * poisonedWork
 	// idWork is available in each tick to one token holder's id checks, in which a client looks up
-	// an id on the shards that take no part in the payment. It is a quarter of the tick, or 500,000
+	// an id on the shards that take no part in the payment. It is a quarter of the tick, or 750,000
 	// unknown ids a second.
 	idWork = 12_500
 	// Clients look up account names before they pay. So each payment that the leader accepts adds

@@ -26,7 +26,7 @@ const (
 	placesWork   = 5   // accounts whose metadata is located, and later confirmed, in a microsecond
 	rawRowsWork  = 3   // raw rows that are returned in a microsecond
 
-	unknownIDsWork = 2 // ids of a lookup that are ruled out in a microsecond
+	unknownIDsWork = 3 // ids of a lookup that are ruled out in a microsecond
 	foundLineWork  = 3 // a line that a statement returns, which is charged afterwards
 	foundIDWork    = 4 // an id that a lookup finds, which is charged afterwards
 

@@ -123,9 +123,11 @@ func (r *Replica) lookUpOutcomes(c call, m *wire.StatusRequest) {
 			if r.Group.Distant() {
 				r.answers.ok(c).SetDistant()
 			}
-			for i, id := range m.IDs {
-				r.state.WarmLookups(m.IDs, i)
-				r.answerStatus(c, uint32(i), id, m.IsLookup())
+			lookup := m.IsLookup()
+			for i, maybe := range r.state.Screen(m.IDs) {
+				if maybe || !lookup {
+					r.answerStatus(c, uint32(i), m.IDs[i], lookup)
+				}
 			}
 		})
 	}

@@ -62,6 +62,7 @@ type tallies struct {
 	series []tallyLog   // indexed by account series; the bank's tallies are at index 0
 	bytes  int          // of all logs
 	queued []keyedTally // not yet in the logs
+	merger tallyMerger
 	// bank accumulates consecutive payments in bankScope until flushBank. It is unused while
 	// bankScope is zero.
 	bank      tally
@@ -79,7 +80,7 @@ func (t *tallies) add(key tallyKey, share *tally) {
 	t.bytes -= len(log.data)
 	log.add(key, share)
 	if len(log.data) >= max(mergeBytes, 2*int(log.mergedBytes)) {
-		*log = log.merged(series)
+		*log = t.merger.merged(log, series)
 	}
 	t.bytes += len(log.data)
 }

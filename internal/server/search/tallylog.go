@@ -118,19 +118,33 @@ func decodeTallies(series uint32, data []byte, each func(tallyKey, *tally)) {
 	}
 }
 
+// tallyMerger merges logs. It reuses its memory, because with many company accounts a log has
+// hundreds of keys.
+type tallyMerger struct {
+	all   []keyedTally
+	index map[tallyKey]int // into all
+}
+
 // merged returns a new log with one tally for each key, so that a busy account's totals stay short.
-func (l *tallyLog) merged(series uint32) tallyLog {
-	var all []keyedTally
-	index, last := map[tallyKey]int{}, -1
+func (m *tallyMerger) merged(l *tallyLog, series uint32) tallyLog {
+	if m.index == nil {
+		m.index = map[tallyKey]int{}
+	}
+	clear(m.index)
+	all := m.all[:0]
+	last := -1
 	decodeTallies(series, l.data, func(key tallyKey, t *tally) {
 		if last < 0 || all[last].key != key {
 			var known bool
-			if last, known = index[key]; !known {
-				last, index[key], all = len(all), len(all), append(all, keyedTally{key: key})
+			if last, known = m.index[key]; !known {
+				last = len(all)
+				m.index[key] = last
+				all = append(all, keyedTally{key: key})
 			}
 		}
 		all[last].sum.add(t)
 	})
+	m.all = all
 	out := tallyLog{data: make([]byte, 0, cap(l.data))}
 	for i := range all {
 		out.add(all[i].key, &all[i].sum)

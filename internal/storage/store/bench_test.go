@@ -175,3 +175,29 @@ func BenchmarkIngest(b *testing.B) {
 		n++
 	}
 }
+
+// BenchmarkIDCheck rules out 1,000 new ids on a shard that has two million others.
+func BenchmarkIDCheck(b *testing.B) {
+	state, _ := benchStore(b)
+	genesis := &ledger.Genesis{Shard: 1, Map: shard.DefaultTopology().Map(), OpeningBalance: 1 << 50}
+	state.Apply(1, 1, &ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdGenesis, Genesis: genesis}}})
+	rng := rand.New(rand.NewPCG(1, 1))
+	records := make([]ledger.Record, 1000)
+	for entry := range uint64(2000) {
+		for i := range records {
+			records[i] = ledger.Transfer{ID: testID(rng.Uint64(), rng.Uint64()), Debit: 1, Credit: 2, Amount: ledger.Units(1)}.Record()
+		}
+		state.Apply(2+entry, 1, &ledger.Entry{Commands: []ledger.Command{{Kind: ledger.CmdTransfer, Records: records}}})
+	}
+	ids := make([]ledger.TransferID, 1000)
+	for b.Loop() {
+		for i := range ids {
+			ids[i] = testID(rng.Uint64(), rng.Uint64())
+		}
+		for i, maybe := range state.Screen(ids) {
+			if maybe {
+				state.Lookup(ids[i])
+			}
+		}
+	}
+}

@@ -63,11 +63,17 @@ func (r *indexRun) pay(n int, kind string) {
 	}
 }
 
+func passesScreen(x *Index, id ledger.TransferID) bool {
+	var maybe [1]bool
+	x.Screen([]ledger.TransferID{id}, maybe[:])
+	return maybe[0]
+}
+
 // check looks up every step-th id.
 func (r *indexRun) check(step int) {
 	r.t.Helper()
 	for want := 0; want < len(r.ids); want += step {
-		if at, ok := r.index.Get(r.ids[want]); !ok || at != uint64(want) {
+		if at, ok := r.index.Get(r.ids[want]); !ok || at != uint64(want) || !passesScreen(r.index, r.ids[want]) {
 			r.t.Fatalf("the id of row %d is at %d, %v", want, at, ok)
 		}
 	}

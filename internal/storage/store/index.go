@@ -55,7 +55,7 @@ type Index struct {
 	waits      uint64 // times that the window was full before the previous run was written
 	key, value []byte
 	warmed     uint32      // keeps the compiler from dropping the loads of Warm
-	hashes     [2][]uint64 // buffers of Warm
+	hashes     [2][]uint64 // buffers of Warm and Screen
 	buffers    runBuffers
 }
 
@@ -125,6 +125,28 @@ func (x *Index) Warm(records []ledger.Record) {
 		x.warmed += x.old.warm(inWindow)
 	}
 	x.hashes = [2][]uint64{inWindow, inBuckets}
+}
+
+// Screen implements ledger.Index. It hashes each id once, and never reads the table.
+func (x *Index) Screen(ids []ledger.TransferID, maybe []bool) {
+	inWindow, inBuckets := x.hashes[0][:0], x.hashes[1][:0]
+	for i := range ids {
+		inWindow = append(inWindow, x.hash.Of(&ids[i]))
+		inBuckets = append(inBuckets, x.bucket.of(&ids[i]))
+	}
+	x.hashes = [2][]uint64{inWindow, inBuckets}
+	x.warmed += x.filter.warm(inBuckets) + x.cur.warm(inWindow) + x.old.warm(inWindow)
+	for i := range ids {
+		id := &ids[i]
+		_, inCur := x.cur.probe(id, inWindow[i])
+		_, inOld := x.old.probe(id, inWindow[i])
+		maybe[i] = inCur != 0 || inOld != 0 || x.state.ordered.mayHoldAny(id, id)
+	}
+	for tier := range x.filter.tiers {
+		for i, hash := range inBuckets {
+			maybe[i] = maybe[i] || x.filter.mayHold(tier, hash)
+		}
+	}
 }
 
 // Get implements ledger.Index.

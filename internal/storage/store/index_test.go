@@ -100,7 +100,7 @@ func TestIndexKeepsEveryID(t *testing.T) {
 				order = append(order, id)
 				for range 5 {
 					old := order[rng.IntN(len(order))]
-					if at, ok := x.Get(old); !ok || at != seen[old] {
+					if at, ok := x.Get(old); !ok || at != seen[old] || !passesScreen(x, old) {
 						t.Fatalf("%s: after %d ids, one is at %d (%v), not at %d", name, n, at, ok, seen[old])
 					}
 				}

@@ -20,7 +20,8 @@ type releasedIndex struct {
 	store *Store
 }
 
-func (releasedIndex) Warm([]ledger.Record) {}
+func (releasedIndex) Screen([]ledger.TransferID, []bool) {}
+func (releasedIndex) Warm([]ledger.Record)               {}
 
 func (x releasedIndex) Get(id ledger.TransferID) (uint64, bool) {
 	if !x.store.index.state.groups.ranges.mayHoldAny(&id, &id) {
