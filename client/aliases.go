@@ -37,6 +37,8 @@ type (
 	ServerStatus    = api.ServerStatus    // one server's view of itself
 	Capacity        = api.Capacity        // how full and how busy the clusters are
 	ClusterCapacity = api.ClusterCapacity // one cluster's part of Capacity
+	Forecast        = api.Forecast        // what a split would give
+	SplitForecast   = api.SplitForecast   // one split of a Forecast
 	Audit           = api.Audit           // the total of the bank at one cut through all clusters' logs
 	ShardAudit      = api.ShardAudit      // one cluster's part of an audit
 	Total           = api.Total           // the sum of the balances in one currency

@@ -27,10 +27,33 @@ const chartMaxAge = 5 * time.Second
 type chartCache struct {
 	mu sync.Mutex
 	// guarded by mu
-	copy   chart.Copy
-	readAt time.Time
-	bank   txn.BankID          // the connection's bank at readAt
-	levels map[shard.ID]uint32 // the format levels that clusters are known to have
+	copy      chart.Copy
+	readAt    time.Time
+	bank      txn.BankID          // the connection's bank at readAt
+	levels    map[shard.ID]uint32 // the format levels that clusters are known to have
+	refreshed chan struct{}       // closed when the running refresh ends; nil if there is none
+}
+
+// shareRefresh calls refresh and returns true, unless another caller is doing that. Then it waits for
+// that caller, and returns false.
+func (k *chartCache) shareRefresh(ctx context.Context, refresh func()) bool {
+	k.mu.Lock()
+	if running := k.refreshed; running != nil {
+		k.mu.Unlock()
+		select {
+		case <-running:
+		case <-ctx.Done():
+		}
+		return false
+	}
+	k.refreshed = make(chan struct{})
+	k.mu.Unlock()
+	refresh()
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	close(k.refreshed)
+	k.refreshed = nil
+	return true
 }
 
 // note caches the longest of the copies. at is the time when they were requested.
@@ -112,9 +135,18 @@ func (b Books) current(ctx context.Context, wait time.Duration) (chart.Copy, err
 }
 
 // cached returns the cached chart if it is fresh and the function enough accepts it. Otherwise it
-// reads the current chart.
+// reads the current chart. Another caller's refresh may have begun before this call, so its result
+// counts only as cached.
 func (b Books) cached(ctx context.Context, enough func(*ledger.Chart) bool) (chart.Copy, error) {
-	if c, ok := b.c.chart.fresh(b.c.view.Bank()); ok && enough(c.Chart) {
+	c, fresh := b.c.chart.fresh(b.c.view.Bank())
+	if !fresh {
+		var err error
+		if b.c.chart.shareRefresh(ctx, func() { c, err = b.current(ctx, 0) }) {
+			return c, err
+		}
+		c, fresh = b.c.chart.fresh(b.c.view.Bank())
+	}
+	if fresh && enough(c.Chart) {
 		return c, nil
 	}
 	return b.current(ctx, 0)

@@ -156,19 +156,39 @@ func (c *Client) rewindOn(ctx context.Context, s shard.ID, q query.PastAccountsA
 
 // bankAccountsAt returns some of the company accounts at a time, added up over all clusters.
 func (c *Client) bankAccountsAt(ctx context.Context, accounts []Account, at time.Time) ([]AccountInfo, error) {
+	past, err := c.Books().balancesAt(ctx, accounts, at)
+	return past.Balances, err
+}
+
+// PastBalances are the balances of a company account at a time, one for each currency that it had.
+type PastBalances struct {
+	Balances    []AccountInfo
+	Provisional bool // as in Client.AccountAt, but also if there is no balance
+}
+
+// BalancesAt is Client.AccountAt for a company account. Errors: as those of Client.AccountAt.
+func (b Books) BalancesAt(ctx context.Context, a Account, at time.Time) (PastBalances, error) {
+	if !a.OfBank() {
+		return PastBalances{}, badBooks("account %s is not a company account", a)
+	}
+	return withCurrentTable(b.c, func(c *Client) (PastBalances, error) { return c.Books().balancesAt(ctx, []Account{a}, at) })
+}
+
+func (b Books) balancesAt(ctx context.Context, accounts []Account, at time.Time) (PastBalances, error) {
+	c := b.c
 	// Ask every cluster whether the time is final, because a cluster without a balance of these
 	// accounts could still get a payment that is dated at or before it.
 	finalities, errs := conn.Gather(ctx, c.topology.Clusters, func(ctx context.Context, cluster shard.Cluster) (serverapi.Finality, error) {
 		return conn.Query(ctx, c.view, cluster.Shard, 0, query.Finality.With(query.AtTime{At: query.At(unixNs(at))}))
 	})
 	if err := cmp.Or(errs...); err != nil {
-		return nil, explainOldServer(err)
+		return PastBalances{}, explainOldServer(err)
 	}
 	own, provisional := companySums{}, slices.ContainsFunc(finalities, func(f serverapi.Finality) bool { return !f.Final })
 	for some := range slices.Chunk(accounts, closingPage) {
 		shares, err := c.rewind(ctx, some, at)
 		if err != nil {
-			return nil, explainOldServer(err)
+			return PastBalances{}, explainOldServer(err)
 		}
 		for _, share := range shares {
 			own.addIfCompany(share)
@@ -178,7 +198,7 @@ func (c *Client) bankAccountsAt(ctx context.Context, accounts []Account, at time
 	for i := range infos {
 		infos[i].Provisional = provisional
 	}
-	return infos, nil
+	return PastBalances{infos, provisional}, nil
 }
 
 // customersAt is like rewind, but sorts the accounts for a list, and fails if a server does not

@@ -30,12 +30,17 @@ const (
 
 // textCluster returns the cluster that has the authoritative text of a transfer with these parts.
 func (c *Client) textCluster(parts []Part) shard.ID {
+	route, _ := ledger.Route(c.routes, routable(parts))
+	return route.TextShard()
+}
+
+// routable returns an operation with the accounts of some parts, which is enough for ledger.Route.
+func routable(parts []Part) ledger.Operation {
 	op := make(ledger.Operation, len(parts))
 	for i, p := range parts {
 		op[i] = ledger.Transfer{Debit: shard.Account(p.From), Credit: shard.Account(p.To), Amount: ledger.Units(1)}.Record()
 	}
-	route, _ := ledger.Route(c.routes, op)
-	return route.TextShard()
+	return op
 }
 
 // storedNote returns a transfer's authoritative note. Errors: ErrClosed, *Error.

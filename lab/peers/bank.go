@@ -136,6 +136,17 @@ func (s *sitting) startShop(ctx context.Context, program string, clusters int, l
 	return b, b.during(ctx, func() error { return b.target.OpenShop(ctx) })
 }
 
+// openSales adds the accounts of the sales workload to a bank of startShop.
+func (s *sitting) openSales(ctx context.Context, b *bank, load loadtest.Options) (*loadtest.Bank, error) {
+	target, err := loadtest.OpenBank(b.servers.Topology, "", load, paymentDeadline)
+	if err != nil {
+		return nil, err
+	}
+	s.cleanups = append(s.cleanups, func() { _ = target.Close() }) // the bank is discarded
+	target.Processes = b.pids
+	return target, b.during(ctx, func() error { return target.OpenShop(ctx) })
+}
+
 // contender returns a load on the bank, through the Go client or its HTTP server.
 func (b *bank) contender(name string, load loadtest.Options, viaHTTP bool) *contender {
 	return &contender{Name: name, system: &b.system, run: func(ctx context.Context, seed uint64) (*result, error) {

@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 
-	"raftbank/client"
 	"raftbank/internal/frontend/loadtest"
 )
 
@@ -69,15 +67,15 @@ func (b *capacityBench) start(ctx context.Context) error {
 		return err
 	}
 	released.Name += ", " + versionOf[lastRelease]
-	var shop, company [3]*contender
+	var shop, sales [3]*contender
 	for i := range shop {
-		shop[i], company[i], err = b.startLoads(ctx, b.o.raftbank, i+1)
+		shop[i], sales[i], err = b.startLoads(ctx, b.o.raftbank, i+1)
 		if err != nil {
 			return err
 		}
 	}
 	b.rows = []capacityRow{{released, shop[0]}}
-	for _, loads := range [][3]*contender{shop, company} {
+	for _, loads := range [][3]*contender{shop, sales} {
 		for _, c := range loads {
 			b.rows = append(b.rows, capacityRow{c, loads[0]})
 		}
@@ -86,7 +84,7 @@ func (b *capacityBench) start(ctx context.Context) error {
 }
 
 // startLoads starts a bank. Each of its clusters takes part in as many payments at a time as a single one.
-func (b *capacityBench) startLoads(ctx context.Context, program string, clusters int) (shop, company *contender, err error) {
+func (b *capacityBench) startLoads(ctx context.Context, program string, clusters int) (shop, sales *contender, err error) {
 	groups, err := b.makeGroups(3 * clusters) // first, so that they are removed after their servers
 	if err != nil {
 		return nil, nil, err
@@ -115,8 +113,12 @@ func (b *capacityBench) startLoads(ctx context.Context, program string, clusters
 	}
 	n := float64(clusters)
 	shop = contend("Shop", bank.target, (2*n-1)/(n*n))
-	company = contend("Company account", companyTarget{bank.target}, 1/n)
-	return shop, company, nil
+	if program != b.o.raftbank { // the earlier release is compared only with direct payments
+		return shop, nil, nil
+	}
+	load.Workload = loadtest.Sales
+	target, err := b.openSales(ctx, bank, load)
+	return shop, contend("Sales accounts", target, 1/n), err
 }
 
 // makeGroups returns no groups if there are no quotas.
@@ -177,54 +179,4 @@ func (b *capacityBench) table() *table {
 		t.add(c.Name, number(rate), number(rate/row.base.overall(b.rate)), ratio(c, row.base, b.rate))
 	}
 	return t
-}
-
-// companyTarget sends the shop workload's payments to a company account instead of the shops.
-type companyTarget struct{ loadtest.Target }
-
-func (t companyTarget) Connect(ctx context.Context, n int) (loadtest.Session, error) {
-	session, err := t.Target.Connect(ctx, n)
-	return companySession{session}, err
-}
-
-type companySession struct{ loadtest.Session }
-
-func (s companySession) Pay(ctx context.Context, payments []loadtest.Payment) (client.Tally, error) {
-	for i := range payments {
-		payments[i].Shop = "@world"
-		payments[i].Kind = client.Intra
-	}
-	return s.Session.(loadtest.Payer).Pay(ctx, payments)
-}
-
-// clusters measures how the cost of a payment grows with the number of clusters, and the id check.
-func (s *sitting) clusters(ctx context.Context) error {
-	const withoutCheck = 3 // the bank that also runs without the id check
-	counts := []int{1, 2, 3, 4, 6, 12}
-	load := shopLoad(s.o, shopBatch, shopBatchesInFlight)
-	load.Customers, load.Duration = max(load.Customers/10, 1), load.Duration*2/3
-	var all []*contender
-	var unchecked *contender
-	for _, n := range counts {
-		b, err := s.startShop(ctx, s.o.raftbank, n, load)
-		if err != nil {
-			return err
-		}
-		all = append(all, b.contender(clustersText(n), load, false))
-		if n == withoutCheck {
-			load := load
-			load.SkipIDCheck = true
-			unchecked = b.contender(clustersText(n)+", without the id check", load, false)
-		}
-	}
-	checked := slices.Index(counts, withoutCheck)
-	s.alternate(ctx, s.o.runs, slices.Insert(slices.Clone(all), checked+1, unchecked)...)
-	t := newTable("CPU time by number of clusters", ">Clusters", ">Payments/s on this machine", ">CPU time per payment in us, all servers", ">Against one cluster")
-	for i, c := range all {
-		t.add(fmt.Sprint(counts[i]), number(c.rate()), number(c.serverUs()), ratio(c, all[0], (*result).serverUs))
-	}
-	check := newTable("The id check", "Load", ">Rate with the check, against without")
-	check.add("Batches, "+clustersText(withoutCheck), ratio(all[checked], unchecked, (*result).rate))
-	s.print(t, check)
-	return nil
 }

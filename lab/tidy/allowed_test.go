@@ -13,7 +13,7 @@ var allowedCalls = []allowance{
 	},
 	{
 		why:   "the clusters' health belongs to no account",
-		calls: "Client.Ping Client.Status Client.Capacity Client.InDoubt Client.Topology",
+		calls: "Client.Ping Client.Status Client.Capacity Client.Forecast Client.InDoubt Client.Topology",
 	},
 	{
 		why:   "an audit covers the whole bank, and is the same for every caller",
@@ -48,7 +48,7 @@ var allowedCalls = []allowance{
 		why:   "the load generator measures the client itself",
 		where: "loadtest/",
 		calls: "Client.Transfer Client.TransferMany Client.Balance Client.OpenAccounts Client.FindAll Client.CheckConservation " +
-			"Client.Find Client.PlaceHold Client.AdjustHold Client.CaptureHold",
+			"Client.Find Client.PlaceHold Client.AdjustHold Client.CaptureHold Client.Books Books.OpenAccount",
 	},
 	{
 		why:   "the demo plays an application that uses the Go client",

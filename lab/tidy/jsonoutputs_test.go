@@ -59,7 +59,7 @@ var jsonOutputs = []jsonOutput{
 	{"replace --host", "report.Replaced", ""},
 	{"add-servers", "report.AddedServers", ""},
 	{"upgrade", "api.Upgrade", "`next` says what to do next."},
-	{"grow", "api.Capacity", ""},
+	{"grow", "report.Clusters", ""},
 	{"grow CLUSTER, grow --cancel", "report.Grow", ""},
 	{"audit", "api.Audit", ""},
 	{"audit --at", "client.PastAudit", ""},

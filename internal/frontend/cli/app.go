@@ -77,6 +77,7 @@ type backend interface {
 	BackupTo(ctx context.Context, store client.BackupStore, o client.BackupOptions) (client.Backup, error)
 	Topology() *shard.Topology
 	Capacity(ctx context.Context) (client.Capacity, error)
+	Forecast(ctx context.Context) client.Forecast
 	CheckGrow(ctx context.Context, s client.Split) (client.Growth, error)
 	Grow(ctx context.Context, s client.Split, progress func(client.Growth)) (client.Growth, error)
 	CancelGrow(ctx context.Context) (client.Growth, error)

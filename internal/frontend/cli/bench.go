@@ -59,6 +59,8 @@ func newBenchCmd(a *App) *cobra.Command {
 			"with named accounts, a text id and a reference. It first opens the accounts bench-user-N:eur and bench-shop-N:eur, "+
 			"and deposits money for the customers from @world. A warm name cache knows every account before the load starts; "+
 			"a cold one starts empty and keeps at most 2% of them.\n\n"+
+			"The sales workload is the same, except that customers pay at most 1,000 company accounts, @sales:bench-shop-N. "+
+			"It needs --spawn, because a bank cannot remove company accounts.\n\n"+
 			"The cards workload sends the purchases of the same customers: a hold, an adjustment for one in five, and a forced capture to @world with a fee. "+
 			"A purchase counts as one transfer, also for --rate and --in-flight. The row \"authorization\" has the latency of the holds alone.\n\n"+
 			"A shard is the part of the bank that one cluster stores. Bytes per transfer are summed over all replicas: \"stored\" is what stays on "+
@@ -74,8 +76,10 @@ func newBenchCmd(a *App) *cobra.Command {
 			}
 		}
 		switch {
+		case p.Load.Workload == loadtest.Sales && !p.Spawn:
+			return exit.Usagef("--workload sales needs --spawn, because it would use up the company accounts of the running bank")
 		case p.HTTP && !p.Load.Workload.Named():
-			return exit.Usagef("--http needs --workload shop or cards")
+			return exit.Usagef("--http needs --workload shop, sales or cards")
 		case p.Restart && p.Profile != "":
 			return exit.Usagef("--restart cannot be combined with --profile, because a killed server writes no profile")
 		}
@@ -101,7 +105,7 @@ func newBenchCmd(a *App) *cobra.Command {
 	loadFlags(f, &p)
 	f.BoolVar(&p.Spawn, "spawn", false, "start a temporary bank and measure it instead of the running one")
 	bankFlags(f, &p.Bank)
-	f.BoolVar(&p.HTTP, "http", false, "with --spawn and --workload shop or cards: use the HTTP API instead of the Go client")
+	f.BoolVar(&p.HTTP, "http", false, "with --spawn and --workload shop, sales or cards: use the HTTP API instead of the Go client")
 	f.BoolVar(&p.Restart, "restart", false, "with --spawn: after the load, kill all servers and measure the time until the bank serves again")
 	f.StringVar(&p.Profile, "profile", "", "write CPU profiles of the client and the spawned servers to `DIR`")
 	return cmd
@@ -109,12 +113,12 @@ func newBenchCmd(a *App) *cobra.Command {
 
 // loadFlags defines the flags that describe a load.
 func loadFlags(f *pflag.FlagSet, p *benchArgs) {
-	f.StringVar((*string)(&p.Load.Workload), "workload", string(loadtest.Plain), "send transfers of this `KIND`: plain, shop or cards")
+	f.StringVar((*string)(&p.Load.Workload), "workload", string(loadtest.Plain), "send transfers of this `KIND`: plain, shop, sales or cards")
 	f.StringVar((*string)(&p.Load.IDs), "ids", "", "use ids of this `FORM`: ordered, uuid or text (default: ordered for plain, otherwise text)")
 	f.BoolVar(&p.Load.SkipIDCheck, "skip-id-check", false, "do not look up ids on the clusters that take no part, to measure what that costs")
-	f.IntVar(&p.Load.Customers, "customers", 0, "with --workload shop or cards: use `N` customers; shop adds one shop for every 100 "+
+	f.IntVar(&p.Load.Customers, "customers", 0, "with --workload shop, sales or cards: use `N` customers; the first two add one shop for every 100 "+
 		"(default: 10000; with --spawn, 1000000 divided by --clients)")
-	f.StringVar((*string)(&p.Load.NameCache), "name-cache", "", "with --workload shop: keep the clients' caches of account names in this `STATE`: warm or cold (default: warm)")
+	f.StringVar((*string)(&p.Load.NameCache), "name-cache", "", "with --workload shop or sales: keep the clients' caches of account names in this `STATE`: warm or cold (default: warm)")
 	f.IntVar(&p.Load.Transfers, "transfers", 0, "stop after `N` transfers, without a warm-up; --duration, if given, limits the time")
 	f.IntVar(&p.Load.Stretch, "stretch", loadtest.DefaultStretch, "report the rate separately for every `N` committed transfers")
 	f.IntVar(&p.Load.Clients, "clients", p.Load.Clients, "run `N` independent clients, each with its own connections")

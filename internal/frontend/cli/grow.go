@@ -35,7 +35,8 @@ func newGrowCmd(a *App) *cobra.Command {
 	var g growArgs
 	var cmd *cobra.Command
 	cmd = a.newCommand("grow [CLUSTER]", "Add a cluster by splitting one, while payments continue",
-		"Without arguments, lists each cluster's load, accounts and disk use, and any split that is under way.\n\n"+
+		"Without arguments, lists each cluster's load, accounts and disk use, and any split that is under way. "+
+			"From recent payments, it also estimates the share that would cross clusters after each split, and the change in the bank's capacity.\n\n"+
 			"With a cluster, moves half of its accounts to a new cluster, with their statements, holds and ids. The command "+
 			"appends the new cluster to the configuration file, prints the commands that start its servers, waits until they "+
 			"have copied the cluster's data, and splits. The existing servers are not restarted, and running clients find the "+
@@ -122,11 +123,7 @@ func (a *App) runGrow(ctx context.Context, g growArgs) error {
 	}
 	defer done()
 	if g.Cluster == "" && !g.Cancel {
-		v, err := c.Capacity(ctx)
-		if err == nil && v.Error != nil {
-			err = v.Error
-		}
-		return a.answer(&v, &v.Error, err, func(w io.Writer) { a.capacityText(w, v) })
+		return a.listClusters(ctx, c)
 	}
 	status, err := c.Status(ctx)
 	if err != nil {
@@ -150,6 +147,19 @@ func (a *App) runGrow(ctx context.Context, g growArgs) error {
 		return run.cancel(ctx, request)
 	}
 	return run.split(ctx, request)
+}
+
+// listClusters prints the load of each cluster, and the forecast for its split.
+func (a *App) listClusters(ctx context.Context, c backend) error {
+	capacity, err := c.Capacity(ctx)
+	if err == nil && capacity.Error != nil {
+		err = capacity.Error
+	}
+	v := report.Clusters{Capacity: capacity, Forecast: client.Forecast{CannotTell: "not every cluster has answered"}}
+	if err == nil {
+		v.Forecast = c.Forecast(ctx)
+	}
+	return a.answer(&v, &v.Error, err, func(w io.Writer) { a.capacityText(w, &v) })
 }
 
 // growRun is one run of grow that prepares, carries out or cancels a split.
@@ -186,7 +196,8 @@ func (r *growRun) split(ctx context.Context, request deploy.SplitRequest) error 
 		for _, text := range sc.obstacles(s) {
 			a.tellf("Warning: %s. The split will wait until the right server answers there.", text)
 		}
-		if err := r.confirm(ctx, after, s, v.OldClients); err != nil {
+		v.Forecast = new(r.client.Forecast(ctx))
+		if err := r.confirm(ctx, after, s, &v); err != nil {
 			return err
 		}
 	}
@@ -221,7 +232,7 @@ func (r *growRun) split(ctx context.Context, request deploy.SplitRequest) error 
 }
 
 // confirm says what will happen, and asks whether to go ahead.
-func (r *growRun) confirm(ctx context.Context, after *shard.Topology, s shard.Split, oldClients int) error {
+func (r *growRun) confirm(ctx context.Context, after *shard.Topology, s shard.Split, v *report.Grow) error {
 	a := r.app
 	say := a.notef
 	if !r.args.Yes && !r.args.Prepare {
@@ -229,11 +240,16 @@ func (r *growRun) confirm(ctx context.Context, after *shard.Topology, s shard.Sp
 	}
 	say("%s", planText(after, s))
 	if after.Version() == shard.FirstVersion+1 { // after an earlier split they have errors already
-		if oldClients > 0 {
+		if v.OldClients > 0 {
 			say = a.tellf
 		}
-		say("%s", oldClientsText(oldClients))
+		say("%s", oldClientsText(v.OldClients))
 	}
+	forecast, falls := splitForecastText(v.Forecast, s.Parent)
+	if falls {
+		say = a.tellf
+	}
+	say("%s", forecast)
 	switch {
 	case r.args.Yes || r.args.Prepare:
 	case !isTerminal(a.In) || !isTerminal(a.Err):

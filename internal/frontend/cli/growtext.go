@@ -19,7 +19,7 @@ import (
 )
 
 // capacityText lists the clusters with what one needs to know to choose one for a split.
-func (a *App) capacityText(w io.Writer, v client.Capacity) {
+func (a *App) capacityText(w io.Writer, v *report.Clusters) {
 	if len(v.Clusters) == 0 {
 		return
 	}
@@ -35,13 +35,14 @@ func (a *App) capacityText(w io.Writer, v client.Capacity) {
 		if c.Parent != 0 {
 			row[4] = shard.ID(c.Parent).String()
 		}
-		rows = append(rows, row)
+		rows = append(rows, append(row, forecastCells(v.Forecast.Of(c.Cluster), a.Format)...))
 	}
-	columns := "cluster #accounts #transfers_per_second #disk_bytes split_from"
+	columns := "cluster #accounts #transfers_per_second #disk_bytes split_from #cross_share_after_split #capacity_after_split"
 	if a.Format == output.Table {
-		columns = "cluster #accounts #transfers/s #disk split_from"
+		columns = "cluster #accounts #transfers/s #disk split_from #crossing_if_split #capacity_if_split"
 	}
 	a.grid(w, columns, "split_from", rows)
+	a.notef("%s", forecastText(&v.Forecast))
 	if v.Growth != nil {
 		s := deploy.FromClient(v.Growth.Split)
 		a.notef("A split is under way: %s.\nStatus: %s. To follow it, run: raftbank grow %s", deploy.Describe(s), stageText(*v.Growth), s.Parent)

@@ -47,24 +47,24 @@ func (a *App) balanceAt(ctx context.Context, word, text string) error {
 	}
 	v.At = shown.UTC().Format(time.RFC3339Nano)
 	var account client.Account
-	infos, err := ask(ctx, a, func(c backend) (infos []client.AccountInfo, err error) {
+	past, err := ask(ctx, a, func(c backend) (past client.PastBalances, err error) {
 		if account, err = a.accountOf(ctx, c, word); err != nil {
-			return nil, err
+			return past, err
 		}
-		if infos, err = accountsOf(c).At(ctx, account, at); err != nil || account.OfBank() || infos[0].Account != "" {
-			return infos, err
+		if past, err = accountsOf(c).At(ctx, account, at); err != nil || account.OfBank() || past.Balances[0].Account != "" {
+			return past, err
 		}
 		code, err := c.CurrencyOf(ctx, account)
-		infos[0].Currency = string(code)
-		return infos, err
+		past.Balances[0].Currency = string(code)
+		return past, err
 	})
 	if err != nil {
 		return a.answer(&v, &v.Error, err, nil)
 	}
 	if account.OfBank() {
-		return a.bankBalanceAt(word, infos)
+		return a.bankBalanceAt(word, past)
 	}
-	then := infos[0]
+	then := past.Balances[0]
 	v.Currency, v.Balance, v.Available = then.Currency, then.Balance, then.Available
 	v.MaxBalance = then.MaxBalance
 	v.CreditLine, v.State, v.Held, v.Provisional = then.CreditLine, string(then.State), then.Held, then.Provisional
@@ -110,18 +110,19 @@ func (a *App) printBalanceAt(w io.Writer, v *report.BalanceThen, at time.Time) {
 }
 
 // bankBalanceAt prints what one of the bank's own accounts had in each currency.
-func (a *App) bankBalanceAt(word string, infos []client.AccountInfo) error {
-	v := report.Accounts{Accounts: append([]client.AccountInfo{}, infos...)}
+func (a *App) bankBalanceAt(word string, past client.PastBalances) error {
+	infos := past.Balances
+	v := report.Accounts{Accounts: append([]client.AccountInfo{}, infos...), Provisional: past.Provisional}
 	return a.answer(&v, &v.Error, nil, func(w io.Writer) {
 		rows := [][]string{}
 		for _, x := range infos {
 			rows = append(rows, []string{word, x.Currency, a.decimals(x.Balance, client.Currency(x.Currency))})
 		}
 		a.grid(w, "account currency #balance", "", rows)
-		switch {
-		case len(infos) == 0:
+		if len(infos) == 0 {
 			a.notef("%s had not been used at that time, so its balance was 0", word)
-		case infos[0].Provisional:
+		}
+		if past.Provisional {
 			a.notef(provisionalNote)
 		}
 	})

@@ -24,6 +24,7 @@ type Bank interface {
 
 	Status(ctx context.Context) (client.Status, error)
 	Capacity(ctx context.Context) (client.Capacity, error)
+	Forecast(ctx context.Context) client.Forecast
 	Audit(ctx context.Context) (client.Audit, error)
 	Closing(ctx context.Context, epoch uint32, each func([]client.AccountInfo) error) error
 	ClosingPage(ctx context.Context, epoch uint32, after string, limit int) (accounts []client.AccountInfo, next string, err error)

@@ -21,6 +21,7 @@ type statusAnswer struct {
 type clustersAnswer struct {
 	Placement int                      `json:"placement_version"`
 	Clusters  []client.ClusterCapacity `json:"clusters" nullable:"false" doc:"The clusters, by number."`
+	Forecast  *client.Forecast         `json:"forecast,omitempty"`
 }
 
 func (a *API) bankRoutes(api huma.API) {
@@ -53,7 +54,9 @@ func (a *API) getStatus(ctx context.Context, _ *struct{}) (*body[statusAnswer], 
 	return answer(out)
 }
 
-func (a *API) listClusters(ctx context.Context, _ *struct{}) (*body[clustersAnswer], error) {
+func (a *API) listClusters(ctx context.Context, in *struct {
+	Forecast bool `query:"forecast" doc:"Also estimate what splitting each cluster would give. This reads up to 5,000 recent payments."`
+}) (*body[clustersAnswer], error) {
 	v, err := a.bank.Capacity(ctx)
 	if err == nil && v.Error != nil { // its zeros would look like an idle, empty cluster
 		err = v.Error
@@ -61,7 +64,11 @@ func (a *API) listClusters(ctx context.Context, _ *struct{}) (*body[clustersAnsw
 	if err != nil {
 		return nil, problemOf(err)
 	}
-	return answer(clustersAnswer{Placement: v.Placement, Clusters: v.Clusters})
+	out := clustersAnswer{Placement: v.Placement, Clusters: v.Clusters}
+	if in.Forecast {
+		out.Forecast = new(a.bank.Forecast(ctx))
+	}
+	return answer(out)
 }
 
 func (a *API) postAudit(ctx context.Context, _ *struct{}) (*body[client.Audit], error) {

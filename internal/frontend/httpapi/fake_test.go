@@ -443,3 +443,5 @@ func (b *fake) Refunds(context.Context, client.RefundQuery) (client.Refunds, err
 func (b *fake) SettledBalance(ctx context.Context, a client.Account) (client.AccountBalance, error) {
 	return b.Balance(ctx, a)
 }
+
+func (*fake) Forecast(context.Context) client.Forecast { return client.Forecast{CannotTell: "too few"} }

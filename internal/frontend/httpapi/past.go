@@ -92,11 +92,11 @@ func (a *API) listPastBalances(ctx context.Context, in *struct {
 // accountAt returns an account as it was at a time. One that had not been opened has zero amounts
 // and no state.
 func (a *API) accountAt(ctx context.Context, account client.Account, at time.Time) (*body[accountAnswer], error) {
-	infos, err := a.accountsOf(ctx).At(ctx, account, at)
+	past, err := a.accountsOf(ctx).At(ctx, account, at)
 	if err != nil {
 		return nil, readProblem(err)
 	}
-	out := accountAnswer{Account: account, At: at, Provisional: len(infos) > 0 && infos[0].Provisional}
+	out := accountAnswer{Account: account, At: at, Provisional: past.Provisional}
 	if now := time.Now(); at.After(now) { // the balance is today's
 		out.At = now.UTC()
 	}
@@ -105,12 +105,12 @@ func (a *API) accountAt(ctx context.Context, account client.Account, at time.Tim
 	}
 	if account.OfBank() {
 		out.Balances = map[string]string{}
-		for _, share := range infos {
+		for _, share := range past.Balances {
 			out.Balances[share.Currency] = share.Balance
 		}
 		return answer(out)
 	}
-	then := infos[0]
+	then := past.Balances[0]
 	amount := func(text string) *client.Amount {
 		if n, err := client.ParseAmount(text); err == nil {
 			return &n

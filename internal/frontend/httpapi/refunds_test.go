@@ -215,3 +215,8 @@ func TestRefundOfSeveralSources(t *testing.T) {
 	m.want("platform", "PUT /v1/transfers/coupon/refunds/s", `{"total":"9001"}`, 422, `"refundable":"9000"`)
 	m.want("platform", "GET /v1/transfers/coupon", "", 200, `"refund_limit":{"field":"total","currency":"EUR","whole":"10000","left":"9000"}`)
 }
+
+func TestUnusedCompanyAccountIsProvisional(t *testing.T) {
+	m := newMarketplace(t)
+	m.want("platform", "GET /v1/accounts/@fx?at=2099-01-01T00:00:00Z", "", 200, `"provisional":true`, "!EUR")
+}

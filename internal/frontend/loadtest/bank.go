@@ -114,7 +114,7 @@ func (b *Bank) Usage(ctx context.Context) (map[string]uint64, error) {
 	if len(b.Dirs) > 0 {
 		out[UsageStored] = storedBytes(b.Dirs...)
 	}
-	if b.o.Workload == Shop {
+	if b.o.Workload.sendsPayments() {
 		out[UsageNameMisses] = b.misses.Load()
 	}
 	return out, err

@@ -40,6 +40,9 @@ func (b *Bank) OpenShop(ctx context.Context) (err error) {
 	b.openerSkipsIDCheck = b.o.SkipIDCheck
 	customers, shops := ShopAccounts(b.o)
 	err = inChunks(ctx, shops, func(ctx context.Context, names []string) error {
+		if b.o.Workload == Sales {
+			return openSalesAccounts(ctx, b.opener, names)
+		}
 		_, err := openNamed(ctx, b.opener, names)
 		return err
 	})
@@ -59,6 +62,15 @@ func openNamed(ctx context.Context, c *client.Client, names []string) ([]client.
 		return nil, fmt.Errorf("open the accounts of the shop workload: %w", err)
 	}
 	return accounts, nil
+}
+
+func openSalesAccounts(ctx context.Context, c *client.Client, names []string) error {
+	for _, name := range names {
+		if _, err := c.Books().OpenAccount(ctx, name, client.Liability); err != nil {
+			return fmt.Errorf("open the sales accounts: %w", err)
+		}
+	}
+	return nil
 }
 
 func openCustomers(ctx context.Context, c *client.Client, names []string) error {

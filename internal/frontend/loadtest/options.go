@@ -52,7 +52,11 @@ func (o *Options) shops() int {
 	if o.Workload == Cards {
 		return 0
 	}
-	return (o.customers() + customersPerShop - 1) / customersPerShop
+	shops := (o.customers() + customersPerShop - 1) / customersPerShop
+	if o.Workload == Sales {
+		return min(shops, shard.MaxBankAccounts)
+	}
+	return shops
 }
 
 // nameCache is empty for a workload without names.
@@ -74,7 +78,7 @@ func (o *Options) ids() IDs {
 func (o *Options) validateWorkload() error {
 	switch ids := o.ids(); {
 	case o.Workload != "" && o.Workload != Plain && !o.Workload.Named():
-		return fmt.Errorf("invalid workload %.100q: must be plain, shop or cards", o.Workload)
+		return fmt.Errorf("invalid workload %.100q: must be plain, shop, sales or cards", o.Workload)
 	case ids != OrderedIDs && ids != UUIDs && ids != TextIDs:
 		return fmt.Errorf("invalid ids %.100q: must be ordered, uuid or text", ids)
 	case o.Workload.Named() && (o.Cross != AsPairsFall || o.Skew != 0 || o.Hot != 0 || o.Reads != 0):
@@ -83,7 +87,7 @@ func (o *Options) validateWorkload() error {
 		return errors.New("the cards workload sends one message per request; raise in-flight instead of batch")
 	case !o.Workload.Named() && o.Customers != 0:
 		return errors.New("customers needs the shop workload or the cards workload")
-	case o.Workload != Shop && o.NameCache != "":
+	case !o.Workload.sendsPayments() && o.NameCache != "":
 		return errors.New("name-cache needs the shop workload")
 	case o.NameCache != "" && o.NameCache != Warm && o.NameCache != Cold:
 		return fmt.Errorf("invalid name-cache %.100q: must be warm or cold", o.NameCache)

@@ -99,7 +99,7 @@ func (r *run) run(ctx context.Context, t *shard.Topology) (*Measured, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, ok := sessions[0].(Payer); o.Workload == Shop && !ok {
+	if _, ok := sessions[0].(Payer); o.Workload.sendsPayments() && !ok {
 		return nil, fmt.Errorf("the shop workload on this system: %w", errors.ErrUnsupported)
 	}
 	if _, ok := sessions[0].(issuer); o.Workload == Cards && !ok {
@@ -270,7 +270,7 @@ func (r *run) requests(s Session, rec *recorder, g *Generator) func(n int) reque
 			return func(due time.Time) (client.Tally, error) { return p.send(r.sending, s.(issuer), rec, due) }
 		}
 	}
-	if r.o.Workload == Shop {
+	if r.o.Workload.sendsPayments() {
 		batch := make([]Payment, r.o.Batch)
 		send := func(time.Time) (client.Tally, error) { return s.(Payer).Pay(r.sending, batch) }
 		return func(n int) request {

@@ -19,12 +19,16 @@ const (
 	Plain Workload = "plain"
 	// Shop transfers are Payments.
 	Shop Workload = "shop"
+	// Sales is Shop with a company account for each shop, so that no payment crosses clusters.
+	Sales Workload = "sales"
 	// Cards transfers are purchases, each of two or three requests.
 	Cards Workload = "cards"
 )
 
 // Named reports whether the workload uses named accounts, which Bank.OpenShop opens.
-func (w Workload) Named() bool { return w == Shop || w == Cards }
+func (w Workload) Named() bool { return w.sendsPayments() || w == Cards }
+
+func (w Workload) sendsPayments() bool { return w == Shop || w == Sales }
 
 // Constants of the shop workload.
 const (
@@ -64,13 +68,19 @@ func ShopAccounts(o Options) (customers, shops []string) {
 		customers = append(customers, customerName(i))
 	}
 	for i := range o.shops() {
-		shops = append(shops, shopName(i))
+		shops = append(shops, o.shopName(i))
 	}
 	return customers, shops
 }
 
 func customerName(i int) string { return "bench-user-" + strconv.Itoa(i+1) + ":eur" }
-func shopName(i int) string     { return "bench-shop-" + strconv.Itoa(i+1) + ":eur" }
+
+func (o *Options) shopName(i int) string {
+	if o.Workload == Sales {
+		return "@sales:bench-shop-" + strconv.Itoa(i+1)
+	}
+	return "bench-shop-" + strconv.Itoa(i+1) + ":eur"
+}
 
 // home returns the shard of a named account.
 func (a *accounts) home(name string) shard.ID {
@@ -88,10 +98,10 @@ func (g *Generator) FillPayments(ps []Payment) {
 		}
 		amount := minPrice + g.rng.Uint64N(maxPrice-minPrice+1)
 		p := Payment{
-			ID: g.a.ids.text(), Customer: customerName(g.rng.IntN(among)), Shop: shopName(g.rng.IntN(o.shops())),
+			ID: g.a.ids.text(), Customer: customerName(g.rng.IntN(among)), Shop: o.shopName(g.rng.IntN(o.shops())),
 			Amount: amount, Fee: amount / 50, Reference: drawReference(g.rng), Kind: client.Intra,
 		}
-		if len(g.a.ranges) > 1 && g.a.home(p.Customer) != g.a.home(p.Shop) {
+		if o.Workload != Sales && len(g.a.ranges) > 1 && g.a.home(p.Customer) != g.a.home(p.Shop) {
 			p.Kind = client.Cross
 		}
 		ps[i] = p

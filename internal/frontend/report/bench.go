@@ -68,7 +68,7 @@ type BenchConfig struct {
 	Seed         uint64  `json:"seed"`
 	DeadlineMs   int64   `json:"deadline_ms"`
 
-	Workload  string `json:"workload"`   // plain, shop or cards
+	Workload  string `json:"workload"`   // plain, shop, sales or cards
 	IDs       string `json:"ids"`        // ordered, uuid or text
 	Customers int    `json:"customers"`  // of the shop and cards workloads
 	NameCache string `json:"name_cache"` // of the shop workload: warm or cold

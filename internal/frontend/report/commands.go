@@ -241,9 +241,10 @@ type AccountRefusal struct {
 
 // Accounts are a list of accounts.
 type Accounts struct {
-	Accounts []client.AccountInfo `json:"accounts"`
-	Next     string               `json:"next,omitempty"` // the name behind which the next page begins
-	Error    *client.Error        `json:"error,omitempty"`
+	Accounts    []client.AccountInfo `json:"accounts"`
+	Next        string               `json:"next,omitempty"`        // the name behind which the next page begins
+	Provisional bool                 `json:"provisional,omitempty"` // of a company account with --at: that time is not final
+	Error       *client.Error        `json:"error,omitempty"`
 }
 
 // Import is what became of a book that was taken over.

@@ -1403,13 +1403,17 @@ class Methods(ABC):
             ),
         )
 
-    def list_clusters(self) -> t.ClusterList:
+    def list_clusters(self, *, forecast: bool | None = None) -> t.ClusterList:
         """List the clusters with their load and size (GET /v1/clusters).
 
         Returns each cluster's load, accounts and disk use. It takes about a second, during which
         the load is measured. It fails if no server of some cluster responds.
+
+        Args:
+            forecast: Also estimate what splitting each cluster would give. This reads up to 5,000
+                recent payments.
         """
-        return cast(t.ClusterList, self._call("list_clusters", {}))
+        return cast(t.ClusterList, self._call("list_clusters", {"forecast": forecast}))
 
     def get_currency(self, currency: str) -> t.Currency:
         """Get a currency's decimal places (GET /v1/currencies/{currency}).

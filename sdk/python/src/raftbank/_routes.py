@@ -83,7 +83,7 @@ ROUTES = {
         "",
         "TrialBalance",
     ),
-    "list_clusters": Route("GET", "/v1/clusters", [], "", "ClusterList"),
+    "list_clusters": Route("GET", "/v1/clusters", ["forecast"], "", "ClusterList"),
     "get_currency": Route("GET", "/v1/currencies/{currency}", [], "", "Currency"),
     "erase_accounts": Route("POST", "/v1/erasures", [], "ErasureRequest", "Erasure"),
     "get_events": Route("GET", "/v1/events", ["after", "types", "allow_unnamed", "limit", "wait"], "", "EventPage"),

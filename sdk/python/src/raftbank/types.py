@@ -508,6 +508,17 @@ class RowRange(TypedDict):
     last: int
 
 
+class SplitForecast(TypedDict):
+    """The whole bank after a split."""
+
+    # The payments a second that the bank could carry, as a multiple of what it can carry now.
+    capacity: float
+    # The cluster that is split.
+    cluster: NotRequired[str]
+    # The share of payments that would cross clusters, from 0 to 1.
+    cross_share: float
+
+
 class TimeZoneRequest(TypedDict):
     """The bank's time zone."""
 
@@ -1100,16 +1111,6 @@ class ClosingBalancePage(TypedDict):
     next: NotRequired[str]
 
 
-class ClusterList(TypedDict):
-    """The load and size of all clusters."""
-
-    # The clusters, by number.
-    clusters: list[ClusterCapacity]
-    # The version of the table that assigns accounts to clusters. It starts at 1, and each split
-    # raises it by 1.
-    placement_version: int
-
-
 ClusterAudit = TypedDict(
     "ClusterAudit",
     {
@@ -1282,6 +1283,23 @@ class StorageStatus(TypedDict):
     # How often the scrub has had a damaged search index rebuilt since the server loaded its
     # data.
     search_rebuilds: int
+
+
+class Forecast(TypedDict):
+    """What a split would give, assuming payments in batches and new machines for the new cluster."""
+
+    # The estimate for splitting each of several clusters once.
+    all: NotRequired[SplitForecast]
+    # Why there is no estimate: the sample is too small or incomplete, or could not be read.
+    cannot_tell: NotRequired[str]
+    # The share of them that crosses clusters now, from 0 to 1.
+    cross_share: float
+    # How many of the newest payments were read.
+    sample: int
+    # The commit time of the oldest of them.
+    since: NotRequired[str]
+    # One estimate for each cluster that can be split.
+    splits: NotRequired[list[SplitForecast]]
 
 
 class BatchTransfer(TypedDict):
@@ -1815,6 +1833,17 @@ class ServerStatus(TypedDict):
     uptime_ms: NotRequired[int]
     # The version of the server's program.
     version: NotRequired[str]
+
+
+class ClusterList(TypedDict):
+    """The load and size of all clusters."""
+
+    # The clusters, by number.
+    clusters: list[ClusterCapacity]
+    forecast: NotRequired[Forecast]
+    # The version of the table that assigns accounts to clusters. It starts at 1, and each split
+    # raises it by 1.
+    placement_version: int
 
 
 class BatchRequest(TypedDict):

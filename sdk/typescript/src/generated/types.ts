@@ -703,6 +703,7 @@ interface components {
         ClusterList: {
             /** @description The clusters, by number. */
             clusters: components["schemas"]["ClusterCapacity"][];
+            forecast?: components["schemas"]["Forecast"];
             /**
              * Format: int64
              * @description The version of the table that assigns accounts to clusters. It starts at 1, and each split raises it by 1.
@@ -926,6 +927,32 @@ interface components {
             needs: string;
             /** @description The silent cluster. */
             waits_for: string;
+        } & {
+            [key: string]: unknown;
+        };
+        /** @description What a split would give, assuming payments in batches and new machines for the new cluster. */
+        Forecast: {
+            /** @description The estimate for splitting each of several clusters once. */
+            all?: components["schemas"]["SplitForecast"];
+            /** @description Why there is no estimate: the sample is too small or incomplete, or could not be read. */
+            cannot_tell?: string;
+            /**
+             * Format: double
+             * @description The share of them that crosses clusters now, from 0 to 1.
+             */
+            cross_share: number;
+            /**
+             * Format: int64
+             * @description How many of the newest payments were read.
+             */
+            sample: number;
+            /**
+             * Format: date-time
+             * @description The commit time of the oldest of them.
+             */
+            since?: string;
+            /** @description One estimate for each cluster that can be split. */
+            splits?: components["schemas"]["SplitForecast"][];
         } & {
             [key: string]: unknown;
         };
@@ -1776,6 +1803,23 @@ interface components {
             uptime_ms?: number;
             /** @description The version of the server's program. */
             version?: string;
+        } & {
+            [key: string]: unknown;
+        };
+        /** @description The whole bank after a split. */
+        SplitForecast: {
+            /**
+             * Format: double
+             * @description The payments a second that the bank could carry, as a multiple of what it can carry now.
+             */
+            capacity: number;
+            /** @description The cluster that is split. */
+            cluster?: string;
+            /**
+             * Format: double
+             * @description The share of payments that would cross clusters, from 0 to 1.
+             */
+            cross_share: number;
         } & {
             [key: string]: unknown;
         };
@@ -2724,7 +2768,10 @@ interface components {
             /** @description Add lines of the kind subtotal, such as @expense:*, for company accounts whose names begin alike. */
             subtotals?: boolean;
         };
-        ListClustersParams: Record<string, never>;
+        ListClustersParams: {
+            /** @description Also estimate what splitting each cluster would give. This reads up to 5,000 recent payments. */
+            forecast?: boolean;
+        };
         GetCurrencyParams: Record<string, never>;
         EraseAccountsParams: {
             /** @description The names or numbers of customers' accounts. */
@@ -3083,6 +3130,7 @@ export type Event = components["schemas"]["Event"];
 export type EventPage = components["schemas"]["EventPage"];
 export type EventType = components["schemas"]["EventType"];
 export type EventWait = components["schemas"]["EventWait"];
+export type Forecast = components["schemas"]["Forecast"];
 export type GroupPage = components["schemas"]["GroupPage"];
 export type Hold = components["schemas"]["Hold"];
 export type HoldEnd = components["schemas"]["HoldEnd"];
@@ -3125,6 +3173,7 @@ export type ReportSection = components["schemas"]["ReportSection"];
 export type RowRange = components["schemas"]["RowRange"];
 export type ServerRole = components["schemas"]["ServerRole"];
 export type ServerStatus = components["schemas"]["ServerStatus"];
+export type SplitForecast = components["schemas"]["SplitForecast"];
 export type SplitStage = components["schemas"]["SplitStage"];
 export type SplitStatus = components["schemas"]["SplitStatus"];
 export type StatementEntry = components["schemas"]["StatementEntry"];

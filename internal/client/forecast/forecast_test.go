@@ -1,0 +1,65 @@
+package forecast
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"testing"
+
+	"raftbank/internal/core/ledger"
+	"raftbank/internal/core/shard"
+)
+
+func oneCluster() *shard.Topology {
+	t := shard.DefaultTopology()
+	t.Clusters = t.Clusters[:1]
+	return t
+}
+
+func sampleOf(n int, accounts func(customer, shop shard.Account) (from, to shard.Account)) (sample []ledger.Operation) {
+	random := rand.New(rand.NewPCG(1, 2))
+	owner := func() shard.Account { return shard.InSeries(shard.SeriesOf(fmt.Sprint("o", random.Uint32())), 1) }
+	for range n {
+		from, to := accounts(owner(), owner()+1)
+		sample = append(sample, ledger.Operation{ledger.Transfer{Debit: from, Credit: to, Amount: ledger.Units(1)}.Record()})
+	}
+	return sample
+}
+
+func direct(customer, shop shard.Account) (from, to shard.Account) { return customer, shop }
+func sales(customer, _ shard.Account) (from, to shard.Account)     { return customer, shard.Fees }
+func onePayer(_, _ shard.Account) (from, to shard.Account)         { return 1, shard.Fees }
+
+func TestSplitOfTheFirstCluster(t *testing.T) {
+	for _, c := range []struct {
+		name                  string
+		bank                  *shard.Topology
+		accounts              func(_, _ shard.Account) (_, _ shard.Account)
+		crossing, least, most float64
+	}{
+		{"direct payments lose", oneCluster(), direct, 0.5, 0.65, 0.9},
+		{"sales accounts gain", oneCluster(), sales, 0, 1.5, 2},
+		{"one payer gains nothing", oneCluster(), onePayer, 0, 1, 1},
+		{"the other clusters stay the limit", shard.DefaultTopology(), sales, 0, 1, 1.05},
+	} {
+		f := Splits(c.bank, sampleOf(MaxSample, c.accounts))
+		if s := f.Of("C1"); s == nil || math.Abs(s.CrossShare-c.crossing) > 0.03 || s.Capacity < c.least || s.Capacity > c.most {
+			t.Errorf("%s: %+v", c.name, f)
+		}
+	}
+}
+
+func TestSplitOfEveryCluster(t *testing.T) {
+	f := Splits(shard.DefaultTopology(), sampleOf(MaxSample, direct))
+	if math.Abs(f.CrossShare-2./3) > 0.03 || math.Abs(f.All.CrossShare-5./6) > 0.03 || f.All.Capacity < 1.3 {
+		t.Errorf("%+v, all: %+v", f, f.All)
+	}
+}
+
+func TestSmallSampleCannotTell(t *testing.T) {
+	for _, n := range []int{0, 499} {
+		if f := Splits(oneCluster(), sampleOf(n, direct)); f.CannotTell == "" || f.Splits != nil {
+			t.Errorf("%d payments: %+v", n, f)
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"raftbank/client"
+	"raftbank/internal/frontend/loadtest"
+)
+
+var scaledClusters = []int{1, 2, 3, 6, 12}
+
+// scaledLoad is one workload on banks with each of scaledClusters.
+type scaledLoad struct {
+	name      string
+	loads     []*contender
+	forecasts []float64 // of the capacity after splitting every cluster; 0 if it cannot tell
+}
+
+// clusters measures the CPU time of both workloads by number of clusters, and checks the forecast.
+func (s *sitting) clusters(ctx context.Context) error {
+	shop, sales := &scaledLoad{name: "Shop"}, &scaledLoad{name: "Sales accounts"}
+	var unchecked *contender // of the largest bank
+	for _, clusters := range scaledClusters {
+		n := float64(clusters)
+		load := shopLoad(s.o, shopBatch, int(math.Round(shopBatchesInFlight*n*n/(2*n-1))))
+		load.Customers = max(load.Customers/10, 1)
+		b, err := s.startShop(ctx, s.o.raftbank, clusters, load)
+		if err != nil {
+			return err
+		}
+		if err := shop.add(ctx, b, b.target, load); err != nil {
+			return err
+		}
+		load.Workload = loadtest.Sales
+		load.InFlight = shopBatchesInFlight * clusters
+		target, err := s.openSales(ctx, b, load)
+		if err == nil {
+			err = sales.add(ctx, b, target, load)
+		}
+		if err != nil {
+			return err
+		}
+		load.SkipIDCheck = true
+		unchecked = b.contender(sales.name+", "+clustersText(clusters)+", without the id check", load, false)
+	}
+	s.alternate(ctx, s.o.runs, slices.Concat(shop.loads, sales.loads, []*contender{unchecked})...)
+	t := newTable("CPU time by number of clusters", "Load", ">CPU time per payment in us, all servers", ">Against one cluster",
+		">Capacity, estimated from the busiest server")
+	forecasts := newTable("Capacity after splitting every cluster", "Load", ">Forecast", ">Estimated from the busiest server")
+	for _, l := range []*scaledLoad{shop, sales} {
+		for i, c := range l.loads {
+			l.addRow(t, c)
+			if doubled := slices.Index(scaledClusters, 2*scaledClusters[i]); doubled >= 0 {
+				forecasts.add(c.Name, fmt.Sprintf("%.2f", l.forecasts[i]), ratio(l.loads[doubled], c, (*result).estimatedRate))
+			}
+		}
+	}
+	sales.addRow(t, unchecked)
+	s.print(t, forecasts)
+	return nil
+}
+
+func (l *scaledLoad) addRow(t *table, c *contender) {
+	t.add(c.Name, number(c.serverUs()), ratio(c, l.loads[0], (*result).serverUs), ratio(c, l.loads[0], (*result).estimatedRate))
+}
+
+// add makes a first run on a bank, which warms it up and gives the forecast its sample.
+func (l *scaledLoad) add(ctx context.Context, b *bank, target loadtest.Target, load loadtest.Options) error {
+	topology := b.servers.Topology
+	c := &contender{Name: l.name + ", " + clustersText(len(topology.Clusters)), system: &b.system}
+	c.run = func(ctx context.Context, seed uint64) (*result, error) {
+		load.Seed = seed
+		return runOn(ctx, target, topology, load)
+	}
+	l.loads = append(l.loads, c)
+	if _, err := c.turn(ctx, 0); err != nil {
+		return err
+	}
+	return b.during(ctx, func() error {
+		l.forecasts = append(l.forecasts, doubledCapacity(b.servers.Client.Forecast(ctx)))
+		return nil
+	})
+}
+
+func doubledCapacity(f client.Forecast) float64 {
+	switch {
+	case f.All != nil:
+		return f.All.Capacity
+	case len(f.Splits) == 1:
+		return f.Splits[0].Capacity
+	}
+	return 0
+}
