@@ -41,7 +41,7 @@ func testAccount(p *page, b *proxiedBank) {
 	p.shows("write metadata as key=value")
 	p.fill("metadata", "crm=42\nnote="+hostile)
 	p.press("Save")
-	p.shows("Frozen, in CHF", "Available 90.00", "credit line 0.00 → 50.00", hostile)
+	p.shows("Frozen, in CHF", "Blocked 90.00", "credit line 0.00 → 50.00", hostile)
 	account := b.get(p.t, "accounts/gil:chf")
 	equal(p.t, "the account", []string{account.State, account.CreditLine, account.Metadata["crm"]}, "[frozen 5000 42]")
 
