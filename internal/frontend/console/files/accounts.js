@@ -84,8 +84,9 @@ const rankingNote = () => el("p", "note soft",
  * @param {api.Chart} chart
  */
 const otherAccounts = ({ shards }, { accounts }) => [
-  card("Company accounts", el("a", { class: "soft", href: "#/books/accounts" }, "Chart of accounts"), el("table", {}, el("tbody", {}, accounts.map(({ name, type }) =>
-    el("tr", {}, el("td", {}, accountLink(name)), el("td", "soft", [type, purposes.get(name)].filter(Boolean).join(": "))))))),
+  card("Company accounts", el("a", { class: "soft", href: "#/books/accounts" }, accounts.length > maxCompanyRows ? `All ${String(accounts.length)}` : "Chart of accounts"),
+    el("table", {}, el("tbody", {}, accounts.slice(0, maxCompanyRows).map(({ name, type }) =>
+      el("tr", {}, el("td", {}, accountLink(name)), el("td", "soft", [type, purposes.get(name)].filter(Boolean).join(": "))))))),
   ...foundingCard(shards.filter((s) => s.first_account !== "0")),
 ];
 
@@ -95,6 +96,9 @@ const otherAccounts = ({ shards }, { accounts }) => [
  */
 const foundingCard = (shards) => shards.length === 0 ? [] : [card("Founding accounts", null, el("table", {}, el("tbody", {}, shards.map((s) =>
   el("tr", {}, el("td", {}, accountLink(s.first_account), " to ", accountLink(s.last_account)), el("td", "soft", `on ${s.cluster}`))))))];
+
+// A marketplace can have a company account for each of 1,000 shops.
+const maxCompanyRows = 30;
 
 const purposes = new Map([["@world", "everything outside the bank"], ["@fees", "what the bank earns"], ["@fx", "exchanges between currencies"]]);
 
