@@ -21,7 +21,7 @@ type statusAnswer struct {
 type clustersAnswer struct {
 	Placement int                      `json:"placement_version"`
 	Clusters  []client.ClusterCapacity `json:"clusters" nullable:"false" doc:"The clusters, by number."`
-	Forecast  *client.Forecast         `json:"forecast,omitempty"`
+	Forecast  *client.Forecast         `json:"forecast,omitempty" doc:"Present if the query asks for it."`
 }
 
 func (a *API) bankRoutes(api huma.API) {

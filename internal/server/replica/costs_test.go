@@ -95,7 +95,7 @@ func TestRatesOfReads(t *testing.T) {
 		{"search", &wire.QueryRequest{Kind: query.Search.Number, Limit: 50}, 800},
 		{"account search", &wire.QueryRequest{Kind: query.AccountSearch.Number, Limit: 100}, 150},
 		{"report", &wire.QueryRequest{Kind: query.TrialBalance.Number}, 900},
-		{"ids", fullLookup(), 450},
+		{"ids", fullLookup(), 700},
 		{"names", fullNameLookup(), 150},
 		{"aborts", &wire.InquireRequest{Poison: true, Items: make([]wire.Inquiry, 100)}, 45},
 	} {

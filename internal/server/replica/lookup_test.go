@@ -61,8 +61,8 @@ func TestLookupsHaveTheirOwnAllowance(t *testing.T) {
 		t.Fatalf("%d expensive queries were answered and %d refused", ok, busy)
 	}
 	b, lookups := askOften(fullLookup())
-	if ok, busy := b.answered(lookups); ok < 20 || ok > 30 || busy != 0 {
-		t.Errorf("%d lookups were answered in one tick and %d refused, want 25 and 0", ok, busy)
+	if ok, busy := b.answered(lookups); ok < 32 || ok > 42 || busy != 0 {
+		t.Errorf("%d lookups were answered in one tick and %d refused, want 37 and 0", ok, busy)
 	}
 	b.tick(6)
 	if ok, _ := b.answered(lookups); ok != len(lookups) {

@@ -105,7 +105,7 @@ func TestRoutineIsNotLogged(t *testing.T) {
 		"client", "--serve", "--port", fmt.Sprint(port), "--config", b.Config, "--log-format=json")
 	b.must(err)
 	defer web.Kill()
-	b.untilText("serves the bank", web.Log)
+	b.untilText("web console", web.Log)
 	b.pay(1)
 	before := len(logMessages(t, b.Server(1).Log()))
 	for range 3 {
@@ -116,8 +116,8 @@ func TestRoutineIsNotLogged(t *testing.T) {
 	if routine := logMessages(t, b.Server(1).Log())[before:]; len(routine) > 0 {
 		t.Errorf("routine work has logged %q", routine)
 	}
-	if messages := logMessages(t, web.Log()); len(messages) != 1 {
-		t.Errorf("the client server has logged %q, want only its start", messages)
+	if messages := logMessages(t, web.Log()); len(messages) != 2 {
+		t.Errorf("the client server has logged %q, want only its start and the console's address", messages)
 	}
 
 	b.Server(1).Stop(syscall.SIGTERM)

@@ -1840,6 +1840,7 @@ class ClusterList(TypedDict):
 
     # The clusters, by number.
     clusters: list[ClusterCapacity]
+    # Present if the query asks for it.
     forecast: NotRequired[Forecast]
     # The version of the table that assigns accounts to clusters. It starts at 1, and each split
     # raises it by 1.

@@ -703,6 +703,7 @@ interface components {
         ClusterList: {
             /** @description The clusters, by number. */
             clusters: components["schemas"]["ClusterCapacity"][];
+            /** @description Present if the query asks for it. */
             forecast?: components["schemas"]["Forecast"];
             /**
              * Format: int64
