@@ -152,6 +152,14 @@ class SettlementTest(unittest.TestCase):
             self.sell()
             self.disturbed(method, overtake)
 
+    def stale_balance(self):
+        def overtake(send):
+            balance = send()
+            self.ordinary_day()
+            return balance
+
+        self.assertTrue(settle.settle_all(DisturbedBank(self.bank, "get_account", 2, overtake)))
+
     def slow_clock(self):
         SlowClock.stopped_at = datetime.now(UTC)
         self.ordinary_day()
@@ -168,7 +176,7 @@ class SettlementTest(unittest.TestCase):
     def test_every_sale_is_paid_out_once(self):
         kinds = [self.ordinary_day, self.missed_day, self.backdated_sale, self.more_refunds_than_sales]
         kinds += [self.refused_settlement, self.crash_after_paying, self.crash_while_paying, self.late_arrivals]
-        days = [*kinds, self.overlapping_runs, self.slow_clock] * 2 + [self.split]
+        days = [*kinds, self.overlapping_runs, self.stale_balance, self.slow_clock] * 2 + [self.split]
         self.random.shuffle(days)
         clusters = len(self.bank.get_status()["shards"])
         for day in [*days, self.late_arrivals]:

@@ -32,6 +32,10 @@ func TestNoLineIsPaidTwiceUnasked(t *testing.T) {
 			for range 4 {
 				k.lines = append(k.lines, k.newPayee())
 			}
+			if seed%2 == 1 { // random steps seldom repeat a file before they edit it
+				k.follow(k.typeCommand(seed / 2 % commandKinds))
+				k.follow(k.typeCommand(commandKinds - 1))
+			}
 			for range 14 {
 				k.step()
 			}
@@ -88,7 +92,7 @@ func (k *clerk) step() {
 	case n == 7 && k.runs > 0, n < 11 && k.exports:
 		k.edit()
 	default:
-		k.follow(k.typeCommand())
+		k.follow(k.typeCommand(k.random.IntN(commandKinds)))
 	}
 }
 
@@ -126,11 +130,14 @@ func (k *clerk) write() string {
 	return path
 }
 
-func (k *clerk) typeCommand() fileCommand {
+const commandKinds = 6
+
+// typeCommand returns a run under a new name for n = 0, with --again for 1 and 2, and otherwise with neither.
+func (k *clerk) typeCommand(n int) fileCommand {
 	rejected := filepath.Join(k.dir, fmt.Sprintf("%s-rejected%d.csv", k.prefix, k.runs))
 	line := fmt.Sprintf("file-transfer '%s' --from @world --strict --rejected '%s'", k.write(), rejected)
 	batch := fmt.Sprintf(" --batch %s-week%d", k.prefix, k.runs)
-	switch n := k.random.IntN(6); {
+	switch {
 	case k.exports:
 		return fileCommand{line: line + " --global-ids" + batch}
 	case n == 0:
@@ -205,7 +212,7 @@ func (k *clerk) run(line string) string {
 	b := &disturbedBank{backend: staysOpen{k.bank}, after: 1 + k.random.IntN(4), disturb: interrupt}
 	var other string
 	if k.exports && k.random.IntN(2) == 0 {
-		second := k.typeCommand().line
+		second := k.typeCommand(0).line
 		k.runs++
 		b.disturb = func() { _, other = runLine(k.t, k.bank, second) }
 	}
