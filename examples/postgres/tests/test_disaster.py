@@ -214,7 +214,8 @@ def test_each_wallet_is_exact_or_the_check_names_the_payment(postgres, url, tmp_
             app.await_row(f"mirror.payments WHERE key = '{halfway}' AND committed_ns > {before_ns}")
         app.run("resend")
         line = f"payment {lost} was lost in a restore: {metering.REVENUE} to {refunded} 7 USD (in minor units)"
-        assert app.run("check", exit_code=1).splitlines() == [line]
+        [found] = app.run("check", exit_code=1).splitlines()
+        assert found.startswith(f"{line}; it was a refund of ")
         assert_wallets(app, expected | {refunded: expected[refunded] - 7})
 
         refund_by_staff("lost", half)

@@ -118,6 +118,7 @@ def test_lost_payment_is_kept_until_it_is_repeated(db, bank, restored):
 
 
 def test_lost_refund_is_not_replaced_by_a_transfer_and_is_erased(db, bank, restored):
+    restored.open_account("ana", currency="EUR")
     for ledger in (bank, restored):
         charge = ledger.transfer("charge", parts=parts("@world ana 9"), reference="Ana Lind")["key"]
     bank.refund("charge", "back", amount=4, reference="Ana Lind")

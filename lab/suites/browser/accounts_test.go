@@ -49,8 +49,9 @@ func testAccount(p *page, b *proxiedBank) {
 	p.shows("gil:chf is frozen")
 	p.visit("#/accounts")
 	p.fill("sort", "-balance")
-	p.shows("Enter a currency")
-	p.fill("currency", "chf")
+	p.shows("Choose a currency")
+	p.follow("CHF")
+	p.shows("gym:chf")
 	p.fill("prefix", "g")
 	const firstTwo = "[...document.querySelectorAll('section tbody a')].slice(0, 2).map((a) => a.textContent).join() === %s"
 	p.until(firstTwo, "gil:chf,gym:chf")
