@@ -67,10 +67,16 @@ func (c *Client) replicas(ctx context.Context, a Account) (Balance, error) {
 		known, _ := c.accounts.of(a)
 		settings.Name, out.Error = known.Name, e
 	}
-	out.Name, out.Currency, out.State, out.Version = settings.Name, string(settings.Currency), settings.State, settings.Version
+	out.Name = settings.Name
+	out.Currency = string(settings.Currency)
+	out.State = settings.State
+	out.Version = settings.Version
 	out.Shortfall, out.MaxBalance = settings.Shortfall, settings.MaxBalance
 	out.Held, out.CreditLine = settings.Held.String(), settings.CreditLine.String()
-	out.Balance, out.Available, out.PendingIn, out.PendingOut = settings.Balance, settings.Available.String(), settings.PendingIn.String(), settings.PendingOut.String()
+	out.Balance = settings.Balance
+	out.Available = settings.Available.String()
+	out.PendingIn = settings.PendingIn.String()
+	out.PendingOut = settings.PendingOut.String()
 	return out, nil
 }
 
