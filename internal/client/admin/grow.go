@@ -179,7 +179,9 @@ func (r *growRun) send(ctx context.Context, q *growth.Request) (wait bool, err e
 		if s := status.Split; s != nil && s.Child == state.Child {
 			s.Stage = string(state.Stage) // the state machine's stage is the authoritative one
 			g := api.Status{Split: s}.Growth()
-			state.Learners, state.Percent, state.Waiting = g.Learners, g.Percent, g.Waiting
+			state.Learners = g.Learners
+			state.Percent = g.Percent
+			state.Waiting = g.Waiting
 		} else if ctx.Err() != nil && state.Stage == r.last.Stage {
 			state = r.last // the interruption must not erase what the split was waiting for
 		}
@@ -207,7 +209,9 @@ func growError(err error) error {
 	}
 	e := &api.Error{Code: api.CodeInternal, Phase: phaseGrow, Message: excerpt.Message(err.Error())}
 	if level := (*growth.LevelError)(nil); errors.As(err, &level) {
-		e.Code, e.Shard, e.Hint = api.CodeRefused, int(level.Shard), conn.FinishUpgrade
+		e.Code = api.CodeRefused
+		e.Shard = int(level.Shard)
+		e.Hint = conn.FinishUpgrade
 	} else if errors.As(err, new(*growth.RefusedError)) {
 		e.Code = api.CodeRefused
 	} else if errors.As(err, new(*growth.InvalidError)) {

@@ -107,7 +107,9 @@ func (au Auditor) judgeAudit(a *session.Audit) api.Audit {
 	out.OK, out.Totals = &ok, totals
 	for i := range totals {
 		if t := &totals[i]; t.Currency == au.Topology.Currency.String() {
-			out.Total, out.Expected, out.InFlight = t.Customers, owed(t), inFlight(t).String()
+			out.Total = t.Customers
+			out.Expected = owed(t)
+			out.InFlight = inFlight(t).String()
 			posted, _ := new(big.Int).SetString(t.Customers, 10)
 			out.Posted = posted.Sub(posted, inFlight(t)).String()
 		}

@@ -103,7 +103,9 @@ func (au Auditor) checkPass(ctx context.Context) (*pass, error) {
 		s := shardPass{check: api.ShardCheck{Shard: int(cluster.Shard), Cluster: cluster.Shard.String(), Totals: []api.Total{}}}
 		for _, a := range cluster.Servers {
 			v := a.Value
-			v.Server, v.Shard, v.Up = int(a.Server.ID), int(cluster.Shard), a.Err == nil
+			v.Server = int(a.Server.ID)
+			v.Shard = int(cluster.Shard)
+			v.Up = a.Err == nil
 			if v.Up {
 				s.up++
 			} else {

@@ -33,7 +33,10 @@ func (au Auditor) opened(s int) string {
 // addAuditSums fills in the deprecated fields of a cluster's part of an audit.
 func (au Auditor) addAuditSums(s *api.ShardAudit) {
 	t := au.foundingTotal(s.Totals)
-	s.Total, s.In, s.Out, s.Opened = t.Customers, t.In, t.Out, au.opened(s.Shard)
+	s.Total = t.Customers
+	s.In = t.In
+	s.Out = t.Out
+	s.Opened = au.opened(s.Shard)
 	posted, _ := new(big.Int).SetString(t.Customers, 10) // foundingTotal returns numbers
 	s.Posted = posted.Sub(posted, inFlight(&t)).String()
 }

@@ -76,7 +76,9 @@ func MarkSetupError(e *api.Error) {
 	code := ""
 	switch e.Cause {
 	case api.CauseUnauthorised: // the message already says what to do
-		code, e.Message, e.Hint = api.CodeUnauthorised, cmp.Or(e.Detail, e.Message), ""
+		code = api.CodeUnauthorised
+		e.Message = cmp.Or(e.Detail, e.Message)
+		e.Hint = ""
 	case api.CauseOtherConfiguration:
 		code, e.Hint = api.CodeUsage, configurationHint
 	case api.CauseOtherBank:
@@ -142,10 +144,14 @@ func refusal(r *session.Result, phase string) *api.Error {
 		e.Code, e.Message = api.CodeUsage, from+" has a different configuration: "+r.Reply.Text
 		e.Hint = "raftbank config"
 	case wire.StatusNotLeader:
-		e.Code, e.Message, e.Retryable = api.CodeUnavailable, from+" is not the leader", true
+		e.Code = api.CodeUnavailable
+		e.Message = from + " is not the leader"
+		e.Retryable = true
 	default:
 		notice := wire.DecodeNotice(r.Reply.Text)
-		e.Code, e.Message, e.Retryable = api.CodeUnavailable, from+" is not ready: "+notice.String(), true
+		e.Code = api.CodeUnavailable
+		e.Message = from + " is not ready: " + notice.String()
+		e.Retryable = true
 		e.Cause = api.CauseNotServing
 	}
 	return e

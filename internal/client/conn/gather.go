@@ -31,7 +31,9 @@ func GatherUntil[K, T any](ctx context.Context, targets []K, ask func(context.Co
 	arrived func(i int, value *T, err error) (wait time.Duration, enough bool)) ([]T, []error) {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	values, errs, returned := make([]T, len(targets)), make([]error, len(targets)), make(chan int, len(targets))
+	values := make([]T, len(targets))
+	errs := make([]error, len(targets))
+	returned := make(chan int, len(targets))
 	for i, target := range targets {
 		go func() {
 			values[i], errs[i] = ask(ctx, target)

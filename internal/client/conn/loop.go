@@ -314,7 +314,9 @@ func (c *Conn) serve(k *link, server shard.Server, s shard.ID) {
 	ctx, cancel := context.WithTimeout(c.ctx, DialTimeout)
 	reached := c.reach(ctx, server)
 	cancel()
-	nc, hello, err := reached.link, reached.hello, reached.err
+	nc := reached.link
+	hello := reached.hello
+	err := reached.err
 	cause := route.CauseOther
 	if err == nil {
 		if err = c.checkConfiguration(&hello, k.server, s, reached.addr); err != nil {

@@ -255,7 +255,9 @@ func (g *Growth) pursue(phase string) step {
 	case serverapi.GrowHandover:
 		p.Stage, g.waiting = Handover, true
 	case serverapi.GrowDone:
-		p.AlreadyDone, p.Stage, g.source = p.Stage == NotStarted, Announcing, p.Split.Parent
+		p.AlreadyDone = p.Stage == NotStarted
+		p.Stage = Announcing
+		g.source = p.Split.Parent
 		return fetch
 	default:
 		p.Stage = Planned

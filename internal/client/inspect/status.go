@@ -19,7 +19,9 @@ type Inspector struct{ *conn.View }
 func explainStatus(s *api.ServerStatus, err error, detail string) {
 	switch e := (*api.Error)(nil); {
 	case errors.As(err, &e):
-		s.Note, s.Cause, s.Detail = e.Message, e.Cause, cmp.Or(detail, e.Message)
+		s.Note = e.Message
+		s.Cause = e.Cause
+		s.Detail = cmp.Or(detail, e.Message)
 	case err != nil:
 		s.Note, s.Detail = err.Error(), err.Error()
 	case s.Note != "":

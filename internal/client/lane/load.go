@@ -80,7 +80,9 @@ func (l *Load) Tick(now uint64, backlog int) {
 	if l.grown >= growthPeriods && uint64(backlog)*uint64(l.grown)*periodTicks > uint64(l.grownServed)*l.deadlineTicks {
 		l.MarkOverloaded(now)
 	}
-	l.served, l.busy, l.backlog = 0, false, backlog
+	l.served = 0
+	l.busy = false
+	l.backlog = backlog
 }
 
 // observeWait looks for the second sign of overload in a queued transfer whose reply would take

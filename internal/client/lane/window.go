@@ -101,9 +101,13 @@ func (l *latency) observe(now, tookTicks uint64) (mean uint64, ok bool) {
 	l.lastTicks = tookTicks
 	switch {
 	case l.periodTick == 0:
-		l.fastest, l.fastestBefore, l.periodTick = tookTicks, tookTicks, now
+		l.fastest = tookTicks
+		l.fastestBefore = tookTicks
+		l.periodTick = now
 	case now >= l.periodTick+fastestTicks:
-		l.fastest, l.fastestBefore, l.periodTick = tookTicks, l.fastest, now
+		l.fastestBefore = l.fastest
+		l.fastest = tookTicks
+		l.periodTick = now
 	default:
 		l.fastest = min(l.fastest, tookTicks)
 	}
@@ -113,7 +117,9 @@ func (l *latency) observe(now, tookTicks uint64) (mean uint64, ok bool) {
 		return 0, false
 	}
 	mean = l.sum * subticks / l.count
-	l.sampleTick, l.sum, l.count = now, 0, 0
+	l.sampleTick = now
+	l.sum = 0
+	l.count = 0
 	return mean, true
 }
 

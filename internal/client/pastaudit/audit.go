@@ -238,7 +238,9 @@ func (a *Audit) takeTotals(s *progress, body []byte) error {
 	if err != nil {
 		return fmt.Errorf("read the totals of %s: %w", s.id, err)
 	}
-	s.cursor, s.cursorNs, s.done = page.Next, page.NextNs, page.Next == ""
+	s.cursor = page.Next
+	s.cursorNs = page.NextNs
+	s.done = page.Next == ""
 	return nil
 }
 

@@ -166,7 +166,9 @@ func (a *Attempt) begin(m shard.Map) {
 }
 
 func (a *Attempt) prepare(amounts []ledger.Amount) {
-	a.stage, a.amounts, a.pin = send, amounts, 0
+	a.stage = send
+	a.amounts = amounts
+	a.pin = 0
 	if a.op, a.err = a.plan.operation(amounts); a.err != nil {
 		a.stage = done
 	}

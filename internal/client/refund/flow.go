@@ -46,7 +46,9 @@ func (f *flow) assignShares(a shard.Account) {
 	}
 	in, out := f.traffic(a)
 	larger := slices.MaxFunc([]*big.Int{in, out}, (*big.Int).Cmp)
-	adjusted, total, shortfall := slices.Clone(f.wanted), new(big.Rat), new(big.Rat)
+	adjusted := slices.Clone(f.wanted)
+	total := new(big.Rat)
+	shortfall := new(big.Rat)
 	for _, i := range group {
 		w := new(big.Rat).SetFrac(f.edges[i].paid, larger)
 		adjusted[i] = w.Mul(w, extra).Add(w, f.wanted[i])

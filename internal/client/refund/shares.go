@@ -110,9 +110,13 @@ func (g *graph) advance(targets []*big.Int, measured *big.Int) []*big.Int {
 	if more.Sign() <= 0 {
 		return targets
 	}
-	next, capacity, wanted := make([]*big.Int, len(targets)), make([]*big.Int, len(targets)), make([]*big.Rat, len(targets))
+	next := make([]*big.Int, len(targets))
+	capacity := make([]*big.Int, len(targets))
+	wanted := make([]*big.Rat, len(targets))
 	for i, e := range g.edges {
-		next[i], capacity[i], wanted[i] = e.paid, sub(e.paid, targets[i]), new(big.Rat).Sub(g.exact(i, measured), ratio(targets[i]))
+		next[i] = e.paid
+		capacity[i] = sub(e.paid, targets[i])
+		wanted[i] = new(big.Rat).Sub(g.exact(i, measured), ratio(targets[i]))
 	}
 	if measured.Cmp(g.whole) < 0 {
 		for i, share := range g.fit(more, wanted, capacity) {

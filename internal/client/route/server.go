@@ -54,7 +54,10 @@ func (s *Server) Dial(dst []shard.ServerID, now uint64) []shard.ServerID {
 
 // Up reports that a connection has been established.
 func (s *Server) Up(now uint64) {
-	s.up, s.connecting, s.linkError, s.linkCause = true, false, "", CauseOther
+	s.up = true
+	s.connecting = false
+	s.linkError = ""
+	s.linkCause = CauseOther
 	s.suspectUntil, s.heardTick = 0, now
 	s.cluster.reached = true
 }
@@ -63,7 +66,10 @@ func (s *Server) Up(now uint64) {
 // unless connecting again cannot help.
 func (s *Server) Down(now uint64, cause Cause, reason string) {
 	s.dialFailed = !s.up
-	s.up, s.connecting, s.linkError, s.linkCause = false, false, reason, cause
+	s.up = false
+	s.connecting = false
+	s.linkError = reason
+	s.linkCause = cause
 	s.retryTick = now + min(uint64(2)<<min(s.failures, 6), maxRetryTicks)
 	s.failures++
 	if s.cluster.leader == s {
@@ -73,7 +79,9 @@ func (s *Server) Down(now uint64, cause Cause, reason string) {
 
 // Heard reports any message from the server, which ends a suspicion.
 func (s *Server) Heard(now uint64, r *wire.Reply) {
-	s.heardTick, s.suspectUntil, s.failures = now, 0, 0
+	s.heardTick = now
+	s.suspectUntil = 0
+	s.failures = 0
 	// A reply to request 0 is a keepalive from a slow server, which may also say that it is the
 	// leader.
 	if r.Request == 0 && r.Leader == s.id && s.cluster.leader == nil {

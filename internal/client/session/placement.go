@@ -31,7 +31,9 @@ func (e *Engine) Adopt(t txn.Table) error {
 	}
 	e.prepareForNewTable()
 	old := e.placement
-	e.table, e.topology, e.placement = t, topology, topology.Map()
+	e.table = t
+	e.topology = topology
+	e.placement = topology.Map()
 	e.addClusters()
 	e.ops.All(func(_ uint64, o *op) { e.reroute(o, old) })
 	return nil

@@ -59,7 +59,9 @@ func (r *request) release() {
 
 // track registers a request that is about to be sent, and returns the header for its message.
 func (e *Engine) track(r *request) wire.Header {
-	r.id, r.sentTick, r.version = e.requests.Add(r), e.now, e.placement.Version()
+	r.id = e.requests.Add(r)
+	r.sentTick = e.now
+	r.version = e.placement.Version()
 	switch r.kind {
 	case itemTransfer:
 		r.inWindow = r.open

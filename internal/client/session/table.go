@@ -66,11 +66,15 @@ func (t *Table[T]) Remove(n uint64) bool {
 	}
 	switch {
 	case t.head == len(t.entries):
-		t.base, t.head, t.entries = t.base+uint64(len(t.entries)), 0, t.entries[:0]
+		t.base += uint64(len(t.entries))
+		t.head = 0
+		t.entries = t.entries[:0]
 	case t.head >= compactAt && t.head > len(t.entries)/2:
 		rest := copy(t.entries, t.entries[t.head:])
 		clear(t.entries[rest:])
-		t.base, t.head, t.entries = t.base+uint64(t.head), 0, t.entries[:rest]
+		t.base += uint64(t.head)
+		t.head = 0
+		t.entries = t.entries[:rest]
 	}
 	return true
 }

@@ -146,7 +146,9 @@ func (a *Account) BelowFloor() bool {
 
 // Configure sets the credit line, the state and their version. The line may be below what is drawn.
 func (a *Account) Configure(creditLine Amount, state State, version uint32) {
-	a.CreditLine, a.State, a.Version = creditLine, state, version
+	a.CreditLine = creditLine
+	a.State = state
+	a.Version = version
 	a.Lowered = a.BelowFloor()
 }
 

@@ -29,7 +29,9 @@ func (t *Table) Keep(founding shard.Range, keep func(shard.Account) bool, old At
 		c, hash := &t.chunks[slot/chunkSlots], from.chunks[i/chunkSlots].hashes[i%chunkSlots]
 		a := &c.slots[slot%chunkSlots]
 		*a = *from.At(i)
-		a.Prepared, c.hashes[slot%chunkSlots], t.hash = List{}, hash, t.hash+hash
+		a.Prepared = List{}
+		c.hashes[slot%chunkSlots] = hash
+		t.hash += hash
 		if a.Capped {
 			t.SetCap(slot, from.Cap(i))
 		}

@@ -101,9 +101,13 @@ func (t *Table) readSlot(r *codec.Reader, slot int) {
 	for _, v := range a.amounts() {
 		*v = ReadAmount(r)
 	}
-	a.Currency, a.Version, a.State = shard.Currency(r.Uint32()), r.Uint32(), State(r.Byte())
+	a.Currency = shard.Currency(r.Uint32())
+	a.Version = r.Uint32()
+	a.State = State(r.Byte())
 	flags := r.Byte()
-	a.Bank, a.Lowered, a.LastRow = flags&flagBank != 0, flags&flagLowered != 0, r.Uint64()
+	a.Bank = flags&flagBank != 0
+	a.Lowered = flags&flagLowered != 0
+	a.LastRow = r.Uint64()
 	if flags&flagMetadata != 0 {
 		t.SetMetadataRow(slot, r.Uint64(), true)
 	}

@@ -373,7 +373,9 @@ func (s *State) Closing(number uint32, from ClosingPlace, n int) (list []Named, 
 			if rest.Account != a.Number || rest.Currency != a.Currency {
 				return nil, nil, false
 			}
-			before, a.Sums, used = rest.Row, rest.Sums, true
+			before = rest.Row
+			a.Sums = rest.Sums
+			used = true
 		}
 		for r := (Row{}); before > c.Rows; read++ {
 			if read == MaxClosingRows {
@@ -461,6 +463,8 @@ func (s *State) decodeAudit(r *codec.Reader, level uint32) {
 			r.Invalid("audits are out of order")
 			return
 		}
-		a.cuts, a.epoch, last = append(a.cuts, c), c.Number, c
+		a.cuts = append(a.cuts, c)
+		a.epoch = c.Number
+		last = c
 	}
 }

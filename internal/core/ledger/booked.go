@@ -219,7 +219,9 @@ func (a *Archive) AccountPayments(at *Cursor, limit ChainLimit, visit func(*Acco
 		}
 		op, part := a.rows.operationOf(r)
 		p.Booked = Booked{Row: r.Position - uint64(part), CommitNs: r.DateNs(), Parts: op.Parts(), Founding: r.Kind == RowGenesis}
-		p.Debits, p.Credits, sides = Amount{}, Amount{}, a.Sides(sides[:0], &p.Booked)
+		p.Debits = Amount{}
+		p.Credits = Amount{}
+		sides = a.Sides(sides[:0], &p.Booked)
 		for _, side := range sides {
 			switch {
 			case side.Account == 0 && !at.Account.OfBank():

@@ -150,7 +150,9 @@ func NewChart(configured []string) *Chart {
 	for i, name := range (&shard.Topology{BankAccounts: configured}).BankNames() {
 		c.open(CompanyAccount{Number: shard.World + shard.Account(i), Name: name})
 	}
-	c.Account(shard.World).Type, c.Account(shard.Fees).Type, c.Account(shard.Exchange).Type = TypeAsset, TypeRevenue, TypeAsset
+	c.Account(shard.World).Type = TypeAsset
+	c.Account(shard.Fees).Type = TypeRevenue
+	c.Account(shard.Exchange).Type = TypeAsset
 	c.Usable = len(c.Accounts)
 	return c
 }

@@ -190,7 +190,9 @@ func Restore(id shard.ID, h History, x Index, c Saved) (*State, error) {
 	level := SavedLevel(c.Head)
 	s := NewOn(id, h, x)
 	s.shard = shard.ID(r.Uint32())
-	s.index, s.term, s.timeNs = r.Uint64(), r.Uint64(), int64(r.Uint64())
+	s.index = r.Uint64()
+	s.term = r.Uint64()
+	s.timeNs = int64(r.Uint64())
 	rows, hash := r.Uint64(), r.Uint64()
 	if rows != h.Len() {
 		r.Invalid("the history has %d rows, but the checkpoint expects %d", h.Len(), rows)

@@ -116,7 +116,10 @@ func (s *State) postings(op Operation, route *Routing) []posting {
 			if i == len(list) {
 				list = append(list, posting{})
 				p := &list[i]
-				p.account, p.currency, p.part, p.side = a, r.currency(), uint8(part), uint8(side)
+				p.account = a
+				p.currency = r.currency()
+				p.part = uint8(part)
+				p.side = uint8(side)
 				p.slot = s.accounts.Find(a, p.currency)
 				p.capped = p.slot != accounts.NoSlot && s.accounts.At(p.slot).Capped && !op.ignoresCaps()
 				p.forced = r.Forced()

@@ -264,7 +264,9 @@ func (e *Entry) Decode(b []byte) error {
 	if v := r.Byte(); r.Err() == nil && v != entryVersion {
 		return FormatError{What: "log entry", Version: uint32(v), Oldest: entryVersion, Newest: entryVersion, migratable: v == entryVersion01}
 	}
-	e.Proposer, e.Seq, e.TimeNs = r.Uint64(), r.Uint64(), int64(r.Uint64())
+	e.Proposer = r.Uint64()
+	e.Seq = r.Uint64()
+	e.TimeNs = int64(r.Uint64())
 	n := r.Count(commandHeaderSize)
 	e.Commands = slices.Grow(e.Commands, n)[:n]
 	for i := range e.Commands {
@@ -483,7 +485,9 @@ func decodeGenesis(r *codec.Reader) *Genesis {
 	g.Shard = shard.ID(r.Uint32())
 	g.OpeningBalance = r.Uint64()
 	g.Currency, g.BankAccounts = shard.Currency(r.Uint32()), int(r.Uint32())
-	version, nParts, nMembers := shard.Version(r.Uint32()), int(r.Uint32()), int(r.Uint32())
+	version := shard.Version(r.Uint32())
+	nParts := int(r.Uint32())
+	nMembers := int(r.Uint32())
 	if !r.Has(nParts, assignmentSize) {
 		return g
 	}

@@ -76,7 +76,10 @@ func (p *Replay) SetLost(lost []Lost) {
 func undoRefusal(rows []Row) {
 	for i := range rows {
 		if r := &rows[i]; r.State == Aborted {
-			r.State, r.Reason, r.Account, r.Available = None, ReasonRestored, 0, Amount{}
+			r.State = None
+			r.Reason = ReasonRestored
+			r.Account = 0
+			r.Available = Amount{}
 		}
 	}
 }

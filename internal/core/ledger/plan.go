@@ -210,7 +210,9 @@ func (s *State) applySplit(number uint32, voters []uint64) Result {
 	case !s.scratch.alone || !slices.EqualFunc(voters, servers, runsOn) || !s.areLearners(voters):
 		return Result{Code: ResultNoEffect}
 	}
-	h.Stage, h.Entry, h.Voters = HandoverSplit, EntryID{Index: s.index, Term: s.term}, slices.Clone(voters)
+	h.Stage = HandoverSplit
+	h.Entry = EntryID{Index: s.index, Term: s.term}
+	h.Voters = slices.Clone(voters)
 	s.logSplit(h.Plan.Split)
 	if s.shard != parent {
 		s.members, s.plans = s.childMembers(voters, servers), plans{founders: h.Voters}
@@ -296,7 +298,9 @@ func (p *plans) appendTo(b []byte) []byte {
 }
 
 func (p *plans) decode(r *codec.Reader) {
-	p.opened, p.open, p.cancelled = r.Uint32(), readPlan(r), r.Uint32()
+	p.opened = r.Uint32()
+	p.open = readPlan(r)
+	p.cancelled = r.Uint32()
 	p.handover = Handover{Plan: readPlan(r), Stage: HandoverStage(r.Byte()), Entry: readEntryID(r), Voters: readRaftIDs(r)}
 	p.founders = readRaftIDs(r)
 	if h := &p.handover; p.open.Number > p.opened || h.Stage > HandoverCancelled || (h.Stage == 0) != (h.Plan.Number == 0) {

@@ -7,7 +7,9 @@ import "raftbank/internal/core/accounts"
 // refuse records that an operation is aborted. digest is nil for an operation of one shard.
 func (s *State) refuse(op Operation, digest *Digest, no refusal) Result {
 	row := s.newRow(RowIntra, Aborted, s.audit.epoch)
-	row.Reason, row.Account, row.Available = no.reason, no.account, no.available
+	row.Reason = no.reason
+	row.Account = no.account
+	row.Available = no.available
 	if digest != nil {
 		row.makeVote(op, digest)
 	}
@@ -70,7 +72,9 @@ func (s *State) postPlain(op Operation) (Result, bool) {
 	if from == accounts.NoSlot || to == accounts.NoSlot {
 		return Result{}, false
 	}
-	payer, payee, amount := table.At(from), table.At(to), r.amount()
+	payer := table.At(from)
+	payee := table.At(to)
+	amount := r.amount()
 	if payer.State|payee.State != AccountOpen || payee.Lowered || payee.Capped ||
 		payer.Currency != r.currency() || payee.Currency != r.currency() ||
 		!payer.HasRoom(true, amount) || !payee.HasRoom(false, amount) ||
@@ -102,7 +106,11 @@ func (s *State) prepare(op Operation, postings []posting, n *node, row *Row) Res
 		}
 		s.checkFloor(p)
 	}
-	n.record, n.epoch, n.position, n.timeNs, n.timed = op[0], row.Epoch, row.Position, row.TimeNs, row.Timed
+	n.record = op[0]
+	n.epoch = row.Epoch
+	n.position = row.Position
+	n.timeNs = row.TimeNs
+	n.timed = row.Timed
 	s.addPrepared(op, postings, n)
 	return row.result()
 }

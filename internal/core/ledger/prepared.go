@@ -117,8 +117,14 @@ func (p *preparedSet) keepPostings(node ref, postings []posting, x *accounts.Tab
 		}
 		to, from := &p.postings[at], &postings[i]
 		p.freePosting = to.sibling
-		to.amount, to.slot, to.node, to.sibling = from.amount, int32(from.slot), node, first
-		to.part, to.side, to.debit, to.captures = from.part, from.side, from.debit, !from.captured.IsZero()
+		to.amount = from.amount
+		to.slot = int32(from.slot)
+		to.node = node
+		to.sibling = first
+		to.part = from.part
+		to.side = from.side
+		to.debit = from.debit
+		to.captures = !from.captured.IsZero()
 		p.link(at, &x.At(from.slot).Prepared)
 		first = at
 	}
@@ -131,7 +137,11 @@ func (p *preparedSet) appendPostings(list []posting, n *node, op Operation) []po
 	for at := n.postings; at != 0; at = p.postings[at].sibling {
 		list = append(list, posting{})
 		to, from := &list[len(list)-1], &p.postings[at]
-		to.debit, to.amount, to.slot, to.part, to.side = from.debit, from.amount, int(from.slot), from.part, from.side
+		to.debit = from.debit
+		to.amount = from.amount
+		to.slot = int(from.slot)
+		to.part = from.part
+		to.side = from.side
 		for i := 0; from.captures && i < len(op); i++ {
 			if op[i].kind() == KindCapture {
 				to.add(&op[i], true)
@@ -152,7 +162,9 @@ func (p *preparedSet) keepParts(parts []Record) (first ref) {
 		}
 		part := &p.later[at]
 		p.freeLater = part.next
-		part.record, part.next, first = parts[i], first, at
+		part.record = parts[i]
+		part.next = first
+		first = at
 	}
 	return first
 }
@@ -179,12 +191,16 @@ func (p *preparedSet) remove(at ref, vote int, x *accounts.Table) {
 	p.byID.Delete(n.record.ID())
 	for part := n.later; part != 0; {
 		next := p.later[part].next
-		p.later[part].next, p.freeLater, part = p.freeLater, part, next
+		p.later[part].next = p.freeLater
+		p.freeLater = part
+		part = next
 	}
 	for next := n.postings; next != 0; {
 		this, kept := next, &p.postings[next]
 		p.unlink(this, &x.At(int(kept.slot)).Prepared)
-		next, kept.sibling, p.freePosting = kept.sibling, p.freePosting, this
+		next = kept.sibling
+		kept.sibling = p.freePosting
+		p.freePosting = this
 	}
 	p.free = append(p.free, at)
 	if vote < 0 {

@@ -110,7 +110,11 @@ func (p *Replay) Add(rows []Row) (err error) {
 	if r.Continuation || r.Index < s.index || r.Term < s.term || (s.genesis == nil) != (r.Kind == RowGenesis) {
 		return fmt.Errorf("row %d is out of sequence", r.Position)
 	}
-	s.index, s.term, s.item, s.timeNs, s.bookNs = r.Index, r.Term, r.Item, r.TimeNs, r.TimeNs
+	s.index = r.Index
+	s.term = r.Term
+	s.item = r.Item
+	s.timeNs = r.TimeNs
+	s.bookNs = r.TimeNs
 	s.finished = s.finished[:0]
 	if p.isLost[r.Record.ID()] {
 		undoRefusal(rows)

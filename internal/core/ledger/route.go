@@ -83,10 +83,15 @@ func (r *Routing) routeSingle(m *shard.Map, record *Record) bool {
 	case from == 0 || to == 0:
 		return false
 	case kinds[record.kind()].alone:
-		r.shards[0], r.count, r.sides[0], r.payers = from, 1, [2]uint8{1, 0}, 1
+		r.shards[0] = from
+		r.count = 1
+		r.sides[0] = [2]uint8{1, 0}
+		r.payers = 1
 	default:
 		debit, credit := flag(from > to), flag(to > from) // their indexes
-		r.shards[debit], r.shards[credit], r.count = from, to, 1+debit+credit
+		r.shards[debit] = from
+		r.shards[credit] = to
+		r.count = 1 + debit + credit
 		r.sides[0], r.payers = [2]uint8{debit + 1, credit + 1}, 1<<debit
 	}
 	return true

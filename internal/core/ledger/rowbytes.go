@@ -73,7 +73,10 @@ func (r *Row) Encode(b []byte) {
 	le.PutUint64(b[80:], uint64(r.TimeNs))
 	le.PutUint32(b[88:], r.Item)
 	le.PutUint32(b[92:], r.Epoch)
-	b[96], b[97], b[98], b[99] = byte(r.Kind), byte(r.State), byte(r.Reason), rowFlags(r)
+	b[96] = byte(r.Kind)
+	b[97] = byte(r.State)
+	b[98] = byte(r.Reason)
+	b[99] = rowFlags(r)
 	if refused(r) {
 		le.PutUint64(b[100:], r.Available.Lo)
 		le.PutUint64(b[108:], r.Available.Hi)
@@ -146,7 +149,9 @@ func (r *Row) Decode(b []byte) error {
 	case flags&rowTextElsewhere != 0 && r.Kind != RowCommit, flags&rowRefundKey != 0 && !(*Record)(b).IsRefundLink():
 		return unknownKind("row flags", flags)
 	}
-	r.Wildcard, r.Continuation, r.Timed = flags&rowWildcard != 0, flags&rowContinuation != 0, flags&rowTimed != 0
+	r.Wildcard = flags&rowWildcard != 0
+	r.Continuation = flags&rowContinuation != 0
+	r.Timed = flags&rowTimed != 0
 	r.RefundKey, r.TextElsewhere = flags&rowRefundKey != 0, flags&rowTextElsewhere != 0
 	if r.Kind == RowTombstone {
 		copy(r.Record[:], b[:16])

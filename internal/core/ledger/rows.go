@@ -13,8 +13,13 @@ func (s *State) newRow(kind RowKind, state TransferState, epoch uint32) *Row {
 	link := s.itemLink()
 	r := &s.scratch.row
 	*r = Row{ActorLink: link}
-	r.Kind, r.State, r.Epoch = kind, state, epoch
-	r.Index, r.Term, r.Item, r.TimeNs = s.index, s.term, s.item, s.bookNs
+	r.Kind = kind
+	r.State = state
+	r.Epoch = epoch
+	r.Index = s.index
+	r.Term = s.term
+	r.Item = s.item
+	r.TimeNs = s.bookNs
 	return r
 }
 
@@ -22,9 +27,14 @@ func (s *State) newRow(kind RowKind, state TransferState, epoch uint32) *Row {
 // describes the first row afterwards. The rows are linked into the chains of the accounts in
 // postings. A final outcome is also added to the id index.
 func (s *State) write(r *Row, op Operation, postings []posting) {
-	first, prev, about, commitNs := s.history.Len(), r.Prev, r.Account, r.CommitNs
+	first := s.history.Len()
+	prev := r.Prev
+	about := r.Account
+	commitNs := r.CommitNs
 	for i := range op {
-		r.Position, r.Record, r.Continuation = first+uint64(i), op[i], i > 0
+		r.Position = first + uint64(i)
+		r.Record = op[i]
+		r.Continuation = i > 0
 		r.Account = about
 		if len(op) > 1 && !op[i].Touches(about) {
 			r.Account = 0 // another row explains the refusal
@@ -45,7 +55,11 @@ func (s *State) write(r *Row, op Operation, postings []posting) {
 		invariant.Check(position == r.Position, "history appends at its end")
 	}
 	if len(op) > 1 {
-		r.Position, r.Record, r.Continuation, r.Prev, r.Account = first, op[0], false, prev, about
+		r.Position = first
+		r.Record = op[0]
+		r.Continuation = false
+		r.Prev = prev
+		r.Account = about
 		r.RefundKey = false
 		r.CommitNs = commitNs
 	}

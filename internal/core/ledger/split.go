@@ -154,7 +154,9 @@ func (s *State) withdraw(postings []posting) {
 // A zero digest matches no content.
 func (s *State) writeMovedTombstone(id TransferID, digest Digest, position uint64) {
 	row := s.newRow(RowTombstone, Aborted, s.audit.epoch)
-	row.Reason, row.Digest, row.Prev = ReasonMoved, digest, position+1
+	row.Reason = ReasonMoved
+	row.Digest = digest
+	row.Prev = position + 1
 	s.write(row, Operation{Transfer{ID: id}.Record()}, nil)
 }
 

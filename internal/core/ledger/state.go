@@ -103,7 +103,9 @@ func (s *State) ApplyEncoded(index, term uint64, e *Entry, data []byte) []Result
 	}
 	results := slices.Grow(s.scratch.results[:0], items)
 	s.scratch.alone = len(e.Commands) == 1 && items == 1
-	s.item, s.finished, s.insufficient = 0, s.finished[:0], s.insufficient[:0]
+	s.item = 0
+	s.finished = s.finished[:0]
+	s.insufficient = s.insufficient[:0]
 	for i := range e.Commands {
 		results = s.applyCommand(&e.Commands[i], results)
 	}
@@ -162,7 +164,8 @@ func (s *State) applyCommand(c *Command, results []Result) []Result {
 			i += len(op)
 		}
 	case CmdPrepare:
-		for i, n, warmed := 0, 0, 0; i < len(c.Records); n++ {
+		warmed := 0
+		for i, n := 0, 0; i < len(c.Records); n++ {
 			warmed = s.warm(c.Records, i, warmed)
 			op, _ := First(c.Records[i:])
 			results = s.appendResult(results, s.submit(op, &c.Digests[n], c.Settled))

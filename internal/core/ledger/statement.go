@@ -118,7 +118,9 @@ func (l *StatementLine) describe(op Operation, e effect) {
 	if l.Row.Record.kind() == KindDecrease {
 		whole = effect{amount: l.Row.Available}
 	}
-	l.Parts, l.Debit, l.Amount = op.Parts(), whole.debit, whole.amount
+	l.Parts = op.Parts()
+	l.Debit = whole.debit
+	l.Amount = whole.amount
 	l.RefundOf, _ = op.RefundOf()
 }
 

@@ -73,7 +73,9 @@ func Link(records ...Record) Operation {
 }
 
 func checkTransfer(r *Record) Reason {
-	amount, debit, credit := r.amount(), r.Debit(), r.Credit()
+	amount := r.amount()
+	debit := r.Debit()
+	credit := r.Credit()
 	switch {
 	case amount.IsZero() && !r.all() || amount.Cmp(MaxMoved) > 0:
 		return ReasonBadAmount

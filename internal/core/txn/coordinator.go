@@ -182,7 +182,9 @@ func NewRecovery(op ledger.Operation, routing *ledger.Routing, reason ledger.Rea
 // Init is NewCoordinator for a zero Coordinator that the caller has allocated, for example as part
 // of an array. The operation is not copied and must not change.
 func (c *Coordinator) Init(op ledger.Operation, routing *ledger.Routing) {
-	c.op, c.poisonReason, c.commitNs = op, ledger.ReasonTimedOut, ledger.BeforeAllVotes
+	c.op = op
+	c.poisonReason = ledger.ReasonTimedOut
+	c.commitNs = ledger.BeforeAllVotes
 	c.route(routing)
 }
 

@@ -426,7 +426,10 @@ func sameEffect(a, b ledger.ShardFact) bool {
 // discards the facts and requests them again.
 func (p *Participant) FinishHadNoEffect(id ledger.TransferID) {
 	if t := p.pending.get(id); t != nil {
-		t.proposed, t.facts, t.askedAt, p.settlingChanged = false, t.facts[:0], 0, true
+		t.proposed = false
+		t.facts = t.facts[:0]
+		t.askedAt = 0
+		p.settlingChanged = true
 		p.recheck = append(p.recheck, id)
 	}
 }

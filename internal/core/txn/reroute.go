@@ -54,7 +54,10 @@ func (c *Coordinator) Reroute(actions []Action, routing *ledger.Routing, m shard
 	for i, s := range c.Participants() {
 		if j := slices.Index(old.shards(), s); j >= 0 && old.members()[j].fact != ledger.FactNone {
 			was, now := old.members()[j], &c.roster.members()[i]
-			now.fact, now.votedEarlier, now.asked, c.roster.blocks()[i] = was.fact, was.votedEarlier, true, old.blocks()[j]
+			now.fact = was.fact
+			now.votedEarlier = was.votedEarlier
+			now.asked = true
+			c.roster.blocks()[i] = old.blocks()[j]
 		}
 	}
 	if c.phase == phasePoison {

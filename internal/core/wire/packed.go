@@ -40,7 +40,10 @@ func (m *Raft) appendTo(b []byte) []byte {
 }
 
 func (m *Raft) decode(r *reader) {
-	m.Shard, m.From, m.To, m.TimeNs = shard.ID(r.Uint32()), r.Uint64(), r.Uint64(), int64(r.Uint64())
+	m.Shard = shard.ID(r.Uint32())
+	m.From = r.Uint64()
+	m.To = r.Uint64()
+	m.TimeNs = int64(r.Uint64())
 	if n := r.count(4, maxRaftMessages); n > 0 {
 		m.Messages = make([][]byte, n)
 	}
@@ -114,9 +117,15 @@ func (r *reader) results() []Result {
 			return nil
 		}
 		v, le := &out[i], binary.LittleEndian
-		v.Item, v.Code, v.State, v.Reason = le.Uint32(b), ledger.ResultCode(b[4]), ledger.TransferState(b[5]), ledger.Reason(b[6])
+		v.Item = le.Uint32(b)
+		v.Code = ledger.ResultCode(b[4])
+		v.State = ledger.TransferState(b[5])
+		v.Reason = ledger.Reason(b[6])
 		v.Account, v.Available = shard.Account(le.Uint64(b[7:])), ledger.Amount{Lo: le.Uint64(b[15:]), Hi: le.Uint64(b[23:])}
-		v.Epoch, v.Index, v.Row, v.TimeNs = le.Uint32(b[31:]), le.Uint64(b[35:]), le.Uint64(b[43:]), int64(le.Uint64(b[51:]))
+		v.Epoch = le.Uint32(b[31:])
+		v.Index = le.Uint64(b[35:])
+		v.Row = le.Uint64(b[43:])
+		v.TimeNs = int64(le.Uint64(b[51:]))
 		if r.Bool() {
 			v.Content = &Content{}
 			r.fields(v.Content)

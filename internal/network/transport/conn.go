@@ -267,7 +267,9 @@ func (c *Conn) writeSome(write func(b []byte) (int, error)) (more bool, err erro
 	}
 	isNew := len(c.unwritten) == 0
 	if isNew {
-		c.out, c.queued, c.spare = c.queued, c.spare[:0], nil
+		c.out = c.queued
+		c.queued = c.spare[:0]
+		c.spare = nil
 		c.unwritten, c.size = c.out, len(c.out)
 	}
 	if len(c.unwritten) > 0 {

@@ -93,7 +93,9 @@ func (s *Server) SetFaults(f Faults) error {
 	if err := f.Validate(); err != nil {
 		return err
 	}
-	f.Block, f.BlockIn, f.BlockOut = slices.Clone(f.Block), slices.Clone(f.BlockIn), slices.Clone(f.BlockOut)
+	f.Block = slices.Clone(f.Block)
+	f.BlockIn = slices.Clone(f.BlockIn)
+	f.BlockOut = slices.Clone(f.BlockOut)
 	s.faults.Store(&f)
 	return nil
 }

@@ -73,7 +73,9 @@ func (l *clientLog) forbidden(m wire.Message) {
 		return
 	}
 	if r := (openRequest{Entry: l.caller}); r.describe(m) {
-		r.Outcome, r.Reason, r.Refused = requestlog.Refused, "forbidden", r.Items
+		r.Outcome = requestlog.Refused
+		r.Reason = "forbidden"
+		r.Refused = r.Items
 		r.Details = detailsOf(l.log, m)
 		l.add(&r)
 	}
@@ -274,10 +276,14 @@ func subjectOf(c ledger.Change) (id ledger.TransferID, subject string) {
 // reply.
 func (r *openRequest) count(m *wire.Reply) bool {
 	for _, run := range m.Committed {
-		r.Committed, r.answered, r.Outcome = r.Committed+int(run.Count), r.answered+int(run.Count), requestlog.OK
+		r.Committed += int(run.Count)
+		r.answered += int(run.Count)
+		r.Outcome = requestlog.OK
 	}
 	for _, run := range m.Voted {
-		r.Prepared, r.answered, r.Outcome = r.Prepared+int(run.Count), r.answered+int(run.Count), requestlog.Prepared
+		r.Prepared += int(run.Count)
+		r.answered += int(run.Count)
+		r.Outcome = requestlog.Prepared
 	}
 	for i := range m.Results {
 		r.countResult(&m.Results[i])

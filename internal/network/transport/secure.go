@@ -84,7 +84,9 @@ func (s *tlsSocket) begin(kept int) {
 	if cap(s.out) > kept {
 		s.out = nil
 	}
-	s.buffering, s.encrypting, s.out = true, true, s.out[:0]
+	s.buffering = true
+	s.encrypting = true
+	s.out = s.out[:0]
 }
 
 func (s *tlsSocket) end() []byte {

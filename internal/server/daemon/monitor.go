@@ -126,7 +126,9 @@ func (l *loop) snapshot() *snapshot {
 	n := l.node
 	f := &snapshot{server: n.me.ID, disk: l.disk, dataBytes: n.diskBytes, oldClients: n.net.LegacyClients(), unreached: n.net.Unreached()}
 	if r := l.server.Replica(); r != nil {
-		f.Metrics, f.written, f.checkpoint = r.Metrics(), l.server.Log().Written().Bytes, l.server.Store().Last().Index
+		f.Metrics = r.Metrics()
+		f.written = l.server.Log().Written().Bytes
+		f.checkpoint = l.server.Store().Last().Index
 		f.ownAlarm = r.Group.OwnAlarm()
 		f.unindexed = n.search.behind(r)
 		n.addNetworkCounters(f.Counters)

@@ -65,7 +65,9 @@ func (c *steadyClock) read(r ClockReading) int64 {
 	c.last = r
 	switch away := r.WallNs - r.MonotonicNs - c.offsetNs; {
 	case max(away, -away) <= ClockToleranceNs:
-		c.offsetNs, c.jumpNs, c.lastedNs = c.offsetNs+away, 0, 0
+		c.offsetNs += away
+		c.jumpNs = 0
+		c.lastedNs = 0
 		c.agreedNs += passedNs
 	case c.jumpNs == 0 || away > 0 != (c.jumpNs > 0):
 		c.jumpNs, c.lastedNs = away, 0
@@ -75,7 +77,10 @@ func (c *steadyClock) read(r ClockReading) int64 {
 		c.jumpNs, c.lastedNs = max(c.jumpNs, away), c.lastedNs+passedNs
 	}
 	if c.lastedNs >= c.lastsNs {
-		c.offsetNs, c.jumpNs, c.lastedNs, c.agreedNs = c.offsetNs+c.jumpNs, 0, 0, c.lastsNs
+		c.offsetNs += c.jumpNs
+		c.jumpNs = 0
+		c.lastedNs = 0
+		c.agreedNs = c.lastsNs
 	}
 	if c.agreedNs < c.lastsNs {
 		return min(r.WallNs, r.MonotonicNs+c.offsetNs) // a time that is too early does no lasting harm

@@ -137,8 +137,14 @@ func (s *Server) serve() (Step, error) {
 	}
 	s.intake = s.store.NewIntake(s.o.Intake)
 	o := s.o.Replica
-	o.Shard, o.Incarnation, o.Members = s.cluster.Shard, s.o.Dir.Identity().Incarnation, s.founders
-	o.Log, o.State, o.Alarm, o.Source, o.Intake = s.log, s.state, alarm, s.repairs, s.intake
+	o.Shard = s.cluster.Shard
+	o.Incarnation = s.o.Dir.Identity().Incarnation
+	o.Members = s.founders
+	o.Log = s.log
+	o.State = s.state
+	o.Alarm = alarm
+	o.Source = s.repairs
+	o.Intake = s.intake
 	o.Damage = s.repairs
 	o.Random = s.o.Random
 	o.DoubtTerm = s.log.Doubt().Term
@@ -154,7 +160,9 @@ func (s *Server) serve() (Step, error) {
 	if s.replica != nil {
 		r.InheritFrom(s.replica)
 	}
-	s.replica, s.state, s.bootstrapper = r, nil, nil
+	s.replica = r
+	s.state = nil
+	s.bootstrapper = nil
 	s.checkpointer = store.NewCheckpointer(s.store, s.log, s.o.Checkpointer)
 	if c := s.store.Last(); c.Index > 0 {
 		s.event(raftgroup.LevelInfo, "checkpoint restored", "index", c.Index, "term", raftgroup.Elections(c.Term), "rows", c.Rows)

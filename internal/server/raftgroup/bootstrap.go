@@ -213,7 +213,9 @@ func (f *Bootstrapper) stepProbe(from shard.ServerID, m *wire.Probe) {
 	}
 	if f.empty() && f.members != nil {
 		// This process has just founded or joined the cluster, and may not have stored that yet.
-		reply.State, reply.Members, reply.Founding = wire.ReplicaInitialised, f.members, f.members
+		reply.State = wire.ReplicaInitialised
+		reply.Members = f.members
+		reply.Founding = f.members
 	} else if f.founding() && f.options.NoFounding {
 		reply.State = wire.ReplicaJoining // so that no peer counts it as a founder
 	}

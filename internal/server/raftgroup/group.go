@@ -370,9 +370,15 @@ func (g *Group) transferLeadership(except uint64) {
 // InheritFrom copies the clock, the counters and the knowledge about peers from old, the Group that
 // this one replaces after a fetched checkpoint was installed.
 func (g *Group) InheritFrom(old *Group) {
-	g.now, g.Counters, g.reads.next = old.now, old.Counters, old.reads.next
-	g.peers, g.checkpoints, g.disks = old.peers, old.checkpoints, old.disks
+	g.now = old.now
+	g.Counters = old.Counters
+	g.reads.next = old.reads.next
+	g.peers = old.peers
+	g.checkpoints = old.checkpoints
+	g.disks = old.disks
 	g.fitness = old.fitness
-	g.learner.childUntil, g.learner.verdict, g.learner.newest = old.learner.childUntil, old.learner.verdict, old.learner.newest
+	g.learner.childUntil = old.learner.childUntil
+	g.learner.verdict = old.learner.verdict
+	g.learner.newest = old.learner.newest
 	g.out.Event(LevelInfo, "resumed from another replica's checkpoint", "index", old.fetcher.target.Index)
 }

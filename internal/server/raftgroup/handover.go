@@ -279,7 +279,9 @@ func (g *Group) learnerStatus(s shard.ServerID) LearnerStatus {
 	case !g.members.current.Has(r.id):
 		st.Phase = Waiting
 	case pr.State == tracker.StateSnapshot:
-		st.Phase, st.Bytes, st.TotalBytes = Streaming, g.feeder.sent[r.id].have, g.feeder.sent[r.id].of
+		st.Phase = Streaming
+		st.Bytes = g.feeder.sent[r.id].have
+		st.TotalBytes = g.feeder.sent[r.id].of
 	case r.caughtUp && pr.State == tracker.StateReplicate && g.members.alive(r.id) && st.Note == "":
 		st.Phase = CaughtUp
 	}

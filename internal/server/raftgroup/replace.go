@@ -120,7 +120,11 @@ func (r *replacement) noteRequest(a attempt) *attemptState {
 }
 
 // noteChangeApplied resets the state that refers to the previous membership.
-func (r *replacement) noteChangeApplied() { r.changeAt, r.confirmTerm, r.confirmed = 0, 0, 0 }
+func (r *replacement) noteChangeApplied() {
+	r.changeAt = 0
+	r.confirmTerm = 0
+	r.confirmed = 0
+}
 
 // noteEmptyEntry is called for each applied empty entry, to find the one that confirm has proposed.
 func (r *replacement) noteEmptyEntry(index, term uint64) {
@@ -412,7 +416,9 @@ func (r *replacement) confirm() bool {
 		if r.node.Propose(nil) != nil {
 			return false // the next request tries again
 		}
-		r.confirmTerm, r.confirmAfter, r.confirmed = r.Term(), r.disk.lastIndex(), 0
+		r.confirmTerm = r.Term()
+		r.confirmAfter = r.disk.lastIndex()
+		r.confirmed = 0
 	}
 	if r.confirmed == 0 {
 		return false

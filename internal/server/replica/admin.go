@@ -116,7 +116,9 @@ func (r *Replica) status() *serverapi.ServerStatus {
 		BackupNs: r.state.Marks().Backup.TimeNs, Counters: r.counters(),
 		Level: r.state.Marks().Level, MaxLevel: ledger.Level, TimeAheadNs: r.timeAheadNs(), ClockJumpNs: r.jumpNs,
 	}
-	s.DiskNearlyFull, s.StateBytes, s.StateLimitBytes = r.Group.DiskNearlyFull(), r.state.Footprint().Total(), r.options.Limits.StateBytes
+	s.DiskNearlyFull = r.Group.DiskNearlyFull()
+	s.StateBytes = r.state.Footprint().Total()
+	s.StateLimitBytes = r.options.Limits.StateBytes
 	s.Revocations = r.state.RevocationsInUse(r.tokenKeys())
 	s.SlowSyncMs, s.StalledSyncMs = r.Group.SlowSyncs()
 	_, s.DecimalsRecorded = r.state.Decimals()

@@ -265,7 +265,9 @@ func (r *Replica) withhold(c call, m *wire.Reply) bool {
 		h.calls = map[call]bool{}
 	}
 	w := withheldReply{call: c, reply: m, bytes: withheldSize + len(wire.Append(nil, m))}
-	h.calls[c], h.replies, h.bytes = true, append(h.replies, w), h.bytes+w.bytes
+	h.calls[c] = true
+	h.replies = append(h.replies, w)
+	h.bytes += w.bytes
 	r.Group.Counters["audit_withheld"]++
 	if h.bytes > r.options.Limits.WithheldBytes && r.lead.participant != nil && h.voided != number {
 		h.voided = number

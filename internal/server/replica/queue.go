@@ -203,7 +203,10 @@ func (r *Replica) propose() {
 	}
 	for _, p := range r.takeTimely() {
 		r.queue.seq++
-		p.term, p.seq, p.since, p.sinceNs = r.lead.term, r.queue.seq, r.Group.Now(), r.timeNs
+		p.term = r.lead.term
+		p.seq = r.queue.seq
+		p.since = r.Group.Now()
+		p.sinceNs = r.timeNs
 		// Raft copies the data, so the buffer can be reused.
 		data := ledger.AppendEntry(r.scratch.encoded[:0], &ledger.Entry{
 			Proposer: r.Group.ID(), Seq: p.seq, TimeNs: r.timeFor(p), Commands: p.commands,

@@ -203,7 +203,10 @@ func (v *accountView) finish(o *ledger.Outcome) {
 
 func (r *Replica) answerView(c call, v accountView) {
 	reply, s := r.answers.ok(c), r.Group.Status()
-	reply.Balances, reply.Applied, reply.Term, reply.Role = v.balances, v.applied, s.Term, uint8(s.Role)
+	reply.Balances = v.balances
+	reply.Applied = v.applied
+	reply.Term = s.Term
+	reply.Role = uint8(s.Role)
 	reply.Body = v.caps
 }
 

@@ -300,6 +300,10 @@ func (r *Replica) Retire() Output {
 func (r *Replica) InheritFrom(old *Replica) {
 	r.Group.InheritFrom(old.Group)
 	old.queries.load = r.queries.load // the checkpoint's rows must not count as new load
-	r.timeNs, r.leaderHints, r.queries, r.audits, r.outcomeCounts = old.timeNs, maps.Clone(old.leaderHints), old.queries, old.audits, old.outcomeCounts
+	r.timeNs = old.timeNs
+	r.leaderHints = maps.Clone(old.leaderHints)
+	r.queries = old.queries
+	r.audits = old.audits
+	r.outcomeCounts = old.outcomeCounts
 	r.withheld = old.withheld // they are sent once the new state shows that the audit has ended
 }

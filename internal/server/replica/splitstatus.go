@@ -58,7 +58,10 @@ func splitStatus(split shard.Split, stage string, progress []raftgroup.LearnerSt
 		l := serverapi.LearnerStatus{Server: int(server.ID), Addr: server.Addr}
 		if i < len(progress) {
 			p := progress[i]
-			l.Phase, l.Behind, l.Note, l.Percent = p.Phase, p.Behind, p.Note, percentCopied(p, commit)
+			l.Phase = p.Phase
+			l.Behind = p.Behind
+			l.Note = p.Note
+			l.Percent = percentCopied(p, commit)
 		}
 		s.Learners = append(s.Learners, l)
 	}
@@ -82,7 +85,9 @@ func percentCopied(l raftgroup.LearnerStatus, commit uint64) int {
 // describePlacement adds the placement metrics and the number of committed transfers to a status.
 func (r *Replica) describePlacement(s *serverapi.ServerStatus) {
 	f := r.placementMetrics()
-	s.Placement, s.Accounts, s.Split = uint32(f.Version), f.Accounts, f.Split
+	s.Placement = uint32(f.Version)
+	s.Accounts = f.Accounts
+	s.Split = f.Split
 	for kind := range r.outcomeCounts {
 		s.Transfers += r.outcomeCounts[kind][ledger.ReasonNone]
 	}

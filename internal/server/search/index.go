@@ -225,7 +225,10 @@ func (x *Index) serve(indexCtx context.Context) {
 			x.options.Logger.Warn("rebuilding the search index", "dir", x.options.Dir, "err", context.Cause(ctx))
 		}
 		x.change(func() {
-			x.db, x.open, x.sealed, x.verified = nil, nil, nil, false
+			x.db = nil
+			x.open = nil
+			x.sealed = nil
+			x.verified = false
 			x.indexed.Store(0)
 		})
 	})

@@ -47,7 +47,9 @@ func newPattern(text string) *pattern {
 		previous = w.class
 	}
 	bounds = append(bounds, len(letters))
-	p.letters, p.spaced, p.ends = string(letters), append(p.spaced, true), make([][]int, len(letters))
+	p.letters = string(letters)
+	p.spaced = append(p.spaced, true)
+	p.ends = make([][]int, len(letters))
 	for i := range len(bounds) - 1 {
 		p.addSplits(bounds[i], bounds[i+1])
 		p.addJoins(bounds[i:])

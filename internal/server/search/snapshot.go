@@ -36,7 +36,9 @@ func (x *Index) currentSnapshot(take func(s *snapshot, recent []*segment)) *snap
 	var recent []*segment
 	if x.verified {
 		x.db.users.Add(1)
-		s.db, s.storedEnd, s.rows = x.db, cmp.Or(x.sealed, x.open).first, x.open.end.rows
+		s.db = x.db
+		s.storedEnd = cmp.Or(x.sealed, x.open).first
+		s.rows = x.open.end.rows
 		if x.sealed != nil {
 			recent = append(recent, x.sealed)
 		}

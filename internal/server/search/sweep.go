@@ -77,7 +77,9 @@ func (d *database) sweepSpan(ctx context.Context, span uint64, offsets []uint64)
 	batch := d.pebble.NewBatch()
 	var kept run
 	err := d.scan(from, to, func(key, value []byte) (err error) {
-		stored, tagged, changed := storedRun(key, value), key[4] == listKind, false
+		stored := storedRun(key, value)
+		tagged := key[4] == listKind
+		changed := false
 		kept = run{data: kept.data[:0], first: stored.first, last: stored.first}
 		for offset, tag := range stored.postings(tagged) {
 			if _, erased := slices.BinarySearch(offsets, uint64(offset)); erased {

@@ -25,7 +25,10 @@ const unicodeVersion = "Unicode " + unicode.Version + "/" + norm.Version + "/" +
 // words splits a text into words. Changing its result requires a new formatVersion.
 func words(text string) iter.Seq[word] {
 	return func(yield func(word) bool) {
-		folded, start, current, attached := fold(text), 0, space, false
+		folded := fold(text)
+		start := 0
+		current := space
+		attached := false
 		for i, r := range folded {
 			class := classOf(r)
 			if class == mark {
@@ -40,7 +43,9 @@ func words(text string) iter.Seq[word] {
 				}
 				attached = true
 			}
-			start, current, attached = i, class, attached && class != space
+			start = i
+			current = class
+			attached = attached && class != space
 		}
 		if current >= letter {
 			yield(word{folded[start:], current, attached})

@@ -51,7 +51,8 @@ func (v *View) SearchAccounts(m query.AccountSearchArgs) (*Scan, error) {
 
 // read checks the accounts' metadata in order, until it has one more match than a page holds.
 func (s *accountSearch) read(a *ledger.Archive) {
-	for i, found, bytes := 0, 0, 0; i < len(s.places) && found <= Lines(s.request.Limit) && bytes < maxMetadataBytes; i++ {
+	var found, bytes int
+	for i := 0; i < len(s.places) && found <= Lines(s.request.Limit) && bytes < maxMetadataBytes; i++ {
 		text := a.MetadataAt(&s.places[i])
 		s.matched, bytes = append(s.matched, s.matchesText(text)), bytes+len(text)
 		if s.matched[i] {
@@ -69,7 +70,9 @@ func (s *accountSearch) matchesText(text string) bool {
 // erases the old text, possibly before the scan has read it. Such an account is checked again, or
 // one that matches both before and after the change could be missed.
 func (s *accountSearch) answer(v *View) (any, error) {
-	out, keep, rechecked := &serverapi.Accounts{Accounts: []serverapi.Account{}}, accountFilter(s.request), 0
+	out := &serverapi.Accounts{Accounts: []serverapi.Account{}}
+	keep := accountFilter(s.request)
+	rechecked := 0
 	for i := range s.places {
 		p := &s.places[i]
 		if i == len(s.matched) || rechecked == maxRechecked {

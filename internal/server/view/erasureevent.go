@@ -9,7 +9,9 @@ import (
 // erasureEvent returns the event of a row that erases text. Every shard with a copy of the text has
 // such a row. own is false if another shard reports the event.
 func (v *View) erasureEvent(row *ledger.Row) (e serverapi.Event, own bool) {
-	erasure, table, here := ledger.TransferOf(&row.Record), v.State.TableAt(row.Position), v.State.Shard()
+	erasure := ledger.TransferOf(&row.Record)
+	table := v.State.TableAt(row.Position)
+	here := v.State.Shard()
 	e = typedEvent(v.State, row)
 	if erasure.ID.IsZero() {
 		home, _ := table.Shard(erasure.Credit)

@@ -83,7 +83,9 @@ func (v *View) Search(m query.SearchArgs) (*Scan, error) {
 			named = append(named, o.VotePos)
 		}
 	}
-	index, oldestPrepared, matches := v.Index, v.State.OldestVoteRow(), Matches{}
+	index := v.Index
+	oldestPrepared := v.State.OldestVoteRow()
+	matches := Matches{}
 	return &Scan{
 		Run:    func(a *ledger.Archive) { matches = index.Search(a, &q, named, oldestPrepared) },
 		Answer: func(v *View) (any, error) { return v.searchPage(&q, &matches), nil },
@@ -105,7 +107,9 @@ func (v *View) searchPage(q *serverapi.SearchQuery, matches *Matches) *serverapi
 // searchHit completes a match from the ledger's state, such as with the outcome of a vote, and
 // reports whether it still matches.
 func (v *View) searchHit(q *serverapi.SearchQuery, m *Match) (serverapi.SearchHit, bool) {
-	op, row, terms := m.Operation, &m.Row, m.Operation.Terms()
+	op := m.Operation
+	row := &m.Row
+	terms := m.Operation.Terms()
 	hit := serverapi.SearchHit{Payment: paymentOf(op), Row: row.Position, TimeNs: row.TimeNs, ByID: m.ByID}
 	hit.Text = op.Text()
 	hit.Actor = api.ActorOf(m.Actor)
@@ -160,7 +164,9 @@ func (v *View) PaymentTotals(m query.TotalsArgs) (*Scan, error) {
 	if len(q.Bounds) < 2 || len(q.Bounds) > serverapi.MaxPeriods+1 || !slices.IsSorted(q.Bounds) || len(q.Accounts) > serverapi.MaxSearchAccounts {
 		return nil, fmt.Errorf("totals need 1 to %d ascending periods and at most %d accounts", serverapi.MaxPeriods, serverapi.MaxSearchAccounts)
 	}
-	index, totals, unfinished := v.Index, (*serverapi.PaymentTotals)(nil), v.Unsettled && v.hasPrepared(&q)
+	index := v.Index
+	var totals *serverapi.PaymentTotals
+	unfinished := v.Unsettled && v.hasPrepared(&q)
 	return &Scan{
 		Run: func(a *ledger.Archive) { totals = index.Totals(a, &q) },
 		Answer: func(*View) (any, error) {

@@ -264,7 +264,9 @@ func entryOf(row *ledger.Row) serverapi.Entry {
 	case row.State == ledger.Committed:
 		e.Outcome = "committed"
 	}
-	e.Currency, e.EffectiveDate, e.Overdraw = t.Currency.String(), api.DateOf(t.Terms.Day), t.Terms.Overdraw
+	e.Currency = t.Currency.String()
+	e.EffectiveDate = api.DateOf(t.Terms.Day)
+	e.Overdraw = t.Terms.Overdraw
 	e.Forced = t.Terms.Force
 	switch {
 	case t.Kind == ledger.KindText:
@@ -280,10 +282,12 @@ func entryOf(row *ledger.Row) serverapi.Entry {
 		e.ID, e.From, e.To, e.Amount, e.Currency = "", "", "", "", ""
 		e.Text = "captures hold " + t.ID.String()
 	case row.Record.IsRefundLink():
-		e.ID, e.From, e.To, e.Amount, e.Currency, e.RefundOf = "", "", "", "", "", t.ID.String()
+		e.ID, e.From, e.To, e.Amount, e.Currency = "", "", "", "", ""
+		e.RefundOf = t.ID.String()
 	case row.Kind == ledger.RowSplit || row.Kind == ledger.RowHandover:
 		parent, child, _ := row.Split()
-		e.ID, e.From, e.To, e.Amount, e.Currency = "", parent.String(), child.String(), "", ""
+		e.ID, e.Amount, e.Currency = "", "", ""
+		e.From, e.To = parent.String(), child.String()
 	case row.Kind == ledger.RowAdjust && t.Kind == ledger.KindDecrease:
 		e.Amount = "-" + row.Available.String()
 	case row.Kind == ledger.RowGenesis:

@@ -163,7 +163,9 @@ const readRows = 8192
 
 // read passes on the wanted rows that the file has, and checks the whole file.
 func (s *span) read(f io.Reader, bank string, wanted Range, each func(raw []byte) error) error {
-	shard, from, to := wanted.Shard, wanted.From, wanted.To
+	shard := wanted.Shard
+	from := wanted.From
+	to := wanted.To
 	damaged := func(err error) error {
 		return fmt.Errorf("%s is damaged: %w. Replace it with an intact copy, or move it out of the directory and take a new backup", s.name, err)
 	}

@@ -97,7 +97,9 @@ func overwriteError(err error, name string) error {
 // error occurred after the file was stored.
 func (w *rewriter) write(ctx context.Context, f backup.File) (unconfirmed bool, err error) {
 	held := &heldStore{Store: w.store}
-	out, written, position := backup.NewWriter(held, w.newest.Bank, f.Shard, f.From), sha256.New(), f.From
+	out := backup.NewWriter(held, w.newest.Bank, f.Shard, f.From)
+	written := sha256.New()
+	position := f.From
 	err = w.rows.Read(ctx, w.newest, f.Range, func(raw []byte) error {
 		for row := range slices.Chunk(raw, ledger.RowSize) {
 			if w.isErased(f.Shard, position) {

@@ -147,7 +147,11 @@ func (s *scanner) readBlocks(segmentPos int, src segmentSource, v *segmentView) 
 			return s.addRepair(segmentPos, v, proven, off, 0)
 		}
 	}
-	s.ended, s.endSegmentPos, s.endName, s.end, s.capacity = true, segmentPos, src.name, off, v.size
+	s.ended = true
+	s.endSegmentPos = segmentPos
+	s.endName = src.name
+	s.end = off
+	s.capacity = v.size
 	if err := s.checkTail(src, v); err != nil {
 		return err
 	}

@@ -88,7 +88,9 @@ func (b *books) nameOneSided(pair [2]*backup.Shard, s *sides, bucket int) error 
 			digest := c.op.Digest()
 			if at, _ := s.locate(digest); at == bucket {
 				t := found[digest]
-				t.id, t.times[side], t.row[side] = c.op.ID(), t.times[side]+1, c.row
+				t.id = c.op.ID()
+				t.times[side]++
+				t.row[side] = c.row
 				found[digest] = t
 			}
 		}); err != nil {

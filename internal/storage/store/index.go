@@ -247,7 +247,8 @@ func (x *Index) rotate() {
 	}
 	x.awaitRun()
 	x.old.empty()
-	x.cur, x.old, x.limit = x.old, x.cur, cap(x.cur.entries)
+	x.limit = cap(x.cur.entries)
+	x.cur, x.old = x.old, x.cur
 	x.writing = &idRun{ids: x.old.entries, hash: x.bucket, buffers: &x.buffers, state: x.state, done: make(chan struct{})}
 	x.writing.state.ordered = x.state.ordered.clone()
 	if x.background {

@@ -89,7 +89,9 @@ func (in *Intake) Aim(m wire.Manifest) (ok bool, err error) {
 		}
 	}
 	if m != in.target {
-		in.target, in.pages, in.head = m, 0, nil
+		in.target = m
+		in.pages = 0
+		in.head = nil
 	}
 	return true, nil
 }
@@ -198,7 +200,9 @@ func (in *Intake) Drop() error {
 	if err := in.closeNext(); err != nil {
 		return err
 	}
-	in.target, in.pages, in.head = wire.Manifest{}, 0, nil
+	in.target = wire.Manifest{}
+	in.pages = 0
+	in.head = nil
 	d := in.store.dir
 	name := generationName(in.store.generation + 1)
 	if _, err := d.FS().Stat(d.File(name)); errors.Is(err, fs.ErrNotExist) {

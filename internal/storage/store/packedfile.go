@@ -103,7 +103,10 @@ func (h *History) loadPacked(f vfs.File, n uint64, data []byte) error {
 				if !unpackBlock(data, h.seed, n, run[:size]) {
 					return h.damagedBlock(n, errChecksum)
 				}
-				run, rest, data, n = run[size:], rest[extentSize:], data[historyBlock:], n+1
+				run = run[size:]
+				rest = rest[extentSize:]
+				data = data[historyBlock:]
+				n++
 			}
 		}
 	}

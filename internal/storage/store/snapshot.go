@@ -15,7 +15,9 @@ const snapshotBlocks = 64
 // and shares the files, so it must not be used after Close.
 func (h *History) Snapshot() ledger.History {
 	r := h.reader()
-	r.rows, r.buf, r.cache = h.rows, slices.Clone(h.buf), make([]cachedBlock, snapshotBlocks)
+	r.rows = h.rows
+	r.buf = slices.Clone(h.buf)
+	r.cache = make([]cachedBlock, snapshotBlocks)
 	return snapshot{r}
 }
 
