@@ -190,7 +190,8 @@ func (s *resolution) answerOf(clusters []*cluster, c *txn.Coordinator) (a txn.An
 	}
 	for i := range s.results {
 		r := &s.results[i]
-		if known := r.Content; s.answered[i] && known != nil && len(known.Records) > 0 && c.Operation().Same(known.Records) && clusters[i].id == c.Participants()[0] {
+		hasRecords := s.answered[i] && r.Content != nil && len(r.Content.Records) > 0
+		if hasRecords && c.Operation().Same(r.Content.Records) && clusters[i].id == c.Participants()[0] {
 			return answerIn(r), true
 		}
 	}

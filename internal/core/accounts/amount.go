@@ -112,7 +112,9 @@ func ParseAmount(s string) (Amount, error) {
 		return Amount{}, ErrNotInteger
 	}
 	for i, c := range s {
-		if (c < '0' || c > '9') && !(i == 0 && (c == '-' || c == '+') && len(s) > 1) {
+		digit := '0' <= c && c <= '9'
+		leadingSign := i == 0 && (c == '-' || c == '+') && len(s) > 1
+		if !digit && !leadingSign {
 			return Amount{}, ErrNotInteger
 		}
 	}

@@ -296,7 +296,8 @@ func (a *Archive) Snapshot(c Cut, count *Count) Snapshot {
 	var r Row
 	for i := c.Rows; i < count.Rows; i++ {
 		a.Read(i, &r)
-		if r.State != Committed || r.Kind != RowIntra && r.Kind != RowCommit || r.Record.kind() == KindText || r.Record.isLink() {
+		committed := r.State == Committed && (r.Kind == RowIntra || r.Kind == RowCommit)
+		if !committed || r.Record.kind() == KindText || r.Record.isLink() {
 			continue
 		}
 		contained := r.Kind == RowCommit && r.Epoch < c.Number
@@ -456,10 +457,11 @@ func (s *State) decodeAudit(r *codec.Reader, level uint32) {
 		if level >= LevelNames {
 			c.Stage, c.Backup = c.Stage&^backupMark, c.Stage&backupMark != 0
 		}
-		inOrder := c.Number > last.Number && c.Rows >= last.Rows && c.Rows > 0 && c.Term >= last.Term && c.Term <= s.term &&
-			(c.Index > last.Index || c.Index == last.Index && c.Item > last.Item) && c.Index <= s.index
+		laterInLog := c.Index > last.Index || c.Index == last.Index && c.Item > last.Item
+		inOrder := laterInLog && c.Number > last.Number && c.Rows >= last.Rows && c.Term >= last.Term
+		applied := c.Rows > 0 && c.Term <= s.term && c.Index <= s.index
 		known := c.Stage == StageReleased || c.Stage == StageVoid || c.Stage == StageWithholding && i == n-1
-		if !inOrder || !known {
+		if !inOrder || !applied || !known {
 			r.Invalid("audits are out of order")
 			return
 		}

@@ -61,7 +61,8 @@ func (a *Archive) payments(rows RowRange, merge bool, visit func(*Booked) bool) 
 		for ; next < end; next++ {
 			row := raw[(next-first)*RowSize:]
 			kind, flags := RowKind(row[96]), row[99]
-			if kind != RowIntra && kind != RowCommit && kind != RowGenesis || flags&rowContinuation != 0 || TransferState(row[97]) != Committed {
+			movesMoney := kind == RowIntra || kind == RowCommit || kind == RowGenesis
+			if !movesMoney || flags&rowContinuation != 0 || TransferState(row[97]) != Committed {
 				continue
 			}
 			op = SkimOperation(op[:0], row, &head)

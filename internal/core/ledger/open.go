@@ -166,12 +166,15 @@ func (s *State) checkSettings(v *Settings) (slot int, res Result) {
 	case slot == accounts.NoSlot || v.Account.OfBank():
 		return slot, Result{Code: ResultNoEffect, Reason: ReasonNoAccount, Account: v.Account}
 	}
-	switch a := s.accounts.At(slot); {
+	a := s.accounts.At(slot)
+	hasBalance := a.CreditsPosted != a.DebitsPosted
+	hasPending := !a.DebitsPending.IsZero() || !a.CreditsPending.IsZero() || a.Prepared.Head != 0
+	switch {
 	case a.Version != v.Version:
 		return slot, Result{Code: ResultConflict, Reason: ReasonSettings, Account: v.Account}
 	case a.State == AccountClosed && v.State != AccountClosed:
 		return slot, Result{Code: ResultConflict, Reason: ReasonAccountClosed, Account: v.Account}
-	case v.State == AccountClosed && (a.CreditsPosted != a.DebitsPosted || a.DebitsPending != Amount{} || a.CreditsPending != Amount{} || s.holds.of(slot).count != 0 || a.Prepared.Head != 0):
+	case v.State == AccountClosed && (hasBalance || hasPending || s.holds.of(slot).count != 0):
 		return slot, Result{Code: ResultConflict, Reason: ReasonNotEmpty, Account: v.Account}
 	}
 	return slot, Result{Code: ResultChanged, Account: v.Account, Index: s.index}

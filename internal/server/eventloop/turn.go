@@ -223,13 +223,27 @@ func (s *Server) finishTurn() (Step, error) {
 		}
 	}
 	busy := s.replica.HasWork()
-	if s.ticks.stopping > handoverTicks ||
-		s.ticks.stopping > 0 && !busy && (len(s.cluster.Servers)-len(s.replica.Group.Pending()) == 1 || !s.replica.Group.IsLeader()) {
+	if s.readyToStop(busy) {
 		return Step{Do: Stop}, nil
 	}
 	s.out = replica.Output{} // lets the garbage collector free its messages
 	s.next = (*Server).turn
 	return Step{Do: Wait, Busy: busy}, nil
+}
+
+// readyToStop reports whether a server that was asked to stop may do so now. It first finishes its
+// work and hands over its leadership, but waits at most handoverTicks for that.
+func (s *Server) readyToStop(busy bool) bool {
+	switch {
+	case s.ticks.stopping == 0:
+		return false
+	case s.ticks.stopping > handoverTicks:
+		return true
+	case busy:
+		return false
+	}
+	noSuccessor := len(s.cluster.Servers)-len(s.replica.Group.Pending()) == 1
+	return noSuccessor || !s.replica.Group.IsLeader()
 }
 
 // install replaces the state on disk with the fetched checkpoint, and retires the replica, whose

@@ -91,7 +91,9 @@ func (f *fetcher) stepOffer(msg *raftpb.Message) bool {
 	if term, err := f.disk.log.Term(m.Index); err == nil && term == m.Term {
 		return false
 	}
-	if f.options.Intake != nil && (f.cancelledBytes == 0 || f.fits()) && !f.IsLeader() && !f.installing && !(f.active && f.now-f.heardAt <= sourceTicks) {
+	canStore := f.options.Intake != nil && (f.cancelledBytes == 0 || f.fits())
+	hasLiveSource := f.active && f.now-f.heardAt <= sourceTicks
+	if canStore && !hasLiveSource && !f.IsLeader() && !f.installing {
 		f.start(msg.GetFrom(), m)
 	}
 	return true

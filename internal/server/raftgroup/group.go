@@ -358,7 +358,8 @@ func (g *Group) transferLeadership(except uint64) {
 	}
 	var best, match uint64
 	g.node.WithProgress(func(id uint64, typ raft.ProgressType, pr tracker.Progress) {
-		if id != g.id && id != except && typ == raft.ProgressTypePeer && pr.RecentActive && (best == 0 || pr.Match > match) {
+		eligible := id != g.id && id != except && typ == raft.ProgressTypePeer && pr.RecentActive
+		if eligible && (best == 0 || pr.Match > match) {
 			best, match = id, pr.Match
 		}
 	})

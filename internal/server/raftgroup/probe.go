@@ -44,9 +44,9 @@ func (p *peerMemory) note(id, term, index uint64) {
 // rolledBack reports whether a probe shows less than its sender has acknowledged before.
 func (p *peerMemory) rolledBack(id uint64, m *wire.Probe) bool {
 	known := p.seen[id]
-	less := m.State == wire.ReplicaInitialised && (m.Term < known.term || m.LastIndex < known.index) ||
-		m.State == wire.ReplicaEmpty && known != acknowledged{}
-	return less
+	older := m.State == wire.ReplicaInitialised && (m.Term < known.term || m.LastIndex < known.index)
+	emptied := m.State == wire.ReplicaEmpty && known != acknowledged{}
+	return older || emptied
 }
 
 // remember records what a raft message proves about its sender's disk. commit is this replica's
@@ -148,7 +148,8 @@ func (g *Group) stepProbe(from shard.ServerID, m *wire.Probe) {
 		g.out.Event(LevelError, "peer's directory was rolled back: its messages are refused", "server", uint64(from),
 			"term", Elections(m.Term), "remembered_term", Elections(reply.RememberedTerm), "last_index", m.LastIndex, "remembered_index", reply.RememberedIndex)
 	}
-	if reply.Verdict == wire.VerdictOK && m.Term > reply.Term && reply.Lead == raft.None && g.alarm == "" && !g.awaitingSplit() {
+	awaitsElection := reply.Lead == raft.None && g.alarm == "" && !g.awaitingSplit()
+	if reply.Verdict == wire.VerdictOK && m.Term > reply.Term && awaitsElection {
 		g.AdoptTerm(m.Term) // saves the next election a round
 	}
 	g.out.Send(from, reply)

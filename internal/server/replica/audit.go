@@ -77,8 +77,8 @@ func (r *Replica) audit(c call, m *wire.AuditRequest) {
 func (r *Replica) badAuditNumber(m *wire.AuditRequest) string {
 	for i := range m.Blocks {
 		b := &m.Blocks[i]
-		if b.Shard == r.smap.First() && len(b.Votes) == 1 && b.Votes[0].Fact == ledger.FactNumber &&
-			b.Votes[0].Epoch == m.Number && m.Number != 0 && r.options.Keys.Verify(b) == nil {
+		allocatesNumber := b.Shard == r.smap.First() && len(b.Votes) == 1 && b.Votes[0].Fact == ledger.FactNumber
+		if allocatesNumber && b.Votes[0].Epoch == m.Number && m.Number != 0 && r.options.Keys.Verify(b) == nil {
 			return ""
 		}
 	}

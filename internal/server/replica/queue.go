@@ -108,12 +108,17 @@ func (q *queue) add(c ledger.Command, waiters []waiter, bytes int) {
 		p.prepares += len(c.Digests)
 		q.prepares += len(c.Digests)
 	}
-	if n := len(p.commands); n > 0 && p.commands[n-1].Kind == c.Kind && p.commands[n-1].Settled == c.Settled &&
-		p.commands[n-1].Version == c.Version && c.Kind != ledger.CmdGenesis && p.commands[n-1].Items()+waited <= maxMergedItems {
+	if n := len(p.commands); n > 0 && canMerge(&p.commands[n-1], &c, waited) {
 		p.commands[n-1].Add(&c)
 		return
 	}
 	p.commands = append(p.commands, c)
+}
+
+// canMerge reports whether next, which has the given number of items, may be appended to last.
+func canMerge(last, next *ledger.Command, items int) bool {
+	alike := last.Kind == next.Kind && last.Settled == next.Settled && last.Version == next.Version
+	return alike && next.Kind != ledger.CmdGenesis && last.Items()+items <= maxMergedItems
 }
 
 // hasRoom reports whether an open proposal can take another command of this size.

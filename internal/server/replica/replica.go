@@ -230,9 +230,14 @@ func (r *Replica) State() *ledger.State { return r.state }
 
 // HasWork reports whether a turn would do anything.
 func (r *Replica) HasWork() bool {
-	return r.Group.HasWork() || r.leadershipChanged() || r.readyToPropose() || r.queries.ready() ||
-		len(r.answers.order) > 0 || (len(r.reads.unissued) > 0 && (r.lead.participant == nil || r.Group.OwnTermApplied())) ||
-		(r.lead.participant != nil && r.lead.participant.HasEffects()) || r.recounts.ready(r.Group.Now())
+	if r.Group.HasWork() || r.leadershipChanged() || r.readyToPropose() {
+		return true
+	}
+	leading := r.lead.participant != nil
+	hasAnswers := r.queries.ready() || len(r.answers.order) > 0
+	canIssueReads := len(r.reads.unissued) > 0 && (!leading || r.Group.OwnTermApplied())
+	hasEffects := leading && r.lead.participant.HasEffects()
+	return hasAnswers || canIssueReads || hasEffects || r.recounts.ready(r.Group.Now())
 }
 
 // Turn begins a turn: it answers queued queries, and proposes the writes that have been stepped
